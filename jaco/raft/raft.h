@@ -213,6 +213,10 @@ class Raft {
   Role role() const;
   // See RestoredState::repair_above.
   bool repairing() const { return repair_above_ > Term(); }
+  // A server that lacks what we have asked for our vote, and no leader was
+  // heard of since. Its configuration, which may not be committed, lets us
+  // vote, while by ours we are a learner: perhaps nobody but us can win.
+  bool is_needed() const { return is_needed_; }
   NodeId leader() const { return leader_; }
   LogIndex commit() const { return commit_; }
   LogIndex applied() const { return applied_; }
@@ -438,6 +442,7 @@ class Raft {
   absl::Status failure_;
   Term repair_above_;  // 0: nothing is missing
   Instant election_deadline_;
+  bool is_needed_ = false;
   int quick_campaigns_ = 0;  // that are left
   // After a restart the one that may have been right before it.
   std::optional<Contact> contact_;

@@ -189,6 +189,10 @@ void Raft::Handle(Instant now, NodeId from, const RequestVoteRequest& request) {
     BecomeFollower(now, request.term, kNoNode);
   }
   if (ignore || !MayGrant(request, from)) {
+    const bool is_learner =
+        configuration().Contains(id()) && !configuration().IsVoter(id());
+    is_needed_ |=
+        is_learner && !ignore && !AtLeastAsUpToDate(request.last, log_.last());
     // Carries our term: a candidate that is behind learns of it.
     Send(from, RequestVoteResponse{.term = hard_state_.term,
                                    .pre_vote = request.pre_vote,

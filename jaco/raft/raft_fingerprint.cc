@@ -66,6 +66,7 @@ uint64_t Raft::Fingerprint(const std::vector<NodeId>& names) const {
   hasher.Add(durability_.index().value());
   hasher.Add(leader_);
   hasher.Add(repair_above_.value());
+  hasher.Add(is_needed_);
   hasher.Add(commit_.value());
   hasher.Add(applied_.value());
   if (contact_.has_value() && contact_->term == hard_state_.term) {

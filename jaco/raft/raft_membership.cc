@@ -86,10 +86,11 @@ absl::StatusOr<EntryId> Raft::ProposeConfiguration(Instant now,
 
 // A voter of the configuration before stands too, until it knows that the
 // latest is committed: its log may be the one that nobody else can win against.
-// It does not count its own vote then (§4.2.2).
+// It does not count its own vote then (§4.2.2). The same goes for a learner
+// that is_needed().
 bool Raft::MayCampaign() const {
   if (repairing()) return false;
-  if (configuration().IsVoter(id())) return true;
+  if (configuration().IsVoter(id()) || is_needed_) return true;
   const Configuration* previous = configurations_.previous();
   return configurations_.index() > commit_ && previous != nullptr &&
          previous->IsVoter(id());
@@ -183,11 +184,12 @@ void Raft::DropDeparted(Instant now) {
 // What a committed configuration entails. Called last in its event: it may end
 // this leadership.
 void Raft::OnCommitAdvanced(Instant now) {
-  if (!std::holds_alternative<Leader>(state_)) return;
-  if (configurations_.index() > commit_) return;
+  const auto* leader = std::get_if<Leader>(&state_);
+  if (leader == nullptr || configurations_.index() > commit_) return;
   if (configuration().IsJoint()) {
     LeaveJoint(now);
-  } else if (!configuration().IsVoter(id())) {
+  } else if (!configuration().IsVoter(id()) &&
+             commit_ >= leader->first_of_term) {
     StepAside(now);
   }
 }

@@ -58,6 +58,7 @@ void Raft::Handle(Instant now, NodeId from, AppendEntriesRequest& request) {
   }
   BecomeFollower(now, request.term, from);
   NoteContact(now, from, request);
+  is_needed_ = false;
   quick_campaigns_ = 0;
   ResetElectionDeadline(now);
   const EntryId& previous = request.previous;

@@ -137,9 +137,10 @@ absl::Status CheckSameTerm(const Observation& before,
   return absl::OkStatus();
 }
 
-// One that is no voter may win only as long as it does not know so for sure.
+// One that is no voter may win only as long as it does not know so for sure, or
+// if another server's configuration lets it vote.
 absl::Status CheckNewLeader(const Observation& leader) {
-  if (leader.configuration_index > leader.commit.index ||
+  if (leader.configuration_index > leader.commit.index || leader.is_needed ||
       leader.configuration->IsVoter(leader.id)) {
     return absl::OkStatus();
   }
@@ -187,6 +188,7 @@ Observation Observe(const Raft& raft) {
       .role = raft.role(),
       .leader = raft.leader(),
       .repairing = raft.repairing(),
+      .is_needed = raft.is_needed(),
       .applied = raft.applied(),
       .durable = raft.durable(),
       .installed = raft.installed(),

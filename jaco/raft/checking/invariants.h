@@ -22,6 +22,7 @@ struct Observation {
   Role role = Role::kFollower;
   NodeId leader;
   bool repairing = false;
+  bool is_needed = false;
   EntryId commit;
   LogIndex applied;
   LogIndex durable;
