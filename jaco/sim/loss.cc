@@ -26,6 +26,18 @@ void TakeAway(World& world, NodeNumber lost, NodeNumber friendly,
   }
 }
 
+// Who waits to be spared may be at any moment.
+std::vector<raft::NodeId> StayingMembers(const server::Server& server) {
+  std::vector<raft::NodeId> members = server.raft()->configuration().Members();
+  const auto& nodes = server.state().nodes();
+  std::erase_if(members, [&nodes](raft::NodeId member) {
+    const auto node = nodes.find(member.value());
+    return node != nodes.end() &&
+           node->second.leaving() != fsm::NODE_LEAVING_NO;
+  });
+  return members;
+}
+
 }  // namespace
 
 bool HasQuorumWithout(const World& world, const std::set<NodeNumber>& lost,
@@ -56,9 +68,11 @@ bool CanSpare(World& world, std::set<NodeNumber> lost) {
         return false;
       }
     }
-    // The policy may be about to let them vote.
+    // The policy may be about to let them vote, and to take out those who
+    // leave.
     if (world.options().voter_policy &&
-        !HasQuorumWithout(world, lost, raft.configuration().Members())) {
+        !HasQuorumWithout(world, lost,
+                          StayingMembers(*world.node(i).server()))) {
       return false;
     }
   }
