@@ -66,6 +66,9 @@ constexpr absl::string_view kDevIdentity = "dev";
 constexpr Duration kLastWords = Milliseconds(100);
 // How long requests may take that are being answered when it stops.
 constexpr Duration kLastAnswers = Seconds(3);
+// How long another server may take to lead instead of one that stops.
+constexpr Duration kHandOver = Milliseconds(500);
+constexpr Duration kHandOverLook = Milliseconds(1);
 // Of leave_on_terminate: how long it is tried while there is no leader.
 constexpr Duration kLeaveTimeout = Seconds(10);
 constexpr Duration kLeaveAgain = Milliseconds(250);
@@ -480,9 +483,23 @@ class Daemon {
     });
   }
 
-  // A token is told once, by an answer.
+  // Without a leader nobody writes until the others miss it and elect one.
   void Stop() {
     Log("stopping");
+    if (!server_->HandOver()) return FinishAnswers();
+    AwaitSuccessor(clock_.Now() + kHandOver);
+  }
+
+  void AwaitSuccessor(Instant until) {
+    const raft::Raft* raft = server_->raft();
+    const bool has_one = raft == nullptr || (raft->leader() != raft->id() &&
+                                             raft->leader() != raft::kNoNode);
+    if (has_one || clock_.Now() >= until) return FinishAnswers();
+    loop_.After(kHandOverLook, [this, until] { AwaitSuccessor(until); });
+  }
+
+  // A token is told once, by an answer.
+  void FinishAnswers() {
     loop_.After(kLastAnswers, [this] { loop_.Stop(); });
     const auto finished = [this] {
       if (--answering_ == 0) loop_.Stop();

@@ -128,6 +128,16 @@ class OperatorTest(Cluster):
     rest = [h for h in hosts if h is not leads]
     self.assertEqual(len(self.peers(agreed_leader(rest))), 2)
 
+  def test_a_leader_that_stops_has_another_take_over(self):
+    hosts = self.three()
+    leader = agreed_leader(hosts)
+    rest = [host for host in hosts if host is not leader]
+    self.assertEqual(leader.stop(signal.SIGTERM), 0)
+    # One of them leads already: nobody had to miss the old one.
+    known = {host.call('GET', '/v1/cluster/status')[1]['leader']
+             for host in rest}
+    self.assertTrue(known & {host.name for host in rest}, known)
+
   def test_a_server_moves(self):
     hosts = self.three()
     for host in (hosts[2], agreed_leader(hosts)):

@@ -114,6 +114,8 @@ absl::Status Server::TransferLeadership(raft::NodeId target) {
   return impl_->node.TransferLeadership(target);
 }
 
+bool Server::HandOver() { return impl_->autopilot.HandOver(); }
+
 void Server::AddNonvoter(raft::NodeId id, std::string address,
                          absl::AnyInvocable<void(absl::Status)> done) {
   impl_->autopilot.AddNonvoter(id, std::move(address), std::move(done));

@@ -49,6 +49,9 @@ class Server final : public Api {
   void ChangeConfiguration(raft::Configuration target,
                            absl::AnyInvocable<void(absl::Status)> done);
   absl::Status TransferLeadership(raft::NodeId target);
+  // Has another voter take over; raft()->leader() tells when it has. False:
+  // this server does not lead, or nobody else could.
+  bool HandOver();
   // See Replica::SendSnapshot.
   void SendSnapshot(raft::NodeId follower);
 
