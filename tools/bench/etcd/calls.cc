@@ -1,9 +1,5 @@
 #include "tools/bench/etcd/calls.h"
 
-#include <arpa/inet.h>
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -11,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "tools/bench/etcd/connect.h"
 
 namespace jaco::bench {
 namespace {
@@ -50,23 +47,6 @@ uint32_t ReadBigEndian(absl::string_view bytes, size_t size) {
 // A text of less than 127 bytes, as it is, by RFC 7541.
 std::string Literal(absl::string_view text) {
   return absl::StrCat(std::string(1, static_cast<char>(text.size())), text);
-}
-
-int Connect(uint16_t port) {
-  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address = {};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  if (connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof(address)) !=
-      0) {
-    close(fd);
-    return -1;
-  }
-  const int on = 1;
-  setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-  fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
-  return fd;
 }
 
 }  // namespace

@@ -196,15 +196,26 @@ class Cluster:
         return next(m for m in self.members if m.port == port)
     raise Failure('%s: nobody leads' % self.system.name)
 
-  def load(self, ports: typing.Sequence[int],
+  def revision(self, member: Member) -> int:
+    """The writes that this server knows of; 0 while it does not answer."""
+    try:
+      answers = self._ask('endpoint', 'status')
+    except ValueError:
+      return 0
+    return max([int(answer['Status']['header']['revision'])
+                for answer in answers
+                if answer['Endpoint'].endswith(':%d' % member.port)] + [0])
+
+  def load(self, ports: typing.Sequence[int], program: str = '',
            **options: typing.Any) -> typing.Dict[str, float]:
-    """Runs etcd_load, and adds what the servers used meanwhile, a call."""
+    """Runs etcd_load, or `program`, and adds what the servers used meanwhile, a
+    call."""
     leader = self.leader()
     running = [member for member in self.members if member.running]
     before = {member.name: member.cpu_seconds() for member in running}
     done = subprocess.run(
-        [self._load, *load_arguments(ports, options)], capture_output=True,
-        text=True, check=False)
+        [program or self._load, *load_arguments(ports, options)],
+        capture_output=True, text=True, check=False)
     if done.returncode != 0:
       raise Failure(done.stderr.strip())
     result: typing.Dict[str, float] = json.loads(done.stdout)

@@ -60,6 +60,8 @@ class Requests {
   }
 
   absl::string_view Next(std::string* message) {
+    if (options_.what == "grant") return Grant(message);
+    if (options_.what == "keep-alive") return KeepAlive(message);
     const bool reads = options_.what == "mixed"
                            ? prng_.Chance(1, 2)
                            : options_.what != "put" && options_.what != "txn";
@@ -93,14 +95,28 @@ class Requests {
     txn_.SerializeToString(message);
     return "/etcdserverpb.KV/Txn";
   }
+  // Leases are numbered from 1 on.
+  absl::string_view Grant(std::string* message) {
+    etcdserverpb::LeaseGrantRequest grant;
+    grant.set_id(static_cast<int64_t>(Number()) + 1);
+    grant.set_ttl(3600);
+    grant.SerializeToString(message);
+    return "/etcdserverpb.Lease/LeaseGrant";
+  }
+  absl::string_view KeepAlive(std::string* message) {
+    etcdserverpb::LeaseKeepAliveRequest renewal;
+    renewal.set_id(static_cast<int64_t>(Number()) + 1);
+    renewal.SerializeToString(message);
+    return "/etcdserverpb.Lease/LeaseKeepAlive";
+  }
   void FillPut(etcdserverpb::PutRequest* put) {
     put->set_key(Key());
     if (put->value().empty()) put->set_value(value_);
   }
-  std::string Key() {
-    const uint64_t number = options_.in_order ? next_++ % options_.keys
-                                              : prng_.Below(options_.keys);
-    return absl::StrFormat("k%015d", number);
+  std::string Key() { return absl::StrFormat("k%015d", Number()); }
+  uint64_t Number() {
+    return options_.in_order ? next_++ % options_.keys
+                             : prng_.Below(options_.keys);
   }
 
   const Options& options_;
@@ -282,13 +298,15 @@ cmd::CommandParser ParserFor(Options* options) {
       .Required()
       .OneWordWithCommas();
   parser.Add("--what", &options->what, "What clients do")
-      .OneOf({"put", "get", "stale-get", "mixed", "txn"});
+      .OneOf(
+          {"put", "get", "stale-get", "mixed", "txn", "grant", "keep-alive"});
   parser.Add("--clients", &options->clients, "Calls that are open at a time")
       .Between(uint64_t{1}, uint64_t{100'000});
   parser
       .Add("--connections", &options->connections, "By the clients, 16 at most")
       .Between(uint64_t{1}, uint64_t{20'000});
-  parser.Add("--keys", &options->keys, "So many are used").Positive();
+  parser.Add("--keys", &options->keys, "So many are used, or leases")
+      .Positive();
   parser.Add("--value", &options->value, "Bytes")
       .Between(uint64_t{0}, uint64_t{1} << 20);
   parser.Add("--rate", &options->rate,

@@ -9,7 +9,7 @@ import subprocess
 import time
 import typing
 
-from etcd_cluster import Cluster, System, load_arguments
+from etcd_cluster import Cluster, Failure, System, load_arguments
 from results import Figure, Results
 
 KEYS = 100_000
@@ -23,6 +23,7 @@ class Plan:
   """What all parts have to know."""
   systems: typing.Sequence[System]
   load: str  # the path of etcd_load
+  watch: str  # that of etcd_watch
   directory: pathlib.Path
   rounds: int
   time_ms: int
@@ -115,9 +116,61 @@ def filled(plan: Plan, results: Results) -> None:
     results.add(Figure('restart ' + of, 's'), name, cluster.start())
 
 
+def watches(plan: Plan, results: Results) -> None:
+  """How soon and at what cost watchers hear of a change."""
+  for cluster in plan.turns():
+    cluster.start()
+    for watchers, rate in ((1, 1000), (100, 500), (10_000, 5)):
+      sample = cluster.load([cluster.leader().port], program=plan.watch,
+                            watchers=watchers, rate=rate,
+                            time_ms=plan.time_ms)
+      of = '{:,} watcher{} of a key, {:,} changes a second'.format(
+          watchers, 's'[:watchers != 1], rate)
+      results.add(Figure('p99 of news, ' + of, 'ms'), cluster.system.name,
+                  sample['p99_us'] / 1000)
+      results.add(Figure('CPU of the cluster, ' + of, 'µs each'),
+                  cluster.system.name, sample['cluster_cpu_us'])
+
+
+def leases(plan: Plan, results: Results) -> None:
+  """Clients that say that they are still there."""
+  for cluster in plan.turns():
+    cluster.start()
+    port = cluster.leader().port
+    cluster.load([port], what='grant', clients=64, calls=10_000, keys=10_000,
+                 in_order=True, warm_up_ms=0, time_ms=60_000)
+    sample = cluster.load([port], what='keep-alive', clients=64, keys=10_000,
+                          time_ms=plan.time_ms)
+    results.add(Figure('renewals of leases, 64 clients', 'a second',
+                       more_is_better=True), cluster.system.name,
+                sample['per_second'])
+
+
+def away(plan: Plan, results: Results) -> None:
+  """A server that has missed so much that it needs a copy of all."""
+  for cluster in plan.turns():
+    cluster.start()
+    leader = cluster.leader()
+    behind = next(m for m in cluster.members if m is not leader)
+    behind.stop(signal.SIGKILL)
+    _fill(cluster, plan.keys)
+    wanted = cluster.revision(leader)
+    begun = time.monotonic()
+    behind.start()
+    while cluster.revision(behind) < wanted:
+      if time.monotonic() > begun + 300:
+        raise Failure('%s does not catch up' % cluster.system.name)
+      time.sleep(0.05)
+    results.add(Figure('a server catches up with {:,} puts'.format(plan.keys),
+                       's'), cluster.system.name, time.monotonic() - begun)
+
+
 PARTS: typing.Dict[str, typing.Callable[[Plan, Results], None]] = {
     'calls': calls,
     'slow-disk': slow_disk,
     'failover': failover,
     'filled': filled,
+    'watches': watches,
+    'leases': leases,
+    'away': away,
 }

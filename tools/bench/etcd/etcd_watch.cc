@@ -1,0 +1,250 @@
+// Watches a key of a server that answers etcd's clients, changes it, and says
+// in one line of JSON how long the news took. tools/bench/side-by-side runs it.
+
+#include <poll.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_format.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/endian.h"
+#include "jaco/cmd/command_parser.h"
+#include "jaco/etcd/proto/rpc.pb.h"
+#include "jaco/net/sansio/grpc/grpc_client_session.h"
+#include "tools/bench/etcd/connect.h"
+#include "tools/bench/etcd/histogram.h"
+
+namespace jaco::bench {
+namespace {
+
+constexpr uint64_t kSecond = 1'000'000'000;
+constexpr char kKey[] = "watched";
+constexpr size_t kValueBytes = 256;
+// Until all watches are there.
+constexpr uint64_t kPatience = 60 * kSecond;
+
+uint64_t Now() {
+  return static_cast<uint64_t>(
+      std::chrono::steady_clock::now().time_since_epoch().count());
+}
+
+struct Options {
+  uint64_t port = 0;
+  uint64_t watchers = 100;
+  uint64_t connections = 4;
+  uint64_t rate = 500;
+  uint64_t warm_up_ms = 1000;
+  uint64_t time_ms = 5000;
+};
+
+class Connection {
+ public:
+  explicit Connection(uint16_t port) : socket_(Connect(port)) {}
+  ~Connection() {
+    if (socket_ >= 0) close(socket_);
+  }
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+  int socket() const { return socket_; }
+  bool alive() const { return socket_ >= 0 && alive_; }
+  net::GrpcClientSession& session() { return session_; }
+
+  void Send() {
+    std::string bytes;
+    session_.Drain(size_t{1} << 20, &bytes);
+    absl::string_view left = bytes;
+    while (alive() && !left.empty()) {
+      const ssize_t size =
+          send(socket_, left.data(), left.size(), MSG_NOSIGNAL);
+      if (size > 0) {
+        left.remove_prefix(static_cast<size_t>(size));
+      } else if (errno == EAGAIN) {
+        pollfd room = {.fd = socket_, .events = POLLOUT, .revents = 0};
+        poll(&room, 1, 1000);
+      } else if (errno != EINTR) {
+        alive_ = false;
+      }
+    }
+  }
+
+  std::vector<net::GrpcClientEvent> Receive() {
+    static char bytes[1 << 18];
+    const ssize_t size = read(socket_, bytes, sizeof(bytes));
+    if (size > 0) {
+      alive_ = session_.Feed({bytes, static_cast<size_t>(size)}).ok();
+    } else if (size == 0 || (errno != EAGAIN && errno != EINTR)) {
+      alive_ = false;
+    }
+    return session_.TakeEvents();
+  }
+
+ private:
+  const int socket_;
+  bool alive_ = true;
+  net::GrpcClientSession session_;
+};
+
+class Watching {
+ public:
+  explicit Watching(const Options& options) : options_(options) {
+    for (uint64_t i = 0; i <= options.connections; ++i) {
+      connections_.push_back(
+          std::make_unique<Connection>(static_cast<uint16_t>(options.port)));
+    }
+  }
+
+  // False: the server does not answer as it should.
+  bool Run();
+  void Print() const;
+
+ private:
+  Connection& writer() { return *connections_.front(); }
+  void BeginWatches();
+  void PutWhatIsDue(uint64_t now);
+  bool Turn();
+  void OnResponse(const std::string& message, uint64_t now);
+
+  const Options& options_;
+  std::vector<std::unique_ptr<Connection>> connections_;  // the writer's first
+  uint64_t created_ = 0;
+  uint64_t begun_ = 0;
+  uint64_t counts_from_ = 0;
+  uint64_t puts_ = 0;
+  uint64_t events_ = 0;  // the warm-up included
+  Histogram times_;
+};
+
+void Watching::BeginWatches() {
+  etcdserverpb::WatchRequest request;
+  request.mutable_create_request()->set_key(kKey);
+  const std::string bytes = request.SerializeAsString();
+  std::vector<int32_t> streams;
+  for (uint64_t i = 0; i < options_.connections; ++i) {
+    streams.push_back(
+        connections_[i + 1]->session().Begin("/etcdserverpb.Watch/Watch"));
+  }
+  for (uint64_t i = 0; i < options_.watchers; ++i) {
+    const uint64_t place = i % options_.connections;
+    connections_[place + 1]->session().Send(streams[place], bytes);
+  }
+}
+
+// Whatever the server does. The value says when it was due.
+void Watching::PutWhatIsDue(uint64_t now) {
+  for (; puts_ < (now - begun_) * options_.rate / kSecond; ++puts_) {
+    etcdserverpb::PutRequest put;
+    put.set_key(kKey);
+    AppendLittleEndian(begun_ + puts_ * kSecond / options_.rate,
+                       put.mutable_value());
+    put.mutable_value()->resize(kValueBytes);
+    writer().session().Call("/etcdserverpb.KV/Put", put.SerializeAsString());
+  }
+}
+
+bool Watching::Turn() {
+  std::vector<pollfd> sockets;
+  for (const auto& connection : connections_) {
+    connection->Send();
+    if (!connection->alive()) return false;
+    sockets.push_back(
+        {.fd = connection->socket(), .events = POLLIN, .revents = 0});
+  }
+  poll(sockets.data(), sockets.size(), 1);
+  for (size_t i = 0; i < sockets.size(); ++i) {
+    if (sockets[i].revents == 0) continue;
+    for (const net::GrpcClientEvent& event : connections_[i]->Receive()) {
+      if (i > 0) OnResponse(event.message, Now());
+    }
+  }
+  return true;
+}
+
+void Watching::OnResponse(const std::string& message, uint64_t now) {
+  etcdserverpb::WatchResponse response;
+  if (!response.ParseFromString(message)) return;
+  if (response.created()) ++created_;
+  for (const mvccpb::Event& event : response.events()) {
+    ByteReader value(event.kv().value());
+    const auto due = value.Read<uint64_t>();
+    ++events_;
+    if (due >= counts_from_) times_.Add(now - due);
+  }
+}
+
+bool Watching::Run() {
+  BeginWatches();
+  const uint64_t patience = Now() + kPatience;
+  while (created_ < options_.watchers) {
+    if (!Turn() || Now() > patience) return false;
+  }
+  begun_ = Now();
+  counts_from_ = begun_ + options_.warm_up_ms * kSecond / 1000;
+  const uint64_t end = counts_from_ + options_.time_ms * kSecond / 1000;
+  while (Now() < end) {
+    PutWhatIsDue(Now());
+    if (!Turn()) return false;
+  }
+  return true;
+}
+
+void Watching::Print() const {
+  rusage used = {};
+  getrusage(RUSAGE_SELF, &used);
+  const double cpu =
+      static_cast<double>(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+      static_cast<double>(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
+  const auto micros = [](uint64_t ns) { return static_cast<double>(ns) / 1e3; };
+  absl::PrintF(
+      "{\"calls\": %d, \"all_calls\": %d, \"per_second\": %.1f, \"p50_us\": "
+      "%.1f, \"p99_us\": %.1f, \"longest_us\": %.1f, \"cpu_s\": %.3f}\n",
+      times_.count(), events_,
+      1e3 * static_cast<double>(times_.count()) /
+          static_cast<double>(options_.time_ms),
+      micros(times_.Quantile(0.5)), micros(times_.Quantile(0.99)),
+      micros(times_.greatest()), cpu);
+}
+
+int Main(int argc, char** argv) {
+  Options options;
+  cmd::CommandParser parser("Watches a key while it changes", "etcd_watch");
+  parser.Add("--port", &options.port, "Where the server answers")
+      .Required()
+      .Between(uint64_t{1}, uint64_t{65'535});
+  parser.Add("--watchers", &options.watchers, "Each gets every change")
+      .Between(uint64_t{1}, uint64_t{1'000'000});
+  parser.Add("--connections", &options.connections, "Of the watchers")
+      .Between(uint64_t{1}, uint64_t{1000});
+  parser.Add("--rate", &options.rate, "Changes a second").Positive();
+  parser.Add("--warm-up-ms", &options.warm_up_ms, "Not counted");
+  parser.Add("--time-ms", &options.time_ms, "After the warm-up").Positive();
+  const auto answer = parser.Parse(argc, argv);
+  if (!answer.ok() || !answer->empty()) {
+    std::fputs(answer.ok() ? answer->c_str()
+                           : std::string(answer.status().message()).c_str(),
+               answer.ok() ? stdout : stderr);
+    return answer.ok() ? 0 : 2;
+  }
+  Watching watching(options);
+  if (!watching.Run()) {
+    std::fprintf(stderr, "port %d does not serve watches\n",
+                 static_cast<int>(options.port));
+    return 1;
+  }
+  watching.Print();
+  return 0;
+}
+
+}  // namespace
+}  // namespace jaco::bench
+
+int main(int argc, char** argv) { return jaco::bench::Main(argc, argv); }
