@@ -155,6 +155,11 @@ class SegmentedLog final : public RaftLog {
     return last.term > start_.repair_above ? raft::Term() : start_.repair_above;
   }
 
+  // A repair brings the members of long ago once more.
+  bool IsNews(const raft::EntryId& id) const {
+    return id.term > start_.repair_above;
+  }
+
   void Continue(LogTail tail, const RecoveredLog& log) {
     writer_ = std::move(tail.writer);
     start_ = std::move(tail.start);
@@ -173,11 +178,11 @@ class SegmentedLog final : public RaftLog {
     Promise promise = promise_;
     promise.hard_state = hard_state_;
     for (const raft::Persist& write : writes) {
-      if (write.log_start.has_value()) {
+      if (write.log_start.has_value() && IsNews(write.log_start->last)) {
         promise.sole_voter = SoleVoterOf(write.log_start->configuration);
       }
       for (const raft::EntryPtr& entry : write.entries) {
-        NoteConfiguration(*entry, &promise.sole_voter);
+        if (IsNews(entry->id)) NoteConfiguration(*entry, &promise.sole_voter);
       }
     }
     return StorePromise(promise);

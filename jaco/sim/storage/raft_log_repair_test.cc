@@ -622,5 +622,23 @@ TEST_F(RaftLogRepairTest, APromiseThatWasReadIsDurable) {
   EXPECT_GT(kept, 20u);
 }
 
+// The repair brings the configuration of that time once more.
+TEST_F(RaftLogRepairTest, OnceAloneIsNotAloneWhenThatComesAgain) {
+  RecoveredLog found;
+  auto log = RaftLog::Open(*fs_, options_, &found).value();
+  const uint64_t end = fs_->Contents(Segment(3)).find_last_not_of('\0') + 1;
+  ASSERT_TRUE(AppendVoters(*log, {kSelf}).ok());
+  ASSERT_TRUE(AppendVoters(*log, {kSelf, raft::NodeId(101)}).ok());
+  log.reset();
+  fs_->FlipBit(Segment(3), end + 32, 1);
+  log = RaftLog::Open(*fs_, options_, &found).value();
+  ASSERT_EQ(found.entries.back()->id, state_.last());
+  appended_ = 0;
+  ASSERT_TRUE(AppendVoters(*log, {kSelf}).ok());
+  log.reset();
+  fs_->FlipBit(Segment(4), 300, 1);
+  EXPECT_EQ(RaftLog::Open(*fs_, options_, &found).status(), absl::OkStatus());
+}
+
 }  // namespace
 }  // namespace jaco::storage
