@@ -81,7 +81,17 @@ bool Autopilot::IsLeaving(raft::NodeId id) const {
 std::vector<raft::NodeId> Autopilot::VotersWithout(raft::NodeId id) const {
   std::vector<PolicyMember> members = PolicyMembers();
   for (PolicyMember& member : members) member.leaving = member.id == id;
-  return ChooseVoters(std::move(members), node_->raft()->id());
+  const raft::Raft& raft = *node_->raft();
+  std::vector<raft::NodeId> voters = ChooseVoters(members, raft.id());
+  if (voters.size() >= raft.configuration().voters.size()) return voters;
+  // A new leader has watched nobody for long enough. One that has caught up is
+  // better than two votes less, which may leave a single one.
+  for (PolicyMember& member : members) {
+    if (member.health == Health::kLive && !IsLeaving(member.id)) {
+      member.health = Health::kEligible;
+    }
+  }
+  return ChooseVoters(std::move(members), raft.id());
 }
 
 // ---- Nodes that are to leave.

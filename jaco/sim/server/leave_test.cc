@@ -197,6 +197,21 @@ TEST_F(LeaveTest, OneThatCannotBeSparedStays) {
   ExpectRemoved(leader);
 }
 
+// The next leader has not watched the nonvoter for long.
+TEST_F(LeaveTest, ThreeVotersStayWhenTheLeaderOfFourLeaves) {
+  Form(4);
+  Run(Seconds(5));
+  const NodeNumber leader = Leader();
+  const auto outcome = std::make_shared<std::string>("none");
+  BeginRemove(leader, leader, outcome);
+  const auto other = static_cast<NodeNumber>(leader % 4 + 1);
+  for (int i = 0; i < 5000; ++i) {
+    Run(Milliseconds(1));
+    ASSERT_EQ(At(other).raft()->configuration().voters.size(), 3u);
+  }
+  EXPECT_EQ(*outcome, "ok");
+}
+
 // It looks well for long after it died. A change to it alone could never be
 // committed, nor taken back.
 TEST_F(LeaveTest, NobodyTakesOverAloneWhoMayBeGone) {
