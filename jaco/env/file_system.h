@@ -45,7 +45,8 @@ class File {
 
   // Reserves room for `size` bytes and sets the file's size to at least that;
   // the new part reads as zeros. Some file systems keep no room for writes
-  // within it, and need new room for each.
+  // within it, and need new room for each. While this object writes, no other
+  // may write to the new part.
   virtual absl::Status Preallocate(uint64_t size) = 0;
 
   virtual absl::StatusOr<uint64_t> Size() = 0;

@@ -3,9 +3,11 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -48,6 +50,12 @@ absl::StatusOr<Descriptor> OpenDescriptor(const std::string& path, int flags) {
   return fd;
 }
 
+bool OverwritesInPlace(const Descriptor& fd) {
+  struct statfs info = {};
+  return fstatfs(fd.get(), &info) == 0 &&
+         (info.f_type == EXT4_SUPER_MAGIC || info.f_type == XFS_SUPER_MAGIC);
+}
+
 class PosixFile final : public File {
  public:
   PosixFile(Descriptor fd, std::string path)
@@ -69,6 +77,7 @@ class PosixFile final : public File {
   }
 
   absl::Status WriteAt(uint64_t offset, absl::string_view data) override {
+    WriteZerosAhead(offset + data.size(), data.size());
     while (!data.empty()) {
       const ssize_t n = Uninterrupted([&] {
         return pwrite(fd_.get(), data.data(), data.size(),
@@ -86,6 +95,7 @@ class PosixFile final : public File {
   }
 
   absl::Status Truncate(uint64_t size) override {
+    untouched_end_ = 0;
     return Result("truncate", Uninterrupted([&] {
                     return ftruncate(fd_.get(), static_cast<off_t>(size));
                   }));
@@ -93,12 +103,17 @@ class PosixFile final : public File {
 
   absl::Status Preallocate(uint64_t size) override {
     if (size == 0) return absl::OkStatus();
+    const uint64_t before = Size().value_or(size);
     int error = EINTR;  // Returned, not left in errno.
     while (error == EINTR) {
       error = posix_fallocate(fd_.get(), 0, static_cast<off_t>(size));
     }
-    return error == 0 ? absl::OkStatus()
-                      : ErrnoStatus("preallocate", path_, error);
+    if (error != 0) return ErrnoStatus("preallocate", path_, error);
+    if (OverwritesInPlace(fd_)) {
+      untouched_ = before;
+      untouched_end_ = size;
+    }
+    return absl::OkStatus();
   }
 
   absl::StatusOr<uint64_t> Size() override {
@@ -115,8 +130,29 @@ class PosixFile final : public File {
                        : ErrnoStatus(operation, path_, errno);
   }
 
+  // The first write to a preallocated block makes a sync write metadata, too,
+  // which doubles its time. Small writes share that: one of them has zeros
+  // written behind its `end`, where there are zeros anyway.
+  void WriteZerosAhead(uint64_t end, size_t size) {
+    static constexpr char kPage[4096] = {};
+    constexpr size_t kAheadBytes = size_t{256} << 10;
+    if (end <= untouched_) return;
+    untouched_ = (end + sizeof(kPage) - 1) / sizeof(kPage) * sizeof(kPage);
+    if (size > kAheadBytes / 4) return;
+    const uint64_t until = std::min(untouched_ + kAheadBytes, untouched_end_);
+    // A larger write would get larger pages, which each sync goes through.
+    for (; untouched_ + sizeof(kPage) <= until; untouched_ += sizeof(kPage)) {
+      if (pwrite(fd_.get(), kPage, sizeof(kPage),
+                 static_cast<off_t>(untouched_)) < 0)
+        return;
+    }
+  }
+
   Descriptor fd_;
   std::string path_;
+  // This range was preallocated, and nothing was written there since.
+  uint64_t untouched_ = 0;
+  uint64_t untouched_end_ = 0;
 };
 
 // flock locks belong to the open file description, so that a second Lock

@@ -100,6 +100,20 @@ TEST_F(PosixFileSystemTest, PreallocateGrowsAndNeverShrinks) {
   EXPECT_EQ(ReadAll(*file), absl::StrCat("abc", std::string(97, '\0')));
 }
 
+// Zeros are written ahead of them.
+TEST_F(PosixFileSystemTest, WritesIntoPreallocatedRoomChangeNothingElse) {
+  const auto file = Create("f");
+  std::string expected(5000, 'a');
+  ASSERT_TRUE(file->WriteAt(0, expected).ok());
+  expected.resize(1'000'001);
+  ASSERT_TRUE(file->Preallocate(expected.size()).ok());
+  for (const size_t at : {0, 4999, 500'000, 400'000, 8190, 999'990}) {
+    ASSERT_TRUE(file->WriteAt(at, "xyz").ok());
+    expected.replace(at, 3, "xyz");
+  }
+  EXPECT_TRUE(ReadAll(*file) == expected);
+}
+
 TEST_F(PosixFileSystemTest, OpenModes) {
   const auto code = [&](OpenMode mode) {
     return files_.Open(Path("f"), mode).status().code();
