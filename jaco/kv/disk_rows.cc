@@ -28,6 +28,14 @@
 #include "jaco/raft/types.h"
 
 namespace jaco::kv {
+namespace {
+
+bool IsOneKey(const KeyRange& range) {
+  return range.end.has_value() && range.end->size() == range.begin.size() + 1 &&
+         range.end->back() == '\0' && absl::StartsWith(*range.end, range.begin);
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<DiskRows>> DiskRows::Open(
     env::FileSystem& fs, const std::string& directory,
@@ -53,38 +61,82 @@ DiskRows::DiskRows(const DiskRowsOptions& options, std::shared_ptr<RowsDb> db,
 
 DiskRows::~DiskRows() = default;
 
-const std::optional<Row>* DiskRows::FindInMemory(absl::string_view key) const {
-  const HashedKey hashed(key);
-  for (const RowsLayer* layer :
-       {static_cast<const RowsLayer*>(active_.get()),
-        static_cast<const RowsLayer*>(frozen_.get()),
-        static_cast<const RowsLayer*>(flushed_.get())}) {
+const std::optional<Row>* DiskRows::FindInMemory(const HashedKey& key) const {
+  if (const std::optional<Row>* row = cache_.Find(key)) return row;
+  for (const RowsLayer* layer : Layers()) {
     if (layer == nullptr) continue;
-    const RowsLayer::Entry* entry = layer->Find(hashed);
+    const RowsLayer::Entry* entry = layer->Find(key);
     if (entry != nullptr) return &entry->now;
   }
-  const auto expected = expected_.find(key);
+  const auto expected = expected_.find(key.text);
   return expected == expected_.end() ? nullptr : &expected->second;
 }
 
 absl::StatusOr<std::optional<Row>> DiskRows::Get(absl::string_view key) {
-  const std::optional<Row>* row = FindInMemory(key);
+  const std::optional<Row>* row = FindInMemory(HashedKey(key));
   if (row != nullptr) return *row;
-  return db_->Get(key);
+  absl::StatusOr<std::optional<Row>> read = db_->Get(key);
+  if (read.ok()) cache_.Set(HashedKey(key), *read, /*is_wanted=*/true);
+  cache_.Trim();
+  return read;
+}
+
+// The row is about to be asked for.
+void DiskRows::Keep(absl::string_view key, std::optional<Row> row) {
+  cache_.Set(HashedKey(key), row, /*is_wanted=*/true);
+  expected_[key] = std::move(row);
+}
+
+std::vector<absl::string_view> DiskRows::FindMissing(
+    absl::Span<const absl::string_view> keys) {
+  expected_.clear();
+  std::vector<HashedKey> left(keys.begin(), keys.end());
+  // A write needs both.
+  active_->Prefetch(left);
+  cache_.Trim();
+  cache_.Prefetch(left);
+  std::erase_if(left, [this](const HashedKey& key) {
+    return cache_.Find(key) != nullptr;
+  });
+  for (const RowsLayer* layer : Layers()) {
+    if (layer == nullptr) continue;
+    if (layer != active_.get()) layer->Prefetch(left);
+    std::erase_if(left, [layer](const HashedKey& key) {
+      return layer->Find(key) != nullptr;
+    });
+  }
+  std::vector<absl::string_view> missing;
+  missing.reserve(left.size());
+  for (const HashedKey& key : left) missing.push_back(key.text);
+  return missing;
+}
+
+bool DiskRows::HasAtHand(absl::Span<const absl::string_view> keys,
+                         size_t bytes_max) {
+  size_t bytes = 0;
+  const auto fits = [&](const std::optional<Row>& row) {
+    bytes += ValueBytes(row);
+    return bytes <= bytes_max;
+  };
+  for (const absl::string_view key : FindMissing(keys)) {
+    std::optional<Row> row;
+    if (!db_->GetCached(key, &row) || !fits(row)) return false;
+    Keep(key, std::move(row));
+  }
+  bytes = 0;
+  return std::all_of(keys.begin(), keys.end(), [&](absl::string_view key) {
+    return fits(*FindInMemory(HashedKey(key)));
+  });
 }
 
 absl::Status DiskRows::Expect(absl::Span<const absl::string_view> keys) {
-  expected_.clear();
-  std::vector<absl::string_view> missing;
-  for (const absl::string_view key : keys) {
-    if (FindInMemory(key) == nullptr) missing.push_back(key);
-  }
+  const std::vector<absl::string_view> missing = FindMissing(keys);
   // A single key can as well be read by Get.
   if (missing.size() < 2) return absl::OkStatus();
   auto rows = db_->GetAll(missing);
   if (!rows.ok()) return rows.status();
   for (size_t i = 0; i < missing.size(); ++i) {
-    expected_[missing[i]] = std::move((*rows)[i]);
+    Keep(missing[i], std::move((*rows)[i]));
   }
   return absl::OkStatus();
 }
@@ -98,7 +150,12 @@ RowsView DiskRows::View() const {
 
 absl::Status DiskRows::Scan(const KeyRange& range, Revision at, Visit visit) {
   JACO_CHECK(at >= compacted() && at <= revision());
-  return ScanRows(View(), range, at, visit);
+  if (at < revision() || !IsOneKey(range)) {
+    return ScanRows(View(), range, at, visit);
+  }
+  const absl::StatusOr<std::optional<Row>> row = Get(range.begin);
+  if (row.ok() && row->has_value()) visit(range.begin, **row);
+  return row.status();
 }
 
 absl::Status DiskRows::Replay(Revision from, VisitChange visit) {
@@ -124,6 +181,8 @@ absl::Status DiskRows::Write(Batch batch) {
   header_.revision = batch.revision;
   Place place{batch.revision, 0};
   for (Change& change : batch.changes) {
+    cache_.Set(HashedKey(change.key), change.now,
+               /*is_wanted=*/change.before.has_value());
     active_->Add(place, std::move(change));
     ++place.order;
   }
@@ -166,6 +225,7 @@ DiskRows::FlushJob DiskRows::BeginFlush() {
   frozen_header_ = header_;
   active_ = std::make_unique<RowsLayer>();
   expected_.clear();
+  cache_.Trim();
   return
       [db = db_, layer = frozen_, header = header_, old = std::move(flushed_),
        exports = TakeEndedExports(), oldest = OldestOfUse(),

@@ -15,6 +15,7 @@
 #ifndef JACO_KV_DISK_ROWS_H_
 #define JACO_KV_DISK_ROWS_H_
 
+#include <array>
 #include <cstddef>
 #include <map>
 #include <memory>
@@ -34,6 +35,7 @@
 #include "jaco/kv/disk_rows_format.h"
 #include "jaco/kv/disk_rows_layer.h"
 #include "jaco/kv/disk_rows_scan.h"
+#include "jaco/kv/row_cache.h"
 #include "jaco/kv/rows.h"
 #include "jaco/raft/types.h"
 
@@ -96,6 +98,7 @@ class DiskRows final : public Rows {
   std::shared_ptr<RowsExport> BeginExport();
 
   // See KeptRows.
+  bool HasAtHand(absl::Span<const absl::string_view> keys, size_t bytes_max);
   uint64_t bytes() const;
   void TidyUp() { tidy_ = true; }
 
@@ -106,8 +109,17 @@ class DiskRows final : public Rows {
   DiskRows(const DiskRowsOptions& options, std::shared_ptr<RowsDb> db,
            const Header& header, std::map<std::string, std::string> notes);
 
+  // The newest comes first; some may be nullptr.
+  std::array<const RowsLayer*, 3> Layers() const {
+    return {active_.get(), frozen_.get(), flushed_.get()};
+  }
   // nullptr: not in memory.
-  const std::optional<Row>* FindInMemory(absl::string_view key) const;
+  const std::optional<Row>* FindInMemory(const HashedKey& key) const;
+  // Forgets what was expected before, and gives the keys that are not in
+  // memory.
+  std::vector<absl::string_view> FindMissing(
+      absl::Span<const absl::string_view> keys);
+  void Keep(absl::string_view key, std::optional<Row> row);
   RowsView View() const;
   // Takes those that nobody has any more.
   std::vector<std::shared_ptr<RowsExport>> TakeEndedExports();
@@ -128,6 +140,8 @@ class DiskRows final : public Rows {
   std::shared_ptr<RowsLayer> flushed_;
   // Each is destroyed by a flush job: RocksDB may have work to do then.
   std::vector<std::shared_ptr<RowsExport>> exports_;
+  // It is trimmed only where files may be read: see HasAtHand.
+  RowCache cache_{options_.db.cache_bytes / 8};
   // Rows that Expect has read, which no layer has.
   absl::flat_hash_map<std::string, std::optional<Row>> expected_;
   bool tidy_ = false;  // by the next flush

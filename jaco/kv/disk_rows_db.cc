@@ -69,6 +69,8 @@ constexpr uint64_t kRewriteBytesMax = uint64_t{512} << 20;
 
 // For RocksDB with threads of its own.
 constexpr int kBackgroundJobs = 2;
+// Each compaction of new files rewrites all of the next level.
+constexpr int kLevel0Files = 8;
 constexpr int kLevel0Slowdown = 20;
 constexpr int kLevel0Stop = 36;
 
@@ -82,6 +84,7 @@ rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads) {
   options.max_bytes_for_level_base = kLevelBytes;
   if (threads == RocksDbThreads::kSystem) {
     options.max_background_jobs = kBackgroundJobs;
+    options.level0_file_num_compaction_trigger = kLevel0Files;
     options.level0_slowdown_writes_trigger = kLevel0Slowdown;
     options.level0_stop_writes_trigger = kLevel0Stop;
   }
@@ -255,6 +258,18 @@ absl::StatusOr<std::optional<Row>> RowsDb::Get(absl::string_view key) {
   const rocksdb::Status status = db_->Get(
       rocksdb::ReadOptions(), handle(Family::kLatest), SliceOf(key), &value);
   return ReadRow(status, value);
+}
+
+bool RowsDb::GetCached(absl::string_view key, std::optional<Row>* row) {
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kBlockCacheTier;
+  rocksdb::PinnableSlice value;
+  const rocksdb::Status status =
+      db_->Get(options, handle(Family::kLatest), SliceOf(key), &value);
+  if (status.IsNotFound()) return true;
+  // A key that may be in a block that is not cached can come as an empty value,
+  // which is no row.
+  return status.ok() && DecodeRow(ViewOf(value), &row->emplace());
 }
 
 absl::StatusOr<std::optional<Row>> RowsDb::ReadRow(

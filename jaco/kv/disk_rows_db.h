@@ -66,6 +66,8 @@ class RowsDb {
   absl::StatusOr<std::optional<std::string>> ReadMeta(const std::string& key);
   absl::StatusOr<std::map<std::string, std::string>> ReadNotes();
   absl::StatusOr<std::optional<Row>> Get(absl::string_view key);
+  // The same without reading a file. False: only Get can tell.
+  bool GetCached(absl::string_view key, std::optional<Row>* row);
   // The rows of all `keys`, in their order.
   absl::StatusOr<std::vector<std::optional<Row>>> GetAll(
       absl::Span<const absl::string_view> keys);

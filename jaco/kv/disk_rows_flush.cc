@@ -51,34 +51,50 @@ class Writer {
   absl::Status status_;
 };
 
-using Entries = std::vector<const RowsLayer::Entry*>;
+using Entry = RowsLayer::Entry;
 
-void WriteLatest(const RowsLayer& layer, const Entries& entries,
+// The bytes of a row are fetched so many rows before they are written, and the
+// entry that points to them twice as many.
+constexpr size_t kAhead = 6;
+
+void WriteLatest(const RowsLayer& layer, const Entry& entry, std::string& value,
                  Writer& writer) {
-  std::string value;
-  for (const RowsLayer::Entry* entry : entries) {
-    if (entry->now.has_value()) {
-      value.clear();
-      AppendRow(*entry->now, &value);
-      writer.Put(Family::kLatest, entry->key, value);
-    } else if (layer.history()[entry->changes.front()].before.has_value()) {
-      writer.Delete(Family::kLatest, entry->key);
-    }  // Else it came and went within this layer.
+  if (entry.now.has_value()) {
+    value.clear();
+    AppendRow(*entry.now, &value);
+    writer.Put(Family::kLatest, entry.key, value);
+  } else if (layer.history()[entry.changes.front()].before.has_value()) {
+    writer.Delete(Family::kLatest, entry.key);
+  }  // Else it came and went within this layer.
+}
+
+void WriteIndex(const RowsLayer& layer, const Entry& entry, Revision compacted,
+                std::string& key, Writer& writer) {
+  for (const uint32_t change : entry.changes) {
+    const Place place = layer.history()[change].place;
+    if (place.revision < compacted) continue;
+    key.clear();
+    AppendEnded(entry.key, &key);
+    AppendPlace(place, &key);
+    writer.Put(Family::kIndex, key, "");
   }
 }
 
-void WriteIndex(const RowsLayer& layer, const Entries& entries,
-                Revision compacted, Writer& writer) {
-  std::string key;
-  for (const RowsLayer::Entry* entry : entries) {
-    for (const uint32_t change : entry->changes) {
-      const Place place = layer.history()[change].place;
-      if (place.revision < compacted) continue;
-      key.clear();
-      AppendEnded(entry->key, &key);
-      AppendPlace(place, &key);
-      writer.Put(Family::kIndex, key, "");
+void WriteEntries(const RowsLayer& layer, Revision compacted, Writer& writer) {
+  const std::vector<const Entry*> entries = layer.InOrder();
+  std::string scratch;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    if (i + 2 * kAhead < entries.size()) {
+      PrefetchBytes(entries[i + 2 * kAhead], sizeof(Entry));
+      const Entry& soon = *entries[i + kAhead];
+      PrefetchBytes(soon.key.data(), soon.key.size());
+      PrefetchValue(soon.now);
+      for (const uint32_t change : soon.changes) {
+        PrefetchBytes(&layer.history()[change], sizeof(Place));
+      }
     }
+    WriteLatest(layer, *entries[i], scratch, writer);
+    WriteIndex(layer, *entries[i], compacted, scratch, writer);
   }
 }
 
@@ -103,6 +119,12 @@ void WriteHistory(const RowsLayer& layer, Revision compacted, Writer& writer) {
   const bool forgets = ForgetsOldest(layer, compacted);
   const auto& history = layer.history();
   for (size_t i = layer.FindPlace({compacted, 0}); i < history.size(); ++i) {
+    if (i + 2 * kAhead < history.size()) {
+      PrefetchBytes(history[i + 2 * kAhead].entry, sizeof(std::string));
+      const RowsLayer::Past& soon = history[i + kAhead];
+      PrefetchBytes(soon.entry->key.data(), soon.entry->key.size());
+      PrefetchValue(soon.before);
+    }
     const auto& [place, entry, before] = history[i];
     key.clear();
     AppendPlace(place, &key);
@@ -130,9 +152,7 @@ void WriteNotes(const RowsLayer& layer, Writer& writer) {
 absl::Status WriteLayer(const RowsLayer& layer, const Header& header,
                         RowsDb& db) {
   Writer writer(db);
-  const Entries entries = layer.InOrder();
-  WriteLatest(layer, entries, writer);
-  WriteIndex(layer, entries, header.compacted, writer);
+  WriteEntries(layer, header.compacted, writer);
   WriteHistory(layer, header.compacted, writer);
   WriteNotes(layer, writer);
   writer.Put(Family::kMeta, kHeaderKey, EncodeHeader(header));

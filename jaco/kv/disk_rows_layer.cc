@@ -8,29 +8,18 @@
 #include <utility>
 #include <vector>
 
-#include "absl/hash/hash.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/kv/disk_rows_format.h"
 #include "jaco/kv/rows.h"
 
 namespace jaco::kv {
-namespace {
-
-size_t BytesOf(const std::optional<Row>& row) {
-  return row.has_value() ? row->value.size() : 0;
-}
-
-}  // namespace
-
-HashedKey::HashedKey(absl::string_view key)
-    : hash(absl::Hash<absl::string_view>()(key)), text(key) {}
 
 void RowsLayer::Add(Place place, Change change) {
   JACO_CHECK(history_.empty() || history_.back().place < place);
   Entry& entry = FindOrAdd(std::move(change.key));
-  bytes_ += sizeof(Past) + BytesOf(change.before) + BytesOf(change.now);
-  bytes_ -= BytesOf(entry.now);
+  bytes_ += sizeof(Past) + ValueBytes(change.before) + ValueBytes(change.now);
+  bytes_ -= ValueBytes(entry.now);
   entry.now = std::move(change.now);
   entry.changes.push_back(static_cast<uint32_t>(history_.size()));
   history_.push_back({place, &entry, std::move(change.before)});
@@ -44,19 +33,14 @@ void RowsLayer::AddNote(NoteEdit edit) {
 
 RowsLayer::Entry& RowsLayer::FindOrAdd(std::string key) {
   const HashedKey hashed(key);
-  const auto found = by_hash_.find(hashed);
-  if (found != by_hash_.end()) return *found->entry;
-  bytes_ += sizeof(Entry) + sizeof(Slot) + sizeof(Entry*) + key.size();
+  if (Entry* found = by_hash_.Find(hashed)) return *found;
+  bytes_ +=
+      sizeof(Entry) + KeyIndex<Entry>::kBytesEach + sizeof(Entry*) + key.size();
   Entry& entry = storage_.emplace_back();
   entry.key = std::move(key);
-  by_hash_.insert(Slot{hashed.hash, &entry});
+  by_hash_.Add(hashed.hash, &entry);
   unsorted_.push_back(&entry);
   return entry;
-}
-
-const RowsLayer::Entry* RowsLayer::Find(const HashedKey& key) const {
-  const auto found = by_hash_.find(key);
-  return found == by_hash_.end() ? nullptr : found->entry;
 }
 
 // In order, so that each finds the way of the one before it in the caches.
@@ -67,11 +51,24 @@ const RowsLayer::Entries& RowsLayer::Sorted() {
   return sorted_;
 }
 
+// Copies of the keys, side by side, are compared several times faster than keys
+// all over the memory.
 std::vector<const RowsLayer::Entry*> RowsLayer::InOrder() const {
+  std::string keys;
+  for (const Entry& entry : storage_) keys += entry.key;
+  std::vector<std::pair<absl::string_view, const Entry*>> named;
+  named.reserve(storage_.size());
+  absl::string_view rest = keys;
+  for (const Entry& entry : storage_) {
+    named.emplace_back(rest.substr(0, entry.key.size()), &entry);
+    rest.remove_prefix(entry.key.size());
+  }
+  std::stable_sort(
+      named.begin(), named.end(),
+      [](const auto& a, const auto& b) { return a.first < b.first; });
   std::vector<const Entry*> entries;
-  entries.reserve(storage_.size());
-  for (const Entry& entry : storage_) entries.push_back(&entry);
-  std::sort(entries.begin(), entries.end(), ByKey());
+  entries.reserve(named.size());
+  for (const auto& [key, entry] : named) entries.push_back(entry);
   return entries;
 }
 

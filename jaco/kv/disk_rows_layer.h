@@ -13,21 +13,14 @@
 #include <vector>
 
 #include "absl/container/btree_set.h"
-#include "absl/container/flat_hash_set.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "jaco/kv/disk_rows_format.h"
+#include "jaco/kv/key_index.h"
 #include "jaco/kv/rows.h"
 
 namespace jaco::kv {
-
-// A key with its hash, which is the same in every layer.
-struct HashedKey {
-  explicit HashedKey(absl::string_view key);
-
-  size_t hash;
-  absl::string_view text;
-};
 
 // Const calls may run on several threads, and on others than Sorted.
 class RowsLayer {
@@ -63,7 +56,10 @@ class RowsLayer {
   void AddNote(NoteEdit edit);
 
   // nullptr: the key has not changed in this layer.
-  const Entry* Find(const HashedKey& key) const;
+  const Entry* Find(const HashedKey& key) const { return by_hash_.Find(key); }
+  void Prefetch(absl::Span<const HashedKey> keys) const {
+    by_hash_.Prefetch(keys);
+  }
   // The row that the changes before `end` left of `entry`. nullptr: none came
   // later, so that newer layers and `entry.now` know it.
   const std::optional<Row>* RowAt(const Entry& entry, Place end) const;
@@ -83,33 +79,12 @@ class RowsLayer {
   size_t bytes() const { return bytes_; }
 
  private:
-  // The hash stays with the entry, so that a growing table need not look at
-  // keys all over the memory.
-  struct Slot {
-    size_t hash;
-    Entry* entry;
-    absl::string_view key() const { return entry->key; }
-  };
-  struct Hash {
-    using is_transparent = void;
-    size_t operator()(const auto& slot) const { return slot.hash; }
-  };
-  struct Equal {
-    using is_transparent = void;
-    bool operator()(const Slot& a, const Slot& b) const {
-      return a.hash == b.hash && a.key() == b.key();
-    }
-    bool operator()(const Slot& a, const HashedKey& b) const {
-      return a.hash == b.hash && a.key() == b.text;
-    }
-  };
-
   Entry& FindOrAdd(std::string key);
 
   std::deque<Entry> storage_;
   // Two ways to an entry: most writes change a key that is here already, and
   // hashing is several times faster than the way through a tree.
-  absl::flat_hash_set<Slot, Hash, Equal> by_hash_;
+  KeyIndex<Entry> by_hash_;
   Entries sorted_;
   std::vector<const Entry*> unsorted_;  // they are to come into `sorted_`
   std::deque<Past> history_;

@@ -53,6 +53,10 @@ class KeptDiskRows final : public KeptRows {
 
   Rows& rows() override { return *rows_; }
   bool HasRoom() const override { return rows_->HasRoom(); }
+  bool HasAtHand(absl::Span<const absl::string_view> keys,
+                 size_t bytes_max) override {
+    return rows_->HasAtHand(keys, bytes_max);
+  }
   bool WantsFlush() const override { return rows_->WantsFlush(); }
   bool flushing() const override { return rows_->flushing(); }
   FlushJob BeginFlush() override {

@@ -134,6 +134,15 @@ class KeptMemoryRows final : public KeptRows {
 
   Rows& rows() override { return *rows_; }
   bool HasRoom() const override { return true; }
+  bool HasAtHand(absl::Span<const absl::string_view> keys,
+                 size_t bytes_max) override {
+    size_t bytes = 0;
+    for (const absl::string_view key : keys) {
+      bytes += rows_->Get(key)->value_or(Row()).value.size();
+      if (bytes > bytes_max) return false;
+    }
+    return true;
+  }
   bool WantsFlush() const override {
     return !flushing() && rows_->applied() - durable_ >= flush_entries_;
   }

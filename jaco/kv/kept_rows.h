@@ -71,6 +71,12 @@ class KeptRows {
   // False when the disk is slower than the writes: what is committed waits.
   virtual bool HasRoom() const = 0;
 
+  // As Rows::Expect, but it reads no file. True: neither does what reads or
+  // writes the present rows of these keys, until the next flush or Expect, and
+  // their values have no more than `bytes_max` together.
+  virtual bool HasAtHand(absl::Span<const absl::string_view> keys,
+                         size_t bytes_max) = 0;
+
   // Enough has changed, and no flush is under way.
   virtual bool WantsFlush() const = 0;
   virtual bool flushing() const = 0;

@@ -70,6 +70,7 @@ class WatchHub {
 
   // Whether anybody needs the changes of the next revisions.
   bool HasWatchers() const { return !watchers_.empty(); }
+  size_t watchers() const { return watchers_.size(); }
   // Takes the next revision, before anything else is called.
   void Publish(const Events& events);
 

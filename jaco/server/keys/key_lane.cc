@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
-#include "jaco/fsm/keys_command.h"
 #include "jaco/kv/command.pb.h"
 #include "jaco/server/keys/keys_reply.h"
+#include "jaco/server/keys/turn_keys.h"
 #include "jaco/storage/damage.h"
 
 namespace jaco::server {
@@ -20,40 +20,11 @@ namespace {
 // Room for so many openings of the rows has to be left on the disk.
 constexpr uint64_t kReserve = 2;
 
-// Keys that a command is sure to ask for, as it has them.
-void AddKeys(const etcdserverpb::TxnRequest& txn,
-             std::vector<absl::string_view>* keys) {
-  for (const auto& compare : txn.compare()) {
-    if (compare.range_end().empty()) keys->push_back(compare.key());
-  }
-  for (const auto& operation : txn.success()) {
-    if (operation.has_request_put()) {
-      keys->push_back(operation.request_put().key());
-    }
-  }
-}
-
-void AddKeys(const kv::Command& command, std::vector<absl::string_view>* keys) {
-  if (command.has_put()) {
-    keys->push_back(command.put().key());
-  } else if (command.has_txn()) {
-    AddKeys(command.txn(), keys);
-  } else if (command.has_delete_range() &&
-             command.delete_range().range_end().empty()) {
-    keys->push_back(command.delete_range().key());
-  }
-}
-
-bool Parse(const raft::Entry& entry, kv::Command* command) {
-  const absl::string_view bytes = *fsm::KeysPayload(entry.data);
-  return command->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-}
-
 // Compactions add nothing to the rows. The flush that writes a large deletion
 // may lack room until one lets it leave out what was deleted.
 bool IsCompaction(const KeyEntry& entry) {
   kv::Command command;
-  return Parse(*entry.entry, &command) && command.has_compact();
+  return ParseKeysEntry(*entry.entry, &command) && command.has_compact();
 }
 
 // The leases that the command ends, if it does not fail.
@@ -116,6 +87,38 @@ absl::Status KeyLane::Run(env::FileSystem& fs, KeyTurn& turn) {
   turn.has_rows = kept_ != nullptr;
   if (status.ok() && turn.has_rows) Report(turn);
   return status;
+}
+
+std::optional<absl::Status> KeyLane::RunIfBrief(KeyTurn& turn) {
+  if (!IsBrief(turn)) return std::nullopt;
+  const TurnKeys needed = KeysOf(turn);
+  if (!needed.is_all || needed.keys.size() > kBriefKeys ||
+      !kept_->HasAtHand(needed.keys, kBriefBytes)) {
+    return std::nullopt;
+  }
+  steps_ = 0;
+  const absl::Status status = Serve(turn);
+  if (status.ok()) Report(turn);
+  turn.has_rows = true;
+  turn.goes_on |= kept_->WantsFlush();
+  return status;
+}
+
+// Nothing is left of earlier turns, and this one has few commands and questions
+// and nothing else.
+bool KeyLane::IsBrief(const KeyTurn& turn) const {
+  const bool is_plain = turn.history.empty() && turn.orders.empty() &&
+                        !turn.flushed.has_value() && !turn.flush &&
+                        !turn.tidy_up && !turn.notify_progress;
+  const bool is_idle = entries_.empty() && !current_.has_value() &&
+                       orders_.empty() && full_.empty() && !hub_->HasWork() &&
+                       !broken_ && kept_->HasRoom() && !kept_->WantsFlush();
+  size_t bytes = 0;
+  for (const KeyEntry& entry : turn.entries) bytes += entry.entry->data.size();
+  return is_plain && is_idle &&
+         turn.entries.size() + turn.questions.size() <= kBriefKeys &&
+         turn.entries.size() * hub_->watchers() <= kBriefResponses &&
+         bytes * (1 + hub_->watchers()) <= kBriefBytes;
 }
 
 // ---- The rows.
@@ -273,33 +276,31 @@ absl::Status KeyLane::Work(KeyTurn& turn) {
     if (!flushed.ok() && !broken_) return flushed;
   }
   absl::Status status = NoteHistory(turn.history);
-  if (status.ok()) status = Expect(turn.entries);
+  if (status.ok()) status = Expect(turn);
+  if (status.ok()) status = Serve(turn);
+  if (status.ok()) status = Watch(turn);
+  if (status.ok()) Flush(turn);
+  return status;
+}
+
+absl::Status KeyLane::Serve(KeyTurn& turn) {
   std::move(turn.entries.begin(), turn.entries.end(),
             std::back_inserter(entries_));
   turn.entries.clear();
   upto_ = std::max(upto_, turn.upto);
-  if (status.ok()) status = Apply(turn);
-  if (status.ok()) status = Answer(turn);
-  if (status.ok()) status = Watch(turn);
-  if (status.ok()) Flush(turn);
-  return status;
+  const absl::Status status = Apply(turn);
+  return status.ok() ? Answer(turn) : status;
 }
 
 // ---- Commands.
 
 // Reads what they will ask for, all at once. Where entries wait for room, they
 // stay as they are in the log, which has them in memory anyway.
-absl::Status KeyLane::Expect(std::vector<KeyEntry>& entries) {
-  if (entries.size() < 2 || !kept_->HasRoom()) return absl::OkStatus();
-  std::vector<absl::string_view> keys;
-  for (KeyEntry& entry : entries) {
-    if (Parse(*entry.entry, &entry.command.emplace())) {
-      AddKeys(*entry.command, &keys);
-    } else {
-      entry.command.reset();
-    }
+absl::Status KeyLane::Expect(KeyTurn& turn) {
+  if (turn.entries.size() + turn.questions.size() < 2 || !kept_->HasRoom()) {
+    return absl::OkStatus();
   }
-  return kept_->rows().Expect(keys);
+  return kept_->rows().Expect(KeysOf(turn).keys);
 }
 
 absl::Status KeyLane::Apply(KeyTurn& turn) {
@@ -333,7 +334,7 @@ absl::Status KeyLane::BeginNext() {
   kv::Command command;
   if (current_->command.has_value()) {
     command = *std::exchange(current_->command, std::nullopt);
-  } else if (!Parse(entry, &command)) {
+  } else if (!ParseKeysEntry(entry, &command)) {
     return absl::FailedPreconditionError(
         absl::StrCat("unknown command of the key store at index ",
                      entry.id.index.value(), ", this build cannot apply it"));

@@ -102,7 +102,7 @@ struct KeyTurn {
   absl::Status damage;
 };
 
-// Lane thread, one turn at a time.
+// One turn at a time, on the lane's thread unless it is brief.
 class KeyLane {
  public:
   // A step of the machine, a question or a watch reads so many rows; so many
@@ -113,6 +113,11 @@ class KeyLane {
   // Responses to one stream, in one turn: it is told whether there is room for
   // more before the next one.
   static constexpr size_t kStreamBytesPerTurn = size_t{1} << 20;
+  // A brief turn has no more keys, bytes of their values, and responses to
+  // watchers: less than a millisecond of work.
+  static constexpr size_t kBriefKeys = 128;
+  static constexpr size_t kBriefBytes = size_t{256} << 10;
+  static constexpr size_t kBriefResponses = 512;
 
   KeyLane(kv::RowsPlace place, kv::RowsFormat format);
   ~KeyLane();
@@ -120,6 +125,9 @@ class KeyLane {
   // An error means that the server has to stop. Damage is none: others may have
   // the rows.
   absl::Status Run(env::FileSystem& fs, KeyTurn& turn);
+  // The same for the loop, which saves two changes of threads, if the turn is
+  // brief and needs no file. nullopt: it is one for Run.
+  std::optional<absl::Status> RunIfBrief(KeyTurn& turn);
 
  private:
   // One stream as the hub sees it.
@@ -132,7 +140,9 @@ class KeyLane {
   absl::Status NoteHistory(const std::string& history);
   absl::Status Work(KeyTurn& turn);
   absl::Status Apply(KeyTurn& turn);
-  absl::Status Expect(std::vector<KeyEntry>& entries);
+  absl::Status Serve(KeyTurn& turn);
+  bool IsBrief(const KeyTurn& turn) const;
+  absl::Status Expect(KeyTurn& turn);
   absl::Status BeginNext();
   void Conclude(kv::Verdict verdict, KeyTurn& turn);
   void TellLeases(raft::LogIndex index, const kv::Verdict& verdict,

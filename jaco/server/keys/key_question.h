@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
@@ -42,6 +43,8 @@ class KeyQuestion {
   raft::LogIndex durable;
   // Until then it waits for them, and no longer.
   Instant deadline;
+  // Not empty: it reads the present row of this key, and nothing else.
+  std::string only_key;
 };
 
 template <typename Answer>

@@ -14,8 +14,6 @@
 namespace jaco::server {
 namespace {
 
-constexpr absl::string_view kSubsystem = "keys";
-
 kv::RowsFormat FormatOf(const ServerOptions& options) {
   return options.use_rocksdb ? kv::KeepOnDisk(options.keys)
                              : kv::KeepInMemory(options.store.flush_entries);
@@ -111,6 +109,8 @@ void RaftKeys::Feed(KeyTurn* turn) {
     if (LacksRows()) return;
     fed_ = log.start().index;
   }
+  if (fed_ < seen_)
+    turn->entries.reserve(std::min<size_t>(seen_ - fed_, kTurnEntriesMax));
   size_t bytes = 0;
   while (fed_ < seen_ && turn->entries.size() < kTurnEntriesMax &&
          bytes < kTurnBytesMax) {
@@ -196,154 +196,6 @@ void RaftKeys::GiveUpQuestions() {
   questions_.erase(late, questions_.end());
   if (busy_ || !questions_.empty()) ArmPatience();
   for (auto& question : given_up) {
-    question->Finish(etcd::MakeError(etcd::Error::kTimeoutAppliedIndex));
-  }
-}
-
-// ---- Turns.
-
-// A server that was removed may be taken back, and has to catch up before its
-// state says so.
-void RaftKeys::Go() {
-  const Lifecycle lifecycle = node_->lifecycle();
-  const bool has_state =
-      lifecycle == Lifecycle::kMember || lifecycle == Lifecycle::kRemoved;
-  if (busy_ || phase_ == Phase::kUnused || !has_state) return;
-  // A restart may have applied everything already: then no change comes.
-  Scan();
-  std::optional<KeyTurn> turn = OpeningTurn();
-  if (!turn.has_value() && phase_ == Phase::kOpen) turn = NextTurn();
-  if (turn.has_value()) Submit(*std::move(turn));
-}
-
-// Nothing else may be at the rows then.
-std::optional<KeyTurn> RaftKeys::OpeningTurn() {
-  const bool due =
-      (phase_ == Phase::kClosed && retry_timer_ == 0) || adopt_ || reopen_;
-  if (!due || flushing_ || flushed_.has_value()) return std::nullopt;
-  KeyTurn turn;
-  turn.history = History();
-  turn.opening = adopt_  ? KeyTurn::Opening::kAdopt
-                 : anew_ ? KeyTurn::Opening::kAnew
-                         : KeyTurn::Opening::kOpen;
-  return turn;
-}
-
-std::optional<KeyTurn> RaftKeys::NextTurn() {
-  const bool feeds = fed_ < last_command_ && !LacksRows();
-  if (!feeds && !goes_on_ && !news_ && !flushed_.has_value()) {
-    return std::nullopt;
-  }
-  KeyTurn turn;
-  if (!has_history_) turn.history = History();
-  has_history_ = !turn.history.empty() || has_history_;
-  Feed(&turn);
-  turn.questions = std::exchange(questions_, {});
-  turn.orders = std::exchange(orders_, {});
-  turn.flushed = std::exchange(flushed_, std::nullopt);
-  turn.flush = std::exchange(flush_, false);
-  turn.notify_progress = std::exchange(notify_progress_, false);
-  turn.tidy_up = std::exchange(tidy_up_, false);
-  news_ = false;
-  return turn;
-}
-
-void RaftKeys::Submit(KeyTurn turn) {
-  busy_ = true;
-  auto shared = std::make_shared<KeyTurn>(std::move(turn));
-  if (shared->opening == KeyTurn::Opening::kNo) return Run(shared);
-  EndCopies([this, life = life_, shared] {
-    if (life == life_) Run(shared);
-  });
-}
-
-void RaftKeys::Run(const std::shared_ptr<KeyTurn>& turn) {
-  env_.disk->Submit(
-      env::Lane::kKeys,
-      [lane = lane_, turn](env::FileSystem& fs) {
-        return lane->Run(fs, *turn);
-      },
-      [this, life = life_, turn](const absl::Status& status) {
-        if (life == life_) OnTurn(*turn, status);
-      });
-}
-
-void RaftKeys::OnTurn(KeyTurn& turn, const absl::Status& status) {
-  // The lane stays busy: it is of no more use.
-  if (!status.ok()) return node_->replica()->Fail(status);
-  const bool opens = turn.opening != KeyTurn::Opening::kNo;
-  if (opens) adopt_ = reopen_ = anew_ = false;
-  if (!turn.damage.ok() && !BeginAnew(turn.damage)) return;
-  if (!turn.note.empty()) {
-    env_.logger->Write(LogLevel::kError, kSubsystem, turn.note);
-  }
-  if (opens && turn.damage.ok()) {
-    OnOpened(turn);
-  } else if (phase_ == Phase::kOpen) {
-    OnWorked(turn);
-  } else {  // The rows are damaged: nothing but the answers counts.
-    TakeBack(turn);
-    HandOut(turn);
-  }
-  // Not before: an answer may be a copy, which has to end before an Opening.
-  busy_ = false;
-  Go();
-}
-
-void RaftKeys::OnOpened(const KeyTurn& turn) {
-  phase_ = turn.has_rows ? Phase::kOpen : Phase::kClosed;
-  if (!turn.opened) return RetryOpening();
-  // There may be room now for what had none.
-  flush_ |= std::exchange(lacked_room_, false);
-  has_history_ = false;
-  fed_ = turn.applied;
-  SetApplied(turn.applied);
-  durable_ = std::min(durable_, turn.durable);
-  revision_ = std::max(revision_, turn.revision);
-  compaction_.OnRows(revision_, turn.compacted);
-  space_.SetSize(turn.bytes);
-  news_ = true;
-  OnDurable(turn.durable);
-  FetchMissing();
-}
-
-void RaftKeys::OnWorked(KeyTurn& turn) {
-  SetApplied(turn.applied);
-  revision_ = std::max(revision_, turn.revision);
-  compaction_.OnRows(revision_, turn.compacted);
-  goes_on_ = turn.goes_on;
-  TakeBack(turn);
-  space_.SetSize(turn.bytes);
-  if (turn.lacks_room) space_.RaiseAlarm();
-  if (turn.tidies_up) tidying_ = std::exchange(want_tidy_, {});
-  if (turn.flush_job != nullptr) StartFlush(std::move(turn.flush_job));
-  if (turn.broken && retry_timer_ == 0 && !reopen_) RetryOpening();
-  OnDurable(turn.durable);
-  HandOut(turn);
-  leases_.OnMachine(Reached());
-}
-
-// Questions that were not answered stay first.
-void RaftKeys::TakeBack(KeyTurn& turn) {
-  std::move(questions_.begin(), questions_.end(),
-            std::back_inserter(turn.questions));
-  questions_ = std::move(turn.questions);
-}
-
-// Changes of leases come before the answers that clients act on.
-void RaftKeys::HandOut(KeyTurn& turn) {
-  for (const kv::GrantedLease& lease : turn.leases) leases_.OnChange(lease);
-  for (auto& [index, reply] : turn.verdicts) {
-    auto node = awaited_.extract(index);
-    if (node.empty()) continue;
-    node.mapped().done(
-        Applied{index, fsm::ApplyResult{.reply = std::move(reply)}});
-  }
-  for (auto& [stream, response] : turn.responses) {
-    Deliver(stream, std::move(response));
-  }
-  for (auto& question : turn.answered) question->Finish(absl::OkStatus());
-  for (auto& question : turn.failed) {
     question->Finish(etcd::MakeError(etcd::Error::kTimeoutAppliedIndex));
   }
 }

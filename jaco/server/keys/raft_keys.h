@@ -139,11 +139,13 @@ class RaftKeys final : public Keys, public SecondMachine {
     kOpen,
   };
 
-  // Turns: raft_keys.cc.
+  // The log and the rows: raft_keys.cc, raft_keys_turns.cc.
   void OnStateChange();
   void Scan();
   void Go();
-  std::optional<KeyTurn> NextTurn();
+  bool MayTakeTurn() const;
+  bool HasWork() const;
+  KeyTurn NextTurn();
   std::optional<KeyTurn> OpeningTurn();
   void Feed(KeyTurn* turn);
   void Submit(KeyTurn turn);
@@ -170,6 +172,7 @@ class RaftKeys final : public Keys, public SecondMachine {
 
   // Clients: raft_keys_calls.cc.
   void AskLane(std::unique_ptr<KeyQuestion> question, bool serializable);
+  void Confirm();
   void AnswerOnceHere(raft::LogIndex index, kv::Response response,
                       Done<kv::Response> done);
   void Enqueue(std::unique_ptr<KeyQuestion> question);
@@ -209,6 +212,7 @@ class RaftKeys final : public Keys, public SecondMachine {
   uint64_t life_ = 0;  // counts the clusters that this server was in
   Phase phase_ = Phase::kUnused;
   bool busy_ = false;         // the lane has a turn
+  bool turn_posted_ = false;  // the loop is about to begin one
   bool flushing_ = false;     // the other lane has a job
   bool adopt_ = false;        // rows were received, and are to be opened
   bool reopen_ = false;       // nothing more becomes durable
@@ -231,6 +235,7 @@ class RaftKeys final : public Keys, public SecondMachine {
   std::map<raft::LogIndex, Awaited> awaited_;
   std::vector<std::unique_ptr<KeyQuestion>> questions_;
   size_t confirming_ = 0;  // questions that wait for a quorum
+  std::vector<std::unique_ptr<KeyQuestion>> to_confirm_;  // not asked for yet
   std::vector<WatchOrder> orders_;
   std::optional<absl::Status> flushed_;
   bool flush_ = false;

@@ -135,13 +135,24 @@ void RaftKeys::AskLane(std::unique_ptr<KeyQuestion> question,
   }
   if (serializable) return Enqueue(std::move(question));
   ++confirming_;
-  node_->Read([this, question = std::move(question)](
+  to_confirm_.push_back(std::move(question));
+  if (to_confirm_.size() == 1) env_.loop->Post([this] { Confirm(); });
+}
+
+// Questions that came together share one read of the replica.
+void RaftKeys::Confirm() {
+  node_->Read([this, questions = std::exchange(to_confirm_, {})](
                   const absl::Status& status) mutable {
-    --confirming_;
-    if (!status.ok()) return question->Finish(ToEtcdError(status));
-    Scan();
-    question->applied = last_command_;
-    Enqueue(std::move(question));
+    confirming_ -= questions.size();
+    for (auto& question : questions) {
+      if (!status.ok()) {
+        question->Finish(ToEtcdError(status));
+        continue;
+      }
+      Scan();
+      question->applied = last_command_;
+      Enqueue(std::move(question));
+    }
   });
 }
 
@@ -160,21 +171,24 @@ void RaftKeys::Range(etcdserverpb::RangeRequest request,
                      Done<etcdserverpb::RangeResponse> done) {
   using Response = etcdserverpb::RangeResponse;
   const bool serializable = request.serializable();
+  const bool is_one = request.range_end().empty() && request.revision() <= 0;
+  std::string only_key = is_one ? request.key() : "";
   auto reader = std::make_unique<kv::RangeReader>(std::move(request));
-  AskLane(AskFor<Response>(
-              [reader = std::move(reader)](KeyStore store, int64_t rows_max)
-                  -> absl::StatusOr<std::optional<Response>> {
-                const auto all = reader->Step(store.kept.rows(), rows_max);
-                if (!all.ok()) return all.status();
-                if (!*all) return std::nullopt;
-                return reader->Take();
-              },
-              [this, done = std::move(done)](
-                  absl::StatusOr<Response> response) mutable {
-                if (response.ok()) Fill(response->mutable_header());
-                done(std::move(response));
-              }),
-          serializable);
+  auto question = AskFor<Response>(
+      [reader = std::move(reader)](KeyStore store, int64_t rows_max)
+          -> absl::StatusOr<std::optional<Response>> {
+        const auto all = reader->Step(store.kept.rows(), rows_max);
+        if (!all.ok()) return all.status();
+        if (!*all) return std::nullopt;
+        return reader->Take();
+      },
+      [this,
+       done = std::move(done)](absl::StatusOr<Response> response) mutable {
+        if (response.ok()) Fill(response->mutable_header());
+        done(std::move(response));
+      });
+  question->only_key = std::move(only_key);
+  AskLane(std::move(question), serializable);
 }
 
 void RaftKeys::Read(etcdserverpb::TxnRequest request,

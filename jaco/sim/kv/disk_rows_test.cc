@@ -192,5 +192,38 @@ TEST(DiskRowsTest, SpaceOfCompactedHistoryComesBack) {
   EXPECT_LT(largest, 1'000'000u);
 }
 
+// The cache has room for two blocks, and files that are older have other rows.
+TEST(DiskRowsTest, RowsAtHandAreRightAndNeedNoFile) {
+  SimFileSystem fs(Prng(1));
+  auto rows = OpenOrDie(fs);
+  for (const char letter : {'a', 'b'}) {
+    Batch batch{.applied = rows->applied().Next(),
+                .revision = rows->revision() + 1};
+    for (int i = 0; i < 500; ++i) {
+      const std::string key = absl::StrCat(i);
+      batch.changes.push_back(
+          {key, Row{.value = std::string(100, letter)}, *rows->Get(key)});
+    }
+    ASSERT_TRUE(rows->Write(std::move(batch)).ok());
+    ASSERT_TRUE(Flush(*rows).ok());
+  }
+  EXPECT_TRUE(rows->HasAtHand({"1", "2"}, 200));
+  EXPECT_FALSE(rows->HasAtHand({"1", "2"}, 199));
+  rows = nullptr;
+  rows = OpenOrDie(fs);
+  int at_hand = 0;
+  for (int i = 0; i < 500; ++i) {
+    const std::string key = absl::StrCat(i);
+    const uint64_t operations = fs.operations();
+    const bool has = rows->HasAtHand({absl::string_view(key)}, 100);
+    ASSERT_EQ(fs.operations(), operations);
+    ASSERT_EQ(rows->Get(key)->value_or(Row()).value, std::string(100, 'b'));
+    ASSERT_EQ(fs.operations() == operations, has) << key;
+    at_hand += has ? 1 : 0;
+  }
+  EXPECT_GT(at_hand, 0);
+  EXPECT_LT(at_hand, 500);
+}
+
 }  // namespace
 }  // namespace jaco::kv
