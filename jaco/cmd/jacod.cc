@@ -1,5 +1,6 @@
 // The daemon.
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -78,6 +79,15 @@ int Check(Config config) {
   return 0;
 }
 
+// Most shells allow 1,024 open files, for programs that cannot cope with more.
+// Each client takes one.
+void AllowAllFiles() {
+  rlimit files = {};
+  if (getrlimit(RLIMIT_NOFILE, &files) != 0) return;
+  files.rlim_cur = files.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &files);
+}
+
 int Run(int argc, char** argv) {
   ConfigFlags flags;
   bool check = false;
@@ -122,6 +132,7 @@ int Run(int argc, char** argv) {
   if (status.ok()) status = server::PrepareCryptoLibrary();
   if (!status.ok()) return Fail(status);
   if (check) return Check(*std::move(config));
+  AllowAllFiles();
   status = RunDaemon(*std::move(config),
                      flags.dev ? DaemonMode::kDev : DaemonMode::kNormal,
                      [&flags] { return LoadConfig(flags, Environment); });

@@ -24,7 +24,7 @@ namespace jaco::net {
 class EtcdListener {
  public:
   // With one more the newest is closed. Kubernetes has dozens a server.
-  static constexpr size_t kConnectionsMax = 8192;
+  static constexpr size_t kConnectionsMax = 16'384;
 
   // `context` and `logger` are borrowed; all calls of `backend` are cancelled
   // before the listener is gone.

@@ -45,14 +45,16 @@ class GrpcCalls::Stream final : public Responder {
   const etcd::Method& method() const { return method_; }
   // Hold the call while you call it: its end takes this stream away.
   const std::shared_ptr<Call>& call() const { return call_; }
-  // Whether it was told to wait, and need not any more.
+  // Whether a stream that was told to wait need not any more.
   bool TakeRoom() {
-    return is_full_ && HasRoom() && std::exchange(is_full_, false);
+    is_full_ = false;
+    return HasRoom();
   }
 
   bool HasRoom() const override {
     const bool has_room = calls_->session_->UnreadBytes(id_) < kUnreadBytesMax;
-    if (!has_room) is_full_ = true;
+    if (!has_room && !std::exchange(is_full_, true))
+      calls_->full_.push_back(id_);
     return has_room;
   }
   void Send(const google::protobuf::Message& message) override {
@@ -131,8 +133,10 @@ void GrpcCalls::Receive(int32_t id, const std::string& message) {
 
 void GrpcCalls::OnDrained() {
   std::vector<std::shared_ptr<Call>> ready;
-  for (const auto& [id, stream] : streams_) {
-    if (stream->TakeRoom()) ready.push_back(stream->call());
+  for (const int32_t id : std::exchange(full_, {})) {
+    const auto stream = streams_.find(id);
+    if (stream == streams_.end() || !stream->second->TakeRoom()) continue;
+    ready.push_back(stream->second->call());
   }
   for (const std::shared_ptr<Call>& call : ready) call->Resume();
 }

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "jaco/net/sansio/grpc/grpc_session.h"
 #include "jaco/server/etcd/call.h"
@@ -59,6 +60,8 @@ class GrpcCalls {
   const std::string certificate_name_;
   const std::function<void()> on_answer_;
   std::map<int32_t, std::unique_ptr<Stream>> streams_;  // with an open call
+  std::vector<int32_t>
+      full_;  // streams that were told to wait; some have ended
 };
 
 }  // namespace jaco::server
