@@ -24,6 +24,9 @@
 namespace jaco::cmd {
 namespace {
 
+// docs/decisions/0025-linger.md says why it is so long.
+constexpr Duration kLinger = Milliseconds(5);
+
 // The key may be root's, or appear only while systemd starts us: it is read
 // once.
 absl::StatusOr<std::shared_ptr<const server::Keyring>> ReadSealKey(
@@ -133,6 +136,8 @@ absl::StatusOr<server::ServerOptions> ServerOptionsOf(const Config& config,
                server::IsAnyHost);
   options.seal_key = *std::move(seal_key);
   options.raft = config.raft;
+  options.raft.linger = std::min(kLinger, config.raft.heartbeat_interval / 4);
+  options.raft.asks_at_start = true;
   FitKeys(config.data_dir, &options.keys);
   return options;
 }

@@ -1,6 +1,7 @@
 #include "jaco/raft/log.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "jaco/base/check.h"
@@ -13,12 +14,14 @@ Log::Log(EntryId start, std::vector<EntryPtr> entries) : start_(start) {
 
 std::optional<Term> Log::TermAt(LogIndex index) const {
   if (index == start_.index) return start_.term;
-  if (index < start_.index || index > last().index) return std::nullopt;
-  return At(index)->id.term;
+  if (index < start_.index || index > start_.index + entries_.size()) {
+    return std::nullopt;
+  }
+  return entries_[index - start_.index - 1]->id.term;
 }
 
 const EntryPtr& Log::At(LogIndex index) const {
-  JACO_CHECK(index > start_.index && index <= last().index);
+  JACO_CHECK(index > start_.index && index <= start_.index + entries_.size());
   return entries_[index - start_.index - 1];
 }
 
@@ -34,12 +37,16 @@ void Log::TruncateFrom(LogIndex index) {
   entries_.resize(index - start_.index - 1);
 }
 
-void Log::CompactTo(LogIndex index) {
+void Log::CompactTo(LogIndex index, std::vector<EntryPtr>* dropped) {
   const std::optional<Term> term = TermAt(index);
   JACO_CHECK(term.has_value());
-  entries_.erase(
-      entries_.begin(),
-      entries_.begin() + static_cast<std::ptrdiff_t>(index - start_.index));
+  const auto end =
+      entries_.begin() + static_cast<std::ptrdiff_t>(index - start_.index);
+  if (dropped != nullptr) {
+    dropped->assign(std::make_move_iterator(entries_.begin()),
+                    std::make_move_iterator(end));
+  }
+  entries_.erase(entries_.begin(), end);
   start_ = {*term, index};
 }
 

@@ -35,8 +35,8 @@ class Log {
   // Forgets the entries at and after `index`, which is in (start, last].
   void TruncateFrom(LogIndex index);
   // Forgets the entries up to and including `index`, which is in [start, last]:
-  // the log then begins behind it.
-  void CompactTo(LogIndex index);
+  // the log then begins behind it. They go to `dropped`, if there is one.
+  void CompactTo(LogIndex index, std::vector<EntryPtr>* dropped = nullptr);
   // The log is empty and begins behind `start`.
   void Reset(EntryId start);
 

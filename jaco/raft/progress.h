@@ -78,6 +78,12 @@ struct Progress {
   bool silent = false;
   // The commit index that was last sent.
   LogIndex commit_sent;
+  // The round that was last sent.
+  uint64_t round_sent = 0;
+  // Numbers the last of its answers that came before a quorum had given it.
+  uint64_t quick_answer = 0;
+  // See Raft::Hurry.
+  Instant hurried_until;
 
   // The follower has everything up to `index`.
   void OnAcknowledged(LogIndex index);

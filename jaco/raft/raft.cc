@@ -42,6 +42,7 @@ Raft::Raft(const Options& options, RestoredState restored, Prng prng,
   JACO_CHECK(!repairing() || repair_above_ < hard_state_.term);
   EndRepair();
   ResetElectionDeadline(now);
+  if (options_.asks_at_start && !contact_.has_value()) StandSoon(now);
   // A server that is alone has nobody to wait for.
   if (configuration().voters == std::vector<NodeId>{id()} &&
       !configuration().IsJoint()) {
@@ -106,6 +107,7 @@ void Raft::OnDeadline(Instant now) {
     ExpireTransfer(now);
     ExpireReads(now);
     Heartbeat(now);
+    dirty_ |= now >= std::get<Leader>(state_).linger.deadline;
     return;
   }
   ExpireReads(now);
@@ -129,6 +131,8 @@ void Raft::Heartbeat(Instant now) {
   PreferHigherPriority(now);
   leader.heartbeat_deadline = now + options_.heartbeat_interval;
   leader.commit_at_heartbeat = commit_;
+  leader.linger.busy = false;
+  leader.linger.deadline = now;
   if (leader.transfer.has_value()) leader.transfer->tell_due = true;
   if (options_.lease_reads) StartBeat(now);
   for (Progress& peer : leader.peers) {
@@ -194,11 +198,13 @@ Ready Raft::TakeReady() {
   Ready ready;
   if (std::holds_alternative<Leader>(state_)) {
     StartReadRound();
-    SendAppends();
+    SendUrgentAppends();
     TellTransferTarget();
     AskForSnapshots(ready);
   }
-  ready.persist = durability_.TakeWrite(hard_state_, log_, now_);
+  if (!GathersEntries()) {
+    ready.persist = durability_.TakeWrite(hard_state_, log_, now_);
+  }
   TakeCommitted(ready);
   ready.messages = std::exchange(messages_, {});
   ready.reads = std::exchange(read_results_, {});
@@ -242,7 +248,7 @@ Instant Raft::NextDeadline() const {
     if (!leader->reads_waiting.empty()) {
       deadline = std::min(deadline, leader->reads_waiting.front().expiry);
     }
-    return deadline;
+    return std::min(deadline, leader->linger.deadline);
   }
   const bool waits =
       MayCampaign() || configuration().Contains(id()) || leader_ != kNoNode;

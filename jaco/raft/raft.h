@@ -88,6 +88,12 @@ struct Options {
   // Where others reach this server now, whatever the configuration says; empty:
   // there. Nobody need have heard of it.
   std::string address;
+  // A busy leader lets messages that nobody waits for gather for so long at
+  // most (raft_linger.cc); 0: all leave at once.
+  Duration linger;
+  // A server that starts asks for pre-votes within a heartbeat interval. That
+  // disturbs no leader, and a cluster that was down has one much sooner.
+  bool asks_at_start = false;
 };
 
 // What stable storage and the state machine say after a restart.
@@ -180,7 +186,8 @@ class Raft {
   // Forgets the entries up to `index`, which is applied: they are not needed to
   // restart from (see storage), and a follower that needs them gets a snapshot.
   // Goes no further than durable(); before the log's start it has no effect.
-  void CompactTo(LogIndex index);
+  // The entries go to `dropped`, if there is one: to free many takes a while.
+  void CompactTo(LogIndex index, std::vector<EntryPtr>* dropped = nullptr);
 
   // The configuration that holds as of `index`, in [log().start(), last()].
   const Configuration& ConfigurationAt(LogIndex index) const {
@@ -202,6 +209,10 @@ class Raft {
   bool CanInstallSnapshot(const EntryId& last) const;
   bool InstallSnapshot(Instant now, EntryId last, Configuration configuration);
 
+  // Clients of `peer` wait for what this leader commits: nothing lingers for it
+  // in the next heartbeat interval.
+  void Hurry(Instant now, NodeId peer);
+
   // False when TakeReady would return nothing to do and the same deadline.
   bool HasReady() const { return dirty_; }
   Ready TakeReady();
@@ -218,6 +229,8 @@ class Raft {
   // vote, while by ours we are a learner: perhaps nobody but us can win.
   bool is_needed() const { return is_needed_; }
   NodeId leader() const { return leader_; }
+  // A server that does not lead stands then, unless it hears of a leader.
+  Instant election_deadline() const { return election_deadline_; }
   LogIndex commit() const { return commit_; }
   LogIndex applied() const { return applied_; }
   EntryId last() const { return log_.last(); }
@@ -310,6 +323,15 @@ class Raft {
     Instant at;
     uint64_t transfers_over = 0;  // the highest in this term
   };
+  // A batch is the entries and the round of reads that leave together.
+  struct Linger {
+    LogIndex last;  // of the last batch
+    uint64_t round = 0;
+    Instant calm_at;  // a batch that comes sooner makes the leader busy
+    bool busy = false;
+    Instant deadline = Instant::Never();  // for what is kept back
+    uint64_t answers = 0;                 // numbers Progress::quick_answer
+  };
   struct Leader {
     // All members but this server, by id, and those that are leaving.
     std::vector<Progress> peers;
@@ -323,6 +345,7 @@ class Raft {
     uint64_t transfers_over = 0;  // those that were told and given up
     std::deque<Beat> beats;       // ascending; those that may still matter
     LogIndex commit_at_heartbeat;
+    Linger linger;
   };
 
   // Elections: raft_election.cc.
@@ -369,6 +392,16 @@ class Raft {
   void SendAppend(Progress& peer);
   bool MayStreamTo(const Progress& peer) const;
 
+  // Messages that wait for more: raft_linger.cc.
+  bool MayLinger() const;
+  bool GathersEntries() const;
+  bool BeginBatch();
+  void SendUrgentAppends();
+  bool IsUrgent(const Progress& peer) const;
+  void NoteQuickAnswer(Progress& peer, const AppendEntriesResponse& response);
+  template <typename Predicate>
+  bool IsQuorumWith(Predicate counts) const;
+
   // Membership and hand-over: raft_membership.cc.
   absl::Status CheckChange(const Configuration& target) const;
   bool MayCampaign() const;
@@ -382,6 +415,7 @@ class Raft {
   void OnCommitAdvanced(Instant now);
   void LeaveJoint(Instant now);
   void StepAside(Instant now);
+  void StandSoon(Instant now);
   bool StaysVoter(NodeId node) const;
   void TellTransferTarget();
   TimeoutNow TimeoutNowMessage() const;

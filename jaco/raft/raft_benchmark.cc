@@ -9,6 +9,7 @@
 #include "benchmark/benchmark.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
+#include "jaco/raft/codec.h"
 #include "jaco/raft/raft.h"
 
 namespace jaco::raft {
@@ -131,6 +132,20 @@ void ReadRoundAtLeader(benchmark::State& state) {
   state.SetLabel("two events");
 }
 BENCHMARK(ReadRoundAtLeader);
+
+void EncodeAndDecodeAppend(benchmark::State& state) {
+  AppendEntriesRequest append{.term = Term(1)};
+  for (int64_t i = 1; i <= state.range(0); ++i) {
+    append.entries.push_back(std::make_shared<const Entry>(Entry{
+        {Term(1), LogIndex(i)}, EntryKind::kCommand, std::string(256, 'x')}));
+  }
+  const Message message = std::move(append);
+  for (auto unused : state) {
+    benchmark::DoNotOptimize(DecodeMessage(EncodeMessage(message)).value());
+  }
+  state.SetItemsProcessed(state.iterations() * state.range(0));
+}
+BENCHMARK(EncodeAndDecodeAppend)->Arg(1)->Arg(64);
 
 }  // namespace
 }  // namespace jaco::raft

@@ -316,8 +316,12 @@ void Raft::OnPeerDown(Instant now, NodeId node) {
   now_ = now;
   contact_.reset();
   BecomeFollower(now, hard_state_.term, kNoNode);
+  StandSoon(now);
+}
+
+void Raft::StandSoon(Instant now) {
   quick_campaigns_ = kQuickCampaigns;
-  // Others may be told at the same moment: a little apart, one of them wins.
+  // Others may do so at the same moment: a little apart, one of them wins.
   const Duration most = options_.heartbeat_interval;
   election_deadline_ =
       std::min(election_deadline_,

@@ -103,6 +103,7 @@ void Raft::Handle(Instant now, NodeId from, const ReadIndexRequest& request) {
     Send(from, ReadIndexResponse{.term = hard_state_.term, .id = request.id});
     return;
   }
+  Hurry(now, from);
   const Read read{from, request.id,
                   now + options_.election_timeout * kReadTimeouts};
   if (AnswerByLease(now, read)) return;

@@ -176,6 +176,7 @@ void Raft::Handle(Instant now, NodeId from,
     return;  // no such thing was ever sent
   }
   peer->last_contact = now;
+  NoteQuickAnswer(*peer, response);
   peer->acknowledged_round = std::max(peer->acknowledged_round, response.round);
   peer->priority = response.priority;
   NotePromise(*peer, response);
@@ -302,7 +303,7 @@ void Raft::SendAppend(Progress& peer) {
   peer.commit_sent = commit_;
   auto& leader = std::get<Leader>(state_);
   if (TellsOfDeparture(peer)) peer.told_round = ++leader.round;
-  request.round = leader.round;
+  request.round = peer.round_sent = leader.round;
   request.session = peer.session;
   request.transfers_over = leader.transfers_over;
   if (MayNotKnowUs(peer)) request.address = OwnAddress();

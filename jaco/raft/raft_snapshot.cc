@@ -9,12 +9,12 @@
 
 namespace jaco::raft {
 
-void Raft::CompactTo(LogIndex index) {
+void Raft::CompactTo(LogIndex index, std::vector<EntryPtr>* dropped) {
   JACO_CHECK(index <= applied_);
   // After a snapshot the log may have to catch up with the state machine.
   index = std::min(index, durability_.index());
   if (index <= log_.start().index) return;
-  log_.CompactTo(index);
+  log_.CompactTo(index, dropped);
   configurations_.CompactTo(index);
 }
 

@@ -101,6 +101,14 @@ TEST_F(RaftTest, ProposeNamesTheEntry) {
   EXPECT_THAT(last_.committed, IsEmpty());
 }
 
+TEST_F(RaftTest, AServerMayAskSoonAfterItsStart) {
+  Start({.voters = Nodes({1, 2, 3})}, Options{.asks_at_start = true});
+  EXPECT_LE(server_->deadline() - server_->now(), Options().heartbeat_interval);
+  Timeout();
+  EXPECT_EQ(raft().role(), Role::kPreCandidate);
+  EXPECT_EQ(raft().term(), Term());
+}
+
 TEST_F(RaftTest, FollowersRefuseProposals) {
   Start({.voters = Nodes({1, 2, 3})});
   EXPECT_EQ(CodeOf(Propose("x").status()), ErrorCode::kNoLeader);

@@ -19,6 +19,8 @@ inline void SetDrawnLimits(const SwarmOptions& options, raft::Options& raft,
   raft.reads_max = options.reads_max;
   raft.read_rounds_max = options.read_rounds;
   raft.committed_entries_max = options.committed_entries;
+  raft.linger = options.linger;
+  raft.asks_at_start = options.asks_at_start;
   replica.write_bytes = options.write_bytes;
   replica.forwards = options.forwards;
   replica.propose_timeout = options.propose_timeout;

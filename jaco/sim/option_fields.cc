@@ -168,6 +168,12 @@ constexpr OptionField kFields[] = {
         "propose_timeout_us", 1000, kDayUs, 10'000'000,
         [](Options& o) -> auto& { return o.propose_timeout; }),
     Field(
+        "linger_us", 0, 1'000'000, 0,
+        [](Options& o) -> auto& { return o.linger; }),
+    Field(
+        "asks_at_start", 0, 1, 0,
+        [](Options& o) -> auto& { return o.asks_at_start; }),
+    Field(
         "voter_policy", 0, 1, 0,
         [](Options& o) -> auto& { return o.voter_policy; }),
     Field(

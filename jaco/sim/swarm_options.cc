@@ -25,6 +25,7 @@ constexpr uint64_t kLaterFaults = 3;
 constexpr uint64_t kFiles = 4;
 constexpr uint64_t kLimits = 5;
 constexpr uint64_t kWishes = 6;
+constexpr uint64_t kPace = 7;
 // The first golden seeds have no keys by this one.
 constexpr uint64_t kHasKeys = 33;
 
@@ -124,6 +125,15 @@ void DrawLimits(uint64_t seed, SwarmOptions& options) {
   if (prng.Chance(1, 3)) {
     options.propose_timeout = DrawScaled(prng, Milliseconds(500), 3);
   }
+}
+
+// Simulated clients are slow: a leader is busy with them only if it lingers for
+// longer than in production.
+void DrawPace(uint64_t seed, SwarmOptions& options) {
+  Prng prng = MakeStream(seed, Stream::kSwarm, kPace);
+  options.asks_at_start = prng.Chance(1, 2);
+  if (prng.Chance(1, 4)) return;
+  options.linger = options.heartbeat_interval / (int64_t{1} << prng.Below(4));
 }
 
 // Choices that are allowed and rare, and failures that follow each other.
@@ -229,6 +239,7 @@ SwarmOptions DrawWorld(uint64_t seed) {
   DrawMoves(seed, options);
   DrawFiles(seed, options);
   DrawLimits(seed, options);
+  DrawPace(seed, options);
   DrawKeys(seed, options);
   if (options.snapshot_entries < 1024 && prng.Chance(1, 2)) {
     options.snapshot_log_bytes = uint64_t{256} << prng.Below(6);

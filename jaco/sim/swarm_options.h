@@ -137,6 +137,8 @@ struct SwarmOptions {
   uint64_t write_bytes = uint64_t{4} << 20;
   uint64_t forwards = 4096;
   Duration propose_timeout = Seconds(10);
+  Duration linger;
+  bool asks_at_start = false;
 
   // The servers choose their voters themselves; kReconfigure adds and removes
   // members. Otherwise it chooses the voters too.

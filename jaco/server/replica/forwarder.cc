@@ -188,6 +188,7 @@ void Forwarder::Handle(raft::NodeId from, ForwardRequest request) {
     return;
   }
   if (!IsNew(from, request)) return;
+  if (!request.call && hooks_.writes != nullptr) hooks_.writes(from);
   auto& carry_out = request.call ? hooks_.serve : hooks_.propose;
   carry_out(std::move(request.command),
             [this, from, response = std::move(response)](

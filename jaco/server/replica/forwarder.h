@@ -64,6 +64,8 @@ class Forwarder {
     absl::AnyInvocable<bool(raft::NodeId)> is_member;
     // The first says where a member is, perhaps itself.
     absl::AnyInvocable<void(raft::NodeId, ForwardAddress)> learn;
+    // A client of that server writes; may be null.
+    absl::AnyInvocable<void(raft::NodeId)> writes;
   };
 
   Forwarder(const env::Environment& environment, uint64_t incarnation,

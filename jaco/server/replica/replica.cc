@@ -364,32 +364,33 @@ bool Replica::MayGoOn() {
 // ---- Requests of other servers.
 
 Forwarder::Hooks Replica::ForwarderHooks() {
-  return {.send =
-              [this](raft::NodeId to, env::FramePtr frame) {
-                const env::PeerAddress* address = AddressOf(to);
-                if (address != nullptr) env_.network->Send(*address, frame);
-              },
-          .leadership =
-              [this] {
-                return raft_.role() == raft::Role::kLeader ? raft_.term()
-                                                           : kNoLeadership;
-              },
-          .propose =
-              [this](std::string command, ProposeDone done) {
-                ProposeHere(std::move(command), std::move(done));
-              },
-          .serve =
-              [this](std::string call, ProposeDone done) {
-                serve_(std::move(call), std::move(done));
-              },
-          .is_member =
-              [this](raft::NodeId node) {
-                return raft_.configuration().Contains(node);
-              },
-          .learn =
-              [this](raft::NodeId from, const ForwardAddress& said) {
-                LearnAddress(from, said);
-              }};
+  return {
+      .send =
+          [this](raft::NodeId to, env::FramePtr frame) {
+            const env::PeerAddress* address = AddressOf(to);
+            if (address != nullptr) env_.network->Send(*address, frame);
+          },
+      .leadership =
+          [this] {
+            return raft_.role() == raft::Role::kLeader ? raft_.term()
+                                                       : kNoLeadership;
+          },
+      .propose =
+          [this](std::string command, ProposeDone done) {
+            ProposeHere(std::move(command), std::move(done));
+          },
+      .serve =
+          [this](std::string call, ProposeDone done) {
+            serve_(std::move(call), std::move(done));
+          },
+      .is_member =
+          [this](raft::NodeId node) {
+            return raft_.configuration().Contains(node);
+          },
+      .learn = [this](raft::NodeId from,
+                      const ForwardAddress& said) { LearnAddress(from, said); },
+      .writes =
+          [this](raft::NodeId from) { raft_.Hurry(env_.clock->Now(), from); }};
 }
 
 // The leader may have moved, too: then neither of the two knows the other's.

@@ -38,6 +38,18 @@ absl::Status ReadNewest(env::FileSystem& fs,
   return status;
 }
 
+// Many entries would hold the loop up for milliseconds.
+void Free(env::Disk& disk, std::vector<raft::EntryPtr> entries) {
+  constexpr size_t kFewMax = 10'000;
+  if (entries.size() <= kFewMax) return;
+  disk.Submit(
+      env::Lane::kSnapshot,
+      [entries = std::move(entries)](env::FileSystem&) {
+        return absl::OkStatus();
+      },
+      [](const absl::Status&) {});
+}
+
 }  // namespace
 
 Snapshots::Snapshots(const env::Environment& environment,
@@ -195,7 +207,9 @@ void Snapshots::Compact(uint64_t trailing) {
       wanted > before.index ? std::min(wanted, hooks_.release(wanted)) : wanted;
   held_back_.reset();
   if (target < wanted) held_back_ = trailing;
-  raft_->CompactTo(target);
+  std::vector<raft::EntryPtr> dropped;
+  raft_->CompactTo(target, &dropped);
+  Free(*env_.disk, std::move(dropped));
   const raft::EntryId start = raft_->log().start();
   // The start of an installed snapshot comes with it.
   const bool again = uncompacted_ && start.index <= raft_->durable();

@@ -97,6 +97,8 @@ void StateMirror::Submit() {
   // A snapshot that was installed may be ahead of the log.
   if (stored_ == applied || applied > hooks_.durable()) return;
   const bool flush = applied - flushed_ >= options_.flush_entries;
+  // Commands of the key store change no row, and their index can wait.
+  if (edits_.empty() && !flush) return;
   if (flush) flushed_ = applied;
   busy_ = true;
   stored_ = applied;
