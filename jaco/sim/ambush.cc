@@ -84,6 +84,13 @@ std::vector<Fault> MeetHandOver(Fault meets, NodeNumber leader,
   return {link, meets};
 }
 
+// The snapshot may arrive before the news that it is committed.
+Fault MeetSnapshotDue(Fault meets, NodeNumber leader) {
+  meets.kind = FaultKind::kNeedlessSnapshot;
+  meets.peer = std::exchange(meets.node, leader);
+  return meets;
+}
+
 // The leader alone has them, and perhaps for long.
 Fault MeetNewMembers(Fault meets, Duration propose_timeout, Prng& prng) {
   switch (prng.Below(4)) {
@@ -118,6 +125,7 @@ void Ambush::Lay(const Fault& fault) {
   Prng prng(fault.draw);
   LayFor(DrawOccasion(prng), fault);
   if (prng.Chance(1, 4)) LayFor(Occasion::kHandOver, fault);
+  if (prng.Chance(1, 2)) LayFor(Occasion::kSnapshotDue, fault);
 }
 
 void Ambush::LayFor(Occasion occasion, const Fault& fault) {
@@ -169,6 +177,8 @@ std::vector<Fault> Ambush::FaultsAt(Occasion occasion, NodeNumber at,
     }
     case Occasion::kHandOver:
       return MeetHandOver(meets, at, world_.options().election_timeout, prng);
+    case Occasion::kSnapshotDue:
+      return {MeetSnapshotDue(meets, at)};
     case Occasion::kNewMembers:
       break;
   }

@@ -101,6 +101,9 @@ class SimFileSystem final : public env::FileSystem {
   bool HasFile(absl::string_view path) const {
     return FindFile(path) != nullptr;
   }
+  // Names in `directory` that a power loss may take away, or give to what had
+  // them before.
+  std::vector<std::string> UnsyncedNames(absl::string_view directory) const;
   void OverwriteByte(absl::string_view path, uint64_t offset, uint8_t value);
   void FlipBit(absl::string_view path, uint64_t offset, int bit);
 

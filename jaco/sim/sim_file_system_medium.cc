@@ -21,6 +21,17 @@ uint64_t SimFileSystem::CountFiles() const {
   return count;
 }
 
+std::vector<std::string> SimFileSystem::UnsyncedNames(
+    absl::string_view directory) const {
+  std::vector<std::string> names;
+  const auto node = FindDirectory(directory);
+  if (node == nullptr) return names;
+  for (const NameChange& change : node->unsynced) {
+    if (node->names.contains(change.name)) names.push_back(change.name);
+  }
+  return names;
+}
+
 void SimFileSystem::OverwriteByte(absl::string_view path, uint64_t offset,
                                   uint8_t value) {
   const auto node = FindFile(path);

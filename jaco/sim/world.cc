@@ -6,8 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/raft/codec.h"
-#include "jaco/raft/describe.h"
-#include "jaco/server/keys/raft_keys.h"
 #include "jaco/sim/frame_text.h"
 #include "jaco/sim/sim_clock.h"
 #include "jaco/sim/stream.h"
@@ -32,23 +30,6 @@ server::Founding MakeFounding(int servers) {
     founding.members.push_back(MemberOf(static_cast<NodeNumber>(i)));
   }
   return founding;
-}
-
-bool Same(const raft::Observation& a, const raft::Observation& b) {
-  return a.hard_state == b.hard_state &&
-         a.durable_hard_state == b.durable_hard_state && a.role == b.role &&
-         a.leader == b.leader && a.repairing == b.repairing &&
-         a.commit == b.commit && a.applied == b.applied &&
-         a.durable == b.durable && a.last == b.last;
-}
-
-// Whether the server has durably what its log no longer says of keys. After a
-// repair of the log they may still be on their way.
-bool HasKeys(server::Server& server) {
-  const raft::LogIndex since = server.state().keys_since();
-  const raft::LogIndex start = server.raft()->log().start().index;
-  return since.value() == 0 || since > start ||
-         server.keys().durable() >= start;
 }
 
 }  // namespace
@@ -139,95 +120,6 @@ void World::OnUnreadable(SimNode& node) {
   RestartAfter(node.number(), still ? rescue.down_for : kRestartDelay);
 }
 
-void World::Observe(SimNode& node) {
-  const raft::Raft* raft = node.server()->raft();
-  if (raft == nullptr) return;
-  const bool anew = options_.walk && Recognize(node, raft->id());
-  std::optional<raft::Observation>& seen = node.last_seen();
-  if (anew) seen.reset();
-  const raft::Observation now = raft::Observe(*raft);
-  const absl::Status invariants =
-      raft::CheckInvariants(seen.has_value() ? *seen : now, now);
-  if (!invariants.ok()) {
-    findings_.Report("core_invariants", std::string(invariants.message()));
-  }
-  if (options_.lease_reads && now.role == raft::Role::kLeader) {
-    CheckLeases(node.number(), now.hard_state.term);
-    CheckPromisesTo(node);
-  }
-  if (seen.has_value() && Same(*seen, now)) return;
-  if (seen.has_value() && now.installed > seen->installed) ++installs_;
-  if (seen.has_value() && now.role == raft::Role::kLeader &&
-      now.configuration_index > seen->configuration_index) {
-    Tell(Occasion::kNewMembers, node.number(), node.number());
-  }
-  const fsm::ClusterState& state = node.server()->state();
-  const NodeNumber number = node.number();
-  if (seen.has_value() && seen->repairing && !now.repairing) ++repairs_;
-  if (!seen.has_value() && now.repairing) {
-    Tell(Occasion::kRepair, number, number);
-  }
-  if (damaged_[number] && !now.repairing && !node.HasUnreadable() &&
-      HasKeys(*node.server())) {
-    damaged_[number] = false;
-  }
-  checkers_.Check({.node = number,
-                   .fresh = !seen.has_value(),
-                   .damaged = std::exchange(damage_unseen_[number], false),
-                   .anew = anew,
-                   .at = now,
-                   .log = &raft->log(),
-                   .configuration = &raft->configuration(),
-                   .machine_applied = state.applied(),
-                   .digest = state.digest()},
-                  findings_);
-  if (options_.walk) CheckJoins(node);
-  seen = now;
-  trace_.State(
-      node.number(),
-      {.role = raft::RoleName(now.role),
-       .term = now.hard_state.term.value(),
-       .last = now.last.index.value(),
-       .durable = now.durable.value(),
-       .commit = now.commit.index.value(),
-       .applied = now.applied.value(),
-       .changing = raft->configuration().IsJoint(),
-       .members =
-           trace_.watched() ? DescribeMembers(raft->configuration()) : ""});
-}
-
-// By their numbers: the ids of a walk say nothing.
-std::string World::DescribeMembers(raft::Configuration members) const {
-  for (auto* list : {&members.voters, &members.outgoing, &members.learners}) {
-    for (raft::NodeId& id : *list) {
-      const NodeNumber number = NumberOf(id);
-      if (number != kWorld) id = raft::NodeId(number);
-    }
-    std::sort(list->begin(), list->end());
-  }
-  return raft::Describe(members);
-}
-
-void World::CheckJoins(SimNode& node) {
-  joins_.Check(checkers_.state().machine().nodes(), findings_);
-  const raft::Raft& raft = *node.server()->raft();
-  raft::LogIndex& seen = members_of_[node.number()];
-  if (seen == raft.configuration_index()) return;
-  seen = raft.configuration_index();
-  joins_.CheckMembers(raft.configuration(), findings_);
-}
-
-// Whether the node has joined again. Nothing that its former self sent may be
-// taken for its own.
-bool World::Recognize(SimNode& node, raft::NodeId id) {
-  if (node.id() == id) return false;
-  const bool anew = node.id() != raft::kNoNode;
-  node.SetId(id);
-  numbers_[id] = node.number();
-  if (anew) fabric_.Replace(node.number());
-  return anew;
-}
-
 raft::NodeId World::IdOf(NodeNumber number) {
   if (number == kWorld || number > servers()) return raft::kNoNode;
   if (!options_.walk) return raft::NodeId(number);
@@ -259,7 +151,6 @@ void World::OnAsked(NodeNumber from, const std::string& join_token,
   joins_.OnAsked(from, join_token, node_id);
 }
 
-// While one node holds a lease, be it paused, none leads in a later term.
 NodeNumber World::Leader() {
   NodeNumber leader = kWorld;
   raft::Term highest;

@@ -16,6 +16,7 @@
 #include "jaco/sim/checkers/cluster_checkers.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/checkers/join_history.h"
+#include "jaco/sim/checkers/random_timeouts.h"
 #include "jaco/sim/event_queue.h"
 #include "jaco/sim/sim_join_peer.h"
 #include "jaco/sim/sim_network.h"
@@ -32,8 +33,11 @@ enum class Occasion {
   kNewMembers,   // a leader's log has new members; the peer is that leader
   kRepair,       // a server started whose log was damaged; the peer is itself
   kHandOver,     // a leader tells a voter to take over
+  // The peer has entries behind its leader's next snapshot, and does not know
+  // that this is committed.
+  kSnapshotDue,
 };
-inline constexpr size_t kOccasions = 5;
+inline constexpr size_t kOccasions = 6;
 
 class World : SimJoinPeer::Place {
  public:
@@ -147,7 +151,10 @@ class World : SimJoinPeer::Place {
   void OnUnreadable(SimNode& node);
   bool MayDamage(NodeNumber number) const;
   void Restart(NodeNumber number);
+  // world_observation.cc.
   void Observe(SimNode& node);
+  void TellOccasions(SimNode& node, const raft::Observation& now);
+  void Check(SimNode& node, const NodeView& view);
   void Tell(Occasion occasion, NodeNumber at, NodeNumber peer) {
     if (occasion_observer_ != nullptr) occasion_observer_(occasion, at, peer);
   }
@@ -192,6 +199,7 @@ class World : SimJoinPeer::Place {
   PerNode<Relapse> relapses_ = {};
   ClusterCheckers checkers_;
   JoinHistory joins_;
+  RandomTimeouts timeouts_;
   PerNode<raft::LogIndex> members_of_ = {};     // the last that were looked at
   std::map<raft::NodeId, NodeNumber> numbers_;  // of servers that join
   // Until when, by the world's time, one node may not vote for others than the

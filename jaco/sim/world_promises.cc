@@ -114,6 +114,7 @@ void World::CheckPromisesTo(const SimNode& leader) {
   }
 }
 
+// While one node holds a lease, be it paused, none leads in a later term.
 void World::CheckLeases(NodeNumber leader, raft::Term term) {
   const NodeNumber seen = Leader();
   if (seen != kWorld && node(seen).last_seen()->hard_state.term > term) {

@@ -10,6 +10,8 @@
 
 #include "jaco/raft/codec.h"
 #include "jaco/sim/checkers/fake_node.h"
+#include "jaco/sim/checkers/random_timeouts.h"
+#include "jaco/sim/checkers/sole_heir.h"
 
 namespace jaco::sim {
 namespace {
@@ -365,6 +367,33 @@ TEST_F(CheckersTest, VotersMayNotJumpAtTheStartOfALogEither) {
   node.view.at.configuration_index = LogIndex(1);
   checker.Check(node.view, findings_);
   EXPECT_EQ(Found(), "configuration_rules");
+}
+
+TEST(RandomTimeoutsTest, ManyStartsDoNotDrawAlike) {
+  RandomTimeouts checker;
+  Findings findings;
+  for (int i = 0; i < 10; ++i) {
+    checker.OnStart(Duration(), findings);
+    checker.OnStart(Nanoseconds(1000 + i / 2), findings);
+  }
+  EXPECT_FALSE(findings.first().has_value());
+  checker.OnStart(Nanoseconds(1000), findings);
+  checker.OnStart(Nanoseconds(1000), findings);
+  EXPECT_TRUE(findings.first().has_value());
+}
+
+TEST(SoleHeirTest, HasHeardThatTheVoterLeaves) {
+  FakeNode leader(1, {1, 1, 1});
+  leader.configuration.voters = {raft::NodeId(2)};
+  leader.configuration.outgoing = {raft::NodeId(1)};
+  leader.peers.resize(1);
+  leader.peers[0].id = raft::NodeId(2);
+  leader.peers[0].match = raft::LogIndex(1);
+  Findings findings;
+  CheckSoleHeir(leader.view, raft::LogIndex(1), findings);
+  EXPECT_FALSE(findings.first().has_value());
+  CheckSoleHeir(leader.view, raft::LogIndex(2), findings);
+  EXPECT_TRUE(findings.first().has_value());
 }
 
 }  // namespace
