@@ -1,13 +1,9 @@
 #include "tools/bench/etcd/calls.h"
 
-#include <sys/socket.h>
-#include <unistd.h>
-
-#include <cerrno>
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "tools/bench/etcd/connect.h"
 
 namespace jaco::bench {
 namespace {
@@ -25,6 +21,8 @@ enum FrameType : uint8_t {
 constexpr uint8_t kEndStream = 1;
 constexpr uint8_t kAck = 1;
 constexpr uint8_t kEndHeaders = 4;
+constexpr uint32_t kInitialWindowSize = 4;
+constexpr int64_t kFrameBytesMax = 16'384;
 constexpr size_t kFrameHead = 9;
 constexpr uint32_t kRoomGiven = 1u << 30;  // for all answers together
 
@@ -51,20 +49,14 @@ std::string Literal(absl::string_view text) {
 
 }  // namespace
 
-Calls::Calls(uint16_t port)
-    : socket_(Connect(port)),
-      alive_(socket_ >= 0),
+Calls::Calls(uint16_t port, bool tls)
+    : link_(port, tls),
       authority_(absl::StrCat("127.0.0.1:", port)),
-      out_("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
-      calls_(kOpenMax) {
+      out_("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n") {
   // SETTINGS_INITIAL_WINDOW_SIZE: a call has room for any answer.
   AppendFrame(kSettings, 0, 0,
               absl::StrCat(std::string("\0\x04", 2), BigEndian(kRoomGiven)));
   AppendFrame(kWindowUpdate, 0, 0, BigEndian(kRoomGiven));
-}
-
-Calls::~Calls() {
-  if (socket_ >= 0) close(socket_);
 }
 
 void Calls::AppendFrame(uint8_t type, uint8_t flags, uint32_t stream,
@@ -90,48 +82,53 @@ void Calls::AppendHeaders(absl::string_view path, uint32_t stream) {
   AppendFrame(kHeaders, kEndHeaders, stream, block);
 }
 
-bool Calls::Begin(absl::string_view path, absl::string_view message,
+size_t Calls::AppendData(uint32_t stream, absl::string_view bytes) {
+  const auto call = calls_.find(stream);
+  if (call == calls_.end()) return bytes.size();
+  size_t sent = 0;
+  while (true) {
+    const auto left = static_cast<int64_t>(bytes.size() - sent);
+    const int64_t size =
+        std::min({left, kFrameBytesMax, room_, call_room_ + call->second.room});
+    if (size <= 0) return sent;
+    AppendFrame(kData, size == left ? kEndStream : 0, stream,
+                bytes.substr(sent, size));
+    room_ -= size;
+    call->second.room -= size;
+    sent += size;
+  }
+}
+
+void Calls::Begin(absl::string_view path, absl::string_view message,
                   uint64_t tag) {
-  constexpr size_t kMessageHead = 5;
-  const auto size = static_cast<int64_t>(kMessageHead + message.size());
-  Call& call = CallOf(next_stream_);
-  if (room_ < size || call.open) return false;
-  room_ -= size;
-  call = {.tag = tag, .open = true};
-  ++open_;
-  AppendHeaders(path, next_stream_);
-  AppendFrame(
-      kData, kEndStream, next_stream_,
+  const uint32_t stream = std::exchange(next_stream_, next_stream_ + 2);
+  calls_[stream].tag = tag;
+  AppendHeaders(path, stream);
+  std::string bytes =
       absl::StrCat(std::string(1, '\0'),
-                   BigEndian(static_cast<uint32_t>(message.size())), message));
-  next_stream_ += 2;
-  return true;
+                   BigEndian(static_cast<uint32_t>(message.size())), message);
+  const size_t sent = unsent_.empty() ? AppendData(stream, bytes) : 0;
+  if (sent < bytes.size()) unsent_.push_back({stream, std::move(bytes), sent});
 }
 
 void Calls::Send() {
-  while (alive_ && has_more()) {
-    const ssize_t size =
-        send(socket_, out_.data() + sent_, out_.size() - sent_, MSG_NOSIGNAL);
-    if (size > 0) {
-      sent_ += static_cast<size_t>(size);
-    } else if (errno == EAGAIN) {
-      return;
-    } else if (errno != EINTR) {
-      alive_ = false;
-    }
+  for (auto it = unsent_.begin(); it != unsent_.end() && room_ > 0;) {
+    it->sent +=
+        AppendData(it->stream, absl::string_view(it->bytes).substr(it->sent));
+    it = it->sent == it->bytes.size() ? unsent_.erase(it) : std::next(it);
+  }
+  while (sent_ < out_.size()) {
+    const size_t size = link_.Write(absl::string_view(out_).substr(sent_));
+    is_full_ = size == 0;
+    if (is_full_) return;
+    sent_ += size;
   }
   out_.clear();
   sent_ = 0;
 }
 
 void Calls::Receive(std::vector<End>* ends) {
-  static char bytes[1 << 18];
-  const ssize_t size = read(socket_, bytes, sizeof(bytes));
-  if (size <= 0) {
-    alive_ = size < 0 && (errno == EAGAIN || errno == EINTR);
-    return;
-  }
-  in_.append(bytes, static_cast<size_t>(size));
+  absl::StrAppend(&in_, link_.Read());
   absl::string_view left = in_;
   while (left.size() >= kFrameHead) {
     const size_t length = ReadBigEndian(left, 3);
@@ -154,10 +151,10 @@ void Calls::Handle(const Frame& frame, std::vector<End>* ends) {
       if ((frame.flags & kEndStream) != 0) EndCall(frame.stream, ends);
       return;
     case kReset:
-      CallOf(frame.stream).answered = false;
+      if (calls_.contains(frame.stream)) calls_[frame.stream].answered = false;
       return EndCall(frame.stream, ends);
     case kSettings:
-      if ((frame.flags & kAck) == 0) AppendFrame(kSettings, kAck, 0, "");
+      if ((frame.flags & kAck) == 0) OnSettings(frame.payload);
       return;
     case kPing:
       if ((frame.flags & kAck) == 0) {
@@ -165,10 +162,11 @@ void Calls::Handle(const Frame& frame, std::vector<End>* ends) {
       }
       return;
     case kGoAway:
-      alive_ = false;
-      return;
+      return link_.End();
     case kWindowUpdate:
-      // The room of one call does not matter: each has one small message.
+      if (calls_.contains(frame.stream)) {
+        calls_[frame.stream].room += ReadBigEndian(frame.payload, 4);
+      }
       if (frame.stream == 0) room_ += ReadBigEndian(frame.payload, 4);
       return;
     default:
@@ -176,8 +174,19 @@ void Calls::Handle(const Frame& frame, std::vector<End>* ends) {
   }
 }
 
+void Calls::OnSettings(absl::string_view settings) {
+  constexpr size_t kSettingBytes = 6;
+  for (; settings.size() >= kSettingBytes;
+       settings.remove_prefix(kSettingBytes)) {
+    if (ReadBigEndian(settings, 2) != kInitialWindowSize) continue;
+    call_room_ = ReadBigEndian(settings.substr(2), 4);
+  }
+  AppendFrame(kSettings, kAck, 0, "");
+}
+
 void Calls::OnData(const Frame& frame, std::vector<End>* ends) {
-  if (!frame.payload.empty()) CallOf(frame.stream).answered = true;
+  const auto call = calls_.find(frame.stream);
+  if (call != calls_.end()) call->second.answered |= !frame.payload.empty();
   received_ += frame.payload.size();
   if (received_ > kRoomGiven / 2) {
     AppendFrame(kWindowUpdate, 0, 0,
@@ -187,10 +196,8 @@ void Calls::OnData(const Frame& frame, std::vector<End>* ends) {
 }
 
 void Calls::EndCall(uint32_t stream, std::vector<End>* ends) {
-  Call& call = CallOf(stream);
-  if (!std::exchange(call.open, false)) return;
-  --open_;
-  ends->push_back({call.tag, call.answered});
+  const auto call = calls_.extract(stream);
+  if (call) ends->push_back({call.mapped().tag, call.mapped().answered});
 }
 
 }  // namespace jaco::bench

@@ -1,5 +1,6 @@
 """Clusters that answer etcd's clients, on this host, and what they use."""
 
+import ctypes
 import dataclasses
 import json
 import os
@@ -11,6 +12,7 @@ import time
 import typing
 
 LIMIT_SECONDS = 60
+FIRST_PORT = 24_000
 # A server may need more ports than it is told.
 PORTS_EACH = 4
 
@@ -26,28 +28,47 @@ class System:
   program: str
 
 
+@dataclasses.dataclass(frozen=True)
+class Setup:
+  """How the servers of a cluster are started."""
+  servers: int = 3
+  disk_delay_us: int = 0
+  tls: bool = False
+
+  def url(self, number: int, of_peers: bool = False) -> str:
+    """Where server `number`, from 1 on, listens."""
+    return '%s://127.0.0.1:%d' % ('https' if self.tls else 'http',
+                                  FIRST_PORT + PORTS_EACH * number + of_peers)
+
+
 class Member:
   """One server: its process, ports and directory."""
 
   def __init__(self, system: System, number: int, directory: pathlib.Path,
-               port: int, cluster: str, disk_delay_us: int) -> None:
+               setup: Setup) -> None:
     self.name = 'n%d' % number
-    self.port = port
+    self.url = setup.url(number)
+    self.port = int(self.url.rsplit(':', 1)[1])
     self.directory = directory / self.name
+    peers = ','.join('n%d=%s' % (i, setup.url(i, of_peers=True))
+                     for i in sorted({*range(1, setup.servers + 1), number}))
+    peer_url = setup.url(number, of_peers=True)
     self._command = [
         system.program, '--name', self.name, '--data-dir', str(self.directory),
-        '--listen-client-urls', 'http://127.0.0.1:%d' % port,
-        '--advertise-client-urls', 'http://127.0.0.1:%d' % port,
-        '--listen-peer-urls', 'http://127.0.0.1:%d' % (port + 1),
-        '--initial-advertise-peer-urls', 'http://127.0.0.1:%d' % (port + 1),
-        '--initial-cluster', cluster, '--initial-cluster-state', 'new',
-        '--quota-backend-bytes', str(8 << 30)]
-    self._delayed = disk_delay_us > 0
+        '--listen-client-urls', self.url, '--advertise-client-urls', self.url,
+        '--listen-peer-urls', peer_url,
+        '--initial-advertise-peer-urls', peer_url, '--initial-cluster', peers,
+        '--initial-cluster-state',
+        'new' if number <= setup.servers else 'existing',
+        '--quota-backend-bytes', str(32 << 30)]
+    if setup.tls:
+      self._command += ['--auto-tls', '--peer-auto-tls']
+    self._delayed = setup.disk_delay_us > 0
     if self._delayed:
       self._command = [
           'strace', '-f', '--seccomp-bpf', '-qq', '-o', '/dev/null',
           '-e', 'trace=fdatasync,fsync',
-          '-e', 'inject=fdatasync,fsync:delay_exit=%d' % disk_delay_us,
+          '-e', 'inject=fdatasync,fsync:delay_exit=%d' % setup.disk_delay_us,
       ] + self._command
     self._process: typing.Optional[subprocess.Popen[bytes]] = None
 
@@ -57,6 +78,15 @@ class Member:
     with open('%s.log' % self.directory, 'ab') as log:
       self._process = subprocess.Popen(
           self._command, stdout=log, stderr=log, cwd=self.directory.parent)
+
+  def add_setting(self, line: str) -> None:
+    """From its next start on a jacod has this line in its settings, for which
+    etcd has no flag."""
+    settings = self.directory / 'jacod.yaml'
+    with open(settings, 'a', encoding='utf-8') as file:
+      file.write(line + '\n')
+    self._command = [str(pathlib.Path(self._command[0]).with_name('jacod')),
+                     '--config', str(settings)]
 
   @property
   def running(self) -> bool:
@@ -91,10 +121,9 @@ class Member:
 
   def cpu_seconds(self) -> float:
     """Of all its threads, so far."""
-    text = pathlib.Path('/proc/%d/stat' % self.pid()).read_text(
-        encoding='ascii')
-    fields = text.rsplit(')', 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf('SC_CLK_TCK')
+    clock = ctypes.c_int()
+    ctypes.CDLL(None).clock_getcpuclockid(self.pid(), ctypes.byref(clock))
+    return time.clock_gettime(clock.value)
 
   def resident_mb(self) -> float:
     """Memory that it has now."""
@@ -113,17 +142,13 @@ class Cluster:
   """Servers of one system; those that this starts are ended with it."""
 
   def __init__(self, system: System, directory: pathlib.Path, load: str,
-               servers: int = 3, port: int = 24_000,
-               disk_delay_us: int = 0) -> None:
+               setup: Setup = Setup()) -> None:
     self.system = system
     self._directory = directory / system.name
     self._load = load
-    peers = ','.join('n%d=http://127.0.0.1:%d' %
-                     (i + 1, port + PORTS_EACH * i + 1)
-                     for i in range(servers))
-    self.members = [
-        Member(system, i + 1, self._directory, port + PORTS_EACH * i, peers,
-               disk_delay_us) for i in range(servers)]
+    self._setup = setup
+    self.members = [Member(system, i + 1, self._directory, setup)
+                    for i in range(setup.servers)]
 
   def __enter__(self) -> 'Cluster':
     shutil.rmtree(self._directory, ignore_errors=True)
@@ -142,8 +167,17 @@ class Cluster:
       if time.monotonic() - begun > LIMIT_SECONDS:
         raise Failure('%s takes no write' % self.system.name)
     took = time.monotonic() - begun
-    self._wait_for_voters()
+    self._wait_for_members(len(self.members))
     return took
+
+  def grow(self, members: int, voters: int) -> None:
+    """Starts servers that join by themselves, as those of jaco do."""
+    while len(self.members) < members:
+      self.members.append(Member(self.system, len(self.members) + 1,
+                                 self._directory, self._setup))
+      self.members[-1].start()
+      self._wait_for_members(1)
+    self._wait_for_members(voters)
 
   def stop(self, number: signal.Signals = signal.SIGTERM) -> None:
     """Stops all that run, at once."""
@@ -155,41 +189,41 @@ class Cluster:
 
   def _takes_a_write(self) -> bool:
     for member in self.members:
-      done = subprocess.run(
-          [self._load, '--port', str(member.port), '--calls', '1', '--keys',
-           '1', '--warm-up-ms', '0', '--time-ms', '500'],
-          capture_output=True, text=True, check=False)
-      if done.returncode == 0 and json.loads(done.stdout)['all_calls'] > 0:
+      load = self.begin_load([member], calls=1, keys=1, rate=500, warm_up_ms=0,
+                             time_ms=100)
+      answer, _ = load.communicate()
+      if load.returncode == 0 and json.loads(answer)['all_calls'] > 0:
         return True
     return False
 
   # A write that one server decides alone is no replicated write.
-  def _wait_for_voters(self) -> None:
+  def _wait_for_members(self, voters_min: int) -> None:
     end = time.monotonic() + LIMIT_SECONDS
     while time.monotonic() < end:
       try:
-        listed = self._ask('member', 'list')['members']
+        listed = self._ask(self.members[:1], 'member', 'list')['members']
       except (ValueError, KeyError):
         listed = []
       voters = [member for member in listed if not member.get('isLearner')]
-      if len(voters) == len(self.members):
+      if len(voters) >= voters_min and len(listed) == len(self.members):
         return
       time.sleep(0.1)
     raise Failure('%s: not all servers vote' % self.system.name)
 
-  def _ask(self, *arguments: str) -> typing.Any:
-    ports = [member.port for member in self.members if member.running]
+  def _ask(self, members: typing.Sequence[Member],
+           *arguments: str) -> typing.Any:
+    urls = ','.join(member.url for member in members if member.running)
+    unchecked = ['--insecure-skip-tls-verify', '--insecure-transport=false']
     done = subprocess.run(
-        ['etcdctl', '--endpoints',
-         ','.join('127.0.0.1:%d' % port for port in ports), *arguments,
-         '--write-out', 'json'],
+        ['etcdctl', '--endpoints', urls, *arguments, '--write-out', 'json',
+         *(unchecked if self._setup.tls else [])],
         capture_output=True, text=True, check=False,
         env=dict(os.environ, ETCDCTL_API='3'))
     return json.loads(done.stdout)
 
   def leader(self) -> Member:
     """Who leads now."""
-    for answer in self._ask('endpoint', 'status'):
+    for answer in self._ask(self.members, 'endpoint', 'status'):
       status = answer['Status']
       if status['leader'] == status['header']['member_id']:
         port = int(answer['Endpoint'].rsplit(':', 1)[1])
@@ -199,26 +233,31 @@ class Cluster:
   def revision(self, member: Member) -> int:
     """The writes that this server knows of; 0 while it does not answer."""
     try:
-      answers = self._ask('endpoint', 'status')
-    except ValueError:
+      answer, = self._ask([member], 'endpoint', 'status')
+    except (ValueError, TypeError):
       return 0
-    return max([int(answer['Status']['header']['revision'])
-                for answer in answers
-                if answer['Endpoint'].endswith(':%d' % member.port)] + [0])
+    return int(answer['Status']['header']['revision'])
 
-  def load(self, ports: typing.Sequence[int], program: str = '',
-           **options: typing.Any) -> typing.Dict[str, float]:
-    """Runs etcd_load, or `program`, and adds what the servers used meanwhile, a
-    call."""
+  def begin_load(self, members: typing.Sequence[Member], program: str = '',
+                 **options: typing.Any) -> 'subprocess.Popen[str]':
+    """Starts etcd_load, or `program`, with options as time_ms=500; a flag is
+    True."""
+    command = [program or self._load, '--port',
+               ','.join(str(member.port) for member in members)]
+    for name, value in dict(options, tls=self._setup.tls).items():
+      if value is not False:
+        command.append('--' + name.replace('_', '-'))
+      if not isinstance(value, bool):
+        command.append(str(value))
+    return subprocess.Popen(command, stdout=subprocess.PIPE,
+                            stderr=subprocess.PIPE, text=True)
+
+  def load(self, **options: typing.Any) -> typing.Dict[str, float]:
+    """Loads the leader, and adds what the servers used meanwhile, a call."""
     leader = self.leader()
     running = [member for member in self.members if member.running]
     before = {member.name: member.cpu_seconds() for member in running}
-    done = subprocess.run(
-        [program or self._load, *load_arguments(ports, options)],
-        capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-      raise Failure(done.stderr.strip())
-    result: typing.Dict[str, float] = json.loads(done.stdout)
+    result = end_load(self.begin_load([leader], **options))
     used = {member.name: member.cpu_seconds() - before[member.name]
             for member in running}
     calls = max(1, result['all_calls'])
@@ -227,14 +266,16 @@ class Cluster:
     result['client_cpu_us'] = 1e6 * result['cpu_s'] / calls
     return result
 
+  def fill(self, keys: int) -> typing.Dict[str, float]:
+    """Puts so many keys."""
+    return self.load(what='put', clients=256, calls=keys, keys=keys,
+                     in_order=True, warm_up_ms=0, time_ms=3_600_000)
 
-def load_arguments(ports: typing.Sequence[int],
-                   options: typing.Mapping[str, typing.Any]
-                   ) -> typing.List[str]:
-  """Options of etcd_load, as time_ms=500; a flag is True."""
-  arguments = ['--port', ','.join(map(str, ports))]
-  for name, value in options.items():
-    arguments.append('--' + name.replace('_', '-'))
-    if value is not True:
-      arguments.append(str(value))
-  return arguments
+
+def end_load(load: 'subprocess.Popen[str]') -> typing.Dict[str, float]:
+  """Waits for the figures of Cluster.begin_load."""
+  answer, complaint = load.communicate()
+  if load.returncode != 0:
+    raise Failure(complaint.strip())
+  result: typing.Dict[str, float] = json.loads(answer)
+  return result

@@ -3,14 +3,11 @@
 // it.
 
 #include <sys/epoll.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <cstdio>
-#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -25,16 +22,10 @@
 #include "jaco/etcd/proto/rpc.pb.h"
 #include "tools/bench/etcd/calls.h"
 #include "tools/bench/etcd/histogram.h"
+#include "tools/bench/etcd/program.h"
 
 namespace jaco::bench {
 namespace {
-
-constexpr uint64_t kSecond = 1'000'000'000;
-
-uint64_t Now() {
-  return static_cast<uint64_t>(
-      std::chrono::steady_clock::now().time_since_epoch().count());
-}
 
 struct Options {
   std::vector<std::string> ports;
@@ -48,15 +39,17 @@ struct Options {
   uint64_t warm_up_ms = 1000;
   uint64_t time_ms = 5000;
   bool in_order = false;
+  bool tls = false;
 };
 
 // The next request, and the method that it is for.
 class Requests {
  public:
   explicit Requests(const Options& options)
-      : options_(options), prng_(Now()), value_(options.value, '\0') {
-    // Bytes that nothing can compress.
-    for (char& byte : value_) byte = static_cast<char>(prng_.Next());
+      : options_(options),
+        prng_(Now()),
+        noise_(kNoiseBytes + options.value, '\0') {
+    for (char& byte : noise_) byte = static_cast<char>(prng_.Next());
   }
 
   absl::string_view Next(std::string* message) {
@@ -73,6 +66,9 @@ class Requests {
   }
 
  private:
+  // Values are drawn from so many random bytes: no block of them compresses.
+  static constexpr size_t kNoiseBytes = size_t{256} << 10;
+
   absl::string_view Get(std::string* message) {
     get_.set_key(Key());
     get_.set_serializable(options_.what == "stale-get");
@@ -111,7 +107,8 @@ class Requests {
   }
   void FillPut(etcdserverpb::PutRequest* put) {
     put->set_key(Key());
-    if (put->value().empty()) put->set_value(value_);
+    put->mutable_value()->assign(noise_, prng_.Below(kNoiseBytes),
+                                 options_.value);
   }
   std::string Key() { return absl::StrFormat("k%015d", Number()); }
   uint64_t Number() {
@@ -121,7 +118,7 @@ class Requests {
 
   const Options& options_;
   Prng prng_;
-  std::string value_;
+  std::string noise_;
   uint64_t next_ = 0;
   etcdserverpb::PutRequest put_;
   etcdserverpb::RangeRequest get_;
@@ -149,6 +146,7 @@ class Load {
   void Begin(size_t connection, uint64_t due);
   void BeginByRate(uint64_t now);
   void Wait(int milliseconds);
+  void Send(size_t connection);
   void Receive(size_t connection);
   void OnEnd(const Calls::End& end, uint64_t now);
   void Watch(size_t connection, int operation);
@@ -157,12 +155,11 @@ class Load {
   Requests requests_;
   const int epoll_ = epoll_create1(EPOLL_CLOEXEC);
   std::vector<std::unique_ptr<Calls>> connections_;
-  std::vector<std::deque<uint64_t>> due_;  // by connection
   std::string message_;
   std::vector<Calls::End> ends_;
 
-  const uint64_t begun_ = Now();
-  const uint64_t counts_from_;
+  uint64_t begun_ = 0;
+  uint64_t counts_from_ = 0;
   uint64_t ended_ = 0;
   uint64_t issued_ = 0;  // by the rate
   uint64_t good_ = 0;    // the warm-up included
@@ -173,12 +170,10 @@ class Load {
 };
 
 Load::Load(const Options& options, const std::vector<uint16_t>& ports)
-    : options_(options),
-      requests_(options),
-      due_(options.connections),
-      counts_from_(begun_ + options.warm_up_ms * kSecond / 1000) {
+    : options_(options), requests_(options) {
   for (size_t i = 0; i < options.connections; ++i) {
-    connections_.push_back(std::make_unique<Calls>(ports[i % ports.size()]));
+    connections_.push_back(
+        std::make_unique<Calls>(ports[i % ports.size()], options.tls));
     if (connections_[i]->alive()) Watch(i, EPOLL_CTL_ADD);
   }
 }
@@ -187,7 +182,7 @@ void Load::Watch(size_t connection, int operation) {
   const Calls& calls = *connections_[connection];
   epoll_event event = {};
   event.events = EPOLLIN;
-  if (calls.has_more()) event.events |= EPOLLOUT;
+  if (calls.is_full()) event.events |= EPOLLOUT;
   event.data.u64 = connection;
   epoll_ctl(epoll_, operation, calls.socket(), &event);
 }
@@ -198,31 +193,31 @@ bool Load::IsOver(uint64_t now) const {
 }
 
 void Load::Run() {
+  begun_ = Now();
+  counts_from_ = begun_ + options_.warm_up_ms * kSecond / 1000;
   if (options_.rate == 0) {
     for (uint64_t i = 0; i < options_.clients; ++i) {
       Begin(i % connections_.size(), begun_);
     }
   }
+  for (size_t i = 0; i < connections_.size(); ++i) Send(i);
   while (!IsOver(Now())) {
     if (options_.rate != 0) BeginByRate(Now());
-    for (size_t i = 0; i < connections_.size(); ++i) {
-      const bool had_more = connections_[i]->has_more();
-      connections_[i]->Send();
-      if (had_more || connections_[i]->has_more()) Watch(i, EPOLL_CTL_MOD);
-    }
     Wait(options_.rate == 0 ? 20 : 1);
   }
   ended_ = Now();
 }
 
-void Load::Begin(size_t connection, uint64_t due) {
-  due_[connection].push_back(due);
+void Load::Send(size_t connection) {
   Calls& calls = *connections_[connection];
-  while (!due_[connection].empty()) {
-    const absl::string_view path = requests_.Next(&message_);
-    if (!calls.Begin(path, message_, due_[connection].front())) return;
-    due_[connection].pop_front();
-  }
+  const bool was_full = calls.is_full();
+  calls.Send();
+  if (was_full != calls.is_full()) Watch(connection, EPOLL_CTL_MOD);
+}
+
+void Load::Begin(size_t connection, uint64_t due) {
+  const absl::string_view path = requests_.Next(&message_);
+  connections_[connection]->Begin(path, message_, due);
 }
 
 // Whatever the server does: who waits for it waits longer.
@@ -235,6 +230,7 @@ void Load::BeginByRate(uint64_t now) {
     }
     Begin(connection, begun_ + issued_ * kSecond / options_.rate);
   }
+  for (size_t i = 0; i < connections_.size(); ++i) Send(i);
 }
 
 void Load::Wait(int milliseconds) {
@@ -252,7 +248,7 @@ void Load::Receive(size_t connection) {
     OnEnd(end, now);
     if (options_.rate == 0) Begin(connection, now);
   }
-  if (calls.alive()) return;
+  if (calls.alive()) return Send(connection);
   bad_ += calls.open();
   epoll_ctl(epoll_, EPOLL_CTL_DEL, calls.socket(), nullptr);
 }
@@ -270,24 +266,20 @@ void Load::OnEnd(const Calls::End& end, uint64_t now) {
 }
 
 void Load::Print() const {
-  rusage used = {};
-  getrusage(RUSAGE_SELF, &used);
-  const double cpu =
-      static_cast<double>(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
-      static_cast<double>(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
   const double seconds =
       static_cast<double>(std::max(ended_, counts_from_ + 1) - counts_from_) /
       kSecond;
-  const auto micros = [](uint64_t ns) { return static_cast<double>(ns) / 1e3; };
   absl::PrintF(
       "{\"calls\": %d, \"all_calls\": %d, \"errors\": %d, \"per_second\": "
       "%.1f, \"p50_us\": %.1f, \"p99_us\": %.1f, \"p999_us\": %.1f, "
       "\"longest_us\": %.1f, \"longest_gap_ms\": %.1f, \"cpu_s\": %.3f}\n",
       times_.count(), good_, bad_,
       static_cast<double>(times_.count()) / seconds,
-      micros(times_.Quantile(0.5)), micros(times_.Quantile(0.99)),
-      micros(times_.Quantile(0.999)), micros(times_.greatest()),
-      micros(longest_gap_) / 1e3, cpu);
+      Micros(times_.Quantile(0.5)), Micros(times_.Quantile(0.99)),
+      Micros(times_.Quantile(0.999)), Micros(times_.greatest()),
+      Micros(std::max(longest_gap_, ended_ - std::max(last_good_, begun_))) /
+          1e3,
+      CpuSeconds());
 }
 
 cmd::CommandParser ParserFor(Options* options) {
@@ -315,6 +307,7 @@ cmd::CommandParser ParserFor(Options* options) {
   parser.Add("--warm-up-ms", &options->warm_up_ms, "Not counted");
   parser.Add("--time-ms", &options->time_ms, "After the warm-up");
   parser.AddFlag("--in-order", &options->in_order, "One key after the other");
+  parser.AddFlag("--tls", &options->tls, "The ports speak TLS");
   return parser;
 }
 
@@ -327,13 +320,7 @@ uint64_t ConnectionsFor(uint64_t clients) {
 int Main(int argc, char** argv) {
   Options options;
   cmd::CommandParser parser = ParserFor(&options);
-  const auto answer = parser.Parse(argc, argv);
-  if (!answer.ok() || !answer->empty()) {
-    std::fputs(answer.ok() ? answer->c_str()
-                           : std::string(answer.status().message()).c_str(),
-               answer.ok() ? stdout : stderr);
-    return answer.ok() ? 0 : 2;
-  }
+  if (const auto code = ReadOptions(parser, argc, argv)) return *code;
   std::vector<uint16_t> ports;
   for (const std::string& text : options.ports) {
     uint32_t port = 0;

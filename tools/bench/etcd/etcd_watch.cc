@@ -2,12 +2,7 @@
 // in one line of JSON how long the news took. tools/bench/side-by-side runs it.
 
 #include <poll.h>
-#include <sys/resource.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
-#include <cerrno>
-#include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <memory>
@@ -20,22 +15,17 @@
 #include "jaco/cmd/command_parser.h"
 #include "jaco/etcd/proto/rpc.pb.h"
 #include "jaco/net/sansio/grpc/grpc_client_session.h"
-#include "tools/bench/etcd/connect.h"
 #include "tools/bench/etcd/histogram.h"
+#include "tools/bench/etcd/link.h"
+#include "tools/bench/etcd/program.h"
 
 namespace jaco::bench {
 namespace {
 
-constexpr uint64_t kSecond = 1'000'000'000;
 constexpr char kKey[] = "watched";
 constexpr size_t kValueBytes = 256;
-// Until all watches are there.
+// All watches have to be there by then.
 constexpr uint64_t kPatience = 60 * kSecond;
-
-uint64_t Now() {
-  return static_cast<uint64_t>(
-      std::chrono::steady_clock::now().time_since_epoch().count());
-}
 
 struct Options {
   uint64_t port = 0;
@@ -48,49 +38,25 @@ struct Options {
 
 class Connection {
  public:
-  explicit Connection(uint16_t port) : socket_(Connect(port)) {}
-  ~Connection() {
-    if (socket_ >= 0) close(socket_);
-  }
-  Connection(const Connection&) = delete;
-  Connection& operator=(const Connection&) = delete;
+  explicit Connection(uint16_t port) : link_(port, /*tls=*/false) {}
 
-  int socket() const { return socket_; }
-  bool alive() const { return socket_ >= 0 && alive_; }
+  int socket() const { return link_.socket(); }
+  bool alive() const { return link_.alive(); }
   net::GrpcClientSession& session() { return session_; }
 
   void Send() {
-    std::string bytes;
-    session_.Drain(size_t{1} << 20, &bytes);
-    absl::string_view left = bytes;
-    while (alive() && !left.empty()) {
-      const ssize_t size =
-          send(socket_, left.data(), left.size(), MSG_NOSIGNAL);
-      if (size > 0) {
-        left.remove_prefix(static_cast<size_t>(size));
-      } else if (errno == EAGAIN) {
-        pollfd room = {.fd = socket_, .events = POLLOUT, .revents = 0};
-        poll(&room, 1, 1000);
-      } else if (errno != EINTR) {
-        alive_ = false;
-      }
-    }
+    session_.Drain(size_t{1} << 20, &out_);
+    if (!out_.empty()) out_.erase(0, link_.Write(out_));
   }
 
   std::vector<net::GrpcClientEvent> Receive() {
-    static char bytes[1 << 18];
-    const ssize_t size = read(socket_, bytes, sizeof(bytes));
-    if (size > 0) {
-      alive_ = session_.Feed({bytes, static_cast<size_t>(size)}).ok();
-    } else if (size == 0 || (errno != EAGAIN && errno != EINTR)) {
-      alive_ = false;
-    }
+    if (!session_.Feed(link_.Read()).ok()) link_.End();
     return session_.TakeEvents();
   }
 
  private:
-  const int socket_;
-  bool alive_ = true;
+  Link link_;
+  std::string out_;
   net::GrpcClientSession session_;
 };
 
@@ -139,7 +105,7 @@ void Watching::BeginWatches() {
   }
 }
 
-// Whatever the server does. The value says when it was due.
+// Puts do not wait for each other. The value says when it was due.
 void Watching::PutWhatIsDue(uint64_t now) {
   for (; puts_ < (now - begun_) * options_.rate / kSecond; ++puts_) {
     etcdserverpb::PutRequest put;
@@ -198,20 +164,14 @@ bool Watching::Run() {
 }
 
 void Watching::Print() const {
-  rusage used = {};
-  getrusage(RUSAGE_SELF, &used);
-  const double cpu =
-      static_cast<double>(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
-      static_cast<double>(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
-  const auto micros = [](uint64_t ns) { return static_cast<double>(ns) / 1e3; };
   absl::PrintF(
       "{\"calls\": %d, \"all_calls\": %d, \"per_second\": %.1f, \"p50_us\": "
       "%.1f, \"p99_us\": %.1f, \"longest_us\": %.1f, \"cpu_s\": %.3f}\n",
       times_.count(), events_,
       1e3 * static_cast<double>(times_.count()) /
           static_cast<double>(options_.time_ms),
-      micros(times_.Quantile(0.5)), micros(times_.Quantile(0.99)),
-      micros(times_.greatest()), cpu);
+      Micros(times_.Quantile(0.5)), Micros(times_.Quantile(0.99)),
+      Micros(times_.greatest()), CpuSeconds());
 }
 
 int Main(int argc, char** argv) {
@@ -227,13 +187,7 @@ int Main(int argc, char** argv) {
   parser.Add("--rate", &options.rate, "Changes a second").Positive();
   parser.Add("--warm-up-ms", &options.warm_up_ms, "Not counted");
   parser.Add("--time-ms", &options.time_ms, "After the warm-up").Positive();
-  const auto answer = parser.Parse(argc, argv);
-  if (!answer.ok() || !answer->empty()) {
-    std::fputs(answer.ok() ? answer->c_str()
-                           : std::string(answer.status().message()).c_str(),
-               answer.ok() ? stdout : stderr);
-    return answer.ok() ? 0 : 2;
-  }
+  if (const auto code = ReadOptions(parser, argc, argv)) return *code;
   Watching watching(options);
   if (!watching.Run()) {
     std::fprintf(stderr, "port %d does not serve watches\n",

@@ -1,82 +1,87 @@
-"""What is measured: each part runs every system once in every round, so that a
-busy moment of the machine hits all of them alike."""
+"""The daily work of three servers, and what they do when one fails."""
 
-import dataclasses
-import json
-import pathlib
 import signal
-import subprocess
 import time
 import typing
 
-from etcd_cluster import Cluster, Failure, System, load_arguments
+from etcd_cluster import Cluster, Failure, Setup, end_load
+from plan import Part, Plan, counted
 from results import Figure, Results
 
 KEYS = 100_000
-# The names that etcd_load has for them, and those that people have.
-CALLS = {'get': 'gets', 'stale-get': 'stale gets', 'put': 'puts',
-         'txn': 'transactions', 'mixed': 'gets and puts'}
+WARM_UP_MS = 500
+# Goals say how often better than etcd a figure should be, by clients.
+Goals = typing.Mapping[int, float]
+PUTS: Goals = {1: 2, 16: 4, 64: 5, 256: 5, 1000: 5}
+P99_OF_PUTS: Goals = {1: 2, 64: 5, 1000: 5}
+CPU_OF_PUTS: Goals = {256: 5}
+SLOW_PUTS: Goals = {1: 1.2, 64: 2.5, 1000: 5}
+GETS: Goals = {1: 1.5, 64: 2, 1000: 2}
+GETS_BY_LEASE: Goals = {1: 2, 64: 2.5, 1000: 2.5}
+NO_GOAL: Goals = {64: 0}
+WITH_TLS = 0.8  # of each
 
 
-@dataclasses.dataclass(frozen=True)
-class Plan:
-  """What all parts have to know."""
-  systems: typing.Sequence[System]
-  load: str  # the path of etcd_load
-  watch: str  # that of etcd_watch
-  directory: pathlib.Path
-  rounds: int
-  time_ms: int
-  clients: typing.Sequence[int]
-  keys: int  # of the part that fills the servers
-
-  def turns(self, **options: typing.Any) -> typing.Iterator[Cluster]:
-    """A new cluster of each system, each time another one first."""
-    for number in range(self.rounds):
-      place = number % len(self.systems)
-      for system in [*self.systems[place:], *self.systems[:place]]:
-        with Cluster(system, self.directory, self.load, **options) as cluster:
-          yield cluster
-
-
-def _fill(cluster: Cluster, keys: int) -> typing.Dict[str, float]:
-  return cluster.load([cluster.leader().port], what='put', clients=256,
-                      calls=keys, keys=keys, in_order=True, warm_up_ms=0,
-                      time_ms=600_000)
-
-
-def _load(plan: Plan, results: Results, cluster: Cluster, what: str,
-          note: str = '') -> None:
-  for clients in plan.clients:
-    sample = cluster.load([cluster.leader().port], what=what, clients=clients,
-                          keys=KEYS, time_ms=plan.time_ms)
-    of = '%s%s, %d client%s' % (CALLS[what], note, clients,
-                                's'[:clients != 1])
+def _load(plan: Plan, results: Results, cluster: Cluster, what: str, name: str,
+          goals: Goals, share: float = 1) -> None:
+  for clients in plan.clients or goals:
+    sample = cluster.load(what=what, clients=clients, keys=KEYS,
+                          warm_up_ms=WARM_UP_MS, time_ms=plan.time_ms)
+    of = '%s, %s' % (name, counted(clients, 'client'))
+    more = share if goals is PUTS else 0
     for figure, value in (
-        (Figure(of, 'a second', more_is_better=True), sample['per_second']),
-        (Figure('p99 of ' + of, 'ms'), sample['p99_us'] / 1000),
-        (Figure('CPU of the cluster for ' + of, 'µs each'),
+        (Figure(of, 'a second', True, goals.get(clients, 0) * share),
+         sample['per_second']),
+        (Figure('p99 of ' + of, 'ms', goal=P99_OF_PUTS.get(clients, 0) * more),
+         sample['p99_us'] / 1000),
+        (Figure('CPU for ' + of, 'µs each',
+                goal=CPU_OF_PUTS.get(clients, 0) * more),
          sample['cluster_cpu_us'])):
       results.add(figure, cluster.system.name, value)
 
 
+# Some read more slowly after many writes, until they are started again.
+def _start_with_keys(cluster: Cluster, setting: str = '') -> None:
+  cluster.start()
+  cluster.fill(KEYS)
+  cluster.stop()
+  for member in cluster.members if setting else []:
+    member.add_setting(setting)
+  cluster.start()
+
+
 def calls(plan: Plan, results: Results) -> None:
-  """Reads and writes at the leader of three servers."""
+  """Reads and writes at the leader."""
   for cluster in plan.turns():
-    cluster.start()
-    _fill(cluster, KEYS)
-    # Some read more slowly after many writes, until they are started again.
-    cluster.stop()
-    cluster.start()
-    for what in CALLS:
-      _load(plan, results, cluster, what)
+    _start_with_keys(cluster)
+    for what, name, goals in (
+        ('get', 'gets', GETS), ('stale-get', 'stale gets', NO_GOAL),
+        ('put', 'puts', PUTS), ('txn', 'transactions', NO_GOAL),
+        ('mixed', 'gets and puts', NO_GOAL)):
+      _load(plan, results, cluster, what, name, goals)
+
+
+def tls(plan: Plan, results: Results) -> None:
+  """The same where clients and peers speak TLS; those of jaco always do."""
+  for cluster in plan.turns(Setup(tls=True)):
+    _start_with_keys(cluster)
+    _load(plan, results, cluster, 'get', 'gets, TLS', GETS, WITH_TLS)
+    _load(plan, results, cluster, 'put', 'puts, TLS', PUTS, WITH_TLS)
+
+
+def lease_reads(plan: Plan, results: Results) -> None:
+  """Reads by the leader's lease, beside etcd's ordinary ones."""
+  for cluster in plan.turns():
+    is_ours = cluster.system == plan.systems[0]
+    _start_with_keys(cluster, 'lease_reads: true' if is_ours else '')
+    _load(plan, results, cluster, 'get', 'gets by lease', GETS_BY_LEASE)
 
 
 def slow_disk(plan: Plan, results: Results) -> None:
   """Writes where each sync takes a millisecond more."""
-  for cluster in plan.turns(disk_delay_us=1000):
+  for cluster in plan.turns(Setup(disk_delay_us=1000)):
     cluster.start()
-    _load(plan, results, cluster, 'put', ', syncs 1 ms slower')
+    _load(plan, results, cluster, 'put', 'puts, slow disk', SLOW_PUTS)
 
 
 def failover(plan: Plan, results: Results) -> None:
@@ -85,50 +90,89 @@ def failover(plan: Plan, results: Results) -> None:
     figure = Figure('leader %s: no write for' % name, 'ms')
     for cluster in plan.turns():
       cluster.start()
-      time.sleep(1)
       leader = cluster.leader()
-      rest = [member.port for member in cluster.members
-              if member is not leader]
-      with subprocess.Popen(
-          [plan.load, *load_arguments(rest, {
-              'rate': 200, 'connections': 2, 'warm_up_ms': 500,
-              'time_ms': 6000})],
-          stdout=subprocess.PIPE, text=True) as load:
-        time.sleep(2)
-        leader.stop(number)
-        answer, _ = load.communicate()
-      results.add(figure, cluster.system.name,
-                  json.loads(answer)['longest_gap_ms'])
+      load = cluster.begin_load(
+          [member for member in cluster.members if member is not leader],
+          rate=1000, connections=2, warm_up_ms=1000, time_ms=3000)
+      time.sleep(1.5)
+      leader.stop(number)
+      results.add(figure, cluster.system.name, end_load(load)['longest_gap_ms'])
 
 
-def filled(plan: Plan, results: Results) -> None:
-  """What many keys take, and how long a start with them."""
+def idle(plan: Plan, results: Results) -> None:
+  """A cluster that nobody uses."""
   for cluster in plan.turns():
     name = cluster.system.name
     results.add(Figure('start to the first write', 's'), name, cluster.start())
-    _fill(cluster, plan.keys)
-    time.sleep(5)
     leader = cluster.leader()
-    of = 'after {:,} puts'.format(plan.keys)
-    results.add(Figure('memory ' + of, 'MB'), name, leader.resident_mb())
-    results.add(Figure('disk ' + of, 'MB'), name, leader.disk_mb())
+    time.sleep(1)
+    before = leader.cpu_seconds()
+    time.sleep(plan.time_ms / 1000)
+    results.add(Figure('an idle leader', '% of a core'), name,
+                1e5 * (leader.cpu_seconds() - before) / plan.time_ms)
+    results.add(Figure('an idle leader', 'MB'), name, leader.resident_mb())
+
+
+def _catch_up(plan: Plan, results: Results, cluster: Cluster) -> None:
+  name = cluster.system.name
+  leader = cluster.leader()
+  behind = next(member for member in cluster.members if not member.running)
+  wanted = cluster.revision(leader)
+
+  def rate(time_ms: int) -> float:
+    return end_load(cluster.begin_load([leader], clients=16, warm_up_ms=0,
+                                       time_ms=time_ms))['per_second']
+
+  begun = time.monotonic()
+  behind.start()
+  rates = [rate(500)]
+  while cluster.revision(behind) < wanted:
+    if time.monotonic() > begun + 300:
+      raise Failure('%s does not catch up' % name)
+    rates.append(rate(500))
+  results.add(Figure('an empty server gets ' + counted(plan.keys, 'key'), 's'),
+              name, time.monotonic() - begun)
+  time.sleep(1)
+  results.add(Figure('puts meanwhile, 16 clients', '% of later ones', True),
+              name, 100 * sum(rates) / len(rates) / rate(plan.time_ms))
+
+
+def filled(plan: Plan, results: Results) -> None:
+  """What many keys take, how long a server needs that has none of them, and how
+  long a start with them."""
+  of = 'after ' + counted(plan.keys, 'put')
+  for cluster in plan.turns():
+    name = cluster.system.name
+    cluster.start()
+    leader = cluster.leader()
+    next(m for m in cluster.members if m is not leader).stop(signal.SIGKILL)
+    results.add(Figure('CPU of the leader for ' + counted(plan.keys, 'new key'),
+                       'µs each'),
+                name, cluster.fill(plan.keys)['leader_cpu_us'])
+    time.sleep(3)
+    results.add(Figure('memory ' + of, 'MB', goal=1 / 0.75), name,
+                leader.resident_mb())
+    results.add(Figure('disk ' + of, 'MB', goal=1 / 0.6), name,
+                leader.disk_mb())
+    _catch_up(plan, results, cluster)
     cluster.stop(signal.SIGKILL)
-    results.add(Figure('restart ' + of, 's'), name, cluster.start())
+    results.add(Figure('restart ' + of, 's', goal=8), name, cluster.start())
 
 
 def watches(plan: Plan, results: Results) -> None:
   """How soon and at what cost watchers hear of a change."""
   for cluster in plan.turns():
     cluster.start()
-    for watchers, rate in ((1, 1000), (100, 500), (10_000, 5)):
-      sample = cluster.load([cluster.leader().port], program=plan.watch,
+    for watchers, rate in ((1, 1000), (100, 500), (10_000, 5), (100_000, 2)):
+      sample = cluster.load(program=str(plan.programs / 'etcd/etcd_watch'),
                             watchers=watchers, rate=rate,
-                            time_ms=plan.time_ms)
-      of = '{:,} watcher{} of a key, {:,} changes a second'.format(
-          watchers, 's'[:watchers != 1], rate)
-      results.add(Figure('p99 of news, ' + of, 'ms'), cluster.system.name,
-                  sample['p99_us'] / 1000)
-      results.add(Figure('CPU of the cluster, ' + of, 'µs each'),
+                            warm_up_ms=WARM_UP_MS, time_ms=plan.time_ms)
+      of = '%s of a key, %s a second' % (counted(watchers, 'watcher'),
+                                         counted(rate, 'change'))
+      if sample['calls'] > 0:
+        results.add(Figure('p99 of news, ' + of, 'ms'), cluster.system.name,
+                    sample['p99_us'] / 1000)
+      results.add(Figure('CPU for news, ' + of, 'µs each'),
                   cluster.system.name, sample['cluster_cpu_us'])
 
 
@@ -136,41 +180,13 @@ def leases(plan: Plan, results: Results) -> None:
   """Clients that say that they are still there."""
   for cluster in plan.turns():
     cluster.start()
-    port = cluster.leader().port
-    cluster.load([port], what='grant', clients=64, calls=10_000, keys=10_000,
+    cluster.load(what='grant', clients=64, calls=10_000, keys=10_000,
                  in_order=True, warm_up_ms=0, time_ms=60_000)
-    sample = cluster.load([port], what='keep-alive', clients=64, keys=10_000,
-                          time_ms=plan.time_ms)
-    results.add(Figure('renewals of leases, 64 clients', 'a second',
-                       more_is_better=True), cluster.system.name,
-                sample['per_second'])
+    sample = cluster.load(what='keep-alive', clients=64, keys=10_000,
+                          warm_up_ms=WARM_UP_MS, time_ms=plan.time_ms)
+    results.add(Figure('renewals of leases, 64 clients', 'a second', True),
+                cluster.system.name, sample['per_second'])
 
 
-def away(plan: Plan, results: Results) -> None:
-  """A server that has missed so much that it needs a copy of all."""
-  for cluster in plan.turns():
-    cluster.start()
-    leader = cluster.leader()
-    behind = next(m for m in cluster.members if m is not leader)
-    behind.stop(signal.SIGKILL)
-    _fill(cluster, plan.keys)
-    wanted = cluster.revision(leader)
-    begun = time.monotonic()
-    behind.start()
-    while cluster.revision(behind) < wanted:
-      if time.monotonic() > begun + 300:
-        raise Failure('%s does not catch up' % cluster.system.name)
-      time.sleep(0.05)
-    results.add(Figure('a server catches up with {:,} puts'.format(plan.keys),
-                       's'), cluster.system.name, time.monotonic() - begun)
-
-
-PARTS: typing.Dict[str, typing.Callable[[Plan, Results], None]] = {
-    'calls': calls,
-    'slow-disk': slow_disk,
-    'failover': failover,
-    'filled': filled,
-    'watches': watches,
-    'leases': leases,
-    'away': away,
-}
+PARTS: typing.Sequence[Part] = (calls, tls, lease_reads, slow_disk, failover,
+                                idle, filled, watches, leases)

@@ -15,6 +15,7 @@ class Figure:
   name: str
   unit: str = ''
   more_is_better: bool = False
+  goal: float = 0  # of the ratio; 0: there is none
 
 
 class Results:
@@ -29,6 +30,8 @@ class Results:
 
   def add(self, figure: Figure, system: str, value: float) -> None:
     """Adds one sample."""
+    if system not in self._systems:
+      self._systems.append(system)
     self._samples[figure][system].append(value)
 
   def ratio(self, figure: Figure) -> typing.Optional[float]:
@@ -44,14 +47,15 @@ class Results:
 
   def table(self) -> str:
     """Markdown: medians, from the least to the greatest sample."""
-    lines = ['| | %s | better by |' % ' | '.join(self._systems),
-             '|---' * (len(self._systems) + 2) + '|']
+    lines = ['| | %s | better by | goal |' % ' | '.join(self._systems),
+             '|---' * (len(self._systems) + 3) + '|']
     for figure, by_system in self._samples.items():
       ratio = self.ratio(figure)
       cells = [_cell(by_system.get(system, [])) for system in self._systems]
-      lines.append('| %s | %s | %s |' % (
+      lines.append('| %s | %s | %s | %s |' % (
           ', '.join(filter(None, (figure.name, figure.unit))),
-          ' | '.join(cells), '' if ratio is None else '%.2fx' % ratio))
+          ' | '.join(cells), '' if ratio is None else '%.2fx' % ratio,
+          _verdict(figure.goal, ratio)))
     return '\n'.join(lines)
 
   def as_json(self) -> str:
@@ -62,30 +66,42 @@ class Results:
          for figure, by_system in self._samples.items()], indent=1)
 
   def picture(self) -> str:
-    """An SVG: a bar a figure, to the right where the first system is better. A
-    doubling is as long as a halving."""
+    """An SVG with a bar a figure, as long as the logarithm of its ratio, and a
+    stroke at its goal. Where any have goals, it is of those alone."""
     bars = [(figure, ratio) for figure in self._samples
-            for ratio in [self.ratio(figure)] if ratio is not None]
-    doublings = max([1.0] + [abs(math.log2(ratio)) for _, ratio in bars])
-    middle, width, row = 420, 360, 24
-    unit = (width - 60) / 2 / doublings
-    lines = ['<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" '
-             'font-family="sans-serif" font-size="13">' %
-             (middle + width // 2 + 20, row * len(bars) + 20)]
+            for ratio in [self.ratio(figure)] if ratio]
+    bars = [bar for bar in bars if bar[0].goal] or bars
+    ends = [1, 2] + [end for figure, ratio in bars
+                     for end in (ratio, figure.goal or 1)]
+
+    def place(ratio: float) -> float:
+      return 340 + 340 * math.log(ratio / min(ends), max(ends) / min(ends))
+
+    lines = ['<svg xmlns="http://www.w3.org/2000/svg" width="760" height="%d" '
+             'font-family="sans-serif" font-size="13" style="background:#fff">'
+             '<text x="10" y="20">How often better %s is than the best of the '
+             'others. A stroke is a goal; a red bar misses it.</text>' %
+             (20 * len(bars) + 44, html.escape(self._systems[0]))]
     for i, (figure, ratio) in enumerate(bars):
-      length = math.log2(ratio) * unit
-      top = 10 + i * row
-      centre = middle - 10
+      top = 34 + i * 20
       lines.append(
-          '<text x="%d" y="%d" text-anchor="end">%s</text>'
-          '<rect x="%.1f" y="%d" width="%.1f" height="%d" fill="%s"/>'
-          '<text x="%.1f" y="%d"%s>%.1fx</text>' % (
-              centre - width // 2 + 40, top + 15, html.escape(figure.name),
-              centre + min(length, 0), top + 3, abs(length), row - 6,
-              '#1f5fa8' if ratio >= 1 else '#c8553d',
-              centre + length + (4 if length >= 0 else -4), top + 15,
-              '' if length >= 0 else ' text-anchor="end"', ratio))
+          '<text x="330" y="%d" text-anchor="end">%s</text>'
+          '<rect x="%.1f" y="%d" width="%.1f" height="14" fill="%s"/>'
+          '<text x="750" y="%d" text-anchor="end">%.2fx</text>' % (
+              top + 14, html.escape(figure.name), place(min(ratio, 1)), top + 3,
+              abs(place(ratio) - place(1)),
+              '#6fa3dc' if ratio >= (figure.goal or 1) else '#e08a76',
+              top + 14, ratio))
+      if figure.goal:
+        lines.append('<path d="M%.1f %dv18" stroke="#000" stroke-width="2"/>' %
+                     (place(figure.goal), top + 1))
     return '\n'.join(lines + ['</svg>\n'])
+
+
+def _verdict(goal: float, ratio: typing.Optional[float]) -> str:
+  if not goal or ratio is None:
+    return ''
+  return '%.3gx%s' % (goal, '' if ratio >= goal else ', **missed**')
 
 
 def _cell(values: typing.Sequence[float]) -> str:

@@ -37,6 +37,14 @@ class ResultsTest(unittest.TestCase):
     self.assertEqual(len(bars), 2)
     self.assertGreater(float(bars[1].get('width')), float(bars[0].get('width')))
 
+  def test_a_goal_that_is_missed_is_marked(self):
+    for goal in (2, 3):
+      figure = results.Figure('gets', more_is_better=True, goal=goal)
+      self.results.add(figure, 'ours', 20)
+      self.results.add(figure, 'old', 10)
+    self.assertIn('| 2.00x | 2x |', self.results.table())
+    self.assertIn('| 2.00x | 3x, **missed** |', self.results.table())
+
   def test_json_has_all_samples(self):
     rate = json.loads(self.results.as_json())[0]
     self.assertEqual(rate['samples']['ours'], [100, 300, 200])

@@ -1,0 +1,99 @@
+"""How costs grow with members, values and connections, and what becomes of
+more work than servers can do."""
+
+import os
+import signal
+import subprocess
+import typing
+
+from etcd_cluster import Cluster, Setup, end_load
+from plan import Part, Plan, counted
+from results import Figure, Results
+
+VOTERS_MAX = 7
+
+
+def _put(plan: Plan, results: Results, cluster: Cluster, of: str,
+         **options: int) -> None:
+  sample = cluster.load(warm_up_ms=500, time_ms=plan.time_ms, **options)
+  results.add(Figure('puts, ' + of, 'a second', True), cluster.system.name,
+              sample['per_second'])
+  results.add(Figure('CPU of the leader for puts, ' + of, 'µs each'),
+              cluster.system.name, sample['leader_cpu_us'])
+
+
+def voters(plan: Plan, results: Results) -> None:
+  """Writes of 256 clients to more and more voters."""
+  for servers in (3, 5, VOTERS_MAX):
+    for cluster in plan.turns(Setup(servers=servers)):
+      cluster.start()
+      _put(plan, results, cluster, counted(servers, 'voter'), clients=256)
+
+
+def nonvoters(plan: Plan, results: Results) -> None:
+  """A steady load on seven voters and more and more others. etcd has one
+  member at most that does not vote."""
+  for cluster in plan.alone().turns(Setup(servers=VOTERS_MAX)):
+    cluster.start()
+    for others in (0, 15, 60):
+      cluster.grow(VOTERS_MAX + others, VOTERS_MAX)
+      _put(plan, results, cluster, counted(others, 'nonvoter'), rate=1000)
+
+
+def values(plan: Plan, results: Results) -> None:
+  """Writes of 16 clients, from small values to the largest."""
+  for size in (64, 4096, 65_536, 1 << 20):
+    for cluster in plan.turns():
+      cluster.start()
+      _put(plan, results, cluster, counted(size, 'byte'), clients=16,
+           value=size)
+
+
+def connections(plan: Plan, results: Results) -> None:
+  """Clients that have a connection each."""
+  for cluster in plan.turns():
+    cluster.start()
+    for count in (100, 1000, 10_000):
+      of = counted(count, 'connection')
+      _put(plan, results, cluster, of, clients=count, connections=count)
+    results.add(Figure('memory of the leader after ' + of, 'MB'),
+                cluster.system.name, cluster.leader().resident_mb())
+
+
+def pressure(plan: Plan, results: Results) -> None:
+  """A follower that hangs, and far too many clients for a slow disk."""
+  for of, setup, clients in (
+      ('a follower hangs, 256 clients', Setup(), 256),
+      ('syncs of 50 ms, 40,000 clients', Setup(disk_delay_us=50_000), 40_000)):
+    for cluster in plan.turns(setup):
+      cluster.start()
+      leader = cluster.leader()
+      if setup.disk_delay_us == 0:
+        follower = next(m for m in cluster.members if m is not leader)
+        os.kill(follower.pid(), signal.SIGSTOP)
+      sample = end_load(cluster.begin_load([leader], clients=clients,
+                                           time_ms=plan.time_ms))
+      for figure, value in (
+          (Figure('puts, ' + of, 'a second', True), sample['per_second']),
+          (Figure('p99 of puts, ' + of, 'ms'), sample['p99_us'] / 1000),
+          (Figure('memory of the leader, ' + of, 'MB'), leader.resident_mb())):
+        results.add(figure, cluster.system.name, value)
+
+
+def library(plan: Plan, results: Results) -> None:
+  """Replicas without an API, beside a log that does nothing but write."""
+  for number in range(plan.rounds):
+    for clients in plan.clients or (1, 64, 1000):
+      figure = Figure('commits of the library, ' + counted(clients, 'client'),
+                      'a second', True, goal=0.5 if clients > 1 else 0)
+      for system, flags in ((plan.systems[0].name, []),
+                            ('bare log', ['--bare'])):
+        directory = plan.directory / ('%s-%d-%d' % (system, clients, number))
+        rate = subprocess.check_output(
+            [plan.programs / 'commits/commits', '--directory', directory,
+             '--clients', str(clients), '--time-ms', str(plan.time_ms), *flags])
+        results.add(figure, system, float(rate))
+
+
+PARTS: typing.Sequence[Part] = (voters, nonvoters, values, connections,
+                                pressure, library)
