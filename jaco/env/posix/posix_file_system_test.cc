@@ -47,7 +47,7 @@ class PosixFileSystemTest : public testing::Test {
 };
 
 std::string ReadAll(File& file) {
-  std::string text(1000, 'x');
+  std::string text(file.Size().value() + 1000, 'x');
   const auto size = file.ReadAt(0, text.size(), text.data());
   EXPECT_TRUE(size.ok()) << size.status();
   text.resize(*size);

@@ -35,7 +35,7 @@ def nonvoters(plan: Plan, results: Results) -> None:
   member at most that does not vote."""
   for cluster in plan.alone().turns(Setup(servers=VOTERS_MAX)):
     cluster.start()
-    for others in (0, 15, 60):
+    for others in (0, 5, 15):
       cluster.grow(VOTERS_MAX + others, VOTERS_MAX)
       _put(plan, results, cluster, counted(others, 'nonvoter'), rate=1000)
 
