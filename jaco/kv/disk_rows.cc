@@ -87,14 +87,19 @@ void DiskRows::Keep(absl::string_view key, std::optional<Row> row) {
   expected_[key] = std::move(row);
 }
 
+// A write needs both the cache and the newest layer.
+std::vector<HashedKey> DiskRows::Prefetch(
+    absl::Span<const absl::string_view> keys) const {
+  std::vector<HashedKey> hashed(keys.begin(), keys.end());
+  active_->Prefetch(hashed);
+  cache_.Prefetch(hashed);
+  return hashed;
+}
+
 std::vector<absl::string_view> DiskRows::FindMissing(
-    absl::Span<const absl::string_view> keys) {
+    std::vector<HashedKey> left) {
   expected_.clear();
-  std::vector<HashedKey> left(keys.begin(), keys.end());
-  // A write needs both.
-  active_->Prefetch(left);
   cache_.Trim();
-  cache_.Prefetch(left);
   std::erase_if(left, [this](const HashedKey& key) {
     return cache_.Find(key) != nullptr;
   });
@@ -118,7 +123,7 @@ bool DiskRows::HasAtHand(absl::Span<const absl::string_view> keys,
     bytes += ValueBytes(row);
     return bytes <= bytes_max;
   };
-  for (const absl::string_view key : FindMissing(keys)) {
+  for (const absl::string_view key : FindMissing(Prefetch(keys))) {
     std::optional<Row> row;
     if (!db_->GetCached(key, &row) || !fits(row)) return false;
     Keep(key, std::move(row));
@@ -130,13 +135,28 @@ bool DiskRows::HasAtHand(absl::Span<const absl::string_view> keys,
 }
 
 absl::Status DiskRows::Expect(absl::Span<const absl::string_view> keys) {
-  const std::vector<absl::string_view> missing = FindMissing(keys);
-  // A single key can as well be read by Get.
-  if (missing.size() < 2) return absl::OkStatus();
-  auto rows = db_->GetAll(missing);
-  if (!rows.ok()) return rows.status();
-  for (size_t i = 0; i < missing.size(); ++i) {
-    Keep(missing[i], std::move((*rows)[i]));
+  constexpr size_t kKeysAtOnce = 32;
+  constexpr size_t kBytesMax = size_t{16} << 20;
+  std::vector<HashedKey> hashed = Prefetch(keys);
+  // A transaction asks once more, and must not take away what its turn has.
+  if (std::all_of(hashed.begin(), hashed.end(), [this](const HashedKey& key) {
+        return FindInMemory(key) != nullptr;
+      })) {
+    return absl::OkStatus();
+  }
+  std::vector<absl::string_view> missing = FindMissing(std::move(hashed));
+  std::sort(missing.begin(), missing.end());
+  missing.erase(std::unique(missing.begin(), missing.end()), missing.end());
+  size_t bytes = 0;
+  for (size_t at = 0; at < missing.size() && bytes < kBytesMax;
+       at += kKeysAtOnce) {
+    const auto some = absl::MakeConstSpan(missing).subspan(at, kKeysAtOnce);
+    auto rows = db_->GetAll(some);
+    if (!rows.ok()) return rows.status();
+    for (size_t i = 0; i < some.size(); ++i) {
+      bytes += ValueBytes((*rows)[i]);
+      Keep(some[i], std::move((*rows)[i]));
+    }
   }
   return absl::OkStatus();
 }

@@ -117,8 +117,9 @@ class DiskRows final : public Rows {
   const std::optional<Row>* FindInMemory(const HashedKey& key) const;
   // Forgets what was expected before, and gives the keys that are not in
   // memory.
-  std::vector<absl::string_view> FindMissing(
-      absl::Span<const absl::string_view> keys);
+  std::vector<absl::string_view> FindMissing(std::vector<HashedKey> left);
+  std::vector<HashedKey> Prefetch(
+      absl::Span<const absl::string_view> keys) const;
   void Keep(absl::string_view key, std::optional<Row> row);
   RowsView View() const;
   // Takes those that nobody has any more.
@@ -140,7 +141,7 @@ class DiskRows final : public Rows {
   std::shared_ptr<RowsLayer> flushed_;
   // Each is destroyed by a flush job: RocksDB may have work to do then.
   std::vector<std::shared_ptr<RowsExport>> exports_;
-  // It is trimmed only where files may be read: see HasAtHand.
+  // No write trims the cache: that would take away what HasAtHand has found.
   RowCache cache_{options_.db.cache_bytes / 8};
   // Rows that Expect has read, which no layer has.
   absl::flat_hash_map<std::string, std::optional<Row>> expected_;

@@ -85,6 +85,7 @@ rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads) {
   if (threads == RocksDbThreads::kSystem) {
     options.max_background_jobs = kBackgroundJobs;
     options.level0_file_num_compaction_trigger = kLevel0Files;
+    options.avoid_unnecessary_blocking_io = true;  // GetCached is for the loop
     options.level0_slowdown_writes_trigger = kLevel0Slowdown;
     options.level0_stop_writes_trigger = kLevel0Stop;
   }

@@ -72,8 +72,8 @@ class KeptRows {
   virtual bool HasRoom() const = 0;
 
   // As Rows::Expect, but it reads no file. True: neither does what reads or
-  // writes the present rows of these keys, until the next flush or Expect, and
-  // their values have no more than `bytes_max` together.
+  // writes the present rows of these keys, until a flush or a call for others,
+  // and their values have no more than `bytes_max` together.
   virtual bool HasAtHand(absl::Span<const absl::string_view> keys,
                          size_t bytes_max) = 0;
 

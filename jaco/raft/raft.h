@@ -209,8 +209,8 @@ class Raft {
   bool CanInstallSnapshot(const EntryId& last) const;
   bool InstallSnapshot(Instant now, EntryId last, Configuration configuration);
 
-  // Clients of `peer` wait for what this leader commits: nothing lingers for it
-  // in the next heartbeat interval.
+  // Clients of `peer` wait for what this leader commits: for a heartbeat
+  // interval it hears all as soon as anybody does.
   void Hurry(Instant now, NodeId peer);
 
   // False when TakeReady would return nothing to do and the same deadline.

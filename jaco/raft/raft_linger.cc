@@ -86,9 +86,10 @@ bool Raft::IsUrgent(const Progress& peer) const {
       now_ < peer.hurried_until) {
     return true;
   }
-  // A message that is full gains nothing by waiting.
+  // More would gain little, and make the peer look as if it lagged.
+  constexpr size_t kUnsentMax = 128;
   const uint64_t unsent = log_.last().index.Next() - peer.next;
-  if (unsent >= options_.append_entries_max) return true;
+  if (unsent >= std::min(kUnsentMax, options_.append_entries_max)) return true;
   const bool has_news =
       unsent > 0 || peer.round_sent < std::get<Leader>(state_).round;
   return has_news && configuration().IsVoter(peer.id) &&

@@ -207,6 +207,7 @@ void Raft::LeaveJoint(Instant now) {
 // A leader that is no voter any more has committed the configuration that says
 // so (§4.2.2); the voter with the longest log need not wait for its timeout.
 void Raft::StepAside(Instant now) {
+  is_needed_ = false;
   SendAppends();  // the commit that ends this leadership
   const Progress* best = nullptr;
   for (const Progress& peer : std::get<Leader>(state_).peers) {

@@ -114,7 +114,20 @@ absl::Status Server::TransferLeadership(raft::NodeId target) {
   return impl_->node.TransferLeadership(target);
 }
 
-bool Server::HandOver() { return impl_->autopilot.HandOver(); }
+// The successor need not count as healthy: under load all lack many entries,
+// and the hand-over waits for them.
+bool Server::HandOver() {
+  if (raft() == nullptr || raft()->progress() == nullptr) return false;
+  const raft::Progress* best = nullptr;
+  for (const raft::Progress& peer : *raft()->progress()) {
+    if (peer.silent || !raft()->configuration().IsVoter(peer.id)) continue;
+    if (best == nullptr || std::pair(peer.match, peer.last_contact) >
+                               std::pair(best->match, best->last_contact)) {
+      best = &peer;
+    }
+  }
+  return best != nullptr && TransferLeadership(best->id).ok();
+}
 
 void Server::AddNonvoter(raft::NodeId id, std::string address,
                          absl::AnyInvocable<void(absl::Status)> done) {

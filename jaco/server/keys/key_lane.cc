@@ -92,8 +92,16 @@ absl::Status KeyLane::Run(env::FileSystem& fs, KeyTurn& turn) {
 std::optional<absl::Status> KeyLane::RunIfBrief(KeyTurn& turn) {
   if (!IsBrief(turn)) return std::nullopt;
   const TurnKeys needed = KeysOf(turn);
+  // Each watcher may get a value, and so may each other use of its key.
+  const size_t copies = turn.entries.empty() ? 1 : 1 + hub_->watchers();
+  size_t written = 0;
+  for (const KeyEntry& entry : turn.entries) {
+    written = std::max(written, entry.entry->data.size());
+  }
   if (!needed.is_all || needed.keys.size() > kBriefKeys ||
-      !kept_->HasAtHand(needed.keys, kBriefBytes)) {
+      written * std::max<size_t>(needed.keys.size(), 1) * copies >
+          kBriefBytes ||
+      !kept_->HasAtHand(needed.keys, kBriefBytes / copies)) {
     return std::nullopt;
   }
   steps_ = 0;
@@ -118,7 +126,7 @@ bool KeyLane::IsBrief(const KeyTurn& turn) const {
   return is_plain && is_idle &&
          turn.entries.size() + turn.questions.size() <= kBriefKeys &&
          turn.entries.size() * hub_->watchers() <= kBriefResponses &&
-         bytes * (1 + hub_->watchers()) <= kBriefBytes;
+         bytes <= kBriefBytes;
 }
 
 // ---- The rows.
@@ -352,7 +360,7 @@ void KeyLane::Conclude(kv::Verdict verdict, KeyTurn& turn) {
                              EncodeVerdict(std::move(verdict)));
 }
 
-// What rows that were opened once more repeat is no news: a lease would begin
+// Rows that were opened once more repeat old news: a lease would begin
 // anew that has been at its end since.
 void KeyLane::TellLeases(raft::LogIndex index, const kv::Verdict& verdict,
                          KeyTurn& turn) const {

@@ -58,10 +58,6 @@ class Autopilot {
   void AddNonvoter(raft::NodeId id, std::string address,
                    absl::AnyInvocable<void(absl::Status)> done);
 
-  // Has another voter take over. False: this server does not lead, or nobody
-  // else could.
-  bool HandOver();
-
  private:
   struct Record {
     bool healthy = false;
@@ -98,6 +94,7 @@ class Autopilot {
   std::vector<fsm::Command> Burials(
       const std::vector<raft::NodeId>& removed) const;
   static fsm::Command BurialOf(const fsm::Node& node);
+  bool HandOver();
   const fsm::AutopilotConfig& config() const;
   // A member that has nothing else to say is heard of once a heartbeat.
   Duration contact_threshold() const;

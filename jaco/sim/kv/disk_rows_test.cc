@@ -225,5 +225,30 @@ TEST(DiskRowsTest, RowsAtHandAreRightAndNeedNoFile) {
   EXPECT_LT(at_hand, 500);
 }
 
+// These rows are too large for both caches.
+TEST(DiskRowsTest, ReadsAheadWithinALimitAndOnce) {
+  SimFileSystem fs(Prng(1));
+  auto rows = OpenOrDie(fs);
+  std::vector<std::string> keys;
+  Batch batch{.applied = LogIndex(1), .revision = 2};
+  for (int i = 100; i < 140; ++i) {
+    keys.push_back(absl::StrCat(i));
+    batch.changes.push_back(
+        {keys.back(), Row{.value = std::string(600'000, 'x')}});
+  }
+  ASSERT_TRUE(rows->Write(std::move(batch)).ok());
+  ASSERT_TRUE(Flush(*rows).ok());
+  rows = nullptr;
+  rows = OpenOrDie(fs);
+  const std::vector<absl::string_view> all(keys.begin(), keys.end());
+  ASSERT_TRUE(rows->Expect(all).ok());
+  const uint64_t operations = fs.operations();
+  ASSERT_TRUE(rows->Expect({"100", "100"}).ok());
+  EXPECT_TRUE(rows->Get("101")->has_value());
+  EXPECT_EQ(fs.operations(), operations);
+  EXPECT_TRUE(rows->Get("139")->has_value());
+  EXPECT_GT(fs.operations(), operations);
+}
+
 }  // namespace
 }  // namespace jaco::kv

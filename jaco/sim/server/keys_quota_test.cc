@@ -165,7 +165,7 @@ TEST_F(FullRowsTest, ACompactionIsRefusedWhereNothingCanBeWritten) {
   Put(1, "k", "later");
 }
 
-// What would free the rest waits for these very rows.
+// The compaction that would free the rest waits for these very rows.
 TEST_F(FullRowsTest, RowsMakeDoWithTheRoomThatThereIs) {
   FoundWithKeys(1);
   Put(1, "k", "v");

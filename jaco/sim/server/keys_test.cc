@@ -50,6 +50,16 @@ TEST_F(KeysTest, AServerHasWhatItHasAcknowledged) {
   }
 }
 
+TEST_F(KeysTest, ALeaderHandsOverWithManyWritesUnderWay) {
+  FoundWithKeys(3);
+  const NodeNumber leader = Leader();
+  for (int i = 0; i < 500; ++i) PutSoon(leader, absl::StrCat("k", i), "v");
+  EXPECT_TRUE(At(leader).HandOver());
+  Run(Seconds(1));
+  EXPECT_NE(Leader(), leader);
+  EXPECT_EQ(expected_.size(), 500u);
+}
+
 TEST_F(KeysTest, ClustersWithoutKeysHaveNothingOfThem) {
   FoundWithKeys(1);
   Issue(20);

@@ -86,8 +86,8 @@ def library(plan: Plan, results: Results) -> None:
     for clients in plan.clients or (1, 64, 1000):
       figure = Figure('commits of the library, ' + counted(clients, 'client'),
                       'a second', True, goal=0.5 if clients > 1 else 0)
-      for system, flags in ((plan.systems[0].name, []),
-                            ('bare log', ['--bare'])):
+      for system in (plan.systems[0].name, 'bare log'):
+        flags = ['--bare'] if system == 'bare log' else []
         directory = plan.directory / ('%s-%d-%d' % (system, clients, number))
         rate = subprocess.check_output(
             [plan.programs / 'commits/commits', '--directory', directory,
