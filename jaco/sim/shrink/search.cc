@@ -49,14 +49,13 @@ bool Search::Begin(Scenario scenario) {
 // A quarter more than the best needed for as much time. That a cluster does not
 // get well shows at the end only.
 uint64_t Search::LastEventOf(const Scenario& variant) const {
-  const Duration time = best_.options.fault_time;
-  if (verdict_.simulated > time) return Subject::kNoEvent;
+  const Duration time = verdict_.simulated;
+  if (time > best_.options.fault_time) return Subject::kNoEvent;
   const auto share = [](Duration part) {
     return static_cast<uint64_t>(std::max<int64_t>(part.milliseconds(), 1));
   };
-  return verdict_.events * share(variant.options.fault_time) / share(time) * 5 /
-             4 +
-         kEventsMore;
+  const Duration left = std::min(variant.options.fault_time, time);
+  return verdict_.events * share(left) / share(time) * 5 / 4 + kEventsMore;
 }
 
 std::vector<Verdict> Search::Run(size_t count, Variants variants,

@@ -99,6 +99,11 @@ bool IsFair(const Scenario& scenario) {
       options.heartbeat_interval * kHeartbeatsInTimeout) {
     return false;
   }
+  if (options.liveness_time < options.election_timeout ||
+      options.client_timeout <
+          options.link.delay_base + options.disk.job_base) {
+    return false;
+  }
   if (options.snapshot_trailing > options.snapshot_entries) return false;
   if (options.walk && !(options.voter_policy && options.MembersChange())) {
     return false;

@@ -7,6 +7,7 @@
 #include <functional>
 
 #include "absl/strings/match.h"
+#include "jaco/sim/shrink/times.h"
 
 namespace jaco::sim {
 namespace {
@@ -245,6 +246,22 @@ TEST(ShrinkerTest, TheTextSaysWhyEachEventIsThere) {
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_EQ(read->faults, scenario.faults);
   EXPECT_EQ(read->operations, scenario.operations);
+}
+
+// The failure is at event 10,000, after three of thirty seconds.
+class EarlyFailure final : public Trials {
+ public:
+  std::vector<Verdict> Run(size_t, Maker make, absl::string_view) override {
+    return {{make(0)->last_event < 10'000 ? "" : "early", 10'000, Seconds(3)}};
+  }
+};
+
+TEST(ShrinkerTest, AllBehindTheFailureGoesInOneTrial) {
+  EarlyFailure trials;
+  Search search(trials, [](const Search&, bool) {});
+  ASSERT_TRUE(search.Begin(Large()));
+  CutTail(search);
+  EXPECT_EQ(search.best().faults.size(), 31u);
 }
 
 }  // namespace
