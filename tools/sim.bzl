@@ -67,6 +67,8 @@ def jaco_sim_test(
         srcs = srcs,
         copts = JACO_COPTS + copts,
         deps = deps + [Label("//jaco/cmd/sim:subject_main")],
+        tags = kwargs.get("tags"),
+        target_compatible_with = kwargs.get("target_compatible_with"),
     )
     called = "bazel run //%s:%s --" % (native.package_name(), program)
     native.sh_test(
@@ -78,7 +80,7 @@ def jaco_sim_test(
             "--first=%d" % first_seed,
             "--seeds=%d" % seeds,
             "'--called=%s'" % called,
-        ] + (["--finds=" + finds] if finds else []) +
+        ] + (["'--finds=%s'" % finds] if finds else []) +
                [_setting(option, value) for option, value in options.items()],
         **kwargs
     )

@@ -84,7 +84,7 @@ class BisectCommand final : public Command {
 int BisectCommand::Run() {
   if (exit_code_) return RunForGit();
   const auto scenario = search_.Load();
-  if (!scenario.ok()) return Refuse(scenario.status());
+  if (!scenario.ok()) return UsageError(scenario.status().message());
   ForkedTrials trials = search_.MakeTrials(program_.subject);
   SearchProgress progress;
   progress.Begin(*scenario);
@@ -92,7 +92,7 @@ int BisectCommand::Run() {
     progress.Show(so_far);
   });
   const absl::Status begun = search_.Begin(search, *scenario);
-  if (!begun.ok()) return Refuse(begun);
+  if (!begun.ok()) return UsageError(begun.message());
   ShrinkKinds(search);
   progress.Clear();
   const std::vector<Ingredient> all = IngredientsOf(*scenario);
@@ -101,6 +101,9 @@ int BisectCommand::Run() {
 }
 
 int BisectCommand::RunForGit() const {
+  if (format_ == "json") {
+    return Refuse(absl::InvalidArgumentError("--exit-code prints no JSON"));
+  }
   const auto scenario = search_.Load();
   if (!scenario.ok()) {
     const int refused = Refuse(scenario.status());

@@ -108,6 +108,8 @@ std::string EndText(int status) {
 void Child::Start(const std::function<void(int)>& work) {
   JACO_CHECK(!running());
   OpenStandardStreams();
+  // Where a parent has left it ignored, nobody could wait for the child.
+  signal(SIGCHLD, SIG_DFL);
   int ends[2];
   Need(pipe(ends) == 0);
   printed_ = memfd_create("printed", MFD_CLOEXEC);
@@ -133,7 +135,7 @@ void Child::Start(const std::function<void(int)>& work) {
   fd_ = ends[0];
 }
 
-void Child::Reap(SeedReport& report) {
+bool Child::Reap(SeedReport& report) {
   int status = 0;
   while (waitpid(pid_, &status, 0) != pid_) JACO_CHECK(errno == EINTR);
   report.outcome = Outcome::kCrash;
@@ -145,6 +147,8 @@ void Child::Reap(SeedReport& report) {
   if (report.detail.empty()) report.detail = EndText(status);
   pid_ = 0;
   Close();
+  return WIFSIGNALED(status) &&
+         (WTERMSIG(status) == SIGKILL || WTERMSIG(status) == SIGALRM);
 }
 
 void Child::Kill() {
@@ -205,8 +209,11 @@ std::vector<size_t> WaitForAny(const std::vector<int>& fds) {
   return ready;
 }
 
-SeedReport RunApart(const Subject& subject, const Scenario& scenario,
-                    uint64_t last_event) {
+namespace {
+
+// False: see Child::Reap.
+bool TryApart(const Subject& subject, const Scenario& scenario,
+              uint64_t last_event, SeedReport& report) {
   Child child;
   child.Start([&](int fd) {
     Child::LimitRun(kSeedSecondsMax);
@@ -222,14 +229,20 @@ SeedReport RunApart(const Subject& subject, const Scenario& scenario,
     if (size <= 0) break;
     text.append(buffer, static_cast<size_t>(size));
   }
+  if (text.empty() || text.back() != '\n') return !child.Reap(report);
+  text.pop_back();
+  report = DecodeReport(text);
+  return true;
+}
+
+}  // namespace
+
+SeedReport RunApart(const Subject& subject, const Scenario& scenario,
+                    uint64_t last_event) {
   SeedReport report;
   report.seed = scenario.seed;
-  if (!text.empty() && text.back() == '\n') {
-    text.pop_back();
-    report = DecodeReport(text);
-    child.Kill();  // it has nothing more to say
-  } else {
-    child.Reap(report);
+  if (!TryApart(subject, scenario, last_event, report)) {
+    TryApart(subject, scenario, last_event, report);
   }
   return report;
 }

@@ -37,8 +37,9 @@ class Child {
   int fd() const { return fd_; }
   // The pipe has ended. Waits for the process, and says in `report` how it
   // died and at which event: the check that failed, a sanitizer's complaint, or
-  // a signal.
-  void Reap(SeedReport& report);
+  // a signal. True: the run need not be the cause, and is worth another try, as
+  // after a kill by the system or hours of being stopped.
+  bool Reap(SeedReport& report);
   void Kill();
 
   // Whether sanitizers watch this program: only a parent hears all they say.

@@ -18,8 +18,8 @@ enum ExitCode {
   kCrash = 2,
   kSafety = 3,
   kLiveness = 4,
-  // Instead of kUsage for `bisect`: `git bisect run` takes 1 for a bad commit,
-  // and ends at this.
+  // Instead of kUsage where git may call: `git bisect run` takes 1 for a bad
+  // commit, and ends at this.
   kStopsGit = 128,
 };
 ExitCode ExitCodeOf(Outcome outcome);

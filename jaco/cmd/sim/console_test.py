@@ -81,6 +81,7 @@ class ConsoleTest(unittest.TestCase):
         ('seed: 1 violates: "a" fault { at_us: 1 kind: "later" }', 125),
         ('seed: 1 violates: "a" operation { at_us: 1 what: "later" }', 125),
         ('seed: 1 violates: "a" options {', 128),
+        ('seed: 1 violates: "a" fault { at_us: -1 kind: "crash" }', 128),
         ('violates: "a"', 128),
         ('seed: 1', 128)]:
       scenario.write_text(text)
@@ -195,6 +196,43 @@ class ConsoleTest(unittest.TestCase):
         ['bash', '-c', f'jaco-sim() {{ "{JACO_SIM}" "$@"; }}; {again}'],
         capture_output=True, text=True, check=False)
     self.assertIn('FAILED', done.stdout, done.stderr)
+
+  def test_a_hunt_waits_for_a_run_that_outlasts_its_time(self) -> None:
+    _, said, _ = run('hunt', '--for', '0.01', '--seconds', '200', '-o', 'json')
+    self.assertGreater(json.loads(said)['seeds'], 0)
+
+  def test_a_run_that_somebody_kills_is_tried_again(self) -> None:
+    for command in ['hunt', '--seeds', '1..1'], ['run', '--seed', '1']:
+      with subprocess.Popen(
+          [JACO_SIM, *command, '--seconds', '100', '-o', 'json'],
+          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+          preexec_fn=lambda: signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+      ) as process:
+        children = pathlib.Path(
+            f'/proc/{process.pid}/task/{process.pid}/children')
+        while not children.read_text():
+          self.assertIsNone(process.poll())
+        os.kill(int(children.read_text()), signal.SIGKILL)
+      self.assertEqual(process.returncode, 0)
+
+  def test_a_report_goes_where_it_is_meant_to(self) -> None:
+    scenario, link = self.directory / 'a.scenario', self.directory / 'link'
+    run('run', *SHORT, '--save', str(scenario))
+    report = ['report', '--scenario', str(scenario), '--from', '0.25', '--out']
+    code, _, errors = run(*report, str(scenario))
+    self.assertEqual(code, 1)
+    self.assertIn('that is the scenario', errors)
+    link.symlink_to('new.html')
+    self.assertEqual(run(*report, str(link))[0], 0)
+    self.assertTrue((self.directory / 'new.html').is_file())
+    self.assertIn('<script', run(*report, '/dev/stderr')[2])
+
+  def test_an_event_behind_the_end_is_named(self) -> None:
+    scenario = self.directory / 'a.scenario'
+    scenario.write_text('seed: 1 options { fault_time_us: 1000 } '
+                        'fault { at_us: 5000 kind: "crash" node: 1 }')
+    self.assertIn('the fault with at_us 5000 never happens',
+                  run('run', '--scenario', str(scenario))[2])
 
   def test_progress_stays_in_its_row(self) -> None:
     hunt = ['hunt', '--seeds', '1..', '--for', '1.5']

@@ -59,7 +59,7 @@ class ExplainCommand final : public Command {
     parser
         .Add("--at", &at_,
              "The number of the event; without, where the run fails")
-        .Positive();
+        .Between(uint64_t{1}, ~uint64_t{0});
     parser.Add("--lines", &lines_, "Lines of the trace before it")
         .Between(1, 100'000);
     filter_.AddTo(parser);

@@ -138,7 +138,7 @@ void GuidedHunter::OnEnd(Trial& trial) {
   const std::pair<std::string, std::string> parts =
       absl::StrSplit(trial.said, absl::MaxSplits('\n', 1));
   if (parts.second.empty()) {
-    trial.child.Reap(report);
+    if (trial.child.Reap(report)) report = RunApart(subject_, trial.scenario);
     report.seed = trial.number;
   } else {
     trial.child.Kill();  // it has nothing more to say

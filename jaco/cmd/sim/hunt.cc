@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
+#include <string>
+#include <utility>
 
 #include "jaco/cmd/sim/numbered_runs.h"
 
@@ -73,6 +76,19 @@ HuntResult Hunt(const Subject& subject, const HuntOptions& options,
       result.failures.begin(), result.failures.end(),
       [](const SeedReport& a, const SeedReport& b) { return a.seed < b.seed; });
   return result;
+}
+
+bool RunsAlike(const Subject& subject, const Scenario& scenario) {
+  std::set<std::pair<uint64_t, std::string>> ends;
+  const auto run = [&](uint64_t number) {
+    return MakeReport(number, subject.Run(scenario, /*observer=*/nullptr));
+  };
+  const auto take = [&ends](const SeedReport& report) {
+    ends.emplace(report.hash, CauseOf(report));
+    return true;
+  };
+  RunNumbered({.first = 0, .last = 1, .run = run}, take, [] { return true; });
+  return ends.size() == 1;
 }
 
 }  // namespace jaco::sim

@@ -52,6 +52,13 @@ void Add(const SeedReport& report, HuntResult* result);
 HuntResult Hunt(const Subject& subject, const HuntOptions& options,
                 const std::function<bool(const HuntResult&)>& progress);
 
+// Whether the scenario runs alike twice in one process. A subject that fails
+// this keeps something from run to run, or has chance that is not of the seed.
+bool RunsAlike(const Subject& subject, const Scenario& scenario);
+inline constexpr char kRunsDiffer[] =
+    "two runs of one seed differ: look for statics, threads, real clocks, "
+    "addresses and the order of hash containers";
+
 }  // namespace jaco::sim
 
 #endif  // JACO_CMD_SIM_HUNT_H_

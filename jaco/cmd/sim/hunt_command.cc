@@ -43,6 +43,7 @@ class HuntCommand final : public Command {
   bool OnProgress(const HuntResult& so_far);
   bool Save(const SeedReport& report, const Scenario& scenario);
   void PrintNewFailures(const HuntResult& so_far);
+  void WarnOfDoubts(const SeedReport& failure) const;
   void PrintEnd(const HuntResult& result);
   std::string CommandFor(const char* name, uint64_t seed) const;
   std::string Continuation(uint64_t next) const;
@@ -59,6 +60,7 @@ class HuntCommand final : public Command {
 
   HuntOptions options_;
   int64_t time_ns_ = 0;  // 0: no limit
+  uint64_t reached_in_time_ = 0;
   Progress progress_;
   size_t printed_ = 0;
   std::set<std::string> causes_;
@@ -68,11 +70,12 @@ class HuntCommand final : public Command {
 cmd::CommandParser HuntCommand::AddTo(cmd::CommandParser& program) {
   cmd::CommandParser parser = program.AddCommand("hunt", "Run many seeds");
   parser.Add("--seeds", &seeds_, "A..B, both included, or A..");
-  parser.Add("--for", &time_, "Stop after this time, as 10m");
+  parser.Add("--for", &time_,
+             "Stop with the first run that ends after this time, as 10m");
   parser.Add("--jobs", &jobs_, "Processes at a time").Between(1, 1024);
   parser.AddFlag("--keep-going", &keep_going_, "After a failure");
   parser.AddFlag("--guided", &guided_,
-                 "Vary the runs that showed something new");
+                 "Vary the runs that showed something new; needs --save");
   parser.Add("--save", &save_,
              "Write the scenario of each failure into this directory");
   parser.Add("-o,--output", &format_, "text or json").OneOf({"text", "json"});
@@ -90,7 +93,7 @@ std::optional<std::pair<uint64_t, uint64_t>> ParseRange(
   uint64_t first = 0;
   uint64_t last = kLastSeed;
   if (!absl::SimpleAtoi(parts.first, &first)) return std::nullopt;
-  const bool open = absl::EndsWith(text, "..");
+  const bool open = absl::EndsWith(text, "..") && parts.second.empty();
   if (!open && !absl::SimpleAtoi(parts.second, &last)) return std::nullopt;
   if (first > last || last > kLastSeed) return std::nullopt;
   return std::make_pair(first, last);
@@ -123,6 +126,7 @@ absl::Status HuntCommand::Prepare() {
         "--guided needs --save: no seed stands for what it finds");
   }
   options_.first = range->first;
+  reached_in_time_ = guided_ ? 0 : range->first;
   options_.last = range->second;
   options_.jobs = jobs_;
   options_.keep_going = keep_going_;
@@ -174,8 +178,10 @@ bool HuntCommand::OnProgress(const HuntResult& so_far) {
                    absl::StrCat(TimeLeft(permille, so_far.wall_ns), "  ",
                                 RatesText(so_far)));
   }
-  return cmd::Interruption() == 0 &&
-         (time_ns_ == 0 || so_far.wall_ns < time_ns_);
+  // The oldest run is waited for: one that never ends must not pass.
+  const uint64_t reached = guided_ ? so_far.seeds : so_far.next;
+  if (time_ns_ == 0 || so_far.wall_ns < time_ns_) reached_in_time_ = reached;
+  return cmd::Interruption() == 0 && reached == reached_in_time_;
 }
 
 // At once: a long hunt may be cut short. The first of each cause in full.
@@ -185,8 +191,9 @@ void HuntCommand::PrintNewFailures(const HuntResult& so_far) {
     if (!save_.empty() && !guided_) {
       Save(failure, world_.ScenarioOf(failure.seed));
     }
-    if (format_ == "json") continue;
     progress_.Clear();
+    if (!guided_) WarnOfDoubts(failure);
+    if (format_ == "json") continue;
     if (causes_.insert(CauseOf(failure)).second) {
       PrintFailure(failure, CommandFor("run", failure.seed));
     } else {
@@ -195,6 +202,16 @@ void HuntCommand::PrintNewFailures(const HuntResult& so_far) {
                   CauseOf(failure).c_str());
     }
   }
+}
+
+// The first failure is run once more, by itself, as people will do next.
+void HuntCommand::WarnOfDoubts(const SeedReport& failure) const {
+  if (failure.seed != options_.first) world_.WarnIfUnfair(failure.seed);
+  if (printed_ > 0 || failure.outcome == Outcome::kCrash) return;
+  const SeedReport again =
+      RunApart(program_.subject, world_.ScenarioOf(failure.seed));
+  if (again.hash != failure.hash)
+    std::fprintf(stderr, "Warning: %s\n", kRunsDiffer);
 }
 
 // False: the scenario is nowhere, as no seed stands for a variation. People get

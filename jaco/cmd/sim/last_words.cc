@@ -15,6 +15,7 @@ namespace jaco::sim {
 namespace {
 
 constexpr int kFatalSignals[] = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
+constexpr int kStopSignals[] = {SIGINT, SIGTERM, SIGHUP};
 
 // Made before anything can go wrong; nullptr: the program may end.
 const std::string* command = nullptr;
@@ -28,7 +29,7 @@ void Say(absl::string_view text) {
 }
 
 // `reason` is empty, or a line.
-[[noreturn]] void EndAsCrash(absl::string_view reason) {
+void SayEnd(absl::string_view reason, const char* what) {
   // A trace ends with the events before the end. Should stdio itself be what
   // broke, this must not wait for ever.
   signal(SIGALRM, SIG_DFL);
@@ -38,14 +39,43 @@ void Say(absl::string_view text) {
   const RunMoment& moment = Trace::moment();
   const int64_t ms = moment.at.nanoseconds() / 1'000'000;
   char head[96];
-  std::snprintf(
-      head, sizeof(head), "FAILED: crash at event %llu, %lld.%03lld s\n  ",
-      static_cast<unsigned long long>(moment.event),
-      static_cast<long long>(ms / 1000), static_cast<long long>(ms % 1000));
+  std::snprintf(head, sizeof(head), "%s at event %llu, %lld.%03lld s\n  ", what,
+                static_cast<unsigned long long>(moment.event),
+                static_cast<long long>(ms / 1000),
+                static_cast<long long>(ms % 1000));
   Say(head);
   Say(*command);
   Say("\n");
+}
+
+[[noreturn]] void EndAsCrash(absl::string_view reason) {
+  SayEnd(reason, "FAILED: crash");
   _exit(kCrash);
+}
+
+// To stop a run is how people look at one that never ends.
+void OnStopSignal(int number) {
+  SayEnd("", "STOPPED");
+  signal(number, SIG_DFL);
+  raise(number);
+}
+
+// The handler has a stack of its own, for a run that has used up the other. A
+// signal that is ignored, as under nohup, stays so.
+void Handle(int number, void (*handler)(int)) {
+  static char room[1 << 16];
+  stack_t stack = {};
+  sigaltstack(nullptr, &stack);
+  if (stack.ss_size == 0) {
+    stack = {.ss_sp = room, .ss_flags = 0, .ss_size = sizeof(room)};
+    sigaltstack(&stack, nullptr);
+  }
+  struct sigaction action = {};
+  sigaction(number, nullptr, &action);
+  if (action.sa_handler == SIG_IGN) return;
+  action.sa_handler = handler;
+  action.sa_flags = SA_ONSTACK;
+  sigaction(number, &action, nullptr);
 }
 
 void OnFatalSignal(int /*number*/) { EndAsCrash(""); }
@@ -64,11 +94,13 @@ LastWords::LastWords(std::string reproduction)
   static const bool kNoted = std::atexit(OnExit) == 0;
   JACO_CHECK(kNoted);
   command = &reproduction_;
-  for (const int number : kFatalSignals) signal(number, OnFatalSignal);
+  for (const int number : kFatalSignals) Handle(number, OnFatalSignal);
+  for (const int number : kStopSignals) Handle(number, OnStopSignal);
 }
 
 LastWords::~LastWords() {
-  for (const int number : kFatalSignals) signal(number, SIG_DFL);
+  for (const int number : kFatalSignals) Handle(number, SIG_DFL);
+  for (const int number : kStopSignals) Handle(number, SIG_DFL);
   command = nullptr;
 }
 

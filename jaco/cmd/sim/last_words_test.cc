@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <csignal>
 #include <cstdlib>
 #include <string>
 
@@ -33,6 +34,14 @@ TEST(LastWordsDeathTest, AreNotSaidBehindTheRun) {
     std::exit(0);
   };
   EXPECT_EXIT(leave(), testing::ExitedWithCode(0), "^$");
+}
+
+TEST(LastWordsDeathTest, AreSaidByARunThatIsStopped) {
+  const auto stop = [] {
+    const LastWords words("again");
+    raise(SIGTERM);
+  };
+  EXPECT_EXIT(stop(), testing::KilledBySignal(SIGTERM), "STOPPED at event 0");
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "jaco/base/check.h"
@@ -13,7 +14,8 @@ namespace {
 
 // A process that does the runs `next`, `next + stride`, ... up to the last.
 struct Worker {
-  uint64_t next = 0;  // not reported yet
+  uint64_t next = 0;         // not reported yet
+  bool tries_again = false;  // the run `next`
   Child child;
   std::string unread;
 };
@@ -106,15 +108,18 @@ void Workers::Read(Worker& worker) {
 void Workers::OnGone(Worker& worker) {
   SeedReport report;
   report.seed = worker.next;
-  worker.child.Reap(report);
+  const bool is_doubtful = worker.child.Reap(report);
   if (Done(worker)) return;
-  Take(worker, report);
+  if (!is_doubtful || std::exchange(worker.tries_again, true)) {
+    Take(worker, report);
+  }
   if (!Done(worker) && !enough_) Spawn(worker);
 }
 
 void Workers::Take(Worker& worker, const SeedReport& report) {
   JACO_CHECK(report.seed == worker.next);
   worker.next += workers_.size();
+  worker.tries_again = false;
   if (!take_(report)) enough_ = true;
 }
 

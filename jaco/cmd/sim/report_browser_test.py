@@ -188,7 +188,7 @@ class ReportTest(unittest.TestCase):
     self.press(Keys.ARROW_LEFT)
     self.assertEqual(self.shown('event'), 100)
     self.press('e')
-    self.assertIn('state 5 leader term=2', self.text('#lines'))
+    self.assertIn('state 3 leader term=4', self.text('#lines'))
     self.press('f')
     self.assertIn('strike', self.text('#lines'))
     whole = self.span()

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 #include <cstdio>
-#include <optional>
+#include <filesystem>
 #include <string>
 
 #include "absl/status/status.h"
@@ -10,6 +10,7 @@
 #include "jaco/base/version.h"
 #include "jaco/cmd/sim/output.h"
 #include "jaco/cmd/sim/text_file.h"
+#include "jaco/cmd/sim/trace_arguments.h"
 #include "jaco/cmd/sim/watched_run.h"
 #include "jaco/cmd/sim/world_arguments.h"
 #include "jaco/sim/report/recorder.h"
@@ -22,7 +23,6 @@ namespace {
 // Browsers show so many without a wait.
 constexpr uint64_t kReportedEvents = 50'000;
 constexpr uint64_t kReportedEventsMax = 1'000'000;
-constexpr int kReportedSecondsMax = 1'000'000;
 
 class ReportCommand final : public Command {
  public:
@@ -33,8 +33,7 @@ class ReportCommand final : public Command {
   int Run() override;
 
  private:
-  absl::Status Check() const;
-  RecordLimits Limits() const;
+  absl::StatusOr<RecordLimits> Limits() const;
   // Returns the exit code.
   int Write(const Scenario& scenario, const RunResult& result,
             const RunRecord& record) const;
@@ -42,8 +41,8 @@ class ReportCommand final : public Command {
   const Program& program_;
   ScenarioArguments scenario_;
   std::string out_;
-  std::optional<int64_t> from_;
-  std::optional<int64_t> until_;
+  std::string from_;
+  std::string until_;
   uint64_t last_ = kReportedEvents;
 };
 
@@ -52,45 +51,42 @@ cmd::CommandParser ReportCommand::AddTo(cmd::CommandParser& program) {
       program.AddCommand("report", "Show one seed or scenario as a web page");
   scenario_.AddTo(parser);
   parser.Add("--out", &out_, "Write the page to this file").Required();
-  parser.Add("--from", &from_, "Leave out what is before this second")
-      .Between(0, kReportedSecondsMax);
-  parser.Add("--until", &until_, "Leave out what is after this second")
-      .Between(0, kReportedSecondsMax);
+  parser.Add("--from", &from_, "Leave out what is before this second, as 3.25");
+  parser.Add("--until", &until_, "Leave out what is after this second");
   parser.Add("--last", &last_, "Show at most so many events, the last (50000)")
       .Between(uint64_t{1}, kReportedEventsMax);
   return parser;
 }
 
-absl::Status ReportCommand::Check() const {
-  if (from_.has_value() && until_.has_value() && *from_ >= *until_) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("--from ", *from_, " is not before --until ", *until_));
-  }
-  return absl::OkStatus();
-}
-
-RecordLimits ReportCommand::Limits() const {
+absl::StatusOr<RecordLimits> ReportCommand::Limits() const {
   RecordLimits limits{.events_max = last_};
-  if (from_.has_value()) limits.from = Instant() + Seconds(*from_);
-  if (until_.has_value()) limits.until = Instant() + Seconds(*until_);
-  return limits;
+  absl::Status status = ParseMoment("--from", from_, &limits.from);
+  status.Update(ParseMoment("--until", until_, &limits.until));
+  if (!status.ok()) return status;
+  if (from_.empty() || limits.from < limits.until) return limits;
+  return absl::InvalidArgumentError(
+      absl::StrCat("--from ", from_, " is not before --until ", until_));
 }
 
 // A path that cannot be written is found before a long run, and what is there
 // stays until the new report is.
 int ReportCommand::Run() {
-  const absl::Status checked = Check();
-  if (!checked.ok()) return UsageError(checked.message());
+  const auto limits = Limits();
+  if (!limits.ok()) return UsageError(limits.status().message());
+  std::error_code ignored;
+  if (std::filesystem::equivalent(scenario_.file(), out_, ignored)) {
+    return UsageError(absl::StrCat("--out ", out_, ": that is the scenario"));
+  }
   const auto scenario = scenario_.Load();
   if (!scenario.ok()) return UsageError(scenario.status().message());
   const absl::Status savable = CheckSavable(out_);
   if (!savable.ok()) return UsageError(savable.message());
-  Recorder recorder(Limits());
+  Recorder recorder(*limits);
   const RunResult result = RunWatched(program_.subject, *scenario,
                                       scenario_.Reproduction(), recorder)
                                .result;
-  if (from_.has_value() && Seconds(*from_) > result.simulated) {
-    return UsageError(absl::StrCat("--from ", *from_, ": the run ends after ",
+  if (limits->from > Instant() + result.simulated) {
+    return UsageError(absl::StrCat("--from ", from_, ": the run ends after ",
                                    SecondsText(result.simulated.nanoseconds()),
                                    " s"));
   }

@@ -123,7 +123,7 @@ int RunCommand::RunForPeople(const Scenario& scenario,
   std::optional<SeedReport> apart;
   if (Child::HasSanitizer()) apart = RunApart(program_.subject, scenario);
   std::optional<TextTrace> trace;
-  if (trace_) trace.emplace(stdout, filter);
+  if (trace_) trace.emplace(StreamBeside(save_), filter);
   RunResult result;
   {
     const LastWords words(scenario_.Reproduction());

@@ -102,10 +102,9 @@ class SearchCommandTest(unittest.TestCase):
     other.write_text(text.replace(f'violates: "{cause}"', 'violates: "lease"'))
     self.assertNotEqual(other.read_text(), text)
     given = ['--scenario', str(other)]
-    for command, code in (['shrink', '--out', str(self.out)], 1), (['bisect'],
-                                                                   128):
+    for command in ['shrink', '--out', str(self.out)], ['bisect']:
       ended, _, errors = run(*command, *given)
-      self.assertEqual(ended, code)
+      self.assertEqual(ended, 1)
       self.assertIn(f'{other} violates {cause}, not lease', errors)
     self.assertEqual(self.shrink(*given, '--violates', cause)['cause'], cause)
     self.assertIn('names another violation: lease', run('run', *given)[2])

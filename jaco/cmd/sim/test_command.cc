@@ -110,7 +110,14 @@ int TestCommand::Run() {
               static_cast<unsigned long long>(options.last),
               world_.Text().empty() ? " by seed" : world_.Text().c_str());
   std::fflush(stdout);
-  return Search(std::move(options));
+  const int code = Search(options);
+  // A run that crashes may take minutes for it.
+  if (code == kCrash || cmd::Interruption() != 0 || finds_ == "crash" ||
+      RunsAlike(program_.subject, world_.ScenarioOf(options.first))) {
+    return code;
+  }
+  std::printf("FAILED: %s\n", kRunsDiffer);
+  return kSafety;
 }
 
 // Goes on behind failures that are not the wanted one.
@@ -150,6 +157,7 @@ bool TestCommand::IsWanted(const SeedReport& failure) const {
 }
 
 void TestCommand::Print(const SeedReport& failure) const {
+  world_.WarnIfUnfair(failure.seed);
   PrintFailure(failure, world_.Reproduction(failure.seed));
   std::printf(
       "  %s shrink --seed %llu%s --out bug.scenario\n", program_.name.c_str(),

@@ -13,7 +13,8 @@
 namespace jaco::sim {
 namespace {
 
-// Seed 3 never ends; seed 4 neither, and the test is asked to end.
+// Seed 3 never ends; seed 4 neither, and the test is asked to end. Seeds from
+// 10 on count their runs.
 class Endless final : public Subject {
  public:
   std::string name() const override { return "endless worlds"; }
@@ -27,6 +28,8 @@ class Endless final : public Subject {
     return absl::OkStatus();
   }
   RunResult Run(const Scenario& scenario, Observer*, uint64_t) const override {
+    static uint64_t runs = 0;
+    if (scenario.seed >= 10) return {.hash = ++runs};
     if (scenario.seed == 4) kill(getppid(), SIGTERM);
     for (volatile bool on = scenario.seed > 2; on;) continue;
     return {};
@@ -64,6 +67,12 @@ TEST(TestCommandDeathTest, EndsASeedThatNeverEndsBeforeBazelDoes) {
   setenv("TEST_TIMEOUT", "2", /*replace=*/1);
   EXPECT_EXIT(RunTest("--first=1"), testing::ExitedWithCode(kCrash),
               "FAILED seed 3: crash.*\n  took more CPU time than a run may");
+}
+
+TEST(TestCommandDeathTest, FailsWhereRunsOfOneSeedDiffer) {
+  EXPECT_EXIT(RunTest("--first=0"), testing::ExitedWithCode(kOk), "0 failed");
+  EXPECT_EXIT(RunTest("--first=10"), testing::ExitedWithCode(kSafety),
+              "FAILED: two runs of one seed differ");
 }
 
 }  // namespace

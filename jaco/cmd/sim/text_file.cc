@@ -33,11 +33,14 @@ bool IsStandardOutput(const std::string& path) {
           there.st_dev == out.st_dev && there.st_ino == out.st_ino);
 }
 
-// The file that a link leads to.
-std::string BehindLinks(const std::string& path) {
+// The file that a link leads to need not be there yet.
+std::string BehindLinks(fs::path path) {
+  constexpr int kLinksMax = 40;
   std::error_code error;
-  const fs::path target = fs::canonical(path, error);
-  return error ? path : target.string();
+  for (int i = 0; i < kLinksMax && fs::is_symlink(path, error); ++i) {
+    path = path.parent_path() / fs::read_symlink(path, error);
+  }
+  return path.string();
 }
 
 // Writes all of `text` and closes. Returns an errno; 0: done.
@@ -128,10 +131,10 @@ absl::Status SaveText(absl::string_view text, const std::string& path) {
   if (IsStandardOutput(path)) return WriteToStandardOutput(text);
   const absl::Status checked = CheckSavable(path);
   if (!checked.ok()) return checked;
+  if (PlaceOf(path) == Place::kStream) return WriteInto(path, text);
   const std::string target = BehindLinks(path);
   const std::string successor = absl::StrCat(target, ".", getpid(), ".part");
-  const int fd =
-      PlaceOf(target) == Place::kStream ? -1 : OpenSuccessor(target, successor);
+  const int fd = OpenSuccessor(target, successor);
   if (fd < 0) return WriteInto(target, text);
   int error = WriteAndClose(fd, text);
   if (error == 0 && std::rename(successor.c_str(), target.c_str()) != 0) {

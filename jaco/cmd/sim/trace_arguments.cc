@@ -58,16 +58,9 @@ absl::StatusOr<TraceFilter> TraceArguments::Filter() const {
     }
     filter.kinds.insert(*kind);
   }
-  for (const bool begin : {true, false}) {
-    const std::string& text = begin ? from_ : until_;
-    if (text.empty()) continue;
-    const auto seconds = ParseSeconds(text);
-    if (!seconds.ok()) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          begin ? "--from " : "--until ", seconds.status().message()));
-    }
-    (begin ? filter.from : filter.until) = Instant() + *seconds;
-  }
+  absl::Status status = ParseMoment("--from", from_, &filter.from);
+  status.Update(ParseMoment("--until", until_, &filter.until));
+  if (!status.ok()) return status;
   if (filter.from > filter.until) {
     return absl::InvalidArgumentError(
         absl::StrCat("--from ", from_, " is behind --until ", until_));
@@ -85,6 +78,18 @@ absl::StatusOr<Duration> ParseSeconds(const std::string& text) {
         absl::StrCat(text, ": not a time, as 3.25 or 10m"));
   }
   return Nanoseconds(absl::ToInt64Nanoseconds(duration));
+}
+
+absl::Status ParseMoment(absl::string_view option, const std::string& text,
+                         Instant* moment) {
+  if (text.empty()) return absl::OkStatus();
+  const auto seconds = ParseSeconds(text);
+  if (!seconds.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(option, " ", seconds.status().message()));
+  }
+  *moment = Instant() + *seconds;
+  return absl::OkStatus();
 }
 
 }  // namespace jaco::sim

@@ -27,6 +27,9 @@ class TraceArguments {
 
 // "3.25" or "3.25s" or "1m".
 absl::StatusOr<Duration> ParseSeconds(const std::string& text);
+// The same as a time of a run, unless `text` is empty. An error names `option`.
+absl::Status ParseMoment(absl::string_view option, const std::string& text,
+                         Instant* moment);
 
 }  // namespace jaco::sim
 

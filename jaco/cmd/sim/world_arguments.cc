@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -19,9 +20,26 @@ namespace {
 // Whether a file is a scenario for all that its parser can tell, so that it has
 // something which this version lacks.
 bool IsOfOtherVersion(absl::string_view error) {
-  if (absl::StartsWith(error, "it ")) return false;
+  if (absl::StartsWith(error, "it ") ||
+      absl::StrContains(error, "is negative") ||
+      absl::StrContains(error, "there are only")) {
+    return false;
+  }
   return !absl::StartsWith(error, "line ") ||
          absl::StrContains(error, "has no field named");
+}
+
+// Short scenarios have little time, and people add events to them.
+template <typename Event>
+void WarnOfLate(const std::vector<Event>& events, const char* what,
+                Duration time) {
+  if (events.empty() || events.back().at <= Instant() + time) return;
+  std::fprintf(
+      stderr,
+      "Warning: the %s with at_us %lld never happens: fault_time_us is %lld\n",
+      what,
+      static_cast<long long>((events.back().at - Instant()).microseconds()),
+      static_cast<long long>(time.microseconds()));
 }
 
 }  // namespace
@@ -45,7 +63,7 @@ void WorldArguments::AddTo(cmd::CommandParser& parser) {
   parser
       .Add("--lying-disk", &lying_disk_,
            "Plant a bug: one sync in so many is a lie")
-      .Positive()
+      .Between(uint64_t{1}, ~uint64_t{0})
       .LastCounts();
   if (!program_.subject.IsCluster()) return;
   parser
@@ -71,11 +89,16 @@ absl::Status WorldArguments::Check(uint64_t seed) const {
   const Scenario scenario = ScenarioOf(seed);
   status = CheckOptions(scenario.options);
   if (status.ok()) status = program_.subject.Check(scenario);
-  if (status.ok() && program_.subject.IsCluster() && !IsFair(scenario)) {
-    std::fputs("Warning: such a world may fail whatever its servers do\n",
-               stderr);
-  }
+  if (status.ok()) WarnIfUnfair(seed);
   return status;
+}
+
+void WorldArguments::WarnIfUnfair(uint64_t seed) const {
+  if (!program_.subject.IsCluster() || IsFair(ScenarioOf(seed))) return;
+  std::fprintf(
+      stderr,
+      "Warning: such a world may fail whatever its servers do (seed %llu)\n",
+      static_cast<unsigned long long>(seed));
 }
 
 SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
@@ -152,12 +175,21 @@ absl::StatusOr<Scenario> ScenarioArguments::Load() const {
     return absl::InvalidArgumentError(
         absl::StrCat("a scenario has its options in its file:", world_.Text()));
   }
+  std::error_code error;
+  if (std::filesystem::file_size(file_, error) > kScenarioBytesMax && !error) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(file_, ": it is larger than 64 MiB"));
+  }
   const auto text = LoadText(file_);
   if (!text.ok()) return text.status();
   auto scenario = ParseScenario(*text);
   absl::Status status = scenario.status();
   if (status.ok()) status = program_.subject.Check(*scenario);
-  if (status.ok()) return scenario;
+  if (status.ok()) {
+    WarnOfLate(scenario->faults, "fault", scenario->options.fault_time);
+    WarnOfLate(scenario->operations, "operation", scenario->options.fault_time);
+    return scenario;
+  }
   const std::string message = absl::StrCat(file_, ": ", status.message());
   return IsOfOtherVersion(status.message())
              ? absl::UnimplementedError(message)

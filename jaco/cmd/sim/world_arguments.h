@@ -25,6 +25,9 @@ class WorldArguments {
   // After parsing. An error names the option that cannot be, by the world of
   // `seed`.
   absl::Status Check(uint64_t seed) const;
+  // Says so if the options ask more of the servers than they can do in the
+  // world of `seed`.
+  void WarnIfUnfair(uint64_t seed) const;
   // The run of a seed. Check has passed.
   Scenario ScenarioOf(uint64_t seed) const;
   // As they have to be given again, with a space in front of each.
@@ -61,6 +64,8 @@ class ScenarioArguments {
   std::string Reproduction() const;
   // "seed 7" or the file.
   std::string Name() const;
+  // Empty for a seed.
+  const std::string& file() const { return file_; }
 
  private:
   const Program& program_;

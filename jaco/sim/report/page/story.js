@@ -140,6 +140,25 @@ function lossMoments(run) {
   return moments;
 }
 
+/**
+ * Answers to clients tell the story of a run that has few of them.
+ * @param {Run} run @returns {Moment[]}
+ */
+function clientMoments(run) {
+  const lines =
+      run.lines.filter(({kind}) => kind === 'call' || kind === 'reply');
+  if (lines.length > STORY_MAX) return [];
+  return lines.map((line) => ({
+                     at: line.at,
+                     line: line.index,
+                     bad: false,
+                     nodes: [],
+                     text: `Node ${line.node} ${
+                         line.kind === 'call' ? 'is asked' :
+                                                'answers'}: ${line.text}`,
+                   }));
+}
+
 /** @param {Run} run @returns {Moment[]} by time */
 function readMoments(run) {
   return [
@@ -147,6 +166,7 @@ function readMoments(run) {
     ...electionMoments(run),
     ...faultMoments(run),
     ...lossMoments(run),
+    ...clientMoments(run),
   ].sort((a, b) => a.at - b.at || a.line - b.line);
 }
 
