@@ -148,15 +148,15 @@ function clientMoments(run) {
   const lines =
       run.lines.filter(({kind}) => kind === 'call' || kind === 'reply');
   if (lines.length > STORY_MAX) return [];
-  return lines.map((line) => ({
-                     at: line.at,
-                     line: line.index,
-                     bad: false,
-                     nodes: [],
-                     text: `Node ${line.node} ${
-                         line.kind === 'call' ? 'is asked' :
-                                                'answers'}: ${line.text}`,
-                   }));
+  return lines.map(
+      (line) => ({
+        at: line.at,
+        line: line.index,
+        bad: false,
+        nodes: [],
+        text: `Node ${line.node} ${
+            line.kind === 'call' ? 'is asked' : 'answers'}: ${line.text}`,
+      }));
 }
 
 /** @param {Run} run @returns {Moment[]} by time */
