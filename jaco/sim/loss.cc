@@ -26,7 +26,7 @@ void TakeAway(World& world, NodeNumber lost, NodeNumber friendly,
   }
 }
 
-// Who waits to be spared may be at any moment.
+// A member that waits to leave may be gone at any moment.
 std::vector<raft::NodeId> StayingMembers(const server::Server& server) {
   std::vector<raft::NodeId> members = server.raft()->configuration().Members();
   const auto& nodes = server.state().nodes();
