@@ -24,6 +24,7 @@ _RAFT_CODEC = ['jaco/raft/codec.h']
 _ENV = ['jaco/env/*.h']  # The interfaces, not env/posix.
 _SERVER_API = [
     'jaco/server/etcd/*.h', 'jaco/server/keys/keys.h',
+    'jaco/server/jobs/jobs.h',
     'jaco/server/api.h', 'jaco/server/audit_api.h',
     'jaco/server/operator_api.h', 'jaco/server/redis/bootstrap_api.h',
     'jaco/server/server.h', 'jaco/server/user_api.h'
@@ -38,6 +39,8 @@ _FORMAT = 'jaco/resources/*/*_format*'
 _ROUTES = 'jaco/resources/**route*'
 _JSON = 'jaco/resources/*/*_json*'
 _COMMANDS = 'jaco/resources/**command*'
+# Jobs without their state: messages, limits, words.
+_JOBS = ['jaco/jobs/*']
 
 LAYERS = [
     ('jaco/base/**', []),
@@ -47,15 +50,23 @@ LAYERS = [
     # The state machine is fsm and the states of all resources.
     ('jaco/fsm/cluster_state*', ['jaco/base/**', _STATE] + _RAFT_TYPES),
     ('jaco/fsm/**', ['jaco/base/**'] + _RAFT_TYPES),
-    (_STATE, ['jaco/base/**', 'jaco/fsm/**'] + _RAFT_TYPES),
+    (_STATE, ['jaco/base/**', 'jaco/fsm/**', 'jaco/jobs/state/*'] + _JOBS +
+     _RAFT_TYPES),
     (_COMMANDS, ['jaco/base/**', 'jaco/cmd/**', 'jaco/env/**',
-                 'jaco/etcd/**', 'jaco/server/**'] + _NET_WITHOUT_IO),
-    (_ROUTES, ['jaco/base/**', 'jaco/server/security/password_join*'] +
-     _SERVER_API + _NET_WITHOUT_IO),
-    (_JSON, ['jaco/base/**'] + _SERVER_API + _NET_WITHOUT_IO),
-    ('jaco/resources/**', ['jaco/base/**', 'jaco/raft/**', 'jaco/storage/**',
-                          'jaco/fsm/**', 'jaco/server/**'] + _ENV +
+                 'jaco/etcd/**', 'jaco/jobs/**', 'jaco/server/**'] +
      _NET_WITHOUT_IO),
+    (_ROUTES, ['jaco/base/**', 'jaco/jobs/**',
+               'jaco/server/security/password_join*'] +
+     _SERVER_API + _NET_WITHOUT_IO),
+    (_JSON, ['jaco/base/**', 'jaco/jobs/**'] + _SERVER_API + _NET_WITHOUT_IO),
+    ('jaco/resources/**', ['jaco/base/**', 'jaco/raft/**', 'jaco/storage/**',
+                          'jaco/fsm/**', 'jaco/jobs/**', 'jaco/server/**'] +
+     _ENV + _NET_WITHOUT_IO),
+    # Jobs: their files, their state and the scheduler; and what runs them.
+    ('jaco/jobs/state/**', ['jaco/base/**', 'jaco/fsm/**'] + _RAFT_TYPES),
+    ('jaco/jobs/**', ['jaco/base/**']),
+    ('jaco/agent/**', ['jaco/base/**', 'jaco/storage/atomic_file.h'] + _JOBS +
+     _ENV),
     ('jaco/storage/**', ['jaco/base/**'] + _ENV + _RAFT_TYPES + _RAFT_CODEC),
     # The key store: its machine, and where its rows are.
     ('jaco/kv/**', ['jaco/base/**', 'jaco/storage/**', 'jaco/etcd/error*',
@@ -63,8 +74,9 @@ LAYERS = [
     # The API of etcd: its messages, methods and JSON.
     ('jaco/etcd/**', ['jaco/base/**'] + _NET_WITHOUT_IO),
     ('jaco/server/**', ['jaco/base/**', 'jaco/raft/**', 'jaco/storage/**',
-                       'jaco/fsm/**', 'jaco/kv/**', 'jaco/etcd/**', _STATE,
-                       _SERVICE, _FORMAT] + _ENV + _NET_WITHOUT_IO),
+                       'jaco/fsm/**', 'jaco/kv/**', 'jaco/etcd/**',
+                       'jaco/jobs/**', _STATE, _SERVICE, _FORMAT] + _ENV +
+     _NET_WITHOUT_IO),
     ('jaco/net/**', ['jaco/base/**', 'jaco/etcd/**', _ROUTES, _JSON] + _ENV +
      _SERVER_API +
      ['jaco/server/etcd/testing/*', 'jaco/server/membership/join_peer.h',
@@ -75,7 +87,7 @@ LAYERS = [
       'jaco/server/security/password_join_proto_cc']),
     ('jaco/sim/**', ['jaco/base/**', 'jaco/raft/**', 'jaco/fsm/**',
                     'jaco/storage/**', 'jaco/server/**', 'jaco/kv/**',
-                    'jaco/etcd/**',
+                    'jaco/etcd/**', 'jaco/jobs/**', 'jaco/agent/**',
                     _STATE, _SERVICE, _FORMAT] + _ENV +
      _NET_WITHOUT_IO),
     ('jaco/cmd/**', ['jaco/**']),
@@ -103,6 +115,10 @@ LIBRARIES = [
     (_COMMANDS, ['**']),
     (_JSON, ['absl/**', 'boost/json.hpp']),
     ('jaco/resources/**', ['absl/**'] + _PROTOBUF),
+    ('jaco/jobs/file/**', ['absl/**', 'boost/json**', 'yaml-cpp/*'] +
+     _PROTOBUF),
+    ('jaco/jobs/**', ['absl/**'] + _PROTOBUF),
+    ('jaco/agent/**', ['absl/**'] + _PROTOBUF),
     ('jaco/storage/**', ['absl/**', 'rocksdb/**']),
     ('jaco/kv/disk_rows*', ['absl/**', 'rocksdb/**']),
     ('jaco/kv/**', ['absl/**'] + _PROTOBUF),
@@ -120,8 +136,8 @@ LIBRARIES = [
 # jaco/env hands them; tests excepted.
 PURE = ['jaco/base/**', 'jaco/env/*', 'jaco/raft/**', 'jaco/fsm/**',
         'jaco/storage/**', 'jaco/kv/**', 'jaco/server/**', 'jaco/sim/**',
-        'jaco/etcd/**', 'jaco/net/sansio/grpc/**', _STATE,
-        _SERVICE, _FORMAT]
+        'jaco/etcd/**', 'jaco/jobs/**', 'jaco/agent/**',
+        'jaco/net/sansio/grpc/**', _STATE, _SERVICE, _FORMAT]
 
 FORBIDDEN_HEADERS = [
     'absl/random/*', 'absl/synchronization/*', 'absl/time/clock.h',

@@ -260,6 +260,7 @@ std::string TimeOrNever(absl::Time time) {
 
 // As the options of `jaco token issue` have it.
 std::string RightsOf(const server::TokenInfo& token) {
+  if (token.agent) return "agent";
   if (!token.allow_privileged) return token.read_only ? "read-only" : "-";
   return token.read_only ? "privileged,read-only" : "privileged";
 }
@@ -271,7 +272,7 @@ std::string FormatTokens(const server::ListTokensResponse& response) {
   bool expire = false, differ = false;
   for (const server::TokenInfo& token : response.tokens) {
     expire = expire || token.expires_at != absl::InfiniteFuture();
-    differ = differ || token.allow_privileged || token.read_only;
+    differ = differ || token.allow_privileged || token.read_only || token.agent;
   }
   std::string out;
   const auto line = [&](absl::string_view identity, absl::string_view issued,

@@ -29,6 +29,8 @@ enum class Feature : uint32_t {
   kEtcdUrls = 4,
   // Nonvoters pass entries on to each other.
   kRelays = 4,
+  // The log has commands about jobs and hosts, and a token may be for agents.
+  kJobs = 5,
 };
 
 }  // namespace jaco::fsm

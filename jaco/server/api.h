@@ -47,6 +47,10 @@ struct Caller {
   // Judged by what this server knows, because it could not ask the others: may
   // have been turned out meanwhile.
   bool unconfirmed = false;
+  // An agent may ask for work and report on it, and nothing else. One that has
+  // shown a token for agents may also join as a new host.
+  enum class Agent { kNo, kToken, kHost };
+  Agent agent = Agent::kNo;
 
   static Caller Local() { return {.privileged = true}; }
 };
@@ -131,6 +135,7 @@ struct IssueTokenRequest {
   // The modify_index of the identity's token, which was revoked or has ended,
   // and whose place the new one takes; 0: there is none.
   uint64_t replaces = 0;
+  bool agent = false;  // good for nothing but letting agents join
 };
 struct IssueTokenResponse {
   std::string identity;
@@ -155,6 +160,7 @@ struct TokenInfo {
   uint64_t modify_index = 0;
   absl::Time expires_at = absl::InfiniteFuture();  // never: the future
   bool read_only = false;
+  bool agent = false;
 };
 struct ListTokensResponse {
   std::vector<TokenInfo> tokens;  // by identity
@@ -357,6 +363,11 @@ class Api {
   template <typename S>
   S& Get() {
     return static_cast<S&>(*FindService(S::kName));
+  }
+  // The same; null where an Api has no such service.
+  template <typename S>
+  S* Find() {
+    return static_cast<S*>(FindService(S::kName));
   }
 
  protected:

@@ -65,6 +65,23 @@ struct EtcdUrls {
   std::vector<std::string> peers;    // for servers that want to join
 };
 
+// The leader's times for hosts and jobs.
+struct JobOptions {
+  // Agents call at least twice in `heartbeat_ttl`. A host is down when its
+  // agent was silent for both together.
+  Duration heartbeat_ttl = Seconds(10);
+  Duration heartbeat_grace = Seconds(10);
+  // All jobs are looked at so often, with or without a reason; 0: never.
+  Duration sweep_every = Seconds(60);
+  // Garbage is looked for so often, and forgotten when it has these ages.
+  Duration collect_every = Seconds(300);
+  Duration keep_allocations = Seconds(3600);  // and evaluations
+  Duration keep_jobs = Seconds(4 * 3600);
+  Duration keep_hosts = Seconds(24 * 3600);
+  // The changes in one command of the scheduler; 0: as many as may be.
+  int plan_changes = 0;
+};
+
 struct ServerOptions {
   std::string node_name;
   std::string data_dir;  // exists, is locked by the caller
@@ -86,6 +103,7 @@ struct ServerOptions {
   StoreOptions store;
   kv::DiskRowsOptions keys;  // with use_rocksdb
   AutopilotOptions autopilot;
+  JobOptions jobs;
   fsm::ClusterState::Limits state;
   // A snapshot that is restored goes through the log in pieces of this size.
   size_t restore_piece_bytes = size_t{1} << 20;

@@ -41,6 +41,7 @@ struct RunResult {
   uint64_t key_calls = 0;  // that were answered
   uint64_t revisions = 0;  // of the keys
   uint64_t locks = 0;      // that clients got
+  uint64_t tasks = 0;      // processes that agents started
 };
 
 }  // namespace jaco::sim

@@ -29,6 +29,7 @@ enum class Stream : uint64_t {
   kOptions,   // node, incarnation
   kJoin,      // who joins with which token, and how long that takes
   kKeys,      // whether there are keys; what is done with them
+  kJobs,      // whether there are jobs; what hosts and tasks do
 };
 
 constexpr uint64_t StreamSeed(uint64_t seed, Stream stream, uint64_t a = 0,

@@ -27,7 +27,7 @@ json::value TokenValue(const server::TokenInfo& token) {
   if (token.expires_at != absl::InfiniteFuture()) {
     expires_at = TimeText(token.expires_at);
   }
-  return json::object{{"identity", Text(token.identity)},
+  json::object object{{"identity", Text(token.identity)},
                       {"issued_at", TimeText(token.issued_at)},
                       {"revoked_at", std::move(revoked_at)},
                       {"allow_privileged", token.allow_privileged},
@@ -35,6 +35,8 @@ json::value TokenValue(const server::TokenInfo& token) {
                       {"modify_index", token.modify_index},
                       {"expires_at", std::move(expires_at)},
                       {"read_only", token.read_only}};
+  if (token.agent) object["agent"] = true;
+  return object;
 }
 
 json::value NodeValue(const server::NodeStatus& node) {
@@ -76,6 +78,7 @@ server::TokenInfo ReadToken(ResponseReader& reader) {
   token.modify_index = reader.Number("modify_index");
   if (reader.Has("expires_at")) token.expires_at = reader.Time("expires_at");
   if (reader.Has("read_only")) token.read_only = reader.Bool("read_only");
+  if (reader.Has("agent")) token.agent = reader.Bool("agent");
   return token;
 }
 
@@ -124,14 +127,15 @@ absl::StatusOr<server::IssueTokenRequest> DecodeIssueTokenRequest(
     absl::string_view body) {
   const auto object = ParseObject(body);
   if (!object.ok()) return object.status();
-  absl::Status status = CheckKeys(
-      *object,
-      {"identity", "allow_privileged", "read_only", "expires_at", "replaces"});
+  absl::Status status =
+      CheckKeys(*object, {"identity", "allow_privileged", "read_only",
+                          "expires_at", "replaces", "agent"});
   server::IssueTokenRequest request;
   status.Update(ReadString(*object, "identity", &request.identity));
   status.Update(
       ReadBool(*object, "allow_privileged", &request.allow_privileged));
   status.Update(ReadBool(*object, "read_only", &request.read_only));
+  status.Update(ReadBool(*object, "agent", &request.agent));
   status.Update(ReadNumber(*object, "replaces", &request.replaces));
   status.Update(ReadTime(*object, "expires_at", &request.expires_at));
   if (!status.ok()) return status;
@@ -240,6 +244,7 @@ std::string EncodeIssueTokenRequest(const server::IssueTokenRequest& request) {
   json::object object{{"identity", Text(request.identity)},
                       {"allow_privileged", request.allow_privileged}};
   if (request.read_only) object["read_only"] = true;
+  if (request.agent) object["agent"] = true;
   if (request.replaces != 0) object["replaces"] = request.replaces;
   if (request.expires_at != absl::InfiniteFuture()) {
     object["expires_at"] = TimeText(request.expires_at);

@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/string_view.h"
@@ -22,6 +24,7 @@ struct HttpRequest {
   absl::string_view body;
   bool wants_json = false;              // its Accept header names JSON
   absl::string_view content_type = {};  // empty: it does not say
+  bool of_nomad = false;                // it has the header X-Nomad-Token
 };
 
 // The body is JSON, unless it says otherwise.
@@ -34,6 +37,8 @@ struct HttpResponse {
   int64_t retry_after_seconds = 0;  // the Retry-After header; 0: none
   // In place of `body`, one that comes piece by piece; null: none.
   std::unique_ptr<BodyStream> stream = nullptr;
+  // Further headers, as name and value.
+  std::vector<std::pair<std::string, std::string>> headers = {};
 };
 
 // Runs at most once, on the loop, perhaps before the call that took it returns.

@@ -27,6 +27,9 @@ absl::Status CheckOperator(const server::Caller& caller) {
   if (caller.bootstrap_peer) {
     return Denied("the bootstrap key is good for one call");
   }
+  if (caller.agent != server::Caller::Agent::kNo) {
+    return Denied("an agent may ask for work, and nothing else");
+  }
   if (caller.anonymous) return Denied("a token is needed");
   return absl::OkStatus();
 }
@@ -51,6 +54,8 @@ absl::string_view AccessName(Access access) {
       return "join token";
     case Access::kBootstrapKey:
       return "bootstrap key";
+    case Access::kAgent:
+      return "agent";
   }
   return "";
 }
@@ -92,6 +97,9 @@ absl::Status CheckAccess(Access access, const server::Caller& caller) {
       return allow(!caller.join_token_hash.empty(), "a join token is needed");
     case Access::kBootstrapKey:
       return allow(caller.bootstrap_peer, "the bootstrap key is needed");
+    case Access::kAgent:
+      return caller.agent == server::Caller::Agent::kNo ? CheckOperator(caller)
+                                                        : absl::OkStatus();
   }
   return Denied("nobody may do this");
 }

@@ -34,6 +34,7 @@ enum class Access {
   kThisHost,            // the unix socket
   kJoinToken,           // a server that shows a join token
   kBootstrapKey,        // a server that shows the bootstrap key
+  kAgent,               // agents, and those who are kOperator
 };
 // As "operator".
 absl::string_view AccessName(Access access);
@@ -53,6 +54,7 @@ absl::string_view ReadFromName(ReadFrom from);
 struct Asker {
   bool wants_json = false;
   bool shows_token = true;
+  bool of_nomad = false;  // it has sent the header X-Nomad-Token
 };
 
 // Paths that belong to one API, and how that words errors.
@@ -142,11 +144,14 @@ struct RouteTraits {
   bool judges_readers = false;
   // The HTTP status for methods that the path does not take.
   int wrong_method = 405;
+  // The answer may wait for a change, for minutes.
+  bool waits = false;
 };
 
 struct Route {
   absl::string_view method;  // "GET", which stands for HEAD, too
-  // {name} at its end stands for one segment, {name...} for all that follows.
+  // {name} stands for one segment, {name...} for any number of them. Where
+  // several paths match, those with the most text of their own count.
   absl::string_view path;
   Access access;
   ReadFrom from;

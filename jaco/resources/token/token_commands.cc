@@ -21,6 +21,7 @@ struct Options {
   std::string identity;
   bool allow_privileged = false;
   bool read_only = false;
+  bool agent = false;
   std::string expires;
 };
 
@@ -50,7 +51,8 @@ int Issue(CliSession& session, const Options& options) {
   server::IssueTokenRequest request{
       .identity = options.identity,
       .allow_privileged = options.allow_privileged,
-      .read_only = options.read_only};
+      .read_only = options.read_only,
+      .agent = options.agent};
   if (!options.expires.empty()) {
     const auto end = ParseEnd(options.expires, absl::Now());
     if (!end.ok()) return session.Fail(end.status());
@@ -94,6 +96,8 @@ void AddTokenCommands(CommandLine& line) {
             "The token may admit privileged workloads, take and restore "
             "backups, and issue tokens like it")
       .Flag("--read-only", &options->read_only, "The token may change nothing")
+      .Flag("--agent", &options->agent,
+            "The token lets agents join, and is good for nothing else")
       .Option("--expires", &options->expires,
               "The end of the token: after 30d or 12h, or at 2027-01-02")
       .Output();

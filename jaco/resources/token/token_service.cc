@@ -7,6 +7,7 @@
 #include "jaco/base/error.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/fsm/validate.h"
+#include "jaco/resources/job/job_state.h"
 #include "jaco/resources/token/token_state.h"
 #include "jaco/server/security/token.h"
 
@@ -23,6 +24,11 @@ void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
     return node_->Refuse(MakeError(ErrorCode::kPermissionDenied,
                                    "a privileged token is issued with another "
                                    "one, or over the unix socket"),
+                         std::move(reply));
+  }
+  if (request.agent && (request.allow_privileged || request.read_only)) {
+    return node_->Refuse(MakeError(ErrorCode::kValidationFailed,
+                                   "a token for agents has no other rights"),
                          std::move(reply));
   }
   if (request.expires_at <= node_->env().clock->WallNow()) {
@@ -44,6 +50,10 @@ void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
   if (request.read_only || request.replaces != 0 ||
       issue.expires_at_unix_ms() != 0) {
     command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kTokenLimits));
+  }
+  if (request.agent) {
+    issue.set_agent(true);
+    command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kJobs));
   }
   node_->Propose(
       caller, std::move(command),
@@ -124,7 +134,8 @@ ListTokensResponse TokenService::Tokens() const {
          .expires_at = token.expires_at_unix_ms() == 0
                            ? absl::InfiniteFuture()
                            : absl::FromUnixMillis(token.expires_at_unix_ms()),
-         .read_only = token.read_only()});
+         .read_only = token.read_only(),
+         .agent = token.agent()});
   }
   return response;
 }
@@ -179,6 +190,13 @@ absl::StatusOr<Caller> TokenService::BearerOf(
   if (known == nullptr && state.join_tokens().contains(hash)) {
     return Caller{absl::StrCat("join_token:", hash.substr(0, 8)), hash};
   }
+  if (known == nullptr) {
+    const auto& hosts = state.Get<fsm::JobState>().tables();
+    if (const jobs::Host* host = hosts.FindHostBySecret(hash)) {
+      return Caller{.identity = absl::StrCat("host:", host->id()),
+                    .agent = Caller::Agent::kHost};
+    }
+  }
   if (known == nullptr || !EqualInConstantTime(known->hash(), hash)) {
     return MakeError(ErrorCode::kTokenInvalid, "the token is not known");
   }
@@ -194,9 +212,11 @@ absl::StatusOr<Caller> TokenService::BearerOf(
         ErrorCode::kTokenInvalid,
         absl::StrCat("the token of ", known->identity(), " has expired"));
   }
-  return Caller{.identity = known->identity(),
-                .privileged = known->allow_privileged(),
-                .read_only = known->read_only()};
+  return Caller{
+      .identity = known->identity(),
+      .privileged = known->allow_privileged(),
+      .read_only = known->read_only(),
+      .agent = known->agent() ? Caller::Agent::kToken : Caller::Agent::kNo};
 }
 
 }  // namespace jaco::server

@@ -117,6 +117,7 @@ absl::StatusOr<std::string> TokenState::Issue(const CommandContext& context,
   token.set_allow_privileged(issue.allow_privileged());
   token.set_expires_at_unix_ms(issue.expires_at_unix_ms());
   token.set_read_only(issue.read_only());
+  token.set_agent(issue.agent());
   std::string reply = Add(context, std::move(token));
   ForgetRevoked(context.time_unix_ms);
   ForgetEnded(context.time_unix_ms);

@@ -94,6 +94,11 @@ class Node {
     state_watchers_.push_back(std::move(watcher));
   }
 
+  // See ClusterState::OnChange.
+  void WatchRows(std::string prefix, fsm::ClusterState::ChangeWatcher watcher) {
+    state_.OnChange(std::move(prefix), std::move(watcher));
+  }
+
   // OK for a member; cluster_uninitialized, not_a_member, or why the server
   // does not run.
   absl::Status CheckServing() const;
@@ -117,6 +122,10 @@ class Node {
   void ServeCalls(absl::AnyInvocable<void(std::string, ProposeDone)> serve) {
     serve_ = std::move(serve);
   }
+
+  // The part of `serve` that is about jobs. Before Start.
+  using Serve = absl::AnyInvocable<void(const std::string&, ProposeDone)>;
+  Serve& serve_jobs() { return serve_jobs_; }
 
   // `second` outlives the node. Before Start.
   void Pair(SecondMachine* second) { second_ = second; }
@@ -273,6 +282,7 @@ class Node {
   absl::AnyInvocable<void()> founded_;
   absl::AnyInvocable<void()> watcher_;
   absl::AnyInvocable<void(std::string, ProposeDone)> serve_;
+  Serve serve_jobs_;
   std::vector<absl::AnyInvocable<void()>> state_watchers_;
   // What `watcher_` knows of: the configuration, the number of nodes.
   raft::LogIndex watched_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
 #include "jaco/server/lifecycle/former_data.h"
 #include "jaco/server/lifecycle/node.h"
 
@@ -75,7 +76,9 @@ void Node::LetGo(bool keep, absl::AnyInvocable<void(absl::Status)> done) {
 
 void Node::Forget(bool keep, absl::AnyInvocable<void(absl::Status)> done) {
   retired_.push_back(std::move(replica_));
-  state_ = fsm::ClusterState(options_.state);
+  // Not a new state: watchers of rows stay.
+  const absl::Status emptied = state_.Load({}, raft::LogIndex());
+  JACO_CHECK(emptied.ok());
   watched_ = {};
   watched_nodes_ = 0;
   const auto nothing = [](env::FileSystem&) { return absl::OkStatus(); };

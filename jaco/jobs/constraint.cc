@@ -1,0 +1,124 @@
+#include "jaco/jobs/constraint.h"
+
+#include <algorithm>
+#include <compare>
+#include <cstddef>
+#include <set>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "jaco/jobs/facts.h"
+
+namespace jaco::jobs {
+namespace {
+
+using Side = std::optional<absl::string_view>;
+
+Side ValueIn(const Pairs& pairs, absl::string_view key) {
+  const std::string* value = FindValue(pairs, key);
+  return value == nullptr ? Side() : Side(*value);
+}
+
+Side Resolve(absl::string_view text, const Host& host) {
+  if (!absl::StartsWith(text, "${") || !absl::EndsWith(text, "}")) return text;
+  return HostValue(text.substr(2, text.size() - 3), host.id(), host.facts());
+}
+
+// Numbers are compared as numbers. Parsing rounds the same way everywhere, and
+// nothing is computed, so the result is deterministic.
+std::partial_ordering Order(absl::string_view left, absl::string_view right) {
+  int64_t a = 0;
+  int64_t b = 0;
+  if (absl::SimpleAtoi(left, &a) && absl::SimpleAtoi(right, &b)) return a <=> b;
+  double x = 0;
+  double y = 0;
+  if (absl::SimpleAtod(left, &x) && absl::SimpleAtod(right, &y)) return x <=> y;
+  return left.compare(right) <=> 0;
+}
+
+std::set<absl::string_view> Members(absl::string_view list) {
+  std::set<absl::string_view> members;
+  for (const absl::string_view member : absl::StrSplit(list, ',')) {
+    members.insert(absl::StripAsciiWhitespace(member));
+  }
+  return members;
+}
+
+bool SetContains(absl::string_view list, absl::string_view wanted, bool all) {
+  const std::set<absl::string_view> has = Members(list);
+  for (const absl::string_view member : Members(wanted)) {
+    if (has.contains(member) != all) return !all;
+  }
+  return all;
+}
+
+}  // namespace
+
+bool IsKnownOperand(absl::string_view operand) {
+  for (const absl::string_view known :
+       {"=", "==", "is", "!=", "not", "<", "<=", ">", ">=", "set_contains",
+        "set_contains_all", "set_contains_any", "is_set", "is_not_set"}) {
+    if (operand == known) return true;
+  }
+  return operand == kDistinctHosts;
+}
+
+std::optional<absl::string_view> HostValue(absl::string_view name,
+                                           absl::string_view host_id,
+                                           const HostFacts& facts) {
+  if (absl::ConsumePrefix(&name, "attr.")) {
+    return ValueIn(facts.attributes(), name);
+  }
+  if (absl::ConsumePrefix(&name, "meta.")) return ValueIn(facts.meta(), name);
+  if (name == "node.unique.id") return host_id;
+  if (name == "node.unique.name") return facts.name();
+  if (name == "node.datacenter") return facts.datacenter();
+  if (name == "node.class") return facts.node_class();
+  if (name == "node.pool") return "default";
+  if (name == "node.region") return "global";
+  return std::nullopt;
+}
+
+bool Holds(const Constraint& constraint, const Host& host) {
+  const absl::string_view operand = constraint.operand();
+  if (operand == kDistinctHosts) return true;
+  const Side left = Resolve(constraint.left(), host);
+  if (operand == "is_set") return left.has_value();
+  if (operand == "is_not_set") return !left.has_value();
+  const Side right = Resolve(constraint.right(), host);
+  if (operand == "!=" || operand == "not") return left != right;
+  if (!left.has_value() || !right.has_value()) return false;
+  if (absl::StartsWith(operand, "set_contains")) {
+    return SetContains(*left, *right, operand != "set_contains_any");
+  }
+  if (operand == "<") return Order(*left, *right) < 0;
+  if (operand == "<=") return Order(*left, *right) <= 0;
+  if (operand == ">") return Order(*left, *right) > 0;
+  if (operand == ">=") return Order(*left, *right) >= 0;
+  return left == right;
+}
+
+std::string Describe(const Constraint& constraint) {
+  return std::string(absl::StripAsciiWhitespace(absl::StrCat(
+      constraint.left(), " ", constraint.operand(), " ", constraint.right())));
+}
+
+bool MatchesDatacenter(absl::string_view pattern, absl::string_view name) {
+  size_t star = pattern.find('*');
+  if (star == pattern.npos) return pattern == name;
+  if (!absl::ConsumePrefix(&name, pattern.substr(0, star))) return false;
+  for (;;) {
+    pattern.remove_prefix(star + 1);
+    star = pattern.find('*');
+    if (star == pattern.npos) return absl::EndsWith(name, pattern);
+    const size_t found = name.find(pattern.substr(0, star));
+    if (found == name.npos) return false;
+    name.remove_prefix(found + star);
+  }
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,96 @@
+#include "jaco/jobs/facts.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+
+namespace jaco::jobs {
+namespace {
+
+constexpr size_t kUuidBytes = 36;
+
+bool IsDashAt(size_t place) {
+  return place == 8 || place == 13 || place == 18 || place == 23;
+}
+
+int PlaceOfKey(const Pairs& pairs, absl::string_view key) {
+  const auto it = std::partition_point(
+      pairs.begin(), pairs.end(),
+      [key](const Pair& pair) { return pair.key() < key; });
+  return static_cast<int>(it - pairs.begin());
+}
+
+}  // namespace
+
+const std::string* FindValue(const Pairs& pairs, absl::string_view key) {
+  const int place = PlaceOfKey(pairs, key);
+  const bool found = place < pairs.size() && pairs[place].key() == key;
+  return found ? &pairs[place].value() : nullptr;
+}
+
+void SetValue(absl::string_view key, absl::string_view value, Pairs* pairs) {
+  const int place = PlaceOfKey(*pairs, key);
+  if (place == pairs->size() || (*pairs)[place].key() != key) {
+    pairs->Add()->set_key(std::string(key));
+    std::rotate(pairs->pointer_begin() + place, pairs->pointer_end() - 1,
+                pairs->pointer_end());
+  }
+  (*pairs)[place].set_value(std::string(value));
+}
+
+const Group* FindGroup(const Job& job, absl::string_view name) {
+  for (const Group& group : job.groups()) {
+    if (group.name() == name) return &group;
+  }
+  return nullptr;
+}
+
+Resources ResourcesOf(const Group& group) {
+  Resources sum;
+  sum.set_disk_mb(group.disk_mb());
+  for (const Task& task : group.tasks()) {
+    sum.set_cpu_mhz(sum.cpu_mhz() + task.cpu_mhz());
+    sum.set_memory_mb(sum.memory_mb() + task.memory_mb());
+  }
+  return sum;
+}
+
+std::string NameOf(absl::string_view job, absl::string_view group,
+                   uint32_t slot) {
+  return absl::StrCat(job, ".", group, "[", slot, "]");
+}
+
+std::string UuidOf(uint64_t high, uint64_t low) {
+  high = (high & ~uint64_t{0xf000}) | 0x4000;
+  low = (low >> 2) | (uint64_t{1} << 63);
+  std::string text(kUuidBytes, '-');
+  int digit = 0;
+  for (size_t place = 0; place < kUuidBytes; ++place) {
+    if (IsDashAt(place)) continue;
+    const uint64_t half = digit < 16 ? high : low;
+    text[place] = "0123456789abcdef"[(half >> (60 - 4 * (digit % 16))) & 0xf];
+    ++digit;
+  }
+  return text;
+}
+
+bool IsUuid(absl::string_view text) {
+  if (text.size() != kUuidBytes) return false;
+  for (size_t place = 0; place < kUuidBytes; ++place) {
+    const char c = text[place];
+    const bool hex = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+    if (IsDashAt(place) ? c != '-' : !hex) return false;
+  }
+  return true;
+}
+
+bool IsSignal(absl::string_view name) {
+  for (const absl::string_view known : absl::StrSplit(kSignals, ',')) {
+    if (known == name) return true;
+  }
+  return false;
+}
+
+}  // namespace jaco::jobs

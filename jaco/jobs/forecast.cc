@@ -1,0 +1,39 @@
+#include "jaco/jobs/forecast.h"
+
+#include "jaco/jobs/facts.h"
+
+namespace jaco::jobs {
+namespace {
+
+// The bytes of all that a running process cannot be told afterwards.
+std::string FixedAtStart(const Job& job, const std::string& name) {
+  const Group& group = *FindGroup(job, name);
+  Job fixed;
+  *fixed.mutable_meta() = job.meta();
+  Group& kept = *fixed.add_groups();
+  *kept.mutable_meta() = group.meta();
+  *kept.mutable_ports() = group.ports();
+  *kept.mutable_tasks() = group.tasks();
+  kept.set_disk_mb(group.disk_mb());
+  kept.set_stop_on_client_after_ns(group.stop_on_client_after_ns());
+  for (Task& task : *kept.mutable_tasks()) {
+    task.clear_constraints();
+    task.clear_restart();
+    task.clear_shutdown_delay_ns();
+    task.clear_leader();
+    // A supervisor that may have to stop its task alone has these.
+    if (group.stop_on_client_after_ns() > 0) continue;
+    task.clear_kill_signal();
+    task.clear_kill_timeout_ns();
+  }
+  return fixed.SerializeAsString();
+}
+
+}  // namespace
+
+bool NeedsReplacing(const Job& before, const Job& after,
+                    const std::string& group) {
+  return FixedAtStart(before, group) != FixedAtStart(after, group);
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,156 @@
+#include "jaco/jobs/state/index.h"
+
+#include <algorithm>
+
+#include "jaco/jobs/facts.h"
+
+namespace jaco::jobs {
+namespace {
+
+template <typename Counts, typename Key>
+void AddToCount(Counts& counts, const Key& key, int sign) {
+  const auto it = counts.try_emplace(key).first;
+  it->second += sign;
+  if (it->second == 0) counts.erase(it);
+}
+
+void List(AllocationList& list, const Allocation& allocation, int sign) {
+  if (sign > 0) {
+    list.emplace(allocation.serial(), &allocation);
+  } else {
+    list.erase(allocation.serial());
+  }
+}
+
+bool IsRanked(const HostIndex& index) {
+  return index.host != nullptr && TakesWork(*index.host);
+}
+
+HostRank RankOf(const HostIndex& index) {
+  return {LoadOf(index.used, index.host->facts().capacity()),
+          index.host->create_index(), &index};
+}
+
+}  // namespace
+
+void Usage::Add(const Resources& resources, int64_t times) {
+  cpu_mhz += static_cast<int64_t>(resources.cpu_mhz()) * times;
+  memory_mb += static_cast<int64_t>(resources.memory_mb()) * times;
+  disk_mb += static_cast<int64_t>(resources.disk_mb()) * times;
+  allocations += times;
+}
+
+int64_t LoadOf(const Usage& usage, const Resources& capacity) {
+  const auto share = [](int64_t used, uint64_t all) {
+    return used * 1'000'000 / std::max<int64_t>(static_cast<int64_t>(all), 1);
+  };
+  return std::max(share(usage.cpu_mhz, capacity.cpu_mhz()),
+                  share(usage.memory_mb, capacity.memory_mb()));
+}
+
+void Index::Count(const Allocation& allocation, int sign) {
+  HostIndex& host = hosts[allocation.host_id()];
+  JobIndex& job = jobs[allocation.job_id()];
+  GroupIndex& group = job.groups[allocation.group()];
+  const std::pair key(allocation.slot(), allocation.serial());
+  if (sign > 0) {
+    group.slots.emplace(key, GroupIndex::Entry{&allocation, &host});
+    job.changed = std::max(job.changed, allocation.modify_index());
+    if (IsFinished(allocation)) ++room_epoch;
+  } else {
+    group.slots.erase(key);
+  }
+  // A row of a newer build, or a damaged one, may have any number here.
+  if (ClientStatus_IsValid(allocation.status())) {
+    group.by_status[allocation.status()] += sign;
+  }
+  AddToCount(job.placed_by, allocation.evaluation_id(), sign);
+  AddToCount(version_uses, allocation.version_index(), sign);
+  if (IsLive(allocation)) {
+    AddToCount(job.live_by_version, allocation.version_index(), sign);
+  }
+  if (allocation.fence_ns() > 0) List(fenced, allocation, sign);
+  List(host.all, allocation, sign);
+  if (IsFinished(allocation)) return;
+  job.unfinished += sign;
+  CountOnHost(allocation, sign, host);
+}
+
+void Index::CountOnHost(const Allocation& allocation, int sign,
+                        HostIndex& host) {
+  List(host.unfinished, allocation, sign);
+  for (const Port& port : allocation.ports()) {
+    AddToCount(host.ports, port.number(), sign);
+  }
+  if (IsRanked(host)) by_load.erase(RankOf(host));
+  host.used.Add(allocation.resources(), sign);
+  if (IsRanked(host)) by_load.insert(RankOf(host));
+}
+
+EvaluationQueue* Index::QueueOf(const Evaluation& evaluation) {
+  if (evaluation.status() == EVALUATION_STATUS_BLOCKED) return &blocked;
+  if (evaluation.status() != EVALUATION_STATUS_PENDING) return nullptr;
+  return evaluation.wait_until_unix_ms() == 0 ? &due : &delayed;
+}
+
+void Index::Add(const Evaluation& evaluation) {
+  JobIndex& job = jobs[evaluation.job_id()];
+  const JobIndex::Evaluations::key_type key(evaluation.create_index(),
+                                            evaluation.id());
+  job.evaluations.emplace(key, &evaluation);
+  job.changed = std::max(job.changed, evaluation.modify_index());
+  if (EvaluationQueue* queue = QueueOf(evaluation)) {
+    queue->insert(&evaluation);
+    job.open.emplace(key, &evaluation);
+  }
+}
+
+void Index::Remove(const Evaluation& evaluation) {
+  JobIndex& job = jobs[evaluation.job_id()];
+  const JobIndex::Evaluations::key_type key(evaluation.create_index(),
+                                            evaluation.id());
+  job.evaluations.erase(key);
+  job.open.erase(key);
+  if (EvaluationQueue* queue = QueueOf(evaluation)) queue->erase(&evaluation);
+}
+
+void Index::Add(const Host& host) {
+  HostIndex& index = hosts[host.id()];
+  index.host = &host;
+  if (IsRanked(index)) by_load.insert(RankOf(index));
+  by_secret.emplace(host.secret_hash(), &host);
+  if (host.has_drain()) draining.emplace(host.drain().index(), &host);
+  if (!host.server_address().empty()) servers.insert(host.server_address());
+  ++room_epoch;
+}
+
+void Index::Remove(const Host& host) {
+  HostIndex& index = hosts[host.id()];
+  if (IsRanked(index)) by_load.erase(RankOf(index));
+  index.host = nullptr;
+  by_secret.erase(host.secret_hash());
+  if (host.has_drain()) draining.erase(host.drain().index());
+  if (!host.server_address().empty()) {
+    servers.erase(servers.find(host.server_address()));
+  }
+}
+
+void Index::PruneJob(const std::string& id) {
+  const auto job = jobs.find(id);
+  if (job == jobs.end()) return;
+  std::erase_if(job->second.groups,
+                [](const auto& group) { return group.second.slots.empty(); });
+  if (job->second.groups.empty() && job->second.evaluations.empty()) {
+    jobs.erase(job);
+  }
+}
+
+void Index::PruneHost(const std::string& id) {
+  const auto host = hosts.find(id);
+  if (host == hosts.end()) return;
+  if (host->second.host == nullptr && host->second.all.empty()) {
+    hosts.erase(host);
+  }
+}
+
+}  // namespace jaco::jobs

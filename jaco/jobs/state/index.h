@@ -1,0 +1,129 @@
+// The ways to rows other than by their keys. All of it follows from the rows,
+// and is kept in step with them.
+
+#ifndef JACO_JOBS_STATE_INDEX_H_
+#define JACO_JOBS_STATE_INDEX_H_
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/container/btree_map.h"
+#include "absl/strings/string_view.h"
+#include "jaco/jobs/rows.pb.h"
+
+namespace jaco::jobs {
+
+// Resources as numbers to add and subtract.
+struct Usage {
+  int64_t cpu_mhz = 0;
+  int64_t memory_mb = 0;
+  int64_t disk_mb = 0;
+  int64_t allocations = 0;
+
+  // `times` may be negative.
+  void Add(const Resources& resources, int64_t times = 1);
+};
+
+// The share of the scarcer of processor and memory that is taken, in
+// millionths.
+int64_t LoadOf(const Usage& usage, const Resources& capacity);
+
+// Allocations by their serial number.
+using AllocationList = absl::btree_map<uint64_t, const Allocation*>;
+
+struct HostIndex {
+  const Host* host = nullptr;  // null: allocations have outlived it
+  AllocationList all;
+  // The rest is of those that have not finished.
+  AllocationList unfinished;
+  Usage used;
+  std::map<uint32_t, int> ports;  // the number of holders of each
+};
+
+// A host that takes work, ordered by load.
+struct HostRank {
+  int64_t load = 0;
+  uint64_t order = 0;  // among equals: the host's create_index
+  const HostIndex* index = nullptr;
+
+  friend bool operator<(const HostRank& a, const HostRank& b) {
+    return std::pair(a.load, a.order) < std::pair(b.load, b.order);
+  }
+};
+
+struct GroupIndex {
+  struct Entry {
+    const Allocation* allocation = nullptr;
+    const HostIndex* host = nullptr;
+  };
+  // By slot, then by serial number.
+  using Slots = absl::btree_map<std::pair<uint32_t, uint64_t>, Entry>;
+  Slots slots;
+  std::array<uint32_t, ClientStatus_ARRAYSIZE> by_status = {};
+};
+
+struct JobIndex {
+  std::map<std::string, GroupIndex> groups;
+  uint32_t unfinished = 0;
+  std::map<uint64_t, uint32_t> live_by_version;
+  // The number of allocations that name each evaluation.
+  std::map<std::string, uint32_t> placed_by;
+  // Both are by create_index.
+  using Evaluations =
+      std::map<std::pair<uint64_t, absl::string_view>, const Evaluation*>;
+  Evaluations evaluations;
+  Evaluations open;
+  // The newest modify_index of its allocations and evaluations. It differs
+  // between servers once these are forgotten, and is for readers only.
+  uint64_t changed = 0;
+};
+
+// Evaluations in the order in which they are worked on.
+struct ByUrgency {
+  bool operator()(const Evaluation* a, const Evaluation* b) const {
+    if (a->priority() != b->priority()) return a->priority() > b->priority();
+    if (a->create_index() == b->create_index()) return a->id() < b->id();
+    return a->create_index() < b->create_index();
+  }
+};
+using EvaluationQueue = std::set<const Evaluation*, ByUrgency>;
+
+// A row is added when it stands where it stays, and removed before it changes.
+// Entries of `jobs` and `hosts` keep their places until they are pruned.
+struct Index {
+  void Add(const Allocation& allocation) { Count(allocation, 1); }
+  void Remove(const Allocation& allocation) { Count(allocation, -1); }
+  void Add(const Evaluation& evaluation);
+  void Remove(const Evaluation& evaluation);
+  void Add(const Host& host);
+  void Remove(const Host& host);
+  // These forget an entry that has nothing left.
+  void PruneJob(const std::string& id);
+  void PruneHost(const std::string& id);
+
+  std::map<std::string, JobIndex> jobs;
+  std::map<std::string, HostIndex> hosts;
+  std::set<HostRank> by_load;
+  std::map<absl::string_view, const Host*> by_secret;
+  std::map<uint64_t, const Host*> draining;   // by Drain.index
+  std::multiset<std::string> servers;         // Host.server_address
+  std::map<uint64_t, uint32_t> version_uses;  // by allocations
+  AllocationList fenced;
+  EvaluationQueue due, delayed, blocked;
+  // This rises whenever there may be more room than before. It differs between
+  // servers, and is for the leader only.
+  uint64_t room_epoch = 0;
+
+ private:
+  void Count(const Allocation& allocation, int sign);
+  void CountOnHost(const Allocation& allocation, int sign, HostIndex& host);
+  EvaluationQueue* QueueOf(const Evaluation& evaluation);
+};
+
+}  // namespace jaco::jobs
+
+#endif  // JACO_JOBS_STATE_INDEX_H_

@@ -1,0 +1,168 @@
+#include "jaco/jobs/state/job_tables.h"
+
+#include <algorithm>
+#include <type_traits>
+
+#include "jaco/base/check.h"
+#include "jaco/jobs/facts.h"
+
+namespace jaco::jobs {
+
+template <typename Row>
+JobTables::Indexed<Row>::Indexed(fsm::Tables* tables, Index* index)
+    : fsm::Table<Row>(tables, fsm::OnRestore::kReplaced), index_(index) {}
+
+template <typename Row>
+void JobTables::Indexed<Row>::TakeFrom(fsm::AnyTable& other) {
+  fsm::Table<Row>::TakeFrom(other);
+  if constexpr (std::is_same_v<Row, Allocation>) {
+    const uint64_t epoch = index_->room_epoch;
+    *index_ = std::move(*static_cast<Indexed&>(other).index_);
+    index_->room_epoch = epoch + 1;
+  }
+}
+
+template <typename Row>
+void JobTables::Indexed<Row>::OnPut(const Row& row) {
+  index_->Add(row);
+}
+
+template <typename Row>
+void JobTables::Indexed<Row>::OnRemove(const Row& row) {
+  index_->Remove(row);
+}
+
+template class JobTables::Indexed<Evaluation>;
+template class JobTables::Indexed<Allocation>;
+template class JobTables::Indexed<Host>;
+
+JobTables::JobTables(fsm::Tables* tables)
+    : jobs_(tables, fsm::OnRestore::kReplaced),
+      versions_(tables, fsm::OnRestore::kReplaced),
+      evaluations_(tables, &index_),
+      allocations_(tables, &index_),
+      hosts_(tables, &index_) {}
+
+const Host* JobTables::FindHostBySecret(absl::string_view hash) const {
+  const auto it = index_.by_secret.find(hash);
+  return it == index_.by_secret.end() ? nullptr : it->second;
+}
+
+const JobVersion* JobTables::FindCurrent(const std::string& job_id) const {
+  const JobRecord* job = FindJob(job_id);
+  if (job == nullptr || job->versions().empty()) return nullptr;
+  return FindVersion(*job->versions().rbegin());
+}
+
+const JobVersion& JobTables::VersionOf(const Allocation& allocation) const {
+  const JobVersion* version = FindVersion(allocation.version_index());
+  JACO_CHECK_MSG(version != nullptr, "version of ", allocation.id());
+  return *version;
+}
+
+const Group& JobTables::GroupOf(const Allocation& allocation) const {
+  const Group* group =
+      FindGroup(VersionOf(allocation).job(), allocation.group());
+  JACO_CHECK_MSG(group != nullptr, "group of ", allocation.id());
+  return *group;
+}
+
+const JobIndex& JobTables::IndexOfJob(const std::string& id) const {
+  static const auto& empty = *new JobIndex;
+  const auto it = index_.jobs.find(id);
+  return it == index_.jobs.end() ? empty : it->second;
+}
+
+const HostIndex& JobTables::IndexOfHost(const std::string& id) const {
+  static const auto& empty = *new HostIndex;
+  const auto it = index_.hosts.find(id);
+  return it == index_.hosts.end() ? empty : it->second;
+}
+
+std::vector<const Allocation*> JobTables::AllocationsOf(
+    const std::string& job_id) const {
+  std::vector<const Allocation*> all;
+  for (const auto& [name, group] : IndexOfJob(job_id).groups) {
+    for (const auto& [key, entry] : group.slots)
+      all.push_back(entry.allocation);
+  }
+  return all;
+}
+
+std::vector<const Allocation*> JobTables::AllocationsIn(
+    const std::string& job_id, const std::string& group, uint32_t slot) const {
+  std::vector<const Allocation*> all;
+  const auto& groups = IndexOfJob(job_id).groups;
+  const auto found = groups.find(group);
+  if (found == groups.end()) return all;
+  const GroupIndex::Slots& slots = found->second.slots;
+  for (auto it = slots.lower_bound({slot, 0});
+       it != slots.end() && it->first.first == slot; ++it) {
+    all.push_back(it->second.allocation);
+  }
+  return all;
+}
+
+JobStatus JobTables::StatusOf(const std::string& job_id) const {
+  const JobIndex& job = IndexOfJob(job_id);
+  if (job.unfinished > 0) return JobStatus::kRunning;
+  return job.open.empty() ? JobStatus::kDead : JobStatus::kPending;
+}
+
+void JobTables::Put(JobRecord job) {
+  std::vector<uint64_t> before;
+  if (const JobRecord* known = FindJob(job.id())) {
+    before.assign(known->versions().begin(), known->versions().end());
+  }
+  jobs_.Put(std::move(job));
+  for (const uint64_t version : before) ForgetIfUnused(version);
+}
+
+void JobTables::Put(Allocation allocation) {
+  const Allocation* known = FindAllocation(allocation.id());
+  const uint64_t after = allocation.version_index();
+  const uint64_t before = known == nullptr ? after : known->version_index();
+  allocations_.Put(std::move(allocation));
+  if (before != after) ForgetIfUnused(before);
+}
+
+void JobTables::Remove(const JobRecord& job) {
+  const JobRecord gone = job;
+  jobs_.Remove(gone.id());
+  for (const uint64_t version : gone.versions()) ForgetIfUnused(version);
+}
+
+void JobTables::Remove(const Evaluation& evaluation) {
+  const std::string job_id = evaluation.job_id();
+  evaluations_.Remove(std::string(evaluation.id()));
+  index_.PruneJob(job_id);
+}
+
+void JobTables::Remove(const Allocation& allocation) {
+  const std::string job_id = allocation.job_id();
+  const std::string host_id = allocation.host_id();
+  const uint64_t version = allocation.version_index();
+  allocations_.Remove(std::string(allocation.id()));
+  index_.PruneJob(job_id);
+  index_.PruneHost(host_id);
+  ForgetIfUnused(version);
+}
+
+void JobTables::Remove(const Host& host) {
+  const std::string id = host.id();
+  hosts_.Remove(id);
+  index_.PruneHost(id);
+}
+
+void JobTables::ForgetIfUnused(uint64_t version_index) {
+  const JobVersion* version = FindVersion(version_index);
+  if (version == nullptr || index_.version_uses.contains(version_index)) return;
+  const JobRecord* job = FindJob(version->job().id());
+  if (job != nullptr && std::count(job->versions().begin(),
+                                   job->versions().end(), version_index) > 0) {
+    return;
+  }
+  versions_.Remove(version_index);
+}
+
+}  // namespace jaco::jobs
