@@ -1,0 +1,234 @@
+// The difference is taken between the jobs' JSON, so that it knows no key but
+// those whose shape is special.
+
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/forecast.h"
+
+namespace jaco::jobs {
+namespace {
+
+namespace json = boost::json;
+
+// One side of a comparison: its fields as texts, and the objects within it.
+struct Outline {
+  std::string name;
+  std::map<std::string, std::string> fields;
+  // Objects with the same key on both sides are compared with each other.
+  std::map<std::string, Outline> objects;
+};
+
+std::string FieldText(const json::value& value) {
+  return value.is_string() ? std::string(value.get_string().subview())
+                           : json::serialize(value);
+}
+
+Outline OutlineOf(const std::string& name, const json::object& object);
+
+void OutlineList(const std::string& name, const json::array& list,
+                 Outline& outline) {
+  for (size_t i = 0; i < list.size(); ++i) {
+    const json::value& item = list[i];
+    if (name == "args") {
+      outline.fields[absl::StrCat("args[", i, "]")] = FieldText(item);
+    } else if (name == "Datacenters") {
+      Outline& all = outline.objects[name];
+      all.name = name;
+      // The part of a field's name from a null character on is not shown.
+      all.fields[name + '\0' + FieldText(item)] = FieldText(item);
+    } else {
+      const std::string one = name == "ReservedPorts"  ? "Static Port"
+                              : name == "DynamicPorts" ? "Dynamic Port"
+                              : name == "Networks"     ? "Network"
+                                                       : "Constraint";
+      const std::string key = one == "Network" ? one : one + FieldText(item);
+      outline.objects[key] = OutlineOf(one, item.get_object());
+    }
+  }
+}
+
+Outline OutlineOf(const std::string& name, const json::object& object) {
+  Outline outline{.name = name};
+  for (const auto& member : object) {
+    const std::string key(member.key());
+    const json::value& value = member.value();
+    if (value.is_null() || key == "TaskGroups" || key == "Tasks") continue;
+    if (value.is_array()) {
+      OutlineList(key, value.get_array(), outline);
+    } else if (key == "Meta" || key == "Env") {
+      for (const auto& pair : value.get_object()) {
+        outline.fields[key + "[" + std::string(pair.key()) + "]"] =
+            FieldText(pair.value());
+      }
+    } else if (value.is_object()) {
+      outline.objects[key] = OutlineOf(key, value.get_object());
+    } else if (value != "") {
+      outline.fields[key] = FieldText(value);
+    }
+  }
+  return outline;
+}
+
+// The two sides of each key, of which one may be null.
+template <typename T>
+std::map<std::string, std::pair<const T*, const T*>> Paired(
+    const std::map<std::string, T>& before,
+    const std::map<std::string, T>& after) {
+  std::map<std::string, std::pair<const T*, const T*>> pairs;
+  for (const auto& [key, value] : before) pairs[key].first = &value;
+  for (const auto& [key, value] : after) pairs[key].second = &value;
+  return pairs;
+}
+
+const char* ChangeType(bool was, bool is, bool differs) {
+  if (was != is) return is ? "Added" : "Deleted";
+  return differs ? "Edited" : "None";
+}
+
+json::value ListOrNull(json::array list) {
+  if (list.empty()) return nullptr;
+  return list;
+}
+
+json::value Annotation(const char* text) {
+  json::array list;
+  if (text != nullptr) list.emplace_back(text);
+  return ListOrNull(std::move(list));
+}
+
+// A count has no leading zeros, so the longer one is the larger.
+const char* CountAnnotation(const std::string& was, const std::string& is) {
+  return std::pair(was.size(), was) < std::pair(is.size(), is)
+             ? "forces create"
+             : "forces destroy";
+}
+
+json::array FieldDiffs(const Outline& before, const Outline& after) {
+  json::array diffs;
+  for (const auto& [name, sides] : Paired(before.fields, after.fields)) {
+    const auto [was, is] = sides;
+    if (was != nullptr && is != nullptr && *was == *is) continue;
+    const std::string old_text = was == nullptr ? "" : *was;
+    const std::string new_text = is == nullptr ? "" : *is;
+    json::object diff;
+    diff["Type"] = ChangeType(was != nullptr, is != nullptr, true);
+    diff["Name"] = name.c_str();
+    diff["Old"] = old_text;
+    diff["New"] = new_text;
+    diff["Annotations"] = Annotation(
+        name == "Count" ? CountAnnotation(old_text, new_text) : nullptr);
+    diffs.push_back(std::move(diff));
+  }
+  return diffs;
+}
+
+// The members Type, Name, Fields and Objects; the last two hold only changes.
+json::object OutlineDiff(const Outline* before, const Outline* after) {
+  const Outline none;
+  const Outline& was = before == nullptr ? none : *before;
+  const Outline& is = after == nullptr ? none : *after;
+  json::array fields = FieldDiffs(was, is);
+  json::array objects;
+  for (const auto& [key, sides] : Paired(was.objects, is.objects)) {
+    json::object diff = OutlineDiff(sides.first, sides.second);
+    if (diff["Type"] != "None") objects.push_back(std::move(diff));
+  }
+  json::object diff;
+  diff["Type"] = ChangeType(before != nullptr, after != nullptr,
+                            !fields.empty() || !objects.empty());
+  diff["Name"] = after == nullptr ? was.name : is.name;
+  diff["Fields"] = ListOrNull(std::move(fields));
+  diff["Objects"] = ListOrNull(std::move(objects));
+  return diff;
+}
+
+using Sides = std::pair<const json::object*, const json::object*>;
+
+// `left_out` are the members that are no change of their own.
+json::object SidesDiff(const std::string& name, Sides sides,
+                       const std::set<std::string>& left_out) {
+  Outline was;
+  Outline is;
+  if (sides.first != nullptr) was = OutlineOf(name, *sides.first);
+  if (sides.second != nullptr) is = OutlineOf(name, *sides.second);
+  for (const std::string& key : left_out) {
+    for (Outline* outline : {&was, &is}) {
+      outline->fields.erase(key);
+      outline->objects.erase(key);
+    }
+  }
+  json::object diff = OutlineDiff(sides.first == nullptr ? nullptr : &was,
+                                  sides.second == nullptr ? nullptr : &is);
+  // Groups and tasks within, and the order of lists, count as well.
+  if (sides.first != nullptr && sides.second != nullptr &&
+      *sides.first != *sides.second) {
+    diff["Type"] = "Edited";
+  }
+  return diff;
+}
+
+// The groups of two jobs or the tasks of two groups, by name.
+std::map<std::string, Sides> PartsOf(Sides owners, const char* list) {
+  std::map<std::string, Sides> parts;
+  for (const auto side : {&Sides::first, &Sides::second}) {
+    if (owners.*side == nullptr) continue;
+    for (const json::value& part : (owners.*side)->at(list).get_array()) {
+      parts[FieldText(part.at("Name"))].*side = &part.get_object();
+    }
+  }
+  return parts;
+}
+
+// `effect` is what becomes of the group's allocations.
+json::object GroupDiff(const std::string& name, Sides groups,
+                       const char* effect) {
+  json::object diff = SidesDiff(name, groups, {"Name"});
+  json::array tasks;
+  for (const auto& [task_name, sides] : PartsOf(groups, "Tasks")) {
+    json::object task = SidesDiff(task_name, sides, {"Name"});
+    task["Annotations"] = Annotation(task["Type"] == "None" ? nullptr : effect);
+    tasks.push_back(std::move(task));
+  }
+  diff["Tasks"] = ListOrNull(std::move(tasks));
+  diff["Updates"] = nullptr;
+  diff["Annotations"] = Annotation(effect);
+  return diff;
+}
+
+const char* EffectOn(const std::string& name, Sides groups, const Job* before,
+                     const Job* after) {
+  if (groups.first == nullptr) return "forces create";
+  if (groups.second == nullptr) return "forces destroy";
+  if (NeedsReplacing(*before, *after, name)) {
+    return "forces create/destroy update";
+  }
+  return *groups.first == *groups.second ? nullptr : "forces in-place update";
+}
+
+}  // namespace
+
+boost::json::object JobDiff(const Job* before, const Job* after) {
+  const json::object was = before ? JobToJson(*before) : json::object();
+  const json::object is = after ? JobToJson(*after) : json::object();
+  const Sides jobs(before ? &was : nullptr, after ? &is : nullptr);
+  json::object diff = SidesDiff("", jobs, {"ID", "Update"});
+  diff.erase("Name");
+  diff["ID"] = after ? after->id() : before ? before->id() : "";
+  json::array groups;
+  for (const auto& [name, sides] : PartsOf(jobs, "TaskGroups")) {
+    groups.push_back(
+        GroupDiff(name, sides, EffectOn(name, sides, before, after)));
+  }
+  diff["TaskGroups"] = std::move(groups);
+  return diff;
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,163 @@
+#include "jaco/jobs/file/job_file.h"
+
+#include <cstddef>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "jaco/base/error.h"
+#include "jaco/base/unicode.h"
+#include "jaco/jobs/file/assemble.h"
+#include "jaco/jobs/file/data_tree.h"
+#include "jaco/jobs/file/hcl_tree.h"
+#include "jaco/jobs/file/settings.h"
+#include "jaco/jobs/file/tree.h"
+#include "jaco/jobs/limits.h"
+
+namespace jaco::jobs {
+namespace {
+
+using file::Form;
+using file::Source;
+using file::Value;
+
+absl::Status TooLarge(absl::string_view name, absl::string_view what,
+                      size_t bytes) {
+  return MakeError(
+      ErrorCode::kTooLarge,
+      absl::StrCat(Source(name, "").Place(0), ": ", what, " ", bytes,
+                   " bytes; the limit is ", kSubmissionBytesMax));
+}
+
+// The text in UTF-8, with lines that end in "\n".
+absl::StatusOr<std::string> TextOfFile(absl::string_view name,
+                                       absl::string_view bytes) {
+  const absl::StatusOr<std::string> text = DecodeText(bytes);
+  if (text.ok()) {
+    return absl::StrReplaceAll(*text, {{"\r\n", "\n"}, {"\r", "\n"}});
+  }
+  Source source(name, "");
+  source.Fail(0, text.status().message());
+  return source.status();
+}
+
+// The first line that is no comment decides; the name only where that could be
+// either.
+Form FormOf(absl::string_view name, absl::string_view text) {
+  const bool named_yaml = absl::EndsWithIgnoreCase(name, ".yaml") ||
+                          absl::EndsWithIgnoreCase(name, ".yml");
+  for (absl::string_view line : absl::StrSplit(text, '\n')) {
+    line = absl::StripAsciiWhitespace(line);
+    if (line.empty() || line[0] == '#') continue;
+    if (line[0] == '{' || line[0] == '[') {
+      if (!named_yaml) return Form::kJson;
+      Source trial(name, text);
+      file::ReadJson(trial);
+      return trial.ok() ? Form::kJson : Form::kYaml;
+    }
+    if (line[0] == '/') return Form::kHcl;
+    if (line[0] == '-' || line[0] == '%') return Form::kYaml;
+    const size_t sign = line.find_first_of(":={");
+    if (sign == line.npos) break;
+    const bool key = line[sign] == ':' &&
+                     (sign + 1 == line.size() || line[sign + 1] == ' ') &&
+                     !absl::StrContains(line.substr(0, sign), " \"");
+    return key ? Form::kYaml : Form::kHcl;
+  }
+  return named_yaml ? Form::kYaml : Form::kHcl;
+}
+
+size_t SizeOf(const JobVariables& variables) {
+  size_t bytes = 0;
+  for (const JobVariables::File& given : variables.files) {
+    bytes += given.bytes.size();
+  }
+  for (const auto* texts : {&variables.from_environment, &variables.flags}) {
+    for (const auto& [name, text] : *texts) bytes += name.size() + text.size();
+  }
+  return bytes;
+}
+
+absl::StatusOr<Value> ReadHcl(Source& source, const JobVariables& variables) {
+  file::HclInputs inputs{variables.from_environment, {}, variables.flags};
+  // The sources point into these, which therefore must not move.
+  std::vector<std::string> texts;
+  texts.reserve(variables.files.size());
+  for (const JobVariables::File& given : variables.files) {
+    absl::StatusOr<std::string> text = TextOfFile(given.name, given.bytes);
+    if (!text.ok()) return text.status();
+    Source own(given.name, texts.emplace_back(*std::move(text)));
+    const bool json =
+        absl::StartsWith(absl::StripLeadingAsciiWhitespace(own.text()), "{");
+    Value values = json ? file::ReadJson(own) : file::ReadHclVariables(own);
+    if (!own.ok()) return own.status();
+    inputs.files.push_back({std::move(own), std::move(values)});
+  }
+  return file::ReadHclJob(source, std::move(inputs));
+}
+
+// The job within {"Job": ...}, or `root` itself.
+Value Unwrapped(Source& source, Value root) {
+  for (Value& job : root.items) {
+    if (!absl::EqualsIgnoreCase(job.name, "job")) continue;
+    for (const Value& other : root.items) {
+      if (&other == &job || file::IsZero(other)) continue;
+      source.Fail(other.line, "unknown key ", file::Quoted(other.name),
+                  " outside the job");
+    }
+    return std::move(job);
+  }
+  return root;
+}
+
+absl::StatusOr<Value> ReadTree(Source& source, Form form,
+                               const JobVariables& variables) {
+  if (form == Form::kHcl) return ReadHcl(source, variables);
+  if (!variables.files.empty() || !variables.flags.empty()) {
+    source.Fail(0, "variables are given, but only a job in HCL has any");
+  }
+  return Unwrapped(source, form == Form::kJson ? file::ReadJson(source)
+                                               : file::ReadYaml(source));
+}
+
+absl::StatusOr<ReadJob> JobOfTree(Source& source, const Value& tree,
+                                  Form form) {
+  if (!source.ok()) return source.status();
+  ReadJob read;
+  read.format = form == Form::kHcl    ? "hcl2"
+                : form == Form::kJson ? "json"
+                                      : "yaml";
+  const file::Setting job = file::CheckJob(source, tree, form, read.warnings);
+  if (source.ok()) read.job = file::AssembleJob(source, job, form);
+  if (!source.ok()) return source.status();
+  return read;
+}
+
+}  // namespace
+
+absl::StatusOr<ReadJob> ReadJobFile(absl::string_view name,
+                                    absl::string_view bytes,
+                                    const JobVariables& variables) {
+  if (bytes.size() > kSubmissionBytesMax) {
+    return TooLarge(name, "the file has", bytes.size());
+  }
+  if (const size_t size = SizeOf(variables); size > kSubmissionBytesMax) {
+    return TooLarge(name, "the variables have", size);
+  }
+  const absl::StatusOr<std::string> text = TextOfFile(name, bytes);
+  if (!text.ok()) return text.status();
+  Source source(name, *text);
+  const Form form = FormOf(name, *text);
+  const absl::StatusOr<Value> tree = ReadTree(source, form, variables);
+  if (!tree.ok()) return tree.status();
+  return JobOfTree(source, *tree, form);
+}
+
+absl::StatusOr<ReadJob> JobFromJson(const boost::json::value& value) {
+  Source source("Job", "");
+  return JobOfTree(source, file::TreeOfJson(source, value), Form::kJson);
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,373 @@
+#include "jaco/jobs/file/settings.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/time.h"
+#include "jaco/base/unicode.h"
+#include "jaco/jobs/file/keys.h"
+#include "jaco/jobs/limits.h"
+
+namespace jaco::jobs::file {
+namespace {
+
+// No job within kJobBytesMax has so many.
+constexpr size_t kSettingsMax = 200'000;
+
+// Case and underscores do not count.
+bool SameLetters(absl::string_view a, absl::string_view b) {
+  for (size_t i = 0, j = 0;; ++i, ++j) {
+    while (i < a.size() && a[i] == '_') ++i;
+    while (j < b.size() && b[j] == '_') ++j;
+    if (i == a.size() || j == b.size()) return i == a.size() && j == b.size();
+    if (absl::ascii_tolower(a[i]) != absl::ascii_tolower(b[j])) return false;
+  }
+}
+
+bool IsInHcl(const Key& key) { return absl::ascii_islower(key.name[0]); }
+
+std::string JsonName(const Key& key) {
+  if (!key.json.empty()) return std::string(key.json);
+  std::string name;
+  for (const absl::string_view word : absl::StrSplit(key.name, '_')) {
+    name += absl::ascii_toupper(word[0]);
+    absl::StrAppend(&name, word.substr(1));
+  }
+  return name;
+}
+
+bool IsListed(absl::string_view word, absl::string_view list) {
+  for (const absl::string_view listed : absl::StrSplit(list, ", ")) {
+    if (word == listed) return true;
+  }
+  return false;
+}
+
+bool IsUtf8(absl::string_view text) {
+  while (!text.empty()) {
+    if (!TakeUtf8(&text).has_value()) return false;
+  }
+  return true;
+}
+
+// Nomad fills in some blocks with nothing but zeros and the words of `usual`.
+bool IsFilledIn(const Value& value, absl::string_view usual) {
+  if (IsZero(value)) return true;
+  if (usual.empty()) return false;
+  if (value.IsScalar()) return IsListed(value.text, usual);
+  return std::all_of(
+      value.items.begin(), value.items.end(),
+      [&](const Value& item) { return IsFilledIn(item, usual); });
+}
+
+std::optional<int64_t> WholeNumber(const Value& value) {
+  const std::optional<std::string> plain = PlainNumber(value.text);
+  int64_t number = 0;
+  if (!plain || !absl::SimpleAtoi(*plain, &number)) return std::nullopt;
+  return number;
+}
+
+std::optional<int64_t> NanosecondsOf(absl::string_view text) {
+  absl::Duration time;
+  if (!absl::ParseDuration(
+          absl::StrReplaceAll(text, {{"\u00b5", "u"}, {"\u03bc", "u"}}),
+          &time)) {
+    return std::nullopt;
+  }
+  return absl::ToInt64Nanoseconds(time);
+}
+
+class Checker {
+ public:
+  Checker(Source& source, Form form, std::vector<std::string>& warnings)
+      : source_(source), form_(form), warnings_(warnings) {}
+
+  Setting Job(const Value& job) {
+    path_ = "Job";
+    return Block(JobKey(), job, job.label);
+  }
+
+ private:
+  std::string PlaceOf(const Value& value) const {
+    return value.line == 0 ? path_ : source_.Place(value.line);
+  }
+
+  template <typename... Words>
+  void Fail(const Value& value, const Words&... words) {
+    source_.FailAt(PlaceOf(value), value.line, absl::StrCat(words...));
+  }
+
+  template <typename... Words>
+  void Warn(const Value& value, const Words&... words) {
+    if (warnings_.size() == kWarningsMax) return;
+    warnings_.push_back(absl::StrCat(PlaceOf(value), ": ", words...));
+  }
+
+  std::string NameOf(const Key& key) const {
+    return form_ == Form::kJson ? JsonName(key) : std::string(key.name);
+  }
+
+  Setting Blank(const Key& key, const Value& value) {
+    if (++settings_ > kSettingsMax) {
+      Fail(value, "the job has more than ", kSettingsMax, " settings");
+    }
+    return {.key = key.name,
+            .line = value.line,
+            .path = value.line == 0 ? path_ : ""};
+  }
+
+  const Key* Lookup(const Key& block, absl::string_view name) const {
+    for (const Key& key : block.keys) {
+      if (form_ == Form::kHcl
+              ? IsInHcl(key) && name == key.name
+              : SameLetters(name, key.name) ||
+                    (!key.json.empty() && SameLetters(name, key.json))) {
+        return &key;
+      }
+    }
+    return nullptr;
+  }
+
+  void Unknown(const Key& block, const Value& value) {
+    // A newer client sends members that are not known here.
+    if (form_ == Form::kJson && IsZero(value)) return;
+    std::vector<std::string> known;
+    for (const Key& key : block.keys) {
+      if (form_ != Form::kJson && IsInHcl(key)) known.emplace_back(key.name);
+      if (form_ != Form::kHcl) known.push_back(JsonName(key));
+    }
+    Fail(value, "unknown key ", Quoted(value.name), " in ", NameOf(block),
+         DidYouMean(value.name, known));
+  }
+
+  Setting Block(const Key& key, const Value& value,
+                const std::optional<std::string>& label) {
+    Setting block = Blank(key, value);
+    if (value.kind != Value::kObject) {
+      Fail(value, NameOf(key), " takes keys and values, not ", Shown(value));
+      return block;
+    }
+    if (label.has_value()) {
+      block.text = TextOf(key, {Value::kText, value.line, *label});
+    }
+    // The type and the driver come first: they explain the keys beside them.
+    std::vector<std::pair<const Key*, const Value*>> members;
+    for (const Value& item : value.items) {
+      members.emplace_back(Lookup(key, item.name), &item);
+    }
+    std::stable_partition(members.begin(), members.end(), [](const auto& one) {
+      return one.first != nullptr && one.first->use == Key::kPartly;
+    });
+    std::set<const Key*> seen;
+    for (const auto& [member, item] : members) {
+      if (!source_.ok()) break;
+      if (member == nullptr) {
+        Unknown(key, *item);
+      } else if (item->kind != Value::kNull) {
+        if (!seen.insert(member).second && member->type < Key::kBlocks) {
+          Fail(*item, Quoted(item->name), " is set twice");
+        }
+        const size_t size = path_.size();
+        if (item->line == 0) absl::StrAppend(&path_, ".", JsonName(*member));
+        Member(*member, *item, block);
+        path_.resize(size);
+      }
+    }
+    return block;
+  }
+
+  void Member(const Key& key, const Value& value, Setting& block) {
+    if (key.use == Key::kServers) return;
+    if (key.use == Key::kRefused || key.use == Key::kHarmless) {
+      return Unread(key, value);
+    }
+    if (value.block &&
+        value.label.has_value() != (key.type == Key::kNamedBlocks)) {
+      return Fail(value, key.name,
+                  value.label ? " takes no name" : " needs a name in quotes");
+    }
+    if (key.type >= Key::kBlocks) return Blocks(key, value, block);
+    Setting setting = Typed(key, value);
+    if (!key.values.empty()) {
+      if (setting.text.empty()) return;
+      if (!IsListed(setting.text, key.values)) Other(key, value);
+    }
+    block.members.push_back(std::move(setting));
+  }
+
+  void Other(const Key& key, const Value& value) {
+    Fail(value, NameOf(key), " ", Shown(value),
+         key.use == Key::kRead ? " is unknown" : " is not supported yet",
+         "; it can be: ", key.values);
+  }
+
+  void Unread(const Key& key, const Value& value) {
+    if (IsUsual(key, value)) return;
+    if (key.use == Key::kHarmless) {
+      Warn(value, Quoted(value.name), " has no effect here");
+    } else if (key.type == Key::kAny) {
+      Fail(value, Quoted(value.name), " is not supported yet");
+    } else {
+      Other(key, value);
+    }
+  }
+
+  bool IsUsual(const Key& key, const Value& value) {
+    if (key.type == Key::kAny) {
+      if (form_ == Form::kHcl) return value.IsScalar() && IsZero(value);
+      return IsFilledIn(value, key.values);
+    }
+    const Setting given = Typed(key, value);
+    if (key.type == Key::kText) {
+      return given.text.empty() || IsListed(given.text, key.values);
+    }
+    if (key.type == Key::kBool) return given.number == (key.values == "true");
+    return given.number == 0 || given.number == NanosecondsOf(key.values);
+  }
+
+  // Several blocks are a list, or, if they have names, also a map by name.
+  void Blocks(const Key& key, const Value& value, Setting& block) {
+    const bool by_name = key.type == Key::kNamedBlocks && !value.block &&
+                         value.kind == Value::kObject;
+    if (value.kind != Value::kList && !by_name) {
+      return block.members.push_back(Block(key, value, value.label));
+    }
+    const size_t size = path_.size();
+    for (size_t i = 0; i < value.items.size() && source_.ok(); ++i) {
+      const Value& item = value.items[i];
+      if (item.line == 0) absl::StrAppend(&path_, "[", i, "]");
+      block.members.push_back(
+          Block(key, item, by_name ? std::optional(item.name) : std::nullopt));
+      path_.resize(size);
+    }
+  }
+
+  Setting Typed(const Key& key, const Value& value) {
+    if (key.type == Key::kBlock) return Block(key, value, std::nullopt);
+    Setting setting = Blank(key, value);
+    if (key.type == Key::kText) setting.text = TextOf(key, value);
+    if (key.type == Key::kCount) setting.number = CountOf(key, value);
+    if (key.type == Key::kTime) setting.number = TimeOf(key, value);
+    if (key.type == Key::kBool) setting.number = BoolOf(key, value) ? 1 : 0;
+    if (key.type == Key::kTexts) setting.texts = TextsOf(key, value);
+    if (key.type == Key::kMap) setting.pairs = PairsOf(key, value);
+    return setting;
+  }
+
+  void Misfit(const Key& key, absl::string_view wanted, const Value& value) {
+    Fail(value, NameOf(key), " takes ", wanted, ", not ", Shown(value));
+  }
+
+  std::string TextOf(const Key& key, const Value& value) {
+    if (!value.IsScalar()) Misfit(key, "text", value);
+    if (!IsUtf8(value.text)) Misfit(key, "text in UTF-8", value);
+    return value.text;
+  }
+
+  int64_t CountOf(const Key& key, const Value& value) {
+    const int64_t count = WholeNumber(value).value_or(-1);
+    if (count >= 0 && count <= INT32_MAX) return count;
+    Misfit(key, absl::StrCat("a whole number from 0 to ", INT32_MAX), value);
+    return 0;
+  }
+
+  int64_t TimeOf(const Key& key, const Value& value) {
+    const bool number = value.kind == Value::kNumber;
+    const int64_t ns =
+        (number ? WholeNumber(value) : NanosecondsOf(value.text)).value_or(-1);
+    if (ns < 0 || ns > kDurationMax.nanoseconds()) {
+      Misfit(key, "a time from 0 to 10 years, as \"30s\" or \"1h30m\"", value);
+      return 0;
+    }
+    if (number && ns > 0 && ns < Milliseconds(1).nanoseconds()) {
+      Warn(value, NameOf(key), " is ", ns,
+           " nanoseconds; seconds are written \"", ns, "s\"");
+    }
+    return ns;
+  }
+
+  bool BoolOf(const Key& key, const Value& value) {
+    const std::string word = absl::AsciiStrToLower(value.text);
+    if (!IsListed(word, "true, false, 1, 0")) {
+      Misfit(key, "true or false", value);
+    }
+    return word == "true" || word == "1";
+  }
+
+  std::vector<std::string> TextsOf(const Key& key, const Value& value) {
+    if (value.kind != Value::kList) Misfit(key, "a list, as [\"a\"]", value);
+    std::vector<std::string> texts;
+    for (const Value& item : value.items) {
+      if (source_.ok()) texts.push_back(TextOf(key, item));
+    }
+    return texts;
+  }
+
+  std::map<std::string, std::string> PairsOf(const Key& key,
+                                             const Value& value) {
+    if (value.kind != Value::kObject) Misfit(key, "keys and values", value);
+    std::map<std::string, std::string> pairs;
+    for (const Value& item : value.items) {
+      if (item.kind == Value::kNull || !source_.ok()) continue;
+      const std::string name =
+          TextOf(key, {Value::kText, item.line, item.name});
+      if (!pairs.emplace(name, TextOf(key, item)).second) {
+        Fail(item, Quoted(name), " is set twice");
+      }
+    }
+    return pairs;
+  }
+
+  Source& source_;
+  const Form form_;
+  std::vector<std::string>& warnings_;
+  std::string path_;
+  size_t settings_ = 0;
+};
+
+}  // namespace
+
+const Setting* Setting::Find(absl::string_view member) const {
+  for (const Setting& setting : members) {
+    if (setting.key == member) return &setting;
+  }
+  return nullptr;
+}
+
+std::vector<const Setting*> Setting::All(absl::string_view member) const {
+  std::vector<const Setting*> all;
+  for (const Setting& setting : members) {
+    if (setting.key == member) all.push_back(&setting);
+  }
+  return all;
+}
+
+const Setting& Setting::Block(absl::string_view member) const {
+  static const Setting& empty = *new Setting;
+  const Setting* found = Find(member);
+  return found == nullptr ? empty : *found;
+}
+
+std::string Setting::Text(absl::string_view member,
+                          absl::string_view otherwise) const {
+  const std::string& given = Block(member).text;
+  return given.empty() ? std::string(otherwise) : given;
+}
+
+Setting CheckJob(Source& source, const Value& job, Form form,
+                 std::vector<std::string>& warnings) {
+  return Checker(source, form, warnings).Job(job);
+}
+
+void Refuse(Source& source, const Setting& setting, absl::string_view message) {
+  source.FailAt(setting.line == 0 ? setting.path : source.Place(setting.line),
+                setting.line, message);
+}
+
+}  // namespace jaco::jobs::file
