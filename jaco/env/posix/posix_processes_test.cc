@@ -1,0 +1,278 @@
+#include "jaco/env/posix/posix_processes.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <fstream>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/posix_clock.h"
+#include "jaco/env/posix/posix_disk.h"
+#include "jaco/env/posix/posix_event_loop.h"
+#include "jaco/env/posix/posix_file_system.h"
+#include "jaco/env/posix/supervisor.h"
+#include "jaco/env/posix/task_remains.h"
+
+namespace jaco::env {
+namespace {
+
+using Kind = ProcessEnd::Kind;
+using ::testing::HasSubstr;
+
+bool Lives(int pid) {
+  const auto stat = ReadAt(AT_FDCWD, absl::StrCat("/proc/", pid, "/stat"), 999);
+  return stat && !stat->empty() && !absl::StrContains(*stat, ") Z ");
+}
+
+// The script prints the pid of a process that has left the task's session and
+// environment, and goes on.
+constexpr absl::string_view kRunaway =
+    "(setsid env -i sh -c 'echo $$ >pid; exec sleep 99' &);"
+    "until [ -s pid ]; do sleep 0.01; done; cat pid;";
+
+class PosixProcessesTest : public testing::Test {
+ protected:
+  PosixProcessesTest() {
+    EXPECT_NE(mkdtemp(root_.data()), nullptr);
+    Reopen();
+  }
+  ~PosixProcessesTest() override {
+    StopAllTasks(root_, {"SIGKILL"});
+    RemoveTree(root_);
+  }
+
+  // Root of a user name space may have no other user to become.
+  static bool HasOtherUsers() {
+    return geteuid() == 0 &&
+           absl::StrContains(
+               ReadAt(AT_FDCWD, "/proc/self/uid_map", 99).value_or(""),
+               "4294967295");
+  }
+
+  void Reopen() {
+    processes_ = *OpenPosixProcesses({root_, HasOtherUsers() ? "nobody" : ""},
+                                     &loop_, &disk_, &logger_);
+  }
+
+  static ProcessSpec Shell(absl::string_view script) {
+    return {.command = "sh",
+            .args = {"-c", std::string(script)},
+            .env = {"PATH=/usr/bin:/bin"},
+            .log_files = 3,
+            .log_file_bytes = 1000};
+  }
+
+  Processes::Observer Observe() {
+    running_ = false;
+    end_.reset();
+    return {[this] { running_ = true; },
+            [this](ProcessEnd end) { end_ = std::move(end); }};
+  }
+
+  bool Until(const std::function<bool()>& holds) {
+    const Instant deadline = clock_.Now() + Seconds(20);
+    while (!holds() && clock_.Now() < deadline) {
+      loop_.After(Milliseconds(5), [this] { loop_.Stop(); });
+      loop_.Run();
+    }
+    return holds();
+  }
+
+  ProcessEnd AwaitEnd() {
+    EXPECT_TRUE(Until([this] { return end_.has_value(); }));
+    return end_.value_or(ProcessEnd{.exit_code = -1});
+  }
+
+  ProcessEnd Run(ProcessSpec spec) {
+    ++id_.attempt;
+    processes_->Start(id_, std::move(spec), Observe());
+    return AwaitEnd();
+  }
+
+  std::string Output(bool is_stderr = false) {
+    std::optional<LogPiece> piece;
+    processes_->ReadLog(
+        id_.allocation, id_.task, {.is_stderr = is_stderr, .bytes_max = 9999},
+        [&](absl::StatusOr<LogPiece> read) { piece = *std::move(read); });
+    Until([&] { return piece.has_value(); });
+    return piece->data;
+  }
+
+  // Starts the process and waits for its first line.
+  std::string Begin(ProcessSpec spec) {
+    processes_->Start(id_, std::move(spec), Observe());
+    EXPECT_TRUE(Until(
+        [this] { return running_ && absl::StrContains(Output(), "\n"); }));
+    return Output();
+  }
+
+  std::string root_ = testing::TempDir() + "/tasks-XXXXXX";
+  PosixClock clock_;
+  NullLogger logger_;
+  PosixFileSystem files_;
+  PosixEventLoop loop_;
+  PosixDisk disk_{&loop_, &files_};
+  std::unique_ptr<Processes> processes_;
+  ProcessId id_ = {"a1", "web", 0};
+  bool running_ = false;
+  std::optional<ProcessEnd> end_;
+};
+
+TEST_F(PosixProcessesTest, KeepsOutputAndExitCode) {
+  const ProcessEnd end = Run(Shell("echo a; echo b >/dev/stderr; exit 3"));
+  EXPECT_EQ(end.kind, Kind::kExited);
+  EXPECT_EQ(end.exit_code, 3);
+  EXPECT_TRUE(running_);
+  EXPECT_EQ(Run(Shell("echo c; kill -USR1 $$")).exit_code, 128 + SIGUSR1);
+  EXPECT_EQ(Output(), "a\nc\n");
+  EXPECT_EQ(Output(true), "b\n");
+}
+
+TEST_F(PosixProcessesTest, TheTaskInheritsNothing) {
+  const Descriptor leaked(open("/dev/null", O_RDONLY));
+  Run(
+      Shell("ls /proc/$$/fd; umask; ls . ../alloc; pwd;"
+            "exec grep -E 'SigBlk|SigIgn' /proc/self/status"));
+  EXPECT_EQ(Output(),
+            absl::StrCat("0\n1\n2\n0022\n.:\nlocal\nsecrets\ntmp\n\n../alloc:\n"
+                         "data\nlogs\ntmp\n",
+                         processes_->DirectoryOf("a1"),
+                         "/web\nSigBlk:\t0000000000000000\n"
+                         "SigIgn:\t0000000000000000\n"));
+}
+
+TEST_F(PosixProcessesTest, SaysWhyACommandDoesNotStart) {
+  const auto reason = [this](ProcessSpec spec) {
+    const ProcessEnd end = Run(std::move(spec));
+    EXPECT_EQ(end.kind, Kind::kNoStart);
+    EXPECT_FALSE(running_);
+    return end.message;
+  };
+  EXPECT_THAT(reason({.command = "absent"}),
+              HasSubstr("no command \"absent\""));
+  EXPECT_THAT(reason({.command = "/etc/passwd"}), HasSubstr("denied"));
+  EXPECT_THAT(reason({.command = "true", .user = "no-such"}),
+              HasSubstr("no user \"no-such\""));
+  EXPECT_THAT(reason({.command = "true", .work_dir = "/absent"}),
+              HasSubstr("work_dir /absent"));
+}
+
+TEST_F(PosixProcessesTest, FindsCommandsInLocal) {
+  Run(Shell("printf '#!/bin/sh\\nexit 9' >local/true; chmod +x local/true"));
+  EXPECT_EQ(Run({.command = "true", .work_dir = "/"}).exit_code, 9);
+}
+
+TEST_F(PosixProcessesTest, StartsOnceAndKeepsTheEndForALaterProgram) {
+  processes_->Attach(id_, Observe());
+  EXPECT_EQ(AwaitEnd().kind, Kind::kUnknown);
+  const ProcessSpec spec =
+      Shell("trap 'exit 7' HUP; echo once; while :; do sleep 0.02; done");
+  Begin(spec);
+  Reopen();
+  Begin(spec);
+  processes_->Signal(id_, "SIGHUP");
+  Reopen();
+  for (int i = 0; i < 2; ++i) {
+    processes_->Start(id_, spec, Observe());
+    EXPECT_EQ(AwaitEnd().exit_code, 7);
+  }
+  EXPECT_EQ(Output(), "once\n");
+}
+
+TEST_F(PosixProcessesTest, StopsByTheSignalAndThenByForce) {
+  Begin(Shell("trap 'echo no' TERM; echo up; while :; do sleep 0.02; done"));
+  processes_->Stop(id_, {"SIGTERM", Seconds(1)});
+  const ProcessEnd end = AwaitEnd();
+  EXPECT_EQ(end.kind, Kind::kStopped);
+  EXPECT_EQ(end.signal, SIGKILL);
+  EXPECT_EQ(Output(), "up\nno\n");
+}
+
+TEST_F(PosixProcessesTest, LeavesNoDescendant) {
+  EXPECT_EQ(Run(Shell(kRunaway)).exit_code, 0);
+  EXPECT_FALSE(Lives(std::stoi(Output())));
+}
+
+TEST_F(PosixProcessesTest, TheLeaseEndsWithNobodyThere) {
+  ProcessSpec spec = Shell("echo $$; exec sleep 99");
+  spec.lease = clock_.Now() + Seconds(60);
+  spec.stop.timeout = Seconds(30);
+  const int pid = std::stoi(Begin(spec));
+  const Instant lease = clock_.Now() + Milliseconds(300);
+  processes_->Renew(id_, lease);
+  Reopen();
+  EXPECT_TRUE(Until([pid] { return !Lives(pid); }));
+  EXPECT_GE(clock_.Now(), lease);
+  processes_->Attach(id_, Observe());
+  EXPECT_EQ(AwaitEnd().kind, Kind::kLeaseOver);
+  EXPECT_EQ(end_->signal, SIGINT);
+  spec.lease = lease;
+  EXPECT_EQ(Run(spec).kind, Kind::kLeaseOver);
+  EXPECT_FALSE(running_);
+}
+
+TEST_F(PosixProcessesTest, NothingOutlivesAKilledSupervisor) {
+  const int runaway = std::stoi(Begin(Shell(
+      absl::StrCat("echo $PPID >boss; echo $$ >self;", kRunaway, "sleep 99"))));
+  const auto pid = [this](const char* name) {
+    return std::stoi(
+        *ReadAt(AT_FDCWD, processes_->DirectoryOf("a1") + "/web/" + name, 99));
+  };
+  Reopen();
+  kill(pid("boss"), SIGKILL);
+  EXPECT_TRUE(Until([&] { return !Lives(pid("self")); }));
+  EXPECT_TRUE(Lives(runaway));
+  processes_->Start(id_, Shell("echo again"), Observe());
+  EXPECT_EQ(AwaitEnd().kind, Kind::kVanished);
+  EXPECT_FALSE(Lives(runaway));
+}
+
+TEST_F(PosixProcessesTest, ATaskEndsWithItsDirectory) {
+  const int pid = std::stoi(Begin(Shell("echo $$; exec sleep 99")));
+  RemoveTree(root_);
+  EXPECT_EQ(AwaitEnd().kind, Kind::kVanished);
+  EXPECT_FALSE(Lives(pid));
+}
+
+TEST_F(PosixProcessesTest, RemovesAllFiles) {
+  Run(Shell("echo a; mkdir -p local/x/y; chmod 0 local/x"));
+  bool removed = false;
+  processes_->Remove("a1", [&] { removed = true; });
+  ASSERT_TRUE(Until([&] { return removed; }));
+  for (const char* name : {"/alloc/a1", "/tasks/a1"}) {
+    EXPECT_NE(access((root_ + name).c_str(), F_OK), 0) << name;
+  }
+}
+
+TEST_F(PosixProcessesTest, RootRunsTasksAsAnotherUserBelowAClosedDirectory) {
+  if (!HasOtherUsers()) GTEST_SKIP() << "needs root";
+  std::ofstream(root_ + "/secret") << "secret";
+  Run(Shell(absl::StrCat(
+      "id -un; id -G; [ $HOME = $PWD ] && echo $USER; grep NoNewPrivs "
+      "/proc/self/status; cat ",
+      root_,
+      "/secret ../../../secret; ls ../../../tasks/a1; mv ../alloc/logs gone;"
+      "touch ../alloc/logs/x || echo closed; touch local/x ../alloc/x && "
+      "echo open")));
+  EXPECT_EQ(Output(), "nobody\n65534\nnobody\nNoNewPrivs:\t1\nclosed\nopen\n");
+}
+
+}  // namespace
+}  // namespace jaco::env
+
+int main(int argc, char** argv) {
+  jaco::env::SuperviseIfAsked(argc, argv);
+  testing::InitGoogleMock(&argc, argv);
+  return RUN_ALL_TESTS();
+}

@@ -1,0 +1,296 @@
+#include "jaco/env/posix/task_launch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/task_remains.h"
+
+namespace jaco::env {
+namespace {
+
+constexpr int kGroupsMax = 1024;
+constexpr int kExitNoStart = 127;
+constexpr absl::string_view kUsualPath = "/usr/local/bin:/usr/bin:/bin";
+
+// The error of the system call that has just failed.
+absl::Status Cannot(absl::string_view verb, absl::string_view thing) {
+  const int error = errno;
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot ", verb, " ", thing, ": ", ErrnoText(error)));
+}
+
+absl::Status MakeDirectory(const std::string& path, mode_t mode) {
+  if (mkdir(path.c_str(), mode) == 0 || errno == EEXIST) {
+    return absl::OkStatus();
+  }
+  return Cannot("make the directory", path);
+}
+
+// The directories that lead to `path`, from the top down, and `path` itself.
+std::vector<std::string> WayTo(const std::string& path) {
+  std::vector<std::string> way;
+  for (size_t end = 0; end != std::string::npos;) {
+    end = path.find('/', end + 1);
+    way.push_back(path.substr(0, end));
+  }
+  return way;
+}
+
+// The first directory on the way to `path` that `user` cannot pass; empty when
+// there is none. The process has the user's groups already.
+absl::StatusOr<std::string> FirstClosed(const std::string& path,
+                                        const TaskUser& user) {
+  if (seteuid(user.uid) != 0) return Cannot("become the user", user.name);
+  std::string closed;
+  for (const std::string& step : WayTo(path)) {
+    struct stat info = {};
+    if (stat((step + "/.").c_str(), &info) == 0 || errno != EACCES) continue;
+    closed = step;
+    break;
+  }
+  if (seteuid(0) != 0) return Cannot("become the user", "root");
+  return closed;
+}
+
+// Gives the process mounts of its own, in which `closed` has nothing in it but
+// the way to `path`.
+absl::Status OpenWay(const std::string& closed, const std::string& path) {
+  if (unshare(CLONE_NEWNS) != 0 ||
+      mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0) {
+    return Cannot("make", "a mount name space");
+  }
+  const Descriptor real = OpenDirectoryAt(AT_FDCWD, path);
+  if (!real.ok() || mount("jaco", closed.c_str(), "tmpfs", MS_NOSUID | MS_NODEV,
+                          "mode=755,size=64k") != 0) {
+    return Cannot("cover", closed);
+  }
+  for (const std::string& step : WayTo(path)) {
+    if (step.size() > closed.size()) mkdir(step.c_str(), 0755);
+  }
+  if (mount(absl::StrCat("/proc/self/fd/", real.get()).c_str(), path.c_str(),
+            nullptr, MS_BIND | MS_REC, nullptr) == 0) {
+    return absl::OkStatus();
+  }
+  absl::Status status = Cannot("mount", path);
+  umount2(closed.c_str(), MNT_DETACH);
+  return status;
+}
+
+// The C library keeps two signals to itself, which posix_spawn leaves ignored.
+void ResetSignals() {
+  const uint64_t by_default[4] = {};
+  for (int number = 1; number < NSIG; ++number) {
+    syscall(SYS_rt_sigaction, number, by_default, nullptr, NSIG / 8);
+  }
+  sigset_t none;
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, nullptr);
+}
+
+// The steps of the child between fork and exec.
+class Launcher {
+ public:
+  Launcher(const TaskOrder& order, const TaskUser& user,
+           const TaskLaunch& launch)
+      : spec_(order.spec),
+        user_(user),
+        launch_(launch),
+        allocation_(AllocationPath(order.root, order.id.allocation)),
+        home_(absl::StrCat(allocation_, "/", order.id.task)) {}
+
+  // Returns only when it has failed.
+  absl::Status Run() {
+    TakeBrand(launch_.brand);
+    setpgid(0, 0);
+    umask(022);
+    absl::Status status = changes_user() ? Prepare() : absl::OkStatus();
+    if (!status.ok()) return status;
+    if (chdir(home_.c_str()) != 0) return Cannot("enter", home_);
+    if (status = GiveUpRoot(); !status.ok()) return status;
+    // A change of the user would take this back.
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != launch_.supervisor) _exit(kExitNoStart);
+    // The user makes these: an earlier attempt may have left links here.
+    mkdir("local", 0755);
+    mkdir("tmp", 0755);
+    mkdir("secrets", 0700);
+    const auto program = FindProgram();
+    return program.ok() ? Execute(*program) : program.status();
+  }
+
+ private:
+  bool changes_user() const { return user_.uid != geteuid(); }
+
+  // Takes the user's groups, and sees to it that the user finds the way to the
+  // allocation's directory.
+  absl::Status Prepare() {
+    if (setgroups(user_.groups.size(), user_.groups.data()) != 0 ||
+        setgid(user_.gid) != 0) {
+      return Cannot("become the user", user_.name);
+    }
+    const auto closed = FirstClosed(allocation_, user_);
+    if (!closed.ok() || closed->empty()) return closed.status();
+    const absl::Status opened = OpenWay(*closed, allocation_);
+    if (opened.ok()) return opened;
+    has_way_ = false;
+    SendTaskMessage(
+        launch_.report, kNoteWord,
+        absl::StrCat("tasks reach their directories by relative paths only: ",
+                     user_.name, " cannot pass ", *closed, ", and jaco ",
+                     opened.message(), "; set agent_dir to a place that ",
+                     user_.name, " can reach"));
+    return absl::OkStatus();
+  }
+
+  absl::Status GiveUpRoot() {
+    if (geteuid() != 0) return absl::OkStatus();
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 || setuid(user_.uid) != 0) {
+      return Cannot("become the user", user_.name);
+    }
+    return absl::OkStatus();
+  }
+
+  // The path as the task can use it from its own directory.
+  std::string Reachable(const std::string& path) const {
+    absl::string_view rest = path;
+    if (has_way_ || !absl::ConsumePrefix(&rest, allocation_ + "/")) return path;
+    return absl::StrCat("../", rest);
+  }
+
+  absl::StatusOr<std::string> FindProgram() const {
+    const std::string& command = spec_.command;
+    if (absl::StartsWith(command, "/")) return Reachable(command);
+    absl::string_view path = kUsualPath;
+    for (absl::string_view variable : spec_.env) {
+      if (absl::ConsumePrefix(&variable, "PATH=")) path = variable;
+    }
+    std::vector<std::string> places = {home_, home_ + "/local"};
+    if (!absl::StrContains(command, "/")) {
+      for (const absl::string_view place :
+           absl::StrSplit(path, ':', absl::SkipEmpty())) {
+        places.emplace_back(place);
+      }
+    }
+    std::string not_executable;
+    for (const std::string& place : places) {
+      std::string file = Reachable(absl::StrCat(place, "/", command));
+      struct stat info = {};
+      if (stat(file.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) continue;
+      if (access(file.c_str(), X_OK) == 0) return file;
+      if (not_executable.empty()) not_executable = file;
+    }
+    if (!not_executable.empty()) return not_executable;
+    return absl::NotFoundError(absl::StrCat(
+        "there is no command \"", command,
+        "\" in the task's directory, in its local/, or in PATH (", path, ")"));
+  }
+
+  std::vector<std::string> Variables() const {
+    std::vector<std::string> variables = spec_.env;
+    const auto add = [&](absl::string_view name, absl::string_view value) {
+      for (const std::string& variable : spec_.env) {
+        if (absl::StartsWith(variable, name)) return;
+      }
+      variables.push_back(absl::StrCat(name, value));
+    };
+    if (user_.name.empty()) return variables;
+    add("USER=", user_.name);
+    add("HOME=", access(user_.home.c_str(), W_OK) == 0 ? user_.home : home_);
+    return variables;
+  }
+
+  absl::Status Execute(const std::string& program) const {
+    if (!spec_.work_dir.empty() &&
+        chdir(Reachable(spec_.work_dir).c_str()) != 0) {
+      return Cannot("enter the work_dir", spec_.work_dir);
+    }
+    std::vector<std::string> arguments = {spec_.command};
+    arguments.insert(arguments.end(), spec_.args.begin(), spec_.args.end());
+    std::vector<std::string> variables = Variables();
+    dup2(launch_.out, STDOUT_FILENO);
+    dup2(launch_.err, STDERR_FILENO);
+    ResetSignals();
+    execve(program.c_str(), PointersTo(arguments).data(),
+           PointersTo(variables).data());
+    return Cannot("run", program);
+  }
+
+  const ProcessSpec& spec_;
+  const TaskUser& user_;
+  const TaskLaunch& launch_;
+  const std::string allocation_, home_;
+  bool has_way_ = true;  // absolute paths lead to the allocation's directory
+};
+
+}  // namespace
+
+absl::StatusOr<TaskUser> FindTaskUser(const std::string& name) {
+  if (name.empty()) return TaskUser{.uid = geteuid(), .gid = getegid()};
+  const passwd* entry = getpwnam(name.c_str());
+  if (uid_t uid = 0; entry == nullptr && absl::SimpleAtoi(name, &uid)) {
+    entry = getpwuid(uid);
+  }
+  if (entry == nullptr) {
+    return absl::NotFoundError(
+        absl::StrCat("there is no user \"", name, "\" on this host"));
+  }
+  TaskUser user = {entry->pw_name, entry->pw_uid, entry->pw_gid, entry->pw_dir};
+  if (geteuid() != 0 && user.uid != geteuid()) {
+    return absl::PermissionDeniedError(
+        absl::StrCat("the task is to run as \"", name,
+                     "\", and only an agent that runs as root can change the "
+                     "user"));
+  }
+  int count = kGroupsMax;
+  user.groups.resize(kGroupsMax);
+  getgrouplist(user.name.c_str(), user.gid, user.groups.data(), &count);
+  user.groups.resize(std::min(count, kGroupsMax));
+  return user;
+}
+
+absl::Status MakeTaskDirectories(const TaskOrder& order, const TaskUser& user) {
+  const std::string top = AllocationPath(order.root, order.id.allocation);
+  const std::string home = absl::StrCat(top, "/", order.id.task);
+  const std::pair<std::string, mode_t> directories[] = {
+      {top, 0755},
+      {top + "/alloc", 01777},
+      {top + "/alloc/logs", 0755},
+      {top + "/alloc/data", 0777},
+      {top + "/alloc/tmp", 01777},
+      {home, 0755}};
+  for (const auto& [path, mode] : directories) {
+    absl::Status status = MakeDirectory(path, mode);
+    if (!status.ok()) return status;
+  }
+  if (user.uid != geteuid() && lchown(home.c_str(), user.uid, user.gid) != 0) {
+    return Cannot(absl::StrCat("give to the user ", user.name), home);
+  }
+  return absl::OkStatus();
+}
+
+void BecomeTask(const TaskOrder& order, const TaskUser& user,
+                const TaskLaunch& launch) {
+  const absl::Status failure = Launcher(order, user, launch).Run();
+  SendTaskMessage(launch.report, kEndWord, failure.message());
+  _exit(kExitNoStart);
+}
+
+}  // namespace jaco::env

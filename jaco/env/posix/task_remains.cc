@@ -1,0 +1,160 @@
+#include "jaco/env/posix/task_remains.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "jaco/env/posix/descriptor.h"
+
+namespace jaco::env {
+namespace {
+
+// No limit that a person has set lies between these.
+constexpr uint64_t kBrandMin = uint64_t{1} << 40;
+constexpr uint64_t kBrandMax = uint64_t{1} << 62;
+constexpr size_t kProcFileBytesMax = 4096;
+// Deeper directories are moved to the top, so that few are open at once.
+constexpr int kRemoveDepthMax = 32;
+
+// The fields of /proc/PID/stat, counted from behind the name.
+constexpr size_t kStateField = 0;
+constexpr size_t kParentField = 1;
+constexpr size_t kThreadsField = 17;
+
+std::vector<std::string> StatFields(int process) {
+  const std::string text =
+      ReadAt(process, "stat", kProcFileBytesMax).value_or("");
+  std::vector<std::string> fields =
+      absl::StrSplit(text.substr(text.rfind(')') + 1), ' ', absl::SkipEmpty());
+  fields.resize(kThreadsField + 1);
+  return fields;
+}
+
+// A process whose first thread has ended looks like a zombie too.
+bool IsAlive(int process) {
+  const std::vector<std::string> fields = StatFields(process);
+  const std::string& state = fields[kStateField];
+  return !state.empty() && state != "X" &&
+         (state != "Z" || fields[kThreadsField] != "1");
+}
+
+uint64_t BrandOf(int process) {
+  constexpr absl::string_view kLabel = "Max file locks";
+  const std::string text =
+      ReadAt(process, "limits", kProcFileBytesMax).value_or("");
+  const size_t at = text.find(kLabel.data());
+  if (at == std::string::npos) return 0;
+  return strtoull(text.c_str() + at + kLabel.size(), nullptr, 10);
+}
+
+// The open directory of a process stays with it when its pid is used again.
+bool KillThose(absl::FunctionRef<bool(int process)> is_meant) {
+  bool found = false;
+  const Descriptor all = OpenDirectoryAt(AT_FDCWD, "/proc");
+  for (const std::string& name : NamesIn(all.get())) {
+    pid_t pid = 0;
+    if (!absl::SimpleAtoi(name, &pid) || pid <= 0) continue;
+    const Descriptor process = OpenDirectoryAt(all.get(), name);
+    if (!process.ok() || !is_meant(process.get())) continue;
+    found |= syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr,
+                     0) == 0 ||
+             (errno != ESRCH && kill(pid, SIGKILL) == 0);
+  }
+  return found;
+}
+
+class TreeRemover {
+ public:
+  explicit TreeRemover(int top) : top_(top) {}
+
+  void EmptyTop() {
+    uint64_t before = 0;
+    do {
+      before = moved_;
+      Empty(top_, 0);
+    } while (moved_ != before);
+  }
+
+ private:
+  void Empty(int directory, int depth) {
+    for (const std::string& name : NamesIn(directory)) {
+      if (unlinkat(directory, name.c_str(), 0) == 0 || errno != EISDIR)
+        continue;
+      // A mount point is refused with EBUSY.
+      if (unlinkat(directory, name.c_str(), AT_REMOVEDIR) == 0 ||
+          (errno != ENOTEMPTY && errno != EEXIST)) {
+        continue;
+      }
+      RemoveFull(directory, name, depth + 1);
+    }
+  }
+
+  void RemoveFull(int parent, const std::string& name, int depth) {
+    // Root needs no mode, and must not set one through a name.
+    if (geteuid() != 0) fchmodat(parent, name.c_str(), 0700, 0);
+    if (depth > kRemoveDepthMax) {
+      const std::string moved = absl::StrCat(".", NewBrand(), ".", moved_);
+      if (renameat(parent, name.c_str(), top_, moved.c_str()) == 0) ++moved_;
+      return;
+    }
+    const Descriptor directory = OpenDirectoryAt(parent, name);
+    if (directory.ok()) Empty(directory.get(), depth);
+    unlinkat(parent, name.c_str(), AT_REMOVEDIR);
+  }
+
+  const int top_;
+  uint64_t moved_ = 0;
+};
+
+}  // namespace
+
+uint64_t NewBrand() {
+  rlimit limit = {};
+  uint64_t bits = 0;
+  if (getrlimit(RLIMIT_LOCKS, &limit) != 0 || limit.rlim_max < kBrandMax ||
+      getrandom(&bits, sizeof(bits), 0) != sizeof(bits)) {
+    return 0;
+  }
+  return kBrandMin + bits % (kBrandMax - kBrandMin);
+}
+
+void TakeBrand(uint64_t brand) {
+  rlimit limit = {};
+  if (brand == 0 || getrlimit(RLIMIT_LOCKS, &limit) != 0) return;
+  limit.rlim_cur = brand;
+  setrlimit(RLIMIT_LOCKS, &limit);
+}
+
+bool KillBranded(uint64_t brand) {
+  return brand >= kBrandMin && KillThose([brand](int process) {
+           return BrandOf(process) == brand && IsAlive(process);
+         });
+}
+
+void KillChildren() {
+  const std::string self = absl::StrCat(getpid());
+  KillThose([&self](int process) {
+    return StatFields(process)[kParentField] == self;
+  });
+}
+
+bool RemoveTree(const std::string& path) {
+  const Descriptor top = OpenDirectoryAt(AT_FDCWD, path);
+  if (top.ok()) TreeRemover(top.get()).EmptyTop();
+  return remove(path.c_str()) == 0 || errno == ENOENT;
+}
+
+}  // namespace jaco::env

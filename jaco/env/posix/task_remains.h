@@ -1,0 +1,31 @@
+// Ways to get rid of the processes and files that a task leaves.
+
+#ifndef JACO_ENV_POSIX_TASK_REMAINS_H_
+#define JACO_ENV_POSIX_TASK_REMAINS_H_
+
+#include <cstdint>
+#include <string>
+
+namespace jaco::env {
+
+// A brand is a random number by which the processes of one start of a task are
+// found when their supervisor is dead. They carry it as their soft limit of
+// file locks, which Linux does not enforce and hands on through fork, exec and
+// setsid. Unlike a pid it means nobody else later, or after a reboot.
+//
+// The result is 0, which is no brand, where the hard limit leaves no room.
+uint64_t NewBrand();
+void TakeBrand(uint64_t brand);
+// Sends SIGKILL to all that carry the brand; false when none was alive.
+bool KillBranded(uint64_t brand);
+
+// Sends SIGKILL to the children of this process.
+void KillChildren();
+
+// Deletes `path` and all below it, however deep. Links are not followed, and
+// other mounts not entered. The result is false when something is left.
+bool RemoveTree(const std::string& path);
+
+}  // namespace jaco::env
+
+#endif  // JACO_ENV_POSIX_TASK_REMAINS_H_
