@@ -57,8 +57,9 @@ class HttpServer::Impl final : public HttpSessionOwner,
         unix_acceptor_(context),
         unix_accept_timer_(context),
         refusals_(logger, LogLevel::kWarning, "http"),
-        sessions_(options.connections_max, options.strangers_of_one_max),
-        refused_(kRefusedMax, kRefusedMax) {}
+        sessions_(options.connections_max, options.strangers_max,
+                  options.strangers_of_one_max),
+        refused_(kRefusedMax, kRefusedMax, kRefusedMax) {}
 
   absl::Status ListenUnix(absl::string_view path, absl::string_view group) {
     auto listener = UnixListener::Open(path, group);
@@ -117,6 +118,10 @@ class HttpServer::Impl final : public HttpSessionOwner,
 
   bool IsOpen(const HttpRequest& request) override {
     return is_open_ != nullptr && is_open_(request.method, request.target);
+  }
+
+  void OnChanged(const HttpSession* session) override {
+    sessions_.OnChanged(session);
   }
 
   void Handle(HttpSession* session, const HttpRequest& request,

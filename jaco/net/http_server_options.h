@@ -23,6 +23,8 @@ struct HttpServerOptions {
   // When there is one more, a stranger's goes, of the address that has the most
   // of them, or else the one that has been idle for longest.
   size_t connections_max = 256;
+  // Strangers have no more of them, however many there may be.
+  size_t strangers_max = 256;
   // Of one address, before it is known who they are; the oldest goes.
   size_t strangers_of_one_max = 64;
   Duration handshake_timeout = Seconds(5);  // of TLS

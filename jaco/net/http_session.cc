@@ -113,6 +113,15 @@ class Session final : public HttpSession,
                                   "this port speaks HTTPS: use https://")));
   }
 
+  void SetIdle(bool idle) {
+    idle_ = idle;
+    if (owner_ != nullptr) owner_->OnChanged(this);
+  }
+  void SetKnown(bool known) {
+    known_ = known;
+    if (owner_ != nullptr) owner_->OnChanged(this);
+  }
+
   // After its last answer a connection is idle, too, and not kept.
   bool AwaitsRequest() const { return idle_ && keep_alive_; }
 
@@ -125,14 +134,14 @@ class Session final : public HttpSession,
     reader_.Begin();
     if (reader_.buffer().size() > 0) return ReadHeader();
     if (finishing_) return End();
-    idle_ = true;
+    SetIdle(true);
     stream_->expires_after(Chrono(options_.idle_timeout));
     stream_.async_read_some(
         reader_.Space(),
         [self = shared_from_this()](error_code error, size_t size) {
           if (self->owner_ == nullptr) return;
           if (error) return self->End();
-          self->idle_ = false;
+          self->SetIdle(false);
           self->reader_.Commit(size);
           self->ReadHeader();
         });
@@ -263,7 +272,7 @@ class Session final : public HttpSession,
       return next(*this, server::Caller::Local(), 0);
     }
     if (stream_.bootstrap_peer()) {
-      known_ = true;
+      SetKnown(true);
       return next(*this,
                   server::Caller{.identity = "bootstrap_key",
                                  .bootstrap_peer = true,
@@ -280,7 +289,7 @@ class Session final : public HttpSession,
             absl::StatusOr<server::Caller> caller, int64_t wait_seconds) {
           const auto self = weak.lock();
           if (self == nullptr || !self->Awaits(request)) return;
-          self->known_ = caller.ok();
+          self->SetKnown(caller.ok());
           if (caller.ok()) caller->address = self->listener_.address;
           next(*self, std::move(caller), wait_seconds);
         });
@@ -289,7 +298,7 @@ class Session final : public HttpSession,
   // Anybody may read. Those who have failed too often to prove something have
   // to wait with the next proof.
   void Welcome(Identified next) {
-    known_ = false;
+    SetKnown(false);
     const int64_t wait_seconds = IsLocalRead(reader_.message())
                                      ? 0
                                      : owner_->WaitSeconds(listener_.address);
@@ -367,7 +376,7 @@ class Session final : public HttpSession,
   }
 
   void Write(HttpResponse response) {
-    idle_ = false;
+    SetIdle(false);
     owner_->OnAnswer(response.status);
     if (response.stream != nullptr) return WriteStream(std::move(response));
     response_ = EncodeResponse(std::move(response), Form());
@@ -465,7 +474,7 @@ class Session final : public HttpSession,
   // Closing a socket that has unread bytes resets it, and the client may lose
   // the answer that says why.
   void Linger() {
-    idle_ = true;
+    SetIdle(true);
     response_ = {};
     archive_place_.reset();
     reader_.End();

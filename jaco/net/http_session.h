@@ -46,6 +46,8 @@ class HttpSessionOwner {
   // empty on the unix socket.
   virtual void OnTurnedAway(absl::string_view address,
                             absl::string_view reason) = 0;
+  // The session's idle() or known() may have changed.
+  virtual void OnChanged(const HttpSession* session) = 0;
   virtual void Handle(HttpSession* session, const HttpRequest& request,
                       const server::Caller& caller, HttpReply reply) = 0;
 };
