@@ -248,15 +248,15 @@ std::string AuthorizationOf(const HttpRemote& remote) {
 
 std::string Request(absl::string_view method, absl::string_view target,
                     absl::string_view host, absl::string_view authorization,
-                    absl::string_view body, bool keep = false) {
+                    absl::string_view body, bool keep = false,
+                    absl::string_view type = "application/json") {
   return absl::StrCat(
       method, " ", target, " HTTP/1.1\r\nHost: ", host, "\r\nUser-Agent: jaco/",
       kVersion, "\r\nAccept: application/json\r\nConnection: ",
       keep ? "keep-alive" : "close", "\r\n",
       authorization.empty() ? "" : "Authorization: ", authorization,
-      authorization.empty() ? "" : "\r\n",
-      "Content-Type: application/json\r\nContent-Length: ", body.size(),
-      "\r\n\r\n", body);
+      authorization.empty() ? "" : "\r\n", "Content-Type: ", type,
+      "\r\nContent-Length: ", body.size(), "\r\n\r\n", body);
 }
 
 struct FreeAddresses {
@@ -599,6 +599,17 @@ absl::StatusOr<std::unique_ptr<OpenRemote>> Open(const HttpRemote& remote,
   return open;
 }
 
+// `path` outlives the result.
+absl::StatusOr<std::unique_ptr<OpenRemote>> OpenLocal(
+    const std::string& path, const Interrupt* interrupt, absl::Time deadline) {
+  const auto fd = Connect(path, deadline);
+  if (!fd.ok()) return fd.status();
+  auto open = std::make_unique<OpenRemote>();
+  open->connection =
+      std::make_unique<Connection>(*fd, path, deadline, interrupt);
+  return open;
+}
+
 }  // namespace
 
 absl::StatusOr<HttpAnswer> CallRemote(const HttpRemote& remote,
@@ -620,24 +631,44 @@ HttpConversation::HttpConversation(HttpRemote remote)
     : remote_(std::move(remote)),
       name_(JoinHostPort(remote_.host, remote_.port)) {}
 
+HttpConversation::HttpConversation(std::string path, const Interrupt* interrupt)
+    : remote_{.interrupt = interrupt},
+      name_(std::move(path)),
+      is_local_(true) {}
+
 HttpConversation::~HttpConversation() = default;
 
 absl::StatusOr<HttpAnswer> HttpConversation::Call(absl::string_view method,
                                                   absl::string_view target,
                                                   absl::string_view body,
                                                   absl::Duration timeout) {
+  return Send(Request(method, target, is_local_ ? "localhost" : name_,
+                      AuthorizationOf(remote_), body, /*keep=*/true),
+              method == "GET", timeout);
+}
+
+absl::StatusOr<HttpAnswer> HttpConversation::PostMessage(
+    absl::string_view target, absl::string_view message,
+    absl::Duration timeout) {
+  return Send(Request("POST", target, is_local_ ? "localhost" : name_,
+                      AuthorizationOf(remote_), message, /*keep=*/true,
+                      "application/x-protobuf"),
+              /*repeatable=*/true, timeout);
+}
+
+absl::StatusOr<HttpAnswer> HttpConversation::Send(const std::string& request,
+                                                  bool repeatable,
+                                                  absl::Duration timeout) {
   const absl::Time deadline = absl::Now() + timeout;
-  const std::string request =
-      Request(method, target, name_, AuthorizationOf(remote_), body,
-              /*keep=*/true);
   if (open_ != nullptr) {
     open_->connection->SetDeadline(deadline);
     auto answer = Exchange(open_->channel(), name_, request);
     if (answer.ok()) return answer;
     open_.reset();
-    if (method != "GET" || !absl::IsUnavailable(answer.status())) return answer;
+    if (!repeatable || !absl::IsUnavailable(answer.status())) return answer;
   }
-  auto opened = Open(remote_, name_, deadline);
+  auto opened = is_local_ ? OpenLocal(name_, remote_.interrupt, deadline)
+                          : Open(remote_, name_, deadline);
   if (!opened.ok()) return opened.status();
   open_ = *std::move(opened);
   auto answer = Exchange(open_->channel(), name_, request);

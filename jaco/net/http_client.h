@@ -77,6 +77,8 @@ struct OpenRemote;
 class HttpConversation {
  public:
   explicit HttpConversation(HttpRemote remote);
+  // The calls go to the unix socket `path`. `interrupt` is as in HttpRemote.
+  HttpConversation(std::string path, const Interrupt* interrupt);
   ~HttpConversation();
   HttpConversation(const HttpConversation&) = delete;
   HttpConversation& operator=(const HttpConversation&) = delete;
@@ -87,10 +89,19 @@ class HttpConversation {
                                   absl::string_view target,
                                   absl::string_view body,
                                   absl::Duration timeout);
+  // A POST of a protobuf message that does no harm when it arrives twice, and
+  // is therefore sent again as a GET is.
+  absl::StatusOr<HttpAnswer> PostMessage(absl::string_view target,
+                                         absl::string_view message,
+                                         absl::Duration timeout);
 
  private:
+  absl::StatusOr<HttpAnswer> Send(const std::string& request, bool repeatable,
+                                  absl::Duration timeout);
+
   const HttpRemote remote_;
   const std::string name_;
+  const bool is_local_ = false;  // the name is the path of a socket
   std::unique_ptr<OpenRemote> open_;
 };
 
