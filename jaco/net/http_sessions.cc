@@ -45,7 +45,7 @@ void HttpSessions::Forget(const HttpSession* session) {
   if (!node.empty()) Unfile(node.mapped());
 }
 
-// Those that end at once are forgotten meanwhile.
+// Sessions that end at once are forgotten meanwhile.
 void HttpSessions::Finish() {
   for (const auto& session : All()) session->Finish();
 }
