@@ -197,6 +197,8 @@ json::object GroupDiff(const std::string& name, Sides groups,
     task["Annotations"] = Annotation(task["Type"] == "None" ? nullptr : effect);
     tasks.push_back(std::move(task));
   }
+  // A change of the job's meta replaces a group that is itself the same.
+  if (effect != nullptr && diff["Type"] == "None") diff["Type"] = "Edited";
   diff["Tasks"] = ListOrNull(std::move(tasks));
   diff["Updates"] = nullptr;
   diff["Annotations"] = Annotation(effect);
@@ -219,9 +221,12 @@ boost::json::object JobDiff(const Job* before, const Job* after) {
   const json::object was = before ? JobToJson(*before) : json::object();
   const json::object is = after ? JobToJson(*after) : json::object();
   const Sides jobs(before ? &was : nullptr, after ? &is : nullptr);
-  json::object diff = SidesDiff("", jobs, {"ID", "Update"});
-  diff.erase("Name");
+  json::object own = SidesDiff("", jobs, {"ID", "Update"});
+  json::object diff;
+  diff["Type"] = own["Type"];
   diff["ID"] = after ? after->id() : before ? before->id() : "";
+  diff["Fields"] = std::move(own["Fields"]);
+  diff["Objects"] = std::move(own["Objects"]);
   json::array groups;
   for (const auto& [name, sides] : PartsOf(jobs, "TaskGroups")) {
     groups.push_back(

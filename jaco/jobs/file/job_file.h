@@ -42,7 +42,7 @@ absl::StatusOr<ReadJob> ReadJobFile(absl::string_view name,
                                     const JobVariables& variables = {});
 
 // Reads the object that a client of Nomad sends as "Job". parse_failed, with
-// the path of the member.
+// the path of the member; too_large when it is nested too deep.
 absl::StatusOr<ReadJob> JobFromJson(const boost::json::value& value);
 
 // The job as Nomad's API has it, without the members that are the servers'
@@ -51,7 +51,8 @@ boost::json::object JobToJson(const Job& job);
 
 // The "Diff" of Nomad's plan and of its list of versions. Either side may be
 // null, for a job that is added or deleted. Tasks and groups carry the
-// annotations "forces create/destroy update" and "forces in-place update"; the
+// annotations "forces create/destroy update" and "forces in-place update", and
+// parts that are added or deleted "forces create" and "forces destroy". The
 // "Updates" of groups are left to the caller.
 boost::json::object JobDiff(const Job* before, const Job* after);
 

@@ -25,6 +25,7 @@ struct Key {
     kRead,      // `values`, if there are any, are all that Nomad has
     kPartly,    // `values` are those that are supported
     kRefused,   // unless it is empty, or one of `values`
+    kAbsent,    // is refused even if it is empty, which has a meaning
     kHarmless,  // gives a warning, unless it is empty or one of `values`
     kServers,   // is skipped
   };

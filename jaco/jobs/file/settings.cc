@@ -17,7 +17,9 @@
 namespace jaco::jobs::file {
 namespace {
 
-// No job within kJobBytesMax has so many.
+// No job within kJobBytesMax has so many. Defaults make a large thing of each
+// group and task, even of "{}".
+constexpr size_t kGroupsAndTasksMax = 6'000;
 constexpr size_t kSettingsMax = 200'000;
 
 // Case and underscores do not count.
@@ -153,6 +155,11 @@ class Checker {
       Fail(value, NameOf(key), " takes keys and values, not ", Shown(value));
       return block;
     }
+    if ((key.name == "group" || key.name == "task") &&
+        ++groups_and_tasks_ > kGroupsAndTasksMax) {
+      Fail(value, "the job has more than ", kGroupsAndTasksMax,
+           " groups and tasks");
+    }
     if (label.has_value()) {
       block.text = TextOf(key, {Value::kText, value.line, *label});
     }
@@ -184,7 +191,7 @@ class Checker {
 
   void Member(const Key& key, const Value& value, Setting& block) {
     if (key.use == Key::kServers) return;
-    if (key.use == Key::kRefused || key.use == Key::kHarmless) {
+    if (key.use != Key::kRead && key.use != Key::kPartly) {
       return Unread(key, value);
     }
     if (value.block &&
@@ -208,7 +215,7 @@ class Checker {
   }
 
   void Unread(const Key& key, const Value& value) {
-    if (IsUsual(key, value)) return;
+    if (key.use != Key::kAbsent && IsUsual(key, value)) return;
     if (key.use == Key::kHarmless) {
       Warn(value, Quoted(value.name), " has no effect here");
     } else if (key.type == Key::kAny) {
@@ -329,6 +336,7 @@ class Checker {
   std::vector<std::string>& warnings_;
   std::string path_;
   size_t settings_ = 0;
+  size_t groups_and_tasks_ = 0;
 };
 
 }  // namespace

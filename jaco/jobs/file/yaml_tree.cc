@@ -3,6 +3,7 @@
 #include <yaml-cpp/mark.h>
 #include <yaml-cpp/parser.h>
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -24,6 +25,7 @@ class YamlEvents : public YAML::EventHandler {
   explicit YamlEvents(Source& source) : source_(source) {}
 
   Value TakeRoot() { return std::move(root_); }
+  int last_line() const { return last_line_; }
 
   void OnDocumentStart(const YAML::Mark&) override {}
   void OnDocumentEnd() override {}
@@ -117,6 +119,7 @@ class YamlEvents : public YAML::EventHandler {
 
   void Add(Value value, YAML::anchor_t anchor) {
     if (!source_.Spend(value.line, kValueBytes + value.text.size())) return;
+    last_line_ = std::max(last_line_, value.line);
     if (anchor != YAML::NullAnchor) anchored_[anchor] = source_.Copy(value, 0);
     if (open_.empty()) return SetRoot(std::move(value));
     Open& parent = open_.back();
@@ -158,6 +161,7 @@ class YamlEvents : public YAML::EventHandler {
   std::vector<Open> open_;
   std::map<YAML::anchor_t, Value> anchored_;
   Value root_{.line = 1};
+  int last_line_ = 1;
 };
 
 }  // namespace
@@ -165,7 +169,10 @@ class YamlEvents : public YAML::EventHandler {
 Value ReadYaml(Source& source) {
   // The library finds endless empty documents in a stray comma.
   constexpr int kDocumentsMax = 4;
-  std::istringstream stream{std::string(source.text())};
+  // Without a mark of the end, the library lets an open quote take all further
+  // lines.
+  std::istringstream stream(absl::StrCat(
+      source.text(), absl::EndsWith(source.text(), "\n") ? "...\n" : ""));
   YamlEvents events(source);
   try {
     YAML::Parser parser(stream);
@@ -173,6 +180,10 @@ Value ReadYaml(Source& source) {
       if (i == kDocumentsMax) source.Fail(0, "there is text behind the job");
     }
   } catch (const YAML::Exception& error) {
+    if (error.msg == YAML::ErrorMsg::DOC_IN_SCALAR ||
+        error.msg == YAML::ErrorMsg::EOF_IN_SCALAR) {
+      source.Fail(events.last_line(), "a quote here or below is not closed");
+    }
     source.Fail(error.mark.line + 1, "this is no YAML: ", Quoted(error.msg));
   }
   return events.TakeRoot();

@@ -1,0 +1,54 @@
+// Short ways for tests to read jobs.
+
+#ifndef JACO_JOBS_FILE_TESTING_READING_H_
+#define JACO_JOBS_FILE_TESTING_READING_H_
+
+#include <fstream>
+#include <iterator>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/file/job_file.h"
+
+namespace jaco::jobs {
+
+inline std::string BytesOf(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  EXPECT_TRUE(file.is_open()) << path;
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+// A file of jaco/jobs/file/testdata.
+inline std::string Sample(const std::string& name) {
+  return BytesOf("jaco/jobs/file/testdata/" + name);
+}
+
+// The job of a file that has to be good.
+inline Job JobOf(absl::string_view bytes, const JobVariables& variables = {}) {
+  const auto read = ReadJobFile("f", bytes, variables);
+  EXPECT_TRUE(read.ok()) << read.status();
+  return read.ok() ? read->job : Job();
+}
+
+// The message for a file named "f"; empty for a good one.
+inline std::string ErrorOf(absl::string_view bytes,
+                           const JobVariables& variables = {}) {
+  return std::string(ReadJobFile("f", bytes, variables).status().message());
+}
+
+// These are files of HCL with `text` from line 2 on.
+inline std::string InJob(absl::string_view text) {
+  return absl::StrCat("job \"j\" {\n", text, "\n}\n");
+}
+inline std::string InGroup(absl::string_view text) {
+  return absl::StrCat("job \"j\" { group \"g\" {\n", text, "\n}}\n");
+}
+inline std::string InTask(absl::string_view text) {
+  return absl::StrCat("job \"j\" { task \"t\" {\n", text, "\n}}\n");
+}
+
+}  // namespace jaco::jobs
+
+#endif  // JACO_JOBS_FILE_TESTING_READING_H_

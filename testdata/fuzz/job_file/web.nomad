@@ -1,0 +1,35 @@
+# A service: two copies, each with a port of its own, that run until the job is
+# stopped. Each writes a line to its log every five seconds.
+#
+#   jaco job run web.nomad
+
+job "web" {
+  group "web" {
+    count = 2
+
+    network {
+      port "http" {}
+    }
+
+    task "server" {
+      driver = "raw_exec"
+
+      # A real server takes the place of this loop, and listens on the port.
+      config {
+        command = "/bin/sh"
+        args = ["-c", <<-EOF
+          while true; do
+            echo "$NOMAD_ALLOC_NAME has the port $NOMAD_PORT_http"
+            sleep 5
+          done
+          EOF
+        ]
+      }
+
+      resources {
+        cpu    = 50
+        memory = 32
+      }
+    }
+  }
+}
