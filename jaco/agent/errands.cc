@@ -1,0 +1,104 @@
+#include "jaco/agent/errands.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/limits.h"
+
+namespace jaco::agent {
+namespace {
+
+constexpr size_t kErrandsWaitingMax = 1'024;
+// A poll and a report are under way besides.
+constexpr int kErrandsUnderWayMax = Servers::kCallsMax - 2;
+constexpr Duration kResultTimeout = Seconds(5);
+
+jobs::ErrandResult ResultOf(const jobs::Errand& errand) {
+  jobs::ErrandResult result;
+  result.set_id(errand.id());
+  return result;
+}
+
+}  // namespace
+
+void Errands::Add(jobs::Errand errand) {
+  if (waiting_.size() == kErrandsWaitingMax) waiting_.pop_front();
+  waiting_.push_back(std::move(errand));
+  RunNext();
+}
+
+void Errands::RunNext() {
+  while (!waiting_.empty() && under_way_ < kErrandsUnderWayMax) {
+    const jobs::Errand errand = std::move(waiting_.front());
+    waiting_.pop_front();
+    ++under_way_;
+    Run(errand);
+  }
+}
+
+void Errands::Run(const jobs::Errand& errand) {
+  Runner* runner = roster_.Find(errand.allocation_id());
+  absl::Status status =
+      MakeError(ErrorCode::kValidationFailed, "the agent does not know this");
+  if (runner == nullptr) {
+    status = MakeError(
+        ErrorCode::kNotFound,
+        absl::StrCat("Unknown allocation \"", errand.allocation_id(), "\" on ",
+                     workshop_.options.facts.name(),
+                     ": it has not started, or its files were deleted"));
+  } else if (errand.has_log()) {
+    return ReadLog(errand, *runner);
+  } else if (errand.has_restart()) {
+    status = runner->Restart(errand.task());
+  } else if (errand.has_signal()) {
+    status = runner->Signal(errand.task(), errand.signal());
+  }
+  Answer(ResultOf(errand), status);
+}
+
+// A task that was dead before the read has written all that it ever will.
+void Errands::ReadLog(const jobs::Errand& errand, const Runner& runner) {
+  jobs::ErrandResult result = ResultOf(errand);
+  const jobs::TaskState* task = runner.FindTask(errand.task());
+  if (task == nullptr) {
+    return Answer(
+        std::move(result),
+        MakeError(ErrorCode::kNotFound,
+                  absl::StrCat("unknown task name \"", errand.task(), "\"")));
+  }
+  result.set_finished(task->phase() == jobs::TASK_PHASE_DEAD);
+  const jobs::LogRead& read = errand.log();
+  workshop_.outside.processes->ReadLog(
+      errand.allocation_id(), errand.task(),
+      {.is_stderr = read.is_stderr(),
+       .offset = read.offset(),
+       .from_end = read.from_end(),
+       .bytes_max = std::min(read.bytes_max(), jobs::kLogReadBytesMax)},
+      [this, result = std::move(result)](
+          absl::StatusOr<env::LogPiece> piece) mutable {
+        if (piece.ok()) {
+          result.set_data(std::move(piece->data));
+          result.set_offset(piece->offset);
+          result.set_end(piece->end);
+        }
+        Answer(std::move(result), piece.status());
+      });
+}
+
+void Errands::Answer(jobs::ErrandResult result, const absl::Status& status) {
+  if (!status.ok()) {
+    result.set_error_code(std::string(ErrorCodeName(CodeOf(status))));
+    result.set_error(EventText(status.message()));
+  }
+  jobs::AgentCall call;
+  *call.mutable_result() = std::move(result);
+  uplink_.Call(std::move(call), kResultTimeout,
+               [this](const absl::StatusOr<jobs::Work>& /*answer*/) {
+                 --under_way_;
+                 RunNext();
+               });
+}
+
+}  // namespace jaco::agent

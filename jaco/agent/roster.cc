@@ -1,0 +1,160 @@
+#include "jaco/agent/roster.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
+
+namespace jaco::agent {
+namespace {
+
+// A call has reports up to this size, and one more.
+constexpr size_t kReportBytesPerCall = 256 << 10;
+constexpr int kReportsPerCall = jobs::kChangesPerCommand / 4;
+
+// Ids and names become those of files.
+bool IsUsable(const jobs::Assignment& assignment) {
+  if (!jobs::IsUuid(assignment.id()) || assignment.job().groups_size() != 1) {
+    return false;
+  }
+  const auto& tasks = assignment.job().groups(0).tasks();
+  return !tasks.empty() &&
+         std::all_of(tasks.begin(), tasks.end(), [](const jobs::Task& task) {
+           const std::string& name = task.name();
+           return !name.empty() && name != "." && name != ".." &&
+                  name.find('/') == name.npos;
+         });
+}
+
+}  // namespace
+
+uint64_t Roster::NextRevision() {
+  return workshop_.identity.start_count() << 32 | ++revisions_;
+}
+
+Roster::Entry& Roster::Add(const std::string& id) {
+  Entry& entry = entries_[id];
+  entry.revision = NextRevision();
+  entry.runner = std::make_unique<Runner>(workshop_, [this, &entry] {
+    entry.revision = NextRevision();
+    entry.unreported = true;
+    has_news_();
+  });
+  return entry;
+}
+
+void Roster::Restore(std::vector<AllocationRecord> records) {
+  for (AllocationRecord& record : records) {
+    Entry& entry = Add(record.assignment().id());
+    entry.runner->Restore(std::move(record));
+  }
+}
+
+void Roster::Describe(jobs::Poll* poll) const {
+  for (const auto& [id, entry] : entries_) {
+    if (entry.listed) poll->add_marks(entry.runner->assignment().mark());
+  }
+  poll->set_empty(IsEmpty());
+}
+
+void Roster::Take(jobs::Work& work, Instant asked) {
+  if (!work.unchanged()) TakeList(work);
+  for (auto& [id, entry] : entries_) {
+    entry.listed ? entry.runner->Confirm(asked) : entry.runner->Abandon();
+  }
+  ForgetOldest();
+}
+
+void Roster::TakeList(jobs::Work& work) {
+  for (jobs::Assignment& assignment : *work.mutable_assignments()) {
+    if (!IsUsable(assignment)) continue;
+    Runner* runner = Find(assignment.id());
+    if (runner == nullptr) runner = Add(assignment.id()).runner.get();
+    runner->Assign(std::move(assignment));
+  }
+  for (auto& [id, entry] : entries_) entry.listed = false;
+  for (const jobs::Listed& listed : work.listed()) {
+    const auto entry = entries_.find(listed.id());
+    if (entry == entries_.end()) continue;
+    entry->second.listed = true;
+    if (listed.report_revision() >= entry->second.revision) continue;
+    entry->second.unreported = true;
+    has_news_();
+  }
+}
+
+void Roster::AbandonAll() {
+  for (auto& [id, entry] : entries_) {
+    entry.listed = false;
+    entry.runner->Abandon();
+  }
+}
+
+jobs::Reports Roster::NextReports() const {
+  jobs::Reports reports;
+  size_t bytes = 0;
+  for (const auto& [id, entry] : entries_) {
+    if (!entry.unreported) continue;
+    jobs::Report& report = *reports.add_reports();
+    report = entry.runner->MakeReport();
+    report.set_revision(entry.revision);
+    bytes += report.ByteSizeLong();
+    if (bytes >= kReportBytesPerCall) break;
+    if (reports.reports_size() == kReportsPerCall) break;
+  }
+  return reports;
+}
+
+void Roster::OnReported(const jobs::Reports& reports) {
+  for (const jobs::Report& report : reports.reports()) {
+    const auto entry = entries_.find(report.id());
+    if (entry != entries_.end() &&
+        entry->second.revision == report.revision()) {
+      entry->second.unreported = false;
+    }
+  }
+}
+
+// The record goes last, so that files are never left without one.
+void Roster::ForgetOldest() {
+  std::set<std::pair<int64_t, std::string>> ended;
+  for (const auto& [id, entry] : entries_) {
+    if (entry.listed || entry.unreported || entry.runner->is_saving() ||
+        !entry.runner->IsOver()) {
+      continue;
+    }
+    ended.emplace(entry.runner->ended_unix_ms(), id);
+  }
+  while (ended.size() > workshop_.options.ended_kept) {
+    const std::string id = ended.extract(ended.begin()).value().second;
+    entries_.erase(id);
+    workshop_.outside.processes->Remove(id, [this, id] {
+      if (!entries_.contains(id)) workshop_.files.Remove(id);
+    });
+  }
+}
+
+Runner* Roster::Find(const std::string& id) {
+  const auto entry = entries_.find(id);
+  return entry == entries_.end() ? nullptr : entry->second.runner.get();
+}
+
+bool Roster::IsEmpty() const {
+  return std::all_of(entries_.begin(), entries_.end(), [](const auto& entry) {
+    return entry.second.runner->IsOver();
+  });
+}
+
+std::optional<Duration> Roster::ShortestLease() const {
+  std::optional<Duration> shortest;
+  for (const auto& [id, entry] : entries_) {
+    const Duration lease = entry.runner->stop_after();
+    if (lease == Duration() || entry.runner->IsOver()) continue;
+    shortest = std::min(shortest.value_or(lease), lease);
+  }
+  return shortest;
+}
+
+}  // namespace jaco::agent

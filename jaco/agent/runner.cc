@@ -1,0 +1,366 @@
+#include "jaco/agent/runner.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "jaco/agent/task_spec.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
+
+namespace jaco::agent {
+namespace {
+
+bool IsDead(const TaskRecord& task) {
+  return task.state().phase() == jobs::TASK_PHASE_DEAD;
+}
+
+bool IsRunning(const TaskRecord& task) {
+  return task.state().phase() == jobs::TASK_PHASE_RUNNING;
+}
+
+bool HasFailed(const TaskRecord& task) { return task.state().failed(); }
+
+// The wall clock may have been set since the time was written down.
+Duration Within(int64_t ms, Duration max) {
+  return Milliseconds(std::clamp<int64_t>(ms, 0, max.milliseconds()));
+}
+
+}  // namespace
+
+int64_t Runner::WallMs() const {
+  return absl::ToUnixMillis(workshop_.outside.clock->WallNow());
+}
+
+TaskFate Runner::FateOf(int task) {
+  Change();
+  return TaskFate(record_.mutable_tasks(task), WallMs());
+}
+
+env::ProcessId Runner::IdOf(int task) const {
+  return {assignment().id(), group().tasks(task).name(),
+          record_.tasks(task).attempt()};
+}
+
+Duration Runner::stop_after() const {
+  return Nanoseconds(group().stop_on_client_after_ns());
+}
+
+// ---- The word of the servers.
+
+void Runner::Restore(AllocationRecord record) {
+  record_ = std::move(record);
+  tasks_.resize(record_.tasks_size());
+  stopping_since_ = Now();
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    const TaskRecord& task = record_.tasks(i);
+    const Duration interval =
+        Nanoseconds(group().tasks(i).restart().interval_ns());
+    tasks_[i].due =
+        Now() + Within(task.start_at_unix_ms() - WallMs(), interval);
+    tasks_[i].running_since =
+        Now() -
+        Within(WallMs() - task.state().start_unix_ms(), jobs::kDurationMax);
+    if (task.begun()) workshop_.outside.processes->Attach(IdOf(i), Follow(i));
+  }
+  Step();
+}
+
+// Only those parts of a job change in place that no process depends on.
+void Runner::Assign(jobs::Assignment assignment) {
+  if (tasks_.empty()) {
+    Begin(std::move(assignment));
+  } else if (assignment.mark() != record_.assignment().mark()) {
+    if (assignment.job().groups(0).tasks_size() != record_.tasks_size()) {
+      *assignment.mutable_job() = record_.assignment().job();
+    }
+    *record_.mutable_assignment() = std::move(assignment);
+    ++wanted_save_;
+  }
+  Step();
+}
+
+// An allocation that has run here, and of which nothing is known, may have
+// done anything: it is not run a second time.
+void Runner::Begin(jobs::Assignment assignment) {
+  *record_.mutable_assignment() = std::move(assignment);
+  record_.set_lost(record_.assignment().has_run());
+  tasks_.resize(group().tasks_size(), {.due = Now()});
+  for (int i = 0; i < group().tasks_size(); ++i) {
+    record_.add_tasks()->mutable_state()->set_name(group().tasks(i).name());
+    if (record_.lost()) {
+      FateOf(i).Note("Failed Restoring Task", "The agent has no record of it");
+    } else {
+      FateOf(i).Note("Received", "Task received by client");
+    }
+  }
+}
+
+// The lease counts from the poll, which the servers heard no earlier.
+void Runner::Confirm(Instant asked) {
+  const bool leased = stop_after() > Duration();
+  if (confirmed_ && !leased) return;
+  confirmed_ = true;
+  lease_ = asked + stop_after();
+  for (int i = 0; leased && i < record_.tasks_size(); ++i) {
+    if (tasks_[i].followed) workshop_.outside.processes->Renew(IdOf(i), lease_);
+  }
+  Step();
+}
+
+void Runner::Abandon() {
+  if (std::exchange(abandoned_, true)) return;
+  Step();
+}
+
+// ---- Tasks.
+
+void Runner::Step() {
+  if (!record_.stopping() && !IsOver() && MustStop()) {
+    record_.set_stopping(true);
+    stopping_since_ = Now();
+    ++wanted_save_;
+  }
+  Instant next = Instant::Never();
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    if (IsDead(record_.tasks(i))) continue;
+    next = std::min(next, record_.stopping() ? StopTask(i) : StepTask(i));
+  }
+  next = std::min(next, StepHealth());
+  Save();
+  env::EventLoop& loop = *workshop_.outside.loop;
+  loop.Cancel(std::exchange(timer_, 0));
+  if (next == Instant::Never()) return;
+  timer_ = loop.After(next - Now(), [this] { Step(); });
+}
+
+bool Runner::MustStop() const {
+  if (assignment().stop() || abandoned_ || record_.lost()) return true;
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    const TaskRecord& task = record_.tasks(i);
+    if (HasFailed(task)) return true;
+    if (IsDead(task) && group().tasks(i).leader()) return true;
+  }
+  return false;
+}
+
+// A lease that is nearly over would end the task before the next answer.
+bool Runner::HasLease() const {
+  return stop_after() == Duration() || lease_ - Now() > stop_after() / 2;
+}
+
+// This and the next two give the time at which there is more to do.
+Instant Runner::StepTask(int task) {
+  Live& live = tasks_[task];
+  TaskRecord& record = *record_.mutable_tasks(task);
+  if (live.followed || !confirmed_ || !HasLease()) return Instant::Never();
+  if (!record.begun()) {
+    if (Now() < live.due) return live.due;
+    record.set_attempt(record.attempt() + 1);
+    record.set_begun(true);
+    live.save = ++wanted_save_;
+  }
+  if (done_save_ < live.save) return Instant::Never();
+  env::Processes& processes = *workshop_.outside.processes;
+  env::ProcessSpec spec = SpecOf(
+      assignment(), group().tasks(task), workshop_.options,
+      workshop_.identity.host_id(), processes.DirectoryOf(assignment().id()));
+  if (stop_after() > Duration()) spec.lease = lease_;
+  processes.Start(IdOf(task), std::move(spec), Follow(task));
+  return Instant::Never();
+}
+
+// An allocation that was given up has a successor already, and does not wait.
+Instant Runner::StopTask(int task) {
+  Live& live = tasks_[task];
+  if (!live.followed) {
+    FateOf(task).Die();
+    return Instant::Never();
+  }
+  if (live.stop_sent) return Instant::Never();
+  const jobs::Task& wanted = group().tasks(task);
+  const Instant due =
+      stopping_since_ +
+      Nanoseconds(group().shutdown_delay_ns() + wanted.shutdown_delay_ns());
+  if (Now() < due && !abandoned_ && !record_.lost()) return due;
+  const env::StopPolicy policy = StopPolicyOf(wanted);
+  if (std::any_of(record_.tasks().begin(), record_.tasks().end(), HasFailed)) {
+    FateOf(task).Note("Sibling Task Failed", "Another task has failed");
+  }
+  FateOf(task).Note(
+      "Killing",
+      absl::StrCat("Sent ", policy.signal, ". Waiting ",
+                   DurationText(policy.timeout), " before force killing"));
+  live.stop_sent = true;
+  workshop_.outside.processes->Stop(IdOf(task), policy);
+  return Instant::Never();
+}
+
+Instant Runner::StepHealth() {
+  Instant since = Instant::Never();
+  if (assignment().job().type() == jobs::JOB_TYPE_SERVICE &&
+      std::all_of(record_.tasks().begin(), record_.tasks().end(), IsRunning)) {
+    since = tasks_.front().running_since;
+    for (const Live& live : tasks_) since = std::max(since, live.running_since);
+    since = since + Nanoseconds(assignment().min_healthy_time_ns());
+  }
+  const bool healthy = since <= Now();
+  if (std::exchange(healthy_, healthy) != healthy) changed_();
+  return healthy ? Instant::Never() : since;
+}
+
+env::Processes::Observer Runner::Follow(int task) {
+  tasks_[task].followed = true;
+  tasks_[task].stop_sent = false;
+  return {.running =
+              [this, task] {
+                if (IsRunning(record_.tasks(task))) return;
+                FateOf(task).OnRunning();
+                tasks_[task].running_since = Now();
+                Step();
+              },
+          .ended = [this,
+                    task](const env::ProcessEnd& end) { OnEnded(task, end); }};
+}
+
+void Runner::OnEnded(int task, const env::ProcessEnd& end) {
+  tasks_[task].followed = false;
+  if (end.kind == env::ProcessEnd::Kind::kLeaseOver && !record_.stopping()) {
+    record_.set_lost(true);
+  }
+  const std::optional<Duration> delay = FateOf(task).OnEnd(
+      end, group().tasks(task).restart(),
+      {.is_batch = assignment().job().type() == jobs::JOB_TYPE_BATCH,
+       .stopping = record_.stopping()},
+      workshop_.prng);
+  tasks_[task].due = Now() + delay.value_or(Duration());
+  Step();
+}
+
+// ---- The record.
+
+void Runner::Change() {
+  ++wanted_save_;
+  changed_();
+}
+
+void Runner::Save() {
+  if (saving_ || done_save_ == wanted_save_) return;
+  saving_ = true;
+  workshop_.files.Save(record_,
+                       [this, save = wanted_save_](const absl::Status& status) {
+                         OnSaved(save, status);
+                       });
+}
+
+// A process that no record tells of could not be found again. Another host may
+// have a better disk.
+void Runner::OnSaved(uint64_t save, const absl::Status& status) {
+  saving_ = false;
+  const uint64_t before = std::exchange(done_save_, save);
+  if (!status.ok()) {
+    workshop_.outside.logger->Write(LogLevel::kError, "agent",
+                                    status.message());
+    for (int i = 0; i < record_.tasks_size(); ++i) {
+      const Live& live = tasks_[i];
+      if (!record_.tasks(i).begun() || live.save <= before ||
+          live.save > save) {
+        continue;
+      }
+      FateOf(i).Fail("Setup Failure", status.message());
+    }
+  }
+  Step();
+}
+
+// ---- Questions and errands.
+
+bool Runner::IsOver() const {
+  return std::all_of(record_.tasks().begin(), record_.tasks().end(), IsDead);
+}
+
+int64_t Runner::ended_unix_ms() const {
+  int64_t last = 0;
+  for (const TaskRecord& task : record_.tasks()) {
+    last = std::max(last, task.state().finish_unix_ms());
+  }
+  return last;
+}
+
+// An allocation has finished only when none of its processes is left.
+jobs::Report Runner::MakeReport() const {
+  const auto& tasks = record_.tasks();
+  jobs::Report report;
+  report.set_id(assignment().id());
+  report.set_healthy(healthy_);
+  bool succeeded =
+      std::all_of(tasks.begin(), tasks.end(),
+                  [](const auto& task) { return task.succeeded(); });
+  for (int i = 0; i < tasks.size(); ++i) {
+    *report.add_tasks() = tasks[i].state();
+    if (group().tasks(i).leader()) succeeded = tasks[i].succeeded();
+  }
+  if (!IsOver()) {
+    const bool runs = std::any_of(tasks.begin(), tasks.end(), IsRunning);
+    if (runs) report.set_status(jobs::CLIENT_STATUS_RUNNING);
+  } else if (std::any_of(tasks.begin(), tasks.end(), HasFailed)) {
+    report.set_status(jobs::CLIENT_STATUS_FAILED);
+  } else if (record_.lost() && !succeeded) {
+    report.set_status(jobs::CLIENT_STATUS_LOST);
+  } else {
+    report.set_status(jobs::CLIENT_STATUS_COMPLETE);
+    report.set_succeeded(succeeded);
+  }
+  return report;
+}
+
+const jobs::TaskState* Runner::FindTask(const std::string& name) const {
+  for (const TaskRecord& task : record_.tasks()) {
+    if (task.state().name() == name) return &task.state();
+  }
+  return nullptr;
+}
+
+absl::StatusOr<std::vector<int>> Runner::Running(
+    const std::string& task) const {
+  if (!task.empty() && FindTask(task) == nullptr) {
+    return MakeError(ErrorCode::kNotFound,
+                     absl::StrCat("unknown task name \"", task, "\""));
+  }
+  std::vector<int> running;
+  for (int i = 0; i < record_.tasks_size() && !record_.stopping(); ++i) {
+    if (!task.empty() && group().tasks(i).name() != task) continue;
+    if (IsRunning(record_.tasks(i))) running.push_back(i);
+  }
+  if (!running.empty()) return running;
+  return MakeError(ErrorCode::kConflict, "Task not running");
+}
+
+absl::Status Runner::Restart(const std::string& task) {
+  const auto running = Running(task);
+  if (!running.ok()) return running.status();
+  for (const int i : *running) {
+    FateOf(i).Note("Restart Signaled", "User requested the task to restart");
+    workshop_.outside.processes->Stop(IdOf(i), StopPolicyOf(group().tasks(i)));
+  }
+  Step();
+  return absl::OkStatus();
+}
+
+absl::Status Runner::Signal(const std::string& task,
+                            const std::string& signal) {
+  const auto running = Running(task);
+  if (!running.ok()) return running.status();
+  for (const int i : *running) {
+    FateOf(i).Note("Signaling",
+                   absl::StrCat("Task being sent signal ", signal));
+    workshop_.outside.processes->Signal(IdOf(i), signal);
+  }
+  Step();
+  return absl::OkStatus();
+}
+
+}  // namespace jaco::agent

@@ -1,0 +1,116 @@
+// The tasks of one allocation on this host.
+
+#ifndef JACO_AGENT_RUNNER_H_
+#define JACO_AGENT_RUNNER_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "jaco/agent/agent_files.h"
+#include "jaco/agent/agent_options.h"
+#include "jaco/agent/record.pb.h"
+#include "jaco/agent/task_fate.h"
+#include "jaco/base/prng.h"
+
+namespace jaco::agent {
+
+// The parts that an agent's runners share.
+struct Workshop {
+  const AgentOptions& options;
+  const AgentOutside& outside;
+  AgentFiles& files;
+  const Identity& identity;
+  Prng& prng;
+};
+
+// No process is started before its attempt is on the disk, nor before a server
+// has said to this very agent that the allocation is wanted. Loop thread.
+class Runner {
+ public:
+  // `changed` runs when the report would be another. It does not call back.
+  Runner(const Workshop& workshop, absl::AnyInvocable<void()> changed)
+      : workshop_(workshop), changed_(std::move(changed)) {}
+  // No process is followed any more by then, or the agent ends.
+  ~Runner() { workshop_.outside.loop->Cancel(timer_); }
+  Runner(const Runner&) = delete;
+  Runner& operator=(const Runner&) = delete;
+
+  // One of these two comes first. An assignment has one group.
+  void Restore(AllocationRecord record);
+  void Assign(jobs::Assignment assignment);
+
+  // The answer to a poll that was sent at `asked` has listed the allocation.
+  void Confirm(Instant asked);
+  // The servers do not know the allocation here, or have given it up.
+  void Abandon();
+
+  // These two are for one task, or for all that run when `task` is empty.
+  // not_found; conflict when none runs.
+  absl::Status Restart(const std::string& task);
+  absl::Status Signal(const std::string& task, const std::string& signal);
+
+  const jobs::Assignment& assignment() const { return record_.assignment(); }
+  // The report lacks its revision.
+  jobs::Report MakeReport() const;
+  // The result is null for a task that it does not have.
+  const jobs::TaskState* FindTask(const std::string& name) const;
+  // Whether all tasks are dead, and the time of the last one's end.
+  bool IsOver() const;
+  int64_t ended_unix_ms() const;
+  bool is_saving() const { return saving_; }
+  // The group's stop_on_client_after; 0: it has none.
+  Duration stop_after() const;
+
+ private:
+  // The part of a task's state that is not on the disk.
+  struct Live {
+    Instant due;            // of the next attempt
+    Instant running_since;  // of this one
+    uint64_t save = 0;      // the number of the save that has this attempt
+    bool followed = false;
+    bool stop_sent = false;
+  };
+
+  const jobs::Group& group() const { return assignment().job().groups(0); }
+  Instant Now() const { return workshop_.outside.clock->Now(); }
+  int64_t WallMs() const;
+  TaskFate FateOf(int task);
+  env::ProcessId IdOf(int task) const;
+  env::Processes::Observer Follow(int task);
+  void Begin(jobs::Assignment assignment);
+
+  // Does all that is due, and sets the timer for the rest.
+  void Step();
+  bool MustStop() const;
+  Instant StepTask(int task);
+  Instant StopTask(int task);
+  Instant StepHealth();
+  bool HasLease() const;
+  void OnEnded(int task, const env::ProcessEnd& end);
+  void Change();
+  void Save();
+  void OnSaved(uint64_t save, const absl::Status& status);
+  absl::StatusOr<std::vector<int>> Running(const std::string& task) const;
+
+  const Workshop& workshop_;
+  absl::AnyInvocable<void()> changed_;
+  AllocationRecord record_;
+  std::vector<Live> tasks_;
+  bool confirmed_ = false;
+  bool abandoned_ = false;
+  bool healthy_ = false;
+  Instant lease_;
+  Instant stopping_since_;
+  // Saves are numbered: the latest that is wanted, and the latest that is done.
+  uint64_t wanted_save_ = 0;
+  uint64_t done_save_ = 0;
+  bool saving_ = false;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace jaco::agent
+
+#endif  // JACO_AGENT_RUNNER_H_

@@ -1,0 +1,53 @@
+#include "jaco/jobs/scheduler/round.h"
+
+namespace jaco::jobs {
+
+Round::Walk::Walk(const Round& round)
+    : round_(round),
+      untouched_(round.tables_.index().by_load.begin()),
+      touched_(round.touched_ranks_.begin(), round.touched_ranks_.end()) {}
+
+const HostIndex* Round::Walk::Next() {
+  const auto end = round_.tables_.index().by_load.end();
+  for (; untouched_ != end; ++untouched_) {
+    const auto touched = round_.touched_.find(untouched_->index);
+    if (touched == round_.touched_.end()) break;
+    if (touched->second.number >= touched_.size()) break;
+  }
+  const bool has_touched = next_touched_ < touched_.size();
+  if (untouched_ == end) {
+    return has_touched ? touched_[next_touched_++].index : nullptr;
+  }
+  if (has_touched && touched_[next_touched_] < *untouched_) {
+    return touched_[next_touched_++].index;
+  }
+  return (untouched_++)->index;
+}
+
+const Promised* Round::PromisedOf(const HostIndex& host) const {
+  const auto touched = touched_.find(&host);
+  return touched == touched_.end() ? nullptr : &touched->second.promised;
+}
+
+HostRank Round::RankOf(const HostIndex& host) const {
+  Usage used = host.used;
+  if (const Promised* promised = PromisedOf(host)) {
+    used.cpu_mhz += promised->usage.cpu_mhz;
+    used.memory_mb += promised->usage.memory_mb;
+  }
+  return {LoadOf(used, host.host->facts().capacity()),
+          host.host->create_index(), &host};
+}
+
+void Round::Promise(const HostIndex& host, const Resources& resources,
+                    absl::Span<const uint32_t> ports) {
+  touched_ranks_.erase(RankOf(host));
+  const size_t number = touched_.size();
+  Promised& promised = touched_.try_emplace(&host, Touched{.number = number})
+                           .first->second.promised;
+  promised.usage.Add(resources);
+  promised.ports.insert(ports.begin(), ports.end());
+  touched_ranks_.insert(RankOf(host));
+}
+
+}  // namespace jaco::jobs

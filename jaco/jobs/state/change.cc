@@ -1,0 +1,153 @@
+#include "jaco/jobs/state/change.h"
+
+#include <utility>
+
+#include "jaco/base/error.h"
+#include "jaco/base/hash.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/state/garbage.h"
+#include "jaco/jobs/state/machine.h"
+
+namespace jaco::jobs {
+namespace {
+
+// The jobs that are gone have no say in it.
+constexpr uint32_t kUsualPriority = 50;
+
+template <typename Row>
+void RemoveIfGarbage(JobTables& tables, const Row* row) {
+  if (row != nullptr && IsGarbage(tables, *row)) tables.Remove(*row);
+}
+
+}  // namespace
+
+absl::StatusOr<Outcome> Apply(const fsm::CommandContext& context,
+                              const Command& command, JobTables* tables) {
+  if (!context.has_cluster) {
+    return MakeError(ErrorCode::kClusterUninitialized,
+                     "there is no cluster that could run jobs");
+  }
+  Change change(context, command, tables);
+  if (absl::Status status = change.Run(); !status.ok()) return status;
+  change.outcome().set_index(context.index.value());
+  return std::move(change.outcome());
+}
+
+absl::Status Change::Run() {
+  switch (command_.change_case()) {
+    case Command::kJobRegister:
+      return Register(command_.job_register());
+    case Command::kJobStop:
+      return StopJob(command_.job_stop());
+    case Command::kJobEvaluate:
+      return Evaluate(command_.job_evaluate());
+    case Command::kAllocationStop:
+      return StopAllocation(command_.allocation_stop());
+    case Command::kHostDrain:
+      return SetDrain(command_.host_drain());
+    case Command::kHostEligibility:
+      return SetEligibility(command_.host_eligibility());
+    case Command::kHostEvaluate:
+      return Evaluate(command_.host_evaluate());
+    case Command::kHostPurge:
+      return Purge(command_.host_purge());
+    case Command::kHostRegister:
+      return Register(command_.host_register());
+    case Command::kReports:
+      for (const Report& report : command_.reports().reports()) Take(report);
+      return absl::OkStatus();
+    case Command::kPlans:
+      for (const Plan& plan : command_.plans().plans()) Carry(plan);
+      return absl::OkStatus();
+    case Command::kExpiries:
+      Expire(command_.expiries());
+      return absl::OkStatus();
+    case Command::kGarbage:
+      Forget(command_.garbage());
+      return absl::OkStatus();
+    case Command::CHANGE_NOT_SET:
+      break;
+  }
+  return MakeError(ErrorCode::kValidationFailed, "the command is empty");
+}
+
+void Change::Save(Allocation allocation) {
+  allocation.set_modify_index(index());
+  allocation.set_modify_unix_ms(now());
+  tables_.Put(std::move(allocation));
+}
+
+void Change::Save(Evaluation evaluation) {
+  evaluation.set_modify_index(index());
+  evaluation.set_modify_unix_ms(now());
+  tables_.Put(std::move(evaluation));
+}
+
+void Change::Save(Host host) {
+  host.set_modify_index(index());
+  tables_.Put(std::move(host));
+}
+
+Evaluation Change::NewEvaluation(const std::string& job_id,
+                                 absl::string_view trigger) {
+  const Hash128 bits = Murmur3(command_.seed(), {index(), ++made_});
+  Evaluation evaluation;
+  evaluation.set_id(UuidOf(bits.high, bits.low));
+  evaluation.set_job_id(job_id);
+  evaluation.set_trigger(std::string(trigger));
+  evaluation.set_priority(kUsualPriority);
+  evaluation.set_create_index(index());
+  evaluation.set_create_unix_ms(now());
+  if (const JobVersion* version = tables_.FindCurrent(job_id)) {
+    evaluation.set_job_type(version->job().type());
+    evaluation.set_priority(version->job().priority());
+    evaluation.set_version_index(version->index());
+  }
+  return evaluation;
+}
+
+void Change::Ask(Evaluation evaluation) {
+  evaluation.set_asked(true);
+  outcome_.add_evaluation_ids(evaluation.id());
+  outcome_.set_version_index(evaluation.version_index());
+  Save(std::move(evaluation));
+}
+
+// A new modify_index keeps a plan that is under way from closing the
+// evaluation.
+std::string Change::Wake(const std::string& job_id, absl::string_view trigger,
+                         const std::string& host_id) {
+  const JobIndex& job = tables_.IndexOfJob(job_id);
+  if (tables_.FindJob(job_id) == nullptr && job.unfinished == 0) return "";
+  for (const auto& [key, open] : job.open) {
+    if (open->status() != EVALUATION_STATUS_PENDING || open->asked() ||
+        open->wait_until_unix_ms() != 0) {
+      continue;
+    }
+    std::string id = open->id();
+    if (open->modify_index() != index()) Save(Evaluation(*open));
+    return id;
+  }
+  Evaluation evaluation = NewEvaluation(job_id, trigger);
+  evaluation.set_host_id(host_id);
+  std::string id = evaluation.id();
+  Save(std::move(evaluation));
+  return id;
+}
+
+void Change::Forget(const Garbage& garbage) {
+  for (const std::string& id : garbage.jobs()) {
+    RemoveIfGarbage(tables_, tables_.FindJob(id));
+  }
+  for (const std::string& id : garbage.allocations()) {
+    RemoveIfGarbage(tables_, tables_.FindAllocation(id));
+  }
+  for (const std::string& id : garbage.evaluations()) {
+    RemoveIfGarbage(tables_, tables_.FindEvaluation(id));
+  }
+  for (const std::string& id : garbage.hosts()) {
+    RemoveIfGarbage(tables_, tables_.FindHost(id));
+  }
+}
+
+}  // namespace jaco::jobs

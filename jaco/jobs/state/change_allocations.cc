@@ -1,0 +1,182 @@
+// The life of an allocation after its placement, and the passing on of its
+// name.
+
+#include <algorithm>
+#include <utility>
+
+#include "jaco/base/error.h"
+#include "jaco/base/time.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
+#include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/machine.h"
+
+namespace jaco::jobs {
+namespace {
+
+// A supervisor ends its task this long after the last poll that was answered,
+// at the latest. The eighth is for clocks that run at different rates.
+int64_t FenceOf(const Group& group) {
+  if (group.stop_on_client_after_ns() == 0) return 0;
+  int64_t kill_ns = 0;
+  for (const Task& task : group.tasks()) {
+    kill_ns = std::max(kill_ns, task.kill_timeout_ns());
+  }
+  const int64_t ns = group.stop_on_client_after_ns() + kill_ns;
+  return ns + ns / 8 + Seconds(1).nanoseconds();
+}
+
+bool IsWithinLimits(const TaskState& task) {
+  return task.name().size() <= kNameBytesMax &&
+         TaskPhase_IsValid(task.phase()) && task.events_size() <= kEventsKept &&
+         std::all_of(task.events().begin(), task.events().end(),
+                     [](const TaskEvent& event) {
+                       return event.type().size() <= kNameBytesMax &&
+                              event.message().size() <= kEventBytesMax;
+                     });
+}
+
+}  // namespace
+
+bool IsWellFormed(const Report& report) {
+  return IsUuid(report.id()) && ClientStatus_IsValid(report.status()) &&
+         report.tasks_size() <= kTasksMax &&
+         std::all_of(report.tasks().begin(), report.tasks().end(),
+                     IsWithinLimits);
+}
+
+absl::Status Change::StopAllocation(const AllocationStop& wish) {
+  const Allocation* allocation = tables_.FindAllocation(wish.id());
+  if (allocation == nullptr) {
+    return MakeError(ErrorCode::kNotFound, "alloc not found");
+  }
+  const std::string job_id = allocation->job_id();
+  if (allocation->stop() == STOP_REASON_NONE) {
+    Halt(*allocation, STOP_REASON_OPERATOR);
+    context_.Audit(fsm::AUDIT_TYPE_ALLOCATION_STOP, "allocation", wish.id());
+  }
+  Ask(NewEvaluation(job_id, "alloc-stop"));
+  return absl::OkStatus();
+}
+
+void Change::Take(const Report& report) {
+  const Allocation* known = tables_.FindAllocation(report.id());
+  if (known == nullptr || known->host_id() != report.host_id() ||
+      known->held() || !IsWellFormed(report)) {
+    return;
+  }
+  if (report.revision() <= known->report_revision()) return;
+  // The agent may have gone on otherwise since its restart.
+  const Host* host = tables_.FindHost(report.host_id());
+  if (host == nullptr || report.revision() >> 32 != host->start_count()) return;
+  if (IsFinished(*known) && known->status() != CLIENT_STATUS_LOST) return;
+  Allocation allocation = *known;
+  allocation.set_report_revision(report.revision());
+  *allocation.mutable_tasks() = report.tasks();
+  if (IsFinished(allocation)) return TakeLate(std::move(allocation), report);
+  const std::string job_id = allocation.job_id();
+  const bool was_live = IsLive(allocation);
+  if (IsFinished(report.status())) {
+    const bool succeeded =
+        report.status() == CLIENT_STATUS_COMPLETE && report.succeeded() &&
+        tables_.VersionOf(allocation).job().type() == JOB_TYPE_BATCH;
+    allocation.set_succeeded(succeeded);
+    // An allocation of an older version does not count for the one in force.
+    const bool leaves_gap = !succeeded || IsRolling(job_id);
+    Finish(std::move(allocation), report.status());
+    if (was_live && leaves_gap) Wake(job_id, "alloc-failure");
+    return;
+  }
+  const bool health_changes = allocation.healthy() != report.healthy();
+  allocation.set_status(report.status());
+  allocation.set_healthy(report.healthy());
+  Save(std::move(allocation));
+  if (was_live && health_changes && IsRolling(job_id)) {
+    Wake(job_id, "rolling-update");
+  }
+}
+
+// The allocation stays lost. Its end lifts the fence, and work that it has
+// done is not begun again.
+void Change::TakeLate(Allocation allocation, const Report& report) {
+  if (!IsFinished(report.status())) return;
+  const std::string job_id = allocation.job_id();
+  const bool succeeded =
+      report.status() == CLIENT_STATUS_COMPLETE && report.succeeded() &&
+      tables_.VersionOf(allocation).job().type() == JOB_TYPE_BATCH;
+  if (succeeded) allocation.set_succeeded(true);
+  Unfence(std::move(allocation));
+  if (succeeded) Wake(job_id, "node-update");
+}
+
+// The scheduler replaces a few allocations at a time then, and goes on by
+// their health.
+bool Change::IsRolling(const std::string& job_id) const {
+  const JobVersion* current = tables_.FindCurrent(job_id);
+  if (current == nullptr) return false;
+  const auto& live = tables_.IndexOfJob(job_id).live_by_version;
+  if (!live.empty() && live.begin()->first != current->index()) return true;
+  return current->job().type() == JOB_TYPE_SERVICE &&
+         !tables_.index().draining.empty();
+}
+
+// No agent has heard of one that is held, so nobody would report its end.
+void Change::Halt(Allocation allocation, StopReason reason) {
+  allocation.set_stop(reason);
+  allocation.set_order_index(index());
+  if (allocation.held()) {
+    Finish(std::move(allocation), CLIENT_STATUS_COMPLETE);
+  } else {
+    Save(std::move(allocation));
+  }
+}
+
+void Change::Lose(Allocation allocation) {
+  if (allocation.stop() == STOP_REASON_NONE) {
+    allocation.set_stop(STOP_REASON_LOST);
+  }
+  if (!allocation.held()) {
+    allocation.set_fence_ns(FenceOf(tables_.GroupOf(allocation)));
+  }
+  Finish(std::move(allocation), CLIENT_STATUS_LOST);
+}
+
+void Change::Finish(Allocation allocation, ClientStatus status) {
+  const std::string id = allocation.id();
+  allocation.set_status(status);
+  allocation.set_held(false);
+  allocation.set_healthy(false);
+  allocation.set_finish_unix_ms(now());
+  Save(std::move(allocation));
+  const Allocation& finished = *tables_.FindAllocation(id);
+  PassNameOn(finished);
+  EndDrainIfEmpty(finished.host_id());
+}
+
+void Change::Unfence(Allocation allocation) {
+  const std::string id = allocation.id();
+  allocation.set_fence_ns(0);
+  Save(std::move(allocation));
+  PassNameOn(*tables_.FindAllocation(id));
+}
+
+// Only the newest allocation of a name can be held.
+void Change::PassNameOn(const Allocation& from) {
+  const std::vector<const Allocation*> namesakes =
+      tables_.AllocationsIn(from.job_id(), from.group(), from.slot());
+  const Allocation& newest = *namesakes.back();
+  if (!newest.held()) return;
+  if (from.succeeded() && from.version_index() == newest.version_index()) {
+    return Halt(newest, STOP_REASON_NOT_NEEDED);
+  }
+  if (std::any_of(namesakes.begin(), namesakes.end() - 1,
+                  [](const Allocation* one) { return HoldsName(*one); })) {
+    return;
+  }
+  Allocation released = newest;
+  released.set_held(false);
+  released.set_order_index(index());
+  Save(std::move(released));
+}
+
+}  // namespace jaco::jobs

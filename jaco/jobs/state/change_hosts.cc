@@ -1,0 +1,279 @@
+// Hosts come, go down, are drained and are forgotten.
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
+#include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/machine.h"
+
+namespace jaco::jobs {
+namespace {
+
+// Sums of resources, times a million, stay far from the end of their type.
+constexpr uint64_t kCapacityMax = uint64_t{1} << 36;
+constexpr size_t kSecretHashBytes = 64;
+constexpr size_t kAddressBytesMax = 300;
+
+absl::Status NoSuchHost() {
+  return MakeError(ErrorCode::kNotFound, "node not found");
+}
+
+bool IsPlainName(absl::string_view name) {
+  return name.size() <= kNameBytesMax &&
+         std::none_of(name.begin(), name.end(), [](char c) {
+           return absl::ascii_iscntrl(static_cast<unsigned char>(c));
+         });
+}
+
+bool IsSorted(const Pairs& pairs) {
+  return std::adjacent_find(pairs.begin(), pairs.end(),
+                            [](const Pair& a, const Pair& b) {
+                              return a.key() >= b.key();
+                            }) == pairs.end();
+}
+
+// The result is empty for a good one.
+absl::string_view FlawOf(const HostRegister& wish) {
+  const HostFacts& facts = wish.facts();
+  const Resources& capacity = facts.capacity();
+  if (!IsUuid(wish.host_id())) return "its id is no UUID";
+  if (wish.secret_hash().size() != kSecretHashBytes) return "it has no secret";
+  if (facts.ByteSizeLong() > kHostFactsBytesMax ||
+      wish.server_address().size() > kAddressBytesMax) {
+    return "its attributes and meta are larger than 16 KiB";
+  }
+  if (facts.name().empty() || facts.datacenter().empty() ||
+      !IsPlainName(facts.name()) || !IsPlainName(facts.datacenter()) ||
+      !IsPlainName(facts.node_class()) || !IsPlainName(facts.address())) {
+    return "its name, datacenter or class is empty, too long, or no plain text";
+  }
+  if (!IsSorted(facts.attributes()) || !IsSorted(facts.meta())) {
+    return "its attributes or meta are not sorted";
+  }
+  if (std::max({capacity.cpu_mhz(), capacity.memory_mb(), capacity.disk_mb()}) >
+      kCapacityMax) {
+    return "its resources are beyond belief";
+  }
+  return "";
+}
+
+bool BecomesReady(const Host& host, const HostRegister& wish) {
+  return !IsReady(host) && wish.empty() &&
+         wish.down_index() == host.down_index();
+}
+
+}  // namespace
+
+absl::Status CheckRegister(const JobTables& tables, const HostRegister& wish) {
+  if (const absl::string_view flaw = FlawOf(wish); !flaw.empty()) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     absl::StrCat("the host is refused: ", flaw));
+  }
+  const Host* host = tables.FindHost(wish.host_id());
+  if (host != tables.FindHostBySecret(wish.secret_hash())) {
+    return MakeError(ErrorCode::kPermissionDenied,
+                     "the secret is not that of this host");
+  }
+  if (host == nullptr) {
+    if (tables.hosts().size() < kHostsMax) return absl::OkStatus();
+    return MakeError(ErrorCode::kTooLarge,
+                     absl::StrCat("there are ", kHostsMax, " hosts already"));
+  }
+  const bool is_latest = wish.start_count() == host->start_count()
+                             ? wish.start_nonce() == host->start_nonce()
+                             : wish.start_count() > host->start_count();
+  if (is_latest) return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kConflict,
+      absl::StrCat("another agent has started as host ", host->id(), " since"));
+}
+
+bool IsNews(const JobTables& tables, const HostRegister& wish) {
+  const Host* host = tables.FindHost(wish.host_id());
+  return host == nullptr || BecomesReady(*host, wish) ||
+         host->start_count() != wish.start_count() ||
+         host->server_address() != wish.server_address() ||
+         host->facts().SerializeAsString() != wish.facts().SerializeAsString();
+}
+
+void Change::Note(Host& host, absl::string_view subsystem,
+                  absl::string_view message) const {
+  HostEvent& event = *host.add_events();
+  event.set_message(std::string(message));
+  event.set_subsystem(std::string(subsystem));
+  event.set_unix_ms(now());
+  event.set_index(index());
+  if (host.events_size() > kEventsKept) {
+    host.mutable_events()->DeleteSubrange(0, 1);
+  }
+}
+
+// A host that still runs what was given up takes no new work: that would share
+// its ports and its memory.
+absl::Status Change::Register(const HostRegister& wish) {
+  if (absl::Status status = CheckRegister(tables_, wish); !status.ok()) {
+    return status;
+  }
+  Host host;
+  if (const Host* known = tables_.FindHost(wish.host_id())) {
+    host = *known;
+    if (BecomesReady(host, wish)) {
+      host.set_down_index(0);
+      host.set_status_unix_ms(now());
+      Note(host, "Cluster", "Node reregistered by heartbeat");
+    }
+  } else {
+    host.set_id(wish.host_id());
+    host.set_secret_hash(wish.secret_hash());
+    host.set_create_index(index());
+    host.set_status_unix_ms(now());
+    if (!wish.empty()) host.set_down_index(index());
+    Note(host, "Cluster", "Node registered");
+  }
+  *host.mutable_facts() = wish.facts();
+  host.set_server_address(wish.server_address());
+  host.set_start_count(wish.start_count());
+  host.set_start_nonce(wish.start_nonce());
+  Save(std::move(host));
+  return absl::OkStatus();
+}
+
+absl::Status Change::SetDrain(const HostDrain& wish) {
+  const Host* known = tables_.FindHost(wish.host_id());
+  if (known == nullptr) return NoSuchHost();
+  if (wish.ByteSizeLong() > kHostFactsBytesMax ||
+      wish.deadline_ns() > kDurationMax.nanoseconds()) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "the drain's deadline or meta is too long");
+  }
+  Host host = *known;
+  const bool drained = host.has_drain();
+  if (wish.enable()) {
+    host.set_ineligible(true);
+    Drain& drain = *host.mutable_drain();
+    drain.set_start_unix_ms(now());
+    drain.set_deadline_ns(wish.deadline_ns());
+    drain.set_forced(wish.deadline_ns() < 0);
+    drain.set_index(index());
+    if (!drained) host.mutable_last_drain()->set_start_unix_ms(now());
+  } else {
+    host.clear_drain();
+    if (wish.mark_eligible()) host.set_ineligible(false);
+  }
+  if (wish.enable() || drained) {
+    LastDrain& last = *host.mutable_last_drain();
+    last.set_update_unix_ms(now());
+    last.set_status(wish.enable() ? "draining" : "canceled");
+    *last.mutable_meta() = wish.meta();
+    Note(host, "Drain",
+         wish.enable() ? "Node drain strategy set" : "Node drain disabled");
+  }
+  context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE,
+                 wish.enable() ? "drain" : "drain_ended", host.facts().name());
+  Save(std::move(host));
+  if (wish.enable() || drained) WakeAllOf(wish.host_id(), "node-drain");
+  EndDrainIfEmpty(wish.host_id());
+  return absl::OkStatus();
+}
+
+// A drain is complete when the tasks have ended, not when they were told to.
+void Change::EndDrainIfEmpty(const std::string& host_id) {
+  const HostIndex& index = tables_.IndexOfHost(host_id);
+  if (index.host == nullptr || !index.host->has_drain()) return;
+  if (!index.unfinished.empty()) return;
+  Host host = *index.host;
+  host.clear_drain();
+  host.mutable_last_drain()->set_update_unix_ms(now());
+  host.mutable_last_drain()->set_status("complete");
+  Note(host, "Drain", "Node drain complete");
+  Save(std::move(host));
+}
+
+absl::Status Change::SetEligibility(const HostEligibility& wish) {
+  const Host* known = tables_.FindHost(wish.host_id());
+  if (known == nullptr) return NoSuchHost();
+  if (known->ineligible() != wish.eligible()) return absl::OkStatus();
+  if (known->has_drain()) {
+    return MakeError(ErrorCode::kConflict,
+                     "can not set node's scheduling eligibility to eligible "
+                     "while it is draining");
+  }
+  const absl::string_view word = wish.eligible() ? "eligible" : "ineligible";
+  Host host = *known;
+  host.set_ineligible(!wish.eligible());
+  Note(host, "Cluster",
+       absl::StrCat("Node marked as ", word, " for scheduling"));
+  context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, word, host.facts().name());
+  Save(std::move(host));
+  return absl::OkStatus();
+}
+
+absl::Status Change::Evaluate(const HostEvaluate& wish) {
+  if (tables_.FindHost(wish.host_id()) == nullptr) return NoSuchHost();
+  WakeAllOf(wish.host_id(), "node-update");
+  return absl::OkStatus();
+}
+
+absl::Status Change::Purge(const HostPurge& wish) {
+  const Host* host = tables_.FindHost(wish.host_id());
+  if (host == nullptr) return NoSuchHost();
+  context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, "purged", host->facts().name());
+  LoseAllOf(wish.host_id());
+  tables_.Remove(*host);
+  return absl::OkStatus();
+}
+
+void Change::Expire(const Expiries& expiries) {
+  for (const std::string& id : expiries.silent_hosts()) {
+    const Host* known = tables_.FindHost(id);
+    if (known == nullptr || !IsReady(*known)) continue;
+    Host host = *known;
+    host.set_down_index(index());
+    host.set_status_unix_ms(now());
+    Note(host, "Cluster", "Node heartbeat missed");
+    Save(std::move(host));
+    LoseAllOf(id);
+  }
+  for (const std::string& id : expiries.fences()) {
+    const Allocation* allocation = tables_.FindAllocation(id);
+    if (allocation != nullptr && allocation->fence_ns() > 0) {
+      Unfence(*allocation);
+    }
+  }
+  for (const uint64_t drain : expiries.drains()) {
+    const auto draining = tables_.index().draining.find(drain);
+    if (draining == tables_.index().draining.end()) continue;
+    Host host = *draining->second;
+    const std::string id = host.id();
+    host.mutable_drain()->set_forced(true);
+    Save(std::move(host));
+    WakeAllOf(id, "node-drain");
+  }
+}
+
+// The newest go first: the end of an older one would hand them to the agent.
+void Change::LoseAllOf(const std::string& host_id) {
+  WakeAllOf(host_id, "node-update");
+  const AllocationList& unfinished = tables_.IndexOfHost(host_id).unfinished;
+  while (!unfinished.empty()) Lose(*unfinished.rbegin()->second);
+}
+
+void Change::WakeAllOf(const std::string& host_id, absl::string_view trigger) {
+  std::set<std::string> job_ids;
+  for (const auto& [serial, allocation] :
+       tables_.IndexOfHost(host_id).unfinished) {
+    if (IsLive(*allocation)) job_ids.insert(allocation->job_id());
+  }
+  for (const std::string& job_id : job_ids) {
+    outcome_.add_evaluation_ids(Wake(job_id, trigger, host_id));
+  }
+}
+
+}  // namespace jaco::jobs

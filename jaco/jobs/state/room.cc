@@ -1,0 +1,83 @@
+#include "jaco/jobs/state/room.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/constraint.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
+
+namespace jaco::jobs {
+namespace {
+
+template <typename Owner>
+const Constraint* UnmetOf(const Owner& owner, const Host& host) {
+  for (const Constraint& constraint : owner.constraints()) {
+    if (!Holds(constraint, host)) return &constraint;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+bool IsInDatacenters(const Job& job, const Host& host) {
+  return std::any_of(job.datacenters().begin(), job.datacenters().end(),
+                     [&host](const std::string& pattern) {
+                       return MatchesDatacenter(pattern,
+                                                host.facts().datacenter());
+                     });
+}
+
+std::string FirstUnmet(const Job& job, const Group& group, const Host& host) {
+  if (const Constraint* unmet = UnmetOf(job, host)) return Describe(*unmet);
+  if (const Constraint* unmet = UnmetOf(group, host)) return Describe(*unmet);
+  for (const Task& task : group.tasks()) {
+    const std::string* driver = FindValue(
+        host.facts().attributes(), absl::StrCat("driver.", task.driver()));
+    if (driver == nullptr || *driver != "1") return "missing drivers";
+    if (const Constraint* unmet = UnmetOf(task, host)) return Describe(*unmet);
+  }
+  return "";
+}
+
+Room::Room(const HostIndex& host, const Promised* promised,
+           absl::Span<const Allocation* const> namesakes)
+    : host_(host), promised_(promised), used_(host.used) {
+  if (promised != nullptr) {
+    used_.cpu_mhz += promised->usage.cpu_mhz;
+    used_.memory_mb += promised->usage.memory_mb;
+    used_.disk_mb += promised->usage.disk_mb;
+    used_.allocations += promised->usage.allocations;
+  }
+  for (const Allocation* namesake : namesakes) {
+    if (IsFinished(*namesake)) continue;
+    if (namesake->host_id() != host.host->id()) continue;
+    used_.Add(namesake->resources(), -1);
+    for (const Port& port : namesake->ports()) {
+      inherited_ports_.push_back(port.number());
+    }
+  }
+}
+
+absl::string_view Room::Lacks(const Resources& wanted) const {
+  const Resources& capacity = host_.host->facts().capacity();
+  Usage used = used_;
+  used.Add(wanted);
+  const auto exceeds = [](int64_t amount, uint64_t all) {
+    return amount > static_cast<int64_t>(all);
+  };
+  if (exceeds(used.cpu_mhz, capacity.cpu_mhz())) return "cpu";
+  if (exceeds(used.memory_mb, capacity.memory_mb())) return "memory";
+  if (exceeds(used.disk_mb, capacity.disk_mb())) return "disk";
+  return exceeds(used.allocations, kHostAllocationsMax) ? "allocations" : "";
+}
+
+bool Room::IsFree(uint32_t port) const {
+  if (promised_ != nullptr && promised_->ports.contains(port)) return false;
+  const auto holders = host_.ports.find(port);
+  return holders == host_.ports.end() ||
+         holders->second ==
+             std::count(inherited_ports_.begin(), inherited_ports_.end(), port);
+}
+
+}  // namespace jaco::jobs

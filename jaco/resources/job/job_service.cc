@@ -1,0 +1,285 @@
+#include "jaco/resources/job/job_service.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
+#include "jaco/jobs/scheduler/scheduler.h"
+#include "jaco/jobs/state/machine.h"
+#include "jaco/server/jobs/job_log.h"
+#include "jaco/server/leader_call.pb.h"
+#include "jaco/server/security/token.h"
+
+namespace jaco::server {
+namespace {
+
+// An agent has marks of what it has yet to hear the end of, too.
+constexpr int kMarksMax = 4 * jobs::kHostAllocationsMax;
+constexpr size_t kSecretBytesMin = 32;
+
+absl::Status Invalid(absl::string_view why) {
+  return MakeError(ErrorCode::kValidationFailed, why);
+}
+
+absl::Status Stopping() {
+  return MakeError(ErrorCode::kNoLeader, "this server is stopping");
+}
+
+// A task's own user may be root.
+absl::Status CheckUsers(const Caller& caller, const jobs::Job& job) {
+  if (caller.privileged) return absl::OkStatus();
+  for (const jobs::Group& group : job.groups()) {
+    for (const jobs::Task& task : group.tasks()) {
+      if (task.user().empty()) continue;
+      return MakeError(
+          ErrorCode::kPermissionDenied,
+          absl::StrCat("task ", task.name(),
+                       " names a user: that needs a privileged token (`jaco "
+                       "token issue --allow-privileged`), or the unix socket"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckChange(const Caller& caller, const jobs::Command& command) {
+  if (command.change_case() == jobs::Command::CHANGE_NOT_SET ||
+      command.change_case() > jobs::Command::kHostPurge) {
+    return Invalid("operators cannot ask for this change");
+  }
+  if (command.ByteSizeLong() > jobs::kJobBytesMax + jobs::kSubmissionBytesMax) {
+    return MakeError(ErrorCode::kTooLarge,
+                     absl::StrCat("a job has ", jobs::kJobBytesMax,
+                                  " bytes at most, and its source ",
+                                  jobs::kSubmissionBytesMax));
+  }
+  return CheckUsers(caller, command.job_register().job());
+}
+
+absl::Status CheckErrand(const jobs::Errand& errand) {
+  if (errand.errand_case() == jobs::Errand::ERRAND_NOT_SET) {
+    return Invalid("there is nothing to ask the agent for");
+  }
+  if (errand.has_signal() && !jobs::IsSignal(errand.signal())) {
+    return Invalid(absl::StrCat("the signal is none of ", jobs::kSignals));
+  }
+  if (errand.has_log() && errand.task().empty()) {
+    return Invalid("must provide task name");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckCall(const jobs::AgentCall& call) {
+  if (call.call_case() == jobs::AgentCall::CALL_NOT_SET) {
+    return Invalid("this server does not know the agent's call");
+  }
+  if (!jobs::IsUuid(call.host_id()) || call.secret().size() < kSecretBytesMin) {
+    return Invalid("the agent has no id, or no secret");
+  }
+  const auto& reports = call.reports().reports();
+  const bool within_limits =
+      call.poll().marks_size() <= kMarksMax &&
+      reports.size() <= jobs::kChangesPerCommand / 2 &&
+      std::all_of(reports.begin(), reports.end(), jobs::IsWellFormed) &&
+      call.result().data().size() <= jobs::kLogReadBytesMax &&
+      call.result().error().size() <= jobs::kEventBytesMax;
+  return within_limits ? absl::OkStatus()
+                       : Invalid("the agent's call is beyond the limits");
+}
+
+}  // namespace
+
+JobService::JobService(Node* node)
+    : node_(node),
+      leader_(node),
+      desk_(node, &leader_),
+      reports_(node),
+      waiters_(node) {
+  node->serve_jobs() = [this](const std::string& call, ProposeDone done) {
+    desk_.Serve(call, std::move(done));
+  };
+  node->WatchRows(
+      std::string(jobs::kRowPrefix),
+      [this](raft::LogIndex index, absl::Span<const fsm::RowChange> changes) {
+        OnRows(index, changes);
+      });
+  node->WatchState([this] {
+    leader_.OnStateMoved();
+    desk_.OnStateMoved();
+  });
+}
+
+const jobs::JobTables& JobService::tables() const {
+  return JobTablesOf(*node_);
+}
+
+void JobService::OnRows(raft::LogIndex index,
+                        absl::Span<const fsm::RowChange> changes) {
+  leader_.OnRowsChanged();
+  for (const fsm::RowChange& change : changes) {
+    waiters_.OnChange(index, change);
+    if (waiters_.empty() && !desk_.has_polls()) continue;
+    const ChangedRow row = Describe(tables(), change);
+    if (!waiters_.empty()) waiters_.Wake(row);
+    desk_.OnHostChanged(row.host_id);
+  }
+}
+
+// A server that has not caught up cannot tell the cluster's level.
+absl::Status JobService::CheckKnowsJobs() const {
+  if (absl::Status serving = node_->CheckServing(); !serving.ok()) {
+    return serving;
+  }
+  if (node_->state().Has(fsm::Feature::kJobs)) return absl::OkStatus();
+  if (!node_->state().cluster().has_value()) {
+    return MakeError(ErrorCode::kNoLeader,
+                     "this server has not heard from a leader yet");
+  }
+  return MakeError(
+      ErrorCode::kConfigMismatch,
+      absl::StrCat("jobs need feature level ",
+                   static_cast<uint32_t>(fsm::Feature::kJobs),
+                   ", the cluster is at ", node_->state().feature_level(),
+                   ": upgrade all servers"));
+}
+
+void JobService::Change(const Caller& caller, jobs::Command command,
+                        Reply<jobs::Outcome> reply) {
+  absl::Status status = CheckKnowsJobs();
+  status.Update(CheckChange(caller, command));
+  if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
+  ProposeJobs(*node_, caller, std::move(command), std::move(reply));
+}
+
+void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
+                       bool stale, Reply<uint64_t> reply) {
+  auto await = [this, topic = std::move(topic), after, wait,
+                reply = std::move(reply)](const absl::Status& read) mutable {
+    if (!read.ok()) return reply(read);
+    waiters_.Await(std::move(topic), after, ending_ ? Duration() : wait,
+                   std::move(reply));
+  };
+  if (!stale) return node_->Read(std::move(await));
+  node_->env().loop->Post([this, await = std::move(await)]() mutable {
+    await(node_->CheckServing());
+  });
+}
+
+void JobService::DryRun(jobs::Job job, Reply<jobs::Forecast> reply) {
+  jobs::JobRegister wish;
+  *wish.mutable_job() = std::move(job);
+  node_->Read([this, wish = std::move(wish),
+               reply = std::move(reply)](absl::Status status) mutable {
+    if (status.ok()) status = jobs::CheckRegister(tables(), wish);
+    if (!status.ok()) return reply(std::move(status));
+    reply(jobs::DryRun(tables(), wish.job(), WallMs(*node_)));
+  });
+}
+
+template <typename Answer>
+void JobService::AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply) {
+  if (absl::Status status = CheckKnowsJobs(); !status.ok()) {
+    return node_->Refuse(std::move(status), std::move(reply));
+  }
+  LeaderCall wrapped;
+  wrapped.set_jobs(call.SerializeAsString());
+  node_->AskLeader(
+      wrapped.SerializeAsString(),
+      [reply = std::move(reply)](const absl::StatusOr<std::string>& bytes,
+                                 raft::LogIndex /*index*/) mutable {
+        if (!bytes.ok()) return reply(bytes.status());
+        Answer answer;
+        if (answer.ParseFromString(*bytes)) return reply(std::move(answer));
+        reply(absl::InternalError("the leader's answer cannot be read"));
+      });
+}
+
+void JobService::Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) {
+  if (absl::Status status = CheckErrand(errand); !status.ok()) {
+    return node_->Refuse(std::move(status), std::move(reply));
+  }
+  jobs::LeaderCall call;
+  *call.mutable_errand() = std::move(errand);
+  AskLeader<jobs::ErrandResult>(
+      call, [reply = std::move(reply)](
+                absl::StatusOr<jobs::ErrandResult> result) mutable {
+        if (!result.ok() || result->error_code().empty()) {
+          return reply(std::move(result));
+        }
+        const auto code = ErrorCodeFromName(result->error_code());
+        reply(MakeError(code.value_or(ErrorCode::kInternal), result->error()));
+      });
+}
+
+void JobService::Collect(absl::AnyInvocable<void(absl::Status)> done) {
+  jobs::LeaderCall call;
+  call.set_collect(true);
+  AskLeader<jobs::Work>(call,
+                        [done = std::move(done)](
+                            const absl::StatusOr<jobs::Work>& begun) mutable {
+                          done(begun.status());
+                        });
+}
+
+void JobService::Serve(const Caller& caller, jobs::AgentCall call,
+                       Reply<jobs::Work> reply) {
+  // The fields of a newer agent must not get into the log.
+  call.DiscardUnknownFields();
+  absl::Status status = ending_ ? Stopping() : CheckCall(call);
+  if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
+  call.set_secret(HashToken(call.secret()));
+  if (call.has_reports()) return Report(std::move(call), std::move(reply));
+  jobs::LeaderCall asked;
+  asked.set_may_join(caller.agent != Caller::Agent::kHost);
+  if (call.poll().of_server() && caller.identity == Caller().identity) {
+    asked.set_server_address(node_->api_address());
+  }
+  *asked.mutable_agent() = std::move(call);
+  if (asked.agent().has_poll()) return Poll(asked, std::move(reply));
+  AskLeader(asked, std::move(reply));
+}
+
+// Polls leave a part of a follower's way to the leader free for writes.
+void JobService::Poll(const jobs::LeaderCall& call, Reply<jobs::Work> reply) {
+  const size_t polls_max = leader_.IsLeader()
+                               ? 2 * jobs::kHostsMax
+                               : node_->options().limits.forwards * 3 / 4;
+  if (polls_.size() >= polls_max) {
+    return node_->Refuse(MakeError(ErrorCode::kRateLimited,
+                                   "too many agents wait at this server"),
+                         std::move(reply));
+  }
+  const uint64_t number = ++poll_numbers_;
+  polls_[number] = std::move(reply);
+  AskLeader<jobs::Work>(call, [this, number](absl::StatusOr<jobs::Work> work) {
+    if (auto poll = polls_.extract(number)) poll.mapped()(std::move(work));
+  });
+}
+
+// A server that lags does not know a new host yet, and its agent asks again.
+void JobService::Report(jobs::AgentCall call, Reply<jobs::Work> reply) {
+  const jobs::Host* host = tables().FindHostBySecret(call.secret());
+  if (host == nullptr || host->id() != call.host_id()) {
+    return node_->Refuse(MakeError(ErrorCode::kPermissionDenied,
+                                   "this server knows no such host and secret"),
+                         std::move(reply));
+  }
+  for (jobs::Report& report : *call.mutable_reports()->mutable_reports()) {
+    report.set_host_id(call.host_id());
+  }
+  reports_.Add(std::move(*call.mutable_reports()),
+               [reply = std::move(reply)](absl::Status status) mutable {
+                 status.ok() ? reply(jobs::Work()) : reply(std::move(status));
+               });
+}
+
+void JobService::EndWaits() {
+  ending_ = true;
+  waiters_.EndAll();
+  for (auto& [number, reply] : std::exchange(polls_, {})) reply(Stopping());
+}
+
+}  // namespace jaco::server

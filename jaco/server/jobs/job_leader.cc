@@ -1,0 +1,91 @@
+#include "jaco/server/jobs/job_leader.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/server/jobs/job_log.h"
+
+namespace jaco::server {
+
+JobLeader::JobLeader(Node* node)
+    : node_(node), task_(node, JobTimers::TickOf(node->options().jobs), [this] {
+        return Look();
+      }) {}
+
+JobLeader::Reign& JobLeader::PresentReign() {
+  if (task_.BeginsToLead() || !reign_.has_value()) {
+    reign_.emplace(node_->options().jobs, node_->env().clock->Now());
+    has_news_ = true;
+  }
+  return *reign_;
+}
+
+bool JobLeader::HasRows() const {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  return !tables.hosts().empty() || !tables.jobs().empty() ||
+         !tables.index().jobs.empty();
+}
+
+void JobLeader::OnStateMoved() {
+  if (!IsLeader()) return reign_.reset();
+  PresentReign();
+  if (std::exchange(has_news_, false) && HasRows()) task_.Wake();
+}
+
+void JobLeader::OnHeartbeat(const std::string& host_id) {
+  PresentReign().timers.OnHeartbeat(host_id, node_->env().clock->Now());
+}
+
+void JobLeader::CollectNow() {
+  PresentReign().collector.Force();
+  task_.Wake();
+}
+
+// The result asks for the next look after a tick.
+bool JobLeader::Look() {
+  Reign& reign = PresentReign();
+  if (!task_.IsSettled()) {
+    has_news_ = true;
+    return true;
+  }
+  if (std::optional<jobs::Command> command = NextCommand(reign)) {
+    has_news_ = true;
+    task_.Propose(ForLog(*node_, *std::move(command)));
+    return true;
+  }
+  if (!reign.planner.IsBusy() && !reign.collector.IsBusy()) return HasRows();
+  task_.Wake();
+  return false;
+}
+
+std::optional<jobs::Command> JobLeader::NextCommand(Reign& reign) {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const Instant now = node_->env().clock->Now();
+  const int64_t wall_ms = WallMs(*node_);
+  jobs::Command command;
+  JobTimers::Due due = reign.timers.TakeDue(tables, now, wall_ms);
+  for (const std::string& id : due.evaluations) reign.planner.OnRipe(id);
+  if (due.expiries.ByteSizeLong() > 0) {
+    Log(due.expiries);
+    *command.mutable_expiries() = std::move(due.expiries);
+    return command;
+  }
+  *command.mutable_plans() =
+      reign.planner.Next(tables, {now, wall_ms, DrawSeed(*node_)});
+  if (!command.plans().plans().empty()) return command;
+  *command.mutable_garbage() = reign.collector.Next(tables, now, wall_ms);
+  if (command.garbage().ByteSizeLong() > 0) return command;
+  return std::nullopt;
+}
+
+void JobLeader::Log(const jobs::Expiries& expiries) const {
+  for (const std::string& id : expiries.silent_hosts()) {
+    node_->env().logger->Write(
+        LogLevel::kWarning, "jobs",
+        absl::StrCat("the agent of ",
+                     JobTablesOf(*node_).FindHost(id)->facts().name(),
+                     " is silent: its allocations are given up and replaced"));
+  }
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,50 @@
+#include "jaco/server/jobs/job_log.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/time/time.h"
+#include "jaco/base/endian.h"
+#include "jaco/resources/job/job_state.h"
+
+namespace jaco::server {
+
+const jobs::JobTables& JobTablesOf(const Node& node) {
+  return node.state().Get<fsm::JobState>().tables();
+}
+
+uint64_t DrawSeed(const Node& node) {
+  uint8_t bytes[sizeof(uint64_t)];
+  node.env().entropy->Fill(absl::MakeSpan(bytes));
+  return LoadLittleEndian<uint64_t>(reinterpret_cast<const char*>(bytes));
+}
+
+int64_t WallMs(const Node& node) {
+  return absl::ToUnixMillis(node.env().clock->WallNow());
+}
+
+fsm::Command ForLog(const Node& node, jobs::Command command) {
+  command.clear_seed();
+  AppendLittleEndian(DrawSeed(node), command.mutable_seed());
+  fsm::Command entry;
+  entry.set_needs_level(static_cast<uint32_t>(fsm::Feature::kJobs));
+  return CommandWith(std::move(entry), fsm::JobState::kCommand, command);
+}
+
+void ProposeJobs(Node& node, const Caller& caller, jobs::Command command,
+                 Reply<jobs::Outcome> reply) {
+  node.Propose(
+      caller, ForLog(node, std::move(command)),
+      [reply = std::move(reply)](const absl::StatusOr<std::string>& result,
+                                 raft::LogIndex /*index*/) mutable {
+        if (!result.ok()) return reply(result.status());
+        jobs::Outcome outcome;
+        if (!outcome.ParseFromString(*result)) {
+          return reply(
+              absl::InternalError("the state machine's reply is no outcome"));
+        }
+        reply(std::move(outcome));
+      });
+}
+
+}  // namespace jaco::server

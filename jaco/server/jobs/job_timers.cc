@@ -1,0 +1,118 @@
+#include "jaco/server/jobs/job_timers.h"
+
+#include <algorithm>
+
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
+
+namespace jaco::server {
+namespace {
+
+// The time for which the row with `key` has been there.
+template <typename Key>
+Duration AgeOf(std::map<Key, Instant>& seen, const Key& key, Instant now) {
+  return now - seen.try_emplace(key, now).first->second;
+}
+
+int64_t ChangesOn(const jobs::HostIndex& host) {
+  return 1 + 2 * static_cast<int64_t>(host.unfinished.size());
+}
+
+}  // namespace
+
+JobTimers::JobTimers(const JobOptions& options, Instant now)
+    : options_(options), last_look_(now), listening_since_(now) {}
+
+Duration JobTimers::TickOf(const JobOptions& options) {
+  return std::min(options.heartbeat_ttl / 8, Milliseconds(500));
+}
+
+JobTimers::Due JobTimers::TakeDue(const jobs::JobTables& tables, Instant now,
+                                  int64_t wall_ms) {
+  Due due;
+  if (now < next_look_) return due;
+  // Hosts are not to blame for a time in which this server did not listen.
+  if (now - last_look_ > options_.heartbeat_ttl) listening_since_ = now;
+  last_look_ = now;
+  changes_left_ = jobs::kChangesPerCommand;
+  FindSilent(tables, now, due);
+  FindFences(tables, now, due);
+  FindDrains(tables, now, wall_ms, due);
+  FindRipe(tables, now, wall_ms, due);
+  next_look_ = changes_left_ > 0 ? now + TickOf(options_) / 2 : now;
+  return due;
+}
+
+// After an election agents get more time: they have to find a server that
+// knows the leader.
+void JobTimers::FindSilent(const jobs::JobTables& tables, Instant now,
+                           Due& due) {
+  const Duration timeout = options_.heartbeat_ttl + options_.heartbeat_grace;
+  const bool patient =
+      now - listening_since_ < timeout + options_.heartbeat_ttl;
+  auto heard = heard_.begin();
+  for (const auto& [id, host] : tables.hosts()) {
+    while (heard != heard_.end() && heard->first < id) {
+      heard = heard_.erase(heard);
+    }
+    heard = heard_.try_emplace(heard, id, now);
+    const Duration silence = now - (heard++)->second;
+    if (patient || silence < timeout || !jobs::IsReady(host)) continue;
+    if (changes_left_ <= 0) return;
+    due.expiries.add_silent_hosts(id);
+    changes_left_ -= ChangesOn(tables.IndexOfHost(id));
+  }
+  heard_.erase(heard, heard_.end());
+}
+
+void JobTimers::FindFences(const jobs::JobTables& tables, Instant now,
+                           Due& due) {
+  const jobs::AllocationList& fenced = tables.index().fenced;
+  std::erase_if(fences_,
+                [&](const auto& seen) { return !fenced.contains(seen.first); });
+  for (const auto& [serial, allocation] : fenced) {
+    const Duration age = AgeOf(fences_, serial, now);
+    if (age < Nanoseconds(allocation->fence_ns()) || changes_left_ <= 0) {
+      continue;
+    }
+    due.expiries.add_fences(allocation->id());
+    changes_left_ -= 2;
+  }
+}
+
+void JobTimers::FindDrains(const jobs::JobTables& tables, Instant now,
+                           int64_t wall_ms, Due& due) {
+  const auto& draining = tables.index().draining;
+  std::erase_if(drains_, [&](const auto& seen) {
+    return !draining.contains(seen.first);
+  });
+  for (const auto& [index, host] : draining) {
+    const jobs::Drain& drain = host->drain();
+    if (drain.forced() || drain.deadline_ns() == 0) continue;
+    const Duration deadline = Nanoseconds(drain.deadline_ns());
+    const bool passed =
+        AgeOf(drains_, index, now) >= deadline ||
+        wall_ms >= drain.start_unix_ms() + deadline.milliseconds();
+    if (!passed || changes_left_ <= 0) continue;
+    due.expiries.add_drains(index);
+    changes_left_ -= ChangesOn(tables.IndexOfHost(host->id()));
+  }
+}
+
+void JobTimers::FindRipe(const jobs::JobTables& tables, Instant now,
+                         int64_t wall_ms, Due& due) {
+  std::erase_if(delayed_, [&tables](const auto& seen) {
+    const jobs::Evaluation* evaluation = tables.FindEvaluation(seen.first);
+    return evaluation == nullptr || !jobs::IsOpen(*evaluation);
+  });
+  for (const jobs::Evaluation* evaluation : tables.index().delayed) {
+    const int64_t until_ms = evaluation->wait_until_unix_ms();
+    if (wall_ms >= until_ms ||
+        AgeOf(delayed_, evaluation->id(), now).milliseconds() >=
+            until_ms - evaluation->create_unix_ms()) {
+      due.evaluations.push_back(evaluation->id());
+    }
+  }
+}
+
+}  // namespace jaco::server

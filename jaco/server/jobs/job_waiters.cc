@@ -1,0 +1,170 @@
+#include "jaco/server/jobs/job_waiters.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "jaco/base/error.h"
+#include "jaco/server/jobs/job_log.h"
+
+namespace jaco::server {
+namespace {
+
+using Kind = JobTopic::Kind;
+
+template <typename Row>
+bool IsRowOf(absl::string_view key) {
+  return absl::StartsWith(key, fsm::RowTraits<Row>::kPrefix);
+}
+
+// Versions change with their jobs, and count as those.
+Kind KindOf(absl::string_view key) {
+  if (IsRowOf<jobs::Allocation>(key)) return Kind::kAllocation;
+  if (IsRowOf<jobs::Evaluation>(key)) return Kind::kEvaluation;
+  return IsRowOf<jobs::Host>(key) ? Kind::kHost : Kind::kJob;
+}
+
+// A row that is gone is read from its last bytes.
+template <typename Row>
+const Row& RowOf(const Row* found, const fsm::RowChange& change,
+                 std::optional<Row>& gone) {
+  if (found != nullptr) return *found;
+  gone.emplace().ParseFromString(
+      (change.before != nullptr ? change.before : change.after)->second);
+  return *gone;
+}
+
+}  // namespace
+
+ChangedRow Describe(const jobs::JobTables& tables,
+                    const fsm::RowChange& change) {
+  const std::string& key = change.key();
+  ChangedRow row{
+      .topic = {KindOf(key),
+                key.substr(fsm::RowTraits<jobs::Host>::kPrefix.size())}};
+  const std::string& id = row.topic.id;
+  if (row.topic.kind == Kind::kHost) {
+    row.host_id = id;
+  } else if (row.topic.kind == Kind::kEvaluation) {
+    std::optional<jobs::Evaluation> gone;
+    row.job_id = RowOf(tables.FindEvaluation(id), change, gone).job_id();
+  } else if (row.topic.kind == Kind::kAllocation) {
+    std::optional<jobs::Allocation> gone;
+    const auto& allocation = RowOf(tables.FindAllocation(id), change, gone);
+    row.job_id = allocation.job_id();
+    row.host_id = allocation.host_id();
+  }
+  return row;
+}
+
+JobWaiters::~JobWaiters() {
+  env::EventLoop& loop = *node_->env().loop;
+  for (const auto& [key, waiter] : waiters_) loop.Cancel(waiter.timer);
+  loop.Cancel(look_);
+}
+
+// A server that has seen no change since its start says where its state was
+// when it was first asked.
+uint64_t JobWaiters::IndexOfAll(Kind kind) {
+  uint64_t& changed = changed_[static_cast<size_t>(kind)];
+  const uint64_t applied = node_->state().applied().value();
+  if (changed == 0 || changed > applied) changed = applied;
+  return std::max<uint64_t>(changed, 1);
+}
+
+uint64_t JobWaiters::IndexOf(const JobTopic& topic) {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const std::string& id = topic.id;
+  if (topic.kind == Kind::kJob) {
+    if (const jobs::JobRecord* job = tables.FindJob(id)) {
+      return std::max(job->modify_index(), tables.IndexOfJob(id).changed);
+    }
+  } else if (topic.kind == Kind::kEvaluation) {
+    if (const jobs::Evaluation* evaluation = tables.FindEvaluation(id)) {
+      return tables.IndexOfJob(evaluation->job_id()).changed;
+    }
+  } else if (topic.kind == Kind::kAllocation) {
+    if (const jobs::Allocation* allocation = tables.FindAllocation(id)) {
+      return allocation->modify_index();
+    }
+  } else if (const jobs::Host* host = tables.FindHost(id)) {
+    uint64_t index = host->modify_index();
+    for (const auto& [serial, allocation] : tables.IndexOfHost(id).all) {
+      index = std::max(index, allocation->modify_index());
+    }
+    return index;
+  }
+  return IndexOfAll(topic.kind);
+}
+
+void JobWaiters::Await(JobTopic topic, uint64_t after, Duration wait,
+                       Reply<uint64_t> reply) {
+  const uint64_t index = IndexOf(topic);
+  if (index > after || wait <= Duration()) return reply(index);
+  if (waiters_.size() >= kWaitersMax) {
+    return reply(
+        MakeError(ErrorCode::kRateLimited, "too many blocking queries wait"));
+  }
+  Key key(std::move(topic), ++numbers_);
+  const env::TimerId timer = node_->env().loop->After(
+      std::min(wait, Jobs::kWaitMax), [this, key] { End(key); });
+  waiters_[std::move(key)] = {after, std::move(reply), timer};
+}
+
+void JobWaiters::End(const Key& key) {
+  auto node = waiters_.extract(key);
+  if (node.empty()) return;
+  node_->env().loop->Cancel(node.mapped().timer);
+  node.mapped().reply(IndexOf(node.key().first));
+}
+
+void JobWaiters::EndAll() {
+  while (!waiters_.empty()) End(waiters_.begin()->first);
+}
+
+// The list of jobs shows their allocations and evaluations, too.
+void JobWaiters::OnChange(raft::LogIndex index, const fsm::RowChange& change) {
+  const Kind kind = KindOf(change.key());
+  changed_[static_cast<size_t>(kind)] = index.value();
+  if (kind != Kind::kHost) {
+    changed_[static_cast<size_t>(Kind::kJob)] = index.value();
+  }
+}
+
+void JobWaiters::Wake(const ChangedRow& row) {
+  WakeTopic(row.topic);
+  WakeTopic({row.topic.kind});
+  if (!row.host_id.empty()) WakeTopic({Kind::kHost, row.host_id});
+  if (row.job_id.empty()) return;
+  WakeTopic({Kind::kJob, row.job_id});
+  WakeTopic({Kind::kJob});
+  if (row.topic.kind != Kind::kAllocation) return;
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  if (const auto* allocation = tables.FindAllocation(row.topic.id)) {
+    WakeTopic({Kind::kEvaluation, allocation->evaluation_id()});
+  }
+}
+
+void JobWaiters::WakeTopic(JobTopic topic) {
+  const auto first = waiters_.lower_bound({topic, 0});
+  if (first == waiters_.end() || first->first.first != topic) return;
+  woken_.insert(std::move(topic));
+  if (look_ != 0) return;
+  look_ = node_->env().loop->After(Duration(), [this] { LookAtWoken(); });
+}
+
+void JobWaiters::LookAtWoken() {
+  look_ = 0;
+  std::vector<Key> over;
+  for (const JobTopic& topic : std::exchange(woken_, {})) {
+    const uint64_t index = IndexOf(topic);
+    for (auto it = waiters_.lower_bound({topic, 0});
+         it != waiters_.end() && it->first.first == topic; ++it) {
+      if (index > it->second.after) over.push_back(it->first);
+    }
+  }
+  for (const Key& key : over) End(key);
+}
+
+}  // namespace jaco::server

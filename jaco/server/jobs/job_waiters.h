@@ -1,0 +1,78 @@
+// Blocking queries: readers who wait for the next change of some rows.
+
+#ifndef JACO_SERVER_JOBS_JOB_WAITERS_H_
+#define JACO_SERVER_JOBS_JOB_WAITERS_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "jaco/fsm/row_set.h"
+#include "jaco/server/jobs/jobs.h"
+#include "jaco/server/lifecycle/node.h"
+
+namespace jaco::server {
+
+// A row that has changed, by the ids that matter to others.
+struct ChangedRow {
+  JobTopic topic;
+  std::string job_id = {};
+  std::string host_id = {};
+};
+// `tables` have the change.
+ChangedRow Describe(const jobs::JobTables& tables,
+                    const fsm::RowChange& change);
+
+// Loop thread.
+class JobWaiters {
+ public:
+  static constexpr size_t kWaitersMax = 20'000;
+
+  // `node` outlives this.
+  explicit JobWaiters(Node* node) : node_(node) {}
+  ~JobWaiters();
+  JobWaiters(const JobWaiters&) = delete;
+  JobWaiters& operator=(const JobWaiters&) = delete;
+
+  // As Jobs::Await with `stale`, but `reply` may run at once.
+  void Await(JobTopic topic, uint64_t after, Duration wait,
+             Reply<uint64_t> reply);
+  // All waits end now.
+  void EndAll();
+
+  bool empty() const { return waiters_.empty(); }
+  // The first is told of every change, the second only while somebody waits.
+  // Neither calls back.
+  void OnChange(raft::LogIndex index, const fsm::RowChange& change);
+  void Wake(const ChangedRow& row);
+
+ private:
+  struct Waiter {
+    uint64_t after = 0;
+    Reply<uint64_t> reply;
+    env::TimerId timer = 0;
+  };
+  using Key = std::pair<JobTopic, uint64_t>;  // with a number of its own
+
+  uint64_t IndexOf(const JobTopic& topic);
+  uint64_t IndexOfAll(JobTopic::Kind kind);
+  void WakeTopic(JobTopic topic);
+  void LookAtWoken();
+  void End(const Key& key);
+
+  Node* const node_;
+  std::map<Key, Waiter> waiters_;
+  uint64_t numbers_ = 0;
+  std::set<JobTopic> woken_;
+  env::TimerId look_ = 0;
+  // The last change of each kind that this server has seen; 0: none.
+  std::array<uint64_t, 4> changed_ = {};
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_SERVER_JOBS_JOB_WAITERS_H_
