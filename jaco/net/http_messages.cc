@@ -46,7 +46,8 @@ HttpRequest RequestOf(const HttpWireRequest& message) {
           .body = message.body(),
           .wants_json =
               absl::StrContains(View(message[http::field::accept]), "json"),
-          .content_type = View(message[http::field::content_type])};
+          .content_type = View(message[http::field::content_type]),
+          .of_nomad = message.count("X-Nomad-Token") > 0};
 }
 
 absl::string_view TargetOf(const HttpWireRequest& message) {
@@ -74,8 +75,10 @@ absl::string_view TokenOf(const HttpWireRequest& message) {
 }
 
 Asker AskerOf(const HttpWireRequest& message) {
-  return {.wants_json = RequestOf(message).wants_json,
-          .shows_token = !TokenOf(message).empty()};
+  const HttpRequest request = RequestOf(message);
+  return {.wants_json = request.wants_json,
+          .shows_token = !TokenOf(message).empty(),
+          .of_nomad = request.of_nomad};
 }
 
 bool IsLocalRead(const HttpWireRequest& message) {
@@ -113,6 +116,9 @@ HttpWireResponse EncodeResponse(HttpResponse response, const WireForm& form) {
   if (response.retry_after_seconds > 0) {
     wire.set(http::field::retry_after,
              Beast(absl::StrCat(response.retry_after_seconds)));
+  }
+  for (const auto& [name, value] : response.headers) {
+    wire.set(Beast(name), Beast(value));
   }
   wire.keep_alive(form.keep_alive);
   // An HTTP/1.0 client that is not told so waits for the end of the connection.

@@ -85,7 +85,9 @@ class TestStream final : public BodyStream {
 void Handle(std::vector<HttpReply>& kept, Streams& streams,
             const HttpRequest& request, const server::Caller& caller,
             HttpReply reply) {
-  if (request.target == "/never") return kept.push_back(std::move(reply));
+  if (request.target == "/never" || request.target == "/v1/jobs") {
+    return kept.push_back(std::move(reply));
+  }
   if (request.target == "/stream" || request.target == "/flood") {
     HttpResponse response;
     response.stream =
@@ -531,6 +533,25 @@ TEST_F(HttpServerTest, AReplyThatNeverComesIsA504AndALateOneIsIgnored) {
   });
   client.Send("GET /1 HTTP/1.1\r\nHost: x\r\n\r\n");
   EXPECT_THAT(client.ReadTo("local 0"), HasSubstr("GET /1 local 0"));
+}
+
+TEST_F(HttpServerTest, ABlockingQueryMayTakeLonger) {
+  RawClient client(path_);
+  client.Send("GET /v1/jobs HTTP/1.1\r\nHost: x\r\n\r\n");
+  std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  OnLoop([&] {
+    kept_.at(0)({.body = "late", .headers = {{"X-Nomad-Index", "7"}}});
+  });
+  EXPECT_THAT(client.ReadTo("\r\n\r\n"),
+              AllOf(StartsWith("HTTP/1.1 200"), HasSubstr("X-Nomad-Index: 7")));
+}
+
+TEST_F(HttpServerTest, ABlockingQueryEndsWithItsClient) {
+  for (size_t i = 0; i < kQuick.connections_max; ++i) {
+    RawClient(path_).Send("GET /v1/jobs HTTP/1.1\r\nHost: x\r\n\r\n");
+  }
+  std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  ExpectHealthy();
 }
 
 TEST_F(HttpServerTest, ContinuesWhenExpectedTo) {

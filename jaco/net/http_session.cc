@@ -1,6 +1,7 @@
 #include "jaco/net/http_session.h"
 
 #include <openssl/err.h>
+#include <poll.h>
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
@@ -37,6 +38,12 @@ constexpr auto kRequestOnItsWay = std::chrono::milliseconds(100);
 
 std::chrono::nanoseconds Chrono(Duration duration) {
   return std::chrono::nanoseconds(duration.nanoseconds());
+}
+
+// This reads nothing, so that a request which follows stays where it is.
+bool HasHungUp(HttpStream& stream) {
+  pollfd socket = {stream->socket().native_handle(), POLLRDHUP, 0};
+  return poll(&socket, 1, /*timeout=*/0) > 0;
 }
 
 class Session final : public HttpSession,
@@ -322,6 +329,10 @@ class Session final : public HttpSession,
     // The handler has its own limit: the stream's must not end the wait.
     stream_->expires_never();
     awaiting_reply_ = true;
+    LimitReply(request);
+  }
+
+  void LimitReply(uint64_t request) {
     reply_timer_.expires_after(TimeLimit(options_.reply_timeout));
     reply_timer_.async_wait(
         [self = shared_from_this(), request](error_code error) {
@@ -333,10 +344,24 @@ class Session final : public HttpSession,
         });
   }
 
+  // Gives the handler `left` before its limit begins, and frees the place of a
+  // client that goes meanwhile.
+  void AllowWait(uint64_t request, Duration left) {
+    if (left <= Duration()) return LimitReply(request);
+    reply_timer_.expires_after(Chrono(options_.heartbeat_interval));
+    reply_timer_.async_wait(
+        [self = shared_from_this(), request, left](error_code error) {
+          if (error || !self->Awaits(request)) return;
+          if (HasHungUp(self->stream_)) return self->End();
+          self->AllowWait(request, left - self->options_.heartbeat_interval);
+        });
+  }
+
   // As the API has it that the path belongs to.
   HttpResponse Worded(const absl::Status& status) const {
-    return WordedError(TargetOf(reader_.message()), AskerOf(reader_.message()),
-                       status);
+    const HttpRequest request = RequestOf(reader_.message());
+    return WordedError(request.target, AskerOf(reader_.message()), status,
+                       request.method);
   }
 
   void Deny(const absl::Status& status, int64_t wait_seconds) {
@@ -346,8 +371,12 @@ class Session final : public HttpSession,
   }
 
   void Handle(const server::Caller& caller) {
+    const HttpRequest asked = RequestOf(reader_.message());
+    if (MayWait(asked.method, asked.target)) {
+      AllowWait(requests_, kRouteWaitMax);
+    }
     owner_->Handle(
-        this, RequestOf(reader_.message()), caller,
+        this, asked, caller,
         [weak = weak_from_this(), request = requests_,
          anonymous = caller.anonymous](HttpResponse response) {
           if (const auto self = weak.lock()) {

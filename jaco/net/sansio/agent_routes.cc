@@ -16,6 +16,7 @@
 #include "jaco/net/sansio/log_tail.h"
 #include "jaco/net/sansio/nomad_paths.h"
 #include "jaco/net/sansio/operator_json.h"
+#include "jaco/net/sansio/server_host.h"
 #include "jaco/server/operator_api.h"
 
 namespace jaco::net {
@@ -26,24 +27,48 @@ void Members(RouteCall call) {
       {.body = EncodeAgentMembers(call.api().operators().Agent())});
 }
 
+// The host of this server's own agent; null when it has none.
+const jobs::Host* OwnHost(server::Api& api, const server::AgentInfo& info) {
+  const auto* const jobs = api.Find<server::Jobs>();
+  if (jobs == nullptr || !info.member) return nullptr;
+  const ServerHosts hosts = HostsOfServers(jobs->tables());
+  const auto found = hosts.find(info.self.name);
+  return found == hosts.end() ? nullptr : found->second;
+}
+
+// `nomad node status -self` finds the node in stats.client.
 void Self(RouteCall call) {
-  call.answer.Send({.body = EncodeAgentSelf(call.api().operators().Agent())});
+  const server::AgentInfo info = call.api().operators().Agent();
+  std::string body = EncodeAgentSelf(info);
+  if (const jobs::Host* host = OwnHost(call.api(), info)) {
+    boost::json::value self = boost::json::parse(body);
+    self.at("stats").as_object()["client"].emplace_object()["node_id"] =
+        host->id();
+    body = boost::json::serialize(self);
+  }
+  call.answer.Send({.body = std::move(body)});
 }
 
 void Regions(RouteCall call) { call.answer.Send({.body = EncodeRegions()}); }
 
-// Answers as a Nomad agent that is no client: ?type=client is an error.
+// The word for ?type=client is about this server's own agent.
+absl::string_view HealthOf(server::Api& api, bool client) {
+  if (client && api.Find<server::Jobs>() == nullptr)
+    return "client not enabled";
+  const server::AgentInfo info = api.operators().Agent();
+  if (!client) return info.leader_address.empty() ? "No cluster leader" : "ok";
+  const jobs::Host* const host = OwnHost(api, info);
+  if (host == nullptr) return "client not enabled";
+  return host->down_index() == 0 ? "ok" : "the node is down";
+}
+
 void Health(RouteCall call) {
-  const std::string type = call.query.First("type").value_or("");
-  const bool client = type == "client";
-  const bool led =
-      !client && !call.api().operators().Agent().leader_address.empty();
-  const absl::string_view message = client ? "client not enabled"
-                                    : led  ? "ok"
-                                           : "No cluster leader";
+  const bool client = call.query.First("type") == "client";
+  const absl::string_view message = HealthOf(call.api(), client);
+  const bool ok = message == "ok";
   HttpResponse response = {
-      .body = EncodeAgentHealth(client ? "client" : "server", led, message)};
-  if (!led) {
+      .body = EncodeAgentHealth(client ? "client" : "server", ok, message)};
+  if (!ok) {
     response.status = 500;
     response.content_type = "text/plain; charset=utf-8";
   }

@@ -45,7 +45,9 @@ absl::StatusOr<std::string> ArgumentOf(const Route& route,
                                        absl::string_view target) {
   const size_t name = route.path.find('{');
   if (name == route.path.npos) return std::string();
-  return PercentDecode(PathOf(target).substr(name));
+  absl::string_view text = PathOf(target).substr(name);
+  text.remove_suffix(TextBehindName(route).size());
+  return PercentDecode(text);
 }
 
 absl::StatusOr<bool> ReadStale(const Route& route, const Query& query) {
@@ -80,7 +82,8 @@ void Dispatch(const RouteContext& context, const PathFamily& family,
 
 void ApiRouter::Handle(const HttpRequest& request, const server::Caller& caller,
                        HttpReply reply) {
-  const Asker asker{.wants_json = request.wants_json};
+  const Asker asker{.wants_json = request.wants_json,
+                    .of_nomad = request.of_nomad};
   const RouteMatch match = MatchRoute(request.method, request.target);
   Answer answer(std::move(reply), match.family, asker);
   if (!match.before_cluster) {

@@ -15,6 +15,7 @@
 #include "jaco/net/sansio/operator_json.h"
 #include "jaco/net/sansio/query.h"
 #include "jaco/resources/audit/audit_json.h"
+#include "jaco/resources/job/testing/route_jobs.h"
 #include "jaco/resources/user/user_json.h"
 #include "jaco/server/audit_api.h"
 #include "jaco/server/formation/bootstrap.pb.h"
@@ -217,6 +218,11 @@ class EchoApi final : public server::Api {
   server::AuditApi& audit() override { return audit_; }
 
  private:
+  server::Service* FindService(absl::string_view name) override {
+    return name == server::Jobs::kName ? &jobs_ : nullptr;
+  }
+
+  RouteJobs jobs_;
   EchoOperators operators_;
   EchoBootstrap bootstrap_;
   EchoUsers users_;

@@ -87,10 +87,6 @@ void Act(RouteCall call) {
            : Begin(std::move(call), std::move(request));
 }
 
-void ListNodes(RouteCall call) {
-  call.answer.Send({.body = EncodeNodes(call.api().Status())});
-}
-
 void ShowCluster(RouteCall call) {
   call.answer.Send({.body = EncodeCluster(call.api().Status())});
 }
@@ -119,7 +115,6 @@ constexpr Route kRoutes[] = {
      Report, kAlways},
     {"POST", "/v1/boostrap/{action...}", Access::kAnybodyUntilMember,
      ReadFrom::kNothing, Act, kAlways},
-    {"GET", "/v1/nodes", Access::kOperator, ReadFrom::kThisServer, ListNodes},
     {"GET", "/v1/cluster", Access::kOperator, ReadFrom::kThisServer,
      ShowCluster},
     {"GET", "/v1/cluster/check", Access::kOperator, ReadFrom::kLeader,

@@ -1,5 +1,9 @@
 #include "jaco/net/sansio/server_routes.h"
 
+#include <algorithm>
+#include <map>
+
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -11,17 +15,75 @@
 #include "jaco/net/sansio/query.h"
 #include "jaco/net/sansio/raft_routes.h"
 #include "jaco/resources/backup/backup_routes.h"
+#include "jaco/resources/job/job_routes.h"
 #include "jaco/resources/route_resources.h"
 
 namespace jaco::net {
 namespace {
 
-bool Matches(absl::string_view pattern, absl::string_view path) {
-  const size_t name = pattern.find('{');
-  if (name == pattern.npos) return path == pattern;
-  if (!absl::ConsumePrefix(&path, pattern.substr(0, name))) return false;
-  if (absl::EndsWith(pattern, "...}")) return true;
-  return !path.empty() && !absl::StrContains(path, '/');
+// The path of a route, taken apart.
+struct Pattern {
+  Pattern(const Route* of, const PathFamily* in) : route(of), family(in) {
+    const size_t name = route->path.find('{');
+    named = name != route->path.npos;
+    before = route->path.substr(0, name);
+    if (named) behind = TextBehindName(*route);
+    many = absl::StrContains(route->path, "...}");
+  }
+
+  bool Matches(absl::string_view path) const {
+    if (!named) return path == before;
+    if (!absl::ConsumePrefix(&path, before)) return false;
+    if (!absl::ConsumeSuffix(&path, behind)) return false;
+    return many || (!path.empty() && !absl::StrContains(path, '/'));
+  }
+
+  const Route* route;
+  const PathFamily* family;
+  absl::string_view before;  // the name, or the whole path
+  absl::string_view behind;
+  bool named;
+  bool many;  // the name stands for any number of segments
+};
+
+// The first two segments, in which no route has a name.
+absl::string_view StemOf(absl::string_view path) {
+  const size_t second = path.find('/', 1);
+  return second == path.npos ? path
+                             : path.substr(0, path.find('/', second + 1));
+}
+
+using Patterns = absl::InlinedVector<const Pattern*, 8>;
+
+// The patterns that count for `path`, in the order of the lists.
+Patterns PatternsOf(absl::string_view path) {
+  static const auto& by_stem = *[] {
+    auto* all = new std::map<absl::string_view, std::vector<Pattern>>;
+    for (const RouteList& list : ServerRoutes()) {
+      for (const Route& route : list.routes) {
+        (*all)[StemOf(route.path)].emplace_back(&route, list.family);
+      }
+    }
+    return all;
+  }();
+  Patterns found;
+  const auto stem = by_stem.find(StemOf(path));
+  if (stem == by_stem.end()) return found;
+  size_t behind_max = 0;
+  bool literal = false;
+  for (const Pattern& pattern : stem->second) {
+    if (!pattern.Matches(path)) continue;
+    found.push_back(&pattern);
+    behind_max = std::max(behind_max, pattern.behind.size());
+    literal |= !pattern.named;
+  }
+  // A node that is named "join" can be deleted all the same.
+  const auto yields = [&](const Pattern* pattern) {
+    if (!literal) return pattern->behind.size() < behind_max;
+    return pattern->named && pattern->route->method != "DELETE";
+  };
+  found.erase(std::remove_if(found.begin(), found.end(), yields), found.end());
+  return found;
 }
 
 bool ReadsHere(ReadFrom from, absl::string_view target) {
@@ -37,8 +99,9 @@ bool ReadsHere(ReadFrom from, absl::string_view target) {
 const std::vector<RouteList>& ServerRoutes() {
   static const auto& lists = *[] {
     auto* all = new std::vector<RouteList>{
-        ClusterRoutes(), SnapshotRoutes(),  FormationRoutes(), AgentRoutes(),
-        RaftRoutes(),    BootstrapRoutes(), MetricsRoutes()};
+        ClusterRoutes(), SnapshotRoutes(),  FormationRoutes(),
+        AgentRoutes(),   RaftRoutes(),      BootstrapRoutes(),
+        MetricsRoutes(), AgentCallRoutes(), NodeListRoutes()};
     for (const RouteList& list : ResourceRoutes()) all->push_back(list);
     return all;
   }();
@@ -50,24 +113,33 @@ absl::string_view PathOf(absl::string_view target) {
 }
 
 RouteMatch MatchRoute(absl::string_view method, absl::string_view target) {
-  const absl::string_view path = PathOf(target);
   // The connection leaves out the body.
   if (method == "HEAD") method = "GET";
   RouteMatch match;
-  for (const RouteList& list : ServerRoutes()) {
-    for (const Route& route : list.routes) {
-      if (!Matches(route.path, path)) continue;
-      match.family = list.family;
-      (route.method == method ? match.route : match.other) = &route;
-      absl::StrAppend(&match.allow, match.allow.empty() ? "" : ", ",
-                      route.method, route.method == "GET" ? ", HEAD" : "");
-      match.before_cluster |= route.traits.before_cluster;
-      match.archive |= route.traits.archive;
-      match.has_value |= route.traits.has_value;
-      match.wrong_method = route.traits.wrong_method;
+  for (const Pattern* pattern : PatternsOf(PathOf(target))) {
+    const Route& route = *pattern->route;
+    if (route.method == method || match.allow.empty()) {
+      match.family = pattern->family;
     }
+    (route.method == method ? match.route : match.other) = &route;
+    absl::StrAppend(&match.allow, match.allow.empty() ? "" : ", ", route.method,
+                    route.method == "GET" ? ", HEAD" : "");
+    match.before_cluster |= route.traits.before_cluster;
+    match.archive |= route.traits.archive;
+    match.has_value |= route.traits.has_value;
+    match.wrong_method = route.traits.wrong_method;
   }
   return match;
+}
+
+absl::string_view TextBehindName(const Route& route) {
+  const size_t end = route.path.find('}');
+  return end == route.path.npos ? "" : route.path.substr(end + 1);
+}
+
+bool MayWait(absl::string_view method, absl::string_view target) {
+  const Route* const route = MatchRoute(method, target).route;
+  return route != nullptr && route->traits.waits;
 }
 
 bool IsLocalRead(absl::string_view method, absl::string_view target) {
@@ -100,8 +172,8 @@ absl::Status CheckRequest(absl::string_view method, absl::string_view target,
 }
 
 HttpResponse WordedError(absl::string_view target, const Asker& asker,
-                         const absl::Status& status) {
-  return MatchRoute("", target).family->error(status, asker);
+                         const absl::Status& status, absl::string_view method) {
+  return MatchRoute(method, target).family->error(status, asker);
 }
 
 }  // namespace jaco::net

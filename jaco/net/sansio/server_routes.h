@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "jaco/base/time.h"
 #include "jaco/net/sansio/route.h"
 
 namespace jaco::net {
@@ -29,7 +30,16 @@ struct RouteMatch {
   bool archive = false;    // of some method of the path
   bool has_value = false;  // likewise
 };
+// A path without a name hides those with one, but for their DELETE. Among paths
+// with a name, those with the most text behind it count.
 RouteMatch MatchRoute(absl::string_view method, absl::string_view target);
+
+// The end of a route's path, as "/plan" of "/v1/job/{id...}/plan".
+absl::string_view TextBehindName(const Route& route);
+
+// Whether the answer to a request may wait for a change, for so long at most.
+inline constexpr Duration kRouteWaitMax = Seconds(600);
+bool MayWait(absl::string_view method, absl::string_view target);
 
 // Whether a request is answered from what this server knows, without asking
 // anybody: then its token may be judged by that, too.
@@ -53,9 +63,11 @@ bool IsForAnybody(absl::string_view method, absl::string_view target,
 absl::Status CheckRequest(absl::string_view method, absl::string_view target,
                           const server::Caller& caller);
 
-// An error in the words of the target's path.
+// An error in the words of the target's path. The method decides where two APIs
+// share a path.
 HttpResponse WordedError(absl::string_view target, const Asker& asker,
-                         const absl::Status& status);
+                         const absl::Status& status,
+                         absl::string_view method = "");
 
 }  // namespace jaco::net
 

@@ -135,7 +135,7 @@ TEST(ServerRoutesTest, RequestsThatNeedNoToken) {
   }
 }
 
-TEST(ServerRoutesTest, PathsWithANameAtTheirEnd) {
+TEST(ServerRoutesTest, PathsWithAName) {
   const auto found = [](absl::string_view method, absl::string_view target) {
     const Route* route = MatchRoute(method, target).route;
     return route == nullptr ? "" : std::string(route->path);
@@ -148,6 +148,23 @@ TEST(ServerRoutesTest, PathsWithANameAtTheirEnd) {
   EXPECT_EQ(found("POST", "/v1/bootstrap/validate/create_cluster"),
             "/v1/bootstrap/{action...}");
   EXPECT_EQ(found("POST", "/v1/bootstraps"), "");
+  EXPECT_EQ(found("GET", "/v1/node/join"), "");
+  EXPECT_EQ(found("GET", "/v1/node/pools"), "/v1/node/pools");
+  EXPECT_EQ(found("DELETE", "/v1/node/pools"), "/v1/node/{name}");
+  // The end of a path counts before the id, which may have slashes.
+  EXPECT_EQ(found("GET", "/v1/job/a/b"), "/v1/job/{id...}");
+  EXPECT_EQ(found("GET", "/v1/job/plan"), "/v1/job/{id...}");
+  EXPECT_EQ(found("GET", "/v1/job/a%2Fplan"), "/v1/job/{id...}");
+  EXPECT_EQ(found("PUT", "/v1/job/a/b/plan"), "/v1/job/{id...}/plan");
+  EXPECT_EQ(found("DELETE", "/v1/job/a/plan"), "");
+}
+
+TEST(ServerRoutesTest, TheMethodChoosesTheWordsWhereApisShareAPath) {
+  const absl::Status unknown = MakeError(ErrorCode::kTokenInvalid, "no");
+  EXPECT_EQ(WordedError("/v1/node/a", {}, unknown, "DELETE").status, 401);
+  EXPECT_EQ(WordedError("/v1/node/a", {}, unknown, "GET").status, 403);
+  EXPECT_EQ(WordedError("/v1/nodes", {}, unknown).status, 401);
+  EXPECT_EQ(WordedError("/v1/nodes", {.of_nomad = true}, unknown).status, 403);
 }
 
 }  // namespace

@@ -1,0 +1,403 @@
+#include "jaco/resources/job/allocation_json.h"
+
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/resources/job/values_json.h"
+
+namespace jaco::net {
+namespace {
+
+namespace json = boost::json;
+
+// An evaluation shows so many others before it, and so many after it.
+constexpr int kRelatedMax = 32;
+
+const char* ClientStatusName(jobs::ClientStatus status) {
+  switch (status) {
+    case jobs::CLIENT_STATUS_RUNNING:
+      return "running";
+    case jobs::CLIENT_STATUS_COMPLETE:
+      return "complete";
+    case jobs::CLIENT_STATUS_FAILED:
+      return "failed";
+    case jobs::CLIENT_STATUS_LOST:
+      return "lost";
+    default:
+      return "pending";
+  }
+}
+
+const char* ClientDescription(const jobs::Allocation& allocation) {
+  switch (allocation.status()) {
+    case jobs::CLIENT_STATUS_RUNNING:
+      return "Tasks are running";
+    case jobs::CLIENT_STATUS_COMPLETE:
+      return "All tasks have completed";
+    case jobs::CLIENT_STATUS_FAILED:
+      return "Failed tasks";
+    case jobs::CLIENT_STATUS_LOST:
+      return "The node is down";
+    default:
+      return allocation.held() ? "Waiting for the allocation before it to end"
+                               : "No tasks have started";
+  }
+}
+
+const char* DesiredDescription(jobs::StopReason reason) {
+  switch (reason) {
+    case jobs::STOP_REASON_NOT_NEEDED:
+      return "the job does not need it any more";
+    case jobs::STOP_REASON_UPDATE:
+      return "a new version of the job replaces it";
+    case jobs::STOP_REASON_MIGRATION:
+      return "its node is being drained";
+    case jobs::STOP_REASON_LOST:
+      return "its node is down";
+    case jobs::STOP_REASON_RESCHEDULED:
+      return "it has failed and was rescheduled";
+    case jobs::STOP_REASON_OPERATOR:
+      return "an operator has stopped it";
+    default:
+      return "";
+  }
+}
+
+json::object EventValue(const jobs::TaskEvent& event) {
+  json::object details;
+  if (event.type() == "Terminated") {
+    details["exit_code"] = absl::StrCat(event.exit_code());
+    details["signal"] = absl::StrCat(event.signal());
+  }
+  if (event.fails_task()) details["fails_task"] = "true";
+  return {{"Type", event.type()},
+          {"Time", UnixNanos(event.unix_ms())},
+          {"DisplayMessage", event.message()},
+          {"Message", event.message()},
+          {"Details", std::move(details)},
+          {"ExitCode", event.exit_code()},
+          {"Signal", event.signal()},
+          {"FailsTask", event.fails_task()}};
+}
+
+json::object TaskStatesValue(const jobs::Allocation& allocation) {
+  json::object states;
+  for (const jobs::TaskState& task : allocation.tasks()) {
+    json::array events;
+    for (const jobs::TaskEvent& event : task.events()) {
+      events.push_back(EventValue(event));
+    }
+    const char* const state = task.phase() == jobs::TASK_PHASE_DEAD ? "dead"
+                              : task.phase() == jobs::TASK_PHASE_RUNNING
+                                  ? "running"
+                                  : "pending";
+    states[task.name()] =
+        json::object{{"State", state},
+                     {"Failed", task.failed()},
+                     {"Restarts", task.restarts()},
+                     {"LastRestart", TimeOrNull(task.last_restart_unix_ms())},
+                     {"StartedAt", TimeOrNull(task.start_unix_ms())},
+                     {"FinishedAt", TimeOrNull(task.finish_unix_ms())},
+                     {"Events", std::move(events)}};
+  }
+  return states;
+}
+
+// The result is null while the health is not known.
+json::value HealthValue(const jobs::Allocation& allocation) {
+  if (!allocation.healthy()) return nullptr;
+  return json::object{{"Healthy", true},
+                      {"Timestamp", TimeOrNull(allocation.modify_unix_ms())},
+                      {"Canary", false},
+                      {"ModifyIndex", allocation.modify_index()}};
+}
+
+json::value TrackerValue(const jobs::Allocation& allocation) {
+  if (allocation.reschedules().empty()) return nullptr;
+  json::array events;
+  for (const jobs::Reschedule& event : allocation.reschedules()) {
+    events.push_back(
+        json::object{{"RescheduleTime", UnixNanos(event.unix_ms())},
+                     {"PrevAllocID", event.previous_id()},
+                     {"PrevNodeID", event.previous_host_id()},
+                     {"Delay", event.delay_ns()}});
+  }
+  json::object tracker;
+  tracker["Events"] = std::move(events);
+  return tracker;
+}
+
+// The evaluation that will replace a failed allocation; empty if none waits.
+std::string FollowupOf(const jobs::JobTables& tables,
+                       const jobs::Allocation& allocation) {
+  if (allocation.status() != jobs::CLIENT_STATUS_FAILED ||
+      allocation.stop() != jobs::STOP_REASON_NONE ||
+      !allocation.next_id().empty()) {
+    return "";
+  }
+  for (const auto& [key, open] : tables.IndexOfJob(allocation.job_id()).open) {
+    if (open->wait_until_unix_ms() != 0) return open->id();
+  }
+  return "";
+}
+
+std::string AddressOf(const jobs::JobTables& tables,
+                      const jobs::Allocation& allocation) {
+  const jobs::Host* const host = tables.FindHost(allocation.host_id());
+  return host == nullptr ? "" : host->facts().address();
+}
+
+bool IsStatic(const jobs::Group& group, const std::string& label) {
+  for (const jobs::Port& port : group.ports()) {
+    if (port.label() == label) return port.number() != 0;
+  }
+  return false;
+}
+
+json::array NetworksValue(const jobs::JobTables& tables,
+                          const jobs::Allocation& allocation) {
+  json::array networks;
+  if (allocation.ports().empty()) return networks;
+  const jobs::Group& group = tables.GroupOf(allocation);
+  json::array reserved;
+  json::array dynamic;
+  for (const jobs::Port& port : allocation.ports()) {
+    (IsStatic(group, port.label()) ? reserved : dynamic)
+        .push_back(json::object{{"Label", port.label()},
+                                {"Value", port.number()},
+                                {"To", 0},
+                                {"HostNetwork", "default"}});
+  }
+  networks.push_back(json::object{{"Mode", "host"},
+                                  {"IP", AddressOf(tables, allocation)},
+                                  {"MBits", 0},
+                                  {"ReservedPorts", std::move(reserved)},
+                                  {"DynamicPorts", std::move(dynamic)}});
+  return networks;
+}
+
+json::object AllocatedValue(const jobs::JobTables& tables,
+                            const jobs::Allocation& allocation) {
+  json::object tasks;
+  for (const jobs::Task& task : tables.GroupOf(allocation).tasks()) {
+    json::object& of_task = tasks[task.name()].emplace_object();
+    of_task["Cpu"].emplace_object()["CpuShares"] = task.cpu_mhz();
+    of_task["Memory"] =
+        json::object{{"MemoryMB", task.memory_mb()}, {"MemoryMaxMB", 0}};
+    of_task["Networks"] = nullptr;
+  }
+  json::array ports;
+  for (const jobs::Port& port : allocation.ports()) {
+    ports.push_back(json::object{{"Label", port.label()},
+                                 {"Value", port.number()},
+                                 {"To", 0},
+                                 {"HostIP", AddressOf(tables, allocation)}});
+  }
+  return {
+      {"Tasks", std::move(tasks)},
+      {"Shared", json::object{{"DiskMB", allocation.resources().disk_mb()},
+                              {"Networks", NetworksValue(tables, allocation)},
+                              {"Ports", std::move(ports)}}}};
+}
+
+// The older form of resources, which Nomad's command line still prints.
+json::object SumValue(uint64_t cpu_mhz, uint64_t memory_mb, uint64_t disk_mb) {
+  return {{"CPU", cpu_mhz},   {"Cores", 0},        {"MemoryMB", memory_mb},
+          {"MemoryMaxMB", 0}, {"DiskMB", disk_mb}, {"Networks", nullptr}};
+}
+
+// The members that an allocation and its stub have in common.
+json::object CommonValue(const jobs::JobTables& tables,
+                         const jobs::Allocation& allocation) {
+  const jobs::Host* const host = tables.FindHost(allocation.host_id());
+  const jobs::StopReason stop = allocation.stop();
+  json::object transition{{"Migrate", nullptr},
+                          {"Reschedule", nullptr},
+                          {"ForceReschedule", nullptr}};
+  if (stop == jobs::STOP_REASON_MIGRATION ||
+      stop == jobs::STOP_REASON_OPERATOR) {
+    transition["Migrate"] = true;
+  }
+  return {{"ID", allocation.id()},
+          {"EvalID", allocation.evaluation_id()},
+          {"Name", jobs::NameOf(allocation)},
+          {"Namespace", "default"},
+          {"NodeID", allocation.host_id()},
+          {"NodeName", host == nullptr ? "" : host->facts().name()},
+          {"JobID", allocation.job_id()},
+          {"TaskGroup", allocation.group()},
+          {"DesiredStatus", stop == jobs::STOP_REASON_NONE ? "run" : "stop"},
+          {"DesiredDescription", DesiredDescription(stop)},
+          {"DesiredTransition", std::move(transition)},
+          {"ClientStatus", ClientStatusName(allocation.status())},
+          {"ClientDescription", ClientDescription(allocation)},
+          {"DeploymentStatus", HealthValue(allocation)},
+          {"FollowupEvalID", FollowupOf(tables, allocation)},
+          {"NextAllocation", allocation.next_id()},
+          {"RescheduleTracker", TrackerValue(allocation)},
+          {"PreemptedAllocations", nullptr},
+          {"PreemptedByAllocation", ""},
+          {"CreateIndex", allocation.create_index()},
+          {"ModifyIndex", allocation.modify_index()},
+          {"CreateTime", UnixNanos(allocation.create_unix_ms())},
+          {"ModifyTime", UnixNanos(allocation.modify_unix_ms())}};
+}
+
+// Adds the numbers of hosts to `sum`.
+template <typename Tallies>
+json::value TalliesValue(const Tallies& tallies, uint64_t* sum) {
+  if (tallies.empty()) return nullptr;
+  json::object object;
+  for (const jobs::Tally& tally : tallies) {
+    object[tally.name()] = tally.hosts();
+    *sum += tally.hosts();
+  }
+  return object;
+}
+
+json::object EvaluationValue(const jobs::Evaluation& evaluation) {
+  json::object object{
+      {"ID", evaluation.id()},
+      {"Namespace", "default"},
+      {"Priority", evaluation.priority()},
+      {"Type", TypeName(evaluation.job_type())},
+      {"TriggeredBy", evaluation.trigger()},
+      {"JobID", evaluation.job_id()},
+      {"JobModifyIndex", evaluation.version_index()},
+      {"Status", Text(EvaluationStatusName(evaluation.status()))},
+      {"CreateIndex", evaluation.create_index()},
+      {"ModifyIndex", evaluation.modify_index()},
+      {"CreateTime", UnixNanos(evaluation.create_unix_ms())},
+      {"ModifyTime", UnixNanos(evaluation.modify_unix_ms())}};
+  const auto add = [&object](const char* name, const std::string& text) {
+    if (!text.empty()) object[name] = text;
+  };
+  add("StatusDescription", evaluation.description());
+  add("NodeID", evaluation.host_id());
+  add("PreviousEval", evaluation.previous_id());
+  add("BlockedEval", evaluation.blocked_id());
+  if (evaluation.wait_until_unix_ms() != 0) {
+    object["WaitUntil"] = TimeOrNull(evaluation.wait_until_unix_ms());
+  }
+  return object;
+}
+
+json::array RelatedValue(const jobs::JobTables& tables,
+                         const jobs::Evaluation& evaluation) {
+  json::array related;
+  for (const bool back : {true, false}) {
+    const jobs::Evaluation* at = &evaluation;
+    for (int steps = 0; steps < kRelatedMax; ++steps) {
+      at = tables.FindEvaluation(back ? at->previous_id() : at->blocked_id());
+      if (at == nullptr) break;
+      related.push_back(EvaluationValue(*at));
+    }
+  }
+  return related;
+}
+
+}  // namespace
+
+json::object MetricValue(const jobs::Unplaced& unplaced) {
+  uint64_t available = 0;
+  uint64_t filtered = 0;
+  uint64_t exhausted = 0;
+  json::object metric{
+      {"NodesEvaluated", unplaced.evaluated()},
+      {"NodesInPool", unplaced.hosts()},
+      {"NodePool", "default"},
+      {"NodesAvailable", TalliesValue(unplaced.datacenters(), &available)},
+      {"ConstraintFiltered", TalliesValue(unplaced.constraints(), &filtered)},
+      {"DimensionExhausted", TalliesValue(unplaced.exhausted(), &exhausted)},
+      {"AllocationTime", 0},
+      {"CoalescedFailures", std::max(unplaced.count(), 1U) - 1}};
+  metric["NodesFiltered"] = filtered;
+  metric["NodesExhausted"] = exhausted;
+  for (const char* name : {"ClassFiltered", "ClassExhausted", "QuotaExhausted",
+                           "ResourcesExhausted", "Scores", "ScoreMetaData"}) {
+    metric[name] = nullptr;
+  }
+  return metric;
+}
+
+std::string EncodeAllocation(const jobs::JobTables& tables,
+                             const jobs::Allocation& allocation) {
+  json::object object = CommonValue(tables, allocation);
+  object["Job"] = JobValue(tables, tables.VersionOf(allocation));
+  object["TaskStates"] = TaskStatesValue(allocation);
+  object["AllocatedResources"] = AllocatedValue(tables, allocation);
+  const jobs::Resources& sum = allocation.resources();
+  json::object resources =
+      SumValue(sum.cpu_mhz(), sum.memory_mb(), sum.disk_mb());
+  resources["Networks"] = NetworksValue(tables, allocation);
+  object["Resources"] = std::move(resources);
+  json::object& tasks = object["TaskResources"].emplace_object();
+  for (const jobs::Task& task : tables.GroupOf(allocation).tasks()) {
+    tasks[task.name()] = SumValue(task.cpu_mhz(), task.memory_mb(), 0);
+  }
+  // Only the host that was taken is remembered of those that were looked at.
+  jobs::Unplaced placed;
+  placed.set_hosts(1);
+  placed.set_evaluated(1);
+  object["Metrics"] = MetricValue(placed);
+  object["DeploymentID"] = "";
+  object["PreviousAllocation"] = allocation.previous_id();
+  object["AllocModifyIndex"] = allocation.order_index();
+  return json::serialize(object);
+}
+
+std::string EncodeAllocationStub(const jobs::JobTables& tables,
+                                 const jobs::Allocation& allocation,
+                                 StubParts parts) {
+  const jobs::JobVersion& version = tables.VersionOf(allocation);
+  json::object stub = CommonValue(tables, allocation);
+  stub["JobType"] = TypeName(version.job().type());
+  stub["JobVersion"] = version.number();
+  stub["TaskStates"] = nullptr;
+  if (parts.task_states) stub["TaskStates"] = TaskStatesValue(allocation);
+  if (parts.resources) {
+    stub["AllocatedResources"] = AllocatedValue(tables, allocation);
+  }
+  return json::serialize(stub);
+}
+
+std::string EncodeEvaluation(const jobs::JobTables& tables,
+                             const jobs::Evaluation& evaluation,
+                             bool with_related) {
+  json::object object = EvaluationValue(evaluation);
+  json::object queued;
+  json::object failed;
+  for (const jobs::Unplaced& unplaced : evaluation.unplaced()) {
+    queued[unplaced.group()] = unplaced.count();
+    failed[unplaced.group()] = MetricValue(unplaced);
+  }
+  object["QueuedAllocations"] = std::move(queued);
+  if (!failed.empty()) object["FailedTGAllocs"] = std::move(failed);
+  if (with_related) object["RelatedEvals"] = RelatedValue(tables, evaluation);
+  return json::serialize(object);
+}
+
+absl::string_view EvaluationStatusName(jobs::EvaluationStatus status) {
+  switch (status) {
+    case jobs::EVALUATION_STATUS_BLOCKED:
+      return "blocked";
+    case jobs::EVALUATION_STATUS_COMPLETE:
+      return "complete";
+    case jobs::EVALUATION_STATUS_CANCELED:
+      return "canceled";
+    default:
+      return "pending";
+  }
+}
+
+std::string EncodeLogFrame(absl::string_view file, uint64_t offset,
+                           absl::string_view data, absl::string_view event) {
+  json::object frame{{"File", Text(file)},
+                     {"Offset", offset},
+                     {"Data", absl::Base64Escape(data)}};
+  if (!event.empty()) frame["FileEvent"] = Text(event);
+  return json::serialize(frame);
+}
+
+}  // namespace jaco::net

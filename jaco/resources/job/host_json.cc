@@ -1,0 +1,168 @@
+#include "jaco/resources/job/host_json.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/strip.h"
+#include "jaco/jobs/limits.h"
+#include "jaco/net/sansio/bootstrap_json.h"
+#include "jaco/net/sansio/server_host.h"
+#include "jaco/resources/job/values_json.h"
+
+namespace jaco::net {
+namespace {
+
+namespace json = boost::json;
+
+std::string AttributeOf(const jobs::Host& host, absl::string_view name) {
+  const std::string* value = jobs::FindValue(host.facts().attributes(), name);
+  return value == nullptr ? "" : *value;
+}
+
+json::object DriversValue(const jobs::Host& host) {
+  json::object drivers;
+  for (const jobs::Pair& attribute : host.facts().attributes()) {
+    absl::string_view name = attribute.key();
+    if (!absl::ConsumePrefix(&name, "driver.")) continue;
+    if (absl::StrContains(name, '.')) continue;
+    drivers[Json(name)] =
+        json::object{{"Detected", true},
+                     {"Healthy", true},
+                     {"HealthDescription", "Healthy"},
+                     {"UpdateTime", TimeOrNull(host.status_unix_ms())},
+                     {"Attributes", json::object()}};
+  }
+  return drivers;
+}
+
+json::value DrainValue(const jobs::Host& host) {
+  if (!host.has_drain()) return nullptr;
+  const jobs::Drain& drain = host.drain();
+  const int64_t end_unix_ms =
+      drain.deadline_ns() > 0
+          ? drain.start_unix_ms() +
+                Nanoseconds(drain.deadline_ns()).milliseconds()
+          : 0;
+  return json::object{{"Deadline", drain.deadline_ns()},
+                      {"IgnoreSystemJobs", false},
+                      {"ForceDeadline", TimeOrNull(end_unix_ms)},
+                      {"StartedAt", TimeOrNull(drain.start_unix_ms())}};
+}
+
+json::value LastDrainValue(const jobs::Host& host) {
+  if (!host.has_last_drain()) return nullptr;
+  const jobs::LastDrain& drain = host.last_drain();
+  return json::object{{"StartedAt", TimeOrNull(drain.start_unix_ms())},
+                      {"UpdatedAt", TimeOrNull(drain.update_unix_ms())},
+                      {"Status", drain.status()},
+                      {"AccessorID", ""},
+                      {"Meta", PairsValue(drain.meta())}};
+}
+
+json::object CapacityValue(const jobs::Resources& resources) {
+  json::object object;
+  object["Cpu"].emplace_object()["CpuShares"] = resources.cpu_mhz();
+  object["Memory"].emplace_object()["MemoryMB"] = resources.memory_mb();
+  object["Disk"].emplace_object()["DiskMB"] = resources.disk_mb();
+  return object;
+}
+
+void AddResources(const jobs::HostFacts& facts, json::object& node) {
+  json::object all = CapacityValue(facts.capacity());
+  all["Cpu"].get_object()["TotalCpuCores"] = facts.cores();
+  all["Networks"].emplace_array().push_back(
+      json::object{{"Mode", "host"}, {"IP", facts.address()}, {"MBits", 0}});
+  all["MinDynamicPort"] = jobs::kDynamicPortMin;
+  all["MaxDynamicPort"] = jobs::kDynamicPortMax;
+  node["NodeResources"] = std::move(all);
+  json::object reserved = CapacityValue({});
+  reserved["Networks"].emplace_object()["ReservedHostPorts"] = "";
+  node["ReservedResources"] = std::move(reserved);
+}
+
+// The members that a node and its stub have in common.
+json::object NodeValue(const jobs::Host& host) {
+  return {
+      {"ID", host.id()},
+      {"Name", host.facts().name()},
+      {"Datacenter", host.facts().datacenter()},
+      {"NodePool", "default"},
+      {"NodeClass", host.facts().node_class()},
+      {"Status", jobs::IsReady(host) ? "ready" : "down"},
+      {"StatusDescription", ""},
+      {"SchedulingEligibility", host.ineligible() ? "ineligible" : "eligible"},
+      {"Drain", host.has_drain()},
+      {"LastDrain", LastDrainValue(host)},
+      {"Drivers", DriversValue(host)},
+      {"CreateIndex", host.create_index()},
+      {"ModifyIndex", host.modify_index()}};
+}
+
+json::object NodeStubValue(const jobs::Host& host, HostParts parts) {
+  json::object stub = NodeValue(host);
+  stub["Address"] = host.facts().address();
+  stub["Version"] = AttributeOf(host, "nomad.version");
+  if (parts.resources) AddResources(host.facts(), stub);
+  if (parts.os) {
+    stub["Attributes"].emplace_object()["os.name"] =
+        AttributeOf(host, "os.name");
+  }
+  return stub;
+}
+
+}  // namespace
+
+std::string EncodeHost(const jobs::Host& host) {
+  json::object node = NodeValue(host);
+  // Agents listen nowhere. Without an address, clients ask the server.
+  node["HTTPAddr"] = "";
+  node["TLSEnabled"] = false;
+  node["Attributes"] = PairsValue(host.facts().attributes());
+  node["Meta"] = PairsValue(host.facts().meta());
+  node["StatusUpdatedAt"] = host.status_unix_ms() / 1000;
+  node["DrainStrategy"] = DrainValue(host);
+  node["HostVolumes"] = json::object();
+  json::array& events = node["Events"].emplace_array();
+  for (const jobs::HostEvent& event : host.events()) {
+    events.push_back(json::object{{"Message", event.message()},
+                                  {"Subsystem", event.subsystem()},
+                                  {"Details", nullptr},
+                                  {"Timestamp", TimeOrNull(event.unix_ms())},
+                                  {"CreateIndex", event.index()}});
+  }
+  AddResources(host.facts(), node);
+  return json::serialize(node);
+}
+
+std::string EncodeHostStub(const jobs::Host& host, HostParts parts) {
+  return json::serialize(NodeStubValue(host, parts));
+}
+
+std::string EncodeMembersWithHosts(const server::StatusResponse& status,
+                                   const jobs::JobTables& tables) {
+  const ServerHosts hosts = HostsOfServers(tables);
+  json::array members = json::parse(EncodeNodes(status)).as_array();
+  for (json::value& value : members) {
+    json::object& member = value.as_object();
+    const auto host = hosts.find(View(member["hostname"].as_string()));
+    if (host == hosts.end()) continue;
+    for (const auto& entry : NodeStubValue(*host->second, {})) {
+      member.insert(entry);
+    }
+  }
+  return json::serialize(members);
+}
+
+std::string EncodeHostOutcome(const jobs::Outcome& outcome) {
+  json::array ids;
+  for (const std::string& id : outcome.evaluation_ids()) {
+    ids.push_back(Text(id));
+  }
+  const uint64_t evaluated = ids.empty() ? 0 : outcome.index();
+  return json::serialize(json::object{{"NodeModifyIndex", outcome.index()},
+                                      {"EvalIDs", std::move(ids)},
+                                      {"EvalCreateIndex", evaluated},
+                                      {"Index", outcome.index()}});
+}
+
+}  // namespace jaco::net

@@ -1,0 +1,194 @@
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/resources/job/job_json.h"
+#include "jaco/resources/job/requests_json.h"
+#include "jaco/resources/job/route_calls.h"
+#include "jaco/resources/job/route_parts.h"
+
+namespace jaco::net {
+namespace {
+
+// ---- Search.
+
+constexpr size_t kMatchesMax = 20;  // in one context
+
+template <typename Row>
+SearchMatches MatchesIn(const char* context,
+                        const std::map<std::string, Row>& rows,
+                        const std::string& prefix) {
+  SearchMatches matches;
+  matches.context = context;
+  for (auto it = rows.lower_bound(prefix);
+       it != rows.end() && it->first.starts_with(prefix); ++it) {
+    matches.truncated = matches.ids.size() == kMatchesMax;
+    if (matches.truncated) break;
+    matches.ids.push_back(it->first);
+  }
+  return matches;
+}
+
+// A context of which there is nothing here has no matches.
+std::vector<SearchMatches> MatchesOf(const jobs::JobTables& tables,
+                                     const SearchRequest& request) {
+  using Names = std::map<std::string, bool>;
+  const std::string& prefix = request.prefix;
+  std::vector<SearchMatches> all = {
+      MatchesIn("allocs", tables.allocations(), prefix),
+      MatchesIn("evals", tables.evaluations(), prefix),
+      MatchesIn("jobs", tables.jobs(), prefix),
+      MatchesIn("namespaces", Names{{"default", true}}, prefix),
+      MatchesIn("node_pools", Names{{"all", true}, {"default", true}}, prefix),
+      MatchesIn("nodes", tables.hosts(), prefix)};
+  if (request.context == "all" || request.context.empty()) return all;
+  std::erase_if(all, [&request](const SearchMatches& matches) {
+    return matches.context != request.context;
+  });
+  if (all.empty()) all.push_back({request.context, {}, false});
+  return all;
+}
+
+void Search(RouteCall call) {
+  auto request = DecodeSearchRequest(call.body);
+  absl::Status status = request.status();
+  call.stale = FlagOf(call, "stale", &status);
+  if (!status.ok()) return call.answer.Fail(status);
+  AnswerRead(std::move(call), {Topic::kJob},
+             [request = *std::move(request)](server::Jobs& jobs) {
+               return HttpResponse{
+                   .body = EncodeSearch(MatchesOf(jobs.tables(), request))};
+             });
+}
+
+// ---- Garbage.
+
+void CollectGarbage(RouteCall call) {
+  server::Jobs* const jobs = JobsOf(call);
+  if (jobs == nullptr) return;
+  jobs->Collect(
+      [answer = std::move(call.answer)](const absl::Status& status) mutable {
+        status.ok() ? answer.Send({}) : answer.Fail(status);
+      });
+}
+
+// Summaries follow from the allocations, and cannot be wrong.
+void ReconcileSummaries(RouteCall call) { call.answer.Send({}); }
+
+// ---- The things of which there is one, or none.
+
+std::string NamedObject(absl::string_view name, absl::string_view description) {
+  return absl::StrCat(R"({"Name":")", name, R"(","Description":")", description,
+                      R"(","Meta":null,"CreateIndex":1,"ModifyIndex":1})");
+}
+
+using Descriptions = std::map<std::string, absl::string_view>;
+Descriptions Namespaces() { return {{"default", "The namespace of all jobs"}}; }
+Descriptions Pools() {
+  return {{"all", "All nodes"}, {"default", "The pool of all nodes"}};
+}
+
+template <Descriptions (*All)()>
+void ListNamed(RouteCall call) {
+  const std::string prefix = call.query.First("prefix").value_or("");
+  std::vector<std::string> objects;
+  for (const auto& [name, description] : All()) {
+    if (!name.starts_with(prefix)) continue;
+    objects.push_back(NamedObject(name, description));
+  }
+  AnswerConstant(std::move(call), {Topic::kJob},
+                 absl::StrCat("[", absl::StrJoin(objects, ","), "]"));
+}
+
+void ShowNamed(RouteCall call, const Descriptions& all,
+               absl::string_view absent) {
+  const auto found = all.find(call.argument);
+  if (found == all.end()) return call.answer.Fail(NotFound(absent));
+  AnswerConstant(std::move(call), {Topic::kJob},
+                 NamedObject(found->first, found->second));
+}
+void ShowNamespace(RouteCall call) {
+  ShowNamed(std::move(call), Namespaces(), "Namespace not found");
+}
+void ShowPool(RouteCall call) {
+  ShowNamed(std::move(call), Pools(), "node pool not found");
+}
+
+void ListNothing(RouteCall call) {
+  AnswerConstant(std::move(call), {Topic::kJob}, "[]");
+}
+
+void NoDeployment(RouteCall call) {
+  call.answer.Fail(NotFound("deployment not found"));
+}
+
+// ---- The things that are not supported yet.
+
+constexpr char kRevert[] = "reverting a job";
+constexpr char kStable[] = "marking a version as stable";
+constexpr char kTag[] = "tagging a version";
+constexpr char kScale[] = "scaling a job without its file";
+constexpr char kDispatch[] = "dispatching a job";
+constexpr char kPeriodic[] = "launching a periodic job";
+constexpr char kDeployments[] = "steering a deployment";
+constexpr char kExec[] = "running a command in an allocation";
+constexpr char kFiles[] = "reading other files of an allocation than its logs";
+constexpr char kUsage[] = "measuring the usage of a node";
+constexpr char kMeta[] = "changing or reading the meta of a running agent";
+constexpr char kEvaluations[] = "deleting evaluations";
+constexpr char kScheduler[] = "configuring the scheduler";
+constexpr char kNamespaces[] = "changing namespaces";
+constexpr char kPools[] = "changing node pools";
+
+template <const char* kWhat>
+constexpr Route Later(absl::string_view method, absl::string_view path) {
+  return {method, path, Access::kOperator,
+          method == "GET" ? ReadFrom::kThisServer : ReadFrom::kNothing,
+          [](RouteCall call) {
+            call.answer.Fail(NotSupportedYet(kWhat), /*http_status=*/501);
+          }};
+}
+
+constexpr Route kSystemRoutes[] = {
+    QuestionRoute("/v1/search", Search),
+    PutRoute("/v1/system/gc", CollectGarbage),
+    PutRoute("/v1/system/reconcile/summaries", ReconcileSummaries),
+    ReadRoute("/v1/namespaces", ListNamed<Namespaces>),
+    ReadRoute("/v1/namespace/{name}", ShowNamespace),
+    ReadRoute("/v1/node/pools", ListNamed<Pools>),
+    ReadRoute("/v1/node/pool/{name}", ShowPool),
+    ReadRoute("/v1/deployments", ListNothing),
+    ReadRoute("/v1/deployment/{id}", NoDeployment),
+    ReadRoute("/v1/deployment/allocations/{id}", ListNothing),
+    Later<kRevert>("PUT", "/v1/job/{id...}/revert"),
+    Later<kStable>("PUT", "/v1/job/{id...}/stable"),
+    Later<kTag>("PUT", "/v1/job/{id...}/tag"),
+    Later<kScale>("GET", "/v1/job/{id...}/scale"),
+    Later<kScale>("PUT", "/v1/job/{id...}/scale"),
+    Later<kDispatch>("PUT", "/v1/job/{id...}/dispatch"),
+    Later<kPeriodic>("PUT", "/v1/job/{id...}/periodic/force"),
+    Later<kDeployments>("PUT", "/v1/deployment/{verb...}"),
+    Later<kExec>("GET", "/v1/client/allocation/{id}/exec"),
+    Later<kFiles>("GET", "/v1/client/fs/cat/{id}"),
+    Later<kFiles>("GET", "/v1/client/fs/ls/{id}"),
+    Later<kFiles>("GET", "/v1/client/fs/readat/{id}"),
+    Later<kFiles>("GET", "/v1/client/fs/stat/{id}"),
+    Later<kFiles>("GET", "/v1/client/fs/stream/{id}"),
+    Later<kUsage>("GET", "/v1/client/stats"),
+    Later<kMeta>("GET", "/v1/client/metadata"),
+    Later<kMeta>("PUT", "/v1/client/metadata"),
+    Later<kEvaluations>("DELETE", "/v1/evaluations"),
+    Later<kScheduler>("GET", "/v1/operator/scheduler/configuration"),
+    Later<kScheduler>("PUT", "/v1/operator/scheduler/configuration"),
+    Later<kNamespaces>("PUT", "/v1/namespace"),
+    Later<kPools>("PUT", "/v1/node/pools"),
+};
+
+}  // namespace
+
+absl::Span<const Route> RoutesOfSystem() { return kSystemRoutes; }
+
+}  // namespace jaco::net
