@@ -43,7 +43,7 @@ void AddOptionsOf(const CommandParser& parser, Words* words) {
   }
 }
 
-// Commands as other key stores call them.
+// Commands as other programs call them.
 constexpr std::pair<absl::string_view, absl::string_view> kOtherNames[] = {
     {"jaco kv delete", "jaco kv del"},
     {"jaco kv rm", "jaco kv del"},
@@ -51,7 +51,17 @@ constexpr std::pair<absl::string_view, absl::string_view> kOtherNames[] = {
     {"jaco kv list", "jaco kv get --prefix ''"},
     {"jaco kv ls", "jaco kv get --prefix ''"},
     {"jaco kv lease ttl", "jaco kv lease timetolive"},
+    {"jaco job list", "jaco job status"},
+    {"jaco alloc list", "jaco alloc status"},
 };
+
+// The exit code of an error. That of `job plan` is Nomad's, because 1 says that
+// something would change.
+int FailureCode(const CommandParser& program) {
+  const auto job = program.Command("job");
+  const auto plan = job ? job->Command("plan") : std::nullopt;
+  return plan && plan->parsed() ? 255 : 1;
+}
 
 // What is wrong with the command line, as far as a person can be told more than
 // the parser does: the first word that names no command or no option.
@@ -146,7 +156,7 @@ int UsageError(const CommandParser& program, const Words& arguments,
   const std::string message = diagnosis.message(error.message());
   *world.err << FormatUsageError(message.empty() ? error.message() : message,
                                  diagnosis.hint());
-  return 1;
+  return FailureCode(program);
 }
 
 ApiClientOptions ConnectionOf(const CliWorld& world) {
@@ -174,8 +184,7 @@ int Finish(int code, const std::string& if_lost, const CliWorld& world) {
   return 1;
 }
 
-int RunChosen(const CommandLine& line, ApiClientOptions api,
-              const CliWorld& world) {
+int RunChosen(CommandLine& line, ApiClientOptions api, const CliWorld& world) {
   const CommandTraits& command = *line.chosen();
   if (command.this_host) api.server_variable.reset();
   api.token_needed = command.token_needed;
@@ -183,11 +192,12 @@ int RunChosen(const CommandLine& line, ApiClientOptions api,
   if (!client.ok()) {
     *world.err << FormatError(ErrorCodeName(CodeOf(client.status())),
                               client.status().message());
-    return 1;
+    return FailureCode(line.parser());
   }
   CliSession session(world, line.output(), *std::move(client));
   const int code = command.run(session);
-  return Finish(code, session.if_lost(), world);
+  const int finished = Finish(code, session.if_lost(), world);
+  return world.out->good() ? finished : FailureCode(line.parser());
 }
 
 }  // namespace

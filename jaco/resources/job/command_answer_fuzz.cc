@@ -1,0 +1,49 @@
+// Input: an answer of a server about jobs, or a log in frames.
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "jaco/base/check.h"
+#include "jaco/resources/job/command_frames.h"
+#include "jaco/resources/job/command_plan.h"
+#include "jaco/resources/job/command_tables.h"
+#include "jaco/resources/job/command_trouble.h"
+
+namespace jaco::cmd {
+namespace {
+
+void CheckFrames(absl::string_view bytes) {
+  LogFrames whole, halves;
+  const auto all = whole.Take(bytes);
+  if (!all) return;
+  const auto first = halves.Take(bytes.substr(0, bytes.size() / 2));
+  const auto second = halves.Take(bytes.substr(bytes.size() / 2));
+  JACO_CHECK(first && second && first->size() + second->size() == all->size());
+}
+
+void CheckWords(const Json& json) {
+  const JobPicture picture{json["Job"], json["Allocations"],
+                           json["Evaluations"], json["Nodes"]};
+  const std::string text =
+      TroublesOf(picture, absl::UnixEpoch()) + FormatDiff(json["Diff"]) +
+      FormatForecast(json) +
+      FormatAllocations(picture.allocations, absl::UnixEpoch());
+  JACO_CHECK(std::none_of(text.begin(), text.end(), [](unsigned char c) {
+    return (c < ' ' && c != '\n') || c == 0x7f;
+  }));
+}
+
+}  // namespace
+}  // namespace jaco::cmd
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const absl::string_view bytes(reinterpret_cast<const char*>(data), size);
+  jaco::cmd::CheckFrames(bytes);
+  if (const auto json = jaco::cmd::Json::Parse(bytes)) {
+    jaco::cmd::CheckWords(*json);
+  }
+  return 0;
+}

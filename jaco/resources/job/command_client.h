@@ -1,0 +1,86 @@
+// Calls of Nomad's API, which go on across a change of leader.
+
+#ifndef JACO_RESOURCES_JOB_COMMAND_CLIENT_H_
+#define JACO_RESOURCES_JOB_COMMAND_CLIENT_H_
+
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "jaco/base/error.h"
+#include "jaco/cmd/cli_session.h"
+#include "jaco/resources/job/command_answer.h"
+
+namespace jaco::cmd {
+
+// "/v1/job/ID" and its like, with `rest` behind.
+std::string PathOf(absl::string_view kind, absl::string_view id,
+                   absl::string_view rest = "");
+
+bool HasCode(const CliSession::Outcome& outcome, ErrorCode code);
+
+// A result of nullopt stands for an error that has been printed.
+class JobClient {
+ public:
+  // `session` is borrowed.
+  explicit JobClient(CliSession* session) : session_(session) {}
+
+  // Sends a request that is harmless when it is carried out twice. For a while
+  // it is repeated when its outcome is not known, and when a server that has
+  // answered before is gone.
+  CliSession::Outcome Repeat(const CliSession::Request& request);
+  // Whether the last Repeat sent its request again.
+  bool repeated() const { return repeated_; }
+
+  std::optional<Json> Read(const CliSession::Outcome& outcome);
+  std::optional<Json> Get(const std::string& target);
+  // As Get, and null for a thing that does not exist.
+  std::optional<Json> GetIfAny(const std::string& target);
+  // As Repeat.
+  std::optional<Json> Put(const std::string& target, const std::string& body);
+
+  // The list of hosts, with their resources.
+  std::optional<Json> Hosts();
+  // The job with this id or, if `by_prefix`, the only one whose id begins so.
+  std::optional<Json> FindJob(const std::string& id, bool by_prefix = true);
+  // The only allocation whose id begins so, in full.
+  std::optional<Json> FindAllocation(const std::string& prefix);
+  // The only host that has this name or whose id begins so, as in the list.
+  std::optional<Json> FindHost(const std::string& name);
+
+  // These print, and return the exit code. Messages may hold users' text.
+  int Fail(const net::ApiError& error);
+  int Fail(ErrorCode code, absl::string_view message);
+  int Say(absl::string_view text) { return session_->Say(text); }
+
+  CliSession& session() { return *session_; }
+  const CliWorld& world() const { return session_->world(); }
+  bool wants_table() const { return session_->output() == "table"; }
+
+ private:
+  bool MayPass(const CliSession::Outcome& outcome) const;
+  void FailAsOld();
+
+  CliSession* const session_;
+  bool reached_ = false;
+  bool repeated_ = false;
+};
+
+// The pauses between questions about something that is under way: short ones
+// first.
+class Pace {
+ public:
+  explicit Pace(const CliWorld& world);
+
+  void Pause();
+  absl::Duration waited() const;
+
+ private:
+  const absl::Time begun_;
+  const absl::Duration pause_max_;
+};
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_RESOURCES_JOB_COMMAND_CLIENT_H_

@@ -1,0 +1,263 @@
+#include "jaco/resources/job/command_monitor.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "jaco/resources/job/command_trouble.h"
+#include "jaco/resources/job/command_words.h"
+
+namespace jaco::cmd {
+namespace {
+
+// The limits of the waits, from the 10 s that a command waits for a leader.
+absl::Duration EvaluationWait(const CliWorld& w) { return 6 * w.retry_for; }
+absl::Duration FirstHostWait(const CliWorld& w) { return w.retry_for / 2; }
+absl::Duration StartWait(const CliWorld& w) { return w.retry_for; }
+// A task that fails at once has been reported by then.
+absl::Duration SecondLook(const CliWorld& w) { return w.follow_every / 2; }
+
+// The "FailedTGAllocs" of the evaluation, once it is through.
+std::optional<Json> AwaitEvaluation(JobClient& client, const std::string& id) {
+  for (Pace pace(client.world());; pace.Pause()) {
+    const auto evaluation = client.Get(PathOf("evaluation", id));
+    if (!evaluation) return std::nullopt;
+    if ((*evaluation)["Status"].Text() != "pending") {
+      return (*evaluation)["FailedTGAllocs"];
+    }
+    if (pace.waited() < EvaluationWait(client.world())) continue;
+    client.Fail(ErrorCode::kTimeout,
+                absl::StrCat("evaluation ", id.substr(0, 8),
+                             " is still pending; the servers go on with it, "
+                             "and `jaco job status` shows the outcome"));
+    return std::nullopt;
+  }
+}
+
+bool AnyIsDue(const Json& evaluations) {
+  return std::ranges::any_of(evaluations.Items(), [](const Json& evaluation) {
+    return evaluation["Status"].Text() == "pending" &&
+           TimeOf(evaluation["WaitUntil"]) == absl::InfinitePast();
+  });
+}
+
+// The agent of a new cluster takes a moment to register.
+std::optional<Json> AwaitFirstHost(JobClient& client, const std::string& job_id,
+                                   Json unplaced) {
+  const auto hosts = client.Hosts();
+  if (!hosts) return std::nullopt;
+  const bool awaited = hosts->Items().empty();
+  for (Pace pace(client.world());
+       LacksHosts(unplaced) && pace.waited() < FirstHostWait(client.world());
+       pace.Pause()) {
+    const auto all = client.Get(PathOf("job", job_id, "/evaluations"));
+    if (!all) return std::nullopt;
+    if (AnyIsDue(*all)) continue;
+    unplaced = UnplacedOf(*all);
+    // A host that has just come takes a moment to unblock the evaluation.
+    if (!awaited && pace.waited() > SecondLook(client.world())) break;
+  }
+  return unplaced;
+}
+
+// Says what has become of the allocations of a job since a change.
+class Starts {
+ public:
+  Starts(JobClient* client, Json job, const Json& before)
+      : client_(client), job_(std::move(job)) {
+    for (const Json& one : before.Items()) before_[one["ID"].Text()] = one;
+  }
+
+  // False after an error.
+  bool Look() {
+    const auto all = client_->Get(PathOf("job", id(), "/allocations"));
+    if (all) all_ = *all;
+    return all.has_value();
+  }
+
+  void TellPlaces() {
+    std::vector<std::string> lines;
+    for (const Json& one : InOrder(all_)) {
+      const absl::string_view change = ChangeOf(one);
+      if (!change.empty()) lines.push_back(Line(change, " ", Whereabouts(one)));
+      if (change == "Placed") told_[one["ID"].Text()] = "";
+    }
+    changed_ = !lines.empty();
+    client_->Say(FirstLines(lines));
+  }
+
+  // Whether all new allocations run or have ended.
+  bool TellStarts() {
+    bool all_known = true;
+    for (const Json& one : InOrder(all_)) {
+      const auto told = told_.find(one["ID"].Text());
+      if (told == told_.end() || failing_.contains(told->first)) continue;
+      const std::string news = NewsOf(one);
+      all_known = all_known && !news.empty();
+      if (news.empty() || std::exchange(told->second, news) == news) continue;
+      if (told_.size() <= kLinesShown ||
+          (failing_.contains(told->first) && failing_.size() <= kLinesShown)) {
+        client_->Say(Line(Whereabouts(one), news));
+      }
+    }
+    return all_known;
+  }
+
+  bool AnyRuns() const {
+    return std::ranges::any_of(
+        told_, [](const auto& told) { return told.second == kRuns; });
+  }
+  bool changed() const { return changed_; }
+  bool failed() const { return !failing_.empty(); }
+
+  // The last word.
+  void TellRest() {
+    int64_t running = 0, older = 0;
+    std::vector<std::string> waiting;
+    for (const Json& one : InOrder(all_)) {
+      if (!IsWanted(one) || HasEnded(one)) continue;
+      running += one["ClientStatus"].Text() == "running";
+      older += one["JobVersion"].Number() < job_["Version"].Number();
+      const auto told = told_.find(one["ID"].Text());
+      if (told == told_.end() || !told->second.empty()) continue;
+      const Json all = waiting.size() < kLinesShown ? all_ : Json();
+      waiting.push_back(Line(Whereabouts(one), " ", WhyItWaits(one, all)));
+    }
+    std::string text = FirstLines(waiting);
+    if (told_.size() > kLinesShown) text += Line("Running: ", running);
+    if (older > 0) {
+      text +=
+          Line("Still of an earlier version: ", Counted(older, "allocation"),
+               ". The update goes on as the new ones become healthy.");
+    }
+    if (failed()) {
+      text += Line("Next: `jaco job logs ", id(),
+                   " --stderr` and `jaco job status ", id(), "` say more");
+    }
+    client_->Say(text);
+  }
+
+  // The job is as it was, and all of it has a place.
+  void TellUnchanged(const JobPicture& picture) {
+    const bool ended =
+        !all_.Items().empty() && std::ranges::all_of(all_.Items(), HasEnded);
+    client_->Say(Line("No allocation changes.") +
+                 TroublesOf(picture, absl::Now()));
+    if (ended && job_["Type"].Text() == "batch") {
+      client_->Say(Line("The job has run already. After `jaco job stop ", id(),
+                        " --purge` it can run again."));
+    }
+  }
+
+ private:
+  static constexpr absl::string_view kRuns = " is running";
+
+  std::string id() const { return job_["ID"].Text(); }
+
+  absl::string_view ChangeOf(const Json& now) const {
+    const auto before = before_.find(now["ID"].Text());
+    if (before == before_.end()) return "Placed";
+    const Json& then = before->second;
+    if (!IsWanted(then) || HasEnded(then)) return "";
+    if (!IsWanted(now)) return "Stopping";
+    const bool updated =
+        now["JobVersion"].Number() != then["JobVersion"].Number();
+    return updated ? "Updated in place" : "";
+  }
+
+  // The end of a line about the allocation; empty while it has not started.
+  std::string NewsOf(const Json& one) {
+    const std::string status = one["ClientStatus"].Text();
+    const std::string why = WhyItFails(one);
+    if (!why.empty() || status == "failed" || status == "lost") {
+      failing_.insert(one["ID"].Text());
+      return why.empty() ? " is " + status : ": " + why;
+    }
+    if (status == "pending") return "";
+    if (status == "running") return std::string(kRuns);
+    return IsWanted(one) ? " is complete" : " was stopped";
+  }
+
+  JobClient* const client_;
+  const Json job_;
+  std::map<std::string, Json> before_;
+  Json all_;
+  bool changed_ = false;
+  std::map<std::string, std::string> told_;  // of the new ones, by id
+  std::set<std::string> failing_;
+};
+
+// False after an error.
+bool AwaitStarts(JobClient& client, Starts& starts) {
+  for (Pace pace(client.world());
+       !starts.TellStarts() && pace.waited() < StartWait(client.world());) {
+    pace.Pause();
+    if (!starts.Look()) return false;
+  }
+  if (!starts.AnyRuns()) return true;
+  absl::SleepFor(SecondLook(client.world()));
+  if (!starts.Look()) return false;
+  starts.TellStarts();
+  return true;
+}
+
+}  // namespace
+
+int FollowEvaluation(JobClient& client, const std::string& job_id,
+                     const std::string& evaluation_id, const Json& before) {
+  auto unplaced = AwaitEvaluation(client, evaluation_id);
+  if (unplaced && LacksHosts(*unplaced)) {
+    unplaced = AwaitFirstHost(client, job_id, *unplaced);
+  }
+  const auto job = unplaced ? client.Get(PathOf("job", job_id)) : std::nullopt;
+  if (!job) return 1;
+  Starts starts(&client, *job, before);
+  if (!starts.Look()) return 1;
+  starts.TellPlaces();
+  if (!AwaitStarts(client, starts)) return 1;
+  if (unplaced->Members().empty() && !starts.changed()) {
+    const auto picture = PictureOf(client, *job);
+    if (!picture) return 1;
+    starts.TellUnchanged(*picture);
+  }
+  starts.TellRest();
+  if (unplaced->Members().empty()) return starts.failed() ? 1 : 0;
+  const auto hosts = client.Hosts();
+  if (!hosts) return 1;
+  client.Say(WhyUnplaced(*unplaced, *job, *hosts) +
+             Line("The job stays registered and is placed when there is room; "
+                  "`jaco job stop ",
+                  job_id, "` withdraws it."));
+  return kExitUnplaced;
+}
+
+int FollowStop(JobClient& client, const std::string& job_id) {
+  std::optional<std::set<std::string>> awaited;
+  bool told = false;
+  for (Pace pace(client.world());; pace.Pause()) {
+    const auto all = client.GetIfAny(PathOf("job", job_id, "/allocations"));
+    if (!all) return 1;
+    // Later allocations are those of somebody who has run the job again.
+    std::set<std::string> left;
+    std::vector<std::string> lines;
+    for (const Json& one : InOrder(*all)) {
+      const std::string id = one["ID"].Text();
+      if (HasEnded(one) || (awaited && !awaited->contains(id))) continue;
+      left.insert(id);
+      lines.push_back(Line("Waiting for the end of ", Whereabouts(one)));
+    }
+    if (left.empty()) return 0;
+    awaited = std::move(left);
+    if (pace.waited() > client.world().follow_every &&
+        !std::exchange(told, true)) {
+      client.Say(FirstLines(lines));
+    }
+  }
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,27 @@
+// Following a change of a job until its tasks have started or ended.
+
+#ifndef JACO_RESOURCES_JOB_COMMAND_MONITOR_H_
+#define JACO_RESOURCES_JOB_COMMAND_MONITOR_H_
+
+#include <string>
+
+#include "jaco/resources/job/command_answer.h"
+#include "jaco/resources/job/command_client.h"
+
+namespace jaco::cmd {
+
+inline constexpr int kExitUnplaced = 2;
+
+// Waits for the evaluation, says what it has done to the allocations of the
+// job, which were `before`, and waits a while for the new ones to start. The
+// result is kExitUnplaced when something has no place, else 1 when a task fails
+// or for an error.
+int FollowEvaluation(JobClient& client, const std::string& job_id,
+                     const std::string& evaluation_id, const Json& before);
+
+// Waits until the allocations of a stopped job have ended; the exit code.
+int FollowStop(JobClient& client, const std::string& job_id);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_RESOURCES_JOB_COMMAND_MONITOR_H_

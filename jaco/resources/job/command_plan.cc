@@ -1,0 +1,107 @@
+#include "jaco/resources/job/command_plan.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/resources/job/command_words.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr std::pair<absl::string_view, absl::string_view> kFates[] = {
+    {"Place", "to place"},
+    {"DestructiveUpdate", "to replace"},
+    {"InPlaceUpdate", "to update in place"},
+    {"Migrate", "to move"},
+    {"Stop", "to stop"},
+    {"Ignore", "unchanged"}};
+
+// Empty for a part that stays as it is.
+absl::string_view MarkOf(const Json& part) {
+  const std::string type = part["Type"].Text();
+  if (type == "Added") return "+ ";
+  if (type == "Deleted") return "- ";
+  return type == "Edited" ? "~ " : "";
+}
+
+std::string NotesOf(const Json& part) {
+  std::string notes;
+  for (const Json& note : part["Annotations"].Items()) {
+    absl::StrAppend(&notes, " (", note.Text(), ")");
+  }
+  return notes;
+}
+
+std::string FormatField(const Json& field, const std::string& indent) {
+  const absl::string_view mark = MarkOf(field);
+  if (mark.empty()) return "";
+  std::vector<std::string> values;
+  if (mark != "+ ") values.push_back("\"" + field["Old"].Text() + "\"");
+  if (mark != "- ") values.push_back("\"" + field["New"].Text() + "\"");
+  return Line(indent, mark, field["Name"].Text(), ": ",
+              absl::StrJoin(values, " => "), NotesOf(field));
+}
+
+// `kind` is empty for the blocks that have no name of the author's.
+std::string FormatBlock(const Json& block, absl::string_view kind,
+                        const std::string& indent) {
+  const absl::string_view mark = MarkOf(block);
+  if (mark.empty()) return "";
+  const std::string name = block[kind == "Job" ? "ID" : "Name"].Text();
+  std::string text = kind.empty() ? Line(indent, mark, name, NotesOf(block))
+                                  : Line(indent, mark, kind, " \"", name, "\"",
+                                         NotesOf(block));
+  const std::string deeper = indent + "  ";
+  if (kind.empty() || mark == "~ ") {
+    for (const Json& field : block["Fields"].Items()) {
+      text += FormatField(field, deeper);
+    }
+    for (const Json& object : block["Objects"].Items()) {
+      text += FormatBlock(object, "", deeper);
+    }
+  }
+  for (const Json& group : block["TaskGroups"].Items()) {
+    text += FormatBlock(group, "Group", deeper);
+  }
+  for (const Json& task : block["Tasks"].Items()) {
+    text += FormatBlock(task, "Task", deeper);
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string FormatDiff(const Json& diff) {
+  if (!MarkOf(diff).empty()) return FormatBlock(diff, "Job", "");
+  return Line("Job \"", diff["ID"].Text(), "\" is as it was.");
+}
+
+std::string FormatForecast(const Json& plan) {
+  std::string text;
+  for (const auto& [group, counts] :
+       plan["Annotations"]["DesiredTGUpdates"].Members()) {
+    std::vector<std::string> parts;
+    for (const auto& [member, words] : kFates) {
+      const int64_t count = counts[member].Number();
+      if (count > 0) parts.push_back(absl::StrCat(count, " ", words));
+    }
+    if (parts.empty()) continue;
+    text += Line("Group \"", group, "\": ", absl::StrJoin(parts, ", "), ".");
+  }
+  return text;
+}
+
+bool ChangesAnything(const Json& plan) {
+  for (const auto& [group, counts] :
+       plan["Annotations"]["DesiredTGUpdates"].Members()) {
+    for (const auto& [member, words] : kFates) {
+      if (member != "Ignore" && counts[member].Number() > 0) return true;
+    }
+  }
+  return !MarkOf(plan["Diff"]).empty() ||
+         !plan["FailedTGAllocs"].Members().empty();
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,57 @@
+// The things that are wrong with a job, in plain words.
+
+#ifndef JACO_RESOURCES_JOB_COMMAND_TROUBLE_H_
+#define JACO_RESOURCES_JOB_COMMAND_TROUBLE_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "jaco/resources/job/command_answer.h"
+#include "jaco/resources/job/command_client.h"
+
+namespace jaco::cmd {
+
+// No process of the allocation runs, as far as the servers know.
+bool HasEnded(const Json& allocation);
+// The servers have not told the allocation to stop.
+bool IsWanted(const Json& allocation);
+// "web.cache[0] (90fc1dfe) on node-1".
+std::string Whereabouts(const Json& allocation);
+// The newest allocation of each name, by group and number.
+std::vector<Json> NewestOfEachName(const Json& allocations);
+// By job, group and number; the newest of a name first.
+std::vector<Json> InOrder(const Json& allocations);
+
+// The reason why a task of the allocation has failed, or waits to be started
+// again after a failure; empty when none does.
+std::string WhyItFails(const Json& allocation);
+// The reason why the allocation is pending. `all` are those of its job.
+std::string WhyItWaits(const Json& allocation, const Json& all);
+
+// The "FailedTGAllocs" that hold now, by the evaluations of a job; null when
+// nothing waits for room.
+Json UnplacedOf(const Json& evaluations);
+// Whether no host at all took work when these "FailedTGAllocs" were made.
+bool LacksHosts(const Json& unplaced);
+// The reasons in "FailedTGAllocs" as lines, with the needs of `job` and with
+// what the list `hosts` tells.
+std::string WhyUnplaced(const Json& unplaced, const Json& job,
+                        const Json& hosts);
+
+// All that the servers know of a job.
+struct JobPicture {
+  Json job;
+  Json allocations;
+  Json evaluations;
+  Json hosts;  // null unless something is unplaced
+};
+std::optional<JobPicture> PictureOf(JobClient& client, const Json& job);
+
+// Lines about all that keeps the job from running as wanted; empty: nothing.
+std::string TroublesOf(const JobPicture& picture, absl::Time now);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_RESOURCES_JOB_COMMAND_TROUBLE_H_

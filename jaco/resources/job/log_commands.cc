@@ -1,0 +1,274 @@
+#include "jaco/resources/job/log_commands.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "jaco/cmd/interruption.h"
+#include "jaco/resources/job/command_client.h"
+#include "jaco/resources/job/command_log.h"
+#include "jaco/resources/job/command_trouble.h"
+#include "jaco/resources/job/command_words.h"
+
+namespace jaco::cmd {
+namespace {
+
+// Each log takes a request in each round.
+constexpr size_t kLoggedAllocationsMax = 256;
+
+struct LogOptions {
+  std::string id;  // of the job or of the allocation
+  std::string task;
+  bool follow = false;
+  TaskLog::Options log;
+};
+
+void PauseBetweenReads(const CliWorld& world) {
+  absl::SleepFor(world.follow_every / 2);
+}
+
+// The names of the tasks of one group of a job or, with "", of all.
+std::set<std::string> TasksOf(const Json& job, const std::string& group) {
+  std::set<std::string> names;
+  for (const Json& one : job["TaskGroups"].Items()) {
+    if (!group.empty() && one["Name"].Text() != group) continue;
+    for (const Json& task : one["Tasks"].Items()) {
+      names.insert(task["Name"].Text());
+    }
+  }
+  return names;
+}
+
+int FailForTask(JobClient& client, const std::string& task,
+                const std::set<std::string>& tasks) {
+  const std::string all = ShowBytes(absl::StrJoin(tasks, ", "));
+  if (task.empty()) {
+    return client.Fail(ErrorCode::kValidationFailed,
+                       "name one of the tasks: " + all);
+  }
+  return client.Fail(
+      ErrorCode::kNotFound,
+      absl::StrCat("there is no task \"", task, "\", only: ", all));
+}
+
+// The way to the agent may come back.
+bool MayMend(const CliSession::Outcome& outcome) {
+  return outcome.unreachable || HasCode(outcome, ErrorCode::kPeerUnreachable) ||
+         HasCode(outcome, ErrorCode::kTimeout) ||
+         HasCode(outcome, ErrorCode::kRateLimited);
+}
+
+// The task's state is read before its log, so the last read has all of it.
+int PrintAllocationLog(CliSession& session, const LogOptions& options) {
+  JobClient client(&session);
+  auto one = client.FindAllocation(options.id);
+  if (!one) return 1;
+  const auto tasks = TasksOf((*one)["Job"], (*one)["TaskGroup"].Text());
+  const std::string task =
+      options.task.empty() && tasks.size() == 1 ? *tasks.begin() : options.task;
+  if (!tasks.contains(task)) return FailForTask(client, task, tasks);
+  if (options.follow) EndWellWhenInterrupted();
+  const std::string id = (*one)["ID"].Text();
+  TaskLog log(id, task, options.log);
+  for (bool told = false; one; one = client.Get(PathOf("allocation", id))) {
+    const Json state = (*one)["TaskStates"][task];
+    const bool last =
+        !options.follow || HasEnded(*one) || state["State"].Text() == "dead";
+    // The agent may not know the allocation yet.
+    const bool unborn = state.IsNull() && !HasEnded(*one);
+    const auto outcome = unborn ? CliSession::Outcome() : log.Print(client);
+    if (outcome.error && (last || !MayMend(outcome))) {
+      return client.Fail(*outcome.error);
+    }
+    if (last || !session.world().out->good()) return 0;
+    if (outcome.error && !told) {
+      session.Tell(Line(outcome.error->message, ", retrying"));
+    }
+    told = outcome.error.has_value();
+    PauseBetweenReads(session.world());
+  }
+  return 1;
+}
+
+// The allocations that are wanted or still run; else the last ones.
+std::vector<Json> CurrentOf(const Json& allocations) {
+  std::vector<Json> newest = NewestOfEachName(allocations);
+  std::set<std::string> wanted;
+  for (const Json& one : newest) {
+    if (IsWanted(one)) wanted.insert(one["ID"].Text());
+  }
+  std::vector<Json> current = InOrder(allocations);
+  std::erase_if(current, [&](const Json& one) {
+    return HasEnded(one) && !wanted.contains(one["ID"].Text());
+  });
+  return wanted.empty() ? newest : current;
+}
+
+// The logs of the allocations of a job, as they come and go.
+class JobLogs {
+ public:
+  JobLogs(JobClient* client, const LogOptions* options)
+      : client_(client), options_(options) {}
+
+  // Prints the news of all logs. `allocations` are those of the job.
+  void Round(const Json& allocations) {
+    for (const Json& one : CurrentOf(allocations)) Adopt(one);
+    if (!std::exchange(begun_, true)) {
+      for (const Json& one : allocations.Items()) {
+        if (HasEnded(one)) seen_.insert(one["ID"].Text());
+      }
+    }
+    for (const Json& one : InOrder(allocations)) {
+      // An allocation may have come and gone since the last round.
+      Adopt(one);
+      const auto logs = open_.find(one["ID"].Text());
+      if (logs == open_.end()) continue;
+      const bool last = !options_->follow || HasEnded(one);
+      PrintAll(one, last, &logs->second);
+      if (last) open_.erase(logs);
+    }
+  }
+
+  bool failed() const { return failed_; }
+  bool found() const { return found_; }
+
+ private:
+  using Logs = std::map<std::string, TaskLog>;  // by task
+
+  void Adopt(const Json& one) {
+    const std::string id = one["ID"].Text();
+    const auto tasks = one["TaskStates"].Members();
+    if (tasks.empty() || seen_.contains(id)) return;
+    if (open_.size() == kLoggedAllocationsMax) return TellOfLimit();
+    seen_.insert(id);
+    TaskLog::Options options = options_->log;
+    if (begun_) options.tail.reset();
+    for (const auto& [task, state] : tasks) {
+      if (!options_->task.empty() && task != options_->task) continue;
+      const std::string label = absl::StrCat("[", one["Name"].Text(),
+                                             tasks.size() > 1 ? "/" + task : "",
+                                             "@", one["NodeName"].Text(), "] ");
+      open_[id].try_emplace(task, id, task, options, ShowBytes(label));
+      found_ = true;
+    }
+  }
+
+  void TellOfLimit() {
+    failed_ = true;
+    if (std::exchange(told_of_limit_, true)) return;
+    client_->session().Tell(Line("Warning: only ", kLoggedAllocationsMax,
+                                 " allocations are read at a time; `jaco alloc "
+                                 "logs ID` reads any other"));
+  }
+
+  void PrintAll(const Json& one, bool last, Logs* logs) {
+    // A silent host takes seconds each time that it is asked.
+    Silence& silence = silences_[one["NodeID"].Text()];
+    for (auto& [task, log] : *logs) {
+      const bool asked = absl::Now() >= silence.until;
+      CliSession::Outcome outcome;
+      if (asked) outcome = log.Print(*client_);
+      if (HasCode(outcome, ErrorCode::kPeerUnreachable)) {
+        silence = {options_->follow ? absl::Now() + client_->world().retry_for
+                                    : absl::InfiniteFuture(),
+                   *outcome.error};
+      }
+      if (!asked) outcome.error = silence.error;
+      if (last) log.Finish(*client_);
+      if (outcome.error) TellOfError(one, *outcome.error, last);
+    }
+  }
+
+  void TellOfError(const Json& one, const net::ApiError& error, bool last) {
+    failed_ = failed_ || last;
+    if (!told_.insert(one["ID"].Text()).second) return;
+    client_->session().Tell(Line("Warning: no log of ", Whereabouts(one), ": ",
+                                 error.message, last ? "" : ", retrying"));
+  }
+
+  struct Silence {
+    absl::Time until = absl::InfinitePast();
+    net::ApiError error;
+  };
+
+  JobClient* const client_;
+  const LogOptions* const options_;
+  std::map<std::string, Logs> open_;  // by allocation
+  std::set<std::string> seen_, told_;
+  std::map<std::string, Silence> silences_;  // by host
+  bool begun_ = false;
+  bool found_ = false;
+  bool failed_ = false;
+  bool told_of_limit_ = false;
+};
+
+int PrintJobLogs(CliSession& session, const LogOptions& options) {
+  JobClient client(&session);
+  auto job = client.FindJob(options.id);
+  if (!job) return 1;
+  const auto tasks = TasksOf(*job, "");
+  if (!options.task.empty() && !tasks.contains(options.task)) {
+    return FailForTask(client, options.task, tasks);
+  }
+  if (options.follow) EndWellWhenInterrupted();
+  const std::string id = (*job)["ID"].Text();
+  JobLogs logs(&client, &options);
+  for (; job; job = client.GetIfAny(PathOf("job", id))) {
+    const auto all = client.GetIfAny(PathOf("job", id, "/allocations"));
+    if (!all) return 1;
+    logs.Round(*all);
+    const bool ended =
+        job->IsNull() || ((*job)["Status"].Text() == "dead" &&
+                          std::ranges::all_of(all->Items(), HasEnded));
+    if (!options.follow || ended || !session.world().out->good()) break;
+    PauseBetweenReads(session.world());
+  }
+  if (job && !logs.found()) {
+    session.Tell(Line("No task of job \"", id,
+                      "\" has started; `jaco job status ", id, "` says why."));
+  }
+  return !job || logs.failed() ? 1 : 0;
+}
+
+void AddLogOptions(Command command, LogOptions* options) {
+  command
+      .Flag("-f,--follow", &options->follow, "Go on until the tasks have ended")
+      .Flag("--stderr", &options->log.is_stderr,
+            "Standard error in the place of standard output")
+      .Option("-n,--tail", &options->log.tail,
+              "Begin with so many of the last lines of a log");
+}
+
+}  // namespace
+
+void AddLogCommands(CommandLine& line) {
+  const auto options = std::make_shared<LogOptions>();
+  AddLogOptions(
+      line.Add("job logs", "Print the output of all tasks of a job",
+               "job logs web --follow --tail 10",
+               [options](CliSession& session) {
+                 return PrintJobLogs(session, *options);
+               })
+          .Required("job", &options->id, "The job's id, or its beginning")
+          .Option("--task", &options->task, "Only the tasks of this name"),
+      options.get());
+  AddLogOptions(
+      line.Add("alloc logs", "Print the output of one task, byte for byte",
+               "alloc logs 90fc1dfe --stderr",
+               [options](CliSession& session) {
+                 return PrintAllocationLog(session, *options);
+               })
+          .Required("id", &options->id, "The allocation's id, or its beginning")
+          .Option("task", &options->task, "The task, if there are several"),
+      options.get());
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,194 @@
+#include "jaco/resources/job/run_commands.h"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/resources/job/command_client.h"
+#include "jaco/resources/job/command_file.h"
+#include "jaco/resources/job/command_monitor.h"
+#include "jaco/resources/job/command_plan.h"
+#include "jaco/resources/job/command_trouble.h"
+#include "jaco/resources/job/command_words.h"
+
+namespace jaco::cmd {
+namespace {
+
+// The exit codes of `job plan` are Nomad's.
+constexpr int kPlanChanges = 1;
+constexpr int kPlanFails = 255;
+
+struct RunOptions {
+  JobFileOptions file;
+  bool detach = false;
+  std::optional<uint64_t> check_index;
+};
+
+struct StopOptions {
+  std::string job;
+  bool purge = false;
+  bool detach = false;
+};
+
+std::optional<Json> AskForPlan(JobClient& client, const LoadedJob& job) {
+  return client.Put(PathOf("job", job.id, "/plan"),
+                    absl::StrCat(R"({"Diff":true,"Job":)", job.job, "}"));
+}
+
+CliSession::Outcome SendJob(JobClient& client, const LoadedJob& job,
+                            std::optional<uint64_t> index) {
+  return client.Repeat(
+      {"PUT", "/v1/jobs",
+       absl::StrCat(R"({"Job":)", job.job, R"(,"Submission":)", job.submission,
+                    R"(,"EnforceIndex":)", index ? "true" : "false",
+                    R"(,"JobModifyIndex":)", index.value_or(0), "}")});
+}
+
+std::optional<Json> Register(JobClient& client, const LoadedJob& job,
+                             std::optional<uint64_t> index) {
+  auto outcome = SendJob(client, job, index);
+  if (HasCode(outcome, ErrorCode::kConflict) && client.repeated()) {
+    // The request whose answer was lost may have changed the index.
+    const auto plan = AskForPlan(client, job);
+    if (!plan) return std::nullopt;
+    if ((*plan)["Diff"]["Type"].Text() == "None") {
+      outcome = SendJob(client, job, (*plan)["JobModifyIndex"].Number());
+    }
+  }
+  if (HasCode(outcome, ErrorCode::kConflict) && index) {
+    outcome.error->message +=
+        "\nThe job was not updated; `jaco job plan` shows the index of now";
+  }
+  return client.Read(outcome);
+}
+
+int RunJob(CliSession& session, const RunOptions& options) {
+  JobClient client(&session);
+  const auto job = LoadJob(client, options.file);
+  if (!job) return 1;
+  const auto before = client.GetIfAny(PathOf("job", job->id, "/allocations"));
+  if (!before) return 1;
+  const auto answer = Register(client, *job, options.check_index);
+  if (!answer) return 1;
+  const Json evaluation = (*answer)["EvalID"];
+  client.Say(Line("Registered job \"", job->id, "\", evaluation ",
+                  ShortId(evaluation)));
+  if (options.detach) return 0;
+  return FollowEvaluation(client, job->id, evaluation.Text(), *before);
+}
+
+std::optional<std::string> DescribePlan(JobClient& client, const LoadedJob& job,
+                                        const Json& plan) {
+  const Json unplaced = plan["FailedTGAllocs"];
+  const auto hosts = unplaced.Members().empty() ? Json() : client.Hosts();
+  if (!hosts) return std::nullopt;
+  const std::string forecast =
+      FormatForecast(plan) +
+      WhyUnplaced(unplaced, Json::Parse(job.job).value_or(Json()), *hosts);
+  return absl::StrCat(
+      FormatDiff(plan["Diff"]), forecast.empty() ? "" : "\n", forecast, "\n",
+      ChangesAnything(plan)
+          ? Line("`jaco job run --check-index ",
+                 plan["JobModifyIndex"].Number(),
+                 " FILE` does this, unless the job has changed by then.")
+          : Line("Nothing would change."));
+}
+
+int PlanJob(CliSession& session, const JobFileOptions& options) {
+  JobClient client(&session);
+  const auto job = LoadJob(client, options);
+  const auto plan = job ? AskForPlan(client, *job) : std::nullopt;
+  if (!plan) return kPlanFails;
+  if (client.wants_table()) {
+    const auto text = DescribePlan(client, *job, *plan);
+    if (!text || client.Say(*text) != 0) return kPlanFails;
+  } else if (session.PrintBody(plan->Serialize()) != 0) {
+    return kPlanFails;
+  }
+  return ChangesAnything(*plan) ? kPlanChanges : 0;
+}
+
+int ValidateJob(CliSession& session, const JobFileOptions& options) {
+  JobClient client(&session);
+  const auto job = LoadJob(client, options);
+  if (!job) return 1;
+  if (!client.wants_table()) {
+    return session.PrintBody(absl::StrCat(R"({"Job":)", job->job, "}"));
+  }
+  return client.Say(Line("Job \"", job->id, "\" is valid."));
+}
+
+// A purge comes last: the allocations of a forgotten job are not listed.
+int StopJob(CliSession& session, const StopOptions& options) {
+  JobClient client(&session);
+  if (!client.FindJob(options.job, /*by_prefix=*/false)) return 1;
+  const auto remove = [&](absl::string_view query) {
+    return client.Read(
+        client.Repeat({"DELETE", PathOf("job", options.job, query)}));
+  };
+  if (!options.detach || !options.purge) {
+    if (!remove("")) return 1;
+    if (options.detach) {
+      return client.Say(Line("Stopping job \"", options.job, "\""));
+    }
+    if (FollowStop(client, options.job) != 0) return 1;
+    client.Say(Line("Stopped job \"", options.job, "\""));
+  }
+  if (!options.purge) return 0;
+  if (!remove("?purge=true")) return 1;
+  return client.Say(Line("Purged job \"", options.job, "\""));
+}
+
+Command AddFileCommand(CommandLine& line, const std::string& name,
+                       const std::string& help, const std::string& example,
+                       JobFileOptions* options, RunCommand run) {
+  Command command = line.Add("job " + name, help, example, std::move(run));
+  command.Required("file", &options->path,
+                   "The job in HCL, JSON or YAML; - is standard input");
+  // Command::List would cut a value at its commas.
+  CommandParser parser = *line.parser().Command("job")->Command(name);
+  parser
+      .Add("--var", &options->variables,
+           "A variable of the file, as NAME=VALUE (or $NOMAD_VAR_NAME)")
+      .OneWord();
+  parser.Add("--var-file", &options->variable_files, "File with such variables")
+      .OneWord();
+  return command;
+}
+
+}  // namespace
+
+void AddRunCommands(CommandLine& line) {
+  const auto run = std::make_shared<RunOptions>();
+  AddFileCommand(line, "run",
+                 "Start or update a job, and follow it until its tasks run",
+                 "job run web.nomad --var count=2", &run->file,
+                 [run](CliSession& session) { return RunJob(session, *run); })
+      .Flag("--detach", &run->detach, "Return as soon as it is registered")
+      .Option("--check-index", &run->check_index,
+              "Only if the job has this index, which `jaco job plan` prints; "
+              "0: only if it is new");
+  AddFileCommand(
+      line, "plan", "Show what running a job would change",
+      "job plan web.nomad", &run->file,
+      [run](CliSession& session) { return PlanJob(session, run->file); })
+      .Output();
+  AddFileCommand(
+      line, "validate", "Check a job file, without a server",
+      "job validate web.nomad", &run->file,
+      [run](CliSession& session) { return ValidateJob(session, run->file); })
+      .Output()
+      .ThisHost();
+  const auto stop = std::make_shared<StopOptions>();
+  line.Add("job stop", "Stop a job, and wait until its tasks have ended",
+           "job stop web",
+           [stop](CliSession& session) { return StopJob(session, *stop); })
+      .Required("job", &stop->job, "The job's whole id")
+      .Flag("--purge", &stop->purge, "Forget the job as well")
+      .Flag("--detach", &stop->detach, "Do not wait for the tasks");
+}
+
+}  // namespace jaco::cmd
