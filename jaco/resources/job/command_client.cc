@@ -7,7 +7,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "jaco/net/sansio/query.h"
 #include "jaco/resources/job/command_words.h"
@@ -60,15 +59,20 @@ bool JobClient::MayPass(const CliSession::Outcome& outcome) const {
 }
 
 CliSession::Outcome JobClient::Repeat(const CliSession::Request& request) {
+  return RepeatCall([&] { return session_->CallLeader(request); });
+}
+
+CliSession::Outcome JobClient::RepeatCall(
+    absl::FunctionRef<CliSession::Outcome()> call) {
   repeated_ = false;
-  CliSession::Outcome outcome = session_->CallLeader(request);
+  CliSession::Outcome outcome = call();
   const absl::Time give_up = absl::Now() + world().retry_for;
   while (MayPass(outcome) && absl::Now() < give_up) {
     if (!std::exchange(repeated_, true)) {
       session_->Tell(Line(outcome.error->message, ", retrying"));
     }
     absl::SleepFor(world().retry_every);
-    outcome = session_->CallLeader(request);
+    outcome = call();
   }
   reached_ = reached_ || !outcome.unreachable;
   return outcome;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/base/error.h"
@@ -30,6 +31,8 @@ class JobClient {
   // it is repeated when its outcome is not known, and when a server that has
   // answered before is gone.
   CliSession::Outcome Repeat(const CliSession::Request& request);
+  // The same for a request that `call` makes anew each time.
+  CliSession::Outcome RepeatCall(absl::FunctionRef<CliSession::Outcome()> call);
   // Whether the last Repeat sent its request again.
   bool repeated() const { return repeated_; }
 

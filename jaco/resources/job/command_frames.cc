@@ -29,6 +29,7 @@ std::optional<std::vector<LogFrame>> LogFrames::Take(absl::string_view piece) {
       return std::nullopt;
     }
     frame.end = static_cast<uint64_t>((*json)["Offset"].Number());
+    frame.broken_off = (*json)["FileEvent"].Text() == "log broken off";
     if (!frame.data.empty()) frames.push_back(std::move(frame));
   }
   return frames;

@@ -15,7 +15,8 @@ namespace jaco::cmd {
 
 struct LogFrame {
   std::string data;
-  uint64_t end = 0;  // the offset behind the data
+  uint64_t end = 0;         // the offset behind the data
+  bool broken_off = false;  // the data is the server's reason for that
 };
 
 class LogFrames {

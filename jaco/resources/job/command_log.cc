@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/net/sansio/query.h"
 #include "jaco/resources/job/command_frames.h"
@@ -30,12 +31,20 @@ CliSession::Outcome TaskLog::Read(
     JobClient& client, std::optional<uint64_t> window,
     absl::FunctionRef<bool(absl::string_view)> take) {
   LogFrames splitter;
-  bool readable = true;
+  std::optional<net::ApiError> error;
   const auto take_piece = [&](absl::string_view piece) {
     const auto frames = splitter.Take(piece);
-    readable = frames.has_value();
-    if (!readable) return false;
+    if (!frames) {
+      error = {std::string(ErrorCodeName(ErrorCode::kInternal)),
+               "the server's answer is no log"};
+      return false;
+    }
     for (const LogFrame& frame : *frames) {
+      if (frame.broken_off) {
+        error = {std::string(ErrorCodeName(ErrorCode::kPeerUnreachable)),
+                 std::string(absl::StripAsciiWhitespace(frame.data))};
+        return false;
+      }
       offset_ = frame.end;
       if (!take(frame.data)) return false;
     }
@@ -46,10 +55,7 @@ CliSession::Outcome TaskLog::Read(
        .target = absl::StrCat(target_, "&origin=", window ? "end" : "start",
                               "&offset=", window.value_or(offset_)),
        .take = take_piece});
-  if (!readable) {
-    outcome.error = {std::string(ErrorCodeName(ErrorCode::kInternal)),
-                     "the server's answer is no log"};
-  }
+  if (error) outcome.error = error;
   return outcome;
 }
 
@@ -73,9 +79,11 @@ CliSession::Outcome TaskLog::PrintTail(JobClient& client) {
 }
 
 CliSession::Outcome TaskLog::Print(JobClient& client) {
-  if (tail_) return PrintTail(client);
-  return Read(client, std::nullopt,
-              [&](absl::string_view data) { return Write(client, data); });
+  return client.RepeatCall([&] {
+    if (tail_) return PrintTail(client);
+    return Read(client, std::nullopt,
+                [&](absl::string_view data) { return Write(client, data); });
+  });
 }
 
 bool TaskLog::Write(JobClient& client, absl::string_view data) {

@@ -252,8 +252,10 @@ std::string WhyItWaits(const Json& allocation, const Json& all) {
                           other["NodeName"].Text(), ", has ended.");
     }
   }
-  const std::string said = allocation["ClientDescription"].Text();
-  return absl::StrCat("has not started yet", said.empty() ? "." : ": ", said);
+  // The servers also wait for the tasks of a lost one to end by themselves.
+  return absl::StartsWith(allocation["ClientDescription"].Text(), "Waiting")
+             ? "waits until the allocation before it has ended."
+             : "has not started yet.";
 }
 
 Json UnplacedOf(const Json& evaluations) {

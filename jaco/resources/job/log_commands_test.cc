@@ -59,10 +59,14 @@ TEST_F(JobLogsTest, FollowingLosesAndDoublesNoByte) {
   On("GET /v1/allocation/a1",
      {Full("running"), Full("running"), Full("complete")});
   On(Log("a1", 0), {Frame(10, "\x1b[") + Frame(12, "1m")});
-  On(Log("a1", 14), {"!peer_unreachable no path", Frame(14, "end")});
+  On(Log("a1", 14),
+     {"!timeout late",
+      absl::StrCat("{'Offset':14,'FileEvent':'log broken off','Data':'",
+                   absl::Base64Escape("\nno path\n"), "'}"),
+      Frame(14, "end")});
   EXPECT_EQ(Run({"alloc", "logs", "a1", "--follow"}), 0) << err_.str();
   EXPECT_EQ(out_.str(), "\x1b[1mend");
-  EXPECT_EQ(err_.str(), "no path, retrying\n");
+  EXPECT_EQ(err_.str(), "late, retrying\nno path, retrying\n");
   EXPECT_EQ(Run({"alloc", "logs", "a1", "other"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("no task \"other\", only: t"));
 }
