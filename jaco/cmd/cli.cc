@@ -63,8 +63,8 @@ int FailureCode(const CommandParser& program) {
   return plan && plan->parsed() ? 255 : 1;
 }
 
-// What is wrong with the command line, as far as a person can be told more than
-// the parser does: the first word that names no command or no option.
+// The mistake in a command line, as far as a person can be told more than the
+// parser does: the first word that names no command or no option.
 class Diagnosis {
  public:
   Diagnosis(const CommandParser& program, const Words& arguments)
@@ -106,9 +106,12 @@ class Diagnosis {
     AddOptionsOf(deepest_, &known);
     if (deepest_.path() != root_.path()) AddOptionsOf(root_, &known);
     std::string meant = Suggest(unknown_.substr(0, unknown_.find('=')), known);
-    if (meant.empty()) {
-      Words elsewhere;
-      AddCommandsNamed(unknown_, root_, &elsewhere);
+    Words elsewhere;
+    AddCommandsNamed(unknown_, root_, &elsewhere);
+    // `jaco join` lacks its group; it is no slip for `jaco job`.
+    const bool lacks_group =
+        deepest_.path() == root_.path() && !elsewhere.empty();
+    if (meant.empty() || lacks_group) {
       meant = absl::StrJoin(elsewhere, "` or `");
     }
     return meant.empty() ? "" : absl::StrCat("Did you mean `", meant, "`?\n");
