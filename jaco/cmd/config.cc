@@ -270,11 +270,13 @@ absl::Status Override(const Setting& setting, const ConfigFlags& flags,
 
 // Of the file `path`, what was read from it, and the files that it names.
 absl::Status CheckSecrets(const std::string& path, bool key_inside,
-                          Config* config) {
+                          bool token_inside, Config* config) {
   for (const auto& [what, file] :
        std::initializer_list<std::pair<absl::string_view, std::string>>{
            {"bootstrap_key", key_inside ? path : ""},
            {"bootstrap_key", config->bootstrap_key_file},
+           {"agent_token", token_inside ? path : ""},
+           {"agent_token", config->agent.token_file},
            {"seal key", config->seal_key_file}}) {
     if (file.empty()) continue;
     auto warning = CheckPrivate(what, file);
@@ -306,9 +308,10 @@ absl::StatusOr<Config> ParseConfig(absl::string_view text,
 }
 
 absl::Status CheckDev(const Config& config) {
-  for (const char* key : {"data_dir", "seal_key_file", "bootstrap_expect",
-                          "retry_join", "bootstrap_key", "bootstrap_key_file",
-                          "remote_bootstrap", "leave_on_terminate"}) {
+  for (const char* key :
+       {"data_dir", "seal_key_file", "bootstrap_expect", "retry_join",
+        "bootstrap_key", "bootstrap_key_file", "remote_bootstrap",
+        "leave_on_terminate", "agent_dir", "agent_servers"}) {
     if (!config.given.contains(key)) continue;
     return InvalidValue(absl::StrCat(
         key,
@@ -334,6 +337,7 @@ absl::StatusOr<Config> LoadConfig(const ConfigFlags& flags,
   auto config = ParseConfig(text->value_or(""), path);
   if (!config.ok()) return config.status();
   const bool key_inside = !config->bootstrap_key.empty();
+  const bool token_inside = !config->agent.token.empty();
   for (const Setting& setting : Settings()) {
     const absl::Status status = Override(setting, flags, environment, &*config);
     if (!status.ok()) return status;
@@ -345,7 +349,8 @@ absl::StatusOr<Config> LoadConfig(const ConfigFlags& flags,
   if (absl::Status fits = CheckTogether(&*config); !fits.ok()) {
     return InvalidValue(absl::StrCat(path, ": ", fits.message()));
   }
-  if (absl::Status kept = CheckSecrets(path, key_inside, &*config);
+  if (absl::Status kept =
+          CheckSecrets(path, key_inside, token_inside, &*config);
       !kept.ok()) {
     return kept;
   }

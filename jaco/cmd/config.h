@@ -14,6 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/logger.h"
 #include "jaco/base/time.h"
+#include "jaco/cmd/agent_config.h"
 #include "jaco/raft/raft.h"
 
 namespace jaco::cmd {
@@ -68,6 +69,10 @@ struct Config {
   // Former values of keys, as in server::RetentionOptions.
   Duration keys_history = Seconds(int64_t{24} * 3600);
   int64_t keys_history_revisions = 0;
+  AgentConfig agent;
+  // The next two are as in server::JobOptions.
+  Duration heartbeat_ttl = Seconds(10);
+  Duration heartbeat_grace = Seconds(10);
   std::vector<std::string> warnings;  // of LoadConfig, for the log
   std::set<std::string> given;        // keys with a value of their own
 };

@@ -133,11 +133,36 @@ absl::Status CheckEtcd(Config* config) {
   return cleartext.ok() ? CheckClientCertificates(config) : cleartext;
 }
 
+// ---- Hosts without a server.
+
+absl::Status CheckAgent(const AgentConfig& agent) {
+  const bool token = !agent.token.empty();
+  const bool token_file = !agent.token_file.empty();
+  if (agent.servers.empty()) {
+    if (!token_file && agent.ca_file.empty()) return absl::OkStatus();
+    return InvalidValue(
+        "agent_token_file and agent_ca_file are for a host without a server, "
+        "which needs agent_servers");
+  }
+  if (agent.ca_file.empty()) {
+    return InvalidValue(
+        "agent_servers needs an agent_ca_file, by which the servers are known");
+  }
+  if (token && token_file) {
+    return InvalidValue("agent_token and agent_token_file are both set");
+  }
+  if (token || token_file) return absl::OkStatus();
+  return InvalidValue(
+      "agent_servers needs an agent_token_file, with a token from `jaco token "
+      "issue --agent`");
+}
+
 }  // namespace
 
 absl::Status CheckTogether(Config* config) {
   absl::Status status = CheckAddresses(*config);
   if (status.ok()) status = CheckBootstrap(*config);
+  if (status.ok()) status = CheckAgent(config->agent);
   return status.ok() ? CheckEtcd(config) : status;
 }
 

@@ -23,6 +23,8 @@
 #include "jaco/base/host_port.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/version.h"
+#include "jaco/cmd/agent_launcher.h"
+#include "jaco/cmd/connection_limit.h"
 #include "jaco/cmd/daemon_metrics.h"
 #include "jaco/cmd/data_dir.h"
 #include "jaco/cmd/etcd_api.h"
@@ -49,6 +51,7 @@
 #include "jaco/net/tls_identity.h"
 #include "jaco/server/etcd/operator_service.h"
 #include "jaco/server/etcd/server_cluster.h"
+#include "jaco/server/jobs/jobs.h"
 #include "jaco/server/keys/raft_keys.h"
 #include "jaco/server/lifecycle/whereabouts.h"
 #include "jaco/server/redis/bootstrap_api.h"
@@ -298,11 +301,13 @@ class Daemon {
   // for those on the host.
   absl::Status OpenApi() {
     for (auto* http : {&local_http_, &remote_http_}) {
-      http->emplace(loop_.io_context(), &log_,
-                    [this](const net::HttpRequest& request,
-                           const server::Caller& caller, net::HttpReply reply) {
-                      router_->Handle(request, caller, std::move(reply));
-                    });
+      http->emplace(
+          loop_.io_context(), &log_,
+          [this](const net::HttpRequest& request, const server::Caller& caller,
+                 net::HttpReply reply) {
+            router_->Handle(request, caller, std::move(reply));
+          },
+          ApiLimits(!config_.etcd.listeners.empty()));
     }
     metrics_.emplace(DaemonMetrics::Parts{.clock = &clock_,
                                           .disk = &*measured_disk_,
@@ -442,6 +447,19 @@ class Daemon {
     WarnOfLoopback(address);
     SdNotify(NotifySocket(), "READY=1");
     if (mode_ == DaemonMode::kDev) InitialiseDev();
+    LaunchAgent();
+  }
+
+  // Under systemd a unit of its own starts the agent.
+  void LaunchAgent() {
+    const bool dev = mode_ == DaemonMode::kDev;
+    agent_.emplace(
+        config_, config_.agent.enabled && (dev || NotifySocket().empty()), dev,
+        AgentLauncher::Parts{&clock_, &loop_, &log_, [this] {
+                               return server_->lifecycle() ==
+                                          server::Lifecycle::kMember &&
+                                      server_->state().Has(fsm::Feature::kJobs);
+                             }});
   }
 
   void InitialiseDev() {
@@ -500,6 +518,7 @@ class Daemon {
 
   // A token is told once, by an answer.
   void FinishAnswers() {
+    if (auto* jobs = server_->Find<server::Jobs>()) jobs->EndWaits();
     loop_.After(kLastAnswers, [this] { loop_.Stop(); });
     const auto finished = [this] {
       if (--answering_ == 0) loop_.Stop();
@@ -578,6 +597,7 @@ class Daemon {
   std::optional<DaemonMetrics> metrics_;
   std::optional<server::Credentials> credentials_;  // those in force
   std::optional<EtcdApi> etcd_;
+  std::optional<AgentLauncher> agent_;
   boost::asio::signal_set signals_, hangup_;
 };
 

@@ -101,6 +101,11 @@ std::string FindForeign(const std::string& path) {
   struct stat info = {};
   for (std::filesystem::recursive_directory_iterator it(path, error), end;
        !error && it != end; it.increment(error)) {
+    // The agent has its own rules, and its tasks may be other users.
+    if (it.depth() == 0 && it->path().filename() == "agent") {
+      it.disable_recursion_pending();
+      continue;
+    }
     const std::string& name = it->path().native();
     if (lstat(name.c_str(), &info) == 0 && info.st_uid != geteuid() &&
         !S_ISLNK(info.st_mode) && access(name.c_str(), R_OK | W_OK) != 0) {

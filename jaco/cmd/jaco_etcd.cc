@@ -173,6 +173,8 @@ void AnnounceLater(const EtcdFlags& flags, const std::string& socket) {
 
 // Only returns when there is none.
 int BecomeServer(const std::string& settings) {
+  // Nobody who starts an etcd expects it to run commands.
+  setenv("JACO_AGENT", "false", 1);
   std::error_code error;
   const fs::path beside =
       fs::read_symlink("/proc/self/exe", error).replace_filename("jacod");

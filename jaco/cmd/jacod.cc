@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/error.h"
 #include "jaco/base/version.h"
+#include "jaco/cmd/agent_program.h"
 #include "jaco/cmd/cli_arguments.h"
 #include "jaco/cmd/cli_output.h"
 #include "jaco/cmd/command_parser.h"
@@ -22,6 +23,7 @@
 #include "jaco/cmd/server_options.h"
 #include "jaco/cmd/settings_text.h"
 #include "jaco/env/posix/posix_file_system.h"
+#include "jaco/env/posix/supervisor.h"
 #include "jaco/net/unix_socket.h"
 #include "jaco/server/security/crypto_library.h"
 
@@ -49,6 +51,8 @@ absl::Status CheckFiles(const Config& config) {
   if (!key.ok()) return key.status();
   const absl::Status etcd = CheckEtcdFiles(config.etcd);
   if (!etcd.ok()) return etcd;
+  const absl::Status agent = CheckAgentFiles(config);
+  if (!agent.ok()) return agent;
   return ServerOptionsOf(config, 0, files).status();
 }
 
@@ -65,7 +69,7 @@ void LeaveOutHidden(std::string* key_file) {
   key_file->clear();
 }
 
-int Check(Config config) {
+int Check(Config config, bool agent) {
   for (const std::string& warning : config.warnings) {
     std::cerr << "Warning: " << warning << "\n";
   }
@@ -73,7 +77,8 @@ int Check(Config config) {
   LeaveOutHidden(&config.bootstrap_key_file);
   LeaveOutHidden(&config.etcd.key_file);
   if (config.etcd.key_file.empty()) config.etcd.cert_file.clear();
-  const absl::Status status = CheckFiles(config);
+  const absl::Status status =
+      agent ? CheckAgentFiles(config) : CheckFiles(config);
   if (!status.ok()) return Fail(status);
   std::cout << "The settings of " << config.node_name << " are valid.\n";
   return 0;
@@ -91,6 +96,7 @@ void AllowAllFiles() {
 int Run(int argc, char** argv) {
   ConfigFlags flags;
   bool check = false;
+  bool agent = false;
   CommandParser program("The jaco cluster daemon.", "jacod");
   program.SetVersion(std::string(kVersion));
   program.Add("--config", &flags.config,
@@ -107,11 +113,14 @@ int Run(int argc, char** argv) {
   program.AddFlag(
       "--dev", &flags.dev,
       "One server on loopback, initialized, for trying out; leaves nothing");
+  program.AddFlag("--agent", &agent,
+                  "Be no server, but the agent that runs tasks on this host");
   program.AddFlag("--check", &check,
                   "Read the settings and the keys that they name, say what is "
                   "wrong, and end");
   program.SetFooter(
-      "Examples:\n  jacod --config jacod.yaml\n  jacod --check\n  jacod --dev");
+      "Examples:\n  jacod --config jacod.yaml\n  jacod --check\n  jacod "
+      "--dev\n  jacod --agent");
   if (const absl::Status valid = CheckValues({argv + 1, argv + argc});
       !valid.ok()) {
     std::cerr << FormatUsageError(valid.message());
@@ -126,20 +135,29 @@ int Run(int argc, char** argv) {
     std::cout << *answer;
     return 0;
   }
+  if (agent && flags.dev) {
+    std::cerr << FormatUsageError("--dev has its own agent: leave out --agent");
+    return 1;
+  }
   auto config = LoadConfig(flags, Environment);
   absl::Status status = config.status();
   if (status.ok() && flags.dev) status = CheckDev(*config);
   if (status.ok()) status = server::PrepareCryptoLibrary();
   if (!status.ok()) return Fail(status);
-  if (check) return Check(*std::move(config));
+  if (check) return Check(*std::move(config), agent);
   AllowAllFiles();
-  status = RunDaemon(*std::move(config),
-                     flags.dev ? DaemonMode::kDev : DaemonMode::kNormal,
-                     [&flags] { return LoadConfig(flags, Environment); });
+  status = agent
+               ? RunAgent(*std::move(config), Environment)
+               : RunDaemon(*std::move(config),
+                           flags.dev ? DaemonMode::kDev : DaemonMode::kNormal,
+                           [&flags] { return LoadConfig(flags, Environment); });
   return status.ok() ? 0 : Fail(status);
 }
 
 }  // namespace
 }  // namespace jaco::cmd
 
-int main(int argc, char** argv) { return jaco::cmd::Run(argc, argv); }
+int main(int argc, char** argv) {
+  jaco::env::SuperviseIfAsked(argc, argv);
+  return jaco::cmd::Run(argc, argv);
+}

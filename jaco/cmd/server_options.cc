@@ -138,6 +138,8 @@ absl::StatusOr<server::ServerOptions> ServerOptionsOf(const Config& config,
   options.raft = config.raft;
   options.raft.linger = std::min(kLinger, config.raft.heartbeat_interval / 4);
   options.raft.asks_at_start = true;
+  options.jobs.heartbeat_ttl = config.heartbeat_ttl;
+  options.jobs.heartbeat_grace = config.heartbeat_grace;
   FitKeys(config.data_dir, &options.keys);
   return options;
 }

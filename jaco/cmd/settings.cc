@@ -9,6 +9,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/cmd/host_address.h"
 #include "jaco/cmd/setting_values.h"
+#include "jaco/cmd/settings_jobs.h"
 #include "jaco/server/formation/bootstrap_record.h"
 
 namespace jaco::cmd {
@@ -443,18 +444,26 @@ constexpr Setting kSettings[] = {
 
 }  // namespace
 
-absl::Span<const Setting> Settings() { return kSettings; }
+absl::Span<const Setting> Settings() {
+  static const auto* const kAll = [] {
+    auto* const all =
+        new std::vector<Setting>(std::begin(kSettings), std::end(kSettings));
+    all->insert(all->end(), JobSettings().begin(), JobSettings().end());
+    return all;
+  }();
+  return *kAll;
+}
 
 const Setting* FindSetting(absl::string_view key) {
   const auto found = std::find_if(
-      std::begin(kSettings), std::end(kSettings),
+      Settings().begin(), Settings().end(),
       [key](const Setting& setting) { return setting.key == key; });
-  return found == std::end(kSettings) ? nullptr : found;
+  return found == Settings().end() ? nullptr : found;
 }
 
 std::vector<std::string> SettingKeys() {
   std::vector<std::string> keys;
-  for (const Setting& setting : kSettings) {
+  for (const Setting& setting : Settings()) {
     keys.emplace_back(setting.key);
   }
   return keys;

@@ -51,6 +51,9 @@ TEST(SettingsTest, TheDefaultsAreThoseOfTheProgram) {
   EXPECT_EQ(told.log_level, real.log_level);
   EXPECT_EQ(told.leave_on_terminate, real.leave_on_terminate);
   EXPECT_EQ(told.remote_bootstrap, real.remote_bootstrap);
+  EXPECT_TRUE(told.agent == real.agent);
+  EXPECT_EQ(told.heartbeat_ttl, real.heartbeat_ttl);
+  EXPECT_EQ(told.heartbeat_grace, real.heartbeat_grace);
   EXPECT_EQ(told.keys_history, real.keys_history);
   EXPECT_EQ(told.keys_history_revisions, real.keys_history_revisions);
   EXPECT_EQ(DescribeRaft(told.raft), DescribeRaft(real.raft));

@@ -1,0 +1,261 @@
+#include "jaco/cmd/settings_jobs.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
+#include "jaco/base/host_port.h"
+#include "jaco/base/log_level.h"
+#include "jaco/base/unicode.h"
+#include "jaco/cmd/setting_values.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr size_t kAgentServersMax = 64;
+constexpr size_t kNodeMetaBytesMax = 8 << 10;
+constexpr int64_t kCapacityMax = 1'000'000'000;
+constexpr absl::Duration kHeartbeatTimeMin = absl::Milliseconds(100);
+constexpr absl::Duration kHeartbeatTimeMax = absl::Hours(1);
+
+template <bool AgentConfig::*kField>
+absl::Status SetAgentBool(const std::string& value, Config* config) {
+  return ParseBool(value, &(config->agent.*kField));
+}
+
+template <std::string AgentConfig::*kField>
+absl::Status SetAgentPath(const std::string& value, Config* config) {
+  return ParsePath(value, &(config->agent.*kField));
+}
+
+template <std::string AgentConfig::*kField>
+absl::Status SetAgentName(const std::string& value, Config* config) {
+  if (ParseNodeName(value, &(config->agent.*kField)).ok()) {
+    return absl::OkStatus();
+  }
+  return InvalidValue(absl::StrCat(QuotedValue(value),
+                                   " is not a name: 1 to 128 letters, digits, "
+                                   "dashes, dots and underscores"));
+}
+
+template <int64_t AgentConfig::*kField>
+absl::Status SetCapacity(const std::string& value, Config* config) {
+  return ParseNumber(value, 1, kCapacityMax, &(config->agent.*kField));
+}
+
+template <Duration Config::*kField>
+absl::Status SetHeartbeatTime(const std::string& value, Config* config) {
+  absl::Duration time;
+  if (!absl::ParseDuration(value, &time) || time < kHeartbeatTimeMin ||
+      time > kHeartbeatTimeMax) {
+    return InvalidValue(absl::StrCat(
+        QuotedValue(value), " is no time from 100ms to 1h, such as 10s"));
+  }
+  config->*kField = Nanoseconds(absl::ToInt64Nanoseconds(time));
+  return absl::OkStatus();
+}
+
+bool IsPlainText(absl::string_view text) {
+  while (!text.empty()) {
+    const auto c = TakeUtf8(&text);
+    if (!c || *c < ' ' || (*c >= 0x7f && *c <= 0xa0)) return false;
+  }
+  return true;
+}
+
+absl::Status AddNodeMeta(const std::string& value, Config* config) {
+  const size_t sign = value.find('=');
+  std::string key;
+  if (sign == std::string::npos ||
+      !ParseNodeName(value.substr(0, sign), &key).ok()) {
+    return InvalidValue(
+        absl::StrCat(QuotedValue(value), " is not KEY=VALUE, such as rack=r1"));
+  }
+  if (!IsPlainText(value)) {
+    return InvalidValue(absl::StrCat(QuotedValue(value), " is no plain text"));
+  }
+  if (!config->agent.meta.emplace(key, value.substr(sign + 1)).second) {
+    return InvalidValue(absl::StrCat(QuotedValue(key), " is repeated"));
+  }
+  size_t bytes = 0;
+  for (const auto& [name, text] : config->agent.meta) {
+    // A pair takes some bytes more in a message.
+    bytes += name.size() + text.size() + 8;
+  }
+  if (bytes <= kNodeMetaBytesMax) return absl::OkStatus();
+  return InvalidValue(absl::StrCat("at most ", kNodeMetaBytesMax, " bytes"));
+}
+
+absl::Status AddAgentServer(const std::string& value, Config* config) {
+  auto address = ApiAddress(value);
+  if (!address.ok()) return InvalidValue(address.status().message());
+  if (config->agent.servers.size() >= kAgentServersMax) {
+    return InvalidValue(
+        absl::StrCat("at most ", kAgentServersMax, " addresses"));
+  }
+  config->agent.servers.push_back(*std::move(address));
+  return absl::OkStatus();
+}
+
+constexpr Setting kJobSettings[] = {
+    {.key = "agent",
+     .parse = SetAgentBool<&AgentConfig::enabled>,
+     .variable = "JACO_AGENT",
+     .fallback = "`true`",
+     .help = "Whether this host has an [agent](agents.md), which runs the "
+             "tasks of jobs"},
+    {.key = "agent_dir",
+     .parse = SetAgentPath<&AgentConfig::directory>,
+     .path = true,
+     .fallback = "`agent` in `data_dir`; with jaco-agent.service its own",
+     .example = "/srv/jaco-agent",
+     .help = "Directory of the agent, with the files and logs of its tasks"},
+    {.key = "datacenter",
+     .parse = SetAgentName<&AgentConfig::datacenter>,
+     .fallback = "`dc1`",
+     .help = "Datacenter of this host, as jobs name it"},
+    {.key = "node_class",
+     .parse = SetAgentName<&AgentConfig::node_class>,
+     .example = "storage",
+     .help = "Class of this host, `${node.class}` in constraints"},
+    {.key = "node_meta",
+     .parse = AddNodeMeta,
+     .list = true,
+     .example = "[rack=r1, disk=ssd]",
+     .help = "More facts about this host, as a list of `KEY=VALUE`. Each is "
+             "`${meta.KEY}` in constraints"},
+    {.key = "agent_raw_exec",
+     .parse = SetAgentBool<&AgentConfig::raw_exec>,
+     .fallback = "`true`",
+     .help = "Whether the agent offers the driver `raw_exec`, which runs "
+             "commands of the host"},
+    {.key = "agent_task_user",
+     .parse =
+         [](const std::string& value, Config* config) {
+           return ParseText(value, &config->agent.task_user);
+         },
+     .fallback = "`nobody`",
+     .help = "User of the tasks that name none, if the agent runs as root"},
+    {.key = "agent_cpu_mhz",
+     .parse = SetCapacity<&AgentConfig::cpu_mhz>,
+     .fallback = "that of all cores",
+     .example = "8000",
+     .help = "Processor time that tasks may be given on this host, in MHz"},
+    {.key = "agent_memory_mb",
+     .parse = SetCapacity<&AgentConfig::memory_mb>,
+     .fallback = "all of the host",
+     .example = "4096",
+     .help = "Memory that tasks may be given on this host, in MiB"},
+    {.key = "agent_disk_mb",
+     .parse = SetCapacity<&AgentConfig::disk_mb>,
+     .fallback = "the size of the disk",
+     .example = "20000",
+     .help = "Room in `agent_dir` that tasks may be given, in MiB"},
+    {.key = "agent_servers",
+     .parse = AddAgentServer,
+     .list = true,
+     .fallback = "the server on this host",
+     .example = "[10.0.0.5, 10.0.0.6]",
+     .help = "Addresses of servers' APIs for a [host without a "
+             "server](agents.md#hosts-without-a-server), as a list of "
+             "`HOST[:PORT]`. 64 at most"},
+    {.key = "agent_token",
+     .parse =
+         [](const std::string& value, Config* config) {
+           return ParseText(value, &config->agent.token);
+         },
+     .variable = "JACO_AGENT_TOKEN",
+     .help = "Token by which such a host joins, from `jaco token issue "
+             "--agent`. It is better kept in a file of its own"},
+    {.key = "agent_token_file",
+     .parse = SetAgentPath<&AgentConfig::token_file>,
+     .path = true,
+     .example = "/etc/jaco/agent_token",
+     .help = "File that holds the `agent_token`"},
+    {.key = "agent_ca_file",
+     .parse = SetAgentPath<&AgentConfig::ca_file>,
+     .path = true,
+     .example = "/etc/jaco/ca.crt",
+     .help = "File with the cluster's authority, by which such a host knows "
+             "the servers"},
+    {.key = "heartbeat_ttl",
+     .parse = SetHeartbeatTime<&Config::heartbeat_ttl>,
+     .fallback = "`10s`",
+     .help = "Time in which the leader expects to hear of each agent, `100ms` "
+             "to `1h`. It should be the same on all servers"},
+    {.key = "heartbeat_grace",
+     .parse = SetHeartbeatTime<&Config::heartbeat_grace>,
+     .fallback = "`10s`",
+     .help = "Time beyond `heartbeat_ttl` until a silent host is down, and its "
+             "tasks are placed elsewhere"},
+};
+
+// The result is a YAML string that has no quote inside.
+std::string YamlText(absl::string_view text) {
+  std::string quoted = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\' || absl::ascii_iscntrl(c)) {
+      absl::StrAppend(&quoted, "\\x", absl::Hex(c, absl::kZeroPad2));
+    } else {
+      quoted += c;
+    }
+  }
+  return quoted + "\"";
+}
+
+std::string YamlList(std::vector<std::string> items) {
+  for (std::string& item : items) item = YamlText(item);
+  return absl::StrCat("[", absl::StrJoin(items, ", "), "]");
+}
+
+}  // namespace
+
+absl::Span<const Setting> JobSettings() { return kJobSettings; }
+
+std::string AgentDirectoryOf(const Config& config) {
+  if (!config.agent.directory.empty()) return config.agent.directory;
+  return absl::StrCat(config.data_dir, "/agent");
+}
+
+std::string AgentSettingsText(const Config& config) {
+  const AgentConfig& agent = config.agent;
+  const auto number = [](int64_t n) { return n == 0 ? "" : absl::StrCat(n); };
+  const std::pair<absl::string_view, std::string> values[] = {
+      {"node_name", config.node_name},
+      {"data_dir", config.data_dir},
+      {"unix_socket", config.unix_socket},
+      {"listen_addr", config.listen_addr},
+      {"cluster_addr", config.cluster_addr},
+      {"advertise", config.advertise},
+      {"advertise_api", config.advertise_api},
+      {"advertise_peers", config.advertise_peers},
+      {"log_level", std::string(LogLevelName(config.log_level))},
+      {"agent_dir", agent.directory},
+      {"datacenter", agent.datacenter},
+      {"node_class", agent.node_class},
+      {"agent_raw_exec", agent.raw_exec ? "true" : "false"},
+      {"agent_task_user", agent.task_user},
+      {"agent_cpu_mhz", number(agent.cpu_mhz)},
+      {"agent_memory_mb", number(agent.memory_mb)},
+      {"agent_disk_mb", number(agent.disk_mb)},
+      {"agent_token", agent.token},
+      {"agent_token_file", agent.token_file},
+      {"agent_ca_file", agent.ca_file}};
+  std::string text;
+  for (const auto& [key, value] : values) {
+    if (!value.empty())
+      absl::StrAppend(&text, key, ": ", YamlText(value), "\n");
+  }
+  std::vector<std::string> meta;
+  for (const auto& [key, value] : agent.meta) {
+    meta.push_back(absl::StrCat(key, "=", value));
+  }
+  return absl::StrCat(text, "node_meta: ", YamlList(std::move(meta)),
+                      "\nagent_servers: ", YamlList(agent.servers), "\n");
+}
+
+}  // namespace jaco::cmd
