@@ -1,8 +1,12 @@
 #include "jaco/env/posix/posix_processes.h"
 
 #include <fcntl.h>
+#include <linux/capability.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <fstream>
@@ -10,7 +14,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -40,6 +46,14 @@ bool Lives(int pid) {
 constexpr absl::string_view kRunaway =
     "(setsid env -i sh -c 'echo $$ >pid; exec sleep 99' &);"
     "until [ -s pid ]; do sleep 0.01; done; cat pid;";
+
+struct KeptLines final : Logger {
+  bool Enabled(LogLevel) const override { return true; }
+  void Write(LogLevel, absl::string_view, absl::string_view line) override {
+    lines.emplace_back(line);
+  }
+  std::vector<std::string> lines;
+};
 
 class PosixProcessesTest : public testing::Test {
  protected:
@@ -119,7 +133,7 @@ class PosixProcessesTest : public testing::Test {
 
   std::string root_ = testing::TempDir() + "/tasks-XXXXXX";
   PosixClock clock_;
-  NullLogger logger_;
+  KeptLines logger_;
   PosixFileSystem files_;
   PosixEventLoop loop_;
   PosixDisk disk_{&loop_, &files_};
@@ -266,6 +280,31 @@ TEST_F(PosixProcessesTest, RootRunsTasksAsAnotherUserBelowAClosedDirectory) {
       "touch ../alloc/logs/x || echo closed; touch local/x ../alloc/x && "
       "echo open")));
   EXPECT_EQ(Output(), "nobody\n65534\nnobody\nNoNewPrivs:\t1\nclosed\nopen\n");
+}
+
+// The thread keeps the loss of the capability from the other tests.
+TEST_F(PosixProcessesTest, WithoutANameSpaceTheTaskStartsInItsDirectory) {
+  if (!HasOtherUsers()) GTEST_SKIP() << "needs root";
+  std::thread([this] {
+    ASSERT_EQ(prctl(PR_CAPBSET_DROP, CAP_SYS_ADMIN), 0);
+    Run(Shell("printf '#!/bin/sh\\nexit 9' >local/x; chmod +x local/x"));
+    EXPECT_EQ(Run({.command = "x"}).exit_code, 9);
+  }).join();
+  EXPECT_THAT(logger_.lines, testing::ElementsAre(HasSubstr("relative paths")));
+}
+
+TEST_F(PosixProcessesTest, AFullDiskCostsOutputButNeitherTaskNorExitCode) {
+  if (unshare(CLONE_NEWNS) != 0 ||
+      mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
+      mount("small", root_.c_str(), "tmpfs", 0, "size=64k") != 0) {
+    GTEST_SKIP() << "no disk can be mounted here";
+  }
+  Reopen();
+  EXPECT_EQ(Run(Shell("cat /dev/zero >big; seq 300000 && exit 5")).exit_code,
+            5);
+  processes_->Attach(id_, Observe());
+  EXPECT_EQ(AwaitEnd().exit_code, 5);
+  umount2(root_.c_str(), MNT_DETACH);
 }
 
 }  // namespace

@@ -45,7 +45,9 @@ constexpr Duration kDirectoryLook = Seconds(1);
 // A task whose directory is gone has so long to end.
 constexpr Duration kHomelessTimeout = Milliseconds(500);
 constexpr Duration kStopTimeoutMax = Seconds(86'400);
-constexpr Duration kKillAgain = Milliseconds(20);
+// The pause between two rounds of SIGKILL doubles from the first to the second.
+constexpr Duration kKillAgainMin = Milliseconds(10);
+constexpr Duration kKillAgainMax = Seconds(2);
 // The pump tells the main thread by this signal that a directory is gone.
 constexpr int kHomelessSignal = SIGUSR1;
 // A pipe holds no more than so many reads when its writers are dead.
@@ -369,10 +371,11 @@ class Supervisor {
 
   // Orphans become children of this process, one generation after the other.
   void EndDescendants() {
-    while (Reap()) {
+    for (Duration pause = kKillAgainMin; Reap();
+         pause = std::min(pause * 2, kKillAgainMax)) {
       KillBranded(brand_);
       KillChildren();
-      Wait(clock_.Now() + kKillAgain);
+      Wait(clock_.Now() + pause);
       TakeSignals();
       HearAgents();
     }
