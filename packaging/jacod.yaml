@@ -125,3 +125,53 @@
 # Largest error of the rate of any server's clock, in millionths, 0 to 500000.
 # It is for leases.
 #clock_drift_ppm_max: 100000
+
+# Whether this host has an agent, which runs the tasks of jobs.
+#agent: true
+
+# Directory of the agent, with the files and logs of its tasks.
+#agent_dir: /srv/jaco-agent   # example
+
+# Datacenter of this host, as jobs name it.
+#datacenter: dc1
+
+# Class of this host, `${node.class}` in constraints.
+#node_class: storage   # example
+
+# More facts about this host, as a list of `KEY=VALUE`. Each is `${meta.KEY}` in
+# constraints.
+#node_meta: [rack=r1, disk=ssd]   # example
+
+# Whether the agent offers the driver `raw_exec`, which runs commands of the
+# host.
+#agent_raw_exec: true
+
+# User of the tasks that name none, if the agent runs as root.
+#agent_task_user: nobody
+
+# Processor time that tasks may be given on this host, in MHz.
+#agent_cpu_mhz: 8000   # example
+
+# Memory that tasks may be given on this host, in MiB.
+#agent_memory_mb: 4096   # example
+
+# Room in `agent_dir` that tasks may be given, in MiB.
+#agent_disk_mb: 20000   # example
+
+# Addresses of servers' APIs for a host without a server, as a list of
+# `HOST[:PORT]`. 64 at most.
+#agent_servers: [10.0.0.5, 10.0.0.6]   # example
+
+# File that holds the `agent_token`.
+#agent_token_file: /etc/jaco/agent_token   # example
+
+# File with the cluster's authority, by which such a host knows the servers.
+#agent_ca_file: /etc/jaco/ca.crt   # example
+
+# Time in which the leader expects to hear of each agent, `100ms` to `1h`. It
+# should be the same on all servers.
+#heartbeat_ttl: 10s
+
+# Time beyond `heartbeat_ttl` until a silent host is down, and its tasks are
+# placed elsewhere.
+#heartbeat_grace: 10s

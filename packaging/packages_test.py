@@ -56,6 +56,7 @@ class PackagesTest(unittest.TestCase):
   def test_files_are_where_debian_wants_them(self) -> None:
     for path in [
         'etc/jaco/jacod.yaml',
+        'lib/systemd/system/jaco-agent.service',
         'lib/systemd/system/jacod.service',
         'usr/bin/jaco',
         'usr/bin/jaco-etcd',
@@ -97,6 +98,12 @@ class PackagesTest(unittest.TestCase):
     self.assertIn('ExecStart=/usr/bin/jacod\n', unit)
     self.assertNotIn('/usr/local', unit)
 
+  def test_agent_is_installed_and_enabled(self) -> None:
+    unit = (self.root / 'lib/systemd/system/jaco-agent.service').read_text()
+    self.assertIn('ExecStart=/usr/bin/jacod --agent\n', unit)
+    self.assertIn("deb-systemd-helper enable 'jaco-agent.service'",
+                  _output('dpkg-deb', '-I', self.packages['jaco'], 'postinst'))
+
   def test_manual_pages_are_well_formed_and_complete(self) -> None:
     pages = self.root / 'usr/share/man'
     for page in sorted(pages.rglob('*.gz')):
@@ -121,10 +128,10 @@ class PackagesTest(unittest.TestCase):
     self.addCleanup(scratch.cleanup)
     directory = pathlib.Path(scratch.name)
     api, peer = _free_ports(2)
-    # The settings of the package, but for the places.
+    # The settings of the package, but for the places and the agent.
     settings = (self.root / 'etc/jaco/jacod.yaml').read_text()
     (directory / 'jacod.yaml').write_text(
-        '%s\ndata_dir: %s/data\nunix_socket: %s/jaco.sock\n'
+        '%s\nagent: false\ndata_dir: %s/data\nunix_socket: %s/jaco.sock\n'
         'listen_addr: 127.0.0.1:%d\ncluster_addr: 127.0.0.1:%d\n' %
         (settings, directory, directory, api, peer))
     environment = {**os.environ, 'JACO_SOCKET': '%s/jaco.sock' % directory}

@@ -18,5 +18,7 @@ unshare --user --map-root-user --mount sh -euc '
   sh "$0/postrm" purge
   test -z "$(ls -A "$0/jaco")"' "$directory"
 touch "$directory/jaco/identity"
+mkdir -p "$directory/jaco-agent/alloc"
 sh "$directory/postrm" purge
 test ! -e "$directory/jaco"
+test ! -e "$directory/jaco-agent"

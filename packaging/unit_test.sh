@@ -1,8 +1,12 @@
 #!/usr/bin/env bash
-# systemd takes the unit as it stands, and finds it well closed off.
+# systemd takes the units as they stand, and finds the server's well closed off.
 set -euo pipefail
 unit="$1"
 manual="$2"
+agent_unit="$3"
+# Tasks outlive a stop of the agent, and the agent one of the server.
+grep -qx 'KillMode=process' "$agent_unit"
+if grep -E '^(Requires|Requisite|BindsTo|PartOf)=' "$agent_unit"; then exit 1; fi
 # It names sections that there are.
 sed -n 's/.*see "\([^"]*\)" in docs\/manual\/security.md.*/\1/p' "$unit" |
   while read -r section; do
@@ -18,12 +22,15 @@ fi
 directory="$(mktemp -d)"
 trap 'rm -rf "$directory"' EXIT
 # The programs are not installed here.
-sed -E 's#^(Exec[A-Za-z]*)=/usr/(local/)?bin/jaco.*#\1=/bin/true#' "$unit" >"$directory/jacod.service"
-said="$(systemd-analyze verify "$directory/jacod.service" 2>&1)" || {
+for file in "$unit" "$agent_unit"; do
+  sed -E 's#^(Exec[A-Za-z]*)=/usr/(local/)?bin/jaco.*#\1=/bin/true#' "$file" \
+    >"$directory/$(basename "$file")"
+done
+said="$(systemd-analyze verify "$directory"/*.service 2>&1)" || {
   echo "$said"
   exit 1
 }
-if grep 'jacod.service' <<<"$said"; then
+if grep -E '(jacod|jaco-agent).service' <<<"$said"; then
   echo "systemd-analyze has something to say"
   exit 1
 fi

@@ -56,6 +56,8 @@ AgentLauncher::AgentLauncher(Config config, bool starts, bool dev, Parts parts)
       directory_(AgentDirectoryOf(config_)),
       begun_(parts_.clock->Now()),
       pause_(kStartPauseMin) {
+  // The end of a child is not told to a process that ignores this signal.
+  signal(SIGCHLD, SIG_DFL);
   if (dev_ && !config_.given.contains("listen_addr")) {
     config_.listen_addr = "127.0.0.1:0";
   }

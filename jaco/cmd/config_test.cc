@@ -57,8 +57,8 @@ TEST(ParseConfigTest, TheExample) {
   }
   EXPECT_EQ(ErrorOf(as_it_stands), "");
   EXPECT_EQ(ErrorOf(all), "");
-  // All but bootstrap_key, which is better in a file of its own.
-  EXPECT_EQ(keys, SettingKeys().size() - 1);
+  // All but bootstrap_key and agent_token, which are better in files.
+  EXPECT_EQ(keys, SettingKeys().size() - 2);
 }
 
 TEST(ParseConfigTest, NodeNamesAreWhatTheClusterTakes) {

@@ -1,6 +1,8 @@
 """A jacod on a host of its own, for the tests of the programs from outside."""
 
+import contextlib
 import errno
+import fcntl
 import http.client
 import json
 import os
@@ -8,6 +10,7 @@ import random
 import shutil
 import signal
 import socket
+import struct
 import subprocess
 import tempfile
 import threading
@@ -17,6 +20,11 @@ import time
 # The server may answer, and close, before it has been sent all. The answer can
 # be read still.
 CLOSED_EARLY = (BrokenPipeError, ConnectionResetError)
+
+# The agent_task_user for tests. Root of a user name space, as in a sandbox, may
+# have no other user to become.
+with open('/proc/self/uid_map', encoding='ascii') as _ids:
+  TASK_USER = 'nobody' if '4294967295' in _ids.read() else 'root'
 
 
 class UnixConnection(http.client.HTTPConnection):
@@ -76,6 +84,18 @@ def wait(what, done, seconds=60):
   return time.monotonic() - begun
 
 
+def agent_in(directory):
+  """The pid of the agent that has this directory, or None."""
+  form = 'hhqqi4x'  # struct flock
+  try:
+    with open(os.path.join(directory, 'LOCK'), 'rb') as f:
+      asked = struct.pack(form, fcntl.F_WRLCK, os.SEEK_SET, 0, 1, 0)
+      lock = struct.unpack(form, fcntl.fcntl(f, fcntl.F_GETLK, asked))
+  except OSError:
+    return None
+  return None if lock[0] == fcntl.F_UNLCK else lock[-1]
+
+
 class Filler:
   """A file that takes all room of a disk."""
 
@@ -118,6 +138,8 @@ class Host:
     self.log = open(os.path.join(self.root, 'log'), 'w+b')
     self.process = None
     self.prefix = []  # a command to run jacod by
+    # Without an agent nothing but the test writes to the cluster.
+    self.has_agent = False
     self.settings = {
         'node_name': 'node-1',
         'data_dir': self.data,
@@ -155,7 +177,20 @@ class Host:
 
   def launch(self, *flags):
     command = self.prefix + [self._jacod, '--config', self.config]
-    self.process = subprocess.Popen(command + list(flags), stderr=self.log)
+    # Older programs would refuse the key in a file, and ignore the variable.
+    variables = dict(os.environ, JACO_AGENT=str(self.has_agent).lower())
+    self.process = subprocess.Popen(command + list(flags), stderr=self.log,
+                                    env=variables)
+
+  @property
+  def agent_dir(self):
+    return os.path.join(self.data, 'agent')
+
+  def kill_agent(self):
+    if pid := agent_in(self.agent_dir):
+      with contextlib.suppress(ProcessLookupError):
+        os.kill(pid, signal.SIGKILL)
+      wait('the end of the agent', lambda: agent_in(self.agent_dir) != pid)
 
   def start(self, *flags):
     self.launch(*flags)
@@ -192,6 +227,7 @@ class Host:
     if self.process and self.process.poll() is None:
       self.process.kill()
       self.process.wait()
+    self.kill_agent()
     self.log.close()
     shutil.rmtree(self.root)
 

@@ -9,7 +9,7 @@ import sys
 import tempfile
 import unittest
 
-from e2e_host import Host, wait
+from e2e_host import TASK_USER, Host, wait
 from manual_commands import ManualPage
 
 JACOD, JACO = (os.path.abspath(p) for p in sys.argv[1:3])
@@ -42,8 +42,10 @@ class PageTest(unittest.TestCase):
 
     def host(self, number: int, **settings: str) -> Host:
         """A server that runs and belongs to no cluster."""
-        host = Host(JACOD, JACO, node_name=f'node-{number}', **settings)
+        host = Host(JACOD, JACO, node_name=f'node-{number}',
+                    agent_task_user=TASK_USER, **settings)
         self.addCleanup(host.close)
+        host.has_agent = True
         host.start()
         return host
 

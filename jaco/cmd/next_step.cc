@@ -235,7 +235,7 @@ constexpr Row kRows[] = {
      "A body beyond 1 MiB, a header beyond 16 KiB, an archive beyond 256 MiB",
      "Send less"},
     {ErrorCode::kRateLimited, "", "",
-     "256 connections are busy (503); 16,384 writes are undecided, 4,096 of "
+     "All connections are busy (503); 16,384 writes are undecided, 4,096 of "
      "them forwarded by one server; another archive is under way on this "
      "server, or too many bad tokens came from the address (with "
      "`Retry-After`); it asked for too many join tokens with the bootstrap "

@@ -86,7 +86,8 @@ class Member:
     etcd has no flag."""
     settings = self.directory / 'jacod.yaml'
     with open(settings, 'a', encoding='utf-8') as file:
-      file.write(line + '\n')
+      # jaco-etcd, which is left out now, starts no agent either.
+      file.write('agent: false\n' + line + '\n')
     self._command = [str(pathlib.Path(self._command[0]).with_name('jacod')),
                      '--config', str(settings)]
 
