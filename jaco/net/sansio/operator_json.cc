@@ -355,11 +355,14 @@ std::string EncodeAgentSelf(const server::AgentInfo& info) {
   const bool leads = info.leader != 0 && info.leader == info.self.id;
   return json::serialize(json::object{
       {"config",
-       json::object{{"Datacenter", Text(kDatacenter)},
-                    {"NodeName", Text(info.self.name)},
-                    {"Region", Text(kRegion)},
-                    {"Server", json::object{{"Enabled", true}}},
-                    {"Version", json::object{{"Version", Text(kVersion)}}}}},
+       json::object{
+           {"Datacenter", Text(kDatacenter)},
+           {"NodeName", Text(info.self.name)},
+           {"Region", Text(kRegion)},
+           {"Server", json::object{{"Enabled", true}}},
+           // Without this, Nomad's command line points to pages.
+           {"UI", json::object{{"Enabled", false}, {"ShowCLIHints", false}}},
+           {"Version", json::object{{"Version", Text(kVersion)}}}}},
       {"member", MemberValue(info.self)},
       {"stats",
        json::object{

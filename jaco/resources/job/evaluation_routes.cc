@@ -2,7 +2,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "jaco/resources/job/allocation_json.h"
 #include "jaco/resources/job/route_calls.h"
 #include "jaco/resources/job/route_lists.h"
@@ -51,14 +50,6 @@ void ListEvaluationsOfJob(RouteCall call) {
              EvaluationRow);
 }
 
-void CountEvaluations(RouteCall call) {
-  AnswerRead(std::move(call), {Topic::kEvaluation}, [](server::Jobs& jobs) {
-    return HttpResponse{.body = absl::StrCat(R"({"Count":)",
-                                             jobs.tables().evaluations().size(),
-                                             "}")};
-  });
-}
-
 void ShowEvaluation(RouteCall call) {
   absl::Status status;
   const bool related = FlagOf(call, "related", &status);
@@ -101,7 +92,6 @@ void ListAllocationsOfEvaluation(RouteCall call) {
 
 constexpr Route kEvaluationRoutes[] = {
     ReadRoute("/v1/evaluations", ListEvaluations),
-    ReadRoute("/v1/evaluations/count", CountEvaluations),
     ReadRoute("/v1/evaluation/{id}", ShowEvaluation),
     ReadRoute("/v1/evaluation/{id}/allocations", ListAllocationsOfEvaluation),
     ReadRoute("/v1/job/{id...}/evaluations", ListEvaluationsOfJob),

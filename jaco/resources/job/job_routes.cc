@@ -225,6 +225,7 @@ void ListNoneOfJob(RouteCall call) {
 
 constexpr Route kJobRoutes[] = {
     ReadRoute("/v1/jobs", ListJobs),
+    ReadRoute("/v1/node/pool/default/jobs", ListJobs),
     PutRoute("/v1/jobs", RegisterJob),
     QuestionRoute("/v1/jobs/parse", ParseJob),
     QuestionRoute("/v1/validate/job", ValidateJob),

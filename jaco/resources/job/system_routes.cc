@@ -138,6 +138,7 @@ constexpr char kExec[] = "running a command in an allocation";
 constexpr char kFiles[] = "reading other files of an allocation than its logs";
 constexpr char kUsage[] = "measuring the usage of a node";
 constexpr char kMeta[] = "changing or reading the meta of a running agent";
+constexpr char kServers[] = "changing or reading the servers of an agent";
 constexpr char kEvaluations[] = "deleting evaluations";
 constexpr char kScheduler[] = "configuring the scheduler";
 constexpr char kNamespaces[] = "changing namespaces";
@@ -160,6 +161,7 @@ constexpr Route kSystemRoutes[] = {
     ReadRoute("/v1/namespace/{name}", ShowNamespace),
     ReadRoute("/v1/node/pools", ListNamed<Pools>),
     ReadRoute("/v1/node/pool/{name}", ShowPool),
+    ReadRoute("/v1/services", ListNothing),
     ReadRoute("/v1/deployments", ListNothing),
     ReadRoute("/v1/deployment/{id}", NoDeployment),
     ReadRoute("/v1/deployment/allocations/{id}", ListNothing),
@@ -172,6 +174,7 @@ constexpr Route kSystemRoutes[] = {
     Later<kPeriodic>("PUT", "/v1/job/{id...}/periodic/force"),
     Later<kDeployments>("PUT", "/v1/deployment/{verb...}"),
     Later<kExec>("GET", "/v1/client/allocation/{id}/exec"),
+    Later<kExec>("GET", "/v1/job/{id...}/action"),
     Later<kFiles>("GET", "/v1/client/fs/cat/{id}"),
     Later<kFiles>("GET", "/v1/client/fs/ls/{id}"),
     Later<kFiles>("GET", "/v1/client/fs/readat/{id}"),
@@ -180,6 +183,8 @@ constexpr Route kSystemRoutes[] = {
     Later<kUsage>("GET", "/v1/client/stats"),
     Later<kMeta>("GET", "/v1/client/metadata"),
     Later<kMeta>("PUT", "/v1/client/metadata"),
+    Later<kServers>("GET", "/v1/agent/servers"),
+    Later<kServers>("PUT", "/v1/agent/servers"),
     Later<kEvaluations>("DELETE", "/v1/evaluations"),
     Later<kScheduler>("GET", "/v1/operator/scheduler/configuration"),
     Later<kScheduler>("PUT", "/v1/operator/scheduler/configuration"),
