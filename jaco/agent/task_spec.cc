@@ -87,6 +87,7 @@ class Variables {
 
  private:
   std::optional<absl::string_view> Find(absl::string_view name) const {
+    name = absl::StripAsciiWhitespace(name);
     if (absl::EndsWith(name, "\"]") && absl::ConsumePrefix(&name, "env[\"")) {
       name = absl::StripSuffix(name, "\"]");
     }

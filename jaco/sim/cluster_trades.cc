@@ -32,6 +32,31 @@ ClusterTrades::ClusterTrades(const SwarmOptions& options) {
   sessions = {"sessions", kSessions * with_keys, pause, {{"lease"}}};
   lockers = {"lockers", kLockers * with_keys, pause, {{"lock"}}};
   watchers = {"watchers", kWatchers * with_keys, kWatch, {{"watch"}}};
+  const int with_jobs = options.hosts > 0 ? 1 : 0;
+  jobs = {"jobs",
+          with_jobs,
+          Milliseconds(350),
+          {{"job-run", 40},
+           {"job-stop", 6},
+           {"job-evaluate", 2},
+           {"job-collect", 3},
+           {"job-watch", 8},
+           {"task-move", 5},
+           {"task-logs", 8},
+           {"task-restart", 3},
+           {"host-drain", 5},
+           {"host-undrain", 10},
+           {"host-eligibility", 4},
+           {"host-purge", 1}}};
+  mishaps = {"mishaps",
+             with_jobs,
+             Milliseconds(1500),
+             {{"agent-crash", 8},
+              {"host-crash", 4},
+              {"host-wipe", 1},
+              {"host-cut", 6},
+              {"host-disk-full", 1},
+              {"task-kill", 5}}};
 }
 
 std::vector<Operation> DrawClusterOperations(uint64_t seed,

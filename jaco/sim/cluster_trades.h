@@ -15,7 +15,7 @@ struct ClusterTrades {
   explicit ClusterTrades(const SwarmOptions& options);
 
   std::vector<Trade> All() const {
-    return {tokens, bearer, keys, sessions, lockers, watchers};
+    return {tokens, bearer, keys, sessions, lockers, watchers, jobs, mishaps};
   }
 
   Trade tokens;    // issue them, revoke them, list them, take backups
@@ -24,6 +24,8 @@ struct ClusterTrades {
   Trade sessions;  // hold a key by a lease
   Trade lockers;   // take the lock, and write while they have it
   Trade watchers;  // watch at one server for a while
+  Trade jobs;      // run, change and stop jobs, and drain hosts
+  Trade mishaps;   // befall hosts, agents and tasks
 };
 
 // All that the clients of such a world do.

@@ -190,6 +190,13 @@ constexpr OptionField kFields[] = {
     Field(
         "keys", 0, 1, 0, [](Options& o) -> auto& { return o.keys; }),
     Field(
+        "hosts", 0, 100, 0, [](Options& o) -> auto& { return o.hosts; }),
+    Field(
+        "job_sweep", 0, 1, 0, [](Options& o) -> auto& { return o.job_sweep; }),
+    Field(
+        "plan_changes", 1, 256, 256,
+        [](Options& o) -> auto& { return o.plan_changes; }),
+    Field(
         "clients", 0, 1000, 1, [](Options& o) -> auto& { return o.clients; }),
     Field(
         "client_pause_us", 1, kDayUs, 100'000,

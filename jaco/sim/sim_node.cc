@@ -10,6 +10,7 @@
 #include "jaco/sim/addressed_network.h"
 #include "jaco/sim/checkers/state_limits.h"
 #include "jaco/sim/drawn_limits.h"
+#include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/sim_host.h"
 #include "jaco/sim/sim_pki.h"
@@ -68,6 +69,7 @@ server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
                   .retry = options.election_timeout,
                   .retry_max = options.election_timeout * 8};
   SetAutopilot(options, result.autopilot);
+  result.jobs = JobOptionsOf(options);
   result.state = kStateLimits;
   result.join_peer = context.join_peer;
   return result;

@@ -14,6 +14,7 @@
 #include "jaco/sim/calm_wishes.h"
 #include "jaco/sim/cluster_trades.h"
 #include "jaco/sim/growth.h"
+#include "jaco/sim/jobs/job_workload.h"
 #include "jaco/sim/keys/key_workload.h"
 #include "jaco/sim/loss.h"
 #include "jaco/sim/nemesis.h"
@@ -48,6 +49,7 @@ class Simulation {
     if (scenario.options.keys) {
       keys_.emplace(world_, scenario.seed, scenario.operations);
     }
+    if (scenario.options.hosts > 0) jobs_.emplace(world_, scenario.operations);
   }
 
   RunResult Run();
@@ -62,6 +64,8 @@ class Simulation {
   bool RunWithoutSome();
   bool GetWell();
   bool KeysAreWell(Instant deadline);
+  bool JobsAreWell();
+  bool RunJobsUntil(std::string (JobWorkload::*why_not)());
   bool NothingLeaks();
   bool AllHaveKeys();
   bool GrantWishes();
@@ -80,6 +84,7 @@ class Simulation {
   Bearer bearer_;
   Nemesis nemesis_;
   std::optional<KeyWorkload> keys_;
+  std::optional<JobWorkload> jobs_;
   Prng loss_;
   Loss lost_;
   // Who leads in which term, and since when.
@@ -125,7 +130,8 @@ RunResult Simulation::Run() {
           .refusals = nemesis_.joiners().refused(),
           .key_calls = keys_.has_value() ? keys_->answered() : 0,
           .revisions = keys_.has_value() ? keys_->revisions() : 0,
-          .locks = keys_.has_value() ? keys_->locks() : 0};
+          .locks = keys_.has_value() ? keys_->locks() : 0,
+          .tasks = jobs_.has_value() ? jobs_->tasks() : 0};
 }
 
 bool Simulation::RunUntil(Instant deadline, absl::string_view wish,
@@ -142,6 +148,7 @@ bool Simulation::RunUntil(Instant deadline, absl::string_view wish,
       return false;
     }
     if (keys_.has_value()) keys_->AfterEvent();
+    if (jobs_.has_value()) jobs_->AfterEvent();
     if (findings.first().has_value()) return false;
   }
   return true;
@@ -160,6 +167,7 @@ bool Simulation::RunLiveness() {
   workload_.Finish();
   bearer_.Stop();
   if (keys_.has_value()) keys_->Finish();
+  if (jobs_.has_value()) jobs_->Finish();
   return (!world_.options().lose_some || RunWithoutSome()) && GetWell();
 }
 
@@ -182,6 +190,7 @@ bool Simulation::RunWithoutSome() {
 }
 
 bool Simulation::GetWell() {
+  if (jobs_.has_value() && !JobsAreWell()) return false;
   // A server that hears and is not heard keeps its callers waiting.
   const Instant deadline = world_.now() + world_.options().liveness_time *
                                               (lost_.servers.empty() ? 1 : 3);
@@ -277,6 +286,31 @@ bool Simulation::GrantWishes() {
          RunUntil(world_.now() + world_.options().liveness_time,
                   "all members follow one leader after a wish",
                   [this] { return Settled(); });
+}
+
+// With all servers back, jobs and hosts go, so that the cluster can be quiet.
+bool Simulation::JobsAreWell() {
+  if (!RunJobsUntil(&JobWorkload::WhyNotWell)) return false;
+  return !lost_.servers.empty() ||
+         (RunJobsUntil(&JobWorkload::WhyNotStopped) &&
+          RunJobsUntil(&JobWorkload::WhyNotForgotten));
+}
+
+// Rolling updates, reschedules and drains take their turns, each for seconds.
+bool Simulation::RunJobsUntil(std::string (JobWorkload::*why_not)()) {
+  constexpr Duration kLookEvery = Milliseconds(250);
+  const Instant deadline = world_.now() + world_.options().liveness_time * 4;
+  for (;;) {
+    const std::string why = ((*jobs_).*why_not)();
+    if (why.empty()) return true;
+    if (world_.now() >= deadline) {
+      return RunUntil(deadline, absl::StrCat("jobs come to rest (", why, ")"),
+                      [] { return false; });
+    }
+    const Instant next = world_.now() + kLookEvery;
+    world_.queue().Schedule(next, kWorldOwner, {EventKind::kPhase}, [] {});
+    if (!RunUntil(next, "", [] { return false; })) return false;
+  }
 }
 
 bool Simulation::KeysAreWell(Instant deadline) {

@@ -28,6 +28,8 @@ constexpr uint64_t kWishes = 6;
 constexpr uint64_t kPace = 7;
 // The first golden seeds have no keys by this one.
 constexpr uint64_t kHasKeys = 33;
+// The first seeds, which examples and tests name, have no jobs by this one.
+constexpr uint64_t kHasJobs = 7;
 
 // Between 1 and 2^`doublings` times `least`, small ones as likely as large.
 Duration DrawScaled(Prng& prng, Duration least, uint64_t doublings) {
@@ -367,7 +369,21 @@ SwarmOptions DrawSwarmOptions(uint64_t seed) {
   Prng prng = MakeStream(seed, Stream::kSwarm, kWishes);
   options.wishes = !options.priorities && prng.Chance(1, 4);
   if (!options.keys && prng.Chance(1, 24)) MakeSlow(prng, options);
+  if (!options.keys && !IsSlow(options) &&
+      MakeStream(seed, Stream::kJobs, 0, kHasJobs).Chance(1, 6)) {
+    MakeJobs(seed, options);
+  }
   return options;
+}
+
+void MakeJobs(uint64_t seed, SwarmOptions& options) {
+  if (IsSlow(options)) options = DrawWorld(seed);
+  options.keys = false;
+  options.hosts =
+      static_cast<int>(MakeStream(seed, Stream::kJobs, 0, 1).Between(1, 5));
+  Prng prng = MakeStream(seed, Stream::kJobs);
+  options.job_sweep = prng.Chance(1, 2);
+  if (prng.Chance(1, 2)) options.plan_changes = uint64_t{1} << prng.Below(4);
 }
 
 bool IsSlow(const SwarmOptions& options) {
@@ -377,6 +393,7 @@ bool IsSlow(const SwarmOptions& options) {
 void MakeWalk(uint64_t seed, SwarmOptions& options) {
   if (IsSlow(options)) options = DrawWorld(seed);
   options.wishes = false;
+  options.hosts = 0;
   options.walk = true;
   options.voter_policy = true;
   options.FaultsOf(FaultKind::kReaddress) = {};

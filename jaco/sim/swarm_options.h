@@ -197,6 +197,9 @@ SwarmOptions DrawSwarmOptions(uint64_t seed);
 // Whether the options are of such a world.
 bool IsSlow(const SwarmOptions& options);
 
+// The same world with hosts and jobs, and without keys.
+void MakeJobs(uint64_t seed, SwarmOptions& options);
+
 // The same with a cluster that grows from one member to nine and shrinks again.
 void MakeWalk(uint64_t seed, SwarmOptions& options);
 

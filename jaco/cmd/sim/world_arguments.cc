@@ -57,13 +57,16 @@ void WarnOfMisplaced(const Subject& subject, const Scenario& scenario) {
   if (fault != scenario.faults.end() && !scenario.options.walk) {
     WarnNever(FaultKindName(fault->kind), "it needs a walk");
   }
-  if (scenario.options.keys) return;
   const ClusterTrades trades(scenario.options);
   for (const Operation& operation : scenario.operations) {
-    if (!trades.tokens.Includes(operation.what) &&
-        !trades.bearer.Includes(operation.what)) {
-      return WarnNever(operation.what, "it needs the option keys: true");
+    const std::string& what = operation.what;
+    if (trades.tokens.Includes(what) || trades.bearer.Includes(what)) continue;
+    if (trades.jobs.Includes(what) || trades.mishaps.Includes(what)) {
+      if (scenario.options.hosts > 0) continue;
+      return WarnNever(what, "it needs the option hosts");
     }
+    if (scenario.options.keys) continue;
+    return WarnNever(what, "it needs the option keys: true");
   }
 }
 
@@ -113,6 +116,8 @@ void WorldArguments::AddTo(cmd::CommandParser& parser) {
       .AddFlag("--walk", &walk_,
                "Servers join by tokens up to nine, and are removed again")
       .Excludes(servers);
+  parser.AddFlag("--with-jobs", &with_jobs_,
+                 "Hosts with agents run jobs, as in some worlds by seed");
 }
 
 absl::Status WorldArguments::Check(uint64_t seed) const {
@@ -140,6 +145,7 @@ void WorldArguments::WarnIfUnfair(uint64_t seed) const {
 SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
   SwarmOptions options = program_.subject.DrawOptions(seed);
   if (walk_) program_.subject.MakeWalk(seed, options);
+  if (with_jobs_) MakeJobs(seed, options);
   options.servers = servers_.value_or(options.servers);
   options.rocksdb = rocksdb_.value_or(options.rocksdb);
   options.keys = keys_.value_or(options.keys);
@@ -177,6 +183,7 @@ std::string WorldArguments::Text() const {
     absl::StrAppend(&text, " --set ", ShellWord(set));
   }
   if (walk_) text += " --walk";
+  if (with_jobs_) text += " --with-jobs";
   return text;
 }
 

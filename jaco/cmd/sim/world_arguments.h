@@ -42,6 +42,7 @@ class WorldArguments {
   std::optional<int> servers_;
   std::optional<bool> rocksdb_;
   std::optional<bool> keys_;
+  bool with_jobs_ = false;
   std::optional<int64_t> seconds_;
   std::optional<int> clients_;
   std::optional<uint64_t> lying_disk_;

@@ -1,0 +1,134 @@
+#include "jaco/sim/jobs/agent_host.h"
+
+#include <limits>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
+#include "jaco/sim/sim_clock.h"
+#include "jaco/sim/sim_computer.h"
+#include "jaco/sim/sim_disk.h"
+#include "jaco/sim/sim_entropy.h"
+#include "jaco/sim/sim_event_loop.h"
+#include "jaco/sim/stream.h"
+
+namespace jaco::sim {
+namespace {
+
+// The streams of hosts follow those of the workload.
+Prng StreamOfHost(const World& world, uint32_t host, uint64_t start) {
+  constexpr uint64_t kFirstHost = 100;
+  return MakeStream(world.seed(), Stream::kJobs, kFirstHost + host, start);
+}
+
+}  // namespace
+
+// Members are destroyed from the last to the first: the agent before what it
+// runs on.
+struct AgentHost::Life {
+  Life(AgentHost& host, Prng prng)
+      : clock(host.world_.queue(),
+              {.wall = prng.Between(Seconds(0), Seconds(2)) - Seconds(1)}),
+        loop(host.world_.queue(), clock, kWorld, Duration(), Prng(0)),
+        disk(host.world_.queue(), loop, host.files_, host.world_.options().disk,
+             Prng(prng.Next())),
+        entropy(prng.Next()),
+        logger(host.world_.trace(), kWorld),
+        processes(host.supervisors_, loop, Prng(prng.Next())),
+        agent(host.options_, {.clock = &clock,
+                              .loop = &loop,
+                              .disk = &disk,
+                              .entropy = &entropy,
+                              .logger = &logger,
+                              .processes = &processes,
+                              .servers = &host.route_}) {}
+
+  SimClock clock;
+  SimEventLoop loop;
+  SimDisk disk;
+  SimEntropy entropy;
+  TraceLogger logger;
+  SimProcesses processes;
+  agent::Agent agent;
+};
+
+AgentHost::AgentHost(World& world, ProcessWitness& processes,
+                     PollWitness& polls, uint32_t number,
+                     agent::AgentOptions options)
+    : world_(world),
+      number_(number),
+      options_(std::move(options)),
+      owner_(world.queue().NewOwner()),
+      files_(StreamOfHost(world, number, 0)),
+      supervisors_(world.queue(), processes),
+      route_(world, polls,
+             options_.of_server ? static_cast<NodeNumber>(number) : kWorld,
+             StreamOfHost(world, number, 0)) {
+  MakeDirectory();
+}
+
+AgentHost::~AgentHost() { world_.queue().CancelAll(owner_); }
+
+void AgentHost::MakeDirectory() {
+  JACO_CHECK(files_.CreateDirectory(options_.directory).ok());
+  JACO_CHECK(files_.SyncDirectory("/").ok());
+}
+
+std::string AgentHost::host_id() const {
+  return life_ == nullptr ? "" : life_->agent.host_id();
+}
+
+// An agent that cannot start is started again, as by systemd.
+void AgentHost::Start() {
+  if (life_ != nullptr) return;
+  life_ =
+      std::make_unique<Life>(*this, StreamOfHost(world_, number_, ++starts_));
+  life_->agent.Start([this](const absl::Status& status) {
+    if (status.ok()) return;
+    if (!disk_may_fail_) {
+      world_.findings().Report(
+          "server_failed",
+          absl::StrCat("the agent of host ", number_, ": ", status.ToString()));
+    }
+    world_.queue().Schedule(world_.now(), owner_, {EventKind::kClient}, [this] {
+      Interrupt(Outage::kAgent, Milliseconds(100));
+    });
+  });
+}
+
+void AgentHost::Stop(Outage outage) {
+  world_.queue().CancelAll(owner_);
+  life_.reset();
+  route_.HangUp();
+  files_.FailAt(std::numeric_limits<uint64_t>::max(),
+                SimFileSystem::Fault::kIoError);
+  if (outage == Outage::kAgent) return files_.Restart();
+  supervisors_.LosePower();
+  Prng prng = StreamOfHost(world_, number_, ++starts_);
+  files_.Crash(prng);
+  if (outage == Outage::kPower) return;
+  supervisors_.Wipe();
+  files_.Replace();
+  MakeDirectory();
+}
+
+void AgentHost::Interrupt(Outage outage, Duration down_for) {
+  Stop(outage);
+  world_.queue().Schedule(world_.now() + down_for, owner_, {EventKind::kClient},
+                          [this] { Start(); });
+}
+
+void AgentHost::FailDisk(uint64_t operations) {
+  disk_may_fail_ = true;
+  files_.FailAt(files_.operations() + operations,
+                SimFileSystem::Fault::kNoSpace);
+}
+
+void AgentHost::Heal() {
+  files_.FailAt(std::numeric_limits<uint64_t>::max(),
+                SimFileSystem::Fault::kIoError);
+  route_.Heal();
+  Start();
+}
+
+}  // namespace jaco::sim

@@ -1,0 +1,196 @@
+#include "jaco/sim/jobs/job_operator.h"
+
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "jaco/base/error.h"
+#include "jaco/sim/jobs/drawn_jobs.h"
+
+namespace jaco::sim {
+namespace {
+
+constexpr int kOperatorTries = 3;
+
+// The result is null when there is no row.
+template <typename Row>
+const Row* DrawRow(const std::map<std::string, Row>& rows, Prng& prng) {
+  if (rows.empty()) return nullptr;
+  return &std::next(rows.begin(), static_cast<int>(prng.Below(rows.size())))
+              ->second;
+}
+
+void DrawDrain(jobs::HostDrain& drain, Prng& prng) {
+  drain.set_enable(true);
+  const uint64_t kind = prng.Below(3);
+  if (kind == 1) drain.set_deadline_ns(-1);
+  if (kind == 2) {
+    drain.set_deadline_ns(prng.Between(Seconds(1), Seconds(6)).nanoseconds());
+  }
+}
+
+}  // namespace
+
+NodeNumber JobOperator::DrawServer(Prng& prng) const {
+  return static_cast<NodeNumber>(prng.Between(1, world_.servers()));
+}
+
+void JobOperator::At(NodeNumber server, Call call) {
+  if (server == kWorld) return;
+  world_.queue().Schedule(world_.now(), owner_, {EventKind::kClient, server},
+                          [this, server, call = std::move(call)]() mutable {
+                            server::Server* up = world_.node(server).server();
+                            if (up != nullptr) call(up->Get<server::Jobs>());
+                          });
+}
+
+void JobOperator::Do(const Operation& operation) {
+  Prng prng(operation.draw);
+  const std::string& what = operation.what;
+  if (what == "job-collect") return Collect();
+  if (what == "job-watch") return Watch(prng);
+  if (what == "task-logs" || what == "task-restart") return Errand(what, prng);
+  if (std::optional<jobs::Command> command = CommandFor(what, prng)) {
+    Change(*std::move(command), prng, kOperatorTries);
+  }
+}
+
+std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
+                                                     Prng& prng) {
+  jobs::Command command;
+  const std::string id = DrawJobId(prng);
+  const jobs::JobVersion* current = tables_.FindCurrent(id);
+  const jobs::Allocation* allocation = DrawRow(tables_.allocations(), prng);
+  const jobs::Host* host = DrawRow(tables_.hosts(), prng);
+  if (what == "job-run") {
+    jobs::Job& job = *command.mutable_job_register()->mutable_job();
+    const bool anew = current == nullptr || prng.Chance(1, 6);
+    job = anew ? DrawJob(id, prng) : current->job();
+    if (!anew && prng.Chance(5, 6)) Vary(job, prng);
+  } else if (what == "job-stop") {
+    command.mutable_job_stop()->set_job_id(id);
+    command.mutable_job_stop()->set_purge(prng.Chance(1, 2));
+  } else if (what == "job-evaluate") {
+    command.mutable_job_evaluate()->set_job_id(id);
+    command.mutable_job_evaluate()->set_force_reschedule(prng.Chance(1, 2));
+  } else if (what == "task-move" && allocation != nullptr) {
+    command.mutable_allocation_stop()->set_id(allocation->id());
+  } else if (what == "host-drain" && host != nullptr) {
+    command.mutable_host_drain()->set_host_id(host->id());
+    DrawDrain(*command.mutable_host_drain(), prng);
+  } else if (what == "host-undrain" && host != nullptr) {
+    command.mutable_host_drain()->set_host_id(host->id());
+    command.mutable_host_drain()->set_mark_eligible(prng.Chance(5, 6));
+  } else if (what == "host-eligibility" && host != nullptr) {
+    command.mutable_host_eligibility()->set_host_id(host->id());
+    command.mutable_host_eligibility()->set_eligible(prng.Chance(3, 4));
+  } else if (what == "host-purge" && host != nullptr) {
+    command.mutable_host_purge()->set_host_id(host->id());
+  } else {
+    return std::nullopt;
+  }
+  return command;
+}
+
+void JobOperator::Change(jobs::Command command, Prng prng, int tries) {
+  const NodeNumber server = tries == 0 ? world_.Leader() : DrawServer(prng);
+  At(server, [this, server, command = std::move(command), prng,
+              tries](server::Jobs& jobs) {
+    world_.trace().NoteAs(
+        {EventKind::kCall, server}, "jobs",
+        world_.trace().watched() ? command.ShortDebugString() : "");
+    jobs.Change(
+        server::Caller::Local(), command,
+        [this, command, prng,
+         tries](const absl::StatusOr<jobs::Outcome>& outcome) {
+          if (outcome.ok()) return;
+          if (CodeOf(outcome.status()) == ErrorCode::kValidationFailed) {
+            return world_.findings().Report(
+                "job_refused", std::string(outcome.status().message()));
+          }
+          if (tries > 1) Change(command, prng, tries - 1);
+        });
+  });
+}
+
+void JobOperator::Errand(const std::string& what, Prng& prng) {
+  const jobs::Allocation* allocation = DrawRow(tables_.allocations(), prng);
+  if (allocation == nullptr) return;
+  jobs::Errand errand;
+  errand.set_allocation_id(allocation->id());
+  errand.set_task("t1");
+  if (what == "task-logs") {
+    errand.mutable_log()->set_bytes_max(1 << 16);
+  } else {
+    errand.set_restart(true);
+    rules_.Excuse(allocation->id());
+  }
+  const bool has_run =
+      !allocation->tasks().empty() && allocation->tasks(0).start_unix_ms() != 0;
+  At(DrawServer(prng), [this, errand, has_run](server::Jobs& jobs) {
+    jobs.Send(errand, [this, errand, has_run](
+                          const absl::StatusOr<jobs::ErrandResult>& result) {
+      if (!result.ok() || !errand.has_log()) return;
+      const std::string line =
+          Supervisors::LineOf({errand.allocation_id(), errand.task()});
+      if (absl::StrReplaceAll(result->data(), {{line, ""}}).empty() &&
+          (!has_run || !result->data().empty())) {
+        return;
+      }
+      world_.findings().Report(
+          "task_logs", absl::StrCat("the log of ", errand.allocation_id(),
+                                    " is not what its task wrote"));
+    });
+  });
+}
+
+// A blocking query that waits until its time is up has seen no change.
+void JobOperator::Watch(Prng& prng) {
+  const jobs::Allocation* allocation = DrawRow(tables_.allocations(), prng);
+  if (allocation == nullptr) return;
+  const uint64_t after = allocation->modify_index();
+  const NodeNumber server = DrawServer(prng);
+  At(server, [this, server, after, id = allocation->id()](server::Jobs& jobs) {
+    constexpr Duration kWait = Seconds(2);
+    const Instant until = world_.node(server).Now() + kWait;
+    jobs.Await(
+        {server::JobTopic::Kind::kAllocation, id}, after, kWait, false,
+        [this, &jobs, server, after, id,
+         until](const absl::StatusOr<uint64_t>& index) {
+          const jobs::Allocation* now = jobs.tables().FindAllocation(id);
+          if (!index.ok() || now == nullptr) return;
+          const bool early = world_.node(server).Now() < until;
+          if (*index == now->modify_index() && (*index > after || !early))
+            return;
+          world_.findings().Report(
+              "job_query", absl::StrCat("a query for ", id, " after ", after,
+                                        " was answered with ", *index));
+        });
+  });
+}
+
+void JobOperator::PurgeJobs() {
+  for (const auto& [id, job] : tables_.jobs()) {
+    jobs::Command command;
+    command.mutable_job_stop()->set_job_id(id);
+    command.mutable_job_stop()->set_purge(true);
+    Change(std::move(command), Prng(0), /*tries=*/0);
+  }
+}
+
+void JobOperator::PurgeHosts() {
+  for (const auto& [id, host] : tables_.hosts()) {
+    jobs::Command command;
+    command.mutable_host_purge()->set_host_id(id);
+    Change(std::move(command), Prng(0), /*tries=*/0);
+  }
+}
+
+void JobOperator::Collect() {
+  At(world_.Leader(),
+     [](server::Jobs& jobs) { jobs.Collect([](const absl::Status&) {}); });
+}
+
+}  // namespace jaco::sim

@@ -1,0 +1,271 @@
+#include "jaco/sim/jobs/job_rules.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
+#include "jaco/base/time.h"
+#include "jaco/jobs/facts.h"
+
+namespace jaco::sim {
+namespace {
+
+using jobs::Allocation;
+
+// The clocks of two leaders may differ by so much.
+constexpr int64_t kClocksDifferMs = 2'200;
+
+template <typename Row>
+std::optional<Row> RowIn(const fsm::SharedRow& row) {
+  if (row == nullptr ||
+      !absl::StartsWith(row->first, fsm::RowTraits<Row>::kPrefix)) {
+    return std::nullopt;
+  }
+  Row parsed;
+  const bool good = parsed.ParseFromString(row->second);
+  JACO_CHECK(good);
+  return parsed;
+}
+
+bool Runs(const Allocation& allocation) {
+  return allocation.status() == jobs::CLIENT_STATUS_PENDING ||
+         allocation.status() == jobs::CLIENT_STATUS_RUNNING;
+}
+
+// The sums over the allocations of one host.
+struct Burden {
+  void Add(const Allocation& allocation) {
+    cpu_mhz += allocation.resources().cpu_mhz();
+    memory_mb += allocation.resources().memory_mb();
+    for (const jobs::Port& port : allocation.ports()) {
+      clash |= !ports.insert(port.number()).second;
+    }
+  }
+
+  uint64_t cpu_mhz = 0;
+  uint64_t memory_mb = 0;
+  std::set<uint32_t> ports;
+  bool clash = false;
+};
+
+}  // namespace
+
+void JobRules::Fail(absl::string_view invariant, const Allocation& allocation,
+                    absl::string_view what) {
+  findings_.Report(invariant, absl::StrCat(jobs::NameOf(allocation), " (",
+                                           allocation.id(), ") ", what));
+}
+
+void JobRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
+                       absl::Span<const fsm::RowChange> changes) {
+  for (const fsm::RowChange& change : changes) {
+    const auto before = RowIn<Allocation>(change.before);
+    const auto after = RowIn<Allocation>(change.after);
+    if (before || after) OnAllocation(tables, index, before, after);
+    const auto evaluation = RowIn<jobs::Evaluation>(change.before);
+    if (evaluation && change.after == nullptr && jobs::IsOpen(*evaluation)) {
+      findings_.Report("job_garbage",
+                       absl::StrCat("an open evaluation of ",
+                                    evaluation->job_id(), " was forgotten"));
+    }
+  }
+  CheckHosts(tables);
+  CheckNames(tables);
+  CheckEvaluations(tables);
+}
+
+void JobRules::OnAllocation(const jobs::JobTables& tables, uint64_t index,
+                            const std::optional<Allocation>& before,
+                            const std::optional<Allocation>& after) {
+  if (!after.has_value()) {
+    if (Runs(*before) || before->fence_ns() > 0) {
+      Fail("job_garbage", *before, "was forgotten, and may still run");
+    }
+    return;
+  }
+  if (!before.has_value()) return OnPlaced(tables, *after);
+  if ((before->stop() != jobs::STOP_REASON_NONE &&
+       after->stop() != before->stop()) ||
+      (!Runs(*before) && after->status() != before->status())) {
+    Fail("job_finality", *after, "has come back after its end");
+  }
+  if (after->succeeded()) succeeded_.insert(TurnOf(*after));
+  const bool given_up = Runs(*before) &&
+                        after->status() == jobs::CLIENT_STATUS_LOST &&
+                        after->report_revision() == before->report_revision();
+  if (given_up) lost_.insert(after->id());
+  if (!after->healthy()) {
+    healthy_since_.erase(after->id());
+  } else {
+    healthy_since_.try_emplace(after->id(), index);
+    on_trial_.erase(after->id());
+  }
+}
+
+void JobRules::OnPlaced(const jobs::JobTables& tables,
+                        const Allocation& placed) {
+  const jobs::Host* host = tables.FindHost(placed.host_id());
+  if (host == nullptr || host->down_index() != 0 || host->ineligible()) {
+    return Fail("job_placement", placed, "is on a host that takes no work");
+  }
+  const jobs::JobVersion* version = tables.FindCurrent(placed.job_id());
+  if (version == nullptr || version->stop() ||
+      version->index() != placed.version_index() ||
+      placed.slot() >= tables.GroupOf(placed).count()) {
+    return Fail("job_placement", placed, "is not wanted by its job");
+  }
+  if (!open_evaluations_.contains(placed.evaluation_id())) {
+    Fail("job_placement", placed, "is of no open evaluation");
+  }
+  if (succeeded_.contains(TurnOf(placed))) {
+    Fail("job_once", placed, "does work again that is done");
+  }
+  if (placed.cause() == jobs::CAUSE_UPDATE) OnUpdated(tables, placed);
+  const Allocation* previous = tables.FindAllocation(placed.previous_id());
+  if (previous != nullptr && previous->status() == jobs::CLIENT_STATUS_FAILED &&
+      previous->version_index() == placed.version_index() &&
+      (previous->stop() == jobs::STOP_REASON_NONE ||
+       previous->stop() == jobs::STOP_REASON_RESCHEDULED)) {
+    OnRescheduled(tables, placed);
+  }
+}
+
+// The intervals of the workload's policies are longer than any run.
+void JobRules::OnRescheduled(const jobs::JobTables& tables,
+                             const Allocation& placed) {
+  if (tables.FindEvaluation(placed.evaluation_id())->force_reschedule()) return;
+  const jobs::ReschedulePolicy& policy = tables.GroupOf(placed).reschedule();
+  const uint32_t count = ++reschedules_[TurnOf(placed)];
+  if (!policy.unlimited() && count > policy.attempts()) {
+    Fail("job_reschedule", placed, "is one reschedule more than is allowed");
+  }
+  const int64_t waited_ms =
+      placed.create_unix_ms() -
+      tables.FindAllocation(placed.previous_id())->finish_unix_ms();
+  if (clocks_are_right_ && waited_ms + kClocksDifferMs <
+                               Nanoseconds(policy.delay_ns()).milliseconds()) {
+    Fail("job_reschedule", placed,
+         absl::StrCat("was placed only ", waited_ms, " ms after the failure"));
+  }
+}
+
+// The scheduler has seen all from before the version, whenever it planned.
+void JobRules::OnUpdated(const jobs::JobTables& tables,
+                         const Allocation& placed) {
+  const auto since = healthy_since_.find(placed.previous_id());
+  if (since == healthy_since_.end() || since->second > placed.version_index()) {
+    return;
+  }
+  on_trial_.insert(placed.id());
+  const auto on_trial = std::count_if(
+      on_trial_.begin(), on_trial_.end(), [&](const std::string& id) {
+        const Allocation* other = tables.FindAllocation(id);
+        return other != nullptr && jobs::IsLive(*other) &&
+               other->version_index() == placed.version_index() &&
+               other->group() == placed.group();
+      });
+  const uint32_t max = tables.GroupOf(placed).update().max_parallel();
+  if (max != 0 && on_trial > max) {
+    Fail("job_pace", placed,
+         absl::StrCat("makes ", on_trial, " updates at a time, of ", max));
+  }
+}
+
+// An allocation that is held has no process, and one that is stopping has.
+void JobRules::CheckHosts(const jobs::JobTables& tables) {
+  std::map<std::string, Burden> wanted;
+  std::map<std::string, Burden> running;
+  std::map<std::string, int64_t> taken_mb;
+  for (const auto& [id, allocation] : tables.allocations()) {
+    if (!Runs(allocation)) continue;
+    const jobs::Host* host = tables.FindHost(allocation.host_id());
+    if (host == nullptr || host->down_index() != 0) {
+      return Fail("job_placement", allocation, "is on a host that is gone");
+    }
+    if (!host->has_drain() && host->last_drain().status() == "complete" &&
+        host->events().rbegin()->message() == "Node drain complete") {
+      Fail("job_drain", allocation, "runs on a host whose drain is complete");
+    }
+    if (jobs::IsLive(allocation)) wanted[host->id()].Add(allocation);
+    if (!allocation.held()) running[host->id()].Add(allocation);
+    taken_mb[host->id()] +=
+        static_cast<int64_t>(allocation.resources().memory_mb());
+  }
+  for (const auto& [id, host] : tables.hosts()) {
+    const jobs::Resources& capacity = host.facts().capacity();
+    for (const Burden* burden : {&wanted[id], &running[id]}) {
+      if (burden->cpu_mhz <= capacity.cpu_mhz() &&
+          burden->memory_mb <= capacity.memory_mb() && !burden->clash) {
+        continue;
+      }
+      findings_.Report("job_fit", absl::StrCat(host.facts().name(),
+                                               " has more than fits, or gives "
+                                               "a port twice"));
+    }
+    if (taken_mb[id] != tables.IndexOfHost(id).used.memory_mb) {
+      findings_.Report("job_counts",
+                       absl::StrCat("the use of ", host.facts().name(),
+                                    " is not that of its rows"));
+    }
+  }
+}
+
+void JobRules::CheckNames(const jobs::JobTables& tables) {
+  struct Holders {
+    int live = 0;
+    int released = 0;  // that may have processes
+    const Allocation* held = nullptr;
+  };
+  std::map<std::string, Holders> names;
+  std::map<std::tuple<std::string, std::string, int>, uint32_t> by_status;
+  for (const auto& [id, allocation] : tables.allocations()) {
+    if (tables.FindVersion(allocation.version_index()) == nullptr ||
+        tables.FindEvaluation(allocation.evaluation_id()) == nullptr) {
+      Fail("job_references", allocation, "has lost its version or evaluation");
+    }
+    ++by_status[{allocation.job_id(), allocation.group(), allocation.status()}];
+    Holders& holders = names[jobs::NameOf(allocation)];
+    holders.live += jobs::IsLive(allocation) ? 1 : 0;
+    if (allocation.held()) {
+      holders.held = &allocation;
+    } else if (Runs(allocation) || allocation.fence_ns() > 0) {
+      ++holders.released;
+    }
+    if (holders.live > 1 || holders.released > 1) {
+      Fail("job_name", allocation, "is the second of its name");
+    }
+  }
+  for (const auto& [name, holders] : names) {
+    if (holders.held != nullptr && holders.released == 0) {
+      Fail("job_name", *holders.held, "is held back for nobody");
+    }
+  }
+  for (const auto& [key, count] : by_status) {
+    const auto& [job_id, group, status] = key;
+    if (tables.IndexOfJob(job_id).groups.at(group).by_status[status] != count) {
+      findings_.Report("job_counts", absl::StrCat("the summary of ", job_id,
+                                                  " is not that of its rows"));
+    }
+  }
+}
+
+void JobRules::CheckEvaluations(const jobs::JobTables& tables) {
+  open_evaluations_.clear();
+  std::set<std::pair<std::string, bool>> waiting;
+  for (const auto& [id, evaluation] : tables.evaluations()) {
+    if (!jobs::IsOpen(evaluation)) continue;
+    open_evaluations_.insert(id);
+    const bool blocked = evaluation.status() == jobs::EVALUATION_STATUS_BLOCKED;
+    if (!blocked && evaluation.wait_until_unix_ms() == 0) continue;
+    if (waiting.emplace(evaluation.job_id(), blocked).second) continue;
+    findings_.Report(
+        "job_evaluations",
+        absl::StrCat(evaluation.job_id(), " has two evaluations that are ",
+                     blocked ? "blocked" : "delayed"));
+  }
+}
+
+}  // namespace jaco::sim

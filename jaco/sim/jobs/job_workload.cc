@@ -1,0 +1,265 @@
+#include "jaco/sim/jobs/job_workload.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/fsm/cluster_state.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/resources/job/job_state.h"
+#include "jaco/sim/checkers/state_limits.h"
+#include "jaco/sim/cluster_trades.h"
+#include "jaco/sim/jobs/agent_host.h"
+#include "jaco/sim/jobs/drawn_jobs.h"
+#include "jaco/sim/jobs/job_goals.h"
+#include "jaco/sim/jobs/job_operator.h"
+#include "jaco/sim/jobs/job_rules.h"
+#include "jaco/sim/jobs/job_times.h"
+#include "jaco/sim/jobs/process_rules.h"
+#include "jaco/sim/stream.h"
+
+namespace jaco::sim {
+namespace {
+
+// These key streams; 0 is that of the options.
+constexpr uint64_t kHostsStream = 1;
+constexpr uint64_t kProgramsStream = 2;
+
+bool ClocksAreRight(SwarmOptions options) {
+  return options.FaultsOf(FaultKind::kWallJump).interval == Duration() &&
+         !options.walk;
+}
+
+// The first hosts are also those of servers.
+agent::AgentOptions DrawAgent(const World& world, uint32_t number) {
+  Prng prng = MakeStream(world.seed(), Stream::kJobs, kHostsStream, number);
+  agent::AgentOptions options;
+  options.directory = "/agent";
+  options.facts = DrawHost(number, prng);
+  options.of_server = number <= world.servers() && prng.Chance(1, 2);
+  for (NodeNumber i = 1; i <= world.servers(); ++i) {
+    options.servers.push_back(AgentRoute::AddressOf(i));
+  }
+  options.token = std::string(AgentRoute::kToken);
+  options.ended_kept = prng.Between(0, 4);
+  return options;
+}
+
+}  // namespace
+
+class JobWorkload::Impl final : ProcessWitness, PollWitness {
+ public:
+  Impl(World& world, const std::vector<Operation>& operations)
+      : world_(world),
+        owner_(world.queue().NewOwner()),
+        programs_(MakeStream(world.seed(), Stream::kJobs, kProgramsStream)),
+        rules_(world.findings(), ClocksAreRight(world.options())),
+        processes_(tables(), rules_, world.findings()),
+        operator_(world, tables(), processes_) {
+    state_.OnChange(
+        std::string(jobs::kRowPrefix),
+        [this](raft::LogIndex index, absl::Span<const fsm::RowChange> changes) {
+          OnChanges(index.value(), changes);
+        });
+    for (int i = 1; i <= world.options().hosts; ++i) {
+      hosts_.push_back(std::make_unique<AgentHost>(
+          world, static_cast<ProcessWitness&>(*this),
+          static_cast<PollWitness&>(*this), i, DrawAgent(world, i)));
+      hosts_.back()->Start();
+    }
+    const ClusterTrades trades(world.options());
+    for (const Operation& operation : operations) {
+      const bool is_fault = trades.mishaps.Includes(operation.what);
+      if (!is_fault && !trades.jobs.Includes(operation.what)) continue;
+      world.queue().Schedule(operation.at, owner_, {EventKind::kClient},
+                             [this, operation, is_fault] {
+                               is_fault ? Strike(operation)
+                                        : operator_.Do(operation);
+                             });
+    }
+  }
+  ~Impl() override { world_.queue().CancelAll(owner_); }
+
+  void AfterEvent() {
+    const CommittedLog& log = world_.checkers().committed();
+    while (state_.applied() < log.last()) {
+      const raft::Entry& entry = *log.At(state_.applied().Next()).entry;
+      if (entry.kind != raft::EntryKind::kCommand ||
+          !state_.Apply(entry.id.index, entry.data).ok()) {
+        state_.AdvanceTo(entry.id.index);
+      }
+      state_.TakeRowEdits();
+    }
+  }
+
+  void Finish() {
+    world_.queue().CancelAll(owner_);
+    healed_ = true;
+    for (const auto& host : hosts_) host->Heal();
+  }
+
+  std::string WhyNotWell() const {
+    size_t ready = 0;
+    for (const auto& [id, host] : tables().hosts())
+      ready += jobs::IsReady(host);
+    for (const auto& host : hosts_) {
+      const jobs::Host* row = tables().FindHost(host->host_id());
+      if (row == nullptr || !jobs::IsReady(*row)) {
+        return absl::StrCat("host ", host->host_id(), " is not ready");
+      }
+    }
+    if (ready != hosts_.size()) return "a host without an agent is not down";
+    const std::string unmet = UnmetGoal(tables());
+    return unmet.empty() ? processes_.Mismatch() : unmet;
+  }
+
+  std::string WhyNotStopped() {
+    operator_.PurgeJobs();
+    return tables().jobs().empty() ? WhyNotWell() : "jobs are not purged";
+  }
+
+  std::string WhyNotForgotten() {
+    for (const auto& host : hosts_) host->Stop(AgentHost::Outage::kAgent);
+    operator_.PurgeJobs();
+    operator_.PurgeHosts();
+    const jobs::Index& index = tables().index();
+    const size_t rows = tables().jobs().size() + tables().versions().size() +
+                        index.jobs.size() + index.hosts.size();
+    return rows == 0 ? "" : "rows of jobs and hosts that are gone stay";
+  }
+
+  uint64_t tasks() const { return processes_.starts(); }
+
+ private:
+  const jobs::JobTables& tables() const {
+    return state_.Get<fsm::JobState>().tables();
+  }
+
+  void OnChanges(uint64_t index, absl::Span<const fsm::RowChange> changes) {
+    rules_.OnEntry(tables(), index, changes);
+    const server::JobOptions times = JobOptionsOf(world_.options());
+    const Duration timeout = times.heartbeat_ttl + times.heartbeat_grace;
+    const int64_t drift_ppm =
+        world_.options().drift_ppm_max + world_.options().drift_ppm_beyond;
+    for (const auto& [id, host] : tables().hosts()) {
+      if (host.down_index() != index || host.create_index() == index) continue;
+      processes_.OnDown(host, world_.now(),
+                        timeout - timeout / 1'000'000 * drift_ppm);
+    }
+    if (!world_.trace().watched()) return;
+    for (const fsm::RowChange& change : changes) Show(change.key());
+  }
+
+  void Show(absl::string_view key) {
+    const std::string id(
+        key.substr(fsm::RowTraits<jobs::Host>::kPrefix.size()));
+    std::string text;
+    if (const jobs::Allocation* one = tables().FindAllocation(id)) {
+      text = absl::StrCat(
+          jobs::NameOf(*one), " ", id, " on ", one->host_id().substr(0, 8), " ",
+          jobs::ClientStatus_Name(one->status()), " ",
+          jobs::StopReason_Name(one->stop()), one->held() ? " held" : "",
+          one->healthy() ? " healthy" : "",
+          one->fence_ns() > 0 ? " fenced" : "");
+    } else if (const jobs::Evaluation* evaluation =
+                   tables().FindEvaluation(id)) {
+      text = absl::StrCat(evaluation->job_id(), " ", evaluation->trigger(), " ",
+                          id, " ",
+                          jobs::EvaluationStatus_Name(evaluation->status()));
+    } else if (const jobs::Host* host = tables().FindHost(id)) {
+      text = absl::StrCat(host->facts().name(), " ", id, " ",
+                          host->events().rbegin()->message());
+    }
+    if (text.empty()) return;
+    world_.trace().Show({EventKind::kLog}, absl::StrCat("jobs: ", text));
+  }
+
+  // Outages are as often within a host's timeout as beyond it.
+  void Strike(const Operation& operation) {
+    Prng prng(operation.draw);
+    const uint64_t number = prng.Below(hosts_.size());
+    AgentHost& host = *hosts_[number];
+    const Duration length = Milliseconds(50) * (int64_t{1} << prng.Below(9));
+    const std::string& what = operation.what;
+    world_.trace().NoteAs(
+        {EventKind::kCall}, what,
+        absl::StrCat(what, " h", number + 1, " ", length.milliseconds(), "ms"));
+    if (what == "agent-crash") {
+      host.Interrupt(AgentHost::Outage::kAgent, length);
+    } else if (what == "host-crash") {
+      host.Interrupt(AgentHost::Outage::kPower, length);
+    } else if (what == "host-wipe") {
+      host.Interrupt(AgentHost::Outage::kDisk, length);
+    } else if (what == "host-cut") {
+      host.route().Cut(length, /*one_way=*/prng.Chance(1, 3));
+    } else if (what == "host-disk-full") {
+      host.FailDisk(prng.Between(1, 20));
+      disks_fail_ = true;
+    } else {
+      host.supervisors().KillOne(prng, /*with_supervisor=*/prng.Chance(1, 3));
+    }
+  }
+
+  Conduct OnStart(const env::ProcessId& id,
+                  const env::ProcessSpec& spec) override {
+    const Conduct conduct = DrawConduct(spec, healed_, programs_);
+    world_.trace().NoteAs({EventKind::kCall}, "start",
+                          absl::StrCat("start ", id.allocation, " ", id.task));
+    if (conduct.starts) {
+      processes_.OnStart(id, spec);
+    } else {
+      processes_.Excuse(id.allocation);
+    }
+    return conduct;
+  }
+
+  // A task that has no room for its record fails, and takes its sibling along.
+  void OnStop(const env::ProcessId& id) override {
+    const jobs::Allocation* allocation = tables().FindAllocation(id.allocation);
+    if (disks_fail_ && allocation != nullptr &&
+        tables().GroupOf(*allocation).tasks_size() > 1) {
+      return;
+    }
+    processes_.OnStop(id);
+  }
+
+  void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) override {
+    world_.trace().NoteAs({EventKind::kReply}, "end",
+                          absl::StrCat("end ", id.allocation, " ", id.task,
+                                       " with ", end.exit_code));
+    processes_.OnEnd(id, end);
+  }
+
+  void OnAnswered(const std::string& host_id, Instant sent) override {
+    processes_.OnAnswered(host_id, sent, world_.now());
+  }
+
+  World& world_;
+  const EventOwner owner_;
+  Prng programs_;
+  fsm::ClusterState state_{kStateLimits};  // after all that is committed
+  JobRules rules_;
+  ProcessRules processes_;
+  JobOperator operator_;
+  std::vector<std::unique_ptr<AgentHost>> hosts_;
+  bool healed_ = false;
+  bool disks_fail_ = false;
+};
+
+JobWorkload::JobWorkload(World& world, const std::vector<Operation>& operations)
+    : impl_(std::make_unique<Impl>(world, operations)) {}
+
+JobWorkload::~JobWorkload() = default;
+
+void JobWorkload::AfterEvent() { impl_->AfterEvent(); }
+
+void JobWorkload::Finish() { impl_->Finish(); }
+
+std::string JobWorkload::WhyNotWell() { return impl_->WhyNotWell(); }
+
+std::string JobWorkload::WhyNotStopped() { return impl_->WhyNotStopped(); }
+
+std::string JobWorkload::WhyNotForgotten() { return impl_->WhyNotForgotten(); }
+
+uint64_t JobWorkload::tasks() const { return impl_->tasks(); }
+
+}  // namespace jaco::sim

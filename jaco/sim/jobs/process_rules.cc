@@ -1,0 +1,119 @@
+#include "jaco/sim/jobs/process_rules.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "jaco/jobs/facts.h"
+
+namespace jaco::sim {
+namespace {
+
+std::string NameIn(const env::ProcessSpec& spec) {
+  for (absl::string_view variable : spec.env) {
+    if (absl::ConsumePrefix(&variable, "NOMAD_ALLOC_NAME=")) {
+      return std::string(variable);
+    }
+  }
+  return "";
+}
+
+}  // namespace
+
+void ProcessRules::Fail(absl::string_view invariant, const env::ProcessId& id,
+                        absl::string_view what) {
+  findings_.Report(invariant, absl::StrCat("task ", id.task, " of ",
+                                           id.allocation, " ", what));
+}
+
+// A name may run twice only where the servers have given a host up, and the
+// job has not asked for the contrary.
+void ProcessRules::OnStart(const env::ProcessId& id,
+                           const env::ProcessSpec& spec) {
+  ++starts_;
+  const Task task(id.allocation, id.task);
+  const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
+  const bool lost = rules_.WasLost(id.allocation);
+  if (!lost && (allocation == nullptr || allocation->held() ||
+                jobs::IsFinished(*allocation))) {
+    return Fail("task_wanted", id, "was started, and is not wanted");
+  }
+  if (done_.contains(task)) Fail("job_once", id, "was started after its end");
+  const Process process{
+      .name = NameIn(spec),
+      .leased = spec.lease != Instant::Never(),
+      .is_work =
+          allocation != nullptr &&
+          tables_.VersionOf(*allocation).job().type() == jobs::JOB_TYPE_BATCH};
+  for (const auto& [other_task, other] : running_) {
+    if (other.name != process.name || other_task.first == id.allocation) {
+      continue;
+    }
+    if (lost && !process.leased) continue;
+    if (rules_.WasLost(other_task.first) && !other.leased) continue;
+    Fail("task_twice", id,
+         absl::StrCat("runs as ", process.name, " beside ", other_task.first));
+  }
+  if (!running_.emplace(task, process).second) {
+    Fail("task_twice", id, "has two processes");
+  }
+}
+
+void ProcessRules::OnStop(const env::ProcessId& id) {
+  const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
+  if (allocation != nullptr && jobs::IsLive(*allocation) &&
+      !excused_.contains(id.allocation)) {
+    Fail("task_killed", id, "was stopped, and is wanted");
+  }
+}
+
+void ProcessRules::OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) {
+  const auto process = running_.extract({id.allocation, id.task});
+  if (process.empty()) return;
+  if (process.mapped().is_work && end.exit_code == 0 &&
+      end.kind == env::ProcessEnd::Kind::kExited) {
+    done_.insert(process.key());
+  }
+  const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
+  if (allocation != nullptr && tables_.GroupOf(*allocation).tasks_size() > 1) {
+    Excuse(id.allocation);
+  }
+}
+
+// The leader has heard a poll at some time between its sending and its answer.
+void ProcessRules::OnAnswered(const std::string& host_id, Instant sent,
+                              Instant now) {
+  Heartbeats& beats = heartbeats_[host_id];
+  beats.longest_silence =
+      std::max(beats.longest_silence, now - beats.last_sent);
+  beats.last_sent = sent;
+}
+
+void ProcessRules::OnDown(const jobs::Host& host, Instant now,
+                          Duration timeout) {
+  Heartbeats& beats = heartbeats_[host.id()];
+  const Duration silence = std::max(
+      std::exchange(beats.longest_silence, Duration()), now - beats.last_sent);
+  if (silence >= timeout) return;
+  findings_.Report("host_down",
+                   absl::StrCat(host.facts().name(), " was given up after ",
+                                silence.milliseconds(), " ms of silence"));
+}
+
+std::string ProcessRules::Mismatch() const {
+  size_t wanted = 0;
+  for (const auto& [id, allocation] : tables_.allocations()) {
+    if (jobs::IsFinished(allocation)) continue;
+    for (const jobs::Task& task : tables_.GroupOf(allocation).tasks()) {
+      ++wanted;
+      if (running_.contains({id, task.name()})) continue;
+      return absl::StrCat(jobs::NameOf(allocation), " (", id,
+                          ") has no process");
+    }
+  }
+  if (wanted == running_.size()) return "";
+  return absl::StrCat(running_.size() - wanted,
+                      " processes run that no allocation stands for");
+}
+
+}  // namespace jaco::sim

@@ -1,0 +1,198 @@
+#include "jaco/sim/jobs/sim_processes.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
+
+namespace jaco::sim {
+namespace {
+
+using Kind = env::ProcessEnd::Kind;
+
+constexpr int kKillSignal = 9;
+constexpr int kKilledCode = 128 + kKillSignal;
+
+}  // namespace
+
+std::string Supervisors::LineOf(const env::ProcessId& id) {
+  return absl::StrCat(id.allocation, "/", id.task, "\n");
+}
+
+Supervisors::Process* Supervisors::FindRunning(const env::ProcessId& id) {
+  const auto it = processes_.find(id);
+  return it == processes_.end() || it->second.end ? nullptr : &it->second;
+}
+
+void Supervisors::Start(const env::ProcessId& id,
+                        const env::ProcessSpec& spec) {
+  const auto [it, added] = processes_.try_emplace(id);
+  if (!added) return;
+  const Conduct conduct = witness_.OnStart(id, spec);
+  if (!conduct.starts) {
+    it->second.end = {.kind = Kind::kNoStart, .message = "no such program"};
+    return;
+  }
+  it->second.obeys_after = conduct.obeys_after;
+  it->second.policy = spec.stop;
+  if (conduct.exits_after.has_value()) {
+    ExitAt(queue_.now() + *conduct.exits_after, id,
+           {.exit_code = conduct.exit_code});
+  }
+  Renew(id, spec.lease);
+}
+
+void Supervisors::ExitAt(Instant when, const env::ProcessId& id,
+                         env::ProcessEnd end) {
+  Process& process = processes_.at(id);
+  queue_.Cancel(process.exit);
+  process.exit =
+      queue_.Schedule(when, owner_, {EventKind::kClient},
+                      [this, id, end = std::move(end)] { End(id, end); });
+}
+
+void Supervisors::Renew(const env::ProcessId& id, Instant lease) {
+  Process* process = FindRunning(id);
+  if (process == nullptr || lease == Instant::Never()) return;
+  queue_.Cancel(process->lease);
+  process->lease = queue_.Schedule(
+      lease, owner_, {EventKind::kClient},
+      [this, id] { Stop(id, processes_.at(id).policy, Kind::kLeaseOver); });
+}
+
+void Supervisors::Stop(const env::ProcessId& id, const env::StopPolicy& policy,
+                       Kind why) {
+  Process* process = FindRunning(id);
+  if (process == nullptr || process->stopping.has_value()) return;
+  process->stopping = why;
+  if (why == Kind::kStopped) witness_.OnStop(id);
+  if (process->obeys_after < policy.timeout) {
+    return ExitAt(queue_.now() + process->obeys_after, id, {});
+  }
+  ExitAt(queue_.now() + policy.timeout, id,
+         {.exit_code = kKilledCode, .signal = kKillSignal});
+}
+
+void Supervisors::End(const env::ProcessId& id, env::ProcessEnd end) {
+  Process& process = processes_.at(id);
+  queue_.Cancel(process.exit);
+  queue_.Cancel(process.lease);
+  if (end.kind == Kind::kExited) end.kind = process.stopping.value_or(end.kind);
+  process.end = std::move(end);
+  witness_.OnEnd(id, *process.end);
+  if (on_end_ != nullptr) on_end_(id);
+}
+
+void Supervisors::LosePower() {
+  for (const auto& [id, process] : processes_) {
+    if (!process.end.has_value()) End(id, {.kind = Kind::kVanished});
+  }
+}
+
+void Supervisors::Wipe() {
+  LosePower();
+  processes_.clear();
+}
+
+void Supervisors::KillOne(Prng& prng, bool with_supervisor) {
+  std::vector<env::ProcessId> running;
+  for (const auto& [id, process] : processes_) {
+    if (!process.end.has_value()) running.push_back(id);
+  }
+  if (running.empty()) return;
+  End(running[prng.Below(running.size())],
+      {.kind = with_supervisor ? Kind::kVanished : Kind::kExited,
+       .exit_code = kKilledCode,
+       .signal = kKillSignal});
+}
+
+SimProcesses::SimProcesses(Supervisors& supervisors, env::EventLoop& loop,
+                           Prng prng)
+    : supervisors_(supervisors), loop_(loop), prng_(prng) {
+  supervisors_.on_end_ = [this](const env::ProcessId& id) {
+    Order([this, id] { Tell(id); });
+  };
+}
+
+void SimProcesses::Order(env::Task task) {
+  const Instant now = supervisors_.queue_.now();
+  last_order_ = std::max(last_order_, now + prng_.Tail(Milliseconds(2)));
+  loop_.After(last_order_ - now, std::move(task));
+}
+
+std::string SimProcesses::DirectoryOf(absl::string_view allocation) const {
+  return absl::StrCat("/alloc/", allocation);
+}
+
+void SimProcesses::Start(const env::ProcessId& id, env::ProcessSpec spec,
+                         Observer observer) {
+  Order([this, id, spec = std::move(spec)] { supervisors_.Start(id, spec); });
+  Attach(id, std::move(observer));
+}
+
+void SimProcesses::Attach(const env::ProcessId& id, Observer observer) {
+  const bool added = observers_.emplace(id, std::move(observer)).second;
+  JACO_CHECK_MSG(added, "followed twice: ", id.allocation, "/", id.task);
+  Order([this, id] { Tell(id); });
+}
+
+void SimProcesses::Tell(const env::ProcessId& id) {
+  const auto observer = observers_.find(id);
+  if (observer == observers_.end()) return;
+  if (supervisors_.FindRunning(id) != nullptr) {
+    if (auto running = std::exchange(observer->second.running, nullptr)) {
+      running();
+    }
+    return;
+  }
+  const auto process = supervisors_.processes_.find(id);
+  observers_.extract(observer).mapped().ended(
+      process == supervisors_.processes_.end()
+          ? env::ProcessEnd{.kind = Kind::kUnknown}
+          : *process->second.end);
+}
+
+void SimProcesses::Stop(const env::ProcessId& id,
+                        const env::StopPolicy& policy) {
+  Order([this, id, policy] { supervisors_.Stop(id, policy, Kind::kStopped); });
+}
+
+void SimProcesses::Renew(const env::ProcessId& id, Instant lease) {
+  Order([this, id, lease] { supervisors_.Renew(id, lease); });
+}
+
+void SimProcesses::ReadLog(
+    absl::string_view allocation, absl::string_view task, env::LogRange range,
+    absl::AnyInvocable<void(absl::StatusOr<env::LogPiece>)> done) {
+  std::string all;
+  for (const auto& [id, process] : supervisors_.processes_) {
+    const bool ran = !process.end || process.end->kind != Kind::kNoStart;
+    if (id.allocation == allocation && id.task == task && ran &&
+        !range.is_stderr) {
+      all += Supervisors::LineOf(id);
+    }
+  }
+  uint64_t offset = std::min<uint64_t>(range.offset, all.size());
+  if (range.from_end) offset = all.size() - offset;
+  env::LogPiece piece{all.substr(offset, range.bytes_max), offset, all.size()};
+  Order([piece = std::move(piece), done = std::move(done)]() mutable {
+    done(std::move(piece));
+  });
+}
+
+void SimProcesses::Remove(absl::string_view allocation,
+                          absl::AnyInvocable<void()> done) {
+  Order([this, allocation = std::string(allocation),
+         done = std::move(done)]() mutable {
+    std::erase_if(supervisors_.processes_, [&](const auto& process) {
+      if (process.first.allocation != allocation) return false;
+      JACO_CHECK_MSG(process.second.end.has_value(),
+                     "the files of a running task are removed: ", allocation);
+      return true;
+    });
+    done();
+  });
+}
+
+}  // namespace jaco::sim
