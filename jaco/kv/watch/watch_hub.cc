@@ -1,6 +1,7 @@
 #include "jaco/kv/watch/watch_hub.h"
 
 #include <cstdint>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,6 +38,13 @@ KeyRange RangeOfRequest(const WatchCreateRequest& request) {
   const std::string first_key(1, '\0');
   return RangeOf(request.key().empty() ? first_key : request.key(),
                  request.range_end());
+}
+
+bool WantTheSame(const auto& a, const auto& b) {
+  return a.next == b.next && a.range.begin == b.range.begin &&
+         a.range.end == b.range.end && a.options.prev_kv == b.options.prev_kv &&
+         a.options.puts == b.options.puts &&
+         a.options.deletes == b.options.deletes;
 }
 
 }  // namespace
@@ -261,10 +269,23 @@ absl::Status WatchHub::CatchUp(WatcherId id, Stream& stream, int64_t rows_max) {
   }
   absl::StatusOr<History> history = ReadHistory(watcher, rows_max);
   if (!history.ok()) return history.status();
-  SendEvents(watcher, std::move(history->response));
-  Leave(id, watcher);
-  watcher.next = history->next;
-  Enter(id, watcher);
+  // The watchers of a key fall behind together, and one reading serves them.
+  const auto give = [&](WatcherId to, WatchResponse response) {
+    Watcher& served = watchers_.at(to);
+    response.set_watch_id(served.watch_id);
+    SendEvents(served, std::move(response));
+    Leave(to, served);
+    served.next = history->next;
+    Enter(to, served);
+  };
+  for (int64_t given = 1; given < rows_max && stream.behind.size() > 1;
+       ++given) {
+    const WatcherId next = std::next(stream.behind.begin())->second;
+    if (!WantTheSame(watchers_.at(id), watchers_.at(next))) break;
+    give(std::exchange(id, next), history->response);
+    if (!stream.sink->HasRoom()) return absl::OkStatus();
+  }
+  give(id, std::move(history->response));
   AnswerProgress(stream);
   return absl::OkStatus();
 }

@@ -242,6 +242,27 @@ TEST_F(WatchHubTest, SlowStreamReadsHistoryLater) {
   hub_.Close(other);
 }
 
+TEST_F(WatchHubTest, OneStepServesWatchersThatWantTheSame) {
+  for (int i = 0; i < 5; ++i) Create("key: 'k'");
+  Create("key: 'k' prev_kv: true");
+  sink_.Take();
+  sink_.SetRoom(0);
+  Do("put { key: 'k' }");
+  const auto step = [&](size_t room) {
+    sink_.SetRoom(room);
+    hub_.OnRoom(stream_);
+    EXPECT_TRUE(hub_.Step(100).ok());
+    std::vector<int64_t> ids;
+    for (const auto& response : sink_.Take())
+      ids.push_back(response.watch_id());
+    return ids;
+  };
+  EXPECT_THAT(step(2), ElementsAre(0, 1));
+  EXPECT_THAT(step(9), ElementsAre(2, 3, 4));
+  EXPECT_THAT(step(9), ElementsAre(5));
+  EXPECT_FALSE(hub_.HasWork());
+}
+
 TEST_F(WatchHubTest, CompactionEndsAWatcherThatItPasses) {
   Create("key: 'k'");
   sink_.Take();
