@@ -6,6 +6,7 @@
 #include <rocksdb/slice.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -132,8 +133,11 @@ class WritableFile : public rocksdb::FSWritableFile {
 
 class Manifest final : public WritableFile {
  public:
-  Manifest(std::unique_ptr<env::File> file, AppendMark mark)
-      : WritableFile(std::move(file)), mark_(std::move(mark)) {}
+  Manifest(std::unique_ptr<env::File> file, AppendMark mark,
+           std::atomic<bool>* in_doubt)
+      : WritableFile(std::move(file)),
+        mark_(std::move(mark)),
+        in_doubt_(in_doubt) {}
 
   using WritableFile::Append;
   IOStatus Append(const Slice& data, const IOOptions& options,
@@ -149,7 +153,10 @@ class Manifest final : public WritableFile {
   IOStatus Sync(const IOOptions& options, IODebugContext* context) override {
     IOStatus status = WritableFile::Sync(options, context);
     if (status.ok() && is_marked_) status = ToRocksDb(mark_.Remove(synced_));
-    if (!status.ok()) return status;
+    if (!status.ok()) {
+      *in_doubt_ = true;
+      return status;
+    }
     is_marked_ = false;
     synced_ = GetFileSize(options, context);
     return status;
@@ -157,6 +164,7 @@ class Manifest final : public WritableFile {
 
  private:
   const AppendMark mark_;
+  std::atomic<bool>* const in_doubt_;
   uint64_t synced_ = 0;
   bool is_marked_ = false;
 };
@@ -224,7 +232,7 @@ class FileSystem final : public rocksdb::FileSystem {
       const absl::Status cleared = mark.Clear();
       if (!cleared.ok()) return ToRocksDb(cleared);
       return OpenAs<Manifest>(path, env::OpenMode::kCreateTruncate, result,
-                              mark);
+                              mark, &manifest_in_doubt_);
     }
     return OpenAs<WritableFile>(path, env::OpenMode::kCreateTruncate, result);
   }
@@ -257,12 +265,23 @@ class FileSystem final : public rocksdb::FileSystem {
   }
   IOStatus DeleteFile(const std::string& path, const IOOptions&,
                       IODebugContext*) override {
+    // RocksDB removes the tables that it was given when it fails to record
+    // them. The next opening sees whether the record has lasted, and clears up.
+    if (manifest_in_doubt_ && absl::EndsWith(path, ".sst")) {
+      return IOStatus::IOError(path, "the manifest may name it");
+    }
     const absl::Status removed = fs_.Remove(path);
     if (!removed.ok() || !IsOfKind(path, kManifest)) return ToRocksDb(removed);
     return ToRocksDb(AppendMark(fs_, path).Clear());
   }
   IOStatus RenameFile(const std::string& from, const std::string& to,
                       const IOOptions&, IODebugContext*) override {
+    return ToRocksDb(fs_.Rename(from, to));
+  }
+  // RocksDB links only the table files that it is given, and removes their
+  // first name afterwards if it is still there.
+  IOStatus LinkFile(const std::string& from, const std::string& to,
+                    const IOOptions&, IODebugContext*) override {
     return ToRocksDb(fs_.Rename(from, to));
   }
   IOStatus CreateDir(const std::string& path, const IOOptions&,
@@ -330,6 +349,7 @@ class FileSystem final : public rocksdb::FileSystem {
   }
 
   env::FileSystem& fs_;
+  std::atomic<bool> manifest_in_doubt_ = false;  // a sync of it has failed
 };
 
 }  // namespace
