@@ -1,5 +1,6 @@
 // Durability: there is no write-ahead log. A write lasts once the memtables of
 // all families have become table files, which `atomic_flush` makes one step.
+// Files that disk_rows_writer.cc writes itself enter in one step as well.
 
 #include "jaco/kv/disk_rows_db.h"
 

@@ -1,9 +1,7 @@
 #include "jaco/kv/disk_rows_export.h"
 
 #include <rocksdb/db.h>
-#include <rocksdb/slice.h>
 #include <rocksdb/snapshot.h>
-#include <rocksdb/write_batch.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -22,7 +20,7 @@
 #include "jaco/kv/disk_rows_chunk.h"
 #include "jaco/kv/disk_rows_db.h"
 #include "jaco/kv/disk_rows_format.h"
-#include "jaco/kv/disk_rows_slice.h"
+#include "jaco/kv/disk_rows_writer.h"
 #include "jaco/kv/machine/key_range.h"
 
 namespace jaco::kv {
@@ -52,6 +50,19 @@ std::string EncodeProgress(const Header& header, absl::string_view position) {
   AppendSized(EncodeHeader(header), &bytes);
   AppendSized(position, &bytes);
   return bytes;
+}
+
+// Whether all rows can be read, and each is behind the one before it.
+bool Ascends(ChunkReader chunk) {
+  std::pair<int, absl::string_view> last(-1, "");
+  if (!chunk.begin().empty()) {
+    last = {static_cast<uint8_t>(chunk.begin()[0]), chunk.begin().substr(1)};
+  }
+  while (const std::optional<ChunkRow> row = chunk.Next()) {
+    const std::pair next(static_cast<int>(row->family), row->key);
+    if (next <= std::exchange(last, next)) return false;
+  }
+  return chunk.AtEnd();
 }
 
 }  // namespace
@@ -113,6 +124,10 @@ absl::StatusOr<std::string> RowsExport::Read(absl::string_view position) const {
   return chunk.Finish("");
 }
 
+RowsImport::RowsImport(std::unique_ptr<RowsDb> db) : db_(std::move(db)) {}
+
+RowsImport::~RowsImport() = default;
+
 absl::StatusOr<std::unique_ptr<RowsImport>> RowsImport::Open(
     env::FileSystem& fs, const std::string& directory,
     const RowsDbOptions& options) {
@@ -148,17 +163,20 @@ absl::Status RowsImport::Add(absl::string_view chunk) {
       (!position_.empty() && reader->header() != header_)) {
     return absl::InvalidArgumentError("not the next chunk of this import");
   }
-  rocksdb::WriteBatch batch;
-  while (const std::optional<ChunkRow> row = reader->Next()) {
-    const absl::Status status = db_->Translate(batch.Put(
-        db_->handle(row->family), SliceOf(row->key), SliceOf(row->value)));
-    if (!status.ok()) return status;
-  }
-  if (!reader->AtEnd()) {
+  if (!Ascends(*reader)) {
     return absl::InvalidArgumentError("a row of the chunk cannot be read");
   }
-  const absl::Status status = db_->Write(batch);
-  if (!status.ok()) return status;
+  if (writer_ == nullptr) {
+    const bool is_last = reader->end().empty();
+    writer_ = is_last ? NewBatchWriter(*db_) : NewTableWriter(*db_);
+  }
+  while (const std::optional<ChunkRow> row = reader->Next()) {
+    if (row->family == Family::kMeta) {
+      meta_.emplace(row->key, row->value);
+    } else {
+      writer_->Put(row->family, row->key, row->value);
+    }
+  }
   header_ = reader->header();
   position_ = std::string(reader->end());
   done_ = position_.empty();
@@ -168,20 +186,25 @@ absl::Status RowsImport::Add(absl::string_view chunk) {
 
 // The header makes it a store.
 absl::Status RowsImport::Save() {
-  rocksdb::WriteBatch batch;
-  absl::Status status;
-  rocksdb::ColumnFamilyHandle* meta = db_->handle(Family::kMeta);
+  if (writer_ == nullptr) return absl::OkStatus();
   if (done_) {
-    status.Update(db_->Translate(batch.Delete(meta, kImportKey)));
-    status.Update(
-        db_->Translate(batch.Put(meta, kHeaderKey, EncodeHeader(header_))));
+    meta_[kHeaderKey] = EncodeHeader(header_);
+    meta_[kImportKey] = std::nullopt;
   } else {
-    status.Update(db_->Translate(
-        batch.Put(meta, kImportKey, EncodeProgress(header_, position_))));
+    meta_[kImportKey] = EncodeProgress(header_, position_);
   }
-  if (status.ok()) status = db_->Write(batch);
+  for (const auto& [key, value] : std::exchange(meta_, {})) {
+    if (value.has_value()) {
+      writer_->Put(Family::kMeta, key, *value);
+    } else {
+      writer_->Delete(Family::kMeta, key);
+    }
+  }
   unsaved_bytes_ = 0;
-  return status.ok() ? db_->Flush() : status;
+  const absl::Status status = writer_->Commit();
+  // One that has failed stays, so that no later rows are saved without these.
+  if (status.ok()) writer_ = nullptr;
+  return status;
 }
 
 }  // namespace jaco::kv

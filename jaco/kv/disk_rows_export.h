@@ -13,6 +13,7 @@
 #define JACO_KV_DISK_ROWS_EXPORT_H_
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,6 +32,8 @@ class Snapshot;
 }  // namespace rocksdb
 
 namespace jaco::kv {
+
+class RowsWriter;
 
 // A chunk is larger only when a single row is.
 inline constexpr size_t kExportChunkBytes = size_t{1} << 20;
@@ -78,6 +81,7 @@ class RowsImport {
   static absl::StatusOr<std::unique_ptr<RowsImport>> Open(
       env::FileSystem& fs, const std::string& directory,
       const RowsDbOptions& options);
+  ~RowsImport();
 
   // Where the next chunk has to begin. Unless that is "", it has to be of the
   // state that header() names; another needs an empty directory.
@@ -94,10 +98,13 @@ class RowsImport {
   absl::Status Save();
 
  private:
-  explicit RowsImport(std::unique_ptr<RowsDb> db) : db_(std::move(db)) {}
+  explicit RowsImport(std::unique_ptr<RowsDb> db);
   absl::Status ReadProgress();
 
   const std::unique_ptr<RowsDb> db_;
+  std::unique_ptr<RowsWriter> writer_;  // nullptr: all is saved
+  // Rows of Family::kMeta wait for the progress, which comes before them.
+  std::map<std::string, std::optional<std::string>> meta_;
   Header header_;
   std::string position_;
   size_t unsaved_bytes_ = 0;

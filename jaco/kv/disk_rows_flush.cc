@@ -1,8 +1,8 @@
 #include "jaco/kv/disk_rows_flush.h"
 
-#include <rocksdb/status.h>
-#include <rocksdb/write_batch.h>
+#include <rocksdb/db.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -11,45 +11,18 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "jaco/kv/disk_rows_db.h"
 #include "jaco/kv/disk_rows_format.h"
 #include "jaco/kv/disk_rows_layer.h"
-#include "jaco/kv/disk_rows_slice.h"
+#include "jaco/kv/disk_rows_writer.h"
 
 namespace jaco::kv {
 namespace {
 
-// RocksDB gets this much at a time.
-constexpr size_t kBatchBytes = size_t{256} << 10;
-
-// Hands rows on in batches. After an error it does nothing more.
-class Writer {
- public:
-  explicit Writer(RowsDb& db) : db_(db) {}
-
-  void Put(Family family, absl::string_view key, absl::string_view value) {
-    Check(batch_.Put(db_.handle(family), SliceOf(key), SliceOf(value)));
-  }
-  void Delete(Family family, absl::string_view key) {
-    Check(batch_.Delete(db_.handle(family), SliceOf(key)));
-  }
-  absl::Status Finish() {
-    if (status_.ok()) status_ = db_.Write(batch_);
-    return status_;
-  }
-
- private:
-  void Check(const rocksdb::Status& status) {
-    if (!status_.ok()) return;
-    status_ = db_.Translate(status);
-    if (batch_.GetDataSize() >= kBatchBytes) Finish().IgnoreError();
-  }
-
-  RowsDb& db_;
-  rocksdb::WriteBatch batch_;
-  absl::Status status_;
-};
+// A smaller layer is not worth the syncs of NewTableWriter.
+constexpr size_t kTablesFromBytes = size_t{4} << 20;
+// Fewer deletions never cause a compaction (disk_rows_db.cc).
+constexpr int kManyDeletions = 512;
 
 using Entry = RowsLayer::Entry;
 
@@ -58,7 +31,7 @@ using Entry = RowsLayer::Entry;
 constexpr size_t kAhead = 6;
 
 void WriteLatest(const RowsLayer& layer, const Entry& entry, std::string& value,
-                 Writer& writer) {
+                 RowsWriter& writer) {
   if (entry.now.has_value()) {
     value.clear();
     AppendRow(*entry.now, &value);
@@ -69,7 +42,7 @@ void WriteLatest(const RowsLayer& layer, const Entry& entry, std::string& value,
 }
 
 void WriteIndex(const RowsLayer& layer, const Entry& entry, Revision compacted,
-                std::string& key, Writer& writer) {
+                std::string& key, RowsWriter& writer) {
   for (const uint32_t change : entry.changes) {
     const Place place = layer.history()[change].place;
     if (place.revision < compacted) continue;
@@ -80,7 +53,8 @@ void WriteIndex(const RowsLayer& layer, const Entry& entry, Revision compacted,
   }
 }
 
-void WriteEntries(const RowsLayer& layer, Revision compacted, Writer& writer) {
+void WriteEntries(const RowsLayer& layer, Revision compacted,
+                  RowsWriter& writer) {
   const std::vector<const Entry*> entries = layer.InOrder();
   std::string scratch;
   for (size_t i = 0; i < entries.size(); ++i) {
@@ -112,7 +86,8 @@ bool ForgetsOldest(const RowsLayer& layer, Revision compacted) {
   return bytes > kBytesMax;
 }
 
-void WriteHistory(const RowsLayer& layer, Revision compacted, Writer& writer) {
+void WriteHistory(const RowsLayer& layer, Revision compacted,
+                  RowsWriter& writer) {
   std::string key;
   std::string value;
   const std::optional<Row> nothing;
@@ -135,7 +110,7 @@ void WriteHistory(const RowsLayer& layer, Revision compacted, Writer& writer) {
   }
 }
 
-void WriteNotes(const RowsLayer& layer, Writer& writer) {
+void WriteNotes(const RowsLayer& layer, RowsWriter& writer) {
   for (const auto& [name, value] : layer.notes()) {
     const std::string key = absl::StrCat(kNotePrefix, name);
     if (value.has_value()) {
@@ -146,18 +121,44 @@ void WriteNotes(const RowsLayer& layer, Writer& writer) {
   }
 }
 
-}  // namespace
-
-// In the order of keys, which memtables take fastest.
-absl::Status WriteLayer(const RowsLayer& layer, const Header& header,
-                        RowsDb& db) {
-  Writer writer(db);
+// The rows of each family ascend.
+absl::Status WriteAll(const RowsLayer& layer, const Header& header,
+                      RowsWriter& writer) {
   WriteEntries(layer, header.compacted, writer);
   WriteHistory(layer, header.compacted, writer);
-  WriteNotes(layer, writer);
   writer.Put(Family::kMeta, kHeaderKey, EncodeHeader(header));
-  const absl::Status status = writer.Finish();
-  return status.ok() ? db.Flush() : status;
+  WriteNotes(layer, writer);
+  return writer.Commit();
+}
+
+// RocksDB looks for deletions only in files that it has written itself.
+bool DeletesMuch(const RowsLayer& layer) {
+  return std::ranges::count_if(layer.history(), [](const auto& past) {
+           return past.before.has_value() && !past.entry->now.has_value();
+         }) >= kManyDeletions;
+}
+
+// Only writes to memtables wait for compactions that lag.
+bool CompactionsLag(RowsDb& db) {
+  using Properties = rocksdb::DB::Properties;
+  uint64_t rate = 0;
+  uint64_t stopped = 0;
+  db.db().GetIntProperty(Properties::kActualDelayedWriteRate, &rate);
+  db.db().GetIntProperty(Properties::kIsWriteStopped, &stopped);
+  return rate != 0 || stopped != 0;
+}
+
+}  // namespace
+
+absl::Status WriteLayer(const RowsLayer& layer, const Header& header,
+                        RowsDb& db) {
+  if (layer.bytes() >= kTablesFromBytes) {
+    const auto tables = NewTableWriter(db);  // clears up in any case
+    if (!DeletesMuch(layer) && !CompactionsLag(db)) {
+      return WriteAll(layer, header, *tables);
+    }
+  }
+  return WriteAll(layer, header, *NewBatchWriter(db));
 }
 
 }  // namespace jaco::kv

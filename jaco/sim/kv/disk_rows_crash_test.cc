@@ -42,6 +42,7 @@ std::unique_ptr<DiskRows> OpenOrDie(env::FileSystem& fs) {
 struct Script {
   std::vector<Step> steps;
   std::map<LogIndex, std::vector<std::string>> states;
+  bool has_large_flushes = false;  // three of four
 };
 
 Script DrawScript(int count) {
@@ -71,6 +72,9 @@ Progress RunScript(env::FileSystem& fs, const Script& script) {
   for (size_t i = 0; i < script.steps.size(); ++i) {
     if (script.steps[i].applied <= rows.applied()) continue;
     progress.status = Run(script.steps[i], rows);
+    if (script.has_large_flushes && i % 8 == 7 && i % 32 != 7) {
+      progress.status.Update(AddBallast(rows));
+    }
     if (progress.status.ok() && i % 8 == 7) {
       progress.status = rows.EndFlush(rows.BeginFlush()());
       progress.durable = rows.durable();
@@ -127,6 +131,15 @@ class DiskRowsCrashTest
 TEST_P(DiskRowsCrashTest, LeavesAStateThatWas) {
   ASSERT_TRUE(RunScript(disk_, DrawScript(64)).status.ok());
   EXPECT_GT(FailEveryOperation(DrawScript(80)), 100);
+}
+
+TEST_P(DiskRowsCrashTest, LargeFlushesLeaveAStateThatWas) {
+  Script script = DrawScript(64);
+  script.has_large_flushes = true;
+  ASSERT_TRUE(RunScript(disk_, script).status.ok());
+  script = DrawScript(96);
+  script.has_large_flushes = true;
+  EXPECT_GT(FailEveryOperation(script), 100);
 }
 
 TEST_P(DiskRowsCrashTest, LeavesAStoreThatCanBeMade) {

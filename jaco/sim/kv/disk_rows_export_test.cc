@@ -1,6 +1,7 @@
 #include "jaco/kv/disk_rows_export.h"
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -100,6 +101,34 @@ TEST_F(DiskRowsExportTest, AnImportGoesOnAfterACrash) {
             absl::StatusCode::kFailedPrecondition);
   const auto target = DiskRows::Open(fs_, "target", {});
   EXPECT_EQ(*AskForAll(**target), state);
+}
+
+TEST_F(DiskRowsExportTest, AnImportGoesOnAfterAnyFailedOperation) {
+  const std::vector<std::string> state = *AskForAll(*rows_);
+  const std::shared_ptr<RowsExport> source = rows_->BeginExport();
+  const auto copy = [&](SimFileSystem& fs) {
+    auto import = RowsImport::Open(fs, "target", {});
+    absl::Status status = import.status();
+    for (int i = 0; status.ok() && !(*import)->done(); ++i) {
+      status = (*import)->Add(*source->Read((*import)->position()));
+      if (status.ok() && i == 1) status = (*import)->Save();
+    }
+    return status;
+  };
+  SimFileSystem whole(Prng(1));
+  ASSERT_TRUE(copy(whole).ok());
+  for (uint64_t operation = 1; operation <= whole.operations(); ++operation) {
+    SCOPED_TRACE(absl::StrCat("operation ", operation));
+    SimFileSystem fs(Prng(1));
+    fs.FailAt(operation, SimFileSystem::Fault::kIoError);
+    copy(fs).IgnoreError();
+    fs.Crash(prng_);
+    const absl::Status again = copy(fs);
+    ASSERT_TRUE(again.ok() || absl::IsFailedPrecondition(again)) << again;
+    const auto target = DiskRows::Open(fs, "target", {});
+    ASSERT_TRUE(target.ok()) << target.status();
+    ASSERT_TRUE(*AskForAll(**target) == state);
+  }
 }
 
 TEST_F(DiskRowsExportTest, OnlyTheNextChunkIsTaken) {

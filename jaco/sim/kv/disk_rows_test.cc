@@ -81,6 +81,9 @@ class World {
   // A flush begins, runs and ends, with others things in between.
   void StepFlush() {
     if (!disk_->flushing()) {
+      if (prng_.Chance(1, 2)) {
+        ASSERT_TRUE(AddBallast(*disk_).ok());
+      }
       job_ = disk_->BeginFlush();
     } else if (job_ != nullptr) {
       done_ = job_();
@@ -143,6 +146,9 @@ TEST(DiskRowsTest, AnswersWhileAnotherThreadFlushes) {
     MemoryRows model;
     Prng prng(1);
     for (int flushes = 0; flushes < 30; ++flushes) {
+      if (flushes % 4 != 0) {
+        ASSERT_TRUE(AddBallast(**rows).ok());
+      }
       std::future<absl::Status> flush =
           std::async(std::launch::async, (*rows)->BeginFlush());
       do {
@@ -190,6 +196,33 @@ TEST(DiskRowsTest, SpaceOfCompactedHistoryComesBack) {
     largest = std::max(largest, fs.used_bytes());
   }
   EXPECT_LT(largest, 1'000'000u);
+}
+
+TEST(DiskRowsTest, SpaceComesBackAfterALargeDeletion) {
+  SimFileSystem fs(Prng(1));
+  const auto rows = OpenOrDie(fs);
+  for (const bool deletes : {false, true}) {
+    Batch batch{.applied = rows->applied() + 1,
+                .revision = rows->revision() + 1};
+    for (int i = 0; i < 5'000; ++i) {
+      Change change{absl::StrCat(i), Row{.value = std::string(1'000, 'v')}};
+      if (deletes) std::swap(change.now, change.before);
+      batch.changes.push_back(std::move(change));
+    }
+    ASSERT_TRUE(rows->Write(std::move(batch)).ok());
+    ASSERT_TRUE(rows->Compact(rows->applied() + 1, rows->revision()).ok());
+    ASSERT_TRUE(Flush(*rows).ok());
+  }
+  EXPECT_LT(fs.used_bytes(), 1'000'000u);
+}
+
+TEST(DiskRowsTest, ALargeFlushRemovesWhatACrashHasLeftOfOne) {
+  SimFileSystem fs(Prng(1));
+  const auto rows = OpenOrDie(fs);
+  ASSERT_TRUE(fs.Open("keys/index.new", env::OpenMode::kCreate).ok());
+  ASSERT_TRUE(AddBallast(*rows).ok());
+  ASSERT_TRUE(Flush(*rows).ok());
+  EXPECT_FALSE(*fs.Exists("keys/index.new"));
 }
 
 // The cache has room for two blocks, and files that are older have other rows.

@@ -136,6 +136,13 @@ absl::Status Run(const Step& step, Rows& rows) {
   return rows.Compact(step.applied, step.compaction);
 }
 
+absl::Status AddBallast(Rows& rows) {
+  Batch batch{.applied = rows.applied(), .revision = rows.revision()};
+  batch.notes.push_back({"ballast", std::string(size_t{4} << 20, 'x')});
+  batch.notes.push_back({"ballast", std::nullopt});
+  return rows.Write(std::move(batch));
+}
+
 absl::StatusOr<std::vector<std::string>> Ask(Rows& rows, Prng prng) {
   std::vector<std::string> lines;
   Answers answers(rows, lines);

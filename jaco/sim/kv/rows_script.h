@@ -28,6 +28,9 @@ Step DrawStep(Rows& rows, Prng& prng);
 
 absl::Status Run(const Step& step, Rows& rows);
 
+// Changes nothing, but DiskRows takes its next flush for a large one.
+absl::Status AddBallast(Rows& rows);
+
 // The answers to questions that depend on nothing but `prng` and the counters
 // of `rows`, a line each.
 absl::StatusOr<std::vector<std::string>> Ask(Rows& rows, Prng prng);
