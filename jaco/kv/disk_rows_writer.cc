@@ -13,6 +13,7 @@
 #include <array>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -72,6 +73,17 @@ rocksdb::Status ReadEnds(const rocksdb::Options& options,
   rows->SeekToFirst();
   if (rows->status().ok()) rows->SeekToLast();
   return rows->status();
+}
+
+// Files that overlap nothing take no sequence number, and compactions do not
+// spare the rows of an export whose snapshot has the number 0. While there is a
+// snapshot they take one, but are rewritten later: so only the first ones do.
+rocksdb::Status Ingest(
+    rocksdb::DB& db,
+    const std::vector<rocksdb::IngestExternalFileArg>& tables) {
+  std::optional<rocksdb::ManagedSnapshot> snapshot;
+  if (db.GetLatestSequenceNumber() == 0) snapshot.emplace(&db);
+  return db.IngestExternalFiles(tables);
 }
 
 class TableWriter final : public RowsWriter {
@@ -152,12 +164,7 @@ absl::Status TableWriter::Commit() {
     status_ = ReadEnds(db_.db().GetOptions(table.column_family),
                        table.external_files.front());
   }
-  if (status_.ok()) {
-    // With a snapshot every file counts as newer than all before it, as those
-    // of memtables do, whether or not their keys overlap.
-    const rocksdb::ManagedSnapshot snapshot(&db_.db());
-    status_ = db_.db().IngestExternalFiles(tables);
-  }
+  if (status_.ok()) status_ = Ingest(db_.db(), tables);
   // The flush has nothing to write, and runs the compactions that are due.
   return status_.ok() ? db_.Flush() : db_.Translate(status_);
 }

@@ -65,6 +65,9 @@ TEST_F(DiskRowsExportTest, TheStateStaysWhileWritesGoOn) {
   for (; !import->done(); ++chunks) {
     for (int i = 0; i < 20; ++i) WriteSmall();
     ASSERT_TRUE(rows_->Compact(rows_->applied() + 1, rows_->revision()).ok());
+    if (chunks % 2 == 1) {
+      ASSERT_TRUE(AddBallast(*rows_).ok());
+    }
     Flush();
     const auto chunk = source->Read(import->position());
     ASSERT_TRUE(chunk.ok()) << chunk.status();
@@ -77,6 +80,26 @@ TEST_F(DiskRowsExportTest, TheStateStaysWhileWritesGoOn) {
   const auto target = DiskRows::Open(fs_, "target", {});
   ASSERT_TRUE(target.ok()) << target.status();
   EXPECT_EQ(*AskForAll(**target), state);
+}
+
+// All rows of such a store have come as table files, and none has been
+// replaced.
+TEST_F(DiskRowsExportTest, TheStateOfAnImportedStoreStaysToo) {
+  const std::vector<std::string> state = *AskForAll(*rows_);
+  for (const char* directory : {"first", "second"}) {
+    const std::shared_ptr<RowsExport> source = rows_->BeginExport();
+    for (int i = 0; i < 200; ++i) {
+      WriteSmall();
+      if (i % 20 == 0) Flush();
+    }
+    auto import = *RowsImport::Open(fs_, directory, {});
+    while (!import->done()) {
+      ASSERT_TRUE(import->Add(*source->Read(import->position())).ok());
+    }
+    import = nullptr;
+    rows_ = *DiskRows::Open(fs_, directory, {});
+    ASSERT_TRUE(*AskForAll(*rows_) == state) << directory;
+  }
 }
 
 TEST_F(DiskRowsExportTest, AnImportGoesOnAfterACrash) {
