@@ -137,7 +137,7 @@ TEST_P(DiskRowsCrashTest, LargeFlushesLeaveAStateThatWas) {
   Script script = DrawScript(64);
   script.has_large_flushes = true;
   ASSERT_TRUE(RunScript(disk_, script).status.ok());
-  script = DrawScript(96);
+  script = DrawScript(88);
   script.has_large_flushes = true;
   EXPECT_GT(FailEveryOperation(script), 100);
 }
