@@ -1,6 +1,7 @@
 #include "jaco/kv/disk_rows_export.h"
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -64,6 +65,9 @@ TEST_F(DiskRowsExportTest, TheStateStaysWhileWritesGoOn) {
   for (; !import->done(); ++chunks) {
     for (int i = 0; i < 20; ++i) WriteSmall();
     ASSERT_TRUE(rows_->Compact(rows_->applied() + 1, rows_->revision()).ok());
+    if (chunks % 2 == 1) {
+      ASSERT_TRUE(AddBallast(*rows_).ok());
+    }
     Flush();
     const auto chunk = source->Read(import->position());
     ASSERT_TRUE(chunk.ok()) << chunk.status();
@@ -76,6 +80,26 @@ TEST_F(DiskRowsExportTest, TheStateStaysWhileWritesGoOn) {
   const auto target = DiskRows::Open(fs_, "target", {});
   ASSERT_TRUE(target.ok()) << target.status();
   EXPECT_EQ(*AskForAll(**target), state);
+}
+
+// All rows of such a store have come as table files, and none has been
+// replaced.
+TEST_F(DiskRowsExportTest, TheStateOfAnImportedStoreStaysToo) {
+  const std::vector<std::string> state = *AskForAll(*rows_);
+  for (const char* directory : {"first", "second"}) {
+    const std::shared_ptr<RowsExport> source = rows_->BeginExport();
+    for (int i = 0; i < 200; ++i) {
+      WriteSmall();
+      if (i % 20 == 0) Flush();
+    }
+    auto import = *RowsImport::Open(fs_, directory, {});
+    while (!import->done()) {
+      ASSERT_TRUE(import->Add(*source->Read(import->position())).ok());
+    }
+    import = nullptr;
+    rows_ = *DiskRows::Open(fs_, directory, {});
+    ASSERT_TRUE(*AskForAll(*rows_) == state) << directory;
+  }
 }
 
 TEST_F(DiskRowsExportTest, AnImportGoesOnAfterACrash) {
@@ -100,6 +124,34 @@ TEST_F(DiskRowsExportTest, AnImportGoesOnAfterACrash) {
             absl::StatusCode::kFailedPrecondition);
   const auto target = DiskRows::Open(fs_, "target", {});
   EXPECT_EQ(*AskForAll(**target), state);
+}
+
+TEST_F(DiskRowsExportTest, AnImportGoesOnAfterAnyFailedOperation) {
+  const std::vector<std::string> state = *AskForAll(*rows_);
+  const std::shared_ptr<RowsExport> source = rows_->BeginExport();
+  const auto copy = [&](SimFileSystem& fs) {
+    auto import = RowsImport::Open(fs, "target", {});
+    absl::Status status = import.status();
+    for (int i = 0; status.ok() && !(*import)->done(); ++i) {
+      status = (*import)->Add(*source->Read((*import)->position()));
+      if (status.ok() && i == 1) status = (*import)->Save();
+    }
+    return status;
+  };
+  SimFileSystem whole(Prng(1));
+  ASSERT_TRUE(copy(whole).ok());
+  for (uint64_t operation = 1; operation <= whole.operations(); ++operation) {
+    SCOPED_TRACE(absl::StrCat("operation ", operation));
+    SimFileSystem fs(Prng(1));
+    fs.FailAt(operation, SimFileSystem::Fault::kIoError);
+    copy(fs).IgnoreError();
+    fs.Crash(prng_);
+    const absl::Status again = copy(fs);
+    ASSERT_TRUE(again.ok() || absl::IsFailedPrecondition(again)) << again;
+    const auto target = DiskRows::Open(fs, "target", {});
+    ASSERT_TRUE(target.ok()) << target.status();
+    ASSERT_TRUE(*AskForAll(**target) == state);
+  }
 }
 
 TEST_F(DiskRowsExportTest, OnlyTheNextChunkIsTaken) {
