@@ -155,7 +155,7 @@ class InstallTest(PageTest):
         subprocess.run([JACOD, '--check', '--config', settings], check=True,
                        timeout=60)
         page.do('systemctl daemon-reload', lambda: None)
-        page.do('systemctl enable --now jacod', lambda: None)
+        page.do('systemctl enable --now jacod jaco-agent', lambda: None)
         on = self.on(host)
         self.assertIn('uninitialized', page.run('jaco cluster status', on))
         self.assertIn('operator_token:',
