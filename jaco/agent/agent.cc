@@ -18,6 +18,8 @@ namespace {
 
 // Changes that come within this time share a report.
 constexpr Duration kReportPause = Milliseconds(20);
+// A long list costs the leader, so its agent lets changes gather.
+constexpr Duration kPauseByAllocation = Milliseconds(2);
 // An answer may take so much longer than it was asked to.
 constexpr Duration kPatienceMin = Milliseconds(500);
 constexpr Duration kPatienceMax = Seconds(3);
@@ -151,7 +153,10 @@ class Agent::Impl {
       errands_->Add(std::move(errand));
     }
     if (!std::exchange(registered_, true)) ReportSoon(Duration());
-    Poll();
+    if (work.unchanged()) return Poll();
+    poll_timer_ = outside_.loop->After(
+        std::min(kPauseByAllocation * work.listed_size(), Wait() / 4),
+        [this] { Poll(); });
   }
 
   void Learn(const jobs::Work& work) {

@@ -19,6 +19,7 @@ namespace {
 
 constexpr uint64_t kGoldenSeeds = 16;
 constexpr uint64_t kGoldenWalks = 4;
+constexpr uint64_t kGoldenJobs = 4;
 constexpr uint64_t kGoldenKeys = 4;
 
 RunResult RunSeed(uint64_t seed) {
@@ -47,6 +48,12 @@ TEST(SimulationTest, SeedsRunAsTheyDidEverywhere) {
     SwarmOptions options = DrawSwarmOptions(seed);
     options.keys = true;
     absl::StrAppend(&text, "keys ");
+    add(seed, sim::Run(seed, options, nullptr));
+  }
+  for (uint64_t seed = 1; seed <= kGoldenJobs; ++seed) {
+    SwarmOptions options = DrawSwarmOptions(seed);
+    MakeJobs(seed, options);
+    absl::StrAppend(&text, "jobs ");
     add(seed, sim::Run(seed, options, nullptr));
   }
   if (rewrite != nullptr) {
@@ -195,6 +202,7 @@ TEST(SimulationTest, DriftBeyondTheBoundOfLeasesIsFound) {
     SwarmOptions options = DrawSwarmOptions(seed);
     options.lease_reads = true;
     options.keys = false;  // others would find it first
+    options.hosts = 0;
     options.drift_ppm_max = 0;
     options.drift_ppm_beyond = 800'000;
     // Servers with fast clocks win elections; those with slow ones are wanted.

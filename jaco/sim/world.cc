@@ -20,14 +20,17 @@ constexpr Duration kJoinPatience = Seconds(2);
 // Authorities are good for ten years.
 constexpr Duration kSkippedMax = Seconds(int64_t{9} * 365 * 24 * 3600);
 
-server::Founding MakeFounding(int servers) {
+// Jobs must not wait for a founder that is gone before it has announced itself.
+server::Founding MakeFounding(const SwarmOptions& options) {
   server::Founding founding;
   founding.cluster_id = "00000000-0000-4000-8000-000000000001";
   founding.cluster_name = "simulated";
   founding.token_hash = std::string(64, 'a');
   founding.time_unix_ms = absl::ToUnixMillis(SimClock::WallOrigin());
-  for (int i = 1; i <= servers; ++i) {
+  for (int i = 1; i <= options.servers; ++i) {
     founding.members.push_back(MemberOf(static_cast<NodeNumber>(i)));
+    if (options.hosts > 0)
+      founding.members.back().feature_level = kFeatureLevel;
   }
   return founding;
 }
@@ -46,7 +49,7 @@ World::World(uint64_t seed, const SwarmOptions& options, Trace& trace)
                findings_,
                options_,
                seed,
-               MakeFounding(options.servers),
+               MakeFounding(options),
                [this](NodeNumber node) { return IdOf(node); },
                options.walk ? &join_peer_ : nullptr,
                [this](NodeNumber node) { return IncarnationOf(node); },

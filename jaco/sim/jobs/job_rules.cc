@@ -72,7 +72,7 @@ void JobRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
                                     evaluation->job_id(), " was forgotten"));
     }
   }
-  CheckHosts(tables);
+  CheckHosts(tables, index);
   CheckNames(tables);
   CheckEvaluations(tables);
 }
@@ -175,17 +175,17 @@ void JobRules::OnUpdated(const jobs::JobTables& tables,
 }
 
 // An allocation that is held has no process, and one that is stopping has.
-void JobRules::CheckHosts(const jobs::JobTables& tables) {
-  std::map<std::string, Burden> wanted;
-  std::map<std::string, Burden> running;
-  std::map<std::string, int64_t> taken_mb;
+void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
+  std::map<absl::string_view, Burden> wanted;
+  std::map<absl::string_view, Burden> running;
+  std::map<absl::string_view, int64_t> taken_mb;
   for (const auto& [id, allocation] : tables.allocations()) {
     if (!Runs(allocation)) continue;
     const jobs::Host* host = tables.FindHost(allocation.host_id());
     if (host == nullptr || host->down_index() != 0) {
       return Fail("job_placement", allocation, "is on a host that is gone");
     }
-    if (!host->has_drain() && host->last_drain().status() == "complete" &&
+    if (host->events().rbegin()->index() == index &&
         host->events().rbegin()->message() == "Node drain complete") {
       Fail("job_drain", allocation, "runs on a host whose drain is complete");
     }
@@ -219,15 +219,18 @@ void JobRules::CheckNames(const jobs::JobTables& tables) {
     int released = 0;  // that may have processes
     const Allocation* held = nullptr;
   };
-  std::map<std::string, Holders> names;
-  std::map<std::tuple<std::string, std::string, int>, uint32_t> by_status;
+  // Both are by job, group, and a slot or a status.
+  using Key = std::tuple<absl::string_view, absl::string_view, uint32_t>;
+  std::map<Key, Holders> names;
+  std::map<Key, uint32_t> by_status;
   for (const auto& [id, allocation] : tables.allocations()) {
     if (tables.FindVersion(allocation.version_index()) == nullptr ||
         tables.FindEvaluation(allocation.evaluation_id()) == nullptr) {
       Fail("job_references", allocation, "has lost its version or evaluation");
     }
     ++by_status[{allocation.job_id(), allocation.group(), allocation.status()}];
-    Holders& holders = names[jobs::NameOf(allocation)];
+    Holders& holders =
+        names[{allocation.job_id(), allocation.group(), allocation.slot()}];
     holders.live += jobs::IsLive(allocation) ? 1 : 0;
     if (allocation.held()) {
       holders.held = &allocation;
@@ -245,7 +248,9 @@ void JobRules::CheckNames(const jobs::JobTables& tables) {
   }
   for (const auto& [key, count] : by_status) {
     const auto& [job_id, group, status] = key;
-    if (tables.IndexOfJob(job_id).groups.at(group).by_status[status] != count) {
+    if (tables.IndexOfJob(std::string(job_id))
+            .groups.at(std::string(group))
+            .by_status[status] != count) {
       findings_.Report("job_counts", absl::StrCat("the summary of ", job_id,
                                                   " is not that of its rows"));
     }

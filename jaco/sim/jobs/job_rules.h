@@ -48,7 +48,7 @@ class JobRules {
   void OnRescheduled(const jobs::JobTables& tables,
                      const jobs::Allocation& placed);
   void OnUpdated(const jobs::JobTables& tables, const jobs::Allocation& placed);
-  void CheckHosts(const jobs::JobTables& tables);
+  void CheckHosts(const jobs::JobTables& tables, uint64_t index);
   void CheckNames(const jobs::JobTables& tables);
   void CheckEvaluations(const jobs::JobTables& tables);
 

@@ -121,6 +121,8 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
     for (const auto& host : hosts_) host->Stop(AgentHost::Outage::kAgent);
     operator_.PurgeJobs();
     operator_.PurgeHosts();
+    // Rows that a wrong clock has dated are not old for an hour.
+    if (!ClocksAreRight(world_.options())) operator_.Collect();
     const jobs::Index& index = tables().index();
     const size_t rows = tables().jobs().size() + tables().versions().size() +
                         index.jobs.size() + index.hosts.size();
