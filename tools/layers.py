@@ -65,8 +65,8 @@ LAYERS = [
     # Jobs: their files, their state and the scheduler; and what runs them.
     ('jaco/jobs/state/**', ['jaco/base/**', 'jaco/fsm/**'] + _RAFT_TYPES),
     ('jaco/jobs/**', ['jaco/base/**']),
-    ('jaco/agent/**', ['jaco/base/**', 'jaco/storage/atomic_file.h'] + _JOBS +
-     _ENV),
+    ('jaco/agent/**', ['jaco/base/**', 'jaco/storage/atomic_file.h',
+                       'jaco/jobs/testing/*'] + _JOBS + _ENV),
     ('jaco/storage/**', ['jaco/base/**'] + _ENV + _RAFT_TYPES + _RAFT_CODEC),
     # The key store: its machine, and where its rows are.
     ('jaco/kv/**', ['jaco/base/**', 'jaco/storage/**', 'jaco/etcd/error*',

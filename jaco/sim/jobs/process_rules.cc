@@ -41,11 +41,17 @@ void ProcessRules::OnStart(const env::ProcessId& id,
   if (done_.contains(task)) Fail("job_once", id, "was started after its end");
   const Process process{
       .name = NameIn(spec),
+      .host_id = allocation == nullptr ? "" : allocation->host_id(),
       .leased = spec.lease != Instant::Never(),
       .is_work =
           allocation != nullptr &&
           tables_.VersionOf(*allocation).job().type() == jobs::JOB_TYPE_BATCH};
   for (const auto& [other_task, other] : running_) {
+    if (!lost && other.host_id == process.host_id &&
+        rules_.WasLost(other_task.first)) {
+      Fail("host_empty", id,
+           absl::StrCat("runs beside ", other_task.first, ", which is lost"));
+    }
     if (other.name != process.name || other_task.first == id.allocation) {
       continue;
     }

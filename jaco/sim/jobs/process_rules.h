@@ -47,6 +47,7 @@ class ProcessRules {
  private:
   struct Process {
     std::string name;  // of its allocation
+    std::string host_id;
     bool leased = false;
     bool is_work = false;  // its end with 0 is final
   };

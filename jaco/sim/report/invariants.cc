@@ -26,6 +26,8 @@ constexpr Sentence kSentences[] = {
      "A node never forgets its term, nor votes twice in one term."},
     {"election_safety", "At most one node leads in a term."},
     {"host_down", "A host is given up only after its agent was long silent."},
+    {"host_empty",
+     "A host that was down ends its tasks before it gets new ones."},
     {"job_counts", "Summaries and the use of hosts are those of the rows."},
     {"job_drain", "A drain is complete only when the host's tasks have ended."},
     {"job_evaluations",

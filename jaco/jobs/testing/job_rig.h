@@ -1,0 +1,150 @@
+// Tables with a scheduler and obedient agents, without servers.
+
+#ifndef JACO_JOBS_TESTING_JOB_RIG_H_
+#define JACO_JOBS_TESTING_JOB_RIG_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "google/protobuf/text_format.h"
+#include "jaco/base/check.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/scheduler/scheduler.h"
+#include "jaco/jobs/state/machine.h"
+
+namespace jaco::jobs::testing {
+
+template <typename Message>
+Message Parsed(const std::string& text) {
+  Message message;
+  JACO_CHECK_MSG(google::protobuf::TextFormat::ParseFromString(text, &message),
+                 text);
+  return message;
+}
+
+// A job with one group, "g", of one task with 100 MHz and 100 MB. `group` has
+// more of the group's fields.
+inline Job JobOf(const std::string& id, uint32_t count,
+                 const std::string& group = "") {
+  return Parsed<Job>(absl::StrCat(
+      "id: '", id, "' name: '", id, "' priority: 50 datacenters: '*' ",
+      "groups { name: 'g' disk_mb: 10 count: ", count,
+      " tasks { name: 't' driver: 'raw_exec' command: 'true' cpu_mhz: 100 "
+      "memory_mb: 100 logs_disabled: true } ",
+      group, " }"));
+}
+
+class JobRig {
+ public:
+  static std::string HostId(int number) { return UuidOf(number, number); }
+
+  absl::StatusOr<Outcome> Try(const Command& command) {
+    return Apply({.index = raft::LogIndex(++index_),
+                  .time_unix_ms = now_ms,
+                  .identity = "test",
+                  .has_cluster = true,
+                  .audit = &audit_},
+                 command, &tables);
+  }
+  Outcome Do(const Command& command) {
+    const absl::StatusOr<Outcome> outcome = Try(command);
+    JACO_CHECK_MSG(outcome.ok(), outcome.status().message());
+    return *outcome;
+  }
+  Outcome Do(const std::string& text) { return Do(Parsed<Command>(text)); }
+
+  static Command HostWish(int number, uint64_t memory_mb = 1000) {
+    return Parsed<Command>(absl::StrFormat(
+        "host_register { host_id: '%s' secret_hash: '%064x' start_count: 1 "
+        "empty: true facts { name: 'h%d' datacenter: 'dc1' "
+        "capacity { cpu_mhz: 1000 memory_mb: %d disk_mb: 1000 } "
+        "attributes { key: 'driver.raw_exec' value: '1' } } }",
+        HostId(number), number, number, memory_mb));
+  }
+  void AddHosts(int count, uint64_t memory_mb = 1000) {
+    for (int i = 0; i < count; ++i) Do(HostWish(++hosts_, memory_mb));
+  }
+
+  Outcome Register(const Job& job) {
+    Command command;
+    *command.mutable_job_register()->mutable_job() = job;
+    return Do(command);
+  }
+  void Run(const Job& job) {
+    Register(job);
+    Settle();
+  }
+
+  Command PlanFor(const Evaluation& evaluation, int changes = 256) {
+    Round round(tables, index_, changes);
+    Command command;
+    Plan& plan = *command.mutable_plans()->add_plans();
+    plan = Schedule(evaluation.job_id(), {.now_unix_ms = now_ms}, &round);
+    plan.set_evaluation_id(evaluation.id());
+    plan.set_evaluation_modify_index(evaluation.modify_index());
+    return command;
+  }
+  // Plans all evaluations that are due, and then the others, once.
+  void Settle() {
+    const Index& index = tables.index();
+    while (!index.due.empty()) Do(PlanFor(**index.due.begin()));
+    std::vector<std::string> waiting;
+    for (const auto* one : index.blocked) waiting.push_back(one->id());
+    for (const auto* one : index.delayed) {
+      if (one->wait_until_unix_ms() <= now_ms) waiting.push_back(one->id());
+    }
+    for (const std::string& id : waiting) {
+      Do(PlanFor(*tables.FindEvaluation(id)));
+    }
+  }
+
+  // `fields` are those of the report, as text.
+  void Report(const Allocation& allocation, const std::string& fields) {
+    Do(absl::StrCat("reports { reports { id: '", allocation.id(),
+                    "' host_id: '", allocation.host_id(), "' revision: ",
+                    (uint64_t{1} << 32) + index_, " ", fields, " } }"));
+  }
+  // All that is told to stop ends, and all that is released becomes healthy.
+  void Obey() {
+    for (const bool stops : {true, false}) {
+      for (const auto& [id, one] : tables.allocations()) {
+        if (IsFinished(one) || one.held() || IsLive(one) == stops) continue;
+        Report(one, stops ? "status: CLIENT_STATUS_COMPLETE"
+                          : "status: CLIENT_STATUS_RUNNING healthy: true");
+      }
+    }
+  }
+
+  const Allocation& Newest(const std::string& job, uint32_t slot = 0) const {
+    return *tables.AllocationsIn(job, "g", slot).back();
+  }
+  // The live allocations by slot, as "h1 h2* h1": a star marks a held one.
+  std::string Layout(const std::string& job) const {
+    std::string text;
+    for (const Allocation* one : tables.AllocationsOf(job)) {
+      if (!IsLive(*one)) continue;
+      absl::StrAppend(&text, text.empty() ? "" : " ",
+                      tables.FindHost(one->host_id())->facts().name(),
+                      one->held() ? "*" : "");
+    }
+    return text;
+  }
+
+  fsm::Tables rows;
+  JobTables tables{&rows};
+  int64_t now_ms = 1'000'000;
+
+ private:
+  fsm::AuditTable audit_{&rows};
+  uint64_t index_ = 0;
+  int hosts_ = 0;
+};
+
+}  // namespace jaco::jobs::testing
+
+#endif  // JACO_JOBS_TESTING_JOB_RIG_H_

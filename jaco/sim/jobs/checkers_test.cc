@@ -1,0 +1,207 @@
+// Each checker of jobs fires.
+
+#include <functional>
+#include <string>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/testing/job_rig.h"
+#include "jaco/sim/jobs/job_goals.h"
+#include "jaco/sim/jobs/job_rules.h"
+#include "jaco/sim/jobs/process_rules.h"
+
+namespace jaco::sim {
+namespace {
+
+using jobs::Allocation;
+using jobs::testing::JobOf;
+using ::testing::HasSubstr;
+
+// A healthy service with two copies, on two hosts, and an open evaluation.
+class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
+ protected:
+  JobCheckersTest() {
+    AddHosts(2, /*memory_mb=*/300);
+    Register(JobOf("a", 2, "update { max_parallel: 1 }"));
+    Check();
+    Settle();
+    Obey();
+    Do("job_evaluate { job_id: 'a' }");
+    EXPECT_EQ(Check(), "");
+  }
+
+  // The result is the invariant that the changes since the last call break.
+  std::string Check() {
+    rules_.OnEntry(tables, 1, rows.rows().changes());
+    rows.rows().TakeEdits();
+    return Broken();
+  }
+  std::string Broken() const {
+    return findings_.first() ? findings_.first()->invariant : "";
+  }
+  void Edit(uint32_t slot, const std::function<void(Allocation&)>& edit) {
+    Allocation allocation = Newest("a", slot);
+    edit(allocation);
+    tables.Put(allocation);
+  }
+  // Puts another allocation behind the newest of the slot.
+  void Follow(uint32_t slot, jobs::Cause cause = jobs::CAUSE_MISSING) {
+    Edit(slot, [&](Allocation& next) {
+      Allocation fresh;
+      fresh.set_id(next.id() + "+");
+      fresh.set_previous_id(next.id());
+      fresh.set_serial(next.serial() + 100);
+      fresh.set_evaluation_id((*tables.index().due.begin())->id());
+      fresh.set_job_id("a");
+      fresh.set_version_index(tables.FindCurrent("a")->index());
+      fresh.set_group("g");
+      fresh.set_slot(slot);
+      fresh.set_host_id(next.host_id());
+      fresh.set_cause(cause);
+      next = fresh;
+    });
+  }
+  env::ProcessId Start(const Allocation& allocation, bool leased = false) {
+    env::ProcessId id{allocation.id(), "t", 1};
+    processes_.OnStart(id, {.env = {"NOMAD_ALLOC_NAME=" + NameOf(allocation)},
+                            .lease = leased ? Instant() : Instant::Never()});
+    return id;
+  }
+  void LoseHost() {
+    Do(absl::StrCat("expiries { silent_hosts: '", HostId(1), "' }"));
+    Check();
+    Settle();
+    Check();
+  }
+
+  Findings findings_;
+  JobRules rules_{findings_, /*clocks_are_right=*/true};
+  ProcessRules processes_{tables, rules_, findings_};
+};
+
+TEST_F(JobCheckersTest, Fit) {
+  Edit(0, [](auto& one) { one.mutable_resources()->set_memory_mb(301); });
+  EXPECT_EQ(Check(), "job_fit");
+}
+
+TEST_F(JobCheckersTest, Name) {
+  Follow(0);
+  EXPECT_EQ(Check(), "job_name");
+}
+
+TEST_F(JobCheckersTest, Placement) {
+  Do(absl::StrCat("host_eligibility { host_id: '", HostId(1), "' }"));
+  Follow(0);
+  EXPECT_EQ(Check(), "job_placement");
+}
+
+TEST_F(JobCheckersTest, Finality) {
+  Edit(0, [](auto& one) { one.set_status(jobs::CLIENT_STATUS_LOST); });
+  Edit(0, [](auto& one) { one.set_status(jobs::CLIENT_STATUS_RUNNING); });
+  EXPECT_EQ(Check(), "job_finality");
+}
+
+TEST_F(JobCheckersTest, Garbage) {
+  tables.Remove(Newest("a"));
+  EXPECT_EQ(Check(), "job_garbage");
+}
+
+TEST_F(JobCheckersTest, References) {
+  tables.Remove(*tables.FindEvaluation(Newest("a").evaluation_id()));
+  EXPECT_EQ(Check(), "job_references");
+}
+
+TEST_F(JobCheckersTest, Counts) {
+  const_cast<Allocation&>(Newest("a")).set_status(jobs::CLIENT_STATUS_PENDING);
+  EXPECT_EQ(Check(), "job_counts");
+}
+
+TEST_F(JobCheckersTest, Once) {
+  Edit(0, [](auto& one) { one.set_succeeded(true); });
+  Follow(0);
+  EXPECT_EQ(Check(), "job_once");
+}
+
+TEST_F(JobCheckersTest, Reschedule) {
+  Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
+  Follow(0, jobs::CAUSE_RESCHEDULE);
+  EXPECT_EQ(Check(), "job_reschedule");
+}
+
+TEST_F(JobCheckersTest, Pace) {
+  Follow(0, jobs::CAUSE_UPDATE);
+  Follow(1, jobs::CAUSE_UPDATE);
+  EXPECT_EQ(Check(), "job_pace");
+}
+
+TEST_F(JobCheckersTest, Drain) {
+  jobs::Host host = *tables.FindHost(HostId(1));
+  *host.add_events() = jobs::testing::Parsed<jobs::HostEvent>(
+      "message: 'Node drain complete' index: 1");
+  tables.Put(host);
+  EXPECT_EQ(Check(), "job_drain");
+}
+
+TEST_F(JobCheckersTest, Evaluations) {
+  for (const char* id : {"x", "y"}) {
+    jobs::Evaluation blocked;
+    blocked.set_id(id);
+    blocked.set_status(jobs::EVALUATION_STATUS_BLOCKED);
+    tables.Put(blocked);
+  }
+  EXPECT_EQ(Check(), "job_evaluations");
+}
+
+TEST_F(JobCheckersTest, ANameMayRunBesideALostOne) {
+  Start(Newest("a"));
+  LoseHost();
+  Start(Newest("a"));
+  EXPECT_EQ(Broken(), "");
+  Start(Newest("a"));
+  EXPECT_EQ(Broken(), "task_twice");
+}
+
+TEST_F(JobCheckersTest, UnlessThatHasALease) {
+  Start(Newest("a"), /*leased=*/true);
+  LoseHost();
+  Start(Newest("a"), /*leased=*/true);
+  EXPECT_EQ(Broken(), "task_twice");
+}
+
+TEST_F(JobCheckersTest, Empty) {
+  Start(Newest("a"));
+  LoseHost();
+  Edit(1, [](auto& one) { one.set_host_id(HostId(1)); });
+  Start(Newest("a", 1));
+  EXPECT_EQ(Broken(), "host_empty");
+}
+
+TEST_F(JobCheckersTest, Killed) {
+  processes_.OnStop(Start(Newest("a")));
+  EXPECT_EQ(Broken(), "task_killed");
+}
+
+TEST_F(JobCheckersTest, Wanted) {
+  Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
+  Start(Newest("a"));
+  EXPECT_EQ(Broken(), "task_wanted");
+}
+
+TEST_F(JobCheckersTest, Down) {
+  processes_.OnAnswered(HostId(1), Instant(), Instant() + Seconds(1));
+  processes_.OnDown(*tables.FindHost(HostId(1)), Instant() + Seconds(2),
+                    Seconds(3));
+  EXPECT_EQ(Broken(), "host_down");
+}
+
+TEST_F(JobCheckersTest, Goals) {
+  EXPECT_THAT(UnmetGoal(tables), HasSubstr("has not ended"));
+  Settle();
+  EXPECT_EQ(UnmetGoal(tables), "");
+  EXPECT_THAT(processes_.Mismatch(), HasSubstr("has no process"));
+  Edit(0, [](auto& one) { one.set_status(jobs::CLIENT_STATUS_LOST); });
+  EXPECT_EQ(UnmetGoal(tables), "a.g[0] could be placed, and is not");
+}
+
+}  // namespace
+}  // namespace jaco::sim

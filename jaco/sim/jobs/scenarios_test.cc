@@ -1,0 +1,197 @@
+// Moments in the life of a job that seeds hit seldom or never, on real servers
+// and agents.
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "jaco/jobs/testing/job_rig.h"
+#include "jaco/server/jobs/jobs.h"
+#include "jaco/sim/jobs/agent_host.h"
+#include "jaco/sim/jobs/drawn_jobs.h"
+#include "jaco/sim/jobs/job_times.h"
+
+namespace jaco::sim {
+namespace {
+
+using jobs::testing::JobOf;
+using Outage = AgentHost::Outage;
+
+// Three servers and two hosts without faults. A program runs for ever, but for
+// "work", which takes a second.
+class Site : public ProcessWitness, public PollWitness {
+ public:
+  explicit Site(const SwarmOptions& options = {.hosts = 2})
+      : world(1, options, trace) {
+    Prng prng(1);
+    for (uint32_t number = 1; number <= 2; ++number) {
+      hosts.push_back(std::make_unique<AgentHost>(
+          world, *this, *this, number,
+          agent::AgentOptions{.directory = "/agent",
+                              .facts = DrawHost(number, prng),
+                              .servers = {"n1", "n2", "n3"},
+                              .token = std::string(AgentRoute::kToken)}));
+      hosts.back()->Start();
+    }
+    Run(Seconds(3));
+  }
+
+  void Run(Duration time) {
+    const Instant until = world.now() + time;
+    while (world.now() < until && world.Step()) {
+    }
+    EXPECT_FALSE(world.findings().first().has_value());
+  }
+  server::Server& Leader() { return *world.node(world.Leader()).server(); }
+  const jobs::JobTables& tables() {
+    return Leader().Get<server::Jobs>().tables();
+  }
+  // `acknowledged` is set when the job is.
+  void Submit(const jobs::Job& job,
+              const server::Caller& caller = server::Caller::Local()) {
+    jobs::Command command;
+    *command.mutable_job_register()->mutable_job() = job;
+    acknowledged = false;
+    Leader().Get<server::Jobs>().Change(
+        caller, command,
+        [this](const auto& outcome) { acknowledged = outcome.ok(); });
+  }
+  Duration HostTimeout() const {
+    const server::JobOptions times = JobOptionsOf(world.options());
+    return times.heartbeat_ttl + times.heartbeat_grace;
+  }
+  // The number of the host of the job's first allocation, from 0.
+  size_t HostOf(const std::string& job) {
+    return tables().AllocationsOf(job)[0]->host_id() == hosts[0]->host_id() ? 0
+                                                                            : 1;
+  }
+
+  Conduct OnStart(const env::ProcessId&,
+                  const env::ProcessSpec& spec) override {
+    ++starts;
+    most_running = std::max(most_running, ++running);
+    if (spec.command != "work") return {};
+    return {.exits_after = Seconds(1), .exit_code = 0};
+  }
+  void OnStop(const env::ProcessId&) override {}
+  void OnEnd(const env::ProcessId&, const env::ProcessEnd&) override {
+    --running;
+  }
+  void OnAnswered(const std::string&, Instant) override {}
+
+  int starts = 0;
+  int running = 0;
+  int most_running = 0;
+  bool acknowledged = false;
+  Trace trace{static_cast<Observer*>(nullptr)};
+  World world;
+  std::vector<std::unique_ptr<AgentHost>> hosts;
+};
+
+jobs::Job Work() {
+  jobs::Job job = JobOf("work", 1);
+  job.set_type(jobs::JOB_TYPE_BATCH);
+  job.mutable_groups(0)->mutable_tasks(0)->set_command("work");
+  return job;
+}
+
+// The last round is the first in which both tasks run before the crash.
+TEST(JobScenariosTest, TheLeaderDiesAfterEachEventOfAJobsStart) {
+  for (int events = 0;; events += 2) {
+    SCOPED_TRACE(events);
+    Site site;
+    site.Submit(JobOf("web", 2));
+    for (int i = 0; i < events; ++i) site.world.Step();
+    const bool was_through = site.running == 2;
+    site.world.Crash(site.world.Leader(), StopKind::kPowerLoss, Seconds(100));
+    site.Run(Seconds(5));
+    const bool known = site.tables().FindJob("web") != nullptr;
+    ASSERT_TRUE(known || !site.acknowledged);
+    ASSERT_EQ(site.starts, known ? 2 : 0);
+    ASSERT_EQ(site.running, site.starts);
+    if (was_through) break;
+  }
+}
+
+TEST(JobScenariosTest, AgentsRestartWithoutTouchingTasksAndLearnOfExits) {
+  Site site;
+  site.Submit(JobOf("web", 2));
+  site.Submit(Work());
+  site.Run(Milliseconds(200));
+  for (auto& host : site.hosts) host->Interrupt(Outage::kAgent, Seconds(1));
+  site.Run(Seconds(3));
+  EXPECT_EQ(site.starts, 3);
+  EXPECT_EQ(site.running, 2);
+  EXPECT_TRUE(site.tables().AllocationsOf("work").at(0)->succeeded());
+}
+
+TEST(JobScenariosTest, AHostThatIsCutOffLongHasItsCopyReplacedAndEndsIt) {
+  Site site;
+  site.Submit(JobOf("web", 1));
+  site.Run(Seconds(3));
+  site.hosts[site.HostOf("web")]->route().Cut(site.HostTimeout() + Seconds(1),
+                                              /*one_way=*/false);
+  site.Run(Seconds(8));
+  EXPECT_EQ(site.most_running, 2);
+  EXPECT_EQ(site.running, 1);
+  EXPECT_EQ(site.tables().index().by_load.size(), 2);
+}
+
+TEST(JobScenariosTest, ASupervisorEndsItsTaskBeforeTheReplacementStarts) {
+  Site site;
+  site.Submit(JobOf("web", 1, "stop_on_client_after_ns: 6000000000"));
+  site.Run(Seconds(3));
+  site.hosts[site.HostOf("web")]->Stop(Outage::kAgent);
+  site.Run(Seconds(15));
+  EXPECT_EQ(site.starts, 2);
+  EXPECT_EQ(site.most_running, 1);
+}
+
+TEST(JobScenariosTest, AClusterWithoutAQuorumKillsNothing) {
+  Site site;
+  site.Submit(JobOf("web", 2));
+  site.Run(Seconds(1));
+  for (NodeNumber i = 1; i <= 3; ++i) {
+    site.world.Crash(i, StopKind::kPowerLoss, Seconds(20));
+  }
+  site.Run(Seconds(30));
+  EXPECT_EQ(site.starts, 2);
+  EXPECT_EQ(site.running, 2);
+}
+
+TEST(JobScenariosTest, ARestoredSnapshotEndsOnlyWhatItDoesNotKnow) {
+  // Snapshots are sealed, and only the servers of a walk have a keyring.
+  Site site({.servers = 1, .voter_policy = true, .walk = true, .hosts = 2});
+  site.Submit(JobOf("web", 2));
+  site.Run(Seconds(1));
+  std::string archive;
+  site.Leader().SaveSnapshot(server::Caller::Local(), /*stale=*/false,
+                             [&](auto saved) { archive = saved->archive; });
+  site.Run(Seconds(1));
+  site.Submit(JobOf("later", 1));
+  site.Run(Seconds(1));
+  ASSERT_EQ(site.running, 3);
+  site.Leader().RestoreSnapshot(
+      server::Caller::Local(), {.archive = archive},
+      [](auto restored) { EXPECT_EQ(restored.status(), absl::OkStatus()); });
+  site.Run(Seconds(3));
+  EXPECT_EQ(site.starts, 3);
+  EXPECT_EQ(site.running, 2);
+}
+
+TEST(JobScenariosTest, OnlyPrivilegedCallersChooseAUser) {
+  Site site;
+  jobs::Job job = JobOf("web", 1);
+  job.mutable_groups(0)->mutable_tasks(0)->set_user("root");
+  site.Submit(job, {.identity = "alice"});
+  site.Run(Seconds(1));
+  EXPECT_FALSE(site.acknowledged);
+  site.Submit(job, {.identity = "alice", .privileged = true});
+  site.Run(Seconds(1));
+  EXPECT_TRUE(site.acknowledged);
+}
+
+}  // namespace
+}  // namespace jaco::sim

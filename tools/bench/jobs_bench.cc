@@ -1,0 +1,295 @@
+// Places many tasks on simulated hosts. Real servers replicate them, and all of
+// it shares one core: servers, their disks and network, and the hosts, whose
+// agents only poll and report that their tasks run.
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdio>
+#include <ctime>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/server/jobs/jobs.h"
+#include "jaco/sim/sim_node.h"
+
+namespace jaco {
+namespace {
+
+constexpr int kServers = 3;
+constexpr uint32_t kTasksOfJob = 1'000;
+
+double CpuSeconds() {
+  timespec now = {};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+  return static_cast<double>(now.tv_sec) +
+         static_cast<double>(now.tv_nsec) / 1e9;
+}
+
+// One server with production's options, but for its state store.
+struct Machine {
+  Machine(const sim::SimComputer::Site& site, sim::Fabric& fabric,
+          sim::NodeNumber number)
+      : computer(site, number), network(fabric, number) {
+    JACO_CHECK(computer.files().CreateDirectory("/data").ok());
+    computer.Start();
+    server::ServerOptions options;
+    options.node_name = sim::MemberOf(number).name;
+    options.peer_address = sim::MemberOf(number).address;
+    options.data_dir = "/data";
+    options.use_rocksdb = false;
+    sim::SimComputer::Hardware& hardware = computer.hardware();
+    server = std::make_unique<server::Server>(
+        options, env::Environment{.clock = &hardware.clock,
+                                  .loop = &hardware.loop,
+                                  .network = &network,
+                                  .disk = &hardware.disk,
+                                  .entropy = &hardware.entropy,
+                                  .logger = &hardware.logger});
+  }
+
+  sim::SimComputer computer;
+  sim::SimNetwork network;
+  std::unique_ptr<server::Server> server;
+};
+
+// It pauses after a list as long as the real one does.
+class LightAgent {
+ public:
+  LightAgent(sim::EventQueue& queue, server::Jobs& jobs, uint64_t number,
+             uint64_t tasks)
+      : queue_(queue), jobs_(jobs) {
+    call_.set_host_id(jobs::UuidOf(Mix64(number), number));
+    call_.set_secret(call_.host_id());
+    facts_.set_name(absl::StrCat("host-", number));
+    facts_.set_datacenter("dc1");
+    facts_.mutable_capacity()->set_cpu_mhz(tasks * 125);
+    facts_.mutable_capacity()->set_memory_mb(tasks * 125);
+    facts_.mutable_capacity()->set_disk_mb(tasks * 125);
+    jobs::SetValue("driver.raw_exec", "1", facts_.mutable_attributes());
+    PollAfter(Microseconds(static_cast<int64_t>(Mix64(number) % 1'000'000)));
+  }
+
+ private:
+  void PollAfter(Duration pause) {
+    queue_.Schedule(queue_.now() + pause, sim::kWorldOwner, {}, [this] {
+      jobs::AgentCall call = call_;
+      jobs::Poll& poll = *call.mutable_poll();
+      *poll.mutable_facts() = facts_;
+      poll.set_start_count(1);
+      poll.set_empty(marks_.empty());
+      poll.set_wait_ns(Seconds(5).nanoseconds());
+      poll.mutable_marks()->Add(marks_.begin(), marks_.end());
+      jobs_.Serve(server::Caller::Local(), std::move(call),
+                  [this](const absl::StatusOr<jobs::Work>& work) {
+                    work.ok() ? OnWork(*work) : PollAfter(Milliseconds(100));
+                  });
+    });
+  }
+
+  void OnWork(const jobs::Work& work) {
+    constexpr int kReportsPerCall = 64;
+    jobs::AgentCall call = call_;
+    for (const jobs::Assignment& assignment : work.assignments()) {
+      marks_.push_back(assignment.mark());
+      jobs::Report& report = *call.mutable_reports()->add_reports();
+      report.set_id(assignment.id());
+      report.set_revision(uint64_t{1} << 32 | 1);
+      report.set_status(jobs::CLIENT_STATUS_RUNNING);
+      report.add_tasks()->set_phase(jobs::TASK_PHASE_RUNNING);
+      if (call.reports().reports_size() < kReportsPerCall) continue;
+      Report(std::exchange(call, call_));
+    }
+    if (call.has_reports()) Report(std::move(call));
+    PollAfter(Milliseconds(2) * work.listed_size());
+  }
+
+  void Report(jobs::AgentCall call) {
+    jobs_.Serve(server::Caller::Local(), call,
+                [this, call](const absl::StatusOr<jobs::Work>& answer) mutable {
+                  if (answer.ok()) return;
+                  queue_.Schedule(
+                      queue_.now() + Milliseconds(100), sim::kWorldOwner, {},
+                      [this, call = std::move(call)] { Report(call); });
+                });
+  }
+
+  sim::EventQueue& queue_;
+  server::Jobs& jobs_;
+  jobs::AgentCall call_;
+  jobs::HostFacts facts_;
+  std::vector<uint64_t> marks_;
+};
+
+jobs::Command RegisterJob(uint64_t number, uint32_t count) {
+  jobs::Command command;
+  jobs::Job& job = *command.mutable_job_register()->mutable_job();
+  job.set_id(absl::StrCat("job-", number));
+  job.set_name(job.id());
+  job.set_priority(50);
+  job.add_datacenters("dc1");
+  jobs::Group& group = *job.add_groups();
+  group.set_name("group");
+  group.set_count(count);
+  group.set_disk_mb(100);
+  jobs::Task& task = *group.add_tasks();
+  task.set_name("task");
+  task.set_driver("raw_exec");
+  task.set_command("/bin/sleep");
+  task.set_cpu_mhz(100);
+  task.set_memory_mb(100);
+  task.set_logs_disabled(true);
+  return command;
+}
+
+class Trial {
+ public:
+  Trial(uint64_t hosts, uint64_t tasks) : hosts_(hosts), tasks_(tasks) {}
+
+  void Run() {
+    Found();
+    for (uint64_t i = 0; i < hosts_; ++i) {
+      agents_.push_back(std::make_unique<LightAgent>(
+          queue_, JobsAt(i % kServers), i + 1, tasks_ / hosts_ + 1));
+    }
+    RunUntil([this] { return Least(&HostsIn) == hosts_; });
+    turns_.clear();
+    const double start = CpuSeconds();
+    for (uint64_t done = 0; done < tasks_; done += kTasksOfJob) {
+      const auto count =
+          static_cast<uint32_t>(std::min<uint64_t>(kTasksOfJob, tasks_ - done));
+      JobsAt(0).Change(server::Caller::Local(), RegisterJob(done, count),
+                       [](const auto& outcome) { JACO_CHECK(outcome.ok()); });
+    }
+    RunUntil([this] { return Least(&PlacedIn) == tasks_; });
+    const double placed = CpuSeconds() - start;
+    RunUntil([this] { return Least(&RunningIn) == tasks_; });
+    Print(placed, CpuSeconds() - start);
+  }
+
+ private:
+  static uint64_t HostsIn(const jobs::JobTables& tables) {
+    return tables.index().by_load.size();
+  }
+  static uint64_t PlacedIn(const jobs::JobTables& tables) {
+    return tables.allocations().size();
+  }
+  static uint64_t RunningIn(const jobs::JobTables& tables) {
+    uint64_t running = 0;
+    for (const auto& [id, job] : tables.index().jobs) {
+      for (const auto& [name, group] : job.groups) {
+        running += group.by_status[jobs::CLIENT_STATUS_RUNNING];
+      }
+    }
+    return running;
+  }
+
+  server::Jobs& JobsAt(size_t server) {
+    return machines_[server]->server->Get<server::Jobs>();
+  }
+
+  uint64_t Least(uint64_t (*count)(const jobs::JobTables&)) {
+    uint64_t least = count(JobsAt(0).tables());
+    for (size_t i = 1; i < kServers; ++i) {
+      least = std::min(least, count(JobsAt(i).tables()));
+    }
+    return least;
+  }
+
+  void Found() {
+    server::Founding founding{.cluster_id = "bench",
+                              .token_hash = std::string(64, 'a')};
+    for (sim::NodeNumber i = 1; i <= kServers; ++i) {
+      founding.members.push_back(sim::MemberOf(i));
+      founding.members.back().feature_level = kFeatureLevel;
+    }
+    const auto check = [](const absl::Status& status) {
+      JACO_CHECK_MSG(status.ok(), status.message());
+    };
+    for (sim::NodeNumber i = 1; i <= kServers; ++i) {
+      machines_.push_back(std::make_unique<Machine>(
+          sim::SimComputer::Site{queue_, trace_, options_, 1}, fabric_, i));
+      server::Server* server = machines_.back()->server.get();
+      server->Start(
+          [=](const absl::Status& started) {
+            check(started);
+            server->Found(raft::NodeId(i), founding, check);
+          },
+          check);
+    }
+  }
+
+  // Disk jobs have threads of their own in production, and hold no loop. Time
+  // on the processor does not count what other programs take.
+  template <typename Done>
+  void RunUntil(Done done) {
+    constexpr int kEventsPerLook = 1'000;
+    sim::Event event;
+    while (!done()) {
+      double before = CpuSeconds();
+      for (int i = 0; i < kEventsPerLook && queue_.Pop(&event); ++i) {
+        event.task();
+        event.task = nullptr;
+        const double after = CpuSeconds();
+        if (event.label.kind != sim::EventKind::kDiskJob) {
+          ++turns_[static_cast<int64_t>((after - before) * 1e3)];
+        }
+        before = after;
+      }
+    }
+  }
+
+  void Print(double placed, double running) {
+    uint64_t all = 0;
+    uint64_t long_ones = 0;
+    for (const auto& [ms, count] : turns_) {
+      all += count;
+      if (ms >= 10) long_ones += count;
+    }
+    std::puts(absl::StrCat(
+                  tasks_, " tasks on ", hosts_, " hosts, on all of ", kServers,
+                  " servers: placed after ", absl::SixDigits(placed), " s (",
+                  static_cast<int>(placed * 1e6 / static_cast<double>(tasks_)),
+                  " us each), running after ", absl::SixDigits(running), " s; ",
+                  long_ones, " of ", all,
+                  " turns of a loop took 10 ms or more, the longest ",
+                  turns_.rbegin()->first, " ms")
+                  .c_str());
+  }
+
+  const uint64_t hosts_;
+  const uint64_t tasks_;
+  const sim::SwarmOptions options_;
+  sim::EventQueue queue_;
+  sim::Trace trace_{static_cast<sim::Observer*>(nullptr)};
+  sim::Fabric fabric_{queue_, trace_, 1, options_.link};
+  std::vector<std::unique_ptr<Machine>> machines_;
+  std::vector<std::unique_ptr<LightAgent>> agents_;
+  std::map<int64_t, uint64_t> turns_;  // how many took so many milliseconds
+};
+
+}  // namespace
+}  // namespace jaco
+
+int main(int count, char** arguments) {
+  uint64_t hosts = 0;
+  uint64_t tasks = 0;
+  if (count != 3 || !absl::SimpleAtoi(arguments[1], &hosts) ||
+      !absl::SimpleAtoi(arguments[2], &tasks) || hosts == 0 || tasks == 0 ||
+      hosts > 10'000 || tasks > 2'000'000 || tasks / hosts > 400) {
+    std::fputs(
+        "usage: jobs_bench HOSTS TASKS\n"
+        "up to 10000 hosts and 2000000 tasks, 400 on a host\n",
+        stderr);
+    return 2;
+  }
+  // Freeing millions of rows would only cost time.
+  (new jaco::Trial(hosts, tasks))->Run();
+  return 0;
+}
