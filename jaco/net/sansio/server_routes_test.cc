@@ -163,8 +163,7 @@ TEST(ServerRoutesTest, TheMethodChoosesTheWordsWhereApisShareAPath) {
   const absl::Status unknown = MakeError(ErrorCode::kTokenInvalid, "no");
   EXPECT_EQ(WordedError("/v1/node/a", {}, unknown, "DELETE").status, 401);
   EXPECT_EQ(WordedError("/v1/node/a", {}, unknown, "GET").status, 403);
-  EXPECT_EQ(WordedError("/v1/nodes", {}, unknown).status, 401);
-  EXPECT_EQ(WordedError("/v1/nodes", {.of_nomad = true}, unknown).status, 403);
+  EXPECT_EQ(WordedError("/v1/nodes", {.of_nomad = true}, unknown).status, 401);
 }
 
 }  // namespace

@@ -160,13 +160,7 @@ void ListMembersOrHosts(RouteCall call) {
   ListHosts(std::move(call));
 }
 
-HttpResponse NodeListError(const absl::Status& status, const Asker& asker) {
-  return (asker.of_nomad ? kJobPaths : kRedisPaths).error(status, asker);
-}
-
-constexpr PathFamily kNodeListPaths = {.name = "redis, nomad",
-                                       .error = NodeListError};
-
+// A bad token is refused in the words of the released path, whoever asks.
 constexpr Route kNodeListRoutes[] = {
     {"GET",
      "/v1/nodes",
@@ -180,6 +174,6 @@ constexpr Route kNodeListRoutes[] = {
 
 absl::Span<const Route> RoutesOfHosts() { return kHostRoutes; }
 
-RouteList NodeListRoutes() { return {&kNodeListPaths, kNodeListRoutes}; }
+RouteList NodeListRoutes() { return {&kRedisPaths, kNodeListRoutes}; }
 
 }  // namespace jaco::net
