@@ -43,7 +43,6 @@ job "%(name)s" {
   type = "%(type)s"
   group "g" {
     count = %(count)d
-    ephemeral_disk { size = 10 }
     task "t" {
       driver = "raw_exec"
       env {

@@ -81,14 +81,17 @@ class Starts {
   }
 
   void TellPlaces() {
-    std::vector<std::string> lines;
+    std::vector<std::string> old_ones, new_ones;
     for (const Json& one : InOrder(all_)) {
       const absl::string_view change = ChangeOf(one);
-      if (!change.empty()) lines.push_back(Line(change, " ", Whereabouts(one)));
-      if (change == "Placed") told_[one["ID"].Text()] = "";
+      if (change.empty()) continue;
+      const bool placed = change == "Placed";
+      (placed ? new_ones : old_ones)
+          .push_back(Line(change, " ", Whereabouts(one)));
+      if (placed) told_[one["ID"].Text()] = "";
+      changed_ = true;
     }
-    changed_ = !lines.empty();
-    client_->Say(FirstLines(lines));
+    client_->Say(FirstLines(old_ones) + FirstLines(new_ones));
   }
 
   // Whether all new allocations run or have ended.
@@ -117,12 +120,11 @@ class Starts {
 
   // The last word.
   void TellRest() {
-    int64_t running = 0, older = 0;
+    int64_t running = 0;
     std::vector<std::string> waiting;
     for (const Json& one : InOrder(all_)) {
       if (!IsWanted(one) || HasEnded(one)) continue;
       running += one["ClientStatus"].Text() == "running";
-      older += one["JobVersion"].Number() < job_["Version"].Number();
       const auto told = told_.find(one["ID"].Text());
       if (told == told_.end() || !told->second.empty()) continue;
       const Json all = waiting.size() < kLinesShown ? all_ : Json();
@@ -130,11 +132,7 @@ class Starts {
     }
     std::string text = FirstLines(waiting);
     if (told_.size() > kLinesShown) text += Line("Running: ", running);
-    if (older > 0) {
-      text +=
-          Line("Still of an earlier version: ", Counted(older, "allocation"),
-               ". The update goes on as the new ones become healthy.");
-    }
+    if (changed_) text += UpdateOf(job_, all_);
     if (failed()) {
       text += Line("Next: `jaco job logs ", id(),
                    " --stderr` and `jaco job status ", id(), "` say more");

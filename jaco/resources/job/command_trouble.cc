@@ -56,12 +56,11 @@ int64_t SumOverTasks(const Json& group, absl::string_view resource) {
 std::string WhyNoHosts(const Json& hosts) {
   const auto all = static_cast<int64_t>(hosts.Items().size());
   if (all == 0) {
-    return Line(
-               "  There are no nodes: no agent has registered. A server "
-               "starts one of its own unless its") +
+    return Line("  There are no nodes: no agent has registered.") +
            Line(
-               "  settings turn that off; the log of jacod says why it has "
-               "none. `jacod --agent` adds a host.");
+               "  Each server has one unless its settings say `agent: false`; "
+               "agent.log in its agent_dir or the log of the unit jaco-agent "
+               "says what is wrong.");
   }
   int64_t down = 0, ineligible = 0;
   for (const Json& host : hosts.Items()) {
@@ -286,6 +285,17 @@ std::string WhyUnplaced(const Json& unplaced, const Json& job,
   return text;
 }
 
+std::string UpdateOf(const Json& job, const Json& allocations) {
+  const int64_t older =
+      std::ranges::count_if(allocations.Items(), [&](const Json& one) {
+        return IsWanted(one) && !HasEnded(one) &&
+               one["JobVersion"].Number() < job["Version"].Number();
+      });
+  if (older == 0) return "";
+  return Line("Still of an earlier version: ", Counted(older, "allocation"),
+              ". The update goes on as the new ones become healthy.");
+}
+
 std::optional<JobPicture> PictureOf(JobClient& client, const Json& job) {
   const std::string id = job["ID"].Text();
   const auto allocations = client.Get(PathOf("job", id, "/allocations"));
@@ -310,7 +320,7 @@ std::string TroublesOf(const JobPicture& picture, absl::Time now) {
   }
   return WhyUnplaced(UnplacedOf(picture.evaluations), picture.job,
                      picture.hosts) +
-         FirstLines(lines);
+         FirstLines(lines) + UpdateOf(picture.job, picture.allocations);
 }
 
 }  // namespace jaco::cmd

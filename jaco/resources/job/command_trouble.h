@@ -40,6 +40,10 @@ bool LacksHosts(const Json& unplaced);
 std::string WhyUnplaced(const Json& unplaced, const Json& job,
                         const Json& hosts);
 
+// A line about the allocations that a rolling update has yet to replace; empty:
+// there are none.
+std::string UpdateOf(const Json& job, const Json& allocations);
+
 // All that the servers know of a job.
 struct JobPicture {
   Json job;

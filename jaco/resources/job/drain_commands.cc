@@ -72,8 +72,9 @@ class DrainReport {
     return busy;
   }
 
-  // A replacement without a place holds a drain up. False after an error.
-  bool TellUnplaced() {
+  // A replacement without a place holds a drain up. At the `end` it is
+  // told again: its job is short of it from then on. False after an error.
+  bool TellUnplaced(bool end) {
     for (const std::string& id : jobs_) {
       const auto job = client_->GetIfAny(PathOf("job", id));
       if (!job) return false;
@@ -82,6 +83,7 @@ class DrainReport {
       if (!picture) return false;
       const std::string why =
           WhyUnplaced(UnplacedOf(picture->evaluations), *job, picture->hosts);
+      if (end) told_.erase("job " + id);
       if (!why.empty()) TellOnce("job " + id, Line("Job \"", id, "\":") + why);
     }
     return true;
@@ -121,7 +123,7 @@ int FollowDrain(JobClient& client, const std::string& id,
     }
     const bool done = !report.Tell(*all) && !draining;
     if (done || pace.waited() > next_look) {
-      if (!report.TellUnplaced()) return 1;
+      if (!report.TellUnplaced(done)) return 1;
       next_look = pace.waited() + client.world().retry_for;
     }
     if (!done) continue;

@@ -60,7 +60,7 @@ std::optional<Json> Register(JobClient& client, const LoadedJob& job,
   }
   if (HasCode(outcome, ErrorCode::kConflict) && index) {
     outcome.error->message +=
-        "\nThe job was not updated; `jaco job plan` shows the index of now";
+        "\nThe job was not updated; `jaco job plan` shows its present index";
   }
   return client.Read(outcome);
 }
@@ -165,7 +165,7 @@ void AddRunCommands(CommandLine& line) {
   const auto run = std::make_shared<RunOptions>();
   AddFileCommand(line, "run",
                  "Start or update a job, and follow it until its tasks run",
-                 "job run web.nomad --var count=2", &run->file,
+                 "job run web.nomad", &run->file,
                  [run](CliSession& session) { return RunJob(session, *run); })
       .Flag("--detach", &run->detach, "Return as soon as it is registered")
       .Option("--check-index", &run->check_index,

@@ -240,7 +240,7 @@ TEST_F(JobRunTest, StatusSaysFirstWhatIsWrong) {
             Alloc("a1", 0, 1, "failed",
                   "'CreateIndex':9,'TaskStates':{'t':{'Failed':true,'Events':[{"
                   "'Type':'Driver Failure','DisplayMessage':'no file'}]}}"),
-            Alloc("b0", 1, 2, "running")})});
+            Alloc("b0", 1, 2, "running", "'JobVersion':1")})});
   On(kEvals, {"[{'Status':'pending','WaitUntil':'2999-01-01T00:00:00Z'}]"});
   EXPECT_EQ(Run({"job", "status", "web"}), 0) << err_.str();
   EXPECT_THAT(

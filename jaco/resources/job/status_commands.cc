@@ -37,15 +37,15 @@ int ListJobs(JobClient& client) {
   if (!jobs) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(jobs->Serialize());
-  Rows rows = {
-      {"ID", "TYPE", "STATUS", "RUNNING", "UNPLACED", "FAILED", "SUBMITTED"}};
+  Rows rows = {{"ID", "TYPE", "STATUS", "RUNNING", "UNPLACED", "COMPLETE",
+                "FAILED", "SUBMITTED"}};
   for (const Json& job : jobs->Items()) {
     const Json summary = job["JobSummary"];
-    rows.push_back({job["ID"].Text(), job["Type"].Text(), StatusOfJob(job),
-                    SumOverGroups(summary, "Running"),
-                    SumOverGroups(summary, "Queued"),
-                    SumOverGroups(summary, "Failed"),
-                    Ago(job["SubmitTime"], absl::Now())});
+    rows.push_back(
+        {job["ID"].Text(), job["Type"].Text(), StatusOfJob(job),
+         SumOverGroups(summary, "Running"), SumOverGroups(summary, "Queued"),
+         SumOverGroups(summary, "Complete"), SumOverGroups(summary, "Failed"),
+         Ago(job["SubmitTime"], absl::Now())});
   }
   if (rows.size() > 1) return client.Say(Columns(rows));
   return client.Say("No jobs. `jaco job run FILE` starts one.\n");
