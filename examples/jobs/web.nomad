@@ -18,9 +18,10 @@ job "web" {
       config {
         command = "/bin/sh"
         args = ["-c", <<-EOF
+          trap exit INT
           while true; do
             echo "$NOMAD_ALLOC_NAME has the port $NOMAD_PORT_http"
-            sleep 5
+            sleep 5 & wait
           done
           EOF
         ]

@@ -136,6 +136,8 @@ absl::StatusOr<server::ServerOptions> ServerOptionsOf(const Config& config,
                server::IsAnyHost);
   options.seal_key = *std::move(seal_key);
   options.raft = config.raft;
+  // A server that catches up on jobs would else hold its loop for a second.
+  options.raft.committed_bytes_max = size_t{256} << 10;
   options.raft.linger = std::min(kLinger, config.raft.heartbeat_interval / 4);
   options.raft.asks_at_start = true;
   options.jobs.heartbeat_ttl = config.heartbeat_ttl;

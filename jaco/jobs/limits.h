@@ -39,7 +39,7 @@ inline constexpr size_t kEventBytesMax = 512;  // of a message
 inline constexpr uint32_t kLogReadBytesMax = 256 << 10;
 
 // One command changes about so many rows, so that the loop is not held long.
-inline constexpr int kChangesPerCommand = 256;
+inline constexpr int kChangesPerCommand = 128;
 
 }  // namespace jaco::jobs
 

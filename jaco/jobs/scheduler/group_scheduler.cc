@@ -213,10 +213,8 @@ class GroupScheduler {
   }
 
   void Add(const Vacancy& vacancy, const Placer::Choice& choice) {
-    Prng& prng = draft_.round->prng();
-    const uint64_t high = prng.Next();
     Placement& placement = *draft_.plan.add_placements();
-    placement.set_id(UuidOf(high, prng.Next()));
+    placement.set_id(draft_.round->NewId());
     placement.set_group(static_cast<uint32_t>(position_));
     placement.set_slot(vacancy.slot);
     placement.set_host_id(choice.host->host->id());

@@ -53,12 +53,18 @@ Placer::Placer(Round* round, const Job& job, const Group& group,
       resources_(ResourcesOf(group)),
       of_job_(of_job) {}
 
+const GroupIndex& Placer::IndexOfGroup() const {
+  static const auto& empty = *new GroupIndex;
+  const auto& groups = round_.tables().IndexOfJob(job_.id()).groups;
+  const auto group = groups.find(group_.name());
+  return group == groups.end() ? empty : group->second;
+}
+
 Occupancy& Placer::OfGroup() {
-  if (!of_group_.has_value()) {
-    of_group_.emplace();
-    const auto& groups = round_.tables().IndexOfJob(job_.id()).groups;
-    const auto group = groups.find(group_.name());
-    if (group != groups.end()) Occupy(group->second, &*of_group_);
+  if (of_group_.has_value()) return *of_group_;
+  of_group_.emplace();
+  for (const auto& [key, entry] : IndexOfGroup().slots) {
+    if (IsLive(*entry.allocation)) ++(*of_group_)[entry.host];
   }
   return *of_group_;
 }
@@ -71,7 +77,9 @@ Occupancy* Placer::Distinct() {
                   [](const Task& task) {
                     return WantsDistinctHosts(task.constraints());
                   });
-  return wanted ? &OfGroup() : nullptr;
+  if (!wanted) return nullptr;
+  if (!distinct_.has_value()) Occupy(IndexOfGroup(), &distinct_.emplace());
+  return &*distinct_;
 }
 
 bool Placer::MayStay(const HostIndex& host) {
@@ -207,7 +215,7 @@ std::optional<uint32_t> Placer::FreePort(const Room& room,
 void Placer::Take(const Choice& choice) {
   round_.Promise(*choice.host, resources_, choice.ports);
   ++OfGroup()[choice.host];
-  if (of_job_ != nullptr) ++(*of_job_)[choice.host];
+  if (Occupancy* distinct = Distinct()) ++(*distinct)[choice.host];
 }
 
 Unplaced Placer::Reasons() const {

@@ -17,8 +17,8 @@
 
 namespace jaco::jobs {
 
-// The number of allocations on each host that have not finished. It is only
-// looked up: its order reaches nobody.
+// A number of allocations on each host. It is only looked up: its order reaches
+// nobody.
 using Occupancy = absl::flat_hash_map<const HostIndex*, int>;
 
 // Allocations are spread: one goes to the host with the fewest of its group,
@@ -54,6 +54,8 @@ class Placer {
   // A host that meets the constraints, with the group's allocations on it.
   using Candidate = std::pair<int, HostRank>;
 
+  const GroupIndex& IndexOfGroup() const;
+  // Spreading goes by the live allocations: the others are about to go.
   Occupancy& OfGroup();
   // The map by which hosts have to be distinct; null when they need not.
   Occupancy* Distinct();
@@ -72,7 +74,7 @@ class Placer {
   const Group& group_;
   const Resources resources_;
   Occupancy* const of_job_;
-  std::optional<Occupancy> of_group_;
+  std::optional<Occupancy> of_group_, distinct_;
   std::optional<Round::Walk> walk_;
   std::set<Candidate> candidates_;
   uint32_t evaluated_ = 0;
@@ -83,7 +85,7 @@ class Placer {
 bool WantsDistinctHosts(
     const google::protobuf::RepeatedPtrField<Constraint>& constraints);
 
-// Adds the allocations of `group` to `occupancy`.
+// Adds the allocations of `group` that have not finished to `occupancy`.
 void Occupy(const GroupIndex& group, Occupancy* occupancy);
 
 }  // namespace jaco::jobs

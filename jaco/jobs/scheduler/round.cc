@@ -1,5 +1,7 @@
 #include "jaco/jobs/scheduler/round.h"
 
+#include "jaco/jobs/facts.h"
+
 namespace jaco::jobs {
 
 Round::Walk::Walk(const Round& round)
@@ -22,6 +24,15 @@ const HostIndex* Round::Walk::Next() {
     return touched_[next_touched_++].index;
   }
   return (untouched_++)->index;
+}
+
+// People type the beginnings of ids, so a few are far apart. Many count on from
+// there: rows with neighbouring keys are much faster to put into the tables.
+std::string Round::NewId() {
+  constexpr uint64_t kFarApart = 8;
+  id_start_ = ++ids_ <= kFarApart ? prng_.Next() : id_start_ + 1;
+  const uint64_t high = id_start_ << 32 | prng_.Next() >> 32;
+  return UuidOf(high, prng_.Next());
 }
 
 const Promised* Round::PromisedOf(const HostIndex& host) const {

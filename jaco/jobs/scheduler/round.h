@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -41,6 +42,7 @@ class Round {
 
   const JobTables& tables() const { return tables_; }
   Prng& prng() { return prng_; }
+  std::string NewId();
 
   // The result is null for a host of which nothing is taken.
   const Promised* PromisedOf(const HostIndex& host) const;
@@ -64,6 +66,8 @@ class Round {
   Prng prng_;
   int64_t changes_left_;
   uint64_t effort_ = 0;
+  uint64_t ids_ = 0;
+  uint64_t id_start_ = 0;  // the first 32 bits of the last one
   // This is only looked up: its order reaches nobody.
   absl::flat_hash_map<const HostIndex*, Touched> touched_;
   std::set<HostRank> touched_ranks_;

@@ -44,6 +44,16 @@ TEST_F(SchedulerTest, SpreadsAGroupFirstAndThenTheLoad) {
   EXPECT_EQ(Layout("b"), "h2 h3 h1");
 }
 
+TEST_F(SchedulerTest, SpreadsWithoutRegardToAllocationsThatAreStopping) {
+  AddHosts(1);
+  Run(JobOf("a", 2));
+  AddHosts(1);
+  Do("job_stop { job_id: 'a' }");
+  Settle();
+  Run(JobOf("a", 2));
+  EXPECT_EQ(Layout("a"), "h2* h1*");
+}
+
 TEST_F(SchedulerTest, PlansOfOneRoundKnowOfEachOther) {
   AddHosts(2, /*memory_mb=*/100);
   for (const char* id : {"a", "b", "c"}) Register(JobOf(id, 1));

@@ -146,9 +146,10 @@ std::string EncodeMembersWithHosts(const server::StatusResponse& status,
     json::object& member = value.as_object();
     const auto host = hosts.find(View(member["hostname"].as_string()));
     if (host == hosts.end()) continue;
-    for (const auto& entry : NodeStubValue(*host->second, {})) {
-      member.insert(entry);
-    }
+    // Go ignores the case of names and takes the last: the released one.
+    json::object both = NodeStubValue(*host->second, {});
+    for (const auto& entry : member) both.insert(entry);
+    member = std::move(both);
   }
   return json::serialize(members);
 }

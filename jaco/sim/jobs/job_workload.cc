@@ -25,6 +25,9 @@ constexpr uint64_t kHostsStream = 1;
 constexpr uint64_t kProgramsStream = 2;
 
 bool ClocksAreRight(SwarmOptions options) {
+  constexpr int64_t kDriftPpmMax = 1'000;
+  if (options.drift_ppm_max + options.drift_ppm_beyond > kDriftPpmMax)
+    return false;
   return options.FaultsOf(FaultKind::kWallJump).interval == Duration() &&
          !options.walk;
 }
