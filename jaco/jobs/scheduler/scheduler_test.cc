@@ -38,19 +38,19 @@ class SchedulerTest : public ::testing::Test, public testing::JobRig {
 
 TEST_F(SchedulerTest, SpreadsAGroupFirstAndThenTheLoad) {
   AddHosts(3);
-  Run(JobOf("a", 4));
+  Launch(JobOf("a", 4));
   EXPECT_EQ(Layout("a"), "h1 h2 h3 h1");
-  Run(JobOf("b", 3));
+  Launch(JobOf("b", 3));
   EXPECT_EQ(Layout("b"), "h2 h3 h1");
 }
 
 TEST_F(SchedulerTest, SpreadsWithoutRegardToAllocationsThatAreStopping) {
   AddHosts(1);
-  Run(JobOf("a", 2));
+  Launch(JobOf("a", 2));
   AddHosts(1);
   Do("job_stop { job_id: 'a' }");
   Settle();
-  Run(JobOf("a", 2));
+  Launch(JobOf("a", 2));
   EXPECT_EQ(Layout("a"), "h2* h1*");
 }
 
@@ -83,7 +83,7 @@ TEST_F(SchedulerTest, ALargeJobComesInPieces) {
 
 TEST_F(SchedulerTest, SaysWhatIsLackingAndGoesOnWhenThereIsRoom) {
   AddHosts(2, /*memory_mb=*/150);
-  Run(JobOf("a", 3));
+  Launch(JobOf("a", 3));
   EXPECT_EQ(Reason(),
             "group: \"g\" count: 1 hosts: 2 evaluated: 2 datacenters { name: "
             "\"dc1\" hosts: 2 } exhausted { name: \"memory\" hosts: 2 }");
@@ -95,24 +95,24 @@ TEST_F(SchedulerTest, SaysWhatIsLackingAndGoesOnWhenThereIsRoom) {
 
 TEST_F(SchedulerTest, NamesConstraintsDatacentersAndPorts) {
   AddHosts(2);
-  Run(JobOf("a", 1,
-            "constraints { left: '${meta.x}' operand: '=' right: 'y' }"));
+  Launch(JobOf("a", 1,
+               "constraints { left: '${meta.x}' operand: '=' right: 'y' }"));
   EXPECT_THAT(Reason(), ::testing::HasSubstr("\"${meta.x} = y\" hosts: 2"));
   Job job = JobOf("a", 1);
   job.set_datacenters(0, "dc9");
-  Run(job);
+  Launch(job);
   EXPECT_THAT(Reason(), ::testing::EndsWith("datacenters { name: \"dc9\" }"));
-  Run(JobOf("a", 3, "ports { label: 'http' number: 80 }"));
+  Launch(JobOf("a", 3, "ports { label: 'http' number: 80 }"));
   EXPECT_THAT(Reason(), ::testing::HasSubstr("port collision http=80"));
-  Run(JobOf("a", 3, "constraints { operand: 'distinct_hosts' }"));
+  Launch(JobOf("a", 3, "constraints { operand: 'distinct_hosts' }"));
   EXPECT_THAT(Reason(), ::testing::HasSubstr("\"distinct_hosts\" hosts: 2"));
 }
 
 TEST_F(SchedulerTest, ACountChangesInPlaceAndTheHighestGoFirst) {
   AddHosts(3);
-  Run(JobOf("a", 3));
+  Launch(JobOf("a", 3));
   const std::string first = Newest("a").id();
-  Run(JobOf("a", 1));
+  Launch(JobOf("a", 1));
   EXPECT_EQ(Layout("a"), "h1");
   EXPECT_EQ(Newest("a").id(), first);
   EXPECT_EQ(tables.VersionOf(Newest("a")).number(), 1);
@@ -122,9 +122,9 @@ TEST_F(SchedulerTest, AnUpdateRollsOnFullHostsWithTheirOwnPorts) {
   AddHosts(2, /*memory_mb=*/100);
   const Job job = JobOf(
       "a", 2, absl::StrCat(kOneAtATime, "ports { label: 'p' number: 80 }"));
-  Run(job);
+  Launch(job);
   Obey();
-  Run(Changed(job));
+  Launch(Changed(job));
   EXPECT_EQ(Layout("a"), "h1* h2");
   Obey();
   Settle();
@@ -134,23 +134,23 @@ TEST_F(SchedulerTest, AnUpdateRollsOnFullHostsWithTheirOwnPorts) {
 TEST_F(SchedulerTest, AVersionThatFailsGetsNoFurther) {
   AddHosts(2);
   const Job job = JobOf("a", 2, kOneAtATime);
-  Run(job);
+  Launch(job);
   Obey();
-  Run(Changed(job));
+  Launch(Changed(job));
   Report(*tables.AllocationsIn("a", "g", 0)[0],
          "status: CLIENT_STATUS_COMPLETE");
   Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
   Settle();
   EXPECT_EQ(Layout("a"), "h2");
-  Run(job);
+  Launch(job);
   EXPECT_EQ(Layout("a"), "h1 h2");
 }
 
 TEST_F(SchedulerTest, AFailureIsRescheduledLaterElsewhereAndOnlySoOften) {
   AddHosts(2);
-  Run(JobOf("a", 1,
-            "reschedule { attempts: 1 interval_ns: 3600000000000 "
-            "delay_ns: 5000000000 }"));
+  Launch(JobOf("a", 1,
+               "reschedule { attempts: 1 interval_ns: 3600000000000 "
+               "delay_ns: 5000000000 }"));
   Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
   Settle();
   EXPECT_EQ(Layout("a"), "");
@@ -166,7 +166,7 @@ TEST_F(SchedulerTest, AFailureIsRescheduledLaterElsewhereAndOnlySoOften) {
 
 TEST_F(SchedulerTest, ADrainStopsNothingThatHasNowhereToGoUntilItsDeadline) {
   AddHosts(1);
-  Run(JobOf("a", 2, kOneAtATime));
+  Launch(JobOf("a", 2, kOneAtATime));
   Obey();
   Drain(1);
   EXPECT_EQ(Layout("a"), "h1 h1");
@@ -182,7 +182,7 @@ TEST_F(SchedulerTest, ADrainStopsNothingThatHasNowhereToGoUntilItsDeadline) {
 
 TEST_F(SchedulerTest, ADryRunCountsTheWholeUpdateAndChangesNothing) {
   AddHosts(2, /*memory_mb=*/100);
-  Run(JobOf("a", 2, kOneAtATime));
+  Launch(JobOf("a", 2, kOneAtATime));
   Obey();
   const fsm::Digest before = rows.rows().digest();
   const Forecast forecast =

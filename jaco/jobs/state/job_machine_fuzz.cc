@@ -13,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!command.ParseFromArray(data, static_cast<int>(size))) return 0;
   jaco::jobs::testing::JobRig rig;
   rig.AddHosts(2);
-  rig.Run(JobOf("a", 2, "ports { label: 'p' }"));
+  rig.Launch(JobOf("a", 2, "ports { label: 'p' }"));
   rig.Register(JobOf("a", 3));
   const jaco::fsm::Digest before = rig.rows.rows().digest();
   if (!rig.Try(command).ok()) JACO_CHECK(rig.rows.rows().digest() == before);

@@ -97,7 +97,7 @@ TEST_F(MachineTest, APlanForAnotherVersionDoesNothing) {
 
 TEST_F(MachineTest, AChangeDuringAPlanKeepsItsEvaluationOpen) {
   AddHosts(2);
-  Run(JobOf("a", 2));
+  Launch(JobOf("a", 2));
   Report(Newest("a", 0), "status: CLIENT_STATUS_LOST");
   const Command late = PlanDue();
   Report(Newest("a", 1), "status: CLIENT_STATUS_LOST");
@@ -108,7 +108,7 @@ TEST_F(MachineTest, AChangeDuringAPlanKeepsItsEvaluationOpen) {
 
 TEST_F(MachineTest, AHostThatWasDownIsReadyWhenItKnowsAndIsEmpty) {
   AddHosts(2);
-  Run(JobOf("a", 1));
+  Launch(JobOf("a", 1));
   Silence(1);
   EXPECT_EQ(Layout("a"), "h2");
   const Host& host = *tables.FindHost(HostId(1));
@@ -132,7 +132,7 @@ TEST_F(MachineTest, AHostBelongsToItsSecretAndItsLatestStart) {
   wish = HostWish(2);
   wish.mutable_host_register()->set_host_id(HostId(1));
   EXPECT_EQ(CodeOf(Try(wish).status()), ErrorCode::kPermissionDenied);
-  Run(JobOf("a", 1));
+  Launch(JobOf("a", 1));
   wish = HostWish(1);
   wish.mutable_host_register()->set_start_count(2);
   Do(wish);
@@ -142,7 +142,7 @@ TEST_F(MachineTest, AHostBelongsToItsSecretAndItsLatestStart) {
 
 TEST_F(MachineTest, AFenceHoldsTheNameAndLateWorkIsNotDoneAgain) {
   AddHosts(2);
-  Run(Batch("stop_on_client_after_ns: 8000000000"));
+  Launch(Batch("stop_on_client_after_ns: 8000000000"));
   const Allocation& first = Newest("a");
   Silence(1);
   EXPECT_EQ(Layout("a"), "h2*");
@@ -155,10 +155,10 @@ TEST_F(MachineTest, AFenceHoldsTheNameAndLateWorkIsNotDoneAgain) {
 
 TEST_F(MachineTest, WorkThatIsDoneOutlivesTheGarbage) {
   AddHosts(1);
-  Run(Batch());
+  Launch(Batch());
   Report(Newest("a"), kSucceeded);
   ForgetAll();
-  Run(Batch());
+  Launch(Batch());
   EXPECT_EQ(Layout("a"), "");
   Do("job_stop { job_id: 'a' purge: true }");
   Settle();
@@ -169,9 +169,9 @@ TEST_F(MachineTest, WorkThatIsDoneOutlivesTheGarbage) {
 
 TEST_F(MachineTest, AJobThatIsPurgedAndRunAgainWaitsForItsFormerSelf) {
   AddHosts(1);
-  Run(JobOf("a", 1));
+  Launch(JobOf("a", 1));
   Do("job_stop { job_id: 'a' purge: true }");
-  Run(JobOf("a", 1));
+  Launch(JobOf("a", 1));
   EXPECT_EQ(Layout("a"), "h1*");
   Obey();
   EXPECT_EQ(Layout("a"), "h1");
@@ -179,7 +179,7 @@ TEST_F(MachineTest, AJobThatIsPurgedAndRunAgainWaitsForItsFormerSelf) {
 
 TEST_F(MachineTest, TheIndexComesAlongWithASnapshot) {
   AddHosts(2);
-  Run(JobOf("a", 3));
+  Launch(JobOf("a", 3));
   std::vector<fsm::KeyValue> copies;
   for (const auto& row : rows.rows().Capture()) copies.push_back(*row);
   testing::JobRig other;

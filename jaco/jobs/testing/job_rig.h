@@ -75,7 +75,7 @@ class JobRig {
     *command.mutable_job_register()->mutable_job() = job;
     return Do(command);
   }
-  void Run(const Job& job) {
+  void Launch(const Job& job) {
     Register(job);
     Settle();
   }
