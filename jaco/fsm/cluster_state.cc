@@ -169,13 +169,14 @@ absl::Status ClusterState::Load(const std::vector<KeyValue>& rows,
 }
 
 StateMachine::Snapshot ClusterState::TakeSnapshot() const {
-  return [applied = applied_, rows = tables_.rows().Capture()] {
-    return EncodeSnapshot(applied, rows);
+  return [applied = applied_, picture = tables_.rows().TakePicture()] {
+    return EncodeSnapshot(applied, picture.Rows());
   };
 }
 
 StateMachine::Rows ClusterState::TakeRows() const {
-  return [rows = tables_.rows().Capture()] {
+  return [picture = tables_.rows().TakePicture()] {
+    const std::vector<SharedRow> rows = picture.Rows();
     std::vector<KeyValue> copies;
     copies.reserve(rows.size());
     for (const SharedRow& row : rows) copies.push_back(*row);

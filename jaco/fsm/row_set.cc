@@ -1,13 +1,14 @@
 #include "jaco/fsm/row_set.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/base/hash.h"
@@ -21,40 +22,94 @@ unsigned __int128 HashOf(const KeyValue& row) {
   return (static_cast<unsigned __int128>(hash.high) << 64) | hash.low;
 }
 
+constexpr size_t kChunkRows = 128;
+
+auto PlaceIn(std::vector<SharedRow>& chunk, absl::string_view key) {
+  return std::partition_point(
+      chunk.begin(), chunk.end(),
+      [key](const SharedRow& row) { return row->first < key; });
+}
+
 }  // namespace
+
+std::vector<SharedRow> RowSet::Picture::Rows() const {
+  std::vector<SharedRow> rows;
+  for (const auto& chunk : chunks_) {
+    rows.insert(rows.end(), chunk->begin(), chunk->end());
+  }
+  return rows;
+}
+
+RowSet::Picture RowSet::TakePicture() const {
+  ++pictures_;
+  Picture picture;
+  picture.chunks_.reserve(chunks_.size());
+  for (const auto& [key, holder] : chunks_) {
+    picture.chunks_.push_back(holder.chunk);
+  }
+  return picture;
+}
+
+RowSet::Chunks::iterator RowSet::OpenChunk(absl::string_view key) {
+  if (chunks_.empty()) chunks_[""] = {std::make_shared<Chunk>(), pictures_};
+  const auto it = std::prev(chunks_.upper_bound(key));
+  Holder& holder = it->second;
+  if (holder.pictures != pictures_) {
+    holder = {std::make_shared<Chunk>(*holder.chunk), pictures_};
+  }
+  return it;
+}
+
+void RowSet::SplitIfFull(Chunk& chunk, size_t keep) {
+  if (chunk.size() <= kChunkRows) return;
+  const auto middle = chunk.begin() + static_cast<std::ptrdiff_t>(keep);
+  auto rest = std::make_shared<Chunk>(std::make_move_iterator(middle),
+                                      std::make_move_iterator(chunk.end()));
+  chunk.erase(middle, chunk.end());
+  chunks_[rest->front()->first] = {rest, pictures_};
+}
 
 const std::string& RowSet::Put(std::string key, std::string value) {
   auto row = std::make_shared<const KeyValue>(std::move(key), std::move(value));
   sum_ += HashOf(*row);
   const std::string& stored = row->second;
   SharedRow before;
-  auto place = rows_.lower_bound(row->first);
-  if (place != rows_.end() && (*place)->first == row->first) {
-    before = *place;
+  Chunk& chunk = *OpenChunk(row->first)->second.chunk;
+  const auto place = PlaceIn(chunk, row->first);
+  if (place != chunk.end() && (*place)->first == row->first) {
+    before = std::exchange(*place, row);
     sum_ -= HashOf(*before);
-    place = rows_.erase(place);
+  } else {
+    chunk.insert(place, row);
+    SplitIfFull(chunk, kChunkRows / 2);
   }
-  rows_.insert(place, row);
   changes_.push_back({.before = std::move(before), .after = std::move(row)});
   return stored;
 }
 
 void RowSet::Remove(absl::string_view key) {
-  const auto it = rows_.find(key);
-  JACO_CHECK_MSG(it != rows_.end(), "row ", key);
-  sum_ -= HashOf(**it);
-  changes_.push_back({.before = *it});
-  rows_.erase(it);
+  const auto holder = OpenChunk(key);
+  Chunk& chunk = *holder->second.chunk;
+  const auto place = PlaceIn(chunk, key);
+  JACO_CHECK_MSG(place != chunk.end() && (*place)->first == key, "row ", key);
+  sum_ -= HashOf(**place);
+  changes_.push_back({.before = *place});
+  chunk.erase(place);
+  if (chunk.empty() && holder != chunks_.begin()) chunks_.erase(holder);
 }
 
 bool RowSet::ComesNext(absl::string_view key) const {
-  return rows_.empty() || (*rows_.rbegin())->first < key;
+  if (chunks_.empty()) return true;
+  const Chunk& last = *chunks_.rbegin()->second.chunk;
+  return last.empty() || last.back()->first < key;
 }
 
 void RowSet::LoadNext(KeyValue row) {
   JACO_CHECK(ComesNext(row.first));
   sum_ += HashOf(row);
-  rows_.insert(rows_.end(), std::make_shared<const KeyValue>(std::move(row)));
+  Chunk& chunk = *OpenChunk(row.first)->second.chunk;
+  chunk.push_back(std::make_shared<const KeyValue>(std::move(row)));
+  SplitIfFull(chunk, kChunkRows * 3 / 4);
 }
 
 Digest RowSet::digest() const {
@@ -73,24 +128,25 @@ std::vector<RowEdit> RowSet::TakeEdits() {
   return edits;
 }
 
-std::vector<SharedRow> RowSet::Capture() const {
-  return {rows_.begin(), rows_.end()};
-}
-
 void RowSet::ReplaceBy(RowSet next) {
   JACO_CHECK(next.changes_.empty());
   std::vector<RowChange> changes = std::move(changes_);
-  auto old_row = rows_.begin();
-  auto new_row = next.rows_.begin();
-  const ByKey before;
-  while (old_row != rows_.end() || new_row != next.rows_.end()) {
-    if (new_row == next.rows_.end() ||
-        (old_row != rows_.end() && before(*old_row, *new_row))) {
+  const std::vector<SharedRow> old_rows = Capture();
+  const std::vector<SharedRow> new_rows = next.Capture();
+  auto old_row = old_rows.begin();
+  auto new_row = new_rows.begin();
+  const auto before = [](const SharedRow& a, const SharedRow& b) {
+    return a->first < b->first;
+  };
+  while (old_row != old_rows.end() || new_row != new_rows.end()) {
+    if (new_row == new_rows.end() ||
+        (old_row != old_rows.end() && before(*old_row, *new_row))) {
       changes.push_back({.before = *old_row});
       ++old_row;
       continue;
     }
-    const bool replaces = old_row != rows_.end() && !before(*new_row, *old_row);
+    const bool replaces =
+        old_row != old_rows.end() && !before(*new_row, *old_row);
     if (!replaces || (*old_row)->second != (*new_row)->second) {
       changes.push_back(
           {.before = replaces ? *old_row : nullptr, .after = *new_row});

@@ -5,11 +5,13 @@
 #ifndef JACO_FSM_ROW_SET_H_
 #define JACO_FSM_ROW_SET_H_
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_set.h"
+#include "absl/container/btree_map.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/fsm/state_machine.h"
@@ -31,8 +33,27 @@ struct RowChange {
   }
 };
 
+// The rows stand in chunks, which pictures share. A chunk is copied when it
+// first changes after a picture.
 class RowSet {
+  using Chunk = std::vector<SharedRow>;  // ascending by key
+
  public:
+  // All rows of one moment. Any thread.
+  class Picture {
+   public:
+    // The result is ascending by key, and costs a reference to each row.
+    std::vector<SharedRow> Rows() const;
+
+   private:
+    friend class RowSet;
+    std::vector<std::shared_ptr<const Chunk>> chunks_;
+  };
+
+  RowSet() = default;
+  RowSet(RowSet&&) = default;
+  RowSet& operator=(RowSet&&) = default;
+
   // Adds the row or replaces that of the same key. Returns the value, which
   // lives until the next non-const call.
   const std::string& Put(std::string key, std::string value);
@@ -49,25 +70,29 @@ class RowSet {
   const std::vector<RowChange>& changes() const { return changes_; }
   // The same for a durable store.
   std::vector<RowEdit> TakeEdits();
-  // All rows, ascending by key. Costs a reference to each, no copy.
-  std::vector<SharedRow> Capture() const;
+  // A picture costs a reference to each chunk: a hundredth of Capture.
+  Picture TakePicture() const;
+  std::vector<SharedRow> Capture() const { return TakePicture().Rows(); }
 
   // Makes `next`, which has no changes of its own, the content; the changes are
   // those that turn the old rows into the new.
   void ReplaceBy(RowSet next);
 
  private:
-  struct ByKey {
-    using is_transparent = void;
-    static absl::string_view Key(const SharedRow& row) { return row->first; }
-    static absl::string_view Key(absl::string_view key) { return key; }
-    template <typename A, typename B>
-    bool operator()(const A& a, const B& b) const {
-      return Key(a) < Key(b);
-    }
+  struct Holder {
+    std::shared_ptr<Chunk> chunk;
+    uint64_t pictures = 0;  // that were taken before it was made
   };
+  // Each chunk is under a key that none of its rows is below. The first is
+  // under "", and only that one may be empty.
+  using Chunks = absl::btree_map<std::string, Holder, std::less<>>;
 
-  absl::btree_set<SharedRow, ByKey> rows_;
+  // The chunk where `key` belongs, which no picture has.
+  Chunks::iterator OpenChunk(absl::string_view key);
+  void SplitIfFull(Chunk& chunk, size_t keep);
+
+  Chunks chunks_;
+  mutable uint64_t pictures_ = 0;
   // The sum of the hashes of all rows, modulo 2^128: it does not depend on the
   // order of the changes that led to them.
   unsigned __int128 sum_ = 0;

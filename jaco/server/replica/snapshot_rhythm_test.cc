@@ -44,5 +44,18 @@ TEST(SnapshotRhythmTest, AJumpBeginsAnew) {
   EXPECT_TRUE(rhythm.Pass(raft::LogIndex(14), 1));
 }
 
+TEST(SnapshotRhythmTest, ALargeStateWaitsForHalfOfItsSizeInEntries) {
+  SnapshotRhythm rhythm(8, 1000);
+  rhythm.OnTaken(1 << 20);
+  EXPECT_TRUE(rhythm.IsWorthTaking());
+  rhythm.OnTaken(100 << 20);
+  rhythm.Pass(raft::LogIndex(1), 49 << 20);
+  EXPECT_FALSE(rhythm.IsWorthTaking());
+  rhythm.Pass(raft::LogIndex(2), 1 << 20);
+  EXPECT_TRUE(rhythm.IsWorthTaking());
+  rhythm.OnTaking();
+  EXPECT_FALSE(rhythm.IsWorthTaking());
+}
+
 }  // namespace
 }  // namespace jaco::server

@@ -110,7 +110,8 @@ void Snapshots::Stop() {
 // ---- Taking one.
 
 void Snapshots::OnApplied(const raft::Entry& entry) {
-  const bool beat = rhythm_.Pass(entry.id.index, entry.data.size());
+  const bool beat = rhythm_.Pass(entry.id.index, entry.data.size()) &&
+                    rhythm_.IsWorthTaking();
   if ((beat || IsOverdue()) && entry.id.index > newest_) Take(entry.id);
 }
 
@@ -125,6 +126,7 @@ void Snapshots::Take(const raft::EntryId& last) {
   JACO_CHECK(machine_->applied() == last.index);
   Picture picture{{last, raft_->ConfigurationAt(last.index), ""},
                   machine_->TakeSnapshot()};
+  rhythm_.OnTaking();
   if (taking_) {
     next_ = std::move(picture);
   } else {
@@ -135,14 +137,19 @@ void Snapshots::Take(const raft::EntryId& last) {
 void Snapshots::Write(Picture picture) {
   taking_ = true;
   const raft::LogIndex index = picture.snapshot.last.index;
+  const auto bytes = std::make_shared<uint64_t>();
   env_.disk->Submit(
       env::Lane::kSnapshot,
-      [store = store_,
+      [store = store_, bytes,
        picture = std::move(picture)](env::FileSystem& fs) mutable {
         picture.snapshot.state = picture.state();
+        *bytes = picture.snapshot.state.size();
         return store.Write(fs, picture.snapshot);
       },
-      [this, index](const absl::Status& status) { OnTaken(index, status); });
+      [this, index, bytes](const absl::Status& status) {
+        rhythm_.OnTaken(*bytes);
+        OnTaken(index, status);
+      });
 }
 
 void Snapshots::OnTaken(raft::LogIndex index, const absl::Status& status) {

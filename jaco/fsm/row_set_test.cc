@@ -1,0 +1,52 @@
+#include "jaco/fsm/row_set.h"
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "jaco/base/prng.h"
+
+namespace jaco::fsm {
+namespace {
+
+using Model = std::map<std::string, std::string>;
+
+void ExpectRows(const std::vector<SharedRow>& rows, const Model& model) {
+  std::vector<KeyValue> values;
+  for (const SharedRow& row : rows) values.push_back(*row);
+  EXPECT_EQ(values, std::vector<KeyValue>(model.begin(), model.end()));
+}
+
+// The rows grow to thousands and shrink to none, so chunks split and go.
+TEST(RowSetTest, PicturesStayAsTheyWereWhileRowsComeAndGo) {
+  Prng prng(1);
+  RowSet rows;
+  Model model;
+  std::vector<std::pair<RowSet::Picture, Model>> pictures;
+  for (int step = 0; step < 6'000 || !model.empty(); ++step) {
+    const std::string key = absl::StrCat(prng.Below(5'000));
+    if (step < 6'000 && prng.Chance(5, 6)) {
+      EXPECT_EQ(rows.Put(key, absl::StrCat(step)), absl::StrCat(step));
+      model[key] = absl::StrCat(step);
+    } else if (const auto row = model.lower_bound(key); !model.empty()) {
+      const auto gone = row == model.end() ? model.begin() : row;
+      rows.Remove(gone->first);
+      model.erase(gone);
+    }
+    if (step % 500 == 0) pictures.emplace_back(rows.TakePicture(), model);
+  }
+  EXPECT_EQ(rows.digest(), Digest());
+  EXPECT_TRUE(rows.ComesNext(""));
+  for (const auto& [picture, then] : pictures) {
+    ExpectRows(picture.Rows(), then);
+    RowSet loaded;
+    for (const auto& row : then) loaded.LoadNext(row);
+    ExpectRows(loaded.Capture(), then);
+  }
+}
+
+}  // namespace
+}  // namespace jaco::fsm
