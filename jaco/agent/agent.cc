@@ -69,6 +69,7 @@ class Agent::Impl {
                     absl::StatusOr<AgentFiles::Content> content) mutable {
       if (!content.ok()) return started(content.status());
       identity_ = std::move(content->identity);
+      for (const std::string& id : content->damaged) GiveUp(id);
       if (identity_.host_id().empty()) {
         MakeNewHost(*outside_.entropy, identity_);
       }
@@ -94,6 +95,15 @@ class Agent::Impl {
     errands_.emplace(workshop_, &roster_, &*uplink_);
     roster_.Restore(std::move(records));
     Poll();
+  }
+
+  // Tasks end with their files, and the servers then hear that they are lost.
+  void GiveUp(const std::string& id) {
+    Log(LogLevel::kError, absl::StrCat("the record of allocation ", id,
+                                       " is damaged; its tasks and files go"));
+    outside_.processes->Remove(id, [this, id] {
+      if (roster_.Find(id) == nullptr) files_.Remove(id);
+    });
   }
 
   void Log(LogLevel level, absl::string_view message) {
@@ -128,7 +138,8 @@ class Agent::Impl {
     if (++polls_ % kPollsPerList == 0 && !poll.marks().empty()) {
       poll.add_marks(0);
     }
-    const Duration wait = in_touch_ ? Wait() : Duration();
+    Duration wait = in_touch_ ? Wait() : Duration();
+    if (roster_.HasStrays()) wait = wait / 8;
     poll.set_wait_ns(wait.nanoseconds());
     uplink_->Call(
         std::move(call), wait + Patience(),

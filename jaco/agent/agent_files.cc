@@ -5,9 +5,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "jaco/base/crc32c.h"
 #include "jaco/base/endian.h"
 #include "jaco/base/error.h"
+#include "jaco/jobs/facts.h"
 #include "jaco/storage/atomic_file.h"
 
 namespace jaco::agent {
@@ -51,6 +53,38 @@ absl::Status Read(env::FileSystem& fs, const std::string& directory,
                                 "joins as a new host"));
 }
 
+absl::Status ReadRecord(env::FileSystem& fs, const std::string& directory,
+                        const std::string& name, AgentFiles::Content* content) {
+  AllocationRecord record;
+  absl::Status status = Read(fs, directory, name, &record);
+  if (status.ok()) content->records.push_back(std::move(record));
+  if (!absl::IsDataLoss(status)) return status;
+  const std::string id(absl::StripSuffix(name, kRecordSuffix));
+  if (jobs::IsUuid(id)) content->damaged.push_back(id);
+  return absl::OkStatus();
+}
+
+// A reserve is given up when the room is needed, and made again when it is
+// there.
+absl::Status ReplaceIdentity(env::FileSystem& fs, const std::string& directory,
+                             const std::string& bytes) {
+  constexpr size_t kReserveBytes = 64 << 10;
+  const std::string reserve = absl::StrCat(directory, "/reserve");
+  absl::Status status =
+      storage::ReplaceFile(fs, directory, kIdentityName, bytes);
+  if (!status.ok() && fs.Remove(reserve).ok()) {
+    status = storage::ReplaceFile(fs, directory, kIdentityName, bytes);
+  }
+  if (fs.FileSize(reserve).value_or(0) >= kReserveBytes) return status;
+  if (auto file = fs.Open(reserve, env::OpenMode::kCreateTruncate); file.ok()) {
+    // A smaller one may still find room.
+    for (size_t size = kReserveBytes; size > 0; size /= 2) {
+      if ((*file)->Preallocate(size).ok()) break;
+    }
+  }
+  return status;
+}
+
 // An earlier agent may have ended before its last name was durable.
 absl::Status ReadAll(env::FileSystem& fs, const std::string& directory,
                      AgentFiles::Content* content) {
@@ -64,8 +98,7 @@ absl::Status ReadAll(env::FileSystem& fs, const std::string& directory,
     if (name == kIdentityName) {
       status.Update(Read(fs, directory, name, &content->identity));
     } else if (absl::EndsWith(name, kRecordSuffix)) {
-      status.Update(
-          Read(fs, directory, name, &content->records.emplace_back()));
+      status.Update(ReadRecord(fs, directory, name, content));
     }
   }
   return status;
@@ -86,20 +119,20 @@ void AgentFiles::Load(absl::AnyInvocable<void(absl::StatusOr<Content>)> done) {
 }
 
 void AgentFiles::Save(const Identity& identity, env::Disk::Done done) {
-  Replace(std::string(kIdentityName), Sealed(identity), std::move(done));
+  disk_->Submit(
+      env::Lane::kApply,
+      [directory = directory_, bytes = Sealed(identity)](env::FileSystem& fs) {
+        return ReplaceIdentity(fs, directory, bytes);
+      },
+      std::move(done));
 }
 
 void AgentFiles::Save(const AllocationRecord& record, env::Disk::Done done) {
-  Replace(absl::StrCat(record.assignment().id(), kRecordSuffix), Sealed(record),
-          std::move(done));
-}
-
-void AgentFiles::Replace(std::string name, std::string bytes,
-                         env::Disk::Done done) {
   disk_->Submit(
       env::Lane::kApply,
-      [directory = directory_, name = std::move(name),
-       bytes = std::move(bytes)](env::FileSystem& fs) {
+      [directory = directory_,
+       name = absl::StrCat(record.assignment().id(), kRecordSuffix),
+       bytes = Sealed(record)](env::FileSystem& fs) {
         return storage::ReplaceFile(fs, directory, name, bytes);
       },
       std::move(done));

@@ -20,21 +20,21 @@ class AgentFiles {
   struct Content {
     Identity identity;  // empty at the first start
     std::vector<AllocationRecord> records;
+    std::vector<std::string> damaged;  // ids of allocations
   };
 
   // `disk` outlives this.
   AgentFiles(env::Disk* disk, std::string directory)
       : disk_(disk), directory_(std::move(directory)) {}
 
-  // data_loss names a file that cannot be understood.
+  // data_loss for an identity that cannot be understood.
   void Load(absl::AnyInvocable<void(absl::StatusOr<Content>)> done);
+  // This works on a full disk, too: else no agent could start to end its tasks.
   void Save(const Identity& identity, env::Disk::Done done);
   void Save(const AllocationRecord& record, env::Disk::Done done);
   void Remove(const std::string& allocation_id);
 
  private:
-  void Replace(std::string name, std::string bytes, env::Disk::Done done);
-
   env::Disk* const disk_;
   const std::string directory_;
 };

@@ -62,7 +62,14 @@ void Roster::Describe(jobs::Poll* poll) const {
 void Roster::Take(jobs::Work& work, Instant asked) {
   if (!work.unchanged()) TakeList(work);
   for (auto& [id, entry] : entries_) {
-    entry.listed ? entry.runner->Confirm(asked) : entry.runner->Abandon();
+    if (!entry.listed) entry.runner->Abandon();
+  }
+  // The servers count on the names and ports of tasks that they do not know.
+  const bool has_strays = HasStrays();
+  for (auto& [id, entry] : entries_) {
+    if (!entry.listed || (has_strays && !entry.runner->is_confirmed()))
+      continue;
+    entry.runner->Confirm(asked);
   }
   ForgetOldest();
 }
@@ -144,6 +151,12 @@ Runner* Roster::Find(const std::string& id) {
 bool Roster::IsEmpty() const {
   return std::all_of(entries_.begin(), entries_.end(), [](const auto& entry) {
     return entry.second.runner->IsOver();
+  });
+}
+
+bool Roster::HasStrays() const {
+  return std::any_of(entries_.begin(), entries_.end(), [](const auto& entry) {
+    return !entry.second.listed && !entry.second.runner->IsOver();
   });
 }
 

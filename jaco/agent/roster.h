@@ -38,6 +38,9 @@ class Roster {
   // The result is null for an allocation that is not here.
   Runner* Find(const std::string& id);
   bool IsEmpty() const;
+  // Whether tasks run that the last answer did not list, as after a restore. No
+  // new allocation begins until an answer comes after their end.
+  bool HasStrays() const;
   // The shortest stop_on_client_after of those that are not over.
   std::optional<Duration> ShortestLease() const;
 

@@ -60,6 +60,7 @@ class Runner {
   // Whether all tasks are dead, and the time of the last one's end.
   bool IsOver() const;
   int64_t ended_unix_ms() const;
+  bool is_confirmed() const { return confirmed_; }
   bool is_saving() const { return saving_; }
   // The group's stop_on_client_after; 0: it has none.
   Duration stop_after() const;

@@ -93,6 +93,11 @@ class Variables {
     }
     const auto variable = values_.find(std::string(name));
     if (variable != values_.end()) return variable->second;
+    // Labels and keys of meta may be written as the job has them.
+    const auto cleaned = values_.find(VariableName("", name));
+    if (absl::StartsWith(name, "NOMAD_") && cleaned != values_.end()) {
+      return cleaned->second;
+    }
     return jobs::HostValue(name, host_id_, facts_);
   }
 

@@ -22,7 +22,7 @@ TEST(TaskSpecTest, ReplacesWhatItKnowsAndLeavesTheRestToTheShell) {
       name: "t" command: "${NOMAD_TASK_DIR}/run"
       meta { key: "a" value: "${node.unique.name}" }
       env { key: "PATH" value: "/x:${PATH}" }
-      args: ["${ NOMAD_ADDR_my_port }", "${env[\"PATH\"]}", "${NO:-${NOMAD_DC}}",
+      args: ["${ NOMAD_ADDR_my-port }", "${env[\"PATH\"]}", "${NO:-${NOMAD_DC}}",
              "${attr.none} ${"] } } })");
   AgentOptions options{.task_env = {"PATH=/bin"}};
   options.facts =

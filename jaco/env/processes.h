@@ -112,7 +112,7 @@ class Processes {
       absl::string_view allocation, absl::string_view task, LogRange range,
       absl::AnyInvocable<void(absl::StatusOr<LogPiece>)> done) = 0;
 
-  // Deletes all files of an allocation whose processes have ended.
+  // Deletes all files of an allocation. Processes that are left end with them.
   virtual void Remove(absl::string_view allocation,
                       absl::AnyInvocable<void()> done) = 0;
 };

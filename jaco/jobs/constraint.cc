@@ -56,6 +56,14 @@ bool SetContains(absl::string_view list, absl::string_view wanted, bool all) {
   return all;
 }
 
+// A side may be a long list, and its text goes into rows. No character is cut.
+std::string Shortened(absl::string_view side) {
+  size_t bytes = 80;
+  if (side.size() <= bytes) return std::string(side);
+  while (bytes > 0 && (side[bytes] & 0xc0) == 0x80) --bytes;
+  return absl::StrCat(side.substr(0, bytes), "...");
+}
+
 }  // namespace
 
 bool IsKnownOperand(absl::string_view operand) {
@@ -103,8 +111,9 @@ bool Holds(const Constraint& constraint, const Host& host) {
 }
 
 std::string Describe(const Constraint& constraint) {
-  return std::string(absl::StripAsciiWhitespace(absl::StrCat(
-      constraint.left(), " ", constraint.operand(), " ", constraint.right())));
+  return std::string(absl::StripAsciiWhitespace(
+      absl::StrCat(Shortened(constraint.left()), " ", constraint.operand(), " ",
+                   Shortened(constraint.right()))));
 }
 
 bool MatchesDatacenter(absl::string_view pattern, absl::string_view name) {

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "jaco/base/error.h"
+
 namespace jaco::server {
 
 bool LeaderTask::IsLeader() const {
@@ -48,6 +50,11 @@ void LeaderTask::Propose(fsm::Command command) {
                    --proposals_;
                    // Its entry may be there, and wait for room on the disk.
                    if (result.ok() || !IsLeader()) return;
+                   // The task would propose the same again, for ever.
+                   if (CodeOf(result.status()) == ErrorCode::kTooLarge) {
+                     node_->env().logger->Write(LogLevel::kError, "leader",
+                                                result.status().message());
+                   }
                    undecided_ = node_->raft()->last().index;
                  });
 }

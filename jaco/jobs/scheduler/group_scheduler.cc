@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "jaco/jobs/facts.h"
@@ -55,9 +56,9 @@ class GroupScheduler {
       if (IsItsTurn(vacancy) && Fill(vacancy)) ++unsteady_;
     }
     if (unplaced_ > 0) {
-      Unplaced& unplaced = *draft_.plan.add_unplaced();
-      unplaced = placer_.Reasons();
+      Unplaced unplaced = placer_.Reasons();
       unplaced.set_count(unplaced_);
+      draft_.AddUnplaced(std::move(unplaced));
     }
     return counts_;
   }
@@ -179,12 +180,13 @@ class GroupScheduler {
       draft_.plan.set_wait_until_unix_ms(due);
   }
 
-  // A version that has failed for good does not spread. A drain goes on.
+  // A version that has failed for good does not spread, by a drain neither.
   bool IsItsTurn(const Vacancy& vacancy) const {
     const bool updates = vacancy.cause == CAUSE_UPDATE;
     const uint32_t max =
         (updates ? group_.update() : group_.migrate()).max_parallel();
-    return max == 0 || unsteady_ + (updates ? given_up_ : 0) < max;
+    const bool spreads = !IsCurrent(*vacancy.previous.allocation);
+    return max == 0 || unsteady_ + (spreads ? given_up_ : 0) < max;
   }
 
   // An allocation that runs is stopped only for a successor, or by a deadline.
@@ -255,6 +257,20 @@ void Draft::Stop(const Allocation& allocation, StopReason reason) {
   stop.set_id(allocation.id());
   stop.set_reason(reason);
   round->CountChanges(1);
+}
+
+// The reasons go into the log, and into every evaluation of the job.
+void Draft::AddUnplaced(Unplaced unplaced) {
+  constexpr size_t kDetailedBytesMax = 8 << 10;
+  if (unplaced_bytes > kDetailedBytesMax) {
+    for (auto* tallies :
+         {unplaced.mutable_datacenters(), unplaced.mutable_constraints(),
+          unplaced.mutable_exhausted()}) {
+      if (tallies->size() > 1) tallies->DeleteSubrange(1, tallies->size() - 1);
+    }
+  }
+  unplaced_bytes += unplaced.ByteSizeLong();
+  *plan.add_unplaced() = std::move(unplaced);
 }
 
 GroupForecast ScheduleGroup(const JobVersion& version, int position,

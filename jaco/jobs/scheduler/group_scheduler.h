@@ -15,11 +15,13 @@ struct Draft {
   // The result is false, and the plan says `more`, when the round is full.
   bool HasRoom();
   void Stop(const Allocation& allocation, StopReason reason);
+  void AddUnplaced(Unplaced unplaced);
 
   Round* round = nullptr;
   Occasion occasion;
   bool paced = true;  // by max_parallel
   Plan plan = {};
+  size_t unplaced_bytes = 0;
 };
 
 // Adds to the draft what the group at this position in the job needs.

@@ -108,6 +108,26 @@ TEST_F(SchedulerTest, NamesConstraintsDatacentersAndPorts) {
   EXPECT_THAT(Reason(), ::testing::HasSubstr("\"distinct_hosts\" hosts: 2"));
 }
 
+TEST_F(SchedulerTest, ReasonsStaySmallWhateverTheJob) {
+  AddHosts(1);
+  Job job = JobOf("a", 1);
+  for (int i = 0; i < 63; ++i) {
+    job.add_datacenters(absl::StrCat(i, std::string(120, 'd')));
+  }
+  for (int i = 1; i < 256; ++i) {
+    *job.add_groups() = job.groups(0);
+    job.mutable_groups(i)->set_name(absl::StrCat("g", i));
+  }
+  *job.add_constraints() = Parsed<Constraint>("left: 'a' operand: '='");
+  for (int i = 0; i < 20'000; ++i)
+    *job.mutable_constraints(0)->mutable_right() += "€";
+  Launch(job);
+  const Evaluation& blocked = **tables.index().blocked.begin();
+  EXPECT_EQ(blocked.unplaced_size(), 256);
+  EXPECT_LT(blocked.ByteSizeLong(), 100 << 10);
+  EXPECT_TRUE(Evaluation().ParseFromString(blocked.SerializeAsString()));
+}
+
 TEST_F(SchedulerTest, ACountChangesInPlaceAndTheHighestGoFirst) {
   AddHosts(3);
   Launch(JobOf("a", 3));
@@ -142,6 +162,9 @@ TEST_F(SchedulerTest, AVersionThatFailsGetsNoFurther) {
   Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
   Settle();
   EXPECT_EQ(Layout("a"), "h2");
+  Drain(2);
+  EXPECT_EQ(Layout("a"), "h2");
+  Do(absl::StrCat("host_drain { host_id: '", HostId(2), "' }"));
   Launch(job);
   EXPECT_EQ(Layout("a"), "h1 h2");
 }

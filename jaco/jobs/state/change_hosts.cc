@@ -179,7 +179,6 @@ absl::Status Change::SetDrain(const HostDrain& wish) {
                  wish.enable() ? "drain" : "drain_ended", host.facts().name());
   Save(std::move(host));
   if (wish.enable() || drained) WakeAllOf(wish.host_id(), "node-drain");
-  EndDrainIfEmpty(wish.host_id());
   return absl::OkStatus();
 }
 
@@ -255,6 +254,8 @@ void Change::Expire(const Expiries& expiries) {
     host.mutable_drain()->set_forced(true);
     Save(std::move(host));
     WakeAllOf(id, "node-drain");
+    // Nomad's clients wait for the end of a drain in an entry of its own.
+    EndDrainIfEmpty(id);
   }
 }
 

@@ -140,6 +140,15 @@ TEST_F(MachineTest, AHostBelongsToItsSecretAndItsLatestStart) {
   EXPECT_TRUE(IsLive(Newest("a")));
 }
 
+TEST_F(MachineTest, TheDrainOfAnIdleHostEndsInAnEntryOfItsOwn) {
+  AddHosts(1);
+  const uint64_t index =
+      Do("host_drain { enable: true host_id: '" + HostId(1) + "' }").index();
+  EXPECT_TRUE(tables.FindHost(HostId(1))->has_drain());
+  Do(absl::StrCat("expiries { drains: ", index, " }"));
+  EXPECT_EQ(tables.FindHost(HostId(1))->last_drain().status(), "complete");
+}
+
 TEST_F(MachineTest, AFenceHoldsTheNameAndLateWorkIsNotDoneAgain) {
   AddHosts(2);
   Launch(Batch("stop_on_client_after_ns: 8000000000"));

@@ -78,6 +78,14 @@ void AddResources(const jobs::HostFacts& facts, json::object& node) {
   json::object reserved = CapacityValue({});
   reserved["Networks"].emplace_object()["ReservedHostPorts"] = "";
   node["ReservedResources"] = std::move(reserved);
+  // Older clients take these two for granted.
+  const auto former = [](const jobs::Resources& resources) {
+    return json::object{{"CPU", resources.cpu_mhz()},
+                        {"MemoryMB", resources.memory_mb()},
+                        {"DiskMB", resources.disk_mb()}};
+  };
+  node["Resources"] = former(facts.capacity());
+  node["Reserved"] = former({});
 }
 
 // The members that a node and its stub have in common.

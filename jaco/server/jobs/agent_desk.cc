@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/facts.h"
@@ -51,6 +52,21 @@ jobs::HostRegister WishOf(const jobs::LeaderCall& call,
   wish.set_empty(poll.empty());
   wish.set_down_index(poll.down_index());
   return wish;
+}
+
+// The host of a server that was removed gets no new tasks, until a server of
+// its name is a member again. Those that it has run on.
+void WithdrawIfRemoved(const fsm::ClusterState& state, jobs::HostFacts& facts) {
+  const auto has_name = [&facts](const auto& node) {
+    return node.second.name() == facts.name();
+  };
+  if (std::any_of(state.nodes().begin(), state.nodes().end(), has_name) ||
+      std::none_of(state.removed().begin(), state.removed().end(), has_name)) {
+    return;
+  }
+  for (jobs::Pair& attribute : *facts.mutable_attributes()) {
+    if (absl::StartsWith(attribute.key(), "driver.")) attribute.set_value("0");
+  }
 }
 
 }  // namespace
@@ -111,6 +127,10 @@ void AgentDesk::TakePoll(jobs::LeaderCall call, ProposeDone done) {
   if (known == nullptr && !call.may_join()) return done(UnknownHost(host_id));
   jobs::Command command;
   *command.mutable_host_register() = WishOf(call, known);
+  if (call.agent().poll().of_server()) {
+    WithdrawIfRemoved(node_->state(),
+                      *command.mutable_host_register()->mutable_facts());
+  }
   const absl::Status good =
       jobs::CheckRegister(tables, command.host_register());
   if (!good.ok()) return done(good);

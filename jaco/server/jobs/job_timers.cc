@@ -88,14 +88,16 @@ void JobTimers::FindDrains(const jobs::JobTables& tables, Instant now,
   });
   for (const auto& [index, host] : draining) {
     const jobs::Drain& drain = host->drain();
-    if (drain.forced() || drain.deadline_ns() == 0) continue;
+    const jobs::HostIndex& rows = tables.IndexOfHost(host->id());
+    const bool waits = drain.forced() || drain.deadline_ns() == 0;
+    if (waits && !rows.unfinished.empty()) continue;
     const Duration deadline = Nanoseconds(drain.deadline_ns());
     const bool passed =
-        AgeOf(drains_, index, now) >= deadline ||
+        rows.unfinished.empty() || AgeOf(drains_, index, now) >= deadline ||
         wall_ms >= drain.start_unix_ms() + deadline.milliseconds();
     if (!passed || changes_left_ <= 0) continue;
     due.expiries.add_drains(index);
-    changes_left_ -= ChangesOn(tables.IndexOfHost(host->id()));
+    changes_left_ -= ChangesOn(rows);
   }
 }
 

@@ -15,6 +15,8 @@ constexpr uint64_t kEffortMax = 10'000;
 constexpr uint64_t kEffortOfJob = 100;
 // A plan closes an evaluation, and may make another.
 constexpr int kChangesOfPlan = 2;
+// So many bytes of a plan count as one more, so that a command stays small.
+constexpr size_t kBytesOfChange = 1 << 10;
 // Blocked evaluations are not tried oftener, however often room is freed.
 constexpr Duration kPassPause = Milliseconds(100);
 
@@ -70,7 +72,9 @@ class Planner::Batch {
   }
 
   void Add(jobs::Plan plan) {
-    round_.CountChanges(kChangesOfPlan);
+    round_.CountChanges(
+        kChangesOfPlan +
+        static_cast<int64_t>(plan.ByteSizeLong() / kBytesOfChange));
     planned_.insert(plan.job_id());
     *plans_.add_plans() = std::move(plan);
   }

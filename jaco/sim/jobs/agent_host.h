@@ -42,6 +42,7 @@ class AgentHost {
   void Heal();
 
   AgentRoute& route() { return route_; }
+  SimFileSystem& files() { return files_; }
   Supervisors& supervisors() { return supervisors_; }
   // The id is empty unless an agent has started.
   std::string host_id() const;

@@ -66,7 +66,7 @@ class GroupGoal {
     for (const auto& [slot, leaving] : vacant_) {
       const bool updates = leaving != nullptr &&
                            !tables_.FindHost(leaving->host_id())->has_drain();
-      if (leaving != nullptr && IsPaced(updates)) continue;
+      if (leaving != nullptr && IsPaced(*leaving, updates)) continue;
       const bool fits =
           std::any_of(tables_.hosts().begin(), tables_.hosts().end(),
                       [&](const auto& host) {
@@ -83,12 +83,13 @@ class GroupGoal {
   }
 
  private:
-  // Failed allocations that wait for room hold the others up, and so do, in an
-  // update, those that have failed for good.
-  bool IsPaced(bool updates) const {
+  // Failed allocations that wait for room hold the others up. Those that have
+  // failed for good keep their version from the slots that lack it.
+  bool IsPaced(const Allocation& leaving, bool updates) const {
+    const bool outdated = leaving.version_index() != version_.index();
     const uint32_t max =
         (updates ? group_.update() : group_.migrate()).max_parallel();
-    return max != 0 && (updates ? failed_ : waiting_) >= max;
+    return max != 0 && (outdated ? failed_ : waiting_) >= max;
   }
 
   void Look(uint32_t slot) {

@@ -72,7 +72,7 @@ class Site : public ProcessWitness, public PollWitness {
                   const env::ProcessSpec& spec) override {
     ++starts;
     most_running = std::max(most_running, ++running);
-    if (spec.command != "work") return {};
+    if (spec.command != "work") return {.obeys_after = Seconds(1)};
     return {.exits_after = Seconds(1), .exit_code = 0};
   }
   void OnStop(const env::ProcessId&) override {}
@@ -179,6 +179,79 @@ TEST(JobScenariosTest, ARestoredSnapshotEndsOnlyWhatItDoesNotKnow) {
   site.Run(Seconds(3));
   EXPECT_EQ(site.starts, 3);
   EXPECT_EQ(site.running, 2);
+}
+
+TEST(JobScenariosTest, WorkOfARestoredStateWaitsForTasksThatItDoesNotKnow) {
+  Site site({.servers = 1, .voter_policy = true, .walk = true, .hosts = 2});
+  jobs::Job job = JobOf("web", 1,
+                        "constraints { left: '${node.unique.name}' "
+                        "operand: '=' right: 'h1' }");
+  jobs::Task& task = *job.mutable_groups(0)->mutable_tasks(0);
+  task.set_kill_timeout_ns(Seconds(5).nanoseconds());
+  site.Submit(job);
+  site.Run(Seconds(1));
+  std::string archive;
+  site.Leader().SaveSnapshot(server::Caller::Local(), /*stale=*/false,
+                             [&](auto saved) { archive = saved->archive; });
+  site.Run(Seconds(1));
+  task.add_args("new");
+  site.Submit(job);
+  site.Run(Seconds(3));
+  site.Leader().RestoreSnapshot(server::Caller::Local(), {.archive = archive},
+                                [](auto) {});
+  site.Run(Seconds(4));
+  EXPECT_EQ(site.starts, 3);
+  EXPECT_EQ(site.most_running, 1);
+}
+
+TEST(JobScenariosTest, AnAgentStartsOnAFullDiskAndStopsWhatItShould) {
+  Site site;
+  site.Submit(JobOf("web", 2));
+  site.Run(Seconds(1));
+  for (auto& host : site.hosts) {
+    host->files().SetCapacity(host->files().used_bytes());
+    host->Interrupt(Outage::kAgent, Milliseconds(10));
+  }
+  site.Submit(JobOf("web", 0));
+  site.Run(Seconds(2));
+  EXPECT_EQ(site.running, 0);
+}
+
+TEST(JobScenariosTest, ADamagedRecordCostsItsAllocationAndNoOther) {
+  Site site;
+  site.Submit(JobOf("web", 4));
+  site.Run(Seconds(1));
+  AgentHost& host = *site.hosts[site.HostOf("web")];
+  const std::string id = site.tables().AllocationsOf("web")[0]->id();
+  host.files().FlipBit("/agent/" + id + ".allocation", 9, 0);
+  host.Interrupt(Outage::kAgent, Milliseconds(10));
+  site.Run(Seconds(2));
+  EXPECT_EQ(site.starts, 5);
+  EXPECT_EQ(site.most_running, 4);
+}
+
+TEST(JobScenariosTest, TheHostOfARemovedServerGetsNoNewTasks) {
+  Site site({.voter_policy = true, .hosts = 2});
+  const NodeNumber own = site.world.Leader() == 3 ? 2 : 3;
+  Prng prng(1);
+  agent::AgentOptions options{.directory = "/agent",
+                              .facts = DrawHost(own, prng),
+                              .of_server = true,
+                              .servers = {"n1", "n2", "n3"}};
+  options.facts.set_name(MemberOf(own).name);
+  AgentHost host(site.world, site, site, own, options);
+  host.Start();
+  site.Run(Seconds(1));
+  const std::string distinct = "constraints { operand: 'distinct_hosts' }";
+  site.Submit(JobOf("before", 3, distinct));
+  site.Run(Seconds(1));
+  site.Leader().RemoveNode(server::Caller::Local(),
+                           {.node_name = options.facts.name()},
+                           [](auto gone) { EXPECT_TRUE(gone.ok()); });
+  site.Run(Seconds(5));
+  site.Submit(JobOf("after", 3, distinct));
+  site.Run(Seconds(1));
+  EXPECT_EQ(site.running, 5);
 }
 
 TEST(JobScenariosTest, OnlyPrivilegedCallersChooseAUser) {

@@ -185,11 +185,13 @@ void SimProcesses::Remove(absl::string_view allocation,
                           absl::AnyInvocable<void()> done) {
   Order([this, allocation = std::string(allocation),
          done = std::move(done)]() mutable {
+    for (const auto& [id, process] : supervisors_.processes_) {
+      if (id.allocation != allocation || process.end.has_value()) continue;
+      supervisors_.witness_.OnStop(id);
+      supervisors_.End(id, {.kind = Kind::kVanished});
+    }
     std::erase_if(supervisors_.processes_, [&](const auto& process) {
-      if (process.first.allocation != allocation) return false;
-      JACO_CHECK_MSG(process.second.end.has_value(),
-                     "the files of a running task are removed: ", allocation);
-      return true;
+      return process.first.allocation == allocation;
     });
     done();
   });
