@@ -31,6 +31,7 @@
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/env/posix/posix_host.h"
 #include "jaco/env/posix/posix_processes.h"
+#include "jaco/env/posix/socket_place.h"
 #include "jaco/env/posix/spdlog_logger.h"
 #include "jaco/net/agent_link.h"
 #include "jaco/net/pki/openssl_handles.h"
@@ -194,7 +195,7 @@ class AgentProgram {
   boost::asio::signal_set signals_{loop_.io_context(), SIGINT, SIGTERM};
   env::PosixDisk disk_{&loop_, &files_};
   std::unique_ptr<env::Processes> processes_;
-  net::AgentLink link_{config_.unix_socket, &loop_};
+  net::AgentLink link_{config_.unix_socket, &env::CheckSocketPlace, &loop_};
   std::optional<agent::Agent> agent_;
 };
 

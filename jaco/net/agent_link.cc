@@ -46,8 +46,9 @@ struct AgentLink::Line {
   std::optional<HttpConversation> conversation;
 };
 
-AgentLink::AgentLink(std::string own_socket, env::EventLoop* loop)
-    : own_socket_(std::move(own_socket)), loop_(loop) {}
+AgentLink::AgentLink(std::string own_socket, SocketCheck check,
+                     env::EventLoop* loop)
+    : own_socket_(std::move(own_socket)), check_(check), loop_(loop) {}
 
 AgentLink::~AgentLink() {
   interrupt_.Raise();
@@ -65,15 +66,25 @@ void AgentLink::Call(const agent::Destination& to, const jobs::AgentCall& call,
   pending.thread =
       std::thread([this, number, timeout, line = pending.line.get(),
                    body = call.SerializeAsString()] {
-        auto work = WorkOf(
-            line->conversation->PostMessage(
-                kAgentTarget, body, absl::Nanoseconds(timeout.nanoseconds())),
-            line->to.address.empty() ? own_socket_ : line->to.address);
+        auto work = Ask(*line, body, timeout);
         loop_->Post([this, number, alive = std::weak_ptr(alive_),
                      work = std::move(work)]() mutable {
           if (!alive.expired()) OnAnswer(number, std::move(work));
         });
       });
+}
+
+absl::StatusOr<jobs::Work> AgentLink::Ask(Line& line, const std::string& body,
+                                          Duration timeout) const {
+  const bool is_own = line.to.address.empty();
+  const absl::Status place = is_own ? check_(own_socket_) : absl::OkStatus();
+  if (!place.ok()) {
+    return MakeError(ErrorCode::kPeerUnreachable, place.message());
+  }
+  return WorkOf(
+      line.conversation->PostMessage(kAgentTarget, body,
+                                     absl::Nanoseconds(timeout.nanoseconds())),
+      is_own ? own_socket_ : line.to.address);
 }
 
 absl::StatusOr<std::unique_ptr<AgentLink::Line>> AgentLink::TakeLine(

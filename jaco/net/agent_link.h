@@ -18,8 +18,12 @@ namespace jaco::net {
 // thread of its own. Connections are kept for later calls. Loop thread.
 class AgentLink final : public agent::Servers {
  public:
+  // A socket shows no certificate: this function says whether the one at `path`
+  // is to be trusted. It runs before each call, on the thread of that call.
+  using SocketCheck = absl::Status (*)(const std::string& path);
+
   // `loop` is borrowed and outlives the link.
-  AgentLink(std::string own_socket, env::EventLoop* loop);
+  AgentLink(std::string own_socket, SocketCheck check, env::EventLoop* loop);
   // Interrupts the calls that are under way.
   ~AgentLink() override;
 
@@ -36,10 +40,13 @@ class AgentLink final : public agent::Servers {
   };
 
   absl::StatusOr<std::unique_ptr<Line>> TakeLine(const agent::Destination& to);
+  absl::StatusOr<jobs::Work> Ask(Line& line, const std::string& body,
+                                 Duration timeout) const;
   void Refuse(absl::Status reason, Done done);
   void OnAnswer(uint64_t number, absl::StatusOr<jobs::Work> work);
 
   const std::string own_socket_;
+  const SocketCheck check_;
   env::EventLoop* const loop_;
   Interrupt interrupt_;
   std::deque<std::unique_ptr<Line>> idle_;  // the last that was used is first

@@ -31,6 +31,11 @@ class PostingLoop final : public env::EventLoop {
   boost::asio::io_context context;
 };
 
+absl::Status UnlessMarked(const std::string& path) {
+  if (access((path + ".bad").c_str(), F_OK) != 0) return absl::OkStatus();
+  return absl::PermissionDeniedError("a bad place");
+}
+
 class AgentLinkTest : public testing::Test {
  protected:
   AgentLinkTest() {
@@ -90,7 +95,7 @@ class AgentLinkTest : public testing::Test {
   std::optional<HttpServer> server_;
   std::vector<HttpReply> unanswered_;
   agent::Destination remote_;
-  AgentLink link_{socket_, &loop_};
+  AgentLink link_{socket_, &UnlessMarked, &loop_};
 };
 
 TEST_F(AgentLinkTest, KeepsOneConnectionToEachServer) {
@@ -107,6 +112,15 @@ TEST_F(AgentLinkTest, AConnectionThatHasEndedCostsNoCall) {
   EXPECT_TRUE(Call({}).ok());
   OpenServer();
   EXPECT_TRUE(Call({}).ok());
+}
+
+TEST_F(AgentLinkTest, ASocketInABadPlaceIsNotCalled) {
+  const std::string mark = socket_ + ".bad";
+  ASSERT_EQ(symlink("/", mark.c_str()), 0);
+  EXPECT_EQ(Call({}).status(),
+            MakeError(ErrorCode::kPeerUnreachable, "a bad place"));
+  EXPECT_TRUE(Call(remote_).ok());
+  unlink(mark.c_str());
 }
 
 TEST_F(AgentLinkTest, TellsRefusalsFromSilence) {

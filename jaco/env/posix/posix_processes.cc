@@ -353,10 +353,9 @@ class PosixProcesses final : public Processes {
         [is_fit = IsPlainName(allocation), files = DirectoryOf(allocation),
          records = ControlPath(outside_.root, allocation, "")](FileSystem&) {
           if (!is_fit) return absl::OkStatus();
-          absl::Status status;
-          if (!RemoveTree(files)) status = ErrnoStatus("delete", files, errno);
-          RemoveTree(records);
-          return status;
+          RemoveRecordsAndTasks(records);
+          return RemoveTree(files) ? absl::OkStatus()
+                                   : ErrnoStatus("delete", files, errno);
         },
         [this, alive = std::weak_ptr(alive_),
          done = std::move(done)](const absl::Status& status) mutable {
@@ -428,7 +427,7 @@ absl::StatusOr<std::unique_ptr<Processes>> OpenPosixProcesses(
     return ErrnoStatus("find", options.root, errno);
   }
   options.root = real;
-  // Other users pass alloc/ to the one directory whose name they know.
+  // Other users pass alloc/ to the directories of their allocations.
   const std::pair<std::string, mode_t> directories[] = {
       {options.root + "/alloc", geteuid() == 0 ? 0711 : 0700},
       {options.root + "/tasks", 0700}};

@@ -2,9 +2,11 @@
 
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <pwd.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/fsuid.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -114,6 +116,35 @@ class PosixProcessesTest : public testing::Test {
     return AwaitEnd();
   }
 
+  // Runs the script as the only task of `user` in the allocation.
+  ProcessEnd RunAs(const std::string& user, absl::string_view script) {
+    id_.task = user;
+    ProcessSpec spec = Shell(script);
+    spec.user = user;
+    return Run(std::move(spec));
+  }
+
+  // The result is true when `user` gets from alloc/ into the directory of a1.
+  bool GetsIntoA1(const char* user) const {
+    const Descriptor all = OpenDirectoryAt(AT_FDCWD, root_ + "/alloc");
+    const passwd& entry = *getpwnam(user);
+    setfsgid(entry.pw_gid);
+    setfsuid(entry.pw_uid);
+    const bool gets_in = OpenDirectoryAt(all.get(), "a1/alloc").ok();
+    setfsuid(0);
+    setfsgid(0);
+    return gets_in;
+  }
+
+  void Remove() {
+    bool removed = false;
+    processes_->Remove("a1", [&] { removed = true; });
+    ASSERT_TRUE(Until([&] { return removed; }));
+    for (const char* name : {"/alloc/a1", "/tasks/a1"}) {
+      EXPECT_NE(access((root_ + name).c_str(), F_OK), 0) << name;
+    }
+  }
+
   std::string Output(bool is_stderr = false) {
     std::optional<LogPiece> piece;
     processes_->ReadLog(
@@ -180,6 +211,13 @@ TEST_F(PosixProcessesTest, SaysWhyACommandDoesNotStart) {
               HasSubstr("no user \"no-such\""));
   EXPECT_THAT(reason({.command = "true", .work_dir = "/absent"}),
               HasSubstr("work_dir /absent"));
+  Run(
+      Shell("printf '#!/bin/sh\\r\\ntrue\\r\\n' >dos;"
+            "echo '#! /absent/sh -e' >odd; chmod +x dos odd"));
+  EXPECT_THAT(reason({.command = "dos"}), HasSubstr("CRLF"));
+  EXPECT_THAT(reason({.command = "odd"}),
+              HasSubstr("interpreter \"/absent/sh\" "));
+  EXPECT_THAT(reason({.command = "/absent"}), HasSubstr("No such file"));
 }
 
 TEST_F(PosixProcessesTest, FindsCommandsInLocal) {
@@ -261,12 +299,60 @@ TEST_F(PosixProcessesTest, ATaskEndsWithItsDirectory) {
 
 TEST_F(PosixProcessesTest, RemovesAllFiles) {
   Run(Shell("echo a; mkdir -p local/x/y; chmod 0 local/x"));
-  bool removed = false;
-  processes_->Remove("a1", [&] { removed = true; });
-  ASSERT_TRUE(Until([&] { return removed; }));
-  for (const char* name : {"/alloc/a1", "/tasks/a1"}) {
-    EXPECT_NE(access((root_ + name).c_str(), F_OK), 0) << name;
+  Remove();
+}
+
+TEST_F(PosixProcessesTest, RemoveEndsATaskThatStillWrites) {
+  const int pid = std::stoi(Begin(Shell(
+      "trap '' INT; echo $$; while :; do echo >&2; : >f; sleep 0.01; done")));
+  Reopen();
+  Remove();
+  EXPECT_FALSE(Lives(pid));
+}
+
+TEST_F(PosixProcessesTest, RemoveEndsTheChildrenOfAKilledSupervisor) {
+  const int runaway = std::stoi(
+      Begin(Shell(absl::StrCat("echo $PPID >boss;", kRunaway, "sleep 99"))));
+  Reopen();
+  kill(std::stoi(*ReadAt(AT_FDCWD, root_ + "/alloc/a1/web/boss", 99)), SIGKILL);
+  Remove();
+  EXPECT_FALSE(Lives(runaway));
+}
+
+TEST_F(PosixProcessesTest, OnlyTheUsersOfItsTasksGetIntoAnAllocation) {
+  if (!HasOtherUsers()) GTEST_SKIP() << "needs root";
+  EXPECT_EQ(RunAs("root", "echo a >../alloc/data/a").exit_code, 0);
+  EXPECT_FALSE(GetsIntoA1("nobody"));
+  const ProcessEnd second = RunAs("nobody", "cat ../alloc/data/a");
+  if (absl::StrContains(second.message, "no ACLs")) GTEST_SKIP() << "no ACLs";
+  EXPECT_EQ(Output(), "a\n");
+  EXPECT_FALSE(GetsIntoA1("daemon"));
+  RunAs("daemon",
+        "cat ../alloc/data/a; chmod 777 .. || mv ../root ../x || id -un");
+  EXPECT_EQ(Output(), "a\ndaemon\n");
+  EXPECT_TRUE(GetsIntoA1("nobody"));
+  EXPECT_FALSE(GetsIntoA1("bin"));
+}
+
+TEST_F(PosixProcessesTest, WithoutAclsAnAllocationHasOneUser) {
+  if (!HasOtherUsers() || unshare(CLONE_NEWNS) != 0 ||
+      mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
+      mount("plain", root_.c_str(), "ramfs", 0, nullptr) != 0) {
+    GTEST_SKIP() << "no disk can be mounted here";
   }
+  Reopen();
+  RunAs("nobody", "id -un >../alloc/data/a");
+  EXPECT_FALSE(GetsIntoA1("daemon"));
+  for (const char* user : {"daemon", "root"}) {
+    EXPECT_THAT(RunAs(user, "true").message, HasSubstr("has no ACLs"));
+    EXPECT_EQ(end_->kind, Kind::kNoStart);
+  }
+  RunAs("nobody",
+        "cat ../alloc/data/a; chmod 700 ..; mv ../nobody ../x;"
+        "ln -s /etc ../nobody");
+  EXPECT_EQ(Output(), "nobody\n");
+  EXPECT_EQ(RunAs("nobody", "true").kind, Kind::kNoStart);
+  umount2(root_.c_str(), MNT_DETACH);
 }
 
 TEST_F(PosixProcessesTest, RootRunsTasksAsAnotherUserBelowAClosedDirectory) {

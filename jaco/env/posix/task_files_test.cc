@@ -58,6 +58,27 @@ TEST_F(TaskFilesTest, OffsetsCountOnAcrossRotationAndAttempts) {
   EXPECT_THAT(Read(99, 100), FieldsAre("", 14, 14));
 }
 
+TEST_F(TaskFilesTest, OutputGoesOnAfterItsFileWasDeletedCutOrMoved) {
+  {
+    LogWriter writer(place_, 9, 100);
+    writer.Append("abc");
+    fs::remove(logs_ + "/web.stdout.0");
+    writer.Append("de");
+    EXPECT_THAT(Read(0, 100), FieldsAre("de", 3, 5));
+    fs::resize_file(logs_ + "/web.stdout.1", 0);
+    writer.Append("fgh");
+    EXPECT_THAT(Read(5, 100), FieldsAre("fgh", 5, 8));
+    fs::rename(logs_ + "/web.stdout.2", logs_ + "/old");
+    std::ofstream(logs_ + "/web.stdout.2") << "other";
+    writer.Append("ij");
+    EXPECT_THAT(Read(8, 100), FieldsAre("ij", 8, 10));
+  }
+  fs::resize_file(logs_ + "/web.stdout.3", 0);
+  EXPECT_THAT(Read(10, 100), FieldsAre("", 10, 10));
+  LogWriter(place_, 9, 100).Append("k");
+  EXPECT_THAT(Read(10, 100), FieldsAre("k", 10, 11));
+}
+
 TEST_F(TaskFilesTest, LinksAndFifosAreNoLogs) {
   LogWriter(place_, 9, 4).Append("abcdefghij");
   fs::remove(logs_ + "/web.stdout.0");

@@ -1,20 +1,27 @@
 #include "jaco/env/posix/task_launch.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <pwd.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -28,6 +35,7 @@ namespace {
 
 constexpr int kGroupsMax = 1024;
 constexpr int kExitNoStart = 127;
+constexpr size_t kFirstLineBytesMax = 256;  // the kernel reads no more
 constexpr absl::string_view kUsualPath = "/usr/local/bin:/usr/bin:/bin";
 
 // The error of the system call that has just failed.
@@ -37,11 +45,87 @@ absl::Status Cannot(absl::string_view verb, absl::string_view thing) {
       absl::StrCat("cannot ", verb, " ", thing, ": ", ErrnoText(error)));
 }
 
-absl::Status MakeDirectory(const std::string& path, mode_t mode) {
-  if (mkdir(path.c_str(), mode) == 0 || errno == EEXIST) {
+Descriptor MakeDirectoryAt(int at, const std::string& name, mode_t mode) {
+  if (mkdirat(at, name.c_str(), mode) != 0 && errno != EEXIST) return {};
+  return OpenDirectoryAt(at, name);
+}
+
+// The users of the tasks that have a directory in an allocation's.
+std::set<uid_t> UsersIn(int top) {
+  std::set<uid_t> users;
+  struct stat info = {};
+  if (fstat(top, &info) == 0 && info.st_uid != geteuid()) {
+    users.insert(info.st_uid);
+  }
+  for (const std::string& name : NamesIn(top)) {
+    if (name != "alloc" &&
+        fstatat(top, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0) {
+      users.insert(info.st_uid);
+    }
+  }
+  return users;
+}
+
+// Sets the ACL by which `users` may list and pass, and only the owner does
+// more.
+bool OpenOnlyTo(int directory, const std::set<uid_t>& users) {
+  const posix_acl_xattr_header header = {htole32(POSIX_ACL_XATTR_VERSION)};
+  std::string list(reinterpret_cast<const char*>(&header), sizeof(header));
+  const auto add = [&list](uint16_t tag, uint16_t rights, uid_t id = 0) {
+    const posix_acl_xattr_entry entry = {htole16(tag), htole16(rights),
+                                         htole32(id)};
+    list.append(reinterpret_cast<const char*>(&entry), sizeof(entry));
+  };
+  add(ACL_USER_OBJ, ACL_READ | ACL_WRITE | ACL_EXECUTE);
+  for (const uid_t user : users) add(ACL_USER, ACL_READ | ACL_EXECUTE, user);
+  add(ACL_GROUP_OBJ, 0);
+  add(ACL_MASK, ACL_READ | ACL_EXECUTE);
+  add(ACL_OTHER, 0);
+  return fsetxattr(directory, "system.posix_acl_access", list.data(),
+                   list.size(), 0) == 0;
+}
+
+// The owner of the allocation's directory can replace the directories of all
+// its tasks, so a user becomes that only without ACLs, and only when alone.
+absl::Status Admit(const TaskUser& user, int top, const std::string& path) {
+  std::set<uid_t> users = UsersIn(top);
+  users.insert(user.uid);
+  if (users == std::set{geteuid()} || OpenOnlyTo(top, users)) {
     return absl::OkStatus();
   }
-  return Cannot("make the directory", path);
+  if (errno == EOPNOTSUPP && users.size() > 1) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the tasks of this group have different users, and the file system of ",
+        path, " has no ACLs: give them one user, or move agent_dir"));
+  }
+  if (errno == EOPNOTSUPP && fchown(top, user.uid, user.gid) == 0 &&
+      fchmod(top, 0500) == 0) {
+    return absl::OkStatus();
+  }
+  return Cannot(absl::StrCat("let the user ", user.name, " into"), path);
+}
+
+// The error of an exec that has just failed. The kernel says ENOENT also for a
+// program that is there, when its interpreter is not.
+absl::Status CannotRun(const std::string& program) {
+  const int error = errno;
+  absl::Status plain = Cannot("run", program);
+  if (error != ENOENT || access(program.c_str(), F_OK) != 0) return plain;
+  const Descriptor file(open(program.c_str(), O_RDONLY | O_CLOEXEC));
+  const std::string head = ReadRest(file.get(), kFirstLineBytesMax);
+  absl::string_view line = absl::string_view(head).substr(0, head.find('\n'));
+  std::string cause =
+      "the loader that it names is missing: it was built for another system";
+  if (absl::ConsumePrefix(&line, "#!")) {
+    line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
+    line = line.substr(0, line.find_first_of(" \t"));
+    cause = absl::EndsWith(line, "\r")
+                ? "its lines end with CRLF, as on Windows: convert them to LF"
+                : absl::StrCat("the interpreter \"", absl::CHexEscape(line),
+                               "\" of its first line is missing on this host");
+  }
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot run ", program, ": ", cause));
 }
 
 // The directories that lead to `path`, from the top down, and `path` itself.
@@ -123,7 +207,8 @@ class Launcher {
     umask(022);
     absl::Status status = changes_user() ? Prepare() : absl::OkStatus();
     if (!status.ok()) return status;
-    if (chdir(home_.c_str()) != 0) return Cannot("enter", home_);
+    const Descriptor home = OpenDirectoryAt(AT_FDCWD, home_);
+    if (!home.ok() || fchdir(home.get()) != 0) return Cannot("enter", home_);
     if (status = GiveUpRoot(); !status.ok()) return status;
     // A change of the user would take this back.
     prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -230,7 +315,7 @@ class Launcher {
     ResetSignals();
     execve(program.c_str(), PointersTo(arguments).data(),
            PointersTo(variables).data());
-    return Cannot("run", program);
+    return CannotRun(program);
   }
 
   const ProcessSpec& spec_;
@@ -267,21 +352,31 @@ absl::StatusOr<TaskUser> FindTaskUser(const std::string& name) {
 }
 
 absl::Status MakeTaskDirectories(const TaskOrder& order, const TaskUser& user) {
-  const std::string top = AllocationPath(order.root, order.id.allocation);
-  const std::string home = absl::StrCat(top, "/", order.id.task);
-  const std::pair<std::string, mode_t> directories[] = {
-      {top, 0755},
-      {top + "/alloc", 01777},
-      {top + "/alloc/logs", 0755},
-      {top + "/alloc/data", 0777},
-      {top + "/alloc/tmp", 01777},
-      {home, 0755}};
-  for (const auto& [path, mode] : directories) {
-    absl::Status status = MakeDirectory(path, mode);
-    if (!status.ok()) return status;
+  // The supervisors of one allocation take turns, by a lock that no task gets.
+  const std::string records = ControlPath(order.root, order.id.allocation, "");
+  const Descriptor turn = OpenDirectoryAt(AT_FDCWD, records);
+  if (!turn.ok() || flock(turn.get(), LOCK_EX) != 0) {
+    return Cannot("lock", records);
   }
-  if (user.uid != geteuid() && lchown(home.c_str(), user.uid, user.gid) != 0) {
-    return Cannot(absl::StrCat("give to the user ", user.name), home);
+  const std::string path = AllocationPath(order.root, order.id.allocation);
+  const Descriptor top = MakeDirectoryAt(AT_FDCWD, path, 0700);
+  if (!top.ok()) return Cannot("make the directory", path);
+  absl::Status admitted = Admit(user, top.get(), path);
+  if (!admitted.ok()) return admitted;
+  const Descriptor shared = MakeDirectoryAt(top.get(), "alloc", 01777);
+  if (!shared.ok()) return Cannot("make the directory", path + "/alloc");
+  const std::pair<const char*, mode_t> directories[] = {
+      {"logs", 0755}, {"data", 0777}, {"tmp", 01777}};
+  for (const auto& [name, mode] : directories) {
+    if (mkdirat(shared.get(), name, mode) != 0 && errno != EEXIST) {
+      return Cannot("make the directory", absl::StrCat(path, "/alloc/", name));
+    }
+  }
+  const std::string home_path = absl::StrCat(path, "/", order.id.task);
+  const Descriptor home = MakeDirectoryAt(top.get(), order.id.task, 0755);
+  if (!home.ok()) return Cannot("make the directory", home_path);
+  if (user.uid != geteuid() && fchown(home.get(), user.uid, user.gid) != 0) {
+    return Cannot(absl::StrCat("give to the user ", user.name), home_path);
   }
   return absl::OkStatus();
 }

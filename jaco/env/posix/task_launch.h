@@ -27,8 +27,10 @@ struct TaskUser {
 // for one that does not exist, or that this process cannot become.
 absl::StatusOr<TaskUser> FindTaskUser(const std::string& name);
 
-// Makes the directories of the allocation and that of the task. Root owns
-// alloc/ and alloc/logs, and a task can replace neither. The umask is 0.
+// Makes the directories of the allocation and that of the task, closed to all
+// but root and the users of the allocation's tasks. Root owns alloc/ and
+// alloc/logs, and a task can replace neither. On a file system without ACLs it
+// can, and a second user is an error there. The umask is 0.
 absl::Status MakeTaskDirectories(const TaskOrder& order, const TaskUser& user);
 
 struct TaskLaunch {

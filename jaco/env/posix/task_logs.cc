@@ -16,7 +16,7 @@ namespace jaco::env {
 namespace {
 
 constexpr uint32_t kLogFilesMax = 10'000;  // of a stream, whatever a job says
-constexpr size_t kLogListBytesMax = size_t{kLogFilesMax} * 42;
+constexpr size_t kLogListBytesMax = size_t{kLogFilesMax + 1} * 42;
 constexpr int kLogMode = 0644;
 
 const char* StreamName(const LogPlace& place) {
@@ -33,30 +33,36 @@ Descriptor OpenLogs(const LogPlace& place) {
   return OpenDirectoryAt(shared.get(), "logs");
 }
 
-std::vector<LogFileStart> ReadLogList(const LogPlace& place) {
+struct LogList {
+  std::vector<LogFileStart> files;
+  uint64_t end = 0;  // the stream has reached this offset at least
+};
+
+LogList ReadLogList(const LogPlace& place) {
   const std::string text =
       ReadAt(AT_FDCWD, absl::StrCat(place.control_path, "/", StreamName(place)),
              kLogListBytesMax)
           .value_or("");
-  std::vector<LogFileStart> files;
+  LogList list;
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     const std::pair<absl::string_view, absl::string_view> fields =
         absl::StrSplit(line, ' ');
     LogFileStart file;
-    if (absl::SimpleAtoi(fields.first, &file.number) &&
-        absl::SimpleAtoi(fields.second, &file.offset)) {
-      files.push_back(file);
-    }
+    if (!absl::SimpleAtoi(fields.second, &file.offset)) continue;
+    list.end = std::max(list.end, file.offset);
+    if (absl::SimpleAtoi(fields.first, &file.number))
+      list.files.push_back(file);
   }
-  return files;
+  return list;
 }
 
 bool WriteLogList(int control, const char* name,
-                  const std::vector<LogFileStart>& files) {
+                  const std::vector<LogFileStart>& files, uint64_t end) {
   std::string text;
   for (const LogFileStart& file : files) {
     absl::StrAppend(&text, file.number, " ", file.offset, "\n");
   }
+  absl::StrAppend(&text, "end ", end, "\n");
   const std::string draft = absl::StrCat(name, ".new");
   const Descriptor list =
       OpenRegularAt(control, draft, O_WRONLY | O_CREAT | O_TRUNC);
@@ -78,20 +84,38 @@ LogWriter::LogWriter(LogPlace place, uint32_t files_max,
       files_max_(std::min(files_max, kLogFilesMax)),
       file_bytes_max_(file_bytes_max),
       logs_(OpenLogs(place_)),
-      control_(OpenDirectoryAt(AT_FDCWD, place_.control_path)),
-      files_(ReadLogList(place_)) {
+      control_(OpenDirectoryAt(AT_FDCWD, place_.control_path)) {
+  LogList list = ReadLogList(place_);
+  files_ = std::move(list.files);
   if (!files_.empty()) {
     file_ =
         OpenRegularAt(logs_.get(), LogFileName(place_, files_.back().number),
                       O_WRONLY | O_APPEND);
-    size_ = SizeOfLog(file_);
+    size_ = std::max(SizeOfLog(file_), list.end - files_.back().offset);
   }
   if (!file_.ok()) Rotate();
 }
 
+// The next attempt counts on from here, whatever becomes of the file.
+LogWriter::~LogWriter() {
+  if (size_ == 0) return;
+  WriteLogList(control_.get(), StreamName(place_), files_,
+               files_.back().offset + size_);
+}
+
+bool LogWriter::IsIntact() const {
+  struct stat own = {};
+  struct stat named = {};
+  return file_.ok() && fstat(file_.get(), &own) == 0 &&
+         fstatat(logs_.get(), LogFileName(place_, files_.back().number).c_str(),
+                 &named, AT_SYMLINK_NOFOLLOW) == 0 &&
+         named.st_ino == own.st_ino &&
+         static_cast<uint64_t>(own.st_size) >= size_;
+}
+
 void LogWriter::Append(absl::string_view bytes) {
   while (!bytes.empty()) {
-    if ((!file_.ok() || size_ >= file_bytes_max_) && !Rotate()) return;
+    if ((size_ >= file_bytes_max_ || !IsIntact()) && !Rotate()) return;
     const ssize_t written =
         write(file_.get(), bytes.data(),
               std::min<uint64_t>(bytes.size(), file_bytes_max_ - size_));
@@ -117,7 +141,8 @@ bool LogWriter::Rotate() {
   unlinkat(logs_.get(), name.c_str(), 0);
   Descriptor file = OpenRegularAt(
       logs_.get(), name, O_WRONLY | O_APPEND | O_CREAT | O_EXCL, kLogMode);
-  if (!file.ok() || !WriteLogList(control_.get(), StreamName(place_), files)) {
+  if (!file.ok() ||
+      !WriteLogList(control_.get(), StreamName(place_), files, next.offset)) {
     return false;
   }
   files_ = std::move(files);
@@ -127,13 +152,16 @@ bool LogWriter::Rotate() {
 }
 
 LogPiece ReadTaskLog(const LogPlace& place, const LogRange& range) {
-  const std::vector<LogFileStart> files = ReadLogList(place);
+  const LogList list = ReadLogList(place);
+  const std::vector<LogFileStart>& files = list.files;
   if (files.empty()) return {};
   const Descriptor logs = OpenLogs(place);
   const auto open = [&](const LogFileStart& file) {
     return OpenRegularAt(logs.get(), LogFileName(place, file.number), O_RDONLY);
   };
-  LogPiece piece = {.end = files.back().offset + SizeOfLog(open(files.back()))};
+  LogPiece piece = {.end =
+                        std::max(list.end, files.back().offset +
+                                               SizeOfLog(open(files.back())))};
   const uint64_t distance = std::min(range.offset, piece.end);
   piece.offset = std::max(range.from_end ? piece.end - distance : distance,
                           files.front().offset);

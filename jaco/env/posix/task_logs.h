@@ -33,11 +33,14 @@ class LogWriter {
  public:
   // Both limits are at least 1.
   LogWriter(LogPlace place, uint32_t files_max, uint64_t file_bytes_max);
+  ~LogWriter();
 
-  // Bytes that the disk does not take are lost, and are not counted.
+  // Bytes that the disk does not take are lost, and are not counted. After a
+  // file that somebody has deleted, moved or cut, the next one is begun.
   void Append(absl::string_view bytes);
 
  private:
+  bool IsIntact() const;
   bool Rotate();
 
   const LogPlace place_;

@@ -5,12 +5,14 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -18,6 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/task_protocol.h"
 
 namespace jaco::env {
 namespace {
@@ -28,6 +31,9 @@ constexpr uint64_t kBrandMax = uint64_t{1} << 62;
 constexpr size_t kProcFileBytesMax = 4096;
 // Deeper directories are moved to the top, so that few are open at once.
 constexpr int kRemoveDepthMax = 32;
+// A supervisor without a directory has ended its task within two seconds.
+constexpr useconds_t kEndPauseMicroseconds = 50'000;
+constexpr int kEndPausesMax = 60;
 
 // The fields of /proc/PID/stat, counted from behind the name.
 constexpr size_t kStateField = 0;
@@ -149,6 +155,31 @@ void KillChildren() {
   KillThose([&self](int process) {
     return StatFields(process)[kParentField] == self;
   });
+}
+
+void RemoveRecordsAndTasks(const std::string& records) {
+  std::vector<std::pair<Descriptor, uint64_t>> unended;  // with their brands
+  const Descriptor all = OpenDirectoryAt(AT_FDCWD, records);
+  for (const std::string& task : NamesIn(all.get())) {
+    Descriptor control = OpenDirectoryAt(all.get(), task);
+    if (!control.ok()) continue;
+    const auto last = ReadLastRecord(control.get());
+    const bool is_known = last.ok() && last->has_value();
+    if (is_known && (*last)->end) continue;
+    unended.emplace_back(std::move(control), is_known ? (*last)->brand : 0);
+  }
+  RemoveTree(records);
+  int pauses = 0;
+  for (const auto& [control, brand] : unended) {
+    // A supervisor holds the lock. The children of a dead one carry its brand.
+    while (
+        (flock(control.get(), LOCK_EX | LOCK_NB) != 0 || KillBranded(brand)) &&
+        ++pauses <= kEndPausesMax) {
+      usleep(kEndPauseMicroseconds);
+      RemoveTree(records);
+    }
+    if (pauses > kEndPausesMax) KillBranded(brand);
+  }
 }
 
 bool RemoveTree(const std::string& path) {

@@ -22,6 +22,11 @@ bool KillBranded(uint64_t brand);
 // Sends SIGKILL to the children of this process.
 void KillChildren();
 
+// Deletes `records`, which has the control directories of an allocation, and so
+// ends what still runs of its tasks. The call blocks until then, or for
+// seconds.
+void RemoveRecordsAndTasks(const std::string& records);
+
 // Deletes `path` and all below it, however deep. Links are not followed, and
 // other mounts not entered. The result is false when something is left.
 bool RemoveTree(const std::string& path);
