@@ -24,7 +24,7 @@ json::object DriversValue(const jobs::Host& host) {
   for (const jobs::Pair& attribute : host.facts().attributes()) {
     absl::string_view name = attribute.key();
     if (!absl::ConsumePrefix(&name, "driver.")) continue;
-    if (absl::StrContains(name, '.')) continue;
+    if (absl::StrContains(name, '.') || attribute.value() != "1") continue;
     drivers[Json(name)] =
         json::object{{"Detected", true},
                      {"Healthy", true},
