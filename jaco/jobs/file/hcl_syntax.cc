@@ -312,6 +312,7 @@ class HclParser {
     Advance(2);
     const bool flush = Take("-");
     const std::string marker = Name();
+    Advance(IndentOf(rest_));
     if (!Take("\n")) Unexpected("a new line behind the heredoc's name");
     const size_t behind = BytesFromMarker(marker, text.line);
     std::vector<size_t> lines;  // the parts that begin a line with text in it

@@ -37,6 +37,7 @@ TEST(HclTest, Values) {
            {R"(["# // /*"])", "# // /*"},
            {"[<<E\n  a\\n \"b\"\n  E\n, <<E\nE\n]", "  a\\n \"b\"\n|"},
            {"[<<-E\n    a\n\n      ${1}\n  E\n]", "a\n\n  1\n"},
+           {"[<<-E \t\n  a\n  E \n]", "a\n"},
            {"[<<-E\n  a\n${1}\n  E\n]", "  a\n1\n"},
            {R"(concat(["a"], [join("-", ["b", 1])]))", "a|b-1"},
            {R"(["${attr.a-b.c}:${env["X"]}", node.class, "${NOMAD_DC}"])",

@@ -125,19 +125,19 @@ TEST(JobFileTest, RefusesByNameAndLine) {
            {InJob("periodic {}"), "\"periodic\" is not supported yet"},
            {InJob("namespace = \"a\""), "namespace \"a\" is not supported yet"},
            {InJob("all_at_once = true"), "all_at_once true is not supported"},
-           {InJob("update { canary = 1 }"), "canary 1 is not supported yet"},
+           {InJob("update { canary = 1 }"), "update's canary 1 is not supp"},
            {InJob("update { health_check = \"manual\" }"), "health_check \"m"},
            {InJob("migrate {}\ntype = \"batch\""), "Job type \"batch\" does"},
-           {InJob("constraint { regexp = \"a\" }"), "\"regexp\" is not supp"},
+           {InJob("constraint { regexp = \"a\" }"), "constraint's \"regexp\""},
            {InJob("constraint { operator = \"~\" }"), "the operator \"~\" is"},
            {InJob("constraint = {set_contains = 1, value = 2}"),
             "set_contains stands for an operator and a value"},
            {InJob("group {}"), "group needs a name"},
-           {InGroup("service {}"), "\"service\" is not supported yet"},
-           {InGroup("network { mode = \"bridge\" }"), "mode \"bridge\" is not"},
-           {InGroup("network { port a { to = 80 } }"), "\"to\" is not supp"},
+           {InGroup("service {}"), "group's \"service\" is not supported yet"},
+           {InGroup("network { mode = \"bridge\" }"), "network's mode \"bri"},
+           {InGroup("network { port a { to = 80 } }"), "port's \"to\" is"},
            {InGroup("network = [{}, {}]"), "a group has only one network"},
-           {InGroup("disconnect { replace = false }"), "replace false is not"},
+           {InGroup("disconnect { replace = false }"), "disconnect's replace"},
            {InGroup("restart { mode = \"x\" }"), "mode \"x\" is unknown; it"},
            {InGroup("count = -1"), "count takes a whole number from 0 to"},
            {InGroup("count = 4294967297"), "count takes a whole number"},
@@ -147,7 +147,7 @@ TEST(JobFileTest, RefusesByNameAndLine) {
            {InTask("leader = \"yes\""), "leader takes true or false"},
            {InTask("config { args = \"a\" }"), "args takes a list"},
            {InTask("env { A = [] }"), "env takes text, not a list"},
-           {InTask("resources { cores = 1 }"), "\"cores\" is not supported"},
+           {InTask("resources { cores = 1 }"), "resources' \"cores\" is not"},
            {InTask("constraint { distinct_hosts = true }"), "distinct_hosts b"},
            {InTask("driver = \"\x1b[2J\""), "driver \"\\u001b[2J\" is not"},
            {"{\"ID\": \"j\",\n\"id\": \"k\"}", "\"id\" is set twice"},
@@ -176,6 +176,20 @@ TEST(JobFileTest, RefusesByNameAndLine) {
 TEST(JobFileTest, TheDriverIsNamedBeforeItsConfig) {
   EXPECT_EQ(ErrorOf(InTask("config { image = \"a\" }\ndriver = \"docker\"")),
             "f:3: driver \"docker\" is not supported yet; it can be: raw_exec");
+  EXPECT_THAT(ErrorOf(InGroup("network { port a { to = 80 } }\nservice {}\n"
+                              "task t { driver = \"docker\" }")),
+              StartsWith("f:4: driver \"docker\""));
+}
+
+TEST(JobFileTest, AnAttributeWithoutBracesGetsAWarning) {
+  const auto read =
+      ReadJobFile("f", InJob("constraint { attribute = \"meta.rack\" }\n"
+                             "constraint { attribute = \"${meta.rack}\" }\n"
+                             "constraint { value = \"node.example\" }"));
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_THAT(read->warnings,
+              ElementsAre("f:2: \"meta.rack\" is compared as plain text; the "
+                          "node's value is written \"${meta.rack}\""));
 }
 
 TEST(JobFileTest, Warnings) {
@@ -206,7 +220,7 @@ TEST(JobFileTest, JsonWithoutLinesNamesThePath) {
   ASSERT_FALSE(read.ok());
   EXPECT_EQ(CodeOf(read.status()), ErrorCode::kParseFailed);
   EXPECT_EQ(read.status().message(),
-            "Job.TaskGroups[1].Tasks[0].Templates: \"Templates\" is not "
+            "Job.TaskGroups[1].Tasks[0].Templates: task's \"Templates\" is not "
             "supported yet");
 }
 

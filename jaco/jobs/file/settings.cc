@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
@@ -85,10 +86,30 @@ std::optional<int64_t> NanosecondsOf(absl::string_view text) {
   return absl::ToInt64Nanoseconds(time);
 }
 
+// As "port's ". The keys of the job itself need none.
+std::string OwnerOf(const Setting& block) {
+  if (block.key == "job") return "";
+  return absl::StrCat(block.key, absl::EndsWith(block.key, "s") ? "' " : "'s ");
+}
+
+bool LacksBraces(absl::string_view attribute) {
+  return absl::StartsWith(attribute, "attr.") ||
+         absl::StartsWith(attribute, "meta.") ||
+         absl::StartsWith(attribute, "node.");
+}
+
+// The job's type, the drivers, and the blocks that lead to these.
+bool IsOfOutline(const Key* key) {
+  return key != nullptr && IsListed(key->name, "type, driver, group, task");
+}
+
 class Checker {
  public:
-  Checker(Source& source, Form form, std::vector<std::string>& warnings)
-      : source_(source), form_(form), warnings_(warnings) {}
+  enum Scope { kOutline, kAll };
+
+  Checker(Source& source, Form form, Scope scope,
+          std::vector<std::string>& warnings)
+      : source_(source), form_(form), scope_(scope), warnings_(warnings) {}
 
   Setting Job(const Value& job) {
     path_ = "Job";
@@ -163,14 +184,13 @@ class Checker {
     if (label.has_value()) {
       block.text = TextOf(key, {Value::kText, value.line, *label});
     }
-    // The type and the driver come first: they explain the keys beside them.
     std::vector<std::pair<const Key*, const Value*>> members;
     for (const Value& item : value.items) {
-      members.emplace_back(Lookup(key, item.name), &item);
+      const Key* member = Lookup(key, item.name);
+      if (scope_ == kAll || IsOfOutline(member)) {
+        members.emplace_back(member, &item);
+      }
     }
-    std::stable_partition(members.begin(), members.end(), [](const auto& one) {
-      return one.first != nullptr && one.first->use == Key::kPartly;
-    });
     std::set<const Key*> seen;
     for (const auto& [member, item] : members) {
       if (!source_.ok()) break;
@@ -192,7 +212,7 @@ class Checker {
   void Member(const Key& key, const Value& value, Setting& block) {
     if (key.use == Key::kServers) return;
     if (key.use != Key::kRead && key.use != Key::kPartly) {
-      return Unread(key, value);
+      return Unread(key, value, OwnerOf(block));
     }
     if (value.block &&
         value.label.has_value() != (key.type == Key::kNamedBlocks)) {
@@ -203,25 +223,30 @@ class Checker {
     Setting setting = Typed(key, value);
     if (!key.values.empty()) {
       if (setting.text.empty()) return;
-      if (!IsListed(setting.text, key.values)) Other(key, value);
+      if (!IsListed(setting.text, key.values)) Other(key, value, "");
+    }
+    if (key.name == "attribute" && LacksBraces(setting.text)) {
+      Warn(value, Quoted(setting.text),
+           " is compared as plain text; the node's value is written ",
+           Quoted(absl::StrCat("${", setting.text, "}")));
     }
     block.members.push_back(std::move(setting));
   }
 
-  void Other(const Key& key, const Value& value) {
-    Fail(value, NameOf(key), " ", Shown(value),
+  void Other(const Key& key, const Value& value, absl::string_view owner) {
+    Fail(value, owner, NameOf(key), " ", Shown(value),
          key.use == Key::kRead ? " is unknown" : " is not supported yet",
          "; it can be: ", key.values);
   }
 
-  void Unread(const Key& key, const Value& value) {
+  void Unread(const Key& key, const Value& value, absl::string_view owner) {
     if (key.use != Key::kAbsent && IsUsual(key, value)) return;
     if (key.use == Key::kHarmless) {
       Warn(value, Quoted(value.name), " has no effect here");
     } else if (key.type == Key::kAny) {
-      Fail(value, Quoted(value.name), " is not supported yet");
+      Fail(value, owner, Quoted(value.name), " is not supported yet");
     } else {
-      Other(key, value);
+      Other(key, value, owner);
     }
   }
 
@@ -333,6 +358,7 @@ class Checker {
 
   Source& source_;
   const Form form_;
+  const Scope scope_;
   std::vector<std::string>& warnings_;
   std::string path_;
   size_t settings_ = 0;
@@ -370,7 +396,10 @@ std::string Setting::Text(absl::string_view member,
 
 Setting CheckJob(Source& source, const Value& job, Form form,
                  std::vector<std::string>& warnings) {
-  return Checker(source, form, warnings).Job(job);
+  // A job for another driver has many keys that are refused, as a port's "to".
+  // Its author learns more from the driver.
+  Checker(source, form, Checker::kOutline, warnings).Job(job);
+  return Checker(source, form, Checker::kAll, warnings).Job(job);
 }
 
 void Refuse(Source& source, const Setting& setting, absl::string_view message) {

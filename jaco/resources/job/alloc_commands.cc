@@ -38,7 +38,8 @@ int StopAllocation(CliSession& session, const AllocOptions& options) {
   if (options.detach || evaluation.empty()) {
     return client.Say(Line("Stopping ", Whereabouts(*one)));
   }
-  return FollowEvaluation(client, job, evaluation, *before);
+  return FollowEvaluation(client, job, evaluation, *before,
+                          Concern::kNewAllocations);
 }
 
 // An errand is sent once: a second one would reach the task again.

@@ -35,8 +35,10 @@ std::string Choices(const std::vector<Json>& found) {
   for (size_t i = 0; i < std::min(found.size(), kChoicesShown); ++i) {
     const std::string id = found[i]["ID"].Text();
     const std::string name = found[i]["Name"].Text();
+    const std::string status = found[i]["Status"].Text();
     absl::StrAppend(&text, "\n  ", ShowBytes(id),
-                    name == id ? "" : "  " + ShowBytes(name));
+                    name == id ? "" : "  " + ShowBytes(name),
+                    status.empty() ? "" : "  " + ShowBytes(status));
   }
   return text + (found.size() > kChoicesShown ? "\n  ..." : "");
 }
@@ -151,12 +153,20 @@ std::optional<Json> JobClient::FindAllocation(const std::string& prefix) {
   return std::nullopt;
 }
 
-std::optional<Json> JobClient::FindHost(const std::string& name) {
+std::optional<Json> JobClient::FindHost(const std::string& name,
+                                        bool rather_down) {
   const auto hosts = Hosts();
   if (!hosts) return std::nullopt;
   std::vector<Json> found = hosts->Items();
   std::erase_if(found,
                 [&](const Json& host) { return host["Name"].Text() != name; });
+  // A host whose disk was wiped comes back as another one of the same name.
+  const auto is_meant = [&](const Json& host) {
+    return (host["Status"].Text() == "down") == rather_down;
+  };
+  if (std::ranges::count_if(found, is_meant) == 1) {
+    return *std::ranges::find_if(found, is_meant);
+  }
   if (found.empty()) found = WithIdPrefix(*hosts, absl::AsciiStrToLower(name));
   if (found.size() == 1) return found[0];
   if (found.empty()) {

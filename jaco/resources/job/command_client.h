@@ -50,7 +50,10 @@ class JobClient {
   // The only allocation whose id begins so, in full.
   std::optional<Json> FindAllocation(const std::string& prefix);
   // The only host that has this name or whose id begins so, as in the list.
-  std::optional<Json> FindHost(const std::string& name);
+  // Among hosts of one name it is the only one that is not down or, if
+  // `rather_down`, the only one that is.
+  std::optional<Json> FindHost(const std::string& name,
+                               bool rather_down = false);
 
   // These print, and return the exit code. Messages may hold users' text.
   int Fail(const net::ApiError& error);

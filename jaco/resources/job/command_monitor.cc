@@ -1,6 +1,7 @@
 #include "jaco/resources/job/command_monitor.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -65,6 +66,24 @@ std::optional<Json> AwaitFirstHost(JobClient& client, const std::string& job_id,
   return unplaced;
 }
 
+// A task that never started has written nothing.
+bool HasLogOfFailure(const Json& allocation) {
+  for (const auto& [name, task] : allocation["TaskStates"].Members()) {
+    if (!task["Failed"].IsTrue() && task["State"].Text() != "pending") continue;
+    for (const Json& event : task["Events"].Items()) {
+      if (event["Type"].Text() == "Terminated") return true;
+    }
+  }
+  return false;
+}
+
+std::string NextAfterFailure(const std::string& job_id, bool has_log) {
+  return has_log
+             ? Line("Next: `jaco job logs ", job_id,
+                    " --stderr` and `jaco job status ", job_id, "` say more")
+             : Line("Next: `jaco job status ", job_id, "` says more");
+}
+
 // Says what has become of the allocations of a job since a change.
 class Starts {
  public:
@@ -111,6 +130,16 @@ class Starts {
     return all_known;
   }
 
+  // Counts the failures that the change has not caused, too.
+  void TellOtherFailures(bool silently) {
+    std::vector<std::string> lines;
+    for (const Json& one : FailingOf(job_, all_)) {
+      if (failing_.contains(one["ID"].Text())) continue;
+      lines.push_back(Line(Whereabouts(one), NewsOf(one)));
+    }
+    if (!silently) client_->Say(FirstLines(lines));
+  }
+
   bool AnyRuns() const {
     return std::ranges::any_of(
         told_, [](const auto& told) { return told.second == kRuns; });
@@ -133,22 +162,20 @@ class Starts {
     std::string text = FirstLines(waiting);
     if (told_.size() > kLinesShown) text += Line("Running: ", running);
     if (changed_) text += UpdateOf(job_, all_);
-    if (failed()) {
-      text += Line("Next: `jaco job logs ", id(),
-                   " --stderr` and `jaco job status ", id(), "` say more");
-    }
+    if (failed()) text += NextAfterFailure(id(), has_log_);
     client_->Say(text);
   }
 
   // The job is as it was, and all of it has a place.
   void TellUnchanged(const JobPicture& picture) {
+    all_ = picture.allocations;
     const bool ended =
         !all_.Items().empty() && std::ranges::all_of(all_.Items(), HasEnded);
     client_->Say(Line("No allocation changes.") +
                  TroublesOf(picture, absl::Now()));
     if (ended && job_["Type"].Text() == "batch") {
       client_->Say(Line("The job has run already. After `jaco job stop ", id(),
-                        " --purge` it can run again."));
+                        "` it can run again."));
     }
   }
 
@@ -174,6 +201,7 @@ class Starts {
     const std::string why = WhyItFails(one);
     if (!why.empty() || status == "failed" || status == "lost") {
       failing_.insert(one["ID"].Text());
+      has_log_ = has_log_ || HasLogOfFailure(one);
       return why.empty() ? " is " + status : ": " + why;
     }
     if (status == "pending") return "";
@@ -188,6 +216,7 @@ class Starts {
   bool changed_ = false;
   std::map<std::string, std::string> told_;  // of the new ones, by id
   std::set<std::string> failing_;
+  bool has_log_ = false;  // of a failure
 };
 
 // False after an error.
@@ -204,10 +233,84 @@ bool AwaitStarts(JobClient& client, Starts& starts) {
   return true;
 }
 
+bool IsBatch(const Json& job) { return job["Type"].Text() == "batch"; }
+
+// A batch job has ended; a service has healthy allocations of its version, all
+// of them and no others.
+bool IsThrough(const JobPicture& picture) {
+  if (IsBatch(picture.job)) return picture.job["Status"].Text() == "dead";
+  int64_t missing = 0;
+  for (const Json& group : picture.job["TaskGroups"].Items()) {
+    missing += group["Count"].Number();
+  }
+  for (const Json& one : picture.allocations.Items()) {
+    if (HasEnded(one)) continue;
+    if (!IsWanted(one) || !IsHealthy(one) ||
+        one["JobVersion"].Number() != picture.job["Version"].Number()) {
+      return false;
+    }
+    --missing;
+  }
+  return missing <= 0;
+}
+
+// The exit code, once there is one. A batch job may need its restarts, and the
+// room that its own allocations leave.
+std::optional<int> TellOutcome(JobClient& client, const JobPicture& picture) {
+  const std::string id = picture.job["ID"].Text();
+  const bool batch = IsBatch(picture.job);
+  std::vector<Json> failing = FailingOf(picture.job, picture.allocations);
+  if (batch) std::erase_if(failing, std::not_fn(HasEnded));
+  if (!failing.empty()) {
+    client.Say(
+        TroublesOf(picture, absl::Now()) +
+        NextAfterFailure(id, std::ranges::any_of(failing, HasLogOfFailure)));
+    return 1;
+  }
+  if (!batch && !UnplacedOf(picture.evaluations).IsNull()) {
+    client.Say(TroublesOf(picture, absl::Now()));
+    return kExitUnplaced;
+  }
+  if (!IsThrough(picture)) return std::nullopt;
+  return client.Say(
+      Line("Job \"", id, batch ? "\" is complete." : "\" is healthy."));
+}
+
+int AwaitOutcome(JobClient& client, const Json& submitted) {
+  const std::string id = submitted["ID"].Text();
+  for (Pace pace(client.world());; pace.Pause()) {
+    const auto job = client.Get(PathOf("job", id));
+    if (!job) return 1;
+    if ((*job)["Stop"].IsTrue() || (*job)["JobModifyIndex"].Number() !=
+                                       submitted["JobModifyIndex"].Number()) {
+      return client.Fail(
+          ErrorCode::kConflict,
+          absl::StrCat("job \"", id,
+                       "\" was changed or stopped meanwhile; `jaco job status ",
+                       id, "` shows it"));
+    }
+    const auto picture = PictureOf(client, *job);
+    if (!picture) return 1;
+    if (const auto code = TellOutcome(client, *picture)) return *code;
+  }
+}
+
+// False after an error.
+bool TellNoRoom(JobClient& client, const Json& job, const Json& unplaced) {
+  const auto hosts = client.Hosts();
+  if (!hosts) return false;
+  client.Say(WhyUnplaced(unplaced, job, *hosts) +
+             Line("The job stays registered and is placed when there is room; "
+                  "`jaco job stop ",
+                  job["ID"].Text(), "` withdraws it."));
+  return true;
+}
+
 }  // namespace
 
 int FollowEvaluation(JobClient& client, const std::string& job_id,
-                     const std::string& evaluation_id, const Json& before) {
+                     const std::string& evaluation_id, const Json& before,
+                     Concern concern) {
   auto unplaced = AwaitEvaluation(client, evaluation_id);
   if (unplaced && LacksHosts(*unplaced)) {
     unplaced = AwaitFirstHost(client, job_id, *unplaced);
@@ -218,20 +321,20 @@ int FollowEvaluation(JobClient& client, const std::string& job_id,
   if (!starts.Look()) return 1;
   starts.TellPlaces();
   if (!AwaitStarts(client, starts)) return 1;
-  if (unplaced->Members().empty() && !starts.changed()) {
+  const bool placed = unplaced->Members().empty();
+  const bool unchanged = placed && !starts.changed();
+  if (unchanged) {
     const auto picture = PictureOf(client, *job);
     if (!picture) return 1;
     starts.TellUnchanged(*picture);
   }
+  if (concern != Concern::kNewAllocations) starts.TellOtherFailures(unchanged);
   starts.TellRest();
-  if (unplaced->Members().empty()) return starts.failed() ? 1 : 0;
-  const auto hosts = client.Hosts();
-  if (!hosts) return 1;
-  client.Say(WhyUnplaced(*unplaced, *job, *hosts) +
-             Line("The job stays registered and is placed when there is room; "
-                  "`jaco job stop ",
-                  job_id, "` withdraws it."));
-  return kExitUnplaced;
+  if (!placed && !TellNoRoom(client, *job, *unplaced)) return 1;
+  const int code = !placed ? kExitUnplaced : starts.failed() ? 1 : 0;
+  const bool waits =
+      concern == Concern::kOutcome && (code == 0 || IsBatch(*job));
+  return waits ? AwaitOutcome(client, *job) : code;
 }
 
 int FollowStop(JobClient& client, const std::string& job_id) {

@@ -190,6 +190,31 @@ std::string TroubleOf(const Json& allocation, const Json& all,
   return "";
 }
 
+bool Fails(const Json& allocation) {
+  return allocation["ClientStatus"].Text() == "failed" ||
+         (!HasEnded(allocation) && !WhyItFails(allocation).empty());
+}
+
+bool IsCurrent(const Json& job, const Json& allocation) {
+  return allocation["JobVersion"].Number() >= job["Version"].Number();
+}
+
+// By group, the names that have failed in the job's present version and have
+// not been healthy since.
+std::map<std::string, int64_t> SetbacksOf(const Json& job,
+                                          const Json& allocations) {
+  std::set<std::string> failed;
+  for (const Json& one : allocations.Items()) {
+    if (IsCurrent(job, one) && Fails(one)) failed.insert(one["Name"].Text());
+  }
+  std::map<std::string, int64_t> setbacks;
+  for (const Json& one : NewestOfEachName(allocations)) {
+    setbacks[one["TaskGroup"].Text()] +=
+        failed.contains(one["Name"].Text()) && (Fails(one) || !IsHealthy(one));
+  }
+  return setbacks;
+}
+
 }  // namespace
 
 bool HasEnded(const Json& allocation) {
@@ -199,6 +224,11 @@ bool HasEnded(const Json& allocation) {
 
 bool IsWanted(const Json& allocation) {
   return allocation["DesiredStatus"].Text() == "run";
+}
+
+bool IsHealthy(const Json& allocation) {
+  return !HasEnded(allocation) &&
+         allocation["DeploymentStatus"]["Healthy"].IsTrue();
 }
 
 std::string Whereabouts(const Json& allocation) {
@@ -240,6 +270,14 @@ std::string WhyItFails(const Json& allocation) {
     if (!story.empty()) return absl::StrCat("task \"", name, "\" ", story);
   }
   return "";
+}
+
+std::vector<Json> FailingOf(const Json& job, const Json& allocations) {
+  std::vector<Json> failing = NewestOfEachName(allocations);
+  std::erase_if(failing, [&](const Json& one) {
+    return !IsWanted(one) || !IsCurrent(job, one) || !Fails(one);
+  });
+  return failing;
 }
 
 std::string WhyItWaits(const Json& allocation, const Json& all) {
@@ -286,14 +324,24 @@ std::string WhyUnplaced(const Json& unplaced, const Json& job,
 }
 
 std::string UpdateOf(const Json& job, const Json& allocations) {
-  const int64_t older =
-      std::ranges::count_if(allocations.Items(), [&](const Json& one) {
-        return IsWanted(one) && !HasEnded(one) &&
-               one["JobVersion"].Number() < job["Version"].Number();
-      });
+  int64_t older = 0;
+  std::set<std::string> groups;
+  for (const Json& one : allocations.Items()) {
+    if (!IsWanted(one) || HasEnded(one) || IsCurrent(job, one)) continue;
+    ++older;
+    groups.insert(one["TaskGroup"].Text());
+  }
   if (older == 0) return "";
+  std::map<std::string, int64_t> setbacks = SetbacksOf(job, allocations);
+  const bool stuck = std::ranges::any_of(groups, [&](const std::string& name) {
+    const int64_t at_once =
+        GroupOf(job, name)["Update"]["MaxParallel"].Number();
+    return setbacks[name] >= std::max<int64_t>(at_once, 1);
+  });
   return Line("Still of an earlier version: ", Counted(older, "allocation"),
-              ". The update goes on as the new ones become healthy.");
+              stuck ? ". The update is stuck, because the new version fails. "
+                      "To go back, submit the former file."
+                    : ". The update goes on as the new ones become healthy.");
 }
 
 std::optional<JobPicture> PictureOf(JobClient& client, const Json& job) {

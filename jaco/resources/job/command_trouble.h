@@ -17,6 +17,8 @@ namespace jaco::cmd {
 bool HasEnded(const Json& allocation);
 // The servers have not told the allocation to stop.
 bool IsWanted(const Json& allocation);
+// All its tasks have run for the time that its group asks for.
+bool IsHealthy(const Json& allocation);
 // "web.cache[0] (90fc1dfe) on node-1".
 std::string Whereabouts(const Json& allocation);
 // The newest allocation of each name, by group and number.
@@ -27,6 +29,9 @@ std::vector<Json> InOrder(const Json& allocations);
 // The reason why a task of the allocation has failed, or waits to be started
 // again after a failure; empty when none does.
 std::string WhyItFails(const Json& allocation);
+// The allocations of the job's present version that have failed and have no
+// successor, or in which a task waits to be started again after a failure.
+std::vector<Json> FailingOf(const Json& job, const Json& allocations);
 // The reason why the allocation is pending. `all` are those of its job.
 std::string WhyItWaits(const Json& allocation, const Json& all);
 

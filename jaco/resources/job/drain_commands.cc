@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -54,10 +55,40 @@ absl::StatusOr<int64_t> DeadlineOf(const HostOptions& options) {
   return absl::ToInt64Nanoseconds(time);
 }
 
+// Lines about the allocations of a service that keep those of their group on
+// the host from moving. One that has failed for good holds nothing up.
+std::string HoldUpsOf(const JobPicture& picture, const std::string& host_id) {
+  if (picture.job["Type"].Text() == "batch") return "";
+  const std::vector<Json> all = NewestOfEachName(picture.allocations);
+  const auto stays = [&](const Json& one) {
+    return one["NodeID"].Text() == host_id && IsWanted(one) && !HasEnded(one);
+  };
+  std::set<std::string> groups;
+  for (const Json& one : all) {
+    if (stays(one)) groups.insert(one["TaskGroup"].Text());
+  }
+  std::vector<std::string> lines;
+  for (const Json& one : all) {
+    if (!groups.contains(one["TaskGroup"].Text()) || stays(one) ||
+        !IsWanted(one) || IsHealthy(one) ||
+        (HasEnded(one) && one["FollowupEvalID"].Text().empty())) {
+      continue;
+    }
+    const std::string why = WhyItFails(one);
+    lines.push_back(Line("The drain waits for ", Whereabouts(one),
+                         HasEnded(one)
+                             ? ", which has failed and is yet to be replaced"
+                             : ", which is not healthy yet",
+                         why.empty() ? "" : ": ", why));
+  }
+  return FirstLines(lines);
+}
+
 // Says how the allocations leave a host, each thing once.
 class DrainReport {
  public:
-  explicit DrainReport(JobClient* client) : client_(client) {}
+  DrainReport(JobClient* client, std::string host_id)
+      : client_(client), host_id_(std::move(host_id)) {}
 
   // Whether any of `allocations` has not ended.
   bool Tell(const Json& allocations) {
@@ -72,9 +103,18 @@ class DrainReport {
     return busy;
   }
 
-  // A replacement without a place holds a drain up. At the `end` it is
-  // told again: its job is short of it from then on. False after an error.
-  bool TellUnplaced(bool end) {
+  void TellDeadline(const Json& drain) {
+    if (drain["Deadline"].Nanoseconds() < 0) return;
+    TellOnce("deadline",
+             drain["Deadline"].Nanoseconds() == 0
+                 ? Line("There is no deadline: all that cannot move stays.")
+                 : Line("The deadline is ", Moment(drain["ForceDeadline"]),
+                        ": all that is left then is stopped."));
+  }
+
+  // A replacement without a place is told again at the `end`: its job is short
+  // of it from then on. False after an error.
+  bool TellHoldUps(bool end) {
     for (const std::string& id : jobs_) {
       const auto job = client_->GetIfAny(PathOf("job", id));
       if (!job) return false;
@@ -82,7 +122,8 @@ class DrainReport {
       const auto picture = PictureOf(*client_, *job);
       if (!picture) return false;
       const std::string why =
-          WhyUnplaced(UnplacedOf(picture->evaluations), *job, picture->hosts);
+          WhyUnplaced(UnplacedOf(picture->evaluations), *job, picture->hosts) +
+          HoldUpsOf(*picture, host_id_);
       if (end) told_.erase("job " + id);
       if (!why.empty()) TellOnce("job " + id, Line("Job \"", id, "\":") + why);
     }
@@ -103,13 +144,14 @@ class DrainReport {
   }
 
   JobClient* const client_;
+  const std::string host_id_;
   std::map<std::string, std::string> told_;
   std::set<std::string> jobs_;
 };
 
 int FollowDrain(JobClient& client, const std::string& id,
                 const std::string& name) {
-  DrainReport report(&client);
+  DrainReport report(&client, id);
   absl::Duration next_look = client.world().follow_every;
   for (Pace pace(client.world());; pace.Pause()) {
     const auto host = client.Get(PathOf("node", id));
@@ -121,9 +163,11 @@ int FollowDrain(JobClient& client, const std::string& id,
       return client.Fail(ErrorCode::kConflict,
                          absl::StrCat("the drain of ", name, " was canceled"));
     }
-    const bool done = !report.Tell(*all) && !draining;
+    const bool busy = report.Tell(*all);
+    if (busy && draining) report.TellDeadline((*host)["DrainStrategy"]);
+    const bool done = !busy && !draining;
     if (done || pace.waited() > next_look) {
-      if (!report.TellUnplaced(done)) return 1;
+      if (!report.TellHoldUps(done)) return 1;
       next_look = pace.waited() + client.world().retry_for;
     }
     if (!done) continue;
@@ -179,7 +223,7 @@ int SetEligibility(CliSession& session, const HostOptions& options) {
 
 int Purge(CliSession& session, const HostOptions& options) {
   JobClient client(&session);
-  const auto host = client.FindHost(options.node);
+  const auto host = client.FindHost(options.node, /*rather_down=*/true);
   if (!host) return 1;
   const auto outcome =
       client.Repeat({"PUT", PathOf("node", (*host)["ID"].Text(), "/purge")});
@@ -213,7 +257,8 @@ void AddDrainCommands(CommandLine& line) {
       .Flag("--enable", &options->enable, "It takes new allocations")
       .Flag("--disable", &options->disable, "It keeps only those that it has");
   line.Add("node purge",
-           "Forget the agent of a node that is gone; its allocations are lost",
+           "Forget a node, whose allocations are lost. This also shuts a live "
+           "one out, unless it has a good token or its server is a member",
            "node purge node-2", with(Purge))
       .Required("node", &options->node, kNodeHelp);
 }

@@ -1,5 +1,6 @@
 // The commands about nodes and single allocations.
 
+#include <deque>
 #include <string>
 
 #include "jaco/resources/job/command_testing.h"
@@ -81,6 +82,50 @@ TEST_F(HostCommandsTest, ADrainIsFollowedUntilTheTasksHaveEnded) {
   EXPECT_THAT(out_.str(), testing::Not(HasSubstr("(old)")));
   On("GET /v1/node/n2", {"{'LastDrain':{'Status':'canceled'}}"});
   EXPECT_EQ(Run({"node", "drain", "node-2"}), 1);
+}
+
+TEST_F(HostCommandsTest, ADrainNamesWhatHoldsItUp) {
+  // The jobs are looked at only after some pauses.
+  std::deque<std::string> host(
+      50,
+      "{'DrainStrategy':{'Deadline':60,'ForceDeadline':"
+      "'2999-01-01T00:00:00Z'}}");
+  host.push_back("{'LastDrain':{'Status':'canceled'}}");
+  On("GET /v1/node/n2", host);
+  const std::string stays = Alloc("a", 0, 2, "running");
+  On("GET /v1/node/n2/allocations", {List({stays})});
+  On("GET /v1/job/web", {kWeb});
+  On(kEvals, {"[]"});
+  On(kAllocs,
+     {List({stays, Alloc("b", 1, 1, "pending"),
+            Alloc("c", 2, 1, "failed", "'FollowupEvalID':'e'"),
+            Alloc("d", 3, 1, "failed"),
+            Alloc("e", 4, 1, "running", "'DeploymentStatus':{'Healthy':true}"),
+            Alloc("f", 5, 1, "pending", "'TaskGroup':'other'")})});
+  EXPECT_EQ(Run({"node", "drain", "node-2"}), 1);
+  EXPECT_EQ(out_.str(),
+            "Draining node node-2\n"
+            "web.g[0] (a) on node-2 waits for its turn to move\n"
+            "The deadline is 2999-01-01T00:00:00Z: all that is left then is "
+            "stopped.\n"
+            "Job \"web\":\n"
+            "The drain waits for web.g[1] (b) on node-1, which is not healthy "
+            "yet\n"
+            "The drain waits for web.g[2] (c) on node-1, which has failed and "
+            "is yet to be replaced\n");
+}
+
+TEST_F(HostCommandsTest, ANameMayFitANodeAndItsFormerSelf) {
+  const std::string former = Host(1, "'Name':'node-2','Status':'down'");
+  On(kHosts, {List({former, Host(2)})});
+  On("PUT /v1/node/n1/purge", {"{}"});
+  EXPECT_EQ(Run({"node", "drain", "node-2", "--detach"}), 0) << err_.str();
+  EXPECT_EQ(Run({"node", "purge", "node-2"}), 0) << err_.str();
+  EXPECT_EQ(Run({"node", "purge", "n"}), 1);
+  On(kHosts, {List({former, Host(2), Host(3, "'Name':'node-2'")})});
+  EXPECT_EQ(Run({"node", "drain", "node-2", "--detach"}), 1);
+  EXPECT_THAT(err_.str(),
+              HasSubstr("\n  n1  node-2  down\n  n2  node-2  ready\n"));
 }
 
 TEST_F(HostCommandsTest, Eligibility) {

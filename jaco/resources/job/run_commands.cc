@@ -24,6 +24,7 @@ constexpr int kPlanFails = 255;
 struct RunOptions {
   JobFileOptions file;
   bool detach = false;
+  bool wait = false;
   std::optional<uint64_t> check_index;
 };
 
@@ -67,6 +68,10 @@ std::optional<Json> Register(JobClient& client, const LoadedJob& job,
 
 int RunJob(CliSession& session, const RunOptions& options) {
   JobClient client(&session);
+  if (options.detach && options.wait) {
+    return client.Fail(ErrorCode::kValidationFailed,
+                       "give either --detach or --wait");
+  }
   const auto job = LoadJob(client, options.file);
   if (!job) return 1;
   const auto before = client.GetIfAny(PathOf("job", job->id, "/allocations"));
@@ -77,7 +82,9 @@ int RunJob(CliSession& session, const RunOptions& options) {
   client.Say(Line("Registered job \"", job->id, "\", evaluation ",
                   ShortId(evaluation)));
   if (options.detach) return 0;
-  return FollowEvaluation(client, job->id, evaluation.Text(), *before);
+  return FollowEvaluation(
+      client, job->id, evaluation.Text(), *before,
+      options.wait ? Concern::kOutcome : Concern::kWholeJob);
 }
 
 std::optional<std::string> DescribePlan(JobClient& client, const LoadedJob& job,
@@ -168,6 +175,9 @@ void AddRunCommands(CommandLine& line) {
                  "job run web.nomad", &run->file,
                  [run](CliSession& session) { return RunJob(session, *run); })
       .Flag("--detach", &run->detach, "Return as soon as it is registered")
+      .Flag("--wait", &run->wait,
+            "Wait until a service is updated and healthy, or a batch job has "
+            "ended")
       .Option("--check-index", &run->check_index,
               "Only if the job has this index, which `jaco job plan` prints; "
               "0: only if it is new");

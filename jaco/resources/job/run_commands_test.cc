@@ -26,6 +26,10 @@ constexpr char kRegister[] = "PUT /v1/jobs";
 constexpr char kEval[] = "GET /v1/evaluation/e1";
 constexpr char kPlan[] = "PUT /v1/job/web/plan";
 constexpr char kNoHosts[] = "'FailedTGAllocs':{'g':{'CoalescedFailures':1}}";
+constexpr char kHealthy[] = "'DeploymentStatus':{'Healthy':true}";
+constexpr char kNoFile[] =
+    "'TaskStates':{'t':{'State':'pending','Events':[{'Type':'Driver Failure',"
+    "'DisplayMessage':'no file'}]}}";
 
 class JobRunTest : public JobCliTest {
  protected:
@@ -44,6 +48,10 @@ class JobRunTest : public JobCliTest {
     return List(
         {Alloc("a1", 0, 1, status,
                absl::StrCat("'JobVersion':1", more.empty() ? "" : ",", more))});
+  }
+  static std::string Batch(absl::string_view status) {
+    return absl::StrCat("{'ID':'web','Type':'batch','Version':1,'Status':'",
+                        status, "'}");
   }
   std::string Unplaced(absl::string_view metric) {
     On(kEval, {absl::StrCat("{'Status':'complete','FailedTGAllocs':{'g':{",
@@ -145,6 +153,89 @@ TEST_F(JobRunTest, SaysWhyATaskFailsRightAfterItsStart) {
   EXPECT_EQ(Run({"job", "run", file_}), 1);
   EXPECT_THAT(out_.str(), HasSubstr("on node-1: task \"t\" ended: code "
                                     "3\\x1b[2J (again in 15s)\n"));
+  EXPECT_THAT(out_.str(), HasSubstr("`jaco job logs web --stderr`"));
+}
+
+TEST_F(JobRunTest, ATaskThatDidNotStartHasNoLogs) {
+  On(kAllocs, {"[]", New("failed", kNoFile)});
+  EXPECT_EQ(Run({"job", "run", file_}), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("no file\nNext: `jaco job status web`"));
+}
+
+TEST_F(JobRunTest, FailuresFromBeforeCount) {
+  On(kAllocs, {New("failed", kNoFile)});
+  EXPECT_EQ(Run({"job", "run", file_}), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("No allocation changes."));
+  On(kAllocs, {New("pending", "'JobVersion':0"), New("pending", kNoFile)});
+  EXPECT_EQ(Run({"job", "run", file_}), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("(a1) on node-1: task \"t\" did not"));
+  // One was replaced, and the other is of a version with a higher count.
+  On(kAllocs,
+     {List({Alloc("a0", 0, 1, "failed", "'JobVersion':1"),
+            Alloc("a1", 0, 1, "running", "'JobVersion':1,'CreateIndex':9"),
+            Alloc("c0", 2, 1, "failed")})});
+  EXPECT_EQ(Run({"job", "run", file_}), 0) << out_.str();
+}
+
+TEST_F(JobRunTest, ABatchJobThatHasEndedKeepsItsResult) {
+  On("GET /v1/job/web", {Batch("dead")});
+  On(kAllocs, {New("complete")});
+  EXPECT_EQ(Run({"job", "run", file_}), 0);
+  EXPECT_THAT(out_.str(), HasSubstr("After `jaco job stop web` it can run"));
+  On(kAllocs, {New("failed")});
+  EXPECT_EQ(Run({"job", "run", file_}), 1);
+}
+
+TEST_F(JobRunTest, AnUpdateIsStuckWhileItsVersionFails) {
+  On("GET /v1/job/web/summary", {"{}"});
+  const auto status = [&](const std::string& successor) {
+    On(kAllocs, {List({Alloc("a1", 0, 1, "failed", "'JobVersion':1"),
+                       Alloc("b0", 1, 2, "running"), successor})});
+    EXPECT_EQ(Run({"job", "status", "web"}), 0);
+    return out_.str();
+  };
+  const std::string newer = "'JobVersion':1,'CreateIndex':9";
+  EXPECT_THAT(status(Alloc("a2", 0, 2, "failed", newer)),
+              HasSubstr("is stuck, because the new version fails. To go back, "
+                        "submit the former file."));
+  EXPECT_THAT(status(Alloc("a2", 0, 2, "running", newer)), HasSubstr("stuck"));
+  EXPECT_THAT(status(Alloc("a2", 0, 2, "running", newer + "," + kHealthy)),
+              HasSubstr("The update goes on"));
+}
+
+TEST_F(JobRunTest, WaitsUntilAServiceIsHealthy) {
+  const std::string good = absl::StrCat("'JobVersion':1,", kHealthy);
+  const auto with = [&](absl::string_view status, absl::string_view more) {
+    return List(
+        {Alloc("a1", 0, 1, "running", good), Alloc("b", 1, 1, status, more)});
+  };
+  const std::string old = with("running", kHealthy);
+  On(kAllocs, {"[]", old, old, old, New("running", kHealthy),
+               with("running", "'JobVersion':1"), with("running", good)});
+  EXPECT_EQ(Run({"job", "run", "--wait", file_}), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("Job \"web\" is healthy.\n"));
+  EXPECT_THAT(Sent(kAllocs), SizeIs(7));
+  On(kAllocs, {"[]", old, old, old, with("failed", "'JobVersion':1")});
+  EXPECT_EQ(Run({"job", "run", "--wait", file_}), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("(b) on node-1 has failed"));
+  On(kAllocs, {"[]", old});
+  On(kEvals, {absl::StrCat("[{'Status':'blocked',", kNoHosts, "}]")});
+  EXPECT_EQ(Run({"job", "run", "--wait", file_}), 2);
+  On("GET /v1/job/web", {kWeb, "{'ID':'web','JobModifyIndex':8}"});
+  EXPECT_EQ(Run({"job", "run", "--wait", file_}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("changed or stopped meanwhile"));
+  EXPECT_EQ(Run({"job", "run", "--wait", "--detach", file_}), 1);
+}
+
+TEST_F(JobRunTest, WaitsThroughTheRestartsOfABatchJob) {
+  for (const std::string end : {"complete", "failed"}) {
+    On("GET /v1/job/web", {Batch("running"), Batch("running"), Batch("dead")});
+    On(kAllocs,
+       {"[]", New("pending", kNoFile), New("pending", kNoFile), New(end)});
+    EXPECT_EQ(Run({"job", "run", "--wait", file_}), end == "failed" ? 1 : 0);
+    EXPECT_THAT(out_.str(),
+                HasSubstr(end == "failed" ? "has failed" : "is complete."));
+  }
 }
 
 TEST_F(JobRunTest, AnUpdateTellsWhatItStopsAndWhatWaits) {

@@ -158,7 +158,9 @@ void AddNodeCommands(CommandLine& line) {
   const auto options = std::make_shared<RemoveOptions>();
   line.Group("node", "Manage the cluster's nodes");
   AddJoinCommands(line);
-  line.Add("node remove", "Take a node out of the cluster",
+  line.Add("node remove",
+           "Take a node out of the cluster. Its agent goes on getting jobs: "
+           "run `jaco node drain` first, and `jaco node purge` afterwards",
            "node remove node-3",
            [options](CliSession& session) {
              return RemoveNode(session, *options);
