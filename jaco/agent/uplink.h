@@ -14,8 +14,8 @@
 
 namespace jaco::agent {
 
-// It stays with a server until a call fails, and then takes the next. Loop
-// thread.
+// An uplink stays with a server until a call fails, and then takes the next.
+// Loop thread.
 class Uplink {
  public:
   // The workshop outlives it, and has its identity.

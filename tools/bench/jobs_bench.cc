@@ -59,7 +59,7 @@ struct Machine {
   std::unique_ptr<server::Server> server;
 };
 
-// It pauses after a list as long as the real one does.
+// This agent pauses after a list as long as the real one does.
 class LightAgent {
  public:
   LightAgent(sim::EventQueue& queue, server::Jobs& jobs, uint64_t number,

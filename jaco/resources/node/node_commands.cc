@@ -159,7 +159,7 @@ void AddNodeCommands(CommandLine& line) {
   line.Group("node", "Manage the cluster's nodes");
   AddJoinCommands(line);
   line.Add("node remove",
-           "Take a node out of the cluster. Its agent goes on getting jobs: "
+           "Take a node out of the cluster. Its agent keeps its tasks: "
            "run `jaco node drain` first, and `jaco node purge` afterwards",
            "node remove node-3",
            [options](CliSession& session) {

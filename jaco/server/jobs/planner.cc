@@ -15,7 +15,8 @@ constexpr uint64_t kEffortMax = 10'000;
 constexpr uint64_t kEffortOfJob = 100;
 // A plan closes an evaluation, and may make another.
 constexpr int kChangesOfPlan = 2;
-// So many bytes of a plan count as one more, so that a command stays small.
+// A plan counts as one change more for so many bytes, so that a command stays
+// small.
 constexpr size_t kBytesOfChange = 1 << 10;
 // Blocked evaluations are not tried oftener, however often room is freed.
 constexpr Duration kPassPause = Milliseconds(100);

@@ -60,7 +60,8 @@ class JobRules {
   std::map<Turn, uint32_t> reschedules_;
   // The index since which an allocation has been healthy without a pause.
   std::map<std::string, uint64_t> healthy_since_;
-  // Those that took the place of a healthy one, and were never healthy yet.
+  // Allocations that took the place of a healthy one, and were never healthy
+  // yet.
   std::set<std::string> on_trial_;
 };
 
