@@ -152,6 +152,10 @@ class GroupScheduler {
     const bool waits = is_service_ && draft_.paced &&
                        Serves(*entry.allocation) &&
                        !IsForced(*entry.host->host);
+    // A new allocation that has to move again is still on trial.
+    if (waits && IsCurrent(*entry.allocation) && !entry.allocation->healthy()) {
+      ++unsteady_;
+    }
     (waits ? paced_ : urgent_)
         .push_back({entry.allocation->slot(), cause, entry});
   }
@@ -170,7 +174,8 @@ class GroupScheduler {
     const int64_t due = failed.finish_unix_ms() + delay->milliseconds();
     const int64_t left_ms = due - draft_.occasion.now_unix_ms;
     // Much more is left when the failure was dated by a clock that was ahead.
-    if (left_ms <= 0 || left_ms > 2 * delay->milliseconds()) {
+    if (left_ms <= 0 || left_ms > 2 * delay->milliseconds() ||
+        due <= draft_.occasion.waited_until_unix_ms) {
       return Lacks({failed.slot(), CAUSE_RESCHEDULE, entry, *delay});
     }
     ++unsteady_;

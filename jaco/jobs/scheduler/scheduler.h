@@ -16,6 +16,9 @@ namespace jaco::jobs {
 struct Occasion {
   int64_t now_unix_ms = 0;
   bool force_reschedule = false;
+  // Reschedules up to this time have waited long enough, whatever the clock
+  // says.
+  int64_t waited_until_unix_ms = 0;
 };
 
 // Plans for one job as much as the round has room for. The fields about the

@@ -169,6 +169,32 @@ TEST_F(SchedulerTest, AVersionThatFailsGetsNoFurther) {
   EXPECT_EQ(Layout("a"), "h1 h2");
 }
 
+TEST_F(SchedulerTest, ADrainOfTheNewAllocationDoesNotHurryAnUpdate) {
+  AddHosts(2);
+  const Job job = JobOf("a", 2, kOneAtATime);
+  Launch(job);
+  Obey();
+  Launch(Changed(job));
+  Report(*tables.AllocationsIn("a", "g", 0)[0],
+         "status: CLIENT_STATUS_COMPLETE");
+  Report(Newest("a"), "status: CLIENT_STATUS_RUNNING");
+  Drain(1);
+  EXPECT_EQ(Layout("a"), "h1 h2");
+}
+
+TEST_F(SchedulerTest, NoRescheduleWaitsForAClockThatWasAhead) {
+  AddHosts(1);
+  Launch(JobOf("a", 2, "reschedule { unlimited: true delay_ns: 5000000000 }"));
+  for (const uint32_t slot : {0, 1}) {
+    now_ms += 1'000;
+    Report(Newest("a", slot), "status: CLIENT_STATUS_FAILED");
+  }
+  Round round(tables, 1, 256);
+  const Plan plan = Schedule(
+      "a", {.now_unix_ms = 1, .waited_until_unix_ms = now_ms + 4'000}, &round);
+  EXPECT_EQ(plan.placements_size(), 2);
+}
+
 TEST_F(SchedulerTest, AFailureIsRescheduledLaterElsewhereAndOnlySoOften) {
   AddHosts(2);
   Launch(JobOf("a", 1,

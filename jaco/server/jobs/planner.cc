@@ -60,10 +60,11 @@ class Planner::Batch {
   std::optional<jobs::Plan> PlanFor(const jobs::Evaluation& evaluation) {
     round_.CountEffort(1);
     if (planned_.contains(evaluation.job_id())) return std::nullopt;
-    jobs::Plan plan = Schedule(
-        evaluation.job_id(),
-        {.now_unix_ms = std::max(wall_ms_, evaluation.wait_until_unix_ms()),
-         .force_reschedule = evaluation.force_reschedule()});
+    jobs::Plan plan =
+        Schedule(evaluation.job_id(),
+                 {.now_unix_ms = wall_ms_,
+                  .force_reschedule = evaluation.force_reschedule(),
+                  .waited_until_unix_ms = evaluation.wait_until_unix_ms()});
     plan.set_evaluation_id(evaluation.id());
     plan.set_evaluation_modify_index(evaluation.modify_index());
     return plan;
