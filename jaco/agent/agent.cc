@@ -9,8 +9,8 @@
 #include "jaco/agent/errands.h"
 #include "jaco/agent/roster.h"
 #include "jaco/agent/uplink.h"
-#include "jaco/base/endian.h"
 #include "jaco/base/error.h"
+#include "jaco/env/draw_seed.h"
 #include "jaco/jobs/facts.h"
 
 namespace jaco::agent {
@@ -28,19 +28,13 @@ constexpr Duration kRetryPauseMax = Seconds(2);
 // servers have lost by a restore.
 constexpr uint64_t kPollsPerList = 12;
 
-uint64_t Draw(env::Entropy& entropy) {
-  uint8_t bytes[sizeof(uint64_t)];
-  entropy.Fill(absl::MakeSpan(bytes));
-  return LoadLittleEndian<uint64_t>(reinterpret_cast<const char*>(bytes));
-}
-
 void MakeNewHost(env::Entropy& entropy, Identity& identity) {
-  const uint64_t high = Draw(entropy);
-  identity.set_host_id(jobs::UuidOf(high, Draw(entropy)));
+  const uint64_t high = env::DrawSeed(entropy);
+  identity.set_host_id(jobs::UuidOf(high, env::DrawSeed(entropy)));
   identity.clear_secret();
   for (int i = 0; i < 4; ++i) {
     absl::StrAppend(identity.mutable_secret(),
-                    absl::Hex(Draw(entropy), absl::kZeroPad16));
+                    absl::Hex(env::DrawSeed(entropy), absl::kZeroPad16));
   }
 }
 
@@ -55,8 +49,8 @@ class Agent::Impl {
       : options_(std::move(options)),
         outside_(outside),
         files_(outside.disk, options_.directory),
-        prng_(Draw(*outside.entropy)),
-        nonce_(Draw(*outside.entropy)),
+        prng_(env::DrawSeed(*outside.entropy)),
+        nonce_(env::DrawSeed(*outside.entropy)),
         started_at_(outside.clock->Now()),
         roster_(workshop_, [this] { ReportSoon(kReportPause); }) {}
   ~Impl() {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/base/host_port.h"
 #include "jaco/jobs/constraint.h"
 #include "jaco/jobs/facts.h"
 
@@ -109,8 +110,6 @@ class Variables {
 
 void SetPorts(const jobs::Assignment& assignment, const std::string& ip,
               Variables& variables) {
-  const std::string host =
-      absl::StrContains(ip, ':') ? absl::StrCat("[", ip, "]") : ip;
   for (const jobs::Port& port : assignment.ports()) {
     const auto set = [&](absl::string_view prefix, const auto& value) {
       variables.Set(VariableName(prefix, port.label()), value);
@@ -118,7 +117,8 @@ void SetPorts(const jobs::Assignment& assignment, const std::string& ip,
     for (const absl::string_view side : {"NOMAD_", "NOMAD_HOST_"}) {
       set(absl::StrCat(side, "PORT_"), port.number());
       set(absl::StrCat(side, "IP_"), ip);
-      set(absl::StrCat(side, "ADDR_"), absl::StrCat(host, ":", port.number()));
+      set(absl::StrCat(side, "ADDR_"),
+          JoinHostPort(ip, static_cast<uint16_t>(port.number())));
     }
     set("NOMAD_ALLOC_PORT_", port.number());
   }

@@ -29,7 +29,7 @@ class Uplink {
   // trouble.
   bool IsAboutThisHost(const absl::Status& error) const;
 
-  // The identity has other servers, or is another.
+  // The identity has other servers.
   void OnIdentityChanged();
 
   // The time to wait after so many failures in a row: short while there are

@@ -245,6 +245,13 @@ std::string ComposeText(absl::string_view text) {
   return ToUtf8(Compose(decomposed));
 }
 
+bool IsUtf8(absl::string_view text) {
+  while (!text.empty()) {
+    if (!TakeUtf8(&text).has_value()) return false;
+  }
+  return true;
+}
+
 size_t CountCharacters(absl::string_view text) {
   return static_cast<size_t>(std::count_if(
       text.begin(), text.end(),

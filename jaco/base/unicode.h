@@ -27,6 +27,9 @@ std::string ComposeText(absl::string_view text);
 // taken off; nullopt: that is no UTF-8, and `text` stays.
 std::optional<char32_t> TakeUtf8(absl::string_view* text);
 
+// Whether all of `text` is UTF-8.
+bool IsUtf8(absl::string_view text);
+
 // The number of Unicode characters in `text`, which is UTF-8.
 size_t CountCharacters(absl::string_view text);
 

@@ -12,6 +12,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/env/posix/descriptor.h"
 
 namespace jaco::cmd {
 namespace {
@@ -34,16 +35,6 @@ std::vector<std::string> EnvironmentWith(
     entries.push_back(absl::StrCat(name, "=", value));
   }
   return entries;
-}
-
-// `words` outlive the result.
-std::vector<char*> Pointers(const std::vector<std::string>& words) {
-  std::vector<char*> pointers;
-  for (const std::string& word : words) {
-    pointers.push_back(const_cast<char*>(word.c_str()));
-  }
-  pointers.push_back(nullptr);
-  return pointers;
 }
 
 // Between fork and exec: calls that are safe in a signal handler, and no memory
@@ -97,8 +88,8 @@ std::optional<siginfo_t> EndSignals::Wait(absl::Duration time) const {
 ChildProcess::ChildProcess(const std::vector<std::string>& command,
                            const Variables& variables) {
   const std::vector<std::string> environment = EnvironmentWith(variables);
-  const std::vector<char*> words = Pointers(command);
-  const std::vector<char*> entries = Pointers(environment);
+  const std::vector<char*> words = env::PointersTo(command);
+  const std::vector<char*> entries = env::PointersTo(environment);
   int report[2] = {-1, -1};
   if (pipe2(report, O_CLOEXEC) == 0) {
     const pid_t parent = getpid();

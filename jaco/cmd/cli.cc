@@ -174,17 +174,18 @@ ApiClientOptions ConnectionOf(const CliWorld& world) {
 }
 
 // An answer that nobody got is no success: a token is shown only once.
-int Finish(int code, const std::string& if_lost, const CliWorld& world) {
+int Finish(int code, int failure, const std::string& if_lost,
+           const CliWorld& world) {
   world.out->flush();
   if (world.out->good()) return code;
   const int reason = errno;
   // A reader as `head` has seen enough.
-  if (reason == EPIPE && if_lost.empty()) return 1;
+  if (reason == EPIPE && if_lost.empty()) return failure;
   *world.err << absl::StrCat(
       "Error: cannot write to standard output", reason == 0 ? "" : ": ",
       reason == 0 ? "" : std::generic_category().message(reason), "\n",
       if_lost.empty() ? "" : absl::StrCat("Next: ", if_lost, "\n"));
-  return 1;
+  return failure;
 }
 
 int RunChosen(CommandLine& line, ApiClientOptions api, const CliWorld& world) {
@@ -199,8 +200,7 @@ int RunChosen(CommandLine& line, ApiClientOptions api, const CliWorld& world) {
   }
   CliSession session(world, line.output(), *std::move(client));
   const int code = command.run(session);
-  const int finished = Finish(code, session.if_lost(), world);
-  return world.out->good() ? finished : FailureCode(line.parser());
+  return Finish(code, FailureCode(line.parser()), session.if_lost(), world);
 }
 
 }  // namespace
@@ -239,7 +239,7 @@ int RunCli(std::vector<std::string> arguments, const CliWorld& world) {
   }
   if (!answer->empty()) {
     *world.out << *answer;
-    return Finish(0, "", world);
+    return Finish(0, /*failure=*/1, "", world);
   }
   return RunChosen(line, std::move(api), world);
 }

@@ -82,6 +82,12 @@ Command& Command::List(const std::string& names, std::vector<std::string>* to,
   return *this;
 }
 
+Command& Command::Each(const std::string& names, std::vector<std::string>* to,
+                       const std::string& help) {
+  parser_.Add(names, to, help).OneWord();
+  return *this;
+}
+
 Command& Command::Repeated(const std::string& names,
                            std::vector<std::string>* to,
                            const std::string& help) {

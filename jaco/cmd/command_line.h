@@ -76,7 +76,10 @@ class Command {
   // Several values, in one word with commas or by repeating the option.
   Command& List(const std::string& names, std::vector<std::string>* to,
                 const std::string& help);
-  // One value each time that it is given; required.
+  // One value each time that it is given, commas and all.
+  Command& Each(const std::string& names, std::vector<std::string>* to,
+                const std::string& help);
+  // The same, but required.
   Command& Repeated(const std::string& names, std::vector<std::string>* to,
                     const std::string& help);
   // All arguments from here on; none is fine. Behind `--` they stay as they

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "jaco/net/etcd_listener.h"
 #include "jaco/net/http_server_options.h"
 
 namespace jaco::cmd {
@@ -13,15 +14,15 @@ namespace jaco::cmd {
 // hold connections, so the two share the open files that neither the server
 // itself nor the clients of etcd may need.
 inline net::HttpServerOptions ApiLimits(bool serves_etcd) {
-  constexpr rlim_t kConnectionsMax = 16'384;  // of etcd's listener too
-  constexpr rlim_t kFilesForServer = 2048;
+  using Etcd = net::EtcdListener;
   net::HttpServerOptions options;
   rlimit files = {};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return options;
-  const rlim_t taken = kFilesForServer + (serves_etcd ? kConnectionsMax : 0);
+  const rlim_t taken =
+      Etcd::kFilesForServer + (serves_etcd ? Etcd::kConnectionsMax : 0);
   const rlim_t left = files.rlim_cur - std::min(files.rlim_cur, taken);
-  options.connections_max =
-      std::clamp<rlim_t>(left / 2, options.connections_max, kConnectionsMax);
+  options.connections_max = std::clamp<rlim_t>(
+      left / 2, options.connections_max, Etcd::kConnectionsMax);
   return options;
 }
 

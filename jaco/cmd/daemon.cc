@@ -34,6 +34,7 @@
 #include "jaco/cmd/raft_settings.h"
 #include "jaco/cmd/sd_notify.h"
 #include "jaco/cmd/server_options.h"
+#include "jaco/env/draw_seed.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_disk.h"
 #include "jaco/env/posix/posix_entropy.h"
@@ -85,18 +86,12 @@ absl::Status AsConflict(const absl::Status& status) {
              : status;
 }
 
-uint64_t NewSeed(env::Entropy& entropy) {
-  uint64_t seed = 0;
-  entropy.Fill(absl::MakeSpan(reinterpret_cast<uint8_t*>(&seed), sizeof(seed)));
-  return seed;
-}
-
 // Higher than that of an earlier start, as far as the clock is right, and never
 // the same.
 uint64_t NewStart(const env::Clock& clock, env::Entropy& entropy) {
   constexpr int kRandomBits = 20;
   const auto now = static_cast<uint64_t>(absl::ToUnixMillis(clock.WallNow()));
-  return now << kRandomBits | NewSeed(entropy) >> (64 - kRandomBits);
+  return now << kRandomBits | env::DrawSeed(entropy) >> (64 - kRandomBits);
 }
 
 // As systemd wants it with RELOADING=1: CLOCK_MONOTONIC.
@@ -223,7 +218,7 @@ class Daemon {
 
   absl::Status OpenPeerTransport() {
     network_.emplace(
-        loop_.io_context(), &log_, Prng(NewSeed(entropy_)),
+        loop_.io_context(), &log_, Prng(env::DrawSeed(entropy_)),
         [this] { return Hello(); }, net::PeerTransportOptions{.tls = &tls_});
     return AsConflict(network_->Listen(config_.cluster_addr));
   }
@@ -576,8 +571,8 @@ class Daemon {
   const uint64_t start_ = NewStart(clock_, entropy_);
   env::PosixFileSystem files_;
   env::PosixHost host_;
-  LogRing log_{&logger_, &clock_, absl::StrCat(absl::Hex(NewSeed(entropy_))),
-               PostToLoop()};
+  LogRing log_{&logger_, &clock_,
+               absl::StrCat(absl::Hex(env::DrawSeed(entropy_))), PostToLoop()};
   std::unique_ptr<env::FileLock> lock_;
   env::PosixEventLoop loop_;
   std::optional<env::PosixDisk> disk_;

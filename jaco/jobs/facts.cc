@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
@@ -84,6 +85,12 @@ bool IsUuid(absl::string_view text) {
     if (IsDashAt(place) ? c != '-' : !hex) return false;
   }
   return true;
+}
+
+bool HasControl(absl::string_view text) {
+  return std::any_of(text.begin(), text.end(), [](char c) {
+    return absl::ascii_iscntrl(static_cast<unsigned char>(c));
+  });
 }
 
 bool IsSignal(absl::string_view name) {

@@ -20,6 +20,10 @@ const std::string* FindValue(const Pairs& pairs, absl::string_view key);
 // Adds the pair or replaces its value, and keeps `pairs` sorted.
 void SetValue(absl::string_view key, absl::string_view value, Pairs* pairs);
 
+inline const char* TypeName(JobType type) {
+  return type == JOB_TYPE_BATCH ? "batch" : "service";
+}
+
 // The result is null when the job has no such group.
 const Group* FindGroup(const Job& job, absl::string_view name);
 // The sum over the group's tasks, and its disk.
@@ -62,6 +66,9 @@ inline std::string NameOf(const Allocation& allocation) {
 // A version 4 UUID made of these bits.
 std::string UuidOf(uint64_t high, uint64_t low);
 bool IsUuid(absl::string_view text);
+
+// Whether `text` has a control character of ASCII, which no name may have.
+bool HasControl(absl::string_view text);
 
 // The signals that a job may name, as "SIGHUP,SIGINT,...".
 inline constexpr absl::string_view kSignals =

@@ -1,12 +1,10 @@
 #include "jaco/jobs/validate.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <set>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -26,12 +24,6 @@ constexpr uint32_t kLogFilesMax = 1'000;
 constexpr uint32_t kRescheduleAttemptsMax = 100;
 constexpr size_t kDatacentersMax = 64;
 constexpr int kConstraintsMax = 64;
-
-bool HasControl(absl::string_view text) {
-  return std::any_of(text.begin(), text.end(), [](char c) {
-    return absl::ascii_iscntrl(static_cast<unsigned char>(c));
-  });
-}
 
 // Collects problems, each with the place where it is.
 class Inspection {

@@ -64,7 +64,7 @@ constexpr uint64_t kIndexFileBytes = uint64_t{8} << 20;
 // Compacted revisions that are worth a walk through the whole index.
 constexpr Revision kThinEvery = 100'000;
 // Rows in a row, of which a half were deleted.
-constexpr size_t kDeletionWindow = 1024;
+constexpr size_t kDeletionWindow = size_t{2} * kManyDeletions;
 // Takes some seconds to rewrite.
 constexpr uint64_t kRewriteBytesMax = uint64_t{512} << 20;
 
@@ -205,7 +205,7 @@ absl::Status RowsDb::OpenFamilies(size_t cache_bytes) {
       // back before much else is written.
       of_family.table_properties_collector_factories.push_back(
           rocksdb::NewCompactOnDeletionCollectorFactory(kDeletionWindow,
-                                                        kDeletionWindow / 2));
+                                                        kManyDeletions));
     }
     families.emplace_back(kNames[i], of_family);
   }

@@ -39,6 +39,9 @@ namespace jaco::kv {
 enum class Family { kMeta, kLatest, kHistory, kIndex };
 inline constexpr int kFamilies = 4;
 
+// Fewer deletions never cause a compaction.
+inline constexpr int kManyDeletions = 512;
+
 struct RowsDbOptions {
   size_t cache_bytes = size_t{512} << 20;
   storage::RocksDbThreads threads = storage::RocksDbThreads::kCaller;

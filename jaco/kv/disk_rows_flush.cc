@@ -21,8 +21,6 @@ namespace {
 
 // A smaller layer is not worth the syncs of NewTableWriter.
 constexpr size_t kTablesFromBytes = size_t{4} << 20;
-// Fewer deletions never cause a compaction (disk_rows_db.cc).
-constexpr int kManyDeletions = 512;
 
 using Entry = RowsLayer::Entry;
 

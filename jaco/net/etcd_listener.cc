@@ -39,16 +39,13 @@ constexpr auto kReviewEvery = std::chrono::seconds(1);
 // For calls that are under way when the server stops.
 constexpr auto kLastAnswers = std::chrono::milliseconds(500);
 
-// A server that cannot open a file of its log stops. So clients leave it so
-// many files, or three quarters where it may have few.
-constexpr rlim_t kFilesForServer = 2048;
-
 size_t ConnectionsMax() {
   rlimit files = {};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0)
     return EtcdListener::kConnectionsMax;
   const rlim_t left =
-      files.rlim_cur - std::min(files.rlim_cur, kFilesForServer);
+      files.rlim_cur -
+      std::min<rlim_t>(files.rlim_cur, EtcdListener::kFilesForServer);
   return std::min<rlim_t>(EtcdListener::kConnectionsMax,
                           std::max(left, files.rlim_cur / 4));
 }

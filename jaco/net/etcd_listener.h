@@ -26,6 +26,9 @@ class EtcdListener {
   // With one more the newest is closed. Kubernetes has dozens a server. A
   // process that may open few files takes fewer.
   static constexpr size_t kConnectionsMax = 16'384;
+  // A server that cannot open a file of its log stops. So clients leave it so
+  // many files, or three quarters where it may have few.
+  static constexpr size_t kFilesForServer = 2048;
 
   // `context` and `logger` are borrowed; all calls of `backend` are cancelled
   // before the listener is gone.

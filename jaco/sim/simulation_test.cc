@@ -50,12 +50,17 @@ TEST(SimulationTest, SeedsRunAsTheyDidEverywhere) {
     absl::StrAppend(&text, "keys ");
     add(seed, sim::Run(seed, options, nullptr));
   }
+  uint64_t tasks = 0;
   for (uint64_t seed = 1; seed <= kGoldenJobs; ++seed) {
     SwarmOptions options = DrawSwarmOptions(seed);
     MakeJobs(seed, options);
     absl::StrAppend(&text, "jobs ");
-    add(seed, sim::Run(seed, options, nullptr));
+    const RunResult result = sim::Run(seed, options, nullptr);
+    tasks += result.tasks;
+    add(seed, result);
   }
+  // A single world may be too troubled to start any.
+  EXPECT_GT(tasks, 0u);
   if (rewrite != nullptr) {
     std::ofstream(rewrite) << text;
     return;

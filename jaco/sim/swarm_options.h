@@ -156,7 +156,7 @@ struct SwarmOptions {
 
   // Clients use the key store, by etcd's API.
   bool keys = false;
-  // So many hosts have agents, and operators run jobs on them.
+  // The number of hosts that have agents, on which operators run jobs.
   int hosts = 0;
   // The leader looks at all jobs now and then, which heals what was missed.
   bool job_sweep = false;

@@ -18,6 +18,8 @@ namespace jaco::env {
 
 Descriptor::~Descriptor() {
   const int error = errno;
+  // Linux frees the number even when close is interrupted, so it is called
+  // once.
   if (ok()) close(fd_);
   errno = error;
 }
@@ -86,10 +88,12 @@ std::string ErrnoText(int error_number) {
   return std::generic_category().message(error_number);
 }
 
-std::vector<char*> PointersTo(std::vector<std::string>& texts) {
+std::vector<char*> PointersTo(const std::vector<std::string>& texts) {
   std::vector<char*> pointers;
   pointers.reserve(texts.size() + 1);
-  for (std::string& text : texts) pointers.push_back(text.data());
+  for (const std::string& text : texts) {
+    pointers.push_back(const_cast<char*>(text.c_str()));
+  }
   pointers.push_back(nullptr);
   return pointers;
 }
@@ -130,8 +134,8 @@ void Detach(posix_spawnattr_t* attributes) {
 
 }  // namespace
 
-absl::StatusOr<int> SpawnSelf(std::vector<std::string> arguments,
-                              std::vector<std::string> variables,
+absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
+                              const std::vector<std::string>& variables,
                               const std::vector<int>& files) {
   // This name leads to the running program also after its file was replaced.
   constexpr char kSelf[] = "/proc/self/exe";

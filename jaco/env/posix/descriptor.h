@@ -53,12 +53,12 @@ std::string ErrnoText(int error_number);
 // Starts this very program again, in a session of its own, in the root
 // directory, with default signals. `files` become its descriptors 0, 1, ...,
 // with /dev/null for -1, and it gets no others. The result is its pid.
-absl::StatusOr<int> SpawnSelf(std::vector<std::string> arguments,
-                              std::vector<std::string> variables,
+absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
+                              const std::vector<std::string>& variables,
                               const std::vector<int>& files);
 
 // The list that exec takes; it points into `texts`.
-std::vector<char*> PointersTo(std::vector<std::string>& texts);
+std::vector<char*> PointersTo(const std::vector<std::string>& texts);
 
 }  // namespace jaco::env
 

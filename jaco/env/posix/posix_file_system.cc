@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 
 namespace jaco::env {
@@ -25,23 +26,6 @@ auto Uninterrupted(Call call) {
   while (result == -1 && errno == EINTR) result = call();
   return result;
 }
-
-// Closes what it owns.
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  Descriptor(Descriptor&& other) : fd_(std::exchange(other.fd_, -1)) {}
-  Descriptor& operator=(Descriptor&&) = delete;
-  ~Descriptor() {
-    // Never repeated: Linux frees the number even when close is interrupted.
-    if (fd_ >= 0) close(fd_);
-  }
-
-  int get() const { return fd_; }
-
- private:
-  int fd_;
-};
 
 absl::StatusOr<Descriptor> OpenDescriptor(const std::string& path, int flags) {
   Descriptor fd(Uninterrupted(

@@ -227,7 +227,7 @@ boost::json::object JobToJson(const Job& job) {
       .Add("Namespace", "default")
       .Add("Region", "global")
       .Add("NodePool", "default")
-      .Add("Type", job.type() == JOB_TYPE_BATCH ? "batch" : "service")
+      .Add("Type", TypeName(job.type()))
       .Add("Priority", int64_t{job.priority()})
       .Add("AllAtOnce", false)
       .Add("Datacenters", JsonOfTexts(job.datacenters()))

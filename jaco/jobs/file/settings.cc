@@ -52,13 +52,6 @@ bool IsListed(absl::string_view word, absl::string_view list) {
   return false;
 }
 
-bool IsUtf8(absl::string_view text) {
-  while (!text.empty()) {
-    if (!TakeUtf8(&text).has_value()) return false;
-  }
-  return true;
-}
-
 // Nomad fills in some blocks with nothing but zeros and the words of `usual`.
 bool IsFilledIn(const Value& value, absl::string_view usual) {
   if (IsZero(value)) return true;

@@ -66,23 +66,20 @@ class GroupScheduler {
  private:
   void JudgeSlots() {
     uint32_t next = 0;
-    const auto& groups = tables_.IndexOfJob(version_.job().id()).groups;
-    if (const auto group = groups.find(group_.name()); group != groups.end()) {
-      const GroupIndex::Slots& slots = group->second.slots;
-      draft_.round->CountEffort(slots.size());
-      for (auto it = slots.begin(); it != slots.end();) {
-        const uint32_t slot = it->first.first;
-        GroupIndex::Entry newest;
-        bool done = false;
-        for (; it != slots.end() && it->first.first == slot; ++it) {
-          newest = it->second;
-          done |=
-              newest.allocation->succeeded() && IsCurrent(*newest.allocation);
-        }
-        for (; next < std::min(slot, group_.count()); ++next) Lacks({next});
-        next = slot + 1;
-        Judge(slot, newest, done);
+    const GroupIndex::Slots& slots =
+        tables_.IndexOfGroup(version_.job().id(), group_.name()).slots;
+    draft_.round->CountEffort(slots.size());
+    for (auto it = slots.begin(); it != slots.end();) {
+      const uint32_t slot = it->first.first;
+      GroupIndex::Entry newest;
+      bool done = false;
+      for (; it != slots.end() && it->first.first == slot; ++it) {
+        newest = it->second;
+        done |= newest.allocation->succeeded() && IsCurrent(*newest.allocation);
       }
+      for (; next < std::min(slot, group_.count()); ++next) Lacks({next});
+      next = slot + 1;
+      Judge(slot, newest, done);
     }
     for (; next < group_.count(); ++next) Lacks({next});
   }

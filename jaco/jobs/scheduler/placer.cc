@@ -54,10 +54,7 @@ Placer::Placer(Round* round, const Job& job, const Group& group,
       of_job_(of_job) {}
 
 const GroupIndex& Placer::IndexOfGroup() const {
-  static const auto& empty = *new GroupIndex;
-  const auto& groups = round_.tables().IndexOfJob(job_.id()).groups;
-  const auto group = groups.find(group_.name());
-  return group == groups.end() ? empty : group->second;
+  return round_.tables().IndexOfGroup(job_.id(), group_.name());
 }
 
 Occupancy& Placer::OfGroup() {

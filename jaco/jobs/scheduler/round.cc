@@ -42,12 +42,8 @@ const Promised* Round::PromisedOf(const HostIndex& host) const {
 
 HostRank Round::RankOf(const HostIndex& host) const {
   Usage used = host.used;
-  if (const Promised* promised = PromisedOf(host)) {
-    used.cpu_mhz += promised->usage.cpu_mhz;
-    used.memory_mb += promised->usage.memory_mb;
-  }
-  return {LoadOf(used, host.host->facts().capacity()),
-          host.host->create_index(), &host};
+  if (const Promised* promised = PromisedOf(host)) used.Add(promised->usage);
+  return jobs::RankOf(host, used);
 }
 
 void Round::Promise(const HostIndex& host, const Resources& resources,

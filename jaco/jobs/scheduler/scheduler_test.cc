@@ -34,6 +34,18 @@ class SchedulerTest : public ::testing::Test, public testing::JobRig {
                     "' deadline_ns: ", deadline_ns, " }"));
     Settle();
   }
+  // The first of two allocations has made way for a new version. The result is
+  // the old version.
+  Job BeginUpdate() {
+    AddHosts(2);
+    Job job = JobOf("a", 2, kOneAtATime);
+    Launch(job);
+    Obey();
+    Launch(Changed(job));
+    Report(*tables.AllocationsIn("a", "g", 0)[0],
+           "status: CLIENT_STATUS_COMPLETE");
+    return job;
+  }
 };
 
 TEST_F(SchedulerTest, SpreadsAGroupFirstAndThenTheLoad) {
@@ -152,13 +164,7 @@ TEST_F(SchedulerTest, AnUpdateRollsOnFullHostsWithTheirOwnPorts) {
 }
 
 TEST_F(SchedulerTest, AVersionThatFailsGetsNoFurther) {
-  AddHosts(2);
-  const Job job = JobOf("a", 2, kOneAtATime);
-  Launch(job);
-  Obey();
-  Launch(Changed(job));
-  Report(*tables.AllocationsIn("a", "g", 0)[0],
-         "status: CLIENT_STATUS_COMPLETE");
+  const Job job = BeginUpdate();
   Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
   Settle();
   EXPECT_EQ(Layout("a"), "h2");
@@ -170,13 +176,7 @@ TEST_F(SchedulerTest, AVersionThatFailsGetsNoFurther) {
 }
 
 TEST_F(SchedulerTest, ADrainOfTheNewAllocationDoesNotHurryAnUpdate) {
-  AddHosts(2);
-  const Job job = JobOf("a", 2, kOneAtATime);
-  Launch(job);
-  Obey();
-  Launch(Changed(job));
-  Report(*tables.AllocationsIn("a", "g", 0)[0],
-         "status: CLIENT_STATUS_COMPLETE");
+  BeginUpdate();
   Report(Newest("a"), "status: CLIENT_STATUS_RUNNING");
   Drain(1);
   EXPECT_EQ(Layout("a"), "h1 h2");

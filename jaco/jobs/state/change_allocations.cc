@@ -36,6 +36,13 @@ bool IsWithinLimits(const TaskState& task) {
                      });
 }
 
+// Only the work of a batch job is ever done.
+bool Succeeds(const JobTables& tables, const Allocation& allocation,
+              const Report& report) {
+  return report.status() == CLIENT_STATUS_COMPLETE && report.succeeded() &&
+         tables.VersionOf(allocation).job().type() == JOB_TYPE_BATCH;
+}
+
 }  // namespace
 
 bool IsWellFormed(const Report& report) {
@@ -77,9 +84,7 @@ void Change::Take(const Report& report) {
   const std::string job_id = allocation.job_id();
   const bool was_live = IsLive(allocation);
   if (IsFinished(report.status())) {
-    const bool succeeded =
-        report.status() == CLIENT_STATUS_COMPLETE && report.succeeded() &&
-        tables_.VersionOf(allocation).job().type() == JOB_TYPE_BATCH;
+    const bool succeeded = Succeeds(tables_, allocation, report);
     allocation.set_succeeded(succeeded);
     // An allocation of an older version does not count for the one in force.
     const bool leaves_gap = !succeeded || IsRolling(job_id);
@@ -101,9 +106,7 @@ void Change::Take(const Report& report) {
 void Change::TakeLate(Allocation allocation, const Report& report) {
   if (!IsFinished(report.status())) return;
   const std::string job_id = allocation.job_id();
-  const bool succeeded =
-      report.status() == CLIENT_STATUS_COMPLETE && report.succeeded() &&
-      tables_.VersionOf(allocation).job().type() == JOB_TYPE_BATCH;
+  const bool succeeded = Succeeds(tables_, allocation, report);
   if (succeeded) allocation.set_succeeded(true);
   Unfence(std::move(allocation));
   if (succeeded) Wake(job_id, "node-update");

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/facts.h"
@@ -26,10 +25,7 @@ absl::Status NoSuchHost() {
 }
 
 bool IsPlainName(absl::string_view name) {
-  return name.size() <= kNameBytesMax &&
-         std::none_of(name.begin(), name.end(), [](char c) {
-           return absl::ascii_iscntrl(static_cast<unsigned char>(c));
-         });
+  return name.size() <= kNameBytesMax && !HasControl(name);
 }
 
 bool IsSorted(const Pairs& pairs) {

@@ -14,10 +14,6 @@
 namespace jaco::jobs {
 namespace {
 
-absl::string_view TypeName(const Job& job) {
-  return job.type() == JOB_TYPE_BATCH ? "batch" : "service";
-}
-
 uint64_t CountOf(const Job& job) {
   uint64_t count = 0;
   for (const Group& group : job.groups()) count += group.count();
@@ -82,8 +78,9 @@ absl::Status CheckRegister(const JobTables& tables, const JobRegister& wish) {
   if (current != nullptr && current->job().type() != wish.job().type()) {
     return MakeError(
         ErrorCode::kValidationFailed,
-        absl::StrCat("cannot update job from type \"", TypeName(current->job()),
-                     "\" to \"", TypeName(wish.job()), "\"; purge it first"));
+        absl::StrCat("cannot update job from type \"",
+                     TypeName(current->job().type()), "\" to \"",
+                     TypeName(wish.job().type()), "\"; purge it first"));
   }
   absl::Status status = CheckIndex(wish, current);
   status.Update(CheckLimits(tables, wish, current));

@@ -26,9 +26,14 @@ bool IsRanked(const HostIndex& index) {
   return index.host != nullptr && TakesWork(*index.host);
 }
 
-HostRank RankOf(const HostIndex& index) {
-  return {LoadOf(index.used, index.host->facts().capacity()),
-          index.host->create_index(), &index};
+// The share of the scarcer of processor and memory that is taken, in
+// millionths.
+int64_t LoadOf(const Usage& usage, const Resources& capacity) {
+  const auto share = [](int64_t used, uint64_t all) {
+    return used * 1'000'000 / std::max<int64_t>(static_cast<int64_t>(all), 1);
+  };
+  return std::max(share(usage.cpu_mhz, capacity.cpu_mhz()),
+                  share(usage.memory_mb, capacity.memory_mb()));
 }
 
 }  // namespace
@@ -40,12 +45,16 @@ void Usage::Add(const Resources& resources, int64_t times) {
   allocations += times;
 }
 
-int64_t LoadOf(const Usage& usage, const Resources& capacity) {
-  const auto share = [](int64_t used, uint64_t all) {
-    return used * 1'000'000 / std::max<int64_t>(static_cast<int64_t>(all), 1);
-  };
-  return std::max(share(usage.cpu_mhz, capacity.cpu_mhz()),
-                  share(usage.memory_mb, capacity.memory_mb()));
+void Usage::Add(const Usage& other) {
+  cpu_mhz += other.cpu_mhz;
+  memory_mb += other.memory_mb;
+  disk_mb += other.disk_mb;
+  allocations += other.allocations;
+}
+
+HostRank RankOf(const HostIndex& index, const Usage& used) {
+  return {LoadOf(used, index.host->facts().capacity()),
+          index.host->create_index(), &index};
 }
 
 void Index::Count(const Allocation& allocation, int sign) {
@@ -82,9 +91,9 @@ void Index::CountOnHost(const Allocation& allocation, int sign,
   for (const Port& port : allocation.ports()) {
     AddToCount(host.ports, port.number(), sign);
   }
-  if (IsRanked(host)) by_load.erase(RankOf(host));
+  if (IsRanked(host)) by_load.erase(RankOf(host, host.used));
   host.used.Add(allocation.resources(), sign);
-  if (IsRanked(host)) by_load.insert(RankOf(host));
+  if (IsRanked(host)) by_load.insert(RankOf(host, host.used));
 }
 
 EvaluationQueue* Index::QueueOf(const Evaluation& evaluation) {
@@ -117,7 +126,7 @@ void Index::Remove(const Evaluation& evaluation) {
 void Index::Add(const Host& host) {
   HostIndex& index = hosts[host.id()];
   index.host = &host;
-  if (IsRanked(index)) by_load.insert(RankOf(index));
+  if (IsRanked(index)) by_load.insert(RankOf(index, index.used));
   by_secret.emplace(host.secret_hash(), &host);
   if (host.has_drain()) draining.emplace(host.drain().index(), &host);
   if (!host.server_address().empty()) servers.insert(host.server_address());
@@ -126,7 +135,7 @@ void Index::Add(const Host& host) {
 
 void Index::Remove(const Host& host) {
   HostIndex& index = hosts[host.id()];
-  if (IsRanked(index)) by_load.erase(RankOf(index));
+  if (IsRanked(index)) by_load.erase(RankOf(index, index.used));
   index.host = nullptr;
   by_secret.erase(host.secret_hash());
   if (host.has_drain()) draining.erase(host.drain().index());

@@ -26,11 +26,8 @@ struct Usage {
 
   // `times` may be negative.
   void Add(const Resources& resources, int64_t times = 1);
+  void Add(const Usage& other);
 };
-
-// The share of the scarcer of processor and memory that is taken, in
-// millionths.
-int64_t LoadOf(const Usage& usage, const Resources& capacity);
 
 // Allocations by their serial number.
 using AllocationList = absl::btree_map<uint64_t, const Allocation*>;
@@ -54,6 +51,9 @@ struct HostRank {
     return std::pair(a.load, a.order) < std::pair(b.load, b.order);
   }
 };
+
+// The rank that the host has when `used` of it is taken.
+HostRank RankOf(const HostIndex& index, const Usage& used);
 
 struct GroupIndex {
   struct Entry {

@@ -73,6 +73,14 @@ const JobIndex& JobTables::IndexOfJob(const std::string& id) const {
   return it == index_.jobs.end() ? empty : it->second;
 }
 
+const GroupIndex& JobTables::IndexOfGroup(const std::string& job_id,
+                                          const std::string& name) const {
+  static const auto& empty = *new GroupIndex;
+  const auto& groups = IndexOfJob(job_id).groups;
+  const auto it = groups.find(name);
+  return it == groups.end() ? empty : it->second;
+}
+
 const HostIndex& JobTables::IndexOfHost(const std::string& id) const {
   static const auto& empty = *new HostIndex;
   const auto it = index_.hosts.find(id);
@@ -92,10 +100,7 @@ std::vector<const Allocation*> JobTables::AllocationsOf(
 std::vector<const Allocation*> JobTables::AllocationsIn(
     const std::string& job_id, const std::string& group, uint32_t slot) const {
   std::vector<const Allocation*> all;
-  const auto& groups = IndexOfJob(job_id).groups;
-  const auto found = groups.find(group);
-  if (found == groups.end()) return all;
-  const GroupIndex::Slots& slots = found->second.slots;
+  const GroupIndex::Slots& slots = IndexOfGroup(job_id, group).slots;
   for (auto it = slots.lower_bound({slot, 0});
        it != slots.end() && it->first.first == slot; ++it) {
     all.push_back(it->second.allocation);

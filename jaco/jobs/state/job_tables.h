@@ -100,6 +100,8 @@ class JobTables {
 
   // These are empty for an id that nothing names.
   const JobIndex& IndexOfJob(const std::string& id) const;
+  const GroupIndex& IndexOfGroup(const std::string& job_id,
+                                 const std::string& name) const;
   const HostIndex& IndexOfHost(const std::string& id) const;
   // The allocations of all jobs that had this id, by group, slot and age.
   std::vector<const Allocation*> AllocationsOf(const std::string& job_id) const;

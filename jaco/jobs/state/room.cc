@@ -43,12 +43,7 @@ std::string FirstUnmet(const Job& job, const Group& group, const Host& host) {
 Room::Room(const HostIndex& host, const Promised* promised,
            absl::Span<const Allocation* const> namesakes)
     : host_(host), promised_(promised), used_(host.used) {
-  if (promised != nullptr) {
-    used_.cpu_mhz += promised->usage.cpu_mhz;
-    used_.memory_mb += promised->usage.memory_mb;
-    used_.disk_mb += promised->usage.disk_mb;
-    used_.allocations += promised->usage.allocations;
-  }
+  if (promised != nullptr) used_.Add(promised->usage);
   for (const Allocation* namesake : namesakes) {
     if (IsFinished(*namesake)) continue;
     if (namesake->host_id() != host.host->id()) continue;

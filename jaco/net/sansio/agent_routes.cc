@@ -39,14 +39,9 @@ const jobs::Host* OwnHost(server::Api& api, const server::AgentInfo& info) {
 // `nomad node status -self` finds the node in stats.client.
 void Self(RouteCall call) {
   const server::AgentInfo info = call.api().operators().Agent();
-  std::string body = EncodeAgentSelf(info);
-  if (const jobs::Host* host = OwnHost(call.api(), info)) {
-    boost::json::value self = boost::json::parse(body);
-    self.at("stats").as_object()["client"].emplace_object()["node_id"] =
-        host->id();
-    body = boost::json::serialize(self);
-  }
-  call.answer.Send({.body = std::move(body)});
+  const jobs::Host* const host = OwnHost(call.api(), info);
+  call.answer.Send(
+      {.body = EncodeAgentSelf(info, host == nullptr ? "" : host->id())});
 }
 
 void Regions(RouteCall call) { call.answer.Send({.body = EncodeRegions()}); }

@@ -351,8 +351,18 @@ std::string EncodeAgentMembers(const server::AgentInfo& info) {
                                       {"ServerRegion", Text(kRegion)}});
 }
 
-std::string EncodeAgentSelf(const server::AgentInfo& info) {
+std::string EncodeAgentSelf(const server::AgentInfo& info,
+                            absl::string_view host_id) {
   const bool leads = info.leader != 0 && info.leader == info.self.id;
+  json::object stats = {
+      {"nomad", json::object{{"known_regions", "1"},
+                             {"leader", leads ? "true" : "false"},
+                             {"leader_addr", Text(info.leader_address)},
+                             {"server", "true"}}},
+      {"raft", RaftStats(info)}};
+  if (!host_id.empty()) {
+    stats["client"].emplace_object()["node_id"] = Text(host_id);
+  }
   return json::serialize(json::object{
       {"config",
        json::object{
@@ -364,13 +374,7 @@ std::string EncodeAgentSelf(const server::AgentInfo& info) {
            {"UI", json::object{{"Enabled", false}, {"ShowCLIHints", false}}},
            {"Version", json::object{{"Version", Text(kVersion)}}}}},
       {"member", MemberValue(info.self)},
-      {"stats",
-       json::object{
-           {"nomad", json::object{{"known_regions", "1"},
-                                  {"leader", leads ? "true" : "false"},
-                                  {"leader_addr", Text(info.leader_address)},
-                                  {"server", "true"}}},
-           {"raft", RaftStats(info)}}}});
+      {"stats", std::move(stats)}});
 }
 
 std::string EncodeAgentHealth(absl::string_view type, bool ok,

@@ -46,7 +46,9 @@ absl::StatusOr<server::AutopilotHealth> DecodeAutopilotHealth(
 std::string EncodeStatusLeader(const server::AgentInfo& info);
 std::string EncodeStatusPeers(const server::AgentInfo& info);
 std::string EncodeAgentMembers(const server::AgentInfo& info);
-std::string EncodeAgentSelf(const server::AgentInfo& info);
+// `host_id` is that of the server's own agent; empty when it has none.
+std::string EncodeAgentSelf(const server::AgentInfo& info,
+                            absl::string_view host_id);
 std::string EncodeRegions();
 // Nomad's {"server": {"message", "ok"}}.
 std::string EncodeAgentHealth(absl::string_view type, bool ok,

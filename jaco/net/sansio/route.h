@@ -84,6 +84,8 @@ class Answer {
     reply_(std::move(response));
   }
   const Asker& asker() const { return asker_; }
+  // Errors are worded by `family` from now on, which is borrowed.
+  void WordAs(const PathFamily* family) { family_ = family; }
 
   // The reply to a service: `make` turns the response into one of HTTP.
   template <typename Response, typename Make>
@@ -150,8 +152,8 @@ struct RouteTraits {
 
 struct Route {
   absl::string_view method;  // "GET", which stands for HEAD, too
-  // {name} stands for one segment, {name...} for any number of them. Where
-  // several paths match, those with the most text of their own count.
+  // {name} stands for one segment, {name...} for any number of them.
+  // MatchRoute says which counts where several paths match.
   absl::string_view path;
   Access access;
   ReadFrom from;

@@ -261,7 +261,7 @@ json::object EvaluationValue(const jobs::Evaluation& evaluation) {
       {"ID", evaluation.id()},
       {"Namespace", "default"},
       {"Priority", evaluation.priority()},
-      {"Type", TypeName(evaluation.job_type())},
+      {"Type", jobs::TypeName(evaluation.job_type())},
       {"TriggeredBy", evaluation.trigger()},
       {"JobID", evaluation.job_id()},
       {"JobModifyIndex", evaluation.version_index()},
@@ -352,7 +352,7 @@ std::string EncodeAllocationStub(const jobs::JobTables& tables,
                                  StubParts parts) {
   const jobs::JobVersion& version = tables.VersionOf(allocation);
   json::object stub = CommonValue(tables, allocation);
-  stub["JobType"] = TypeName(version.job().type());
+  stub["JobType"] = jobs::TypeName(version.job().type());
   stub["JobVersion"] = version.number();
   stub["TaskStates"] = nullptr;
   if (parts.task_states) stub["TaskStates"] = TaskStatesValue(allocation);

@@ -173,7 +173,7 @@ class Starts {
         !all_.Items().empty() && std::ranges::all_of(all_.Items(), HasEnded);
     client_->Say(Line("No allocation changes.") +
                  TroublesOf(picture, absl::Now()));
-    if (ended && job_["Type"].Text() == "batch") {
+    if (ended && IsBatch(job_)) {
       client_->Say(Line("The job has run already. After `jaco job stop ", id(),
                         "` it can run again."));
     }
@@ -232,8 +232,6 @@ bool AwaitStarts(JobClient& client, Starts& starts) {
   starts.TellStarts();
   return true;
 }
-
-bool IsBatch(const Json& job) { return job["Type"].Text() == "batch"; }
 
 // A batch job has ended; a service has healthy allocations of its version, all
 // of them and no others.

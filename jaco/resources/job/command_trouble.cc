@@ -217,6 +217,8 @@ std::map<std::string, int64_t> SetbacksOf(const Json& job,
 
 }  // namespace
 
+bool IsBatch(const Json& job) { return job["Type"].Text() == "batch"; }
+
 bool HasEnded(const Json& allocation) {
   const std::string status = allocation["ClientStatus"].Text();
   return status != "pending" && status != "running";

@@ -13,6 +13,8 @@
 
 namespace jaco::cmd {
 
+// The job runs to an end.
+bool IsBatch(const Json& job);
 // No process of the allocation runs, as far as the servers know.
 bool HasEnded(const Json& allocation);
 // The servers have not told the allocation to stop.

@@ -5,7 +5,7 @@
 
 namespace jaco::cmd {
 
-std::string Columns(const Rows& rows, absl::string_view indent) {
+std::string Columns(const Rows& rows) {
   Rows shown = rows;
   std::vector<size_t> widths;
   for (auto& row : shown) {
@@ -17,7 +17,6 @@ std::string Columns(const Rows& rows, absl::string_view indent) {
   }
   std::string text;
   for (auto& row : shown) {
-    absl::StrAppend(&text, indent);
     for (size_t i = 0; i < row.size(); ++i) {
       text += PadTo(i + 1 == row.size() ? 0 : widths[i] + 2, std::move(row[i]));
     }

@@ -25,7 +25,7 @@ std::string Line(const Parts&... parts) {
 using Rows = std::vector<std::vector<std::string>>;
 // The same for a table: columns as wide as they must be, two blanks apart. An
 // empty cell is a dash.
-std::string Columns(const Rows& rows, absl::string_view indent = "");
+std::string Columns(const Rows& rows);
 
 // The first 8 characters of an id.
 std::string ShortId(const Json& id);

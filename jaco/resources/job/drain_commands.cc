@@ -58,7 +58,7 @@ absl::StatusOr<int64_t> DeadlineOf(const HostOptions& options) {
 // Lines about the allocations of a service that keep those of their group on
 // the host from moving. One that has failed for good holds nothing up.
 std::string HoldUpsOf(const JobPicture& picture, const std::string& host_id) {
-  if (picture.job["Type"].Text() == "batch") return "";
+  if (IsBatch(picture.job)) return "";
   const std::vector<Json> all = NewestOfEachName(picture.allocations);
   const auto stays = [&](const Json& one) {
     return one["NodeID"].Text() == host_id && IsWanted(one) && !HasEnded(one);
@@ -134,9 +134,8 @@ class DrainReport {
   static absl::string_view NewsOf(const Json& one) {
     if (HasEnded(one)) return " has ended";
     if (!IsWanted(one)) return " is stopping";
-    return one["Job"]["Type"].Text() == "batch"
-               ? " may finish its work until the deadline"
-               : " waits for its turn to move";
+    return IsBatch(one["Job"]) ? " may finish its work until the deadline"
+                               : " waits for its turn to move";
   }
 
   void TellOnce(const std::string& about, const std::string& text) {

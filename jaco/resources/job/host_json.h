@@ -21,7 +21,7 @@ struct HostParts {
 std::string EncodeHostStub(const jobs::Host& host, HostParts parts);
 
 // Redis Enterprise's list of members. A member that has an agent gets the stub
-// of its host behind its own members.
+// of its host before its own members.
 std::string EncodeMembersWithHosts(const server::StatusResponse& status,
                                    const jobs::JobTables& tables);
 

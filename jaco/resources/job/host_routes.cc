@@ -148,12 +148,7 @@ void ListMembers(RouteCall call) {
 
 void ListMembersOrHosts(RouteCall call) {
   if (!IsNomads(call)) return ListMembers(std::move(call));
-  const Asker asker = call.answer.asker();
-  call.answer = Answer(
-      [answer = std::move(call.answer)](HttpResponse response) mutable {
-        answer.Send(std::move(response));
-      },
-      &kJobPaths, asker);
+  call.answer.WordAs(&kJobPaths);
   absl::Status status = kJobPaths.check(call.query);
   call.stale = FlagOf(call, "stale", &status);
   if (!status.ok()) return call.answer.Fail(status);

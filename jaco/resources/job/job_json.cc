@@ -20,9 +20,6 @@ const char* JobStatusName(jobs::JobStatus status) {
 
 // Go's clients follow these pointers without looking.
 void AddServersMembers(json::object& job) {
-  job["Namespace"] = "default";
-  job["Region"] = "global";
-  job["NodePool"] = "default";
   job["ParentID"] = "";
   job["Dispatched"] = false;
   job["Stable"] = false;
@@ -203,7 +200,7 @@ std::string EncodeJobStub(const jobs::JobTables& tables,
       {"Namespace", "default"},
       {"Datacenters", TextsValue({datacenters.begin(), datacenters.end()})},
       {"NodePool", "default"},
-      {"Type", TypeName(version.job().type())},
+      {"Type", jobs::TypeName(version.job().type())},
       {"Priority", version.job().priority()},
       {"Periodic", false},
       {"ParameterizedJob", false},

@@ -100,10 +100,7 @@ absl::Status RefuseFlag(const RouteCall& call, const std::string& name) {
 }
 
 absl::Status CheckText(const std::string& name) {
-  absl::string_view rest = name;
-  while (!rest.empty() && TakeUtf8(&rest)) {
-  }
-  if (rest.empty()) return absl::OkStatus();
+  if (IsUtf8(name)) return absl::OkStatus();
   return MakeError(ErrorCode::kValidationFailed,
                    absl::StrCat(QuotedForMessage(name), " is not UTF-8"));
 }

@@ -128,7 +128,7 @@ int ValidateJob(CliSession& session, const JobFileOptions& options) {
   return client.Say(Line("Job \"", job->id, "\" is valid."));
 }
 
-// A purge comes last: the allocations of a forgotten job are not listed.
+// A purge waits for the end of the job's allocations, unless it is detached.
 int StopJob(CliSession& session, const StopOptions& options) {
   JobClient client(&session);
   if (!client.FindJob(options.job, /*by_prefix=*/false)) return 1;
@@ -153,16 +153,12 @@ Command AddFileCommand(CommandLine& line, const std::string& name,
                        const std::string& help, const std::string& example,
                        JobFileOptions* options, RunCommand run) {
   Command command = line.Add("job " + name, help, example, std::move(run));
-  command.Required("file", &options->path,
-                   "The job in HCL, JSON or YAML; - is standard input");
-  // Command::List would cut a value at its commas.
-  CommandParser parser = *line.parser().Command("job")->Command(name);
-  parser
-      .Add("--var", &options->variables,
-           "A variable of the file, as NAME=VALUE (or $NOMAD_VAR_NAME)")
-      .OneWord();
-  parser.Add("--var-file", &options->variable_files, "File with such variables")
-      .OneWord();
+  command
+      .Required("file", &options->path,
+                "The job in HCL, JSON or YAML; - is standard input")
+      .Each("--var", &options->variables,
+            "A variable of the file, as NAME=VALUE (or $NOMAD_VAR_NAME)")
+      .Each("--var-file", &options->variable_files, "File with such variables");
   return command;
 }
 

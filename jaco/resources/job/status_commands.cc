@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "jaco/base/host_port.h"
 #include "jaco/resources/job/command_client.h"
 #include "jaco/resources/job/command_tables.h"
 #include "jaco/resources/job/command_trouble.h"
@@ -141,11 +142,9 @@ std::string FormatPorts(const Json& allocation) {
   Rows rows = {{"LABEL", "ADDRESS"}};
   for (const Json& port :
        allocation["AllocatedResources"]["Shared"]["Ports"].Items()) {
-    const std::string host = port["HostIP"].Text();
-    const bool v6 = host.find(':') != host.npos;
-    rows.push_back({port["Label"].Text(),
-                    absl::StrCat(v6 ? "[" : "", host, v6 ? "]:" : ":",
-                                 port["Value"].Number())});
+    const auto number = static_cast<uint16_t>(port["Value"].Number());
+    rows.push_back(
+        {port["Label"].Text(), JoinHostPort(port["HostIP"].Text(), number)});
   }
   return rows.size() == 1 ? "" : Columns(rows);
 }

@@ -13,6 +13,12 @@
 namespace jaco::net {
 namespace {
 
+using Descriptions = std::map<std::string, absl::string_view>;
+Descriptions Namespaces() { return {{"default", "The namespace of all jobs"}}; }
+Descriptions Pools() {
+  return {{"all", "All nodes"}, {"default", "The pool of all nodes"}};
+}
+
 // ---- Search.
 
 constexpr size_t kMatchesMax = 20;  // in one context
@@ -35,14 +41,13 @@ SearchMatches MatchesIn(const char* context,
 // A context of which there is nothing here has no matches.
 std::vector<SearchMatches> MatchesOf(const jobs::JobTables& tables,
                                      const SearchRequest& request) {
-  using Names = std::map<std::string, bool>;
   const std::string& prefix = request.prefix;
   std::vector<SearchMatches> all = {
       MatchesIn("allocs", tables.allocations(), prefix),
       MatchesIn("evals", tables.evaluations(), prefix),
       MatchesIn("jobs", tables.jobs(), prefix),
-      MatchesIn("namespaces", Names{{"default", true}}, prefix),
-      MatchesIn("node_pools", Names{{"all", true}, {"default", true}}, prefix),
+      MatchesIn("namespaces", Namespaces(), prefix),
+      MatchesIn("node_pools", Pools(), prefix),
       MatchesIn("nodes", tables.hosts(), prefix)};
   if (request.context == "all" || request.context.empty()) return all;
   std::erase_if(all, [&request](const SearchMatches& matches) {
@@ -83,12 +88,6 @@ void ReconcileSummaries(RouteCall call) { call.answer.Send({}); }
 std::string NamedObject(absl::string_view name, absl::string_view description) {
   return absl::StrCat(R"({"Name":")", name, R"(","Description":")", description,
                       R"(","Meta":null,"CreateIndex":1,"ModifyIndex":1})");
-}
-
-using Descriptions = std::map<std::string, absl::string_view>;
-Descriptions Namespaces() { return {{"default", "The namespace of all jobs"}}; }
-Descriptions Pools() {
-  return {{"all", "All nodes"}, {"default", "The pool of all nodes"}};
 }
 
 template <Descriptions (*All)()>

@@ -35,10 +35,6 @@ inline boost::json::object PairsValue(const jobs::Pairs& pairs) {
   return object;
 }
 
-inline const char* TypeName(jobs::JobType type) {
-  return type == jobs::JOB_TYPE_BATCH ? "batch" : "service";
-}
-
 // The job of job_json.h, for an allocation that holds it.
 boost::json::object JobValue(const jobs::JobTables& tables,
                              const jobs::JobVersion& version);

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/env/draw_seed.h"
 #include "jaco/jobs/facts.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/server/jobs/host_work.h"
@@ -265,7 +266,7 @@ void AgentDesk::TakeErrand(jobs::Errand errand, ProposeDone done) {
   if (host == nullptr || (!jobs::IsReady(*host) && !polls_.contains(host_id))) {
     return done(std::move(silent));
   }
-  const uint64_t id = DrawSeed(*node_);
+  const uint64_t id = env::DrawSeed(*node_->env().entropy);
   errand.set_id(id);
   unsent_[host_id][id] = std::move(errand);
   const Duration patience =

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/env/draw_seed.h"
 #include "jaco/server/jobs/job_log.h"
 
 namespace jaco::server {
@@ -70,8 +71,8 @@ std::optional<jobs::Command> JobLeader::NextCommand(Reign& reign) {
     *command.mutable_expiries() = std::move(due.expiries);
     return command;
   }
-  *command.mutable_plans() =
-      reign.planner.Next(tables, {now, wall_ms, DrawSeed(*node_)});
+  *command.mutable_plans() = reign.planner.Next(
+      tables, {now, wall_ms, env::DrawSeed(*node_->env().entropy)});
   if (!command.plans().plans().empty()) return command;
   *command.mutable_garbage() = reign.collector.Next(tables, now, wall_ms);
   if (command.garbage().ByteSizeLong() > 0) return command;

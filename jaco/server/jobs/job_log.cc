@@ -5,6 +5,7 @@
 
 #include "absl/time/time.h"
 #include "jaco/base/endian.h"
+#include "jaco/env/draw_seed.h"
 #include "jaco/resources/job/job_state.h"
 
 namespace jaco::server {
@@ -13,19 +14,14 @@ const jobs::JobTables& JobTablesOf(const Node& node) {
   return node.state().Get<fsm::JobState>().tables();
 }
 
-uint64_t DrawSeed(const Node& node) {
-  uint8_t bytes[sizeof(uint64_t)];
-  node.env().entropy->Fill(absl::MakeSpan(bytes));
-  return LoadLittleEndian<uint64_t>(reinterpret_cast<const char*>(bytes));
-}
-
 int64_t WallMs(const Node& node) {
   return absl::ToUnixMillis(node.env().clock->WallNow());
 }
 
 fsm::Command ForLog(const Node& node, jobs::Command command) {
   command.clear_seed();
-  AppendLittleEndian(DrawSeed(node), command.mutable_seed());
+  AppendLittleEndian(env::DrawSeed(*node.env().entropy),
+                     command.mutable_seed());
   fsm::Command entry;
   entry.set_needs_level(static_cast<uint32_t>(fsm::Feature::kJobs));
   return CommandWith(std::move(entry), fsm::JobState::kCommand, command);

@@ -14,7 +14,6 @@ namespace jaco::server {
 
 const jobs::JobTables& JobTablesOf(const Node& node);
 
-uint64_t DrawSeed(const Node& node);
 int64_t WallMs(const Node& node);
 
 // The command of the log for `command`, with a new seed.

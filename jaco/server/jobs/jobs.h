@@ -21,7 +21,8 @@ namespace jaco::server {
 // The rows that a reader is interested in.
 struct JobTopic {
   // A job includes its allocations and evaluations, a host its allocations, and
-  // an evaluation those of its job.
+  // an evaluation the allocations that it placed, though its index is its
+  // job's.
   enum class Kind { kJob, kEvaluation, kAllocation, kHost };
   Kind kind = Kind::kJob;
   std::string id = {};  // empty: all of the kind

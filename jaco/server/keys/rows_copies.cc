@@ -5,9 +5,8 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "absl/types/span.h"
-#include "jaco/base/endian.h"
 #include "jaco/base/error.h"
+#include "jaco/env/draw_seed.h"
 
 namespace jaco::server {
 
@@ -43,10 +42,7 @@ uint64_t RowsCopies::Add(std::shared_ptr<kv::RowsCopy> copy) {
                                    return a.second.used < b.second.used;
                                  }));
   }
-  uint8_t bytes[sizeof(uint64_t)];
-  env_.entropy->Fill(absl::MakeSpan(bytes));
-  const uint64_t id =
-      LoadLittleEndian<uint64_t>(reinterpret_cast<const char*>(bytes)) | 1;
+  const uint64_t id = env::DrawSeed(*env_.entropy) | 1;
   kept_[id] = {std::move(copy), env_.clock->Now()};
   Arm();
   return id;

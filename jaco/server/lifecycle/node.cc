@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
-#include "jaco/base/endian.h"
 #include "jaco/base/error.h"
+#include "jaco/env/draw_seed.h"
 #include "jaco/raft/codec.h"
 #include "jaco/raft/describe.h"
 #include "jaco/server/lifecycle/data_dir.h"
@@ -69,12 +69,6 @@ FoundingWrite FoundingWriteOf(const Founding& founding) {
   std::sort(configuration.addresses.begin(), configuration.addresses.end());
   return FoundingWriteOf(raft::EncodeConfiguration(configuration),
                          command.SerializeAsString());
-}
-
-uint64_t RandomSeed(env::Entropy& entropy) {
-  uint8_t bytes[8];
-  entropy.Fill(absl::MakeSpan(bytes));
-  return LoadLittleEndian<uint64_t>(reinterpret_cast<const char*>(bytes));
 }
 
 }  // namespace
@@ -152,7 +146,7 @@ absl::Status Node::Resume(Opened& opened) {
                     .applied = state_.applied(),
                     .repair_above = dir.recovered.repair_above,
                     .leases_promised = dir.leases_promised};
-  parts.seed = RandomSeed(*env_.entropy);
+  parts.seed = env::DrawSeed(*env_.entropy);
   parts.machine = &state_;
   parts.second = second_;
   parts.log = std::move(dir.log);

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/base/endian.h"
 #include "jaco/base/error.h"
+#include "jaco/env/draw_seed.h"
 #include "jaco/raft/codec.h"
 #include "jaco/raft/describe.h"
 #include "jaco/sim/drawn_limits.h"
@@ -62,12 +62,6 @@ server::SnapshotOptions SnapshotOptionsOf(const SwarmOptions& options) {
                       .give_up_after = options.election_timeout * 8}};
 }
 
-uint64_t DrawSeed(env::Entropy& entropy) {
-  uint8_t bytes[sizeof(uint64_t)];
-  entropy.Fill(absl::MakeSpan(bytes));
-  return LoadLittleEndian<uint64_t>(reinterpret_cast<const char*>(bytes));
-}
-
 }  // namespace
 
 MachineServer::MachineServer(const ProcessContext& context,
@@ -110,7 +104,7 @@ absl::Status MachineServer::Resume(server::DataDir dir) {
                     .entries = std::move(dir.recovered.entries),
                     .applied = machine_->applied(),
                     .repair_above = dir.recovered.repair_above};
-  parts.seed = DrawSeed(*context_.env.entropy);
+  parts.seed = env::DrawSeed(*context_.env.entropy);
   parts.machine = machine_.get();
   parts.log = std::move(dir.log);
   parts.newest_snapshot = dir.newest_snapshot;
