@@ -12,6 +12,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -110,7 +111,8 @@ class TreeRemover {
 
   void RemoveFull(int parent, const std::string& name, int depth) {
     // Root needs no mode, and must not set one through a name.
-    if (geteuid() != 0) fchmodat(parent, name.c_str(), 0700, 0);
+    // A failure shows when the directory is opened.
+    if (geteuid() != 0) std::ignore = fchmodat(parent, name.c_str(), 0700, 0);
     if (depth > kRemoveDepthMax) {
       const std::string moved = absl::StrCat(".", NewBrand(), ".", moved_);
       if (renameat(parent, name.c_str(), top_, moved.c_str()) == 0) ++moved_;
