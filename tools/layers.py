@@ -80,7 +80,7 @@ LAYERS = [
     ('jaco/net/**', ['jaco/base/**', 'jaco/etcd/**', _ROUTES, _JSON] + _ENV +
      _SERVER_API +
      ['jaco/server/etcd/testing/*', 'jaco/server/membership/join_peer.h',
-      'jaco/agent/servers.h', 'jaco/agent/outside', 'jaco/jobs/*',
+      'jaco/agent/servers.h', 'jaco/jobs/*',
       'jaco/server/formation/bootstrap_peer.h',
       'jaco/server/formation/bootstrap.pb.h',
       'jaco/server/formation/bootstrap_proto_cc',

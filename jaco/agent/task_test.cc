@@ -41,7 +41,7 @@ TEST(TaskSpecTest, ReplacesWhatItKnowsAndLeavesTheRestToTheShell) {
 class TaskFateTest : public ::testing::Test {
  protected:
   // The result is the wait in whole seconds; -1: the task is dead.
-  int64_t End(int64_t second, env::ProcessEnd end,
+  int64_t End(int64_t second, const env::ProcessEnd& end,
               TaskFate::Circumstances circumstances = {}) {
     const auto delay = TaskFate(&record_, 1'000'000 + second * 1000)
                            .OnEnd(end, policy_, circumstances, prng_);

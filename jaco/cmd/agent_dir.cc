@@ -1,10 +1,11 @@
 #include "jaco/cmd/agent_dir.h"
 
-#include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"

@@ -1,12 +1,12 @@
 #include "jaco/cmd/agent_program.h"
 
 #include <google/protobuf/stubs/logging.h>
-#include <signal.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <boost/asio/signal_set.hpp>
+#include <csignal>
 #include <memory>
 #include <optional>
 #include <string>

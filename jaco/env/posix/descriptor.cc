@@ -1,14 +1,14 @@
 #include "jaco/env/posix/descriptor.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <spawn.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <csignal>
 #include <system_error>
 
 #include "absl/cleanup/cleanup.h"

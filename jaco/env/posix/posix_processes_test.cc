@@ -4,13 +4,13 @@
 #include <linux/capability.h>
 #include <pwd.h>
 #include <sched.h>
-#include <signal.h>
-#include <stdlib.h>
 #include <sys/fsuid.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include <csignal>
+#include <cstdlib>
 #include <fstream>
 #include <functional>
 #include <memory>

@@ -1,9 +1,9 @@
 #include "jaco/env/posix/socket_place.h"
 
-#include <errno.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <system_error>
 

@@ -1,14 +1,12 @@
 #include "jaco/env/posix/task_launch.h"
 
 #include <endian.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
 #include <pwd.h>
 #include <sched.h>
-#include <signal.h>
 #include <sys/file.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
@@ -18,6 +16,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <csignal>
 #include <set>
 #include <utility>
 

@@ -63,7 +63,9 @@ class GroupGoal {
   // `lacks_room` is set when the group has a true reason to be blocked.
   std::string Unmet(bool* lacks_room) {
     for (uint32_t slot = 0; slot < group_.count(); ++slot) Look(slot);
-    for (const auto& [slot, leaving] : vacant_) {
+    for (const auto& vacancy : vacant_) {
+      const uint32_t slot = vacancy.first;
+      const jobs::Allocation* leaving = vacancy.second;
       const bool updates = leaving != nullptr &&
                            !tables_.FindHost(leaving->host_id())->has_drain();
       if (leaving != nullptr && IsPaced(*leaving, updates)) continue;
