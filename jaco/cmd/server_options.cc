@@ -19,6 +19,7 @@
 #include "jaco/net/pki/node_uri.h"
 #include "jaco/server/lifecycle/whereabouts.h"
 #include "jaco/server/security/keyring.h"
+#include "jaco/server/short_turns.h"
 #include "jaco/storage/atomic_file.h"
 
 namespace jaco::cmd {
@@ -136,8 +137,7 @@ absl::StatusOr<server::ServerOptions> ServerOptionsOf(const Config& config,
                server::IsAnyHost);
   options.seal_key = *std::move(seal_key);
   options.raft = config.raft;
-  // A server that catches up on jobs would else hold its loop for a second.
-  options.raft.committed_bytes_max = size_t{256} << 10;
+  server::KeepTurnsShort(&options.raft);
   options.raft.linger = std::min(kLinger, config.raft.heartbeat_interval / 4);
   options.raft.asks_at_start = true;
   options.jobs.heartbeat_ttl = config.heartbeat_ttl;

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/raft/types.h"
 
@@ -43,6 +44,8 @@ struct Options {
   // Committed entries in one Ready: these many, and one beyond the bytes.
   size_t committed_entries_max = 4096;
   size_t committed_bytes_max = size_t{4} << 20;
+  // This says how often each byte of an entry counts there; null: once.
+  size_t (*committed_weight)(absl::string_view data) = nullptr;
   // Promises leaders not to vote for others for election_timeout after each of
   // their messages, and as a leader answers reads at once as long as a quorum
   // has promised so much (§6.4.1). Servers with and without it may be mixed.

@@ -231,10 +231,14 @@ LogIndex Raft::CommittedHere() const {
 void Raft::TakeCommitted(Ready& ready) {
   const LogIndex upto = CommittedHere();
   size_t bytes = 0;
-  while (handed_out_ < upto && bytes < options_.committed_bytes_max &&
+  size_t weighed = 0;
+  const auto weight = options_.committed_weight;
+  while (handed_out_ < upto && weighed < options_.committed_bytes_max &&
          ready.committed.size() < options_.committed_entries_max) {
     ready.committed.push_back(log_.At(++handed_out_));
-    bytes += ready.committed.back()->data.size();
+    const absl::string_view data = ready.committed.back()->data;
+    bytes += data.size();
+    weighed += data.size() * (weight == nullptr ? 1 : weight(data));
   }
   if (auto* leader = std::get_if<Leader>(&state_)) {
     leader->uncommitted_bytes -= bytes;

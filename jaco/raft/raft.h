@@ -47,6 +47,8 @@ class Raft {
  public:
   // A hand-over for the sake of priorities comes at most so often.
   static constexpr int64_t kFitTimeouts = 10;
+  // The wait doubles up to this while the lead keeps coming back.
+  static constexpr int64_t kFitTimeoutsMax = 320;
   static constexpr int64_t kReadTimeouts = 10;
   // So often a server whose connection to the leader broke stands again soon
   // when nobody is elected.
@@ -431,6 +433,9 @@ class Raft {
   // What was promised before the last restart, if anything was, holds until
   // then, and what was known of hand-overs in that term is forgotten.
   Instant forgetful_until_;
+  // Until then a preferred server has to be fit for so many election timeouts.
+  Instant wary_until_;
+  int64_t wary_timeouts_ = kFitTimeouts;
   const Term restart_term_;
   Instant now_;  // of the last input
 

@@ -273,6 +273,7 @@ void Raft::ExpireTransfer(Instant now) {
 // heartbeat ago that has answered in half an election timeout.
 void Raft::PreferHigherPriority(Instant now) {
   auto& leader = std::get<Leader>(state_);
+  const int64_t timeouts = now < wary_until_ ? wary_timeouts_ : kFitTimeouts;
   const Progress* best = nullptr;
   for (Progress& peer : leader.peers) {
     const bool fit = peer.priority > options_.priority && StaysVoter(peer.id) &&
@@ -284,7 +285,7 @@ void Raft::PreferHigherPriority(Instant now) {
       continue;
     }
     if (!peer.fit_since.has_value()) peer.fit_since = now;
-    if (now - *peer.fit_since < options_.election_timeout * kFitTimeouts) {
+    if (now - *peer.fit_since < options_.election_timeout * timeouts) {
       continue;
     }
     if (best == nullptr || peer.priority > best->priority) best = &peer;
@@ -294,7 +295,10 @@ void Raft::PreferHigherPriority(Instant now) {
       !TransferLeadership(now, best->id).ok()) {
     return;
   }
-  // Should it not work, the next try is as far away as the first was.
+  // A server that reaches only its leader is fit, and cannot be elected. Each
+  // try costs an election, so the next one is twice as far away.
+  wary_timeouts_ = std::min(timeouts * 2, kFitTimeoutsMax);
+  wary_until_ = now + options_.election_timeout * (wary_timeouts_ * 2);
   for (Progress& peer : leader.peers) peer.fit_since.reset();
 }
 

@@ -134,6 +134,22 @@ TEST_F(RaftTest, UncommittedBytesHaveALimit) {
   EXPECT_TRUE(Propose("e").ok());
 }
 
+TEST_F(RaftTest, AReadyHasFewerEntriesThatWeighMore) {
+  StartAlone({.committed_bytes_max = 4,
+              .committed_weight = [](absl::string_view data) -> size_t {
+                return data == "h" ? 2 : 1;
+              }});
+  for (const char letter : std::string("hhllllhll")) {
+    ASSERT_TRUE(Propose({letter}).ok());
+  }
+  std::vector<size_t> sizes;
+  Do([&](Raft& raft) {
+    raft.OnPersisted(server_->now(), server_->writes().back().id);
+    while (raft.HasReady()) sizes.push_back(raft.TakeReady().committed.size());
+  });
+  EXPECT_THAT(sizes, ElementsAre(2, 4, 3));
+}
+
 // A snapshot may arrive while entries are streamed that it holds. Nobody will
 // acknowledge those, and the window stays full.
 TEST_F(RaftTest, AFollowerThatBeginsBehindTheWindowIsAskedThere) {
@@ -433,6 +449,35 @@ TEST_F(RaftTest, HandsOverToAFitVoterOfAHigherPriority) {
   EXPECT_GE(server_->now() - fit, Seconds(10));
   EXPECT_LT(server_->now() - fit, Seconds(11));
   EXPECT_EQ(last_.messages.back().to, NodeId(3));
+}
+
+TEST_F(RaftTest, HandsOverEverLaterToAVoterThatIsNotElected) {
+  Start({.voters = Nodes({1, 2, 3})}, {.priority = 50});
+  const auto seconds_in_lead = [&] {
+    while (raft().role() == Role::kFollower) Timeout();
+    Grant(2, true);
+    Persist();
+    Grant(2, false);
+    Persist();
+    const Instant since = server_->now();
+    do {
+      Step(3, AppendEntriesResponse{.term = raft().term(),
+                                    .success = true,
+                                    .match = raft().last().index,
+                                    .priority = 60});
+      Timeout();
+    } while (last_.messages.empty() || !std::holds_alternative<TimeoutNow>(
+                                           last_.messages.back().message));
+    Step(3, AppendEntriesResponse{.term = raft().term().Next()});
+    Persist();
+    return (server_->now() - since).milliseconds() / 1000;
+  };
+  for (const int64_t seconds : {10, 20, 40, 80, 160, 320, 320}) {
+    EXPECT_EQ(seconds_in_lead(), seconds);
+  }
+  server_->Advance(Seconds(640));
+  Do([&](Raft& raft) { raft.OnDeadline(server_->now()); });
+  EXPECT_EQ(seconds_in_lead(), 10);
 }
 
 TEST_F(RaftTest, CommitMovesAtMostToWhatTheAppendProves) {

@@ -290,9 +290,6 @@ bool Simulation::GrantWishes() {
 
 // With all servers back, jobs and hosts go, so that the cluster can be quiet.
 bool Simulation::JobsAreWell() {
-  // The lead goes back and forth while a preferred server reaches no majority,
-  // and each election begins the timers of hosts anew (docs/manual/jobs.md).
-  if (lost_.partly && world_.options().priorities) return true;
   if (!RunJobsUntil(&JobWorkload::WhyNotWell)) return false;
   return !lost_.servers.empty() ||
          (RunJobsUntil(&JobWorkload::WhyNotStopped) &&

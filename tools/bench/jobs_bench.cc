@@ -17,6 +17,7 @@
 #include "jaco/base/check.h"
 #include "jaco/jobs/facts.h"
 #include "jaco/server/jobs/jobs.h"
+#include "jaco/server/short_turns.h"
 #include "jaco/sim/sim_node.h"
 
 namespace jaco {
@@ -44,6 +45,7 @@ struct Machine {
     options.peer_address = sim::MemberOf(number).address;
     options.data_dir = "/data";
     options.use_rocksdb = false;
+    server::KeepTurnsShort(&options.raft);
     sim::SimComputer::Hardware& hardware = computer.hardware();
     server = std::make_unique<server::Server>(
         options, env::Environment{.clock = &hardware.clock,
@@ -87,8 +89,11 @@ class LightAgent {
       poll.set_wait_ns(Seconds(5).nanoseconds());
       poll.mutable_marks()->Add(marks_.begin(), marks_.end());
       jobs_.Serve(server::Caller::Local(), std::move(call),
-                  [this](const absl::StatusOr<jobs::Work>& work) {
-                    work.ok() ? OnWork(*work) : PollAfter(Milliseconds(100));
+                  [this](absl::StatusOr<jobs::Work> work) {
+                    if (!work.ok()) return PollAfter(Milliseconds(100));
+                    queue_.Schedule(
+                        queue_.now(), sim::kWorldOwner, {},
+                        [this, work = *std::move(work)] { OnWork(work); });
                   });
     });
   }
