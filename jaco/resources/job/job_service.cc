@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
@@ -97,7 +98,8 @@ JobService::JobService(Node* node)
       leader_(node),
       desk_(node, &leader_),
       reports_(node),
-      waiters_(node) {
+      waiters_(node),
+      hold_(node) {
   node->serve_jobs() = [this](const std::string& call, ProposeDone done) {
     desk_.Serve(call, std::move(done));
   };
@@ -148,10 +150,27 @@ absl::Status JobService::CheckKnowsJobs() const {
 
 void JobService::Change(const Caller& caller, jobs::Command command,
                         Reply<jobs::Outcome> reply) {
-  absl::Status status = CheckKnowsJobs();
-  status.Update(CheckChange(caller, command));
-  if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
-  ProposeJobs(*node_, caller, std::move(command), std::move(reply));
+  hold_.Run<jobs::Outcome>(
+      [this, caller, command = std::move(command)](Reply<jobs::Outcome> done) {
+        absl::Status status = CheckKnowsJobs();
+        status.Update(CheckChange(caller, command));
+        if (!status.ok()) return node_->Refuse(status, std::move(done));
+        ProposeJobs(*node_, caller, command, std::move(done));
+      },
+      std::move(reply));
+}
+
+void JobService::Read(absl::AnyInvocable<void(absl::Status)> done) {
+  hold_.Run<std::monostate>(
+      [this](Reply<std::monostate> reply) {
+        node_->Read([reply = std::move(reply)](absl::Status read) mutable {
+          read.ok() ? reply(std::monostate()) : reply(std::move(read));
+        });
+      },
+      [done = std::move(done)](
+          const absl::StatusOr<std::monostate>& read) mutable {
+        done(read.status());
+      });
 }
 
 void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
@@ -162,7 +181,7 @@ void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
     waiters_.Await(std::move(topic), after, ending_ ? Duration() : wait,
                    std::move(reply));
   };
-  if (!stale) return node_->Read(std::move(await));
+  if (!stale) return Read(std::move(await));
   node_->env().loop->Post([this, await = std::move(await)]() mutable {
     await(node_->CheckServing());
   });
@@ -171,8 +190,8 @@ void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
 void JobService::DryRun(jobs::Job job, Reply<jobs::Forecast> reply) {
   jobs::JobRegister wish;
   *wish.mutable_job() = std::move(job);
-  node_->Read([this, wish = std::move(wish),
-               reply = std::move(reply)](absl::Status status) mutable {
+  Read([this, wish = std::move(wish),
+        reply = std::move(reply)](absl::Status status) mutable {
     if (status.ok()) status = jobs::CheckRegister(tables(), wish);
     if (!status.ok()) return reply(std::move(status));
     reply(jobs::DryRun(tables(), wish.job(), WallMs(*node_)));
@@ -197,15 +216,24 @@ void JobService::AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply) {
       });
 }
 
+template <typename Answer>
+void JobService::AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply) {
+  hold_.Run<Answer>(
+      [this, call = std::move(call)](Reply<Answer> done) {
+        AskLeader(call, std::move(done));
+      },
+      std::move(reply));
+}
+
 void JobService::Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) {
   if (absl::Status status = CheckErrand(errand); !status.ok()) {
     return node_->Refuse(std::move(status), std::move(reply));
   }
   jobs::LeaderCall call;
   *call.mutable_errand() = std::move(errand);
-  AskLeader<jobs::ErrandResult>(
-      call, [reply = std::move(reply)](
-                absl::StatusOr<jobs::ErrandResult> result) mutable {
+  AskAnyLeader<jobs::ErrandResult>(
+      std::move(call), [reply = std::move(reply)](
+                           absl::StatusOr<jobs::ErrandResult> result) mutable {
         if (!result.ok() || result->error_code().empty()) {
           return reply(std::move(result));
         }
@@ -217,11 +245,11 @@ void JobService::Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) {
 void JobService::Collect(absl::AnyInvocable<void(absl::Status)> done) {
   jobs::LeaderCall call;
   call.set_collect(true);
-  AskLeader<jobs::Work>(call,
-                        [done = std::move(done)](
-                            const absl::StatusOr<jobs::Work>& begun) mutable {
-                          done(begun.status());
-                        });
+  AskAnyLeader<jobs::Work>(
+      std::move(call), [done = std::move(done)](
+                           const absl::StatusOr<jobs::Work>& begun) mutable {
+        done(begun.status());
+      });
 }
 
 void JobService::Serve(const Caller& caller, jobs::AgentCall call,
@@ -278,6 +306,7 @@ void JobService::Report(jobs::AgentCall call, Reply<jobs::Work> reply) {
 
 void JobService::EndWaits() {
   ending_ = true;
+  hold_.End();
   waiters_.EndAll();
   for (auto& [number, reply] : std::exchange(polls_, {})) reply(Stopping());
 }

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "jaco/server/jobs/agent_desk.h"
+#include "jaco/server/jobs/election_hold.h"
 #include "jaco/server/jobs/job_leader.h"
 #include "jaco/server/jobs/job_waiters.h"
 #include "jaco/server/jobs/jobs.h"
@@ -39,6 +40,10 @@ class JobService final : public Jobs {
   // The answer is the leader's, as a message of this type.
   template <typename Answer>
   void AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply);
+  // These two wait for a leader, for a few seconds.
+  template <typename Answer>
+  void AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply);
+  void Read(absl::AnyInvocable<void(absl::Status)> done);
   void Poll(const jobs::LeaderCall& call, Reply<jobs::Work> reply);
   void Report(jobs::AgentCall call, Reply<jobs::Work> reply);
 
@@ -47,6 +52,7 @@ class JobService final : public Jobs {
   AgentDesk desk_;
   ReportQueue reports_;
   JobWaiters waiters_;
+  ElectionHold hold_;
   std::map<uint64_t, Reply<jobs::Work>> polls_;  // that wait for the leader
   uint64_t poll_numbers_ = 0;
   bool ending_ = false;

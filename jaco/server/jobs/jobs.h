@@ -31,8 +31,8 @@ struct JobTopic {
 };
 
 // Any member answers. All calls may fail as proposals and reads do, and with
-// config_mismatch while a server of the cluster does not know jobs. Loop
-// thread.
+// config_mismatch while a server of the cluster does not know jobs. All but
+// Serve wait for the end of an election, for five seconds at most. Loop thread.
 class Jobs : public Service {
  public:
   static constexpr absl::string_view kName = "job";

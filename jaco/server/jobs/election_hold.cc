@@ -1,0 +1,43 @@
+#include "jaco/server/jobs/election_hold.h"
+
+#include <algorithm>
+
+#include "jaco/base/error.h"
+
+namespace jaco::server {
+namespace {
+
+constexpr Duration kHoldMax = Seconds(5);
+constexpr int kHoldTimeouts = 5;
+
+}  // namespace
+
+Instant ElectionHold::Deadline() const {
+  return node_->env().clock->Now() +
+         std::min(kHoldMax,
+                  node_->options().raft.election_timeout * kHoldTimeouts);
+}
+
+bool ElectionHold::Holds(const absl::Status& status, Instant deadline) const {
+  return !status.ok() && CodeOf(status) == ErrorCode::kNoLeader && !ended_ &&
+         held_.size() < kHeldMax && node_->env().clock->Now() < deadline;
+}
+
+void ElectionHold::Hold(absl::AnyInvocable<void()> again) {
+  held_.push_back(std::move(again));
+  if (timer_ != 0) return;
+  timer_ = node_->env().loop->After(
+      node_->options().raft.heartbeat_interval / 2, [this] { TryAll(); });
+}
+
+void ElectionHold::TryAll() {
+  node_->env().loop->Cancel(std::exchange(timer_, 0));
+  for (auto& again : std::exchange(held_, {})) again();
+}
+
+void ElectionHold::End() {
+  ended_ = true;
+  TryAll();
+}
+
+}  // namespace jaco::server
