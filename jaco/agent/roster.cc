@@ -55,6 +55,9 @@ void Roster::Restore(std::vector<AllocationRecord> records) {
 void Roster::Describe(jobs::Poll* poll) const {
   for (const auto& [id, entry] : entries_) {
     if (entry.listed) poll->add_marks(entry.runner->assignment().mark());
+    // A host whose tasks all fail would be the emptiest, and get ever more.
+    if (entry.runner->is_unsaved())
+      jobs::WithdrawDrivers(poll->mutable_facts());
   }
   poll->set_empty(IsEmpty());
 }
@@ -63,6 +66,7 @@ void Roster::Take(jobs::Work& work, Instant asked) {
   if (!work.unchanged()) TakeList(work);
   for (auto& [id, entry] : entries_) {
     if (!entry.listed) entry.runner->Abandon();
+    entry.runner->SaveAgain();
   }
   // The servers count on the names and ports of tasks that they do not know.
   const bool has_strays = HasStrays();

@@ -25,7 +25,8 @@ class Roster {
 
   void Restore(std::vector<AllocationRecord> records);
 
-  // Fills in the marks, and whether the host is empty.
+  // Fills in the marks, and whether the host is empty. Turns the drivers of the
+  // poll's facts off while the disk refuses a record.
   void Describe(jobs::Poll* poll) const;
   // `work` answers the last poll that was described, which was sent at `asked`.
   void Take(jobs::Work& work, Instant asked);

@@ -256,14 +256,25 @@ void Runner::Save() {
                        });
 }
 
+void Runner::SaveAgain() {
+  if (!unsaved_ || saving_) return;
+  ++wanted_save_;
+  Save();
+}
+
 // A process that no record tells of could not be found again. Another host may
 // have a better disk.
 void Runner::OnSaved(uint64_t save, const absl::Status& status) {
   saving_ = false;
   const uint64_t before = std::exchange(done_save_, save);
+  const bool was_unsaved = std::exchange(unsaved_, !status.ok());
   if (!status.ok()) {
-    workshop_.outside.logger->Write(LogLevel::kError, "agent",
-                                    status.message());
+    if (!was_unsaved) {
+      workshop_.outside.logger->Write(
+          LogLevel::kError, "agent",
+          absl::StrCat(status.message(),
+                       "; this host takes no new tasks until it can write"));
+    }
     for (int i = 0; i < record_.tasks_size(); ++i) {
       const Live& live = tasks_[i];
       if (!record_.tasks(i).begun() || live.save <= before ||

@@ -47,6 +47,9 @@ class Runner {
   // The servers do not know the allocation here, or have given it up.
   void Abandon();
 
+  // Tries again to write a record that the disk has refused.
+  void SaveAgain();
+
   // These two are for one task, or for all that run when `task` is empty.
   // not_found; conflict when none runs.
   absl::Status Restart(const std::string& task);
@@ -62,6 +65,8 @@ class Runner {
   int64_t ended_unix_ms() const;
   bool is_confirmed() const { return confirmed_; }
   bool is_saving() const { return saving_; }
+  // Whether the disk has refused the record when it was last written.
+  bool is_unsaved() const { return unsaved_; }
   // The group's stop_on_client_after; 0: it has none.
   Duration stop_after() const;
 
@@ -109,6 +114,7 @@ class Runner {
   uint64_t wanted_save_ = 0;
   uint64_t done_save_ = 0;
   bool saving_ = false;
+  bool unsaved_ = false;
   env::TimerId timer_ = 0;
 };
 

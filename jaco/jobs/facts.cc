@@ -41,6 +41,12 @@ void SetValue(absl::string_view key, absl::string_view value, Pairs* pairs) {
   (*pairs)[place].set_value(std::string(value));
 }
 
+void WithdrawDrivers(HostFacts* facts) {
+  for (Pair& attribute : *facts->mutable_attributes()) {
+    if (attribute.key().starts_with("driver.")) attribute.set_value("0");
+  }
+}
+
 const Group* FindGroup(const Job& job, absl::string_view name) {
   for (const Group& group : job.groups()) {
     if (group.name() == name) return &group;

@@ -20,6 +20,9 @@ const std::string* FindValue(const Pairs& pairs, absl::string_view key);
 // Adds the pair or replaces its value, and keeps `pairs` sorted.
 void SetValue(absl::string_view key, absl::string_view value, Pairs* pairs);
 
+// Turns all drivers off, so that the host gets no new tasks.
+void WithdrawDrivers(HostFacts* facts);
+
 inline const char* TypeName(JobType type) {
   return type == JOB_TYPE_BATCH ? "batch" : "service";
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/env/draw_seed.h"
@@ -18,6 +17,9 @@ namespace {
 constexpr Duration kPollWaitMax = Seconds(5);
 // A host that is down is waiting to say that it is empty.
 constexpr int kDownWaitsShorterBy = 8;
+// An effort of one is a look at an allocation.
+constexpr size_t kEffortPerTurn = 500;
+constexpr size_t kEffortOfHost = 10;
 
 Applied Answer(std::string bytes) {
   Applied applied;
@@ -57,17 +59,12 @@ jobs::HostRegister WishOf(const jobs::LeaderCall& call,
 
 // The host of a server that was removed gets no new tasks, until a server of
 // its name is a member again. Those that it has run on.
-void WithdrawIfRemoved(const fsm::ClusterState& state, jobs::HostFacts& facts) {
-  const auto has_name = [&facts](const auto& node) {
-    return node.second.name() == facts.name();
+bool WasRemoved(const fsm::ClusterState& state, const std::string& name) {
+  const auto has_name = [&name](const auto& node) {
+    return node.second.name() == name;
   };
-  if (std::any_of(state.nodes().begin(), state.nodes().end(), has_name) ||
-      std::none_of(state.removed().begin(), state.removed().end(), has_name)) {
-    return;
-  }
-  for (jobs::Pair& attribute : *facts.mutable_attributes()) {
-    if (absl::StartsWith(attribute.key(), "driver.")) attribute.set_value("0");
-  }
+  return std::none_of(state.nodes().begin(), state.nodes().end(), has_name) &&
+         std::any_of(state.removed().begin(), state.removed().end(), has_name);
 }
 
 }  // namespace
@@ -97,12 +94,47 @@ void AgentDesk::Serve(const std::string& bytes, ProposeDone done) {
   node_->Read([this, call = std::move(call),
                done = std::move(done)](const absl::Status& read) mutable {
     if (!read.ok()) return done(read);
-    if (!leader_->IsLeader()) return done(NotLeading());
-    ServeNow(std::move(call), std::move(done));
+    calls_.push_back({std::move(call), std::move(done)});
+    LookSoon();
   });
 }
 
+void AgentDesk::LookSoon() {
+  if (look_ != 0 || (calls_.empty() && changed_.empty())) return;
+  look_ = node_->env().loop->After(Duration(), [this] { Look(); });
+}
+
+// One read may confirm thousands of polls, and one command concern hundreds of
+// hosts. The loop gets a turn after every few of them.
+void AgentDesk::Look() {
+  look_ = 0;
+  size_t effort = 0;
+  while (effort < kEffortPerTurn && !(calls_.empty() && changed_.empty())) {
+    if (!calls_.empty()) {
+      ConfirmedCall next = std::move(calls_.front());
+      calls_.pop_front();
+      effort += EffortFor(next.call.agent().host_id());
+      ServeNow(std::move(next.call), std::move(next.done));
+    }
+    if (changed_.empty()) continue;
+    const std::string host_id =
+        std::move(changed_.extract(changed_.begin()).value());
+    effort += EffortFor(host_id);
+    const auto waiting = polls_.find(host_id);
+    if (waiting != polls_.end() && HasNews(host_id, waiting->second.poll)) {
+      AnswerPoll(host_id);
+    }
+  }
+  LookSoon();
+}
+
+size_t AgentDesk::EffortFor(const std::string& host_id) const {
+  return kEffortOfHost +
+         JobTablesOf(*node_).IndexOfHost(host_id).unfinished.size();
+}
+
 void AgentDesk::ServeNow(jobs::LeaderCall call, ProposeDone done) {
+  if (!leader_->IsLeader()) return done(NotLeading());
   if (call.agent().has_poll())
     return TakePoll(std::move(call), std::move(done));
   if (call.agent().has_result()) {
@@ -128,9 +160,10 @@ void AgentDesk::TakePoll(jobs::LeaderCall call, ProposeDone done) {
   if (known == nullptr && !call.may_join()) return done(UnknownHost(host_id));
   jobs::Command command;
   *command.mutable_host_register() = WishOf(call, known);
-  if (call.agent().poll().of_server()) {
-    WithdrawIfRemoved(node_->state(),
-                      *command.mutable_host_register()->mutable_facts());
+  jobs::HostFacts* facts = command.mutable_host_register()->mutable_facts();
+  if (call.agent().poll().of_server() &&
+      WasRemoved(node_->state(), facts->name())) {
+    jobs::WithdrawDrivers(facts);
   }
   const absl::Status good =
       jobs::CheckRegister(tables, command.host_register());
@@ -217,28 +250,10 @@ void AgentDesk::OnHostChanged(const std::string& host_id) {
 }
 
 void AgentDesk::OnStateMoved() {
-  if (polls_.empty() || look_ != 0) return;
   if (!leader_->IsLeader()) {
     for (const auto& [host_id, waiting] : polls_) changed_.insert(host_id);
   }
-  if (changed_.empty()) return;
-  look_ = node_->env().loop->After(Duration(), [this] { LookAtChanges(); });
-}
-
-// The loop gets a turn after every few hosts.
-void AgentDesk::LookAtChanges() {
-  constexpr int kHostsPerTurn = 32;
-  look_ = 0;
-  for (int i = 0; i < kHostsPerTurn && !changed_.empty(); ++i) {
-    const std::string host_id =
-        std::move(changed_.extract(changed_.begin()).value());
-    const auto waiting = polls_.find(host_id);
-    if (waiting != polls_.end() && HasNews(host_id, waiting->second.poll)) {
-      AnswerPoll(host_id);
-    }
-  }
-  if (changed_.empty() || look_ != 0) return;
-  look_ = node_->env().loop->After(Duration(), [this] { LookAtChanges(); });
+  LookSoon();
 }
 
 // ---- Errands.

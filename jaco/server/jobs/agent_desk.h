@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <set>
 #include <string>
@@ -38,6 +39,10 @@ class AgentDesk {
   void OnStateMoved();
 
  private:
+  struct ConfirmedCall {
+    jobs::LeaderCall call;
+    ProposeDone done;
+  };
   struct WaitingPoll {
     jobs::Poll poll;
     ProposeDone done;
@@ -49,6 +54,9 @@ class AgentDesk {
     env::TimerId timer = 0;
   };
 
+  void LookSoon();
+  void Look();
+  size_t EffortFor(const std::string& host_id) const;
   // Serves a call with a state that has all from before it came.
   void ServeNow(jobs::LeaderCall call, ProposeDone done);
   void TakePoll(jobs::LeaderCall call, ProposeDone done);
@@ -56,7 +64,6 @@ class AgentDesk {
   bool HasNews(const std::string& host_id, const jobs::Poll& poll) const;
   void AnswerPoll(const std::string& host_id);
   void TellServers(jobs::Work* work) const;
-  void LookAtChanges();
   void TakeErrand(jobs::Errand errand, ProposeDone done);
   void TakeResult(const jobs::AgentCall& call, ProposeDone done);
   void EndErrand(uint64_t id, absl::StatusOr<Applied> result);
@@ -66,6 +73,7 @@ class AgentDesk {
   JobLeader* const leader_;
   std::map<std::string, WaitingPoll> polls_;  // by host
   std::set<std::string> changed_;             // hosts with a poll
+  std::deque<ConfirmedCall> calls_;           // whose read is over
   env::TimerId look_ = 0;
   std::map<uint64_t, OpenErrand> errands_;
   // The errands that no answer has carried yet, by host and id.

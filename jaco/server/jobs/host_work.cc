@@ -47,9 +47,11 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
 
 }  // namespace
 
+// News is mostly among the newest.
 bool KnowsItsWork(const jobs::HostIndex& host, const jobs::Poll& poll) {
   int known = 0;
-  for (const auto& [serial, allocation] : host.unfinished) {
+  for (auto it = host.unfinished.rbegin(); it != host.unfinished.rend(); ++it) {
+    const jobs::Allocation* allocation = it->second;
     if (allocation->held()) continue;
     if (!Knows(poll, *allocation)) return false;
     ++known;

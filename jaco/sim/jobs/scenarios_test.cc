@@ -217,6 +217,43 @@ TEST(JobScenariosTest, AnAgentStartsOnAFullDiskAndStopsWhatItShould) {
   EXPECT_EQ(site.running, 0);
 }
 
+TEST(JobScenariosTest, AHostWithAFullDiskGetsNoTasksUntilThereIsRoom) {
+  Site site;
+  AgentHost& full = *site.hosts[0];
+  full.files().SetCapacity(full.files().used_bytes());
+  site.Submit(JobOf("first", 2));
+  site.Run(Seconds(3));
+  ASSERT_EQ(site.running, 1);
+  site.Submit(JobOf("second", 2));
+  site.Run(Seconds(1));
+  EXPECT_EQ(site.running, 3);
+  full.files().SetCapacity(1 << 30);
+  site.Run(Seconds(3));
+  site.Submit(JobOf("third", 1));
+  site.Run(Seconds(1));
+  EXPECT_EQ(site.HostOf("third"), 0);
+}
+
+TEST(JobScenariosTest, CallsDuringAnElectionWaitForItsEnd) {
+  Site site;
+  const NodeNumber leader = site.world.Leader();
+  server::Server& other = *site.world.node(leader % 3 + 1).server();
+  site.world.Crash(leader, StopKind::kPowerLoss, Seconds(100));
+  while (other.raft()->leader() != raft::kNoNode) site.world.Step();
+  jobs::Command command;
+  *command.mutable_job_register()->mutable_job() = JobOf("web", 1);
+  std::vector<absl::Status> answers;
+  const auto note = [&](const auto& got) { answers.push_back(got.status()); };
+  server::Jobs& jobs = other.Get<server::Jobs>();
+  jobs.Change(server::Caller::Local(), command, note);
+  jobs.Await({}, 0, Duration(), /*stale=*/false, note);
+  jobs.DryRun(JobOf("web", 2), note);
+  jobs.Collect([&](const absl::Status& status) { answers.push_back(status); });
+  site.Run(Seconds(5));
+  EXPECT_EQ(answers, std::vector(4, absl::OkStatus()));
+  EXPECT_EQ(site.starts, 1);
+}
+
 TEST(JobScenariosTest, ADamagedRecordCostsItsAllocationAndNoOther) {
   Site site;
   site.Submit(JobOf("web", 4));
