@@ -98,10 +98,13 @@ class Table : public AnyTable {
   const std::string& Put(Row row) {
     const auto [it, added] = rows_.try_emplace(RowTraits<Row>::KeyOf(row));
     if (!added) OnRemove(it->second);
-    it->second = std::move(row);
-    OnPut(it->second);
-    return tables_->rows().Put(RowKey(it->second),
-                               it->second.SerializeAsString());
+    return Store(std::move(row), it->second);
+  }
+
+  // This is Put without a search: `known` is the table's row of the same key.
+  void Replace(const Row& known, Row row) {
+    OnRemove(known);
+    Store(std::move(row), const_cast<Row&>(known));
   }
 
   // The caller has made sure that the row exists.
@@ -139,6 +142,12 @@ class Table : public AnyTable {
   }
 
  private:
+  const std::string& Store(Row row, Row& place) {
+    place = std::move(row);
+    OnPut(place);
+    return tables_->rows().Put(RowKey(place), place.SerializeAsString());
+  }
+
   Tables* const tables_;
   Rows rows_;
 };

@@ -67,14 +67,12 @@ absl::Status Change::StopAllocation(const AllocationStop& wish) {
 }
 
 void Change::Take(const Report& report) {
-  const Allocation* known = tables_.FindAllocation(report.id());
-  if (known == nullptr || known->host_id() != report.host_id() ||
-      known->held() || !IsWellFormed(report)) {
-    return;
-  }
+  const HostIndex& index = tables_.IndexOfHost(report.host_id());
+  const Allocation* known = index.Find(report.id());
+  if (known == nullptr || known->held() || !IsWellFormed(report)) return;
   if (report.revision() <= known->report_revision()) return;
   // The agent may have gone on otherwise since its restart.
-  const Host* host = tables_.FindHost(report.host_id());
+  const Host* host = index.host;
   if (host == nullptr || report.revision() >> 32 != host->start_count()) return;
   if (IsFinished(*known) && known->status() != CLIENT_STATUS_LOST) return;
   Allocation allocation = *known;

@@ -45,7 +45,7 @@ absl::Status CheckIndex(const JobRegister& wish, const JobVersion* current) {
 }
 
 absl::Status CheckLimits(const JobTables& tables, const JobRegister& wish,
-                         const JobVersion* current) {
+                         const Job& wanted, const JobVersion* current) {
   const auto too_large = [](const auto&... words) {
     return MakeError(ErrorCode::kTooLarge, absl::StrCat(words...));
   };
@@ -57,7 +57,7 @@ absl::Status CheckLimits(const JobTables& tables, const JobRegister& wish,
     return too_large("there are ", kJobsMax, " jobs already");
   }
   const uint64_t before = current == nullptr ? 0 : CountOf(current->job());
-  const uint64_t after = CountOf(wish.job());
+  const uint64_t after = CountOf(wanted);
   if (after > before &&
       tables.allocations().size() + (after - before) > kAllocationsMax) {
     return too_large("there would be more than ", kAllocationsMax,
@@ -70,8 +70,8 @@ absl::Status CheckLimits(const JobTables& tables, const JobRegister& wish,
 
 absl::Status CheckRegister(const JobTables& tables, const JobRegister& wish) {
   const JobVersion* current = tables.FindCurrent(wish.job().id());
-  const std::vector<std::string> problems =
-      ProblemsOf(WantedJob(wish, current));
+  const Job wanted = WantedJob(wish, current);
+  const std::vector<std::string> problems = ProblemsOf(wanted);
   if (!problems.empty()) {
     return MakeError(ErrorCode::kValidationFailed, DescribeProblems(problems));
   }
@@ -83,7 +83,7 @@ absl::Status CheckRegister(const JobTables& tables, const JobRegister& wish) {
                      TypeName(wish.job().type()), "\"; purge it first"));
   }
   absl::Status status = CheckIndex(wish, current);
-  status.Update(CheckLimits(tables, wish, current));
+  status.Update(CheckLimits(tables, wish, wanted, current));
   return status;
 }
 

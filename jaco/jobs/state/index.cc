@@ -64,10 +64,12 @@ void Index::Count(const Allocation& allocation, int sign) {
   const std::pair key(allocation.slot(), allocation.serial());
   if (sign > 0) {
     group.slots.emplace(key, GroupIndex::Entry{&allocation, &host});
+    host.by_id.emplace(allocation.id(), &allocation);
     job.changed = std::max(job.changed, allocation.modify_index());
     if (IsFinished(allocation)) ++room_epoch;
   } else {
     group.slots.erase(key);
+    host.by_id.erase(allocation.id());
   }
   // A row of a newer build, or a damaged one, may have any number here.
   if (ClientStatus_IsValid(allocation.status())) {

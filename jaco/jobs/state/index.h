@@ -12,6 +12,8 @@
 #include <utility>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/node_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/rows.pb.h"
 
@@ -33,8 +35,16 @@ struct Usage {
 using AllocationList = absl::btree_map<uint64_t, const Allocation*>;
 
 struct HostIndex {
+  // The result is null for an allocation that is not on this host. This is much
+  // faster than a search among those of all hosts.
+  const Allocation* Find(absl::string_view id) const {
+    const auto it = by_id.find(id);
+    return it == by_id.end() ? nullptr : it->second;
+  }
+
   const Host* host = nullptr;  // null: allocations have outlived it
   AllocationList all;
+  absl::flat_hash_map<absl::string_view, const Allocation*> by_id;  // for Find
   // The rest is of those that have not finished.
   AllocationList unfinished;
   Usage used;
@@ -106,7 +116,8 @@ struct Index {
   void PruneHost(const std::string& id);
 
   std::map<std::string, JobIndex> jobs;
-  std::map<std::string, HostIndex> hosts;
+  // This is only looked up: its order reaches nobody.
+  absl::node_hash_map<std::string, HostIndex> hosts;
   std::set<HostRank> by_load;
   std::map<absl::string_view, const Host*> by_secret;
   std::map<uint64_t, const Host*> draining;   // by Drain.index

@@ -124,11 +124,15 @@ void JobTables::Put(JobRecord job) {
 }
 
 void JobTables::Put(Allocation allocation) {
-  const Allocation* known = FindAllocation(allocation.id());
-  const uint64_t after = allocation.version_index();
-  const uint64_t before = known == nullptr ? after : known->version_index();
-  allocations_.Put(std::move(allocation));
-  if (before != after) ForgetIfUnused(before);
+  const Allocation* known =
+      IndexOfHost(allocation.host_id()).Find(allocation.id());
+  if (known == nullptr) {
+    allocations_.Put(std::move(allocation));
+    return;
+  }
+  const uint64_t before = known->version_index();
+  allocations_.Replace(*known, std::move(allocation));
+  if (before != known->version_index()) ForgetIfUnused(before);
 }
 
 void JobTables::Remove(const JobRecord& job) {

@@ -7,6 +7,7 @@
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/constraint.h"
+#include "jaco/jobs/limits.h"
 #include "jaco/jobs/testing/job_rig.h"
 
 namespace jaco::jobs {
@@ -71,6 +72,14 @@ TEST_F(MachineTest, RefusesWithTheReason) {
   job.mutable_groups(0)->mutable_tasks(0)->set_name("..");
   EXPECT_THAT(Refusal(job), ::testing::AllOf(HasSubstr("p already in use"),
                                              HasSubstr("cannot be named")));
+}
+
+TEST_F(MachineTest, ACountThatIsPreservedIsHeldAgainstNoLimit) {
+  Register(JobOf("a", 1));
+  Command command = Parsed<Command>("job_register { preserve_counts: true }");
+  *command.mutable_job_register()->mutable_job() =
+      JobOf("a", kAllocationsMax + 2);
+  EXPECT_EQ(Try(command).status(), absl::OkStatus());
 }
 
 TEST_F(MachineTest, APlanFromAnOldStateLosesWhatNoLongerFits) {
