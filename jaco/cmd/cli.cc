@@ -55,12 +55,14 @@ constexpr std::pair<absl::string_view, absl::string_view> kOtherNames[] = {
     {"jaco alloc list", "jaco alloc status"},
 };
 
-// The exit code of an error. That of `job plan` is Nomad's, because 1 says that
-// something would change.
+// This exit code is Nomad's, because 1 says that something would change.
+constexpr int kPlanFailed = 255;
+
+// The exit code of an error.
 int FailureCode(const CommandParser& program) {
   const auto job = program.Command("job");
   const auto plan = job ? job->Command("plan") : std::nullopt;
-  return plan && plan->parsed() ? 255 : 1;
+  return plan && plan->parsed() ? kPlanFailed : 1;
 }
 
 // The mistake in a command line, as far as a person can be told more than the
@@ -94,6 +96,9 @@ class Diagnosis {
     return absl::StrCat("`", line, "` has no command \"", unknown_, "\"",
                         hint().empty() ? choice : "");
   }
+
+  // The words that name a command, as far as they do.
+  std::string command() const { return deepest_.path(); }
 
   // "Did you mean", or empty.
   std::string hint() const {
@@ -226,10 +231,12 @@ int RunCli(std::vector<std::string> arguments, const CliWorld& world) {
                       "bash, zsh or fish")
       .ThisHost();
   line.Finish();
-  auto arranged = ArrangeArguments(std::move(arguments), CommandsOf(program));
+  auto arranged = ArrangeArguments(arguments, CommandsOf(program));
   if (!arranged.ok()) {
     *world.err << FormatUsageError(arranged.status().message());
-    return 1;
+    return Diagnosis(program, arguments).command() == "jaco job plan"
+               ? kPlanFailed
+               : 1;
   }
   arguments = *std::move(arranged);
   line.CutWords(&arguments);

@@ -186,6 +186,8 @@ TEST_F(JobRoutesTest, AReadWaitsAsAsked) {
   EXPECT_TRUE(jobs_.waits.back().wait == server::Jobs::kWaitMax);
   EXPECT_EQ(Get("/v1/jobs?wait=x").Said(), "400 Invalid wait time");
   EXPECT_EQ(Get("/v1/jobs?index=x").Said(), "400 Invalid index");
+  EXPECT_TRUE(MayWait("GET", "/v1/jobs"));
+  EXPECT_TRUE(MayWait("POST", "/v1/search"));
 }
 
 TEST_F(JobRoutesTest, AbsentThingsAre404) {

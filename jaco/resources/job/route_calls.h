@@ -31,13 +31,14 @@ constexpr Route PutRoute(absl::string_view path, Handler handler) {
   return {"PUT", path, Access::kOperator, ReadFrom::kNothing, handler};
 }
 // A PUT that changes nothing, which tokens for reading may send.
-constexpr Route QuestionRoute(absl::string_view path, Handler handler) {
+constexpr Route QuestionRoute(absl::string_view path, Handler handler,
+                              bool waits = false) {
   return {"PUT",
           path,
           Access::kOperator,
           ReadFrom::kNothing,
           handler,
-          {.judges_readers = true}};
+          {.judges_readers = true, .waits = waits}};
 }
 
 // The result is null when the server has no jobs; `call` is answered then.

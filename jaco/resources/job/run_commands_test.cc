@@ -299,6 +299,7 @@ TEST_F(JobRunTest, PlanHasThreeExitCodes) {
   EXPECT_THAT(out_.str(), StartsWith("JobModifyIndex: 7\n"));
   EXPECT_EQ(Run({"job", "plan", root_ + "/none"}), 255);
   EXPECT_EQ(Run({"job", "plan", file_, "--colour"}), 255);
+  EXPECT_EQ(Run({"job", "plan", file_, "--var="}), 255);
   EXPECT_EQ(Run({"job", "plan", file_, "--server", "nowhere"}), 255);
 }
 

@@ -153,7 +153,7 @@ constexpr Route Later(absl::string_view method, absl::string_view path) {
 }
 
 constexpr Route kSystemRoutes[] = {
-    QuestionRoute("/v1/search", Search),
+    QuestionRoute("/v1/search", Search, /*waits=*/true),
     PutRoute("/v1/system/gc", CollectGarbage),
     PutRoute("/v1/system/reconcile/summaries", ReconcileSummaries),
     ReadRoute("/v1/namespaces", ListNamed<Namespaces>),
