@@ -207,17 +207,24 @@ void RaftKeys::StartFlush(kv::KeptRows::FlushJob job) {
   flushing_ = true;
   env_.loop->Cancel(std::exchange(flush_timer_, 0));
   last_flush_ = env_.clock->Now();
-  env_.disk->Submit(env::Lane::kKeysFlush, std::move(job),
-                    [this, life = life_](const absl::Status& status) {
-                      if (life != life_) return;
-                      flushing_ = false;
-                      // Otherwise the rows are to be made anew.
-                      if (phase_ == Phase::kOpen) flushed_ = status;
-                      for (auto& done : std::exchange(tidying_, {})) {
-                        done(status);
-                      }
-                      Go();
-                    });
+  env_.disk->Submit(
+      env::Lane::kKeysFlush, std::move(job),
+      [this, life = life_](const absl::Status& status) {
+        if (life != life_) return;
+        flushing_ = false;
+        if (absl::IsResourceExhausted(status)) {
+          env_.logger->Write(
+              LogLevel::kError, "keys",
+              absl::StrCat(status.message(),
+                           "; keys wait in memory until there is room"));
+        }
+        // Otherwise the rows are to be made anew.
+        if (phase_ == Phase::kOpen) flushed_ = status;
+        for (auto& done : std::exchange(tidying_, {})) {
+          done(status);
+        }
+        Go();
+      });
 }
 
 void RaftKeys::OnDurable(raft::LogIndex durable) {
