@@ -194,7 +194,7 @@ constexpr OptionField kFields[] = {
     Field(
         "job_sweep", 0, 1, 0, [](Options& o) -> auto& { return o.job_sweep; }),
     Field(
-        "plan_changes", 1, 256, 256,
+        "plan_changes", 1, 256, 128,
         [](Options& o) -> auto& { return o.plan_changes; }),
     Field(
         "clients", 0, 1000, 1, [](Options& o) -> auto& { return o.clients; }),

@@ -160,7 +160,7 @@ struct SwarmOptions {
   int hosts = 0;
   // The leader looks at all jobs now and then, which heals what was missed.
   bool job_sweep = false;
-  uint64_t plan_changes = 256;  // in one command of the scheduler
+  uint64_t plan_changes = 128;  // in one command of the scheduler
 
   int clients = 3;
   Duration client_pause = Milliseconds(100);  // between operations, on average
