@@ -176,6 +176,22 @@ TEST_F(JobCheckersTest, Empty) {
   EXPECT_EQ(Broken(), "host_empty");
 }
 
+TEST_F(JobCheckersTest, ReadyTooSoon) {
+  Start(Newest("a"));
+  LoseHost();
+  processes_.OnReady(*tables.FindHost(HostId(1)));
+  EXPECT_EQ(Broken(), "host_empty");
+}
+
+TEST_F(JobCheckersTest, StartedByAnAgentThatHasNotAsked) {
+  Edit(0, [](auto& one) { one.set_stop(jobs::STOP_REASON_OPERATOR); });
+  processes_.OnEnd(Start(Newest("a")), {});
+  ASSERT_EQ(Broken(), "");
+  processes_.OnAgentGone(HostId(1));
+  Start(Newest("a"));
+  EXPECT_EQ(Broken(), "task_wanted");
+}
+
 TEST_F(JobCheckersTest, Killed) {
   processes_.OnStop(Start(Newest("a")));
   EXPECT_EQ(Broken(), "task_killed");

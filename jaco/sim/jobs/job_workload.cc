@@ -1,5 +1,6 @@
 #include "jaco/sim/jobs/job_workload.h"
 
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -146,6 +147,11 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
     const int64_t drift_ppm =
         world_.options().drift_ppm_max + world_.options().drift_ppm_beyond;
     for (const auto& [id, host] : tables().hosts()) {
+      if (!jobs::IsReady(host)) {
+        down_.insert(id);
+      } else if (down_.erase(id) > 0 && host.create_index() != index) {
+        processes_.OnReady(host);
+      }
       if (host.down_index() != index || host.create_index() == index) continue;
       processes_.OnDown(host, world_.now(),
                         timeout - timeout / 1'000'000 * drift_ppm);
@@ -188,6 +194,9 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
     world_.trace().NoteAs(
         {EventKind::kCall}, what,
         absl::StrCat(what, " h", number + 1, " ", length.milliseconds(), "ms"));
+    if (what == "agent-crash" || what == "host-crash") {
+      processes_.OnAgentGone(host.host_id());
+    }
     if (what == "agent-crash") {
       host.Interrupt(AgentHost::Outage::kAgent, length);
     } else if (what == "host-crash") {
@@ -246,6 +255,7 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
   ProcessRules processes_;
   JobOperator operator_;
   std::vector<std::unique_ptr<AgentHost>> hosts_;
+  std::set<std::string> down_;  // hosts
   bool healed_ = false;
   bool disks_fail_ = false;
 };

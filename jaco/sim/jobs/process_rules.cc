@@ -38,6 +38,11 @@ void ProcessRules::OnStart(const env::ProcessId& id,
                 jobs::IsFinished(*allocation))) {
     return Fail("task_wanted", id, "was started, and is not wanted");
   }
+  if (allocation != nullptr && !jobs::IsLive(*allocation) &&
+      uninformed_.contains(allocation->host_id())) {
+    return Fail("task_wanted", id,
+                "was stopped, and a new agent has started it");
+  }
   if (done_.contains(task)) Fail("job_once", id, "was started after its end");
   const Process process{
       .name = NameIn(spec),
@@ -89,10 +94,19 @@ void ProcessRules::OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) {
 // The leader has heard a poll at some time between its sending and its answer.
 void ProcessRules::OnAnswered(const std::string& host_id, Instant sent,
                               Instant now) {
+  uninformed_.erase(host_id);
   Heartbeats& beats = heartbeats_[host_id];
   beats.longest_silence =
       std::max(beats.longest_silence, now - beats.last_sent);
   beats.last_sent = sent;
+}
+
+void ProcessRules::OnReady(const jobs::Host& host) {
+  for (const auto& [task, process] : running_) {
+    if (process.host_id != host.id()) continue;
+    Fail("host_empty", {task.first, task.second},
+         "is lost and still runs, and its host is ready for others");
+  }
 }
 
 void ProcessRules::OnDown(const jobs::Host& host, Instant now,

@@ -36,6 +36,10 @@ class ProcessRules {
 
   // The agent of this host has had the answer to a poll, sent at `sent`.
   void OnAnswered(const std::string& host_id, Instant sent, Instant now);
+  // The agent of this host has died, and the next one knows nothing new yet.
+  void OnAgentGone(const std::string& host_id) { uninformed_.insert(host_id); }
+  // A host that was down is ready again.
+  void OnReady(const jobs::Host& host);
   // The host is found down. That needs a silence of `timeout`.
   void OnDown(const jobs::Host& host, Instant now, Duration timeout);
 
@@ -65,6 +69,7 @@ class ProcessRules {
   std::map<Task, Process> running_;
   std::set<Task> done_;
   std::set<std::string> excused_;
+  std::set<std::string> uninformed_;  // hosts
   std::map<std::string, Heartbeats> heartbeats_;
   uint64_t starts_ = 0;
 };

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/etcd/error.h"
 #include "jaco/resources/alarm/alarm_service.h"
@@ -175,6 +176,8 @@ TEST_F(FullRowsTest, RowsMakeDoWithTheRoomThatThereIs) {
   Put(1, "k", std::string(12'000, 'v'));
   Run(Seconds(20));
   EXPECT_EQ(At(1).keys().durable(), before);
+  EXPECT_THAT(processes_[1]->logger.errors,
+              testing::Contains(testing::HasSubstr("keys wait in memory")));
   // A server that has it opens the rows with room for two flushes.
   files_[1]->SetCapacity(files_[1]->used_bytes() + 19'000);
   Run(Seconds(60));
