@@ -272,7 +272,7 @@ class Session final : public HttpSession,
   // the next attempt. From now on a reply is awaited.
   using Identified = void (*)(Session&, absl::StatusOr<server::Caller>,
                               int64_t wait_seconds);
-  void Identify(Identified next) {
+  void Identify(Identified next, Duration held = Duration()) {
     const uint64_t request = ++requests_;
     AwaitReply(request);
     if (listener_.authenticate == nullptr) {
@@ -292,14 +292,35 @@ class Session final : public HttpSession,
     owner_->Identify(
         *listener_.authenticate, listener_.address, TokenOf(reader_.message()),
         IsLocalRead(reader_.message()),
-        [weak = weak_from_this(), request, next](
+        [weak = weak_from_this(), request, next, held](
             absl::StatusOr<server::Caller> caller, int64_t wait_seconds) {
           const auto self = weak.lock();
           if (self == nullptr || !self->Awaits(request)) return;
+          if (self->Holds(caller.status(), held)) {
+            return self->IdentifyLater(next, held);
+          }
           self->SetKnown(caller.ok());
           if (caller.ok()) caller->address = self->listener_.address;
           next(*self, std::move(caller), wait_seconds);
         });
+  }
+
+  // Judging a token takes a leader, too.
+  bool Holds(const absl::Status& status, Duration held) const {
+    constexpr Duration kHoldMax = Seconds(5);
+    if (status.ok() || CodeOf(status) != ErrorCode::kNoLeader) return false;
+    const HttpRequest asked = RequestOf(reader_.message());
+    return held < kHoldMax && !finishing_ &&
+           WaitsForLeader(asked.method, asked.target);
+  }
+
+  void IdentifyLater(Identified next, Duration held) {
+    static constexpr Duration kPause = Milliseconds(50);
+    reply_timer_.expires_after(Chrono(kPause));
+    reply_timer_.async_wait([self = shared_from_this(), request = requests_,
+                             next, held](error_code error) {
+      if (!error && self->Awaits(request)) self->Identify(next, held + kPause);
+    });
   }
 
   // Anybody may read. Those who have failed too often to prove something have

@@ -116,6 +116,10 @@ class HttpsTest : public testing::Test {
     absl::StatusOr<server::Caller> caller =
         MakeError(ErrorCode::kTokenInvalid, "the token is not known");
     if (token == "good") caller = server::Caller{"ops"};
+    if (token == "elected") {
+      caller = MakeError(ErrorCode::kNoLeader, "an election is under way");
+      if (++leaderless_tries_ > 3) caller = server::Caller{"ops"};
+    }
     if (late_ = !late_; !late_) return reply(std::move(caller));
     boost::asio::post(context_, [reply = std::move(reply),
                                  caller = std::move(caller)]() mutable {
@@ -141,6 +145,7 @@ class HttpsTest : public testing::Test {
   }
 
   TestAuthority authority_{1}, stranger_{2};
+  int leaderless_tries_ = 0;
   bool late_ = false;
   bool stale_ = false;  // what the last request's token was judged by
   TlsIdentity tls_;
@@ -210,6 +215,15 @@ TEST_F(HttpsTest, TheRequestSaysWhatItsTokenIsJudgedBy) {
   };
   EXPECT_TRUE(get("/v1/cluster/status"));
   EXPECT_FALSE(get("/v1/tokens"));
+}
+
+TEST_F(HttpsTest, OnlyRequestsAboutJobsWaitForALeaderToJudgeTheirToken) {
+  remote_.token = "elected";
+  const auto status_of = [&](const std::string& target) {
+    return CallRemote(remote_, "GET", target, "", absl::Seconds(10))->status;
+  };
+  EXPECT_EQ(status_of("/v1/tokens"), 503);
+  EXPECT_EQ(status_of("/v1/jobs"), 200);
 }
 
 TEST_F(HttpsTest, TheTokenGoesToNobodyElse) {

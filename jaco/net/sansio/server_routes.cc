@@ -142,6 +142,10 @@ bool MayWait(absl::string_view method, absl::string_view target) {
   return route != nullptr && route->traits.waits;
 }
 
+bool WaitsForLeader(absl::string_view method, absl::string_view target) {
+  return MatchRoute(method, target).family == JobRoutes().family;
+}
+
 bool IsLocalRead(absl::string_view method, absl::string_view target) {
   const Route* const route = MatchRoute(method, target).route;
   return route != nullptr && ReadsHere(route->from, target);

@@ -41,6 +41,9 @@ absl::string_view TextBehindName(const Route& route);
 inline constexpr Duration kRouteWaitMax = Seconds(600);
 bool MayWait(absl::string_view method, absl::string_view target);
 
+// Whether a request waits for the end of an election, as those of jobs do.
+bool WaitsForLeader(absl::string_view method, absl::string_view target);
+
 // Whether a request is answered from what this server knows, without asking
 // anybody: then its token may be judged by that, too.
 bool IsLocalRead(absl::string_view method, absl::string_view target);

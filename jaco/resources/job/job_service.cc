@@ -220,7 +220,16 @@ template <typename Answer>
 void JobService::AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply) {
   hold_.Run<Answer>(
       [this, call = std::move(call)](Reply<Answer> done) {
-        AskLeader(call, std::move(done));
+        const bool may_repeat = call.collect() || call.errand().has_log();
+        AskLeader<Answer>(call, [may_repeat, done = std::move(done)](
+                                    absl::StatusOr<Answer> answer) mutable {
+          if (may_repeat && !answer.ok() &&
+              CodeOf(answer.status()) == ErrorCode::kTimeout) {
+            answer =
+                MakeError(ErrorCode::kNoLeader, "the leader does not answer");
+          }
+          done(std::move(answer));
+        });
       },
       std::move(reply));
 }

@@ -593,8 +593,9 @@ absl::Status Node::NoLeaderError() const {
                      "this server was admitted and has not heard from a leader "
                      "yet; see `jaco cluster status`");
   }
-  if (env_.clock->Now() - leaderless_since_ >
-      options_.raft.election_timeout * kQuorumLostTimeouts) {
+  // Reads fail a moment before the loss of the leader is noted here.
+  if (!led_ && env_.clock->Now() - leaderless_since_ >
+                   options_.raft.election_timeout * kQuorumLostTimeouts) {
     if (const std::string damage = Repair(); !damage.empty()) {
       return MakeError(
           ErrorCode::kDataLoss,

@@ -254,6 +254,20 @@ TEST(JobScenariosTest, CallsDuringAnElectionWaitForItsEnd) {
   EXPECT_EQ(site.starts, 1);
 }
 
+TEST(JobScenariosTest, QuestionsOutlastALeaderThatFallsSilent) {
+  Site site;
+  site.Run(Seconds(10));
+  const NodeNumber leader = site.world.Leader();
+  auto& jobs = site.world.node(leader % 3 + 1).server()->Get<server::Jobs>();
+  site.world.Crash(leader, StopKind::kPowerLoss, Seconds(100));
+  std::vector<absl::Status> answers;
+  jobs.Await({}, 0, Duration(), /*stale=*/false,
+             [&](const auto& got) { answers.push_back(got.status()); });
+  jobs.Collect([&](const absl::Status& status) { answers.push_back(status); });
+  site.Run(Seconds(5));
+  EXPECT_EQ(answers, std::vector(2, absl::OkStatus()));
+}
+
 TEST(JobScenariosTest, ADamagedRecordCostsItsAllocationAndNoOther) {
   Site site;
   site.Submit(JobOf("web", 4));
