@@ -171,7 +171,8 @@ class GroupScheduler {
     const int64_t due = failed.finish_unix_ms() + delay->milliseconds();
     const int64_t left_ms = due - draft_.occasion.now_unix_ms;
     // Much more is left when the failure was dated by a clock that was ahead.
-    if (left_ms <= 0 || left_ms > 2 * delay->milliseconds() ||
+    constexpr int64_t kUsualSkewMs = 5'000;
+    if (left_ms <= 0 || left_ms > 2 * delay->milliseconds() + kUsualSkewMs ||
         due <= draft_.occasion.waited_until_unix_ms) {
       return Lacks({failed.slot(), CAUSE_RESCHEDULE, entry, *delay});
     }

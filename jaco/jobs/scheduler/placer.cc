@@ -81,7 +81,9 @@ Occupancy* Placer::Distinct() {
 
 bool Placer::MayStay(const HostIndex& host) {
   if (!IsInDatacenters(job_, *host.host)) return false;
-  if (!FirstUnmet(job_, group_, *host.host).empty()) return false;
+  // A host turns its drivers off to get no new tasks, and keeps those it has.
+  const std::string unmet = FirstUnmet(job_, group_, *host.host);
+  if (!unmet.empty() && unmet != kMissingDrivers) return false;
   Occupancy* distinct = Distinct();
   if (distinct == nullptr || CountOn(*distinct, host) <= 1) return true;
   --(*distinct)[&host];

@@ -195,6 +195,27 @@ TEST_F(SchedulerTest, NoRescheduleWaitsForAClockThatWasAhead) {
   EXPECT_EQ(plan.placements_size(), 2);
 }
 
+TEST_F(SchedulerTest, AClockThatIsALittleBehindSkipsNoDelay) {
+  AddHosts(1);
+  Launch(JobOf("a", 1, "reschedule { unlimited: true delay_ns: 1000000000 }"));
+  Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
+  now_ms -= 2'000;
+  Settle();
+  EXPECT_EQ(Layout("a"), "");
+}
+
+TEST_F(SchedulerTest, AHostWithoutDriversKeepsCopiesThatChangeInPlace) {
+  AddHosts(2);
+  Launch(JobOf("a", 2));
+  Command wish = HostWish(1);
+  WithdrawDrivers(wish.mutable_host_register()->mutable_facts());
+  Do(wish);
+  EXPECT_EQ(tables.FindHost(HostId(1))->events().rbegin()->subsystem(),
+            "Driver");
+  Launch(JobOf("a", 3));
+  EXPECT_EQ(Layout("a"), "h1 h2 h2");
+}
+
 TEST_F(SchedulerTest, AFailureIsRescheduledLaterElsewhereAndOnlySoOften) {
   AddHosts(2);
   Launch(JobOf("a", 1,

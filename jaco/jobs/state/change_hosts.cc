@@ -60,6 +60,14 @@ absl::string_view FlawOf(const HostRegister& wish) {
   return "";
 }
 
+bool HasDrivers(const HostFacts& facts) {
+  return std::any_of(facts.attributes().begin(), facts.attributes().end(),
+                     [](const Pair& pair) {
+                       return pair.key().starts_with("driver.") &&
+                              pair.value() == "1";
+                     });
+}
+
 bool BecomesReady(const Host& host, const HostRegister& wish) {
   return !IsReady(host) && wish.empty() &&
          wish.down_index() == host.down_index();
@@ -120,6 +128,12 @@ absl::Status Change::Register(const HostRegister& wish) {
   Host host;
   if (const Host* known = tables_.FindHost(wish.host_id())) {
     host = *known;
+    if (HasDrivers(host.facts()) != HasDrivers(wish.facts())) {
+      Note(host, "Driver",
+           HasDrivers(wish.facts()) ? "Drivers are on again"
+                                    : "Drivers are off: by a setting, a full "
+                                      "disk, or a removed server");
+    }
     if (BecomesReady(host, wish)) {
       host.set_down_index(0);
       host.set_status_unix_ms(now());

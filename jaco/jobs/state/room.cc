@@ -32,10 +32,12 @@ std::string FirstUnmet(const Job& job, const Group& group, const Host& host) {
   if (const Constraint* unmet = UnmetOf(job, host)) return Describe(*unmet);
   if (const Constraint* unmet = UnmetOf(group, host)) return Describe(*unmet);
   for (const Task& task : group.tasks()) {
+    if (const Constraint* unmet = UnmetOf(task, host)) return Describe(*unmet);
+  }
+  for (const Task& task : group.tasks()) {
     const std::string* driver = FindValue(
         host.facts().attributes(), absl::StrCat("driver.", task.driver()));
-    if (driver == nullptr || *driver != "1") return "missing drivers";
-    if (const Constraint* unmet = UnmetOf(task, host)) return Describe(*unmet);
+    if (driver == nullptr || *driver != "1") return kMissingDrivers;
   }
   return "";
 }

@@ -17,8 +17,10 @@ namespace jaco::jobs {
 
 bool IsInDatacenters(const Job& job, const Host& host);
 
+inline constexpr char kMissingDrivers[] = "missing drivers";
+
 // The text of the first constraint of the job, the group or its tasks that the
-// host does not meet, or "missing drivers"; empty when it meets all.
+// host does not meet, or else kMissingDrivers; empty when it meets all.
 std::string FirstUnmet(const Job& job, const Group& group, const Host& host);
 
 // Resources of a host that plans have taken, and the state has not yet.
