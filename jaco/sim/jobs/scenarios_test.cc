@@ -268,6 +268,27 @@ TEST(JobScenariosTest, QuestionsOutlastALeaderThatFallsSilent) {
   EXPECT_EQ(answers, std::vector(2, absl::OkStatus()));
 }
 
+TEST(JobScenariosTest, ALeaderThatMayBeDeposedTellsNoAgentItsWork) {
+  Site site;
+  const NodeNumber leader = site.world.Leader();
+  server::Jobs& jobs = site.Leader().Get<server::Jobs>();
+  jobs::AgentCall call;
+  call.set_host_id(jobs::UuidOf(1, 1));
+  call.set_secret(call.host_id());
+  *call.mutable_poll()->mutable_facts() =
+      site.tables().hosts().begin()->second.facts();
+  std::vector<bool> answered;
+  const auto note = [&](const auto& work) { answered.push_back(work.ok()); };
+  jobs.Serve(server::Caller::Local(), call, note);
+  site.Run(Seconds(1));
+  for (NodeNumber i = 1; i <= 3; ++i) {
+    if (i != leader) site.world.Crash(i, StopKind::kPowerLoss, Seconds(100));
+  }
+  jobs.Serve(server::Caller::Local(), call, note);
+  site.Run(Seconds(5));
+  EXPECT_EQ(answered, std::vector({true, false}));
+}
+
 TEST(JobScenariosTest, ADamagedRecordCostsItsAllocationAndNoOther) {
   Site site;
   site.Submit(JobOf("web", 4));
