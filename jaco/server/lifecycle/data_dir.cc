@@ -69,14 +69,12 @@ absl::Status LoadSnapshot(env::FileSystem& fs, const std::string& path,
     const bool lost =
         IsRepairing(dir) && last.index > dir.recovered.log_start.index;
     if (!lost && !storage::Holds(dir.recovered, last)) continue;
-    if (last.index <= dir.stored.applied) {
-      dir.newest_snapshot = last.index;
-      break;
-    }
+    // It is read even if the store says more: the log is compacted up to it.
     absl::StatusOr<storage::Snapshot> snapshot = store.Read(fs, last);
     if (snapshot.ok()) {
-      dir.snapshot = *std::move(snapshot);
       dir.newest_snapshot = last.index;
+      if (last.index <= dir.stored.applied) break;
+      dir.snapshot = *std::move(snapshot);
       return FitLogTo(*dir.snapshot, dir);
     }
     if (!storage::IsDamage(snapshot.status())) return snapshot.status();

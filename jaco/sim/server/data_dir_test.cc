@@ -86,6 +86,36 @@ TEST_F(DataDirTest, NothingIsLeftOfAFoundingThatWasCutOff) {
   }
 }
 
+// The log would be compacted up to it, and the store may have to give way.
+TEST_F(DataDirTest, ADamagedSnapshotDoesNotCountBehindTheStoreEither) {
+  const raft::EntryId last{raft::Term(1), raft::LogIndex(1)};
+  FoundingWrite founding;
+  founding.log.id = raft::PersistId(1);
+  founding.log.hard_state = raft::HardState{last.term, raft::kNoNode};
+  founding.log.entries = {std::make_shared<raft::Entry>(raft::Entry{last})};
+  {
+    const auto dir =
+        CreateDataDir(fs_, "/data", /*use_rocksdb=*/true,
+                      {raft::NodeId(7), "alpha"}, founding, kSegmentBytes);
+    ASSERT_TRUE(dir.ok()) << dir.status();
+    ASSERT_TRUE(dir->store->Write({}, last.index).ok());
+    ASSERT_TRUE(dir->store->Flush().ok());
+  }
+  ASSERT_TRUE(SnapshotsIn("/data")
+                  .Write(fs_, {last, {.voters = {raft::NodeId(7)}}, "state"})
+                  .ok());
+  const auto newest = [&] {
+    const auto dir =
+        OpenDataDir(fs_, "/data", SayAddress, /*lease_reads=*/false,
+                    /*use_rocksdb=*/true, kSegmentBytes);
+    EXPECT_EQ(dir.value()->stored.applied, last.index);
+    return dir.value()->newest_snapshot;
+  };
+  EXPECT_EQ(newest(), last.index);
+  fs_.FlipBit("/data/snapshots/" + fs_.List("/data/snapshots")->at(0), 30, 0);
+  EXPECT_EQ(newest(), raft::LogIndex());
+}
+
 TEST_F(DataDirTest, WhetherLeasesWerePromisedIsRemembered) {
   ASSERT_TRUE(Create(fs_, /*lease_reads=*/false).ok());
   EXPECT_EQ(Open(fs_, false), false);
