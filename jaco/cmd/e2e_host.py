@@ -227,9 +227,14 @@ class Host:
     if self.process and self.process.poll() is None:
       self.process.kill()
       self.process.wait()
-    self.kill_agent()
     self.log.close()
-    shutil.rmtree(self.root)
+
+    # An agent that has just been started has no lock yet, and makes its files.
+    def is_removed():
+      self.kill_agent()
+      shutil.rmtree(self.root, ignore_errors=True)
+      return not os.path.exists(self.root)
+    wait('the removal of ' + self.root, is_removed)
 
   def read_log(self):
     self.log.seek(0)
