@@ -1,7 +1,6 @@
 #include "jaco/env/posix/posix_processes.h"
 
 #include <fcntl.h>
-#include <limits.h>
 #include <poll.h>
 #include <sys/file.h>
 #include <sys/mman.h>
@@ -12,6 +11,7 @@
 #include <algorithm>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cerrno>
+#include <climits>
 #include <cstdlib>
 #include <deque>
 #include <map>
