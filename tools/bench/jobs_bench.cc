@@ -3,6 +3,7 @@
 // agents only poll and report that their tasks run.
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
@@ -61,12 +62,14 @@ struct Machine {
   std::unique_ptr<server::Server> server;
 };
 
-// This agent pauses after a list as long as the real one does.
+// This agent pauses after a list as long as the real one does, and like that
+// one it goes to the next server when a poll is refused.
 class LightAgent {
  public:
-  LightAgent(sim::EventQueue& queue, server::Jobs& jobs, uint64_t number,
+  LightAgent(sim::EventQueue& queue,
+             std::array<server::Jobs*, kServers> servers, uint64_t number,
              uint64_t tasks)
-      : queue_(queue), jobs_(jobs) {
+      : queue_(queue), servers_(servers), turn_(number - 1) {
     call_.set_host_id(jobs::UuidOf(Mix64(number), number));
     call_.set_secret(call_.host_id());
     facts_.set_name(absl::StrCat("host-", number));
@@ -79,6 +82,8 @@ class LightAgent {
   }
 
  private:
+  server::Jobs& Server() { return *servers_[turn_ % kServers]; }
+
   void PollAfter(Duration pause) {
     queue_.Schedule(queue_.now() + pause, sim::kWorldOwner, {}, [this] {
       jobs::AgentCall call = call_;
@@ -88,13 +93,16 @@ class LightAgent {
       poll.set_empty(marks_.empty());
       poll.set_wait_ns(Seconds(5).nanoseconds());
       poll.mutable_marks()->Add(marks_.begin(), marks_.end());
-      jobs_.Serve(server::Caller::Local(), std::move(call),
-                  [this](absl::StatusOr<jobs::Work> work) {
-                    if (!work.ok()) return PollAfter(Milliseconds(100));
-                    queue_.Schedule(
-                        queue_.now(), sim::kWorldOwner, {},
-                        [this, work = *std::move(work)] { OnWork(work); });
-                  });
+      Server().Serve(server::Caller::Local(), std::move(call),
+                     [this](absl::StatusOr<jobs::Work> work) {
+                       if (!work.ok()) {
+                         ++turn_;
+                         return PollAfter(Milliseconds(100));
+                       }
+                       queue_.Schedule(
+                           queue_.now(), sim::kWorldOwner, {},
+                           [this, work = *std::move(work)] { OnWork(work); });
+                     });
     });
   }
 
@@ -116,17 +124,18 @@ class LightAgent {
   }
 
   void Report(jobs::AgentCall call) {
-    jobs_.Serve(server::Caller::Local(), call,
-                [this, call](const absl::StatusOr<jobs::Work>& answer) mutable {
-                  if (answer.ok()) return;
-                  queue_.Schedule(
-                      queue_.now() + Milliseconds(100), sim::kWorldOwner, {},
-                      [this, call = std::move(call)] { Report(call); });
-                });
+    Server().Serve(
+        server::Caller::Local(), call,
+        [this, call](const absl::StatusOr<jobs::Work>& answer) mutable {
+          if (answer.ok()) return;
+          queue_.Schedule(queue_.now() + Milliseconds(100), sim::kWorldOwner,
+                          {}, [this, call = std::move(call)] { Report(call); });
+        });
   }
 
   sim::EventQueue& queue_;
-  server::Jobs& jobs_;
+  const std::array<server::Jobs*, kServers> servers_;
+  uint64_t turn_;
   jobs::AgentCall call_;
   jobs::HostFacts facts_;
   std::vector<uint64_t> marks_;
@@ -161,7 +170,8 @@ class Trial {
     Found();
     for (uint64_t i = 0; i < hosts_; ++i) {
       agents_.push_back(std::make_unique<LightAgent>(
-          queue_, JobsAt(i % kServers), i + 1, tasks_ / hosts_ + 1));
+          queue_, std::array{&JobsAt(0), &JobsAt(1), &JobsAt(2)}, i + 1,
+          tasks_ / hosts_ + 1));
     }
     RunUntil([this] { return Least(&HostsIn) == hosts_; });
     turns_.clear();
