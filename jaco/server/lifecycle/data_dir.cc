@@ -69,7 +69,7 @@ absl::Status LoadSnapshot(env::FileSystem& fs, const std::string& path,
     const bool lost =
         IsRepairing(dir) && last.index > dir.recovered.log_start.index;
     if (!lost && !storage::Holds(dir.recovered, last)) continue;
-    // It is read even if the store says more: the log is compacted up to it.
+    // A snapshot behind the store is read, too: the log is compacted up to it.
     absl::StatusOr<storage::Snapshot> snapshot = store.Read(fs, last);
     if (snapshot.ok()) {
       dir.newest_snapshot = last.index;
