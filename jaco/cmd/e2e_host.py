@@ -135,7 +135,8 @@ class Host:
     self.config = os.path.join(self.root, 'jacod.yaml')
     self.socket = os.path.join(self.root, 'jaco.sock')
     self.data = settings.get('data_dir', os.path.join(self.root, 'data'))
-    self.log = open(os.path.join(self.root, 'log'), 'w+b')
+    # The server shares the file's offset, which no reader may therefore move.
+    self.log = open(os.path.join(self.root, 'log'), 'a+b')
     self.process = None
     self.prefix = []  # a command to run jacod by
     # Without an agent nothing but the test writes to the cluster.
@@ -237,8 +238,8 @@ class Host:
     wait('the removal of ' + self.root, is_removed)
 
   def read_log(self):
-    self.log.seek(0)
-    return self.log.read().decode()
+    file = self.log.fileno()
+    return os.pread(file, os.fstat(file).st_size, 0).decode()
 
   def call(self, method, target, body=None, timeout=60):
     connection = UnixConnection(self.socket, timeout)
