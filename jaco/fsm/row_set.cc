@@ -17,12 +17,25 @@
 namespace jaco::fsm {
 namespace {
 
-unsigned __int128 HashOf(const KeyValue& row) {
-  const Hash128 hash = Murmur3(row.second, Murmur3(row.first));
+unsigned __int128 HashOf(const KeyValue& row, Hash128 of_key) {
+  const Hash128 hash = Murmur3(row.second, of_key);
   return (static_cast<unsigned __int128>(hash.high) << 64) | hash.low;
 }
 
 constexpr size_t kChunkRows = 128;
+
+uint16_t TagOf(Hash128 of_key) { return static_cast<uint16_t>(of_key.low); }
+
+// The result is the size of `chunk` when it has no such row.
+size_t FindIn(const std::vector<SharedRow>& chunk,
+              const std::vector<uint16_t>& tags, absl::string_view key,
+              uint16_t tag) {
+  auto it = std::find(tags.begin(), tags.end(), tag);
+  while (it != tags.end() && chunk[it - tags.begin()]->first != key) {
+    it = std::find(it + 1, tags.end(), tag);
+  }
+  return it - tags.begin();
+}
 
 auto PlaceIn(std::vector<SharedRow>& chunk, absl::string_view key) {
   return std::partition_point(
@@ -55,33 +68,45 @@ RowSet::Chunks::iterator RowSet::OpenChunk(absl::string_view key) {
   const auto it = std::prev(chunks_.upper_bound(key));
   Holder& holder = it->second;
   if (holder.pictures != pictures_) {
-    holder = {std::make_shared<Chunk>(*holder.chunk), pictures_};
+    holder.chunk = std::make_shared<Chunk>(*holder.chunk);
+    holder.pictures = pictures_;
   }
   return it;
 }
 
-void RowSet::SplitIfFull(Chunk& chunk, size_t keep) {
+void RowSet::SplitIfFull(Holder& holder, size_t keep) {
+  Chunk& chunk = *holder.chunk;
   if (chunk.size() <= kChunkRows) return;
-  const auto middle = chunk.begin() + static_cast<std::ptrdiff_t>(keep);
-  auto rest = std::make_shared<Chunk>(std::make_move_iterator(middle),
-                                      std::make_move_iterator(chunk.end()));
-  chunk.erase(middle, chunk.end());
-  chunks_[rest->front()->first] = {rest, pictures_};
+  const auto kept = static_cast<std::ptrdiff_t>(keep);
+  Holder rest{
+      std::make_shared<Chunk>(std::make_move_iterator(chunk.begin() + kept),
+                              std::make_move_iterator(chunk.end())),
+      pictures_,
+      {holder.tags.begin() + kept, holder.tags.end()}};
+  chunk.resize(keep);
+  holder.tags.resize(keep);
+  std::string first = rest.chunk->front()->first;
+  chunks_.emplace(std::move(first), std::move(rest));
 }
 
 const std::string& RowSet::Put(std::string key, std::string value) {
   auto row = std::make_shared<const KeyValue>(std::move(key), std::move(value));
-  sum_ += HashOf(*row);
+  const Hash128 of_key = Murmur3(row->first);
+  sum_ += HashOf(*row, of_key);
   const std::string& stored = row->second;
   SharedRow before;
-  Chunk& chunk = *OpenChunk(row->first)->second.chunk;
-  const auto place = PlaceIn(chunk, row->first);
-  if (place != chunk.end() && (*place)->first == row->first) {
-    before = std::exchange(*place, row);
-    sum_ -= HashOf(*before);
+  Holder& holder = OpenChunk(row->first)->second;
+  Chunk& chunk = *holder.chunk;
+  const size_t at = FindIn(chunk, holder.tags, row->first, TagOf(of_key));
+  if (at < chunk.size()) {
+    before = std::exchange(chunk[at], row);
+    sum_ -= HashOf(*before, of_key);
   } else {
+    const auto place = PlaceIn(chunk, row->first);
+    holder.tags.insert(holder.tags.begin() + (place - chunk.begin()),
+                       TagOf(of_key));
     chunk.insert(place, row);
-    SplitIfFull(chunk, kChunkRows / 2);
+    SplitIfFull(holder, kChunkRows / 2);
   }
   changes_.push_back({.before = std::move(before), .after = std::move(row)});
   return stored;
@@ -90,11 +115,14 @@ const std::string& RowSet::Put(std::string key, std::string value) {
 void RowSet::Remove(absl::string_view key) {
   const auto holder = OpenChunk(key);
   Chunk& chunk = *holder->second.chunk;
-  const auto place = PlaceIn(chunk, key);
-  JACO_CHECK_MSG(place != chunk.end() && (*place)->first == key, "row ", key);
-  sum_ -= HashOf(**place);
-  changes_.push_back({.before = *place});
-  chunk.erase(place);
+  std::vector<uint16_t>& tags = holder->second.tags;
+  const Hash128 of_key = Murmur3(key);
+  const size_t at = FindIn(chunk, tags, key, TagOf(of_key));
+  JACO_CHECK_MSG(at < chunk.size(), "row ", key);
+  sum_ -= HashOf(*chunk[at], of_key);
+  changes_.push_back({.before = chunk[at]});
+  chunk.erase(chunk.begin() + static_cast<std::ptrdiff_t>(at));
+  tags.erase(tags.begin() + static_cast<std::ptrdiff_t>(at));
   if (chunk.empty() && holder != chunks_.begin()) chunks_.erase(holder);
 }
 
@@ -106,10 +134,12 @@ bool RowSet::ComesNext(absl::string_view key) const {
 
 void RowSet::LoadNext(KeyValue row) {
   JACO_CHECK(ComesNext(row.first));
-  sum_ += HashOf(row);
-  Chunk& chunk = *OpenChunk(row.first)->second.chunk;
-  chunk.push_back(std::make_shared<const KeyValue>(std::move(row)));
-  SplitIfFull(chunk, kChunkRows * 3 / 4);
+  const Hash128 of_key = Murmur3(row.first);
+  sum_ += HashOf(row, of_key);
+  Holder& holder = OpenChunk(row.first)->second;
+  holder.chunk->push_back(std::make_shared<const KeyValue>(std::move(row)));
+  holder.tags.push_back(TagOf(of_key));
+  SplitIfFull(holder, kChunkRows * 3 / 4);
 }
 
 Digest RowSet::digest() const {

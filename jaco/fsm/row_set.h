@@ -82,6 +82,9 @@ class RowSet {
   struct Holder {
     std::shared_ptr<Chunk> chunk;
     uint64_t pictures = 0;  // that were taken before it was made
+    // Some bits of the hash of each row's key, in the order of the rows. They
+    // find a row without a look at others, each of which misses the cache.
+    std::vector<uint16_t> tags = {};
   };
   // Each chunk is under a key that none of its rows is below. The first is
   // under "", and only that one may be empty.
@@ -89,7 +92,7 @@ class RowSet {
 
   // The chunk where `key` belongs, which no picture has.
   Chunks::iterator OpenChunk(absl::string_view key);
-  void SplitIfFull(Chunk& chunk, size_t keep);
+  void SplitIfFull(Holder& holder, size_t keep);
 
   Chunks chunks_;
   mutable uint64_t pictures_ = 0;

@@ -107,6 +107,14 @@ class Table : public AnyTable {
     Store(std::move(row), const_cast<Row&>(known));
   }
 
+  // Has `edit` change `known`, a row of the table, where it stands. No hook
+  // runs, so the key stays, and the caller mends any index.
+  template <typename Edit>
+  void Amend(const Row& known, Edit edit) {
+    edit(const_cast<Row&>(known));
+    tables_->rows().Put(RowKey(known), known.SerializeAsString());
+  }
+
   // The caller has made sure that the row exists.
   void Remove(const Key& key) {
     const auto it = rows_.find(key);

@@ -1,13 +1,21 @@
 // Places many tasks on simulated hosts. Real servers replicate them, and all of
 // it shares one core: servers, their disks and network, and the hosts, whose
 // agents only poll and report that their tasks run.
+//
+// A run is deterministic, so each turn of its loop is the same work in every
+// run. Two are made, and a turn counts with the shorter of its times: the rest
+// is the machine's.
+
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -162,9 +170,20 @@ jobs::Command RegisterJob(uint64_t number, uint32_t count) {
   return command;
 }
 
+// The times of a run, in memory that the process of the run shares with ours.
+struct Times {
+  static constexpr size_t kTurnsMax = 1 << 24;
+
+  double placed;
+  double running;
+  size_t turns;
+  std::array<float, kTurnsMax> turn_ms;
+};
+
 class Trial {
  public:
-  Trial(uint64_t hosts, uint64_t tasks) : hosts_(hosts), tasks_(tasks) {}
+  Trial(uint64_t hosts, uint64_t tasks, Times* times)
+      : hosts_(hosts), tasks_(tasks), times_(*times) {}
 
   void Run() {
     Found();
@@ -174,7 +193,7 @@ class Trial {
           tasks_ / hosts_ + 1));
     }
     RunUntil([this] { return Least(&HostsIn) == hosts_; });
-    turns_.clear();
+    times_.turns = 0;
     const double start = CpuSeconds();
     for (uint64_t done = 0; done < tasks_; done += kTasksOfJob) {
       const auto count =
@@ -183,9 +202,9 @@ class Trial {
                        [](const auto& outcome) { JACO_CHECK(outcome.ok()); });
     }
     RunUntil([this] { return Least(&PlacedIn) == tasks_; });
-    const double placed = CpuSeconds() - start;
+    times_.placed = CpuSeconds() - start;
     RunUntil([this] { return Least(&RunningIn) == tasks_; });
-    Print(placed, CpuSeconds() - start);
+    times_.running = CpuSeconds() - start;
   }
 
  private:
@@ -253,41 +272,68 @@ class Trial {
         event.task = nullptr;
         const double after = CpuSeconds();
         if (event.label.kind != sim::EventKind::kDiskJob) {
-          ++turns_[static_cast<int64_t>((after - before) * 1e3)];
+          times_.turn_ms.at(times_.turns++) =
+              static_cast<float>((after - before) * 1e3);
         }
         before = after;
       }
     }
   }
 
-  void Print(double placed, double running) {
-    uint64_t all = 0;
-    uint64_t long_ones = 0;
-    for (const auto& [ms, count] : turns_) {
-      all += count;
-      if (ms >= 10) long_ones += count;
-    }
-    std::puts(absl::StrCat(
-                  tasks_, " tasks on ", hosts_, " hosts, on all of ", kServers,
-                  " servers: placed after ", absl::SixDigits(placed), " s (",
-                  static_cast<int>(placed * 1e6 / static_cast<double>(tasks_)),
-                  " us each), running after ", absl::SixDigits(running), " s; ",
-                  long_ones, " of ", all,
-                  " turns of a loop took 10 ms or more, the longest ",
-                  turns_.rbegin()->first, " ms")
-                  .c_str());
-  }
-
   const uint64_t hosts_;
   const uint64_t tasks_;
+  Times& times_;
   const sim::SwarmOptions options_;
   sim::EventQueue queue_;
   sim::Trace trace_{static_cast<sim::Observer*>(nullptr)};
   sim::Fabric fabric_{queue_, trace_, 1, options_.link};
   std::vector<std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<LightAgent>> agents_;
-  std::map<int64_t, uint64_t> turns_;  // how many took so many milliseconds
 };
+
+// Each run has a process of its own, whose pages are fresh, and which frees no
+// row at its end.
+const Times& Measure(uint64_t hosts, uint64_t tasks) {
+  void* shared = mmap(nullptr, sizeof(Times), PROT_READ | PROT_WRITE,
+                      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  JACO_CHECK(shared != MAP_FAILED);
+  auto* const times = static_cast<Times*>(shared);
+  const pid_t child = fork();
+  if (child == 0) {
+    Trial trial(hosts, tasks, times);
+    trial.Run();
+    _exit(0);
+  }
+  int status = 1;
+  JACO_CHECK(child > 0 && waitpid(child, &status, 0) == child && status == 0);
+  return *times;
+}
+
+void PrintTurns(const char* title, const Times& one, const Times& other) {
+  JACO_CHECK(one.turns == other.turns);
+  size_t long_ones = 0;
+  float longest = 0;
+  for (size_t i = 0; i < one.turns; ++i) {
+    const float ms = std::min(one.turn_ms[i], other.turn_ms[i]);
+    long_ones += ms >= 10 ? 1 : 0;
+    longest = std::max(longest, ms);
+  }
+  std::printf(
+      "%s%zu of %zu turns of a loop took 10 ms or more, the longest %.1f ms\n",
+      title, long_ones, one.turns, longest);
+  std::fflush(stdout);
+}
+
+const Times& RunOnce(uint64_t hosts, uint64_t tasks) {
+  const Times& times = Measure(hosts, tasks);
+  std::printf(
+      "placed on all of %d servers after %.1f s (%.0f us each), running after "
+      "%.1f s; ",
+      kServers, times.placed, times.placed * 1e6 / static_cast<double>(tasks),
+      times.running);
+  PrintTurns("", times, times);
+  return times;
+}
 
 }  // namespace
 }  // namespace jaco
@@ -304,7 +350,8 @@ int main(int count, char** arguments) {
         stderr);
     return 2;
   }
-  // Freeing millions of rows would only cost time.
-  (new jaco::Trial(hosts, tasks))->Run();
+  const jaco::Times& first = jaco::RunOnce(hosts, tasks);
+  const jaco::Times& second = jaco::RunOnce(hosts, tasks);
+  jaco::PrintTurns("in both runs: ", first, second);
   return 0;
 }

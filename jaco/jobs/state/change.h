@@ -52,6 +52,7 @@ class Change {
   // change_allocations.cc.
   absl::Status StopAllocation(const AllocationStop& wish);
   void Take(const Report& report);
+  void TakeProgress(const Allocation& allocation, const Report& report);
   void TakeLate(Allocation allocation, const Report& report);
   void Halt(Allocation allocation, StopReason reason);
   void Lose(Allocation allocation);

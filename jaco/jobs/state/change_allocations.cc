@@ -75,27 +75,28 @@ void Change::Take(const Report& report) {
   const Host* host = index.host;
   if (host == nullptr || report.revision() >> 32 != host->start_count()) return;
   if (IsFinished(*known) && known->status() != CLIENT_STATUS_LOST) return;
+  if (!IsFinished(*known) && !IsFinished(report.status())) {
+    return TakeProgress(*known, report);
+  }
   Allocation allocation = *known;
   allocation.set_report_revision(report.revision());
   *allocation.mutable_tasks() = report.tasks();
   if (IsFinished(allocation)) return TakeLate(std::move(allocation), report);
   const std::string job_id = allocation.job_id();
   const bool was_live = IsLive(allocation);
-  if (IsFinished(report.status())) {
-    const bool succeeded = Succeeds(tables_, allocation, report);
-    allocation.set_succeeded(succeeded);
-    // An allocation of an older version does not count for the one in force.
-    const bool leaves_gap = !succeeded || IsRolling(job_id);
-    Finish(std::move(allocation), report.status());
-    if (was_live && leaves_gap) Wake(job_id, "alloc-failure");
-    return;
-  }
+  const bool succeeded = Succeeds(tables_, allocation, report);
+  allocation.set_succeeded(succeeded);
+  // An allocation of an older version does not count for the one in force.
+  const bool leaves_gap = !succeeded || IsRolling(job_id);
+  Finish(std::move(allocation), report.status());
+  if (was_live && leaves_gap) Wake(job_id, "alloc-failure");
+}
+
+void Change::TakeProgress(const Allocation& allocation, const Report& report) {
   const bool health_changes = allocation.healthy() != report.healthy();
-  allocation.set_status(report.status());
-  allocation.set_healthy(report.healthy());
-  Save(std::move(allocation));
-  if (was_live && health_changes && IsRolling(job_id)) {
-    Wake(job_id, "rolling-update");
+  tables_.NoteProgress(allocation, report, index(), now());
+  if (health_changes && IsLive(allocation) && IsRolling(allocation.job_id())) {
+    Wake(allocation.job_id(), "rolling-update");
   }
 }
 

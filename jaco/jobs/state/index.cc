@@ -87,6 +87,14 @@ void Index::Count(const Allocation& allocation, int sign) {
   CountOnHost(allocation, sign, host);
 }
 
+void Index::Restate(const Allocation& allocation, ClientStatus before) {
+  JobIndex& job = jobs[allocation.job_id()];
+  job.changed = std::max(job.changed, allocation.modify_index());
+  auto& by_status = job.groups[allocation.group()].by_status;
+  if (ClientStatus_IsValid(before)) --by_status[before];
+  ++by_status[allocation.status()];
+}
+
 void Index::CountOnHost(const Allocation& allocation, int sign,
                         HostIndex& host) {
   List(host.unfinished, allocation, sign);

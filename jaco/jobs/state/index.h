@@ -107,6 +107,9 @@ using EvaluationQueue = std::set<const Evaluation*, ByUrgency>;
 struct Index {
   void Add(const Allocation& allocation) { Count(allocation, 1); }
   void Remove(const Allocation& allocation) { Count(allocation, -1); }
+  // `allocation` has not finished, and had the status `before`. Nothing else
+  // that is counted here has changed.
+  void Restate(const Allocation& allocation, ClientStatus before);
   void Add(const Evaluation& evaluation);
   void Remove(const Evaluation& evaluation);
   void Add(const Host& host);

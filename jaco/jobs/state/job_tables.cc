@@ -4,6 +4,7 @@
 #include <type_traits>
 
 #include "jaco/base/check.h"
+#include "jaco/jobs/command.pb.h"
 #include "jaco/jobs/facts.h"
 
 namespace jaco::jobs {
@@ -133,6 +134,20 @@ void JobTables::Put(Allocation allocation) {
   const uint64_t before = known->version_index();
   allocations_.Replace(*known, std::move(allocation));
   if (before != known->version_index()) ForgetIfUnused(before);
+}
+
+void JobTables::NoteProgress(const Allocation& known, const Report& report,
+                             uint64_t index, int64_t unix_ms) {
+  const ClientStatus before = known.status();
+  allocations_.Amend(known, [&](Allocation& allocation) {
+    allocation.set_report_revision(report.revision());
+    *allocation.mutable_tasks() = report.tasks();
+    allocation.set_status(report.status());
+    allocation.set_healthy(report.healthy());
+    allocation.set_modify_index(index);
+    allocation.set_modify_unix_ms(unix_ms);
+  });
+  index_.Restate(known, before);
 }
 
 void JobTables::Remove(const JobRecord& job) {

@@ -55,6 +55,8 @@ namespace jaco::jobs {
 // The keys of all five tables begin with this.
 inline constexpr absl::string_view kRowPrefix = "job/";
 
+class Report;
+
 enum class JobStatus { kPending, kRunning, kDead };
 
 // Pointers and references live until the state changes. A Find gives null when
@@ -120,6 +122,10 @@ class JobTables {
   void Put(Evaluation evaluation) { evaluations_.Put(std::move(evaluation)); }
   void Put(Allocation allocation);
   void Put(Host host) { hosts_.Put(std::move(host)); }
+  // Takes over a report by which `known`, a row of these tables, goes on. This
+  // is the commonest change, and makes no copy.
+  void NoteProgress(const Allocation& known, const Report& report,
+                    uint64_t index, int64_t unix_ms);
   // The argument is a row of these tables.
   void Remove(const JobRecord& job);
   void Remove(const Evaluation& evaluation);
