@@ -91,6 +91,9 @@
 # reads and changes what is sent.
 #etcd_allow_cleartext: false
 
+# Bytes that all recordings may take. One takes half of that at most.
+#record_bytes: 1073741824
+
 # Bytes that the keys and their history may take on the leader's disk, before
 # writes are refused. `0`: there is no limit. It should be the same on all
 # servers.

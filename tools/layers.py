@@ -24,7 +24,7 @@ _RAFT_CODEC = ['jaco/raft/codec.h']
 _ENV = ['jaco/env/*.h']  # The interfaces, not env/posix.
 _SERVER_API = [
     'jaco/server/etcd/*.h', 'jaco/server/keys/keys.h',
-    'jaco/server/jobs/jobs.h',
+    'jaco/server/jobs/jobs.h', 'jaco/server/rights.h', 'jaco/server/wait.h',
     'jaco/server/api.h', 'jaco/server/audit_api.h',
     'jaco/server/operator_api.h', 'jaco/server/redis/bootstrap_api.h',
     'jaco/server/server.h', 'jaco/server/user_api.h'
@@ -60,7 +60,8 @@ LAYERS = [
      _SERVER_API + _NET_WITHOUT_IO),
     (_JSON, ['jaco/base/**', 'jaco/jobs/**'] + _SERVER_API + _NET_WITHOUT_IO),
     ('jaco/resources/**', ['jaco/base/**', 'jaco/raft/**', 'jaco/storage/**',
-                          'jaco/fsm/**', 'jaco/jobs/**', 'jaco/server/**'] +
+                          'jaco/fsm/**', 'jaco/jobs/**', 'jaco/server/**',
+                          'jaco/etcd/proto/*'] +
      _ENV + _NET_WITHOUT_IO),
     # Jobs: their files, their state and the scheduler; and what runs them.
     ('jaco/jobs/state/**', ['jaco/base/**', 'jaco/fsm/**'] + _RAFT_TYPES),
@@ -89,8 +90,15 @@ LAYERS = [
     ('jaco/sim/**', ['jaco/base/**', 'jaco/raft/**', 'jaco/fsm/**',
                     'jaco/storage/**', 'jaco/server/**', 'jaco/kv/**',
                     'jaco/etcd/**', 'jaco/jobs/**', 'jaco/agent/**',
+                    'jaco/resources/event/events*',
+                    'jaco/resources/variable/variables*',
                     _STATE, _SERVICE, _FORMAT] + _ENV +
      _NET_WITHOUT_IO),
+    # A server with all that answers its clients, and recordings of one.
+    ('jaco/front/**', ['jaco/base/**', 'jaco/server/**', _SERVICE] + _ENV +
+     _NET_WITHOUT_IO),
+    ('jaco/record/**', ['jaco/base/**', 'jaco/etcd/**', 'jaco/front/**',
+                        'jaco/server/**'] + _ENV + _NET_WITHOUT_IO),
     ('jaco/cmd/**', ['jaco/**']),
 ]
 
@@ -129,6 +137,8 @@ LIBRARIES = [
     ('jaco/server/**', ['absl/**'] + _PROTOBUF),
     ('jaco/sim/**', ['absl/**', 'rocksdb/**'] + _PROTOBUF),
     ('jaco/etcd/**', ['absl/**', 'boost/json/*'] + _PROTOBUF),
+    ('jaco/front/**', ['absl/**']),
+    ('jaco/record/**', ['absl/**', 'boost/pfr/*'] + _PROTOBUF + _SECRETS),
     ('jaco/net/**', ['**']),
     ('jaco/cmd/**', ['**']),
 ]
@@ -137,7 +147,7 @@ LIBRARIES = [
 # jaco/env hands them; tests excepted.
 PURE = ['jaco/base/**', 'jaco/env/*', 'jaco/raft/**', 'jaco/fsm/**',
         'jaco/storage/**', 'jaco/kv/**', 'jaco/server/**', 'jaco/sim/**',
-        'jaco/etcd/**', 'jaco/jobs/**', 'jaco/agent/**',
+        'jaco/etcd/**', 'jaco/jobs/**', 'jaco/agent/**', 'jaco/front/**',
         'jaco/net/sansio/grpc/**', _STATE, _SERVICE, _FORMAT]
 
 FORBIDDEN_HEADERS = [

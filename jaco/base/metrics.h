@@ -44,18 +44,32 @@ class DurationHistogram {
 
 struct Metric {
   enum class Kind { kGauge, kCounter, kHistogram };
+  using Labels = std::vector<std::pair<std::string, std::string>>;
 
   // As Prometheus has them: "jaco_raft_term", "jaco_http_requests_total".
   std::string name;
   std::string help;  // one sentence
   Kind kind = Kind::kGauge;
   double value = 0;  // unless it is a histogram
-  std::vector<std::pair<std::string, std::string>> labels = {};
+  Labels labels = {};
   DurationHistogram histogram = {};  // in seconds
 };
 
 // Metrics of one name stand together.
 using Metrics = std::vector<Metric>;
+
+template <typename Number>
+void AddGauge(std::string name, std::string help, Number value,
+              Metrics* metrics, Metric::Labels labels = {}) {
+  metrics->push_back({std::move(name), std::move(help), Metric::Kind::kGauge,
+                      static_cast<double>(value), std::move(labels)});
+}
+template <typename Number>
+void AddCounter(std::string name, std::string help, Number value,
+                Metrics* metrics, Metric::Labels labels = {}) {
+  metrics->push_back({std::move(name), std::move(help), Metric::Kind::kCounter,
+                      static_cast<double>(value), std::move(labels)});
+}
 
 class MetricsSource {
  public:

@@ -10,11 +10,13 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/cmd/next_step.h"
+#include "jaco/cmd/printable.h"
 #include "jaco/net/sansio/operator_json.h"
 
 namespace jaco::cmd {
@@ -261,8 +263,14 @@ std::string TimeOrNever(absl::Time time) {
 // As the options of `jaco token issue` have it.
 std::string RightsOf(const server::TokenInfo& token) {
   if (token.agent) return "agent";
-  if (!token.allow_privileged) return token.read_only ? "read-only" : "-";
-  return token.read_only ? "privileged,read-only" : "privileged";
+  std::vector<std::string> words;
+  if (token.allow_privileged) words.emplace_back("privileged");
+  if (token.read_only) words.emplace_back("read-only");
+  for (const std::string& role : token.roles) words.push_back(Printable(role));
+  for (const std::string& policy : token.policies) {
+    words.push_back("policy:" + Printable(policy));
+  }
+  return words.empty() ? "-" : absl::StrJoin(words, ",");
 }
 
 }  // namespace
@@ -272,7 +280,7 @@ std::string FormatTokens(const server::ListTokensResponse& response) {
   bool expire = false, differ = false;
   for (const server::TokenInfo& token : response.tokens) {
     expire = expire || token.expires_at != absl::InfiniteFuture();
-    differ = differ || token.allow_privileged || token.read_only || token.agent;
+    differ = differ || RightsOf(token) != "-";
   }
   std::string out;
   const auto line = [&](absl::string_view identity, absl::string_view issued,

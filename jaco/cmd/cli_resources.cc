@@ -1,7 +1,9 @@
 #include "jaco/cmd/cli_resources.h"
 
+#include "jaco/cmd/api_commands.h"
 #include "jaco/cmd/bootstrap_commands.h"
 #include "jaco/cmd/cluster_commands.h"
+#include "jaco/cmd/doctor_commands.h"
 #include "jaco/cmd/monitor_commands.h"
 #include "jaco/cmd/raft_commands.h"
 #include "jaco/cmd/server_commands.h"
@@ -19,6 +21,8 @@ void AddResources(CommandLine& line) {
   AddRaftCommands(line);
   AddBootstrapCommands(line);
   AddMonitorCommands(line);
+  AddDoctorCommands(line);
+  AddApiCommands(line);
 }
 
 }  // namespace jaco::cmd

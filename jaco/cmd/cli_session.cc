@@ -37,12 +37,17 @@ CliSession::Outcome CliSession::Call(const Request& request) {
   if (answer->status / 100 == 2) {
     return {answer->body, std::nullopt, answer->digest};
   }
-  const auto error = net::DecodeError(answer->body);
-  if (error.ok()) return {"", *error};
-  if (answer->status == kUnhealthy) return {answer->body, std::nullopt};
-  return {"", net::ApiError{
-                  "", absl::StrCat(client_.name(), " answers with HTTP status ",
-                                   answer->status)}};
+  Outcome outcome{.http_status = answer->status, .refusal = answer->body};
+  if (const auto error = net::DecodeError(answer->body); error.ok()) {
+    outcome.error = *error;
+  } else if (answer->status == kUnhealthy) {
+    outcome.body = answer->body;
+  } else {
+    outcome.error = {"",
+                     absl::StrCat(client_.name(), " answers with HTTP status ",
+                                  answer->status)};
+  }
+  return outcome;
 }
 
 CliSession::Outcome CliSession::CallLeader(const Request& request) {

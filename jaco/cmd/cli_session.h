@@ -42,6 +42,8 @@ class CliSession {
     std::optional<net::ApiError> error;
     std::string digest;        // the Digest header of a 2xx
     bool unreachable = false;  // nobody is there to answer
+    int http_status = 0;       // of an answer that is no 2xx
+    std::string refusal = {};  // the body of that
   };
 
   // `world` and `output` ("table", "json" or "yaml") are borrowed.

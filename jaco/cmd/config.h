@@ -73,6 +73,8 @@ struct Config {
   // The next two are as in server::JobOptions.
   Duration heartbeat_ttl = Seconds(10);
   Duration heartbeat_grace = Seconds(10);
+  std::string record_dir;  // empty: nothing is recorded
+  int64_t record_bytes = int64_t{1} << 30;
   std::vector<std::string> warnings;  // of LoadConfig, for the log
   std::set<std::string> given;        // keys with a value of their own
 };

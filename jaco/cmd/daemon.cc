@@ -9,7 +9,6 @@
 #include <boost/asio/signal_set.hpp>
 #include <cstdlib>
 #include <functional>
-#include <iostream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +24,7 @@
 #include "jaco/base/version.h"
 #include "jaco/cmd/agent_launcher.h"
 #include "jaco/cmd/connection_limit.h"
+#include "jaco/cmd/daemon_front.h"
 #include "jaco/cmd/daemon_metrics.h"
 #include "jaco/cmd/data_dir.h"
 #include "jaco/cmd/etcd_api.h"
@@ -48,12 +48,8 @@
 #include "jaco/net/https_join_peer.h"
 #include "jaco/net/peer_transport.h"
 #include "jaco/net/pki/openssl_pki.h"
-#include "jaco/net/sansio/api_router.h"
+#include "jaco/net/sansio/server_routes.h"
 #include "jaco/net/tls_identity.h"
-#include "jaco/server/etcd/operator_service.h"
-#include "jaco/server/etcd/server_cluster.h"
-#include "jaco/server/jobs/jobs.h"
-#include "jaco/server/keys/raft_keys.h"
 #include "jaco/server/lifecycle/whereabouts.h"
 #include "jaco/server/redis/bootstrap_api.h"
 #include "jaco/server/security/secrets.h"
@@ -64,8 +60,6 @@ namespace jaco::cmd {
 namespace {
 
 constexpr int kExitAtOnce = 130;
-constexpr absl::string_view kDevClusterName = "dev";
-constexpr absl::string_view kDevIdentity = "dev";
 // From a failure to the end: for answers that say why.
 constexpr Duration kLastWords = Milliseconds(100);
 // How long requests may take that are being answered when it stops.
@@ -126,8 +120,13 @@ class Daemon {
     if (!status.ok()) return status;
     AwaitSignals();
     AwaitHangup();
-    server_->Start([this](absl::Status result) { OnStarted(result); },
-                   [this](absl::Status result) { Fail(result); });
+    front_->Start(
+        {.started = [this](const absl::Status& result) { OnStarted(result); },
+         .failed = [this](const absl::Status& result) { Fail(result); },
+         .credentials =
+             [this](const server::Credentials& credentials) {
+               OnCredentials(credentials);
+             }});
     loop_.Run();
     SdNotify(NotifySocket(), "STOPPING=1");
     return result_;
@@ -241,15 +240,18 @@ class Daemon {
     options->keys.db.threads = storage::RocksDbThreads::kSystem;
     options->join_peer = &join_peer_;
     options->bootstrap = Bootstrap();
-    server_.emplace(*options, Environment());
-    if (config_.keys_quota_bytes.has_value()) {
-      server_->keys().SetQuota(*config_.keys_quota_bytes);
-    }
-    server_->keys().SetRetention({.time = config_.keys_history,
-                                  .revisions = config_.keys_history_revisions});
-    server_->WatchCredentials([this](const server::Credentials& credentials) {
-      OnCredentials(credentials);
-    });
+    auto front = OpenFront(
+        config_, mode_,
+        {.server = *options,
+         .keys_quota_bytes = config_.keys_quota_bytes,
+         .keys_history = {.time = config_.keys_history,
+                          .revisions = config_.keys_history_revisions}},
+        Environment(), files_,
+        {.log = &log_,
+         .collect = [this](Metrics* metrics) { metrics_->Collect(metrics); }});
+    if (!front.ok()) return front.status();
+    front_ = *std::move(front);
+    server_ = &front_->inside().server();
     Log(absl::StrCat("jacod ", kVersion, ", node ", config_.node_name,
                      ", data in ", config_.data_dir));
     Log(DescribeRaft(options->raft));
@@ -300,20 +302,20 @@ class Daemon {
           loop_.io_context(), &log_,
           [this](const net::HttpRequest& request, const server::Caller& caller,
                  net::HttpReply reply) {
-            router_->Handle(request, caller, std::move(reply));
+            front_->Handle(request, caller, Timed(request, std::move(reply)));
           },
           ApiLimits(!config_.etcd.listeners.empty()));
     }
-    metrics_.emplace(DaemonMetrics::Parts{.clock = &clock_,
+    metrics_.emplace(DaemonMetrics::Parts{.started = clock_.WallNow(),
+                                          .data_dir = config_.data_dir,
                                           .disk = &*measured_disk_,
+                                          .peers = &*network_,
                                           .local = &*local_http_,
                                           .remote = &*remote_http_});
-    OpenKeys();
-    router_.emplace(&*server_, &log_, &*metrics_, &*operator_calls_);
     remote_http_->ShareArchivePlace(*local_http_);
     remote_http_->OpenTo(
         [this](absl::string_view method, absl::string_view target) {
-          return router_->IsOpen(method, target);
+          return front_->inside().router().IsOpen(method, target);
         });
     remote_http_->HearAnyway(
         [this](absl::string_view token) { return server_->Recognizes(token); });
@@ -332,23 +334,18 @@ class Daemon {
   absl::Status OpenEtcdApi() {
     const bool given = !config_.etcd.listeners.empty();
     if (!given && mode_ != DaemonMode::kDev) return absl::OkStatus();
-    etcd_.emplace(config_, loop_.io_context(), Environment(), &*server_,
-                  [this](Metrics* metrics) { metrics_->Collect(metrics); });
+    etcd_.emplace(config_, loop_.io_context(), Environment(), &*front_);
     UseForEtcd();
     return AsConflict(given ? etcd_->Listen() : etcd_->ListenForDev());
   }
 
-  // For operators.
-  void OpenKeys() {
-    operator_cluster_.emplace(
-        &*server_, &entropy_,
-        server::EtcdClusterOptions{.election_timeout =
-                                       config_.raft.election_timeout});
-    operator_calls_.emplace(server::EtcdParts{.loop = &loop_,
-                                              .clock = &clock_,
-                                              .entropy = &entropy_,
-                                              .keys = &server_->keys(),
-                                              .cluster = &*operator_cluster_});
+  net::HttpReply Timed(const net::HttpRequest& request, net::HttpReply reply) {
+    if (net::IsMeantToWait(request.target)) return reply;
+    return [this, asked = clock_.Now(),
+            reply = std::move(reply)](net::HttpResponse response) mutable {
+      metrics_->OnAnswer(clock_.Now() - asked);
+      reply(std::move(response));
+    };
   }
 
   // In plain HTTP, at the address that was asked for if that is on loopback.
@@ -369,7 +366,7 @@ class Daemon {
   absl::Status ListenOn(const ApiListener& listener) {
     const auto authenticate = [this](absl::string_view token, bool stale,
                                      server::Reply<server::Caller> reply) {
-      server_->Authenticate(token, stale, std::move(reply));
+      front_->Authenticate(token, stale, std::move(reply));
     };
     const auto port =
         listener.tls
@@ -411,7 +408,7 @@ class Daemon {
       const absl::Status status = etcd_->ReloadCertificates();
       if (!status.ok()) return OnReloaded(status, {});
     }
-    server_->ReloadCredentials(
+    front_->ReloadCredentials(
         [this, level = config->log_level](const absl::Status& status) {
           OnReloaded(status, level);
         });
@@ -441,7 +438,10 @@ class Daemon {
     Log(absl::StrCat("peers reach this server at ", address));
     WarnOfLoopback(address);
     SdNotify(NotifySocket(), "READY=1");
-    if (mode_ == DaemonMode::kDev) InitialiseDev();
+    if (mode_ == DaemonMode::kDev) {
+      InitialiseDev(&*front_, dev_address_,
+                    [this](const absl::Status& why) { Fail(why); });
+    }
     LaunchAgent();
   }
 
@@ -455,26 +455,6 @@ class Daemon {
                                           server::Lifecycle::kMember &&
                                       server_->state().Has(fsm::Feature::kJobs);
                              }});
-  }
-
-  void InitialiseDev() {
-    server_->Init({}, {.cluster_name = std::string(kDevClusterName)},
-                  [this](absl::StatusOr<server::InitResponse> response) {
-                    if (!response.ok()) return Fail(response.status());
-                    IssueDevToken();
-                  });
-  }
-
-  // One that may do everything: snapshots are worth trying out, too.
-  void IssueDevToken() {
-    server_->IssueToken(
-        server::Caller::Local(),
-        {.identity = std::string(kDevIdentity), .allow_privileged = true},
-        [this](absl::StatusOr<server::IssueTokenResponse> response) {
-          if (!response.ok()) return Fail(response.status());
-          std::cout << "API:            http://" << dev_address_
-                    << "\nOperator token: " << response->token << std::endl;
-        });
   }
 
   void AwaitSignals() {
@@ -499,7 +479,7 @@ class Daemon {
   // Without a leader nobody writes until the others miss it and elect one.
   void Stop() {
     Log("stopping");
-    if (!server_->HandOver()) return FinishAnswers();
+    if (!front_->HandOver()) return FinishAnswers();
     AwaitSuccessor(clock_.Now() + kHandOver);
   }
 
@@ -513,7 +493,7 @@ class Daemon {
 
   // A token is told once, by an answer.
   void FinishAnswers() {
-    if (auto* jobs = server_->Find<server::Jobs>()) jobs->EndWaits();
+    front_->EndWaits();
     loop_.After(kLastAnswers, [this] { loop_.Stop(); });
     const auto finished = [this] {
       if (--answering_ == 0) loop_.Stop();
@@ -528,21 +508,20 @@ class Daemon {
   // However that ends, the process does.
   void Leave() {
     if (server_->lifecycle() != server::Lifecycle::kMember) return Stop();
-    server_->Leave(
-        [this](const absl::StatusOr<server::RemoveNodeResponse>& left) {
-          // The second is what the first is called after a while.
-          const bool leaderless =
-              !left.ok() && (CodeOf(left.status()) == ErrorCode::kNoLeader ||
-                             CodeOf(left.status()) == ErrorCode::kQuorumLost);
-          if (leaderless && clock_.Now() < leave_until_) {
-            loop_.After(kLeaveAgain, [this] { Leave(); });
-            return;
-          }
-          Log(left.ok() ? "left the cluster"
-                        : absl::StrCat("did not leave the cluster: ",
-                                       left.status().message()));
-          Stop();
-        });
+    front_->Leave([this](const absl::Status& left) {
+      // The second is what the first is called after a while.
+      const bool leaderless =
+          !left.ok() && (CodeOf(left) == ErrorCode::kNoLeader ||
+                         CodeOf(left) == ErrorCode::kQuorumLost);
+      if (leaderless && clock_.Now() < leave_until_) {
+        loop_.After(kLeaveAgain, [this] { Leave(); });
+        return;
+      }
+      Log(left.ok()
+              ? "left the cluster"
+              : absl::StrCat("did not leave the cluster: ", left.message()));
+      Stop();
+    });
   }
 
   // main prints the result.
@@ -583,10 +562,8 @@ class Daemon {
   std::optional<net::BootstrapPsk> bootstrap_psk_;
   std::optional<net::HttpsBootstrapPeer> bootstrap_peer_;
   std::optional<net::PeerTransport> network_;
-  std::optional<server::Server> server_;
-  std::optional<server::ServerCluster> operator_cluster_;
-  std::optional<server::EtcdOperatorCalls> operator_calls_;
-  std::optional<net::ApiRouter> router_;
+  std::unique_ptr<front::Front> front_;
+  server::Server* server_ = nullptr;  // of that, for looks
   std::optional<net::HttpServer> local_http_, remote_http_;
   int answering_ = 2;  // of these, when it stops
   std::optional<DaemonMetrics> metrics_;

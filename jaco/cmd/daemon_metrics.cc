@@ -1,6 +1,9 @@
 #include "jaco/cmd/daemon_metrics.h"
 
+#include <cstdint>
+#include <filesystem>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -38,9 +41,42 @@ void CollectRequests(const Listeners& listeners, Metrics* metrics) {
   }
 }
 
+// Ids are in hex, as etcd has them.
+void CollectPeers(const net::PeerTransport& peers, Metrics* metrics) {
+  using Traffic = net::PeerTransport::Traffic;
+  const auto add = [&](const char* name, const char* help, const char* label,
+                       uint64_t Traffic::*count) {
+    for (const auto& [id, traffic] : peers.traffic()) {
+      AddCounter(name, help, traffic.*count, metrics,
+                 {{label, absl::StrCat(absl::Hex(id))}});
+    }
+  };
+  add("etcd_network_peer_sent_bytes_total", "Bytes for a peer.", "To",
+      &Traffic::sent_bytes);
+  add("etcd_network_peer_received_bytes_total", "Bytes from a peer.", "From",
+      &Traffic::received_bytes);
+  add("etcd_network_disconnected_peers_total",
+      "Connections to a peer that were reset or refused.", "Remote",
+      &Traffic::disconnects);
+  AddCounter("jaco_peer_refused_total",
+             "Connections to the peers' port that were turned away.",
+             peers.refused(), metrics);
+}
+
+void CollectSpace(const std::string& data_dir, Metrics* metrics) {
+  std::error_code error;
+  const std::filesystem::space_info space =
+      std::filesystem::space(data_dir, error);
+  if (error) return;
+  AddGauge("jaco_disk_bytes", "The size of the file system that has data_dir.",
+           space.capacity, metrics);
+  AddGauge("jaco_disk_free_bytes", "The room that is left there.",
+           space.available, metrics);
+}
+
 }  // namespace
 
-void DaemonMetrics::Collect(Metrics* metrics) {
+void DaemonMetrics::Collect(Metrics* metrics) const {
   metrics->push_back({.name = "jaco_build_info",
                       .help = "Always 1; its label is the version.",
                       .value = 1,
@@ -49,8 +85,19 @@ void DaemonMetrics::Collect(Metrics* metrics) {
                                {"network", parts_.remote}};
   CollectConnections(listeners, metrics);
   CollectRequests(listeners, metrics);
+  metrics->push_back(
+      {.name = "jaco_http_request_seconds",
+       .help =
+           "Time until the answer, but for blocking queries and agents' calls.",
+       .kind = Metric::Kind::kHistogram,
+       .histogram = answers_});
+  CollectPeers(*parts_.peers, metrics);
   parts_.disk->Collect(metrics);
+  CollectSpace(parts_.data_dir, metrics);
   CollectProcessMetrics(metrics);
+  AddGauge("process_start_time_seconds",
+           "Start time of the process since unix epoch in seconds.",
+           absl::ToUnixSeconds(parts_.started), metrics);
 }
 
 }  // namespace jaco::cmd

@@ -13,10 +13,10 @@
 #include "jaco/cmd/server_options.h"
 #include "jaco/env/disk.h"
 #include "jaco/env/file_system.h"
+#include "jaco/front/server_front.h"
 #include "jaco/net/etcd_tls.h"
-#include "jaco/resources/role/role_service.h"
+#include "jaco/net/sansio/metrics_text.h"
 #include "jaco/server/etcd/grpc_calls.h"
-#include "jaco/server/keys/raft_keys.h"
 
 namespace jaco::cmd {
 namespace {
@@ -36,19 +36,27 @@ std::string StampOf(const EtcdConfig& config) {
   return stamp;
 }
 
-net::EtcdBackend BackendOf(const server::EtcdParts& parts, env::Disk* disk,
-                           server::EtcdService* service,
-                           std::function<void(Metrics*)> collect) {
-  return {.parts = parts,
-          .service = service,
+net::EtcdBackend BackendOf(const env::Environment& environment,
+                           front::Front* front) {
+  return {.clock = environment.clock,
+          .cluster = &front->inside().cluster(),
+          .service = front,
+          .health =
+              [front](absl::string_view path,
+                      const server::HealthQuestion& question,
+                      server::PageDone done) {
+                front->AskHealth(path, question, std::move(done));
+              },
           .collect =
-              [service, collect = std::move(collect)](Metrics* metrics) {
-                service->Collect(metrics);
-                collect(metrics);
+              [&inside = front->inside()](Metrics* metrics) {
+                net::AppendRaftMetrics(inside.server().operators().Agent(),
+                                       metrics);
+                inside.Collect(metrics);
               },
           .grpc = server::EtcdSessionOptions(),
           .compute =
-              [disk](net::EtcdBackend::Work job, net::EtcdBackend::Work done) {
+              [disk = environment.disk](net::EtcdBackend::Work job,
+                                        net::EtcdBackend::Work done) {
                 disk->Submit(
                     env::Lane::kCompute,
                     [job = std::move(job)](env::FileSystem&) mutable {
@@ -64,33 +72,14 @@ net::EtcdBackend BackendOf(const server::EtcdParts& parts, env::Disk* disk,
 }  // namespace
 
 EtcdApi::EtcdApi(const Config& config, boost::asio::io_context& context,
-                 const env::Environment& environment, server::Server* server,
-                 std::function<void(Metrics*)> collect)
+                 const env::Environment& environment, front::Front* front)
     : config_(config.etcd),
       api_url_(
           absl::StrCat("https://", BootstrapOptionsOf(config).api_address)),
       logger_(environment.logger),
       loop_(environment.loop),
-      server_(server),
-      cluster_(server, environment.entropy,
-               {.election_timeout = config.raft.election_timeout}),
-      storage_(server),
-      passwords_(environment.disk, environment.loop, server::PasswordCost()),
-      access_(&server->Get<server::RoleService>(), &server->keys(),
-              environment.clock),
-      parts_{.loop = environment.loop,
-             .clock = environment.clock,
-             .entropy = environment.entropy,
-             .keys = &server->keys(),
-             .cluster = &cluster_,
-             .storage = &storage_,
-             .access = &access_,
-             .accounts = &server->Get<server::RoleService>(),
-             .passwords = &passwords_},
-      service_(parts_),
-      listener_(
-          context, environment.logger,
-          BackendOf(parts_, environment.disk, &service_, std::move(collect))) {}
+      front_(front),
+      listener_(context, environment.logger, BackendOf(environment, front)) {}
 
 absl::Status EtcdApi::Listen() {
   absl::Status status = CheckEtcdFiles(config_);
@@ -116,7 +105,7 @@ absl::Status EtcdApi::ListenForDev() {
 void EtcdApi::TellUrls() {
   const std::vector<std::string>& clients = config_.advertise_urls;
   const std::vector<std::string>& peers = config_.advertise_peer_urls;
-  server_->SetEtcdUrls(
+  front_->SetEtcdUrls(
       {.clients = clients.empty() ? listening_ : clients,
        .peers = peers.empty() ? std::vector<std::string>{api_url_} : peers});
 }

@@ -4,7 +4,6 @@
 #define JACO_CMD_ETCD_API_H_
 
 #include <boost/asio/io_context.hpp>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,17 +11,11 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "jaco/base/logger.h"
-#include "jaco/base/metrics.h"
 #include "jaco/cmd/config.h"
-#include "jaco/cmd/etcd_storage.h"
 #include "jaco/env/environment.h"
+#include "jaco/front/front.h"
 #include "jaco/net/etcd_listener.h"
-#include "jaco/server/etcd/etcd_access.h"
-#include "jaco/server/etcd/etcd_service.h"
-#include "jaco/server/etcd/server_cluster.h"
-#include "jaco/server/security/password_lane.h"
 #include "jaco/server/security/secrets.h"
-#include "jaco/server/server.h"
 
 namespace jaco::cmd {
 
@@ -31,11 +24,9 @@ class EtcdApi {
  public:
   static constexpr Duration kReviewEvery = Seconds(1);
 
-  // `context` is the loop of `environment`. All outlive it. `collect` gives the
-  // numbers of the process.
+  // `context` is the loop of `environment`. All outlive it.
   EtcdApi(const Config& config, boost::asio::io_context& context,
-          const env::Environment& environment, server::Server* server,
-          std::function<void(Metrics*)> collect);
+          const env::Environment& environment, front::Front* front);
   ~EtcdApi() { loop_->Cancel(timer_); }
 
   // Listens where the settings say. The errors of files, and net::Listen's.
@@ -65,14 +56,8 @@ class EtcdApi {
   env::EventLoop* const loop_;
   env::TimerId timer_ = 0;
   std::string files_stamp_;  // of the files that were read last
-  server::Server* const server_;
+  front::Front* const front_;
   std::vector<std::string> listening_;  // URLs
-  server::ServerCluster cluster_;
-  EtcdStorage storage_;
-  server::PasswordLane passwords_;
-  server::EtcdAccess access_;
-  const server::EtcdParts parts_;
-  server::EtcdService service_;
   net::EtcdListener listener_;
 };
 

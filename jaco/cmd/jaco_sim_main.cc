@@ -7,6 +7,7 @@
 
 #include "jaco/cmd/sim/history_command.h"
 #include "jaco/cmd/sim/main.h"
+#include "jaco/cmd/sim/replay_command.h"
 #include "jaco/server/security/crypto_library.h"
 #include "jaco/sim/simulation.h"
 
@@ -18,6 +19,7 @@ int main(int argc, char** argv) {
   }
   std::vector<std::unique_ptr<jaco::sim::Command>> more;
   more.push_back(jaco::sim::MakeHistoryCommand());
+  more.push_back(jaco::sim::MakeReplayCommand());
   return jaco::sim::Main(argc, argv, jaco::sim::ClusterSubject(),
                          std::move(more));
 }

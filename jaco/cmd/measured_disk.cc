@@ -37,6 +37,11 @@ void MeasuredDisk::Collect(Metrics* metrics) const {
          .labels = {{"lane", kLaneNames[lane]}},
          .histogram = taken_[lane]});
   }
+  metrics->push_back(
+      {.name = "etcd_disk_wal_fsync_duration_seconds",
+       .help = "Time of one append to the log with its fdatasync.",
+       .kind = Metric::Kind::kHistogram,
+       .histogram = taken_[static_cast<size_t>(env::Lane::kLog)]});
 }
 
 }  // namespace jaco::cmd

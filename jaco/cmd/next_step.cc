@@ -222,12 +222,12 @@ constexpr Row kRows[] = {
      "`modify_index` of that token"},
     {ErrorCode::kTokenNotFound, "", "`jaco token list` shows the identities",
      "There is no token of that identity, or it was revoked so long ago that "
-     "it is [forgotten](security.md#what-is-forgotten)"},
+     "it is [forgotten](access.md#what-is-forgotten)"},
     {ErrorCode::kTokenInvalid, "", kAnotherToken,
      "The bearer token is missing, unknown or has expired. A server without a "
      "leader cannot "
      "tell, and answers `no_leader` or `quorum_lost`, but for [stale "
-     "reads](security.md#tokens)"},
+     "reads](access.md)"},
     {ErrorCode::kTokenRevoked, "", kAnotherToken,
      "The bearer token was revoked. That is true everywhere as soon as the "
      "revocation was acknowledged"},

@@ -54,6 +54,10 @@ void CollectProcessMetrics(Metrics* metrics) {
   metrics->push_back({.name = "process_open_fds",
                       .help = "Number of open file descriptors.",
                       .value = OpenFiles()});
+  rlimit files = {};
+  getrlimit(RLIMIT_NOFILE, &files);
+  AddGauge("process_max_fds", "Maximum number of open file descriptors.",
+           files.rlim_cur, metrics);
 }
 
 }  // namespace jaco::cmd

@@ -364,6 +364,26 @@ constexpr Setting kSettings[] = {
      .fallback = "`false`",
      .help = "Whether `etcd_listen` may have `http://` beyond loopback: "
              "everybody on the way reads and changes what is sent"},
+    {.key = "record_dir",
+     .parse =
+         [](const std::string& value, Config* config) {
+           return ParsePath(value, &config->record_dir);
+         },
+     .path = true,
+     .flag = "--record",
+     .help = "Directory that gets all inputs of the server, sealed, for "
+             "`jaco-sim replay`. "
+             "[Recordings](record.md) says more"},
+    {.key = "record_bytes",
+     .parse =
+         [](const std::string& value, Config* config) {
+           return ParseNumber(value, int64_t{1} << 20, int64_t{1} << 50,
+                              &config->record_bytes);
+         },
+     .flag = "--record-bytes",
+     .fallback = "`1073741824`",
+     .help =
+         "Bytes that all recordings may take. One takes half of that at most"},
     {.key = "keys_quota_bytes",
      .parse = SetKeysQuota,
      .fallback = "`34359738368`",

@@ -26,6 +26,7 @@ struct HostFacts {
   // Of interfaces that are up, by interface, then address.
   std::vector<HostAddress> addresses;
   uint64_t storage_bytes = 0;  // of the file system that was asked about
+  uint64_t storage_free_bytes = 0;
 };
 
 // The machine that a server runs on. Twins: PosixHost, SimHost.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <set>
 #include <string>
 #include <utility>
@@ -164,7 +165,7 @@ absl::Status ClusterState::Load(const std::vector<KeyValue>& rows,
   ClusterTables tables(tables_.resource_list(), limits_);
   if (absl::Status status = tables.Load(rows); !status.ok()) return status;
   tables_ = std::move(tables);
-  applied_ = applied;
+  applied_ = taken_at_ = applied;
   return absl::OkStatus();
 }
 
@@ -194,7 +195,7 @@ absl::Status ClusterState::RestoreSnapshot(absl::string_view snapshot) {
   }
   const size_t changes = tables_.rows().changes().size();
   tables_.ReplaceBy(std::move(tables));
-  applied_ = content->applied;
+  applied_ = taken_at_ = content->applied;
   NotifyWatchers(changes);
   return absl::OkStatus();
 }
@@ -276,9 +277,14 @@ void ClusterState::NotifyWatchers(size_t first) const {
   if (watches_.empty()) return;
   const absl::Span<const RowChange> all(tables_.rows().changes());
   for (const Watch& watch : watches_) {
-    std::vector<RowChange> seen;
-    for (const RowChange& change : all.subspan(first)) {
-      if (absl::StartsWith(change.key(), watch.prefix)) seen.push_back(change);
+    const auto is_seen = [&watch](const RowChange& change) {
+      return absl::StartsWith(change.key(), watch.prefix);
+    };
+    absl::Span<const RowChange> seen = all.subspan(first);
+    std::vector<RowChange> some;
+    if (!std::all_of(seen.begin(), seen.end(), is_seen)) {
+      std::copy_if(seen.begin(), seen.end(), std::back_inserter(some), is_seen);
+      seen = some;
     }
     if (!seen.empty()) watch.watcher(applied_, seen);
   }

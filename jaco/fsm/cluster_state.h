@@ -135,6 +135,9 @@ class ClusterState final : public StateMachine {
   using ChangeWatcher =
       std::function<void(raft::LogIndex, absl::Span<const RowChange>)>;
   void OnChange(std::string prefix, ChangeWatcher watcher);
+  // The state was loaded, or taken from a snapshot, as of this index. Watchers
+  // hear of each later command by itself.
+  raft::LogIndex taken_at() const { return taken_at_; }
 
  private:
   struct Watch {
@@ -210,6 +213,7 @@ class ClusterState final : public StateMachine {
 
   Limits limits_;
   raft::LogIndex applied_;
+  raft::LogIndex taken_at_;
   ClusterTables tables_;
   // The command that Apply is about; a member, so that its memory is reused.
   Command command_;

@@ -31,6 +31,10 @@ enum class Feature : uint32_t {
   kRelays = 4,
   // The log has commands about jobs and hosts, and a token may be for agents.
   kJobs = 5,
+  // A token may have roles and policies, and may get another secret.
+  kRights = 6,
+  // The log has commands about variables.
+  kVariables = 6,
 };
 
 }  // namespace jaco::fsm

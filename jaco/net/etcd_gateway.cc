@@ -184,19 +184,14 @@ class EtcdGateway final : public EtcdWire, private server::Responder {
   // ---- Pages.
 
   bool OnPage(const HttpRequest& request, absl::string_view path) {
-    const server::EtcdParts& parts = backend_->parts;
     if (path == "/version") {
-      AnswerPage(server::VersionPage(*parts.cluster));
+      AnswerPage(server::VersionPage(*backend_->cluster));
     } else if (path == "/metrics") {
       Metrics metrics;
       backend_->collect(&metrics);
       Answer(200, kPrometheusContentType, EncodePrometheus(metrics));
-    } else if (path == "/health") {
-      server::HealthPage(parts, QuestionOf(request), PageLater());
-    } else if (path == "/livez") {
-      server::LivePage(parts, QuestionOf(request), PageLater());
-    } else if (path == "/readyz") {
-      server::ReadyPage(parts, QuestionOf(request), PageLater());
+    } else if (path == "/health" || path == "/livez" || path == "/readyz") {
+      backend_->health(path, QuestionOf(request), PageLater());
     } else {
       return false;
     }

@@ -40,15 +40,21 @@ class EtcdGatewayTest : public testing::Test {
 
   EtcdBackend::Work computed_;
   server::testing::EtcdWorld world_;
-  EtcdBackend backend_{.parts = world_.parts(),
-                       .service = &world_.service(),
-                       .collect = [](Metrics*) {},
-                       .grpc = {},
-                       .compute =
-                           [this](auto job, auto done) {
-                             job();
-                             computed_ = std::move(done);
-                           }};
+  EtcdBackend backend_{
+      .clock = world_.parts().clock,
+      .cluster = world_.parts().cluster,
+      .service = &world_.service(),
+      .health =
+          [this](absl::string_view path, const auto& question, auto done) {
+            server::AskHealth(world_.parts(), path, question, std::move(done));
+          },
+      .collect = [](Metrics*) {},
+      .grpc = {},
+      .compute =
+          [this](auto job, auto done) {
+            job();
+            computed_ = std::move(done);
+          }};
   std::unique_ptr<EtcdWire> wire_ = MakeEtcdGateway(&backend_, [] {});
 };
 

@@ -108,7 +108,7 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
   }
 
   const EtcdBackend* backend() const override { return &backend_; }
-  Instant Now() const override { return backend_.parts.clock->Now(); }
+  Instant Now() const override { return backend_.clock->Now(); }
 
   // A write for each answer would cost several times as much as the answers:
   // all that is answered in one turn of the loop goes out together.

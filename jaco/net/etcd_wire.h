@@ -16,6 +16,7 @@
 #include "jaco/net/sansio/grpc/grpc_session.h"
 #include "jaco/server/etcd/etcd_service.h"
 #include "jaco/server/etcd/method_table.h"
+#include "jaco/server/etcd/pages.h"
 
 namespace jaco::net {
 
@@ -45,8 +46,13 @@ class EtcdWire {
 
 // The part that serves the calls; outlives every wire.
 struct EtcdBackend {
-  server::EtcdParts parts;
-  server::EtcdService* service = nullptr;
+  const env::Clock* clock = nullptr;
+  const server::EtcdCluster* cluster = nullptr;
+  server::CallSource* service = nullptr;
+  // This is as server::AskHealth.
+  std::function<void(absl::string_view path, const server::HealthQuestion&,
+                     server::PageDone)>
+      health;
   // The numbers on the page /metrics.
   std::function<void(Metrics*)> collect;
   GrpcSessionOptions grpc;  // see EtcdSessionOptions

@@ -64,6 +64,7 @@ class PeerTransport::Impl final : public PeerIncoming::Owner,
 
   absl::Status Listen(absl::string_view host_port);
   uint16_t port() const { return port_; }
+  const std::map<env::PeerId, Traffic>& traffic() const { return traffic_; }
   uint64_t refused() const {
     return refusals_.count() + strangers_.count() + expected_;
   }
@@ -119,6 +120,7 @@ class PeerTransport::Impl final : public PeerIncoming::Owner,
   CountedLog late_;              // members whose certificate is not valid now
   uint64_t expected_ = 0;        // that are in neither
   env::FrameReceiver* receiver_ = nullptr;
+  std::map<env::PeerId, Traffic> traffic_;
   std::map<env::PeerId, std::shared_ptr<PeerOutgoing>> outgoing_;
   // By age.
   std::list<std::shared_ptr<PeerIncoming>> incoming_;
@@ -290,6 +292,7 @@ absl::Status PeerTransport::Impl::OnFrame(PeerIncoming* connection,
   const env::PeerId from = connection->sender();
   absl::Status status = CheckAdmitted(from);
   if (status.ok()) status = CheckStart(*connection);
+  if (status.ok()) traffic_[from].received_bytes += frame.size();
   if (status.ok() && receiver_ != nullptr) receiver_->OnFrame(from, frame);
   return status;
 }
@@ -320,6 +323,7 @@ void PeerTransport::Impl::OnClosed(PeerIncoming* connection,
 }
 
 void PeerTransport::Impl::OnPeerDown(env::PeerId peer) {
+  ++traffic_[peer].disconnects;
   if (receiver_ != nullptr) receiver_->OnPeerDown(peer);
 }
 
@@ -327,6 +331,7 @@ void PeerTransport::Impl::Send(const env::PeerAddress& to,
                                env::FramePtr frame) {
   const env::PeerId self = self_().sender;
   if (to.id == self) return SendToSelf(self, std::move(frame));
+  traffic_[to.id].sent_bytes += frame->size();
   OutgoingTo(to).Send(std::move(frame));
 }
 
@@ -399,6 +404,11 @@ absl::Status PeerTransport::Listen(absl::string_view host_port) {
 uint16_t PeerTransport::port() const { return impl_->port(); }
 
 uint64_t PeerTransport::refused() const { return impl_->refused(); }
+
+const std::map<env::PeerId, PeerTransport::Traffic>& PeerTransport::traffic()
+    const {
+  return impl_->traffic();
+}
 
 void PeerTransport::Send(const env::PeerAddress& to, env::FramePtr frame) {
   impl_->Send(to, std::move(frame));

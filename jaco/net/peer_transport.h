@@ -2,6 +2,7 @@
 #define JACO_NET_PEER_TRANSPORT_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -47,6 +48,13 @@ class PeerTransport final : public env::Network {
   // Connections that were refused or closed before they were a peer's, or for
   // what they sent.
   uint64_t refused() const;
+
+  struct Traffic {
+    uint64_t sent_bytes = 0;  // of frames, whether they got there or not
+    uint64_t received_bytes = 0;
+    uint64_t disconnects = 0;  // connections that were reset or refused
+  };
+  const std::map<env::PeerId, Traffic>& traffic() const;
 
   // The credentials in force have changed. Connections to peers are made anew;
   // those of peers whom they do not trust end.

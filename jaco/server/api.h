@@ -18,6 +18,7 @@
 namespace jaco::server {
 
 class Service;
+struct Rights;
 
 // Runs once, on the loop, never before the call that took it has returned.
 template <typename Response>
@@ -51,6 +52,10 @@ struct Caller {
   // shown a token for agents may also join as a new host.
   enum class Agent { kNo, kToken, kHost };
   Agent agent = Agent::kNo;
+  // All that the bearer of a token with roles or policies may do (rights.h).
+  // Null for everybody else.
+  std::shared_ptr<const Rights> rights = nullptr;
+  std::string token_hash = {};  // empty: it has shown no operator token
 
   static Caller Local() { return {.privileged = true}; }
 };
@@ -136,6 +141,9 @@ struct IssueTokenRequest {
   // and whose place the new one takes; 0: there is none.
   uint64_t replaces = 0;
   bool agent = false;  // good for nothing but letting agents join
+  // A token with one of these may do nothing else; rights.h has the roles.
+  std::vector<std::string> roles = {};
+  std::vector<std::string> policies = {};
 };
 struct IssueTokenResponse {
   std::string identity;
@@ -161,6 +169,8 @@ struct TokenInfo {
   absl::Time expires_at = absl::InfiniteFuture();  // never: the future
   bool read_only = false;
   bool agent = false;
+  std::vector<std::string> roles = {};
+  std::vector<std::string> policies = {};
 };
 struct ListTokensResponse {
   std::vector<TokenInfo> tokens;  // by identity

@@ -69,6 +69,7 @@ void OperatorService::Serve(const std::string& bytes, ProposeDone done) {
   if (call.has_keys())
     return node_->second()->Serve(call.keys(), std::move(done));
   if (call.has_jobs()) return node_->serve_jobs()(call.jobs(), std::move(done));
+  if (call.has_vitals()) return node_->serve_vitals()("", std::move(done));
   if (call.has_health()) {
     Applied health;
     health.result.reply = HealthBytes();

@@ -1,9 +1,11 @@
 #include "jaco/server/server.h"
 
+#include <memory>
 #include <utility>
 
 #include "jaco/resources/audit/audit_service.h"
 #include "jaco/resources/backup/backup_service.h"
+#include "jaco/resources/overview/overview_service.h"
 #include "jaco/resources/token/token_service.h"
 #include "jaco/resources/user/user_service.h"
 #include "jaco/server/cluster_service.h"
@@ -62,7 +64,11 @@ struct Server::Impl {
 };
 
 Server::Server(ServerOptions options, env::Environment environment)
-    : impl_(std::make_unique<Impl>(std::move(options), environment)) {}
+    : impl_(std::make_unique<Impl>(std::move(options), environment)) {
+  impl_->services.Add(std::make_unique<OverviewService>(
+      WatchedParts{&impl_->node, this, &impl_->keys, &impl_->certificates,
+                   &impl_->autopilot}));
+}
 
 Server::~Server() = default;
 
@@ -284,6 +290,10 @@ void Server::JoinServers(const Caller& /*caller*/, JoinServersRequest request,
 }
 
 absl::Status Server::failure() const { return impl_->node.failure(); }
+
+void Server::EndWaits() { impl_->services.EndWaits(); }
+
+void Server::Collect(Metrics* metrics) { impl_->services.Collect(metrics); }
 
 RaftKeys& Server::keys() { return impl_->keys; }
 

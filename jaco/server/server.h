@@ -12,6 +12,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "jaco/base/metrics.h"
 #include "jaco/env/environment.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/raft/raft.h"
@@ -123,6 +124,10 @@ class Server final : public Api {
   void CopyKeys(Reply<std::shared_ptr<ByteSource>> reply);
   // The key store (keys/raft_keys.h).
   RaftKeys& keys();
+
+  // These call the same of every Service.
+  void EndWaits();
+  void Collect(Metrics* metrics);
 
   // As others dial it now; once it has started.
   std::string peer_address() const;

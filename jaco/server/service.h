@@ -5,9 +5,11 @@
 
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "jaco/base/metrics.h"
 
 namespace jaco::server {
 
@@ -19,6 +21,11 @@ class Node;
 class Service {
  public:
   virtual ~Service() = default;
+
+  // The server is about to stop: waits end now, and later ones at once.
+  virtual void EndWaits() {}
+  // Appends the numbers of the resource, as this server knows them.
+  virtual void Collect(Metrics* /*metrics*/) {}
 };
 
 struct NamedService {
@@ -45,6 +52,19 @@ class Services {
   template <typename S>
   S& Get() const {
     return static_cast<S&>(*Find(S::kName));
+  }
+
+  // Takes in a service that needs more of the server than its Node.
+  template <typename S>
+  void Add(std::unique_ptr<S> service) {
+    services_.emplace(S::kName, std::move(service));
+  }
+
+  void EndWaits() {
+    for (const auto& [name, service] : services_) service->EndWaits();
+  }
+  void Collect(Metrics* metrics) {
+    for (const auto& [name, service] : services_) service->Collect(metrics);
   }
 
  private:

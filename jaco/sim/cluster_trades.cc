@@ -57,6 +57,17 @@ ClusterTrades::ClusterTrades(const SwarmOptions& options) {
               {"host-cut", 6},
               {"host-disk-full", 1},
               {"task-kill", 5}}};
+  variables = {"variables",
+               options.variables ? 1 : 0,
+               Milliseconds(50),
+               {{"var-put", 10},
+                {"var-swap", 10},
+                {"var-get", 12},
+                {"var-remove", 3},
+                {"var-watch", 4},
+                {"var-lock", 8},
+                {"var-rotate", 1},
+                {"var-events", 2}}};
 }
 
 std::vector<Operation> DrawClusterOperations(uint64_t seed,

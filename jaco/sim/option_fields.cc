@@ -194,6 +194,8 @@ constexpr OptionField kFields[] = {
     Field(
         "job_sweep", 0, 1, 0, [](Options& o) -> auto& { return o.job_sweep; }),
     Field(
+        "variables", 0, 1, 0, [](Options& o) -> auto& { return o.variables; }),
+    Field(
         "plan_changes", 1, 256, 128,
         [](Options& o) -> auto& { return o.plan_changes; }),
     Field(

@@ -42,6 +42,7 @@ struct RunResult {
   uint64_t revisions = 0;  // of the keys
   uint64_t locks = 0;      // that clients got
   uint64_t tasks = 0;      // processes that agents started
+  uint64_t variable_changes = 0;
 };
 
 }  // namespace jaco::sim

@@ -21,7 +21,8 @@ class SimHost final : public env::Host {
             .os_version = "simulated",
             .uptime_seconds = 3600,
             .addresses = Addresses(),
-            .storage_bytes = uint64_t{100} << 30};
+            .storage_bytes = uint64_t{100} << 30,
+            .storage_free_bytes = uint64_t{60} << 30};
   }
   std::vector<env::HostAddress> Addresses() override {
     std::vector<env::HostAddress> all = others;

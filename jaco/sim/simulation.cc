@@ -23,6 +23,7 @@
 #include "jaco/sim/stream.h"
 #include "jaco/sim/text_trace.h"
 #include "jaco/sim/trace.h"
+#include "jaco/sim/variables/variable_workload.h"
 #include "jaco/sim/workload.h"
 #include "jaco/sim/world.h"
 
@@ -50,6 +51,8 @@ class Simulation {
       keys_.emplace(world_, scenario.seed, scenario.operations);
     }
     if (scenario.options.hosts > 0) jobs_.emplace(world_, scenario.operations);
+    if (scenario.options.variables)
+      variables_.emplace(world_, scenario.operations);
   }
 
   RunResult Run();
@@ -85,6 +88,7 @@ class Simulation {
   Nemesis nemesis_;
   std::optional<KeyWorkload> keys_;
   std::optional<JobWorkload> jobs_;
+  std::optional<VariableWorkload> variables_;
   Prng loss_;
   Loss lost_;
   // Who leads in which term, and since when.
@@ -106,32 +110,34 @@ RunResult Simulation::Run() {
   }
   // Servers that end with their world have not crashed.
   trace_.SetObserver(nullptr);
-  return {.violation = world_.findings().first(),
-          .liveness = liveness_,
-          .events = trace_.events(),
-          .simulated = world_.now() - Instant(),
-          .hash = trace_.hash(),
-          .nodes = settled && !world_.findings().first().has_value()
-                       ? ""
-                       : DescribeNodes(world_),
-          .calls = workload_.calls(),
-          .operations = workload_.completed(),
-          .committed = world_.checkers().committed().last().value(),
-          .leaders = world_.checkers().elections().leaders(),
-          .crashes = world_.crashes(),
-          .installs = world_.installs(),
-          .leases = world_.leases(),
-          .damages = world_.damages(),
-          .wipes = world_.wipes(),
-          .skips = world_.skips(),
-          .repairs = world_.repairs(),
-          .steps = nemesis_.steps(),
-          .walked = nemesis_.walked(),
-          .refusals = nemesis_.joiners().refused(),
-          .key_calls = keys_.has_value() ? keys_->answered() : 0,
-          .revisions = keys_.has_value() ? keys_->revisions() : 0,
-          .locks = keys_.has_value() ? keys_->locks() : 0,
-          .tasks = jobs_.has_value() ? jobs_->tasks() : 0};
+  return {
+      .violation = world_.findings().first(),
+      .liveness = liveness_,
+      .events = trace_.events(),
+      .simulated = world_.now() - Instant(),
+      .hash = trace_.hash(),
+      .nodes = settled && !world_.findings().first().has_value()
+                   ? ""
+                   : DescribeNodes(world_),
+      .calls = workload_.calls(),
+      .operations = workload_.completed(),
+      .committed = world_.checkers().committed().last().value(),
+      .leaders = world_.checkers().elections().leaders(),
+      .crashes = world_.crashes(),
+      .installs = world_.installs(),
+      .leases = world_.leases(),
+      .damages = world_.damages(),
+      .wipes = world_.wipes(),
+      .skips = world_.skips(),
+      .repairs = world_.repairs(),
+      .steps = nemesis_.steps(),
+      .walked = nemesis_.walked(),
+      .refusals = nemesis_.joiners().refused(),
+      .key_calls = keys_.has_value() ? keys_->answered() : 0,
+      .revisions = keys_.has_value() ? keys_->revisions() : 0,
+      .locks = keys_.has_value() ? keys_->locks() : 0,
+      .tasks = jobs_.has_value() ? jobs_->tasks() : 0,
+      .variable_changes = variables_.has_value() ? variables_->changes() : 0};
 }
 
 bool Simulation::RunUntil(Instant deadline, absl::string_view wish,
@@ -149,6 +155,7 @@ bool Simulation::RunUntil(Instant deadline, absl::string_view wish,
     }
     if (keys_.has_value()) keys_->AfterEvent();
     if (jobs_.has_value()) jobs_->AfterEvent();
+    if (variables_.has_value()) variables_->AfterEvent();
     if (findings.first().has_value()) return false;
   }
   return true;
@@ -168,6 +175,7 @@ bool Simulation::RunLiveness() {
   bearer_.Stop();
   if (keys_.has_value()) keys_->Finish();
   if (jobs_.has_value()) jobs_->Finish();
+  if (variables_.has_value()) variables_->Finish();
   return (!world_.options().lose_some || RunWithoutSome()) && GetWell();
 }
 
@@ -206,6 +214,11 @@ bool Simulation::GetWell() {
   workload_.ListOnceMore();
   if (!RunUntil(deadline, "all tokens are listed", idle)) return false;
   if (keys_.has_value() && !KeysAreWell(deadline)) return false;
+  if (variables_.has_value() &&
+      !RunUntil(deadline, "locks lapse, and one key seals all variables",
+                [this] { return variables_->IsAtRest(); })) {
+    return false;
+  }
   if (!lost_.partly &&
       !RunUntil(deadline, "all members follow one leader with one log",
                 [this] { return Settled(); })) {

@@ -14,22 +14,23 @@ namespace jaco::sim {
 // Appended to only: the numbers are in every seed's history.
 enum class Stream : uint64_t {
   kSwarm = 1,
-  kLink,      // from, to
-  kReset,     // node, incarnation
-  kDisk,      // node, incarnation
-  kTimer,     // node, incarnation
-  kClock,     // node, incarnation
-  kEntropy,   // node, incarnation
-  kCrash,     // node, incarnation: what the disk keeps
-  kFault,     // fault kind
-  kClientOp,  // client
-  kLie,       // node, incarnation
-  kLoss,      // which servers stay away when the faults are over
-  kBearer,    // who shows which token where
-  kOptions,   // node, incarnation
-  kJoin,      // who joins with which token, and how long that takes
-  kKeys,      // whether there are keys; what is done with them
-  kJobs,      // whether there are jobs; what hosts and tasks do
+  kLink,       // from, to
+  kReset,      // node, incarnation
+  kDisk,       // node, incarnation
+  kTimer,      // node, incarnation
+  kClock,      // node, incarnation
+  kEntropy,    // node, incarnation
+  kCrash,      // node, incarnation: what the disk keeps
+  kFault,      // fault kind
+  kClientOp,   // client
+  kLie,        // node, incarnation
+  kLoss,       // which servers stay away when the faults are over
+  kBearer,     // who shows which token where
+  kOptions,    // node, incarnation
+  kJoin,       // who joins with which token, and how long that takes
+  kKeys,       // whether there are keys; what is done with them
+  kJobs,       // whether there are jobs; what hosts and tasks do
+  kVariables,  // whether there are any
 };
 
 constexpr uint64_t StreamSeed(uint64_t seed, Stream stream, uint64_t a = 0,

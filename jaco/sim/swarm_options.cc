@@ -30,6 +30,8 @@ constexpr uint64_t kPace = 7;
 constexpr uint64_t kHasKeys = 33;
 // The first seeds, which examples and tests name, have no jobs by this one.
 constexpr uint64_t kHasJobs = 7;
+// By this one only the last of the golden seeds has variables.
+constexpr uint64_t kHasVariables = 98;
 
 // Between 1 and 2^`doublings` times `least`, small ones as likely as large.
 Duration DrawScaled(Prng& prng, Duration least, uint64_t doublings) {
@@ -373,6 +375,9 @@ SwarmOptions DrawSwarmOptions(uint64_t seed) {
       MakeStream(seed, Stream::kJobs, 0, kHasJobs).Chance(1, 6)) {
     MakeJobs(seed, options);
   }
+  options.variables =
+      !IsSlow(options) &&
+      MakeStream(seed, Stream::kVariables, 0, kHasVariables).Chance(1, 8);
   return options;
 }
 

@@ -161,6 +161,8 @@ struct SwarmOptions {
   // The leader looks at all jobs now and then, which heals what was missed.
   bool job_sweep = false;
   uint64_t plan_changes = 128;  // in one command of the scheduler
+  // Clients use variables and their locks.
+  bool variables = false;
 
   int clients = 3;
   Duration client_pause = Milliseconds(100);  // between operations, on average

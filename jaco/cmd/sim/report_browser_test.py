@@ -7,17 +7,16 @@
 import json
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
 
-from selenium import webdriver
-from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
+
+from browser import start_browser
 
 JACO_SIM = os.path.abspath(sys.argv[1])
 
@@ -35,29 +34,6 @@ options { servers: 3 fault_time_us: 1500000 lose_some: false }
 fault { at_us: 900000 kind: "isolate" peer: 2 length_us: 300000 draw: 1 }
 operation { at_us: 600000 what: "issue" draw: 1 }
 """
-
-
-def program(name):
-  found = shutil.which(name)
-  if found is None:
-    raise FileNotFoundError('%s: tools/install-deps test' % name)
-  return found
-
-
-def start_browser(directory):
-  options = webdriver.ChromeOptions()
-  options.binary_location = program('chromium')
-  for flag in ('headless', 'disable-gpu', 'disable-quic', 'no-first-run',
-               'disable-background-networking', 'disable-component-update',
-               'disable-sync', 'window-size=1600,900',
-               'user-data-dir=' + directory):
-    options.add_argument('--' + flag)
-  if os.geteuid() == 0:
-    options.add_argument('--no-sandbox')
-  options.set_capability('goog:loggingPrefs',
-                         {'browser': 'ALL', 'performance': 'ALL'})
-  return webdriver.Chrome(service=Service(program('chromedriver')),
-                          options=options)
 
 
 class ReportTest(unittest.TestCase):

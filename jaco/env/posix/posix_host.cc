@@ -156,6 +156,7 @@ HostFacts PosixHost::Facts(absl::string_view path) {
   struct statvfs files = {};
   if (statvfs(std::string(path).c_str(), &files) == 0) {
     facts.storage_bytes = uint64_t{files.f_blocks} * files.f_frsize;
+    facts.storage_free_bytes = uint64_t{files.f_bavail} * files.f_frsize;
   }
   return facts;
 }

@@ -403,6 +403,10 @@ Value ReadHclJob(Source& source, HclInputs inputs) {
   return HclFile(source).Read(inputs);
 }
 
+Value ReadHcl(Source& source) {
+  return Evaluator(source).Of(ParseHclBody(source));
+}
+
 Value ReadHclVariables(Source& source) {
   const Syntax body = ParseHclBody(source);
   for (const Syntax& member : body.parts) {

@@ -27,6 +27,9 @@ struct HclInputs {
 // locals stay as the text "${...}".
 Value ReadHclJob(Source& source, HclInputs inputs);
 
+// The attributes and blocks of a text that has no variables, as an object.
+Value ReadHcl(Source& source);
+
 // The attributes of a file of variables, as an object.
 Value ReadHclVariables(Source& source);
 

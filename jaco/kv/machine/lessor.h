@@ -58,6 +58,8 @@ class Lessor {
   // nullopt: unknown, or its time is over.
   std::optional<Duration> TimeLeft(LeaseId id, Instant now) const;
 
+  size_t size() const { return leases_.size(); }
+
   // Never() if no lease waits for its end.
   Instant NextEnd() const;
   // Up to kLeasesEndedMax leases whose time is over, the oldest end first. They

@@ -18,6 +18,11 @@ namespace {
 
 namespace json = boost::json;
 
+void WriteNames(absl::string_view key, const std::vector<std::string>& names,
+                json::object* object) {
+  if (!names.empty()) (*object)[Json(key)] = json::value_from(names);
+}
+
 json::value TokenValue(const server::TokenInfo& token) {
   json::value revoked_at;  // null
   if (token.revoked_at != absl::InfiniteFuture()) {
@@ -36,6 +41,8 @@ json::value TokenValue(const server::TokenInfo& token) {
                       {"expires_at", std::move(expires_at)},
                       {"read_only", token.read_only}};
   if (token.agent) object["agent"] = true;
+  WriteNames("roles", token.roles, &object);
+  WriteNames("policies", token.policies, &object);
   return object;
 }
 
@@ -79,6 +86,8 @@ server::TokenInfo ReadToken(ResponseReader& reader) {
   if (reader.Has("expires_at")) token.expires_at = reader.Time("expires_at");
   if (reader.Has("read_only")) token.read_only = reader.Bool("read_only");
   if (reader.Has("agent")) token.agent = reader.Bool("agent");
+  token.roles = reader.MaybeStrings("roles");
+  token.policies = reader.MaybeStrings("policies");
   return token;
 }
 
@@ -127,15 +136,17 @@ absl::StatusOr<server::IssueTokenRequest> DecodeIssueTokenRequest(
     absl::string_view body) {
   const auto object = ParseObject(body);
   if (!object.ok()) return object.status();
-  absl::Status status =
-      CheckKeys(*object, {"identity", "allow_privileged", "read_only",
-                          "expires_at", "replaces", "agent"});
+  absl::Status status = CheckKeys(
+      *object, {"identity", "allow_privileged", "read_only", "expires_at",
+                "replaces", "agent", "roles", "policies"});
   server::IssueTokenRequest request;
   status.Update(ReadString(*object, "identity", &request.identity));
   status.Update(
       ReadBool(*object, "allow_privileged", &request.allow_privileged));
   status.Update(ReadBool(*object, "read_only", &request.read_only));
   status.Update(ReadBool(*object, "agent", &request.agent));
+  status.Update(ReadStrings(*object, "roles", &request.roles));
+  status.Update(ReadStrings(*object, "policies", &request.policies));
   status.Update(ReadNumber(*object, "replaces", &request.replaces));
   status.Update(ReadTime(*object, "expires_at", &request.expires_at));
   if (!status.ok()) return status;
@@ -245,6 +256,8 @@ std::string EncodeIssueTokenRequest(const server::IssueTokenRequest& request) {
                       {"allow_privileged", request.allow_privileged}};
   if (request.read_only) object["read_only"] = true;
   if (request.agent) object["agent"] = true;
+  WriteNames("roles", request.roles, &object);
+  WriteNames("policies", request.policies, &object);
   if (request.replaces != 0) object["replaces"] = request.replaces;
   if (request.expires_at != absl::InfiniteFuture()) {
     object["expires_at"] = TimeText(request.expires_at);

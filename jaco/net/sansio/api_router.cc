@@ -75,7 +75,8 @@ void Dispatch(const RouteContext& context, const PathFamily& family,
   status.Update(argument.status());
   if (!status.ok()) return answer.Fail(status);
   route.handler({context, caller, *query, *stale, *std::move(argument),
-                 request.body, request.content_type, std::move(answer)});
+                 request.body, request.content_type, std::move(answer),
+                 route.access});
 }
 
 }  // namespace

@@ -46,7 +46,7 @@ constexpr RouteTraits kAlways = {.before_cluster = true};
 constexpr Route kRoutes[] = {
     {"POST", "/v1/cluster/init", Access::kThisHost, ReadFrom::kNothing, Init,
      kAlways},
-    {"GET", "/v1/cluster/status", Access::kOperator, ReadFrom::kThisServer,
+    {"GET", "/v1/cluster/status", Access::kAnyToken, ReadFrom::kThisServer,
      Status, kAlways},
     {"POST", "/v1/cluster/rotate-ca", Access::kPrivileged, ReadFrom::kNothing,
      RotateAuthority},
@@ -54,7 +54,7 @@ constexpr Route kRoutes[] = {
      RetireAuthorities},
     {"GET", "/v1/health", Access::kAnybody, ReadFrom::kThisServer, Health,
      kAlways},
-    {"GET", "/v1/version", Access::kOperator, ReadFrom::kThisServer, Version,
+    {"GET", "/v1/version", Access::kAnyToken, ReadFrom::kThisServer, Version,
      kAlways},
 };
 

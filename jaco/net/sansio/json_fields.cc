@@ -155,4 +155,25 @@ absl::Time ResponseReader::Time(absl::string_view key) {
   return time;
 }
 
+absl::Status ReadStrings(const boost::json::object& object,
+                         absl::string_view key, std::vector<std::string>* out) {
+  const boost::json::value* value = object.if_contains(Json(key));
+  if (value == nullptr) return absl::OkStatus();
+  const auto is_text = [](const auto& item) { return item.is_string(); };
+  if (!value->is_array() || !std::ranges::all_of(value->get_array(), is_text)) {
+    return FieldError(key,
+                      absl::StrCat("\"", key, "\" must be a list of strings"));
+  }
+  for (const boost::json::value& item : value->get_array()) {
+    out->emplace_back(View(item.get_string()));
+  }
+  return absl::OkStatus();
+}
+
+std::vector<std::string> ResponseReader::MaybeStrings(absl::string_view key) {
+  std::vector<std::string> texts;
+  ok_ = ReadStrings(object_, key, &texts).ok() && ok_;
+  return texts;
+}
+
 }  // namespace jaco::net

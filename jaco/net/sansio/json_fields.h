@@ -9,6 +9,7 @@
 #include <initializer_list>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -45,6 +46,8 @@ absl::Status ReadBool(const boost::json::object& object, absl::string_view key,
                       bool* out);
 absl::Status ReadNumber(const boost::json::object& object,
                         absl::string_view key, uint64_t* out);
+absl::Status ReadStrings(const boost::json::object& object,
+                         absl::string_view key, std::vector<std::string>* out);
 
 // validation_failed about one field of a request, which EncodeError shows as
 // details.field.
@@ -73,6 +76,7 @@ class ResponseReader {
   // For what older servers do not say: absent and null read as nothing.
   std::optional<uint64_t> MaybeNumber(absl::string_view key);
   std::string MaybeString(absl::string_view key);
+  std::vector<std::string> MaybeStrings(absl::string_view key);
   // null reads as the infinite future.
   absl::Time Time(absl::string_view key);
   template <typename Function>

@@ -36,12 +36,12 @@ void Summary(RouteCall call) {
   call.answer.Send({.body = EncodeNomadMetrics(metrics, now)});
 }
 
-constexpr RouteTraits kAlways = {.before_cluster = true};
+constexpr RouteTraits kAlways = {.before_cluster = true, .only_looks = true};
 
 constexpr Route kRoutes[] = {
-    {"GET", "/v1/metrics", Access::kOperator, ReadFrom::kThisServer, Summary,
+    {"GET", "/v1/metrics", Access::kAnyToken, ReadFrom::kThisServer, Summary,
      kAlways},
-    {"GET", "/metrics", Access::kOperator, ReadFrom::kThisServer, ForPrometheus,
+    {"GET", "/metrics", Access::kAnyToken, ReadFrom::kThisServer, ForPrometheus,
      kAlways},
 };
 

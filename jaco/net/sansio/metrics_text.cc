@@ -80,10 +80,17 @@ void AppendHistogram(const Metric& metric, std::string* text) {
 
 // ---- Nomad's.
 
-// "jaco_raft_applied_index" is "jaco.raft.applied_index" there.
+// "jaco_raft_applied_index" is "jaco.raft.applied_index" there. Nomad's own
+// names have three dots, and the third parts of some have an underscore.
 json::string NomadName(const std::string& name) {
   std::string dotted = name;
-  for (int dots = 0; dots < 2; ++dots) {
+  for (const char* part : {"job_summary", "job_status", "blocked_evals"}) {
+    const std::string start = absl::StrCat("nomad_nomad_", part, "_");
+    if (!name.starts_with(start)) continue;
+    return Text(
+        absl::StrCat("nomad.nomad.", part, ".", name.substr(start.size())));
+  }
+  for (int dots = name.starts_with("nomad_") ? 3 : 2; dots > 0; --dots) {
     const size_t at = dotted.find('_');
     if (at != std::string::npos) dotted[at] = '.';
   }

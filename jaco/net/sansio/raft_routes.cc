@@ -114,21 +114,21 @@ void Peers(RouteCall call) {
 constexpr RouteTraits kAlways = {.before_cluster = true};
 
 constexpr Route kRoutes[] = {
-    {"GET", "/v1/operator/raft/configuration", Access::kOperator,
+    {"GET", "/v1/operator/raft/configuration", Access::kReadCluster,
      ReadFrom::kLeaderUnlessStale, ListPeers, kAlways},
     {"DELETE",
      "/v1/operator/raft/peer",
-     Access::kOperator,
+     Access::kWriteCluster,
      ReadFrom::kNothing,
      RemovePeer,
      {.before_cluster = true, .wrong_method = 404}},
-    {"PUT", "/v1/operator/raft/transfer-leadership", Access::kOperator,
+    {"PUT", "/v1/operator/raft/transfer-leadership", Access::kWriteCluster,
      ReadFrom::kNothing, TransferLeadership, kAlways},
-    {"POST", "/v1/operator/raft/transfer-leadership", Access::kOperator,
+    {"POST", "/v1/operator/raft/transfer-leadership", Access::kWriteCluster,
      ReadFrom::kNothing, TransferLeadership, kAlways},
-    {"GET", "/v1/status/leader", Access::kOperator, ReadFrom::kThisServer,
+    {"GET", "/v1/status/leader", Access::kAnyToken, ReadFrom::kThisServer,
      Leader, kAlways},
-    {"GET", "/v1/status/peers", Access::kOperator, ReadFrom::kThisServer, Peers,
+    {"GET", "/v1/status/peers", Access::kAnyToken, ReadFrom::kThisServer, Peers,
      kAlways},
 };
 

@@ -1,7 +1,13 @@
 #include "jaco/net/sansio/route.h"
 
+#include <algorithm>
+#include <iterator>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/net/sansio/http_error.h"
+#include "jaco/server/rights.h"
 
 namespace jaco::net {
 namespace {
@@ -20,7 +26,7 @@ absl::Status Denied(absl::string_view why) {
 }
 
 // Some credentials open one door, which is not here.
-absl::Status CheckOperator(const server::Caller& caller) {
+absl::Status CheckToken(const server::Caller& caller) {
   if (!caller.join_token_hash.empty()) {
     return Denied("a join token is good for joining only");
   }
@@ -32,6 +38,44 @@ absl::Status CheckOperator(const server::Caller& caller) {
   }
   if (caller.anonymous) return Denied("a token is needed");
   return absl::OkStatus();
+}
+
+absl::Status CheckOperator(const server::Caller& caller) {
+  if (caller.rights == nullptr) return CheckToken(caller);
+  return Denied("this needs an operator's token, and that of " +
+                caller.identity + " has roles or policies");
+}
+
+struct NamedRight {
+  Access access;
+  server::Right right;
+  absl::string_view name;
+};
+constexpr NamedRight kRights[] = {
+    {Access::kListJobs, server::kListJobs, "list jobs"},
+    {Access::kParseJobs, server::kParseJobs, "parse jobs"},
+    {Access::kReadJobs, server::kReadJobs, "read jobs"},
+    {Access::kSubmitJobs, server::kSubmitJobs, "submit jobs"},
+    {Access::kReadLogs, server::kReadLogs, "read logs"},
+    {Access::kSteerTasks, server::kSteerTasks, "steer tasks"},
+    {Access::kReadHosts, server::kReadHosts, "read nodes"},
+    {Access::kWriteHosts, server::kWriteHosts, "change nodes"},
+    {Access::kReadServer, server::kReadServer, "read the server"},
+    {Access::kWriteServer, server::kWriteServer, "change the server"},
+    {Access::kReadCluster, server::kReadCluster, "read the cluster"},
+    {Access::kWriteCluster, server::kWriteCluster, "change the cluster"},
+};
+
+const NamedRight& RightOf(Access access) {
+  const auto* found = std::ranges::find(kRights, access, &NamedRight::access);
+  JACO_CHECK(found != std::end(kRights));
+  return *found;
+}
+
+absl::Status CheckRight(const NamedRight& right, const server::Caller& caller) {
+  if (May(caller, right.right)) return CheckToken(caller);
+  return Denied(
+      absl::StrCat("the token of ", caller.identity, " may not ", right.name));
 }
 
 }  // namespace
@@ -56,8 +100,13 @@ absl::string_view AccessName(Access access) {
       return "bootstrap key";
     case Access::kAgent:
       return "agent";
+    case Access::kAnyToken:
+      return "any token";
+    case Access::kByRights:
+      return "by its rights";
+    default:
+      return RightOf(access).name;
   }
-  return "";
 }
 
 absl::string_view ReadFromName(ReadFrom from) {
@@ -72,6 +121,10 @@ absl::string_view ReadFromName(ReadFrom from) {
       return "leader unless stale";
   }
   return "";
+}
+
+absl::Status NoService() {
+  return MakeError(ErrorCode::kNotFound, "this server has no such service");
 }
 
 absl::Status CheckAccess(Access access, const server::Caller& caller) {
@@ -100,8 +153,12 @@ absl::Status CheckAccess(Access access, const server::Caller& caller) {
     case Access::kAgent:
       return caller.agent == server::Caller::Agent::kNo ? CheckOperator(caller)
                                                         : absl::OkStatus();
+    case Access::kAnyToken:
+    case Access::kByRights:
+      return CheckToken(caller);
+    default:
+      return CheckRight(RightOf(access), caller);
   }
-  return Denied("nobody may do this");
 }
 
 }  // namespace jaco::net

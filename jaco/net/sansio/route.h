@@ -35,6 +35,23 @@ enum class Access {
   kJoinToken,           // a server that shows a join token
   kBootstrapKey,        // a server that shows the bootstrap key
   kAgent,               // agents, and those who are kOperator
+  // The rest is for kOperator and for tokens with roles or policies: for all of
+  // these, for all as far as the handler finds that they may, or for those that
+  // have the server::Right of the same name.
+  kAnyToken,
+  kByRights,
+  kListJobs,
+  kParseJobs,
+  kReadJobs,
+  kSubmitJobs,
+  kReadLogs,
+  kSteerTasks,
+  kReadHosts,
+  kWriteHosts,
+  kReadServer,
+  kWriteServer,
+  kReadCluster,
+  kWriteCluster,
 };
 // As "operator".
 absl::string_view AccessName(Access access);
@@ -129,6 +146,7 @@ struct RouteCall {
   absl::string_view body;
   absl::string_view content_type;
   Answer answer;
+  Access access = Access::kOperator;  // of the route
 
   server::Api& api() const { return *context.api; }
 };
@@ -148,6 +166,9 @@ struct RouteTraits {
   int wrong_method = 405;
   // The answer may wait for a change, for minutes.
   bool waits = false;
+  // The handler changes nothing in the server and waits for nothing there, so a
+  // recording does without the request.
+  bool only_looks = false;
 };
 
 struct Route {
@@ -166,6 +187,9 @@ struct RouteList {
   const PathFamily* family;
   absl::Span<const Route> routes;
 };
+
+// not_found, for an Api that lacks the service of a path.
+absl::Status NoService();
 
 // OK, or permission_denied with what it takes.
 absl::Status CheckAccess(Access access, const server::Caller& caller);

@@ -142,6 +142,11 @@ bool MayWait(absl::string_view method, absl::string_view target) {
   return route != nullptr && route->traits.waits;
 }
 
+bool IsMeantToWait(absl::string_view target) {
+  return absl::StrContains(target, "index=") ||
+         PathOf(target) == "/v1/agent/call";
+}
+
 bool WaitsForLeader(absl::string_view method, absl::string_view target) {
   return MatchRoute(method, target).family == JobRoutes().family;
 }

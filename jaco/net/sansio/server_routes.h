@@ -41,6 +41,9 @@ absl::string_view TextBehindName(const Route& route);
 inline constexpr Duration kRouteWaitMax = Seconds(600);
 bool MayWait(absl::string_view method, absl::string_view target);
 
+// Whether the client wants to wait: by a blocking query, or as an agent.
+bool IsMeantToWait(absl::string_view target);
+
 // Whether a request waits for the end of an election, as those of jobs do.
 bool WaitsForLeader(absl::string_view method, absl::string_view target);
 

@@ -65,11 +65,11 @@ void Health(RouteCall call) {
 constexpr RouteTraits kNomads = {.before_cluster = true, .wrong_method = 404};
 
 constexpr Route kRoutes[] = {
-    {"GET", "/v1/operator/autopilot/configuration", Access::kOperator,
+    {"GET", "/v1/operator/autopilot/configuration", Access::kReadCluster,
      ReadFrom::kLeaderUnlessStale, Get, kNomads},
-    {"PUT", "/v1/operator/autopilot/configuration", Access::kOperator,
+    {"PUT", "/v1/operator/autopilot/configuration", Access::kWriteCluster,
      ReadFrom::kNothing, Set, kNomads},
-    {"GET", "/v1/operator/autopilot/health", Access::kOperator,
+    {"GET", "/v1/operator/autopilot/health", Access::kReadCluster,
      ReadFrom::kLeader, Health, kNomads},
 };
 

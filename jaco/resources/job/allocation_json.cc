@@ -350,12 +350,14 @@ std::string EncodeAllocation(const jobs::JobTables& tables,
 std::string EncodeAllocationStub(const jobs::JobTables& tables,
                                  const jobs::Allocation& allocation,
                                  StubParts parts) {
-  const jobs::JobVersion& version = tables.VersionOf(allocation);
   json::object stub = CommonValue(tables, allocation);
-  stub["JobType"] = jobs::TypeName(version.job().type());
-  stub["JobVersion"] = version.number();
   stub["TaskStates"] = nullptr;
   if (parts.task_states) stub["TaskStates"] = TaskStatesValue(allocation);
+  const jobs::JobVersion* version =
+      tables.FindVersion(allocation.version_index());
+  if (version == nullptr) return json::serialize(stub);
+  stub["JobType"] = jobs::TypeName(version->job().type());
+  stub["JobVersion"] = version->number();
   if (parts.resources) {
     stub["AllocatedResources"] = AllocatedValue(tables, allocation);
   }

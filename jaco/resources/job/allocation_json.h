@@ -15,7 +15,8 @@ namespace jaco::net {
 std::string EncodeAllocation(const jobs::JobTables& tables,
                              const jobs::Allocation& allocation);
 
-// An element of a list of allocations, and its optional members.
+// An element of a list of allocations, and its optional members. The allocation
+// may be a former one; it shows less when its version is forgotten.
 struct StubParts {
   bool resources = false;
   bool task_states = true;

@@ -89,13 +89,15 @@ void SignalTasks(RouteCall call) {
 constexpr Route kAllocationRoutes[] = {
     ReadRoute("/v1/allocations", ListAllocations),
     ReadRoute("/v1/allocation/{id}", ShowAllocation),
-    PutRoute("/v1/allocation/{id}/stop", StopAllocation),
+    PutRoute("/v1/allocation/{id}/stop", StopAllocation, Access::kSteerTasks),
     ReadRoute("/v1/allocation/{id}/checks", ShowChecks),
     ReadRoute("/v1/allocation/{id}/services", ShowServices),
     ReadRoute("/v1/client/allocation/{id}/checks", ShowChecks),
     ReadRoute("/v1/client/allocation/{id}/stats", ShowUsage),
-    PutRoute("/v1/client/allocation/{id}/restart", RestartTasks),
-    PutRoute("/v1/client/allocation/{id}/signal", SignalTasks),
+    PutRoute("/v1/client/allocation/{id}/restart", RestartTasks,
+             Access::kSteerTasks),
+    PutRoute("/v1/client/allocation/{id}/signal", SignalTasks,
+             Access::kSteerTasks),
 };
 
 }  // namespace

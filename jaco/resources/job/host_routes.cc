@@ -13,6 +13,7 @@
 #include "jaco/resources/job/route_calls.h"
 #include "jaco/resources/job/route_lists.h"
 #include "jaco/resources/job/route_parts.h"
+#include "jaco/server/rights.h"
 
 namespace jaco::net {
 namespace {
@@ -48,6 +49,10 @@ void ShowHost(RouteCall call) {
 
 void ListAllocationsOfHost(RouteCall call) {
   const std::string host_id = call.argument;
+  // Allocations show their jobs.
+  if (!May(call.caller, server::kReadJobs)) {
+    return AnswerConstant(std::move(call), {Topic::kHost, host_id}, "[]");
+  }
   AnswerList(
       std::move(call), {Topic::kHost, host_id},
       [host_id](const jobs::JobTables& tables, const ListRange& range) {
@@ -114,14 +119,15 @@ void PurgeHost(RouteCall call) {
 }
 
 constexpr Route kHostRoutes[] = {
-    ReadRoute("/v1/node/{id}", ShowHost),
-    ReadRoute("/v1/node/{id}/allocations", ListAllocationsOfHost),
-    PutRoute("/v1/node/{id}/drain", DrainHost),
-    PutRoute("/v1/node/{id}/eligibility", SetEligibility),
-    PutRoute("/v1/node/{id}/evaluate", EvaluateHost),
-    PutRoute("/v1/node/{id}/purge", PurgeHost),
-    ReadRoute("/v1/node/pool/default/nodes", ListHosts),
-    ReadRoute("/v1/node/pool/all/nodes", ListHosts),
+    ReadRoute("/v1/node/{id}", ShowHost, Access::kReadHosts),
+    ReadRoute("/v1/node/{id}/allocations", ListAllocationsOfHost,
+              Access::kReadHosts),
+    PutRoute("/v1/node/{id}/drain", DrainHost, Access::kWriteHosts),
+    PutRoute("/v1/node/{id}/eligibility", SetEligibility, Access::kWriteHosts),
+    PutRoute("/v1/node/{id}/evaluate", EvaluateHost, Access::kWriteHosts),
+    PutRoute("/v1/node/{id}/purge", PurgeHost, Access::kWriteHosts),
+    ReadRoute("/v1/node/pool/default/nodes", ListHosts, Access::kReadHosts),
+    ReadRoute("/v1/node/pool/all/nodes", ListHosts, Access::kReadHosts),
 };
 
 // ---- GET /v1/nodes.
@@ -159,7 +165,7 @@ void ListMembersOrHosts(RouteCall call) {
 constexpr Route kNodeListRoutes[] = {
     {"GET",
      "/v1/nodes",
-     Access::kOperator,
+     Access::kReadHosts,
      ReadFrom::kThisServer,
      ListMembersOrHosts,
      {.waits = true}},

@@ -224,17 +224,17 @@ void ListNoneOfJob(RouteCall call) {
 }
 
 constexpr Route kJobRoutes[] = {
-    ReadRoute("/v1/jobs", ListJobs),
-    ReadRoute("/v1/node/pool/default/jobs", ListJobs),
-    PutRoute("/v1/jobs", RegisterJob),
-    QuestionRoute("/v1/jobs/parse", ParseJob),
-    QuestionRoute("/v1/validate/job", ValidateJob),
+    ReadRoute("/v1/jobs", ListJobs, Access::kListJobs),
+    ReadRoute("/v1/node/pool/default/jobs", ListJobs, Access::kListJobs),
+    PutRoute("/v1/jobs", RegisterJob, Access::kSubmitJobs),
+    QuestionRoute("/v1/jobs/parse", ParseJob, Access::kParseJobs),
+    QuestionRoute("/v1/validate/job", ValidateJob, Access::kReadJobs),
     ReadRoute("/v1/job/{id...}", ShowJob),
-    PutRoute("/v1/job/{id...}", RegisterJob),
-    {"DELETE", "/v1/job/{id...}", Access::kOperator, ReadFrom::kNothing,
+    PutRoute("/v1/job/{id...}", RegisterJob, Access::kSubmitJobs),
+    {"DELETE", "/v1/job/{id...}", Access::kSubmitJobs, ReadFrom::kNothing,
      StopJob},
-    QuestionRoute("/v1/job/{id...}/plan", PlanJob),
-    PutRoute("/v1/job/{id...}/evaluate", EvaluateJob),
+    QuestionRoute("/v1/job/{id...}/plan", PlanJob, Access::kSubmitJobs),
+    PutRoute("/v1/job/{id...}/evaluate", EvaluateJob, Access::kSubmitJobs),
     ReadRoute("/v1/job/{id...}/allocations", ListAllocationsOfJob),
     ReadRoute("/v1/job/{id...}/summary", ShowSummary),
     ReadRoute("/v1/job/{id...}/versions", ShowVersions),
@@ -263,19 +263,9 @@ constexpr Route kAgentCallRoutes[] = {
 }  // namespace
 
 RouteList JobRoutes() {
-  static const auto& routes = *[] {
-    auto* all = new std::vector<Route>;
-    for (const absl::Span<const Route> part :
-         {absl::MakeConstSpan(kJobRoutes), RoutesOfAllocations(),
-          RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfLogs(),
-          RoutesOfSystem()}) {
-      for (const Route& route : part) {
-        all->push_back(route);
-        if (route.method == "PUT") all->emplace_back(route).method = "POST";
-      }
-    }
-    return all;
-  }();
+  static const absl::Span<const Route> routes =
+      WithPosts({kJobRoutes, RoutesOfAllocations(), RoutesOfEvaluations(),
+                 RoutesOfHosts(), RoutesOfLogs(), RoutesOfSystem()});
   return {&kJobPaths, routes};
 }
 

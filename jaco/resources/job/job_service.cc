@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
@@ -12,6 +11,7 @@
 #include "jaco/jobs/scheduler/scheduler.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/server/jobs/job_log.h"
+#include "jaco/server/jobs/job_metrics.h"
 #include "jaco/server/leader_call.pb.h"
 #include "jaco/server/security/token.h"
 
@@ -160,19 +160,6 @@ void JobService::Change(const Caller& caller, jobs::Command command,
       std::move(reply));
 }
 
-void JobService::Read(absl::AnyInvocable<void(absl::Status)> done) {
-  hold_.Run<std::monostate>(
-      [this](Reply<std::monostate> reply) {
-        node_->Read([reply = std::move(reply)](absl::Status read) mutable {
-          read.ok() ? reply(std::monostate()) : reply(std::move(read));
-        });
-      },
-      [done = std::move(done)](
-          const absl::StatusOr<std::monostate>& read) mutable {
-        done(read.status());
-      });
-}
-
 void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
                        bool stale, Reply<uint64_t> reply) {
   auto await = [this, topic = std::move(topic), after, wait,
@@ -181,7 +168,7 @@ void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
     waiters_.Await(std::move(topic), after, ending_ ? Duration() : wait,
                    std::move(reply));
   };
-  if (!stale) return Read(std::move(await));
+  if (!stale) return hold_.Read(std::move(await));
   node_->env().loop->Post([this, await = std::move(await)]() mutable {
     await(node_->CheckServing());
   });
@@ -190,8 +177,8 @@ void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
 void JobService::DryRun(jobs::Job job, Reply<jobs::Forecast> reply) {
   jobs::JobRegister wish;
   *wish.mutable_job() = std::move(job);
-  Read([this, wish = std::move(wish),
-        reply = std::move(reply)](absl::Status status) mutable {
+  hold_.Read([this, wish = std::move(wish),
+              reply = std::move(reply)](absl::Status status) mutable {
     if (status.ok()) status = jobs::CheckRegister(tables(), wish);
     if (!status.ok()) return reply(std::move(status));
     reply(jobs::DryRun(tables(), wish.job(), WallMs(*node_)));
@@ -251,7 +238,7 @@ void JobService::Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) {
       });
 }
 
-void JobService::Collect(absl::AnyInvocable<void(absl::Status)> done) {
+void JobService::CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) {
   jobs::LeaderCall call;
   call.set_collect(true);
   AskAnyLeader<jobs::Work>(
@@ -311,6 +298,11 @@ void JobService::Report(jobs::AgentCall call, Reply<jobs::Work> reply) {
                [reply = std::move(reply)](absl::Status status) mutable {
                  status.ok() ? reply(jobs::Work()) : reply(std::move(status));
                });
+}
+
+// As in Nomad only the leader has them, so that sums over servers are right.
+void JobService::Collect(Metrics* metrics) {
+  if (leader_.IsLeader()) CollectJobMetrics(tables(), metrics);
 }
 
 void JobService::EndWaits() {

@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
+#include "jaco/server/election_hold.h"
 #include "jaco/server/jobs/agent_desk.h"
-#include "jaco/server/jobs/election_hold.h"
 #include "jaco/server/jobs/job_leader.h"
 #include "jaco/server/jobs/job_waiters.h"
 #include "jaco/server/jobs/jobs.h"
@@ -29,10 +29,11 @@ class JobService final : public Jobs {
              Reply<uint64_t> reply) override;
   void DryRun(jobs::Job job, Reply<jobs::Forecast> reply) override;
   void Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) override;
-  void Collect(absl::AnyInvocable<void(absl::Status)> done) override;
+  void CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) override;
   void Serve(const Caller& caller, jobs::AgentCall call,
              Reply<jobs::Work> reply) override;
   void EndWaits() override;
+  void Collect(Metrics* metrics) override;
 
  private:
   void OnRows(raft::LogIndex index, absl::Span<const fsm::RowChange> changes);
@@ -40,10 +41,9 @@ class JobService final : public Jobs {
   // The answer is the leader's, as a message of this type.
   template <typename Answer>
   void AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply);
-  // These two wait for a leader, for a few seconds.
+  // This waits for a leader, for a few seconds.
   template <typename Answer>
   void AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply);
-  void Read(absl::AnyInvocable<void(absl::Status)> done);
   void Poll(const jobs::LeaderCall& call, Reply<jobs::Work> reply);
   void Report(jobs::AgentCall call, Reply<jobs::Work> reply);
 

@@ -211,7 +211,7 @@ void ReadTaskLog(RouteCall call) {
 }
 
 constexpr Route kLogRoutes[] = {
-    {"GET", "/v1/client/fs/logs/{id}", Access::kOperator, ReadFrom::kLeader,
+    {"GET", "/v1/client/fs/logs/{id}", Access::kReadLogs, ReadFrom::kLeader,
      ReadTaskLog},
 };
 

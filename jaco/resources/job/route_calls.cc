@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -10,6 +11,7 @@
 #include "jaco/net/sansio/nomad_paths.h"
 #include "jaco/net/sansio/operator_json.h"
 #include "jaco/resources/job/requests_json.h"
+#include "jaco/resources/token/tokens.h"
 
 namespace jaco::net {
 namespace {
@@ -47,36 +49,24 @@ void FailChange(Answer& answer, const absl::Status& status) {
       PlainText(403, absl::StrCat(status.message(), ": Permission denied")));
 }
 
-struct Wait {
-  uint64_t after = 0;
-  Duration limit = kWaitDefault;
-};
-
-absl::StatusOr<Wait> WaitOf(const Query& query) {
-  Wait wait;
-  const std::string index = query.First("index").value_or("");
-  if (!index.empty() && !absl::SimpleAtoi(index, &wait.after)) {
-    return MakeError(ErrorCode::kValidationFailed, "Invalid index");
-  }
-  const std::string text = query.First("wait").value_or("");
-  if (text.empty()) return wait;
-  const auto limit = ParseGoDuration(text);
-  if (!limit.ok()) {
-    return MakeError(ErrorCode::kValidationFailed, "Invalid wait time");
-  }
-  if (*limit > absl::ZeroDuration()) {
-    wait.limit = std::min(Nanoseconds(absl::ToInt64Nanoseconds(*limit)),
-                          server::Jobs::kWaitMax);
-  }
-  return wait;
-}
-
 }  // namespace
 
 const PathFamily kJobPaths = {.name = "nomad",
                               .error = JobError,
                               .wrong_method = "Invalid method",
                               .check = CheckJobQuery};
+
+absl::Span<const Route> WithPosts(
+    std::initializer_list<absl::Span<const Route>> parts) {
+  auto* const all = new std::vector<Route>;
+  for (const absl::Span<const Route> part : parts) {
+    for (const Route& route : part) {
+      all->push_back(route);
+      if (route.method == "PUT") all->emplace_back(route).method = "POST";
+    }
+  }
+  return *all;
+}
 
 server::Jobs* JobsOf(RouteCall& call) {
   auto* const jobs = call.api().Find<server::Jobs>();
@@ -116,28 +106,66 @@ bool FlagOf(const RouteCall& call, const std::string& name,
   return flag.value_or(false);
 }
 
+absl::StatusOr<server::Wait> WaitOf(const RouteCall& call) {
+  const Query& query = call.query;
+  server::Wait wait{.limit = kWaitDefault, .stale = call.stale};
+  const std::string index = query.First("index").value_or("");
+  if (!index.empty() && !absl::SimpleAtoi(index, &wait.after)) {
+    return MakeError(ErrorCode::kValidationFailed, "Invalid index");
+  }
+  const std::string text = query.First("wait").value_or("");
+  if (text.empty()) return wait;
+  const auto limit = ParseGoDuration(text);
+  if (!limit.ok()) {
+    return MakeError(ErrorCode::kValidationFailed, "Invalid wait time");
+  }
+  if (*limit > absl::ZeroDuration()) {
+    wait.limit = std::min(Nanoseconds(absl::ToInt64Nanoseconds(*limit)),
+                          server::Jobs::kWaitMax);
+  }
+  return wait;
+}
+
+server::Reply<uint64_t> AfterWait(
+    RouteCall call, absl::AnyInvocable<Shown(const server::Caller&)> show) {
+  return [api = &call.api(), stale = call.stale, caller = call.caller,
+          access = call.access, show = std::move(show),
+          answer = std::move(call.answer)](
+             const absl::StatusOr<uint64_t>& index) mutable {
+    if (!index.ok()) return answer.Fail(index.status());
+    const auto* const tokens = api->Find<server::Tokens>();
+    const auto now = tokens == nullptr ? caller : tokens->JudgeAgain(caller);
+    const absl::Status may =
+        now.ok() ? CheckAccess(access, *now) : now.status();
+    if (!may.ok()) return answer.Fail(may);
+    Shown shown = show(*now);
+    HttpResponse response = shown.ok()
+                                ? *std::move(shown)
+                                : JobError(shown.status(), answer.asker());
+    const bool led = !stale || !api->Status().leader.empty();
+    response.headers.emplace_back("X-Nomad-Index", absl::StrCat(*index));
+    response.headers.emplace_back("X-Nomad-KnownLeader",
+                                  led ? "true" : "false");
+    response.headers.emplace_back("X-Nomad-LastContact", "0");
+    answer.Send(std::move(response));
+  };
+}
+
+HttpResponse Changed(uint64_t index, std::string body) {
+  return {.body = std::move(body),
+          .headers = {{"X-Nomad-Index", absl::StrCat(index)}}};
+}
+
 void AnswerRead(RouteCall call, server::JobTopic topic, Show show) {
   server::Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  const auto wait = WaitOf(call.query);
+  const auto wait = WaitOf(call);
   if (!wait.ok()) return call.answer.Fail(wait.status());
-  jobs->Await(
-      std::move(topic), wait->after, wait->limit, call.stale,
-      [jobs, api = &call.api(), stale = call.stale, show = std::move(show),
-       answer = std::move(call.answer)](
-          const absl::StatusOr<uint64_t>& index) mutable {
-        if (!index.ok()) return answer.Fail(index.status());
-        auto shown = show(*jobs);
-        HttpResponse response = shown.ok()
-                                    ? *std::move(shown)
-                                    : JobError(shown.status(), answer.asker());
-        const bool led = !stale || !api->Status().leader.empty();
-        response.headers.emplace_back("X-Nomad-Index", absl::StrCat(*index));
-        response.headers.emplace_back("X-Nomad-KnownLeader",
-                                      led ? "true" : "false");
-        response.headers.emplace_back("X-Nomad-LastContact", "0");
-        answer.Send(std::move(response));
-      });
+  jobs->Await(std::move(topic), wait->after, wait->limit, wait->stale,
+              AfterWait(std::move(call), [jobs, show = std::move(show)](
+                                             const server::Caller&) mutable {
+                return show(*jobs);
+              }));
 }
 
 void AnswerConstant(RouteCall call, server::JobTopic topic,
@@ -155,9 +183,7 @@ void AnswerChange(RouteCall call, jobs::Command command, EncodeOutcome encode) {
                [answer = std::move(call.answer), encode = std::move(encode)](
                    const absl::StatusOr<jobs::Outcome>& outcome) mutable {
                  if (!outcome.ok()) return FailChange(answer, outcome.status());
-                 answer.Send({.body = encode(*outcome),
-                              .headers = {{"X-Nomad-Index",
-                                           absl::StrCat(outcome->index())}}});
+                 answer.Send(Changed(outcome->index(), encode(*outcome)));
                });
 }
 

@@ -3,13 +3,17 @@
 #ifndef JACO_RESOURCES_JOB_ROUTE_CALLS_H_
 #define JACO_RESOURCES_JOB_ROUTE_CALLS_H_
 
+#include <cstdint>
+#include <initializer_list>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "jaco/net/sansio/route.h"
 #include "jaco/server/jobs/jobs.h"
+#include "jaco/server/wait.h"
 
 namespace jaco::net {
 
@@ -21,25 +25,26 @@ using Topic = server::JobTopic::Kind;
 using Handler = void (*)(RouteCall call);
 
 // A read that may wait for a change.
-constexpr Route ReadRoute(absl::string_view path, Handler handler) {
-  return {
-      "GET",   path,           Access::kOperator, ReadFrom::kLeaderUnlessStale,
-      handler, {.waits = true}};
+constexpr Route ReadRoute(absl::string_view path, Handler handler,
+                          Access access = Access::kReadJobs) {
+  return {"GET",   path,           access, ReadFrom::kLeaderUnlessStale,
+          handler, {.waits = true}};
 }
-// A change. JobRoutes adds a POST for each PUT.
-constexpr Route PutRoute(absl::string_view path, Handler handler) {
-  return {"PUT", path, Access::kOperator, ReadFrom::kNothing, handler};
+// A change. WithPosts adds a POST for each PUT.
+constexpr Route PutRoute(absl::string_view path, Handler handler,
+                         Access access) {
+  return {"PUT", path, access, ReadFrom::kNothing, handler};
 }
 // A PUT that changes nothing, which tokens for reading may send.
 constexpr Route QuestionRoute(absl::string_view path, Handler handler,
-                              bool waits = false) {
-  return {"PUT",
-          path,
-          Access::kOperator,
-          ReadFrom::kNothing,
-          handler,
-          {.judges_readers = true, .waits = waits}};
+                              Access access, bool waits = false) {
+  return {"PUT",   path,
+          access,  ReadFrom::kNothing,
+          handler, {.judges_readers = true, .waits = waits}};
 }
+// The routes of all parts, for the life of the program.
+absl::Span<const Route> WithPosts(
+    std::initializer_list<absl::Span<const Route>> parts);
 
 // The result is null when the server has no jobs; `call` is answered then.
 server::Jobs* JobsOf(RouteCall& call);
@@ -58,6 +63,18 @@ void FailAsServer(Answer& answer, const absl::Status& status);
 // Reads a flag of the query. `status` takes the first error.
 bool FlagOf(const RouteCall& call, const std::string& name,
             absl::Status* status);
+
+// Reads ?index and ?wait. validation_failed.
+absl::StatusOr<server::Wait> WaitOf(const RouteCall& call);
+
+// The reply to a wait: it sends what `show` makes, with the headers that Nomad
+// has for reads. The caller is judged again, since a wait may outlast a token.
+using Shown = absl::StatusOr<HttpResponse>;
+server::Reply<uint64_t> AfterWait(
+    RouteCall call, absl::AnyInvocable<Shown(const server::Caller&)> show);
+
+// An answer with the index of a change in X-Nomad-Index.
+HttpResponse Changed(uint64_t index, std::string body);
 
 // Makes the answer to a read from the tables of `jobs`.
 using Show =

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/net/sansio/body_stream.h"
 #include "jaco/resources/job/allocation_json.h"
+#include "jaco/resources/job/route_pages.h"
 
 namespace jaco::net {
 namespace {
@@ -67,7 +68,7 @@ std::optional<std::string> CutPage(const jobs::JobTables& tables, uint64_t rows,
   for (size_t looks = 0; id && looks < kListPageLooksMax;
        ++looks, id = ids(tables)) {
     if (keep && !keep(tables, *id)) continue;
-    if (page.size() == std::min<uint64_t>(rows, kListPageRows)) break;
+    if (page.size() == rows) break;
     page.push_back(*std::move(id));
   }
   ids = CursorOver(std::move(page), {});
@@ -95,19 +96,25 @@ HttpResponse ListResponse(server::Jobs& jobs, IdCursor ids, ShowRow show,
 
 }  // namespace
 
-void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
-                ShowRow show, KeepRow keep) {
+absl::StatusOr<Page> PageOf(const RouteCall& call) {
   const auto per_page = call.query.Number("per_page");
   const auto from = PercentDecode(call.query.First("next_token").value_or(""));
   absl::Status status = per_page.status();
   status.Update(from.status());
   const bool reverse = FlagOf(call, "reverse", &status);
-  if (!status.ok()) return call.answer.Fail(status);
-  ListRange range{call.query.First("prefix").value_or(""), *from, reverse};
+  if (!status.ok()) return status;
+  return Page{{call.query.First("prefix").value_or(""), *from, reverse},
+              std::min<uint64_t>(per_page->value_or(0), kListPageRows)};
+}
+
+void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
+                ShowRow show, KeepRow keep) {
+  auto page = PageOf(call);
+  if (!page.ok()) return call.answer.Fail(page.status());
   AnswerRead(
       std::move(call), std::move(topic),
       [open = std::move(open), show = std::move(show), keep = std::move(keep),
-       range = std::move(range), per_page = per_page->value_or(0)](
+       range = std::move(page->range), per_page = page->rows](
           server::Jobs& jobs) mutable -> absl::StatusOr<HttpResponse> {
         auto ids = open(jobs.tables(), std::move(range));
         if (!ids.ok()) return ids.status();

@@ -74,7 +74,7 @@ void Search(RouteCall call) {
 void CollectGarbage(RouteCall call) {
   server::Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  jobs->Collect(
+  jobs->CollectGarbage(
       [answer = std::move(call.answer)](const absl::Status& status) mutable {
         status.ok() ? answer.Send({}) : answer.Fail(status);
       });
@@ -140,12 +140,14 @@ constexpr char kMeta[] = "changing or reading the meta of a running agent";
 constexpr char kServers[] = "changing or reading the servers of an agent";
 constexpr char kEvaluations[] = "deleting evaluations";
 constexpr char kScheduler[] = "configuring the scheduler";
+constexpr char kFuzzy[] = "searching by a part of a name";
+constexpr char kClientGarbage[] = "collecting the garbage of one node";
 constexpr char kNamespaces[] = "changing namespaces";
 constexpr char kPools[] = "changing node pools";
 
 template <const char* kWhat>
 constexpr Route Later(absl::string_view method, absl::string_view path) {
-  return {method, path, Access::kOperator,
+  return {method, path, Access::kAnyToken,
           method == "GET" ? ReadFrom::kThisServer : ReadFrom::kNothing,
           [](RouteCall call) {
             call.answer.Fail(NotSupportedYet(kWhat), /*http_status=*/501);
@@ -153,13 +155,14 @@ constexpr Route Later(absl::string_view method, absl::string_view path) {
 }
 
 constexpr Route kSystemRoutes[] = {
-    QuestionRoute("/v1/search", Search, /*waits=*/true),
-    PutRoute("/v1/system/gc", CollectGarbage),
-    PutRoute("/v1/system/reconcile/summaries", ReconcileSummaries),
-    ReadRoute("/v1/namespaces", ListNamed<Namespaces>),
-    ReadRoute("/v1/namespace/{name}", ShowNamespace),
-    ReadRoute("/v1/node/pools", ListNamed<Pools>),
-    ReadRoute("/v1/node/pool/{name}", ShowPool),
+    QuestionRoute("/v1/search", Search, Access::kReadJobs, /*waits=*/true),
+    PutRoute("/v1/system/gc", CollectGarbage, Access::kOperator),
+    PutRoute("/v1/system/reconcile/summaries", ReconcileSummaries,
+             Access::kOperator),
+    ReadRoute("/v1/namespaces", ListNamed<Namespaces>, Access::kAnyToken),
+    ReadRoute("/v1/namespace/{name}", ShowNamespace, Access::kAnyToken),
+    ReadRoute("/v1/node/pools", ListNamed<Pools>, Access::kAnyToken),
+    ReadRoute("/v1/node/pool/{name}", ShowPool, Access::kAnyToken),
     ReadRoute("/v1/services", ListNothing),
     ReadRoute("/v1/deployments", ListNothing),
     ReadRoute("/v1/deployment/{id}", NoDeployment),
@@ -171,7 +174,7 @@ constexpr Route kSystemRoutes[] = {
     Later<kScale>("PUT", "/v1/job/{id...}/scale"),
     Later<kDispatch>("PUT", "/v1/job/{id...}/dispatch"),
     Later<kPeriodic>("PUT", "/v1/job/{id...}/periodic/force"),
-    Later<kDeployments>("PUT", "/v1/deployment/{verb...}"),
+    Later<kDeployments>("PUT", "/v1/deployment/{id...}"),
     Later<kExec>("GET", "/v1/client/allocation/{id}/exec"),
     Later<kExec>("GET", "/v1/job/{id...}/action"),
     Later<kFiles>("GET", "/v1/client/fs/cat/{id}"),
@@ -187,6 +190,9 @@ constexpr Route kSystemRoutes[] = {
     Later<kEvaluations>("DELETE", "/v1/evaluations"),
     Later<kScheduler>("GET", "/v1/operator/scheduler/configuration"),
     Later<kScheduler>("PUT", "/v1/operator/scheduler/configuration"),
+    Later<kFuzzy>("PUT", "/v1/search/fuzzy"),
+    Later<kClientGarbage>("GET", "/v1/client/gc"),
+    ReadRoute("/v1/scaling/policies", ListNothing),
     Later<kNamespaces>("PUT", "/v1/namespace"),
     Later<kPools>("PUT", "/v1/node/pools"),
 };

@@ -5,6 +5,7 @@
 
 #include "jaco/base/error.h"
 #include "jaco/server/etcd/operator_calls.h"
+#include "jaco/server/rights.h"
 
 namespace jaco::net {
 namespace {
@@ -23,27 +24,40 @@ constexpr char kTimeToLive[] = "/v3/lease/timetolive";
 constexpr char kLeases[] = "/v3/lease/leases";
 constexpr char kAlarm[] = "/v3/maintenance/alarm";
 constexpr char kDefragment[] = "/v3/maintenance/defragment";
+constexpr char kRoleList[] = "/v3/auth/role/list";
+constexpr char kRoleGet[] = "/v3/auth/role/get";
+constexpr char kRoleAdd[] = "/v3/auth/role/add";
+constexpr char kRoleDelete[] = "/v3/auth/role/delete";
+constexpr char kRoleGrant[] = "/v3/auth/role/grant";
+constexpr char kRoleRevoke[] = "/v3/auth/role/revoke";
 
-absl::Status NoKeys() {
-  return MakeError(ErrorCode::kNotFound, "this server has no key store");
+absl::Status CheckKeys(const RouteCall& call) {
+  if (call.context.keys == nullptr) {
+    return MakeError(ErrorCode::kNotFound, "this server has no key store");
+  }
+  const auto& rights = call.caller.rights;
+  if (rights == nullptr || !rights->key_roles.empty()) return absl::OkStatus();
+  return MakeError(ErrorCode::kPermissionDenied,
+                   "this token has no role of the key store (keys:ROLE)");
 }
 
 template <const char* kPath>
 void Ask(RouteCall call) {
-  if (call.context.keys == nullptr) return call.answer.Fail(NoKeys());
+  if (const absl::Status may = CheckKeys(call); !may.ok()) {
+    return call.answer.Fail(may);
+  }
   auto reply = std::move(call.answer).Then<std::string>([](std::string body) {
     return HttpResponse{.body = std::move(body)};
   });
-  if (call.caller.read_only) {
-    return call.context.keys->AskToRead(kPath, call.body, std::move(reply));
-  }
-  call.context.keys->Ask(kPath, call.body, std::move(reply));
+  call.context.keys->Ask(call.caller, kPath, call.body, std::move(reply));
 }
 
 void Watch(RouteCall call) {
-  if (call.context.keys == nullptr) return call.answer.Fail(NoKeys());
+  if (const absl::Status may = CheckKeys(call); !may.ok()) {
+    return call.answer.Fail(may);
+  }
   HttpResponse response;
-  response.stream = call.context.keys->Open(kWatch, call.body);
+  response.stream = call.context.keys->Open(call.caller, kWatch, call.body);
   call.answer.Send(std::move(response));
 }
 
@@ -52,31 +66,43 @@ constexpr RouteTraits kTransaction = {.has_value = true,
                                       .judges_readers = true};
 
 constexpr Route kRoutes[] = {
-    {"POST", "/v1/etcd/kv/range", Access::kOperator, ReadFrom::kLeader,
+    {"POST", "/v1/etcd/kv/range", Access::kByRights, ReadFrom::kLeader,
      Ask<kRange>},
-    {"POST", "/v1/etcd/kv/put", Access::kOperator, ReadFrom::kNothing,
+    {"POST", "/v1/etcd/kv/put", Access::kByRights, ReadFrom::kNothing,
      Ask<kPut>, kValues},
-    {"POST", "/v1/etcd/kv/deleterange", Access::kOperator, ReadFrom::kNothing,
+    {"POST", "/v1/etcd/kv/deleterange", Access::kByRights, ReadFrom::kNothing,
      Ask<kDeleteRange>},
-    {"POST", "/v1/etcd/kv/txn", Access::kOperator, ReadFrom::kNothing,
+    {"POST", "/v1/etcd/kv/txn", Access::kByRights, ReadFrom::kNothing,
      Ask<kTxn>, kTransaction},
     {"POST", "/v1/etcd/kv/compaction", Access::kOperator, ReadFrom::kNothing,
      Ask<kCompaction>},
-    {"POST", "/v1/etcd/watch", Access::kOperator, ReadFrom::kLeader, Watch},
-    {"POST", "/v1/etcd/lease/grant", Access::kOperator, ReadFrom::kNothing,
+    {"POST", "/v1/etcd/watch", Access::kByRights, ReadFrom::kLeader, Watch},
+    {"POST", "/v1/etcd/lease/grant", Access::kByRights, ReadFrom::kNothing,
      Ask<kGrant>},
-    {"POST", "/v1/etcd/lease/revoke", Access::kOperator, ReadFrom::kNothing,
+    {"POST", "/v1/etcd/lease/revoke", Access::kByRights, ReadFrom::kNothing,
      Ask<kRevoke>},
-    {"POST", "/v1/etcd/lease/keepalive", Access::kOperator, ReadFrom::kNothing,
+    {"POST", "/v1/etcd/lease/keepalive", Access::kByRights, ReadFrom::kNothing,
      Ask<kKeepAlive>},
-    {"POST", "/v1/etcd/lease/timetolive", Access::kOperator, ReadFrom::kLeader,
+    {"POST", "/v1/etcd/lease/timetolive", Access::kByRights, ReadFrom::kLeader,
      Ask<kTimeToLive>},
-    {"POST", "/v1/etcd/lease/leases", Access::kOperator, ReadFrom::kLeader,
+    {"POST", "/v1/etcd/lease/leases", Access::kByRights, ReadFrom::kLeader,
      Ask<kLeases>},
     {"POST", "/v1/etcd/maintenance/alarm", Access::kOperator,
      ReadFrom::kNothing, Ask<kAlarm>},
     {"POST", "/v1/etcd/maintenance/defragment", Access::kOperator,
      ReadFrom::kNothing, Ask<kDefragment>},
+    {"POST", "/v1/etcd/auth/role/list", Access::kOperator, ReadFrom::kLeader,
+     Ask<kRoleList>},
+    {"POST", "/v1/etcd/auth/role/get", Access::kOperator, ReadFrom::kLeader,
+     Ask<kRoleGet>},
+    {"POST", "/v1/etcd/auth/role/add", Access::kOperator, ReadFrom::kNothing,
+     Ask<kRoleAdd>},
+    {"POST", "/v1/etcd/auth/role/delete", Access::kOperator, ReadFrom::kNothing,
+     Ask<kRoleDelete>},
+    {"POST", "/v1/etcd/auth/role/grant", Access::kOperator, ReadFrom::kNothing,
+     Ask<kRoleGrant>},
+    {"POST", "/v1/etcd/auth/role/revoke", Access::kOperator, ReadFrom::kNothing,
+     Ask<kRoleRevoke>},
 };
 
 }  // namespace

@@ -7,19 +7,18 @@
 #include "absl/status/statusor.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/fsm/resource.h"
-#include "jaco/fsm/validate.h"
 #include "jaco/resources/role/role_state.h"
 
 namespace jaco::server {
 
 void RoleService::Read(Done done) { node_->Read(std::move(done)); }
 
-void RoleService::Change(const std::string& user, fsm::KeyAccessChange change,
-                         Done done) {
+void RoleService::Change(const std::string& identity,
+                         fsm::KeyAccessChange change, Done done) {
   fsm::Command command;
   command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kKeys));
-  const Caller caller{.identity = user.empty() ? std::string(kNobody)
-                                               : fsm::UserIdentity(user)};
+  const Caller caller{.identity =
+                          identity.empty() ? std::string(kNobody) : identity};
   node_->Propose(
       caller, CommandWith(std::move(command), fsm::RoleState::kCommand, change),
       [done = std::move(done)](const absl::StatusOr<std::string>& result,

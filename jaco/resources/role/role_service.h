@@ -25,7 +25,7 @@ class RoleService final : public Service, public AccountStore {
   // See AccountStore.
   const fsm::ClusterState& state() const override { return node_->state(); }
   void Read(Done done) override;
-  void Change(const std::string& user, fsm::KeyAccessChange change,
+  void Change(const std::string& identity, fsm::KeyAccessChange change,
               Done done) override;
 
  private:

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -13,6 +14,7 @@
 #include "jaco/cmd/time_argument.h"
 #include "jaco/net/sansio/api_json.h"
 #include "jaco/net/sansio/query.h"
+#include "jaco/resources/token/token_json.h"
 
 namespace jaco::cmd {
 namespace {
@@ -23,6 +25,9 @@ struct Options {
   bool read_only = false;
   bool agent = false;
   std::string expires;
+  std::vector<std::string> roles;
+  std::vector<std::string> policies;
+  std::string grace;
 };
 
 CliSession::Outcome Ask(CliSession& session,
@@ -52,7 +57,9 @@ int Issue(CliSession& session, const Options& options) {
       .identity = options.identity,
       .allow_privileged = options.allow_privileged,
       .read_only = options.read_only,
-      .agent = options.agent};
+      .agent = options.agent,
+      .roles = options.roles,
+      .policies = options.policies};
   if (!options.expires.empty()) {
     const auto end = ParseEnd(options.expires, absl::Now());
     if (!end.ok()) return session.Fail(end.status());
@@ -69,6 +76,29 @@ int Issue(CliSession& session, const Options& options) {
   }
   return session.Show(outcome, net::DecodeIssueTokenResponse,
                       FormatIssuedToken);
+}
+
+int Rotate(CliSession& session, const Options& options) {
+  server::RotateTokenRequest request;
+  if (!options.grace.empty() &&
+      !absl::ParseDuration(TimeForServer(options.grace), &request.grace)) {
+    return session.Fail(MakeError(ErrorCode::kValidationFailed,
+                                  "--grace takes a duration, as 1h or 7d"));
+  }
+  if (!options.expires.empty()) {
+    const auto end = ParseEnd(options.expires, absl::Now());
+    if (!end.ok()) return session.Fail(end.status());
+    request.expires_at = *end;
+  }
+  session.IfLost(absl::StrCat("the new token of ", options.identity,
+                              " is lost: rotate it again"));
+  return session.Show(
+      session.CallLeader(
+          {"POST",
+           absl::StrCat("/v1/token/", net::PercentEncode(options.identity),
+                        "/rotate"),
+           net::EncodeRotateTokenRequest(request)}),
+      net::DecodeIssueTokenResponse, FormatIssuedToken);
 }
 
 int List(CliSession& session) {
@@ -98,8 +128,23 @@ void AddTokenCommands(CommandLine& line) {
       .Flag("--read-only", &options->read_only, "The token may change nothing")
       .Flag("--agent", &options->agent,
             "The token lets agents join, and is good for nothing else")
+      .List("--role", &options->roles,
+            "The token may do this and no more: read-only, metrics, jobs, "
+            "variables, keys:ROLE, agent, operator, privileged")
+      .List("--policy", &options->policies,
+            "The token may do what this policy of Nomad's API allows")
       .Option("--expires", &options->expires,
               "The end of the token: after 30d or 12h, or at 2027-01-02")
+      .Output();
+  line.Add("token rotate", "Give a token a new secret, shown once",
+           "token rotate ci --grace 1h",
+           [options](CliSession& session) { return Rotate(session, *options); })
+      .Required("identity", &options->identity, "Identity of the token")
+      .Option(
+          "--grace", &options->grace,
+          "The former secret stays good for so long, as 1h; else it ends now")
+      .Option("--expires", &options->expires,
+              "The new end; else the token lives as long again as it was to")
       .Output();
   line.Add("token list", "List tokens, never secrets", "token list -o json",
            List)

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "jaco/net/sansio/api_json.h"
+#include "jaco/resources/token/token_json.h"
+#include "jaco/resources/token/tokens.h"
 
 namespace jaco::net {
 namespace {
@@ -49,6 +51,16 @@ void Issue(RouteCall call) {
                         std::move(call.answer).Json(EncodeIssueTokenResponse));
 }
 
+void Rotate(RouteCall call) {
+  auto* const tokens = call.api().Find<server::Tokens>();
+  if (tokens == nullptr) return call.answer.Fail(NoService());
+  auto request = DecodeRotateTokenRequest(call.body);
+  if (!request.ok()) return call.answer.Fail(request.status());
+  request->identity = std::move(call.argument);
+  tokens->Rotate(call.caller, *std::move(request),
+                 std::move(call.answer).Json(EncodeIssueTokenResponse));
+}
+
 void Revoke(RouteCall call) {
   call.api().RevokeToken(
       call.caller, {.identity = std::move(call.argument)},
@@ -60,6 +72,8 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/token", Access::kOperator, ReadFrom::kNothing, Issue},
     {"DELETE", "/v1/token/{identity}", Access::kOperator, ReadFrom::kNothing,
      Revoke},
+    {"POST", "/v1/token/{identity}/rotate", Access::kOperator,
+     ReadFrom::kNothing, Rotate},
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "jaco/resources/token/token_service.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -8,17 +9,19 @@
 #include "jaco/fsm/feature.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/resources/job/job_state.h"
+#include "jaco/resources/token/token_service_rights.h"
 #include "jaco/resources/token/token_state.h"
+#include "jaco/resources/user/user_state.h"
 #include "jaco/server/security/token.h"
 
 namespace jaco::server {
 
 void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
                          Reply<IssueTokenResponse> reply) {
-  if (absl::Status status = fsm::ValidateIdentity(request.identity);
-      !status.ok()) {
-    return node_->Refuse(std::move(status), std::move(reply));
-  }
+  absl::Status status = fsm::ValidateIdentity(request.identity);
+  status.Update(SettleRoles(&request));
+  if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
+  const bool has_scope = !request.roles.empty() || !request.policies.empty();
   // It could do what its issuer may not.
   if (request.allow_privileged && !caller.privileged) {
     return node_->Refuse(MakeError(ErrorCode::kPermissionDenied,
@@ -26,7 +29,8 @@ void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
                                    "one, or over the unix socket"),
                          std::move(reply));
   }
-  if (request.agent && (request.allow_privileged || request.read_only)) {
+  if (request.agent &&
+      (request.allow_privileged || request.read_only || has_scope)) {
     return node_->Refuse(MakeError(ErrorCode::kValidationFailed,
                                    "a token for agents has no other rights"),
                          std::move(reply));
@@ -55,6 +59,70 @@ void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
     issue.set_agent(true);
     command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kJobs));
   }
+  if (has_scope) {
+    fsm::TokenScope& scope = *issue.mutable_scope();
+    scope.mutable_roles()->Add(request.roles.begin(), request.roles.end());
+    scope.mutable_policies()->Add(request.policies.begin(),
+                                  request.policies.end());
+    command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kRights));
+  }
+  Propose(caller, std::move(command), std::move(secret), std::move(reply));
+}
+
+void TokenService::Rotate(const Caller& caller, RotateTokenRequest request,
+                          Reply<IssueTokenResponse> reply) {
+  node_->Read([this, caller, request = std::move(request),
+               reply = std::move(reply)](const absl::Status& read) mutable {
+    if (!read.ok()) return reply(read);
+    auto rotate = RotationOf(caller, request);
+    if (!rotate.ok()) return reply(rotate.status());
+    std::string secret = NewToken(*node_->env().entropy);
+    rotate->set_token_hash(HashToken(secret));
+    fsm::Command command;
+    command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kRights));
+    *command.mutable_token_rotate() = *std::move(rotate);
+    Propose(caller, std::move(command), std::move(secret), std::move(reply));
+  });
+}
+
+absl::StatusOr<fsm::TokenRotate> TokenService::RotationOf(
+    const Caller& caller, const RotateTokenRequest& request) const {
+  if (absl::Status status = fsm::ValidateName("identity", request.identity);
+      !status.ok()) {
+    return status;
+  }
+  fsm::TokenRotate rotate;
+  rotate.set_identity(request.identity);
+  rotate.set_grace_ms(absl::ToInt64Milliseconds(request.grace));
+  const auto& tokens = node_->state().Get<fsm::TokenState>().tokens();
+  const auto known = tokens.find(request.identity);
+  if (known == tokens.end()) return rotate;  // The machine says so.
+  const fsm::Token& token = known->second;
+  if (token.allow_privileged() && !caller.privileged) {
+    return MakeError(ErrorCode::kPermissionDenied,
+                     "a privileged token is rotated with another one, or over "
+                     "the unix socket");
+  }
+  const absl::Time now = node_->env().clock->WallNow();
+  const absl::Time end = request.expires_at.value_or(
+      token.expires_at_unix_ms() == 0
+          ? absl::InfiniteFuture()
+          : now + absl::Milliseconds(token.expires_at_unix_ms() -
+                                     token.issued_at_unix_ms()));
+  if (end <= now) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "the token would have ended already");
+  }
+  if (end != absl::InfiniteFuture()) {
+    rotate.set_expires_at_unix_ms(absl::ToUnixMillis(end));
+  }
+  rotate.set_modify_index(token.modify_index());
+  return rotate;
+}
+
+void TokenService::Propose(const Caller& caller, fsm::Command command,
+                           std::string secret,
+                           Reply<IssueTokenResponse> reply) {
   node_->Propose(
       caller, std::move(command),
       [secret = std::move(secret), reply = std::move(reply)](
@@ -113,11 +181,11 @@ void TokenService::List(const Caller& /*caller*/,
       reply(std::move(status));
       return;
     }
-    reply(Tokens());
+    reply(All());
   });
 }
 
-ListTokensResponse TokenService::Tokens() const {
+ListTokensResponse TokenService::All() const {
   ListTokensResponse response;
   response.index = node_->state().applied().value();
   for (const auto& [identity, token] :
@@ -135,7 +203,10 @@ ListTokensResponse TokenService::Tokens() const {
                            ? absl::InfiniteFuture()
                            : absl::FromUnixMillis(token.expires_at_unix_ms()),
          .read_only = token.read_only(),
-         .agent = token.agent()});
+         .agent = token.agent(),
+         .roles = {token.scope().roles().begin(), token.scope().roles().end()},
+         .policies = {token.scope().policies().begin(),
+                      token.scope().policies().end()}});
   }
   return response;
 }
@@ -168,6 +239,19 @@ bool TokenService::Recognizes(absl::string_view token) const {
   return bearer.ok() && bearer->join_token_hash.empty();
 }
 
+absl::StatusOr<Caller> TokenService::JudgeAgain(const Caller& caller) const {
+  const fsm::ClusterState& state = node_->KnownState();
+  if (!caller.token_hash.empty()) return BearerOf(caller.token_hash, state);
+  const auto& users = state.Get<fsm::UserState>().users();
+  const bool is_gone =
+      caller.identity.starts_with(fsm::UserIdentity("")) &&
+      std::none_of(users.begin(), users.end(), [&caller](const auto& user) {
+        return fsm::UserIdentity(user.first) == caller.identity;
+      });
+  if (!is_gone) return caller;
+  return MakeError(ErrorCode::kTokenInvalid, "the user was removed");
+}
+
 // Everybody may know that there is no cluster, and so no token to come with.
 absl::Status TokenService::NoToken() const {
   absl::Status member = node_->CheckServing();
@@ -197,8 +281,15 @@ absl::StatusOr<Caller> TokenService::BearerOf(
                     .agent = Caller::Agent::kHost};
     }
   }
-  if (known == nullptr || !EqualInConstantTime(known->hash(), hash)) {
+  if (known == nullptr) {
     return MakeError(ErrorCode::kTokenInvalid, "the token is not known");
+  }
+  if (!EqualInConstantTime(known->hash(), hash) &&
+      node_->env().clock->WallNow() >=
+          absl::FromUnixMillis(known->former_until_unix_ms())) {
+    return MakeError(ErrorCode::kTokenInvalid,
+                     absl::StrCat("the token of ", known->identity(),
+                                  " has got another secret"));
   }
   if (known->revoked_at_unix_ms() != 0) {
     return MakeError(
@@ -216,7 +307,9 @@ absl::StatusOr<Caller> TokenService::BearerOf(
       .identity = known->identity(),
       .privileged = known->allow_privileged(),
       .read_only = known->read_only(),
-      .agent = known->agent() ? Caller::Agent::kToken : Caller::Agent::kNo};
+      .agent = known->agent() ? Caller::Agent::kToken : Caller::Agent::kNo,
+      .rights = RightsOf(*known, state),
+      .token_hash = hash};
 }
 
 }  // namespace jaco::server

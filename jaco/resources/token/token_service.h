@@ -1,18 +1,16 @@
-// Operator tokens: `jaco token issue|revoke|list`.
+// Operator tokens: `jaco token issue|rotate|revoke|list`.
 
 #ifndef JACO_RESOURCES_TOKEN_TOKEN_SERVICE_H_
 #define JACO_RESOURCES_TOKEN_TOKEN_SERVICE_H_
 
+#include "jaco/resources/token/tokens.h"
 #include "jaco/server/api.h"
 #include "jaco/server/lifecycle/node.h"
-#include "jaco/server/service.h"
 
 namespace jaco::server {
 
-class TokenService final : public Service {
+class TokenService final : public Tokens {
  public:
-  static constexpr absl::string_view kName = "token";
-
   explicit TokenService(Node* node) : node_(node) {}
 
   // See Api.
@@ -22,13 +20,21 @@ class TokenService final : public Service {
               Reply<RevokeTokenResponse> reply);
   void List(const Caller& caller, Reply<ListTokensResponse> reply);
 
+  void Rotate(const Caller& caller, RotateTokenRequest request,
+              Reply<IssueTokenResponse> reply) override;
+  absl::StatusOr<Caller> JudgeAgain(const Caller& caller) const override;
+
   // See Server.
   void Authenticate(absl::string_view token, bool stale, Reply<Caller> reply);
   // Whether it is an operator's and good, as far as this server knows.
   bool Recognizes(absl::string_view token) const;
 
  private:
-  ListTokensResponse Tokens() const;
+  void Propose(const Caller& caller, fsm::Command command, std::string secret,
+               Reply<IssueTokenResponse> reply);
+  absl::StatusOr<fsm::TokenRotate> RotationOf(
+      const Caller& caller, const RotateTokenRequest& request) const;
+  ListTokensResponse All() const;
   absl::Status NoToken() const;
   absl::StatusOr<Caller> BearerOf(const std::string& hash,
                                   const fsm::ClusterState& state) const;

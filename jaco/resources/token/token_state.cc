@@ -1,8 +1,12 @@
 #include "jaco/resources/token/token_state.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/hash.h"
 #include "jaco/fsm/validate.h"
+#include "jaco/jobs/facts.h"
 
 namespace jaco::fsm {
 namespace {
@@ -24,7 +28,36 @@ bool IsOver(const Token& token, int64_t time_unix_ms) {
           token.expires_at_unix_ms() <= time_unix_ms);
 }
 
+// The command is a TokenIssue or a TokenUpdate.
+template <typename Wish>
+absl::Status TakeRights(const Wish& wish, Token* token) {
+  const TokenScope& scope = wish.scope();
+  if (std::max(scope.roles_size(), scope.policies_size()) >
+          TokenState::kScopeNamesMax ||
+      wish.label().name().size() > TokenState::kLabelBytesMax) {
+    return MakeError(
+        ErrorCode::kValidationFailed,
+        absl::StrCat("a token has at most ", TokenState::kScopeNamesMax,
+                     " roles, as many policies, and a name of ",
+                     TokenState::kLabelBytesMax, " bytes"));
+  }
+  if (wish.has_scope() && wish.allow_privileged()) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "a privileged token has no roles and no policies");
+  }
+  token->set_allow_privileged(wish.allow_privileged());
+  token->clear_scope();
+  if (wish.has_scope()) *token->mutable_scope() = scope;
+  if (wish.has_label()) *token->mutable_label() = wish.label();
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+std::string AccessorOf(const Token& token) {
+  const Hash128 bits = Murmur3(token.identity(), {token.create_index(), 0});
+  return jobs::UuidOf(bits.high, bits.low);
+}
 
 const Token* TokenTable::FindByHash(absl::string_view hash) const {
   const auto it = by_hash_.find(hash);
@@ -52,12 +85,17 @@ void TokenTable::TakeFrom(AnyTable& other) {
   TokenTable& tokens = static_cast<TokenTable&>(other);
   Table::TakeFrom(other);
   by_hash_ = std::move(tokens.by_hash_);
+  by_accessor_ = std::move(tokens.by_accessor_);
   revoked_ = std::move(tokens.revoked_);
   ends_ = std::move(tokens.ends_);
 }
 
 void TokenTable::OnPut(const Token& token) {
   by_hash_.emplace(token.hash(), &token);
+  if (!token.former_hash().empty())
+    by_hash_.emplace(token.former_hash(), &token);
+  if (token.revoked_at_unix_ms() == 0)
+    by_accessor_.emplace(AccessorOf(token), &token);
   if (token.revoked_at_unix_ms() != 0) {
     revoked_.emplace(token.modify_index(), token.identity());
   } else if (token.expires_at_unix_ms() != 0) {
@@ -67,12 +105,15 @@ void TokenTable::OnPut(const Token& token) {
 
 void TokenTable::OnRemove(const Token& token) {
   by_hash_.erase(token.hash());
+  by_hash_.erase(token.former_hash());
+  by_accessor_.erase(AccessorOf(token));
   revoked_.erase({token.modify_index(), token.identity()});
   ends_.erase({token.expires_at_unix_ms(), token.identity()});
 }
 
 absl::Status TokenTable::CheckLoaded(const Token& token) const {
   const Token* other = FindByHash(token.hash());
+  if (other == nullptr) other = FindByHash(token.former_hash());
   if (other == nullptr) return absl::OkStatus();
   return BadRow(RowKey(token), absl::StrCat("token of \"", other->identity(),
                                             "\" has the same hash"));
@@ -88,6 +129,16 @@ void TokenState::AddCommands(Commands* commands) {
       Command::kTokenRevoke,
       [this](const CommandContext& context, const TokenRevoke& revoke) {
         return Revoke(context, revoke);
+      });
+  commands->Handle<TokenRotate>(
+      Command::kTokenRotate,
+      [this](const CommandContext& context, const TokenRotate& rotate) {
+        return Rotate(context, rotate);
+      });
+  commands->Handle<TokenUpdate>(
+      Command::kTokenUpdate,
+      [this](const CommandContext& context, const TokenUpdate& update) {
+        return Update(context, update);
       });
 }
 
@@ -112,9 +163,11 @@ absl::StatusOr<std::string> TokenState::Issue(const CommandContext& context,
     return status;
   }
   Token token;
+  if (absl::Status status = TakeRights(issue, &token); !status.ok()) {
+    return status;
+  }
   token.set_identity(issue.identity());
   token.set_hash(issue.token_hash());
-  token.set_allow_privileged(issue.allow_privileged());
   token.set_expires_at_unix_ms(issue.expires_at_unix_ms());
   token.set_read_only(issue.read_only());
   token.set_agent(issue.agent());
@@ -148,8 +201,12 @@ absl::Status TokenState::CheckNew(const std::string& identity,
                            known->modify_index(), " puts another in its place")
             : absl::StrCat("identity \"", identity, "\" has a token"));
   }
-  // One secret for two identities: a bug of the issuer, and revoking one of
-  // them would leave the secret good.
+  return CheckHash(hash);
+}
+
+// One secret for two identities is a bug of the issuer, and revoking one of
+// them would leave the secret good.
+absl::Status TokenState::CheckHash(absl::string_view hash) const {
   if (const Token* other = FindByHash(hash)) {
     return MakeError(ErrorCode::kValidationFailed,
                      absl::StrCat("token hash is that of identity \"",
@@ -188,6 +245,63 @@ absl::StatusOr<std::string> TokenState::Revoke(const CommandContext& context,
   ForgetRevoked(context.time_unix_ms);
   ForgetEnded(context.time_unix_ms);
   return reply;
+}
+
+absl::StatusOr<Token> TokenState::Unchanged(const std::string& identity,
+                                            uint64_t modify_index) const {
+  const Token* token = tokens_.Find(identity);
+  if (token == nullptr) {
+    return MakeError(ErrorCode::kTokenNotFound,
+                     absl::StrCat("no token of identity \"", identity, "\""));
+  }
+  if (token->revoked_at_unix_ms() != 0) {
+    return MakeError(ErrorCode::kTokenRevoked,
+                     absl::StrCat("the token of ", identity, " was revoked"));
+  }
+  if (token->modify_index() == modify_index) return *token;
+  return MakeError(ErrorCode::kConflict,
+                   absl::StrCat("the token of ", identity,
+                                " was changed meanwhile; try again"));
+}
+
+// The former secret never outlives the end that it had.
+absl::StatusOr<std::string> TokenState::Rotate(const CommandContext& context,
+                                               const TokenRotate& rotate) {
+  auto token = Unchanged(rotate.identity(), rotate.modify_index());
+  absl::Status status = token.status();
+  status.Update(ValidateTokenHash(rotate.token_hash()));
+  status.Update(CheckHash(rotate.token_hash()));
+  if (rotate.grace_ms() < 0 || rotate.grace_ms() > kGraceMaxMs) {
+    status.Update(
+        MakeError(ErrorCode::kValidationFailed,
+                  "the former secret stays good for 30 days at most"));
+  }
+  if (!status.ok()) return status;
+  int64_t until = context.time_unix_ms + rotate.grace_ms();
+  if (token->expires_at_unix_ms() != 0) {
+    until = std::min(until, token->expires_at_unix_ms());
+  }
+  const bool stays = until > context.time_unix_ms;
+  token->set_former_hash(stays ? token->hash() : "");
+  token->set_former_until_unix_ms(stays ? until : 0);
+  token->set_hash(rotate.token_hash());
+  token->set_expires_at_unix_ms(rotate.expires_at_unix_ms());
+  token->set_issued_at_unix_ms(context.time_unix_ms);
+  token->set_modify_index(context.index.value());
+  context.Audit(AUDIT_TYPE_TOKEN_ROTATE, "identity", rotate.identity());
+  return tokens_.Put(*std::move(token));
+}
+
+absl::StatusOr<std::string> TokenState::Update(const CommandContext& context,
+                                               const TokenUpdate& update) {
+  auto token = Unchanged(update.identity(), update.modify_index());
+  if (!token.ok()) return token.status();
+  if (absl::Status status = TakeRights(update, &*token); !status.ok()) {
+    return status;
+  }
+  token->set_modify_index(context.index.value());
+  context.Audit(AUDIT_TYPE_TOKEN_UPDATE, "identity", update.identity());
+  return tokens_.Put(*std::move(token));
 }
 
 // The oldest go first. A token that is forgotten is as unknown as one that

@@ -27,13 +27,19 @@ struct RowTraits<Token> {
   static Key KeyOf(const Token& token) { return token.identity(); }
 };
 
-// Tokens by identity, with three indexes.
+// The id by which Nomad's clients know a token, as long as it lives.
+std::string AccessorOf(const Token& token);
+
+// Tokens by identity, with four indexes.
 class TokenTable final : public Table<Token> {
  public:
   explicit TokenTable(Tables* tables) : Table(tables, OnRestore::kReplaced) {}
 
-  // Null when there is none.
+  // Null when there is none. The hash may be the token's former one.
   const Token* FindByHash(absl::string_view hash) const;
+  const std::map<std::string, const Token*>& by_accessor() const {
+    return by_accessor_;
+  }
   // The token whose revocation is the oldest; null when none is revoked.
   const Token* FirstRevoked() const;
   size_t revoked() const { return revoked_.size(); }
@@ -52,6 +58,7 @@ class TokenTable final : public Table<Token> {
 
   // Only ever looked up: its order reaches nobody.
   absl::flat_hash_map<absl::string_view, const Token*> by_hash_;
+  std::map<std::string, const Token*> by_accessor_;  // unless revoked
   // Revoked tokens by the index that revoked them.
   std::set<std::pair<uint64_t, std::string>> revoked_;
   // Tokens that are not revoked by the time when they end.
@@ -64,14 +71,22 @@ class TokenState final : public Resource {
   // Tokens that are revoked or have ended are forgotten after this time.
   static constexpr int64_t kRevokedMemoryMs = int64_t{90} * 24 * 3600 * 1000;
 
+  static constexpr int kScopeNamesMax = 64;  // of roles, and of policies
+  static constexpr size_t kLabelBytesMax = 256;
+  static constexpr int64_t kGraceMaxMs = int64_t{30} * 24 * 3600 * 1000;
+
   TokenState(Tables* tables, const StateLimits& limits)
       : limits_(limits), tokens_(tables) {}
 
   const std::map<std::string, Token>& tokens() const {  // by identity
     return tokens_.rows();
   }
-  // The token whose hash (lower-case hex SHA-256 of its text) is `hash`; null
-  // when there is none.
+  // These are not revoked.
+  const std::map<std::string, const Token*>& by_accessor() const {
+    return tokens_.by_accessor();
+  }
+  // The token whose hash (lower-case hex SHA-256 of its text) is `hash`, or was
+  // before its last rotation; null when there is none.
   const Token* FindByHash(absl::string_view hash) const {
     return tokens_.FindByHash(hash);
   }
@@ -89,6 +104,14 @@ class TokenState final : public Resource {
                                     const TokenIssue& issue);
   absl::StatusOr<std::string> Revoke(const CommandContext& context,
                                      const TokenRevoke& revoke);
+  absl::StatusOr<std::string> Rotate(const CommandContext& context,
+                                     const TokenRotate& rotate);
+  absl::StatusOr<std::string> Update(const CommandContext& context,
+                                     const TokenUpdate& update);
+  // A copy of the token that is to change.
+  absl::StatusOr<Token> Unchanged(const std::string& identity,
+                                  uint64_t modify_index) const;
+  absl::Status CheckHash(absl::string_view hash) const;
   // `replaces`: see TokenIssue.
   absl::Status CheckNew(const std::string& identity, absl::string_view hash,
                         int64_t time_unix_ms, uint64_t replaces) const;

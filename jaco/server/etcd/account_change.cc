@@ -12,6 +12,7 @@
 #include "jaco/etcd/proto/admin.pb.h"
 #include "jaco/etcd/proto/auth.pb.h"
 #include "jaco/fsm/cluster_state.h"
+#include "jaco/fsm/validate.h"
 #include "jaco/kv/machine/key_range.h"
 #include "jaco/resources/role/role_state.h"
 #include "jaco/server/etcd/account.h"
@@ -215,10 +216,12 @@ absl::Status ChangeErrorOf(const absl::Status& status) {
   return is_late ? MakeError(Error::kAuthRevisionOld) : EtcdErrorOf(status);
 }
 
-std::string NameOfCaller(const ClusterState& state, const CallMetadata& caller,
-                         absl::Time now) {
-  const std::string name = CheckAuthToken(state, caller.token, now);
-  return name.empty() ? caller.certificate_name : name;
+std::string IdentityOf(const ClusterState& state, const CallMetadata& caller,
+                       absl::Time now) {
+  if (!caller.identity.empty()) return caller.identity;
+  std::string name = CheckAuthToken(state, caller.token, now);
+  if (name.empty()) name = caller.certificate_name;
+  return name.empty() ? "" : fsm::UserIdentity(name);
 }
 
 }  // namespace jaco::server

@@ -51,9 +51,9 @@ PlannedChange PlanRevokePermission(
 // The error of a change that did not find the state as it was planned for.
 absl::Status ChangeErrorOf(const absl::Status& status);
 
-// Empty for callers that do not say who they are.
-std::string NameOfCaller(const fsm::ClusterState& state,
-                         const CallMetadata& caller, absl::Time now);
+// The caller as the audit log has it; empty for one that does not say.
+std::string IdentityOf(const fsm::ClusterState& state,
+                       const CallMetadata& caller, absl::Time now);
 
 }  // namespace jaco::server
 

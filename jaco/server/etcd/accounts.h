@@ -24,9 +24,9 @@ class AccountStore {
   // `done` runs once that is as new as any change that was acknowledged before
   // this call. Errors are those of the server.
   virtual void Read(Done done) = 0;
-  // Makes a change in the name of a user; empty: of nobody in particular.
-  // Errors are those of the server, and of KeyAccessChange.
-  virtual void Change(const std::string& user, fsm::KeyAccessChange change,
+  // Makes a change under an identity of the audit log; empty: for nobody in
+  // particular. Errors are those of the server, and of KeyAccessChange.
+  virtual void Change(const std::string& identity, fsm::KeyAccessChange change,
                       Done done) = 0;
 };
 

@@ -59,7 +59,7 @@ void Change(const EtcdParts& parts, const CallMetadata& caller, Plan plan,
     absl::StatusOr<KeyAccessChange> change = plan(state);
     if (!change.ok()) return reply(change.status());
     parts.accounts->Change(
-        NameOfCaller(state, caller, parts.clock->WallNow()), *std::move(change),
+        IdentityOf(state, caller, parts.clock->WallNow()), *std::move(change),
         [parts, reply = std::move(reply)](const absl::Status& done) mutable {
           if (!done.ok()) return reply(ChangeErrorOf(done));
           reply(Headed<Response>(parts));

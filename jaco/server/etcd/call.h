@@ -21,6 +21,10 @@
 #include "jaco/env/clock.h"
 #include "jaco/etcd/error.h"
 
+namespace jaco::etcd {
+struct Method;
+}  // namespace jaco::etcd
+
 namespace jaco::server {
 
 // Facts that a call brings beside its messages.
@@ -32,6 +36,10 @@ struct CallMetadata {
   // Refuse the call without a leader, and end it when there is none for long.
   bool has_leader = false;
   std::optional<Duration> timeout;  // nullopt: the client waits for ever
+  // No transport sets these two: the caller as jaco's own API knows it, and the
+  // roles of its token, which count instead of a user's.
+  std::string identity = {};
+  std::optional<std::vector<std::string>> roles = std::nullopt;
 };
 
 // The header fields that MetadataFromHeaders reads, in lower case.
@@ -152,6 +160,17 @@ class Call : public std::enable_shared_from_this<Call> {
   etcd::Error deadline_error_ = etcd::Error::kDeadlineExceeded;
   absl::Status refusal_;
   std::optional<Held> held_;
+};
+
+class CallSource {
+ public:
+  virtual ~CallSource() = default;
+
+  // Begins a call. `responder` outlives it and hears nothing before the first
+  // message has come. Once the source is gone, no call may be used.
+  virtual std::shared_ptr<Call> Begin(const etcd::Method& method,
+                                      CallMetadata metadata,
+                                      Responder* responder) = 0;
 };
 
 }  // namespace jaco::server

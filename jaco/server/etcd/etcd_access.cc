@@ -31,7 +31,7 @@ struct EtcdAccess::Question {
 };
 
 bool EtcdAccess::IsOpenToAll() const {
-  return !accounts_->state().Get<RoleState>().enabled();
+  return !always_ && !accounts_->state().Get<RoleState>().enabled();
 }
 
 uint64_t EtcdAccess::judged_at() const {
@@ -67,11 +67,20 @@ void EtcdAccess::Check(const CallMetadata& caller,
   });
 }
 
+Account EtcdAccess::AccountOf(const Question& question) const {
+  if (!question.caller.roles)
+    return FindAccount(accounts_->state(), question.user);
+  return {.user = &fsm::User::default_instance(),
+          .roles = *question.caller.roles};
+}
+
 void EtcdAccess::Judge(const std::shared_ptr<Question>& question) {
-  absl::StatusOr<std::string> user = Identify(question->caller);
-  if (!user.ok()) return question->done(user.status());
-  question->user = *std::move(user);
-  const Account account = FindAccount(accounts_->state(), question->user);
+  if (!question->caller.roles) {
+    absl::StatusOr<std::string> user = Identify(question->caller);
+    if (!user.ok()) return question->done(user.status());
+    question->user = *std::move(user);
+  }
+  const Account account = AccountOf(*question);
   const absl::Status rights = JudgeRights(account, question->needs);
   if (!rights.ok() || HasRole(account, RoleState::kRootRole)) {
     return question->done(rights);
@@ -117,8 +126,7 @@ void EtcdAccess::JudgeLeases(const std::shared_ptr<Question>& question,
   const size_t reads = needs.read_leases.size();
   if (next == reads + needs.written_leases.size()) {
     // The other rights may have changed meanwhile.
-    return question->done(
-        JudgeRights(FindAccount(accounts_->state(), question->user), needs));
+    return question->done(JudgeRights(AccountOf(*question), needs));
   }
   const KeyUse use = next < reads ? KeyUse::kRead : KeyUse::kWrite;
   etcdserverpb::LeaseTimeToLiveRequest request;
@@ -130,7 +138,7 @@ void EtcdAccess::JudgeLeases(const std::shared_ptr<Question>& question,
       [this, question, next, use](
           const absl::StatusOr<etcdserverpb::LeaseTimeToLiveResponse>& lease) {
         if (!lease.ok()) return question->done(lease.status());
-        const Account account = FindAccount(accounts_->state(), question->user);
+        const Account account = AccountOf(*question);
         const bool may_all =
             std::all_of(lease->keys().begin(), lease->keys().end(),
                         [&](const std::string& key) {

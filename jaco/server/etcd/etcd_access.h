@@ -22,9 +22,11 @@ namespace jaco::server {
 
 class EtcdAccess final : public Access {
  public:
-  // All outlive it and the calls that it judges.
-  EtcdAccess(AccountStore* accounts, Keys* keys, const env::Clock* clock)
-      : accounts_(accounts), keys_(keys), clock_(clock) {}
+  // All outlive it and the calls that it judges. With `always` it judges while
+  // auth is not enabled, too.
+  EtcdAccess(AccountStore* accounts, Keys* keys, const env::Clock* clock,
+             bool always = false)
+      : accounts_(accounts), keys_(keys), clock_(clock), always_(always) {}
 
   // A server that has not heard yet that auth was enabled goes on without.
   bool IsOpenToAll() const override;
@@ -38,6 +40,7 @@ class EtcdAccess final : public Access {
  private:
   struct Question;
 
+  Account AccountOf(const Question& question) const;
   void Judge(const std::shared_ptr<Question>& question);
   absl::Status JudgeRights(const Account& account,
                            const RequestNeeds& needs) const;
@@ -47,6 +50,7 @@ class EtcdAccess final : public Access {
   AccountStore* const accounts_;
   Keys* const keys_;
   const env::Clock* const clock_;
+  const bool always_;
 };
 
 }  // namespace jaco::server

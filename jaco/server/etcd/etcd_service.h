@@ -24,17 +24,15 @@
 namespace jaco::server {
 
 // Loop thread.
-class EtcdService {
+class EtcdService final : public CallSource {
  public:
   explicit EtcdService(const EtcdParts& parts);
-  ~EtcdService();
+  ~EtcdService() override;
   EtcdService(const EtcdService&) = delete;
   EtcdService& operator=(const EtcdService&) = delete;
 
-  // Begins a call. `responder` outlives it and hears nothing before the first
-  // message has come. Once the service is gone, no call may be used.
   std::shared_ptr<Call> Begin(const etcd::Method& method, CallMetadata metadata,
-                              Responder* responder);
+                              Responder* responder) override;
 
   // For GET /metrics.
   void Collect(Metrics* metrics) const {

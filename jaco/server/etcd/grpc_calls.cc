@@ -75,7 +75,7 @@ class GrpcCalls::Stream final : public Responder {
   const std::shared_ptr<Call> call_;
 };
 
-GrpcCalls::GrpcCalls(net::GrpcSession* session, EtcdService* service,
+GrpcCalls::GrpcCalls(net::GrpcSession* session, CallSource* service,
                      std::string certificate_name,
                      std::function<void()> on_answer)
     : session_(session),

@@ -35,7 +35,7 @@ class GrpcCalls {
   // `session` and `service` outlive this. `certificate_name` is the common name
   // of the client's certificate; empty: there is none. `on_answer` runs
   // whenever the session was given something to send.
-  GrpcCalls(net::GrpcSession* session, EtcdService* service,
+  GrpcCalls(net::GrpcSession* session, CallSource* service,
             std::string certificate_name,
             std::function<void()> on_answer = nullptr);
   // Cancels the calls that are open.
@@ -56,7 +56,7 @@ class GrpcCalls {
   void Receive(int32_t stream, const std::string& message);
 
   net::GrpcSession* const session_;
-  EtcdService* const service_;
+  CallSource* const service_;
   const std::string certificate_name_;
   const std::function<void()> on_answer_;
   std::map<int32_t, std::unique_ptr<Stream>> streams_;  // with an open call

@@ -20,18 +20,16 @@ class OperatorCalls {
   virtual ~OperatorCalls() = default;
 
   // Gives the answer as JSON, or an error with a code of jaco's.
-  virtual void Ask(absl::string_view path, absl::string_view request,
-                   Reply<std::string> reply) = 0;
-
-  // The same for a caller who may read only. permission_denied for a
-  // transaction that may change something.
-  virtual void AskToRead(absl::string_view path, absl::string_view request,
-                         Reply<std::string> reply) = 0;
+  // permission_denied for keys beyond the caller's roles, and for a transaction
+  // that may change something if the caller may read only.
+  virtual void Ask(const Caller& caller, absl::string_view path,
+                   absl::string_view request, Reply<std::string> reply) = 0;
 
   // A call whose answers go on: each is a line {"result": ...}, and an error is
   // the last one, {"error": {"code", "message"}}. Other lines are empty. The
   // stream may be destroyed after this.
-  virtual std::unique_ptr<net::BodyStream> Open(absl::string_view path,
+  virtual std::unique_ptr<net::BodyStream> Open(const Caller& caller,
+                                                absl::string_view path,
                                                 absl::string_view request) = 0;
 };
 

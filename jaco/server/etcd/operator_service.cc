@@ -18,6 +18,7 @@
 #include "jaco/etcd/proto/rpc.pb.h"
 #include "jaco/kv/machine/txn.h"
 #include "jaco/net/sansio/api_json.h"
+#include "jaco/server/rights.h"
 
 namespace jaco::server {
 namespace {
@@ -50,8 +51,10 @@ ErrorCode CodeFor(etcd::Error error) {
       return ErrorCode::kTooLarge;
     case Error::kKeyNotFound:
     case Error::kLeaseNotFound:
+    case Error::kRoleNotFound:
       return ErrorCode::kNotFound;
     case Error::kLeaseExists:
+    case Error::kRoleExists:
       return ErrorCode::kConflict;
     case Error::kPermissionDenied:
       return ErrorCode::kPermissionDenied;
@@ -103,8 +106,9 @@ class EtcdOperatorCalls::Question final : public Responder {
   }
 
   // This may be gone when it returns.
-  void Begin(const etcd::Method& method, google::protobuf::Message&& request) {
-    const std::shared_ptr<Call> call = owner_->service_.Begin(method, {}, this);
+  void Begin(const Caller& caller, const etcd::Method& method,
+             google::protobuf::Message&& request) {
+    const std::shared_ptr<Call> call = owner_->Begin(caller, method, {}, this);
     call_ = call;
     call->Receive(std::move(request));
     call->HalfClose();
@@ -141,9 +145,10 @@ class EtcdOperatorCalls::Stream final : public net::BodyStream,
   }
   ~Stream() override { Detach(); }
 
-  void Begin(const etcd::Method& method, google::protobuf::Message&& request) {
-    const std::shared_ptr<Call> call = owner_->service_.Begin(
-        method, {.has_leader = true, .timeout = kStreamLife}, this);
+  void Begin(const Caller& caller, const etcd::Method& method,
+             google::protobuf::Message&& request) {
+    const std::shared_ptr<Call> call = owner_->Begin(
+        caller, method, {.has_leader = true, .timeout = kStreamLife}, this);
     call_ = call;
     call->Receive(std::move(request));
   }
@@ -205,59 +210,58 @@ void EtcdOperatorCalls::OpenStorage::Export(
   reply(absl::UnimplementedError("there is no copy of the keys alone"));
 }
 
-EtcdParts EtcdOperatorCalls::With(EtcdParts parts) {
-  parts.access = &access_;
+EtcdParts EtcdOperatorCalls::With(EtcdParts parts, Access* access) {
+  parts.access = access;
   parts.storage = &storage_;
   return parts;
 }
 
 EtcdOperatorCalls::EtcdOperatorCalls(const EtcdParts& parts)
-    : loop_(parts.loop), service_(With(parts)) {}
+    : loop_(parts.loop),
+      role_access_(parts.accounts, parts.keys, parts.clock, /*always=*/true),
+      service_(With(parts, &access_)),
+      role_service_(With(parts, &role_access_)) {}
 
 EtcdOperatorCalls::~EtcdOperatorCalls() {
   while (!streams_.empty()) (*streams_.begin())->Detach();
   questions_.clear();
 }
 
-void EtcdOperatorCalls::Ask(absl::string_view path, absl::string_view request,
-                            Reply<std::string> reply) {
-  const etcd::Method& method = MethodAt(path);
-  auto message = ReadRequest(method, request);
-  if (!message.ok()) return reply(message.status());
-  Begin(method, std::move(**message), std::move(reply));
+std::shared_ptr<Call> EtcdOperatorCalls::Begin(const Caller& caller,
+                                               const etcd::Method& method,
+                                               CallMetadata metadata,
+                                               Responder* responder) {
+  metadata.identity = caller.identity;
+  if (caller.rights != nullptr) metadata.roles = caller.rights->key_roles;
+  return (metadata.roles ? role_service_ : service_)
+      .Begin(method, std::move(metadata), responder);
 }
 
-void EtcdOperatorCalls::AskToRead(absl::string_view path,
-                                  absl::string_view request,
-                                  Reply<std::string> reply) {
+void EtcdOperatorCalls::Ask(const Caller& caller, absl::string_view path,
+                            absl::string_view request,
+                            Reply<std::string> reply) {
   const etcd::Method& method = MethodAt(path);
   auto message = ReadRequest(method, request);
   if (!message.ok()) return reply(message.status());
   const auto* const txn =
       dynamic_cast<const etcdserverpb::TxnRequest*>(message->get());
-  if (txn != nullptr && !kv::IsReadOnly(*txn)) {
+  if (caller.read_only && txn != nullptr && !kv::IsReadOnly(*txn)) {
     return reply(MakeError(
         ErrorCode::kPermissionDenied,
         "this token may read only, and the transaction has a put or a del"));
   }
-  Begin(method, std::move(**message), std::move(reply));
-}
-
-void EtcdOperatorCalls::Begin(const etcd::Method& method,
-                              google::protobuf::Message&& request,
-                              Reply<std::string> reply) {
   const auto place =
       questions_.insert(std::make_unique<Question>(this, std::move(reply)));
-  (*place.first)->Begin(method, std::move(request));
+  (*place.first)->Begin(caller, method, std::move(**message));
 }
 
 std::unique_ptr<net::BodyStream> EtcdOperatorCalls::Open(
-    absl::string_view path, absl::string_view request) {
+    const Caller& caller, absl::string_view path, absl::string_view request) {
   const etcd::Method& method = MethodAt(path);
   auto stream = std::make_unique<Stream>(this);
   auto message = ReadRequest(method, request);
   if (message.ok()) {
-    stream->Begin(method, std::move(**message));
+    stream->Begin(caller, method, std::move(**message));
   } else {
     stream->Fail(message.status());
   }

@@ -14,6 +14,7 @@
 #include "jaco/net/sansio/body_stream.h"
 #include "jaco/server/api.h"
 #include "jaco/server/etcd/access.h"
+#include "jaco/server/etcd/etcd_access.h"
 #include "jaco/server/etcd/etcd_service.h"
 #include "jaco/server/etcd/key_storage.h"
 #include "jaco/server/etcd/method_table.h"
@@ -23,19 +24,18 @@ namespace jaco::server {
 
 class EtcdOperatorCalls final : public OperatorCalls {
  public:
-  // The loop, the clock, the entropy, the keys and the cluster of `parts`
-  // count; they outlive this.
+  // The loop, the clock, the entropy, the keys, the cluster and the accounts of
+  // `parts` count; they outlive this.
   explicit EtcdOperatorCalls(const EtcdParts& parts);
   // Cancels all calls; no reply runs any more.
   ~EtcdOperatorCalls() override;
   EtcdOperatorCalls(const EtcdOperatorCalls&) = delete;
   EtcdOperatorCalls& operator=(const EtcdOperatorCalls&) = delete;
 
-  void Ask(absl::string_view path, absl::string_view request,
-           Reply<std::string> reply) override;
-  void AskToRead(absl::string_view path, absl::string_view request,
-                 Reply<std::string> reply) override;
-  std::unique_ptr<net::BodyStream> Open(absl::string_view path,
+  void Ask(const Caller& caller, absl::string_view path,
+           absl::string_view request, Reply<std::string> reply) override;
+  std::unique_ptr<net::BodyStream> Open(const Caller& caller,
+                                        absl::string_view path,
                                         absl::string_view request) override;
 
  private:
@@ -62,14 +62,16 @@ class EtcdOperatorCalls final : public OperatorCalls {
     void Export(Reply<std::unique_ptr<KeyExport>> reply) override;
   };
 
-  EtcdParts With(EtcdParts parts);
-  void Begin(const etcd::Method& method, google::protobuf::Message&& request,
-             Reply<std::string> reply);
+  EtcdParts With(EtcdParts parts, Access* access);
+  std::shared_ptr<Call> Begin(const Caller& caller, const etcd::Method& method,
+                              CallMetadata metadata, Responder* responder);
 
   env::EventLoop* const loop_;
   OpenAccess access_;
+  EtcdAccess role_access_;
   OpenStorage storage_;
   EtcdService service_;
+  EtcdService role_service_;  // for tokens with roles
   std::set<std::unique_ptr<Question>> questions_;
   std::set<Stream*> streams_;
 };

@@ -24,9 +24,10 @@ class OperatorServiceTest : public ::testing::Test {
   absl::StatusOr<std::string> Ask(absl::string_view path,
                                   absl::string_view request) {
     absl::StatusOr<std::string> answer = absl::UnknownError("none");
-    calls_->Ask(path, request, [&answer](absl::StatusOr<std::string> given) {
-      answer = std::move(given);
-    });
+    calls_->Ask({}, path, request,
+                [&answer](absl::StatusOr<std::string> given) {
+                  answer = std::move(given);
+                });
     world_.Advance(Milliseconds(1));
     return answer;
   }
@@ -74,10 +75,10 @@ TEST_F(OperatorServiceTest, ErrorsOfTheServerStayAsTheyAre) {
 TEST_F(OperatorServiceTest, ReadersMayHaveTransactionsThatRead) {
   const auto ask = [this](absl::string_view request) {
     absl::Status status = absl::UnknownError("none");
-    calls_->AskToRead("/v3/kv/txn", request,
-                      [&status](const absl::StatusOr<std::string>& given) {
-                        status = given.status();
-                      });
+    calls_->Ask({.read_only = true}, "/v3/kv/txn", request,
+                [&status](const absl::StatusOr<std::string>& given) {
+                  status = given.status();
+                });
     world_.Advance(Milliseconds(1));
     return status;
   };
@@ -88,7 +89,7 @@ TEST_F(OperatorServiceTest, ReadersMayHaveTransactionsThatRead) {
 
 TEST_F(OperatorServiceTest, AWatchGoesOn) {
   const auto stream =
-      calls_->Open("/v3/watch", R"({"create_request": {"key": "aw=="}})");
+      calls_->Open({}, "/v3/watch", R"({"create_request": {"key": "aw=="}})");
   EXPECT_THAT(Read(*stream), HasSubstr(R"("created":true)"));
   EXPECT_EQ(Read(*stream), "");
   ASSERT_TRUE(Ask("/v3/kv/put", R"({"key": "aw==", "value": "dg=="})").ok());
@@ -98,7 +99,7 @@ TEST_F(OperatorServiceTest, AWatchGoesOn) {
 }
 
 TEST_F(OperatorServiceTest, AStreamEndsWithItsError) {
-  const auto stream = calls_->Open("/v3/watch", "[");
+  const auto stream = calls_->Open({}, "/v3/watch", "[");
   EXPECT_THAT(Read(*stream), StartsWith(R"({"error":{"code":"parse_failed")"));
   EXPECT_EQ(Read(*stream), "the end");
 }

@@ -171,4 +171,12 @@ void ReadyPage(const EtcdParts& parts, const HealthQuestion& question,
       question, std::move(done));
 }
 
+void AskHealth(const EtcdParts& parts, absl::string_view path,
+               const HealthQuestion& question, PageDone done) {
+  const auto page = path == "/health"  ? HealthPage
+                    : path == "/livez" ? LivePage
+                                       : ReadyPage;
+  page(parts, question, std::move(done));
+}
+
 }  // namespace jaco::server

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/server/etcd/method_table.h"
 
@@ -40,6 +41,10 @@ void LivePage(const EtcdParts& parts, const HealthQuestion& question,
 // GET /readyz: whether it can serve clients.
 void ReadyPage(const EtcdParts& parts, const HealthQuestion& question,
                PageDone done);
+
+// Any of the three, by its path.
+void AskHealth(const EtcdParts& parts, absl::string_view path,
+               const HealthQuestion& question, PageDone done);
 
 }  // namespace jaco::server
 

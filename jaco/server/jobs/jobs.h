@@ -66,15 +66,12 @@ class Jobs : public Service {
   virtual void Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) = 0;
 
   // Has the leader forget garbage of any age, and answers when that has begun.
-  virtual void Collect(absl::AnyInvocable<void(absl::Status)> done) = 0;
+  virtual void CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) = 0;
 
   // Answers an agent; agent.proto has the errors. A poll waits for five seconds
   // at most.
   virtual void Serve(const Caller& caller, jobs::AgentCall call,
                      Reply<jobs::Work> reply) = 0;
-
-  // The server is about to stop: waits end now, and later ones at once.
-  virtual void EndWaits() = 0;
 };
 
 }  // namespace jaco::server

@@ -256,6 +256,7 @@ void KeyLane::Report(KeyTurn& turn) {
   turn.revision = rows_.revision();
   turn.compacted = rows_.compacted();
   turn.bytes = kept_->bytes();
+  turn.watchers = hub_ == nullptr ? 0 : hub_->watchers();
   const bool applies =
       kept_->HasRoom() && (current_.has_value() || !entries_.empty());
   const bool answers = std::any_of(

@@ -95,8 +95,9 @@ struct KeyTurn {
   raft::LogIndex durable;
   kv::Revision revision = 0;
   kv::Revision compacted = 0;  // there is no history below
-  bool goes_on = false;        // the lane has more to do, even if nothing comes
-  bool broken = false;         // nothing more becomes durable before an Opening
+  size_t watchers = 0;
+  bool goes_on = false;  // the lane has more to do, even if nothing comes
+  bool broken = false;   // nothing more becomes durable before an Opening
   // The rows were found damaged: an Opening has to be next. Answers were given
   // before that, and count; progress is not reported.
   absl::Status damage;

@@ -68,6 +68,11 @@ class KeyLeases {
   // nullopt: unknown, at its end, or this server does not lead.
   std::optional<Duration> TimeLeft(kv::LeaseId id) const;
 
+  // The number of leases; nullopt unless this server leads and knows them.
+  std::optional<size_t> count() const {
+    return leads_ ? std::optional(lessor_.size()) : std::nullopt;
+  }
+
   // Nothing is known any more; whoever waits hears so.
   void Resign();
 

@@ -103,6 +103,19 @@ class RaftKeys final : public Keys, public SecondMachine {
     compaction_.SetRetention(options);
   }
 
+  struct Counts {
+    kv::Revision revision = 0;
+    kv::Revision compacted = 0;
+    size_t watch_streams = 0;
+    size_t watchers = 0;
+    size_t backlog = 0;            // commands that the machine has yet to apply
+    std::optional<size_t> leases;  // only a leader knows
+  };
+  Counts counts() const {
+    return {revision_, compacted_,      streams_.size(),
+            watchers_, backlog_.size(), leases_.count()};
+  }
+
   absl::Status Admit(absl::string_view command) override;
   void Await(raft::LogIndex index, ProposeDone done) override;
   raft::LogIndex Release(raft::LogIndex wanted) override;
@@ -235,6 +248,8 @@ class RaftKeys final : public Keys, public SecondMachine {
   raft::LogIndex applied_;  // by the machine
   raft::LogIndex durable_;
   kv::Revision revision_ = kv::kFirstRevision;
+  kv::Revision compacted_ = 0;
+  size_t watchers_ = 0;
 
   // Commands that the loop has seen and the machine has not applied.
   std::deque<std::pair<raft::LogIndex, size_t>> backlog_;  // with their bytes

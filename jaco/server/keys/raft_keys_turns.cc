@@ -135,6 +135,8 @@ void RaftKeys::OnWorked(KeyTurn& turn) {
   revision_ = std::max(revision_, turn.revision);
   compaction_.OnRows(revision_, turn.compacted);
   goes_on_ = turn.goes_on;
+  watchers_ = turn.watchers;
+  compacted_ = turn.compacted;
   TakeBack(turn);
   space_.SetSize(turn.bytes);
   if (turn.lacks_room) space_.RaiseAlarm();

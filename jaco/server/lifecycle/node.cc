@@ -475,9 +475,20 @@ void Node::NotifyReconfigured() {
   if (watcher_ != nullptr) watcher_();
 }
 
+void Node::NoteElection(const raft::RoleChange& change) {
+  constexpr size_t kElectionsKept = 100;
+  if (!elections_.empty() && elections_.back().term == change.term) return;
+  ++elections_seen_;
+  if (elections_.size() == kElectionsKept) elections_.pop_front();
+  elections_.push_back(
+      {change.term, change.leader, env_.clock->WallNow(),
+       led_ ? Duration() : env_.clock->Now() - leaderless_since_});
+}
+
 void Node::OnRoleChange(const raft::RoleChange& change) {
   // Candidacies that come to nothing do not begin the wait anew.
   const bool led = change.leader != raft::kNoNode;
+  if (led) NoteElection(change);
   if (led_ && !led) leaderless_since_ = env_.clock->Now();
   led_ = led;
   was_led_ |= led;

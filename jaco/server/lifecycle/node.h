@@ -5,6 +5,8 @@
 #define JACO_SERVER_LIFECYCLE_NODE_H_
 
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,6 +31,13 @@ namespace jaco::server {
 struct RestoredCluster {
   storage::Snapshot snapshot;  // its log begins behind it
   SecretFiles secrets;
+};
+
+struct Election {
+  raft::Term term;
+  raft::NodeId leader;
+  absl::Time time;      // when this server heard of it
+  Duration leaderless;  // before that, as this server saw it
 };
 
 // Loop thread.
@@ -126,6 +135,15 @@ class Node {
   // The part of `serve` that is about jobs. Before Start.
   using Serve = absl::AnyInvocable<void(const std::string&, ProposeDone)>;
   Serve& serve_jobs() { return serve_jobs_; }
+  // The part that every member answers about itself. Before Start.
+  Serve& serve_vitals() { return serve_vitals_; }
+
+  // The cluster's keyring is what `keyring` gives, null while there is none.
+  // Before Start.
+  void ShowKeyring(std::function<const Keyring*()> keyring) {
+    keyring_ = std::move(keyring);
+  }
+  const Keyring* keyring() const { return keyring_ ? keyring_() : nullptr; }
 
   // `second` outlives the node. Before Start.
   void Pair(SecondMachine* second) { second_ = second; }
@@ -224,6 +242,10 @@ class Node {
   const raft::Raft* raft() const {
     return replica_ == nullptr ? nullptr : &replica_->raft();
   }
+  // The newest leaders that this server has heard of since its start, the
+  // oldest first, and the number of all.
+  const std::deque<Election>& elections() const { return elections_; }
+  uint64_t elections_seen() const { return elections_seen_; }
   // The name of the server that leads; empty when none is known.
   std::string LeaderName() const;
   // What is wrong with this server's log while it is being repaired; else
@@ -256,6 +278,7 @@ class Node {
   void OnNotFounded(absl::Status why,
                     absl::AnyInvocable<void(absl::Status)> done);
   void OnRoleChange(const raft::RoleChange& change);
+  void NoteElection(const raft::RoleChange& change);
   void Fail(const absl::Status& status);
   absl::Status Explain(absl::Status status) const;
   ProposeDone Explained(Done done) const;
@@ -283,6 +306,10 @@ class Node {
   absl::AnyInvocable<void()> watcher_;
   absl::AnyInvocable<void(std::string, ProposeDone)> serve_;
   Serve serve_jobs_;
+  Serve serve_vitals_;
+  std::function<const Keyring*()> keyring_;
+  std::deque<Election> elections_;
+  uint64_t elections_seen_ = 0;
   std::vector<absl::AnyInvocable<void()>> state_watchers_;
   // What `watcher_` knows of: the configuration, the number of nodes.
   raft::LogIndex watched_;

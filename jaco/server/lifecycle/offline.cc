@@ -150,6 +150,12 @@ std::string SummarizeCommand(const fsm::Command& command) {
     case fsm::Command::kTokenIssue:
       return absl::StrCat("issue token of ",
                           Quoted(command.token_issue().identity()));
+    case fsm::Command::kTokenRotate:
+      return absl::StrCat("rotate token of ",
+                          Quoted(command.token_rotate().identity()));
+    case fsm::Command::kTokenUpdate:
+      return absl::StrCat("update token of ",
+                          Quoted(command.token_update().identity()));
     case fsm::Command::kTokenRevoke:
       return absl::StrCat("revoke token of ",
                           Quoted(command.token_revoke().identity()));

@@ -108,4 +108,10 @@ std::string EndOfAuthority(const fsm::Cluster& cluster, env::Pki& pki,
       "rotate-ca`, hand out node/ca.crt, run `jaco cluster retire-ca`");
 }
 
+absl::Time ExpiryOf(env::Pki* pki, absl::string_view certificate) {
+  if (pki == nullptr) return absl::InfiniteFuture();
+  const auto validity = pki->ValidityOf(certificate);
+  return validity.ok() ? validity->not_after : absl::InfiniteFuture();
+}
+
 }  // namespace jaco::server

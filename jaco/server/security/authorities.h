@@ -55,6 +55,9 @@ std::string DescribeValidity(const env::Validity& validity);
 std::string EndOfAuthority(const fsm::Cluster& cluster, env::Pki& pki,
                            absl::Time now);
 
+// The result is the infinite future without a `pki`, and for no certificate.
+absl::Time ExpiryOf(env::Pki* pki, absl::string_view certificate);
+
 }  // namespace jaco::server
 
 #endif  // JACO_SERVER_SECURITY_AUTHORITIES_H_

@@ -34,6 +34,7 @@ bool Covers(const env::NodeNames& names, const env::NodeNames& wanted) {
 
 Certificates::Certificates(Node* node) : node_(node) {
   node_->WatchState([this] { ReviewChange(); });
+  node_->ShowKeyring([this] { return keyring(); });
 }
 
 void Certificates::Watch(Changed changed) {
@@ -229,6 +230,19 @@ void Certificates::WarnOfEnd() {
   node_->env().logger->Write(
       LogLevel::kError, kSubsystem,
       absl::StrCat("the cluster's certificate authority ", end));
+}
+
+absl::Time Certificates::CertificateExpiry() const {
+  return secrets_
+             ? ExpiryOf(node_->env().pki, secrets_->credentials.certificates)
+             : absl::InfiniteFuture();
+}
+
+absl::Time Certificates::AuthorityExpiry() const {
+  const auto& cluster = node_->state().cluster();
+  const fsm::Authority* newest = cluster ? NewestSigner(*cluster) : nullptr;
+  return newest != nullptr ? ExpiryOf(node_->env().pki, newest->certificate())
+                           : absl::InfiniteFuture();
 }
 
 std::string Certificates::AuthorityEnd() const {

@@ -74,6 +74,10 @@ class Certificates {
   // Empty, or what is wrong with the certificate, and what to do: it is not
   // there, or not good now.
   std::string CertificateProblem() const;
+  // The ends of this server's certificate and of the newest authority; the
+  // infinite future where there is none.
+  absl::Time CertificateExpiry() const;
+  absl::Time AuthorityExpiry() const;
   // Of the authority that issued the certificate in force, as lower-case hex
   // SHA-256; empty when that is not known.
   std::string IssuerFingerprint();

@@ -189,8 +189,9 @@ void JobOperator::PurgeHosts() {
 }
 
 void JobOperator::Collect() {
-  At(world_.Leader(),
-     [](server::Jobs& jobs) { jobs.Collect([](const absl::Status&) {}); });
+  At(world_.Leader(), [](server::Jobs& jobs) {
+    jobs.CollectGarbage([](const absl::Status&) {});
+  });
 }
 
 }  // namespace jaco::sim

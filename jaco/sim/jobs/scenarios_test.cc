@@ -248,7 +248,8 @@ TEST(JobScenariosTest, CallsDuringAnElectionWaitForItsEnd) {
   jobs.Change(server::Caller::Local(), command, note);
   jobs.Await({}, 0, Duration(), /*stale=*/false, note);
   jobs.DryRun(JobOf("web", 2), note);
-  jobs.Collect([&](const absl::Status& status) { answers.push_back(status); });
+  jobs.CollectGarbage(
+      [&](const absl::Status& status) { answers.push_back(status); });
   site.Run(Seconds(5));
   EXPECT_EQ(answers, std::vector(4, absl::OkStatus()));
   EXPECT_EQ(site.starts, 1);
@@ -263,7 +264,8 @@ TEST(JobScenariosTest, QuestionsOutlastALeaderThatFallsSilent) {
   std::vector<absl::Status> answers;
   jobs.Await({}, 0, Duration(), /*stale=*/false,
              [&](const auto& got) { answers.push_back(got.status()); });
-  jobs.Collect([&](const absl::Status& status) { answers.push_back(status); });
+  jobs.CollectGarbage(
+      [&](const absl::Status& status) { answers.push_back(status); });
   site.Run(Seconds(5));
   EXPECT_EQ(answers, std::vector(2, absl::OkStatus()));
 }

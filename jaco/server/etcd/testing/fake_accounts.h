@@ -27,10 +27,10 @@ class FakeAccounts final : public AccountStore {
 
   const fsm::ClusterState& state() const override { return state_; }
   void Read(Done done) override { Post(absl::OkStatus(), std::move(done)); }
-  void Change(const std::string& user, fsm::KeyAccessChange change,
+  void Change(const std::string& identity, fsm::KeyAccessChange change,
               Done done) override {
     fsm::Command command = fsm::testing::FromLocal();
-    if (!user.empty()) command.set_identity(fsm::UserIdentity(user));
+    if (!identity.empty()) command.set_identity(identity);
     const fsm::ApplyResult result = fsm::testing::ApplyNext(
         state_,
         CommandWith(std::move(command), fsm::RoleState::kCommand, change));

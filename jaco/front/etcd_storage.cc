@@ -1,4 +1,4 @@
-#include "jaco/cmd/etcd_storage.h"
+#include "jaco/front/etcd_storage.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/server/keys/raft_keys.h"
 
-namespace jaco::cmd {
+namespace jaco::front {
 namespace {
 
 // An archive of the keys, in pieces of the size that is asked for. Whether one
@@ -83,4 +83,4 @@ void EtcdStorage::Export(
       });
 }
 
-}  // namespace jaco::cmd
+}  // namespace jaco::front

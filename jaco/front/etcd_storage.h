@@ -1,5 +1,5 @@
-#ifndef JACO_CMD_ETCD_STORAGE_H_
-#define JACO_CMD_ETCD_STORAGE_H_
+#ifndef JACO_FRONT_ETCD_STORAGE_H_
+#define JACO_FRONT_ETCD_STORAGE_H_
 
 #include <cstdint>
 #include <memory>
@@ -7,7 +7,7 @@
 #include "jaco/server/etcd/key_storage.h"
 #include "jaco/server/server.h"
 
-namespace jaco::cmd {
+namespace jaco::front {
 
 // The rows of this server's key store.
 class EtcdStorage final : public server::KeyStorage {
@@ -24,6 +24,6 @@ class EtcdStorage final : public server::KeyStorage {
   server::Server* const server_;
 };
 
-}  // namespace jaco::cmd
+}  // namespace jaco::front
 
-#endif  // JACO_CMD_ETCD_STORAGE_H_
+#endif  // JACO_FRONT_ETCD_STORAGE_H_

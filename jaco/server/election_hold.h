@@ -1,8 +1,8 @@
 // Calls that wait for the end of an election, since Nomad's clients repeat
 // none.
 
-#ifndef JACO_SERVER_JOBS_ELECTION_HOLD_H_
-#define JACO_SERVER_JOBS_ELECTION_HOLD_H_
+#ifndef JACO_SERVER_ELECTION_HOLD_H_
+#define JACO_SERVER_ELECTION_HOLD_H_
 
 #include <cstddef>
 #include <memory>
@@ -40,6 +40,9 @@ class ElectionHold {
                 std::move(reply), Deadline());
   }
 
+  // This is Node::Read, held as Run holds.
+  void Read(absl::AnyInvocable<void(absl::Status)> done);
+
   // The calls that are held have their last attempt now, and no more are held.
   void End();
 
@@ -69,4 +72,4 @@ class ElectionHold {
 
 }  // namespace jaco::server
 
-#endif  // JACO_SERVER_JOBS_ELECTION_HOLD_H_
+#endif  // JACO_SERVER_ELECTION_HOLD_H_

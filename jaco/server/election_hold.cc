@@ -1,6 +1,7 @@
-#include "jaco/server/jobs/election_hold.h"
+#include "jaco/server/election_hold.h"
 
 #include <algorithm>
+#include <variant>
 
 #include "jaco/base/error.h"
 
@@ -33,6 +34,19 @@ void ElectionHold::Hold(absl::AnyInvocable<void()> again) {
 void ElectionHold::TryAll() {
   node_->env().loop->Cancel(std::exchange(timer_, 0));
   for (auto& again : std::exchange(held_, {})) again();
+}
+
+void ElectionHold::Read(absl::AnyInvocable<void(absl::Status)> done) {
+  Run<std::monostate>(
+      [this](Reply<std::monostate> reply) {
+        node_->Read([reply = std::move(reply)](absl::Status read) mutable {
+          read.ok() ? reply(std::monostate()) : reply(std::move(read));
+        });
+      },
+      [done = std::move(done)](
+          const absl::StatusOr<std::monostate>& read) mutable {
+        done(read.status());
+      });
 }
 
 void ElectionHold::End() {

@@ -1,0 +1,221 @@
+#include "jaco/cmd/doctor_commands.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "jaco/cmd/cli_session.h"
+#include "jaco/cmd/config.h"
+#include "jaco/cmd/doctor_host.h"
+#include "jaco/resources/job/command_answer.h"
+#include "jaco/resources/job/command_words.h"
+
+namespace jaco::cmd {
+namespace {
+
+using server::Problem;
+using Severity = Problem::Severity;
+
+constexpr absl::Duration kDoctorPatience = absl::Seconds(8);
+
+// The result is nullopt on a host without settings, and for bad ones.
+std::optional<Config> LookAtSettings(const std::optional<std::string>& file,
+                                     const CliWorld& world,
+                                     Findings* findings) {
+  const std::string path =
+      file.value_or(world.environment("JACO_CONFIG")
+                        .value_or(std::string(kDefaultConfigPath)));
+  // $JACO_SOCKET says where this command asks, and nothing of the server.
+  auto config = LoadConfig({.config = file}, [&world](const char* name) {
+    return name == absl::string_view("JACO_SOCKET") ? std::nullopt
+                                                    : world.environment(name);
+  });
+  if (config.ok()) {
+    if (access(path.c_str(), F_OK) == 0)
+      findings->good.push_back("the settings in " + path + " are valid");
+    return *std::move(config);
+  }
+  if (access(path.c_str(), F_OK) == 0 && access(path.c_str(), R_OK) != 0) {
+    findings->problems.push_back(
+        {Severity::kNote, "not_checked",
+         path + " cannot be read, so this host is not looked at",
+         "`sudo jaco doctor`"});
+  } else {
+    findings->problems.push_back(
+        {Severity::kBroken, "settings",
+         absl::StrCat("jacod will not start: ", config.status().message()),
+         "mend that, then `jacod --check`"});
+  }
+  return std::nullopt;
+}
+
+// The result is the other members.
+std::vector<PeerPlace> TakeOverview(const Json& overview, Findings* findings) {
+  for (const Json& problem : overview["problems"].Items()) {
+    const std::string severity = problem["severity"].Text();
+    findings->problems.push_back({severity == "broken"    ? Severity::kBroken
+                                  : severity == "warning" ? Severity::kWarning
+                                                          : Severity::kNote,
+                                  problem["code"].Text(),
+                                  problem["what"].Text(),
+                                  problem["next"].Text()});
+  }
+  const std::string name = overview["node_name"].Text();
+  findings->good.push_back(name + " runs and answers");
+  std::vector<PeerPlace> peers;
+  int64_t healthy = 0;
+  for (const Json& member : overview["members"].Items()) {
+    healthy += member["health"].Text() == "healthy" ? 1 : 0;
+    if (member["name"].Text() != name)
+      peers.push_back({member["name"].Text(), member["address"].Text()});
+  }
+  if (!overview["leader"].Text().empty()) {
+    findings->good.push_back(absl::StrCat(overview["leader"].Text(),
+                                          " leads; healthy members: ", healthy,
+                                          " of ", peers.size() + 1));
+  }
+  return peers;
+}
+
+void CompareClocks(const Json& overview, absl::Time asked, Findings* findings) {
+  const absl::Time theirs = TimeOf(overview["time"]);
+  const absl::Duration off = std::max(asked - theirs, theirs - absl::Now());
+  if (off < absl::Seconds(2)) return;
+  findings->problems.push_back(
+      {Severity::kWarning, "clock",
+       absl::StrCat("the clocks of this host and of ",
+                    overview["node_name"].Text(), " differ by ", Roughly(off)),
+       "`timedatectl set-ntp true` on both hosts"});
+}
+
+// A socket that nobody has named is that of the settings.
+CliSession::Outcome AskServer(CliSession& session,
+                              const std::optional<Config>& config) {
+  const CliSession::Request request{"GET", "/v1/cluster/overview", "",
+                                    kDoctorPatience};
+  if (!config || session.client().name() != kDefaultSocket)
+    return session.Call(request);
+  auto client = ApiClient::Create({.socket = config->unix_socket});
+  if (!client.ok()) return session.Call(request);
+  return CliSession(session.world(), session.output(), *std::move(client))
+      .Call(request);
+}
+
+Findings Examine(CliSession& session, const std::optional<std::string>& file) {
+  Findings findings;
+  const bool is_here = session.client().remote_address().empty();
+  auto config =
+      is_here ? LookAtSettings(file, session.world(), &findings) : std::nullopt;
+  const absl::Time asked = absl::Now();
+  const CliSession::Outcome outcome = AskServer(session, config);
+  const std::optional<Json> overview = Json::Parse(outcome.body);
+  std::vector<PeerPlace> peers;
+  if (overview) {
+    peers = TakeOverview(*overview, &findings);
+    CompareClocks(*overview, asked, &findings);
+    const std::string name = (*overview)["node_name"].Text();
+    if (config && config->node_name != name &&
+        config->unix_socket != session.client().name() &&
+        session.client().name() != kDefaultSocket) {
+      findings.problems.push_back(
+          {Severity::kNote, "not_checked",
+           "the settings that were found are not those of " + name,
+           "`jaco doctor --config FILE`"});
+      config.reset();
+    }
+  } else if (config && outcome.http_status == 0) {
+    peers = LookAtStoppedServer(*config, &findings);
+  } else {
+    findings.problems.push_back(
+        {Severity::kBroken, "no_answer",
+         outcome.error ? outcome.error->message : "the answer is no JSON",
+         is_here ? "" : "`jaco doctor` on that host"});
+  }
+  if (config) LookAtNamedFiles(*config, &findings);
+  if (config) LookAtDisk(*config, &findings);
+  if (is_here) LookAtWays(peers, &findings);
+  if (is_here) LookAtClock(&findings);
+  return findings;
+}
+
+// The server and this host may have found the same, in numbers that differ.
+void Arrange(std::vector<Problem>& problems) {
+  std::vector<Problem> once;
+  for (const Problem& problem : problems) {
+    const bool is_known =
+        problem.code == "disk" &&
+        std::ranges::any_of(once, [&problem](const Problem& other) {
+          return other.code == problem.code && other.next == problem.next;
+        });
+    if (!is_known) once.push_back(problem);
+  }
+  std::ranges::stable_sort(once, {}, &Problem::severity);
+  problems = std::move(once);
+}
+
+std::string AsText(const Findings& findings) {
+  std::string text;
+  const auto add = [&text](absl::string_view word, const std::string& what) {
+    text += Line(absl::StrFormat("%-8s ", word), what);
+  };
+  for (const Problem& problem : findings.problems) {
+    add(absl::AsciiStrToUpper(SeverityName(problem.severity)), problem.what);
+    if (!problem.next.empty()) add("", "Next: " + problem.next);
+  }
+  for (const std::string& good : findings.good) add("ok", good);
+  return text;
+}
+
+std::string AsJson(const Findings& findings) {
+  const auto problem = [](std::string* out, const Problem& one) {
+    absl::StrAppend(out, R"({"severity":)",
+                    JsonString(SeverityName(one.severity)), R"(,"code":)",
+                    JsonString(one.code), R"(,"what":)",
+                    JsonString(ShowText(one.what)), R"(,"next":)",
+                    JsonString(ShowText(one.next)), "}");
+  };
+  const auto good = [](std::string* out, const std::string& one) {
+    *out += JsonString(ShowText(one));
+  };
+  return absl::StrCat(
+      R"({"problems":[)", absl::StrJoin(findings.problems, ",", problem),
+      R"(],"ok":[)", absl::StrJoin(findings.good, ",", good), "]}");
+}
+
+int RunDoctor(CliSession& session, const std::optional<std::string>& file) {
+  Findings findings = Examine(session, file);
+  Arrange(findings.problems);
+  const int printed = session.output() == "table"
+                          ? session.Say(AsText(findings))
+                          : session.PrintBody(AsJson(findings));
+  const bool is_broken =
+      !findings.problems.empty() &&
+      findings.problems.front().severity == Severity::kBroken;
+  return is_broken ? 1 : printed;
+}
+
+}  // namespace
+
+void AddDoctorCommands(CommandLine& line) {
+  const auto file = std::make_shared<std::optional<std::string>>();
+  line.Add("doctor", "Say what is broken, what will break, and what mends it",
+           "doctor --config jacod.yaml",
+           [file](CliSession& session) { return RunDoctor(session, *file); })
+      .Option("--config", file.get(),
+              "The settings of this host's server ($JACO_CONFIG, "
+              "/etc/jaco/jacod.yaml)")
+      .Output();
+}
+
+}  // namespace jaco::cmd

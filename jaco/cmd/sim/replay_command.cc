@@ -1,0 +1,205 @@
+#include "jaco/cmd/sim/replay_command.h"
+
+#include <cstdint>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/base/version.h"
+#include "jaco/cmd/input_file.h"
+#include "jaco/cmd/printable.h"
+#include "jaco/cmd/secret_text.h"
+#include "jaco/cmd/sim/last_words.h"
+#include "jaco/cmd/sim/replay_story.h"
+#include "jaco/record/recorder.h"
+#include "jaco/record/stage.h"
+#include "jaco/sim/sim_file_system.h"
+
+namespace jaco::sim {
+namespace {
+
+namespace fs = std::filesystem;
+using record::Record;
+
+int Refuse(const absl::Status& status) {
+  std::fprintf(stderr, "Error: %s: %s\n",
+               std::string(ErrorCodeName(CodeOf(status))).c_str(),
+               cmd::Printable(status.message()).c_str());
+  return kUsage;
+}
+
+absl::StatusOr<fs::path> FileAt(const std::string& path) {
+  std::error_code error;
+  if (fs::is_regular_file(path, error)) return fs::path(path);
+  const std::vector<fs::path> all = record::RecordingsIn(path);
+  if (all.empty()) {
+    return MakeError(
+        ErrorCode::kNotFound,
+        absl::StrCat(path,
+                     " has no recording; `jacod --record DIR` makes them"));
+  }
+  if (all.size() > 1) {
+    std::fprintf(stderr,
+                 "This is the newest of %zu recordings; the one before is %s\n",
+                 all.size(), all[all.size() - 2].c_str());
+  }
+  return all.back();
+}
+
+// The file that a recording names has to be a plain one: a pipe would hold us.
+absl::StatusOr<server::Keyring> KeyAt(const std::string& given,
+                                      const record::Preface& preface) {
+  std::error_code error;
+  if (given.empty() && !fs::is_regular_file(preface.key_path, error)) {
+    return MakeError(
+        ErrorCode::kNotFound,
+        absl::StrCat("the recording is sealed with ", preface.key_path,
+                     " of its host; name a copy of that with --key"));
+  }
+  const auto text = cmd::ReadInput(given.empty() ? preface.key_path : given,
+                                   cmd::kSecretBytesMax, nullptr);
+  if (!text.ok()) return text.status();
+  return server::Keyring::FromText(cmd::CleanSecret(*text).value_or(""));
+}
+
+absl::Status Put(const record::FilePiece& piece, env::FileSystem& files) {
+  if (piece.is_directory) {
+    absl::Status status;
+    fs::path path;
+    for (const fs::path& part : fs::path(piece.path)) {
+      path /= part;
+      if (path.has_filename())
+        status.Update(files.CreateDirectory(path.string()));
+    }
+    return status;
+  }
+  const bool is_new = piece.bytes.empty();
+  const auto file = files.Open(
+      piece.path, is_new ? env::OpenMode::kCreate : env::OpenMode::kReadWrite);
+  if (!file.ok()) return file.status();
+  return is_new ? (*file)->Truncate(piece.size)
+                : (*file)->WriteAt(piece.offset, piece.bytes);
+}
+
+absl::Status PutFiles(record::Opener& records, env::FileSystem& files) {
+  for (const Record* next = records.Peek(); next != nullptr;
+       next = records.Peek()) {
+    if (next->tag == Record::Tag::kEnd) {
+      return MakeError(ErrorCode::kNotFound,
+                       "nothing was recorded: " + next->bytes);
+    }
+    if (next->tag != Record::Tag::kFile) return absl::OkStatus();
+    const absl::Status status =
+        Put(record::Unpacker(next->bytes).Take<record::FilePiece>(), files);
+    if (!status.ok()) return status;
+    records.Pop();
+  }
+  return records.status().ok()
+             ? MakeError(ErrorCode::kDataLoss,
+                         "the recording ends before its first event")
+             : records.status();
+}
+
+class ReplayCommand final : public Command {
+ public:
+  cmd::CommandParser AddTo(cmd::CommandParser& program) override {
+    cmd::CommandParser parser = program.AddCommand(
+        "replay",
+        "Run a server again on the inputs that `jacod --record` has kept");
+    parser
+        .Add("recording", &path_,
+             "A recording, or a directory of them for its newest")
+        .Required();
+    parser.Add("--key", &key_,
+               "The key of the recording, if it is not where it was");
+    parser
+        .Add("--until,--at", &until_,
+             "Stop behind this event, and show the server")
+        .Positive();
+    parser.AddFlag("--trace", &trace_,
+                   "Print a line for each event and for what it does");
+    parser.Add("--from", &from_, "Print nothing of the events before this one");
+    parser.Add("-o,--output", &output_, "text, or json: one object at the end")
+        .OneOf({"text", "json"});
+    parser.SetFooter(
+        "Examples:\n  jaco-sim replay /var/lib/jaco/recordings\n"
+        "  jaco-sim replay 000007.recording --key record.key --trace --from "
+        "9000 --until 9100");
+    return parser;
+  }
+
+  int Run() override {
+    const auto path = FileAt(path_);
+    if (!path.ok()) return Refuse(path.status());
+    std::ifstream in(*path, std::ios::binary);
+    if (!in)
+      return Refuse(MakeError(ErrorCode::kPermissionDenied,
+                              path->string() + " cannot be read"));
+    const auto preface = record::ReadPreface(in);
+    if (!preface.ok()) return Refuse(preface.status());
+    if (preface->version != kVersion) {
+      return Refuse(MakeError(
+          ErrorCode::kConfigMismatch,
+          absl::StrCat(
+              "version ", preface->version,
+              " has recorded this, and only its jaco-sim replays it")));
+    }
+    const auto key = KeyAt(key_, *preface);
+    if (!key.ok()) return Refuse(key.status());
+    record::Opener records(&in, *key);
+    SimFileSystem files(Prng(1));
+    if (const absl::Status put = PutFiles(records, files); !put.ok())
+      return Refuse(put);
+    return Replay(path->string(), records, files);
+  }
+
+ private:
+  int Replay(const std::string& path, record::Opener& records,
+             env::FileSystem& files) {
+    const bool is_json = output_ == "json";
+    ReplayStory story(
+        {.trace = trace_, .from = from_, .out = is_json ? stderr : stdout});
+    const LastWords last_words(absl::StrCat(
+        "jaco-sim replay ", path, key_.empty() ? "" : " --key ", key_));
+    record::Stage stage(&records, &story, &files, &story);
+    record::Tape& tape = stage.tape();
+    while (tape.events() < until_ && tape.PlayEvent()) {
+      if (tape.events() == 1) story.Follow(&stage.front()->server());
+    }
+    const Record* left = records.Peek();
+    ReplayEnd end{.divergence = tape.divergence()};
+    if (!records.status().ok()) {
+      end.why = std::string(records.status().message());
+    } else if (left == nullptr) {
+      end.why = "the recording ends here";
+    } else {
+      end.why = left->tag == Record::Tag::kEnd
+                    ? "the recording ends here: " + left->bytes
+                    : "as asked";
+    }
+    std::fputs((is_json ? story.Json(end) : story.Text(end)).c_str(), stdout);
+    story.Follow(nullptr);
+    if (!end.divergence.empty()) return kSafety;
+    return records.status().ok() ? kOk : kUsage;
+  }
+
+  std::string path_;
+  std::string key_;
+  uint64_t until_ = UINT64_MAX;
+  uint64_t from_ = 0;
+  bool trace_ = false;
+  std::string output_ = "text";
+};
+
+}  // namespace
+
+std::unique_ptr<Command> MakeReplayCommand() {
+  return std::make_unique<ReplayCommand>();
+}
+
+}  // namespace jaco::sim

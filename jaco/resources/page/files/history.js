@@ -1,0 +1,78 @@
+// Elections and changes of membership, and the server's log.
+'use strict';
+
+/** @type {Record<string, string>} */
+const MEMBER_EVENTS = {
+  node_join: 'Joined',
+  node_leave: 'Asked to leave',
+  node_remove: 'Removed',
+  leadership_transfer: 'Hand-over',
+  restore_completed: 'Restored',
+  snapshot_restored: 'Restored',
+};
+
+// The audit log is read on from where it was left.
+const audit = {
+  after: 0,
+  events: /** @type {any[]} */ ([])
+};
+
+/** The result is empty, or says why events may be missing. */
+async function readAudit() {
+  const types = Object.keys(MEMBER_EVENTS).join(',');
+  try {
+    for (let more = true; more;) {
+      const page = await ask(
+          `audit?stale&limit=1000&type=${types}&after=${audit.after}`);
+      audit.events.push(...page.events.filter(
+          (/** @type {any} */ event) => event.index > audit.after));
+      audit.after = Math.max(audit.after, page.next);
+      more = page.more;
+    }
+    return '';
+  } catch (error) {
+    if (!(error instanceof Refusal) || error.badToken) throw error;
+    return ` Changes of membership may be missing: ${error.message}`;
+  }
+}
+
+/**
+ * @param {string} unused
+ * @param {any} overview
+ */
+async function timelineView(unused, overview) {
+  const missing = await readAudit();
+  /** @type {any[]} */
+  const elections = overview?.elections ?? [];
+  const all = [
+    ...elections.map(
+        ({time, leader, term, leaderless_ms: ms}) =>
+            [time, 'Election',
+             `${leader} leads in term ${term}` +
+                 (ms > 0 ? `, after ${duration(ms)} without a leader` : '')]),
+    ...audit.events.map(
+        ({ts, type, identity, payload}) =>
+            [ts, 'cluster_id' in payload && type === 'node_join' ?
+ 'Founded' : MEMBER_EVENTS[type],
+             `${Object.values(payload).join(', ')}, by ${identity}`]),
+  ].sort(([a], [b]) => Date.parse(b) - Date.parse(a));
+  const rows = all.slice(0, ROWS).map(
+      ([time, kind, text]) => [moment(time), kind, plain(text)]);
+  return [
+    h('h1', {}, 'Time line'),
+    table(['Time', 'Event', 'What'], rows, 'Nothing has happened yet.'),
+    quiet(
+        'Elections are those that this server has seen since its start.' +
+        missing),
+  ];
+}
+
+async function logView() {
+  /** @type {{line: string}[]} */
+  const lines = (await ask(`agent/monitor?limit=${ROWS}`)).lines;
+  return [
+    h('h1', {}, 'Log of this server'),
+    quiet('The newest line comes first.'),
+    h('pre', {}, lines.reverse().map(({line}) => plain(line)).join('\n')),
+  ];
+}

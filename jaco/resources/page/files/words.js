@@ -1,0 +1,70 @@
+// Numbers, times and states as people read them.
+'use strict';
+
+/** @type {Record<string, string>} */
+const MOODS = {
+  healthy: 'good',
+  running: 'good',
+  ready: 'good',
+  live: 'good',
+  answers: 'good',
+  behind: 'warn',
+  pending: 'warn',
+  draining: 'warn',
+  ineligible: 'warn',
+  queued: 'warn',
+  down: 'bad',
+  failed: 'bad',
+  lost: 'bad',
+  offline: 'bad',
+};
+
+/**
+ * The word says all; its colour only helps.
+ * @param {string} state
+ * @param {string} text
+ */
+function badge(state, text = state) {
+  return h('span', {class: `badge ${MOODS[state] ?? ''}`}, text);
+}
+
+/** @param {number} bytes */
+function size(bytes) {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  let unit = 0;
+  for (; bytes >= 1024 && unit < units.length - 1; ++unit) bytes /= 1024;
+  return `${bytes.toFixed(unit === 0 ? 0 : 1)} ${units[unit]}`;
+}
+
+/** @param {number} ms */
+function duration(ms) {
+  return ms < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(1)} s`;
+}
+
+/**
+ * The time is shown in the reader's zone.
+ * @param {string|number} when This is RFC 3339, or nanoseconds.
+ */
+function moment(when) {
+  const time = new Date(typeof when === 'number' ? when / 1e6 : when);
+  return h('time', {datetime: time.toISOString()}, time.toLocaleString('sv'));
+}
+
+/**
+ * A message, with its `commands` as code.
+ * @param {string} text
+ */
+function withCode(text) {
+  return text.split('`').map(
+      (part, i) => i % 2 === 0 ? part : h('code', {}, part));
+}
+
+/**
+ * Control characters, and those that turn the direction of text, are shown.
+ * @param {string} text
+ */
+function plain(text) {
+  return text.replace(
+      /(?![\n\t])[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu,
+      (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}

@@ -1,0 +1,130 @@
+#include "jaco/resources/variable/command_lock.h"
+
+#include <csignal>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/time/clock.h"
+#include "jaco/base/error.h"
+#include "jaco/cmd/child_process.h"
+#include "jaco/cmd/keys_client.h"
+#include "jaco/net/sansio/query.h"
+#include "jaco/resources/job/command_answer.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr absl::Duration kLockLook = absl::Milliseconds(500);
+constexpr int kConflictStatus = 409;
+// Shells add the signal to this.
+constexpr int kSignalled = 128;
+
+class VariableHolder {
+ public:
+  // All are borrowed.
+  VariableHolder(CliSession* session, const std::string& path,
+                 const VariableLockOptions& options)
+      : session_(session),
+        path_(path),
+        options_(options),
+        ttl_(absl::Seconds(options.ttl_seconds)) {}
+
+  int Run() {
+    if (const std::optional<int> code = Acquire()) return *code;
+    const int code = Hold();
+    Ask("?lock-release");
+    return code;
+  }
+
+ private:
+  CliSession::Outcome Ask(absl::string_view verb) {
+    return session_->Call(
+        {"PUT", absl::StrCat(VariableTarget(path_), verb),
+         absl::StrCat(R"({"Lock":{"ID":")", id_, R"(","TTL":")",
+                      options_.ttl_seconds, R"(s","LockDelay":")",
+                      options_.delay_seconds, "s\"}}"),
+         ttl_ / 5});
+  }
+
+  // The result is an exit code, or nullopt with the lock.
+  std::optional<int> Acquire() {
+    for (bool answered = false;; answered = true) {
+      renewed_ = absl::Now();
+      const auto outcome = Ask("?lock-acquire");
+      if (!outcome.error) {
+        id_ = Json::Parse(outcome.body).value_or(Json())["Lock"]["ID"].Text();
+        return std::nullopt;
+      }
+      if (outcome.http_status != kConflictStatus &&
+          !MayPass(StatusOf(outcome), answered)) {
+        return session_->Fail(*outcome.error);
+      }
+      if (const auto signal = signals_.Wait(kLockLook))
+        return kSignalled + signal->si_signo;
+    }
+  }
+
+  // The last fifth of the time is the command's, to end in.
+  bool Keep() {
+    const absl::Time now = absl::Now();
+    if (now - renewed_ < ttl_ / 5) return true;
+    const auto outcome = Ask("?lock-renew");
+    if (!outcome.error) renewed_ = now;
+    return (!outcome.error ||
+            MayPass(StatusOf(outcome), /*has_answered=*/true)) &&
+           absl::Now() - renewed_ < ttl_ * 3 / 5;
+  }
+
+  int Hold() {
+    ChildProcess child(options_.command,
+                       {{"JACO_LOCK_PATH", path_}, {"JACO_LOCK_ID", id_}});
+    if (!child.error().empty())
+      session_->Fail(MakeError(ErrorCode::kNotFound, child.error()));
+    while (!child.ExitCode().has_value()) {
+      const auto signal = signals_.Wait(kLockLook);
+      // The terminal has told the command itself.
+      if (signal && EndSignals::AsksForEnd(*signal) &&
+          signal->si_code != SI_KERNEL)
+        child.Send(signal->si_signo);
+      if (child.ExitCode().has_value() || Keep()) continue;
+      child.Send(SIGTERM);
+      while (!child.ExitCode().has_value() && absl::Now() < renewed_ + ttl_)
+        signals_.Wait(kLockLook / 5);
+      child.Send(SIGKILL);
+      while (!child.ExitCode().has_value()) signals_.Wait(kLockLook);
+      return session_->Fail(
+          MakeError(ErrorCode::kConflict,
+                    absl::StrCat("the lock of ", path_,
+                                 " was lost; the command was ended")));
+    }
+    return child.ExitCode().value_or(1);
+  }
+
+  const EndSignals signals_;
+  CliSession* const session_;
+  const std::string& path_;
+  const VariableLockOptions& options_;
+  const absl::Duration ttl_;
+  std::string id_;
+  absl::Time renewed_;  // when that was asked for
+};
+
+}  // namespace
+
+std::string VariableTarget(const std::string& path) {
+  return "/v1/var/" +
+         absl::StrReplaceAll(net::PercentEncode(path), {{"%2F", "/"}});
+}
+
+int HoldVariable(CliSession& session, const std::string& path,
+                 const VariableLockOptions& options) {
+  if (options.command.empty()) {
+    return session.Fail(
+        MakeError(ErrorCode::kValidationFailed,
+                  "say what is to run: jaco var lock PATH -- COMMAND"));
+  }
+  return VariableHolder(&session, path, options).Run();
+}
+
+}  // namespace jaco::cmd

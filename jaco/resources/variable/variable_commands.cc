@@ -1,0 +1,242 @@
+#include "jaco/resources/variable/variable_commands.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/base/error.h"
+#include "jaco/base/unicode.h"
+#include "jaco/cmd/cli_session.h"
+#include "jaco/cmd/input_file.h"
+#include "jaco/net/sansio/query.h"
+#include "jaco/resources/job/command_answer.h"
+#include "jaco/resources/job/command_words.h"
+#include "jaco/resources/variable/command_lock.h"
+
+namespace jaco::cmd {
+namespace {
+
+// UTF-16 has twice the bytes of what a variable can hold.
+constexpr size_t kItemFileBytesMax = 256 << 10;
+
+struct VariableOptions {
+  std::string path;
+  std::vector<std::string> items;
+  std::string item;
+  std::optional<uint64_t> check_index;
+  VariableLockOptions lock;
+};
+
+absl::Status BadItem(absl::string_view why) {
+  return MakeError(ErrorCode::kValidationFailed, why);
+}
+
+// No message has a value: it may be a secret.
+absl::StatusOr<std::string> BodyWith(const std::vector<std::string>& words,
+                                     const CliWorld& world) {
+  if (words.empty())
+    return BadItem(
+        "a variable has items: NAME=VALUE, NAME=@FILE, or NAME=@- for standard "
+        "input");
+  std::map<std::string, std::string> items;
+  for (const std::string& word : words) {
+    const size_t equals = word.find('=');
+    if (equals == 0 || equals == word.npos)
+      return BadItem("an item is NAME=VALUE or NAME=@FILE");
+    const std::string name = word.substr(0, equals);
+    absl::StatusOr<std::string> value = word.substr(equals + 1);
+    if (value->starts_with('@')) {
+      value = ReadInput(value->substr(1), kItemFileBytesMax, world.in);
+      if (!value.ok()) return value.status();
+      value = DecodeText(*value);
+    }
+    if (!value.ok() || !IsUtf8(*value) || !IsUtf8(name)) {
+      return BadItem(absl::StrCat(
+          "the item ", ShowBytes(name),
+          " is no text in UTF-8 or UTF-16; put other bytes as base64"));
+    }
+    if (!items.emplace(name, *value).second)
+      return BadItem(
+          absl::StrCat("the item ", ShowBytes(name), " is there twice"));
+  }
+  const auto member = [](std::string* out, const auto& item) {
+    absl::StrAppend(out, JsonString(item.first), ":", JsonString(item.second));
+  };
+  return absl::StrCat(R"({"Items":{)", absl::StrJoin(items, ",", member), "}}");
+}
+
+// A refusal has the variable as it is, or nothing of one that is locked.
+int Report(CliSession& session, const VariableOptions& options,
+           absl::string_view method, std::string body, absl::string_view done) {
+  const std::string query =
+      options.check_index ? absl::StrCat("?cas=", *options.check_index) : "";
+  const auto outcome = session.CallLeader(
+      {method, VariableTarget(options.path) + query, std::move(body)});
+  if (outcome.http_status == 409 && outcome.error &&
+      outcome.error->code.empty()) {
+    const int64_t index =
+        Json::Parse(outcome.refusal).value_or(Json())["ModifyIndex"].Number();
+    return session.Fail(MakeError(
+        ErrorCode::kConflict,
+        index != 0
+            ? absl::StrCat(options.path, " was changed last at index ", index)
+            : options.path + (options.check_index
+                                  ? " does not exist, or is locked"
+                                  : " is locked")));
+  }
+  if (outcome.error) return session.Fail(*outcome.error);
+  if (session.output() != "table") return session.PrintBody(outcome.body);
+  const int64_t index =
+      Json::Parse(outcome.body).value_or(Json())["ModifyIndex"].Number();
+  return session.Say(Line(done, " ", options.path,
+                          index == 0 ? "" : absl::StrCat(" at index ", index)));
+}
+
+int PutVariable(CliSession& session, const VariableOptions& options) {
+  auto body = BodyWith(options.items, session.world());
+  if (!body.ok()) return session.Fail(body.status());
+  return Report(session, options, "PUT", *std::move(body), "Put");
+}
+
+int PurgeVariable(CliSession& session, const VariableOptions& options) {
+  return Report(session, options, "DELETE", "", "Purged");
+}
+
+// `format` makes the table of a good answer.
+template <typename Format>
+int ShowAnswer(CliSession& session, const CliSession::Request& request,
+               Format format) {
+  const auto outcome = session.CallLeader(request);
+  if (outcome.error) return session.Fail(*outcome.error);
+  const std::optional<Json> answer = Json::Parse(outcome.body);
+  if (!answer)
+    return session.Fail(absl::InternalError("the answer is not JSON"));
+  return session.output() == "table" ? format(*answer)
+                                     : session.PrintBody(outcome.body);
+}
+
+int GetVariable(CliSession& session, const VariableOptions& options) {
+  return ShowAnswer(
+      session, {"GET", VariableTarget(options.path)},
+      [&](const Json& variable) {
+        if (!options.item.empty()) {
+          const Json item = variable["Items"][options.item];
+          if (item.IsNull()) {
+            return session.Fail(
+                MakeError(ErrorCode::kNotFound,
+                          absl::StrCat(options.path, " has no item ",
+                                       ShowBytes(options.item))));
+          }
+          return session.Say(session.world().out_is_terminal
+                                 ? ShowText(item.Text()) + "\n"
+                                 : item.Text());
+        }
+        Rows rows = {{"ITEM", "VALUE"}};
+        for (const auto& [name, value] : variable["Items"].Members())
+          rows.push_back({name, value.Text()});
+        return session.Say(Line(options.path, ", changed at index ",
+                                variable["ModifyIndex"].Number(), ", ",
+                                Moment(variable["ModifyTime"]),
+                                variable["Lock"].IsNull() ? "" : ", locked") +
+                           Columns(rows));
+      });
+}
+
+int ListVariables(CliSession& session, const VariableOptions& options) {
+  return ShowAnswer(
+      session, {"GET", "/v1/vars?prefix=" + net::PercentEncode(options.path)},
+      [&](const Json& list) {
+        Rows rows = {{"PATH", "INDEX", "CHANGED", "LOCKED"}};
+        for (const Json& one : list.Items()) {
+          rows.push_back(
+              {one["Path"].Text(), absl::StrCat(one["ModifyIndex"].Number()),
+               Moment(one["ModifyTime"]), one["Lock"].IsNull() ? "" : "yes"});
+        }
+        return session.Say(rows.size() == 1 ? "No variables.\n"
+                                            : Columns(rows));
+      });
+}
+
+int ListVariableKeys(CliSession& session) {
+  return ShowAnswer(
+      session, {"GET", "/v1/operator/keyring/keys"}, [&](const Json& list) {
+        Rows rows = {{"KEY", "STATE", "MADE"}};
+        for (const Json& key : list.Items())
+          rows.push_back({key["KeyID"].Text(), key["State"].Text(),
+                          Moment(key["CreateTime"])});
+        return session.Say(rows.size() == 1
+                               ? "No keys: the first variable makes one.\n"
+                               : Columns(rows));
+      });
+}
+
+int RotateVariableKey(CliSession& session) {
+  return ShowAnswer(
+      session, {"PUT", "/v1/operator/keyring/rotate"}, [&](const Json& answer) {
+        return session.Say(Line("Key ", answer["Key"]["KeyID"].Text(),
+                                " seals from now on; the rotation is through "
+                                "when `jaco var keys` shows no other"));
+      });
+}
+
+}  // namespace
+
+void AddVariableCommands(CommandLine& line) {
+  const auto options = std::make_shared<VariableOptions>();
+  const auto with = [options](int (*run)(CliSession&, const VariableOptions&)) {
+    return
+        [options, run](CliSession& session) { return run(session, *options); };
+  };
+  constexpr char kPathHelp[] = "Path of the variable";
+  constexpr char kIndexHelp[] =
+      "Only if it was changed last at this index; 0: only if there is none";
+  line.Group("var", "Keep small secrets, sealed, and lock them");
+  line.Add("var put", "Set all items of a variable",
+           "var put shop/db user=shop password=@password.txt",
+           with(PutVariable))
+      .Required("path", &options->path, kPathHelp)
+      .Words("items", &options->items,
+             "NAME=VALUE, NAME=@FILE, or NAME=@- for standard input")
+      .Option("--check-index", &options->check_index, kIndexHelp)
+      .Output();
+  line.Add("var get", "Show a variable", "var get shop/db --item password",
+           with(GetVariable))
+      .Required("path", &options->path, kPathHelp)
+      .Option("--item", &options->item,
+              "Print the value of this item, and nothing else")
+      .Output();
+  line.Add("var list", "List variables, never their items", "var list shop/",
+           with(ListVariables))
+      .Option("prefix", &options->path, "The beginning of their paths")
+      .Output();
+  line.Add("var purge", "Delete a variable", "var purge shop/db",
+           with(PurgeVariable))
+      .Required("path", &options->path, kPathHelp)
+      .Option("--check-index", &options->check_index, kIndexHelp);
+  line.Add("var lock", "Run a command while holding the lock of a variable",
+           "var lock shop/migration -- ./migrate",
+           [options](CliSession& session) {
+             return HoldVariable(session, options->path, options->lock);
+           })
+      .Required("path", &options->path, kPathHelp)
+      .Words("command", &options->lock.command, "The command, behind --")
+      .Number("--ttl", &options->lock.ttl_seconds, 10, 86'400,
+              "Seconds for which a renewal holds the lock; 15")
+      .Number("--delay", &options->lock.delay_seconds, 1, 86'400,
+              "Seconds more, before another gets a lock that has lapsed; 15");
+  line.Add("var keys", "List the keys that seal variables", "var keys",
+           ListVariableKeys)
+      .Output();
+  line.Add("var rotate-key", "Seal all variables with a new key",
+           "var rotate-key", RotateVariableKey)
+      .Output();
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,126 @@
+// Variables, their locks and their keys in the replicated state.
+
+#ifndef JACO_RESOURCES_VARIABLE_VARIABLE_STATE_H_
+#define JACO_RESOURCES_VARIABLE_VARIABLE_STATE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/fsm/resource.h"
+#include "jaco/fsm/table.h"
+#include "jaco/resources/variable/variable_state.pb.h"
+
+namespace jaco::fsm {
+
+template <>
+struct RowTraits<Variable> {
+  using Key = std::string;
+  static constexpr absl::string_view kPrefix = "var/v/";
+  static Key KeyOf(const Variable& row) { return row.path(); }
+};
+template <>
+struct RowTraits<VariableLock> {
+  using Key = std::string;
+  static constexpr absl::string_view kPrefix = "var/l/";
+  static Key KeyOf(const VariableLock& row) { return row.path(); }
+};
+template <>
+struct RowTraits<VariableKey> {
+  using Key = uint64_t;
+  static constexpr absl::string_view kPrefix = "var/k/";
+  static Key KeyOf(const VariableKey& row) { return row.create_index(); }
+};
+template <>
+struct RowTraits<VariableMark> {
+  using Key = NoKey;
+  static constexpr absl::string_view kPrefix = "var/m";
+  static Key KeyOf(const VariableMark& /*row*/) { return {}; }
+};
+
+// Variables by path, with their size and the keys that they need.
+class VariableTable final : public Table<Variable> {
+ public:
+  using PathsByKey = std::map<std::string, std::set<std::string>>;
+
+  explicit VariableTable(Tables* tables)
+      : Table(tables, OnRestore::kReplaced) {}
+
+  size_t bytes() const { return bytes_; }
+  const PathsByKey& by_key() const { return by_key_; }
+
+  void TakeFrom(AnyTable& other) override;
+
+ private:
+  void OnPut(const Variable& variable) override;
+  void OnRemove(const Variable& variable) override;
+
+  size_t bytes_ = 0;  // of sealed items
+  PathsByKey by_key_;
+};
+
+// A path has 1 to 128 letters, digits and "-_~/". validation_failed.
+absl::Status CheckVariablePath(absl::string_view path);
+
+class VariableState final : public Resource {
+ public:
+  static constexpr absl::string_view kName = "variable";
+  // The field of a Command that holds a VariableCommand.
+  static constexpr int kCommand = 1005;
+  static constexpr size_t kVariablesMax = 100'000;
+  static constexpr size_t kBytesMax = size_t{128} << 20;  // of all
+  static constexpr size_t kKeysMax = 16;
+
+  VariableState(Tables* tables, const StateLimits& /*limits*/)
+      : variables_(tables),
+        locks_(tables, OnRestore::kReplaced),
+        keys_(tables, OnRestore::kReplaced),
+        mark_(tables, OnRestore::kReplaced) {}
+
+  const VariableTable& variables() const { return variables_; }
+  const Table<VariableLock>& locks() const { return locks_; }
+  const std::map<uint64_t, VariableKey>& keys() const { return keys_.rows(); }
+  // The result is null before the first variable.
+  const VariableKey* newest_key() const {
+    return keys().empty() ? nullptr : &keys().rbegin()->second;
+  }
+  // No variable that is absent has been there since.
+  uint64_t remove_index() const {
+    return mark_.row() ? mark_.row()->remove_index() : 0;
+  }
+
+  void AddCommands(Commands* commands) override;
+
+ private:
+  using Verdict = VariableOutcome::Verdict;
+
+  absl::StatusOr<VariableOutcome> Run(const CommandContext& context,
+                                      const VariableCommand& command);
+  absl::StatusOr<VariableOutcome> OutcomeAt(
+      const std::string& path, absl::StatusOr<Verdict> verdict) const;
+  Verdict Judge(const VariableWrite& write) const;
+  absl::Status CheckRoom(const VariableWrite& write) const;
+  absl::StatusOr<Verdict> Write(const CommandContext& context,
+                                const VariableWrite& write);
+  Verdict Remove(const CommandContext& context, const VariableWrite& write);
+  absl::StatusOr<Verdict> UseLock(const CommandContext& context,
+                                  const VariableWrite& write, bool release);
+  void Unlock(const CommandContext& context, const std::string& path);
+  absl::Status AddKey(const CommandContext& context, VariableKey key);
+  void KeepUp(const CommandContext& context, const VariableUpkeep& upkeep);
+  void ForgetUnusedKeys();
+
+  VariableTable variables_;
+  Table<VariableLock> locks_;
+  Table<VariableKey> keys_;
+  SingleRow<VariableMark> mark_;
+};
+
+}  // namespace jaco::fsm
+
+#endif  // JACO_RESOURCES_VARIABLE_VARIABLE_STATE_H_

@@ -1,0 +1,98 @@
+#include "jaco/server/jobs/job_metrics.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+
+namespace jaco::server {
+namespace {
+
+constexpr size_t kSummariesMax = 2'000;
+
+struct Summary {
+  Metric::Labels labels;
+  const jobs::GroupIndex* group;
+  uint32_t queued;
+};
+
+uint32_t QueuedIn(const jobs::JobIndex& job, const std::string& group) {
+  uint32_t queued = 0;
+  for (const auto& [key, evaluation] : job.open) {
+    for (const jobs::Unplaced& unplaced : evaluation->unplaced()) {
+      if (unplaced.group() == group) queued = unplaced.count();
+    }
+  }
+  return queued;
+}
+
+void CollectSummaries(const jobs::JobTables& tables, Metrics* metrics) {
+  std::vector<Summary> summaries;
+  for (const auto& [id, record] : tables.jobs()) {
+    for (const jobs::Group& group : tables.FindCurrent(id)->job().groups()) {
+      summaries.push_back({{{"job", id},
+                            {"namespace", "default"},
+                            {"task_group", group.name()}},
+                           &tables.IndexOfGroup(id, group.name()),
+                           QueuedIn(tables.IndexOfJob(id), group.name())});
+    }
+    if (summaries.size() >= kSummariesMax) break;
+  }
+  for (const Summary& summary : summaries) {
+    AddGauge("nomad_nomad_job_summary_queued", "Allocations that lack a host.",
+             summary.queued, metrics, summary.labels);
+  }
+  const std::pair<const char*, jobs::ClientStatus> statuses[] = {
+      {"starting", jobs::CLIENT_STATUS_PENDING},
+      {"running", jobs::CLIENT_STATUS_RUNNING},
+      {"complete", jobs::CLIENT_STATUS_COMPLETE},
+      {"failed", jobs::CLIENT_STATUS_FAILED},
+      {"lost", jobs::CLIENT_STATUS_LOST}};
+  for (const auto& [word, status] : statuses) {
+    for (const Summary& summary : summaries) {
+      AddGauge(absl::StrCat("nomad_nomad_job_summary_", word),
+               absl::StrCat("Allocations that are ", word,
+                            ", among those that are kept."),
+               summary.group->by_status[status], metrics, summary.labels);
+    }
+  }
+}
+
+}  // namespace
+
+void CollectJobMetrics(const jobs::JobTables& tables, Metrics* metrics) {
+  std::array<size_t, 3> by_status = {};
+  for (const auto& [id, record] : tables.jobs())
+    ++by_status.at(static_cast<size_t>(tables.StatusOf(id)));
+  AddGauge("nomad_nomad_job_status_pending",
+           "Jobs that wait for the scheduler.", by_status[0], metrics);
+  AddGauge("nomad_nomad_job_status_running", "Jobs that run.", by_status[1],
+           metrics);
+  AddGauge("nomad_nomad_job_status_dead", "Jobs that have ended.", by_status[2],
+           metrics);
+  const jobs::Index& index = tables.index();
+  AddGauge("nomad_nomad_broker_total_ready", "Evaluations that are due.",
+           index.due.size(), metrics);
+  AddGauge("nomad_nomad_broker_total_waiting",
+           "Evaluations that wait for their time.", index.delayed.size(),
+           metrics);
+  AddGauge("nomad_nomad_blocked_evals_total_blocked",
+           "Evaluations that wait for room.", index.blocked.size(), metrics);
+  const auto down = static_cast<size_t>(std::ranges::count_if(
+      tables.hosts(),
+      [](const auto& host) { return host.second.down_index() != 0; }));
+  AddGauge("nomad_nomad_heartbeat_active", "Hosts whose agents call.",
+           tables.hosts().size() - down, metrics);
+  AddGauge("jaco_hosts_down", "Hosts whose agents have fallen silent.", down,
+           metrics);
+  AddGauge("jaco_allocations", "Allocations that are kept.",
+           tables.allocations().size(), metrics);
+  CollectSummaries(tables, metrics);
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,68 @@
+#include "jaco/server/rights.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+
+namespace jaco::server {
+namespace {
+
+bool MatchesGlob(absl::string_view glob, absl::string_view text) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(glob, '*');
+  if (parts.size() == 1) return glob == text;
+  if (!absl::ConsumePrefix(&text, parts.front())) return false;
+  for (size_t i = 1; i + 1 < parts.size(); ++i) {
+    const size_t at = text.find(parts[i]);
+    if (at == text.npos) return false;
+    text.remove_prefix(at + parts[i].size());
+  }
+  return absl::EndsWith(text, parts.back());
+}
+
+}  // namespace
+
+bool AddRole(absl::string_view role, Rights* rights) {
+  if (role == "jobs") {
+    rights->granted |= kListJobs | kParseJobs | kReadJobs | kSubmitJobs |
+                       kReadLogs | kSteerTasks | kReadHosts;
+  } else if (role == "variables") {
+    rights->variables.push_back({"*", kListVariable | kReadVariable |
+                                          kWriteVariable | kDestroyVariable});
+  } else if (absl::ConsumePrefix(&role, kKeyRolePrefix)) {
+    std::vector<std::string>& roles = rights->key_roles;
+    roles.emplace(std::upper_bound(roles.begin(), roles.end(), role), role);
+    return !role.empty();
+  } else {
+    return role == "metrics";  // Any token may read these.
+  }
+  return true;
+}
+
+int GlobDistance(absl::string_view glob, absl::string_view text) {
+  if (!MatchesGlob(glob, text)) return -1;
+  const auto stars = static_cast<size_t>(std::ranges::count(glob, '*'));
+  return static_cast<int>(text.size() + 2 * stars - glob.size());
+}
+
+bool May(const Caller& caller, Right right) {
+  return caller.rights == nullptr || (caller.rights->granted & right) != 0;
+}
+
+// Rules that are as close as each other count together.
+bool May(const Caller& caller, VariableUse use, absl::string_view path) {
+  if (caller.rights == nullptr) return true;
+  int closest = -1;
+  uint32_t uses = 0;
+  for (const VariableRule& rule : caller.rights->variables) {
+    const int distance = GlobDistance(rule.glob, path);
+    if (distance < 0 || (closest >= 0 && distance > closest)) continue;
+    uses = rule.uses | (distance == closest ? uses : 0);
+    closest = distance;
+  }
+  return (uses & use) != 0 && (uses & kDenyVariable) == 0;
+}
+
+}  // namespace jaco::server
