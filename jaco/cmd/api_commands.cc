@@ -71,6 +71,7 @@ int CallApi(CliSession& session, const ApiOptions& options) {
   const bool is_typed = outcome.error && !outcome.error->code.empty();
   if (!is_typed) print(outcome.refusal);
   if (world.out_is_terminal && !ends_line) print("\n");
+  if (outcome.error && !ends_line && !world.out_is_terminal) session.Tell("\n");
   if (outcome.error) return session.Fail(*outcome.error);
   return outcome.http_status == 0 ? 0 : 1;
 }

@@ -13,6 +13,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/task_remains.h"
 
 namespace jaco::cmd {
 namespace {
@@ -90,6 +91,7 @@ ChildProcess::ChildProcess(const std::vector<std::string>& command,
   const std::vector<std::string> environment = EnvironmentWith(variables);
   const std::vector<char*> words = env::PointersTo(command);
   const std::vector<char*> entries = env::PointersTo(environment);
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
   int report[2] = {-1, -1};
   if (pipe2(report, O_CLOEXEC) == 0) {
     const pid_t parent = getpid();
@@ -108,15 +110,24 @@ ChildProcess::ChildProcess(const std::vector<std::string>& command,
 }
 
 std::optional<int> ChildProcess::ExitCode() {
-  if (exit_code_.has_value()) return exit_code_;
   int status = 0;
-  if (waitpid(pid_, &status, WNOHANG) != pid_) return std::nullopt;
-  exit_code_ =
-      WIFEXITED(status) ? WEXITSTATUS(status) : kKilled + WTERMSIG(status);
-  return exit_code_;
+  pid_t ended = 0;
+  while ((ended = waitpid(-1, &status, WNOHANG)) > 0) {
+    told_.erase(ended);
+    if (ended != pid_ || exit_code_.has_value()) continue;
+    exit_code_ =
+        WIFEXITED(status) ? WEXITSTATUS(status) : kKilled + WTERMSIG(status);
+  }
+  if (signal_ == 0 || ended < 0 || !exit_code_.has_value()) return exit_code_;
+  for (const pid_t orphan : env::Children()) {
+    if (told_.insert(orphan).second) kill(orphan, signal_);
+  }
+  return std::nullopt;
 }
 
-void ChildProcess::Send(int signal) const {
+void ChildProcess::Send(int signal) {
+  signal_ = signal;
+  told_.clear();
   if (!exit_code_.has_value()) kill(pid_, signal);
 }
 

@@ -7,6 +7,7 @@
 
 #include <csignal>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -48,14 +49,17 @@ class ChildProcess {
   ChildProcess& operator=(const ChildProcess&) = delete;
 
   // As shells have it: 128 and the signal for one that was killed. nullopt
-  // while it runs.
+  // while it runs. After a Send it runs as long as anything that it has
+  // started: each of those gets the signal when its parent has ended.
   std::optional<int> ExitCode();
-  void Send(int signal) const;
+  void Send(int signal);
   const std::string& error() const { return error_; }
 
  private:
   pid_t pid_ = 0;
   std::optional<int> exit_code_;
+  int signal_ = 0;        // that was sent last
+  std::set<pid_t> told_;  // of it
   std::string error_;
 };
 

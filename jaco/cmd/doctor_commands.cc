@@ -117,6 +117,9 @@ Findings Examine(CliSession& session, const std::optional<std::string>& file) {
   const bool is_here = session.client().remote_address().empty();
   auto config =
       is_here ? LookAtSettings(file, session.world(), &findings) : std::nullopt;
+  // Settings that cannot be read may name another socket than the usual one.
+  if (file && is_here && !config && session.client().name() == kDefaultSocket)
+    return findings;
   const absl::Time asked = absl::Now();
   const CliSession::Outcome outcome = AskServer(session, config);
   const std::optional<Json> overview = Json::Parse(outcome.body);
@@ -136,6 +139,11 @@ Findings Examine(CliSession& session, const std::optional<std::string>& file) {
     }
   } else if (config && outcome.http_status == 0) {
     peers = LookAtStoppedServer(*config, &findings);
+  } else if (outcome.http_status == 401 || outcome.http_status == 403) {
+    findings.problems.push_back(
+        {Severity::kBroken, "no_access",
+         "nothing was checked, since the token is refused",
+         "take one of `jaco token issue --name NAME --role read-only`"});
   } else {
     findings.problems.push_back(
         {Severity::kBroken, "no_answer",

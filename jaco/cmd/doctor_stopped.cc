@@ -15,9 +15,11 @@
 #include "jaco/env/posix/posix_entropy.h"
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/net/pki/openssl_pki.h"
+#include "jaco/net/sansio/peers_json.h"
 #include "jaco/net/tcp_listen.h"
 #include "jaco/server/lifecycle/offline.h"
 #include "jaco/server/security/secrets.h"
+#include "jaco/storage/atomic_file.h"
 
 namespace jaco::cmd {
 namespace {
@@ -75,6 +77,43 @@ void LookAtSecrets(const Config& config, env::FileSystem& files,
   findings->good.push_back(
       absl::FormatTime("its certificate is good until %Y-%m-%d",
                        validity->not_after, absl::UTCTimeZone()));
+}
+
+// A member has all three, and does not start with a part of them.
+bool LookAtLosses(const Config& config, env::FileSystem& files,
+                  Findings* findings) {
+  const auto size_of = [&](const char* name) -> size_t {
+    const auto text = storage::ReadWholeFile(files, config.data_dir + name);
+    return text.ok() && text->has_value() ? (*text)->size() : 0;
+  };
+  const bool has_log = files.Exists(config.data_dir + "/raft").value_or(true);
+  if (size_of("/node/secrets") == 0 || (has_log && size_of("/identity") > 0))
+    return false;
+  findings->problems.push_back(
+      {Severity::kBroken, "damage",
+       absl::StrCat(config.data_dir, " is a member's, and has lost ",
+                    has_log ? "identity" : "raft/"),
+       "`jaco node remove` it on a member, move data_dir away, and let it join "
+       "anew"});
+  return true;
+}
+
+void LookAtPeersFile(const Config& config, env::FileSystem& files,
+                     Findings* findings) {
+  const std::string path = config.data_dir + "/raft/peers.json";
+  const auto text = storage::ReadWholeFile(files, path);
+  if (!text.ok() || !text->has_value()) return;
+  const auto members = net::DecodePeersJson(**text);
+  if (members.ok()) {
+    return findings->problems.push_back(
+        {Severity::kWarning, "peers_file",
+         path + " replaces the members at the next start",
+         "delete it, unless the quorum is lost for good"});
+  }
+  findings->problems.push_back(
+      {Severity::kBroken, "peers_file",
+       absl::StrCat(path, ": ", members.status().message()),
+       "mend it as raft/peers.info says, or delete it"});
 }
 
 std::vector<PeerPlace> LookAtData(const Config& config, env::FileSystem& files,
@@ -142,6 +181,8 @@ std::vector<PeerPlace> LookAtStoppedServer(const Config& config,
       {Severity::kBroken, "not_running", "jacod does not run on this host",
        "`systemctl start jacod`; `journalctl -u jacod` says why it ended"});
   LookAtPorts(config, findings);
+  LookAtPeersFile(config, files, findings);
+  if (LookAtLosses(config, files, findings)) return {};
   return LookAtData(config, files, findings);
 }
 

@@ -9,6 +9,7 @@ import concurrent.futures
 import json
 import re
 import sys
+import urllib.request
 
 from e2e_cluster import ClusterTest, job, main
 from e2e_host import wait
@@ -72,7 +73,8 @@ class AccessTest(ClusterTest):
     reader = self.node.token('board', '--role', 'jobs,read-only')
     self.assertEqual(self.status(reader, 'GET', '/v1/job/a'), 200)
     self.assertEqual(self.status(reader, 'DELETE', '/v1/job/a'), 403)
-    for roles in ('job', 'jobs,operator', 'jobs,privileged', 'keys:'):
+    for roles in ('job', 'jobs,operator', 'jobs,privileged', 'keys:',
+                  'operator,read-only'):
       refused = self.node.jaco('token', 'issue', '--name=x', '--role', roles)
       self.assertIn('validation_failed', refused.stderr, roles)
 
@@ -117,6 +119,31 @@ class AccessTest(ClusterTest):
     self.policy('later', 'namespace "default" { policy = "deny" }')
     self.assertEqual(self.status(token, 'GET', '/v1/jobs'), 403)
     self.assertEqual(self.status(token, 'GET', '/v1/var/shop/db'), 403)
+
+  def test_a_denial_counts_from_a_namespace_that_is_farther(self):
+    rule = 'namespace "%s" {\nvariables {\npath "%s" {\n%s\n}\n}\n}'
+    self.policy('a', rule % ('*', 'vault/prod/db*', 'capabilities = ["deny"]'))
+    self.policy('b', rule % ('default', '*', 'capabilities = ["read"]'))
+    token = self.client('a', 'b')['SecretID']
+    self.assertEqual([self.status(token, 'GET', '/v1/var/' + path)
+                      for path in ('vault/prod/db', 'shop')], [403, 404])
+
+  def test_a_watch_does_not_outlast_its_token(self):
+    self.node.command('role', 'grant', 'shop', 'read', 'a')
+    token = self.node.token('shop', '--role', 'keys:shop')
+    with self.node.send(token, 'POST', '/v1/etcd/watch',
+                        {'create_request': {'key': key('a')}}) as watch:
+      self.assertIn(b'created', watch.readline())
+      self.node.command('token', 'revoke', 'shop')
+      self.node.command('kv', 'put', 'a', 'secret')
+      self.assertEqual(watch.read().strip(), b'')
+
+  def test_the_headers_of_tokens(self):
+    for header in ('X-Nomad-Token', 'X-Consul-Token'):
+      with urllib.request.urlopen(urllib.request.Request(
+          f'http://127.0.0.1:{self.node.port}/v1/operator/raft/configuration',
+          headers={header: self.operator})) as response:
+        self.assertIn('Servers', json.load(response))
 
   def test_nobody_gets_more_by_the_paths_of_tokens(self):
     self.assertIn('already done',

@@ -61,10 +61,22 @@ class DoctorTest(ClusterTest):
     self.assertEqual(set(problems),
                      {'not_running', 'address', 'damage', 'permissions'})
     self.assertIn(segment.name, problems['damage'])
+    pathlib.Path(node.data, 'raft/peers.json').write_text('[{')
+    pathlib.Path(node.data, 'identity').unlink()
+    problems = doctor(node)[1]
+    self.assertIn('has lost identity', problems['damage'])
+    self.assertIn('peers_file', problems)
     node.configure(seal_key_file='/no/such/file')
     self.assertIn('/no/such/file', doctor(node)[1]['settings'])
     node.configure(data_dri='/')
     self.assertIn('data_dri', doctor(node)[1]['settings'])
+
+  def test_a_task_that_fails_again_and_again(self):
+    node = self.server('node-1')
+    node.has_agent = True
+    self.form([node])
+    node.ask(self.operator, 'PUT', '/v1/jobs', job('bad', 'exit 1'))
+    wait('it is named', lambda: 'job_failing' in doctor(node)[1], seconds=25)
 
   def test_api(self):
     node, = self.cluster(1)

@@ -4,7 +4,9 @@
     e2e_variables_test.py JACOD JACO
 """
 
+import base64
 import concurrent.futures
+import hashlib
 import json
 import pathlib
 import subprocess
@@ -62,7 +64,7 @@ class VariablesTest(ClusterTest):
         key['KeyID'] for key in node.call('GET',
                                           '/v1/operator/keyring/keys')[1]])
     self.assertEqual(node.call('GET', '/v1/var/db')[1], before)
-    self.assertEqual(before['Items'], {'password': secret})
+    self.assertEqual(before['Items'], {'password': secret.strip()})
     backup = f'{node.root}/backup'
     with open(backup, 'wb') as out:
       subprocess.run([JACO, 'api', 'GET', '/v1/cluster/backup', '--socket',
@@ -114,11 +116,58 @@ class VariablesTest(ClusterTest):
     node, = self.cluster(1)
     with subprocess.Popen(
         [JACO, 'var', 'lock', 'l', '--ttl=10', '--socket', node.socket, '--',
-         'sh', '-c', 'echo $JACO_LOCK_ID; exec sleep 100'], text=True,
+         'sh', '-c', 'sleep 100 & echo; wait'], text=True,
         stdout=subprocess.PIPE, stderr=subprocess.PIPE) as holder:
-      self.put(node, 'l?lock-release',
-               Lock={'ID': holder.stdout.readline().strip()})
+      holder.stdout.readline()
+      node.command('var', 'unlock', 'l')
+      # The pipes end only when `sleep` has, too.
       self.assertIn('was lost', holder.communicate(timeout=60)[1])
+
+  def test_the_holder_writes(self):
+    node, = self.cluster(1)
+    subprocess.run([JACO, 'var', 'lock', 'l', '--socket', node.socket, '--',
+                    JACO, 'var', 'put', 'l', 'a=b', '--socket', node.socket],
+                   check=True)
+    self.assertEqual(node.command('var', 'get', '/l', '--item=a'), 'b')
+
+  def test_a_restore_keeps_locks_and_moves_the_index_on(self):
+    node, = self.cluster(1)
+    self.put(node, 'a', Items={'x': 'old'})
+    node.command('operator', 'snapshot', 'save', f'{node.root}/snapshot')
+    index = self.put(node, 'a', Items={'x': 'new'}).body['ModifyIndex']
+    self.put(node, 'l?lock-acquire', Lock={'TTL': '1h'})
+    node.command('operator', 'snapshot', 'restore', f'{node.root}/snapshot')
+    self.assertEqual(self.put(node, 'l?lock-acquire', Lock={}).status, 409)
+    after = node.ask(self.operator, 'GET', f'/v1/var/a?index={index}')
+    self.assertEqual(after.body['Items'], {'x': 'old'})
+    self.assertGreater(int(after.headers['X-Nomad-Index']), index)
+
+  def test_a_snapshot_with_keys_has_the_digest_that_nomad_wants(self):
+    node, = self.cluster(1)
+    node.command('kv', 'put', 'a', 'b')
+    with node.send(node.token('t', '--allow-privileged'), 'GET',
+                   '/v1/operator/snapshot') as response:
+      digest = base64.b64encode(hashlib.sha256(response.read()).digest())
+    self.assertEqual(response.headers['Digest'], 'sha-256=' + digest.decode())
+
+  def test_a_server_by_itself_does_not_say_that_nothing_happened(self):
+    node, *others = self.cluster(3)
+    token = node.token('t', '--allow-privileged')
+    node.command('kv', 'put', 'a', 'b')
+    index = self.put(node, 'a', Items={'x': '1'}).body['ModifyIndex']
+    with concurrent.futures.ThreadPoolExecutor() as pool, node.send(
+        token, 'GET', '/v1/event/stream') as stream:
+      waiting = pool.submit(node.ask, token, 'GET',
+                            f'/v1/var/a?index={index}&wait=8s')
+      for other in others:
+        other.kill()
+      stream.read()
+      self.assertEqual(waiting.result().status, 500)
+    node.kill()
+    node.start()
+    self.assertNotEqual(node.ask(token, 'GET', '/v1/var/a?stale').status, 404)
+    with node.send(token, 'GET', '/v1/operator/snapshot?stale') as response:
+      self.assertIn(response.status, (200, 500))
 
   def test_events_from_an_index_on(self):
     node, = self.cluster(1)

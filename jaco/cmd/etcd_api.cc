@@ -52,6 +52,11 @@ net::EtcdBackend BackendOf(const env::Environment& environment,
                 net::AppendRaftMetrics(inside.server().operators().Agent(),
                                        metrics);
                 inside.Collect(metrics);
+                // This port asks for no token, and these have the names of
+                // jobs.
+                std::erase_if(*metrics, [](const Metric& metric) {
+                  return metric.name.starts_with("nomad_");
+                });
               },
           .grpc = server::EtcdSessionOptions(),
           .compute =

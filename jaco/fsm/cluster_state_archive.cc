@@ -52,6 +52,8 @@ absl::StatusOr<std::string> ClusterState::RestoreState(raft::LogIndex index) {
   if (!restored.ok()) return restored.status();
   if (restored->has_value()) {
     tables_.ReplaceBy(**std::move(restored));
+    for (const auto& resource : tables_.resources())
+      resource->OnRestored(index);
     Audit(index, AUDIT_TYPE_SNAPSHOT_RESTORED, "restore_id",
           piece.restore_id());
     return std::string();
@@ -205,6 +207,7 @@ absl::Status ClusterState::BeginAnew(raft::LogIndex index, const Node& node,
   AdvanceTo(index);
   PutNode(index, node);
   RaiseFeatureLevel();
+  for (const auto& resource : tables_.resources()) resource->OnRestored(index);
   Audit(index, AUDIT_TYPE_RESTORE_COMPLETED, "snapshot_index",
         absl::StrCat(from.value()));
   return absl::OkStatus();

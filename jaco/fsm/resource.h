@@ -107,6 +107,10 @@ class Resource {
   virtual void Found(const CommandContext& /*context*/,
                      const ClusterInit& /*init*/) {}
 
+  // The rows of a snapshot or of a backup have come, at `index`. Builds that
+  // lack the resource may apply the same entry: without rows it adds none.
+  virtual void OnRestored(raft::LogIndex /*index*/) {}
+
   // Tells whether a secret with this hash opens something already: no two
   // secrets of a cluster are the same.
   virtual bool HasSecret(absl::string_view /*hash*/) const { return false; }

@@ -65,6 +65,8 @@ absl::string_view TokenOf(const HttpWireRequest& message) {
       absl::StripAsciiWhitespace(View(message["X-Nomad-Token"]));
   if (!nomads.empty()) return nomads;
   absl::string_view header = View(message[http::field::authorization]);
+  if (header.empty())
+    return absl::StripAsciiWhitespace(View(message["X-Consul-Token"]));
   constexpr absl::string_view kScheme = "bearer ";
   if (absl::StartsWithIgnoreCase(header, kScheme)) {
     header.remove_prefix(kScheme.size());

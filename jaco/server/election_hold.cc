@@ -49,6 +49,18 @@ void ElectionHold::Read(absl::AnyInvocable<void(absl::Status)> done) {
       });
 }
 
+void ElectionHold::ReadStale(absl::AnyInvocable<void(absl::Status)> done) {
+  node_->env().loop->Post([node = node_, done = std::move(done)]() mutable {
+    absl::Status status = node->CheckServing();
+    if (status.ok() && &node->KnownState() != &node->state()) {
+      status =
+          MakeError(ErrorCode::kNoLeader,
+                    "this server has heard from no leader since its start");
+    }
+    done(std::move(status));
+  });
+}
+
 void ElectionHold::End() {
   ended_ = true;
   TryAll();

@@ -42,6 +42,9 @@ class ElectionHold {
 
   // This is Node::Read, held as Run holds.
   void Read(absl::AnyInvocable<void(absl::Status)> done);
+  // This asks nobody. no_leader while the state lacks what this server knew
+  // before its start: an answer would say that things are gone.
+  void ReadStale(absl::AnyInvocable<void(absl::Status)> done);
 
   // The calls that are held have their last attempt now, and no more are held.
   void End();

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
@@ -29,8 +31,7 @@ bool AddRole(absl::string_view role, Rights* rights) {
     rights->granted |= kListJobs | kParseJobs | kReadJobs | kSubmitJobs |
                        kReadLogs | kSteerTasks | kReadHosts;
   } else if (role == "variables") {
-    rights->variables.push_back({"*", kListVariable | kReadVariable |
-                                          kWriteVariable | kDestroyVariable});
+    rights->all_variables = true;
   } else if (absl::ConsumePrefix(&role, kKeyRolePrefix)) {
     std::vector<std::string>& roles = rights->key_roles;
     roles.emplace(std::upper_bound(roles.begin(), roles.end(), role), role);
@@ -44,25 +45,30 @@ bool AddRole(absl::string_view role, Rights* rights) {
 int GlobDistance(absl::string_view glob, absl::string_view text) {
   if (!MatchesGlob(glob, text)) return -1;
   const auto stars = static_cast<size_t>(std::ranges::count(glob, '*'));
-  return static_cast<int>(text.size() + 2 * stars - glob.size());
+  if (stars == 0) return 0;
+  return static_cast<int>(2 * (text.size() + stars - glob.size()) + 1);
 }
 
 bool May(const Caller& caller, Right right) {
   return caller.rights == nullptr || (caller.rights->granted & right) != 0;
 }
 
-// Rules that are as close as each other count together.
+// Of rules that are as close as each other, those with the first glob count.
 bool May(const Caller& caller, VariableUse use, absl::string_view path) {
   if (caller.rights == nullptr) return true;
-  int closest = -1;
+  std::optional<std::pair<uint32_t, absl::string_view>> closest;
   uint32_t uses = 0;
   for (const VariableRule& rule : caller.rights->variables) {
     const int distance = GlobDistance(rule.glob, path);
-    if (distance < 0 || (closest >= 0 && distance > closest)) continue;
-    uses = rule.uses | (distance == closest ? uses : 0);
-    closest = distance;
+    if (distance < 0) continue;
+    const std::pair<uint32_t, absl::string_view> rank(
+        rule.distance + static_cast<uint32_t>(distance), rule.glob);
+    if (closest && rank > *closest) continue;
+    uses = rule.uses | (rank == closest ? uses : 0);
+    closest = rank;
   }
-  return (uses & use) != 0 && (uses & kDenyVariable) == 0;
+  return (uses & kDenyVariable) == 0 &&
+         (caller.rights->all_variables || (uses & use) != 0);
 }
 
 }  // namespace jaco::server

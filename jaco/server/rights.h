@@ -38,12 +38,14 @@ enum VariableUse : uint32_t {
 };
 
 struct VariableRule {
-  std::string glob;   // of paths; * stands for any text
-  uint32_t uses = 0;  // of VariableUse
+  std::string glob;       // of paths; * stands for any text
+  uint32_t uses = 0;      // of VariableUse
+  uint32_t distance = 0;  // of the rule's namespace, which adds to the glob's
 };
 
 struct Rights {
   uint32_t granted = 0;                 // of Right
+  bool all_variables = false;           // but for those that a rule denies
   std::vector<VariableRule> variables;  // the closest glob counts
   std::vector<std::string> key_roles;   // of the key store, ascending
   std::vector<std::string> policies;    // that the token names
@@ -55,8 +57,8 @@ inline constexpr absl::string_view kKeyRolePrefix = "keys:";
 // Adds what the role allows. False: there is no such role.
 bool AddRole(absl::string_view role, Rights* rights);
 
-// The number of characters of `text` for which the stars of `glob` stand, and
-// one for each star: lower is closer. -1 when it does not match.
+// 0 without stars, else one more than twice the number of characters of `text`
+// for which they stand: lower is closer. -1 when it does not match.
 int GlobDistance(absl::string_view glob, absl::string_view text);
 
 // Both are true for operators, whether these may write or not.

@@ -14,7 +14,7 @@ Caller With(Rights rights) {
 TEST(RightsTest, GlobsMatchWholeTexts) {
   EXPECT_EQ(GlobDistance("a/b", "a/b"), 0);
   EXPECT_EQ(GlobDistance("a/b*", "a/b"), 1);
-  EXPECT_EQ(GlobDistance("*", "a/b"), 4);
+  EXPECT_EQ(GlobDistance("*", "a/b"), 7);
   EXPECT_GE(GlobDistance("a*c*e", "abcde"), 0);
   for (const char* glob : {"a", "b*", "*a", "a/b*b", "a*/*/*"})
     EXPECT_EQ(GlobDistance(glob, "a/b"), -1) << glob;
@@ -31,6 +31,20 @@ TEST(RightsTest, TheClosestRuleCountsAndADenialWins) {
   EXPECT_FALSE(May(caller, kReadVariable, "ops/key"));
   EXPECT_TRUE(May(caller, kListVariable, "ops/key"));
   EXPECT_TRUE(May(caller, kWriteVariable, "ops/key"));
+  EXPECT_FALSE(May(caller, kReadVariable, "root/key"));
+}
+
+TEST(RightsTest, StarsCountByWhatTheyStandFor) {
+  const Caller caller = With(
+      {.variables = {{"shop/*", kWriteVariable}, {"*/prod/*", kListVariable}}});
+  EXPECT_FALSE(May(caller, kWriteVariable, "shop/prod/db"));
+}
+
+TEST(RightsTest, OnlyADenialTakesFromTheRole) {
+  const Caller caller = With(
+      {.all_variables = true,
+       .variables = {{"shop/*", kReadVariable}, {"root/*", kDenyVariable}}});
+  EXPECT_TRUE(May(caller, kWriteVariable, "shop/db"));
   EXPECT_FALSE(May(caller, kReadVariable, "root/key"));
 }
 

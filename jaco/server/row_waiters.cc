@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "jaco/base/error.h"
-
 namespace jaco::server {
 
 RowWaiters::RowWaiters(Node* node, absl::string_view table, IndexOf index_of)
@@ -33,10 +31,7 @@ void RowWaiters::Await(Topic topic, const Wait& wait, Reply<uint64_t> reply) {
                 reply = std::move(reply)](const absl::Status& read) mutable {
     read.ok() ? Begin(std::move(topic), wait, std::move(reply)) : reply(read);
   };
-  if (!wait.stale) return hold_.Read(std::move(begin));
-  node_->env().loop->Post([this, begin = std::move(begin)]() mutable {
-    begin(node_->CheckServing());
-  });
+  wait.stale ? hold_.ReadStale(std::move(begin)) : hold_.Read(std::move(begin));
 }
 
 void RowWaiters::Begin(Topic topic, const Wait& wait, Reply<uint64_t> reply) {
@@ -44,30 +39,36 @@ void RowWaiters::Begin(Topic topic, const Wait& wait, Reply<uint64_t> reply) {
   if (index > wait.after || wait.limit <= Duration() || ended_) {
     return reply(index);
   }
-  if (waiters_.size() >= kWaitersMax) {
-    return reply(
-        MakeError(ErrorCode::kRateLimited, "too many blocking queries wait"));
-  }
-  const auto waiter = waiters_
-                          .emplace(Key(std::move(topic), ++numbers_),
-                                   Waiter{index, wait.after, std::move(reply)})
-                          .first;
-  waiter->second.timer = node_->env().loop->After(wait.limit, [this, waiter] {
-    Answer(waiter, IndexNow(waiter->first.first));
-  });
+  if (waiters_.size() >= kWaitersMax) TimeOut(by_number_.begin()->second);
+  const auto waiter =
+      waiters_
+          .emplace(Key(std::move(topic), ++numbers_),
+                   Waiter{index, wait.after, wait.stale, std::move(reply)})
+          .first;
+  by_number_.emplace(numbers_, waiter);
+  waiter->second.timer =
+      node_->env().loop->After(wait.limit, [this, waiter] { TimeOut(waiter); });
 }
 
-void RowWaiters::Answer(Waiters::iterator waiter, uint64_t index) {
+Reply<uint64_t> RowWaiters::Take(Waiters::iterator waiter) {
   auto taken = waiters_.extract(waiter);
+  by_number_.erase(taken.key().second);
   node_->env().loop->Cancel(taken.mapped().timer);
-  taken.mapped().reply(index);
+  return std::move(taken.mapped().reply);
+}
+
+void RowWaiters::TimeOut(Waiters::iterator waiter) {
+  Topic topic = waiter->first.first;
+  const Wait at_once{.limit = Duration(), .stale = waiter->second.stale};
+  Await(std::move(topic), at_once, Take(waiter));
 }
 
 void RowWaiters::End() {
   ended_ = true;
   hold_.End();
   while (!waiters_.empty()) {
-    Answer(waiters_.begin(), IndexNow(waiters_.begin()->first.first));
+    const uint64_t index = IndexNow(waiters_.begin()->first.first);
+    Take(waiters_.begin())(index);
   }
 }
 
@@ -100,7 +101,7 @@ void RowWaiters::LookAtWoken() {
     while (it != waiters_.end() && it->first.first == topic) {
       const auto waiter = it++;
       if (index > waiter->second.after || index < waiter->second.found) {
-        Answer(waiter, index);
+        Take(waiter)(index);
       }
     }
   }

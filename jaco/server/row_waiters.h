@@ -21,7 +21,9 @@ namespace jaco::server {
 // Loop thread.
 class RowWaiters {
  public:
-  static constexpr size_t kWaitersMax = 20'000;
+  // Beyond this the oldest wait ends early. A server has fewer connections, so
+  // most of those have lost their client.
+  static constexpr size_t kWaitersMax = 40'000;
 
   // The row with this name, or all whose names begin with it. A name is a row's
   // key without the prefix of its table.
@@ -40,8 +42,8 @@ class RowWaiters {
   RowWaiters(const RowWaiters&) = delete;
   RowWaiters& operator=(const RowWaiters&) = delete;
 
-  // The errors are those of ElectionHold::Read, and rate_limited when too many
-  // wait. A restore that takes the index back ends the wait, too.
+  // The errors are those of ElectionHold::Read, also at the end of the time: a
+  // server that is cut off does not say that nothing has changed.
   void Await(Topic topic, const Wait& wait, Reply<uint64_t> reply);
   // All waits end now, and later ones at once.
   void End();
@@ -52,6 +54,7 @@ class RowWaiters {
   struct Waiter {
     uint64_t found = 0;  // the index when it came
     uint64_t after = 0;
+    bool stale = false;
     Reply<uint64_t> reply;
     env::TimerId timer = 0;
   };
@@ -63,13 +66,15 @@ class RowWaiters {
   void OnChanges(absl::Span<const fsm::RowChange> changes);
   void Wake(Topic topic);
   void LookAtWoken();
-  void Answer(Waiters::iterator waiter, uint64_t index);
+  Reply<uint64_t> Take(Waiters::iterator waiter);
+  void TimeOut(Waiters::iterator waiter);
 
   Node* const node_;
   const size_t table_bytes_;
   const IndexOf index_of_;
   ElectionHold hold_;
   Waiters waiters_;
+  std::map<uint64_t, Waiters::iterator> by_number_;
   uint64_t numbers_ = 0;
   std::set<Topic> woken_;
   env::TimerId look_ = 0;

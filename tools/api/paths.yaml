@@ -33,7 +33,7 @@ cluster:
     PUT /v1/operator/autopilot/configuration: [Sets that., {query: cas, in: Autopilot, body: '{"LastContactThreshold": "5s"}'}]
     GET /v1/operator/autopilot/health: [The health of all servers; 429 while one is not healthy., {out: {Healthy: bool, FailureTolerance: int, Servers: [any]}}]
     GET /v1/status/leader: [The leader's address., {out: text}]
-    GET /v1/status/peers: [The voters' addresses., {out: [text]}]
+    GET /v1/status/peers: [The members' addresses., {out: [text]}]
     GET /v1/regions: [The one region., {out: [text]}]
     GET /v1/agent/health: [Whether the server knows a leader; 500 while it does not., {query: type, out: {server: {ok: bool, message: text}}}]
     GET /v1/agent/members: [The servers., {out: {Members: [{Name: text, Status: text}]}}]
@@ -106,7 +106,7 @@ data:
     GET /v1/vars: ['Variables, without their items.', {query: list, at: '/v1/vars?prefix=shop/', out: [Variable]}]
     PUT /v1/operator/keyring/rotate: [Seals all variables with a new key., {out: {Key: VariableKey}}]
     GET /v1/operator/keyring/keys: [The keys that seal variables., {query: stale, out: [VariableKey]}]
-    DELETE /v1/operator/keyring/key/{id}: [Says whether a key is gone; keys go by themselves., {at: /v1/operator/keyring/key/00000000-0000-4000-8000-000000000000}]
+    DELETE /v1/operator/keyring/key/{id}: [Says why a key is not gone; keys go by themselves., {status: 404, at: /v1/operator/keyring/key/00000000-0000-4000-8000-000000000000}]
     DELETE /v1/var/{path}: [Deletes a variable., {query: cas, at: /v1/var/shop/db, status: 204}]
     GET /v1/event/stream: ['A line for each change, from `index` on.', {query: index topic stale, at: '/v1/event/stream?topic=Variable&index=1', curl: -N --max-time 2, out: application/x-ndjson}]
 

@@ -152,6 +152,20 @@ bool KillBranded(uint64_t brand) {
          });
 }
 
+std::vector<pid_t> Children() {
+  const std::string self = absl::StrCat(getpid());
+  std::vector<pid_t> children;
+  const Descriptor all = OpenDirectoryAt(AT_FDCWD, "/proc");
+  for (const std::string& name : NamesIn(all.get())) {
+    pid_t pid = 0;
+    if (!absl::SimpleAtoi(name, &pid)) continue;
+    const Descriptor process = OpenDirectoryAt(all.get(), name);
+    if (process.ok() && StatFields(process.get())[kParentField] == self)
+      children.push_back(pid);
+  }
+  return children;
+}
+
 void KillChildren() {
   const std::string self = absl::StrCat(getpid());
   KillThose([&self](int process) {

@@ -3,8 +3,11 @@
 #ifndef JACO_ENV_POSIX_TASK_REMAINS_H_
 #define JACO_ENV_POSIX_TASK_REMAINS_H_
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace jaco::env {
 
@@ -19,7 +22,9 @@ void TakeBrand(uint64_t brand);
 // Sends SIGKILL to all that carry the brand; false when none was alive.
 bool KillBranded(uint64_t brand);
 
-// Sends SIGKILL to the children of this process.
+// The children of this process.
+std::vector<pid_t> Children();
+// Sends them SIGKILL.
 void KillChildren();
 
 // Deletes `records`, which has the control directories of an allocation, and so

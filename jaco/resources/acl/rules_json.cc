@@ -45,6 +45,24 @@ constexpr Word kNamespaceCapabilities[] = {
     {"read-fs", server::kReadLogs},
     {"alloc-lifecycle", server::kSteerTasks},
     {"alloc-exec"},
+    {"register-job"},
+    {"revert-job"},
+    {"deregister-job"},
+    {"purge-job"},
+    {"plan-job"},
+    {"evaluate-job"},
+    {"stable-job"},
+    {"tag-job-version"},
+    {"force-periodic-job"},
+    {"fail-deployment"},
+    {"pause-deployment"},
+    {"promote-deployment"},
+    {"unblock-deployment"},
+    {"cancel-deployment"},
+    {"set-alloc-health-deployment"},
+    {"gc-allocation"},
+    {"pause-allocation"},
+    {"delete-service-registration"},
     {"alloc-node-exec"},
     {"dispatch-job"},
     {"scale-job"},
@@ -63,6 +81,9 @@ constexpr Word kNamespaceCapabilities[] = {
     {"host-volume-delete"},
     {"sentinel-override"},
     {"submit-recommendation"}};
+constexpr Word kOperatorCapabilities[] = {
+    {"deny", kDenial}, {"snapshot-save"},  {"license-read"},
+    {"keyring-read"},  {"keyring-rotate"}, {"keyring-delete"}};
 constexpr Word kVariableCapabilities[] = {
     {"list", server::kListVariable},
     {"read", server::kReadVariable | server::kListVariable},
@@ -70,7 +91,7 @@ constexpr Word kVariableCapabilities[] = {
     {"destroy", server::kDestroyVariable},
     {"deny", server::kDenyVariable}};
 
-// A block without a label, which has a policy and nothing else.
+// A block without a label.
 struct Area {
   absl::string_view name;
   Right read;
@@ -150,8 +171,12 @@ class RuleReader {
     const Word words[] = {
         {"read", area.read}, {"write", both}, {"deny", kDenial}};
     for (const Value& member : MembersOf(block)) {
-      if (member.name != "policy") return Refuse(member, {"policy"});
-      const uint32_t bits = BitsOf(member, words);
+      const bool is_list =
+          member.name == "capabilities" && area.name == "operator";
+      if (member.name != "policy" && !is_list)
+        return Refuse(member, {"policy"});
+      const uint32_t bits = is_list ? BitsOfAll(member, kOperatorCapabilities)
+                                    : BitsOf(member, words);
       fsm::PolicyRule& rule = *policy_.add_rules();
       bits == kDenial ? rule.set_denied(both) : rule.set_granted(bits);
     }

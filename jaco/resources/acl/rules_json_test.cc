@@ -39,8 +39,9 @@ TEST(RulesJsonTest, RightsToThingsThatAreNotHereGrantNothing) {
   EXPECT_EQ(Read("namespace \"other\" { policy = \"write\" }\nquota { policy = "
                  "\"read\" }"),
             "");
-  EXPECT_EQ(Read(R"(namespace "def*" { capabilities = ["alloc-exec"] })"),
-            "rules { of_namespace: true distance: 5 }");
+  EXPECT_EQ(
+      Read(R"(namespace "def*" { capabilities = ["alloc-exec", "plan-job"] })"),
+      "rules { of_namespace: true distance: 9 }");
 }
 
 TEST(RulesJsonTest, MistakesAreNamedWithTheirLine) {

@@ -9,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/net/sansio/api_json.h"
 #include "jaco/net/sansio/nomad_paths.h"
+#include "jaco/server/security/archive.h"
+#include "jaco/server/security/sha256.h"
 
 namespace jaco::net {
 namespace {
@@ -17,8 +19,12 @@ namespace {
 // the archive says itself that it is cut short.
 class PartsStream final : public BodyStream {
  public:
-  explicit PartsStream(std::shared_ptr<server::ByteSource> source)
-      : source_(std::move(source)) {}
+  // `start` was taken from the source already.
+  explicit PartsStream(std::shared_ptr<server::ByteSource> source,
+                       std::string start = "")
+      : source_(std::move(source)) {
+    if (!start.empty()) next_->bytes = std::move(start);
+  }
 
   std::optional<std::string> Next(Ready ready) override {
     next_->ready = std::move(ready);
@@ -49,6 +55,37 @@ class PartsStream final : public BodyStream {
 
   const std::shared_ptr<server::ByteSource> source_;
   const std::shared_ptr<Awaited> next_ = std::make_shared<Awaited>();
+};
+
+// Nomad's clients want the digest before the body. So an archive in parts is
+// gathered, as far as a whole one could be large.
+struct Gathering {
+  static void GoOn(std::unique_ptr<Gathering> self) {
+    server::ByteSource& source = *self->source;
+    source.Next([self = std::move(self)](
+                    const absl::StatusOr<std::string>& part) mutable {
+      if (!part.ok()) return self->answer.Fail(part.status());
+      self->digest.Add(*part);
+      self->bytes += *part;
+      if (!part->empty() && self->bytes.size() <= server::kArchiveBytesMax)
+        return GoOn(std::move(self));
+      HttpResponse response{.content_type = "application/octet-stream"};
+      if (part->empty()) {
+        response.body = std::move(self->bytes);
+        response.digest =
+            "sha-256=" + absl::Base64Escape(self->digest.Finish());
+      } else {
+        response.stream =
+            std::make_unique<PartsStream>(self->source, std::move(self->bytes));
+      }
+      self->answer.Send(std::move(response));
+    });
+  }
+
+  Answer answer;
+  std::shared_ptr<server::ByteSource> source;
+  std::string bytes = {};
+  server::Sha256 digest = {};
 };
 
 // The body is an archive; the digest is as in RFC 3230, where it is known
@@ -90,7 +127,15 @@ void Restore(RouteCall call) {
 void SaveSnapshot(RouteCall call) {
   call.api().SaveSnapshot(
       call.caller, call.stale,
-      Archived(std::move(call.answer), "application/x-gzip"));
+      [answer = std::move(call.answer)](
+          absl::StatusOr<server::ArchiveResponse> made) mutable {
+        if (!made.ok() || made->parts == nullptr || answer.asker().wants_json) {
+          return Archived(std::move(answer),
+                          "application/x-gzip")(std::move(made));
+        }
+        Gathering::GoOn(std::unique_ptr<Gathering>(
+            new Gathering{std::move(answer), made->parts}));
+      });
 }
 
 // As Nomad: nothing is said when all is well.

@@ -87,7 +87,10 @@ void BackupService::TakeStaleSnapshot(const Caller& caller, absl::Status read,
   if (busy_) return reply(Busy());
   // The applied state may be much older than what was acknowledged here.
   const fsm::ClusterState& state = node_->StateAfter(read);
-  if (!state.cluster().has_value()) return reply(std::move(read));
+  // A key store that no applied entry has opened gives no copy.
+  const bool lacks_keys = state.keys_since().value() != 0 &&
+                          node_->state().keys_since().value() == 0;
+  if (!state.cluster().has_value() || lacks_keys) return reply(std::move(read));
   node_->env().logger->Write(
       LogLevel::kWarning, "backup",
       absl::StrCat(caller.identity, " takes a snapshot without a leader, at ",

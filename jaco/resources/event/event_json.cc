@@ -203,7 +203,8 @@ bool Wants(const Subscription& wanted, absl::string_view topic,
            const Event* event) {
   return std::ranges::any_of(wanted, [&](const auto& one) {
     return (one.first == "*" || one.first == topic) &&
-           (event == nullptr || one.second == "*" || one.second == event->key ||
+           (event == nullptr ||
+            server::GlobDistance(one.second, event->key) >= 0 ||
             one.second == event->job_id);
   });
 }

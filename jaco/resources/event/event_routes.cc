@@ -57,7 +57,12 @@ class EventStream final : public BodyStream {
     if (piece.empty()) events_.Notify(number_, std::move(ready));
     return piece;
   }
-  std::string Heartbeat() override { return kNothingNew; }
+  // Time alone may end a stream.
+  std::string Heartbeat() override {
+    if (!tokens_.JudgeAgain(caller_).ok() || !events_.CheckServing().ok())
+      events_.WakeSoon();
+    return kNothingNew;
+  }
 
  private:
   server::Events& events_;

@@ -1,6 +1,7 @@
 #include "jaco/resources/event/event_service.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -9,6 +10,9 @@
 
 namespace jaco::server {
 namespace {
+
+// Readers then go on at a server that is not cut off.
+constexpr Duration kLeaderlessMax = Seconds(5);
 
 // event_json.cc has an event for each of these tables.
 constexpr absl::string_view kShownRows[] = {"job/",    "var/v/", "t/",
@@ -35,8 +39,13 @@ EventService::EventService(Node* node) : node_(node) {
 }
 
 absl::Status EventService::CheckServing() const {
-  if (!ended_) return node_->CheckServing();
-  return MakeError(ErrorCode::kNoLeader, "this server is stopping");
+  if (ended_) return MakeError(ErrorCode::kNoLeader, "this server is stopping");
+  absl::Status status = node_->CheckServing();
+  const std::optional<Instant> since = node_->LeaderlessSince();
+  if (since && node_->env().clock->Now() - *since > kLeaderlessMax) {
+    status.Update(MakeError(ErrorCode::kNoLeader, "this server has no leader"));
+  }
+  return status;
 }
 
 uint64_t EventService::lost_until() const {

@@ -22,6 +22,7 @@ class EventService final : public Events {
   const ChangeBatch* From(uint64_t index) const override;
   uint64_t Open() override;
   void Notify(uint64_t stream, absl::AnyInvocable<void()> ready) override;
+  void WakeSoon() override;
   void Close(uint64_t stream) override { streams_.erase(stream); }
   void EndWaits() override;
   void Collect(Metrics* metrics) override;
@@ -33,7 +34,6 @@ class EventService final : public Events {
   };
 
   void OnChanges(uint64_t index, absl::Span<const fsm::RowChange> changes);
-  void WakeSoon();
 
   Node* const node_;
   std::deque<Kept> kept_;

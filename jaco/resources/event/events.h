@@ -30,7 +30,8 @@ class Events : public Service {
   static constexpr size_t kStreamsMax = 1'024;
 
   virtual const fsm::ClusterState& state() const = 0;
-  // The error is why streams end: the server stops, or is no member.
+  // The error is why streams end: the server stops, is no member, or has
+  // been without a leader for long.
   virtual absl::Status CheckServing() const = 0;
 
   // Every batch with a higher index is kept, or has yet to come.
@@ -44,6 +45,8 @@ class Events : public Service {
   // `ready` runs after the next batch, in place of an earlier one of the
   // stream.
   virtual void Notify(uint64_t stream, absl::AnyInvocable<void()> ready) = 0;
+  // Runs every `ready` soon, as if there were a batch.
+  virtual void WakeSoon() = 0;
   virtual void Close(uint64_t stream) = 0;
 };
 

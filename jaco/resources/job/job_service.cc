@@ -168,10 +168,7 @@ void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
     waiters_.Await(std::move(topic), after, ending_ ? Duration() : wait,
                    std::move(reply));
   };
-  if (!stale) return hold_.Read(std::move(await));
-  node_->env().loop->Post([this, await = std::move(await)]() mutable {
-    await(node_->CheckServing());
-  });
+  stale ? hold_.ReadStale(std::move(await)) : hold_.Read(std::move(await));
 }
 
 void JobService::DryRun(jobs::Job job, Reply<jobs::Forecast> reply) {

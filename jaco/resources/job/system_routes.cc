@@ -9,6 +9,7 @@
 #include "jaco/resources/job/requests_json.h"
 #include "jaco/resources/job/route_calls.h"
 #include "jaco/resources/job/route_parts.h"
+#include "jaco/server/rights.h"
 
 namespace jaco::net {
 namespace {
@@ -62,10 +63,15 @@ void Search(RouteCall call) {
   absl::Status status = request.status();
   call.stale = FlagOf(call, "stale", &status);
   if (!status.ok()) return call.answer.Fail(status);
+  const bool hides_hosts = !May(call.caller, server::kReadHosts);
   AnswerRead(std::move(call), {Topic::kJob},
-             [request = *std::move(request)](server::Jobs& jobs) {
-               return HttpResponse{
-                   .body = EncodeSearch(MatchesOf(jobs.tables(), request))};
+             [hides_hosts, request = *std::move(request)](server::Jobs& jobs) {
+               auto all = MatchesOf(jobs.tables(), request);
+               for (SearchMatches& matches : all) {
+                 if (hides_hosts && matches.context == "nodes")
+                   matches = {"nodes", {}, false};
+               }
+               return HttpResponse{.body = EncodeSearch(all)};
              });
 }
 

@@ -104,7 +104,7 @@ class Holder {
   }
 
   // The terminal has told the command itself.
-  static void Forward(const siginfo_t& signal, const ChildProcess& child) {
+  static void Forward(const siginfo_t& signal, ChildProcess& child) {
     if (EndSignals::AsksForEnd(signal) && signal.si_code != SI_KERNEL) {
       child.Send(signal.si_signo);
     }

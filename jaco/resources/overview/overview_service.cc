@@ -48,6 +48,21 @@ void FillStores(const fsm::ClusterState& state, const RaftKeys& keys,
       static_cast<double>(variables.bytes()) / fsm::VariableState::kBytesMax);
 }
 
+// The looks are few, however many tasks have yet to start.
+bool HasRestartingTask(const jobs::JobIndex& job, int& looks) {
+  for (const auto& [name, group] : job.groups) {
+    if (group.by_status[jobs::CLIENT_STATUS_PENDING] == 0) continue;
+    for (const auto& [slot, entry] : group.slots) {
+      if (--looks < 0) return false;
+      for (const jobs::TaskState& task : entry.allocation->tasks()) {
+        if (task.phase() == jobs::TASK_PHASE_PENDING && task.restarts() > 0)
+          return true;
+      }
+    }
+  }
+  return false;
+}
+
 void FillJobs(const jobs::JobTables& tables, ClusterView& view) {
   view.jobs = tables.jobs().size();
   view.hosts = tables.hosts().size();
@@ -55,6 +70,14 @@ void FillJobs(const jobs::JobTables& tables, ClusterView& view) {
     view.jobs_blocked.push_back(blocked->job_id());
   for (const auto* delayed : tables.index().delayed)
     view.jobs_failing.push_back(delayed->job_id());
+  int looks = 10'000;
+  for (const auto& [id, job] : tables.jobs()) {
+    if (HasRestartingTask(tables.IndexOfJob(id), looks))
+      view.jobs_failing.push_back(id);
+  }
+  std::vector<std::string>& failing = view.jobs_failing;
+  std::ranges::sort(failing);
+  failing.erase(std::unique(failing.begin(), failing.end()), failing.end());
   for (const auto& [id, host] : tables.hosts()) {
     if (host.down_index() != 0) view.hosts_down.push_back(host.facts().name());
   }

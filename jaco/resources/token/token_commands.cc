@@ -123,7 +123,7 @@ void AddTokenCommands(CommandLine& line) {
            [options](CliSession& session) { return Issue(session, *options); })
       .Required("--name", &options->identity, "Identity of the new token")
       .Flag("--allow-privileged", &options->allow_privileged,
-            "The token may admit privileged workloads, take and restore "
+            "The token may rotate the authority, take and restore "
             "backups, and issue tokens like it")
       .Flag("--read-only", &options->read_only, "The token may change nothing")
       .Flag("--agent", &options->agent,

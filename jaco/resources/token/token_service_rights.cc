@@ -34,11 +34,15 @@ absl::Status CheckRole(const std::string& role) {
                    "keys:ROLE, agent, operator and privileged"));
 }
 
-// Among the rules for the one namespace, those with the closest name count.
+// Among the rules for the one namespace, those with the closest name count. For
+// variables all do, each at its distance.
 void AddRules(std::vector<const fsm::PolicyRule*> rules, Rights* rights) {
   uint32_t closest = UINT32_MAX;
   for (const fsm::PolicyRule* rule : rules) {
     if (rule->of_namespace()) closest = std::min(closest, rule->distance());
+    for (const fsm::PathRule& path : rule->variables()) {
+      rights->variables.push_back({path.glob(), path.uses(), rule->distance()});
+    }
   }
   std::erase_if(rules, [closest](const fsm::PolicyRule* rule) {
     return rule->of_namespace() && rule->distance() != closest;
@@ -49,12 +53,10 @@ void AddRules(std::vector<const fsm::PolicyRule*> rules, Rights* rights) {
     rights->granted |= rule->granted();
     denied |= rule->denied();
     denies_namespace |= rule->of_namespace() && rule->denied() != 0;
-    for (const fsm::PathRule& path : rule->variables()) {
-      rights->variables.push_back({path.glob(), path.uses()});
-    }
   }
   rights->granted &= ~denied;
   if (denies_namespace) rights->variables.clear();
+  rights->all_variables &= !denies_namespace;
 }
 
 }  // namespace
@@ -77,6 +79,11 @@ absl::Status SettleRoles(IssueTokenRequest* request) {
     status.Update(MakeError(ErrorCode::kValidationFailed,
                             "operators may do all that roles and policies "
                             "allow: name the one or the others"));
+  }
+  if (is_operator && (request->read_only || request->agent)) {
+    status.Update(MakeError(
+        ErrorCode::kValidationFailed,
+        "an operator is neither read-only nor an agent: name one of them"));
   }
   return status;
 }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "jaco/base/error.h"
 #include "jaco/cmd/child_process.h"
@@ -19,6 +20,13 @@ constexpr absl::Duration kLockLook = absl::Milliseconds(500);
 constexpr int kConflictStatus = 409;
 // Shells add the signal to this.
 constexpr int kSignalled = 128;
+
+// This clock is never set, and counts the sleep of the host.
+absl::Duration Uptime() {
+  timespec time = {};
+  clock_gettime(CLOCK_BOOTTIME, &time);
+  return absl::DurationFromTimespec(time);
+}
 
 class VariableHolder {
  public:
@@ -50,7 +58,7 @@ class VariableHolder {
   // The result is an exit code, or nullopt with the lock.
   std::optional<int> Acquire() {
     for (bool answered = false;; answered = true) {
-      renewed_ = absl::Now();
+      renewed_ = Uptime();
       const auto outcome = Ask("?lock-acquire");
       if (!outcome.error) {
         id_ = Json::Parse(outcome.body).value_or(Json())["Lock"]["ID"].Text();
@@ -60,6 +68,8 @@ class VariableHolder {
           !MayPass(StatusOf(outcome), answered)) {
         return session_->Fail(*outcome.error);
       }
+      if (!answered)
+        session_->Tell(absl::StrCat("waiting for the lock of ", path_, "\n"));
       if (const auto signal = signals_.Wait(kLockLook))
         return kSignalled + signal->si_signo;
     }
@@ -67,13 +77,13 @@ class VariableHolder {
 
   // The last fifth of the time is the command's, to end in.
   bool Keep() {
-    const absl::Time now = absl::Now();
+    const absl::Duration now = Uptime();
     if (now - renewed_ < ttl_ / 5) return true;
     const auto outcome = Ask("?lock-renew");
     if (!outcome.error) renewed_ = now;
     return (!outcome.error ||
             MayPass(StatusOf(outcome), /*has_answered=*/true)) &&
-           absl::Now() - renewed_ < ttl_ * 3 / 5;
+           Uptime() - renewed_ < ttl_ * 3 / 5;
   }
 
   int Hold() {
@@ -89,7 +99,7 @@ class VariableHolder {
         child.Send(signal->si_signo);
       if (child.ExitCode().has_value() || Keep()) continue;
       child.Send(SIGTERM);
-      while (!child.ExitCode().has_value() && absl::Now() < renewed_ + ttl_)
+      while (!child.ExitCode().has_value() && Uptime() < renewed_ + ttl_)
         signals_.Wait(kLockLook / 5);
       child.Send(SIGKILL);
       while (!child.ExitCode().has_value()) signals_.Wait(kLockLook);
@@ -107,14 +117,15 @@ class VariableHolder {
   const VariableLockOptions& options_;
   const absl::Duration ttl_;
   std::string id_;
-  absl::Time renewed_;  // when that was asked for
+  absl::Duration renewed_;  // when that was asked for
 };
 
 }  // namespace
 
 std::string VariableTarget(const std::string& path) {
   return "/v1/var/" +
-         absl::StrReplaceAll(net::PercentEncode(path), {{"%2F", "/"}});
+         absl::StrReplaceAll(net::PercentEncode(absl::StripPrefix(path, "/")),
+                             {{"%2F", "/"}});
 }
 
 int HoldVariable(CliSession& session, const std::string& path,

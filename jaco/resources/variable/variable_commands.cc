@@ -38,6 +38,12 @@ absl::Status BadItem(absl::string_view why) {
   return MakeError(ErrorCode::kValidationFailed, why);
 }
 
+// A file of one line is that line; longer ones stay as they are.
+void DropLoneLineEnd(std::string& text) {
+  if (text.empty() || text.find('\n') != text.size() - 1) return;
+  text.resize(text.size() - (text.ends_with("\r\n") ? 2 : 1));
+}
+
 // No message has a value: it may be a secret.
 absl::StatusOr<std::string> BodyWith(const std::vector<std::string>& words,
                                      const CliWorld& world) {
@@ -46,16 +52,20 @@ absl::StatusOr<std::string> BodyWith(const std::vector<std::string>& words,
         "a variable has items: NAME=VALUE, NAME=@FILE, or NAME=@- for standard "
         "input");
   std::map<std::string, std::string> items;
+  bool has_read_input = false;
   for (const std::string& word : words) {
     const size_t equals = word.find('=');
     if (equals == 0 || equals == word.npos)
       return BadItem("an item is NAME=VALUE or NAME=@FILE");
     const std::string name = word.substr(0, equals);
     absl::StatusOr<std::string> value = word.substr(equals + 1);
+    if (*value == "@-" && std::exchange(has_read_input, true))
+      return BadItem("only one item can come from standard input");
     if (value->starts_with('@')) {
       value = ReadInput(value->substr(1), kItemFileBytesMax, world.in);
       if (!value.ok()) return value.status();
       value = DecodeText(*value);
+      if (value.ok()) DropLoneLineEnd(*value);
     }
     if (!value.ok() || !IsUtf8(*value) || !IsUtf8(name)) {
       return BadItem(absl::StrCat(
@@ -89,7 +99,8 @@ int Report(CliSession& session, const VariableOptions& options,
             ? absl::StrCat(options.path, " was changed last at index ", index)
             : options.path + (options.check_index
                                   ? " does not exist, or is locked"
-                                  : " is locked")));
+                                  : " is locked; `jaco var unlock` breaks the "
+                                    "lock of a holder that is gone")));
   }
   if (outcome.error) return session.Fail(*outcome.error);
   if (session.output() != "table") return session.PrintBody(outcome.body);
@@ -102,6 +113,11 @@ int Report(CliSession& session, const VariableOptions& options,
 int PutVariable(CliSession& session, const VariableOptions& options) {
   auto body = BodyWith(options.items, session.world());
   if (!body.ok()) return session.Fail(body.status());
+  // The command of `var lock` is the holder.
+  const auto lock = session.world().environment("JACO_LOCK_ID");
+  if (lock && session.world().environment("JACO_LOCK_PATH") == options.path) {
+    body->insert(1, absl::StrCat(R"("Lock":{"ID":)", JsonString(*lock), "},"));
+  }
   return Report(session, options, "PUT", *std::move(body), "Put");
 }
 
@@ -147,6 +163,23 @@ int GetVariable(CliSession& session, const VariableOptions& options) {
                                 variable["Lock"].IsNull() ? "" : ", locked") +
                            Columns(rows));
       });
+}
+
+int UnlockVariable(CliSession& session, const VariableOptions& options) {
+  const std::string target = VariableTarget(options.path);
+  return ShowAnswer(session, {"GET", target}, [&](const Json& variable) {
+    if (variable["Lock"].IsNull()) {
+      return session.Fail(
+          MakeError(ErrorCode::kNotFound,
+                    options.path + " has no lock that this token may break"));
+    }
+    const auto outcome = session.CallLeader(
+        {"PUT", target + "?lock-release",
+         absl::StrCat(R"({"Lock":{"ID":)",
+                      JsonString(variable["Lock"]["ID"].Text()), "}}")});
+    return outcome.error ? session.Fail(*outcome.error)
+                         : session.Say(Line("Unlocked ", options.path));
+  });
 }
 
 int ListVariables(CliSession& session, const VariableOptions& options) {
@@ -231,6 +264,9 @@ void AddVariableCommands(CommandLine& line) {
               "Seconds for which a renewal holds the lock; 15")
       .Number("--delay", &options->lock.delay_seconds, 1, 86'400,
               "Seconds more, before another gets a lock that has lapsed; 15");
+  line.Add("var unlock", "Break the lock of a holder that is gone",
+           "var unlock shop/migration", with(UnlockVariable))
+      .Required("path", &options->path, kPathHelp);
   line.Add("var keys", "List the keys that seal variables", "var keys",
            ListVariableKeys)
       .Output();

@@ -212,14 +212,15 @@ void DeleteKey(RouteCall call) {
   Read(std::move(call), "", /*is_prefix=*/false,
        [id](const Variables& variables, const Caller&) -> Shown {
          for (const auto& [index, key] : variables.state().keys()) {
-           if (key.id() != id) continue;
+           if (!key.id().starts_with(id)) continue;
            return Invalid(
                &key == variables.state().newest_key()
                    ? "active root key cannot be deleted - call rotate first"
                    : "root key in use, cannot delete; it goes by itself when "
                      "the rotation is through");
          }
-         return HttpResponse();
+         return NotFound(
+             "root key not found; keys go by themselves after a rotation");
        });
 }
 

@@ -50,9 +50,10 @@ VariableService::VariableService(Node* node)
     : node_(node),
       vault_(node),
       upkeep_(node, &vault_),
-      waiters_(
-          node, fsm::RowTraits<fsm::Variable>::kPrefix,
-          [this](const RowWaiters::Topic& topic) { return IndexOf(topic); }),
+      waiters_(node, fsm::RowTraits<fsm::Variable>::kPrefix,
+               [this](const RowWaiters::Topic& topic) {
+                 return std::max(IndexOf(topic), state().restore_index());
+               }),
       hold_(node) {}
 
 uint64_t VariableService::IndexOf(const RowWaiters::Topic& topic) const {

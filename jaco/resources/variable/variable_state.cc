@@ -80,9 +80,17 @@ void VariableState::AddCommands(Commands* commands) {
         }
         const auto outcome = Run(context, command);
         if (!outcome.ok()) return outcome.status();
+        if (!mark_.row()) mark_.Put({});
         ForgetUnusedKeys();
         return outcome->SerializeAsString();
       });
+}
+
+void VariableState::OnRestored(raft::LogIndex index) {
+  if (!mark_.row()) return;
+  VariableMark mark = *mark_.row();
+  mark.set_restore_index(index.value());
+  mark_.Put(std::move(mark));
 }
 
 absl::StatusOr<VariableOutcome> VariableState::Run(
@@ -194,7 +202,7 @@ VariableState::Verdict VariableState::Remove(const CommandContext& context,
     return verdict;
   if (locks_.Find(write.path()) != nullptr) locks_.Remove(write.path());
   variables_.Remove(write.path());
-  VariableMark mark;
+  VariableMark mark = mark_.row().value_or(VariableMark());
   mark.set_remove_index(context.index.value());
   mark_.Put(std::move(mark));
   return VariableOutcome::DONE;

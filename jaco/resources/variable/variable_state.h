@@ -78,9 +78,9 @@ class VariableState final : public Resource {
 
   VariableState(Tables* tables, const StateLimits& /*limits*/)
       : variables_(tables),
-        locks_(tables, OnRestore::kReplaced),
+        locks_(tables, OnRestore::kStays),
         keys_(tables, OnRestore::kReplaced),
-        mark_(tables, OnRestore::kReplaced) {}
+        mark_(tables, OnRestore::kStays) {}
 
   const VariableTable& variables() const { return variables_; }
   const Table<VariableLock>& locks() const { return locks_; }
@@ -93,8 +93,13 @@ class VariableState final : public Resource {
   uint64_t remove_index() const {
     return mark_.row() ? mark_.row()->remove_index() : 0;
   }
+  // Any variable may have changed then, whatever its own index says.
+  uint64_t restore_index() const {
+    return mark_.row() ? mark_.row()->restore_index() : 0;
+  }
 
   void AddCommands(Commands* commands) override;
+  void OnRestored(raft::LogIndex index) override;
 
  private:
   using Verdict = VariableOutcome::Verdict;

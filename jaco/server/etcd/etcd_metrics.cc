@@ -87,7 +87,7 @@ void CollectEtcdMetrics(const EtcdParts& parts, const CallCountsList& counts,
   gauge("etcd_server_has_leader", "Whether there is a leader.",
         cluster.leader() != 0 ? 1 : 0);
   gauge("etcd_server_is_leader", "Whether this server leads.",
-        cluster.leader() == cluster.self() ? 1 : 0);
+        cluster.leader() != 0 && cluster.leader() == cluster.self() ? 1 : 0);
   // Each leader has a term of its own, and few terms have none.
   Add("etcd_server_leader_changes_seen_total", "Changes of the leader.",
       Metric::Kind::kCounter, static_cast<double>(raft.term), metrics);

@@ -52,8 +52,10 @@ async function timelineView(unused, overview) {
                  (ms > 0 ? `, after ${duration(ms)} without a leader` : '')]),
     ...audit.events.map(
         ({ts, type, identity, payload}) =>
-            [ts, 'cluster_id' in payload && type === 'node_join' ?
- 'Founded' : MEMBER_EVENTS[type],
+            [ts,
+             'cluster_id' in payload && type === 'node_join' ?
+                 'Founded' :
+                 MEMBER_EVENTS[type],
              `${Object.values(payload).join(', ')}, by ${identity}`]),
   ].sort(([a], [b]) => Date.parse(b) - Date.parse(a));
   const rows = all.slice(0, ROWS).map(
