@@ -81,11 +81,10 @@ class ClusterTest(unittest.TestCase):
                   '--server-stabilization-time=0s')
     for server in servers[1:]:
       server.join(first)
-    voters = ['voter'] * len(servers)
+    target = '/v1/operator/raft/configuration?stale'
     wait('all vote', lambda: all(
-        [one['suffrage'] for one in server.call(
-            'GET', '/v1/cluster/status')[1]['nodes']] == voters
-        for server in servers))
+        [one['Voter'] for one in server.call('GET', target)[1]['Servers']] ==
+        [True] * len(servers) for server in servers))
     return servers
 
   def cluster(self, size: int, **settings: Any) -> List[Server]:

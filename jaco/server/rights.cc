@@ -53,7 +53,7 @@ bool May(const Caller& caller, Right right) {
   return caller.rights == nullptr || (caller.rights->granted & right) != 0;
 }
 
-// Of rules that are as close as each other, those with the first glob count.
+// The first glob counts among those that are as close as each other.
 bool May(const Caller& caller, VariableUse use, absl::string_view path) {
   if (caller.rights == nullptr) return true;
   std::optional<std::pair<uint32_t, absl::string_view>> closest;

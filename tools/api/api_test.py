@@ -73,7 +73,8 @@ class ExamplesTest(unittest.TestCase):
     self.server.init()
     issued = self.server.command('token', 'issue', '--name', 'manual',
                                  '--allow-privileged', '-o', 'json')
-    setup = re.search(r'^\(umask.*\n.*', (MANUAL / 'paths.md').read_text(), re.M)
+    setup = re.search(r'^\(umask.*\n.*', (MANUAL / 'paths.md').read_text(),
+                      re.M)
     self.shell(setup[0], JACO_TOKEN=json.loads(issued)['token'],
                JACO_CA_CERT=self.server.data + '/node/ca.crt')
 

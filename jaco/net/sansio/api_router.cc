@@ -1,17 +1,14 @@
 #include "jaco/net/sansio/api_router.h"
 
-#include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
-#include "jaco/net/sansio/body_stream.h"
 #include "jaco/net/sansio/query.h"
 #include "jaco/net/sansio/server_routes.h"
-#include "jaco/resources/token/tokens.h"
+#include "jaco/resources/token/route_streams.h"
 #include "jaco/server/redis/bootstrap_api.h"
 
 namespace jaco::net {
@@ -61,47 +58,6 @@ absl::StatusOr<bool> ReadStale(const Route& route, const Query& query) {
 
 // Calls the handler, unless something is wrong with what is common to all
 // requests.
-// Ends a stream before the first piece that its caller may no longer see.
-class JudgedStream final : public BodyStream {
- public:
-  // `tokens` are borrowed.
-  JudgedStream(const server::Tokens* tokens, server::Caller caller,
-               Access access, std::unique_ptr<BodyStream> inner)
-      : tokens_(tokens),
-        caller_(std::move(caller)),
-        access_(access),
-        inner_(std::move(inner)) {}
-
-  std::optional<std::string> Next(Ready ready) override {
-    const auto now = tokens_->JudgeAgain(caller_);
-    if (!now.ok() || !CheckAccess(access_, *now).ok()) return std::nullopt;
-    return inner_->Next(std::move(ready));
-  }
-  std::string Heartbeat() override { return inner_->Heartbeat(); }
-
- private:
-  const server::Tokens* const tokens_;
-  const server::Caller caller_;
-  const Access access_;
-  const std::unique_ptr<BodyStream> inner_;
-};
-
-HttpReply JudgingStreams(const server::Tokens* tokens,
-                         const server::Caller& caller, const Route* route,
-                         HttpReply reply) {
-  if (tokens == nullptr || route == nullptr ||
-      route->from == ReadFrom::kNothing)
-    return reply;
-  return [tokens, caller, access = route->access,
-          reply = std::move(reply)](HttpResponse response) mutable {
-    if (response.stream != nullptr) {
-      response.stream = std::make_unique<JudgedStream>(
-          tokens, caller, access, std::move(response.stream));
-    }
-    reply(std::move(response));
-  };
-}
-
 void Dispatch(const RouteContext& context, const PathFamily& family,
               const Route& route, const HttpRequest& request,
               const server::Caller& caller, Answer answer) {
@@ -131,9 +87,9 @@ void ApiRouter::Handle(const HttpRequest& request, const server::Caller& caller,
   const Asker asker{.wants_json = request.wants_json,
                     .of_nomad = request.of_nomad};
   const RouteMatch match = MatchRoute(request.method, request.target);
-  Answer answer(JudgingStreams(context_.api->Find<server::Tokens>(), caller,
-                               match.route, std::move(reply)),
-                match.family, asker);
+  Answer answer(
+      JudgingStreams(*context_.api, caller, match.route, std::move(reply)),
+      match.family, asker);
   if (!match.before_cluster) {
     const absl::Status gate = CheckInitialized();
     if (!gate.ok()) return answer.Fail(gate);

@@ -9,8 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/net/sansio/api_json.h"
 #include "jaco/net/sansio/nomad_paths.h"
-#include "jaco/server/security/archive.h"
-#include "jaco/server/security/sha256.h"
+#include "jaco/resources/backup/gathering.h"
 
 namespace jaco::net {
 namespace {
@@ -20,8 +19,7 @@ namespace {
 class PartsStream final : public BodyStream {
  public:
   // `start` was taken from the source already.
-  explicit PartsStream(std::shared_ptr<server::ByteSource> source,
-                       std::string start = "")
+  PartsStream(std::shared_ptr<server::ByteSource> source, std::string start)
       : source_(std::move(source)) {
     if (!start.empty()) next_->bytes = std::move(start);
   }
@@ -57,37 +55,6 @@ class PartsStream final : public BodyStream {
   const std::shared_ptr<Awaited> next_ = std::make_shared<Awaited>();
 };
 
-// Nomad's clients want the digest before the body. So an archive in parts is
-// gathered, as far as a whole one could be large.
-struct Gathering {
-  static void GoOn(std::unique_ptr<Gathering> self) {
-    server::ByteSource& source = *self->source;
-    source.Next([self = std::move(self)](
-                    const absl::StatusOr<std::string>& part) mutable {
-      if (!part.ok()) return self->answer.Fail(part.status());
-      self->digest.Add(*part);
-      self->bytes += *part;
-      if (!part->empty() && self->bytes.size() <= server::kArchiveBytesMax)
-        return GoOn(std::move(self));
-      HttpResponse response{.content_type = "application/octet-stream"};
-      if (part->empty()) {
-        response.body = std::move(self->bytes);
-        response.digest =
-            "sha-256=" + absl::Base64Escape(self->digest.Finish());
-      } else {
-        response.stream =
-            std::make_unique<PartsStream>(self->source, std::move(self->bytes));
-      }
-      self->answer.Send(std::move(response));
-    });
-  }
-
-  Answer answer;
-  std::shared_ptr<server::ByteSource> source;
-  std::string bytes = {};
-  server::Sha256 digest = {};
-};
-
 // The body is an archive; the digest is as in RFC 3230, where it is known
 // before.
 server::Reply<server::ArchiveResponse> Archived(
@@ -95,9 +62,9 @@ server::Reply<server::ArchiveResponse> Archived(
   return std::move(answer).Then<server::ArchiveResponse>(
       [content_type](server::ArchiveResponse response) {
         if (response.parts != nullptr) {
-          return HttpResponse{
-              .content_type = "application/octet-stream",
-              .stream = std::make_unique<PartsStream>(response.parts)};
+          return HttpResponse{.content_type = "application/octet-stream",
+                              .stream = std::make_unique<PartsStream>(
+                                  response.parts, std::move(response.archive))};
         }
         std::string digest =
             absl::StrCat("sha-256=", absl::Base64Escape(response.sha256));
@@ -124,18 +91,12 @@ void Restore(RouteCall call) {
                      std::move(call.answer).Json(EncodeRestoreResponse));
 }
 
+// Nomad's clients want the digest before the body; ours ask for JSON.
 void SaveSnapshot(RouteCall call) {
-  call.api().SaveSnapshot(
-      call.caller, call.stale,
-      [answer = std::move(call.answer)](
-          absl::StatusOr<server::ArchiveResponse> made) mutable {
-        if (!made.ok() || made->parts == nullptr || answer.asker().wants_json) {
-          return Archived(std::move(answer),
-                          "application/x-gzip")(std::move(made));
-        }
-        Gathering::GoOn(std::unique_ptr<Gathering>(
-            new Gathering{std::move(answer), made->parts}));
-      });
+  const bool wants_digest = !call.answer.asker().wants_json;
+  auto reply = Archived(std::move(call.answer), "application/x-gzip");
+  if (wants_digest) reply = server::Gathered(std::move(reply));
+  call.api().SaveSnapshot(call.caller, call.stale, std::move(reply));
 }
 
 // As Nomad: nothing is said when all is well.

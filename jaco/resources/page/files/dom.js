@@ -35,10 +35,11 @@ function byId(id) {
 function show(parent, wanted) {
   wanted.forEach((next, i) => {
     const old = parent.childNodes[i];
-    if (!old)
+    if (!old) {
       parent.appendChild(next);
-    else if (!old.isEqualNode(next))
+    } else if (!old.isEqualNode(next)) {
       adapt(old, next);
+    }
   });
   while (parent.childNodes.length > wanted.length) parent.lastChild?.remove();
 }

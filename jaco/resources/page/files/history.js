@@ -17,6 +17,15 @@ const audit = {
   events: /** @type {any[]} */ ([])
 };
 
+/**
+ * Another reading may have been faster.
+ * @param {{events: any[], next: number}} page
+ */
+function keepAudit(page) {
+  audit.events.push(...page.events.filter(({index}) => index > audit.after));
+  audit.after = Math.max(audit.after, page.next);
+}
+
 /** The result is empty, or says why events may be missing. */
 async function readAudit() {
   const types = Object.keys(MEMBER_EVENTS).join(',');
@@ -24,9 +33,7 @@ async function readAudit() {
     for (let more = true; more;) {
       const page = await ask(
           `audit?stale&limit=1000&type=${types}&after=${audit.after}`);
-      audit.events.push(...page.events.filter(
-          (/** @type {any} */ event) => event.index > audit.after));
-      audit.after = Math.max(audit.after, page.next);
+      keepAudit(page);
       more = page.more;
     }
     return '';

@@ -106,6 +106,15 @@ async function readView() {
     if (!(error instanceof Refusal) && state.viewed === address) return;
     parts = [quiet(`This cannot be shown: ${silenceOf(error).what}`)];
   }
+  showView(address, parts);
+}
+
+/**
+ * The reader may have gone elsewhere while the parts were fetched.
+ * @param {string} address
+ * @param {Node[]} parts
+ */
+function showView(address, parts) {
   if (address !== location.hash || !isSignedIn()) return;
   state.viewed = address;
   show(byId('view'), parts);
@@ -128,18 +137,25 @@ function refresh() {
   if (!state.stream) listen();
 }
 
-async function listen() {
-  state.stream = new AbortController();
-  await followEvents(state.stream.signal, (changed) => {
-    show(byId('live'), [badge('live')]);
-    if (!changed || state.eventTimer !== 0) return;
-    state.eventTimer = setTimeout(() => {
-      state.eventTimer = 0;
-      refresh();
-    }, EVENTS_MS);
-  }).catch(() => {});
+/** @param {boolean} changed */
+function onEvents(changed) {
+  show(byId('live'), [badge('live')]);
+  if (!changed || state.eventTimer !== 0) return;
+  state.eventTimer = setTimeout(() => {
+    state.eventTimer = 0;
+    refresh();
+  }, EVENTS_MS);
+}
+
+function onEndOfEvents() {
   state.stream = null;
   show(byId('live'), isSignedIn() ? [badge('offline', 'no events')] : []);
+}
+
+function listen() {
+  state.stream = new AbortController();
+  followEvents(state.stream.signal, onEvents)
+      .then(onEndOfEvents, onEndOfEvents);
 }
 
 function showFrame() {
@@ -181,10 +197,11 @@ document.addEventListener('submit', (event) => {
   event.preventDefault();
   const form = /** @type {HTMLFormElement} */ (event.target);
   const typed = encodeURIComponent(form.querySelector('input')?.value ?? '');
-  if (form.id === 'door')
+  if (form.id === 'door') {
     signIn();
-  else
+  } else {
     location.hash = `#/${form.dataset.view}/${typed}`;
+  }
 });
 byId('leave').addEventListener('click', () => signOut(''));
 window.addEventListener('hashchange', async () => {
