@@ -371,6 +371,7 @@ constexpr Setting kSettings[] = {
          },
      .path = true,
      .flag = "--record",
+     .example = "/var/lib/jaco/recordings",
      .help = "Directory that gets all inputs of the server, sealed, for "
              "`jaco-sim replay`. "
              "[Recordings](record.md) says more"},

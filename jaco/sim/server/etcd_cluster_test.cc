@@ -143,7 +143,7 @@ TEST_F(EtcdClusterTest, ChangesAccountsEverywhere) {
   fsm::KeyAccessChange change;
   change.set_add_role("r");
   std::optional<absl::Status> done;
-  accounts.Change("ann", std::move(change), Keep(&done));
+  accounts.Change("user:ann", std::move(change), Keep(&done));
   Run(Seconds(1));
   EXPECT_EQ(done, absl::OkStatus());
   const fsm::ClusterState& state = At(leader_).state();

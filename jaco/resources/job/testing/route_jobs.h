@@ -102,7 +102,7 @@ class RouteJobs final : public server::Jobs {
     results.pop_front();
     reply(std::move(result));
   }
-  void Collect(absl::AnyInvocable<void(absl::Status)> done) override {
+  void CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) override {
     done(failure);
   }
   void Serve(const server::Caller&, jobs::AgentCall call,
