@@ -91,6 +91,10 @@
 # reads and changes what is sent.
 #etcd_allow_cleartext: false
 
+# Directory that gets all inputs of the server, sealed, for `jaco-sim replay`.
+# Recordings says more.
+#record_dir: /var/lib/jaco/recordings   # example
+
 # Bytes that all recordings may take. One takes half of that at most.
 #record_bytes: 1073741824
 

@@ -320,12 +320,14 @@ TEST_F(CliTest, Usage) {
   EXPECT_THAT(err_.str(), HasSubstr("Did you mean `jaco server join` or `jaco "
                                     "node join` or `jaco bootstrap join`?"));
   EXPECT_EQ(Run({"token", "frobnicate"}), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("`jaco token` has no command "
-                                    "\"frobnicate\"\n"
-                                    "  commands: issue, list, revoke\n"));
+  EXPECT_THAT(err_.str(),
+              HasSubstr("`jaco token` has no command "
+                        "\"frobnicate\"\n"
+                        "  commands: issue, rotate, list, revoke\n"));
   EXPECT_EQ(Run({"token"}), 1);
-  EXPECT_THAT(err_.str(), HasSubstr("`jaco token`: a subcommand is required\n"
-                                    "  commands: issue, list, revoke\n"));
+  EXPECT_THAT(err_.str(),
+              HasSubstr("`jaco token`: a subcommand is required\n"
+                        "  commands: issue, rotate, list, revoke\n"));
   EXPECT_EQ(Run({"token", "issue", "--nam", "x"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("Did you mean `--name`?"));
   EXPECT_EQ(Run({"token", "issue"}), 1);

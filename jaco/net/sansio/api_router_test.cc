@@ -338,7 +338,7 @@ TEST_F(ApiRouterTest, TheGateHoldsBackEverythingElse) {
   for (const auto& response :
        {Call("GET", "/v1/tokens"), Call("POST", "/v1/token", "garbage"),
         Call("DELETE", "/v1/token/a"), Call("PATCH", "/v1/tokens"),
-        Call("GET", "/v1/var/x")}) {
+        Call("GET", "/v1/none/x")}) {
     EXPECT_EQ(response.status, 503);
     EXPECT_THAT(response.body, HasSubstr(R"({"code":"cluster_uninitialized")"));
   }
@@ -361,7 +361,7 @@ TEST_F(ApiRouterTest, WhileStartingARetryIsWorthIt) {
 }
 
 TEST_F(ApiRouterTest, UnknownPathsAndMethods) {
-  for (const char* path : {"", "/", "/v1", "/v1/tokens/", "/v1/token/",
+  for (const char* path : {"", "/x", "/v1", "/v1/tokens/", "/v1/token/",
                            "/v1/token/a/b", "//v1/tokens", "*", "?"}) {
     const auto response = Call("GET", path);
     EXPECT_EQ(response.status, 404) << path;

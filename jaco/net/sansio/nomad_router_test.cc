@@ -104,7 +104,7 @@ TEST_F(NomadRouterTest, ReadsThatAskNobody) {
         "/v1/operator/raft/configuration?stale=perhaps",
         "/v1/operator/raft/configuration?stale&%x",
         "/v1/operator/autopilot/health?stale", "/v1/tokens?stale",
-        "/v1/cluster/backup?stale", "/v1/token/health", "/", ""}) {
+        "/v1/cluster/backup?stale", "/v1/token/health", "/x", ""}) {
     EXPECT_FALSE(local("GET", path)) << path;
   }
   EXPECT_FALSE(local("DELETE", "/v1/operator/raft/peer?stale"));
