@@ -99,7 +99,8 @@ TEST(ScenarioTest, AnOperationThatNobodyDoesIsNamed) {
             "lease lock watch job-run job-stop job-evaluate job-collect "
             "job-watch task-move task-logs task-restart host-drain "
             "host-undrain host-eligibility host-purge agent-crash host-crash "
-            "host-wipe host-cut host-disk-full task-kill");
+            "host-wipe host-cut host-disk-full task-kill var-put var-swap "
+            "var-get var-remove var-watch var-lock var-rotate var-events");
 }
 
 }  // namespace

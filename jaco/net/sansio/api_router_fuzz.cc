@@ -266,9 +266,11 @@ void Run(absl::string_view input) {
     if (response.stream != nullptr) {
       JACO_CHECK(response.stream->Next(nullptr).has_value());
     }
+    // 307: the way to the page.
     // 406: the status of a bootstrap that would fail. An agent that is not
     // healthy says so in Nomad's words.
-    JACO_CHECK(response.status == 200 || response.status == 406 ||
+    JACO_CHECK(response.status == 200 || response.status == 307 ||
+               response.status == 406 ||
                absl::StrContains(response.body, R"("ok":false)") ||
                DecodeError(response.body).ok());
   });

@@ -35,7 +35,9 @@ class ApiWithJobs : public testing::NiceMock<MockApi> {
   RouteJobs jobs;
 
  private:
-  server::Service* FindService(absl::string_view) override { return &jobs; }
+  server::Service* FindService(absl::string_view name) override {
+    return name == server::Jobs::kName ? &jobs : nullptr;
+  }
 };
 
 struct Got {
