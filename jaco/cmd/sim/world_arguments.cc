@@ -65,6 +65,10 @@ void WarnOfMisplaced(const Subject& subject, const Scenario& scenario) {
       if (scenario.options.hosts > 0) continue;
       return WarnNever(what, "it needs the option hosts");
     }
+    if (trades.variables.Includes(what)) {
+      if (scenario.options.variables) continue;
+      return WarnNever(what, "it needs the option variables: true");
+    }
     if (scenario.options.keys) continue;
     return WarnNever(what, "it needs the option keys: true");
   }

@@ -53,14 +53,18 @@ void Upkeep::OnLocks(absl::Span<const fsm::RowChange> changes) {
     Time(change.key().substr(kLockRows.size()));
 }
 
-// The eighth is for clocks that run at different rates.
+// This clock may run fast, and the holder's slow.
 void Upkeep::Time(const std::string& path) {
   if (const auto before = ends_.extract(path))
     by_end_.erase({before.mapped(), path});
   const fsm::VariableLock* lock = state().locks().Find(path);
   if (lock == nullptr) return;
-  const Duration life = Nanoseconds(lock->ttl_ns() + lock->delay_ns());
-  const Instant end = node_->env().clock->Now() + life + life / 8;
+  constexpr int64_t kMillion = 1'000'000;
+  const int64_t drift = node_->options().raft.clock_drift_ppm_max;
+  const int64_t life_ns = lock->ttl_ns() + lock->delay_ns();
+  const Instant end =
+      node_->env().clock->Now() +
+      Nanoseconds((life_ns / (kMillion - drift) + 1) * (kMillion + drift));
   ends_[path] = end;
   by_end_.emplace(end, path);
 }
