@@ -45,7 +45,7 @@ absl::StatusOr<std::string> BodyOf(const std::string& data,
   if (!data.starts_with('@')) return data;
   auto bytes = ReadInput(data.substr(1), kApiBodyBytesMax, world.in);
   if (!bytes.ok()) return bytes;
-  return DecodeText(*bytes).value_or(*std::move(bytes));
+  return DecodeText(*bytes).value_or(*bytes);
 }
 
 int CallApi(CliSession& session, const ApiOptions& options) {

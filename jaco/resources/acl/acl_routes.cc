@@ -224,8 +224,8 @@ constexpr Route kRoutes[] = {
 }  // namespace
 
 RouteList AclRoutes() {
-  static const absl::Span<const Route> routes = WithPosts({kRoutes});
-  return {&kJobPaths, routes};
+  static const absl::Span<const Route> kAll = WithPosts({kRoutes});
+  return {&kJobPaths, kAll};
 }
 
 }  // namespace jaco::net

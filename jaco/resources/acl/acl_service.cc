@@ -108,27 +108,28 @@ void AclService::Bootstrap(const Caller& caller, std::string secret,
   if (!jobs::IsUuid(secret)) {
     return node_->Refuse(Invalid("invalid acl token"), std::move(reply));
   }
-  Await(Topic::kTokens, {},
-        [this, caller, done, secret = std::move(secret),
-         reply = std::move(reply)](absl::StatusOr<uint64_t> read) mutable {
-          if (!read.ok()) return reply(read.status());
-          auto command = IssueOf(
-              caller,
-              {.name = "Bootstrap Token", .management = true, .global = true},
-              secret);
-          fsm::TokenIssue& issue = *command->mutable_token_issue();
-          issue.set_identity(kBootstrapIdentity);
-          const auto known = tokens().tokens().find(kBootstrapIdentity);
-          if (known != tokens().tokens().end()) {
-            if (known->second.revoked_at_unix_ms() == 0) {
-              return reply(
-                  done(known->second.create_index(),
-                       "`jaco token revoke acl-bootstrap` allows another"));
-            }
-            issue.set_replaces(known->second.modify_index());
+  Await(
+      Topic::kTokens, {},
+      [this, caller, done, secret = std::move(secret),
+       reply = std::move(reply)](const absl::StatusOr<uint64_t>& read) mutable {
+        if (!read.ok()) return reply(read.status());
+        auto command = IssueOf(
+            caller,
+            {.name = "Bootstrap Token", .management = true, .global = true},
+            secret);
+        fsm::TokenIssue& issue = *command->mutable_token_issue();
+        issue.set_identity(kBootstrapIdentity);
+        const auto known = tokens().tokens().find(kBootstrapIdentity);
+        if (known != tokens().tokens().end()) {
+          if (known->second.revoked_at_unix_ms() == 0) {
+            return reply(
+                done(known->second.create_index(),
+                     "`jaco token revoke acl-bootstrap` allows another"));
           }
-          Save(caller, std::move(command), std::move(secret), std::move(reply));
-        });
+          issue.set_replaces(known->second.modify_index());
+        }
+        Save(caller, std::move(command), std::move(secret), std::move(reply));
+      });
 }
 
 absl::StatusOr<const fsm::Token*> AclService::TokenToChange(
@@ -192,8 +193,8 @@ absl::StatusOr<fsm::Command> AclService::UpdateOf(const Caller& caller,
 void AclService::SaveToken(const Caller& caller, TokenWish wish,
                            Reply<SavedToken> reply) {
   Await(Topic::kTokens, {},
-        [this, caller, wish = std::move(wish),
-         reply = std::move(reply)](absl::StatusOr<uint64_t> read) mutable {
+        [this, caller, wish = std::move(wish), reply = std::move(reply)](
+            const absl::StatusOr<uint64_t>& read) mutable {
           if (!read.ok()) return reply(read.status());
           if (!wish.accessor.empty()) {
             return Save(caller, UpdateOf(caller, wish), "", std::move(reply));
@@ -220,21 +221,22 @@ void AclService::Save(const Caller& caller,
 
 void AclService::DeleteToken(const Caller& caller, std::string accessor,
                              Reply<uint64_t> reply) {
-  Await(Topic::kTokens, {},
-        [this, caller, accessor = std::move(accessor),
-         reply = std::move(reply)](absl::StatusOr<uint64_t> read) mutable {
-          if (!read.ok()) return reply(read.status());
-          const auto token = TokenToChange(caller, accessor);
-          if (!token.ok() && CodeOf(token.status()) == ErrorCode::kNotFound) {
-            return reply(Invalid(
-                absl::StrCat("Cannot delete nonexistent tokens: ",
-                             absl::CHexEscape(accessor.substr(0, 64)))));
-          }
-          if (!token.ok()) return reply(token.status());
-          fsm::Command command;
-          command.mutable_token_revoke()->set_identity((*token)->identity());
-          Propose(caller, std::move(command), std::move(reply));
-        });
+  Await(
+      Topic::kTokens, {},
+      [this, caller, accessor = std::move(accessor),
+       reply = std::move(reply)](const absl::StatusOr<uint64_t>& read) mutable {
+        if (!read.ok()) return reply(read.status());
+        const auto token = TokenToChange(caller, accessor);
+        if (!token.ok() && CodeOf(token.status()) == ErrorCode::kNotFound) {
+          return reply(
+              Invalid(absl::StrCat("Cannot delete nonexistent tokens: ",
+                                   absl::CHexEscape(accessor.substr(0, 64)))));
+        }
+        if (!token.ok()) return reply(token.status());
+        fsm::Command command;
+        command.mutable_token_revoke()->set_identity((*token)->identity());
+        Propose(caller, std::move(command), std::move(reply));
+      });
 }
 
 void AclService::ChangePolicy(const Caller& caller,

@@ -263,10 +263,10 @@ constexpr Route kAgentCallRoutes[] = {
 }  // namespace
 
 RouteList JobRoutes() {
-  static const absl::Span<const Route> routes =
+  static const absl::Span<const Route> kAll =
       WithPosts({kJobRoutes, RoutesOfAllocations(), RoutesOfEvaluations(),
                  RoutesOfHosts(), RoutesOfLogs(), RoutesOfSystem()});
-  return {&kJobPaths, routes};
+  return {&kJobPaths, kAll};
 }
 
 RouteList AgentCallRoutes() { return {&kJacoPaths, kAgentCallRoutes}; }

@@ -49,13 +49,13 @@ const fsm::VariableLock* LockFor(const Caller& caller,
 
 // `show` makes the answer of the service and the caller.
 template <typename Show>
-void Read(RouteCall call, std::string path, bool is_prefix, Show show) {
+void Read(RouteCall call, const std::string& path, bool is_prefix, Show show) {
   Variables* const variables = VariablesOf(call);
   if (variables == nullptr) return;
   const auto wait = WaitOf(call);
   if (!wait.ok()) return call.answer.Fail(wait.status());
   variables->Await(
-      std::move(path), is_prefix, *wait,
+      path, is_prefix, *wait,
       AfterWait(std::move(call),
                 [variables, show = std::move(show)](const Caller& caller) {
                   return show(*variables, caller);
@@ -247,8 +247,8 @@ constexpr Route kRoutes[] = {
 }  // namespace
 
 RouteList VariableRoutes() {
-  static const absl::Span<const Route> routes = WithPosts({kRoutes});
-  return {&kJobPaths, routes};
+  static const absl::Span<const Route> kAll = WithPosts({kRoutes});
+  return {&kJobPaths, kAll};
 }
 
 }  // namespace jaco::net

@@ -180,7 +180,7 @@ void VariableWorkload::Get(server::Server& server, const std::string& path,
 
 // Clocks run fast by less than a fifth.
 void VariableWorkload::Watch(server::Server& server, const std::string& path) {
-  constexpr Duration kLimit = Seconds(1);
+  static constexpr Duration kLimit = Seconds(1);
   const uint64_t after = history_.Floor(path);
   server.Get<Variables>().Await(
       path, /*is_prefix=*/false, {.after = after, .limit = kLimit},
