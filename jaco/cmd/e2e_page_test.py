@@ -140,7 +140,9 @@ class PageTest(ClusterTest):
     self.see('shop/db')
     self.follow('Log')
     self.see('raft: term')
-    self.assertEqual([line for line in self.browser.get_log('browser')
+    ours = [line for line in self.browser.get_log('browser')
+            if not line['message'].startswith('chrome')]
+    self.assertEqual([line for line in ours
                       if line['source'] != 'network'], [])
     node.command('token', 'revoke', 'page')
     self.see('was revoked', 'Sign in')

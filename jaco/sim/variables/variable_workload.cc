@@ -180,14 +180,19 @@ void VariableWorkload::Get(server::Server& server, const std::string& path,
 
 // Clocks run fast by less than a fifth.
 void VariableWorkload::Watch(server::Server& server, const std::string& path) {
-  static constexpr Duration kLimit = Seconds(1);
+  constexpr Duration kLimit = Seconds(1);
+  // The limit is that long by true time, on the fastest clock.
+  const Duration least =
+      Milliseconds(kLimit.milliseconds() * 1'000'000 /
+                       (1'000'000 + world_.options().drift_ppm_max) -
+                   1);
   const uint64_t after = history_.Floor(path);
   server.Get<Variables>().Await(
       path, /*is_prefix=*/false, {.after = after, .limit = kLimit},
-      [this, path, after,
+      [this, path, after, least,
        since = world_.now()](const absl::StatusOr<uint64_t>& index) {
         if (!index.ok() || *index > after ||
-            (*index == after && world_.now() - since >= kLimit * 4 / 5))
+            (*index == after && world_.now() - since >= least))
           return;
         world_.findings().Report(
             "variable_query",
