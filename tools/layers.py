@@ -126,6 +126,7 @@ LIBRARIES = [
     ('jaco/resources/**', ['absl/**'] + _PROTOBUF),
     ('jaco/jobs/file/**', ['absl/**', 'boost/json**', 'yaml-cpp/*'] +
      _PROTOBUF),
+    ('jaco/jobs/constraint.cc', ['absl/**', 're2/re2.h'] + _PROTOBUF),
     ('jaco/jobs/**', ['absl/**'] + _PROTOBUF),
     ('jaco/agent/**', ['absl/**'] + _PROTOBUF),
     ('jaco/storage/**', ['absl/**', 'rocksdb/**']),

@@ -1,6 +1,10 @@
 #ifndef JACO_ENV_CLOCK_H_
 #define JACO_ENV_CLOCK_H_
 
+#include <cstdint>
+#include <optional>
+
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/base/time.h"
 
@@ -19,6 +23,13 @@ class Clock {
   // Wall time, for people, certificates and expiry dates. May jump both ways,
   // so nothing of the protocol may depend on it.
   virtual absl::Time WallNow() const = 0;
+
+  // The seconds by which the clocks of a time zone, as "Europe/Berlin", are
+  // ahead of UTC at `time`; nullopt for a zone that is not known here.
+  virtual std::optional<int32_t> ZoneOffset(absl::string_view /*zone*/,
+                                            absl::Time /*time*/) const {
+    return std::nullopt;
+  }
 };
 
 }  // namespace jaco::env

@@ -3,7 +3,9 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -29,6 +31,25 @@ struct StopPolicy {
   Duration timeout;
 };
 
+// A file that a task is given. It belongs to the task's user, and is replaced
+// as a whole. No link that a task has made is followed on the way to it.
+struct TaskFile {
+  std::string path;  // within the task's directory, without ".."
+  std::string bytes;
+  uint32_t mode = 0644;
+};
+
+// The walls around a process: name spaces, limits, and a user that is not root
+// unless it is named. It shares the host's network, and sees its directories as
+// /alloc, /local and /secrets.
+struct Isolation {
+  uint32_t cpu_mhz = 0;
+  uint32_t memory_mb = 0;
+  // An OCI image, whose entrypoint, environment, directory and user hold where
+  // the spec names none; empty: the host's programs, read-only.
+  std::string image = {};
+};
+
 struct ProcessSpec {
   // Absolute, or looked for in the task's directory, its local/, and PATH.
   std::string command;
@@ -42,6 +63,32 @@ struct ProcessSpec {
   // also when nobody is there who could.
   Instant lease = Instant::Never();
   StopPolicy stop;
+  std::vector<TaskFile> files;  // are there before it starts
+  std::optional<Isolation> isolation;
+};
+
+// A question to a process that runs.
+struct Probe {
+  enum class Kind {
+    kTcp,     // passes when a connection is accepted
+    kHttp,    // passes with a status of 2xx
+    kScript,  // runs as the process does, in its walls; passes with an exit of
+              // 0
+  };
+  Kind kind = Kind::kTcp;
+  Duration timeout;
+  std::string address;  // numeric
+  uint16_t port = 0;
+  std::string method;
+  std::string path;
+  std::vector<std::pair<std::string, std::string>> headers;
+  std::string body;
+  std::string command;
+  std::vector<std::string> args;
+};
+struct ProbeResult {
+  bool passed = false;
+  std::string output;  // for people; any bytes, 512 at most
 };
 
 struct ProcessEnd {
@@ -50,6 +97,7 @@ struct ProcessEnd {
     kStopped,    // after Stop
     kLeaseOver,  // stopped, because its lease was not renewed
     kNoStart,    // it could not be started; `message` says why
+    kNoImage,    // the same, but another attempt may get the image
     kVanished,   // with its supervisor, or its host; nothing of it runs
     kUnknown,    // of Attach: it was never started
   };
@@ -58,6 +106,7 @@ struct ProcessEnd {
   int signal = 0;
   std::string message = {};
   absl::Time time = absl::UnixEpoch();
+  bool oom_killed = false;  // for more memory than its isolation allows
 };
 
 struct LogRange {
@@ -106,6 +155,13 @@ class Processes {
   virtual void Stop(const ProcessId& id, const StopPolicy& policy) = 0;
   virtual void Signal(const ProcessId& id, absl::string_view signal) = 0;
   virtual void Renew(const ProcessId& id, Instant lease) = 0;
+
+  // Replaces files of a process that is followed.
+  virtual void Write(const ProcessId& id, std::vector<TaskFile> files,
+                     absl::AnyInvocable<void(absl::Status)> done) = 0;
+  // `done` runs within the probe's timeout. Nothing of a script outlives that.
+  virtual void Ask(const ProcessId& id, Probe probe,
+                   absl::AnyInvocable<void(ProbeResult)> done) = 0;
 
   // A stream that has no file is empty.
   virtual void ReadLog(

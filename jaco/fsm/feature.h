@@ -35,6 +35,8 @@ enum class Feature : uint32_t {
   kRights = 6,
   // The log has commands about variables.
   kVariables = 6,
+  // Jobs have deployments, services, children, and all of Nomad's four types.
+  kDeployments = 7,
 };
 
 }  // namespace jaco::fsm

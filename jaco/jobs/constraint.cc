@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <compare>
 #include <cstddef>
+#include <map>
 #include <set>
 
 #include "absl/strings/ascii.h"
@@ -12,6 +13,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/facts.h"
+#include "jaco/jobs/version_range.h"
+#include "re2/re2.h"
 
 namespace jaco::jobs {
 namespace {
@@ -23,9 +26,20 @@ Side ValueIn(const Pairs& pairs, absl::string_view key) {
   return value == nullptr ? Side() : Side(*value);
 }
 
-Side Resolve(absl::string_view text, const Host& host) {
-  if (!absl::StartsWith(text, "${") || !absl::EndsWith(text, "}")) return text;
-  return HostValue(text.substr(2, text.size() - 3), host.id(), host.facts());
+bool IsVariable(absl::string_view side) {
+  return absl::StartsWith(side, "${") && absl::EndsWith(side, "}");
+}
+
+// One pattern is tried on many hosts in a row, so the last few stay compiled.
+const RE2& Compiled(absl::string_view pattern) {
+  constexpr size_t kKept = 64;
+  constexpr int64_t kMemoryMax = 1 << 20;
+  thread_local std::map<std::string, RE2> compiled;
+  const std::string key(pattern);
+  if (compiled.size() == kKept && !compiled.contains(key)) compiled.clear();
+  RE2::Options options(RE2::Quiet);
+  options.set_max_mem(kMemoryMax);
+  return compiled.try_emplace(key, key, options).first->second;
 }
 
 // Numbers are compared as numbers. Parsing rounds the same way everywhere, and
@@ -69,10 +83,11 @@ std::string Shortened(absl::string_view side) {
 bool IsKnownOperand(absl::string_view operand) {
   for (const absl::string_view known :
        {"=", "==", "is", "!=", "not", "<", "<=", ">", ">=", "set_contains",
-        "set_contains_all", "set_contains_any", "is_set", "is_not_set"}) {
+        "set_contains_all", "set_contains_any", "is_set", "is_not_set",
+        "regexp", "version", "semver"}) {
     if (operand == known) return true;
   }
-  return operand == kDistinctHosts;
+  return operand == kDistinctHosts || operand == kDistinctProperty;
 }
 
 std::optional<absl::string_view> HostValue(absl::string_view name,
@@ -91,17 +106,64 @@ std::optional<absl::string_view> HostValue(absl::string_view name,
   return std::nullopt;
 }
 
+std::optional<absl::string_view> SideOn(absl::string_view side,
+                                        const Host& host) {
+  if (!IsVariable(side)) return side;
+  return HostValue(side.substr(2, side.size() - 3), host.id(), host.facts());
+}
+
+std::string FlawOf(const Constraint& constraint) {
+  const std::string& operand = constraint.operand();
+  const std::string& right = constraint.right();
+  if (!IsKnownOperand(operand)) {
+    return absl::StrCat("Unknown constraint type \"", operand, "\"");
+  }
+  if (operand != kDistinctHosts && constraint.left().empty()) {
+    return absl::StrCat("Constraint \"", operand, "\" has no attribute");
+  }
+  if (absl::EndsWith(operand, "_set") && !right.empty()) {
+    return absl::StrCat("Operator \"", operand, "\" does not support a value");
+  }
+  if (operand == kDistinctProperty && LimitOf(constraint) < 1) {
+    return "Distinct Property must have an allowed count of 1 or greater";
+  }
+  if (IsVariable(right)) return "";
+  if (operand == "regexp" && !Compiled(right).ok()) {
+    return absl::StrCat("Regular expression failed to compile: ",
+                        Shortened(right));
+  }
+  if ((operand == "version" || operand == "semver") &&
+      !IsInRange("0", right, operand == "semver").has_value()) {
+    return absl::StrCat("Malformed ", operand,
+                        " constraint: ", Shortened(right));
+  }
+  return "";
+}
+
+int LimitOf(const Constraint& constraint) {
+  int limit = 1;
+  const std::string& right = constraint.right();
+  return right.empty() || absl::SimpleAtoi(right, &limit) ? limit : 0;
+}
+
 bool Holds(const Constraint& constraint, const Host& host) {
   const absl::string_view operand = constraint.operand();
   if (operand == kDistinctHosts) return true;
-  const Side left = Resolve(constraint.left(), host);
-  if (operand == "is_set") return left.has_value();
+  const Side left = SideOn(constraint.left(), host);
+  if (operand == "is_set" || operand == kDistinctProperty)
+    return left.has_value();
   if (operand == "is_not_set") return !left.has_value();
-  const Side right = Resolve(constraint.right(), host);
+  const Side right = SideOn(constraint.right(), host);
   if (operand == "!=" || operand == "not") return left != right;
   if (!left.has_value() || !right.has_value()) return false;
   if (absl::StartsWith(operand, "set_contains")) {
     return SetContains(*left, *right, operand != "set_contains_any");
+  }
+  if (operand == "regexp") {
+    return RE2::PartialMatch({left->data(), left->size()}, Compiled(*right));
+  }
+  if (operand == "version" || operand == "semver") {
+    return IsInRange(*left, *right, operand == "semver").value_or(false);
   }
   if (operand == "<") return Order(*left, *right) < 0;
   if (operand == "<=") return Order(*left, *right) <= 0;

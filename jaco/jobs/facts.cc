@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 
@@ -52,6 +53,43 @@ const Group* FindGroup(const Job& job, absl::string_view name) {
     if (group.name() == name) return &group;
   }
   return nullptr;
+}
+
+const GroupDeployment* FindGroup(const Deployment& deployment,
+                                 absl::string_view name) {
+  for (const GroupDeployment& group : deployment.groups()) {
+    if (group.name() == name) return &group;
+  }
+  return nullptr;
+}
+
+const Task* FindTask(const Group& group, absl::string_view name) {
+  for (const Task& task : group.tasks()) {
+    if (task.name() == name) return &task;
+  }
+  return nullptr;
+}
+
+uint32_t PortOf(absl::string_view port,
+                const google::protobuf::RepeatedPtrField<Port>& ports) {
+  for (const Port& known : ports) {
+    if (known.label() == port) return known.number();
+  }
+  uint32_t number = 0;
+  return absl::SimpleAtoi(port, &number) && number <= UINT16_MAX ? number : 0;
+}
+
+const char* TypeName(JobType type) {
+  if (type == JOB_TYPE_SYSTEM) return "system";
+  if (type == JOB_TYPE_SYSBATCH) return "sysbatch";
+  return type == JOB_TYPE_BATCH ? "batch" : "service";
+}
+
+const char* StatusName(DeploymentStatus status) {
+  if (status == DEPLOYMENT_STATUS_RUNNING) return "running";
+  if (status == DEPLOYMENT_STATUS_PAUSED) return "paused";
+  if (status == DEPLOYMENT_STATUS_SUCCESSFUL) return "successful";
+  return status == DEPLOYMENT_STATUS_FAILED ? "failed" : "cancelled";
 }
 
 Resources ResourcesOf(const Group& group) {

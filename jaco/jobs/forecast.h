@@ -21,11 +21,14 @@ struct GroupForecast {
   uint32_t stop = 0;
   uint32_t in_place = 0;
   uint32_t destructive = 0;
+  uint32_t canary = 0;  // that come first
+  uint32_t preemptions = 0;
 };
 
 struct Forecast {
   std::map<std::string, GroupForecast> groups;  // also those that would go
   std::vector<Unplaced> unplaced;
+  std::vector<std::string> victims;  // ids of allocations
 };
 
 // Whether allocations of `group` have to be replaced when their job changes

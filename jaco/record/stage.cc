@@ -35,7 +35,7 @@ struct Stage::World {
 
   const env::Environment real;
   Tape tape;
-  TapedClock clock{&tape};
+  TapedClock clock{&tape, real.clock};
   TapedLoop loop{&tape, real.loop};
   TapedNetwork network{&tape, real.network};
   TapedEntropy entropy{&tape, real.entropy};

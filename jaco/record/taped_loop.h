@@ -19,13 +19,19 @@ namespace jaco::record {
 
 class TapedClock final : public env::Clock {
  public:
-  explicit TapedClock(Tape* tape) : tape_(tape) {}
+  TapedClock(Tape* tape, const env::Clock* real) : tape_(tape), real_(real) {}
 
   Instant Now() const override { return tape_->Now(); }
   absl::Time WallNow() const override { return tape_->WallNow(); }
+  std::optional<int32_t> ZoneOffset(absl::string_view zone,
+                                    absl::Time time) const override {
+    return tape_->Ask<std::optional<int32_t>>(
+        [&] { return real_->ZoneOffset(zone, time); });
+  }
 
  private:
   Tape* const tape_;
+  const env::Clock* const real_;
 };
 
 class TapedEntropy final : public env::Entropy {

@@ -27,6 +27,12 @@ class SimClock final : public env::Clock {
 
   Instant Now() const override;
   absl::Time WallNow() const override;
+  // The one zone, "Sim/Fickle", is an hour ahead for 20 s of every 40.
+  std::optional<int32_t> ZoneOffset(absl::string_view zone,
+                                    absl::Time time) const override {
+    if (zone != "Sim/Fickle") return std::nullopt;
+    return absl::ToUnixSeconds(time) % 40 < 20 ? 0 : 3600;
+  }
 
   void JumpWall(Duration by) { error_.wall = error_.wall + by; }
 

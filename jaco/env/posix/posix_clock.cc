@@ -16,4 +16,15 @@ Instant PosixClock::Now() const {
 
 absl::Time PosixClock::WallNow() const { return absl::Now(); }
 
+// Abseil would also take the path of any file, and the host's own zone, on
+// which servers may differ.
+std::optional<int32_t> PosixClock::ZoneOffset(absl::string_view zone,
+                                              absl::Time time) const {
+  const bool is_name = !zone.empty() && zone[0] >= 'A' && zone[0] <= 'Z' &&
+                       zone.find('.') == zone.npos;
+  absl::TimeZone loaded;
+  if (!is_name || !absl::LoadTimeZone(zone, &loaded)) return std::nullopt;
+  return loaded.At(time).offset;
+}
+
 }  // namespace jaco::env

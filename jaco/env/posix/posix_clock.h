@@ -13,6 +13,9 @@ class PosixClock final : public Clock {
  public:
   Instant Now() const override;
   absl::Time WallNow() const override;
+  // The zones are those of the package tzdata.
+  std::optional<int32_t> ZoneOffset(absl::string_view zone,
+                                    absl::Time time) const override;
 };
 
 }  // namespace jaco::env

@@ -346,6 +346,11 @@ class PosixProcesses final : public Processes {
         });
   }
 
+  void Write(const ProcessId& /*id*/, std::vector<TaskFile> /*files*/,
+             absl::AnyInvocable<void(absl::Status)> /*done*/) override {}
+  void Ask(const ProcessId& /*id*/, Probe /*probe*/,
+           absl::AnyInvocable<void(ProbeResult)> /*done*/) override {}
+
   void Remove(absl::string_view allocation,
               absl::AnyInvocable<void()> done) override {
     disk_->Submit(

@@ -65,7 +65,7 @@ absl::Status Change::Run() {
     case Command::kGarbage:
       Forget(command_.garbage());
       return absl::OkStatus();
-    case Command::CHANGE_NOT_SET:
+    default:
       break;
   }
   return MakeError(ErrorCode::kValidationFailed, "the command is empty");

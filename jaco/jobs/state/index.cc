@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "jaco/base/hash.h"
 #include "jaco/jobs/facts.h"
 
 namespace jaco::jobs {
@@ -14,7 +15,7 @@ void AddToCount(Counts& counts, const Key& key, int sign) {
   if (it->second == 0) counts.erase(it);
 }
 
-void List(AllocationList& list, const Allocation& allocation, int sign) {
+void ListIn(AllocationList& list, const Allocation& allocation, int sign) {
   if (sign > 0) {
     list.emplace(allocation.serial(), &allocation);
   } else {
@@ -61,7 +62,7 @@ void Index::Count(const Allocation& allocation, int sign) {
   HostIndex& host = hosts[allocation.host_id()];
   JobIndex& job = jobs[allocation.job_id()];
   GroupIndex& group = job.groups[allocation.group()];
-  const std::pair key(allocation.slot(), allocation.serial());
+  const std::pair key(SeatOf(allocation), allocation.serial());
   if (sign > 0) {
     group.slots.emplace(key, GroupIndex::Entry{&allocation, &host});
     host.by_id.emplace(allocation.id(), &allocation);
@@ -79,12 +80,68 @@ void Index::Count(const Allocation& allocation, int sign) {
   AddToCount(version_uses, allocation.version_index(), sign);
   if (IsLive(allocation)) {
     AddToCount(job.live_by_version, allocation.version_index(), sign);
+    CountLive(allocation, sign, group);
   }
-  if (allocation.fence_ns() > 0) List(fenced, allocation, sign);
-  List(host.all, allocation, sign);
+  if (allocation.fence_ns() > 0) ListIn(fenced, allocation, sign);
+  ListIn(host.all, allocation, sign);
   if (IsFinished(allocation)) return;
   job.unfinished += sign;
   CountOnHost(allocation, sign, host);
+}
+
+void Index::CountLive(const Allocation& allocation, int sign,
+                      GroupIndex& group) {
+  GroupIndex::Live& live = group.live[allocation.version_index()];
+  const int healthy = allocation.verdict() == VERDICT_HEALTHY ? sign : 0;
+  live.all += sign;
+  live.healthy += healthy;
+  if (allocation.canary()) {
+    live.canaries += sign;
+    live.healthy_canaries += healthy;
+  }
+  if (live.all == 0) group.live.erase(allocation.version_index());
+  for (const std::string& name : allocation.services()) {
+    ServiceIndex& service = services[name];
+    ListIn(service.live, allocation, sign);
+    service.mark ^=
+        Murmur3(allocation.id(), {allocation.modify_index(), 0}).low;
+    if (service.live.empty()) services.erase(name);
+  }
+}
+
+void Index::Count(const Deployment& deployment, int sign) {
+  JobIndex& job = jobs[deployment.job_id()];
+  const uint64_t version = deployment.version_index();
+  if (sign > 0) {
+    job.deployments[version] = &deployment;
+    job.changed = std::max(job.changed, deployment.modify_index());
+    if (deployment.status() == DEPLOYMENT_STATUS_RUNNING) {
+      running[version] = &deployment;
+    }
+  } else {
+    job.deployments.erase(version);
+    running.erase(version);
+  }
+  for (const GroupDeployment& group : deployment.groups()) {
+    if (group.fallback_index() == 0) continue;
+    AddToCount(version_uses, group.fallback_index(), sign);
+  }
+}
+
+void Index::List(const JobRecord& job, int sign) {
+  const auto list = [&](std::set<std::string>& ids) {
+    sign > 0 ? void(ids.insert(job.id())) : void(ids.erase(job.id()));
+  };
+  if (job.on_every_host()) list(on_every_host);
+  if (job.rebalances()) list(rebalancing);
+  if (job.launches()) list(launching);
+  if (job.parent_id().empty()) return;
+  std::set<std::string>& siblings = children[job.parent_id()];
+  list(siblings);
+  if (siblings.empty()) children.erase(job.parent_id());
+  if (job.idempotency_token().empty()) return;
+  const std::pair key(job.parent_id(), job.idempotency_token());
+  sign > 0 ? void(by_token[key] = job.id()) : void(by_token.erase(key));
 }
 
 void Index::Restate(const Allocation& allocation, ClientStatus before) {
@@ -97,7 +154,7 @@ void Index::Restate(const Allocation& allocation, ClientStatus before) {
 
 void Index::CountOnHost(const Allocation& allocation, int sign,
                         HostIndex& host) {
-  List(host.unfinished, allocation, sign);
+  ListIn(host.unfinished, allocation, sign);
   for (const Port& port : allocation.ports()) {
     AddToCount(host.ports, port.number(), sign);
   }
@@ -159,7 +216,8 @@ void Index::PruneJob(const std::string& id) {
   if (job == jobs.end()) return;
   std::erase_if(job->second.groups,
                 [](const auto& group) { return group.second.slots.empty(); });
-  if (job->second.groups.empty() && job->second.evaluations.empty()) {
+  if (job->second.groups.empty() && job->second.evaluations.empty() &&
+      job->second.deployments.empty()) {
     jobs.erase(job);
   }
 }

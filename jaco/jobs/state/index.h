@@ -70,9 +70,17 @@ struct GroupIndex {
     const Allocation* allocation = nullptr;
     const HostIndex* host = nullptr;
   };
-  // By slot, then by serial number.
-  using Slots = absl::btree_map<std::pair<uint32_t, uint64_t>, Entry>;
+  // The live allocations of one version; the healthy are so by their verdict.
+  struct Live {
+    uint32_t all = 0;
+    uint32_t canaries = 0;
+    uint32_t healthy = 0;
+    uint32_t healthy_canaries = 0;
+  };
+  // By seat, then by serial number.
+  using Slots = absl::btree_map<std::pair<uint64_t, uint64_t>, Entry>;
   Slots slots;
+  std::map<uint64_t, Live> live;  // by version
   std::array<uint32_t, ClientStatus_ARRAYSIZE> by_status = {};
 };
 
@@ -87,9 +95,15 @@ struct JobIndex {
       std::map<std::pair<uint64_t, absl::string_view>, const Evaluation*>;
   Evaluations evaluations;
   Evaluations open;
-  // The newest modify_index of its allocations and evaluations. It differs
+  std::map<uint64_t, const Deployment*> deployments;  // by version
+  // The newest modify_index of its other rows. It differs
   // between servers once these are forgotten, and is for readers only.
   uint64_t changed = 0;
+};
+
+struct ServiceIndex {
+  AllocationList live;
+  uint64_t mark = 0;  // changes with any of them, the same on every server
 };
 
 // Evaluations in the order in which they are worked on.
@@ -114,6 +128,12 @@ struct Index {
   void Remove(const Evaluation& evaluation);
   void Add(const Host& host);
   void Remove(const Host& host);
+  void Add(const JobRecord& job) { List(job, 1); }
+  void Remove(const JobRecord& job) { List(job, -1); }
+  void Add(const Deployment& deployment) { Count(deployment, 1); }
+  void Remove(const Deployment& deployment) { Count(deployment, -1); }
+  void Add(const SchedulerConfig& /*config*/) { ++room_epoch; }
+  void Remove(const SchedulerConfig& /*config*/) {}
   // These forget an entry that has nothing left.
   void PruneJob(const std::string& id);
   void PruneHost(const std::string& id);
@@ -125,7 +145,14 @@ struct Index {
   std::map<absl::string_view, const Host*> by_secret;
   std::map<uint64_t, const Host*> draining;   // by Drain.index
   std::multiset<std::string> servers;         // Host.server_address
-  std::map<uint64_t, uint32_t> version_uses;  // by allocations
+  std::map<uint64_t, uint32_t> version_uses;  // by allocations and deployments
+  // These have the ids of the jobs whose records say so.
+  std::set<std::string> on_every_host, rebalancing, launching;
+  // The ids of children, by their parent's and by that with their token.
+  std::map<std::string, std::set<std::string>> children;
+  std::map<std::pair<std::string, std::string>, std::string> by_token;
+  std::map<uint64_t, const Deployment*> running;  // by version
+  std::map<std::string, ServiceIndex> services;   // by name
   AllocationList fenced;
   EvaluationQueue due, delayed, blocked;
   // This rises whenever there may be more room than before. It differs between
@@ -134,6 +161,9 @@ struct Index {
 
  private:
   void Count(const Allocation& allocation, int sign);
+  void CountLive(const Allocation& allocation, int sign, GroupIndex& group);
+  void Count(const Deployment& deployment, int sign);
+  void List(const JobRecord& job, int sign);
   void CountOnHost(const Allocation& allocation, int sign, HostIndex& host);
   EvaluationQueue* QueueOf(const Evaluation& evaluation);
 };

@@ -36,13 +36,46 @@ void JobTables::Indexed<Row>::OnRemove(const Row& row) {
 template class JobTables::Indexed<Evaluation>;
 template class JobTables::Indexed<Allocation>;
 template class JobTables::Indexed<Host>;
+template class JobTables::Indexed<JobRecord>;
+template class JobTables::Indexed<Deployment>;
+template class JobTables::Indexed<SchedulerConfig>;
 
 JobTables::JobTables(fsm::Tables* tables)
-    : jobs_(tables, fsm::OnRestore::kReplaced),
+    : jobs_(tables, &index_),
       versions_(tables, fsm::OnRestore::kReplaced),
       evaluations_(tables, &index_),
       allocations_(tables, &index_),
-      hosts_(tables, &index_) {}
+      hosts_(tables, &index_),
+      deployments_(tables, &index_),
+      configs_(tables, &index_) {}
+
+const SchedulerConfig& JobTables::config() const {
+  const auto& rows = configs_.rows();
+  return rows.empty() ? SchedulerConfig::default_instance()
+                      : rows.begin()->second;
+}
+
+const Deployment* JobTables::FindDeployment(const JobVersion& version) const {
+  const auto& deployments = IndexOfJob(version.job().id()).deployments;
+  const auto it = deployments.find(version.index());
+  return it == deployments.end() ? nullptr : it->second;
+}
+
+const JobVersion* JobTables::FindVersion(const JobRecord& job,
+                                         uint64_t number) const {
+  for (const uint64_t index : job.versions()) {
+    const JobVersion* version = FindVersion(index);
+    if (version != nullptr && version->number() == number) return version;
+  }
+  return nullptr;
+}
+
+const std::set<std::string>& JobTables::ChildrenOf(
+    const std::string& job_id) const {
+  static const auto& empty = *new std::set<std::string>;
+  const auto it = index_.children.find(job_id);
+  return it == index_.children.end() ? empty : it->second;
+}
 
 const Host* JobTables::FindHostBySecret(absl::string_view hash) const {
   const auto it = index_.by_secret.find(hash);
@@ -99,11 +132,11 @@ std::vector<const Allocation*> JobTables::AllocationsOf(
 }
 
 std::vector<const Allocation*> JobTables::AllocationsIn(
-    const std::string& job_id, const std::string& group, uint32_t slot) const {
+    const std::string& job_id, const std::string& group, uint64_t seat) const {
   std::vector<const Allocation*> all;
   const GroupIndex::Slots& slots = IndexOfGroup(job_id, group).slots;
-  for (auto it = slots.lower_bound({slot, 0});
-       it != slots.end() && it->first.first == slot; ++it) {
+  for (auto it = slots.lower_bound({seat, 0});
+       it != slots.end() && it->first.first == seat; ++it) {
     all.push_back(it->second.allocation);
   }
   return all;
@@ -112,6 +145,11 @@ std::vector<const Allocation*> JobTables::AllocationsIn(
 JobStatus JobTables::StatusOf(const std::string& job_id) const {
   const JobIndex& job = IndexOfJob(job_id);
   if (job.unfinished > 0) return JobStatus::kRunning;
+  const JobVersion* current = FindCurrent(job_id);
+  if (current != nullptr && !current->stop() &&
+      (IsParent(current->job()) || current->job().type() == JOB_TYPE_SYSTEM)) {
+    return JobStatus::kRunning;
+  }
   return job.open.empty() ? JobStatus::kDead : JobStatus::kPending;
 }
 
@@ -176,6 +214,15 @@ void JobTables::Remove(const Host& host) {
   const std::string id = host.id();
   hosts_.Remove(id);
   index_.PruneHost(id);
+}
+
+void JobTables::Remove(const Deployment& deployment) {
+  const Deployment gone = deployment;
+  deployments_.Remove(gone.id());
+  index_.PruneJob(gone.job_id());
+  for (const GroupDeployment& group : gone.groups()) {
+    ForgetIfUnused(group.fallback_index());
+  }
 }
 
 void JobTables::ForgetIfUnused(uint64_t version_index) {

@@ -28,6 +28,7 @@ class JobService final : public Jobs {
   void Await(JobTopic topic, uint64_t after, Duration wait, bool stale,
              Reply<uint64_t> reply) override;
   void DryRun(jobs::Job job, Reply<jobs::Forecast> reply) override;
+  int64_t NextLaunch(const jobs::Job& /*job*/) const override { return 0; }
   void Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) override;
   void CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) override;
   void Serve(const Caller& caller, jobs::AgentCall call,

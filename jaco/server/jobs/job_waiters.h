@@ -70,7 +70,7 @@ class JobWaiters {
   std::set<JobTopic> woken_;
   env::TimerId look_ = 0;
   // The last change of each kind that this server has seen; 0: none.
-  std::array<uint64_t, 4> changed_ = {};
+  std::array<uint64_t, 6> changed_ = {};
 };
 
 }  // namespace jaco::server

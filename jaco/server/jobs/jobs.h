@@ -20,10 +20,17 @@ namespace jaco::server {
 
 // The rows that a reader is interested in.
 struct JobTopic {
-  // A job includes its allocations and evaluations, a host its allocations, and
-  // an evaluation the allocations that it placed, though its index is its
-  // job's.
-  enum class Kind { kJob, kEvaluation, kAllocation, kHost };
+  // A job includes its allocations, evaluations and deployments, and a host its
+  // allocations. An evaluation or a deployment includes the allocations that it
+  // placed, though its index is its job's. A service's id is its name.
+  enum class Kind {
+    kJob,
+    kEvaluation,
+    kAllocation,
+    kHost,
+    kDeployment,
+    kService
+  };
   Kind kind = Kind::kJob;
   std::string id = {};  // empty: all of the kind
 
@@ -43,7 +50,9 @@ class Jobs : public Service {
 
   // Carries out a change that operators may ask for; command.proto has the
   // errors. The seed is filled in here. permission_denied for a job that names
-  // a user, unless the caller is privileged.
+  // a user, unless the caller is privileged, and for one whose templates read
+  // keys, unless the caller may read all. validation_failed for a time zone
+  // that this server does not know.
   virtual void Change(const Caller& caller, jobs::Command command,
                       Reply<jobs::Outcome> reply) = 0;
 
@@ -58,6 +67,10 @@ class Jobs : public Service {
   // are those that it went by, within the reply. The errors are those of
   // JobRegister.
   virtual void DryRun(jobs::Job job, Reply<jobs::Forecast> reply) = 0;
+
+  // The first time from now on at which a periodic job is launched, as Unix
+  // milliseconds; 0: there is none.
+  virtual int64_t NextLaunch(const jobs::Job& job) const = 0;
 
   // Takes the errand to the agent of its allocation; the id is filled in here.
   // not_found for an unknown allocation or task; peer_unreachable when the

@@ -94,6 +94,7 @@ class RouteJobs final : public server::Jobs {
     reply(std::move(forecast));
   }
   // Without `results`, a log is empty and finished.
+  int64_t NextLaunch(const jobs::Job& /*job*/) const override { return 0; }
   void Send(jobs::Errand errand,
             server::Reply<jobs::ErrandResult> reply) override {
     errands.push_back(std::move(errand));
