@@ -115,6 +115,7 @@ void AddAttributes(const Machine& machine, jobs::HostFacts* facts) {
   set("unique.network.ip-address", facts->address());
   set("unique.storage.bytestotal", machine.facts.storage_bytes);
   set("nomad.version", kVersion);
+  set(jobs::kKnowsServices, "true");
 }
 
 int64_t GivenOr(int64_t given, uint64_t measured) {
