@@ -2,50 +2,197 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <initializer_list>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "jaco/base/time.h"
-#include "jaco/jobs/constraint.h"
+#include "absl/strings/str_cat.h"
 #include "jaco/jobs/facts.h"
+#include "jaco/jobs/file/assembly.h"
 
 namespace jaco::jobs::file {
 namespace {
 
-constexpr int64_t kSecond = Seconds(1).nanoseconds();
-constexpr int64_t kHour = 3600 * kSecond;
-constexpr int64_t kUsualMinHealthyTime = 10 * kSecond;
+std::string PlaceOf(const Source& source, const Setting& setting) {
+  return setting.line == 0 ? setting.path : source.Place(setting.line);
+}
 
-// Blocks of one kind, the innermost first: a key comes from the first that has
-// it.
-class Layers {
- public:
-  Layers(std::initializer_list<const Setting*> blocks) : blocks_(blocks) {}
+JobType TypeOf(const std::string& name) {
+  for (const JobType type :
+       {JOB_TYPE_BATCH, JOB_TYPE_SYSTEM, JOB_TYPE_SYSBATCH}) {
+    if (name == TypeName(type)) return type;
+  }
+  return JOB_TYPE_SERVICE;
+}
 
-  const Setting* Find(absl::string_view key) const {
-    for (const Setting* block : blocks_) {
-      if (const Setting* found = block->Find(key)) return found;
+Periodic PeriodicOf(const Assembly& assembly, const Setting& given) {
+  Periodic periodic;
+  CopyTexts(given.Block("crons"), periodic.mutable_crons());
+  if (const std::string cron = given.Text("cron"); !cron.empty()) {
+    if (!periodic.crons().empty()) {
+      assembly.Refuse(given, "Only cron or crons may be used");
     }
-    return nullptr;
+    periodic.add_crons(cron);
   }
-  int64_t Number(absl::string_view key, int64_t otherwise) const {
-    const Setting* found = Find(key);
-    return found == nullptr ? otherwise : found->number;
-  }
-  uint32_t Count(absl::string_view key, uint32_t otherwise) const {
-    return static_cast<uint32_t>(Number(key, otherwise));
-  }
-  std::string Text(absl::string_view key, const char* otherwise) const {
-    const Setting* found = Find(key);
-    return found == nullptr ? otherwise : found->text;
-  }
+  const std::string zone = given.Text("time_zone");
+  periodic.set_time_zone(zone == "UTC" ? "" : zone);
+  periodic.set_prohibit_overlap(given.Block("prohibit_overlap").number != 0);
+  periodic.set_disabled(Layers{&given}.Number("enabled", 1) == 0);
+  return periodic;
+}
 
- private:
-  std::vector<const Setting*> blocks_;
-};
+Repeated<std::string> SetOf(const Setting& list) {
+  const std::set<std::string> sorted(list.texts.begin(), list.texts.end());
+  return {sorted.begin(), sorted.end()};
+}
+
+Parameterized ParameterizedOf(const Setting& given) {
+  Parameterized parameterized;
+  const std::string rule = given.Text("payload");
+  parameterized.set_payload(rule == "required"    ? PAYLOAD_RULE_REQUIRED
+                            : rule == "forbidden" ? PAYLOAD_RULE_FORBIDDEN
+                                                  : PAYLOAD_RULE_OPTIONAL);
+  *parameterized.mutable_meta_required() = SetOf(given.Block("meta_required"));
+  *parameterized.mutable_meta_optional() = SetOf(given.Block("meta_optional"));
+  return parameterized;
+}
+
+int64_t StopAfter(const Assembly& assembly, const Setting& group) {
+  const Setting& older = group.Block("stop_after_client_disconnect");
+  const int64_t after =
+      group.Block("disconnect").Block("stop_on_client_after").number;
+  if (after != 0 && older.number != 0 && after != older.number) {
+    assembly.Refuse(
+        older,
+        "stop_after_client_disconnect contradicts stop_on_client_after; "
+        "keep one of them");
+  }
+  return std::max(after, older.number);
+}
+
+// JSON has two lists of ports, so the order of a file cannot be kept.
+void AddPorts(const Assembly& assembly, const Setting& given, Group& group) {
+  const std::vector<const Setting*> networks = given.All("network");
+  if (networks.size() > 1) {
+    assembly.Refuse(*networks[1], "a group has only one network");
+  }
+  std::vector<std::pair<std::string, uint32_t>> ports;
+  for (const Setting& port : given.Block("network").members) {
+    const uint32_t number = Layers{&port}.Count("static", 0);
+    if (port.key == "DynamicPorts" && number != 0) {
+      assembly.Refuse(port, "a port with a Value belongs to ReservedPorts");
+    }
+    ports.emplace_back(port.Text("Label", port.text), number);
+  }
+  std::sort(ports.begin(), ports.end());
+  for (const auto& [label, number] : ports) {
+    Port& port = *group.add_ports();
+    port.set_label(label);
+    port.set_number(number);
+  }
+}
+
+void FillConfig(const Assembly& assembly, const Setting& config, Task& task) {
+  task.set_command(config.Text("command"));
+  CopyTexts(config.Block("args"), task.mutable_args());
+  task.set_work_dir(config.Text("work_dir"));
+  task.set_image(config.Text("image"));
+  if (!task.image().empty() && task.driver() == "raw_exec") {
+    assembly.Refuse(config.Block("image"), "an image needs the driver exec");
+  }
+}
+
+void AddTask(const Assembly& assembly, const Setting& given,
+             const Setting& group_restart, Group& group) {
+  Task& task = *group.add_tasks();
+  const Layers own{&given};
+  task.set_name(given.Text("Name", given.text));
+  task.set_driver(given.Text("driver"));
+  task.set_user(given.Text("user"));
+  FillConfig(assembly, given.Block("config"), task);
+  CopyPairs(given.Block("env"), task.mutable_env());
+  CopyPairs(given.Block("meta"), task.mutable_meta());
+  AddConstraints(assembly, given, task.mutable_constraints());
+  AddAffinities(assembly, given, task.mutable_affinities());
+  const Layers resources{&given.Block("resources")};
+  task.set_cpu_mhz(resources.Count("cpu", 100));
+  task.set_memory_mb(resources.Count("memory", 300));
+  *task.mutable_restart() =
+      RestartOf(assembly.job.type(),
+                {&given.Block("restart"), &group_restart, &assembly.restart});
+  const std::string signal = absl::AsciiStrToUpper(given.Text("kill_signal"));
+  task.set_kill_signal(signal == "SIGINT" ? "" : signal);
+  task.set_kill_timeout_ns(own.Number("kill_timeout", 5 * kSecond));
+  task.set_shutdown_delay_ns(own.Number("shutdown_delay", 0));
+  task.set_leader(own.Number("leader", 0) != 0);
+  const Layers logs{&given.Block("logs")};
+  task.set_log_files(logs.Count("max_files", 10));
+  task.set_log_file_mb(logs.Count("max_file_size", 10));
+  task.set_logs_disabled(logs.Number("disabled", 0) != 0);
+  task.set_payload_file(given.Block("dispatch_payload").Text("file"));
+  AddTemplates(assembly, given, task.mutable_templates());
+  AddServices(assembly, given, &task, group);
+}
+
+void FillGroup(const Assembly& assembly, const Setting& given, Group& group) {
+  const Layers own{&given};
+  group.set_name(given.Text("Name", given.text));
+  group.set_count(own.Count("count", 1));
+  AddConstraints(assembly, given, group.mutable_constraints());
+  AddAffinities(assembly, given, group.mutable_affinities());
+  AddSpreads(assembly, given, group.mutable_spreads());
+  CopyPairs(given.Block("meta"), group.mutable_meta());
+  AddPorts(assembly, given, group);
+  group.set_disk_mb(Layers{&given.Block("ephemeral_disk")}.Count("size", 300));
+  CheckPolicies(assembly, given);
+  FillPolicies(assembly, given, group);
+  group.set_shutdown_delay_ns(own.Number("shutdown_delay", 0));
+  group.set_stop_on_client_after_ns(StopAfter(assembly, given));
+  AddServices(assembly, given, nullptr, group);
+  const Setting& restart = given.Block("restart");
+  for (const Setting* task : given.All("task")) {
+    AddTask(assembly, *task, restart, group);
+  }
+}
+
+void FillJob(const Assembly& assembly, const Setting& given, Job& job) {
+  job.set_id(given.Text("id", given.text));
+  job.set_name(given.Text("name", given.text.empty() ? job.id() : given.text));
+  job.set_type(TypeOf(given.Text("type")));
+  CopyPairs(given.Block("meta"), job.mutable_meta());
+  const uint32_t priority = Layers{&given}.Count("priority", 0);
+  job.set_priority(priority == 0 ? 50 : priority);
+  CopyTexts(given.Block("datacenters"), job.mutable_datacenters());
+  if (job.datacenters().empty()) job.add_datacenters("*");
+  AddConstraints(assembly, given, job.mutable_constraints());
+  AddAffinities(assembly, given, job.mutable_affinities());
+  AddSpreads(assembly, given, job.mutable_spreads());
+  if (const Setting* periodic = given.Find("periodic")) {
+    *job.mutable_periodic() = PeriodicOf(assembly, *periodic);
+  }
+  if (const Setting* parameterized = given.Find("parameterized")) {
+    *job.mutable_parameterized() = ParameterizedOf(*parameterized);
+  }
+  CheckPolicies(assembly, given);
+}
+
+}  // namespace
+
+void Assembly::Refuse(const Setting& setting, absl::string_view message) const {
+  source.FailAt(PlaceOf(source, setting), setting.line, message);
+}
+
+void Assembly::Warn(const Setting& setting, absl::string_view message) const {
+  if (warnings.size() == kWarningsMax) return;
+  warnings.push_back(absl::StrCat(PlaceOf(source, setting), ": ", message));
+}
+
+void Assembly::RefuseForType(const Setting& block) const {
+  Refuse(block, absl::StrCat("Job type \"", TypeName(job.type()),
+                             "\" does not allow ", block.key, " block"));
+}
 
 void CopyPairs(const Setting& map, Pairs* pairs) {
   for (const auto& [key, value] : map.pairs) {
@@ -55,260 +202,36 @@ void CopyPairs(const Setting& map, Pairs* pairs) {
   }
 }
 
-std::string UsualOperand(const std::string& operand) {
-  if (operand == "==" || operand == "is") return "=";
-  if (operand == "not") return "!=";
-  return operand == "set_contains_all" ? "set_contains" : operand;
+void CopyTexts(const Setting& list, Repeated<std::string>* texts) {
+  texts->Add(list.texts.begin(), list.texts.end());
 }
 
-Rolling RollingOf(const Layers& given) {
-  Rolling rolling;
-  rolling.set_max_parallel(given.Count("max_parallel", 1));
-  rolling.set_min_healthy_time_ns(
-      given.Number("min_healthy_time", kUsualMinHealthyTime));
-  return rolling;
-}
-
-class Assembly {
- public:
-  Assembly(Source& source, const Setting& job, Form form)
-      : source_(source),
-        job_(job),
-        form_(form),
-        batch_(job.Text("type") == "batch"),
-        restart_(job.Block("restart")),
-        reschedule_(job.Block("reschedule")),
-        update_(job.Block("update")),
-        migrate_(job.Block("migrate")) {}
-
-  Job Build() {
-    Job job;
-    job.set_id(job_.Text("id", job_.text));
-    job.set_name(job_.Text("name", job_.text.empty() ? job.id() : job_.text));
-    job.set_type(batch_ ? JOB_TYPE_BATCH : JOB_TYPE_SERVICE);
-    const uint32_t priority = Layers{&job_}.Count("priority", 0);
-    job.set_priority(priority == 0 ? 50 : priority);
-    for (const std::string& name : job_.Block("datacenters").texts) {
-      job.add_datacenters(name);
-    }
-    if (job.datacenters().empty()) job.add_datacenters("*");
-    AddConstraints(job_, job);
-    CopyPairs(job_.Block("meta"), job.mutable_meta());
-    RefuseRollingInBatch(job_);
-    // Nomad's command line puts these groups first, too.
-    for (const Setting* task : job_.All("task")) {
-      Group& group = *job.add_groups();
-      FillGroup({.text = task->Text("Name", task->text)}, group);
-      FillTask(*task, {}, *group.add_tasks());
-    }
-    for (const Setting* group : job_.All("group")) {
-      FillGroup(*group, *job.add_groups());
-    }
-    return job;
+Job AssembleJob(Source& source, const Setting& given, Form form,
+                std::vector<std::string>& warnings) {
+  Job job;
+  const Assembly assembly{.source = source,
+                          .warnings = warnings,
+                          .form = form,
+                          .job = job,
+                          .restart = given.Block("restart"),
+                          .reschedule = given.Block("reschedule"),
+                          .update = given.Block("update"),
+                          .migrate = given.Block("migrate")};
+  FillJob(assembly, given, job);
+  // Nomad's command line puts these groups first, too.
+  for (const Setting* task : given.All("task")) {
+    Group& group = *job.add_groups();
+    FillGroup(assembly,
+              {.line = task->line,
+               .path = task->path,
+               .text = task->Text("Name", task->text)},
+              group);
+    AddTask(assembly, *task, {}, group);
   }
-
- private:
-  template <typename Owner>
-  void AddConstraints(const Setting& block, Owner& owner) {
-    for (const Setting* given : block.All("constraint")) {
-      Constraint constraint = ConstraintOf(*given);
-      if (constraint.operand() == kDistinctHosts) {
-        if (!WantsDistinctHosts(block, *given, constraint.right())) continue;
-        constraint.clear_left();
-        constraint.set_right("true");
-      }
-      *owner.add_constraints() = std::move(constraint);
-    }
+  for (const Setting* group : given.All("group")) {
+    FillGroup(assembly, *group, *job.add_groups());
   }
-
-  Constraint ConstraintOf(const Setting& given) {
-    std::string operand = given.Text("operator");
-    std::string right = given.Text("value");
-    for (const Setting& member : given.members) {
-      if (!IsKnownOperand(member.key)) continue;
-      if (!operand.empty() || !right.empty()) {
-        Refuse(source_, member,
-               absl::StrCat(member.key, " stands for an operator and a value; ",
-                            "the constraint cannot have others"));
-      }
-      operand = std::string(member.key);
-      right = member.key != kDistinctHosts ? member.text
-              : member.number != 0         ? "true"
-                                           : "false";
-    }
-    if (!operand.empty() && !IsKnownOperand(operand)) {
-      Refuse(source_, given.Block("operator"),
-             absl::StrCat("the operator ", Quoted(operand),
-                          " is not supported yet; it can be: =, !=, <, <=, >, "
-                          ">=, set_contains, set_contains_any, is_set, "
-                          "is_not_set, distinct_hosts"));
-    }
-    Constraint constraint;
-    constraint.set_left(given.Text("attribute"));
-    constraint.set_right(right);
-    constraint.set_operand(operand.empty() ? "=" : UsualOperand(operand));
-    return constraint;
-  }
-
-  bool WantsDistinctHosts(const Setting& owner, const Setting& given,
-                          const std::string& value) {
-    if (owner.key == "task") {
-      Refuse(source_, given, "distinct_hosts belongs to a job or a group");
-    } else if (!value.empty() && value != "true" && value != "false") {
-      Refuse(source_, given,
-             "distinct_hosts takes true or false, not " + Quoted(value));
-    }
-    return value != "false";
-  }
-
-  // In JSON, clients fill these blocks with zeros or defaults for any job.
-  void RefuseRollingInBatch(const Setting& owner) {
-    for (const char* key : {"update", "migrate"}) {
-      const Setting* block = batch_ ? owner.Find(key) : nullptr;
-      if (block == nullptr) continue;
-      const Rolling rolling = RollingOf({block});
-      const int64_t time = rolling.min_healthy_time_ns();
-      if (form_ == Form::kHcl || rolling.max_parallel() > 1 ||
-          (time != 0 && time != kUsualMinHealthyTime)) {
-        Refuse(
-            source_, *block,
-            absl::StrCat("Job type \"batch\" does not allow ", key, " block"));
-      }
-    }
-  }
-
-  void FillGroup(const Setting& given, Group& group) {
-    const Layers own{&given};
-    const Setting& restart = given.Block("restart");
-    group.set_name(given.Text("Name", given.text));
-    group.set_count(own.Count("count", 1));
-    AddConstraints(given, group);
-    CopyPairs(given.Block("meta"), group.mutable_meta());
-    AddPorts(given, group);
-    group.set_disk_mb(
-        Layers{&given.Block("ephemeral_disk")}.Count("size", 300));
-    *group.mutable_restart() = RestartOf({&restart, &restart_});
-    *group.mutable_reschedule() =
-        RescheduleOf({&given.Block("reschedule"), &reschedule_});
-    RefuseRollingInBatch(given);
-    if (!batch_) {
-      *group.mutable_update() = RollingOf({&given.Block("update"), &update_});
-      *group.mutable_migrate() =
-          RollingOf({&given.Block("migrate"), &migrate_});
-    }
-    group.set_shutdown_delay_ns(own.Number("shutdown_delay", 0));
-    group.set_stop_on_client_after_ns(StopAfter(given));
-    for (const Setting* task : given.All("task")) {
-      FillTask(*task, restart, *group.add_tasks());
-    }
-  }
-
-  int64_t StopAfter(const Setting& group) {
-    const Setting& older = group.Block("stop_after_client_disconnect");
-    const int64_t after =
-        group.Block("disconnect").Block("stop_on_client_after").number;
-    if (after != 0 && older.number != 0 && after != older.number) {
-      Refuse(source_, older,
-             "stop_after_client_disconnect contradicts stop_on_client_after; "
-             "keep one of them");
-    }
-    return std::max(after, older.number);
-  }
-
-  // JSON has two lists of ports, so the order of a file cannot be kept.
-  void AddPorts(const Setting& given, Group& group) {
-    const std::vector<const Setting*> networks = given.All("network");
-    if (networks.size() > 1) {
-      Refuse(source_, *networks[1], "a group has only one network");
-    }
-    std::vector<std::pair<std::string, uint32_t>> ports;
-    for (const Setting& port : given.Block("network").members) {
-      const uint32_t number = Layers{&port}.Count("static", 0);
-      if (port.key == "DynamicPorts" && number != 0) {
-        Refuse(source_, port, "a port with a Value belongs to ReservedPorts");
-      }
-      ports.emplace_back(port.Text("Label", port.text), number);
-    }
-    std::sort(ports.begin(), ports.end());
-    for (const auto& [label, number] : ports) {
-      Port& port = *group.add_ports();
-      port.set_label(label);
-      port.set_number(number);
-    }
-  }
-
-  RestartPolicy RestartOf(const Layers& given) const {
-    RestartPolicy policy;
-    policy.set_attempts(given.Count("attempts", batch_ ? 3 : 2));
-    policy.set_interval_ns(
-        given.Number("interval", batch_ ? 24 * kHour : kHour / 2));
-    policy.set_delay_ns(given.Number("delay", 15 * kSecond));
-    policy.set_waits(given.Text("mode", "fail") == "delay");
-    return policy;
-  }
-
-  ReschedulePolicy RescheduleOf(const Layers& given) const {
-    ReschedulePolicy policy;
-    const bool endless = !batch_ && given.Count("attempts", 0) == 0;
-    policy.set_unlimited(given.Number("unlimited", endless) != 0);
-    policy.set_attempts(given.Count("attempts", batch_ && !policy.unlimited()));
-    policy.set_interval_ns(given.Number("interval", batch_ ? 24 * kHour : 0));
-    policy.set_delay_ns(given.Number("delay", (batch_ ? 5 : 30) * kSecond));
-    policy.set_max_delay_ns(given.Number("max_delay", batch_ ? 0 : kHour));
-    const std::string function =
-        given.Text("delay_function", batch_ ? "constant" : "exponential");
-    policy.set_delay_function(function == "constant" ? DELAY_FUNCTION_CONSTANT
-                              : function == "fibonacci"
-                                  ? DELAY_FUNCTION_FIBONACCI
-                                  : DELAY_FUNCTION_EXPONENTIAL);
-    return policy;
-  }
-
-  void FillTask(const Setting& given, const Setting& group_restart,
-                Task& task) {
-    const Layers own{&given};
-    task.set_name(given.Text("Name", given.text));
-    task.set_driver(given.Text("driver"));
-    task.set_user(given.Text("user"));
-    const Setting& config = given.Block("config");
-    task.set_command(config.Text("command"));
-    for (const std::string& arg : config.Block("args").texts)
-      task.add_args(arg);
-    task.set_work_dir(config.Text("work_dir"));
-    CopyPairs(given.Block("env"), task.mutable_env());
-    CopyPairs(given.Block("meta"), task.mutable_meta());
-    AddConstraints(given, task);
-    const Layers resources{&given.Block("resources")};
-    task.set_cpu_mhz(resources.Count("cpu", 100));
-    task.set_memory_mb(resources.Count("memory", 300));
-    *task.mutable_restart() =
-        RestartOf({&given.Block("restart"), &group_restart, &restart_});
-    const std::string signal = absl::AsciiStrToUpper(given.Text("kill_signal"));
-    task.set_kill_signal(signal == "SIGINT" ? "" : signal);
-    task.set_kill_timeout_ns(own.Number("kill_timeout", 5 * kSecond));
-    task.set_shutdown_delay_ns(own.Number("shutdown_delay", 0));
-    task.set_leader(own.Number("leader", 0) != 0);
-    const Layers logs{&given.Block("logs")};
-    task.set_log_files(logs.Count("max_files", 10));
-    task.set_log_file_mb(logs.Count("max_file_size", 10));
-    task.set_logs_disabled(logs.Number("disabled", 0) != 0);
-  }
-
-  Source& source_;
-  const Setting& job_;
-  const Form form_;
-  const bool batch_;
-  // These are the job's blocks, which its groups inherit.
-  const Setting& restart_;
-  const Setting& reschedule_;
-  const Setting& update_;
-  const Setting& migrate_;
-};
-
-}  // namespace
-
-Job AssembleJob(Source& source, const Setting& job, Form form) {
-  return Assembly(source, job, form).Build();
+  return job;
 }
 
 }  // namespace jaco::jobs::file

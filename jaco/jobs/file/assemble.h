@@ -3,6 +3,9 @@
 #ifndef JACO_JOBS_FILE_ASSEMBLE_H_
 #define JACO_JOBS_FILE_ASSEMBLE_H_
 
+#include <string>
+#include <vector>
+
 #include "jaco/jobs/file/settings.h"
 #include "jaco/jobs/file/tree.h"
 #include "jaco/jobs/job.pb.h"
@@ -11,7 +14,8 @@ namespace jaco::jobs::file {
 
 // Settings that contradict each other fail `source`. Of several ways to say one
 // thing, the result has always the same.
-Job AssembleJob(Source& source, const Setting& job, Form form);
+Job AssembleJob(Source& source, const Setting& given, Form form,
+                std::vector<std::string>& warnings);
 
 }  // namespace jaco::jobs::file
 

@@ -14,7 +14,6 @@ namespace {
 
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
-using Cases = std::vector<std::pair<std::string, std::string>>;
 
 // The values are on line 2, and `top` is behind the job from line 4 on.
 std::string WithValues(const std::string& values, const std::string& top = "") {

@@ -33,24 +33,52 @@ std::string FieldText(const json::value& value) {
 
 Outline OutlineOf(const std::string& name, const json::object& object);
 
+// The items of a list of objects. Those with the same value of `key` are
+// compared with each other; without a key, an item is only added or deleted.
+struct ItemKind {
+  const char* list;
+  const char* name;
+  const char* key;
+};
+constexpr ItemKind kItemKinds[] = {
+    {"Affinities", "Affinity", nullptr},
+    {"Checks", "Check", "Name"},
+    {"Constraints", "Constraint", nullptr},
+    {"DynamicPorts", "Dynamic Port", nullptr},
+    {"Networks", "Network", "Mode"},
+    {"ReservedPorts", "Static Port", nullptr},
+    {"Services", "Service", "Name"},
+    {"SpreadTarget", "SpreadTarget", "Value"},
+    {"Spreads", "Spread", "Attribute"},
+    {"Templates", "Template", "DestPath"},
+};
+
+void OutlineItems(const ItemKind& kind, const json::array& list,
+                  Outline& outline) {
+  std::map<std::string, int> repeats;
+  for (const json::value& item : list) {
+    const std::string key =
+        absl::StrCat(kind.name, " ",
+                     FieldText(kind.key == nullptr ? item : item.at(kind.key)));
+    outline.objects[absl::StrCat(key, " ", repeats[key]++)] =
+        OutlineOf(kind.name, item.get_object());
+  }
+}
+
 void OutlineList(const std::string& name, const json::array& list,
                  Outline& outline) {
+  for (const ItemKind& kind : kItemKinds) {
+    if (name == kind.list) return OutlineItems(kind, list, outline);
+  }
   for (size_t i = 0; i < list.size(); ++i) {
-    const json::value& item = list[i];
-    if (name == "args") {
-      outline.fields[absl::StrCat("args[", i, "]")] = FieldText(item);
-    } else if (name == "Datacenters") {
+    const std::string text = FieldText(list[i]);
+    if (name == "args" || name == "Args") {
+      outline.fields[absl::StrCat(name, "[", i, "]")] = text;
+    } else {
       Outline& all = outline.objects[name];
       all.name = name;
       // The part of a field's name from a null character on is not shown.
-      all.fields[name + '\0' + FieldText(item)] = FieldText(item);
-    } else {
-      const std::string one = name == "ReservedPorts"  ? "Static Port"
-                              : name == "DynamicPorts" ? "Dynamic Port"
-                              : name == "Networks"     ? "Network"
-                                                       : "Constraint";
-      const std::string key = one == "Network" ? one : one + FieldText(item);
-      outline.objects[key] = OutlineOf(one, item.get_object());
+      all.fields[name + '\0' + text] = text;
     }
   }
 }
@@ -63,10 +91,10 @@ Outline OutlineOf(const std::string& name, const json::object& object) {
     if (value.is_null() || key == "TaskGroups" || key == "Tasks") continue;
     if (value.is_array()) {
       OutlineList(key, value.get_array(), outline);
-    } else if (key == "Meta" || key == "Env") {
+    } else if (key == "Meta" || key == "Env" || key == "Header") {
       for (const auto& pair : value.get_object()) {
         outline.fields[key + "[" + std::string(pair.key()) + "]"] =
-            FieldText(pair.value());
+            FieldText(key == "Header" ? pair.value().at(0) : pair.value());
       }
     } else if (value.is_object()) {
       outline.objects[key] = OutlineOf(key, value.get_object());

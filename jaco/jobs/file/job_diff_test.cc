@@ -1,5 +1,7 @@
+#include <array>
 #include <boost/json/serialize.hpp>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
@@ -34,8 +36,9 @@ std::string Changes(const json::object& diff, const std::string& above = "") {
   return lines;
 }
 
-std::string AfterEdit(const char* from, const char* to) {
-  const std::string text = Sample("full.nomad");
+std::string AfterEdit(const char* from, const char* to,
+                      const char* sample = "full.nomad") {
+  const std::string text = Sample(sample);
   const Job before = JobOf(text);
   const Job after = JobOf(absl::StrReplaceAll(text, {{from, to}}));
   return Changes(JobDiff(&before, &after));
@@ -85,6 +88,23 @@ Edited /front["forces create/destroy update"]
               HasSubstr("Added /Constraint/RTarget >plan9\n"));
   EXPECT_THAT(AfterEdit("8081", "8082"),
               HasSubstr("Deleted /front/Network/Static Port/Value 8081>\n"));
+}
+
+TEST(JobDiffTest, ServicesAndTemplatesArePairedByName) {
+  for (const auto& [from, to, wanted] : std::vector<std::array<const char*, 3>>{
+           {"/ready", "/up", "Edited /front/Service/Check/Path /ready>/up\n"},
+           {"text/html", "a",
+            "Check/Header[Accept] text/plain, text/html>text/plain, a\n"},
+           {"\"new\"", "\"next\"",
+            "Added /front/Service/CanaryTags/CanaryTags >next\n"},
+           {"A=b", "A=c",
+            "Edited /front/server/Template/EmbeddedTmpl A=b>A=c\n"},
+           {"70", "60", "Edited /Spread/SpreadTarget/Percent 70>60\n"},
+           {"-20", "-30", "Added /front/server/Affinity/Weight >-30\n"},
+           {"\"2m\"", "\"3m\"", "Edited /front/Update/ProgressDeadline"},
+       }) {
+    EXPECT_THAT(AfterEdit(from, to, "served.nomad"), HasSubstr(wanted));
+  }
 }
 
 TEST(JobDiffTest, AddedAndDeleted) {

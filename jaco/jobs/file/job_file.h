@@ -46,7 +46,8 @@ absl::StatusOr<ReadJob> ReadJobFile(absl::string_view name,
 absl::StatusOr<ReadJob> JobFromJson(const boost::json::value& value);
 
 // The job as Nomad's API has it, without the members that are the servers'
-// (Version, Status, Stop, indexes). JobFromJson gives the same job back.
+// (Version, Status, Stop, indexes). JobFromJson gives the same job back, and
+// refuses a child.
 boost::json::object JobToJson(const Job& job);
 
 // The "Diff" of Nomad's plan and of its list of versions. Either side may be

@@ -21,11 +21,6 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::StartsWith;
-using Cases = std::vector<std::pair<std::string, std::string>>;
-
-std::string Read(absl::string_view bytes) {
-  return JobOf(bytes).ShortDebugString();
-}
 
 TEST(JobFileTest, EveryKeyReachesItsField) {
   Job wanted;
@@ -77,7 +72,9 @@ TEST(JobFileTest, DefaultsOfAService) {
           restart +
           "reschedule { delay_ns: 30000000000 delay_function: "
           "DELAY_FUNCTION_EXPONENTIAL max_delay_ns: 3600000000000 unlimited: "
-          "true } update { max_parallel: 1 min_healthy_time_ns: 10000000000 } "
+          "true } update { max_parallel: 1 min_healthy_time_ns: 10000000000 "
+          "healthy_deadline_ns: 300000000000 progress_deadline_ns: "
+          "600000000000 } "
           "migrate { max_parallel: 1 min_healthy_time_ns: 10000000000 } }");
 }
 
@@ -121,19 +118,16 @@ TEST(JobFileTest, RefusesByNameAndLine) {
            {InGroup("cuont = 1"),
             "unknown key \"cuont\" in group; did you mean \"count\"?"},
            {InJob("Status = \"x\""), "unknown key \"Status\" in job"},
-           {InJob("type = \"system\""), "type \"system\" is not supported yet"},
-           {InJob("periodic {}"), "\"periodic\" is not supported yet"},
+           {InJob("type = \"daemon\""), "type \"daemon\" is unknown"},
            {InJob("namespace = \"a\""), "namespace \"a\" is not supported yet"},
            {InJob("all_at_once = true"), "all_at_once true is not supported"},
-           {InJob("update { canary = 1 }"), "update's canary 1 is not supp"},
-           {InJob("update { health_check = \"manual\" }"), "health_check \"m"},
+           {InJob("migrate { health_check = \"manual\" }"), "health_check \"m"},
            {InJob("migrate {}\ntype = \"batch\""), "Job type \"batch\" does"},
-           {InJob("constraint { regexp = \"a\" }"), "constraint's \"regexp\""},
            {InJob("constraint { operator = \"~\" }"), "the operator \"~\" is"},
            {InJob("constraint = {set_contains = 1, value = 2}"),
             "set_contains stands for an operator and a value"},
            {InJob("group {}"), "group needs a name"},
-           {InGroup("service {}"), "group's \"service\" is not supported yet"},
+           {InGroup("scaling {}"), "group's \"scaling\" is not supported yet"},
            {InGroup("network { mode = \"bridge\" }"), "network's mode \"bri"},
            {InGroup("network { port a { to = 80 } }"), "port's \"to\" is"},
            {InGroup("network = [{}, {}]"), "a group has only one network"},
@@ -152,7 +146,8 @@ TEST(JobFileTest, RefusesByNameAndLine) {
            {InTask("driver = \"\x1b[2J\""), "driver \"\\u001b[2J\" is not"},
            {"{\"ID\": \"j\",\n\"id\": \"k\"}", "\"id\" is set twice"},
            {"{\"ID\": \"a\\\":\",\n\"ID\": \"k\"}", "\"ID\" is set twice"},
-           {"{\"ID\": \"j\",\n\"ParameterizedJob\": {}}", "\"Parameterized"},
+           {"{\"ID\": \"j\",\n\"Dispatched\": true}",
+            "job can't be submitted with 'Dispatched' set"},
            {"{\"ID\": \"j\",\n\"Stop\": true}", "Stop true is not supported"},
            {"{\"Meta\": {\"a\": 1}, \"TaskGroups\": [\n{\"Cont\": 2}]}",
             "unknown key \"Cont\" in TaskGroups; did you mean \"Count\"?"},
@@ -175,7 +170,8 @@ TEST(JobFileTest, RefusesByNameAndLine) {
 
 TEST(JobFileTest, TheDriverIsNamedBeforeItsConfig) {
   EXPECT_EQ(ErrorOf(InTask("config { image = \"a\" }\ndriver = \"docker\"")),
-            "f:3: driver \"docker\" is not supported yet; it can be: raw_exec");
+            "f:3: driver \"docker\" is not supported yet; it can be: raw_exec, "
+            "exec; exec runs the image that its config names");
   EXPECT_THAT(ErrorOf(InGroup("network { port a { to = 80 } }\nservice {}\n"
                               "task t { driver = \"docker\" }")),
               StartsWith("f:4: driver \"docker\""));
@@ -216,11 +212,11 @@ TEST(JobFileTest, JsonMayHaveZerosDefaultsAndTheServersMembers) {
 
 TEST(JobFileTest, JsonWithoutLinesNamesThePath) {
   const auto read = JobFromJson(boost::json::parse(
-      R"({"TaskGroups": [{}, {"Tasks": [{"Templates": [{}]}]}]})"));
+      R"({"TaskGroups": [{}, {"Tasks": [{"Artifacts": [{}]}]}]})"));
   ASSERT_FALSE(read.ok());
   EXPECT_EQ(CodeOf(read.status()), ErrorCode::kParseFailed);
   EXPECT_EQ(read.status().message(),
-            "Job.TaskGroups[1].Tasks[0].Templates: task's \"Templates\" is not "
+            "Job.TaskGroups[1].Tasks[0].Artifacts: task's \"Artifacts\" is not "
             "supported yet");
 }
 

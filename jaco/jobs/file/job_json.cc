@@ -1,37 +1,23 @@
 #include <boost/json/value.hpp>
 #include <cstdint>
-#include <initializer_list>
 #include <string>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/facts.h"
 #include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/file/json_parts.h"
 
 namespace jaco::jobs {
 namespace {
 
 namespace json = boost::json;
+using file::JsonOfEach;
+using file::JsonOfTexts;
+using file::Members;
 
-// Lists of pairs in braces are slow to compile and to run; this is neither.
-class Members {
- public:
-  template <typename T>
-  Members& Add(const char* name, T&& value) {
-    object_.emplace(name, std::forward<T>(value));
-    return *this;
-  }
-  Members& Nulls(std::initializer_list<const char*> names) {
-    for (const char* name : names) object_.emplace(name, nullptr);
-    return *this;
-  }
-  json::object Done() { return std::move(object_); }
-
- private:
-  json::object object_;
-};
-
-// Nomad writes null for an empty map or list.
+// Nomad writes null for an empty map.
 json::value JsonOfPairs(const Pairs& pairs) {
   if (pairs.empty()) return nullptr;
   json::object map;
@@ -39,25 +25,60 @@ json::value JsonOfPairs(const Pairs& pairs) {
   return map;
 }
 
-template <typename Owner>
-json::value JsonOfConstraints(const Owner& owner) {
-  if (owner.constraints().empty()) return nullptr;
-  json::array list;
-  for (const Constraint& constraint : owner.constraints()) {
-    list.push_back(Members()
-                       .Add("LTarget", constraint.left())
-                       .Add("RTarget", constraint.right())
-                       .Add("Operand", constraint.operand())
-                       .Done());
-  }
-  return list;
+json::object JsonOfConstraint(const Constraint& constraint) {
+  return Members()
+      .Add("LTarget", constraint.left())
+      .Add("RTarget", constraint.right())
+      .Add("Operand", constraint.operand())
+      .Done();
 }
 
-json::array JsonOfTexts(
-    const google::protobuf::RepeatedPtrField<std::string>& texts) {
-  json::array list;
-  for (const std::string& text : texts) list.emplace_back(text);
-  return list;
+json::object JsonOfAffinity(const Affinity& affinity) {
+  json::object object = JsonOfConstraint(affinity.condition());
+  object["Weight"] = affinity.weight();
+  return object;
+}
+
+json::object JsonOfTarget(const SpreadTarget& target) {
+  return Members()
+      .Add("Value", target.value())
+      .Add("Percent", int64_t{target.percent()})
+      .Done();
+}
+
+json::object JsonOfSpread(const Spread& spread) {
+  return Members()
+      .Add("Attribute", spread.attribute())
+      .Add("Weight", int64_t{spread.weight()})
+      .Add("SpreadTarget", JsonOfEach(spread.targets(), JsonOfTarget))
+      .Done();
+}
+
+json::value JsonOfPeriodic(const Job& job) {
+  if (!job.has_periodic()) return nullptr;
+  const Periodic& periodic = job.periodic();
+  const bool one = periodic.crons_size() == 1 && !periodic.crons(0).empty();
+  return Members()
+      .Add("Enabled", !periodic.disabled())
+      .Add("Spec", one ? periodic.crons(0) : "")
+      .Add("Specs", one ? json::value() : JsonOfTexts(periodic.crons()))
+      .Add("SpecType", "cron")
+      .Add("ProhibitOverlap", periodic.prohibit_overlap())
+      .Add("TimeZone",
+           periodic.time_zone().empty() ? "UTC" : periodic.time_zone())
+      .Done();
+}
+
+json::value JsonOfParameterized(const Job& job) {
+  if (!job.has_parameterized()) return nullptr;
+  const PayloadRule rule = job.parameterized().payload();
+  return Members()
+      .Add("Payload", rule == PAYLOAD_RULE_REQUIRED    ? "required"
+                      : rule == PAYLOAD_RULE_FORBIDDEN ? "forbidden"
+                                                       : "optional")
+      .Add("MetaRequired", JsonOfTexts(job.parameterized().meta_required()))
+      .Add("MetaOptional", JsonOfTexts(job.parameterized().meta_optional()))
+      .Done();
 }
 
 json::object JsonOfRestart(const RestartPolicy& policy) {
@@ -85,22 +106,32 @@ json::object JsonOfReschedule(const ReschedulePolicy& policy) {
       .Done();
 }
 
-json::object JsonOfMigrate(const Rolling& rolling) {
+json::object JsonOfPace(const Rolling& rolling) {
+  const HealthCheck check = rolling.health_check();
   return Members()
       .Add("MaxParallel", int64_t{rolling.max_parallel()})
-      .Add("HealthCheck", "checks")
+      .Add("HealthCheck", check == HEALTH_CHECK_TASK_STATES ? "task_states"
+                          : check == HEALTH_CHECK_MANUAL    ? "manual"
+                                                            : "checks")
       .Add("MinHealthyTime", rolling.min_healthy_time_ns())
-      .Add("HealthyDeadline", Seconds(300).nanoseconds())
       .Done();
 }
 
+json::object JsonOfMigrate(const Group& group) {
+  json::object migrate = JsonOfPace(group.migrate());
+  migrate["HealthyDeadline"] = Seconds(300).nanoseconds();
+  if (group.rebalance()) migrate["Rebalance"] = true;
+  return migrate;
+}
+
 json::object JsonOfUpdate(const Rolling& rolling) {
-  json::object update = JsonOfMigrate(rolling);
-  update["ProgressDeadline"] = Seconds(600).nanoseconds();
+  json::object update = JsonOfPace(rolling);
+  update["HealthyDeadline"] = rolling.healthy_deadline_ns();
+  update["ProgressDeadline"] = rolling.progress_deadline_ns();
   update["Stagger"] = Seconds(30).nanoseconds();
-  update["Canary"] = 0;
-  update["AutoRevert"] = false;
-  update["AutoPromote"] = false;
+  update["Canary"] = int64_t{rolling.canaries()};
+  update["AutoRevert"] = rolling.auto_revert();
+  update["AutoPromote"] = rolling.auto_promote();
   return update;
 }
 
@@ -132,7 +163,8 @@ json::value JsonOfNetworks(const Group& group) {
 
 json::object JsonOfConfig(const Task& task) {
   Members config;
-  config.Add("command", task.command());
+  if (!task.image().empty()) config.Add("image", task.image());
+  if (!task.command().empty()) config.Add("command", task.command());
   if (!task.args().empty()) config.Add("args", JsonOfTexts(task.args()));
   if (!task.work_dir().empty()) config.Add("work_dir", task.work_dir());
   return config.Done();
@@ -149,7 +181,12 @@ json::object JsonOfResources(const Task& task) {
   return resources.Nulls({"Networks", "Devices", "NUMA"}).Done();
 }
 
-json::object JsonOfTask(const Task& task) {
+json::value JsonOfPayloadFile(const Task& task) {
+  if (task.payload_file().empty()) return nullptr;
+  return Members().Add("File", task.payload_file()).Done();
+}
+
+json::object JsonOfTask(const Group& group, const Task& task) {
   return Members()
       .Add("Name", task.name())
       .Add("Driver", task.driver())
@@ -157,7 +194,11 @@ json::object JsonOfTask(const Task& task) {
       .Add("Config", JsonOfConfig(task))
       .Add("Env", JsonOfPairs(task.env()))
       .Add("Meta", JsonOfPairs(task.meta()))
-      .Add("Constraints", JsonOfConstraints(task))
+      .Add("Constraints", JsonOfEach(task.constraints(), JsonOfConstraint))
+      .Add("Affinities", JsonOfEach(task.affinities(), JsonOfAffinity))
+      .Add("Services", file::JsonOfServices(group, &task))
+      .Add("Templates", JsonOfEach(task.templates(), file::JsonOfTemplate))
+      .Add("DispatchPayload", JsonOfPayloadFile(task))
       .Add("Resources", JsonOfResources(task))
       .Add("RestartPolicy", JsonOfRestart(task.restart()))
       .Add("LogConfig", Members()
@@ -170,8 +211,7 @@ json::object JsonOfTask(const Task& task) {
       .Add("ShutdownDelay", task.shutdown_delay_ns())
       .Add("Leader", task.leader())
       .Add("Kind", "")
-      .Nulls({"Affinities", "Artifacts", "Consul", "DispatchPayload",
-              "Lifecycle", "Services", "Templates", "Vault", "VolumeMounts"})
+      .Nulls({"Artifacts", "Consul", "Lifecycle", "Vault", "VolumeMounts"})
       .Done();
 }
 
@@ -185,14 +225,18 @@ json::value JsonOfDisconnect(const Group& group) {
       .Done();
 }
 
-json::object JsonOfGroup(const Group& group) {
+json::object JsonOfGroup(JobType type, const Group& group) {
   json::array tasks;
-  for (const Task& task : group.tasks()) tasks.push_back(JsonOfTask(task));
+  for (const Task& task : group.tasks())
+    tasks.push_back(JsonOfTask(group, task));
   Members members;
   members.Add("Name", group.name())
       .Add("Count", int64_t{group.count()})
       .Add("Tasks", std::move(tasks))
-      .Add("Constraints", JsonOfConstraints(group))
+      .Add("Constraints", JsonOfEach(group.constraints(), JsonOfConstraint))
+      .Add("Affinities", JsonOfEach(group.affinities(), JsonOfAffinity))
+      .Add("Spreads", JsonOfEach(group.spreads(), JsonOfSpread))
+      .Add("Services", file::JsonOfServices(group, nullptr))
       .Add("Meta", JsonOfPairs(group.meta()))
       .Add("Networks", JsonOfNetworks(group))
       .Add("EphemeralDisk", Members()
@@ -201,15 +245,17 @@ json::object JsonOfGroup(const Group& group) {
                                 .Add("Migrate", false)
                                 .Done())
       .Add("RestartPolicy", JsonOfRestart(group.restart()))
-      .Add("ReschedulePolicy", JsonOfReschedule(group.reschedule()))
       .Add("Disconnect", JsonOfDisconnect(group))
       .Add("ShutdownDelay", group.shutdown_delay_ns())
       .Add("PreventRescheduleOnLost", false)
-      .Nulls({"Update", "Migrate", "Affinities", "Consul", "Scaling",
-              "Services", "Spreads", "Volumes"});
+      .Nulls({"Update", "Migrate", "ReschedulePolicy", "Consul", "Scaling",
+              "Volumes"});
   json::object object = members.Done();
   if (group.has_update()) object["Update"] = JsonOfUpdate(group.update());
-  if (group.has_migrate()) object["Migrate"] = JsonOfMigrate(group.migrate());
+  if (group.has_migrate()) object["Migrate"] = JsonOfMigrate(group);
+  if (!IsOnEveryHost(type)) {
+    object["ReschedulePolicy"] = JsonOfReschedule(group.reschedule());
+  }
   return object;
 }
 
@@ -217,7 +263,8 @@ json::object JsonOfGroup(const Group& group) {
 
 boost::json::object JobToJson(const Job& job) {
   json::array groups;
-  for (const Group& group : job.groups()) groups.push_back(JsonOfGroup(group));
+  for (const Group& group : job.groups())
+    groups.push_back(JsonOfGroup(job.type(), group));
   // Each group has all of its own, so the job's Update is only for display.
   const Rolling update =
       job.groups().empty() ? Rolling() : job.groups(0).update();
@@ -231,18 +278,24 @@ boost::json::object JobToJson(const Job& job) {
       .Add("Priority", int64_t{job.priority()})
       .Add("AllAtOnce", false)
       .Add("Datacenters", JsonOfTexts(job.datacenters()))
-      .Add("Constraints", JsonOfConstraints(job))
+      .Add("Constraints", JsonOfEach(job.constraints(), JsonOfConstraint))
+      .Add("Affinities", JsonOfEach(job.affinities(), JsonOfAffinity))
+      .Add("Spreads", JsonOfEach(job.spreads(), JsonOfSpread))
       .Add("Meta", JsonOfPairs(job.meta()))
       .Add("TaskGroups", std::move(groups))
       .Add("Update", JsonOfUpdate(update))
-      .Add("ParentID", "")
-      .Add("Dispatched", false)
-      .Add("DispatchIdempotencyToken", "")
+      .Add("Periodic", JsonOfPeriodic(job))
+      .Add("ParameterizedJob", JsonOfParameterized(job))
+      .Add("ParentID", job.parent_id())
+      .Add("Payload", job.payload().empty()
+                          ? json::value()
+                          : json::value(absl::Base64Escape(job.payload())))
+      .Add("Dispatched", job.dispatched())
+      .Add("DispatchIdempotencyToken", job.idempotency_token())
       .Add("ConsulNamespace", "")
       .Add("VaultNamespace", "")
       .Add("NomadTokenID", "")
-      .Nulls({"Affinities", "Multiregion", "ParameterizedJob", "Payload",
-              "Periodic", "Spreads"})
+      .Nulls({"Multiregion"})
       .Done();
 }
 

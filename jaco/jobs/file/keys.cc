@@ -1,30 +1,10 @@
 #include "jaco/jobs/file/keys.h"
 
+#include "jaco/jobs/file/key_makers.h"
+#include "jaco/jobs/file/service_keys.h"
+
 namespace jaco::jobs::file {
 namespace {
-
-using Word = absl::string_view;
-
-constexpr Key Plain(Word name, Key::Type type, Word json = "") {
-  return {name, type, Key::kRead, json};
-}
-constexpr Key Choice(Word name, Word values, Key::Use use = Key::kRead) {
-  return {name, Key::kText, use, "", values};
-}
-constexpr Key Nested(Word name, Key::Type type, absl::Span<const Key> keys,
-                     Word json = "") {
-  return {name, type, Key::kRead, json, "", keys};
-}
-constexpr Key NotYet(Word name, Word json = "") {
-  return {name, Key::kAny, Key::kRefused, json};
-}
-constexpr Key Only(Word name, Key::Type type, Word values) {
-  return {name, type, Key::kRefused, "", values};
-}
-constexpr Key Harmless(Word name, Key::Type type, Word usual, Word json = "") {
-  return {name, type, Key::kHarmless, json, usual};
-}
-constexpr Key Servers(Word name) { return {name, Key::kAny, Key::kServers}; }
 
 constexpr Key kConstraintKeys[] = {
     Plain("attribute", Key::kText, "LTarget"),
@@ -34,28 +14,67 @@ constexpr Key kConstraintKeys[] = {
     Plain("set_contains", Key::kText),
     Plain("set_contains_all", Key::kText),
     Plain("set_contains_any", Key::kText),
-    NotYet("distinct_property"),
-    NotYet("regexp"),
-    NotYet("semver"),
-    NotYet("version"),
+    Plain("distinct_property", Key::kText),
+    Plain("regexp", Key::kText),
+    Plain("semver", Key::kText),
+    Plain("version", Key::kText),
 };
+
+constexpr Key kAffinityKeys[] = {
+    Plain("attribute", Key::kText, "LTarget"),
+    Plain("value", Key::kText, "RTarget"),
+    Plain("operator", Key::kText, "Operand"),
+    Plain("weight", Key::kWeight),
+    Plain("set_contains", Key::kText),
+    Plain("set_contains_all", Key::kText),
+    Plain("set_contains_any", Key::kText),
+    Plain("regexp", Key::kText),
+    Plain("semver", Key::kText),
+    Plain("version", Key::kText),
+};
+
+constexpr Key kTargetKeys[] = {
+    Plain("value", Key::kText),
+    Plain("percent", Key::kCount),
+};
+
+constexpr Key kSpreadKeys[] = {
+    Plain("attribute", Key::kText),
+    Plain("weight", Key::kCount),
+    Nested("target", Key::kNamedBlocks, kTargetKeys, "SpreadTarget"),
+};
+
+constexpr Key kPeriodicKeys[] = {
+    Plain("cron", Key::kText, "Spec"), Plain("crons", Key::kTexts, "Specs"),
+    Plain("time_zone", Key::kText),    Plain("prohibit_overlap", Key::kBool),
+    Plain("enabled", Key::kBool),      Choice("SpecType", "cron"),
+};
+
+constexpr Key kParameterizedKeys[] = {
+    Choice("payload", "optional, required, forbidden"),
+    Plain("meta_required", Key::kTexts),
+    Plain("meta_optional", Key::kTexts),
+};
+
+constexpr Key kPayloadKeys[] = {Plain("file", Key::kText)};
 
 constexpr Key kUpdateKeys[] = {
     Plain("max_parallel", Key::kCount),
     Plain("min_healthy_time", Key::kTime),
-    Choice("health_check", "checks, task_states", Key::kPartly),
-    Harmless("healthy_deadline", Key::kTime, "5m"),
-    Harmless("progress_deadline", Key::kTime, "10m"),
+    Choice("health_check", "checks, task_states, manual"),
+    Plain("healthy_deadline", Key::kTime),
+    Plain("progress_deadline", Key::kTime),
+    Plain("canary", Key::kCount),
+    Plain("auto_revert", Key::kBool),
+    Plain("auto_promote", Key::kBool),
     Harmless("stagger", Key::kTime, "30s"),
-    Only("canary", Key::kCount, "0"),
-    Only("auto_revert", Key::kBool, "false"),
-    Only("auto_promote", Key::kBool, "false"),
 };
 
 constexpr Key kMigrateKeys[] = {
     Plain("max_parallel", Key::kCount),
     Plain("min_healthy_time", Key::kTime),
     Choice("health_check", "checks, task_states"),
+    Plain("rebalance", Key::kBool),
     Harmless("healthy_deadline", Key::kTime, "5m"),
 };
 
@@ -80,6 +99,11 @@ constexpr Key kConfigKeys[] = {
     Plain("command", Key::kText, "command"),
     Plain("args", Key::kTexts, "args"),
     Plain("work_dir", Key::kText, "work_dir"),
+    Plain("image", Key::kText, "image"),
+    Only("ipc_mode", Key::kText, "private", "ipc_mode"),
+    Only("pid_mode", Key::kText, "private", "pid_mode"),
+    NotYet("cap_add"),
+    NotYet("cap_drop"),
     NotYet("oom_score_adj"),
     NotYet("cgroup_v1_override"),
     NotYet("cgroup_v2_override"),
@@ -107,12 +131,16 @@ constexpr Key kLogsKeys[] = {
 
 constexpr Key kTaskKeys[] = {
     Plain("Name", Key::kText),
-    Choice("driver", "raw_exec", Key::kPartly),
+    Choice("driver", "raw_exec, exec", Key::kPartly),
     Plain("user", Key::kText),
     Nested("config", Key::kBlock, kConfigKeys),
     Plain("env", Key::kMap),
     Plain("meta", Key::kMap),
     Nested("constraint", Key::kBlocks, kConstraintKeys, "Constraints"),
+    Nested("affinity", Key::kBlocks, kAffinityKeys, "Affinities"),
+    Nested("service", Key::kBlocks, kServiceKeys, "Services"),
+    Nested("template", Key::kBlocks, kTemplateKeys, "Templates"),
+    Nested("dispatch_payload", Key::kBlock, kPayloadKeys),
     Nested("resources", Key::kBlock, kResourcesKeys),
     Nested("restart", Key::kBlock, kRestartKeys, "RestartPolicy"),
     Nested("logs", Key::kBlock, kLogsKeys, "LogConfig"),
@@ -121,11 +149,9 @@ constexpr Key kTaskKeys[] = {
     Plain("shutdown_delay", Key::kTime),
     Plain("leader", Key::kBool),
     NotYet("action", "Actions"),
-    NotYet("affinity", "Affinities"),
     NotYet("artifact", "Artifacts"),
     Only("consul", Key::kAny, "default"),
     NotYet("csi_plugin", "CSIPluginConfig"),
-    NotYet("dispatch_payload"),
     Only("identity", Key::kAny, "default, nomadproject.io"),
     NotYet("Identities"),
     NotYet("kind"),
@@ -133,8 +159,6 @@ constexpr Key kTaskKeys[] = {
     NotYet("scaling", "ScalingPolicies"),
     NotYet("schedule"),
     NotYet("secret", "Secrets"),
-    NotYet("service", "Services"),
-    NotYet("template", "Templates"),
     NotYet("vault"),
     NotYet("volume_mount", "VolumeMounts"),
 };
@@ -179,6 +203,9 @@ constexpr Key kGroupKeys[] = {
     Plain("count", Key::kCount),
     Nested("task", Key::kNamedBlocks, kTaskKeys, "Tasks"),
     Nested("constraint", Key::kBlocks, kConstraintKeys, "Constraints"),
+    Nested("affinity", Key::kBlocks, kAffinityKeys, "Affinities"),
+    Nested("spread", Key::kBlocks, kSpreadKeys, "Spreads"),
+    Nested("service", Key::kBlocks, kServiceKeys, "Services"),
     Plain("meta", Key::kMap),
     Nested("network", Key::kBlocks, kNetworkKeys, "Networks"),
     Nested("ephemeral_disk", Key::kBlock, kDiskKeys),
@@ -189,14 +216,11 @@ constexpr Key kGroupKeys[] = {
     Nested("disconnect", Key::kBlock, kDisconnectKeys),
     Plain("stop_after_client_disconnect", Key::kTime),
     Plain("shutdown_delay", Key::kTime),
-    NotYet("affinity", "Affinities"),
     Only("consul", Key::kAny, "default"),
     Only("max_client_disconnect", Key::kTime, "0s"),
     Only("max_run_duration", Key::kTime, "0s"),
     Only("prevent_reschedule_on_lost", Key::kBool, "false"),
     NotYet("scaling"),
-    NotYet("service", "Services"),
-    NotYet("spread", "Spreads"),
     NotYet("vault"),
     NotYet("volume", "Volumes"),
 };
@@ -204,10 +228,15 @@ constexpr Key kGroupKeys[] = {
 constexpr Key kJobKeys[] = {
     Plain("id", Key::kText, "ID"),
     Plain("name", Key::kText),
-    Choice("type", "service, batch", Key::kPartly),
+    Choice("type", "service, batch, system, sysbatch"),
     Plain("priority", Key::kCount),
     Plain("datacenters", Key::kTexts),
     Nested("constraint", Key::kBlocks, kConstraintKeys, "Constraints"),
+    Nested("affinity", Key::kBlocks, kAffinityKeys, "Affinities"),
+    Nested("spread", Key::kBlocks, kSpreadKeys, "Spreads"),
+    Nested("periodic", Key::kBlock, kPeriodicKeys),
+    Nested("parameterized", Key::kBlock, kParameterizedKeys,
+           "ParameterizedJob"),
     Plain("meta", Key::kMap),
     Nested("group", Key::kNamedBlocks, kGroupKeys, "TaskGroups"),
     Nested("task", Key::kNamedBlocks, kTaskKeys, "Tasks"),
@@ -220,20 +249,16 @@ constexpr Key kJobKeys[] = {
     Only("node_pool", Key::kText, "default, all"),
     Only("all_at_once", Key::kBool, "false"),
     Harmless("ui", Key::kAny, ""),
-    NotYet("affinity", "Affinities"),
     NotYet("consul_token"),
     NotYet("multiregion"),
-    {"parameterized", Key::kAny, Key::kAbsent, "ParameterizedJob"},
-    {"periodic", Key::kAny, Key::kAbsent},
     NotYet("secret", "Secrets"),
-    NotYet("spread", "Spreads"),
     NotYet("vault"),
     NotYet("vault_token"),
     NotYet("ConsulNamespace"),
-    NotYet("DispatchIdempotencyToken"),
-    NotYet("Dispatched"),
-    NotYet("ParentID"),
-    NotYet("Payload"),
+    OfChild("DispatchIdempotencyToken"),
+    OfChild("Dispatched"),
+    OfChild("ParentID"),
+    OfChild("Payload"),
     NotYet("VaultNamespace"),
     Only("Stop", Key::kBool, "false"),
     Servers("CreateIndex"),

@@ -10,13 +10,15 @@ namespace jaco::jobs::file {
 
 struct Key {
   enum Type {
-    kAny,    // is not read
-    kText,   // also from a number or a bool
-    kCount,  // 0 to INT32_MAX
+    kAny,     // is not read
+    kText,    // also from a number or a bool
+    kCount,   // 0 to INT32_MAX
+    kWeight,  // -100 to 100
     kTime,
     kBool,
     kTexts,
     kMap,
+    kMapOfLists,  // each list is joined with commas
     kBlock,
     kBlocks,  // from here on, a key may be repeated
     kNamedBlocks,
@@ -27,6 +29,7 @@ struct Key {
     kRefused,   // unless it is empty, or one of `values`
     kAbsent,    // is refused even if it is empty, which has a meaning
     kHarmless,  // gives a warning, unless it is empty or one of `values`
+    kOfChild,   // is refused unless it is empty: the servers set it
     kServers,   // is skipped
   };
 

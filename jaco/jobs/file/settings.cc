@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
@@ -229,13 +230,18 @@ class Checker {
   void Other(const Key& key, const Value& value, absl::string_view owner) {
     Fail(value, owner, NameOf(key), " ", Shown(value),
          key.use == Key::kRead ? " is unknown" : " is not supported yet",
-         "; it can be: ", key.values);
+         "; it can be: ", key.values,
+         key.name == "driver" && IsListed(value.text, "docker, podman")
+             ? "; exec runs the image that its config names"
+             : "");
   }
 
   void Unread(const Key& key, const Value& value, absl::string_view owner) {
     if (key.use != Key::kAbsent && IsUsual(key, value)) return;
     if (key.use == Key::kHarmless) {
       Warn(value, Quoted(value.name), " has no effect here");
+    } else if (key.use == Key::kOfChild) {
+      Fail(value, "job can't be submitted with '", key.name, "' set");
     } else if (key.type == Key::kAny) {
       Fail(value, owner, Quoted(value.name), " is not supported yet");
     } else {
@@ -278,10 +284,13 @@ class Checker {
     Setting setting = Blank(key, value);
     if (key.type == Key::kText) setting.text = TextOf(key, value);
     if (key.type == Key::kCount) setting.number = CountOf(key, value);
+    if (key.type == Key::kWeight) setting.number = WeightOf(key, value);
     if (key.type == Key::kTime) setting.number = TimeOf(key, value);
     if (key.type == Key::kBool) setting.number = BoolOf(key, value) ? 1 : 0;
     if (key.type == Key::kTexts) setting.texts = TextsOf(key, value);
-    if (key.type == Key::kMap) setting.pairs = PairsOf(key, value);
+    if (key.type == Key::kMap || key.type == Key::kMapOfLists) {
+      setting.pairs = PairsOf(key, value);
+    }
     return setting;
   }
 
@@ -299,6 +308,13 @@ class Checker {
     const int64_t count = WholeNumber(value).value_or(-1);
     if (count >= 0 && count <= INT32_MAX) return count;
     Misfit(key, absl::StrCat("a whole number from 0 to ", INT32_MAX), value);
+    return 0;
+  }
+
+  int64_t WeightOf(const Key& key, const Value& value) {
+    const int64_t weight = WholeNumber(value).value_or(INT64_MAX);
+    if (weight >= -100 && weight <= 100) return weight;
+    Misfit(key, "a whole number from -100 to 100", value);
     return 0;
   }
 
@@ -342,7 +358,10 @@ class Checker {
       if (item.kind == Value::kNull || !source_.ok()) continue;
       const std::string name =
           TextOf(key, {Value::kText, item.line, item.name});
-      if (!pairs.emplace(name, TextOf(key, item)).second) {
+      const bool list = key.type == Key::kMapOfLists && !item.IsScalar();
+      const std::string text =
+          list ? absl::StrJoin(TextsOf(key, item), ", ") : TextOf(key, item);
+      if (!pairs.emplace(name, text).second) {
         Fail(item, Quoted(name), " is set twice");
       }
     }
@@ -360,44 +379,12 @@ class Checker {
 
 }  // namespace
 
-const Setting* Setting::Find(absl::string_view member) const {
-  for (const Setting& setting : members) {
-    if (setting.key == member) return &setting;
-  }
-  return nullptr;
-}
-
-std::vector<const Setting*> Setting::All(absl::string_view member) const {
-  std::vector<const Setting*> all;
-  for (const Setting& setting : members) {
-    if (setting.key == member) all.push_back(&setting);
-  }
-  return all;
-}
-
-const Setting& Setting::Block(absl::string_view member) const {
-  static const Setting& empty = *new Setting;
-  const Setting* found = Find(member);
-  return found == nullptr ? empty : *found;
-}
-
-std::string Setting::Text(absl::string_view member,
-                          absl::string_view otherwise) const {
-  const std::string& given = Block(member).text;
-  return given.empty() ? std::string(otherwise) : given;
-}
-
 Setting CheckJob(Source& source, const Value& job, Form form,
                  std::vector<std::string>& warnings) {
   // A job for another driver has many keys that are refused, as a port's "to".
   // Its author learns more from the driver.
   Checker(source, form, Checker::kOutline, warnings).Job(job);
   return Checker(source, form, Checker::kAll, warnings).Job(job);
-}
-
-void Refuse(Source& source, const Setting& setting, absl::string_view message) {
-  source.FailAt(setting.line == 0 ? setting.path : source.Place(setting.line),
-                setting.line, message);
 }
 
 }  // namespace jaco::jobs::file

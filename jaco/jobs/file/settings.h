@@ -27,6 +27,8 @@ struct Setting {
   const Setting& Block(absl::string_view member) const;
   std::string Text(absl::string_view member,
                    absl::string_view otherwise = "") const;
+  // Whether it has nothing but zeros and empty texts, at any depth.
+  bool IsEmpty() const;
 
   absl::string_view key;  // the name of its Key
   int line = 0;
@@ -41,9 +43,6 @@ struct Setting {
 // The settings of `job`; all that is unknown or not supported fails `source`.
 Setting CheckJob(Source& source, const Value& job, Form form,
                  std::vector<std::string>& warnings);
-
-// Fails `source` at the line or the path of `setting`.
-void Refuse(Source& source, const Setting& setting, absl::string_view message);
 
 }  // namespace jaco::jobs::file
 

@@ -1,4 +1,4 @@
-// Every key that is supported. full.json is what Nomad's command line sends
+// The keys of a plain service. full.json is what Nomad's command line sends
 // for this file (nomad job run -output), and full.yaml says the same again.
 
 variable "copies" {

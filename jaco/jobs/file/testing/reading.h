@@ -6,6 +6,8 @@
 #include <fstream>
 #include <iterator>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -13,6 +15,8 @@
 #include "jaco/jobs/file/job_file.h"
 
 namespace jaco::jobs {
+
+using Cases = std::vector<std::pair<std::string, std::string>>;
 
 inline std::string BytesOf(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -30,6 +34,23 @@ inline Job JobOf(absl::string_view bytes, const JobVariables& variables = {}) {
   const auto read = ReadJobFile("f", bytes, variables);
   EXPECT_TRUE(read.ok()) << read.status();
   return read.ok() ? read->job : Job();
+}
+
+// That job on one line. It has to come back from JSON, too.
+inline std::string Read(absl::string_view bytes) {
+  const Job job = JobOf(bytes);
+  const auto again = JobFromJson(JobToJson(job));
+  EXPECT_TRUE(again.ok()) << again.status();
+  if (again.ok()) {
+    EXPECT_EQ(again->job.ShortDebugString(), job.ShortDebugString());
+  }
+  return job.ShortDebugString();
+}
+
+inline std::vector<std::string> WarningsOf(absl::string_view bytes) {
+  const auto read = ReadJobFile("f", bytes);
+  EXPECT_TRUE(read.ok()) << read.status();
+  return read.ok() ? read->warnings : std::vector<std::string>();
 }
 
 // The message for a file named "f"; empty for a good one.
