@@ -50,7 +50,10 @@ int GlobDistance(absl::string_view glob, absl::string_view text) {
 }
 
 bool May(const Caller& caller, Right right) {
-  return caller.rights == nullptr || (caller.rights->granted & right) != 0;
+  uint32_t enough = right;
+  if ((right & kPartsOfSubmitting) != 0) enough |= kSubmitJobs;
+  if (right == kReadScaling) enough |= kReadJobs;
+  return caller.rights == nullptr || (caller.rights->granted & enough) != 0;
 }
 
 // The first glob counts among those that are as close as each other.

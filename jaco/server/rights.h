@@ -26,7 +26,25 @@ enum Right : uint32_t {
   kWriteServer = 1U << 9,
   kReadCluster = 1U << 10,
   kWriteCluster = 1U << 11,
+  // Each of these is a part of kSubmitJobs.
+  kRegisterJobs = 1U << 12,
+  kPlanJobs = 1U << 13,
+  kEvaluateJobs = 1U << 14,
+  kStopJobs = 1U << 15,
+  kPurgeJobs = 1U << 16,
+  kRevertJobs = 1U << 17,
+  kMarkJobs = 1U << 18,
+  kScaleJobs = 1U << 19,
+  kDispatchJobs = 1U << 20,
+  kLaunchJobs = 1U << 21,
+  kFailDeployments = 1U << 22,
+  kPauseDeployments = 1U << 23,
+  kPromoteDeployments = 1U << 24,
+  kJudgeAllocations = 1U << 25,
+  // This is a part of kReadJobs.
+  kReadScaling = 1U << 26,
 };
+inline constexpr uint32_t kPartsOfSubmitting = kReadScaling - kRegisterJobs;
 
 // These are bits of the same kind.
 enum VariableUse : uint32_t {
@@ -61,7 +79,8 @@ bool AddRole(absl::string_view role, Rights* rights);
 // for which they stand: lower is closer. -1 when it does not match.
 int GlobDistance(absl::string_view glob, absl::string_view text);
 
-// Both are true for operators, whether these may write or not.
+// Both are true for operators, whether these may write or not. A right has its
+// parts with it.
 bool May(const Caller& caller, Right right);
 bool May(const Caller& caller, VariableUse use, absl::string_view path);
 

@@ -112,6 +112,8 @@ class ExamplesTest(unittest.TestCase):
             '/v1/acl/tokens',
             lambda one: one['Name'] == 'reader')['AccessorID'],
         'EVALUATION': lambda: self.first('/v1/evaluations')['ID'],
+        'DEPLOYMENT': lambda: self.first('/v1/deployments')['ID'],
+        'PERIODIC_JOB': lambda: self.first('/v1/jobs?prefix=report/')['ID'],
         'HOST': lambda: self.first('/v1/nodes?prefix=')['ID'],
         'ALLOCATION': lambda: self.first(
             '/v1/allocations',

@@ -111,16 +111,18 @@ data:
     GET /v1/event/stream: ['A line for each change, from `index` on.', {query: index topic stale, at: '/v1/event/stream?topic=Variable&index=1', curl: -N --max-time 2, out: application/x-ndjson}]
 
 jobs:
-  title: Jobs, allocations and hosts
+  title: Jobs, allocations, deployments, services and hosts
   files:
     web.json: >-
-      {"Job": {"ID": "web", "Datacenters": ["dc1"], "TaskGroups": [{"Name": "web", "Tasks": [{"Name": "web", "Driver": "raw_exec", "Config": {"command": "/bin/sleep", "args": ["120"]}, "Resources": {"CPU": 20, "MemoryMB": 20}}]}]}}
+      {"Job": {"ID": "web", "Datacenters": ["dc1"], "TaskGroups": [{"Name": "web", "Count": 2, "Update": {"HealthCheck": "manual"}, "Networks": [{"DynamicPorts": [{"Label": "http"}]}], "Services": [{"Name": "web", "Provider": "nomad", "PortLabel": "http", "Checks": [{"Type": "tcp", "Interval": 10000000000, "Timeout": 2000000000}]}], "Tasks": [{"Name": "web", "Driver": "raw_exec", "Config": {"command": "/bin/sleep", "args": ["120"]}, "Resources": {"CPU": 20, "MemoryMB": 20}}]}]}}
+    report.json: >-
+      {"Job": {"ID": "report", "Type": "batch", "ParameterizedJob": {"MetaRequired": ["shop"]}, "Periodic": {"Specs": ["@yearly"]}, "TaskGroups": [{"Name": "report", "Tasks": [{"Name": "report", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}]}]}}
   operations:
     PUT /v1/jobs/parse: [Turns a job file into JSON., {in: {JobHCL: text}, body: '{"JobHCL": "job \"a\" {\n task \"a\" {\n driver = \"raw_exec\"\n config { command = \"/bin/true\" }\n}\n}"}', out: Job}]
     PUT /v1/validate/job: [The problems of a job., {in: JobWish, curl: -d @web.json, out: {Error: text}}]
     PUT /v1/job/{id}/plan: [Tells what registering a job would do., {at: /v1/job/web/plan, in: JobWish, curl: -d @web.json, out: {JobModifyIndex: int}}]
     PUT /v1/jobs: [Registers a job., {in: JobWish, curl: -d @web.json, out: JobOutcome}]
-    PUT /v1/job/{id}: [Registers the job of this id., {at: /v1/job/web, in: JobWish, curl: -d @web.json, out: JobOutcome}]
+    PUT /v1/job/{id}: [Registers the job of this id., {at: /v1/job/report, in: JobWish, curl: -d @report.json, out: JobOutcome}]
     GET /v1/jobs: [All jobs., {query: list meta, out: [JobStub]}]
     GET /v1/job/{id}: [A job., {query: read, at: /v1/job/web, out: Job}]
     GET /v1/job/{id}/summary: [The numbers of its allocations., {query: read, at: /v1/job/web/summary, out: JobSummary}]
@@ -138,10 +140,32 @@ jobs:
     GET /v1/client/allocation/{id}/stats: ['Its usage, which is not measured.', {at: /v1/client/allocation/$ALLOCATION/stats, out: any}]
     PUT /v1/client/allocation/{id}/signal: [Sends a signal to its tasks., {at: /v1/client/allocation/$ALLOCATION/signal, in: {Signal: text, Task: 'text?'}, body: '{"Signal": "SIGCONT"}'}]
     PUT /v1/client/allocation/{id}/restart: [Restarts its tasks., {at: /v1/client/allocation/$ALLOCATION/restart, in: {TaskName: 'text?'}}]
-    GET /v1/allocation/{id}/checks: [There are no checks., {at: /v1/allocation/$ALLOCATION/checks, out: any}]
-    GET /v1/client/allocation/{id}/checks: [There are no checks., {at: /v1/client/allocation/$ALLOCATION/checks, out: any}]
-    GET /v1/allocation/{id}/services: [There are no services., {at: /v1/allocation/$ALLOCATION/services, out: [any]}]
+    GET /v1/allocation/{id}/checks: [Its checks by id., {query: read, at: /v1/allocation/$ALLOCATION/checks, out: {'*': Check}}]
+    GET /v1/client/allocation/{id}/checks: [The same., {query: read, at: /v1/client/allocation/$ALLOCATION/checks, out: {'*': Check}}]
+    GET /v1/allocation/{id}/services: [Its instances of services., {query: read, at: /v1/allocation/$ALLOCATION/services, out: [Instance]}]
+    GET /v1/job/{id}/services: [The instances of a job's services., {query: list, at: /v1/job/web/services, out: [Instance]}]
+    GET /v1/services: [The services that have instances., {query: read prefix, out: [{Namespace: text, Services: [{ServiceName: text, Tags: [text]}]}]}]
+    GET /v1/service/{name}: [The instances of a service., {query: read per_page next_token passing tag dc choose, at: /v1/service/web, out: [Instance]}]
+    GET /v1/catalog/services: ['The tags of each service, as Consul gives them.', {query: read dc, out: {'*': [text]}}]
+    GET /v1/health/service/{name}: ['The instances of a service, as Consul gives them.', {query: read passing tag dc, at: /v1/health/service/web, out: [{Node: {Node: text, Address: text}, Service: {ID: text, Service: text, Address: text, Port: int, Tags: [text]}, Checks: [{Name: text, Status: text}]}]}]
+    GET /v1/deployments: [All deployments., {query: list, out: [Deployment]}]
+    GET /v1/job/{id}/deployments: ['The deployments of a job, the newest first.', {query: list all, at: /v1/job/web/deployments, out: [Deployment]}]
+    GET /v1/job/{id}/deployment: [The newest of them., {query: read, at: /v1/job/web/deployment, out: 'Deployment?'}]
+    GET /v1/deployment/{id}: [A deployment., {query: read, at: /v1/deployment/$DEPLOYMENT, out: Deployment}]
+    GET /v1/deployment/allocations/{id}: [Its allocations., {query: list, at: /v1/deployment/allocations/$DEPLOYMENT, out: [Allocation]}]
+    PUT /v1/deployment/allocation-health/{id}: [Says which of them are healthy., {at: /v1/deployment/allocation-health/$DEPLOYMENT, in: {HealthyAllocationIDs: 'Names?', UnhealthyAllocationIDs: 'Names?'}, body: '{"HealthyAllocationIDs": ["$ALLOCATION"]}', out: DeploymentOutcome}]
+    PUT /v1/deployment/pause/{id}: ['Pauses it, or lets it go on.', {at: /v1/deployment/pause/$DEPLOYMENT, in: {Pause: bool}, body: '{"Pause": true}', out: DeploymentOutcome}]
+    PUT /v1/deployment/fail/{id}: [Ends it as failed., {at: /v1/deployment/fail/$DEPLOYMENT, out: DeploymentOutcome}]
+    PUT /v1/deployment/promote/{id}: [Promotes its canaries; this one has ended., {at: /v1/deployment/promote/$DEPLOYMENT, in: {All: 'bool?', Groups: 'Names?'}, body: '{"All": true}', status: 500, out: DeploymentOutcome}]
     PUT /v1/allocation/{id}/stop: [Has an allocation replaced., {at: /v1/allocation/$ALLOCATION/stop, out: JobOutcome}]
+    PUT /v1/job/{id}/stable: [Says whether a version is one to go back to., {at: /v1/job/web/stable, in: {JobVersion: int, Stable: bool}, body: '{"JobVersion": 0, "Stable": true}', out: {Index: int}}]
+    PUT /v1/job/{id}/scale: [Sets the count of a group., {at: /v1/job/web/scale, in: {Target: {Group: text}, Count: 'int?', Message: 'text?', JobModifyIndex: 'int?'}, body: '{"Target": {"Group": "web"}, "Count": 3}', out: JobOutcome}]
+    GET /v1/job/{id}/scale: [The counts of its groups and their changes., {query: read, at: /v1/job/web/scale, out: {JobID: text, TaskGroups: {'*': {Desired: int, Placed: int, Running: int, Healthy: int, Unhealthy: int, Events: 'any?'}}}}]
+    PUT /v1/job/{id}/revert: [Registers an earlier version anew., {at: /v1/job/web/revert, in: {JobVersion: int, EnforcePriorVersion: 'int?'}, body: '{"JobVersion": 0}', out: JobOutcome}]
+    PUT /v1/job/{id}/dispatch: [Makes a child of a parameterized job., {query: idempotency_token, at: /v1/job/report/dispatch, in: {Payload: 'text?', Meta: 'Items?', IdPrefixTemplate: 'text?'}, body: '{"Meta": {"shop": "north"}}', out: JobOutcome}]
+    PUT /v1/job/{id}/periodic/force: [Launches a periodic job now., {at: /v1/job/$PERIODIC_JOB/periodic/force, out: JobOutcome}]
+    GET /v1/operator/scheduler/configuration: [How the scheduler places and preempts., {query: read, out: {SchedulerConfig: SchedulerConfig}}]
+    PUT /v1/operator/scheduler/configuration: [Sets all of that., {query: cas, in: SchedulerConfig, body: '{"SchedulerAlgorithm": "binpack", "PreemptionConfig": {"SystemSchedulerEnabled": true}}', out: {Updated: bool, Index: int}}]
     GET /v1/nodes: ['The hosts; for a request without any of Nomad''s parameters or its header, the servers.', {query: list resources, at: '/v1/nodes?prefix=', out: [Host]}]
     GET /v1/node/{id}: [A host., {query: read, at: /v1/node/$HOST, out: Host}]
     GET /v1/node/{id}/allocations: [Its allocations., {query: list, at: /v1/node/$HOST/allocations, out: [Allocation]}]
@@ -154,14 +178,7 @@ jobs:
     GET /v1/node/pool/default/nodes: [All hosts., {query: list, out: [Host]}]
     GET /v1/node/pool/all/nodes: [All hosts., {query: list, out: [Host]}]
     GET /v1/node/pool/default/jobs: [All jobs., {query: list, out: [JobStub]}]
-    GET /v1/services: [There are no services., {out: [any]}]
-    GET /v1/job/{id}/services: [There are no services., {at: /v1/job/web/services, out: [any]}]
     GET /v1/scaling/policies: [There are no policies for scaling., {out: [any]}]
-    GET /v1/deployments: [There are no deployments., {out: [any]}]
-    GET /v1/deployment/{id}: [There are no deployments., {at: /v1/deployment/1, status: 404}]
-    GET /v1/deployment/allocations/{id}: [There are no deployments., {at: /v1/deployment/allocations/1, out: [any]}]
-    GET /v1/job/{id}/deployment: [There are no deployments., {at: /v1/job/web/deployment, out: 'any?'}]
-    GET /v1/job/{id}/deployments: [There are no deployments., {at: /v1/job/web/deployments, out: [any]}]
     DELETE /v1/job/{id}: [Stops a job., {query: purge, at: /v1/job/web, out: JobOutcome}]
     PUT /v1/node/{id}/eligibility: [Says whether a host gets new tasks., {at: /v1/node/$HOST/eligibility, in: {Eligibility: text}, body: '{"Eligibility": "ineligible"}', out: any}]
     PUT /v1/node/{id}/drain: [Moves the tasks of a host away., {at: /v1/node/$HOST/drain, in: {DrainSpec: 'any?', MarkEligible: 'bool?'}, body: '{"DrainSpec": {"Deadline": 60000000000}}', out: any}]
@@ -177,16 +194,11 @@ other:
     POST /v1/server/challenge: [A new server begins to prove a password., {status: 400}]
     POST /v1/server/prove: [A new server proves a password., {status: 401}]
     POST /v1/agent/call: ['An agent asks for work, or reports.', {status: 400}]
+    DELETE /v1/service/{name}: [Not supported yet; an instance goes with its allocation., {status: 501, at: /v1/service/web/1}]
   unsupported:
-    - PUT /v1/job/{id}/revert
-    - PUT /v1/job/{id}/stable
     - PUT /v1/job/{id}/tag
-    - GET /v1/job/{id}/scale
-    - PUT /v1/job/{id}/scale
-    - PUT /v1/job/{id}/dispatch
-    - PUT /v1/job/{id}/periodic/force
     - GET /v1/job/{id}/action
-    - PUT /v1/deployment/{id}
+    - PUT /v1/deployment/unblock/{id}
     - GET /v1/client/allocation/{id}/exec
     - GET /v1/client/fs/cat/{id}
     - GET /v1/client/fs/ls/{id}
@@ -200,8 +212,6 @@ other:
     - GET /v1/agent/servers
     - PUT /v1/agent/servers
     - DELETE /v1/evaluations
-    - GET /v1/operator/scheduler/configuration
-    - PUT /v1/operator/scheduler/configuration
     - PUT /v1/search/fuzzy
     - PUT /v1/namespace
     - PUT /v1/node/pools

@@ -9,11 +9,14 @@ parameters:
   after: [int, only what has a higher number]
   all: [bool, also those of earlier jobs of this id]
   cas: [int, 'only if it was changed last at this index; 0: only if there is none']
+  choose: [text, 'COUNT|KEY: so many, the same ones for the same key']
+  dc: [text, only those in this datacenter]
   diffs: [bool, with the differences between versions]
   follow: [bool, go on until the task has ended]
   force: [bool, also when the cluster cannot spare it]
   format: [text, '"prometheus" for that text format']
   id: [text, the Raft id]
+  idempotency_token: [text, a second call with it gives the child of the first]
   index: [int, wait for a change after this index]
   job: [text, only those of this job]
   limit: [int, so many at most]
@@ -26,6 +29,7 @@ parameters:
   node: [text, the name of a server]
   offset: [int, bytes from the origin]
   origin: [text, start or end]
+  passing: [bool, only the healthy ones]
   per_page: [int, so many in one answer]
   plain: [bool, 'the bytes, without frames']
   prefix: [text, only those that begin so]
@@ -36,6 +40,7 @@ parameters:
   since: [text, a duration or a time]
   stale: [bool, 'as this server knows it, also without a leader']
   status: [text, only those with this status]
+  tag: [text, only those with this tag; may be repeated]
   task: [text, the name of the task]
   topic: [text, 'TOPIC or TOPIC:KEY; may be repeated']
   type: [text, the kind that is wanted]
@@ -108,18 +113,36 @@ schemas:
   KeyRange: {key: text, range_end: 'text?'}
   KeyAnswer: {header: {revision: 'text?'}}
   Job:
-    {ID: text, Name: 'text?', Type: 'text?', Status: 'text?', Version: 'int?',
+    {ID: text, Name: 'text?', Type: 'text?', Status: 'text?', Version: 'int?', Stable: 'bool?',
+     ParentID: 'text?', NextLaunch: 'time?', LastSkippedLaunch: 'time?',
      TaskGroups: [{Name: text, Count: 'int?', Tasks: [{Name: text, Driver: text, Config: {'*': any}}]}]}
   JobWish: {Job: Job, EnforceIndex: 'bool?', JobModifyIndex: 'int?', PreserveCounts: 'bool?'}
-  JobOutcome: {EvalID: text, Index: int}
+  JobOutcome: {EvalID: text, Index: int, Unchanged: bool, DispatchedJobID: 'text?'}
   JobSummary:
     JobID: text
     Summary: {'*': {Queued: int, Starting: int, Running: int, Complete: int, Failed: int, Lost: int}}
-  JobStub: {ID: text, Type: text, Status: text, Stop: bool, JobSummary: JobSummary, SubmitTime: int}
-  Evaluation: {ID: text, JobID: text, Status: text, TriggeredBy: text, FailedTGAllocs: 'any?'}
+    Children: {Pending: int, Running: int, Dead: int}
+  JobStub:
+    {ID: text, ParentID: text, Type: text, Status: text, Stop: bool, Periodic: bool,
+     ParameterizedJob: bool, JobSummary: JobSummary, SubmitTime: int}
+  Evaluation:
+    {ID: text, JobID: text, Status: text, TriggeredBy: text, DeploymentID: 'text?',
+     FailedTGAllocs: 'any?'}
   Allocation:
     {ID: text, Name: text, JobID: text, NodeID: text, TaskGroup: text, DesiredStatus: text,
-     ClientStatus: text, TaskStates: 'any?', CreateIndex: int, ModifyIndex: int}
+     ClientStatus: text, TaskStates: 'any?', DeploymentID: text, DeploymentStatus: 'any?',
+     PreemptedByAllocation: text, CreateIndex: int, ModifyIndex: int}
+  Deployment:
+    {ID: text, JobID: text, JobVersion: int, Status: text, StatusDescription: text,
+     TaskGroups: {'*': {DesiredTotal: int, DesiredCanaries: int, PlacedAllocs: int, HealthyAllocs: int,
+                        UnhealthyAllocs: int, Promoted: bool, PlacedCanaries: 'Names?',
+                        RequireProgressBy: 'time?'}}}
+  DeploymentOutcome: {EvalID: text, RevertedJobVersion: 'int?', Index: int}
+  Check: {ID: text, Check: text, Service: text, Task: text, Status: text, Output: text, Timestamp: int}
+  Instance:
+    {ID: text, ServiceName: text, JobID: text, AllocID: text, NodeID: text, Datacenter: text,
+     Address: text, Port: int, Tags: [text], Healthy: bool, Checks: [Check]}
+  SchedulerConfig: {SchedulerAlgorithm: text, PreemptionConfig: {'*': bool}}
   Host: {ID: text, Name: text, Datacenter: text, Status: text, SchedulingEligibility: text, Drain: bool}
   Named: {Name: text, Description: text}
   RaftConfiguration:

@@ -40,7 +40,8 @@ TEST(RulesJsonTest, RightsToThingsThatAreNotHereGrantNothing) {
                  "\"read\" }"),
             "");
   EXPECT_EQ(
-      Read(R"(namespace "def*" { capabilities = ["alloc-exec", "plan-job"] })"),
+      Read(
+          R"(namespace "def*" { capabilities = ["alloc-exec", "gc-allocation"] })"),
       "rules { of_namespace: true distance: 9 }");
 }
 

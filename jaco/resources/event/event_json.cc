@@ -4,15 +4,22 @@
 #include <boost/json.hpp>
 #include <functional>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/state/catalog.h"
 #include "jaco/net/sansio/json_fields.h"
 #include "jaco/resources/acl/acl_json.h"
 #include "jaco/resources/job/allocation_json.h"
+#include "jaco/resources/job/catalog_json.h"
+#include "jaco/resources/job/deployment_json.h"
+#include "jaco/resources/job/evaluation_json.h"
 #include "jaco/resources/job/host_json.h"
 #include "jaco/resources/job/job_json.h"
 #include "jaco/resources/job/job_state.h"
@@ -27,7 +34,7 @@ struct Event {
   std::string type;
   std::string key;
   std::function<std::string()> payload;
-  std::string job_id = {};  // a key to ask for it by, too
+  std::vector<std::string> other_keys = {};  // to ask for it by, too
 };
 
 // One change of a row.
@@ -46,7 +53,14 @@ struct Changed {
 };
 
 using MaybeEvent = std::optional<Event>;
+using Events = std::vector<Event>;
 using Tables = jobs::JobTables;
+
+template <typename Row>
+std::vector<std::string> JobAndDeploymentOf(const Row& row) {
+  if (row.deployment_id().empty()) return {row.job_id()};
+  return {row.job_id(), row.deployment_id()};
+}
 
 MaybeEvent Of(const Tables& tables, const Changed<jobs::JobVersion>& change) {
   if (!change.is_new) return std::nullopt;
@@ -75,7 +89,7 @@ MaybeEvent Of(const Tables& tables, const Changed<jobs::Allocation>& change) {
                [&tables, row = change.row] {
                  return EncodeAllocationStub(tables, row, {.resources = true});
                },
-               change.row.job_id()};
+               JobAndDeploymentOf(change.row)};
 }
 
 MaybeEvent Of(const Tables& tables, const Changed<jobs::Evaluation>& change) {
@@ -84,7 +98,81 @@ MaybeEvent Of(const Tables& tables, const Changed<jobs::Evaluation>& change) {
                [&tables, row = change.row] {
                  return EncodeEvaluation(tables, row, /*with_related=*/false);
                },
-               change.row.job_id()};
+               JobAndDeploymentOf(change.row)};
+}
+
+const char* TypeOf(const Changed<jobs::Deployment>& change) {
+  if (change.is_new) return "PlanResult";
+  if (change.is_gone) return "DeploymentDeleted";
+  const char* type = "DeploymentStatusUpdate";
+  for (const jobs::GroupDeployment& now : change.row.groups()) {
+    const auto* const before = jobs::FindGroup(change.before, now.name());
+    if (before == nullptr) continue;
+    if (now.promoted() != before->promoted()) return "DeploymentPromotion";
+    if (change.row.status() == change.before.status() &&
+        (now.healthy() != before->healthy() ||
+         now.unhealthy() != before->unhealthy())) {
+      type = "DeploymentAllocHealth";
+    }
+  }
+  return type;
+}
+
+MaybeEvent Of(const Tables& tables, const Changed<jobs::Deployment>& change) {
+  return Event{
+      TypeOf(change),
+      change.row.id(),
+      [&tables, row = change.row] { return EncodeDeployment(tables, row); },
+      {change.row.job_id()}};
+}
+
+// Only the names of services are left when the version or the host is gone.
+std::vector<jobs::Instance> FormerInstancesOf(const Tables& tables,
+                                              const jobs::Allocation& row) {
+  if (row.services().empty() || !jobs::IsLive(row) || row.tasks().empty())
+    return {};
+  if (tables.FindVersion(row.version_index()) != nullptr &&
+      tables.FindHost(row.host_id()) != nullptr) {
+    return jobs::InstancesOf(tables, row);
+  }
+  std::vector<jobs::Instance> instances;
+  for (const std::string& name : row.services()) {
+    jobs::Instance& instance = instances.emplace_back();
+    instance.set_id(absl::StrCat("_nomad-task-", row.id(), "-", name));
+    instance.set_name(name);
+    instance.set_allocation_id(row.id());
+    instance.set_job_id(row.job_id());
+    instance.set_host_id(row.host_id());
+  }
+  return instances;
+}
+
+// An instance is registered again when anything of it changes, as its health.
+Events OfServices(const Tables& tables, const fsm::RowChange& bytes) {
+  const Changed<jobs::Allocation> change(bytes);
+  auto before = FormerInstancesOf(tables, change.before);
+  Events events;
+  const auto add = [&](const char* type, const jobs::Allocation& row,
+                       const jobs::Instance& one) {
+    events.push_back(
+        {type,
+         one.id(),
+         [&tables, row, one] { return EncodeInstance(tables, row, one); },
+         {one.job_id(), one.name()}});
+  };
+  if (!change.is_gone) {
+    for (const jobs::Instance& now : FormerInstancesOf(tables, change.row)) {
+      const auto was = std::ranges::find(before, now.id(), &jobs::Instance::id);
+      const bool same = was != before.end() &&
+                        was->SerializeAsString() == now.SerializeAsString();
+      if (was != before.end()) before.erase(was);
+      if (!same) add("ServiceRegistration", change.row, now);
+    }
+  }
+  for (const jobs::Instance& gone : before) {
+    add("ServiceDeregistration", change.before, gone);
+  }
+  return events;
 }
 
 MaybeEvent Of(const Tables& /*tables*/, const Changed<jobs::Host>& change) {
@@ -160,7 +248,7 @@ struct Source {
   absl::string_view topic;
   bool (*may_see)(const server::Caller& caller);
   absl::string_view rows;
-  MaybeEvent (*event_of)(const Tables& tables, const fsm::RowChange& change);
+  Events (*events_of)(const Tables& tables, const fsm::RowChange& change);
 };
 
 template <typename Row>
@@ -168,7 +256,11 @@ constexpr Source From(absl::string_view topic,
                       bool (*may_see)(const server::Caller&)) {
   return {topic, may_see, fsm::RowTraits<Row>::kPrefix,
           [](const Tables& tables, const fsm::RowChange& change) {
-            return Of(tables, Changed<Row>(change));
+            Events events;
+            if (MaybeEvent event = Of(tables, Changed<Row>(change))) {
+              events.push_back(*std::move(event));
+            }
+            return events;
           }};
 }
 
@@ -183,6 +275,9 @@ bool IsAnybody(const server::Caller& /*caller*/) { return true; }
 
 constexpr Source kSources[] = {
     From<jobs::Allocation>("Allocation", Has<server::kReadJobs>),
+    {"Service", Has<server::kReadJobs>,
+     fsm::RowTraits<jobs::Allocation>::kPrefix, OfServices},
+    From<jobs::Deployment>("Deployment", Has<server::kReadJobs>),
     From<jobs::Evaluation>("Evaluation", Has<server::kReadJobs>),
     From<jobs::JobVersion>("Job", Has<server::kReadJobs>),
     From<jobs::JobRecord>("Job", Has<server::kReadJobs>),
@@ -195,8 +290,8 @@ constexpr Source kSources[] = {
 
 // Nomad has these, and nothing here happens to them.
 constexpr absl::string_view kSilentTopics[] = {
-    "Deployment",     "Service",   "NodePool",  "ACLRole",    "ACLAuthMethod",
-    "ACLBindingRule", "CSIPlugin", "CSIVolume", "HostVolume", "Operator"};
+    "NodePool",  "ACLRole",   "ACLAuthMethod", "ACLBindingRule",
+    "CSIPlugin", "CSIVolume", "HostVolume",    "Operator"};
 
 // Without `event` the question is whether some key of the topic is wanted.
 bool Wants(const Subscription& wanted, absl::string_view topic,
@@ -205,7 +300,7 @@ bool Wants(const Subscription& wanted, absl::string_view topic,
     return (one.first == "*" || one.first == topic) &&
            (event == nullptr ||
             server::GlobDistance(one.second, event->key) >= 0 ||
-            one.second == event->job_id);
+            std::ranges::count(event->other_keys, one.second) > 0);
   });
 }
 
@@ -218,7 +313,9 @@ std::string Encode(absl::string_view topic, const Event& event,
   return absl::StrCat(
       R"({"Topic":")", topic, R"(","Type":")", event.type, R"(","Key":)",
       Quote(event.key), R"(,"Namespace":"default","FilterKeys":)",
-      event.job_id.empty() ? "null" : "[" + Quote(event.job_id) + "]",
+      event.other_keys.empty()
+          ? "null"
+          : boost::json::serialize(boost::json::value_from(event.other_keys)),
       R"(,"Index":)", index, R"(,"Payload":{")", topic, "\":", event.payload(),
       "}}");
 }
@@ -236,9 +333,10 @@ absl::Status CheckTopic(absl::string_view topic, const server::Caller& caller) {
   if (source == std::end(kSources)) {
     return MakeError(
         ErrorCode::kValidationFailed,
-        absl::StrCat("there is no topic ", QuotedForMessage(topic),
-                     "; there are Job, Allocation, Evaluation, Node, Variable, "
-                     "Member, ACLToken, ACLPolicy and Audit"));
+        absl::StrCat(
+            "there is no topic ", QuotedForMessage(topic),
+            "; there are Job, Allocation, Evaluation, Deployment, Service, "
+            "Node, Variable, Member, ACLToken, ACLPolicy and Audit"));
   }
   if (source->may_see(caller)) return absl::OkStatus();
   return MakeError(ErrorCode::kPermissionDenied,
@@ -249,24 +347,23 @@ std::string EncodeEvents(const fsm::ClusterState& state,
                          const server::ChangeBatch& batch,
                          const Subscription& wanted,
                          const server::Caller& caller) {
+  const Tables& tables = state.Get<fsm::JobState>().tables();
   std::string events;
   for (const fsm::RowChange& change : batch.changes) {
-    const auto* source =
-        std::ranges::find_if(kSources, [&change](const Source& one) {
-          return absl::StartsWith(change.key(), one.rows);
-        });
-    if (source == std::end(kSources) || !source->may_see(caller) ||
-        !Wants(wanted, source->topic, nullptr)) {
-      continue;
+    for (const Source& source : kSources) {
+      if (!absl::StartsWith(change.key(), source.rows) ||
+          !source.may_see(caller) || !Wants(wanted, source.topic, nullptr)) {
+        continue;
+      }
+      for (const Event& event : source.events_of(tables, change)) {
+        if (!Wants(wanted, source.topic, &event)) continue;
+        if (source.topic == "Variable" &&
+            !May(caller, server::kListVariable, event.key))
+          continue;
+        absl::StrAppend(&events, events.empty() ? "" : ",",
+                        Encode(source.topic, event, batch.index));
+      }
     }
-    const MaybeEvent event =
-        source->event_of(state.Get<fsm::JobState>().tables(), change);
-    if (!event || !Wants(wanted, source->topic, &*event)) continue;
-    if (source->topic == "Variable" &&
-        !May(caller, server::kListVariable, event->key))
-      continue;
-    absl::StrAppend(&events, events.empty() ? "" : ",",
-                    Encode(source->topic, *event, batch.index));
   }
   return events.empty() ? "" : Frame(batch.index, events);
 }

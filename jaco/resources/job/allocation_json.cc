@@ -11,9 +11,6 @@ namespace {
 
 namespace json = boost::json;
 
-// An evaluation shows so many others before it, and so many after it.
-constexpr int kRelatedMax = 32;
-
 const char* ClientStatusName(jobs::ClientStatus status) {
   switch (status) {
     case jobs::CLIENT_STATUS_RUNNING:
@@ -45,8 +42,13 @@ const char* ClientDescription(const jobs::Allocation& allocation) {
   }
 }
 
-const char* DesiredDescription(jobs::StopReason reason) {
-  switch (reason) {
+const char* DesiredStatusName(jobs::StopReason reason) {
+  if (reason == jobs::STOP_REASON_NONE) return "run";
+  return reason == jobs::STOP_REASON_PREEMPTED ? "evict" : "stop";
+}
+
+std::string DesiredDescription(const jobs::Allocation& allocation) {
+  switch (allocation.stop()) {
     case jobs::STOP_REASON_NOT_NEEDED:
       return "the job does not need it any more";
     case jobs::STOP_REASON_UPDATE:
@@ -59,6 +61,10 @@ const char* DesiredDescription(jobs::StopReason reason) {
       return "it has failed and was rescheduled";
     case jobs::STOP_REASON_OPERATOR:
       return "an operator has stopped it";
+    case jobs::STOP_REASON_PREEMPTED:
+      return "Preempted by alloc ID " + allocation.preempted_by();
+    case jobs::STOP_REASON_REBALANCED:
+      return "it is moved to a node that suits it better";
     default:
       return "";
   }
@@ -69,6 +75,7 @@ json::object EventValue(const jobs::TaskEvent& event) {
   if (event.type() == "Terminated") {
     details["exit_code"] = absl::StrCat(event.exit_code());
     details["signal"] = absl::StrCat(event.signal());
+    details["oom_killed"] = event.oom_killed() ? "true" : "false";
   }
   if (event.fails_task()) details["fails_task"] = "true";
   return {{"Type", event.type()},
@@ -104,13 +111,18 @@ json::object TaskStatesValue(const jobs::Allocation& allocation) {
   return states;
 }
 
-// The result is null while the health is not known.
 json::value HealthValue(const jobs::Allocation& allocation) {
-  if (!allocation.healthy()) return nullptr;
-  return json::object{{"Healthy", true},
-                      {"Timestamp", TimeOrNull(allocation.modify_unix_ms())},
-                      {"Canary", false},
+  const std::optional<bool> healthy = HealthOf(allocation);
+  if (!healthy && !allocation.canary()) return nullptr;
+  const int64_t unix_ms = allocation.deployment_id().empty()
+                              ? allocation.modify_unix_ms()
+                              : allocation.verdict_unix_ms();
+  json::object health{{"Healthy", nullptr},
+                      {"Timestamp", TimeOrNull(unix_ms)},
+                      {"Canary", allocation.canary()},
                       {"ModifyIndex", allocation.modify_index()}};
+  if (healthy) health["Healthy"] = *healthy;
+  return health;
 }
 
 json::value TrackerValue(const jobs::Allocation& allocation) {
@@ -216,7 +228,8 @@ json::object CommonValue(const jobs::JobTables& tables,
                           {"Reschedule", nullptr},
                           {"ForceReschedule", nullptr}};
   if (stop == jobs::STOP_REASON_MIGRATION ||
-      stop == jobs::STOP_REASON_OPERATOR) {
+      stop == jobs::STOP_REASON_OPERATOR ||
+      stop == jobs::STOP_REASON_REBALANCED) {
     transition["Migrate"] = true;
   }
   return {{"ID", allocation.id()},
@@ -227,99 +240,25 @@ json::object CommonValue(const jobs::JobTables& tables,
           {"NodeName", host == nullptr ? "" : host->facts().name()},
           {"JobID", allocation.job_id()},
           {"TaskGroup", allocation.group()},
-          {"DesiredStatus", stop == jobs::STOP_REASON_NONE ? "run" : "stop"},
-          {"DesiredDescription", DesiredDescription(stop)},
+          {"DesiredStatus", DesiredStatusName(stop)},
+          {"DesiredDescription", DesiredDescription(allocation)},
           {"DesiredTransition", std::move(transition)},
           {"ClientStatus", ClientStatusName(allocation.status())},
           {"ClientDescription", ClientDescription(allocation)},
+          {"DeploymentID", allocation.deployment_id()},
           {"DeploymentStatus", HealthValue(allocation)},
           {"FollowupEvalID", FollowupOf(tables, allocation)},
           {"NextAllocation", allocation.next_id()},
           {"RescheduleTracker", TrackerValue(allocation)},
-          {"PreemptedAllocations", nullptr},
-          {"PreemptedByAllocation", ""},
+          {"PreemptedAllocations", TextsOrNull(allocation.victims())},
+          {"PreemptedByAllocation", allocation.preempted_by()},
           {"CreateIndex", allocation.create_index()},
           {"ModifyIndex", allocation.modify_index()},
           {"CreateTime", UnixNanos(allocation.create_unix_ms())},
           {"ModifyTime", UnixNanos(allocation.modify_unix_ms())}};
 }
 
-// Adds the numbers of hosts to `sum`.
-template <typename Tallies>
-json::value TalliesValue(const Tallies& tallies, uint64_t* sum) {
-  if (tallies.empty()) return nullptr;
-  json::object object;
-  for (const jobs::Tally& tally : tallies) {
-    object[tally.name()] = tally.hosts();
-    *sum += tally.hosts();
-  }
-  return object;
-}
-
-json::object EvaluationValue(const jobs::Evaluation& evaluation) {
-  json::object object{
-      {"ID", evaluation.id()},
-      {"Namespace", "default"},
-      {"Priority", evaluation.priority()},
-      {"Type", jobs::TypeName(evaluation.job_type())},
-      {"TriggeredBy", evaluation.trigger()},
-      {"JobID", evaluation.job_id()},
-      {"JobModifyIndex", evaluation.version_index()},
-      {"Status", Text(EvaluationStatusName(evaluation.status()))},
-      {"CreateIndex", evaluation.create_index()},
-      {"ModifyIndex", evaluation.modify_index()},
-      {"CreateTime", UnixNanos(evaluation.create_unix_ms())},
-      {"ModifyTime", UnixNanos(evaluation.modify_unix_ms())}};
-  const auto add = [&object](const char* name, const std::string& text) {
-    if (!text.empty()) object[name] = text;
-  };
-  add("StatusDescription", evaluation.description());
-  add("NodeID", evaluation.host_id());
-  add("PreviousEval", evaluation.previous_id());
-  add("BlockedEval", evaluation.blocked_id());
-  if (evaluation.wait_until_unix_ms() != 0) {
-    object["WaitUntil"] = TimeOrNull(evaluation.wait_until_unix_ms());
-  }
-  return object;
-}
-
-json::array RelatedValue(const jobs::JobTables& tables,
-                         const jobs::Evaluation& evaluation) {
-  json::array related;
-  for (const bool back : {true, false}) {
-    const jobs::Evaluation* at = &evaluation;
-    for (int steps = 0; steps < kRelatedMax; ++steps) {
-      at = tables.FindEvaluation(back ? at->previous_id() : at->blocked_id());
-      if (at == nullptr) break;
-      related.push_back(EvaluationValue(*at));
-    }
-  }
-  return related;
-}
-
 }  // namespace
-
-json::object MetricValue(const jobs::Unplaced& unplaced) {
-  uint64_t available = 0;
-  uint64_t filtered = 0;
-  uint64_t exhausted = 0;
-  json::object metric{
-      {"NodesEvaluated", unplaced.evaluated()},
-      {"NodesInPool", unplaced.hosts()},
-      {"NodePool", "default"},
-      {"NodesAvailable", TalliesValue(unplaced.datacenters(), &available)},
-      {"ConstraintFiltered", TalliesValue(unplaced.constraints(), &filtered)},
-      {"DimensionExhausted", TalliesValue(unplaced.exhausted(), &exhausted)},
-      {"AllocationTime", 0},
-      {"CoalescedFailures", std::max(unplaced.count(), 1U) - 1}};
-  metric["NodesFiltered"] = filtered;
-  metric["NodesExhausted"] = exhausted;
-  for (const char* name : {"ClassFiltered", "ClassExhausted", "QuotaExhausted",
-                           "ResourcesExhausted", "Scores", "ScoreMetaData"}) {
-    metric[name] = nullptr;
-  }
-  return metric;
-}
 
 std::string EncodeAllocation(const jobs::JobTables& tables,
                              const jobs::Allocation& allocation) {
@@ -341,56 +280,31 @@ std::string EncodeAllocation(const jobs::JobTables& tables,
   placed.set_hosts(1);
   placed.set_evaluated(1);
   object["Metrics"] = MetricValue(placed);
-  object["DeploymentID"] = "";
   object["PreviousAllocation"] = allocation.previous_id();
   object["AllocModifyIndex"] = allocation.order_index();
   return json::serialize(object);
 }
 
-std::string EncodeAllocationStub(const jobs::JobTables& tables,
-                                 const jobs::Allocation& allocation,
-                                 StubParts parts) {
+json::object StubValue(const jobs::JobTables& tables,
+                       const jobs::Allocation& allocation, StubParts parts) {
   json::object stub = CommonValue(tables, allocation);
   stub["TaskStates"] = nullptr;
   if (parts.task_states) stub["TaskStates"] = TaskStatesValue(allocation);
   const jobs::JobVersion* version =
       tables.FindVersion(allocation.version_index());
-  if (version == nullptr) return json::serialize(stub);
+  if (version == nullptr) return stub;
   stub["JobType"] = jobs::TypeName(version->job().type());
   stub["JobVersion"] = version->number();
   if (parts.resources) {
     stub["AllocatedResources"] = AllocatedValue(tables, allocation);
   }
-  return json::serialize(stub);
+  return stub;
 }
 
-std::string EncodeEvaluation(const jobs::JobTables& tables,
-                             const jobs::Evaluation& evaluation,
-                             bool with_related) {
-  json::object object = EvaluationValue(evaluation);
-  json::object queued;
-  json::object failed;
-  for (const jobs::Unplaced& unplaced : evaluation.unplaced()) {
-    queued[unplaced.group()] = unplaced.count();
-    failed[unplaced.group()] = MetricValue(unplaced);
-  }
-  object["QueuedAllocations"] = std::move(queued);
-  if (!failed.empty()) object["FailedTGAllocs"] = std::move(failed);
-  if (with_related) object["RelatedEvals"] = RelatedValue(tables, evaluation);
-  return json::serialize(object);
-}
-
-absl::string_view EvaluationStatusName(jobs::EvaluationStatus status) {
-  switch (status) {
-    case jobs::EVALUATION_STATUS_BLOCKED:
-      return "blocked";
-    case jobs::EVALUATION_STATUS_COMPLETE:
-      return "complete";
-    case jobs::EVALUATION_STATUS_CANCELED:
-      return "canceled";
-    default:
-      return "pending";
-  }
+std::string EncodeAllocationStub(const jobs::JobTables& tables,
+                                 const jobs::Allocation& allocation,
+                                 StubParts parts) {
+  return json::serialize(StubValue(tables, allocation, parts));
 }
 
 std::string EncodeLogFrame(absl::string_view file, uint64_t offset,

@@ -1,5 +1,4 @@
-// Allocations and evaluations as Nomad's API shows them. All rows are those of
-// `tables`.
+// Allocations as Nomad's API shows them. All rows are those of `tables`.
 
 #ifndef JACO_RESOURCES_JOB_ALLOCATION_JSON_H_
 #define JACO_RESOURCES_JOB_ALLOCATION_JSON_H_
@@ -24,13 +23,6 @@ struct StubParts {
 std::string EncodeAllocationStub(const jobs::JobTables& tables,
                                  const jobs::Allocation& allocation,
                                  StubParts parts);
-
-// `with_related` adds the evaluations that led to it and followed from it.
-std::string EncodeEvaluation(const jobs::JobTables& tables,
-                             const jobs::Evaluation& evaluation,
-                             bool with_related);
-// As "pending".
-absl::string_view EvaluationStatusName(jobs::EvaluationStatus status);
 
 // A piece of a task's log; `offset` is that of the byte behind it.
 std::string EncodeLogFrame(absl::string_view file, uint64_t offset,

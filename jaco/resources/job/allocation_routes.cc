@@ -1,9 +1,13 @@
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "jaco/jobs/facts.h"
+#include "jaco/jobs/state/catalog.h"
 #include "jaco/resources/job/allocation_json.h"
-#include "jaco/resources/job/job_json.h"
+#include "jaco/resources/job/catalog_json.h"
 #include "jaco/resources/job/requests_json.h"
 #include "jaco/resources/job/route_calls.h"
 #include "jaco/resources/job/route_lists.h"
@@ -22,31 +26,33 @@ void ListAllocations(RouteCall call) {
              WholeTable(&jobs::JobTables::allocations), std::move(stubs));
 }
 
-// Answers with `constant` about the allocation of the path, or with the
-// allocation itself if that is empty.
-void ShowOfAllocation(RouteCall call, absl::string_view constant) {
+template <std::string (*kEncode)(const jobs::JobTables&,
+                                 const jobs::Allocation&)>
+void ShowOfAllocation(RouteCall call) {
   const std::string id = call.argument;
-  AnswerRead(
-      std::move(call), {Topic::kAllocation, id},
-      [id, constant](server::Jobs& jobs) -> absl::StatusOr<HttpResponse> {
-        const jobs::Allocation* const row = jobs.tables().FindAllocation(id);
-        if (row == nullptr) return NotFound(kNoAllocation);
-        return HttpResponse{.body = constant.empty()
-                                        ? EncodeAllocation(jobs.tables(), *row)
-                                        : std::string(constant)};
-      });
+  AnswerRead(std::move(call), {Topic::kAllocation, id},
+             [id](server::Jobs& jobs) -> Shown {
+               const jobs::Allocation* const row =
+                   jobs.tables().FindAllocation(id);
+               if (row == nullptr) return NotFound(kNoAllocation);
+               return HttpResponse{.body = kEncode(jobs.tables(), *row)};
+             });
 }
 
-void ShowAllocation(RouteCall call) { ShowOfAllocation(std::move(call), ""); }
-void ShowChecks(RouteCall call) { ShowOfAllocation(std::move(call), "{}"); }
-void ShowServices(RouteCall call) { ShowOfAllocation(std::move(call), "[]"); }
+std::string EncodeInstances(const jobs::JobTables& tables,
+                            const jobs::Allocation& allocation) {
+  std::vector<std::string> rows;
+  for (const jobs::Instance& one : jobs::InstancesOf(tables, allocation)) {
+    rows.push_back(EncodeInstance(tables, allocation, one));
+  }
+  return absl::StrCat("[", absl::StrJoin(rows, ","), "]");
+}
 
 // Agents measure nothing, which the empty lists of measures say.
-void ShowUsage(RouteCall call) {
-  ShowOfAllocation(std::move(call),
-                   R"({"ResourceUsage":{"CpuStats":{"Measured":[]},)"
-                   R"("MemoryStats":{"Measured":[]}},"Tasks":{},)"
-                   R"("Timestamp":0})");
+std::string EncodeUsage(const jobs::JobTables& /*tables*/,
+                        const jobs::Allocation& /*allocation*/) {
+  return R"({"ResourceUsage":{"CpuStats":{"Measured":[]},)"
+         R"("MemoryStats":{"Measured":[]}},"Tasks":{},"Timestamp":0})";
 }
 
 void StopAllocation(RouteCall call) {
@@ -55,10 +61,7 @@ void StopAllocation(RouteCall call) {
   if (!status.ok()) return call.answer.Fail(status);
   jobs::Command command;
   command.mutable_allocation_stop()->set_id(call.argument);
-  AnswerChange(std::move(call), std::move(command),
-               [](const jobs::Outcome& outcome) {
-                 return EncodeJobOutcome(outcome, {});
-               });
+  ChangeJob(std::move(call), std::move(command));
 }
 
 void SendErrand(RouteCall call, absl::StatusOr<jobs::Errand> errand) {
@@ -88,12 +91,15 @@ void SignalTasks(RouteCall call) {
 
 constexpr Route kAllocationRoutes[] = {
     ReadRoute("/v1/allocations", ListAllocations),
-    ReadRoute("/v1/allocation/{id}", ShowAllocation),
+    ReadRoute("/v1/allocation/{id}", ShowOfAllocation<EncodeAllocation>),
     PutRoute("/v1/allocation/{id}/stop", StopAllocation, Access::kSteerTasks),
-    ReadRoute("/v1/allocation/{id}/checks", ShowChecks),
-    ReadRoute("/v1/allocation/{id}/services", ShowServices),
-    ReadRoute("/v1/client/allocation/{id}/checks", ShowChecks),
-    ReadRoute("/v1/client/allocation/{id}/stats", ShowUsage),
+    ReadRoute("/v1/allocation/{id}/checks", ShowOfAllocation<EncodeChecks>),
+    ReadRoute("/v1/allocation/{id}/services",
+              ShowOfAllocation<EncodeInstances>),
+    ReadRoute("/v1/client/allocation/{id}/checks",
+              ShowOfAllocation<EncodeChecks>),
+    ReadRoute("/v1/client/allocation/{id}/stats",
+              ShowOfAllocation<EncodeUsage>),
     PutRoute("/v1/client/allocation/{id}/restart", RestartTasks,
              Access::kSteerTasks),
     PutRoute("/v1/client/allocation/{id}/signal", SignalTasks,

@@ -2,7 +2,7 @@
 #include <utility>
 #include <vector>
 
-#include "jaco/resources/job/allocation_json.h"
+#include "jaco/resources/job/evaluation_json.h"
 #include "jaco/resources/job/route_calls.h"
 #include "jaco/resources/job/route_lists.h"
 #include "jaco/resources/job/route_parts.h"

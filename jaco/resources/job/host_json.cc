@@ -19,18 +19,26 @@ std::string AttributeOf(const jobs::Host& host, absl::string_view name) {
   return value == nullptr ? "" : *value;
 }
 
+// `trouble` is empty for a driver that works.
+json::object DriverValue(const jobs::Host& host, const std::string& trouble) {
+  return {{"Detected", true},
+          {"Healthy", trouble.empty()},
+          {"HealthDescription", trouble.empty() ? "Healthy" : trouble},
+          {"UpdateTime", TimeOrNull(host.status_unix_ms())},
+          {"Attributes", json::object()}};
+}
+
 json::object DriversValue(const jobs::Host& host) {
   json::object drivers;
+  if (const std::string why = AttributeOf(host, jobs::kIsolationUnavailable);
+      !why.empty()) {
+    drivers["exec"] = DriverValue(host, "ISOLATION_UNAVAILABLE: " + why);
+  }
   for (const jobs::Pair& attribute : host.facts().attributes()) {
     absl::string_view name = attribute.key();
     if (!absl::ConsumePrefix(&name, "driver.")) continue;
     if (absl::StrContains(name, '.') || attribute.value() != "1") continue;
-    drivers[Json(name)] =
-        json::object{{"Detected", true},
-                     {"Healthy", true},
-                     {"HealthDescription", "Healthy"},
-                     {"UpdateTime", TimeOrNull(host.status_unix_ms())},
-                     {"Attributes", json::object()}};
+    drivers[Json(name)] = DriverValue(host, "");
   }
   return drivers;
 }
@@ -44,7 +52,7 @@ json::value DrainValue(const jobs::Host& host) {
                 Nanoseconds(drain.deadline_ns()).milliseconds()
           : 0;
   return json::object{{"Deadline", drain.deadline_ns()},
-                      {"IgnoreSystemJobs", false},
+                      {"IgnoreSystemJobs", drain.ignore_system_jobs()},
                       {"ForceDeadline", TimeOrNull(end_unix_ms)},
                       {"StartedAt", TimeOrNull(drain.start_unix_ms())}};
 }

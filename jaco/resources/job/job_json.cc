@@ -1,8 +1,10 @@
 #include "jaco/resources/job/job_json.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/validate.h"
@@ -70,6 +72,17 @@ uint32_t QueuedOf(const jobs::JobIndex& index, const std::string& group) {
   return queued;
 }
 
+json::object ChildrenValue(const jobs::JobTables& tables,
+                           const jobs::JobRecord& job) {
+  std::map<jobs::JobStatus, uint64_t> counts;
+  for (const std::string& id : tables.ChildrenOf(job.id())) {
+    ++counts[tables.StatusOf(id)];
+  }
+  return {{"Pending", counts[jobs::JobStatus::kPending]},
+          {"Running", counts[jobs::JobStatus::kRunning]},
+          {"Dead", counts[jobs::JobStatus::kDead]}};
+}
+
 json::object SummaryValue(const jobs::JobTables& tables,
                           const jobs::JobRecord& job) {
   const jobs::JobIndex& index = tables.IndexOfJob(job.id());
@@ -86,13 +99,12 @@ json::object SummaryValue(const jobs::JobTables& tables,
         {"Lost", counts[jobs::CLIENT_STATUS_LOST]},
         {"Unknown", 0}};
   }
-  return {
-      {"JobID", job.id()},
-      {"Namespace", "default"},
-      {"Summary", std::move(groups)},
-      {"Children", json::object{{"Pending", 0}, {"Running", 0}, {"Dead", 0}}},
-      {"CreateIndex", job.create_index()},
-      {"ModifyIndex", std::max(job.modify_index(), index.changed)}};
+  return {{"JobID", job.id()},
+          {"Namespace", "default"},
+          {"Summary", std::move(groups)},
+          {"Children", ChildrenValue(tables, job)},
+          {"CreateIndex", job.create_index()},
+          {"ModifyIndex", std::max(job.modify_index(), index.changed)}};
 }
 
 // `before` is null for a new job.
@@ -115,6 +127,7 @@ json::object DiffValue(const jobs::JobVersion* before, const jobs::Job& after,
 
 json::object UpdatesValue(const jobs::GroupForecast& group) {
   const std::pair<const char*, uint32_t> counts[] = {
+      {"canary", group.canary},
       {"create", group.place},
       {"create/destroy update", group.destructive},
       {"destroy", group.stop},
@@ -140,7 +153,8 @@ void AddUpdates(const jobs::Forecast& forecast, json::object& diff) {
   }
 }
 
-json::object AnnotationsValue(const jobs::Forecast& forecast) {
+json::object AnnotationsValue(const jobs::JobTables& tables,
+                              const jobs::Forecast& forecast) {
   json::object groups;
   for (const auto& [name, group] : forecast.groups) {
     groups[name] = json::object{{"Ignore", group.ignore},
@@ -149,17 +163,23 @@ json::object AnnotationsValue(const jobs::Forecast& forecast) {
                                 {"Stop", group.stop},
                                 {"InPlaceUpdate", group.in_place},
                                 {"DestructiveUpdate", group.destructive},
-                                {"Canary", 0},
-                                {"Preemptions", 0}};
+                                {"Canary", group.canary},
+                                {"Preemptions", group.preemptions}};
   }
-  return {{"DesiredTGUpdates", std::move(groups)},
-          {"PreemptedAllocs", nullptr}};
+  json::array victims;
+  for (const std::string& id : forecast.victims) {
+    const jobs::Allocation* const victim = tables.FindAllocation(id);
+    if (victim == nullptr) continue;
+    victims.push_back(StubValue(tables, *victim, {.task_states = false}));
+  }
+  json::object annotations{{"DesiredTGUpdates", std::move(groups)},
+                           {"PreemptedAllocs", nullptr}};
+  if (!victims.empty()) annotations["PreemptedAllocs"] = std::move(victims);
+  return annotations;
 }
 
-json::array TextsValue(const std::vector<std::string>& texts) {
-  json::array array;
-  for (const std::string& text : texts) array.push_back(Text(text));
-  return array;
+json::value NextLaunchValue(const server::Jobs& jobs, const jobs::Job& job) {
+  return TimeOrNull(jobs::IsLaunched(job) ? jobs.NextLaunch(job) : 0);
 }
 
 }  // namespace
@@ -173,6 +193,13 @@ json::object JobValue(const jobs::JobTables& tables,
       exists && tables.FindCurrent(record->id())->index() == version.index();
   json::object job = jobs::JobToJson(version.job());
   AddServersMembers(job);
+  job["ParentID"] = version.job().parent_id();
+  job["Dispatched"] = version.job().dispatched();
+  if (version.job().dispatched()) {
+    job["Payload"] = absl::Base64Escape(version.job().payload());
+    job["DispatchIdempotencyToken"] = version.job().idempotency_token();
+  }
+  job["Stable"] = version.stable();
   job["Stop"] = version.stop();
   job["Status"] = JobStatusName(exists ? tables.StatusOf(record->id())
                                        : jobs::JobStatus::kDead);
@@ -189,29 +216,39 @@ std::string EncodeJob(const jobs::JobTables& tables,
   return json::serialize(JobValue(tables, version));
 }
 
+std::string EncodeCurrentJob(const server::Jobs& jobs,
+                             const jobs::JobRecord& job) {
+  const jobs::JobVersion& version = *jobs.tables().FindCurrent(job.id());
+  json::object object = JobValue(jobs.tables(), version);
+  if (version.job().has_periodic()) {
+    object["NextLaunch"] =
+        version.stop() ? nullptr : NextLaunchValue(jobs, version.job());
+    object["LastSkippedLaunch"] = TimeOrNull(job.skipped_unix_ms());
+  }
+  return json::serialize(object);
+}
+
 std::string EncodeJobStub(const jobs::JobTables& tables,
                           const jobs::JobRecord& job, bool with_meta) {
   const jobs::JobVersion& version = *tables.FindCurrent(job.id());
-  const auto& datacenters = version.job().datacenters();
-  json::object stub{
-      {"ID", job.id()},
-      {"ParentID", ""},
-      {"Name", version.job().name()},
-      {"Namespace", "default"},
-      {"Datacenters", TextsValue({datacenters.begin(), datacenters.end()})},
-      {"NodePool", "default"},
-      {"Type", jobs::TypeName(version.job().type())},
-      {"Priority", version.job().priority()},
-      {"Periodic", false},
-      {"ParameterizedJob", false},
-      {"Stop", version.stop()},
-      {"Status", JobStatusName(tables.StatusOf(job.id()))},
-      {"StatusDescription", ""},
-      {"JobSummary", SummaryValue(tables, job)},
-      {"CreateIndex", job.create_index()},
-      {"ModifyIndex", job.modify_index()},
-      {"JobModifyIndex", version.index()},
-      {"SubmitTime", UnixNanos(version.submit_unix_ms())}};
+  json::object stub{{"ID", job.id()},
+                    {"ParentID", version.job().parent_id()},
+                    {"Name", version.job().name()},
+                    {"Namespace", "default"},
+                    {"Datacenters", TextsValue(version.job().datacenters())},
+                    {"NodePool", "default"},
+                    {"Type", jobs::TypeName(version.job().type())},
+                    {"Priority", version.job().priority()},
+                    {"Periodic", version.job().has_periodic()},
+                    {"ParameterizedJob", version.job().has_parameterized()},
+                    {"Stop", version.stop()},
+                    {"Status", JobStatusName(tables.StatusOf(job.id()))},
+                    {"StatusDescription", ""},
+                    {"JobSummary", SummaryValue(tables, job)},
+                    {"CreateIndex", job.create_index()},
+                    {"ModifyIndex", job.modify_index()},
+                    {"JobModifyIndex", version.index()},
+                    {"SubmitTime", UnixNanos(version.submit_unix_ms())}};
   if (with_meta) stub["Meta"] = PairsValue(version.job().meta());
   return json::serialize(stub);
 }
@@ -265,17 +302,17 @@ std::string EncodeValidation(const std::vector<std::string>& problems,
       {"Warnings", WarningsText(warnings)}});
 }
 
-std::string EncodePlan(const jobs::JobTables& tables, const jobs::Job& job,
+std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
                        const jobs::Forecast& forecast, bool with_diff,
                        const std::vector<std::string>& warnings) {
-  const jobs::JobVersion* const current = tables.FindCurrent(job.id());
+  const jobs::JobVersion* const current = jobs.tables().FindCurrent(job.id());
   json::object plan{
-      {"Annotations", AnnotationsValue(forecast)},
+      {"Annotations", AnnotationsValue(jobs.tables(), forecast)},
       {"FailedTGAllocs", nullptr},
       {"JobModifyIndex", current == nullptr ? 0 : current->index()},
       {"CreatedEvals", nullptr},
       {"Diff", nullptr},
-      {"NextPeriodicLaunch", nullptr},
+      {"NextPeriodicLaunch", NextLaunchValue(jobs, job)},
       {"Warnings", WarningsText(warnings)}};
   if (!forecast.unplaced.empty()) {
     json::object& failed = plan["FailedTGAllocs"].emplace_object();
@@ -294,15 +331,20 @@ std::string EncodePlan(const jobs::JobTables& tables, const jobs::Job& job,
 std::string EncodeJobOutcome(const jobs::Outcome& outcome,
                              const std::vector<std::string>& warnings) {
   const bool evaluated = !outcome.evaluation_ids().empty();
-  return json::serialize(
-      json::object{{"EvalID", evaluated ? outcome.evaluation_ids(0) : ""},
-                   {"EvalCreateIndex", evaluated ? outcome.index() : 0},
-                   {"JobModifyIndex", outcome.version_index()},
-                   {"Warnings", WarningsText(warnings)},
-                   {"Index", outcome.index()},
-                   {"LastContact", 0},
-                   {"KnownLeader", false},
-                   {"NextToken", ""}});
+  json::object answer{{"EvalID", evaluated ? outcome.evaluation_ids(0) : ""},
+                      {"EvalCreateIndex", evaluated ? outcome.index() : 0},
+                      {"JobModifyIndex", outcome.version_index()},
+                      {"Warnings", WarningsText(warnings)},
+                      {"Index", outcome.index()},
+                      {"LastContact", 0},
+                      {"KnownLeader", false},
+                      {"NextToken", ""},
+                      {"Unchanged", outcome.unchanged()}};
+  if (!outcome.child_id().empty()) {
+    answer["DispatchedJobID"] = outcome.child_id();
+    answer["JobCreateIndex"] = outcome.version_index();
+  }
+  return json::serialize(answer);
 }
 
 std::string EncodeSearch(const std::vector<SearchMatches>& matches) {

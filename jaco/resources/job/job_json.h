@@ -14,6 +14,9 @@ namespace jaco::net {
 
 std::string EncodeJob(const jobs::JobTables& tables,
                       const jobs::JobVersion& version);
+// The version in force; a periodic job shows its launches, too.
+std::string EncodeCurrentJob(const server::Jobs& jobs,
+                             const jobs::JobRecord& job);
 // An element of the list of jobs.
 std::string EncodeJobStub(const jobs::JobTables& tables,
                           const jobs::JobRecord& job, bool with_meta);
@@ -28,7 +31,7 @@ std::string EncodeSubmission(const jobs::JobVersion& version);
 std::string EncodeParsedJob(const jobs::Job& job);
 std::string EncodeValidation(const std::vector<std::string>& problems,
                              const std::vector<std::string>& warnings);
-std::string EncodePlan(const jobs::JobTables& tables, const jobs::Job& job,
+std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
                        const jobs::Forecast& forecast, bool with_diff,
                        const std::vector<std::string>& warnings);
 

@@ -8,6 +8,7 @@
 #include "jaco/base/error.h"
 #include "jaco/jobs/validate.h"
 #include "jaco/net/sansio/protobuf_answer.h"
+#include "jaco/resources/job/deployment_json.h"
 #include "jaco/resources/job/job_json.h"
 #include "jaco/resources/job/requests_json.h"
 #include "jaco/resources/job/route_calls.h"
@@ -40,14 +41,6 @@ std::optional<JobRequest> ValidJobOf(RouteCall& call) {
   return std::nullopt;
 }
 
-void ChangeJob(RouteCall call, jobs::Command command,
-               std::vector<std::string> warnings = {}) {
-  AnswerChange(std::move(call), std::move(command),
-               [warnings = std::move(warnings)](const jobs::Outcome& outcome) {
-                 return EncodeJobOutcome(outcome, warnings);
-               });
-}
-
 void RegisterJob(RouteCall call) {
   std::optional<JobRequest> request = ValidJobOf(call);
   if (!request) return;
@@ -61,6 +54,9 @@ void StopJob(RouteCall call) {
   jobs::Command command;
   command.mutable_job_stop()->set_job_id(call.argument);
   command.mutable_job_stop()->set_purge(FlagOf(call, "purge", &status));
+  if (command.job_stop().purge()) {
+    status.Update(CheckAccess(Access::kPurgeJobs, call.caller));
+  }
   status.Update(RefuseFlag(call, "no_shutdown_delay"));
   if (!status.ok()) return call.answer.Fail(status);
   ChangeJob(std::move(call), std::move(command));
@@ -94,8 +90,8 @@ void PlanJob(RouteCall call) {
         const jobs::JobVersion* const current =
             jobs->tables().FindCurrent(planned.id());
         const uint64_t index = current == nullptr ? 0 : current->index();
-        answer.Send({.body = EncodePlan(jobs->tables(), planned, *forecast,
-                                        request.diff, request.warnings),
+        answer.Send({.body = EncodePlan(*jobs, planned, *forecast, request.diff,
+                                        request.warnings),
                      .headers = {{"X-Nomad-Index", absl::StrCat(index)}}});
       });
 }
@@ -147,10 +143,17 @@ void ShowOfJob(RouteCall call, absl::string_view absent, Encode encode) {
 }
 
 void ShowJob(RouteCall call) {
-  ShowOfJob(std::move(call), "job not found",
-            [](const jobs::JobTables& tables, const jobs::JobRecord& job) {
-              return EncodeJob(tables, *tables.FindCurrent(job.id()));
-            });
+  const std::string id = call.argument;
+  AnswerRead(std::move(call), {Topic::kJob, id},
+             [id](server::Jobs& jobs) -> Shown {
+               const jobs::JobRecord* const job = jobs.tables().FindJob(id);
+               if (job == nullptr) return NotFound("job not found");
+               return HttpResponse{.body = EncodeCurrentJob(jobs, *job)};
+             });
+}
+
+void ShowScale(RouteCall call) {
+  ShowOfJob(std::move(call), "job not found", EncodeScale);
 }
 
 void ShowSummary(RouteCall call) {
@@ -175,21 +178,19 @@ void ShowSubmission(RouteCall call) {
   static constexpr absl::string_view kAbsent = "job source not found";
   const auto number = call.query.Number("version");
   if (!number.ok()) return call.answer.Fail(number.status());
-  ShowOfJob(std::move(call), kAbsent,
-            [number = *number](
-                const jobs::JobTables& tables,
-                const jobs::JobRecord& job) -> absl::StatusOr<std::string> {
-              const uint64_t wanted =
-                  number.value_or(tables.FindCurrent(job.id())->number());
-              for (const uint64_t index : job.versions()) {
-                const jobs::JobVersion& version = *tables.FindVersion(index);
-                if (version.number() == wanted &&
-                    !version.submission().source().empty()) {
-                  return EncodeSubmission(version);
-                }
-              }
-              return NotFound(kAbsent);
-            });
+  ShowOfJob(
+      std::move(call), kAbsent,
+      [number = *number](
+          const jobs::JobTables& tables,
+          const jobs::JobRecord& job) -> absl::StatusOr<std::string> {
+        const uint64_t wanted =
+            number.value_or(tables.FindCurrent(job.id())->number());
+        const jobs::JobVersion* version = tables.FindVersion(job, wanted);
+        if (version == nullptr || version->submission().source().empty()) {
+          return NotFound(kAbsent);
+        }
+        return EncodeSubmission(*version);
+      });
 }
 
 void ListAllocationsOfJob(RouteCall call) {
@@ -213,35 +214,23 @@ void ListAllocationsOfJob(RouteCall call) {
       std::move(stubs));
 }
 
-// There are no deployments, and no services.
-void ShowNullOfJob(RouteCall call) {
-  server::JobTopic topic{Topic::kJob, call.argument};
-  AnswerConstant(std::move(call), std::move(topic), "null");
-}
-void ListNoneOfJob(RouteCall call) {
-  server::JobTopic topic{Topic::kJob, call.argument};
-  AnswerConstant(std::move(call), std::move(topic), "[]");
-}
-
 constexpr Route kJobRoutes[] = {
     ReadRoute("/v1/jobs", ListJobs, Access::kListJobs),
     ReadRoute("/v1/node/pool/default/jobs", ListJobs, Access::kListJobs),
-    PutRoute("/v1/jobs", RegisterJob, Access::kSubmitJobs),
+    PutRoute("/v1/jobs", RegisterJob, Access::kRegisterJobs),
     QuestionRoute("/v1/jobs/parse", ParseJob, Access::kParseJobs),
     QuestionRoute("/v1/validate/job", ValidateJob, Access::kReadJobs),
     ReadRoute("/v1/job/{id...}", ShowJob),
-    PutRoute("/v1/job/{id...}", RegisterJob, Access::kSubmitJobs),
-    {"DELETE", "/v1/job/{id...}", Access::kSubmitJobs, ReadFrom::kNothing,
+    PutRoute("/v1/job/{id...}", RegisterJob, Access::kRegisterJobs),
+    {"DELETE", "/v1/job/{id...}", Access::kStopJobs, ReadFrom::kNothing,
      StopJob},
-    QuestionRoute("/v1/job/{id...}/plan", PlanJob, Access::kSubmitJobs),
-    PutRoute("/v1/job/{id...}/evaluate", EvaluateJob, Access::kSubmitJobs),
+    QuestionRoute("/v1/job/{id...}/plan", PlanJob, Access::kPlanJobs),
+    PutRoute("/v1/job/{id...}/evaluate", EvaluateJob, Access::kEvaluateJobs),
     ReadRoute("/v1/job/{id...}/allocations", ListAllocationsOfJob),
     ReadRoute("/v1/job/{id...}/summary", ShowSummary),
     ReadRoute("/v1/job/{id...}/versions", ShowVersions),
     ReadRoute("/v1/job/{id...}/submission", ShowSubmission),
-    ReadRoute("/v1/job/{id...}/deployment", ShowNullOfJob),
-    ReadRoute("/v1/job/{id...}/deployments", ListNoneOfJob),
-    ReadRoute("/v1/job/{id...}/services", ListNoneOfJob),
+    ReadRoute("/v1/job/{id...}/scale", ShowScale, Access::kReadScaling),
 };
 
 // ---- Agents.
@@ -264,8 +253,9 @@ constexpr Route kAgentCallRoutes[] = {
 
 RouteList JobRoutes() {
   static const absl::Span<const Route> kAll =
-      WithPosts({kJobRoutes, RoutesOfAllocations(), RoutesOfEvaluations(),
-                 RoutesOfHosts(), RoutesOfLogs(), RoutesOfSystem()});
+      WithPosts({kJobRoutes, RoutesOfAllocations(), RoutesOfDeployments(),
+                 RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfJobChanges(),
+                 RoutesOfLogs(), RoutesOfCatalog(), RoutesOfSystem()});
   return {&kJobPaths, kAll};
 }
 

@@ -1,23 +1,14 @@
-#include <boost/json.hpp>
-#include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "gmock/gmock.h"
-#include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/net/sansio/api_router.h"
-#include "jaco/net/sansio/body_stream.h"
 #include "jaco/net/sansio/server_routes.h"
-#include "jaco/net/sansio/testing/mock_api.h"
-#include "jaco/resources/job/testing/route_jobs.h"
+#include "jaco/resources/job/testing/route_fixture.h"
 
 namespace jaco::net {
 namespace {
 
-namespace json = boost::json;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::Not;
@@ -25,87 +16,6 @@ using ::testing::Return;
 using ::testing::StartsWith;
 
 static_assert(kRouteWaitMax >= server::Jobs::kWaitMax);
-
-constexpr char kJob[] = R"("Job":{"ID":"a/b","TaskGroups":[{"Name":"g",
-    "Count":2,"Tasks":[{"Name":"t","Driver":"raw_exec",
-    "Config":{"command":"/bin/true"}}]}]})";
-
-class ApiWithJobs : public testing::NiceMock<MockApi> {
- public:
-  RouteJobs jobs;
-
- private:
-  server::Service* FindService(absl::string_view name) override {
-    return name == server::Jobs::kName ? &jobs : nullptr;
-  }
-};
-
-struct Got {
-  // The JSON at `pointer`, as text.
-  std::string At(const char* pointer) const {
-    json::error_code error;
-    const json::value all = json::parse(body, error);
-    const json::value* value = all.find_pointer(pointer, error);
-    return value == nullptr ? "absent" : json::serialize(*value);
-  }
-  std::vector<std::string> Ids() const {
-    std::vector<std::string> ids;
-    const json::value all = json::parse(body);
-    for (const json::value& row : all.as_array()) {
-      ids.emplace_back(row.at("ID").as_string().c_str());
-    }
-    return ids;
-  }
-  std::string Said() const { return absl::StrCat(status, " ", body); }
-
-  int status = 0;
-  std::string body;
-  std::map<std::string, std::string> headers;
-  int pieces = 0;  // of a stream
-};
-
-class JobRoutesTest : public testing::Test {
- protected:
-  JobRoutesTest() {
-    ON_CALL(api_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
-  }
-
-  HttpResponse Begin(const HttpRequest& request) {
-    HttpResponse response{.status = -1};
-    router_.Handle(request, caller_,
-                   [&](HttpResponse r) { response = std::move(r); });
-    return response;
-  }
-  Got Ask(const HttpRequest& request) {
-    const HttpResponse response = Begin(request);
-    Got got{response.status,
-            response.body,
-            {response.headers.begin(), response.headers.end()}};
-    while (response.stream != nullptr) {
-      const auto piece = response.stream->Next([] {});
-      if (!piece) break;
-      got.body += *piece;
-      ++got.pieces;
-    }
-    return got;
-  }
-  Got Get(const std::string& target) { return Ask({"GET", target, ""}); }
-  Got Put(const std::string& target, const std::string& body = "") {
-    return Ask({"PUT", target, body});
-  }
-  static std::string Body(absl::string_view more = "") {
-    return absl::StrCat("{", kJob, more, "}");
-  }
-
-  ApiWithJobs api_;
-  RouteJobs& jobs_ = api_.jobs;
-  ApiRouter router_{&api_};
-  server::Caller caller_{"ops"};
-  const std::string host_ = absl::StrCat("/v1/node/", RouteJobs::kHost);
-  const std::string allocation_ = RouteJobs::kAllocation;
-  const std::string log_ =
-      "/v1/client/fs/logs/" + allocation_ + "?task=t&type=stdout";
-};
 
 TEST_F(JobRoutesTest, AJobIsRegisteredByPutAndPost) {
   Got got = Put("/v1/jobs", Body(R"(,"enforceindex":true,"JobModifyIndex":7,
@@ -205,7 +115,7 @@ TEST_F(JobRoutesTest, AbsentThingsAre404) {
 
 TEST_F(JobRoutesTest, NothingIsIgnoredInSilence) {
   for (const char* target : {"/v1/jobs?filter=a", "/v1/jobs?namespace=dev",
-                             "/v1/nodes?filter=a", "/v1/job/web/scale"}) {
+                             "/v1/nodes?filter=a", "/v1/job/web/action"}) {
     const Got got = Get(target);
     EXPECT_GE(got.status, 400) << target;
     EXPECT_THAT(got.body, HasSubstr("not supported yet"));

@@ -1,118 +1,22 @@
 #include "jaco/resources/job/requests_json.h"
 
-#include <boost/json.hpp>
-#include <map>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/facts.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/limits.h"
-#include "jaco/net/sansio/json_fields.h"
+#include "jaco/resources/job/members_json.h"
 
 namespace jaco::net {
 namespace {
 
-namespace json = boost::json;
-
-constexpr size_t kBodyDepthMax = 32;
-
-absl::Status Invalid(absl::string_view message) {
-  return MakeError(ErrorCode::kValidationFailed, message);
-}
-
-// The members of one object. A member that is absent or wrong reads as zero.
-class Members {
- public:
-  // Both are borrowed. `status` takes the first error; `object` may be null.
-  Members(const json::object* object, absl::Status* status)
-      : object_(object), status_(status) {}
-
-  bool exists() const { return object_ != nullptr; }
-
-  const json::value* Find(absl::string_view name) const {
-    if (object_ == nullptr) return nullptr;
-    for (const auto& entry : *object_) {
-      if (absl::EqualsIgnoreCase(View(entry.key()), name) &&
-          !entry.value().is_null()) {
-        return &entry.value();
-      }
-    }
-    return nullptr;
-  }
-
-  Members Object(absl::string_view name) const {
-    const json::value* value = Of(name, json::kind::object, "an object");
-    return {value == nullptr ? nullptr : &value->get_object(), status_};
-  }
-  std::string String(absl::string_view name) const {
-    const json::value* value = Of(name, json::kind::string, "a string");
-    return value == nullptr ? "" : std::string(View(value->get_string()));
-  }
-  bool Bool(absl::string_view name) const {
-    const json::value* value = Of(name, json::kind::bool_, "true or false");
-    return value != nullptr && value->get_bool();
-  }
-  int64_t Integer(absl::string_view name) const {
-    const json::value* value = Of(name, json::kind::int64, "a whole number");
-    return value == nullptr ? 0 : value->get_int64();
-  }
-  void ReadPairs(absl::string_view name, jobs::Pairs* pairs) const {
-    const Members members = Object(name);
-    if (!members.exists()) return;
-    // In the order of the keys, each pair goes to the end.
-    std::map<absl::string_view, absl::string_view> sorted;
-    for (const auto& entry : *members.object_) {
-      if (!entry.value().is_string()) return Wrong(name, "made of strings");
-      sorted[View(entry.key())] = View(entry.value().get_string());
-    }
-    for (const auto& [key, value] : sorted) jobs::SetValue(key, value, pairs);
-  }
-
- private:
-  const json::value* Of(absl::string_view name, json::kind kind,
-                        absl::string_view what) const {
-    const json::value* value = Find(name);
-    if (value == nullptr || value->kind() == kind) return value;
-    Wrong(name, what);
-    return nullptr;
-  }
-  void Wrong(absl::string_view name, absl::string_view what) const {
-    status_->Update(
-        FieldError(name, absl::StrCat("\"", name, "\" must be ", what)));
-  }
-
-  const json::object* object_;
-  absl::Status* status_;
-};
-
-// `read` makes a StatusOr<Request> of the Members of the body.
-template <typename Request, typename Read>
-absl::StatusOr<Request> Decode(absl::string_view body, Read read) {
-  json::parse_options options;
-  options.max_depth = kBodyDepthMax;
-  json::error_code error;
-  const json::value value = body.empty()
-                                ? json::value()
-                                : json::parse(Json(body), error, {}, options);
-  if (error) {
-    return MakeError(ErrorCode::kParseFailed,
-                     absl::StrCat("invalid JSON: ", error.message()));
-  }
-  if (!value.is_object() && !value.is_null()) {
-    return Invalid("the body is not a JSON object");
-  }
-  absl::Status status;
-  const Members members(value.if_object(), &status);
-  status.Update(CheckNamespace(members.String("Namespace")));
-  absl::StatusOr<Request> request = read(members);
-  if (!status.ok()) return status;
-  return request;
-}
+using job_body::Decode;
+using job_body::Invalid;
+using job_body::Members;
 
 // A source that is too large is no reason to refuse its job.
 void ReadSubmission(const Members& members, JobRequest* request) {
@@ -183,6 +87,7 @@ absl::StatusOr<jobs::HostDrain> ReadDrainRequest(const Members& members) {
   if (drain.deadline_ns() > jobs::kDurationMax.nanoseconds()) {
     return Invalid("the Deadline of a drain is ten years at most");
   }
+  drain.set_ignore_system_jobs(spec.Bool("IgnoreSystemJobs"));
   drain.set_mark_eligible(members.Bool("MarkEligible"));
   members.ReadPairs("Meta", drain.mutable_meta());
   return drain;

@@ -10,6 +10,7 @@
 #include "jaco/base/unicode.h"
 #include "jaco/net/sansio/nomad_paths.h"
 #include "jaco/net/sansio/operator_json.h"
+#include "jaco/resources/job/job_json.h"
 #include "jaco/resources/job/requests_json.h"
 #include "jaco/resources/token/tokens.h"
 
@@ -40,9 +41,12 @@ absl::Status CheckJobQuery(const Query& query) {
 }
 
 // The caller has passed the route, so a denial is about the job and says why.
-void FailChange(Answer& answer, const absl::Status& status) {
-  if (CodeOf(status) != ErrorCode::kPermissionDenied ||
-      answer.asker().wants_json) {
+void FailChange(Answer& answer, const absl::Status& status, int refusals) {
+  if (answer.asker().wants_json) return answer.Fail(status);
+  if (CodeOf(status) == ErrorCode::kValidationFailed) {
+    return answer.Fail(status, refusals);
+  }
+  if (CodeOf(status) != ErrorCode::kPermissionDenied) {
     return answer.Fail(status);
   }
   answer.Send(
@@ -176,15 +180,28 @@ void AnswerConstant(RouteCall call, server::JobTopic topic,
              });
 }
 
-void AnswerChange(RouteCall call, jobs::Command command, EncodeOutcome encode) {
+void AnswerChange(RouteCall call, jobs::Command command, EncodeOutcome encode,
+                  int refusals) {
   server::Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  jobs->Change(call.caller, std::move(command),
-               [answer = std::move(call.answer), encode = std::move(encode)](
-                   const absl::StatusOr<jobs::Outcome>& outcome) mutable {
-                 if (!outcome.ok()) return FailChange(answer, outcome.status());
-                 answer.Send(Changed(outcome->index(), encode(*outcome)));
-               });
+  jobs->Change(
+      call.caller, std::move(command),
+      [answer = std::move(call.answer), encode = std::move(encode),
+       refusals](const absl::StatusOr<jobs::Outcome>& outcome) mutable {
+        if (!outcome.ok())
+          return FailChange(answer, outcome.status(), refusals);
+        answer.Send(Changed(outcome->index(), encode(*outcome)));
+      });
+}
+
+void ChangeJob(RouteCall call, jobs::Command command,
+               std::vector<std::string> warnings, int refusals) {
+  AnswerChange(
+      std::move(call), std::move(command),
+      [warnings = std::move(warnings)](const jobs::Outcome& outcome) {
+        return EncodeJobOutcome(outcome, warnings);
+      },
+      refusals);
 }
 
 }  // namespace jaco::net

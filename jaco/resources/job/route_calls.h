@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -87,7 +88,13 @@ void AnswerConstant(RouteCall call, server::JobTopic topic,
 
 using EncodeOutcome = absl::AnyInvocable<std::string(const jobs::Outcome&)>;
 // Carries `command` out, and answers with its index in X-Nomad-Index.
-void AnswerChange(RouteCall call, jobs::Command command, EncodeOutcome encode);
+// Nomad words most changes that the state refuses as its own failures, with a
+// 500; `refusals` 0 keeps the 400.
+void AnswerChange(RouteCall call, jobs::Command command, EncodeOutcome encode,
+                  int refusals = 500);
+// The same with the answer that all changes of jobs have.
+void ChangeJob(RouteCall call, jobs::Command command,
+               std::vector<std::string> warnings = {}, int refusals = 500);
 
 }  // namespace jaco::net
 

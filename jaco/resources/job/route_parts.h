@@ -9,9 +9,12 @@
 namespace jaco::net {
 
 absl::Span<const Route> RoutesOfAllocations();
+absl::Span<const Route> RoutesOfDeployments();
 absl::Span<const Route> RoutesOfEvaluations();
 absl::Span<const Route> RoutesOfHosts();
+absl::Span<const Route> RoutesOfJobChanges();
 absl::Span<const Route> RoutesOfLogs();
+absl::Span<const Route> RoutesOfCatalog();
 absl::Span<const Route> RoutesOfSystem();
 
 }  // namespace jaco::net

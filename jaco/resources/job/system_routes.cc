@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "jaco/resources/job/changes_json.h"
 #include "jaco/resources/job/job_json.h"
 #include "jaco/resources/job/requests_json.h"
 #include "jaco/resources/job/route_calls.h"
@@ -45,6 +46,7 @@ std::vector<SearchMatches> MatchesOf(const jobs::JobTables& tables,
   const std::string& prefix = request.prefix;
   std::vector<SearchMatches> all = {
       MatchesIn("allocs", tables.allocations(), prefix),
+      MatchesIn("deployment", tables.deployments(), prefix),
       MatchesIn("evals", tables.evaluations(), prefix),
       MatchesIn("jobs", tables.jobs(), prefix),
       MatchesIn("namespaces", Namespaces(), prefix),
@@ -89,6 +91,26 @@ void CollectGarbage(RouteCall call) {
 // Summaries follow from the allocations, and cannot be wrong.
 void ReconcileSummaries(RouteCall call) { call.answer.Send({}); }
 
+// ---- The scheduler.
+
+void ShowScheduler(RouteCall call) {
+  AnswerRead(std::move(call), {Topic::kJob}, [](server::Jobs& jobs) {
+    return HttpResponse{.body = EncodeSchedulerConfig(jobs.tables().config())};
+  });
+}
+
+void ConfigureScheduler(RouteCall call) {
+  auto config = DecodeSchedulerConfig(call.body);
+  const auto cas = call.query.Number("cas");
+  if (!config.ok()) return call.answer.Fail(config.status());
+  if (!cas.ok()) return call.answer.Fail(cas.status());
+  jobs::Command command;
+  jobs::SchedulerChange& change = *command.mutable_scheduler_change();
+  *change.mutable_config() = *std::move(config);
+  if (const auto& index = *cas) change.set_check_index(*index);
+  AnswerChange(std::move(call), std::move(command), EncodeSchedulerOutcome);
+}
+
 // ---- The things of which there is one, or none.
 
 std::string NamedObject(absl::string_view name, absl::string_view description) {
@@ -126,26 +148,17 @@ void ListNothing(RouteCall call) {
   AnswerConstant(std::move(call), {Topic::kJob}, "[]");
 }
 
-void NoDeployment(RouteCall call) {
-  call.answer.Fail(NotFound("deployment not found"));
-}
-
 // ---- The things that are not supported yet.
 
-constexpr char kRevert[] = "reverting a job";
-constexpr char kStable[] = "marking a version as stable";
 constexpr char kTag[] = "tagging a version";
-constexpr char kScale[] = "scaling a job without its file";
-constexpr char kDispatch[] = "dispatching a job";
-constexpr char kPeriodic[] = "launching a periodic job";
-constexpr char kDeployments[] = "steering a deployment";
+constexpr char kUnblock[] = "a deployment over several regions";
+constexpr char kDeregister[] = "deleting an instance of a service that runs";
 constexpr char kExec[] = "running a command in an allocation";
 constexpr char kFiles[] = "reading other files of an allocation than its logs";
 constexpr char kUsage[] = "measuring the usage of a node";
 constexpr char kMeta[] = "changing or reading the meta of a running agent";
 constexpr char kServers[] = "changing or reading the servers of an agent";
 constexpr char kEvaluations[] = "deleting evaluations";
-constexpr char kScheduler[] = "configuring the scheduler";
 constexpr char kFuzzy[] = "searching by a part of a name";
 constexpr char kClientGarbage[] = "collecting the garbage of one node";
 constexpr char kNamespaces[] = "changing namespaces";
@@ -165,22 +178,17 @@ constexpr Route kSystemRoutes[] = {
     PutRoute("/v1/system/gc", CollectGarbage, Access::kOperator),
     PutRoute("/v1/system/reconcile/summaries", ReconcileSummaries,
              Access::kOperator),
+    ReadRoute("/v1/operator/scheduler/configuration", ShowScheduler,
+              Access::kReadCluster),
+    PutRoute("/v1/operator/scheduler/configuration", ConfigureScheduler,
+             Access::kWriteCluster),
     ReadRoute("/v1/namespaces", ListNamed<Namespaces>, Access::kAnyToken),
     ReadRoute("/v1/namespace/{name}", ShowNamespace, Access::kAnyToken),
     ReadRoute("/v1/node/pools", ListNamed<Pools>, Access::kAnyToken),
     ReadRoute("/v1/node/pool/{name}", ShowPool, Access::kAnyToken),
-    ReadRoute("/v1/services", ListNothing),
-    ReadRoute("/v1/deployments", ListNothing),
-    ReadRoute("/v1/deployment/{id}", NoDeployment),
-    ReadRoute("/v1/deployment/allocations/{id}", ListNothing),
-    Later<kRevert>("PUT", "/v1/job/{id...}/revert"),
-    Later<kStable>("PUT", "/v1/job/{id...}/stable"),
     Later<kTag>("PUT", "/v1/job/{id...}/tag"),
-    Later<kScale>("GET", "/v1/job/{id...}/scale"),
-    Later<kScale>("PUT", "/v1/job/{id...}/scale"),
-    Later<kDispatch>("PUT", "/v1/job/{id...}/dispatch"),
-    Later<kPeriodic>("PUT", "/v1/job/{id...}/periodic/force"),
-    Later<kDeployments>("PUT", "/v1/deployment/{id...}"),
+    Later<kUnblock>("PUT", "/v1/deployment/unblock/{id}"),
+    Later<kDeregister>("DELETE", "/v1/service/{name...}"),
     Later<kExec>("GET", "/v1/client/allocation/{id}/exec"),
     Later<kExec>("GET", "/v1/job/{id...}/action"),
     Later<kFiles>("GET", "/v1/client/fs/cat/{id}"),
@@ -194,8 +202,6 @@ constexpr Route kSystemRoutes[] = {
     Later<kServers>("GET", "/v1/agent/servers"),
     Later<kServers>("PUT", "/v1/agent/servers"),
     Later<kEvaluations>("DELETE", "/v1/evaluations"),
-    Later<kScheduler>("GET", "/v1/operator/scheduler/configuration"),
-    Later<kScheduler>("PUT", "/v1/operator/scheduler/configuration"),
     Later<kFuzzy>("PUT", "/v1/search/fuzzy"),
     Later<kClientGarbage>("GET", "/v1/client/gc"),
     ReadRoute("/v1/scaling/policies", ListNothing),

@@ -7,11 +7,13 @@
 #include <boost/json.hpp>
 #include <cstdint>
 #include <limits>
+#include <optional>
 
 #include "absl/time/time.h"
 #include "jaco/jobs/facts.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/net/sansio/json_fields.h"
+#include "jaco/resources/job/allocation_json.h"
 
 namespace jaco::net {
 
@@ -35,10 +37,36 @@ inline boost::json::object PairsValue(const jobs::Pairs& pairs) {
   return object;
 }
 
+template <typename Texts>
+boost::json::array TextsValue(const Texts& texts) {
+  boost::json::array array;
+  for (const auto& text : texts) array.push_back(Text(text));
+  return array;
+}
+template <typename Texts>
+boost::json::value TextsOrNull(const Texts& texts) {
+  if (texts.empty()) return nullptr;
+  return TextsValue(texts);
+}
+
+// The result is nullopt while the health is not known. Outside of deployments
+// the agent's word counts, as it does for migrations.
+inline std::optional<bool> HealthOf(const jobs::Allocation& allocation) {
+  if (allocation.verdict() != jobs::VERDICT_NONE) {
+    return allocation.verdict() == jobs::VERDICT_HEALTHY;
+  }
+  if (allocation.deployment_id().empty() && allocation.healthy()) return true;
+  return std::nullopt;
+}
+
 // The job of job_json.h, for an allocation that holds it.
 boost::json::object JobValue(const jobs::JobTables& tables,
                              const jobs::JobVersion& version);
-// Nomad's AllocMetric of allocation_json.h, for a plan.
+// The stub of allocation_json.h, for a plan.
+boost::json::object StubValue(const jobs::JobTables& tables,
+                              const jobs::Allocation& allocation,
+                              StubParts parts);
+// Nomad's AllocMetric of evaluation_json.h, for a plan and an allocation.
 boost::json::object MetricValue(const jobs::Unplaced& unplaced);
 
 }  // namespace jaco::net

@@ -54,6 +54,7 @@ void AddRules(std::vector<const fsm::PolicyRule*> rules, Rights* rights) {
     denied |= rule->denied();
     denies_namespace |= rule->of_namespace() && rule->denied() != 0;
   }
+  if (denies_namespace) denied |= kPartsOfSubmitting | kReadScaling;
   rights->granted &= ~denied;
   if (denies_namespace) rights->variables.clear();
   rights->all_variables &= !denies_namespace;

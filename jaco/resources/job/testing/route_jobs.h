@@ -40,6 +40,8 @@ class RouteJobs final : public server::Jobs {
     evaluation.set_create_index(10);
     rows.Put(std::move(evaluation));
     AddAllocation(kAllocation);
+    outcome.add_evaluation_ids(kEvaluation);
+    outcome.set_index(kIndex);
   }
 
   void AddJob(const std::string& id, uint64_t index) {
@@ -76,10 +78,7 @@ class RouteJobs final : public server::Jobs {
               server::Reply<jobs::Outcome> reply) override {
     commands.push_back(std::move(command));
     if (!failure.ok()) return reply(failure);
-    jobs::Outcome outcome;
-    outcome.add_evaluation_ids(kEvaluation);
-    outcome.set_index(kIndex);
-    reply(std::move(outcome));
+    reply(outcome);
   }
   void Await(server::JobTopic topic, uint64_t after, Duration wait, bool stale,
              server::Reply<uint64_t> reply) override {
@@ -87,14 +86,15 @@ class RouteJobs final : public server::Jobs {
     reply(kIndex);
   }
   void DryRun(jobs::Job job, server::Reply<jobs::Forecast> reply) override {
-    jobs::Forecast forecast;
     for (const jobs::Group& group : job.groups()) {
       forecast.groups[group.name()].place = group.count();
     }
-    reply(std::move(forecast));
+    reply(forecast);
+  }
+  int64_t NextLaunch(const jobs::Job& /*job*/) const override {
+    return next_launch_unix_ms;
   }
   // Without `results`, a log is empty and finished.
-  int64_t NextLaunch(const jobs::Job& /*job*/) const override { return 0; }
   void Send(jobs::Errand errand,
             server::Reply<jobs::ErrandResult> reply) override {
     errands.push_back(std::move(errand));
@@ -133,7 +133,10 @@ class RouteJobs final : public server::Jobs {
 
   fsm::Tables all_tables;
   jobs::JobTables rows{&all_tables};
-  absl::Status failure;  // of changes
+  absl::Status failure;     // of changes
+  jobs::Outcome outcome;    // of changes
+  jobs::Forecast forecast;  // but for the numbers to place
+  int64_t next_launch_unix_ms = 0;
   std::deque<absl::StatusOr<jobs::ErrandResult>> results;
   std::vector<jobs::Command> commands;
   std::vector<Wait> waits;

@@ -1,0 +1,193 @@
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/error.h"
+#include "jaco/base/hash.h"
+#include "jaco/jobs/state/catalog.h"
+#include "jaco/resources/job/catalog_json.h"
+#include "jaco/resources/job/route_calls.h"
+#include "jaco/resources/job/route_lists.h"
+#include "jaco/resources/job/route_parts.h"
+
+namespace jaco::net {
+namespace {
+
+// The instances that a reader wants. An empty text stands for any.
+struct Wanted {
+  bool Has(const jobs::Instance& instance) const {
+    const auto is_tagged = [&instance](const std::string& tag) {
+      return std::ranges::count(instance.tags(), tag) > 0;
+    };
+    return (name.empty() || instance.name() == name) &&
+           (!passing || instance.healthy()) &&
+           (datacenter.empty() || instance.datacenter() == datacenter) &&
+           std::ranges::all_of(tags, is_tagged);
+  }
+
+  std::string name = {};
+  bool passing = false;
+  std::string datacenter = {};
+  std::vector<std::string> tags = {};
+};
+
+Wanted WantedOf(const RouteCall& call, absl::Status* status) {
+  return {.name = call.argument,
+          .passing = FlagOf(call, "passing", status),
+          .datacenter = call.query.First("dc").value_or(""),
+          .tags = call.query.All("tag")};
+}
+
+// A row of these lists is an allocation, with all of its instances.
+ShowRow InstanceRows(Wanted wanted, decltype(&EncodeInstance) encode) {
+  return [wanted = std::move(wanted), encode](
+             const jobs::JobTables& tables,
+             const std::string& id) -> std::optional<std::string> {
+    const jobs::Allocation* const allocation = tables.FindAllocation(id);
+    if (allocation == nullptr) return std::nullopt;
+    std::vector<std::string> rows;
+    for (const jobs::Instance& one : jobs::InstancesOf(tables, *allocation)) {
+      if (wanted.Has(one)) rows.push_back(encode(tables, *allocation, one));
+    }
+    if (rows.empty()) return std::nullopt;
+    return absl::StrJoin(rows, ",");
+  };
+}
+
+struct Choice {
+  size_t count = 0;
+  std::string key;
+};
+
+// Reads ?choose=COUNT|KEY. `status` takes the first error.
+std::optional<Choice> ChoiceOf(const RouteCall& call, absl::Status* status) {
+  const std::string text = call.query.First("choose").value_or("");
+  if (text.empty()) return std::nullopt;
+  const std::pair<std::string, std::string> parts =
+      absl::StrSplit(text, absl::MaxSplits('|', 1));
+  Choice choice{.key = parts.second};
+  if (!absl::SimpleAtoi(parts.first, &choice.count) || choice.key.empty()) {
+    status->Update(
+        MakeError(ErrorCode::kValidationFailed,
+                  "Parameter for choose must be in form '<number>|<key>'"));
+  }
+  return choice;
+}
+
+// This is rendezvous hashing: a key keeps its choice while others come and go.
+void Choose(const Choice& choice, std::vector<std::string>& ids) {
+  const Hash128 seed = Murmur3(choice.key);
+  std::ranges::sort(ids, {}, [&seed](const std::string& id) {
+    return Murmur3(id, seed).high;
+  });
+  ids.resize(std::min(ids.size(), choice.count));
+}
+
+void ListInstances(RouteCall call, decltype(&EncodeInstance) encode) {
+  absl::Status status;
+  const Wanted wanted = WantedOf(call, &status);
+  const std::optional<Choice> choice = ChoiceOf(call, &status);
+  if (!status.ok()) return call.answer.Fail(status);
+  const auto open = [wanted, choice](const jobs::JobTables& tables,
+                                     ListRange range) {
+    std::vector<std::string> ids;
+    for (const jobs::Instance& one : jobs::InstancesOf(tables, wanted.name)) {
+      if (wanted.Has(one)) ids.push_back(one.allocation_id());
+    }
+    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    if (choice) Choose(*choice, ids);
+    range.prefix.clear();  // Nomad's command line sends the service's name.
+    return CursorOver(std::move(ids), range);
+  };
+  AnswerList(std::move(call), {Topic::kService, wanted.name}, open,
+             InstanceRows(wanted, encode));
+}
+
+// ---- Nomad's paths.
+
+void ListServices(RouteCall call) {
+  const std::string prefix = call.query.First("prefix").value_or("");
+  AnswerRead(std::move(call), {Topic::kService}, [prefix](server::Jobs& jobs) {
+    return HttpResponse{.body = EncodeServices(jobs.tables(), prefix)};
+  });
+}
+
+void ShowService(RouteCall call) {
+  ListInstances(std::move(call), EncodeInstance);
+}
+
+void ListServicesOfJob(RouteCall call) {
+  const std::string id = call.argument;
+  AnswerList(
+      std::move(call), {Topic::kJob, id},
+      [id](const jobs::JobTables& tables,
+           const ListRange& range) -> absl::StatusOr<IdCursor> {
+        if (tables.FindJob(id) == nullptr) return NotFound("job not found");
+        std::vector<std::string> ids;
+        for (const jobs::Allocation* allocation : tables.AllocationsOf(id)) {
+          if (!allocation->services().empty()) ids.push_back(allocation->id());
+        }
+        return CursorOver(std::move(ids), range);
+      },
+      InstanceRows({}, EncodeInstance));
+}
+
+// ---- Consul's paths, for the load balancers that read them.
+
+// The headers of reads differ from Nomad's in their names only.
+Answer WithConsulsHeaders(Answer answer) {
+  const Asker asker = answer.asker();
+  return {[answer = std::move(answer)](HttpResponse response) mutable {
+            for (auto& [name, value] : response.headers) {
+              absl::string_view rest = name;
+              if (!absl::ConsumePrefix(&rest, "X-Nomad-")) continue;
+              name = absl::StrCat("X-Consul-", rest);
+            }
+            answer.Send(std::move(response));
+          },
+          &kJobPaths, asker};
+}
+
+template <Handler kHandler>
+void AsConsul(RouteCall call) {
+  for (const char* name : {"near", "node-meta", "ns", "partition", "peer"}) {
+    if (call.query.First(name).value_or("").empty()) continue;
+    return call.answer.Fail(NotSupportedYet(absl::StrCat("`", name, "`")));
+  }
+  call.answer = WithConsulsHeaders(std::move(call.answer));
+  kHandler(std::move(call));
+}
+
+void ListCatalog(RouteCall call) {
+  const std::string datacenter = call.query.First("dc").value_or("");
+  AnswerRead(
+      std::move(call), {Topic::kService}, [datacenter](server::Jobs& jobs) {
+        return HttpResponse{.body = EncodeCatalog(jobs.tables(), datacenter)};
+      });
+}
+
+void ShowHealth(RouteCall call) {
+  ListInstances(std::move(call), EncodeHealth);
+}
+
+constexpr Route kRoutes[] = {
+    ReadRoute("/v1/services", ListServices),
+    ReadRoute("/v1/service/{name}", ShowService),
+    ReadRoute("/v1/job/{id...}/services", ListServicesOfJob),
+    ReadRoute("/v1/catalog/services", AsConsul<ListCatalog>),
+    ReadRoute("/v1/health/service/{name}", AsConsul<ShowHealth>),
+};
+
+}  // namespace
+
+absl::Span<const Route> RoutesOfCatalog() { return kRoutes; }
+
+}  // namespace jaco::net
