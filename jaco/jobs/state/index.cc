@@ -82,6 +82,12 @@ void Index::Count(const Allocation& allocation, int sign) {
     AddToCount(job.live_by_version, allocation.version_index(), sign);
     CountLive(allocation, sign, group);
   }
+  for (const std::string& name : allocation.services()) {
+    auto& [rows, changed] = service_changes[name];
+    changed = std::max(changed, allocation.modify_index());
+    rows += sign;
+    if (rows == 0) service_changes.erase(name);
+  }
   if (allocation.fence_ns() > 0) ListIn(fenced, allocation, sign);
   ListIn(host.all, allocation, sign);
   if (IsFinished(allocation)) return;
@@ -155,6 +161,9 @@ void Index::Restate(const Allocation& allocation, ClientStatus before) {
 void Index::CountOnHost(const Allocation& allocation, int sign,
                         HostIndex& host) {
   ListIn(host.unfinished, allocation, sign);
+  if (allocation.held() && !allocation.awaited().empty()) {
+    ListIn(host.awaiting, allocation, sign);
+  }
   for (const Port& port : allocation.ports()) {
     AddToCount(host.ports, port.number(), sign);
   }

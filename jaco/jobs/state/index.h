@@ -47,6 +47,7 @@ struct HostIndex {
   absl::flat_hash_map<absl::string_view, const Allocation*> by_id;  // for Find
   // The rest is of those that have not finished.
   AllocationList unfinished;
+  AllocationList awaiting;  // that are held, and await others
   Usage used;
   std::map<uint32_t, int> ports;  // the number of holders of each
 };
@@ -153,6 +154,9 @@ struct Index {
   std::map<std::pair<std::string, std::string>, std::string> by_token;
   std::map<uint64_t, const Deployment*> running;  // by version
   std::map<std::string, ServiceIndex> services;   // by name
+  // The number of rows that name each service, and their newest modify_index.
+  // That differs between servers once they are forgotten.
+  std::map<std::string, std::pair<uint32_t, uint64_t>> service_changes;
   AllocationList fenced;
   EvaluationQueue due, delayed, blocked;
   // This rises whenever there may be more room than before. It differs between
