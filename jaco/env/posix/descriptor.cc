@@ -88,6 +88,16 @@ std::string ErrnoText(int error_number) {
   return std::generic_category().message(error_number);
 }
 
+void KeepOnly(std::vector<int> kept) {
+  std::sort(kept.begin(), kept.end());
+  int first = STDERR_FILENO + 1;
+  for (const int fd : kept) {
+    for (; first < fd; ++first) close(first);
+    first = std::max(first, fd + 1);
+  }
+  closefrom(first);
+}
+
 std::vector<char*> PointersTo(const std::vector<std::string>& texts) {
   std::vector<char*> pointers;
   pointers.reserve(texts.size() + 1);

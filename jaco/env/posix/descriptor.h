@@ -57,6 +57,9 @@ absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
                               const std::vector<std::string>& variables,
                               const std::vector<int>& files);
 
+// Closes all descriptors of this process above 2, except `kept`.
+void KeepOnly(std::vector<int> kept);
+
 // The list that exec takes; it points into `texts`.
 std::vector<char*> PointersTo(const std::vector<std::string>& texts);
 

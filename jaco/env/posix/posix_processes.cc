@@ -25,7 +25,9 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
+#include "jaco/env/posix/task_inputs.h"
 #include "jaco/env/posix/task_logs.h"
+#include "jaco/env/posix/task_probes.h"
 #include "jaco/env/posix/task_protocol.h"
 #include "jaco/env/posix/task_remains.h"
 
@@ -36,6 +38,7 @@ namespace {
 constexpr Duration kLookAgainMin = Milliseconds(2);
 constexpr Duration kLookAgainMax = Seconds(1);
 constexpr size_t kSignalsWaitingMax = 16;
+constexpr size_t kScriptsWaitingMax = 64;
 
 bool IsPlainName(absl::string_view name) {
   return !name.empty() && name != "." && name != ".." &&
@@ -90,6 +93,18 @@ class Follower : public std::enable_shared_from_this<Follower> {
     if (spec_) spec_->lease = lease;
     lease_ = lease;
     Flush();
+  }
+  void Script(Descriptor order) {
+    if (order.ok() && scripts_.size() < kScriptsWaitingMax) {
+      scripts_.push_back(std::move(order));
+    }
+    Flush();
+  }
+  // Runs `step` when the supervisor has written the files of the start, with
+  // true; with false when the process has ended without having run.
+  void WhenStarted(absl::AnyInvocable<void(bool)> step) {
+    if (has_run_) return step(true);
+    after_start_.push_back(std::move(step));
   }
 
  private:
@@ -214,7 +229,7 @@ class Follower : public std::enable_shared_from_this<Follower> {
       }
       if (message->word == kNoteWord) outside_.note(message->rest);
       if (message->word == kEndWord) told_end_ = DecodeEnd(message->rest);
-      if (message->word == kRunningWord && observer_.running) {
+      if (message->word == kRunningWord) {
         outside_.loop->Post([weak = weak_from_this()] {
           if (const auto self = weak.lock()) self->TellRunning();
         });
@@ -224,6 +239,8 @@ class Follower : public std::enable_shared_from_this<Follower> {
   }
 
   void TellRunning() {
+    has_run_ = true;
+    for (auto& step : std::exchange(after_start_, {})) step(true);
     if (observer_.running) std::exchange(observer_.running, nullptr)();
   }
 
@@ -249,6 +266,11 @@ class Follower : public std::enable_shared_from_this<Follower> {
     for (; !signals_.empty(); signals_.pop_front()) {
       if (!SendTaskMessage(fd, kSignalWord, signals_.front())) return false;
     }
+    for (; !scripts_.empty(); scripts_.pop_front()) {
+      if (!SendTaskMessage(fd, kScriptWord, "", scripts_.front().get())) {
+        return false;
+      }
+    }
     if (stop_ && !stop_sent_) stop_sent_ = SendStop(fd, *stop_);
     return !stop_ || stop_sent_;
   }
@@ -272,6 +294,7 @@ class Follower : public std::enable_shared_from_this<Follower> {
       return;
     }
     observer_.running = nullptr;
+    for (auto& step : std::exchange(after_start_, {})) step(false);
     std::exchange(observer_.ended, nullptr)(*std::move(told_end_));
   }
 
@@ -284,12 +307,15 @@ class Follower : public std::enable_shared_from_this<Follower> {
   Duration pause_ = kLookAgainMin;
   pid_t child_ = 0;       // the supervisor, if this program has started it
   bool has_met_ = false;  // a supervisor was there
+  bool has_run_ = false;
+  std::vector<absl::AnyInvocable<void(bool)>> after_start_;
   std::optional<ProcessEnd> told_end_;
   // The next are on their way to the supervisor.
   std::optional<StopPolicy> stop_;
   bool stop_sent_ = false;
   std::optional<Instant> lease_;
   std::deque<std::string> signals_;
+  std::deque<Descriptor> scripts_;
   bool flush_waits_ = false;
 };
 
@@ -300,9 +326,11 @@ class PosixProcesses final : public Processes {
       : task_user_(geteuid() == 0 ? options.task_user : ""),
         disk_(disk),
         logger_(logger),
-        outside_{std::move(options.root), loop, [this](absl::string_view note) {
+        outside_{std::move(options.root), loop,
+                 [this](absl::string_view note) {
                    if (!std::exchange(has_noted_, true)) Warn(note);
-                 }} {}
+                 }},
+        probes_(loop) {}
 
   std::string DirectoryOf(absl::string_view allocation) const override {
     return AllocationPath(outside_.root, allocation);
@@ -346,10 +374,36 @@ class PosixProcesses final : public Processes {
         });
   }
 
-  void Write(const ProcessId& /*id*/, std::vector<TaskFile> /*files*/,
-             absl::AnyInvocable<void(absl::Status)> /*done*/) override {}
-  void Ask(const ProcessId& /*id*/, Probe /*probe*/,
-           absl::AnyInvocable<void(ProbeResult)> /*done*/) override {}
+  // A process that has ended needs no files: the next is given its own.
+  void Write(const ProcessId& id, std::vector<TaskFile> files,
+             absl::AnyInvocable<void(absl::Status)> done) override {
+    auto submit = [this, id, files = std::move(files),
+                   done = std::move(done)](bool runs) mutable {
+      disk_->Submit(
+          Lane::kLog,
+          [runs, directory = DirectoryOf(id.allocation), task = id.task,
+           files = std::move(files)](FileSystem&) {
+            return runs ? WriteTaskFiles(directory, task, files)
+                        : absl::OkStatus();
+          },
+          [alive = std::weak_ptr(alive_),
+           done = std::move(done)](absl::Status status) mutable {
+            if (!alive.expired()) done(std::move(status));
+          });
+    };
+    Follower* const follower = Find(id);
+    if (follower == nullptr) return submit(false);
+    follower->WhenStarted(std::move(submit));
+  }
+
+  void Ask(const ProcessId& id, Probe probe,
+           absl::AnyInvocable<void(ProbeResult)> done) override {
+    if (probe.kind != Probe::Kind::kScript) {
+      return probes_.Connect(probe, std::move(done));
+    }
+    Descriptor order = probes_.OrderScript(probe, std::move(done));
+    if (Follower* follower = Find(id)) follower->Script(std::move(order));
+  }
 
   void Remove(absl::string_view allocation,
               absl::AnyInvocable<void()> done) override {
@@ -397,6 +451,7 @@ class PosixProcesses final : public Processes {
   Disk* const disk_;
   Logger* const logger_;
   Follower::Outside outside_;
+  Probes probes_;
   bool has_noted_ = false;
   std::map<ProcessId, std::shared_ptr<Follower>> followers_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();

@@ -29,17 +29,19 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
+#include "jaco/env/posix/task_inputs.h"
 #include "jaco/env/posix/task_launch.h"
 #include "jaco/env/posix/task_logs.h"
 #include "jaco/env/posix/task_protocol.h"
 #include "jaco/env/posix/task_remains.h"
+#include "jaco/env/posix/task_script.h"
 
 namespace jaco::env {
 namespace {
 
 using Kind = ProcessEnd::Kind;
 
-constexpr size_t kOrderBytesMax = 16 << 20;
+constexpr size_t kOrderBytesMax = 32 << 20;
 constexpr size_t kAgentsMax = 4;  // connections; the oldest goes
 constexpr Duration kDirectoryLook = Seconds(1);
 // A task whose directory is gone has so long to end.
@@ -170,13 +172,19 @@ class Supervisor {
     record_ = *std::move(record);
     const auto user = FindTaskUser(order_.spec.user);
     if (!user.ok()) return user.status();
-    absl::Status status = MakeTaskDirectories(order_, *user);
+    user_ = *user;
+    absl::Status status = MakeTaskDirectories(order_, user_);
+    if (status.ok()) {
+      status =
+          WriteTaskFiles(AllocationPath(order_.root, order_.id.allocation),
+                         order_.id.task, std::exchange(order_.spec.files, {}));
+    }
     if (status.ok()) status = HearSignals();
     if (!status.ok()) return status;
     // A task does not begin when its agent has stopped it already.
     HearAgents();
     CheckTimes();
-    return stopping_ ? absl::OkStatus() : Fork(*user);
+    return stopping_ ? absl::OkStatus() : Fork();
   }
 
   absl::Status HearSignals() {
@@ -191,7 +199,7 @@ class Supervisor {
     return ErrnoStatus("set up", "its supervisor", errno);
   }
 
-  absl::Status Fork(const TaskUser& user) {
+  absl::Status Fork() {
     int out[2], err[2], report[2];
     if (pipe2(out, O_CLOEXEC) != 0 || pipe2(err, O_CLOEXEC) != 0 ||
         socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, report) != 0) {
@@ -202,12 +210,12 @@ class Supervisor {
     for (const int fd : {out[0], err[0]}) {
       fcntl(fd, F_SETFL, O_NONBLOCK);
       // Only the owner of a pipe can open it as /dev/stdout.
-      std::ignore = fchown(fd, user.uid, user.gid);
+      std::ignore = fchown(fd, user_.uid, user_.gid);
     }
     const TaskLaunch launch = {getpid(), brand_, out[1], err[1], report[1]};
     const pid_t pid = fork();
     if (pid < 0) return ErrnoStatus("fork", "the task", errno);
-    if (pid == 0) BecomeTask(order_, user, launch);
+    if (pid == 0) BecomeTask(order_, user_, launch);
     task_ = pid;
     report_ = Descriptor(report[0]);
     pump_.emplace(order_, std::array{Descriptor(out[0]), Descriptor(err[0])});
@@ -274,6 +282,8 @@ class Supervisor {
     int64_t number = 0;
     if (message.word == kSignalWord) {
       Signal(SignalNumber(rest.first));
+    } else if (message.word == kScriptWord && running_ && task_ != 0) {
+      StartScript(message.file.get());
     } else if (message.word == kLeaseWord &&
                absl::SimpleAtoi(rest.first, &number)) {
       lease_ = Instant::FromNanoseconds(number);
@@ -282,6 +292,14 @@ class Supervisor {
       told_to_stop_ = true;
       Stop({.kind = Kind::kStopped}, {rest.first, Nanoseconds(number)});
     }
+  }
+
+  void StartScript(int channel) {
+    ForkScript(channel, {[this](const ProcessSpec& script, int out) {
+                           return StartLikeTask(order_, user_, brand_, script,
+                                                out);
+                         },
+                         [] {}});
   }
 
   void HearLaunch() {
@@ -381,7 +399,8 @@ class Supervisor {
     }
   }
 
-  const TaskOrder order_;
+  TaskOrder order_;
+  TaskUser user_;
   const PosixClock clock_;
   const uint64_t brand_ = NewBrand();
   Descriptor record_, signals_, timer_;

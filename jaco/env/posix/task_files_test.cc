@@ -123,7 +123,7 @@ TEST_F(TaskFilesTest, AnAttemptIsBegunOnce) {
                                         .message = std::string(999, 'x')}));
   EXPECT_THAT(*(*ReadLastRecord(control.get()))->end,
               FieldsAre(ProcessEnd::Kind::kStopped, 130, 2,
-                        std::string(400, 'x'), absl::UnixEpoch()));
+                        std::string(400, 'x'), absl::UnixEpoch(), false));
 }
 
 TEST(TaskProtocolTest, OrdersArriveWholeOrNotAtAll) {

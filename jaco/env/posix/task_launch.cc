@@ -5,11 +5,13 @@
 #include <grp.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
+#include <poll.h>
 #include <pwd.h>
 #include <sched.h>
 #include <sys/file.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/xattr.h>
@@ -19,6 +21,7 @@
 #include <cerrno>
 #include <csignal>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -386,6 +389,30 @@ void BecomeTask(const TaskOrder& order, const TaskUser& user,
   const absl::Status failure = Launcher(order, user, launch).Run();
   SendTaskMessage(launch.report, kEndWord, failure.message());
   _exit(kExitNoStart);
+}
+
+absl::StatusOr<pid_t> StartLikeTask(TaskOrder order, const TaskUser& user,
+                                    uint64_t brand, const ProcessSpec& script,
+                                    int out) {
+  order.spec.command = script.command;
+  order.spec.args = script.args;
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
+    return Cannot("make", "a socket");
+  }
+  const Descriptor report(ends[0]);
+  std::ignore = fchown(out, user.uid, user.gid);
+  const TaskLaunch launch = {getpid(), brand, out, out, ends[1]};
+  const pid_t pid = fork();
+  if (pid == 0) BecomeTask(order, user, launch);
+  close(ends[1]);
+  if (pid < 0) return Cannot("fork", "the script");
+  for (pollfd entry = {report.get(), POLLIN};; poll(&entry, 1, -1)) {
+    const auto message = ReceiveTaskMessage(report.get());
+    if (!message) continue;
+    if (message->closed) return pid;
+    if (message->word == kEndWord) return absl::UnknownError(message->rest);
+  }
 }
 
 }  // namespace jaco::env

@@ -48,6 +48,12 @@ struct TaskLaunch {
 [[noreturn]] void BecomeTask(const TaskOrder& order, const TaskUser& user,
                              const TaskLaunch& launch);
 
+// Starts the command of `script` as the task of `order` was started, with both
+// of its streams on `out`. The result is its pid.
+absl::StatusOr<pid_t> StartLikeTask(TaskOrder order, const TaskUser& user,
+                                    uint64_t brand, const ProcessSpec& script,
+                                    int out);
+
 }  // namespace jaco::env
 
 #endif  // JACO_ENV_POSIX_TASK_LAUNCH_H_

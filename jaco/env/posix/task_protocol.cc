@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <utility>
 #include <vector>
 
@@ -30,8 +31,22 @@ constexpr std::pair<ProcessEnd::Kind, absl::string_view> kKindNames[] = {
     {ProcessEnd::Kind::kStopped, "stopped"},
     {ProcessEnd::Kind::kLeaseOver, "lease-over"},
     {ProcessEnd::Kind::kNoStart, "no-start"},
+    {ProcessEnd::Kind::kNoImage, "no-image"},
     {ProcessEnd::Kind::kVanished, "vanished"},
     {ProcessEnd::Kind::kUnknown, "unknown"}};
+
+// A message with room for one descriptor.
+struct Envelope {
+  Envelope(char* bytes, size_t size) : text{bytes, size} {}
+  Envelope(const Envelope&) = delete;
+
+  iovec text;
+  alignas(cmsghdr) char room[CMSG_SPACE(sizeof(int))] = {};
+  msghdr message = {.msg_iov = &text,
+                    .msg_iovlen = 1,
+                    .msg_control = room,
+                    .msg_controllen = sizeof(room)};
+};
 
 std::string SocketName(uint32_t attempt) {
   return absl::StrCat(attempt, ".socket");
@@ -78,28 +93,45 @@ absl::string_view PartOf(absl::string_view record, size_t index) {
 
 }  // namespace
 
-bool SendTaskMessage(int socket, absl::string_view word,
-                     absl::string_view rest) {
-  const std::string text =
+bool SendTaskMessage(int socket, absl::string_view word, absl::string_view rest,
+                     int file) {
+  std::string text =
       absl::StrCat(word, " ", rest).substr(0, kTaskMessageBytesMax);
-  return send(socket, text.data(), text.size(), MSG_NOSIGNAL | MSG_DONTWAIT) >
-         0;
+  Envelope envelope(text.data(), text.size());
+  msghdr& message = envelope.message;
+  if (file < 0) {
+    message.msg_controllen = 0;
+  } else {
+    cmsghdr* const header = CMSG_FIRSTHDR(&message);
+    header->cmsg_len = CMSG_LEN(sizeof(file));
+    header->cmsg_level = SOL_SOCKET;
+    header->cmsg_type = SCM_RIGHTS;
+    memcpy(CMSG_DATA(header), &file, sizeof(file));
+  }
+  return sendmsg(socket, &message, MSG_NOSIGNAL | MSG_DONTWAIT) > 0;
 }
 
 std::optional<TaskMessage> ReceiveTaskMessage(int socket) {
   char bytes[kTaskMessageBytesMax];
+  Envelope envelope(bytes, sizeof(bytes));
   ssize_t size = 0;
   // A reset is told once, ahead of the messages that came before it.
   do {
-    size = recv(socket, bytes, sizeof(bytes), MSG_DONTWAIT);
+    size = recvmsg(socket, &envelope.message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
   } while (size < 0 && (errno == EINTR || errno == ECONNRESET));
   if (size < 0 && errno == EAGAIN) return std::nullopt;
   if (size <= 0) return TaskMessage{.closed = true};
   std::pair<std::string, std::string> parts =
       absl::StrSplit(absl::string_view(bytes, static_cast<size_t>(size)),
                      absl::MaxSplits(' ', 1));
+  int file = -1;
+  const cmsghdr* const header = CMSG_FIRSTHDR(&envelope.message);
+  if (header != nullptr && header->cmsg_type == SCM_RIGHTS) {
+    memcpy(&file, CMSG_DATA(header), sizeof(file));
+  }
   return TaskMessage{.word = std::move(parts.first),
-                     .rest = std::move(parts.second)};
+                     .rest = std::move(parts.second),
+                     .file = Descriptor(file)};
 }
 
 Descriptor ListenForAgent(int control, uint32_t attempt) {
@@ -136,7 +168,8 @@ std::string ControlPath(absl::string_view root, absl::string_view allocation,
   return absl::StrCat(root, "/tasks/", allocation, "/", task);
 }
 
-// The order is a line for each value. Both sides are the same program.
+// The order is a line for each value. That of a script may go to a supervisor
+// of an earlier version, which ignores the lines after those that it knows.
 std::string EncodeOrder(const TaskOrder& order) {
   const ProcessSpec& spec = order.spec;
   std::string text;
@@ -156,6 +189,12 @@ std::string EncodeOrder(const TaskOrder& order) {
   for (const auto* list : {&spec.args, &spec.env}) {
     add(list->size());
     for (const std::string& value : *list) add(value);
+  }
+  add(spec.files.size());
+  for (const TaskFile& file : spec.files) {
+    add(file.path);
+    add(file.bytes);
+    add(file.mode);
   }
   return text;
 }
@@ -191,7 +230,10 @@ std::optional<TaskOrder> DecodeOrder(absl::string_view text) {
       list->push_back(next());
     }
   }
-  if (!ok || !text.empty()) return std::nullopt;
+  for (int64_t left = number(); ok && left > 0; --left) {
+    spec.files.push_back({next(), next(), static_cast<uint32_t>(number())});
+  }
+  if (!ok) return std::nullopt;
   return order;
 }
 

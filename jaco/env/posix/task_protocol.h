@@ -37,19 +37,27 @@ inline constexpr int kListenerFd = 4;
 inline constexpr absl::string_view kStopWord = "stop";  // signal, nanoseconds
 inline constexpr absl::string_view kSignalWord = "signal";  // its name
 inline constexpr absl::string_view kLeaseWord = "lease";    // CLOCK_BOOTTIME
+// This one comes with a socket that holds an order: its command and args are a
+// script's, and its lease is the end of that. The answer on that socket is one
+// of the next two, with the output.
+inline constexpr absl::string_view kScriptWord = "script";
+inline constexpr absl::string_view kPassedWord = "passed";
+inline constexpr absl::string_view kFailedWord = "failed";
 // The supervisor says the next three.
 inline constexpr absl::string_view kRunningWord = "running";
 inline constexpr absl::string_view kNoteWord = "note";  // a line for the log
 inline constexpr absl::string_view kEndWord = "end";    // see EncodeEnd
 inline constexpr size_t kTaskMessageBytesMax = 512;
 
-// Whether the message was sent; the call never waits.
-bool SendTaskMessage(int socket, absl::string_view word,
-                     absl::string_view rest);
+// Whether the message was sent, with a copy of `file` unless that is -1; the
+// call never waits.
+bool SendTaskMessage(int socket, absl::string_view word, absl::string_view rest,
+                     int file = -1);
 struct TaskMessage {
   bool closed = false;  // the other side is gone
   std::string word;
   std::string rest;
+  Descriptor file = {};
 };
 // The result is nullopt while nothing has arrived.
 std::optional<TaskMessage> ReceiveTaskMessage(int socket);
