@@ -76,4 +76,12 @@ std::string JsonString(absl::string_view text) {
       boost::json::string_view(text.data(), text.size()));
 }
 
+std::string JsonStrings(const std::vector<std::string>& texts) {
+  std::string list;
+  for (const std::string& text : texts) {
+    list += (list.empty() ? "" : ",") + JsonString(text);
+  }
+  return "[" + list + "]";
+}
+
 }  // namespace jaco::cmd

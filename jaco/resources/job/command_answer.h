@@ -50,6 +50,8 @@ class Json {
 
 // `text` as a string of JSON.
 std::string JsonString(absl::string_view text);
+// `texts` as a list of JSON.
+std::string JsonStrings(const std::vector<std::string>& texts);
 
 }  // namespace jaco::cmd
 

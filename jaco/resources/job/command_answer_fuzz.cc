@@ -7,7 +7,9 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/resources/job/command_deployment.h"
 #include "jaco/resources/job/command_frames.h"
+#include "jaco/resources/job/command_parent.h"
 #include "jaco/resources/job/command_plan.h"
 #include "jaco/resources/job/command_tables.h"
 #include "jaco/resources/job/command_trouble.h"
@@ -26,10 +28,14 @@ void CheckFrames(absl::string_view bytes) {
 
 void CheckWords(const Json& json) {
   const JobPicture picture{json["Job"], json["Allocations"],
-                           json["Evaluations"], json["Nodes"]};
+                           json["Evaluations"], json["Nodes"],
+                           json["Deployment"]};
   const std::string text =
       TroublesOf(picture, absl::UnixEpoch()) + FormatDiff(json["Diff"]) +
-      FormatForecast(json) +
+      FormatForecast(json) + FormatProgress(picture.deployment) +
+      FormatChecks(json["Checks"]) +
+      NextChildOf(picture.job, absl::UnixEpoch()) +
+      Columns(FamilyOf(picture.job, absl::UnixEpoch())) +
       FormatAllocations(picture.allocations, absl::UnixEpoch());
   JACO_CHECK(std::none_of(text.begin(), text.end(), [](unsigned char c) {
     return (c < ' ' && c != '\n') || c == 0x7f;

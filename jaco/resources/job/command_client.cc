@@ -34,7 +34,9 @@ std::string Choices(const std::vector<Json>& found) {
   std::string text;
   for (size_t i = 0; i < std::min(found.size(), kChoicesShown); ++i) {
     const std::string id = found[i]["ID"].Text();
-    const std::string name = found[i]["Name"].Text();
+    const Json own_name = found[i]["Name"];
+    const std::string name =
+        (own_name.IsNull() ? found[i]["JobID"] : own_name).Text();
     const std::string status = found[i]["Status"].Text();
     absl::StrAppend(&text, "\n  ", ShowBytes(id),
                     name == id ? "" : "  " + ShowBytes(name),
@@ -106,6 +108,11 @@ std::optional<Json> JobClient::Put(const std::string& target,
   return Read(Repeat({"PUT", target, body}));
 }
 
+std::optional<Json> JobClient::PutOnce(const std::string& target,
+                                       const std::string& body) {
+  return Read(session_->CallLeader({"PUT", target, body}));
+}
+
 std::optional<Json> JobClient::Hosts() {
   auto hosts = Get("/v1/nodes?prefix=&resources=true");
   if (!hosts || hosts->IsList()) return hosts;
@@ -130,27 +137,39 @@ std::optional<Json> JobClient::FindJob(const std::string& id, bool by_prefix) {
   return std::nullopt;
 }
 
-std::optional<Json> JobClient::FindAllocation(const std::string& prefix) {
+std::optional<Json> JobClient::FindById(absl::string_view kind,
+                                        absl::string_view list,
+                                        absl::string_view command,
+                                        const std::string& prefix) {
   const std::string lower = absl::AsciiStrToLower(prefix);
   // Nomad's API takes whole bytes of an id.
   const std::string asked =
       lower.substr(0, std::min<size_t>(lower.size(), 8) / 2 * 2);
-  const auto all = Get("/v1/allocations?task_states=false&prefix=" +
-                       net::PercentEncode(asked));
+  const auto all = Get(absl::StrCat(list, net::PercentEncode(asked)));
   if (!all) return std::nullopt;
   const std::vector<Json> found = WithIdPrefix(*all, lower);
-  if (found.size() == 1)
-    return Get(PathOf("allocation", found[0]["ID"].Text()));
+  if (found.size() == 1) return Get(PathOf(kind, found[0]["ID"].Text()));
   if (found.empty()) {
     Fail(ErrorCode::kNotFound,
-         absl::StrCat("no allocation has an id that begins with \"", prefix,
-                      "\"; `jaco alloc status` lists them"));
+         absl::StrCat("no ", kind, " has an id that begins with \"", prefix,
+                      "\"; `jaco ", command, "` lists them"));
   } else {
     Fail(ErrorCode::kValidationFailed,
-         absl::StrCat("\"", prefix, "\" fits ", found.size(),
-                      " allocations; give more of the id:", Choices(found)));
+         absl::StrCat("\"", prefix, "\" fits ", found.size(), " ", kind,
+                      "s; give more of the id:", Choices(found)));
   }
   return std::nullopt;
+}
+
+std::optional<Json> JobClient::FindAllocation(const std::string& prefix) {
+  return FindById("allocation",
+                  "/v1/allocations?task_states=false&prefix=", "alloc status",
+                  prefix);
+}
+
+std::optional<Json> JobClient::FindDeployment(const std::string& prefix) {
+  return FindById("deployment", "/v1/deployments?prefix=", "deployment list",
+                  prefix);
 }
 
 std::optional<Json> JobClient::FindHost(const std::string& name,

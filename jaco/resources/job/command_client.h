@@ -3,6 +3,7 @@
 #ifndef JACO_RESOURCES_JOB_COMMAND_CLIENT_H_
 #define JACO_RESOURCES_JOB_COMMAND_CLIENT_H_
 
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -42,6 +43,9 @@ class JobClient {
   std::optional<Json> GetIfAny(const std::string& target);
   // As Repeat.
   std::optional<Json> Put(const std::string& target, const std::string& body);
+  // Sends a change that must not be made twice.
+  std::optional<Json> PutOnce(const std::string& target,
+                              const std::string& body);
 
   // The list of hosts, with their resources.
   std::optional<Json> Hosts();
@@ -49,6 +53,8 @@ class JobClient {
   std::optional<Json> FindJob(const std::string& id, bool by_prefix = true);
   // The only allocation whose id begins so, in full.
   std::optional<Json> FindAllocation(const std::string& prefix);
+  // The only deployment whose id begins so.
+  std::optional<Json> FindDeployment(const std::string& prefix);
   // The only host that has this name or whose id begins so, as in the list.
   // Among hosts of one name it is the only one that is not down or, if
   // `rather_down`, the only one that is.
@@ -67,11 +73,26 @@ class JobClient {
  private:
   bool MayPass(const CliSession::Outcome& outcome) const;
   void FailAsOld();
+  // `list` lacks the value of its last parameter, the prefix; `command` is the
+  // one that lists things of this `kind`.
+  std::optional<Json> FindById(absl::string_view kind, absl::string_view list,
+                               absl::string_view command,
+                               const std::string& prefix);
 
   CliSession* const session_;
   bool reached_ = false;
   bool repeated_ = false;
 };
+
+// The result runs a command with a client of its own, and keeps `options`.
+template <typename Options>
+auto WithClient(const std::shared_ptr<Options>& options,
+                int (*run)(JobClient&, const Options&)) {
+  return [options, run](CliSession& session) {
+    JobClient client(&session);
+    return run(client, *options);
+  };
+}
 
 // The pauses between questions about something that is under way: short ones
 // first.

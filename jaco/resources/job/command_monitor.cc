@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "jaco/resources/job/command_rollout.h"
 #include "jaco/resources/job/command_trouble.h"
 #include "jaco/resources/job/command_words.h"
 
@@ -23,14 +24,12 @@ absl::Duration StartWait(const CliWorld& w) { return w.retry_for; }
 // A task that fails at once has been reported by then.
 absl::Duration SecondLook(const CliWorld& w) { return w.follow_every / 2; }
 
-// The "FailedTGAllocs" of the evaluation, once it is through.
+// The evaluation, once it is through.
 std::optional<Json> AwaitEvaluation(JobClient& client, const std::string& id) {
   for (Pace pace(client.world());; pace.Pause()) {
     const auto evaluation = client.Get(PathOf("evaluation", id));
     if (!evaluation) return std::nullopt;
-    if ((*evaluation)["Status"].Text() != "pending") {
-      return (*evaluation)["FailedTGAllocs"];
-    }
+    if ((*evaluation)["Status"].Text() != "pending") return evaluation;
     if (pace.waited() < EvaluationWait(client.world())) continue;
     client.Fail(ErrorCode::kTimeout,
                 absl::StrCat("evaluation ", id.substr(0, 8),
@@ -84,6 +83,13 @@ std::string NextAfterFailure(const std::string& job_id, bool has_log) {
              : Line("Next: `jaco job status ", job_id, "` says more");
 }
 
+std::string PreemptionOf(const Json& allocation) {
+  const auto victims =
+      static_cast<int64_t>(allocation["PreemptedAllocations"].Items().size());
+  if (victims == 0 || !IsWanted(allocation)) return "";
+  return ", which preempts " + Counted(victims, "allocation");
+}
+
 // Says what has become of the allocations of a job since a change.
 class Starts {
  public:
@@ -106,7 +112,8 @@ class Starts {
       if (change.empty()) continue;
       const bool placed = change == "Placed";
       (placed ? new_ones : old_ones)
-          .push_back(Line(change, " ", Whereabouts(one)));
+          .push_back(Line(change, placed && IsCanary(one) ? " canary " : " ",
+                          Whereabouts(one), PreemptionOf(one)));
       if (placed) told_[one["ID"].Text()] = "";
       changed_ = true;
     }
@@ -173,6 +180,11 @@ class Starts {
         !all_.Items().empty() && std::ranges::all_of(all_.Items(), HasEnded);
     client_->Say(Line("No allocation changes.") +
                  TroublesOf(picture, absl::Now()));
+    if (all_.Items().empty() && IsOnEveryHost(job_)) {
+      client_->Say(
+          Line("No node that takes work meets the job's datacenters and "
+               "constraints."));
+    }
     if (ended && IsBatch(job_)) {
       client_->Say(Line("The job has run already. After `jaco job stop ", id(),
                         "` it can run again."));
@@ -237,9 +249,10 @@ bool AwaitStarts(JobClient& client, Starts& starts) {
 // of them and no others.
 bool IsThrough(const JobPicture& picture) {
   if (IsBatch(picture.job)) return picture.job["Status"].Text() == "dead";
+  if (AnyIsDue(picture.evaluations)) return false;
   int64_t missing = 0;
   for (const Json& group : picture.job["TaskGroups"].Items()) {
-    missing += group["Count"].Number();
+    missing += IsOnEveryHost(picture.job) ? 0 : group["Count"].Number();
   }
   for (const Json& one : picture.allocations.Items()) {
     if (HasEnded(one)) continue;
@@ -274,6 +287,19 @@ std::optional<int> TellOutcome(JobClient& client, const JobPicture& picture) {
       Line("Job \"", id, batch ? "\" is complete." : "\" is healthy."));
 }
 
+// False after an error.
+bool TellNoRoom(JobClient& client, const Json& job, const Json& unplaced) {
+  const auto hosts = client.Hosts();
+  if (!hosts) return false;
+  client.Say(WhyUnplaced(unplaced, job, *hosts) +
+             Line("The job stays registered and is placed when there is room; "
+                  "`jaco job stop ",
+                  job["ID"].Text(), "` withdraws it."));
+  return true;
+}
+
+}  // namespace
+
 int AwaitOutcome(JobClient& client, const Json& submitted) {
   const std::string id = submitted["ID"].Text();
   for (Pace pace(client.world());; pace.Pause()) {
@@ -293,24 +319,13 @@ int AwaitOutcome(JobClient& client, const Json& submitted) {
   }
 }
 
-// False after an error.
-bool TellNoRoom(JobClient& client, const Json& job, const Json& unplaced) {
-  const auto hosts = client.Hosts();
-  if (!hosts) return false;
-  client.Say(WhyUnplaced(unplaced, job, *hosts) +
-             Line("The job stays registered and is placed when there is room; "
-                  "`jaco job stop ",
-                  job["ID"].Text(), "` withdraws it."));
-  return true;
-}
-
-}  // namespace
-
 int FollowEvaluation(JobClient& client, const std::string& job_id,
                      const std::string& evaluation_id, const Json& before,
                      Concern concern) {
-  auto unplaced = AwaitEvaluation(client, evaluation_id);
-  if (unplaced && LacksHosts(*unplaced)) {
+  const auto evaluation = AwaitEvaluation(client, evaluation_id);
+  if (!evaluation) return 1;
+  std::optional<Json> unplaced = (*evaluation)["FailedTGAllocs"];
+  if (LacksHosts(*unplaced)) {
     unplaced = AwaitFirstHost(client, job_id, *unplaced);
   }
   const auto job = unplaced ? client.Get(PathOf("job", job_id)) : std::nullopt;
@@ -318,13 +333,19 @@ int FollowEvaluation(JobClient& client, const std::string& job_id,
   Starts starts(&client, *job, before);
   if (!starts.Look()) return 1;
   starts.TellPlaces();
-  if (!AwaitStarts(client, starts)) return 1;
   const bool placed = unplaced->Members().empty();
+  const std::string deployment = (*evaluation)["DeploymentID"].Text();
+  if (placed && !deployment.empty() && concern != Concern::kNewAllocations) {
+    return FollowDeployment(client, deployment);
+  }
+  if (!AwaitStarts(client, starts)) return 1;
   const bool unchanged = placed && !starts.changed();
   if (unchanged) {
     const auto picture = PictureOf(client, *job);
     if (!picture) return 1;
     starts.TellUnchanged(*picture);
+    if (concern != Concern::kNewAllocations && HasFailedDeployment(*picture))
+      return 1;
   }
   if (concern != Concern::kNewAllocations) starts.TellOtherFailures(unchanged);
   starts.TellRest();

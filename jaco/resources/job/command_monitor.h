@@ -22,10 +22,15 @@ enum class Concern {
 // Waits for the evaluation, says what it has done to the allocations of the
 // job, which were `before`, and waits a while for the new ones to start. The
 // result is kExitUnplaced when something has no place, else 1 when a task fails
-// or for an error.
+// or for an error. Beyond kNewAllocations, a deployment that is under way is
+// followed, and gives the result.
 int FollowEvaluation(JobClient& client, const std::string& job_id,
                      const std::string& evaluation_id, const Json& before,
                      Concern concern);
+
+// Waits for what kOutcome adds, while the job stays as it was `submitted`; the
+// exit code.
+int AwaitOutcome(JobClient& client, const Json& submitted);
 
 // Waits until the allocations of a stopped job have ended; the exit code.
 int FollowStop(JobClient& client, const std::string& job_id);

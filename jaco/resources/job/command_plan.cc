@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "jaco/resources/job/command_trouble.h"
 #include "jaco/resources/job/command_words.h"
 
 namespace jaco::cmd {
@@ -88,9 +89,19 @@ std::string FormatForecast(const Json& plan) {
       if (count > 0) parts.push_back(absl::StrCat(count, " ", words));
     }
     if (parts.empty()) continue;
+    const int64_t canaries = counts["Canary"].Number();
+    if (canaries > 0) {
+      parts.back() += absl::StrCat(
+          "; ", canaries, canaries == 1 ? " canary comes" : " canaries come",
+          " first");
+    }
     text += Line("Group \"", group, "\": ", absl::StrJoin(parts, ", "), ".");
   }
-  return text;
+  std::vector<std::string> victims;
+  for (const Json& one : InOrder(plan["Annotations"]["PreemptedAllocs"])) {
+    victims.push_back(Line("It preempts ", Whereabouts(one), "."));
+  }
+  return text + FirstLines(victims);
 }
 
 bool ChangesAnything(const Json& plan) {

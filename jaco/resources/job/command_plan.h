@@ -13,7 +13,7 @@ namespace jaco::cmd {
 // that are added or deleted as a whole are only named.
 std::string FormatDiff(const Json& diff);
 
-// The fate of the allocations of each group.
+// The fate of the allocations of each group, and of those that make room.
 std::string FormatForecast(const Json& plan);
 
 // Whether running the job would change it or an allocation, or leave something

@@ -16,8 +16,16 @@ void Load::Add(const Json& allocation) {
   }
 }
 
+std::string HealthOf(const Json& allocation) {
+  const std::string verdict = IsUnhealthy(allocation) ? "unhealthy"
+                              : IsHealthy(allocation) ? "healthy"
+                                                      : "";
+  if (!IsCanary(allocation)) return verdict;
+  return verdict.empty() ? "canary" : "canary, " + verdict;
+}
+
 std::string FormatAllocations(const Json& allocations, absl::Time now) {
-  Rows rows = {{"ID", "NAME", "NODE", "VERSION", "DESIRED", "STATUS",
+  Rows rows = {{"ID", "NAME", "NODE", "VERSION", "DESIRED", "STATUS", "HEALTH",
                 "RESTARTS", "CREATED"}};
   for (const Json& one : InOrder(allocations)) {
     const Json version =
@@ -29,7 +37,8 @@ std::string FormatAllocations(const Json& allocations, absl::Time now) {
     rows.push_back({ShortId(one["ID"]), one["Name"].Text(),
                     one["NodeName"].Text(), absl::StrCat(version.Number()),
                     one["DesiredStatus"].Text(), one["ClientStatus"].Text(),
-                    absl::StrCat(restarts), Ago(one["CreateTime"], now)});
+                    HealthOf(one), absl::StrCat(restarts),
+                    Ago(one["CreateTime"], now)});
   }
   return rows.size() == 1 ? "" : Columns(rows);
 }

@@ -24,6 +24,9 @@ struct Load {
   void Add(const Json& allocation);
 };
 
+// "healthy", "canary, unhealthy"; empty when nothing is known.
+std::string HealthOf(const Json& allocation);
+
 // A line for each allocation in a list, under a head.
 std::string FormatAllocations(const Json& allocations, absl::Time now);
 

@@ -9,7 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
+#include "jaco/resources/job/command_deployment.h"
 #include "jaco/resources/job/command_words.h"
 
 namespace jaco::cmd {
@@ -38,124 +38,6 @@ std::string StoryOf(const Json& task) {
   return cause + sequel;
 }
 
-Json GroupOf(const Json& job, const std::string& name) {
-  for (const Json& group : job["TaskGroups"].Items()) {
-    if (group["Name"].Text() == name) return group;
-  }
-  return {};
-}
-
-int64_t SumOverTasks(const Json& group, absl::string_view resource) {
-  int64_t sum = 0;
-  for (const Json& task : group["Tasks"].Items()) {
-    sum += task["Resources"][resource].Number();
-  }
-  return sum;
-}
-
-std::string WhyNoHosts(const Json& hosts) {
-  const auto all = static_cast<int64_t>(hosts.Items().size());
-  if (all == 0) {
-    return Line("  There are no nodes: no agent has registered.") +
-           Line(
-               "  Each server has one unless its settings say `agent: false`; "
-               "agent.log in its agent_dir or the log of the unit jaco-agent "
-               "says what is wrong.");
-  }
-  int64_t down = 0, ineligible = 0;
-  for (const Json& host : hosts.Items()) {
-    if (host["Status"].Text() != "ready") {
-      ++down;
-    } else if (host["SchedulingEligibility"].Text() != "eligible") {
-      ++ineligible;
-    }
-  }
-  return Line("  No node takes work: of ", Counted(all, "node"), ", ", down,
-              " down and ", ineligible, " ineligible or draining.") +
-         Line("  `jaco node status` shows them",
-              ineligible > 0 ? "; `jaco node eligibility NODE --enable` opens "
-                               "one again."
-                             : ".");
-}
-
-std::string WhyNoDatacenter(const Json& metric, const Json& job,
-                            const Json& hosts) {
-  std::vector<std::string> wanted;
-  for (const Json& name : job["Datacenters"].Items()) {
-    wanted.push_back(absl::StrCat("\"", name.Text(), "\""));
-  }
-  std::set<std::string> present;
-  for (const Json& host : hosts.Items()) {
-    if (host["Status"].Text() == "ready" &&
-        host["SchedulingEligibility"].Text() == "eligible") {
-      present.insert(absl::StrCat("\"", host["Datacenter"].Text(), "\""));
-    }
-  }
-  return Line("  No node that takes work is in datacenter ",
-              absl::StrJoin(wanted, " or "), "; there ",
-              metric["NodesInPool"].Number() == 1 ? "is " : "are ",
-              Counted(metric["NodesInPool"].Number(), "node"), " in ",
-              absl::StrJoin(present, ", "), ".");
-}
-
-// A resource as the scheduler names it, and where the list of hosts has it.
-struct Dimension {
-  absl::string_view name, unit, kind, amount;
-};
-constexpr Dimension kDimensions[] = {{"memory", "MB", "Memory", "MemoryMB"},
-                                     {"cpu", "MHz", "Cpu", "CpuShares"},
-                                     {"disk", "MB", "Disk", "DiskMB"}};
-
-int64_t NeedOf(const Json& group, const Dimension& dimension) {
-  if (dimension.name == "disk")
-    return group["EphemeralDisk"]["SizeMB"].Number();
-  return SumOverTasks(group, dimension.name == "cpu" ? "CPU" : "MemoryMB");
-}
-
-std::string WhyExhausted(const std::string& name, const std::string& where,
-                         const Json& group, const Json& hosts) {
-  for (const Dimension& dimension : kDimensions) {
-    if (dimension.name != name) continue;
-    int64_t largest = 0;
-    for (const Json& host : hosts.Items()) {
-      largest = std::max(
-          largest,
-          host["NodeResources"][dimension.kind][dimension.amount].Number());
-    }
-    return Line("  Not enough free ", name, " on ", where,
-                ": an allocation needs ", NeedOf(group, dimension), " ",
-                dimension.unit, ", and the largest node has ", largest, " ",
-                dimension.unit, " in all.");
-  }
-  return Line("  No room on ", where, ": ", name, ".");
-}
-
-std::string ReasonsOf(const Json& metric, const Json& job, const Json& group,
-                      const Json& hosts) {
-  const int64_t evaluated = metric["NodesEvaluated"].Number();
-  if (evaluated == 0) {
-    return metric["NodesInPool"].Number() == 0
-               ? WhyNoHosts(hosts)
-               : WhyNoDatacenter(metric, job, hosts);
-  }
-  const auto where = [&](const Json& count) {
-    return absl::StrCat(count.Number(), " of ", Counted(evaluated, "node"));
-  };
-  std::string text;
-  for (const auto& [name, count] : metric["ConstraintFiltered"].Members()) {
-    text +=
-        Line("  The constraint \"", name, "\" rules out ", where(count), ".");
-  }
-  for (const auto& [name, count] : metric["DimensionExhausted"].Members()) {
-    text += WhyExhausted(name, where(count), group, hosts);
-  }
-  for (const auto& [name, count] : metric["NodesAvailable"].Members()) {
-    if (count.Number() > 0) continue;
-    text += Line("  No node that takes work is in datacenter \"", name, "\".");
-  }
-  return text;
-}
-
 // The fate of an allocation that has failed or was lost, and has no successor.
 std::string SequelOf(const JobPicture& picture, absl::Time now) {
   absl::Time next = absl::InfiniteFuture();
@@ -180,6 +62,9 @@ std::string TroubleOf(const Json& allocation, const Json& all,
   const std::string which = Whereabouts(allocation);
   const std::string why = WhyItFails(allocation);
   if (status == "lost") return Line(which, " was lost with its node.");
+  if (const Json by = allocation["PreemptedByAllocation"]; !by.Text().empty()) {
+    return Line(which, " was preempted by allocation ", ShortId(by), ".");
+  }
   if (!IsWanted(allocation)) return "";
   if (status == "failed") {
     return Line(which, " has failed", why.empty() ? "" : ": ", why) +
@@ -199,25 +84,55 @@ bool IsCurrent(const Json& job, const Json& allocation) {
   return allocation["JobVersion"].Number() >= job["Version"].Number();
 }
 
+bool HasDeployments(const Json& job) {
+  return job["Type"].Text() == "service" &&
+         std::ranges::any_of(job["TaskGroups"].Items(), [](const Json& group) {
+           return group["Update"]["HealthyDeadline"].Nanoseconds() > 0;
+         });
+}
+
+std::string RolloutOf(const JobPicture& picture) {
+  if (IsActive(picture.deployment)) return StandOf(picture.deployment);
+  if (!HasFailedDeployment(picture))
+    return UpdateOf(picture.job, picture.allocations);
+  return StandOf(picture.deployment) +
+         Line(
+             "Next: `jaco job run` with a corrected file, or `jaco job revert ",
+             picture.job["ID"].Text(), " VERSION`");
+}
+
 // By group, the names that have failed in the job's present version and have
 // not been healthy since.
 std::map<std::string, int64_t> SetbacksOf(const Json& job,
                                           const Json& allocations) {
   std::set<std::string> failed;
   for (const Json& one : allocations.Items()) {
-    if (IsCurrent(job, one) && Fails(one)) failed.insert(one["Name"].Text());
+    if (IsCurrent(job, one) && Fails(one)) failed.insert(SeatOf(one));
   }
   std::map<std::string, int64_t> setbacks;
   for (const Json& one : NewestOfEachName(allocations)) {
     setbacks[one["TaskGroup"].Text()] +=
-        failed.contains(one["Name"].Text()) && (Fails(one) || !IsHealthy(one));
+        failed.contains(SeatOf(one)) && (Fails(one) || !IsHealthy(one));
   }
   return setbacks;
 }
 
 }  // namespace
 
-bool IsBatch(const Json& job) { return job["Type"].Text() == "batch"; }
+bool IsBatch(const Json& job) {
+  return absl::EndsWith(job["Type"].Text(), "batch");
+}
+
+bool IsOnEveryHost(const Json& job) {
+  return absl::StartsWith(job["Type"].Text(), "sys");
+}
+
+Json GroupOf(const Json& job, const std::string& name) {
+  for (const Json& group : job["TaskGroups"].Items()) {
+    if (group["Name"].Text() == name) return group;
+  }
+  return {};
+}
 
 bool HasEnded(const Json& allocation) {
   const std::string status = allocation["ClientStatus"].Text();
@@ -231,6 +146,15 @@ bool IsWanted(const Json& allocation) {
 bool IsHealthy(const Json& allocation) {
   return !HasEnded(allocation) &&
          allocation["DeploymentStatus"]["Healthy"].IsTrue();
+}
+
+bool IsUnhealthy(const Json& allocation) {
+  const Json verdict = allocation["DeploymentStatus"]["Healthy"];
+  return !verdict.IsNull() && !verdict.IsTrue();
+}
+
+bool IsCanary(const Json& allocation) {
+  return allocation["DeploymentStatus"]["Canary"].IsTrue();
 }
 
 std::string Whereabouts(const Json& allocation) {
@@ -256,13 +180,22 @@ std::vector<Json> InOrder(const Json& allocations) {
   return result;
 }
 
+std::string SeatOf(const Json& allocation) {
+  const std::string name = allocation["Name"].Text();
+  if (absl::StartsWith(allocation["JobType"].Text(), "sys") ||
+      IsOnEveryHost(allocation["Job"])) {
+    return absl::StrCat(name, "@", allocation["NodeID"].Text());
+  }
+  return name + (IsCanary(allocation) ? "+" : "");
+}
+
 std::vector<Json> NewestOfEachName(const Json& allocations) {
-  std::vector<Json> all = InOrder(allocations);
-  const auto same = [](const Json& a, const Json& b) {
-    return a["Name"].Text() == b["Name"].Text();
-  };
-  all.erase(std::unique(all.begin(), all.end(), same), all.end());
-  return all;
+  std::vector<Json> newest;
+  std::set<std::string> seats;
+  for (const Json& one : InOrder(allocations)) {
+    if (seats.insert(SeatOf(one)).second) newest.push_back(one);
+  }
+  return newest;
 }
 
 std::string WhyItFails(const Json& allocation) {
@@ -284,7 +217,7 @@ std::vector<Json> FailingOf(const Json& job, const Json& allocations) {
 
 std::string WhyItWaits(const Json& allocation, const Json& all) {
   for (const Json& other : all.Items()) {
-    if (other["Name"].Text() == allocation["Name"].Text() &&
+    if (SeatOf(other) == SeatOf(allocation) &&
         other["ID"].Text() != allocation["ID"].Text() && !HasEnded(other)) {
       return absl::StrCat("waits until the allocation before it, ",
                           ShortId(other["ID"]), " on ",
@@ -295,34 +228,6 @@ std::string WhyItWaits(const Json& allocation, const Json& all) {
   return absl::StartsWith(allocation["ClientDescription"].Text(), "Waiting")
              ? "waits until the allocation before it has ended."
              : "has not started yet.";
-}
-
-Json UnplacedOf(const Json& evaluations) {
-  for (const Json& evaluation : evaluations.Items()) {
-    if (evaluation["Status"].Text() == "blocked") {
-      return evaluation["FailedTGAllocs"];
-    }
-  }
-  return {};
-}
-
-bool LacksHosts(const Json& unplaced) {
-  const auto groups = unplaced.Members();
-  return !groups.empty() && groups[0].second["NodesInPool"].Number() == 0 &&
-         groups[0].second["NodesEvaluated"].Number() == 0;
-}
-
-std::string WhyUnplaced(const Json& unplaced, const Json& job,
-                        const Json& hosts) {
-  std::string text;
-  for (const auto& [name, metric] : unplaced.Members()) {
-    text += Line(
-        "Group \"", name,
-        "\": ", Counted(metric["CoalescedFailures"].Number() + 1, "allocation"),
-        " cannot be placed.");
-    text += ReasonsOf(metric, job, GroupOf(job, name), hosts);
-  }
-  return text;
 }
 
 std::string UpdateOf(const Json& job, const Json& allocations) {
@@ -355,7 +260,16 @@ std::optional<JobPicture> PictureOf(JobClient& client, const Json& job) {
   const auto hosts =
       UnplacedOf(*evaluations).IsNull() ? Json() : client.Hosts();
   if (!hosts) return std::nullopt;
-  return JobPicture{job, *allocations, *evaluations, *hosts};
+  const auto deployment = HasDeployments(job)
+                              ? client.Get(PathOf("job", id, "/deployment"))
+                              : Json();
+  if (!deployment) return std::nullopt;
+  return JobPicture{job, *allocations, *evaluations, *hosts, *deployment};
+}
+
+bool HasFailedDeployment(const JobPicture& picture) {
+  return IsCurrent(picture.job, picture.deployment) &&
+         picture.deployment["Status"].Text() == "failed";
 }
 
 std::string TroublesOf(const JobPicture& picture, absl::Time now) {
@@ -370,7 +284,7 @@ std::string TroublesOf(const JobPicture& picture, absl::Time now) {
   }
   return WhyUnplaced(UnplacedOf(picture.evaluations), picture.job,
                      picture.hosts) +
-         FirstLines(lines) + UpdateOf(picture.job, picture.allocations);
+         FirstLines(lines) + RolloutOf(picture);
 }
 
 }  // namespace jaco::cmd

@@ -15,15 +15,26 @@ namespace jaco::cmd {
 
 // The job runs to an end.
 bool IsBatch(const Json& job);
+// The job runs on every node that meets its constraints.
+bool IsOnEveryHost(const Json& job);
+// The result is null when the job has no such group.
+Json GroupOf(const Json& job, const std::string& name);
 // No process of the allocation runs, as far as the servers know.
 bool HasEnded(const Json& allocation);
 // The servers have not told the allocation to stop.
 bool IsWanted(const Json& allocation);
 // All its tasks have run for the time that its group asks for.
 bool IsHealthy(const Json& allocation);
+// Its deployment, or an operator, has found it bad.
+bool IsUnhealthy(const Json& allocation);
+// It runs beside the allocation of its name, until it is promoted.
+bool IsCanary(const Json& allocation);
 // "web.cache[0] (90fc1dfe) on node-1".
 std::string Whereabouts(const Json& allocation);
-// The newest allocation of each name, by group and number.
+// Allocations of one seat follow each other. It is their name; but a canary has
+// one of its own, and so has each node for the jobs that run on all.
+std::string SeatOf(const Json& allocation);
+// The newest allocation of each seat, by group and number.
 std::vector<Json> NewestOfEachName(const Json& allocations);
 // By job, group and number; the newest of a name first.
 std::vector<Json> InOrder(const Json& allocations);
@@ -56,10 +67,13 @@ struct JobPicture {
   Json job;
   Json allocations;
   Json evaluations;
-  Json hosts;  // null unless something is unplaced
+  Json hosts;            // null unless something is unplaced
+  Json deployment = {};  // the latest; null for a job that has none
 };
 std::optional<JobPicture> PictureOf(JobClient& client, const Json& job);
 
+// The deployment of the version in force has failed.
+bool HasFailedDeployment(const JobPicture& picture);
 // Lines about all that keeps the job from running as wanted; empty: nothing.
 std::string TroublesOf(const JobPicture& picture, absl::Time now);
 

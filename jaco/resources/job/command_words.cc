@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_join.h"
+
 namespace jaco::cmd {
 
 std::string Columns(const Rows& rows) {
@@ -26,6 +28,12 @@ std::string Columns(const Rows& rows) {
 }
 
 std::string ShortId(const Json& id) { return id.Text().substr(0, 8); }
+
+std::string Joined(const Json& list, absl::string_view between) {
+  return absl::StrJoin(
+      list.Items(), between,
+      [](std::string* to, const Json& item) { to->append(item.Text()); });
+}
 
 std::string Counted(int64_t count, absl::string_view thing) {
   return absl::StrCat(count, " ", thing, count == 1 ? "" : "s");

@@ -29,6 +29,8 @@ std::string Columns(const Rows& rows);
 
 // The first 8 characters of an id.
 std::string ShortId(const Json& id);
+// The texts of a list, in one.
+std::string Joined(const Json& list, absl::string_view between = ", ");
 // "1 node", "2 nodes".
 std::string Counted(int64_t count, absl::string_view thing);
 // "40s", "3m", "5h", "12d".

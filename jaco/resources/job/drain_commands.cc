@@ -30,6 +30,7 @@ struct HostOptions {
   std::optional<std::string> deadline;
   bool no_deadline = false;
   bool force = false;
+  bool ignore_system = false;
   bool detach = false;
 };
 
@@ -41,6 +42,10 @@ absl::StatusOr<int64_t> DeadlineOf(const HostOptions& options) {
     return MakeError(ErrorCode::kValidationFailed,
                      "give one of --deadline, --no-deadline, --force and "
                      "--disable, and the last one without --enable");
+  }
+  if (options.ignore_system && options.disable) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "give either --ignore-system or --disable");
   }
   if (options.no_deadline) return 0;
   if (options.force) return -1;
@@ -58,7 +63,7 @@ absl::StatusOr<int64_t> DeadlineOf(const HostOptions& options) {
 // Lines about the allocations of a service that keep those of their group on
 // the host from moving. One that has failed for good holds nothing up.
 std::string HoldUpsOf(const JobPicture& picture, const std::string& host_id) {
-  if (IsBatch(picture.job)) return "";
+  if (IsBatch(picture.job) || IsOnEveryHost(picture.job)) return "";
   const std::vector<Json> all = NewestOfEachName(picture.allocations);
   const auto stays = [&](const Json& one) {
     return one["NodeID"].Text() == host_id && IsWanted(one) && !HasEnded(one);
@@ -90,12 +95,13 @@ class DrainReport {
   DrainReport(JobClient* client, std::string host_id)
       : client_(client), host_id_(std::move(host_id)) {}
 
-  // Whether any of `allocations` has not ended.
-  bool Tell(const Json& allocations) {
+  // Whether any of `allocations` that has to go has not ended.
+  bool Tell(const Json& allocations, bool ignore_system) {
     bool busy = false;
     for (const Json& one : InOrder(allocations)) {
       const std::string id = one["ID"].Text();
       if (HasEnded(one) && !told_.contains(id)) continue;
+      if (ignore_system && IsOnEveryHost(one["Job"]) && IsWanted(one)) continue;
       busy = busy || !HasEnded(one);
       if (jobs_.size() < kDrainedJobsMax) jobs_.insert(one["JobID"].Text());
       TellOnce(id, Line(Whereabouts(one), NewsOf(one)));
@@ -134,6 +140,7 @@ class DrainReport {
   static absl::string_view NewsOf(const Json& one) {
     if (HasEnded(one)) return " has ended";
     if (!IsWanted(one)) return " is stopping";
+    if (IsOnEveryHost(one["Job"])) return " stays until the others have gone";
     return IsBatch(one["Job"]) ? " may finish its work until the deadline"
                                : " waits for its turn to move";
   }
@@ -149,7 +156,7 @@ class DrainReport {
 };
 
 int FollowDrain(JobClient& client, const std::string& id,
-                const std::string& name) {
+                const std::string& name, bool ignore_system) {
   DrainReport report(&client, id);
   absl::Duration next_look = client.world().follow_every;
   for (Pace pace(client.world());; pace.Pause()) {
@@ -162,7 +169,7 @@ int FollowDrain(JobClient& client, const std::string& id,
       return client.Fail(ErrorCode::kConflict,
                          absl::StrCat("the drain of ", name, " was canceled"));
     }
-    const bool busy = report.Tell(*all);
+    const bool busy = report.Tell(*all, ignore_system);
     if (busy && draining) report.TellDeadline((*host)["DrainStrategy"]);
     const bool done = !busy && !draining;
     if (done || pace.waited() > next_look) {
@@ -187,13 +194,17 @@ int Drain(CliSession& session, const HostOptions& options) {
   const std::string body =
       options.disable
           ? R"({"DrainSpec":null,"MarkEligible":true})"
-          : absl::StrCat(R"({"DrainSpec":{"Deadline":)", *deadline, "}}");
+          : absl::StrCat(
+                R"({"DrainSpec":{"Deadline":)", *deadline,
+                options.ignore_system ? R"(,"IgnoreSystemJobs":true)" : "",
+                "}}");
   if (!client.Put(PathOf("node", id, "/drain"), body)) return 1;
   if (options.disable) {
     return client.Say(Line("Node ", name, " does not drain, and takes work."));
   }
   client.Say(Line("Draining node ", name));
-  return options.detach ? 0 : FollowDrain(client, id, name);
+  return options.detach ? 0
+                        : FollowDrain(client, id, name, options.ignore_system);
 }
 
 int SetEligibility(CliSession& session, const HostOptions& options) {
@@ -249,6 +260,8 @@ void AddDrainCommands(CommandLine& line) {
               "Stop all that is left after this time; default 1h")
       .Flag("--no-deadline", &options->no_deadline, "Take as long as it takes")
       .Flag("--force", &options->force, "Stop all allocations at once")
+      .Flag("--ignore-system", &options->ignore_system,
+            "Let system jobs run on")
       .Flag("--detach", &options->detach, "Do not wait for the end");
   line.Add("node eligibility", "Let a node take new allocations, or not",
            "node eligibility node-2 --disable", with(SetEligibility))

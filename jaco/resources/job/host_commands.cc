@@ -42,6 +42,20 @@ std::vector<std::string> SharesOf(const Load& load, const Json& host) {
       absl::StrCat(load.disk_mb, "/", all["Disk"]["DiskMB"].Number(), " MB")};
 }
 
+// A line for each driver that cannot run tasks.
+std::string FormatLacks(const Json& hosts) {
+  std::vector<std::string> lines;
+  for (const Json& host : hosts.Items()) {
+    for (const auto& [name, driver] : host["Drivers"].Members()) {
+      if (driver["Healthy"].IsTrue()) continue;
+      lines.push_back(Line(host["Name"].Text(), " gets no ", name,
+                           " tasks: ", driver["HealthDescription"].Text()));
+    }
+  }
+  std::ranges::sort(lines);
+  return lines.empty() ? "" : "\n" + FirstLines(lines);
+}
+
 int ListHosts(JobClient& client) {
   const auto hosts = client.Hosts();
   if (!hosts) return 1;
@@ -66,7 +80,7 @@ int ListHosts(JobClient& client) {
                     shares[0], shares[1]});
   }
   std::sort(rows.begin() + 1, rows.end());
-  return client.Say(Columns(rows));
+  return client.Say(Columns(rows) + FormatLacks(*hosts));
 }
 
 std::string FormatHostHead(const Json& host, const Load& load) {
@@ -83,6 +97,12 @@ std::string FormatHostHead(const Json& host, const Load& load) {
     const bool endless = drain["Deadline"].Number() == 0;
     rows.push_back(
         {"Deadline:", endless ? "none" : Moment(drain["ForceDeadline"])});
+  }
+  for (const auto& [name, driver] : host["Drivers"].Members()) {
+    rows.push_back({absl::StrCat("Driver ", name, ":"),
+                    driver["Healthy"].IsTrue()
+                        ? "healthy"
+                        : driver["HealthDescription"].Text()});
   }
   rows.insert(
       rows.end(),

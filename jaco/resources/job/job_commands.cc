@@ -1,12 +1,17 @@
 #include "jaco/resources/job/job_commands.h"
 
 #include "jaco/resources/job/alloc_commands.h"
+#include "jaco/resources/job/child_commands.h"
 #include "jaco/resources/job/command_client.h"
+#include "jaco/resources/job/deployment_commands.h"
 #include "jaco/resources/job/drain_commands.h"
 #include "jaco/resources/job/host_commands.h"
 #include "jaco/resources/job/log_commands.h"
 #include "jaco/resources/job/run_commands.h"
+#include "jaco/resources/job/scheduler_commands.h"
+#include "jaco/resources/job/service_commands.h"
 #include "jaco/resources/job/status_commands.h"
+#include "jaco/resources/job/version_commands.h"
 
 namespace jaco::cmd {
 namespace {
@@ -29,6 +34,11 @@ void AddJobCommands(CommandLine& line) {
   AddRunCommands(line);
   AddStatusCommands(line);
   AddLogCommands(line);
+  AddVersionCommands(line);
+  AddDeploymentCommands(line);
+  AddChildCommands(line);
+  AddServiceCommands(line);
+  AddSchedulerCommands(line);
   AddAllocCommands(line);
   AddHostCommands(line);
   AddDrainCommands(line);

@@ -15,6 +15,7 @@
 #include "jaco/cmd/interruption.h"
 #include "jaco/resources/job/command_client.h"
 #include "jaco/resources/job/command_log.h"
+#include "jaco/resources/job/command_parent.h"
 #include "jaco/resources/job/command_trouble.h"
 #include "jaco/resources/job/command_words.h"
 
@@ -214,6 +215,13 @@ int PrintJobLogs(CliSession& session, const LogOptions& options) {
   JobClient client(&session);
   auto job = client.FindJob(options.id);
   if (!job) return 1;
+  if (IsParent(*job)) {
+    return client.Fail(
+        ErrorCode::kValidationFailed,
+        absl::StrCat(
+            "only the children of this job have logs; `jaco job status ",
+            (*job)["ID"].Text(), "` lists them"));
+  }
   const auto tasks = TasksOf(*job, "");
   if (!options.task.empty() && !tasks.contains(options.task)) {
     return FailForTask(client, options.task, tasks);

@@ -5,11 +5,14 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "jaco/resources/job/command_client.h"
 #include "jaco/resources/job/command_file.h"
 #include "jaco/resources/job/command_monitor.h"
+#include "jaco/resources/job/command_parent.h"
 #include "jaco/resources/job/command_plan.h"
 #include "jaco/resources/job/command_trouble.h"
 #include "jaco/resources/job/command_words.h"
@@ -79,8 +82,16 @@ int RunJob(CliSession& session, const RunOptions& options) {
   const auto answer = Register(client, *job, options.check_index);
   if (!answer) return 1;
   const Json evaluation = (*answer)["EvalID"];
-  client.Say(Line("Registered job \"", job->id, "\", evaluation ",
-                  ShortId(evaluation)));
+  // A request that was repeated has met its own change.
+  const bool same = (*answer)["Unchanged"].IsTrue() && !client.repeated();
+  const std::string done =
+      absl::StrCat("Registered job \"", job->id, same ? "\" as it was" : "\"");
+  if (evaluation.Text().empty()) {
+    client.Say(Line(done));
+    const auto parent = client.Get(PathOf("job", job->id));
+    return parent ? client.Say(NextChildOf(*parent, absl::Now())) : 1;
+  }
+  client.Say(Line(done, ", evaluation ", ShortId(evaluation)));
   if (options.detach) return 0;
   return FollowEvaluation(
       client, job->id, evaluation.Text(), *before,
@@ -92,7 +103,10 @@ std::optional<std::string> DescribePlan(JobClient& client, const LoadedJob& job,
   const Json unplaced = plan["FailedTGAllocs"];
   const auto hosts = unplaced.Members().empty() ? Json() : client.Hosts();
   if (!hosts) return std::nullopt;
+  const std::string launch = Coming(plan["NextPeriodicLaunch"], absl::Now());
   const std::string forecast =
+      (launch.empty() ? ""
+                      : Line("The next launch would be at ", launch, ".")) +
       FormatForecast(plan) +
       WhyUnplaced(unplaced, Json::Parse(job.job).value_or(Json()), *hosts);
   return absl::StrCat(
@@ -128,10 +142,23 @@ int ValidateJob(CliSession& session, const JobFileOptions& options) {
   return client.Say(Line("Job \"", job->id, "\" is valid."));
 }
 
+// False after an error.
+bool TellOfChildren(JobClient& client, const std::string& id) {
+  const auto children = ChildrenOf(client, id);
+  if (!children) return false;
+  std::vector<std::string> lines;
+  for (const Json& child : *children) {
+    if (child["Status"].Text() == "dead") continue;
+    lines.push_back(Line("  ", child["ID"].Text()));
+  }
+  if (lines.empty()) return true;
+  client.Say(Line("These children run on; `jaco job stop CHILD` stops one:") +
+             FirstLines(lines));
+  return true;
+}
+
 // A purge waits for the end of the job's allocations, unless it is detached.
-int StopJob(CliSession& session, const StopOptions& options) {
-  JobClient client(&session);
-  if (!client.FindJob(options.job, /*by_prefix=*/false)) return 1;
+int EndJob(JobClient& client, const StopOptions& options) {
   const auto remove = [&](absl::string_view query) {
     return client.Read(
         client.Repeat({"DELETE", PathOf("job", options.job, query)}));
@@ -147,6 +174,12 @@ int StopJob(CliSession& session, const StopOptions& options) {
   if (!options.purge) return 0;
   if (!remove("?purge=true")) return 1;
   return client.Say(Line("Purged job \"", options.job, "\""));
+}
+
+int StopJob(JobClient& client, const StopOptions& options) {
+  const auto job = client.FindJob(options.job, /*by_prefix=*/false);
+  if (!job || EndJob(client, options) != 0) return 1;
+  return !IsParent(*job) || TellOfChildren(client, options.job) ? 0 : 1;
 }
 
 Command AddFileCommand(CommandLine& line, const std::string& name,
@@ -166,14 +199,14 @@ Command AddFileCommand(CommandLine& line, const std::string& name,
 
 void AddRunCommands(CommandLine& line) {
   const auto run = std::make_shared<RunOptions>();
-  AddFileCommand(line, "run",
-                 "Start or update a job, and follow it until its tasks run",
-                 "job run web.nomad", &run->file,
-                 [run](CliSession& session) { return RunJob(session, *run); })
+  AddFileCommand(
+      line, "run",
+      "Start or update a job, and follow its deployment or its start",
+      "job run web.nomad", &run->file,
+      [run](CliSession& session) { return RunJob(session, *run); })
       .Flag("--detach", &run->detach, "Return as soon as it is registered")
       .Flag("--wait", &run->wait,
-            "Wait until a service is updated and healthy, or a batch job has "
-            "ended")
+            "Wait until a batch job has ended, or any other is healthy")
       .Option("--check-index", &run->check_index,
               "Only if the job has this index, which `jaco job plan` prints; "
               "0: only if it is new");
@@ -190,8 +223,7 @@ void AddRunCommands(CommandLine& line) {
       .ThisHost();
   const auto stop = std::make_shared<StopOptions>();
   line.Add("job stop", "Stop a job, and wait until its tasks have ended",
-           "job stop web",
-           [stop](CliSession& session) { return StopJob(session, *stop); })
+           "job stop web", WithClient(stop, StopJob))
       .Required("job", &stop->job, "The job's whole id")
       .Flag("--purge", &stop->purge, "Forget the job as well")
       .Flag("--detach", &stop->detach, "Do not wait for the tasks");

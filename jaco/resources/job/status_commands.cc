@@ -1,7 +1,11 @@
 #include "jaco/resources/job/status_commands.h"
 
+#include <algorithm>
+#include <iterator>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -10,6 +14,8 @@
 #include "absl/time/clock.h"
 #include "jaco/base/host_port.h"
 #include "jaco/resources/job/command_client.h"
+#include "jaco/resources/job/command_deployment.h"
+#include "jaco/resources/job/command_parent.h"
 #include "jaco/resources/job/command_tables.h"
 #include "jaco/resources/job/command_trouble.h"
 #include "jaco/resources/job/command_words.h"
@@ -33,37 +39,51 @@ std::string SumOverGroups(const Json& summary, absl::string_view count) {
   return absl::StrCat(sum);
 }
 
+std::string FormatJobs(const std::vector<Json>& jobs) {
+  Rows rows = {{"ID", "TYPE", "STATUS", "RUNNING", "UNPLACED", "COMPLETE",
+                "FAILED", "SUBMITTED"}};
+  for (const Json& job : jobs) {
+    rows.push_back({job["ID"].Text(), KindOf(job), StatusOfJob(job)});
+    for (const char* count : {"Running", "Queued", "Complete", "Failed"}) {
+      rows.back().push_back(
+          IsParent(job) ? "" : SumOverGroups(job["JobSummary"], count));
+    }
+    rows.back().push_back(Ago(job["SubmitTime"], absl::Now()));
+  }
+  return Columns(rows);
+}
+
 int ListJobs(JobClient& client) {
   const auto jobs = client.Get("/v1/jobs");
   if (!jobs) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(jobs->Serialize());
-  Rows rows = {{"ID", "TYPE", "STATUS", "RUNNING", "UNPLACED", "COMPLETE",
-                "FAILED", "SUBMITTED"}};
-  for (const Json& job : jobs->Items()) {
-    const Json summary = job["JobSummary"];
-    rows.push_back(
-        {job["ID"].Text(), job["Type"].Text(), StatusOfJob(job),
-         SumOverGroups(summary, "Running"), SumOverGroups(summary, "Queued"),
-         SumOverGroups(summary, "Complete"), SumOverGroups(summary, "Failed"),
-         Ago(job["SubmitTime"], absl::Now())});
-  }
-  if (rows.size() > 1) return client.Say(Columns(rows));
-  return client.Say("No jobs. `jaco job run FILE` starts one.\n");
+  std::vector<Json> shown = jobs->Items();
+  if (shown.empty())
+    return client.Say("No jobs. `jaco job run FILE` starts one.\n");
+  std::set<std::string> ids;
+  for (const Json& job : shown) ids.insert(job["ID"].Text());
+  const size_t ended = std::erase_if(shown, [&](const Json& job) {
+    return job["Status"].Text() == "dead" &&
+           ids.contains(job["ParentID"].Text());
+  });
+  return client.Say(FormatJobs(shown) +
+                    (ended == 0
+                         ? ""
+                         : Line("Children that have ended: ", ended,
+                                ". `jaco job status PARENT` lists them.")));
 }
 
-std::string FormatJobHead(const Json& job) {
-  std::vector<std::string> datacenters;
-  for (const Json& name : job["Datacenters"].Items()) {
-    datacenters.push_back(name.Text());
-  }
-  return Columns({{"ID:", job["ID"].Text()},
-                  {"Type:", job["Type"].Text()},
-                  {"Status:", StatusOfJob(job)},
-                  {"Version:", absl::StrCat(job["Version"].Number())},
-                  {"Priority:", absl::StrCat(job["Priority"].Number())},
-                  {"Datacenters:", absl::StrJoin(datacenters, ", ")},
-                  {"Submitted:", Moment(job["SubmitTime"])}});
+std::string FormatJobHead(const Json& job, absl::Time now) {
+  Rows rows = {{"ID:", job["ID"].Text()},
+               {"Type:", KindOf(job)},
+               {"Status:", StatusOfJob(job)},
+               {"Version:", absl::StrCat(job["Version"].Number())},
+               {"Priority:", absl::StrCat(job["Priority"].Number())},
+               {"Datacenters:", Joined(job["Datacenters"])},
+               {"Submitted:", Moment(job["SubmitTime"])}};
+  std::ranges::move(FamilyOf(job, now), std::back_inserter(rows));
+  return Columns(rows);
 }
 
 std::string FormatGroups(const Json& job, const Json& summary) {
@@ -71,7 +91,8 @@ std::string FormatGroups(const Json& job, const Json& summary) {
                 "FAILED", "LOST"}};
   for (const Json& group : job["TaskGroups"].Items()) {
     const std::string name = group["Name"].Text();
-    rows.push_back({name, absl::StrCat(group["Count"].Number())});
+    rows.push_back({name, absl::StrCat(group["Count"].Number(),
+                                       IsOnEveryHost(job) ? " a node" : "")});
     for (const absl::string_view count : kCounts) {
       rows.back().push_back(
           absl::StrCat(summary["Summary"][name][count].Number()));
@@ -80,8 +101,73 @@ std::string FormatGroups(const Json& job, const Json& summary) {
   return Columns(rows);
 }
 
+int ShowParent(JobClient& client, const Json& job) {
+  auto children = ChildrenOf(client, job["ID"].Text());
+  if (!children) return 1;
+  if (!client.wants_table()) {
+    const auto list =
+        absl::StrJoin(*children, ",", [](std::string* to, const Json& child) {
+          to->append(child.Serialize());
+        });
+    return client.session().PrintBody(absl::StrCat(
+        R"({"Job":)", job.Serialize(), R"(,"Children":[)", list, "]}"));
+  }
+  const absl::Time now = absl::Now();
+  return client.Say(FormatJobHead(job, now) +
+                    (!children->empty()
+                         ? Section("Children", FormatJobs(*children))
+                     : job["Stop"].IsTrue()
+                         ? ""
+                         : "\nIt has no children.\n" + NextChildOf(job, now)));
+}
+
+// The names of those that have checks.
+std::set<std::string> ServicesOf(const Json& job) {
+  std::set<std::string> names;
+  for (const Json& group : job["TaskGroups"].Items()) {
+    std::vector<Json> owners = group["Tasks"].Items();
+    owners.push_back(group);
+    for (const Json& owner : owners) {
+      for (const Json& service : owner["Services"].Items()) {
+        if (!service["Checks"].Items().empty())
+          names.insert(service["Name"].Text());
+      }
+    }
+  }
+  return names;
+}
+
+// Lines about the allocations whose checks fail; nullopt after an error.
+std::optional<std::string> FailingChecksOf(JobClient& client,
+                                           const JobPicture& picture) {
+  std::map<std::string, std::string> reasons;  // by allocation
+  for (const std::string& name : ServicesOf(picture.job)) {
+    const auto entries = client.Get(PathOf("service", name));
+    if (!entries) return std::nullopt;
+    for (const Json& entry : entries->Items()) {
+      const std::string why = WhyChecksFail(entry["Checks"]);
+      if (!why.empty()) reasons.emplace(entry["AllocID"].Text(), why);
+    }
+  }
+  std::vector<std::string> lines;
+  for (const Json& one : InOrder(picture.allocations)) {
+    const auto why = reasons.find(one["ID"].Text());
+    if (why != reasons.end())
+      lines.push_back(Line(Whereabouts(one), ": ", why->second));
+  }
+  return FirstLines(lines);
+}
+
+std::string FormatLatest(const Json& deployment) {
+  if (deployment.IsNull()) return "";
+  return Section(
+      absl::StrCat(TitleOf(deployment), ": ", deployment["Status"].Text()),
+      FormatProgress(deployment));
+}
+
 int ShowJob(JobClient& client, const std::string& id) {
   const auto job = client.FindJob(id);
+  if (job && IsParent(*job)) return ShowParent(client, *job);
   const auto picture = job ? PictureOf(client, *job) : std::nullopt;
   if (!picture) return 1;
   const auto summary =
@@ -92,13 +178,17 @@ int ShowJob(JobClient& client, const std::string& id) {
         JsonObject({{"Job", *job},
                     {"Summary", *summary},
                     {"Allocations", picture->allocations},
-                    {"Evaluations", picture->evaluations}}));
+                    {"Evaluations", picture->evaluations},
+                    {"LatestDeployment", picture->deployment}}));
   }
   const absl::Time now = absl::Now();
-  const std::string troubles = TroublesOf(*picture, now);
+  const auto checks = FailingChecksOf(client, *picture);
+  if (!checks) return 1;
+  const std::string troubles = *checks + TroublesOf(*picture, now);
   return client.Say(absl::StrCat(
-      troubles, troubles.empty() ? "" : "\n", FormatJobHead(*job),
+      troubles, troubles.empty() ? "" : "\n", FormatJobHead(*job, now),
       Section("Groups", FormatGroups(*job, *summary)),
+      FormatLatest(picture->deployment),
       Section("Allocations", FormatAllocations(picture->allocations, now))));
 }
 
@@ -131,10 +221,17 @@ std::string FormatAllocationHead(const Json& one) {
       {"Resources:", absl::StrCat(load.cpu_mhz, " MHz, ", load.memory_mb,
                                   " MB memory, ", load.disk_mb, " MB disk")},
       {"Created:", Moment(one["CreateTime"])}};
-  const std::string previous = ShortId(one["PreviousAllocation"]);
-  if (!previous.empty()) rows.push_back({"Replaces:", previous});
-  const std::string next = ShortId(one["NextAllocation"]);
-  if (!next.empty()) rows.push_back({"Replaced by:", next});
+  const auto add = [&rows](const char* name, const std::string& value) {
+    if (!value.empty()) rows.push_back({name, value});
+  };
+  add("Deployment:", ShortId(one["DeploymentID"]));
+  add("Health:", HealthOf(one));
+  add("Replaces:", ShortId(one["PreviousAllocation"]));
+  add("Replaced by:", ShortId(one["NextAllocation"]));
+  for (const Json& victim : one["PreemptedAllocations"].Items()) {
+    add("Preempts:", ShortId(victim));
+  }
+  add("Preempted by:", ShortId(one["PreemptedByAllocation"]));
   return Columns(rows);
 }
 
@@ -151,14 +248,19 @@ std::string FormatPorts(const Json& allocation) {
 
 std::string FormatTask(const std::string& name, const Json& task) {
   Rows rows = {{"TIME", "EVENT", "MESSAGE"}};
+  bool outgrew = false;
   for (const Json& event : task["Events"].Items()) {
+    outgrew = outgrew || event["Details"]["oom_killed"].Text() == "true";
     rows.push_back({Moment(event["Time"]), event["Type"].Text(),
                     event["DisplayMessage"].Text()});
   }
-  return Section(absl::StrCat("Task \"", name, "\": ", task["State"].Text(),
-                              task["Failed"].IsTrue() ? ", failed, " : ", ",
-                              Counted(task["Restarts"].Number(), "restart")),
-                 Columns(rows));
+  return Section(
+      absl::StrCat("Task \"", name, "\": ", task["State"].Text(),
+                   task["Failed"].IsTrue() ? ", failed, " : ", ",
+                   Counted(task["Restarts"].Number(), "restart")),
+      Columns(rows) + (outgrew ? Line("It was killed for using more memory "
+                                      "than its `resources` allow.")
+                               : ""));
 }
 
 int ShowAllocation(JobClient& client, const std::string& prefix) {
@@ -166,8 +268,15 @@ int ShowAllocation(JobClient& client, const std::string& prefix) {
   if (!one) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(one->Serialize());
-  std::string text =
-      FormatAllocationHead(*one) + Section("Ports", FormatPorts(*one));
+  const auto checks =
+      ServicesOf((*one)["Job"]).empty()
+          ? Json()
+          : client.GetIfAny(
+                PathOf("client/allocation", (*one)["ID"].Text(), "/checks"));
+  if (!checks) return 1;
+  std::string text = FormatAllocationHead(*one) +
+                     Section("Ports", FormatPorts(*one)) +
+                     Section("Checks", FormatChecks(*checks));
   for (const auto& [name, task] : (*one)["TaskStates"].Members()) {
     text += FormatTask(name, task);
   }
@@ -187,7 +296,7 @@ void AddStatusCommands(CommandLine& line) {
       .Option("job", id.get(), "The job's id, or its beginning")
       .Output();
   line.Add("alloc status",
-           "List the allocations, or show the tasks, ports and events of one",
+           "List the allocations, or show the tasks, checks and events of one",
            "alloc status 90fc1dfe",
            [id](CliSession& session) {
              JobClient client(&session);
