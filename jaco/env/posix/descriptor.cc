@@ -148,7 +148,13 @@ absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
                               const std::vector<std::string>& variables,
                               const std::vector<int>& files) {
   // This name leads to the running program also after its file was replaced.
-  constexpr char kSelf[] = "/proc/self/exe";
+  return Spawn("/proc/self/exe", arguments, variables, files);
+}
+
+absl::StatusOr<int> Spawn(const std::string& program,
+                          const std::vector<std::string>& arguments,
+                          const std::vector<std::string>& variables,
+                          const std::vector<int>& files) {
   posix_spawn_file_actions_t actions;
   posix_spawnattr_t attributes;
   posix_spawn_file_actions_init(&actions);
@@ -162,7 +168,7 @@ absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
   Detach(&attributes);
   pid_t pid = 0;
   const int error =
-      posix_spawn(&pid, kSelf, &actions, &attributes,
+      posix_spawn(&pid, program.c_str(), &actions, &attributes,
                   PointersTo(arguments).data(), PointersTo(variables).data());
   if (error != 0) return ErrnoStatus("start", arguments[0], error);
   return pid;

@@ -50,9 +50,14 @@ std::vector<std::string> NamesIn(int directory);
 // The system's words for an errno.
 std::string ErrnoText(int error_number);
 
-// Starts this very program again, in a session of its own, in the root
+// Starts `program` in a session of its own, in the root
 // directory, with default signals. `files` become its descriptors 0, 1, ...,
 // with /dev/null for -1, and it gets no others. The result is its pid.
+absl::StatusOr<int> Spawn(const std::string& program,
+                          const std::vector<std::string>& arguments,
+                          const std::vector<std::string>& variables,
+                          const std::vector<int>& files);
+// The same for this very program.
 absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
                               const std::vector<std::string>& variables,
                               const std::vector<int>& files);

@@ -2,18 +2,13 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/file.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <boost/asio/posix/stream_descriptor.hpp>
 #include <cerrno>
 #include <climits>
 #include <cstdlib>
-#include <deque>
 #include <map>
 #include <optional>
 #include <utility>
@@ -25,6 +20,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
+#include "jaco/env/posix/task_follower.h"
 #include "jaco/env/posix/task_inputs.h"
 #include "jaco/env/posix/task_logs.h"
 #include "jaco/env/posix/task_probes.h"
@@ -34,291 +30,6 @@
 namespace jaco::env {
 namespace {
 
-// The pause before another look doubles from the first to the second.
-constexpr Duration kLookAgainMin = Milliseconds(2);
-constexpr Duration kLookAgainMax = Seconds(1);
-constexpr size_t kSignalsWaitingMax = 16;
-constexpr size_t kScriptsWaitingMax = 64;
-
-bool IsPlainName(absl::string_view name) {
-  return !name.empty() && name != "." && name != ".." &&
-         name.find_first_of(absl::string_view("/\0", 2)) == name.npos;
-}
-
-bool SendStop(int socket, const StopPolicy& policy) {
-  return SendTaskMessage(
-      socket, kStopWord,
-      absl::StrCat(policy.signal, " ", policy.timeout.nanoseconds()));
-}
-
-// A supervisor needs no variable but those that find the program's libraries.
-std::vector<std::string> LoaderVariables() {
-  const char* const path = getenv("LD_LIBRARY_PATH");
-  if (path == nullptr) return {};
-  return {absl::StrCat("LD_LIBRARY_PATH=", path)};
-}
-
-// One process from Start or Attach to its end. Whether its supervisor lives is
-// told by the lock of the control directory, and the end of the connection to
-// it is the cue to look there.
-class Follower : public std::enable_shared_from_this<Follower> {
- public:
-  struct Outside {
-    std::string root;
-    PosixEventLoop* loop = nullptr;
-    absl::AnyInvocable<void(absl::string_view)> note;
-  };
-
-  // Without a spec the process is only followed.
-  Follower(Outside* outside, ProcessId id, std::optional<ProcessSpec> spec,
-           Processes::Observer observer)
-      : outside_(*outside),
-        id_(std::move(id)),
-        control_path_(ControlPath(outside_.root, id_.allocation, id_.task)),
-        spec_(std::move(spec)),
-        observer_(std::move(observer)),
-        socket_(outside_.loop->io_context()) {}
-
-  void Begin() { After(Duration(), &Follower::Look); }
-
-  void Stop(const StopPolicy& policy) {
-    if (!stop_) stop_ = policy;
-    Flush();
-  }
-  void Signal(absl::string_view signal) {
-    if (signals_.size() < kSignalsWaitingMax) signals_.emplace_back(signal);
-    Flush();
-  }
-  void Renew(Instant lease) {
-    if (spec_) spec_->lease = lease;
-    lease_ = lease;
-    Flush();
-  }
-  void Script(Descriptor order) {
-    if (order.ok() && scripts_.size() < kScriptsWaitingMax) {
-      scripts_.push_back(std::move(order));
-    }
-    Flush();
-  }
-  // Runs `step` when the supervisor has written the files of the start, with
-  // true; with false when the process has ended without having run.
-  void WhenStarted(absl::AnyInvocable<void(bool)> step) {
-    if (has_run_) return step(true);
-    after_start_.push_back(std::move(step));
-  }
-
- private:
-  using Kind = ProcessEnd::Kind;
-
-  void After(Duration delay, void (Follower::*step)()) {
-    outside_.loop->After(delay, [weak = weak_from_this(), step] {
-      if (const auto self = weak.lock()) ((*self).*step)();
-    });
-  }
-
-  void LookAgain() {
-    After(pause_, &Follower::Look);
-    pause_ = std::min(pause_ * 2, kLookAgainMax);
-  }
-
-  void Look() {
-    if (!IsPlainName(id_.allocation) || !IsPlainName(id_.task) ||
-        id_.task == "alloc") {
-      return End(Kind::kNoStart, "its name is not fit for a directory");
-    }
-    const Descriptor control = OpenControl();
-    if (!control.ok()) return OnNoControl(errno);
-    const bool is_free = flock(control.get(), LOCK_EX | LOCK_NB) == 0;
-    const auto last = ReadLastRecord(control.get());
-    if (!last.ok()) return LookAgain();
-    if (*last && (*last)->attempt > id_.attempt) {
-      return End(Kind::kVanished, "a later attempt has been started");
-    }
-    if (is_free) return Settle(control.get(), *last);
-    Descriptor connection = ConnectToSupervisor(control.get(), id_.attempt);
-    if (!connection.ok()) return LookAgain();
-    Listen(std::move(connection));
-  }
-
-  Descriptor OpenControl() const {
-    if (spec_) {
-      mkdir(ControlPath(outside_.root, id_.allocation, "").c_str(), 0700);
-      if (mkdir(control_path_.c_str(), 0700) != 0 && errno != EEXIST) return {};
-    }
-    return OpenDirectoryAt(AT_FDCWD, control_path_);
-  }
-
-  void OnNoControl(int error) {
-    if (error == EMFILE || error == ENFILE || error == ENOMEM) {
-      return LookAgain();
-    }
-    if (spec_) {
-      return End(Kind::kNoStart,
-                 ErrnoStatus("make", control_path_, error).message());
-    }
-    if (error != ENOENT) return LookAgain();
-    Settle(-1, std::nullopt);
-  }
-
-  // No supervisor lives, and none can begin.
-  void Settle(int control, const std::optional<TaskRecord>& last) {
-    const bool was_begun = last && last->attempt == id_.attempt;
-    if (was_begun && last->end) return End(*last->end);
-    if (told_end_) return End(*told_end_);
-    if (last && !last->end && KillBranded(last->brand)) return LookAgain();
-    if (was_begun || has_met_) {
-      return End(Kind::kVanished,
-                 "its supervisor was killed, or the host was restarted");
-    }
-    if (!spec_) return End(Kind::kUnknown, "");
-    if (stop_) return End(Kind::kStopped, "");
-    const absl::Status spawned = Spawn(control);
-    if (!spawned.ok()) End(Kind::kNoStart, spawned.message());
-  }
-
-  // The supervisor inherits the lock with `control`.
-  absl::Status Spawn(int control) {
-    const Descriptor listener = ListenForAgent(control, id_.attempt);
-    Descriptor connection;
-    if (listener.ok()) connection = ConnectToSupervisor(control, id_.attempt);
-    if (!connection.ok()) {
-      return ErrnoStatus("make a socket in", control_path_, errno);
-    }
-    const Descriptor order(memfd_create("order", MFD_CLOEXEC));
-    if (!order.ok() ||
-        !WriteAll(order.get(), EncodeOrder({outside_.root, id_, *spec_})) ||
-        lseek(order.get(), 0, SEEK_SET) != 0) {
-      return ErrnoStatus("write", "the order of its supervisor", errno);
-    }
-    const auto pid = SpawnSelf(
-        {kSupervisorName, std::string(kSupervisorArgument), id_.allocation,
-         id_.task},
-        LoaderVariables(), {order.get(), -1, -1, control, listener.get()});
-    if (!pid.ok()) return pid.status();
-    child_ = *pid;
-    Listen(std::move(connection));
-    return absl::OkStatus();
-  }
-
-  void Listen(Descriptor connection) {
-    boost::system::error_code error;
-    socket_.assign(connection.get(), error);
-    spec_.reset();
-    has_met_ = true;
-    if (error) return LookAgain();
-    connection.Release();
-    pause_ = kLookAgainMin;
-    stop_sent_ = false;
-    Flush();
-    Await();
-  }
-
-  void Await() {
-    socket_.async_wait(boost::asio::posix::descriptor_base::wait_read,
-                       [weak = weak_from_this()](boost::system::error_code) {
-                         if (const auto self = weak.lock()) self->Hear();
-                       });
-  }
-
-  void Hear() {
-    while (const auto message = ReceiveTaskMessage(socket_.native_handle())) {
-      if (message->closed) {
-        boost::system::error_code ignored;
-        socket_.close(ignored);
-        return LookAgain();
-      }
-      if (message->word == kNoteWord) outside_.note(message->rest);
-      if (message->word == kEndWord) told_end_ = DecodeEnd(message->rest);
-      if (message->word == kRunningWord) {
-        outside_.loop->Post([weak = weak_from_this()] {
-          if (const auto self = weak.lock()) self->TellRunning();
-        });
-      }
-    }
-    Await();
-  }
-
-  void TellRunning() {
-    has_run_ = true;
-    for (auto& step : std::exchange(after_start_, {})) step(true);
-    if (observer_.running) std::exchange(observer_.running, nullptr)();
-  }
-
-  void Flush() {
-    if (!socket_.is_open() || flush_waits_ || SendWaiting()) return;
-    flush_waits_ = true;
-    After(kLookAgainMax, &Follower::FlushAgain);
-  }
-
-  void FlushAgain() {
-    flush_waits_ = false;
-    Flush();
-  }
-
-  // The result is false when the supervisor takes no more for now.
-  bool SendWaiting() {
-    const int fd = socket_.native_handle();
-    if (lease_ &&
-        !SendTaskMessage(fd, kLeaseWord, absl::StrCat(lease_->nanoseconds()))) {
-      return false;
-    }
-    lease_.reset();
-    for (; !signals_.empty(); signals_.pop_front()) {
-      if (!SendTaskMessage(fd, kSignalWord, signals_.front())) return false;
-    }
-    for (; !scripts_.empty(); scripts_.pop_front()) {
-      if (!SendTaskMessage(fd, kScriptWord, "", scripts_.front().get())) {
-        return false;
-      }
-    }
-    if (stop_ && !stop_sent_) stop_sent_ = SendStop(fd, *stop_);
-    return !stop_ || stop_sent_;
-  }
-
-  void End(Kind kind, absl::string_view message) {
-    End({.kind = kind,
-         .message = std::string(message),
-         .time = PosixClock().WallNow()});
-  }
-
-  // The observer is told in a turn of its own, when the lock is free again.
-  void End(ProcessEnd end) {
-    told_end_ = std::move(end);
-    After(Duration(), &Follower::TellEnd);
-  }
-
-  void TellEnd() {
-    if (child_ != 0 && waitpid(child_, nullptr, WNOHANG) == 0) {
-      After(pause_, &Follower::TellEnd);
-      pause_ = std::min(pause_ * 2, kLookAgainMax);
-      return;
-    }
-    observer_.running = nullptr;
-    for (auto& step : std::exchange(after_start_, {})) step(false);
-    std::exchange(observer_.ended, nullptr)(*std::move(told_end_));
-  }
-
-  Outside& outside_;
-  const ProcessId id_;
-  const std::string control_path_;
-  std::optional<ProcessSpec> spec_;  // while the process may have to be started
-  Processes::Observer observer_;
-  boost::asio::posix::stream_descriptor socket_;
-  Duration pause_ = kLookAgainMin;
-  pid_t child_ = 0;       // the supervisor, if this program has started it
-  bool has_met_ = false;  // a supervisor was there
-  bool has_run_ = false;
-  std::vector<absl::AnyInvocable<void(bool)>> after_start_;
-  std::optional<ProcessEnd> told_end_;
-  // The next are on their way to the supervisor.
-  std::optional<StopPolicy> stop_;
-  bool stop_sent_ = false;
-  std::optional<Instant> lease_;
-  std::deque<std::string> signals_;
-  std::deque<Descriptor> scripts_;
-  bool flush_waits_ = false;
-};
-
 class PosixProcesses final : public Processes {
  public:
   PosixProcesses(PosixProcessesOptions options, PosixEventLoop* loop,
@@ -326,7 +37,7 @@ class PosixProcesses final : public Processes {
       : task_user_(geteuid() == 0 ? options.task_user : ""),
         disk_(disk),
         logger_(logger),
-        outside_{std::move(options.root), loop,
+        outside_{std::move(options.root), std::move(options.isolation), loop,
                  [this](absl::string_view note) {
                    if (!std::exchange(has_noted_, true)) Warn(note);
                  }},
@@ -338,7 +49,7 @@ class PosixProcesses final : public Processes {
 
   void Start(const ProcessId& id, ProcessSpec spec,
              Observer observer) override {
-    if (spec.user.empty()) spec.user = task_user_;
+    if (spec.user.empty() && !spec.isolation) spec.user = task_user_;
     Follow(id, std::move(spec), std::move(observer));
   }
   void Attach(const ProcessId& id, Observer observer) override {

@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/base/logger.h"
 #include "jaco/env/disk.h"
+#include "jaco/env/posix/isolation_options.h"
 #include "jaco/env/processes.h"
 
 namespace jaco::env {
@@ -19,6 +20,7 @@ struct PosixProcessesOptions {
   std::string root;
   // Root runs a task that names no user as this one; others run it themselves.
   std::string task_user = "nobody";
+  IsolationOptions isolation = {};
 };
 
 // Real processes, each under a supervisor that is this program again: its main

@@ -68,8 +68,9 @@ class PosixProcessesTest : public testing::Test {
   }
 
   void Reopen() {
-    processes_ = *OpenPosixProcesses({root_, HasOtherUsers() ? "nobody" : ""},
-                                     &loop_, &disk_, &logger_);
+    processes_ =
+        *OpenPosixProcesses({root_, HasOtherUsers() ? "nobody" : "", host_},
+                            &loop_, &disk_, &logger_);
   }
 
   static ProcessSpec Shell(absl::string_view script) {
@@ -179,6 +180,7 @@ class PosixProcessesTest : public testing::Test {
   }
 
   std::string root_ = testing::TempDir() + "/tasks-XXXXXX";
+  IsolationOptions host_;
   PosixClock clock_;
   KeptLines logger_;
   PosixFileSystem files_;

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/eventfd.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -18,7 +17,6 @@
 #include <cstring>
 #include <optional>
 #include <string>
-#include <thread>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -31,10 +29,11 @@
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/task_inputs.h"
 #include "jaco/env/posix/task_launch.h"
-#include "jaco/env/posix/task_logs.h"
 #include "jaco/env/posix/task_protocol.h"
+#include "jaco/env/posix/task_pump.h"
 #include "jaco/env/posix/task_remains.h"
 #include "jaco/env/posix/task_script.h"
+#include "jaco/env/posix/task_walls.h"
 
 namespace jaco::env {
 namespace {
@@ -43,18 +42,13 @@ using Kind = ProcessEnd::Kind;
 
 constexpr size_t kOrderBytesMax = 32 << 20;
 constexpr size_t kAgentsMax = 4;  // connections; the oldest goes
-constexpr Duration kDirectoryLook = Seconds(1);
 // A task whose directory is gone has so long to end.
 constexpr Duration kHomelessTimeout = Milliseconds(500);
+constexpr Duration kMemoryLook = Seconds(1);
 constexpr Duration kStopTimeoutMax = Seconds(86'400);
 // The pause between two rounds of SIGKILL doubles from the first to the second.
 constexpr Duration kKillAgainMin = Milliseconds(10);
 constexpr Duration kKillAgainMax = Seconds(2);
-// The pump tells the main thread by this signal that a directory is gone.
-constexpr int kHomelessSignal = SIGUSR1;
-// A pipe holds no more than so many reads when its writers are dead.
-constexpr int kLastReadsMax = 256;
-
 // The result is 0 for an unknown name.
 int SignalNumber(absl::string_view name) {
   for (int number = 1; number < NSIG; ++number) {
@@ -63,88 +57,6 @@ int SignalNumber(absl::string_view name) {
   }
   return 0;
 }
-
-// Carries the task's output into its files and watches its directories, on a
-// thread of its own: a disk that hangs does not keep a lease from ending.
-class Pump {
- public:
-  Pump(const TaskOrder& order, std::array<Descriptor, 2> pipes)
-      : order_(order),
-        allocation_(AllocationPath(order.root, order.id.allocation)),
-        control_(ControlPath(order.root, order.id.allocation, order.id.task)),
-        pipes_(std::move(pipes)),
-        thread_([this] { Run(); }) {}
-
-  // Waits until all output is in the files.
-  ~Pump() {
-    eventfd_write(finish_.get(), 1);
-    thread_.join();
-  }
-
- private:
-  void Run() {
-    OpenWriters();
-    Instant look = clock_.Now();
-    while (Wait()) {
-      for (const size_t stream : {0, 1}) Carry(stream);
-      if (clock_.Now() < look) continue;
-      look = clock_.Now() + kDirectoryLook / 2;
-      if (IsHomeless()) kill(getpid(), kHomelessSignal);
-    }
-    for (const size_t stream : {0, 1}) {
-      for (int i = 0; i < kLastReadsMax && Carry(stream);) ++i;
-    }
-  }
-
-  void OpenWriters() {
-    const ProcessSpec& spec = order_.spec;
-    if (spec.log_files == 0 || spec.log_file_bytes == 0) return;
-    for (const size_t stream : {0, 1}) {
-      writers_[stream].emplace(
-          LogPlace{allocation_, control_, order_.id.task, stream == 1},
-          spec.log_files, spec.log_file_bytes);
-    }
-  }
-
-  // The result is false when it is time to finish.
-  bool Wait() {
-    pollfd entries[] = {{finish_.get(), POLLIN},
-                        {pipes_[0].get(), POLLIN},
-                        {pipes_[1].get(), POLLIN}};
-    poll(entries, 3, static_cast<int>(kDirectoryLook.milliseconds()));
-    return entries[0].revents == 0;
-  }
-
-  // Whether there was output.
-  bool Carry(size_t stream) {
-    char bytes[64 << 10];
-    const ssize_t size = read(pipes_[stream].get(), bytes, sizeof(bytes));
-    if (size == 0) pipes_[stream] = Descriptor();
-    if (size > 0 && writers_[stream]) {
-      writers_[stream]->Append({bytes, static_cast<size_t>(size)});
-    }
-    return size > 0;
-  }
-
-  // A new control directory of the same name is not this supervisor's.
-  bool IsHomeless() const {
-    struct stat named = {};
-    struct stat own = {};
-    if (stat(allocation_.c_str(), &named) != 0 ||
-        stat(control_.c_str(), &named) != 0) {
-      return errno == ENOENT;
-    }
-    return fstat(kControlFd, &own) == 0 && own.st_ino != named.st_ino;
-  }
-
-  const TaskOrder& order_;
-  const std::string allocation_, control_;
-  const PosixClock clock_;
-  std::array<Descriptor, 2> pipes_;
-  std::array<std::optional<LogWriter>, 2> writers_;
-  const Descriptor finish_{eventfd(0, EFD_CLOEXEC)};
-  std::thread thread_;
-};
 
 class Supervisor {
  public:
@@ -158,6 +70,7 @@ class Supervisor {
     }
     while (task_ != 0) Step();
     EndDescendants();
+    if (walls_) walls_->End();
     pump_.reset();
     end_.time = clock_.WallNow();
     if (record_.ok()) EndRecord(record_.get(), end_);
@@ -170,21 +83,26 @@ class Supervisor {
     auto record = BeginRecord(kControlFd, order_.id.attempt, brand_);
     if (!record.ok()) return record.status();
     record_ = *std::move(record);
-    const auto user = FindTaskUser(order_.spec.user);
-    if (!user.ok()) return user.status();
-    user_ = *user;
-    absl::Status status = MakeTaskDirectories(order_, user_);
-    if (status.ok()) {
-      status =
-          WriteTaskFiles(AllocationPath(order_.root, order_.id.allocation),
-                         order_.id.task, std::exchange(order_.spec.files, {}));
-    }
+    if (order_.spec.isolation) walls_.emplace(order_, brand_);
+    absl::Status status = MakeHome();
     if (status.ok()) status = HearSignals();
+    if (status.ok() && walls_) status = walls_->Begin();
     if (!status.ok()) return status;
     // A task does not begin when its agent has stopped it already.
     HearAgents();
     CheckTimes();
     return stopping_ ? absl::OkStatus() : Fork();
+  }
+
+  // The user of an isolated task is not known before its image is.
+  absl::Status MakeHome() {
+    const auto user = FindTaskUser(walls_ ? "" : order_.spec.user);
+    if (!user.ok()) return user.status();
+    user_ = *user;
+    absl::Status status = MakeTaskDirectories(order_, user_);
+    if (!status.ok() || walls_) return status;
+    return WriteTaskFiles(AllocationPath(order_.root, order_.id.allocation),
+                          order_.id.task, order_.spec.files);
   }
 
   absl::Status HearSignals() {
@@ -215,15 +133,18 @@ class Supervisor {
     const TaskLaunch launch = {getpid(), brand_, out[1], err[1], report[1]};
     const pid_t pid = fork();
     if (pid < 0) return ErrnoStatus("fork", "the task", errno);
+    if (pid == 0 && walls_) walls_->Build(launch);
     if (pid == 0) BecomeTask(order_, user_, launch);
     task_ = pid;
+    building_ = walls_.has_value();
+    order_.spec.files.clear();
     report_ = Descriptor(report[0]);
     pump_.emplace(order_, std::array{Descriptor(out[0]), Descriptor(err[0])});
     return absl::OkStatus();
   }
 
   void Step() {
-    Wait(std::min(kill_at_, lease_));
+    Wait(std::min({kill_at_, lease_, memory_look_}));
     HearAgents();
     HearLaunch();
     TakeSignals();
@@ -295,6 +216,7 @@ class Supervisor {
   }
 
   void StartScript(int channel) {
+    if (walls_) return walls_->ForkScriptWithin(channel);
     ForkScript(channel, {[this](const ProcessSpec& script, int out) {
                            return StartLikeTask(order_, user_, brand_, script,
                                                 out);
@@ -310,14 +232,22 @@ class Supervisor {
       if (message->word == kNoteWord) Tell(kNoteWord, message->rest);
       if (message->word == kEndWord) {
         end_ = {.kind = Kind::kNoStart, .message = message->rest};
+      } else if (message->word == kNoImageWord && !stopping_) {
+        end_ = {.kind = Kind::kNoImage, .message = message->rest};
+      } else if (message->word == kTaskWord && !stopping_) {
+        building_ = !absl::SimpleAtoi(message->rest, &task_);
       }
     }
   }
 
   void OnLaunched() {
     report_ = Descriptor();
-    running_ = end_.kind != Kind::kNoStart;
-    if (running_) Tell(kRunningWord, "");
+    running_ = end_.kind != Kind::kNoStart && !building_;
+    if (!running_) return;
+    Tell(kRunningWord, "");
+    if (!walls_) return;
+    walls_->OnRunning();
+    memory_look_ = clock_.Now();
   }
 
   void TakeSignals() {
@@ -337,7 +267,7 @@ class Supervisor {
   }
 
   void Signal(int number) const {
-    if (task_ != 0 && number != 0) kill(task_, number);
+    if (task_ != 0 && number != 0 && !building_) kill(task_, number);
   }
 
   // The first reason is the one that is told; the earliest time holds.
@@ -346,6 +276,7 @@ class Supervisor {
         kill_at_, clock_.Now() + std::min(policy.timeout, kStopTimeoutMax));
     if (std::exchange(stopping_, true)) return;
     if (end_.kind != Kind::kNoStart) end_ = std::move(reason);
+    if (building_ && task_ != 0) kill(task_, SIGKILL);
     Signal(SignalNumber(policy.signal));
     Signal(SIGCONT);
   }
@@ -362,6 +293,11 @@ class Supervisor {
       kill_at_ = Instant::Never();
       Signal(SIGKILL);
     }
+    // The kernel kills one process, and the others are to go with it.
+    if (clock_.Now() >= memory_look_) {
+      memory_look_ = clock_.Now() + kMemoryLook;
+      if (walls_->HasRunOutOfMemory()) Signal(SIGKILL);
+    }
   }
 
   // The result is false when no child is left.
@@ -372,6 +308,7 @@ class Supervisor {
         return false;
       }
       if (child.si_pid == 0) return true;
+      HearLaunch();
       if (child.si_pid == task_) OnExit(child);
       waitpid(child.si_pid, nullptr, 0);
     }
@@ -381,10 +318,14 @@ class Supervisor {
   void OnExit(const siginfo_t& child) {
     kill(-task_, SIGKILL);
     task_ = 0;
-    HearLaunch();
-    if (end_.kind == Kind::kNoStart) return;
+    if (building_ && end_.kind == Kind::kExited) {
+      end_ = {.kind = Kind::kNoStart, .message = "its launch was killed"};
+    }
+    if (end_.kind == Kind::kNoStart || building_) return;
     end_.signal = child.si_code == CLD_EXITED ? 0 : child.si_status;
     end_.exit_code = end_.signal == 0 ? child.si_status : 128 + end_.signal;
+    end_.oom_killed =
+        end_.exit_code != 0 && walls_ && walls_->HasRunOutOfMemory();
   }
 
   // Orphans become children of this process, one generation after the other.
@@ -406,13 +347,16 @@ class Supervisor {
   Descriptor record_, signals_, timer_;
   Descriptor report_;  // see TaskLaunch
   std::vector<Descriptor> agents_;
+  std::optional<TaskWalls> walls_;
   std::optional<Pump> pump_;
-  pid_t task_ = 0;  // 0: there is none, or no more
+  pid_t task_ = 0;         // 0: there is none, or no more
+  bool building_ = false;  // that is the process of TaskWalls::Build
   bool running_ = false;
   bool stopping_ = false;
   bool told_to_stop_ = false;
   Instant lease_;
   Instant kill_at_ = Instant::Never();
+  Instant memory_look_ = Instant::Never();
   ProcessEnd end_;
 };
 

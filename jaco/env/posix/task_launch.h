@@ -33,6 +33,10 @@ absl::StatusOr<TaskUser> FindTaskUser(const std::string& name);
 // can, and a second user is an error there. The umask is 0.
 absl::Status MakeTaskDirectories(const TaskOrder& order, const TaskUser& user);
 
+// The launch of an isolated task may also say these two on its report.
+inline constexpr absl::string_view kTaskWord = "task";         // its pid
+inline constexpr absl::string_view kNoImageWord = "no-image";  // the reason
+
 struct TaskLaunch {
   pid_t supervisor = 0;
   uint64_t brand = 0;

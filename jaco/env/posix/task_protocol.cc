@@ -25,6 +25,7 @@ namespace {
 constexpr size_t kPartBytes = 512;
 constexpr size_t kEndMessageBytesMax = 400;
 constexpr int kBacklog = 16;
+constexpr absl::string_view kOutOfMemoryMark = "+oom";  // behind the kind
 
 constexpr std::pair<ProcessEnd::Kind, absl::string_view> kKindNames[] = {
     {ProcessEnd::Kind::kExited, "exited"},
@@ -91,6 +92,77 @@ absl::string_view PartOf(absl::string_view record, size_t index) {
   return part.substr(0, part.find('\0'));
 }
 
+// An order is a line for each value. That of a script may go to a supervisor of
+// an earlier version, which ignores the lines after those that it knows.
+template <typename Order, typename Lines>
+void VisitOrder(Order& order, Lines& lines) {
+  const auto values = [&lines](auto&... value) { (lines.Value(value), ...); };
+  auto& spec = order.spec;
+  auto& host = order.host;
+  values(order.root, order.id.allocation, order.id.task, spec.command,
+         spec.user, spec.work_dir, spec.stop.signal, order.id.attempt,
+         spec.log_files, spec.log_file_bytes, spec.lease, spec.stop.timeout);
+  lines.List(spec.args, values);
+  lines.List(spec.env, values);
+  lines.List(spec.files,
+             [&](auto& file) { values(file.path, file.bytes, file.mode); });
+  if (!lines.Has(spec.isolation)) return;
+  values(spec.isolation->cpu_mhz, spec.isolation->memory_mb,
+         spec.isolation->image, host.core_mhz, host.image_dir,
+         host.image_cache_bytes, host.registry_auth_file);
+  lines.List(host.hidden, values);
+  lines.List(host.insecure_registries, values);
+}
+
+struct OrderWriter {
+  void Value(const absl::AlphaNum& value) {
+    absl::StrAppend(&text, absl::CEscape(value.Piece()), "\n");
+  }
+  void Value(Instant time) { Value(time.nanoseconds()); }
+  void Value(Duration time) { Value(time.nanoseconds()); }
+  void List(const auto& items, const auto& visit) {
+    Value(items.size());
+    for (const auto& item : items) visit(item);
+  }
+  bool Has(const std::optional<Isolation>& part) {
+    Value(part ? 1 : 0);
+    return part.has_value();
+  }
+
+  std::string text;
+};
+
+struct OrderReader {
+  void Value(std::string& value) {
+    const size_t end = text.find('\n');
+    ok = ok && end != text.npos && absl::CUnescape(text.substr(0, end), &value);
+    if (ok) text.remove_prefix(end + 1);
+  }
+  int64_t Number() {
+    std::string line;
+    Value(line);
+    int64_t number = 0;
+    ok = ok && absl::SimpleAtoi(line, &number);
+    return number;
+  }
+  void Value(uint32_t& value) { value = static_cast<uint32_t>(Number()); }
+  void Value(uint64_t& value) { value = static_cast<uint64_t>(Number()); }
+  void Value(Instant& time) { time = Instant::FromNanoseconds(Number()); }
+  void Value(Duration& time) { time = Nanoseconds(Number()); }
+  void List(auto& items, const auto& visit) {
+    for (int64_t left = Number(); ok && left > 0; --left) {
+      visit(items.emplace_back());
+    }
+  }
+  bool Has(std::optional<Isolation>& part) {
+    if (Number() != 0) part.emplace();
+    return part.has_value();
+  }
+
+  absl::string_view text;
+  bool ok = true;
+};
+
 }  // namespace
 
 bool SendTaskMessage(int socket, absl::string_view word, absl::string_view rest,
@@ -134,6 +206,17 @@ std::optional<TaskMessage> ReceiveTaskMessage(int socket) {
                      .file = Descriptor(file)};
 }
 
+bool IsPlainName(absl::string_view name) {
+  return !name.empty() && name != "." && name != ".." &&
+         name.find_first_of(absl::string_view("/\0", 2)) == name.npos;
+}
+
+bool SendStop(int socket, const StopPolicy& policy) {
+  return SendTaskMessage(
+      socket, kStopWord,
+      absl::StrCat(policy.signal, " ", policy.timeout.nanoseconds()));
+}
+
 Descriptor ListenForAgent(int control, uint32_t attempt) {
   unlinkat(control, SocketName(attempt).c_str(), 0);
   Descriptor listener = NewSocket();
@@ -168,72 +251,17 @@ std::string ControlPath(absl::string_view root, absl::string_view allocation,
   return absl::StrCat(root, "/tasks/", allocation, "/", task);
 }
 
-// The order is a line for each value. That of a script may go to a supervisor
-// of an earlier version, which ignores the lines after those that it knows.
 std::string EncodeOrder(const TaskOrder& order) {
-  const ProcessSpec& spec = order.spec;
-  std::string text;
-  const auto add = [&text](const absl::AlphaNum& value) {
-    absl::StrAppend(&text, absl::CEscape(value.Piece()), "\n");
-  };
-  for (const std::string* value :
-       {&order.root, &order.id.allocation, &order.id.task, &spec.command,
-        &spec.user, &spec.work_dir, &spec.stop.signal}) {
-    add(*value);
-  }
-  add(order.id.attempt);
-  add(spec.log_files);
-  add(spec.log_file_bytes);
-  add(spec.lease.nanoseconds());
-  add(spec.stop.timeout.nanoseconds());
-  for (const auto* list : {&spec.args, &spec.env}) {
-    add(list->size());
-    for (const std::string& value : *list) add(value);
-  }
-  add(spec.files.size());
-  for (const TaskFile& file : spec.files) {
-    add(file.path);
-    add(file.bytes);
-    add(file.mode);
-  }
-  return text;
+  OrderWriter writer;
+  VisitOrder(order, writer);
+  return std::move(writer.text);
 }
 
 std::optional<TaskOrder> DecodeOrder(absl::string_view text) {
-  bool ok = true;
-  const auto next = [&] {
-    const size_t end = text.find('\n');
-    std::string value;
-    ok = ok && end != text.npos && absl::CUnescape(text.substr(0, end), &value);
-    if (ok) text.remove_prefix(end + 1);
-    return value;
-  };
-  const auto number = [&] {
-    int64_t value = 0;
-    if (!absl::SimpleAtoi(next(), &value)) ok = false;
-    return value;
-  };
   TaskOrder order;
-  ProcessSpec& spec = order.spec;
-  for (std::string* value :
-       {&order.root, &order.id.allocation, &order.id.task, &spec.command,
-        &spec.user, &spec.work_dir, &spec.stop.signal}) {
-    *value = next();
-  }
-  order.id.attempt = static_cast<uint32_t>(number());
-  spec.log_files = static_cast<uint32_t>(number());
-  spec.log_file_bytes = static_cast<uint64_t>(number());
-  spec.lease = Instant::FromNanoseconds(number());
-  spec.stop.timeout = Nanoseconds(number());
-  for (auto* list : {&spec.args, &spec.env}) {
-    for (int64_t left = number(); ok && left > 0; --left) {
-      list->push_back(next());
-    }
-  }
-  for (int64_t left = number(); ok && left > 0; --left) {
-    spec.files.push_back({next(), next(), static_cast<uint32_t>(number())});
-  }
-  if (!ok) return std::nullopt;
+  OrderReader reader = {text};
+  VisitOrder(order, reader);
+  if (!reader.ok) return std::nullopt;
   return order;
 }
 
@@ -249,14 +277,15 @@ std::string EncodeEnd(const ProcessEnd& end) {
   while (size > 0 && size < message.size() && (message[size] & 0xc0) == 0x80) {
     --size;
   }
-  return absl::StrCat(kind, " ", end.exit_code, " ", end.signal, " ",
+  return absl::StrCat(kind, end.oom_killed ? kOutOfMemoryMark : "", " ",
+                      end.exit_code, " ", end.signal, " ",
                       absl::ToUnixNanos(end.time), " ", message.substr(0, size),
                       "\n");
 }
 
 std::optional<ProcessEnd> DecodeEnd(absl::string_view text) {
   if (!absl::ConsumeSuffix(&text, "\n")) return std::nullopt;
-  const std::vector<absl::string_view> fields =
+  std::vector<absl::string_view> fields =
       absl::StrSplit(text, absl::MaxSplits(' ', 4));
   ProcessEnd end;
   int64_t time = 0;
@@ -267,6 +296,7 @@ std::optional<ProcessEnd> DecodeEnd(absl::string_view text) {
   }
   end.time = absl::FromUnixNanos(time);
   end.message = std::string(fields[4]);
+  end.oom_killed = absl::ConsumeSuffix(&fields[0], kOutOfMemoryMark);
   for (const auto& [value, name] : kKindNames) {
     end.kind = value;
     if (name == fields[0]) return end;

@@ -7,6 +7,8 @@
 //     7                           the record of attempt 7
 //     7.socket                    the socket of its supervisor
 //     stdout, stderr              the offsets of the files of a stream
+//     bundle/                     of an isolated task; see task_bundle.h
+//   ROOT/image-cache/             see image_cache.h
 //
 // The control directory is locked before a supervisor is forked and for as long
 // as that lives. The record is durable before the task is forked.
@@ -22,6 +24,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/isolation_options.h"
 #include "jaco/env/processes.h"
 
 namespace jaco::env {
@@ -53,6 +56,7 @@ inline constexpr size_t kTaskMessageBytesMax = 512;
 // call never waits.
 bool SendTaskMessage(int socket, absl::string_view word, absl::string_view rest,
                      int file = -1);
+bool SendStop(int socket, const StopPolicy& policy);
 struct TaskMessage {
   bool closed = false;  // the other side is gone
   std::string word;
@@ -66,6 +70,8 @@ std::optional<TaskMessage> ReceiveTaskMessage(int socket);
 Descriptor ListenForAgent(int control, uint32_t attempt);
 Descriptor ConnectToSupervisor(int control, uint32_t attempt);
 
+// Whether `name` can be that of one directory.
+bool IsPlainName(absl::string_view name);
 std::string AllocationPath(absl::string_view root,
                            absl::string_view allocation);
 std::string ControlPath(absl::string_view root, absl::string_view allocation,
@@ -76,6 +82,7 @@ struct TaskOrder {
   std::string root;
   ProcessId id;
   ProcessSpec spec;
+  IsolationOptions host = {};
 };
 std::string EncodeOrder(const TaskOrder& order);
 std::optional<TaskOrder> DecodeOrder(absl::string_view text);

@@ -1,5 +1,6 @@
 #include "jaco/env/posix/task_remains.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/random.h>
@@ -17,6 +18,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -30,6 +32,8 @@ namespace {
 constexpr uint64_t kBrandMin = uint64_t{1} << 40;
 constexpr uint64_t kBrandMax = uint64_t{1} << 62;
 constexpr size_t kProcFileBytesMax = 4096;
+constexpr size_t kPidListBytesMax = 1 << 20;
+constexpr absl::string_view kCgroupPrefix = "jaco.task.";
 // Deeper directories are moved to the top, so that few are open at once.
 constexpr int kRemoveDepthMax = 32;
 // A supervisor without a directory has ended its task within two seconds.
@@ -68,10 +72,11 @@ uint64_t BrandOf(int process) {
 }
 
 // The open directory of a process stays with it when its pid is used again.
-bool KillThose(absl::FunctionRef<bool(int process)> is_meant) {
+bool KillThose(const std::vector<std::string>& pids,
+               absl::FunctionRef<bool(int process)> is_meant) {
   bool found = false;
   const Descriptor all = OpenDirectoryAt(AT_FDCWD, "/proc");
-  for (const std::string& name : NamesIn(all.get())) {
+  for (const std::string& name : pids) {
     pid_t pid = 0;
     if (!absl::SimpleAtoi(name, &pid) || pid <= 0) continue;
     const Descriptor process = OpenDirectoryAt(all.get(), name);
@@ -81,6 +86,32 @@ bool KillThose(absl::FunctionRef<bool(int process)> is_meant) {
              (errno != ESRCH && kill(pid, SIGKILL) == 0);
   }
   return found;
+}
+
+std::vector<std::string> AllPids() {
+  return NamesIn(OpenDirectoryAt(AT_FDCWD, "/proc").get());
+}
+
+bool KillBrandedAmong(const std::vector<std::string>& pids, uint64_t brand) {
+  return brand >= kBrandMin && KillThose(pids, [brand](int process) {
+           return BrandOf(process) == brand && IsAlive(process);
+         });
+}
+
+void FindCgroups(const std::string& path, const std::string& wanted,
+                 std::vector<std::string>* found) {
+  DIR* const stream = opendir(path.c_str());
+  if (stream == nullptr) return;
+  while (const dirent* entry = readdir(stream)) {
+    const absl::string_view name = entry->d_name;
+    if (entry->d_type != DT_DIR || name == "." || name == "..") continue;
+    if (name == wanted) {
+      found->push_back(absl::StrCat(path, "/", name));
+    } else if (!absl::StartsWith(name, kCgroupPrefix)) {
+      FindCgroups(absl::StrCat(path, "/", name), wanted, found);
+    }
+  }
+  closedir(stream);
 }
 
 class TreeRemover {
@@ -146,10 +177,34 @@ void TakeBrand(uint64_t brand) {
   setrlimit(RLIMIT_LOCKS, &limit);
 }
 
-bool KillBranded(uint64_t brand) {
-  return brand >= kBrandMin && KillThose([brand](int process) {
-           return BrandOf(process) == brand && IsAlive(process);
-         });
+bool KillBranded(uint64_t brand) { return KillBrandedAmong(AllPids(), brand); }
+
+bool KillBrandedIn(const std::string& cgroup, uint64_t brand) {
+  const std::string pids =
+      ReadAt(AT_FDCWD, cgroup + "/cgroup.procs", kPidListBytesMax).value_or("");
+  return KillBrandedAmong(absl::StrSplit(pids, '\n'), brand);
+}
+
+std::string CgroupName(uint64_t brand) {
+  return absl::StrCat(kCgroupPrefix, brand);
+}
+
+std::vector<std::string> CgroupsOf(uint64_t brand) {
+  std::vector<std::string> found;
+  FindCgroups("/sys/fs/cgroup", CgroupName(brand), &found);
+  return found;
+}
+
+bool RemoveCgroups(uint64_t brand) {
+  bool are_empty = true;
+  for (const std::string& cgroup : CgroupsOf(brand)) {
+    are_empty &= rmdir(cgroup.c_str()) == 0 || errno != EBUSY;
+  }
+  return are_empty;
+}
+
+bool ClearRemains(uint64_t brand) {
+  return !KillBranded(brand) && RemoveCgroups(brand);
 }
 
 std::vector<pid_t> Children() {
@@ -168,7 +223,7 @@ std::vector<pid_t> Children() {
 
 void KillChildren() {
   const std::string self = absl::StrCat(getpid());
-  KillThose([&self](int process) {
+  KillThose(AllPids(), [&self](int process) {
     return StatFields(process)[kParentField] == self;
   });
 }
@@ -188,14 +243,16 @@ void RemoveRecordsAndTasks(const std::string& records) {
   int pauses = 0;
   for (const auto& [control, brand] : unended) {
     // A supervisor holds the lock. The children of a dead one carry its brand.
-    while (
-        (flock(control.get(), LOCK_EX | LOCK_NB) != 0 || KillBranded(brand)) &&
-        ++pauses <= kEndPausesMax) {
+    while ((flock(control.get(), LOCK_EX | LOCK_NB) != 0 ||
+            !ClearRemains(brand)) &&
+           ++pauses <= kEndPausesMax) {
       usleep(kEndPauseMicroseconds);
       RemoveTree(records);
     }
     if (pauses > kEndPausesMax) KillBranded(brand);
   }
+  // An image may have been unpacked into it until now.
+  RemoveTree(records);
 }
 
 bool RemoveTree(const std::string& path) {

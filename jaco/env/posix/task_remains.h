@@ -22,6 +22,20 @@ void TakeBrand(uint64_t brand);
 // Sends SIGKILL to all that carry the brand; false when none was alive.
 bool KillBranded(uint64_t brand);
 
+// The same for the processes in the directory of a cgroup.
+bool KillBrandedIn(const std::string& cgroup, uint64_t brand);
+
+// The cgroups of an isolated task are named after its brand.
+std::string CgroupName(uint64_t brand);
+// Their directories, one in each hierarchy.
+std::vector<std::string> CgroupsOf(uint64_t brand);
+// The result is false while a process is left in one.
+bool RemoveCgroups(uint64_t brand);
+
+// Takes one step against what a dead supervisor has left. The result is true
+// when nothing is left.
+bool ClearRemains(uint64_t brand);
+
 // The children of this process.
 std::vector<pid_t> Children();
 // Sends them SIGKILL.

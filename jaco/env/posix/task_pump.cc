@@ -1,0 +1,88 @@
+#include "jaco/env/posix/task_pump.h"
+
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <utility>
+
+namespace jaco::env {
+namespace {
+
+constexpr Duration kDirectoryLook = Seconds(1);
+// A pipe holds no more than so many reads when its writers are dead.
+constexpr int kLastReadsMax = 256;
+
+}  // namespace
+
+Pump::Pump(const TaskOrder& order, std::array<Descriptor, 2> pipes)
+    : order_(order),
+      allocation_(AllocationPath(order.root, order.id.allocation)),
+      control_(ControlPath(order.root, order.id.allocation, order.id.task)),
+      pipes_(std::move(pipes)),
+      finish_(eventfd(0, EFD_CLOEXEC)),
+      thread_([this] { Run(); }) {}
+
+Pump::~Pump() {
+  eventfd_write(finish_.get(), 1);
+  thread_.join();
+}
+
+void Pump::Run() {
+  OpenWriters();
+  Instant look = clock_.Now();
+  while (Wait()) {
+    for (const size_t stream : {0, 1}) Carry(stream);
+    if (clock_.Now() < look) continue;
+    look = clock_.Now() + kDirectoryLook / 2;
+    if (IsHomeless()) kill(getpid(), kHomelessSignal);
+  }
+  for (const size_t stream : {0, 1}) {
+    for (int i = 0; i < kLastReadsMax && Carry(stream);) ++i;
+  }
+}
+
+void Pump::OpenWriters() {
+  const ProcessSpec& spec = order_.spec;
+  if (spec.log_files == 0 || spec.log_file_bytes == 0) return;
+  for (const size_t stream : {0, 1}) {
+    writers_[stream].emplace(
+        LogPlace{allocation_, control_, order_.id.task, stream == 1},
+        spec.log_files, spec.log_file_bytes);
+  }
+}
+
+// The result is false when it is time to finish.
+bool Pump::Wait() {
+  pollfd entries[] = {{finish_.get(), POLLIN},
+                      {pipes_[0].get(), POLLIN},
+                      {pipes_[1].get(), POLLIN}};
+  poll(entries, 3, static_cast<int>(kDirectoryLook.milliseconds()));
+  return entries[0].revents == 0;
+}
+
+// Whether there was output.
+bool Pump::Carry(size_t stream) {
+  char bytes[64 << 10];
+  const ssize_t size = read(pipes_[stream].get(), bytes, sizeof(bytes));
+  if (size == 0) pipes_[stream] = Descriptor();
+  if (size > 0 && writers_[stream]) {
+    writers_[stream]->Append({bytes, static_cast<size_t>(size)});
+  }
+  return size > 0;
+}
+
+// A new control directory of the same name is not this supervisor's.
+bool Pump::IsHomeless() const {
+  struct stat named = {};
+  struct stat own = {};
+  if (stat(allocation_.c_str(), &named) != 0 ||
+      stat(control_.c_str(), &named) != 0) {
+    return errno == ENOENT;
+  }
+  return fstat(kControlFd, &own) == 0 && own.st_ino != named.st_ino;
+}
+
+}  // namespace jaco::env
