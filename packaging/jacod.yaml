@@ -150,10 +150,31 @@
 #node_meta: [rack=r1, disk=ssd]   # example
 
 # Whether the agent offers the driver `raw_exec`, which runs commands of the
-# host.
+# host. Without it the host runs isolated tasks only.
 #agent_raw_exec: true
 
-# User of the tasks that name none, if the agent runs as root.
+# Whether the agent offers the driver `exec`, which isolates tasks, where the
+# host allows it.
+#agent_exec: true
+
+# Whether an isolated task is held to its `cpu` also while processors are idle.
+#agent_cpu_hard_limit: false
+
+# Directory of the archives and layouts that jobs may name as their image.
+#agent_image_dir: /srv/images   # example
+
+# Room in `agent_dir` for images that were fetched, in MiB.
+#agent_image_cache_mb: 10240
+
+# Registries that may speak plain HTTP or show any certificate, as a list of
+# `HOST[:PORT]` as images name them.
+#agent_insecure_registries: [registry.lan:5000]   # example
+
+# File with credentials for registries, from `skopeo login --authfile`. Every
+# job may use them.
+#agent_registry_auth_file: /etc/jaco/registries.json   # example
+
+# User of the `raw_exec` tasks that name none, if the agent runs as root.
 #agent_task_user: nobody
 
 # Processor time that tasks may be given on this host, in MHz.
@@ -182,3 +203,10 @@
 # Time beyond `heartbeat_ttl` until a silent host is down, and its tasks are
 # placed elsewhere.
 #heartbeat_grace: 10s
+
+# Addresses at which the server answers DNS about services, as a list of
+# `ADDRESS[:PORT]`. The port is 8600 unless it is named.
+#dns_listen: [127.0.0.1:8600]   # example
+
+# Domain of those names, as in `web.service.jaco`.
+#dns_domain: jaco

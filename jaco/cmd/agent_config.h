@@ -17,6 +17,13 @@ struct AgentConfig {
   std::map<std::string, std::string> meta;
   bool raw_exec = true;
   std::string task_user = "nobody";
+  // The next are about isolated tasks.
+  bool exec = true;
+  bool cpu_hard_limit = false;
+  std::string image_dir;  // empty: images/ in `directory`
+  int64_t image_cache_mb = 10'240;
+  std::vector<std::string> insecure_registries;  // HOST[:PORT], in lower case
+  std::string registry_auth_file;
   // The next three are measured where they are 0.
   int64_t cpu_mhz = 0;
   int64_t memory_mb = 0;

@@ -2,7 +2,8 @@
 //
 //   LOCK                   held by the agent
 //   state/                 the agent's own files
-//   alloc/, tasks/         see jaco/env/posix/task_protocol.h
+//   images/                the operator's archives of images
+//   alloc/, tasks/, ...    see jaco/env/posix/task_protocol.h
 //   agent.log, agent.log.1 of an agent that jacod has started
 
 #ifndef JACO_CMD_AGENT_DIR_H_

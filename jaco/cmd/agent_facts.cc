@@ -14,6 +14,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/base/version.h"
 #include "jaco/cmd/host_address.h"
+#include "jaco/cmd/settings_jobs.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/facts.h"
 #include "jaco/server/lifecycle/whereabouts.h"
@@ -157,10 +158,31 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine) {
       GivenOr(agent.disk_mb, machine.facts.storage_bytes >> 20));
   AddAttributes(machine, &facts);
   if (agent.raw_exec) SetAttribute("driver.raw_exec", "1", &facts);
+  SetAttribute("driver.exec", machine.isolation.ok() ? "1" : "0", &facts);
+  SetAttribute(jobs::kIsolationUnavailable, machine.isolation.message(),
+               &facts);
   for (const auto& [key, value] : agent.meta) {
     jobs::SetValue(key, value, facts.mutable_meta());
   }
   return facts;
+}
+
+env::IsolationOptions IsolationOf(const Config& config,
+                                  const Machine& machine) {
+  const AgentConfig& agent = config.agent;
+  return {
+      .core_mhz =
+          agent.cpu_hard_limit ? static_cast<uint32_t>(CoreMhz(machine)) : 0,
+      .hidden = {"/etc/jaco", config.data_dir, config.unix_socket,
+                 config.seal_key_file, config.bootstrap_key_file,
+                 config.etcd.key_file, config.record_dir, agent.token_file,
+                 agent.registry_auth_file},
+      .image_dir = agent.image_dir.empty()
+                       ? AgentDirectoryOf(config) + "/images"
+                       : agent.image_dir,
+      .image_cache_bytes = static_cast<uint64_t>(agent.image_cache_mb) << 20,
+      .insecure_registries = agent.insecure_registries,
+      .registry_auth_file = agent.registry_auth_file};
 }
 
 std::vector<std::string> TaskVariables(EnvironmentReader environment,

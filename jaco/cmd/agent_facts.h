@@ -5,8 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "jaco/cmd/config.h"
 #include "jaco/env/host.h"
+#include "jaco/env/posix/isolation_options.h"
 #include "jaco/jobs/rows.pb.h"
 
 namespace jaco::cmd {
@@ -21,6 +23,7 @@ struct Machine {
   std::string os_release;    // the text of /etc/os-release
   std::string cpu_info;      // the beginning of /proc/cpuinfo
   std::string cpu_khz_max;   // the text of cpufreq's file; empty: there is none
+  absl::Status isolation;    // of a trial, which MeasureMachine does not make
 };
 
 // `directory` says of which disk. The call blocks.
@@ -28,6 +31,9 @@ Machine MeasureMachine(env::Host& host, const std::string& directory);
 
 // The facts that the agent of `config` tells the servers.
 jobs::HostFacts FactsOf(const Config& config, const Machine& machine);
+
+// The settings of the agent's isolated tasks.
+env::IsolationOptions IsolationOf(const Config& config, const Machine& machine);
 
 // The few variables of `environment` that tasks get, as NAME=VALUE. Those about
 // the user are left out for root, whose tasks run as others.

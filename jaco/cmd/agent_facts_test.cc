@@ -46,6 +46,15 @@ TEST(AgentFactsTest, MeasuresWhatTheSettingsLeaveOpen) {
             "none");
 }
 
+TEST(AgentFactsTest, AHostThatCannotIsolateSaysWhy) {
+  EXPECT_EQ(Attribute(FactsWith(""), "driver.exec"), "1");
+  EXPECT_EQ(Attribute(FactsWith(""), jobs::kIsolationUnavailable), "none");
+  const jobs::HostFacts facts =
+      FactsWith("", {.isolation = absl::NotFoundError("no runc")});
+  EXPECT_EQ(Attribute(facts, "driver.exec"), "0");
+  EXPECT_EQ(Attribute(facts, jobs::kIsolationUnavailable), "no runc");
+}
+
 TEST(AgentFactsTest, TheHighestClockRateGoesBeforeThePresentOne) {
   Machine machine = Small();
   machine.cpu_khz_max = "3000000\n";

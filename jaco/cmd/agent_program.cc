@@ -24,6 +24,7 @@
 #include "jaco/cmd/input_file.h"
 #include "jaco/cmd/secret_text.h"
 #include "jaco/cmd/settings_jobs.h"
+#include "jaco/env/posix/isolation_trial.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_disk.h"
 #include "jaco/env/posix/posix_entropy.h"
@@ -122,11 +123,14 @@ class AgentProgram {
     auto lock = AgentLock::Take(directory_);
     if (!lock.ok()) return lock.status();
     lock_.emplace(*std::move(lock));
-    auto processes = env::OpenPosixProcesses(
-        {directory_, config_.agent.task_user}, &loop_, &disk_, &logger_);
+    Machine machine = MeasureMachine(host_, directory_);
+    const env::PosixProcessesOptions tasks = {
+        directory_, config_.agent.task_user, IsolationOf(config_, machine)};
+    auto processes = env::OpenPosixProcesses(tasks, &loop_, &disk_, &logger_);
     if (!processes.ok()) return processes.status();
     processes_ = *std::move(processes);
-    options_.facts = FactsOf(config_, MeasureMachine(host_, directory_));
+    machine.isolation = TryIsolation(tasks);
+    options_.facts = FactsOf(config_, machine);
     agent_.emplace(options_, agent::AgentOutside{.clock = &clock_,
                                                  .loop = &loop_,
                                                  .disk = &disk_,
@@ -135,6 +139,17 @@ class AgentProgram {
                                                  .processes = processes_.get(),
                                                  .servers = &link_});
     return absl::OkStatus();
+  }
+
+  absl::Status TryIsolation(const env::PosixProcessesOptions& tasks) {
+    absl::Status status =
+        config_.agent.exec
+            ? env::TryIsolation(tasks, &logger_)
+            : absl::FailedPreconditionError("the setting agent_exec is false");
+    if (!status.ok()) {
+      Log(absl::StrCat("no task can be isolated here: ", status.message()));
+    }
+    return status;
   }
 
   void OnStarted(const absl::Status& status) {

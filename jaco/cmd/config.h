@@ -40,6 +40,12 @@ struct EtcdConfig {
   bool allow_cleartext = false;  // beyond loopback
 };
 
+// The services of jobs by DNS.
+struct DnsConfig {
+  std::vector<std::string> listeners;  // host:port; empty: it is not served
+  std::string domain = "jaco";         // in lower case
+};
+
 // jacod's settings, valid as they stand. settings.h has their table.
 struct Config {
   std::string node_name;  // empty: the name of the host
@@ -70,6 +76,7 @@ struct Config {
   Duration keys_history = Seconds(int64_t{24} * 3600);
   int64_t keys_history_revisions = 0;
   AgentConfig agent;
+  DnsConfig dns;
   // The next two are as in server::JobOptions.
   Duration heartbeat_ttl = Seconds(10);
   Duration heartbeat_grace = Seconds(10);

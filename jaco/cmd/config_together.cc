@@ -31,6 +31,9 @@ std::vector<Place> PlacesOf(const Config& config) {
   for (const ApiListener& listener : config.etcd.listeners) {
     places.push_back({"etcd_listen", listener.host_port});
   }
+  for (const std::string& listener : config.dns.listeners) {
+    places.push_back({"dns_listen", listener});
+  }
   return places;
 }
 

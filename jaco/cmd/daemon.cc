@@ -27,6 +27,7 @@
 #include "jaco/cmd/daemon_front.h"
 #include "jaco/cmd/daemon_metrics.h"
 #include "jaco/cmd/data_dir.h"
+#include "jaco/cmd/dns_api.h"
 #include "jaco/cmd/etcd_api.h"
 #include "jaco/cmd/host_address.h"
 #include "jaco/cmd/log_ring.h"
@@ -142,7 +143,14 @@ class Daemon {
     if (status.ok()) status = ShowUnlessMember();
     if (status.ok()) status = OpenPeerTransport();
     if (status.ok()) status = OpenServer();
-    return status.ok() ? OpenApi() : status;
+    if (status.ok()) status = OpenApi();
+    return status.ok() ? OpenDns() : status;
+  }
+
+  absl::Status OpenDns() {
+    if (config_.dns.listeners.empty()) return absl::OkStatus();
+    dns_.emplace(config_.dns, server_, Prng(env::DrawSeed(entropy_)));
+    return AsConflict(dns_->Listen(loop_.io_context(), &log_));
   }
 
   absl::Status OpenDataDir() {
@@ -569,6 +577,7 @@ class Daemon {
   std::optional<DaemonMetrics> metrics_;
   std::optional<server::Credentials> credentials_;  // those in force
   std::optional<EtcdApi> etcd_;
+  std::optional<DnsApi> dns_;
   std::optional<AgentLauncher> agent_;
   boost::asio::signal_set signals_, hangup_;
 };

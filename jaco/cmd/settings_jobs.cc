@@ -7,6 +7,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "jaco/base/host_port.h"
 #include "jaco/base/log_level.h"
@@ -17,6 +19,9 @@ namespace jaco::cmd {
 namespace {
 
 constexpr size_t kAgentServersMax = 64;
+constexpr size_t kDomainBytesMax = 128;
+constexpr size_t kLabelBytesMax = 63;
+constexpr uint16_t kDnsPort = 8600;
 constexpr size_t kNodeMetaBytesMax = 8 << 10;
 constexpr int64_t kCapacityMax = 1'000'000'000;
 constexpr absl::Duration kHeartbeatTimeMin = absl::Milliseconds(100);
@@ -101,6 +106,43 @@ absl::Status AddAgentServer(const std::string& value, Config* config) {
   return absl::OkStatus();
 }
 
+absl::Status AddInsecureRegistry(const std::string& value, Config* config) {
+  const bool is_fit = std::all_of(value.begin(), value.end(), [](char c) {
+    return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == ':';
+  });
+  if (value.empty() || !is_fit) {
+    return InvalidValue(absl::StrCat(
+        QuotedValue(value), " is not HOST[:PORT], such as registry.lan:5000"));
+  }
+  config->agent.insecure_registries.push_back(absl::AsciiStrToLower(value));
+  return absl::OkStatus();
+}
+
+absl::Status AddDnsListener(const std::string& value, Config* config) {
+  std::string address;
+  absl::Status status = ParseListenAddress(value, kDnsPort, &address);
+  if (status.ok()) config->dns.listeners.push_back(std::move(address));
+  return status;
+}
+
+absl::Status SetDnsDomain(const std::string& value, Config* config) {
+  const absl::string_view domain =
+      absl::StripSuffix(absl::StripPrefix(value, "."), ".");
+  for (const absl::string_view label : absl::StrSplit(domain, '.')) {
+    if (label.empty() || label.size() > kLabelBytesMax ||
+        domain.size() > kDomainBytesMax ||
+        !std::all_of(label.begin(), label.end(), [](char c) {
+          return absl::ascii_isalnum(c) || c == '-';
+        })) {
+      return InvalidValue(absl::StrCat(
+          QuotedValue(value), " is no domain, such as jaco or dc1.internal: ",
+          kDomainBytesMax, " letters, digits, dashes and dots at most"));
+    }
+  }
+  config->dns.domain = absl::AsciiStrToLower(domain);
+  return absl::OkStatus();
+}
+
 constexpr Setting kJobSettings[] = {
     {.key = "agent",
      .parse = SetAgentBool<&AgentConfig::enabled>,
@@ -132,14 +174,49 @@ constexpr Setting kJobSettings[] = {
      .parse = SetAgentBool<&AgentConfig::raw_exec>,
      .fallback = "`true`",
      .help = "Whether the agent offers the driver `raw_exec`, which runs "
-             "commands of the host"},
+             "commands of the host. Without it the host runs isolated tasks "
+             "only"},
+    {.key = "agent_exec",
+     .parse = SetAgentBool<&AgentConfig::exec>,
+     .fallback = "`true`",
+     .help = "Whether the agent offers the driver `exec`, which "
+             "[isolates](isolation.md) tasks, where the host allows it"},
+    {.key = "agent_cpu_hard_limit",
+     .parse = SetAgentBool<&AgentConfig::cpu_hard_limit>,
+     .fallback = "`false`",
+     .help = "Whether an isolated task is held to its `cpu` also while "
+             "processors are idle"},
+    {.key = "agent_image_dir",
+     .parse = SetAgentPath<&AgentConfig::image_dir>,
+     .path = true,
+     .fallback = "`images` in the agent's directory",
+     .example = "/srv/images",
+     .help = "Directory of the archives and layouts that jobs may name as "
+             "their [image](isolation.md#images)"},
+    {.key = "agent_image_cache_mb",
+     .parse = SetCapacity<&AgentConfig::image_cache_mb>,
+     .fallback = "`10240`",
+     .help = "Room in `agent_dir` for images that were fetched, in MiB"},
+    {.key = "agent_insecure_registries",
+     .parse = AddInsecureRegistry,
+     .list = true,
+     .example = "[registry.lan:5000]",
+     .help = "Registries that may speak plain HTTP or show any certificate, as "
+             "a list of `HOST[:PORT]` as images name them"},
+    {.key = "agent_registry_auth_file",
+     .parse = SetAgentPath<&AgentConfig::registry_auth_file>,
+     .path = true,
+     .example = "/etc/jaco/registries.json",
+     .help = "File with credentials for registries, from `skopeo login "
+             "--authfile`. Every job may use them"},
     {.key = "agent_task_user",
      .parse =
          [](const std::string& value, Config* config) {
            return ParseText(value, &config->agent.task_user);
          },
      .fallback = "`nobody`",
-     .help = "User of the tasks that name none, if the agent runs as root"},
+     .help = "User of the `raw_exec` tasks that name none, if the agent runs "
+             "as root"},
     {.key = "agent_cpu_mhz",
      .parse = SetCapacity<&AgentConfig::cpu_mhz>,
      .fallback = "that of all cores",
@@ -192,6 +269,17 @@ constexpr Setting kJobSettings[] = {
      .fallback = "`10s`",
      .help = "Time beyond `heartbeat_ttl` until a silent host is down, and its "
              "tasks are placed elsewhere"},
+    {.key = "dns_listen",
+     .parse = AddDnsListener,
+     .list = true,
+     .example = "[127.0.0.1:8600]",
+     .help = "Addresses at which the server answers [DNS](dns.md) about "
+             "services, as a list of `ADDRESS[:PORT]`. The port is 8600 unless "
+             "it is named"},
+    {.key = "dns_domain",
+     .parse = SetDnsDomain,
+     .fallback = "`jaco`",
+     .help = "Domain of those names, as in `web.service.jaco`"},
 };
 
 // The result is a YAML string that has no quote inside.
@@ -238,6 +326,11 @@ std::string AgentSettingsText(const Config& config) {
       {"datacenter", agent.datacenter},
       {"node_class", agent.node_class},
       {"agent_raw_exec", agent.raw_exec ? "true" : "false"},
+      {"agent_exec", agent.exec ? "true" : "false"},
+      {"agent_cpu_hard_limit", agent.cpu_hard_limit ? "true" : "false"},
+      {"agent_image_dir", agent.image_dir},
+      {"agent_image_cache_mb", number(agent.image_cache_mb)},
+      {"agent_registry_auth_file", agent.registry_auth_file},
       {"agent_task_user", agent.task_user},
       {"agent_cpu_mhz", number(agent.cpu_mhz)},
       {"agent_memory_mb", number(agent.memory_mb)},
@@ -255,7 +348,9 @@ std::string AgentSettingsText(const Config& config) {
     meta.push_back(absl::StrCat(key, "=", value));
   }
   return absl::StrCat(text, "node_meta: ", YamlList(std::move(meta)),
-                      "\nagent_servers: ", YamlList(agent.servers), "\n");
+                      "\nagent_servers: ", YamlList(agent.servers),
+                      "\nagent_insecure_registries: ",
+                      YamlList(agent.insecure_registries), "\n");
 }
 
 }  // namespace jaco::cmd

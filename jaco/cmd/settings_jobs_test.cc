@@ -30,6 +30,12 @@ datacenter: west
 node_class: big
 node_meta: ['a=x "*" [::1], #ä', b=]
 agent_raw_exec: off
+agent_exec: off
+agent_cpu_hard_limit: on
+agent_image_dir: /i
+agent_image_cache_mb: 4
+agent_insecure_registries: [R.lan:5000]
+agent_registry_auth_file: /r
 agent_task_user: www-data
 agent_cpu_mhz: 1
 agent_memory_mb: 2
@@ -63,6 +69,11 @@ TEST(JobSettingsTest, BadValuesAreNamed) {
   EXPECT_THAT(Complaint("agent_ca_file: /c"), HasSubstr("agent_servers"));
   EXPECT_THAT(Complaint("agent_servers: [a]\nagent_ca_file: /c"),
               HasSubstr("jaco token issue --agent"));
+  EXPECT_THAT(Complaint("agent_insecure_registries: [http://a]"),
+              HasSubstr("HOST[:PORT]"));
+  EXPECT_THAT(Complaint("dns_domain: a..b"), HasSubstr("no domain"));
+  EXPECT_THAT(Complaint("dns_listen: 0.0.0.0:7000"), HasSubstr("are both"));
+  EXPECT_EQ(ParseConfig("dns_domain: Consul.", "f")->dns.domain, "consul");
   EXPECT_EQ(ParseConfig("heartbeat_grace: 1.5s", "f")->heartbeat_grace,
             Milliseconds(1500));
 }

@@ -1,0 +1,66 @@
+#include "jaco/cmd/dns_api.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/host_port.h"
+#include "jaco/jobs/state/catalog.h"
+#include "jaco/server/jobs/jobs.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr size_t kKnownNamesMax = 4096;
+
+}  // namespace
+
+DnsApi::DnsApi(const DnsConfig& config, server::Server* server, Prng prng)
+    : config_(config),
+      server_(*server),
+      zone_(
+          config.domain, [this](const std::string& name) { return Find(name); },
+          prng) {}
+
+absl::Status DnsApi::Listen(boost::asio::io_context& io, Logger* logger) {
+  for (const std::string& address : config_.listeners) {
+    const auto port = listeners_.emplace_back(io, &zone_).Listen(address);
+    if (!port.ok()) return port.status();
+    logger->Write(
+        LogLevel::kInfo, "dns",
+        absl::StrCat("answering for ", config_.domain, " on ",
+                     JoinHostPort(ParseHostPort(address)->host, *port)));
+  }
+  return absl::OkStatus();
+}
+
+// Instances are gathered once for each change, not for each question.
+const std::vector<net::DnsInstance>* DnsApi::Find(const std::string& name) {
+  if (server_.lifecycle() != server::Lifecycle::kMember ||
+      !server_.HasCaughtUp()) {
+    return nullptr;
+  }
+  const jobs::JobTables& tables = server_.Get<server::Jobs>().tables();
+  std::vector<const std::string*> spellings;
+  std::vector<uint64_t> marks;
+  for (const auto& [spelling, service] : tables.index().services) {
+    if (!absl::EqualsIgnoreCase(spelling, name)) continue;
+    spellings.push_back(&spelling);
+    marks.push_back(service.mark);
+  }
+  if (known_.size() >= kKnownNamesMax) known_.clear();
+  Known& known = known_[spellings.empty() ? "" : name];
+  if (known.marks == marks) return &known.instances;
+  known = {std::move(marks)};
+  for (const std::string* spelling : spellings) {
+    for (const jobs::Instance& one : jobs::InstancesOf(tables, *spelling)) {
+      if (!one.healthy()) continue;
+      known.instances.push_back({one.address(),
+                                 static_cast<uint16_t>(one.port()),
+                                 {one.tags().begin(), one.tags().end()}});
+    }
+  }
+  return &known.instances;
+}
+
+}  // namespace jaco::cmd
