@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/errands.h"
+#include "jaco/agent/input_fetcher.h"
 #include "jaco/agent/roster.h"
 #include "jaco/agent/uplink.h"
 #include "jaco/base/error.h"
@@ -27,6 +28,7 @@ constexpr Duration kRetryPauseMax = Seconds(2);
 // Every so many polls ask for the whole list, which shows reports that the
 // servers have lost by a restore.
 constexpr uint64_t kPollsPerList = 12;
+constexpr int kLookupsPerPoll = 5;
 
 void MakeNewHost(env::Entropy& entropy, Identity& identity) {
   const uint64_t high = env::DrawSeed(entropy);
@@ -87,6 +89,7 @@ class Agent::Impl {
   void Begin(std::vector<AllocationRecord> records) {
     uplink_.emplace(workshop_);
     errands_.emplace(workshop_, &roster_, &*uplink_);
+    fetcher_.emplace(workshop_, &inputs_, &roster_, &*uplink_);
     roster_.Restore(std::move(records));
     Poll();
   }
@@ -154,6 +157,7 @@ class Agent::Impl {
     down_index_ = work.down_index();
     Learn(work);
     roster_.Take(work, asked);
+    fetcher_->OnWork(wait_ / kLookupsPerPoll);
     for (jobs::Errand& errand : *work.mutable_errands()) {
       errands_->Add(std::move(errand));
     }
@@ -243,10 +247,13 @@ class Agent::Impl {
   Prng prng_;
   const uint64_t nonce_;
   const Instant started_at_;
-  const Workshop workshop_{options_, outside_, files_, identity_, prng_};
+  jobs::Inputs inputs_;
+  const Workshop workshop_{options_,  outside_, files_,
+                           identity_, prng_,    inputs_};
   Roster roster_;
   std::optional<Uplink> uplink_;
   std::optional<Errands> errands_;
+  std::optional<InputFetcher> fetcher_;
 
   Duration wait_ = Seconds(5);  // until a server says otherwise
   uint64_t down_index_ = 0;

@@ -11,8 +11,8 @@ namespace jaco::agent {
 namespace {
 
 constexpr size_t kErrandsWaitingMax = 1'024;
-// A poll and a report are under way besides.
-constexpr int kErrandsUnderWayMax = Servers::kCallsMax - 2;
+// A poll, a report and a lookup are under way besides.
+constexpr int kErrandsUnderWayMax = Servers::kCallsMax - 3;
 constexpr Duration kResultTimeout = Seconds(5);
 
 jobs::ErrandResult ResultOf(const jobs::Errand& errand) {

@@ -147,6 +147,24 @@ void Roster::ForgetOldest() {
   }
 }
 
+jobs::InputNames Roster::WantedInputs() const {
+  jobs::InputNames names;
+  for (const auto& [id, entry] : entries_)
+    names.merge(entry.runner->WantedInputs());
+  return names;
+}
+
+void Roster::OnInputs(const jobs::InputNames& changed) {
+  for (auto& [id, entry] : entries_) {
+    const jobs::InputNames wanted = entry.runner->WantedInputs();
+    if (std::any_of(wanted.begin(), wanted.end(), [&changed](const auto& name) {
+          return changed.contains(name);
+        })) {
+      entry.runner->OnInputs();
+    }
+  }
+}
+
 Runner* Roster::Find(const std::string& id) {
   const auto entry = entries_.find(id);
   return entry == entries_.end() ? nullptr : entry->second.runner.get();

@@ -36,6 +36,10 @@ class Roster {
   jobs::Reports NextReports() const;
   void OnReported(const jobs::Reports& reports);
 
+  // The inputs that any allocation wants, and the news that some have changed.
+  jobs::InputNames WantedInputs() const;
+  void OnInputs(const jobs::InputNames& changed);
+
   // The result is null for an allocation that is not here.
   Runner* Find(const std::string& id);
   bool IsEmpty() const;

@@ -18,7 +18,7 @@ bool IsDead(const TaskRecord& task) {
   return task.state().phase() == jobs::TASK_PHASE_DEAD;
 }
 
-bool IsRunning(const TaskRecord& task) {
+bool Runs(const TaskRecord& task) {
   return task.state().phase() == jobs::TASK_PHASE_RUNNING;
 }
 
@@ -45,6 +45,8 @@ env::ProcessId Runner::IdOf(int task) const {
           record_.tasks(task).attempt()};
 }
 
+bool Runner::IsRunning(int task) const { return Runs(record_.tasks(task)); }
+
 Duration Runner::stop_after() const {
   return Nanoseconds(group().stop_on_client_after_ns());
 }
@@ -66,6 +68,7 @@ void Runner::Restore(AllocationRecord record) {
         Within(WallMs() - task.state().start_unix_ms(), jobs::kDurationMax);
     if (task.begun()) workshop_.outside.processes->Attach(IdOf(i), Follow(i));
   }
+  TakeAssignment();
   Step();
 }
 
@@ -80,7 +83,19 @@ void Runner::Assign(jobs::Assignment assignment) {
     *record_.mutable_assignment() = std::move(assignment);
     ++wanted_save_;
   }
+  TakeAssignment();
   Step();
+}
+
+void Runner::TakeAssignment() {
+  ListChecks();
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    tasks_[i].inputs = jobs::InputsOf(group().tasks(i));
+  }
+  if (version_ == assignment().version_index()) return;
+  version_ = assignment().version_index();
+  version_since_ = Now();
+  was_healthy_ = overdue_ = false;
 }
 
 // An allocation that has run here, and of which nothing is known, may have
@@ -129,6 +144,7 @@ void Runner::Step() {
     if (IsDead(record_.tasks(i))) continue;
     next = std::min(next, record_.stopping() ? StopTask(i) : StepTask(i));
   }
+  if (!record_.stopping()) next = std::min(next, StepChecks());
   next = std::min(next, StepHealth());
   Save();
   env::EventLoop& loop = *workshop_.outside.loop;
@@ -156,21 +172,32 @@ bool Runner::HasLease() const {
 Instant Runner::StepTask(int task) {
   Live& live = tasks_[task];
   TaskRecord& record = *record_.mutable_tasks(task);
-  if (live.followed || !confirmed_ || !HasLease()) return Instant::Never();
+  if (live.followed) return StepTemplates(task);
+  if (!confirmed_ || !HasLease()) return Instant::Never();
   if (!record.begun()) {
     if (Now() < live.due) return live.due;
+    live.spec = Render(task);
+    // A template that is wrong has failed the task, and its siblings have to
+    // stop.
+    if (!live.spec.has_value())
+      return IsDead(record) ? Now() : Instant::Never();
+    NoteRendered(task, live.spec->files);
     record.set_attempt(record.attempt() + 1);
     record.set_begun(true);
     live.save = ++wanted_save_;
   }
   if (done_save_ < live.save) return Instant::Never();
-  env::Processes& processes = *workshop_.outside.processes;
-  env::ProcessSpec spec = SpecOf(
-      assignment(), group().tasks(task), workshop_.options,
-      workshop_.identity.host_id(), processes.DirectoryOf(assignment().id()));
+  env::ProcessSpec spec = *std::exchange(live.spec, std::nullopt);
   if (stop_after() > Duration()) spec.lease = lease_;
-  processes.Start(IdOf(task), std::move(spec), Follow(task));
+  workshop_.outside.processes->Start(IdOf(task), std::move(spec), Follow(task));
   return Instant::Never();
+}
+
+void Runner::StopForRestart(int task, absl::string_view why) {
+  FateOf(task).Note("Restart Signaled", why);
+  tasks_[task].restarts = true;
+  workshop_.outside.processes->Stop(IdOf(task),
+                                    StopPolicyOf(group().tasks(task)));
 }
 
 // An allocation that was given up has a successor already, and does not wait.
@@ -201,15 +228,29 @@ Instant Runner::StopTask(int task) {
 
 Instant Runner::StepHealth() {
   Instant since = Instant::Never();
-  if (assignment().job().type() == jobs::JOB_TYPE_SERVICE &&
-      std::all_of(record_.tasks().begin(), record_.tasks().end(), IsRunning)) {
+  if (!jobs::IsBatch(assignment().job().type()) &&
+      std::all_of(record_.tasks().begin(), record_.tasks().end(), Runs)) {
     since = tasks_.front().running_since;
     for (const Live& live : tasks_) since = std::max(since, live.running_since);
+    if (!assignment().ignores_checks()) since = std::max(since, PassingSince());
+  }
+  if (since != Instant::Never()) {
     since = since + Nanoseconds(assignment().min_healthy_time_ns());
   }
   const bool healthy = since <= Now();
   if (std::exchange(healthy_, healthy) != healthy) changed_();
-  return healthy ? Instant::Never() : since;
+  was_healthy_ |= healthy;
+  if (healthy) return Instant::Never();
+  const Duration patience = Nanoseconds(assignment().healthy_deadline_ns());
+  if (patience == Duration() || was_healthy_ || overdue_ || IsOver())
+    return since;
+  if (Now() < version_since_ + patience)
+    return std::min(since, version_since_ + patience);
+  overdue_ = true;
+  FateOf(0).Note("Alloc Unhealthy",
+                 absl::StrCat("Not healthy within healthy_deadline of ",
+                              DurationText(patience)));
+  return since;
 }
 
 env::Processes::Observer Runner::Follow(int task) {
@@ -217,7 +258,7 @@ env::Processes::Observer Runner::Follow(int task) {
   tasks_[task].stop_sent = false;
   return {.running =
               [this, task] {
-                if (IsRunning(record_.tasks(task))) return;
+                if (IsRunning(task)) return;
                 FateOf(task).OnRunning();
                 tasks_[task].running_since = Now();
                 Step();
@@ -227,16 +268,20 @@ env::Processes::Observer Runner::Follow(int task) {
 }
 
 void Runner::OnEnded(int task, const env::ProcessEnd& end) {
-  tasks_[task].followed = false;
+  Live& live = tasks_[task];
+  live.followed = live.restarts = false;
+  live.renew_at.reset();
+  ResetChecks(task);
   if (end.kind == env::ProcessEnd::Kind::kLeaseOver && !record_.stopping()) {
     record_.set_lost(true);
   }
-  const std::optional<Duration> delay = FateOf(task).OnEnd(
-      end, group().tasks(task).restart(),
-      {.is_batch = assignment().job().type() == jobs::JOB_TYPE_BATCH,
-       .stopping = record_.stopping()},
-      workshop_.prng);
-  tasks_[task].due = Now() + delay.value_or(Duration());
+  const std::optional<Duration> delay =
+      FateOf(task).OnEnd(end, group().tasks(task).restart(),
+                         {.is_batch = jobs::IsBatch(assignment().job().type()),
+                          .stopping = record_.stopping(),
+                          .unhealthy = std::exchange(live.unhealthy, false)},
+                         workshop_.prng);
+  live.due = Now() + delay.value_or(Duration());
   Step();
 }
 
@@ -307,6 +352,8 @@ jobs::Report Runner::MakeReport() const {
   jobs::Report report;
   report.set_id(assignment().id());
   report.set_healthy(healthy_);
+  *report.mutable_checks() = record_.checks();
+  if (overdue_) report.set_overdue_version(version_);
   bool succeeded =
       std::all_of(tasks.begin(), tasks.end(),
                   [](const auto& task) { return task.succeeded(); });
@@ -315,7 +362,7 @@ jobs::Report Runner::MakeReport() const {
     if (group().tasks(i).leader()) succeeded = tasks[i].succeeded();
   }
   if (!IsOver()) {
-    const bool runs = std::any_of(tasks.begin(), tasks.end(), IsRunning);
+    const bool runs = std::any_of(tasks.begin(), tasks.end(), Runs);
     if (runs) report.set_status(jobs::CLIENT_STATUS_RUNNING);
   } else if (std::any_of(tasks.begin(), tasks.end(), HasFailed)) {
     report.set_status(jobs::CLIENT_STATUS_FAILED);
@@ -344,7 +391,7 @@ absl::StatusOr<std::vector<int>> Runner::Running(
   std::vector<int> running;
   for (int i = 0; i < record_.tasks_size() && !record_.stopping(); ++i) {
     if (!task.empty() && group().tasks(i).name() != task) continue;
-    if (IsRunning(record_.tasks(i))) running.push_back(i);
+    if (IsRunning(i)) running.push_back(i);
   }
   if (!running.empty()) return running;
   return MakeError(ErrorCode::kConflict, "Task not running");
@@ -354,8 +401,7 @@ absl::Status Runner::Restart(const std::string& task) {
   const auto running = Running(task);
   if (!running.ok()) return running.status();
   for (const int i : *running) {
-    FateOf(i).Note("Restart Signaled", "User requested the task to restart");
-    workshop_.outside.processes->Stop(IdOf(i), StopPolicyOf(group().tasks(i)));
+    StopForRestart(i, "User requested the task to restart");
   }
   Step();
   return absl::OkStatus();

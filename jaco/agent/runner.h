@@ -4,6 +4,8 @@
 #define JACO_AGENT_RUNNER_H_
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +15,7 @@
 #include "jaco/agent/agent_options.h"
 #include "jaco/agent/record.pb.h"
 #include "jaco/agent/task_fate.h"
+#include "jaco/agent/task_spec.h"
 #include "jaco/base/prng.h"
 
 namespace jaco::agent {
@@ -24,6 +27,7 @@ struct Workshop {
   AgentFiles& files;
   const Identity& identity;
   Prng& prng;
+  const jobs::Inputs& inputs;  // as the servers have told them last
 };
 
 // No process is started before its attempt is on the disk, nor before a server
@@ -46,6 +50,11 @@ class Runner {
   void Confirm(Instant asked);
   // The servers do not know the allocation here, or have given it up.
   void Abandon();
+
+  // The inputs that its templates name; none once it stops.
+  jobs::InputNames WantedInputs() const;
+  // The workshop has other inputs than before.
+  void OnInputs();
 
   // Tries again to write a record that the disk has refused.
   void SaveAgain();
@@ -78,6 +87,28 @@ class Runner {
     uint64_t save = 0;      // the number of the save that has this attempt
     bool followed = false;
     bool stop_sent = false;
+    std::optional<env::ProcessSpec> spec =
+        {};                  // of the attempt that is being saved
+    bool restarts = false;   // it has been told to stop for that
+    bool unhealthy = false;  // and a check is the reason
+    jobs::InputNames inputs = {};
+    bool outdated = true;  // its templates may give other texts now
+    std::optional<Instant> renew_at = {};  // they do, and wait for their splay
+    bool writing = false;
+    std::string complaint = {};  // the last one about them
+  };
+  // The part of a check's state that is not on the disk.
+  struct Watch {
+    int service = 0;
+    int check = 0;
+    int task = -1;  // that it is about; -1: all
+    Instant due = {};
+    Instant passing_since = {};
+    Instant counted_at = {};  // the last failure that counted for a restart
+    uint32_t failures = 0;
+    uint64_t round = 0;  // rises when a task of it ends
+    bool asking = false;
+    bool has_passed = false;  // in this round
   };
 
   const jobs::Group& group() const { return assignment().job().groups(0); }
@@ -87,6 +118,17 @@ class Runner {
   env::ProcessId IdOf(int task) const;
   env::Processes::Observer Follow(int task);
   void Begin(jobs::Assignment assignment);
+  void TakeAssignment();
+  // Gives `use` the Site of the allocation.
+  template <typename Use>
+  auto AtSite(Use use) const {
+    const std::string directory =
+        workshop_.outside.processes->DirectoryOf(assignment().id());
+    return use(Site{assignment(), workshop_.options,
+                    workshop_.identity.host_id(), directory});
+  }
+  bool IsRunning(int task) const;
+  void StopForRestart(int task, absl::string_view why);
 
   // Does all that is due, and sets the timer for the rest.
   void Step();
@@ -101,6 +143,27 @@ class Runner {
   void OnSaved(uint64_t save, const absl::Status& status);
   absl::StatusOr<std::vector<int>> Running(const std::string& task) const;
 
+  // runner_checks.cc.
+  void ListChecks();
+  const jobs::Check& CheckOf(const Watch& watch) const;
+  // The time since which its tasks have run; never while one does not.
+  Instant RunningSince(const Watch& watch) const;
+  Instant StepChecks();
+  void Ask(size_t position);
+  void OnAnswer(size_t position, const env::ProbeResult& result);
+  void CountFailure(Watch& watch);
+  void ResetChecks(int task);
+  Instant PassingSince() const;
+
+  // runner_templates.cc.
+  // The result is nullopt while inputs are not known, and after a complaint.
+  std::optional<env::ProcessSpec> Render(int task);
+  void Complain(int task, const absl::Status& error);
+  void NoteRendered(int task, const std::vector<env::TaskFile>& files);
+  Instant StepTemplates(int task);
+  void Renew(int task, std::vector<env::TaskFile> files,
+             const std::vector<int>& changed);
+
   const Workshop& workshop_;
   absl::AnyInvocable<void()> changed_;
   AllocationRecord record_;
@@ -108,6 +171,14 @@ class Runner {
   bool confirmed_ = false;
   bool abandoned_ = false;
   bool healthy_ = false;
+  std::vector<Watch> watches_;  // as the record's checks
+  // The version that it has, the time since then, and how that has gone.
+  uint64_t version_ = 0;
+  Instant version_since_;
+  bool was_healthy_ = false;
+  bool overdue_ = false;
+  // Answers of checks and writes may come when the runner is gone.
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   Instant lease_;
   Instant stopping_since_;
   // Saves are numbered: the latest that is wanted, and the latest that is done.

@@ -93,12 +93,17 @@ std::optional<Duration> TaskFate::OnEnd(const env::ProcessEnd& end,
     Die();
     return std::nullopt;
   }
-  // An operator has asked for the restart, which the policy does not count.
-  if (end.kind == Kind::kStopped) return RestartIn(Duration());
+  // The policy does not count a restart for an operator or a template.
+  if (end.kind == Kind::kStopped && !circumstances.unhealthy)
+    return RestartIn(Duration());
   return ByPolicy(policy, prng);
 }
 
 void TaskFate::NoteEnd(const env::ProcessEnd& end) {
+  if (end.kind == Kind::kNoImage) {
+    Note("Driver Failure", end.message);
+    return;
+  }
   if (end.kind == Kind::kVanished) {
     Note("Failed Restoring Task",
          "The task has ended with its supervisor or its host");
@@ -108,7 +113,9 @@ void TaskFate::NoteEnd(const env::ProcessEnd& end) {
   if (record_.state().phase() != jobs::TASK_PHASE_RUNNING) OnRunning();
   std::string message = absl::StrCat("Exit Code: ", end.exit_code);
   if (end.signal != 0) absl::StrAppend(&message, ", Signal: ", end.signal);
+  if (end.oom_killed) message += ", Exit Message: \"OOM Killed\"";
   jobs::TaskEvent& event = Note("Terminated", message);
+  event.set_oom_killed(end.oom_killed);
   event.set_exit_code(end.exit_code);
   event.set_signal(end.signal);
   if (end.kind == Kind::kLeaseOver) {

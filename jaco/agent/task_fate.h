@@ -35,7 +35,8 @@ class TaskFate {
 
   struct Circumstances {
     bool is_batch = false;
-    bool stopping = false;  // its allocation
+    bool stopping = false;   // its allocation
+    bool unhealthy = false;  // it was stopped because of a check
   };
   // Gives the time until the next attempt; nullopt: the task is dead.
   std::optional<Duration> OnEnd(const env::ProcessEnd& end,

@@ -27,8 +27,9 @@ TEST(TaskSpecTest, ReplacesWhatItKnowsAndLeavesTheRestToTheShell) {
   AgentOptions options{.task_env = {"PATH=/bin"}};
   options.facts =
       Parsed<jobs::HostFacts>("name: 'h' address: '::1' datacenter: 'dc1'");
-  const env::ProcessSpec spec = SpecOf(
-      assignment, assignment.job().groups(0).tasks(0), options, "id", "/a");
+  const env::ProcessSpec spec =
+      *SpecOf({assignment, options, "id", "/a"},
+              assignment.job().groups(0).tasks(0), {}, /*starts=*/true);
   EXPECT_EQ(spec.command, "/a/t/local/run");
   EXPECT_THAT(spec.args, ElementsAre("[::1]:80", "/x:/bin", "${NO:-dc1}",
                                      "${attr.none} ${"));

@@ -172,6 +172,15 @@ bool Holds(const Constraint& constraint, const Host& host) {
   return left == right;
 }
 
+bool WantsDistinctHosts(
+    const google::protobuf::RepeatedPtrField<Constraint>& constraints) {
+  return std::any_of(constraints.begin(), constraints.end(),
+                     [](const Constraint& constraint) {
+                       return constraint.operand() == kDistinctHosts &&
+                              constraint.right() != "false";
+                     });
+}
+
 std::string Describe(const Constraint& constraint) {
   return std::string(absl::StripAsciiWhitespace(
       absl::StrCat(Shortened(constraint.left()), " ", constraint.operand(), " ",

@@ -44,6 +44,10 @@ int LimitOf(const Constraint& constraint);
 // that has the attribute.
 bool Holds(const Constraint& constraint, const Host& host);
 
+// Whether one of these constraints asks for distinct hosts.
+bool WantsDistinctHosts(
+    const google::protobuf::RepeatedPtrField<Constraint>& constraints);
+
 // The text of a constraint, as "${attr.kernel.name} = linux".
 std::string Describe(const Constraint& constraint);
 

@@ -48,6 +48,11 @@ inline bool IsLaunched(const Job& job) {
          !job.has_parameterized();
 }
 
+// A clock that was ahead by more than a day does not hold launches up.
+inline bool IsBeyondBelief(const JobRecord& job, int64_t now_unix_ms) {
+  return job.launched_unix_ms() - int64_t{24} * 3600 * 1000 > now_unix_ms;
+}
+
 // The result is null when there is none of that name.
 const Group* FindGroup(const Job& job, absl::string_view name);
 const Task* FindTask(const Group& group, absl::string_view name);

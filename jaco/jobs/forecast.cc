@@ -16,8 +16,17 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
   *kept.mutable_tasks() = group.tasks();
   kept.set_disk_mb(group.disk_mb());
   kept.set_stop_on_client_after_ns(group.stop_on_client_after_ns());
+  // A check that is wrong must not take all copies out of service at once.
+  for (const Service& service : group.services()) {
+    if (service.checks().empty()) continue;
+    Service& checked = *kept.add_services();
+    checked.set_task(service.task());
+    checked.set_port(service.port());
+    *checked.mutable_checks() = service.checks();
+  }
   for (Task& task : *kept.mutable_tasks()) {
     task.clear_constraints();
+    task.clear_affinities();
     task.clear_restart();
     task.clear_shutdown_delay_ns();
     task.clear_leader();
@@ -29,7 +38,26 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
   return fixed.SerializeAsString();
 }
 
+// The bytes of all that rules hosts out.
+std::string Demands(const Job& job, const std::string& name) {
+  const Group& group = *FindGroup(job, name);
+  Job demands;
+  *demands.mutable_datacenters() = job.datacenters();
+  *demands.mutable_constraints() = job.constraints();
+  demands.mutable_constraints()->MergeFrom(group.constraints());
+  for (const Task& task : group.tasks()) {
+    demands.mutable_constraints()->MergeFrom(task.constraints());
+  }
+  return demands.SerializeAsString();
+}
+
 }  // namespace
+
+bool MayNeedReplacing(const Job& before, const Job& after,
+                      const std::string& group) {
+  return NeedsReplacing(before, after, group) ||
+         Demands(before, group) != Demands(after, group);
+}
 
 bool NeedsReplacing(const Job& before, const Job& after,
                     const std::string& group) {

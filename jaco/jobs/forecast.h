@@ -36,6 +36,9 @@ struct Forecast {
 // place.
 bool NeedsReplacing(const Job& before, const Job& after,
                     const std::string& group);
+// This is also true when some may have to leave their hosts.
+bool MayNeedReplacing(const Job& before, const Job& after,
+                      const std::string& group);
 
 }  // namespace jaco::jobs
 

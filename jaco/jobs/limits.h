@@ -38,6 +38,7 @@ inline constexpr size_t kAllocationsMax = 2'000'000;
 
 // These are of one host.
 inline constexpr size_t kHostAllocationsMax = 500;  // that have not finished
+inline constexpr int kLookupInputsMax = 2'048;      // in one call
 inline constexpr size_t kHostFactsBytesMax = 16 << 10;
 inline constexpr uint32_t kDynamicPortMin = 20'000;
 inline constexpr uint32_t kDynamicPortMax = 32'000;

@@ -8,14 +8,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "jaco/jobs/constraint.h"
 #include "jaco/jobs/facts.h"
+#include "jaco/jobs/inspection.h"
 #include "jaco/jobs/limits.h"
+#include "jaco/jobs/template.h"
 
 namespace jaco::jobs {
 namespace {
 
-constexpr size_t kProblemsMax = 20;
 constexpr uint32_t kPriorityMax = 100;
 constexpr uint32_t kPortMax = 65'535;
 constexpr uint32_t kMemoryMinMb = 10;
@@ -23,69 +23,19 @@ constexpr uint32_t kDiskMinMb = 10;
 constexpr uint32_t kLogFilesMax = 1'000;
 constexpr uint32_t kRescheduleAttemptsMax = 100;
 constexpr size_t kDatacentersMax = 64;
-constexpr int kConstraintsMax = 64;
 
-// Collects problems, each with the place where it is.
-class Inspection {
+class JobInspection : Inspection {
  public:
   std::vector<std::string> Of(const Job& job) && {
     CheckJob(job);
-    return std::move(problems_);
+    return std::move(problems);
   }
 
  private:
-  template <typename... Words>
-  void Want(bool fine, const Words&... words) {
-    if (fine || problems_.size() == kProblemsMax) return;
-    problems_.push_back(absl::StrCat(place_, words...));
-  }
-
-  void CheckName(absl::string_view what, absl::string_view name) {
-    Want(name.size() <= kNameBytesMax, what, " is longer than ", kNameBytesMax,
-         " bytes");
-    Want(!HasControl(name), what, " contains a control character");
-  }
-
-  void CheckTime(absl::string_view what, int64_t ns,
-                 Duration max = kDurationMax) {
-    Want(ns >= 0, what, " is negative");
-    Want(ns <= max.nanoseconds(), what, " is longer than ",
-         max.milliseconds() / 1000, "s");
-  }
-
-  void CheckText(absl::string_view what, absl::string_view text) {
-    Want(!absl::StrContains(text, '\0'), what, " contains a null character");
-  }
-
-  void CheckPairs(absl::string_view what, const Pairs& pairs) {
-    for (int i = 0; i < pairs.size(); ++i) {
-      const std::string& key = pairs[i].key();
-      Want(!key.empty() && !absl::StrContains(key, '=') && !HasControl(key),
-           what, " has a key that is empty, or has `=` or a control character");
-      Want(i == 0 || pairs[i - 1].key() < key, what, " is not sorted by key");
-      CheckText(what, pairs[i].value());
-    }
-  }
-
-  template <typename Owner>
-  void CheckConstraints(const Owner& owner) {
-    Want(owner.constraints_size() <= kConstraintsMax, "More than ",
-         kConstraintsMax, " constraints");
-    for (const Constraint& constraint : owner.constraints()) {
-      const std::string& operand = constraint.operand();
-      Want(IsKnownOperand(operand), "Unknown constraint type \"", operand,
-           "\"");
-      Want(operand == kDistinctHosts || !constraint.left().empty(),
-           "Constraint \"", operand, "\" has no attribute");
-      Want(!absl::EndsWith(operand, "_set") || constraint.right().empty(),
-           "Operator \"", operand, "\" does not support a value");
-    }
-  }
-
   void CheckJob(const Job& job) {
     Want(job.ByteSizeLong() <= kJobBytesMax, "Job is larger than ",
          kJobBytesMax, " bytes");
-    if (!problems_.empty()) return;
+    if (!problems.empty()) return;
     Want(!job.id().empty(), "Missing job ID");
     Want(!absl::StrContains(job.id(), ' '), "Job ID contains a space");
     CheckName("Job ID", job.id());
@@ -94,7 +44,8 @@ class Inspection {
     Want(job.priority() >= 1 && job.priority() <= kPriorityMax,
          "Job priority must be between [1, 100]");
     CheckDatacenters(job);
-    CheckConstraints(job);
+    CheckPlacement(job, *this);
+    CheckKind(job, *this);
     CheckPairs("Job meta", job.meta());
     Want(!job.groups().empty(), "Missing job task groups");
     Want(job.groups_size() <= kGroupsMax, "More than ", kGroupsMax, " groups");
@@ -104,10 +55,9 @@ class Inspection {
       Want(names.insert(group.name()).second, "Job task group redefines '",
            group.name(), "'");
       count += group.count();
-      place_ =
-          absl::StrCat("Task group ", group.name(), " validation failed: ");
-      CheckGroup(group);
-      place_.clear();
+      place = absl::StrCat("Task group ", group.name(), " validation failed: ");
+      CheckGroup(job, group);
+      place.clear();
     }
     Want(count <= kCountMax, "Total count ", count, " is greater than ",
          kCountMax);
@@ -123,10 +73,12 @@ class Inspection {
     }
   }
 
-  void CheckGroup(const Group& group) {
+  void CheckGroup(const Job& job, const Group& group) {
     Want(!group.name().empty(), "Missing task group name");
     CheckName("Task group name", group.name());
-    CheckConstraints(group);
+    CheckPlacement(job, group, *this);
+    CheckKind(job, group, *this);
+    CheckServices(group, *this);
     CheckPairs("Group meta", group.meta());
     CheckPorts(group);
     CheckReschedule(group.reschedule());
@@ -139,7 +91,7 @@ class Inspection {
     CheckTime("stop_on_client_after", after);
     Want(after <= 0 || after >= Seconds(1).nanoseconds(),
          "stop_on_client_after is shorter than 1s");
-    CheckTasks(group);
+    CheckTasks(job, group);
   }
 
   void CheckPorts(const Group& group) {
@@ -178,20 +130,21 @@ class Inspection {
          "Reschedule max_delay cannot be less than delay");
   }
 
-  void CheckTasks(const Group& group) {
+  void CheckTasks(const Job& job, const Group& group) {
     Want(!group.tasks().empty(), "Missing tasks for task group");
     Want(group.tasks_size() <= kTasksMax, "More than ", kTasksMax, " tasks");
-    const std::string place = place_;
+    const std::string outer = place;
     std::set<absl::string_view> names;
     int leaders = 0;
     for (const Task& task : group.tasks()) {
       Want(names.insert(task.name()).second, "Task redefines '", task.name(),
            "'");
       leaders += task.leader() ? 1 : 0;
-      absl::StrAppend(&place_, "Task ", task.name(), " validation failed: ");
+      absl::StrAppend(&place, "Task ", task.name(), " validation failed: ");
       CheckTask(task);
+      CheckPlacement(job, task, *this);
       CheckLogs(task, group.disk_mb());
-      place_ = place;
+      place = outer;
     }
     Want(leaders <= 1, "Only one task may be marked as leader");
   }
@@ -204,17 +157,14 @@ class Inspection {
          "Task cannot be named \"", name, "\"");
     Want(name.find_first_of("/\\") == name.npos,
          "Task name cannot include slashes");
-    Want(!task.driver().empty(), "Missing task driver");
-    Want(task.driver().empty() || task.driver() == "raw_exec", "Driver \"",
-         task.driver(), "\" is not supported yet; there is raw_exec");
-    Want(!task.command().empty(), "Missing command in config");
+    CheckDriver(task);
     CheckText("command", task.command());
     for (const std::string& arg : task.args()) CheckText("args", arg);
     CheckText("work_dir", task.work_dir());
     CheckName("user", task.user());
     CheckPairs("env", task.env());
     CheckPairs("Task meta", task.meta());
-    CheckConstraints(task);
+    CheckFiles(task, *this);
     Want(task.cpu_mhz() >= 1, "minimum CPU value is 1; got 0");
     Want(task.memory_mb() >= kMemoryMinMb, "minimum MemoryMB value is 10; got ",
          task.memory_mb());
@@ -223,6 +173,19 @@ class Inspection {
     CheckTime("kill_timeout", task.kill_timeout_ns(), kKillTimeoutMax);
     CheckTime("shutdown_delay", task.shutdown_delay_ns());
     CheckRestart(task.restart());
+  }
+
+  void CheckDriver(const Task& task) {
+    const std::string& driver = task.driver();
+    Want(!driver.empty(), "Missing task driver");
+    Want(driver.empty() || driver == "raw_exec" || driver == "exec",
+         "Driver \"", driver,
+         "\" is not supported; there are exec and raw_exec");
+    Want(task.image().empty() || driver == "exec",
+         "An image needs the driver exec");
+    Want(!HasControl(task.image()), "image contains a control character");
+    Want(!task.command().empty() || !task.image().empty(),
+         "Missing command in config");
   }
 
   void CheckLogs(const Task& task, uint32_t disk_mb) {
@@ -248,15 +211,25 @@ class Inspection {
          "Restart interval is shorter than ", policy.attempts(),
          " attempts with their delay");
   }
-
-  std::string place_;
-  std::vector<std::string> problems_;
 };
 
 }  // namespace
 
 std::vector<std::string> ProblemsOf(const Job& job) {
-  return Inspection().Of(job);
+  return JobInspection().Of(job);
+}
+
+Powers PowersFor(const Job& job) {
+  Powers powers;
+  for (const Group& group : job.groups()) {
+    for (const Task& task : group.tasks()) {
+      if (!task.user().empty()) powers.set_names_users(true);
+    }
+    for (const auto& [kind, name] : InputsOf(group)) {
+      if (kind != Input::KIND_SERVICE) powers.set_reads_keys(true);
+    }
+  }
+  return powers;
 }
 
 std::string DescribeProblems(const std::vector<std::string>& problems) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "jaco/jobs/command.pb.h"
 #include "jaco/jobs/job.pb.h"
 
 namespace jaco::jobs {
@@ -14,6 +15,9 @@ namespace jaco::jobs {
 // empty for a good one. The state machine asks this, so a change of the rules
 // needs a feature level.
 std::vector<std::string> ProblemsOf(const Job& job);
+
+// The powers that the job needs of the one who submits it.
+Powers PowersFor(const Job& job);
 
 // The problems in Nomad's form: "1 error occurred:\n\t* ...\n\n".
 std::string DescribeProblems(const std::vector<std::string>& problems);

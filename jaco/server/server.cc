@@ -11,6 +11,7 @@
 #include "jaco/server/cluster_service.h"
 #include "jaco/server/formation/bootstrap_service.h"
 #include "jaco/server/formation/reunion.h"
+#include "jaco/server/jobs/jobs.h"
 #include "jaco/server/keys/raft_keys.h"
 #include "jaco/server/lifecycle/node.h"
 #include "jaco/server/membership/announcer.h"
@@ -43,7 +44,11 @@ struct Server::Impl {
         users(&node, &certificates, &joins),
         actions(&node, {&cluster, &joins, &backups, &bootstrap, &users}),
         announcer(&node, &certificates),
-        reunion(&node) {}
+        reunion(&node) {
+    if (Service* jobs = services.Find(Jobs::kName)) {
+      static_cast<Jobs*>(jobs)->UseKeys(&keys);
+    }
+  }
 
   Node node;
   RaftKeys keys;

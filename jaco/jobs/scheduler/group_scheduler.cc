@@ -8,17 +8,23 @@
 #include <vector>
 
 #include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
 #include "jaco/jobs/scheduler/reschedule.h"
+#include "jaco/jobs/state/rollout.h"
 
 namespace jaco::jobs {
 namespace {
 
-// A slot that needs a new allocation.
+// A seat that needs a new allocation.
 struct Vacancy {
+  Seat seat = 0;
   uint32_t slot = 0;
   Cause cause = CAUSE_MISSING;
-  GroupIndex::Entry previous = {};  // the slot's newest, if it has any
+  GroupIndex::Entry previous = {};  // the seat's newest, if it has any
+  const HostIndex* host = nullptr;  // of a job that runs on every one
   Duration delay = {};
+
+  bool is_canary() const { return seat >= kCanarySeats && seat < kHostSeats; }
 };
 
 // Clients would miss such an allocation, so few of them go at a time.
@@ -32,21 +38,22 @@ bool Serves(const Allocation& allocation) {
 
 bool IsForced(const Host& host) { return host.drain().forced(); }
 
-// Judges each slot first, and then fills the vacancies.
+// Judges each seat first, and then fills the vacancies.
 class GroupScheduler {
  public:
-  GroupScheduler(const JobVersion& version, int position, Occupancy* of_job,
-                 Draft& draft)
+  GroupScheduler(const JobVersion& version, int position, Draft& draft)
       : version_(version),
         position_(position),
         group_(version.job().groups(position)),
-        is_service_(version.job().type() == JOB_TYPE_SERVICE),
+        type_(version.job().type()),
         draft_(draft),
         tables_(draft.round->tables()),
-        placer_(draft.round, version.job(), group_, of_job) {}
+        rollout_(tables_, version, group_.name()),
+        placer_(draft.round, version.job(), group_, &draft.use) {}
 
   GroupForecast Run() {
-    JudgeSlots();
+    if (AdoptCanaries()) return counts_;
+    JudgeSeats();
     for (const Vacancy& vacancy : urgent_) {
       // A slot without a host must not hold the others up for ever, unless this
       // version has failed there.
@@ -55,8 +62,9 @@ class GroupScheduler {
     for (const Vacancy& vacancy : paced_) {
       if (IsItsTurn(vacancy) && Fill(vacancy)) ++unsteady_;
     }
+    if (unsteady_ == 0 && paced_.empty() && urgent_.empty()) Rebalance();
     if (unplaced_ > 0) {
-      Unplaced unplaced = placer_.Reasons();
+      Unplaced unplaced = failed_placer_->Reasons();
       unplaced.set_count(unplaced_);
       draft_.AddUnplaced(std::move(unplaced));
     }
@@ -64,67 +72,179 @@ class GroupScheduler {
   }
 
  private:
-  void JudgeSlots() {
-    uint32_t next = 0;
-    const GroupIndex::Slots& slots =
-        tables_.IndexOfGroup(version_.job().id(), group_.name()).slots;
-    draft_.round->CountEffort(slots.size());
-    for (auto it = slots.begin(); it != slots.end();) {
-      const uint32_t slot = it->first.first;
-      GroupIndex::Entry newest;
-      bool done = false;
-      for (; it != slots.end() && it->first.first == slot; ++it) {
-        newest = it->second;
-        done |= newest.allocation->succeeded() && IsCurrent(*newest.allocation);
-      }
-      for (; next < std::min(slot, group_.count()); ++next) Lacks({next});
-      next = slot + 1;
-      Judge(slot, newest, done);
-    }
-    for (; next < group_.count(); ++next) Lacks({next});
+  const GroupIndex::Slots& Seats() const {
+    return tables_.IndexOfGroup(version_.job().id(), group_.name()).slots;
   }
 
   bool IsCurrent(const Allocation& allocation) const {
     return allocation.version_index() == version_.index();
   }
 
-  void Judge(uint32_t slot, const GroupIndex::Entry& newest, bool done) {
-    const Allocation& allocation = *newest.allocation;
-    const bool wanted = slot < group_.count() && !done;
-    const bool of_this_job =
-        allocation.version_index() >= version_.job_create_index();
+  // All else waits for the next plan, which sees the canaries in their slots.
+  bool AdoptCanaries() {
+    if (!rollout_.is_promoted() || !draft_.paced) return false;
+    const int before = draft_.plan.adoptions_size();
+    for (auto it = Seats().lower_bound({kCanarySeats, 0}); it != Seats().end();
+         ++it) {
+      const Allocation& canary = *it->second.allocation;
+      if (IsLive(canary) && IsCurrent(canary) &&
+          canary.verdict() == VERDICT_HEALTHY &&
+          canary.slot() < group_.count() && !canary.held() &&
+          draft_.HasRoom()) {
+        draft_.plan.add_adoptions(canary.id());
+        draft_.round->CountChanges(2);
+      }
+    }
+    if (draft_.plan.adoptions_size() > before) draft_.plan.set_more(true);
+    return draft_.plan.more();
+  }
+
+  // ---- Judging.
+
+  void JudgeSeats() {
+    const uint32_t slots = IsOnEveryHost(type_) ? 0 : group_.count();
+    uint32_t next = 0;
+    draft_.round->CountEffort(Seats().size());
+    const auto end = Seats().end();
+    for (auto it = Seats().begin(); it != end;) {
+      const Seat seat = it->first.first;
+      GroupIndex::Entry newest;
+      bool done = false;
+      for (; it != end && it->first.first == seat; ++it) {
+        newest = it->second;
+        done |= newest.allocation->succeeded() && IsCurrent(*newest.allocation);
+      }
+      for (; next < std::min<Seat>(seat, slots); ++next) Lacks({next, next});
+      if (next == seat) ++next;
+      Judge({seat, newest.allocation->slot(), CAUSE_MISSING, newest}, done);
+    }
+    for (; next < slots; ++next) Lacks({next, next});
+    for (uint32_t slot = 0; slot < rollout_.canaries(); ++slot) {
+      if (IsVacant(kCanarySeats | slot)) Lacks({kCanarySeats | slot, slot});
+    }
+    if (IsOnEveryHost(type_)) JudgeHosts();
+  }
+
+  bool IsVacant(Seat seat) const {
+    const auto it = Seats().lower_bound({seat, 0});
+    return it == Seats().end() || it->first.first != seat;
+  }
+
+  // Hosts that do not meet the job's demands are worth a word only if all do
+  // not.
+  void JudgeHosts() {
+    bool admitted = false;
+    for (const HostRank& rank : tables_.index().by_load) {
+      if (!placer_.Admits(*rank.index)) continue;
+      admitted = true;
+      for (uint32_t slot = 0; slot < group_.count(); ++slot) {
+        const Seat seat = HostSeat(rank.index->host->create_index(), slot);
+        if (IsVacant(seat))
+          Lacks({.seat = seat, .slot = slot, .host = rank.index});
+      }
+    }
+    if (!admitted && group_.count() > 0 &&
+        counts_.ignore + counts_.in_place == 0) {
+      ++unplaced_;
+    }
+  }
+
+  bool IsWanted(const Vacancy& seat) const {
+    const Allocation& newest = *seat.previous.allocation;
+    if (seat.is_canary()) return seat.slot < rollout_.canaries();
+    if (seat.slot >= group_.count()) return false;
+    if (!IsOnEveryHost(type_)) return newest.host_seat() == 0;
+    const Host* host = seat.previous.host->host;
+    return host != nullptr && host->create_index() == newest.host_seat() &&
+           MayKeep(version_.job(), group_, *host);
+  }
+
+  // Whether the host of a job that runs on every one takes an allocation now.
+  bool IsOpen(const HostIndex& host) const {
+    return TakesWork(*host.host) &&
+           FirstUnmet(version_.job(), group_, *host.host).empty();
+  }
+
+  const JobVersion* VersionFor(const Vacancy& vacancy) const {
+    return vacancy.is_canary()
+               ? &version_
+               : rollout_.VersionFor(vacancy.slot, vacancy.previous.allocation);
+  }
+
+  void Judge(Vacancy seat, bool done) {
+    const Allocation& allocation = *seat.previous.allocation;
+    const bool wanted = !done && IsWanted(seat);
+    if (IsOnEveryHost(type_)) seat.host = seat.previous.host;
     if (IsLive(allocation)) {
-      if (wanted && of_this_job) return JudgeLive(newest);
+      const uint64_t oldest =
+          seat.is_canary() ? version_.index() : version_.job_create_index();
+      if (wanted && allocation.version_index() >= oldest)
+        return JudgeLive(seat);
       draft_.Stop(allocation, STOP_REASON_NOT_NEEDED);
       ++counts_.stop;
     }
     if (done) ++counts_.ignore;
-    if (!wanted) return;
-    if (allocation.status() == CLIENT_STATUS_FAILED && IsCurrent(allocation) &&
+    if (!wanted || (seat.host != nullptr && !IsOpen(*seat.host))) return;
+    if (allocation.status() == CLIENT_STATUS_FAILED &&
+        allocation.version_index() == VersionFor(seat)->index() &&
         allocation.stop() == STOP_REASON_NONE) {
-      return JudgeFailed(newest);
+      return JudgeFailed(seat);
     }
-    Lacks({slot, CAUSE_MISSING, newest});
+    Lacks(seat);
   }
 
   void Lacks(const Vacancy& vacancy) {
-    ++counts_.place;
+    if (VersionFor(vacancy) == nullptr) return;
+    ++(vacancy.is_canary() ? counts_.canary : counts_.place);
     urgent_.push_back(vacancy);
   }
 
-  // A batch job may finish on a host that drains, until the deadline.
-  void JudgeLive(const GroupIndex::Entry& entry) {
+  // A batch job may finish on a host that drains, until the deadline, and a
+  // system job goes last.
+  bool IsDrained(const HostIndex& host) const {
+    if (!host.host->has_drain()) return false;
+    if (type_ == JOB_TYPE_SERVICE) return true;
+    if (type_ != JOB_TYPE_SYSTEM) return IsForced(*host.host);
+    return !host.host->drain().ignore_system_jobs() &&
+           (IsForced(*host.host) ||
+            RestOfDrain(tables_, host) != DrainRest::kOthers);
+  }
+
+  // An allocation of a deployment is steady only with its verdict.
+  bool IsSteady(const Allocation& allocation) const {
+    return allocation.healthy() &&
+           (rollout_.active() == nullptr ||
+            allocation.deployment_id() != rollout_.active()->id() ||
+            allocation.verdict() == VERDICT_HEALTHY);
+  }
+
+  void NoteVerdict(const Allocation& allocation) {
+    doubted_ |= rollout_.active() != nullptr && IsCurrent(allocation) &&
+                allocation.verdict() == VERDICT_UNHEALTHY;
+  }
+
+  void JudgeLive(const Vacancy& seat) {
+    const GroupIndex::Entry& entry = seat.previous;
     const Allocation& allocation = *entry.allocation;
-    const Host& host = *entry.host->host;
-    if (host.has_drain() && (is_service_ || IsForced(host))) {
+    NoteVerdict(allocation);
+    if (IsDrained(*entry.host)) {
       ++counts_.migrate;
-      return Replace(entry, CAUSE_MIGRATION);
+      if (seat.host == nullptr) return Replace(seat, CAUSE_MIGRATION);
+      return draft_.Stop(allocation, STOP_REASON_MIGRATION);
     }
     if (IsCurrent(allocation)) {
       ++counts_.ignore;
-    } else if (Differs(allocation) || !placer_.MayStay(*entry.host)) {
+      if (Rebalances() && !placer_.MayStay(entry))
+        return Replace(seat, CAUSE_REBALANCE);
+      if (Rebalances()) movable_.push_back(entry);
+    } else if (Differs(allocation) || !placer_.MayStay(entry)) {
       ++counts_.destructive;
-      return Replace(entry, CAUSE_UPDATE);
+      const bool stays = rollout_.is_held_back() ||
+                         (seat.host != nullptr && !IsOpen(*seat.host));
+      if (!stays) return Replace(seat, CAUSE_UPDATE);
+      // A replacement by the fallback is on trial as any other, for a drain's
+      // pace.
+      if (allocation.cause() != CAUSE_MIGRATION || seat.host != nullptr) return;
     } else {
       ++counts_.in_place;
       if (draft_.HasRoom()) {
@@ -132,7 +252,7 @@ class GroupScheduler {
         draft_.round->CountChanges(1);
       }
     }
-    if (!allocation.healthy()) ++unsteady_;
+    if (!IsSteady(allocation)) ++unsteady_;
   }
 
   bool Differs(const Allocation& allocation) {
@@ -145,26 +265,25 @@ class GroupScheduler {
     return known->second;
   }
 
-  void Replace(const GroupIndex::Entry& entry, Cause cause) {
-    const bool waits = is_service_ && draft_.paced &&
-                       Serves(*entry.allocation) &&
-                       !IsForced(*entry.host->host);
+  void Replace(Vacancy vacancy, Cause cause) {
+    const Allocation& allocation = *vacancy.previous.allocation;
+    const bool waits = !IsBatch(type_) && draft_.paced && Serves(allocation) &&
+                       !IsForced(*vacancy.previous.host->host);
     // A new allocation that has to move again is still on trial.
-    if (waits && IsCurrent(*entry.allocation) && !entry.allocation->healthy()) {
-      ++unsteady_;
-    }
-    (waits ? paced_ : urgent_)
-        .push_back({entry.allocation->slot(), cause, entry});
+    if (waits && IsCurrent(allocation) && !allocation.healthy()) ++unsteady_;
+    vacancy.cause = cause;
+    (waits ? paced_ : urgent_).push_back(vacancy);
   }
 
-  void JudgeFailed(const GroupIndex::Entry& entry) {
-    const Allocation& failed = *entry.allocation;
+  void JudgeFailed(Vacancy vacancy) {
+    const Allocation& failed = *vacancy.previous.allocation;
+    NoteVerdict(failed);
     const std::optional<Duration> delay =
         draft_.occasion.force_reschedule
             ? Duration()
-            : RescheduleDelay(group_.reschedule(), failed);
+            : RescheduleDelay(tables_.GroupOf(failed).reschedule(), failed);
     if (!delay.has_value()) {
-      ++given_up_;
+      if (IsCurrent(failed) && !vacancy.is_canary()) ++given_up_;
       ++counts_.ignore;
       return;
     }
@@ -174,7 +293,9 @@ class GroupScheduler {
     constexpr int64_t kUsualSkewMs = 5'000;
     if (left_ms <= 0 || left_ms > 2 * delay->milliseconds() + kUsualSkewMs ||
         due <= draft_.occasion.waited_until_unix_ms) {
-      return Lacks({failed.slot(), CAUSE_RESCHEDULE, entry, *delay});
+      vacancy.cause = CAUSE_RESCHEDULE;
+      vacancy.delay = *delay;
+      return Lacks(vacancy);
     }
     ++unsteady_;
     ++counts_.ignore;
@@ -183,38 +304,75 @@ class GroupScheduler {
       draft_.plan.set_wait_until_unix_ms(due);
   }
 
+  // ---- Filling.
+
   // A version that has failed for good does not spread, by a drain neither.
   bool IsItsTurn(const Vacancy& vacancy) const {
     const bool updates = vacancy.cause == CAUSE_UPDATE;
+    if (updates && doubted_) return false;
     const uint32_t max =
         (updates ? group_.update() : group_.migrate()).max_parallel();
-    const bool spreads = !IsCurrent(*vacancy.previous.allocation);
+    const bool spreads = !IsCurrent(*vacancy.previous.allocation) &&
+                         VersionFor(vacancy) == &version_;
     return max == 0 || unsteady_ + (spreads ? given_up_ : 0) < max;
+  }
+
+  // The two placers do not know of each other, so a plan has the placements of
+  // one.
+  Placer* PlacerFor(const JobVersion& version) {
+    if (&version != &version_ && !fallback_placer_.has_value()) {
+      fallback_placer_.emplace(draft_.round, version.job(),
+                               *FindGroup(version.job(), group_.name()),
+                               &draft_.use);
+    }
+    Placer* placer = &version == &version_ ? &placer_ : &*fallback_placer_;
+    if (used_placer_ != nullptr && used_placer_ != placer && draft_.paced) {
+      draft_.plan.set_more(true);
+    }
+    return draft_.HasRoom() ? placer : nullptr;
   }
 
   // An allocation that runs is stopped only for a successor, or by a deadline.
   bool Fill(const Vacancy& vacancy) {
-    if (!draft_.HasRoom()) return false;
+    Placer* placer = PlacerFor(*VersionFor(vacancy));
+    if (placer == nullptr) return false;
     const Allocation* previous = vacancy.previous.allocation;
     std::vector<const Allocation*> namesakes;
     if (previous != nullptr) {
       namesakes = tables_.AllocationsIn(previous->job_id(), group_.name(),
-                                        vacancy.slot);
+                                        vacancy.seat);
     }
-    Placer::Wish wish{.namesakes = namesakes};
+    Placer::Wish wish{.namesakes = namesakes, .only = vacancy.host};
     if (vacancy.cause == CAUSE_UPDATE) wish.preferred = vacancy.previous.host;
     if (vacancy.cause == CAUSE_RESCHEDULE) wish.avoided = vacancy.previous.host;
-    const std::optional<Placer::Choice> choice = placer_.Place(wish);
-    if (choice.has_value()) {
+    if (const std::optional<Placer::Choice> choice = placer->Place(wish)) {
+      used_placer_ = placer;
       Add(vacancy, *choice);
       return true;
     }
     ++unplaced_;
+    failed_placer_ = placer;
     if (vacancy.cause == CAUSE_MIGRATION &&
         IsForced(*vacancy.previous.host->host)) {
       draft_.Stop(*previous, STOP_REASON_MIGRATION);
     }
     return false;
+  }
+
+  bool Rebalances() const {
+    return group_.rebalance() && draft_.paced && rollout_.active() == nullptr &&
+           !rollout_.is_held_back();
+  }
+
+  void Rebalance() {
+    constexpr uint32_t kMovesMax = kChangesPerCommand / 2;
+    if (movable_.empty() || !draft_.HasRoom()) return;
+    const uint32_t max = group_.migrate().max_parallel();
+    for (const auto& [entry, choice] : placer_.Rebalance(
+             movable_, max == 0 ? kMovesMax : std::min(max, kMovesMax))) {
+      const uint32_t slot = entry.allocation->slot();
+      Add({slot, slot, CAUSE_REBALANCE, entry}, choice);
+    }
   }
 
   void Add(const Vacancy& vacancy, const Placer::Choice& choice) {
@@ -226,7 +384,11 @@ class GroupScheduler {
     placement.mutable_ports()->Add(choice.ports.begin(), choice.ports.end());
     placement.set_cause(vacancy.cause);
     placement.set_delay_ns(vacancy.delay.nanoseconds());
-    draft_.round->CountChanges(1);
+    placement.set_canary(vacancy.is_canary());
+    placement.set_falls_back(VersionFor(vacancy) != &version_);
+    for (const Allocation* victim : choice.victims)
+      placement.add_victims(victim->id());
+    draft_.round->CountChanges(1 + 2 * placement.victims_size());
     if (vacancy.previous.allocation == nullptr) return;
     placement.set_previous_id(vacancy.previous.allocation->id());
     draft_.round->CountChanges(1);
@@ -235,14 +397,20 @@ class GroupScheduler {
   const JobVersion& version_;
   const int position_;
   const Group& group_;
-  const bool is_service_;
+  const JobType type_;
   Draft& draft_;
   const JobTables& tables_;
+  const Rollout rollout_;
   Placer placer_;
+  std::optional<Placer> fallback_placer_;
+  const Placer* used_placer_ = nullptr;
+  const Placer* failed_placer_ = &placer_;
   std::map<uint64_t, bool> differs_;  // by version
   std::vector<Vacancy> urgent_, paced_;
-  uint32_t unsteady_ = 0;  // slots that are on their way to being healthy
-  uint32_t given_up_ = 0;  // slots whose reschedule policy is used up
+  std::vector<GroupIndex::Entry> movable_;
+  uint32_t unsteady_ = 0;  // seats that are on their way to being healthy
+  uint32_t given_up_ = 0;  // seats whose reschedule policy is used up
+  bool doubted_ = false;   // the deployment has found a seat unhealthy
   uint32_t unplaced_ = 0;
   GroupForecast counts_;
 };
@@ -277,8 +445,8 @@ void Draft::AddUnplaced(Unplaced unplaced) {
 }
 
 GroupForecast ScheduleGroup(const JobVersion& version, int position,
-                            Occupancy* of_job, Draft& draft) {
-  return GroupScheduler(version, position, of_job, draft).Run();
+                            Draft& draft) {
+  return GroupScheduler(version, position, draft).Run();
 }
 
 }  // namespace jaco::jobs

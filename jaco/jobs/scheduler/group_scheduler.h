@@ -20,13 +20,14 @@ struct Draft {
   Round* round = nullptr;
   Occasion occasion;
   bool paced = true;  // by max_parallel
+  JobUse use = {};
   Plan plan = {};
   size_t unplaced_bytes = 0;
 };
 
 // Adds to the draft what the group at this position in the job needs.
 GroupForecast ScheduleGroup(const JobVersion& version, int position,
-                            Occupancy* of_job, Draft& draft);
+                            Draft& draft);
 
 }  // namespace jaco::jobs
 

@@ -11,9 +11,11 @@
 namespace jaco::jobs {
 namespace {
 
-int CountOn(const Occupancy& occupancy, const HostIndex& host) {
-  const auto it = occupancy.find(&host);
-  return it == occupancy.end() ? 0 : it->second;
+// Adds the allocations of `group` that have not finished.
+void Occupy(const GroupIndex& group, Occupancy* occupancy) {
+  for (const auto& [key, entry] : group.slots) {
+    if (!IsFinished(*entry.allocation)) ++(*occupancy)[entry.host];
+  }
 }
 
 void AddTallies(const std::map<std::string, uint32_t>& counts,
@@ -30,28 +32,15 @@ void AddTallies(const std::map<std::string, uint32_t>& counts,
 
 }  // namespace
 
-bool WantsDistinctHosts(
-    const google::protobuf::RepeatedPtrField<Constraint>& constraints) {
-  return std::any_of(constraints.begin(), constraints.end(),
-                     [](const Constraint& constraint) {
-                       return constraint.operand() == kDistinctHosts &&
-                              constraint.right() != "false";
-                     });
-}
-
-void Occupy(const GroupIndex& group, Occupancy* occupancy) {
-  for (const auto& [key, entry] : group.slots) {
-    if (!IsFinished(*entry.allocation)) ++(*occupancy)[entry.host];
-  }
-}
-
-Placer::Placer(Round* round, const Job& job, const Group& group,
-               Occupancy* of_job)
+Placer::Placer(Round* round, const Job& job, const Group& group, JobUse* use)
     : round_(*round),
       job_(job),
       group_(group),
       resources_(ResourcesOf(group)),
-      of_job_(of_job) {}
+      packs_(round->tables().config().binpack()),
+      job_is_distinct_(WantsDistinctHosts(job.constraints())),
+      use_(*use),
+      preferences_(round->tables(), job, group, &use->values) {}
 
 const GroupIndex& Placer::IndexOfGroup() const {
   return round_.tables().IndexOfGroup(job_.id(), group_.name());
@@ -67,7 +56,14 @@ Occupancy& Placer::OfGroup() {
 }
 
 Occupancy* Placer::Distinct() {
-  if (of_job_ != nullptr) return of_job_;
+  if (job_is_distinct_ && !use_.hosts.has_value()) {
+    use_.hosts.emplace();
+    for (const auto& [name, group] :
+         round_.tables().IndexOfJob(job_.id()).groups) {
+      Occupy(group, &*use_.hosts);
+    }
+  }
+  if (job_is_distinct_) return &*use_.hosts;
   const bool wanted =
       WantsDistinctHosts(group_.constraints()) ||
       std::any_of(group_.tasks().begin(), group_.tasks().end(),
@@ -79,18 +75,51 @@ Occupancy* Placer::Distinct() {
   return &*distinct_;
 }
 
-bool Placer::MayStay(const HostIndex& host) {
-  if (!IsInDatacenters(job_, *host.host)) return false;
-  // A host turns its drivers off to get no new tasks, and keeps those it has.
-  const std::string unmet = FirstUnmet(job_, group_, *host.host);
-  if (!unmet.empty() && unmet != kMissingDrivers) return false;
+Placer::Candidate Placer::CandidateOf(const HostIndex& host) {
+  HostRank rank = round_.RankOf(host);
+  if (!packs_) return {CountOn(OfGroup(), host), rank};
+  rank.load = -rank.load;
+  return {0, rank};
+}
+
+bool Placer::Leave(const Allocation& allocation) {
+  if (preferences_.empty() || !left_.insert(allocation.serial()).second)
+    return false;
+  preferences_.Count(*round_.tables().FindHost(allocation.host_id()), -1);
+  return true;
+}
+
+void Placer::Return(const Allocation& allocation) {
+  left_.erase(allocation.serial());
+  preferences_.Count(*round_.tables().FindHost(allocation.host_id()), 1);
+}
+
+bool Placer::MayStay(const GroupIndex::Entry& entry) {
+  const HostIndex& host = *entry.host;
+  if (!MayKeep(job_, group_, *host.host)) return false;
   Occupancy* distinct = Distinct();
-  if (distinct == nullptr || CountOn(*distinct, host) <= 1) return true;
-  --(*distinct)[&host];
+  if (distinct != nullptr && CountOn(*distinct, host) > 1) {
+    --(*distinct)[&host];
+  } else if (preferences_.Forbids(preferences_.ProfileOf(*host.host), 0)
+                 .empty()) {
+    return true;
+  }
+  Leave(*entry.allocation);
   return false;
 }
 
 std::optional<Placer::Choice> Placer::Place(const Wish& wish) {
+  if (wish.only != nullptr) return TryOnly(wish);
+  const Allocation* previous =
+      wish.namesakes.empty() ? nullptr : wish.namesakes.back();
+  const bool leaves =
+      previous != nullptr && IsLive(*previous) && Leave(*previous);
+  std::optional<Choice> choice = Search(wish);
+  if (leaves && !choice.has_value()) Return(*previous);
+  return choice;
+}
+
+std::optional<Placer::Choice> Placer::Search(const Wish& wish) {
   std::optional<Choice> choice;
   if (wish.preferred != nullptr) {
     choice = TryNamesakesHost(*wish.preferred, wish);
@@ -103,13 +132,32 @@ std::optional<Placer::Choice> Placer::Place(const Wish& wish) {
     choice = TryNamesakesHost(round_.tables().IndexOfHost(namesake->host_id()),
                               wish);
   }
-  return choice;
+  return choice.has_value() ? std::move(choice) : TryPreemption();
+}
+
+std::optional<Placer::Choice> Placer::TryOnly(const Wish& wish) {
+  const HostIndex& host = *wish.only;
+  Choice choice{.host = &host};
+  const std::string lack =
+      Fit(Room(host, round_.PromisedOf(host), wish.namesakes), &choice.ports);
+  if (lack.empty()) {
+    Take(choice);
+    return choice;
+  }
+  if (Preempts(round_.tables().config(), job_.type())) {
+    const auto eviction =
+        EvictionOn(host, job_, group_, wish.namesakes, round_);
+    if (eviction.has_value()) return Evict(host, *eviction, wish.namesakes);
+  }
+  ++exhausted_[lack];
+  return std::nullopt;
 }
 
 std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
                                                        const Wish& wish) {
   if (!TakesWork(*host.host) || !IsInDatacenters(job_, *host.host) ||
-      !FirstUnmet(job_, group_, *host.host).empty()) {
+      !FirstUnmet(job_, group_, *host.host).empty() ||
+      !preferences_.Forbids(preferences_.ProfileOf(*host.host)).empty()) {
     return std::nullopt;
   }
   if (Distinct() != nullptr) {
@@ -117,7 +165,7 @@ std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
     for (const auto& [serial, other] : host.unfinished) {
       const bool clashes =
           other->job_id() == job_.id() &&
-          (of_job_ != nullptr || other->group() == group_.name());
+          (job_is_distinct_ || other->group() == group_.name());
       if (clashes && std::count(wish.namesakes.begin(), wish.namesakes.end(),
                                 other) == 0) {
         return std::nullopt;
@@ -132,48 +180,120 @@ std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
 }
 
 std::optional<Placer::Choice> Placer::TryBest(const HostIndex* avoided) {
+  std::optional<Pick> pick = FindBest(avoided);
+  if (!pick.has_value()) return std::nullopt;
+  return Take(*std::move(pick));
+}
+
+std::optional<Placer::Pick> Placer::FirstCandidate(const HostIndex* avoided) {
+  std::optional<Pick> best;
+  for (auto& [profile, among] : candidates_) {
+    auto first = among.begin();
+    if (first != among.end() && first->second.index == avoided) ++first;
+    if (first == among.end() || !preferences_.Forbids(profile).empty())
+      continue;
+    const int64_t score = preferences_.Score(profile);
+    if (!best.has_value() || score > best->score ||
+        (score == best->score && *first < *best->candidate)) {
+      best = {.among = &among, .candidate = first, .score = score};
+    }
+  }
+  if (candidates_.size() > 1) round_.CountEffort(candidates_.size());
+  return best;
+}
+
+std::optional<Placer::Pick> Placer::FindBest(const HostIndex* avoided) {
+  while ((packs_ || !preferences_.empty()) && LookAtNextHost()) {
+  }
   for (;;) {
-    auto best = candidates_.begin();
-    if (best != candidates_.end() && best->second.index == avoided) ++best;
-    const bool found = best != candidates_.end();
+    std::optional<Pick> pick = FirstCandidate(avoided);
     // No later host can be better than one without any of the group.
-    if ((!found || best->first > 0) && LookAtNextHost()) continue;
-    if (!found) return std::nullopt;
-    const HostIndex& host = *best->second.index;
-    candidates_.erase(best);
+    if ((!pick.has_value() || pick->candidate->first > 0) && LookAtNextHost())
+      continue;
+    if (!pick.has_value()) return std::nullopt;
+    const HostIndex& host = *pick->candidate->second.index;
     const Occupancy* distinct = Distinct();
     if (distinct != nullptr && CountOn(*distinct, host) > 0) {
       ++constraints_[std::string(kDistinctHosts)];
-      continue;
-    }
-    Choice choice{.host = &host};
-    const std::string lack =
-        Fit(Room(host, round_.PromisedOf(host), {}), &choice.ports);
-    if (!lack.empty()) {
+    } else {
+      pick->choice.host = &host;
+      const std::string lack =
+          Fit(Room(host, round_.PromisedOf(host), {}), &pick->choice.ports);
+      if (lack.empty()) return pick;
       ++exhausted_[lack];
-      continue;
+      full_.push_back(&host);
     }
-    Take(choice);
-    candidates_.emplace(CountOn(OfGroup(), host), round_.RankOf(host));
-    return choice;
+    pick->among->erase(pick->candidate);
+    if (pick->among->empty() && !preferences_.empty()) {
+      candidates_.erase(preferences_.ProfileOf(*host.host));
+    }
   }
+}
+
+bool Placer::Admits(const HostIndex& host) {
+  round_.CountEffort(1);
+  if (!IsInDatacenters(job_, *host.host)) return false;
+  ++evaluated_;
+  ++datacenters_[host.host->facts().datacenter()];
+  const std::string unmet = FirstUnmet(job_, group_, *host.host);
+  if (!unmet.empty()) ++constraints_[unmet];
+  return unmet.empty();
 }
 
 bool Placer::LookAtNextHost() {
   if (!walk_.has_value()) walk_.emplace(round_);
   const HostIndex* host = walk_->Next();
   if (host == nullptr) return false;
-  round_.CountEffort(1);
-  if (!IsInDatacenters(job_, *host->host)) return true;
-  ++evaluated_;
-  ++datacenters_[host->host->facts().datacenter()];
-  const std::string unmet = FirstUnmet(job_, group_, *host->host);
-  if (unmet.empty()) {
-    candidates_.emplace(CountOn(OfGroup(), *host), round_.RankOf(*host));
-  } else {
-    ++constraints_[unmet];
-  }
+  if (!Admits(*host)) return true;
+  const Preferences::Profile profile = preferences_.ProfileOf(*host->host);
+  preferences_.Know(profile);
+  candidates_[profile].insert(CandidateOf(*host));
   return true;
+}
+
+void Placer::OfferEviction(const HostIndex& host) {
+  std::optional<Eviction> eviction = EvictionOn(host, job_, group_, {}, round_);
+  if (!eviction.has_value()) return;
+  evictions_.emplace(eviction->top_priority, eviction->victims,
+                     CandidateOf(host));
+}
+
+// An offer may be outdated by what its host has taken since, so it is made
+// anew.
+std::optional<Placer::Choice> Placer::TryPreemption() {
+  if (!Preempts(round_.tables().config(), job_.type())) return std::nullopt;
+  for (const HostIndex* host : std::exchange(full_, {})) OfferEviction(*host);
+  while (!evictions_.empty()) {
+    const HostIndex& host =
+        *std::get<Candidate>(evictions_.extract(evictions_.begin()).value())
+             .second.index;
+    const Occupancy* distinct = Distinct();
+    if ((distinct != nullptr && CountOn(*distinct, host) > 0) ||
+        !preferences_.Forbids(preferences_.ProfileOf(*host.host)).empty()) {
+      continue;
+    }
+    const auto eviction = EvictionOn(host, job_, group_, {}, round_);
+    std::optional<Choice> choice;
+    if (eviction.has_value()) choice = Evict(host, *eviction, {});
+    if (!choice.has_value()) continue;
+    full_.push_back(&host);
+    return choice;
+  }
+  return std::nullopt;
+}
+
+std::optional<Placer::Choice> Placer::Evict(
+    const HostIndex& host, const Eviction& eviction,
+    absl::Span<const Allocation* const> namesakes) {
+  Choice choice{.host = &host, .victims = eviction.leaving};
+  std::vector<const Allocation*> gone = eviction.leaving;
+  gone.insert(gone.end(), namesakes.begin(), namesakes.end());
+  if (!Fit(Room(host, round_.PromisedOf(host), gone), &choice.ports).empty()) {
+    return std::nullopt;
+  }
+  for (const Allocation* victim : choice.victims) round_.Dismiss(*victim);
+  Take(choice);
+  return choice;
 }
 
 std::string Placer::Fit(const Room& room, std::vector<uint32_t>* ports) {
@@ -215,6 +335,14 @@ void Placer::Take(const Choice& choice) {
   round_.Promise(*choice.host, resources_, choice.ports);
   ++OfGroup()[choice.host];
   if (Occupancy* distinct = Distinct()) ++(*distinct)[choice.host];
+  preferences_.Count(*choice.host->host, 1);
+}
+
+Placer::Choice Placer::Take(Pick pick) {
+  pick.among->erase(pick.candidate);
+  Take(pick.choice);
+  pick.among->insert(CandidateOf(*pick.choice.host));
+  return std::move(pick.choice);
 }
 
 Unplaced Placer::Reasons() const {
@@ -228,7 +356,13 @@ Unplaced Placer::Reasons() const {
     if (!absl::StrContains(wanted, '*')) datacenters.try_emplace(wanted, 0);
   }
   AddTallies(datacenters, unplaced.mutable_datacenters());
-  AddTallies(constraints_, unplaced.mutable_constraints());
+  std::map<std::string, uint32_t> constraints = constraints_;
+  for (const auto& [profile, among] : candidates_) {
+    const std::string broken = preferences_.Forbids(profile);
+    if (!broken.empty())
+      constraints[broken] += static_cast<uint32_t>(among.size());
+  }
+  AddTallies(constraints, unplaced.mutable_constraints());
   AddTallies(exhausted_, unplaced.mutable_exhausted());
   return unplaced;
 }

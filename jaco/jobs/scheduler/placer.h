@@ -8,11 +8,14 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/types/span.h"
+#include "jaco/jobs/scheduler/preemption.h"
+#include "jaco/jobs/scheduler/preferences.h"
 #include "jaco/jobs/scheduler/round.h"
 
 namespace jaco::jobs {
@@ -21,72 +24,123 @@ namespace jaco::jobs {
 // nobody.
 using Occupancy = absl::flat_hash_map<const HostIndex*, int>;
 
-// Allocations are spread: one goes to the host with the fewest of its group,
-// and among those to the least loaded. Hosts are looked at in the order of
-// their load, and no further than is needed.
+inline int CountOn(const Occupancy& occupancy, const HostIndex& host) {
+  const auto it = occupancy.find(&host);
+  return it == occupancy.end() ? 0 : it->second;
+}
+
+// The use that all groups of a job make of hosts, within one plan. Each part is
+// counted when it is first needed.
+struct JobUse {
+  std::optional<Occupancy> hosts;
+  JobCounts values;
+};
+
+// An allocation goes to the hosts that affinities and spreads like best, among
+// those to the one with the fewest of its group, and then to the least loaded.
+// With binpack the most loaded decides in place of the last two. Without any of
+// that, hosts are looked at in the order of their load, and no further than is
+// needed.
 class Placer {
  public:
   struct Choice {
     const HostIndex* host = nullptr;
-    std::vector<uint32_t> ports;
+    std::vector<uint32_t> ports = {};
+    std::vector<const Allocation*> victims = {};  // as Placement has them
   };
   struct Wish {
     // The earlier allocations of the name.
     absl::Span<const Allocation* const> namesakes;
     const HostIndex* preferred = nullptr;
     const HostIndex* avoided = nullptr;  // taken only if there is no other
+    const HostIndex* only = nullptr;     // that Admits has accepted
   };
 
-  // All arguments outlive the placer. `of_job` is the occupancy of all groups,
-  // or null unless the job asks for distinct hosts.
-  Placer(Round* round, const Job& job, const Group& group, Occupancy* of_job);
+  // All arguments outlive the placer.
+  Placer(Round* round, const Job& job, const Group& group, JobUse* use);
 
-  // Whether an allocation may stay on `host` with this version of the job. If
-  // it is one too many there, it no longer counts for the others.
-  bool MayStay(const HostIndex& host);
+  // Whether a live allocation may stay on its host with this version of the
+  // job. If it is one too many there, it no longer counts for the others.
+  bool MayStay(const GroupIndex::Entry& entry);
+  // Whether the host meets the job's demands. It counts for the reasons.
+  bool Admits(const HostIndex& host);
 
   // Takes room for one allocation; nullopt when there is none.
   std::optional<Choice> Place(const Wish& wish);
   // The reasons, once Place has found no room; the count is left to the caller.
   Unplaced Reasons() const;
 
+  // Takes room for up to `count` of the `live` allocations on hosts that are
+  // clearly better than theirs. Every such move brings a fixed end nearer, so
+  // that nothing moves to and fro.
+  std::vector<std::pair<GroupIndex::Entry, Choice>> Rebalance(
+      const std::vector<GroupIndex::Entry>& live, uint32_t count);
+
  private:
   // A host that meets the constraints, with the group's allocations on it.
   using Candidate = std::pair<int, HostRank>;
+  using Candidates = std::set<Candidate>;
+  struct Pick {
+    Candidates* among = nullptr;
+    Candidates::iterator candidate = {};
+    int64_t score = 0;
+    Choice choice = {};
+  };
+  // The priority and the number of the victims, and then the candidate.
+  using Price = std::tuple<uint32_t, uint32_t, Candidate>;
 
   const GroupIndex& IndexOfGroup() const;
   // Spreading goes by the live allocations: the others are about to go.
   Occupancy& OfGroup();
   // The map by which hosts have to be distinct; null when they need not.
   Occupancy* Distinct();
+  Candidate CandidateOf(const HostIndex& host);
+  // The allocation no longer counts for the preferences, or does again. The
+  // result is false when it had left before.
+  bool Leave(const Allocation& allocation);
+  void Return(const Allocation& allocation);
+
+  std::optional<Choice> Search(const Wish& wish);
+  std::optional<Choice> TryOnly(const Wish& wish);
   std::optional<Choice> TryNamesakesHost(const HostIndex& host,
                                          const Wish& wish);
   std::optional<Choice> TryBest(const HostIndex* avoided);
+  std::optional<Choice> TryPreemption();
+  std::optional<Choice> Evict(const HostIndex& host, const Eviction& eviction,
+                              absl::Span<const Allocation* const> namesakes);
+  void OfferEviction(const HostIndex& host);
+  // The best candidate; FindBest also knows that it has room.
+  std::optional<Pick> FirstCandidate(const HostIndex* avoided);
+  std::optional<Pick> FindBest(const HostIndex* avoided);
   bool LookAtNextHost();
   // The result is what the host lacks, or empty with the `ports` filled in.
   std::string Fit(const Room& room, std::vector<uint32_t>* ports);
   std::optional<uint32_t> FreePort(const Room& room,
                                    const std::vector<uint32_t>& taken);
   void Take(const Choice& choice);
+  Choice Take(Pick pick);
+
+  // rebalance.cc.
+  std::optional<Choice> TryMove(const GroupIndex::Entry& entry);
+  bool Relieves(const HostIndex& source, const HostIndex& target) const;
 
   Round& round_;
   const Job& job_;
   const Group& group_;
   const Resources resources_;
-  Occupancy* const of_job_;
+  const bool packs_;
+  const bool job_is_distinct_;
+  JobUse& use_;
+  Preferences preferences_;
+  std::set<uint64_t> left_;  // serial numbers
   std::optional<Occupancy> of_group_, distinct_;
   std::optional<Round::Walk> walk_;
-  std::set<Candidate> candidates_;
+  std::map<Preferences::Profile, Candidates> candidates_;
+  std::vector<const HostIndex*> full_;  // that preemption has not looked at
+  std::set<Price> evictions_;
   uint32_t evaluated_ = 0;
   std::map<std::string, uint32_t> datacenters_, constraints_, exhausted_;
 };
-
-// Whether one of these constraints asks for distinct hosts.
-bool WantsDistinctHosts(
-    const google::protobuf::RepeatedPtrField<Constraint>& constraints);
-
-// Adds the allocations of `group` that have not finished to `occupancy`.
-void Occupy(const GroupIndex& group, Occupancy* occupancy);
 
 }  // namespace jaco::jobs
 

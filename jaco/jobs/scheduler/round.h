@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/types/span.h"
 #include "jaco/base/prng.h"
 #include "jaco/jobs/state/job_tables.h"
@@ -50,6 +51,15 @@ class Round {
   void Promise(const HostIndex& host, const Resources& resources,
                absl::Span<const uint32_t> ports);
 
+  // A plan of this round stops the allocation, to free its room or to relieve
+  // its host.
+  void Dismiss(const Allocation& allocation) { dismissed_.insert(&allocation); }
+  // Whether an allocation that has not finished is about to.
+  bool IsLeaving(const Allocation& allocation) const {
+    return allocation.stop() != STOP_REASON_NONE ||
+           dismissed_.contains(&allocation);
+  }
+
   bool IsFull() const { return changes_left_ <= 0; }
   void CountChanges(int64_t changes) { changes_left_ -= changes; }
   // The effort is the number of hosts and allocations that were looked at.
@@ -68,7 +78,8 @@ class Round {
   uint64_t effort_ = 0;
   uint64_t ids_ = 0;
   uint64_t id_start_ = 0;  // the first 32 bits of the last one
-  // This is only looked up: its order reaches nobody.
+  // These two are only looked up: their order reaches nobody.
+  absl::flat_hash_set<const Allocation*> dismissed_;
   absl::flat_hash_map<const HostIndex*, Touched> touched_;
   std::set<HostRank> touched_ranks_;
 };

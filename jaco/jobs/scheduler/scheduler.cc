@@ -1,7 +1,7 @@
 #include "jaco/jobs/scheduler/scheduler.h"
 
 #include <limits>
-#include <optional>
+#include <set>
 
 #include "jaco/jobs/facts.h"
 #include "jaco/jobs/scheduler/group_scheduler.h"
@@ -14,7 +14,8 @@ namespace {
 void ScheduleJob(const std::string& job_id, const JobVersion* version,
                  Draft& draft, Forecast* forecast) {
   const JobIndex& index = draft.round->tables().IndexOfJob(job_id);
-  const bool wanted = version != nullptr && !version->stop();
+  const bool wanted =
+      version != nullptr && !version->stop() && !IsParent(version->job());
   for (const auto& [name, group] : index.groups) {
     if (wanted && FindGroup(version->job(), name) != nullptr) continue;
     draft.round->CountEffort(group.slots.size());
@@ -26,14 +27,8 @@ void ScheduleJob(const std::string& job_id, const JobVersion* version,
   }
   if (!wanted) return;
   const Job& job = version->job();
-  std::optional<Occupancy> of_job;
-  if (WantsDistinctHosts(job.constraints())) {
-    of_job.emplace();
-    for (const auto& [name, group] : index.groups) Occupy(group, &*of_job);
-  }
   for (int i = 0; i < job.groups_size() && !draft.plan.more(); ++i) {
-    const GroupForecast counts =
-        ScheduleGroup(*version, i, of_job ? &*of_job : nullptr, draft);
+    const GroupForecast counts = ScheduleGroup(*version, i, draft);
     if (forecast != nullptr) forecast->groups[job.groups(i).name()] = counts;
   }
 }
@@ -46,7 +41,11 @@ Plan Schedule(const std::string& job_id, const Occasion& occasion,
   Draft draft{.round = round, .occasion = occasion};
   draft.plan.set_job_id(job_id);
   draft.plan.set_version_index(version == nullptr ? 0 : version->index());
-  ScheduleJob(job_id, version, draft, nullptr);
+  // A sysbatch job that has ended is not taken up again without an evaluation.
+  if (version == nullptr || version->job().type() != JOB_TYPE_SYSBATCH ||
+      round->tables().StatusOf(job_id) != JobStatus::kDead) {
+    ScheduleJob(job_id, version, draft, nullptr);
+  }
   return std::move(draft.plan);
 }
 
@@ -72,6 +71,21 @@ Forecast DryRun(const JobTables& tables, const Job& job, int64_t now_unix_ms) {
               .paced = false};
   Forecast forecast;
   ScheduleJob(job.id(), &version, draft, &forecast);
+  std::set<std::string> victims;
+  for (const Placement& placement : draft.plan.placements()) {
+    for (const std::string& id : placement.victims()) {
+      if (!IsLive(*tables.FindAllocation(id)) || !victims.insert(id).second)
+        continue;
+      ++forecast.groups[job.groups(static_cast<int>(placement.group())).name()]
+            .preemptions;
+    }
+  }
+  forecast.victims.assign(victims.begin(), victims.end());
+  for (const Group& group : job.groups()) {
+    if (unchanged || IsParent(job)) break;
+    GroupForecast& counts = forecast.groups[group.name()];
+    counts.canary = counts.destructive > 0 ? group.update().canaries() : 0;
+  }
   forecast.unplaced.assign(draft.plan.unplaced().begin(),
                            draft.plan.unplaced().end());
   return forecast;

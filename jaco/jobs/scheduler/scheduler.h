@@ -1,4 +1,4 @@
-// The scheduler of services and batch jobs. It is a function of the tables: it
+// The scheduler is a function of the tables: it
 // compares what a job wants with what there is, and plans the difference.
 
 #ifndef JACO_JOBS_SCHEDULER_SCHEDULER_H_

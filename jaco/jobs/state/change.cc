@@ -34,6 +34,12 @@ absl::StatusOr<Outcome> Apply(const fsm::CommandContext& context,
 }
 
 absl::Status Change::Run() {
+  absl::Status status = RunCommand();
+  if (status.ok()) SaveDeployments();
+  return status;
+}
+
+absl::Status Change::RunCommand() {
   switch (command_.change_case()) {
     case Command::kJobRegister:
       return Register(command_.job_register());
@@ -41,6 +47,20 @@ absl::Status Change::Run() {
       return StopJob(command_.job_stop());
     case Command::kJobEvaluate:
       return Evaluate(command_.job_evaluate());
+    case Command::kJobRevert:
+      return Revert(command_.job_revert());
+    case Command::kJobStable:
+      return SetStable(command_.job_stable());
+    case Command::kJobScale:
+      return Scale(command_.job_scale());
+    case Command::kJobDispatch:
+      return Dispatch(command_.job_dispatch());
+    case Command::kJobForce:
+      return Force(command_.job_force());
+    case Command::kDeploymentChange:
+      return Steer(command_.deployment_change());
+    case Command::kSchedulerChange:
+      return Configure(command_.scheduler_change());
     case Command::kAllocationStop:
       return StopAllocation(command_.allocation_stop());
     case Command::kHostDrain:
@@ -65,13 +85,17 @@ absl::Status Change::Run() {
     case Command::kGarbage:
       Forget(command_.garbage());
       return absl::OkStatus();
-    default:
+    case Command::kLaunch:
+      Start(command_.launch());
+      return absl::OkStatus();
+    case Command::CHANGE_NOT_SET:
       break;
   }
   return MakeError(ErrorCode::kValidationFailed, "the command is empty");
 }
 
 void Change::Save(Allocation allocation) {
+  DraftOf(allocation.deployment_id());
   allocation.set_modify_index(index());
   allocation.set_modify_unix_ms(now());
   tables_.Put(std::move(allocation));
@@ -88,11 +112,21 @@ void Change::Save(Host host) {
   tables_.Put(std::move(host));
 }
 
+void Change::Save(Deployment deployment) {
+  deployment.set_modify_index(index());
+  deployment.set_modify_unix_ms(now());
+  tables_.Put(std::move(deployment));
+}
+
+std::string Change::NewId() {
+  const Hash128 bits = Murmur3(command_.seed(), {index(), ++made_});
+  return UuidOf(bits.high, bits.low);
+}
+
 Evaluation Change::NewEvaluation(const std::string& job_id,
                                  absl::string_view trigger) {
-  const Hash128 bits = Murmur3(command_.seed(), {index(), ++made_});
   Evaluation evaluation;
-  evaluation.set_id(UuidOf(bits.high, bits.low));
+  evaluation.set_id(NewId());
   evaluation.set_job_id(job_id);
   evaluation.set_trigger(std::string(trigger));
   evaluation.set_priority(kUsualPriority);
@@ -102,6 +136,10 @@ Evaluation Change::NewEvaluation(const std::string& job_id,
     evaluation.set_job_type(version->job().type());
     evaluation.set_priority(version->job().priority());
     evaluation.set_version_index(version->index());
+    const Deployment* deployment = tables_.FindDeployment(*version);
+    if (deployment != nullptr && IsActive(*deployment)) {
+      evaluation.set_deployment_id(deployment->id());
+    }
   }
   return evaluation;
 }
@@ -148,6 +186,23 @@ void Change::Forget(const Garbage& garbage) {
   for (const std::string& id : garbage.hosts()) {
     RemoveIfGarbage(tables_, tables_.FindHost(id));
   }
+  for (const std::string& id : garbage.deployments()) {
+    RemoveIfGarbage(tables_, tables_.FindDeployment(id));
+  }
+}
+
+absl::Status Change::Configure(const SchedulerChange& wish) {
+  if (wish.has_check_index() &&
+      wish.check_index() != tables_.config().modify_index()) {
+    outcome_.set_unchanged(true);
+    return absl::OkStatus();
+  }
+  SchedulerConfig config = wish.config();
+  config.set_modify_index(index());
+  tables_.Put(std::move(config));
+  context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "algorithm",
+                 wish.config().binpack() ? "binpack" : "spread");
+  return absl::OkStatus();
 }
 
 }  // namespace jaco::jobs

@@ -4,6 +4,7 @@
 #define JACO_JOBS_STATE_CHANGE_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "absl/status/status.h"
@@ -30,9 +31,12 @@ class Change {
   int64_t now() const { return context_.time_unix_ms; }
 
   // change.cc.
+  absl::Status RunCommand();
   void Save(Allocation allocation);
   void Save(Evaluation evaluation);
   void Save(Host host);
+  void Save(Deployment deployment);
+  std::string NewId();
   Evaluation NewEvaluation(const std::string& job_id,
                            absl::string_view trigger);
   // Makes an evaluation that a client waits for.
@@ -42,23 +46,58 @@ class Change {
   std::string Wake(const std::string& job_id, absl::string_view trigger,
                    const std::string& host_id = "");
   void Forget(const Garbage& garbage);
+  absl::Status Configure(const SchedulerChange& wish);
 
   // change_jobs.cc.
   absl::Status Register(const JobRegister& wish);
   absl::Status StopJob(const JobStop& wish);
   absl::Status Evaluate(const JobEvaluate& wish);
-  void AddVersion(JobVersion version);
+  absl::Status Revert(const JobRevert& wish);
+  absl::Status SetStable(const JobStable& wish);
+  absl::Status Scale(const JobScale& wish);
+  // A version that is `proven` needs no canaries.
+  void AddVersion(JobVersion version, bool proven = false);
+  // Asks for an evaluation, unless the job is a parent.
+  void AskAbout(const std::string& job_id, absl::string_view trigger);
+
+  // change_children.cc.
+  absl::Status Dispatch(const JobDispatch& wish);
+  absl::Status Force(const JobForce& wish);
+  void Start(const Launch& launch);
+  absl::Status AddChild(Job child, const std::string& id,
+                        absl::string_view trigger);
+
+  // change_deployments.cc.
+  void BeginDeployment(const JobVersion& version, bool proven);
+  void CancelDeployment(const std::string& job_id, absl::string_view why);
+  absl::Status Steer(const DeploymentChange& wish);
+  absl::Status Promote(const DeploymentChange::Promotion& wish,
+                       Deployment& deployment);
+  absl::Status Judge(const DeploymentChange::Verdicts& wish,
+                     const Deployment& deployment);
+  void Judge(Allocation& allocation, Verdict verdict);
+  void Enrol(Allocation& allocation, const Deployment* deployment);
+  void FailIfStalled(const Stall& stall);
+  void FailDeployment(Deployment& deployment, absl::string_view why);
+  void NoteProgress(GroupDeployment& stage) const;
+  // The copy that this command works on; null unless the deployment is active.
+  Deployment* DraftOf(const std::string& id);
+  void Advance(Deployment& deployment);
+  void SaveDeployments();
 
   // change_allocations.cc.
   absl::Status StopAllocation(const AllocationStop& wish);
   void Take(const Report& report);
   void TakeProgress(const Allocation& allocation, const Report& report);
   void TakeLate(Allocation allocation, const Report& report);
+  Verdict VerdictBy(const Report& report, const Allocation& allocation) const;
   void Halt(Allocation allocation, StopReason reason);
   void Lose(Allocation allocation);
   void Finish(Allocation allocation, ClientStatus status);
   void Unfence(Allocation allocation);
   void PassNameOn(const Allocation& from);
+  bool MustWait(const Allocation& allocation) const;
+  void ReleaseIfFree(const Allocation& allocation);
   bool IsRolling(const std::string& job_id) const;
 
   // change_hosts.cc.
@@ -70,24 +109,33 @@ class Change {
   void Expire(const Expiries& expiries);
   void LoseAllOf(const std::string& host_id);
   void WakeAllOf(const std::string& host_id, absl::string_view trigger);
+  void WakeSystemJobs(const std::string& host_id);
   void EndDrainIfEmpty(const std::string& host_id);
   void Note(Host& host, absl::string_view subsystem,
             absl::string_view message) const;
 
   // change_plans.cc.
   void Carry(const Plan& plan);
-  bool Update(const std::string& id, const JobVersion& version);
-  bool Place(const Placement& placement, const Plan& plan,
-             const JobVersion& version);
   void Close(const Plan& plan);
   std::string KeepBlocked(const Plan& plan);
   void KeepDelayed(const Plan& plan);
+
+  // change_placements.cc; false: the part no longer fits the state.
+  bool Update(const std::string& id, const JobVersion& version);
+  bool Adopt(const std::string& id, const JobVersion& version);
+  bool Place(const Placement& placement, const Plan& plan,
+             const JobVersion& current);
+  void Succeed(const Allocation& previous, const Placement& placement,
+               Allocation& next);
+  void Preempt(const Placement& placement, Allocation& next);
+  uint64_t NewSerial();
 
   const fsm::CommandContext& context_;
   const Command& command_;
   JobTables& tables_;
   Outcome outcome_;
-  uint64_t made_ = 0;  // evaluations and allocations
+  uint64_t made_ = 0;                         // ids and serial numbers
+  std::map<std::string, Deployment> drafts_;  // by id
 };
 
 }  // namespace jaco::jobs

@@ -40,7 +40,7 @@ bool IsWithinLimits(const TaskState& task) {
 bool Succeeds(const JobTables& tables, const Allocation& allocation,
               const Report& report) {
   return report.status() == CLIENT_STATUS_COMPLETE && report.succeeded() &&
-         tables.VersionOf(allocation).job().type() == JOB_TYPE_BATCH;
+         IsBatch(tables.VersionOf(allocation).job().type());
 }
 
 }  // namespace
@@ -49,7 +49,13 @@ bool IsWellFormed(const Report& report) {
   return IsUuid(report.id()) && ClientStatus_IsValid(report.status()) &&
          report.tasks_size() <= kTasksMax &&
          std::all_of(report.tasks().begin(), report.tasks().end(),
-                     IsWithinLimits);
+                     IsWithinLimits) &&
+         report.checks_size() <= kChecksMax &&
+         std::all_of(report.checks().begin(), report.checks().end(),
+                     [](const CheckState& check) {
+                       return CheckStatus_IsValid(check.status()) &&
+                              check.output().size() <= kEventBytesMax;
+                     });
 }
 
 absl::Status Change::StopAllocation(const AllocationStop& wish) {
@@ -86,6 +92,7 @@ void Change::Take(const Report& report) {
   const bool was_live = IsLive(allocation);
   const bool succeeded = Succeeds(tables_, allocation, report);
   allocation.set_succeeded(succeeded);
+  Judge(allocation, VerdictBy(report, *known));
   // An allocation of an older version does not count for the one in force.
   const bool leaves_gap = !succeeded || IsRolling(job_id);
   Finish(std::move(allocation), report.status());
@@ -93,11 +100,43 @@ void Change::Take(const Report& report) {
 }
 
 void Change::TakeProgress(const Allocation& allocation, const Report& report) {
-  const bool health_changes = allocation.healthy() != report.healthy();
-  tables_.NoteProgress(allocation, report, index(), now());
+  const Verdict verdict = VerdictBy(report, allocation);
+  const bool health_changes =
+      allocation.healthy() != report.healthy() || verdict != VERDICT_NONE;
+  if (verdict == VERDICT_NONE && allocation.services().empty()) {
+    tables_.NoteProgress(allocation, report, index(), now());
+  } else {
+    Allocation changed = allocation;
+    NoteReport(report, changed);
+    Judge(changed, verdict);
+    Save(std::move(changed));
+  }
   if (health_changes && IsLive(allocation) && IsRolling(allocation.job_id())) {
     Wake(allocation.job_id(), "rolling-update");
   }
+}
+
+// The result is none unless the report settles an open question of a
+// deployment.
+Verdict Change::VerdictBy(const Report& report,
+                          const Allocation& allocation) const {
+  if (allocation.deployment_id().empty() ||
+      allocation.verdict() != VERDICT_NONE || !IsLive(allocation)) {
+    return VERDICT_NONE;
+  }
+  const Deployment* deployment =
+      tables_.FindDeployment(allocation.deployment_id());
+  if (deployment == nullptr || !IsActive(*deployment)) return VERDICT_NONE;
+  if (report.status() == CLIENT_STATUS_FAILED) return VERDICT_UNHEALTHY;
+  if (IsFinished(report.status()) ||
+      tables_.GroupOf(allocation).update().health_check() ==
+          HEALTH_CHECK_MANUAL) {
+    return VERDICT_NONE;
+  }
+  if (report.healthy()) return VERDICT_HEALTHY;
+  return report.overdue_version() == allocation.version_index()
+             ? VERDICT_UNHEALTHY
+             : VERDICT_NONE;
 }
 
 // The allocation stays lost. Its end lifts the fence, and work that it has
@@ -119,7 +158,8 @@ bool Change::IsRolling(const std::string& job_id) const {
   const auto& live = tables_.IndexOfJob(job_id).live_by_version;
   if (!live.empty() && live.begin()->first != current->index()) return true;
   return current->job().type() == JOB_TYPE_SERVICE &&
-         !tables_.index().draining.empty();
+         (!tables_.index().draining.empty() ||
+          tables_.index().rebalancing.contains(job_id));
 }
 
 // No agent has heard of one that is held, so nobody would report its end.
@@ -152,6 +192,9 @@ void Change::Finish(Allocation allocation, ClientStatus status) {
   Save(std::move(allocation));
   const Allocation& finished = *tables_.FindAllocation(id);
   PassNameOn(finished);
+  const AllocationList awaiting =
+      tables_.IndexOfHost(finished.host_id()).awaiting;
+  for (const auto& [serial, other] : awaiting) ReleaseIfFree(*other);
   EndDrainIfEmpty(finished.host_id());
 }
 
@@ -165,17 +208,31 @@ void Change::Unfence(Allocation allocation) {
 // Only the newest allocation of a name can be held.
 void Change::PassNameOn(const Allocation& from) {
   const std::vector<const Allocation*> namesakes =
-      tables_.AllocationsIn(from.job_id(), from.group(), from.slot());
+      tables_.AllocationsIn(from.job_id(), from.group(), SeatOf(from));
   const Allocation& newest = *namesakes.back();
   if (!newest.held()) return;
   if (from.succeeded() && from.version_index() == newest.version_index()) {
     return Halt(newest, STOP_REASON_NOT_NEEDED);
   }
-  if (std::any_of(namesakes.begin(), namesakes.end() - 1,
-                  [](const Allocation* one) { return HoldsName(*one); })) {
-    return;
+  ReleaseIfFree(newest);
+}
+
+bool Change::MustWait(const Allocation& allocation) const {
+  for (const Allocation* namesake : tables_.AllocationsIn(
+           allocation.job_id(), allocation.group(), SeatOf(allocation))) {
+    if (namesake != &allocation && HoldsName(*namesake)) return true;
   }
-  Allocation released = newest;
+  const HostIndex& host = tables_.IndexOfHost(allocation.host_id());
+  return std::any_of(allocation.awaited().begin(), allocation.awaited().end(),
+                     [&host](const std::string& id) {
+                       const Allocation* other = host.Find(id);
+                       return other != nullptr && !IsFinished(*other);
+                     });
+}
+
+void Change::ReleaseIfFree(const Allocation& allocation) {
+  if (MustWait(allocation)) return;
+  Allocation released = allocation;
   released.set_held(false);
   released.set_order_index(index());
   Save(std::move(released));

@@ -11,6 +11,7 @@
 #include "jaco/jobs/limits.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/machine.h"
+#include "jaco/jobs/state/room.h"
 
 namespace jaco::jobs {
 namespace {
@@ -71,6 +72,14 @@ bool HasDrivers(const HostFacts& facts) {
 bool BecomesReady(const Host& host, const HostRegister& wish) {
   return !IsReady(host) && wish.empty() &&
          wish.down_index() == host.down_index();
+}
+
+std::set<std::string> LiveJobsOn(const HostIndex& host) {
+  std::set<std::string> job_ids;
+  for (const auto& [serial, allocation] : host.unfinished) {
+    if (IsLive(*allocation)) job_ids.insert(allocation->job_id());
+  }
+  return job_ids;
 }
 
 }  // namespace
@@ -152,6 +161,7 @@ absl::Status Change::Register(const HostRegister& wish) {
   host.set_start_count(wish.start_count());
   host.set_start_nonce(wish.start_nonce());
   Save(std::move(host));
+  WakeSystemJobs(wish.host_id());
   return absl::OkStatus();
 }
 
@@ -172,6 +182,7 @@ absl::Status Change::SetDrain(const HostDrain& wish) {
     drain.set_deadline_ns(wish.deadline_ns());
     drain.set_forced(wish.deadline_ns() < 0);
     drain.set_index(index());
+    drain.set_ignore_system_jobs(wish.ignore_system_jobs());
     if (!drained) host.mutable_last_drain()->set_start_unix_ms(now());
   } else {
     host.clear_drain();
@@ -189,6 +200,7 @@ absl::Status Change::SetDrain(const HostDrain& wish) {
                  wish.enable() ? "drain" : "drain_ended", host.facts().name());
   Save(std::move(host));
   if (wish.enable() || drained) WakeAllOf(wish.host_id(), "node-drain");
+  if (!wish.enable()) WakeSystemJobs(wish.host_id());
   return absl::OkStatus();
 }
 
@@ -196,7 +208,12 @@ absl::Status Change::SetDrain(const HostDrain& wish) {
 void Change::EndDrainIfEmpty(const std::string& host_id) {
   const HostIndex& index = tables_.IndexOfHost(host_id);
   if (index.host == nullptr || !index.host->has_drain()) return;
-  if (!index.unfinished.empty()) return;
+  const DrainRest rest = RestOfDrain(tables_, index);
+  if (rest == DrainRest::kSystemJobs) {
+    for (const std::string& id : LiveJobsOn(index))
+      Wake(id, "node-drain", host_id);
+  }
+  if (rest != DrainRest::kNothing) return;
   Host host = *index.host;
   host.clear_drain();
   host.mutable_last_drain()->set_update_unix_ms(now());
@@ -221,12 +238,14 @@ absl::Status Change::SetEligibility(const HostEligibility& wish) {
        absl::StrCat("Node marked as ", word, " for scheduling"));
   context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, word, host.facts().name());
   Save(std::move(host));
+  if (wish.eligible()) WakeSystemJobs(wish.host_id());
   return absl::OkStatus();
 }
 
 absl::Status Change::Evaluate(const HostEvaluate& wish) {
   if (tables_.FindHost(wish.host_id()) == nullptr) return NoSuchHost();
   WakeAllOf(wish.host_id(), "node-update");
+  WakeSystemJobs(wish.host_id());
   return absl::OkStatus();
 }
 
@@ -267,6 +286,7 @@ void Change::Expire(const Expiries& expiries) {
     // Nomad's clients wait for the end of a drain in an entry of its own.
     EndDrainIfEmpty(id);
   }
+  for (const Stall& stall : expiries.stalls()) FailIfStalled(stall);
 }
 
 // The newest go first: the end of an older one would hand them to the agent.
@@ -277,13 +297,17 @@ void Change::LoseAllOf(const std::string& host_id) {
 }
 
 void Change::WakeAllOf(const std::string& host_id, absl::string_view trigger) {
-  std::set<std::string> job_ids;
-  for (const auto& [serial, allocation] :
-       tables_.IndexOfHost(host_id).unfinished) {
-    if (IsLive(*allocation)) job_ids.insert(allocation->job_id());
-  }
-  for (const std::string& job_id : job_ids) {
+  for (const std::string& job_id : LiveJobsOn(tables_.IndexOfHost(host_id))) {
     outcome_.add_evaluation_ids(Wake(job_id, trigger, host_id));
+  }
+}
+
+// A sysbatch job that has ended stays so: else a new host would run all
+// children of a periodic one that are still kept.
+void Change::WakeSystemJobs(const std::string& host_id) {
+  for (const std::string& job_id : tables_.index().on_every_host) {
+    if (tables_.StatusOf(job_id) == JobStatus::kDead) continue;
+    outcome_.add_evaluation_ids(Wake(job_id, "node-update", host_id));
   }
 }
 

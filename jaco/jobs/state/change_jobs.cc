@@ -1,5 +1,6 @@
-// Operators register, stop and evaluate jobs.
+// Operators register, revert, scale, stop and evaluate jobs.
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,8 @@
 
 namespace jaco::jobs {
 namespace {
+
+constexpr absl::string_view kJobIsStopped = "Cancelled because job is stopped";
 
 uint64_t CountOf(const Job& job) {
   uint64_t count = 0;
@@ -66,23 +69,89 @@ absl::Status CheckLimits(const JobTables& tables, const JobRegister& wish,
   return absl::OkStatus();
 }
 
+absl::Status Refused(absl::string_view why) {
+  return MakeError(ErrorCode::kValidationFailed, why);
+}
+
+absl::Status NoSuchJob() {
+  return MakeError(ErrorCode::kNotFound, "job not found");
+}
+
+absl::Status NoSuchVersion(const std::string& id, uint64_t number) {
+  return MakeError(
+      ErrorCode::kNotFound,
+      absl::StrCat("job \"", id, "\" in namespace \"default\" at version ",
+                   number, " not found"));
+}
+
+std::string KindOf(const Job& job) {
+  return absl::StrCat(job.has_periodic() ? "periodic " : "",
+                      job.has_parameterized() ? "parameterized " : "",
+                      TypeName(job.type()));
+}
+
+absl::Status CheckSuccession(const Job& before, const Job& after) {
+  if (before.parent_id() != after.parent_id()) {
+    return Refused("a job that another one has launched cannot be replaced");
+  }
+  if (KindOf(before) == KindOf(after)) return absl::OkStatus();
+  return Refused(absl::StrCat("cannot update job from type \"", KindOf(before),
+                              "\" to \"", KindOf(after), "\"; purge it first"));
+}
+
+// The oldest goes, unless it is the newest that is stable.
+void DropOldestVersion(const JobTables& tables, JobRecord& job) {
+  const auto is_stable = [&tables](uint64_t index) {
+    return tables.FindVersion(index)->stable();
+  };
+  auto oldest = job.versions().begin();
+  if (is_stable(*oldest) &&
+      std::none_of(oldest + 1, job.versions().end(), is_stable)) {
+    ++oldest;
+  }
+  job.mutable_versions()->erase(oldest);
+}
+
+void Summarize(const JobVersion& version, JobRecord& record) {
+  const Job& job = version.job();
+  const bool runs = !version.stop();
+  record.set_on_every_host(runs && IsOnEveryHost(job.type()) && !IsParent(job));
+  record.set_rebalances(
+      runs && std::any_of(job.groups().begin(), job.groups().end(),
+                          [](const Group& one) { return one.rebalance(); }));
+  record.set_launches(runs && IsLaunched(job));
+  record.set_parent_id(job.parent_id());
+  record.set_idempotency_token(job.idempotency_token());
+  if (job.has_periodic()) record.set_launched_unix_ms(version.submit_unix_ms());
+}
+
 }  // namespace
+
+absl::Status CheckPowers(const Job& job, const Powers& powers) {
+  const Powers needed = PowersFor(job);
+  if (needed.names_users() && !powers.names_users()) {
+    return MakeError(
+        ErrorCode::kPermissionDenied,
+        "a task names a user: that needs a privileged token (`jaco "
+        "token issue --allow-privileged`), or the unix socket");
+  }
+  if (needed.reads_keys() && !powers.reads_keys()) {
+    return MakeError(
+        ErrorCode::kPermissionDenied,
+        "a template reads keys: that needs an operator's token, or "
+        "one with the role keys:root");
+  }
+  return absl::OkStatus();
+}
 
 absl::Status CheckRegister(const JobTables& tables, const JobRegister& wish) {
   const JobVersion* current = tables.FindCurrent(wish.job().id());
   const Job wanted = WantedJob(wish, current);
   const std::vector<std::string> problems = ProblemsOf(wanted);
-  if (!problems.empty()) {
-    return MakeError(ErrorCode::kValidationFailed, DescribeProblems(problems));
-  }
-  if (current != nullptr && current->job().type() != wish.job().type()) {
-    return MakeError(
-        ErrorCode::kValidationFailed,
-        absl::StrCat("cannot update job from type \"",
-                     TypeName(current->job().type()), "\" to \"",
-                     TypeName(wish.job().type()), "\"; purge it first"));
-  }
-  absl::Status status = CheckIndex(wish, current);
+  if (!problems.empty()) return Refused(DescribeProblems(problems));
+  absl::Status status;
+  if (current != nullptr) status = CheckSuccession(current->job(), wanted);
+  status.Update(CheckIndex(wish, current));
   status.Update(CheckLimits(tables, wish, wanted, current));
   return status;
 }
@@ -101,12 +170,23 @@ absl::Status Change::Register(const JobRegister& wish) {
       *version.mutable_submission() = wish.submission();
     AddVersion(std::move(version));
     context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "job", id);
+  } else {
+    outcome_.set_unchanged(true);
   }
-  Ask(NewEvaluation(id, "job-register"));
+  AskAbout(id, command_.has_job_scale() ? "job-scaling" : "job-register");
   return absl::OkStatus();
 }
 
-void Change::AddVersion(JobVersion version) {
+void Change::AskAbout(const std::string& job_id, absl::string_view trigger) {
+  const JobVersion& version = *tables_.FindCurrent(job_id);
+  outcome_.set_version_index(version.index());
+  if (!IsParent(version.job())) Ask(NewEvaluation(job_id, trigger));
+}
+
+void Change::AddVersion(JobVersion version, bool proven) {
+  CancelDeployment(
+      version.job().id(),
+      version.stop() ? kJobIsStopped : "Cancelled due to newer version of job");
   JobRecord job;
   job.set_id(version.job().id());
   job.set_create_index(index());
@@ -116,14 +196,15 @@ void Change::AddVersion(JobVersion version) {
   }
   job.set_modify_index(index());
   job.add_versions(index());
-  if (job.versions_size() > kVersionsKept) {
-    job.mutable_versions()->erase(job.versions().begin());
-  }
   version.set_index(index());
+  version.set_stable(false);
   version.set_submit_unix_ms(now());
   version.set_job_create_index(job.create_index());
+  Summarize(version, job);
   tables_.Put(std::move(version));
+  if (job.versions_size() > kVersionsKept) DropOldestVersion(tables_, job);
   tables_.Put(std::move(job));
+  BeginDeployment(*tables_.FindVersion(index()), proven);
 }
 
 absl::Status Change::StopJob(const JobStop& wish) {
@@ -134,7 +215,8 @@ absl::Status Change::StopJob(const JobStop& wish) {
     version.set_stop(true);
     AddVersion(std::move(version));
   }
-  Ask(NewEvaluation(wish.job_id(), "job-deregister"));
+  CancelDeployment(wish.job_id(), kJobIsStopped);
+  AskAbout(wish.job_id(), "job-deregister");
   if (wish.purge()) tables_.Remove(*tables_.FindJob(wish.job_id()));
   context_.Audit(fsm::AUDIT_TYPE_JOB_STOP, wish.purge() ? "purged" : "job",
                  wish.job_id());
@@ -142,12 +224,98 @@ absl::Status Change::StopJob(const JobStop& wish) {
 }
 
 absl::Status Change::Evaluate(const JobEvaluate& wish) {
-  if (tables_.FindJob(wish.job_id()) == nullptr) {
-    return MakeError(ErrorCode::kNotFound, "job not found");
+  const JobVersion* current = tables_.FindCurrent(wish.job_id());
+  if (current == nullptr) return NoSuchJob();
+  if (IsParent(current->job())) {
+    return Refused(current->job().has_periodic()
+                       ? "can't evaluate periodic job"
+                       : "can't evaluate parameterized job");
   }
   Evaluation evaluation = NewEvaluation(wish.job_id(), "job-register");
   evaluation.set_force_reschedule(wish.force_reschedule());
   Ask(std::move(evaluation));
+  return absl::OkStatus();
+}
+
+absl::Status Change::Revert(const JobRevert& wish) {
+  const JobVersion* current = tables_.FindCurrent(wish.job_id());
+  if (current == nullptr) return NoSuchJob();
+  if (wish.number() == current->number()) {
+    return Refused("can't revert to current version");
+  }
+  const JobVersion* earlier =
+      tables_.FindVersion(*tables_.FindJob(wish.job_id()), wish.number());
+  if (earlier == nullptr) return NoSuchVersion(wish.job_id(), wish.number());
+  if (wish.has_prior_number() && wish.prior_number() != current->number()) {
+    return MakeError(ErrorCode::kConflict,
+                     absl::StrCat("Current job has version ", current->number(),
+                                  "; enforcing version ", wish.prior_number()));
+  }
+  if (absl::Status may = CheckPowers(earlier->job(), wish.powers());
+      !may.ok()) {
+    return may;
+  }
+  JobRegister again;
+  *again.mutable_job() = earlier->job();
+  if (earlier->has_submission())
+    *again.mutable_submission() = earlier->submission();
+  outcome_.set_reverted_to(wish.number());
+  return Register(again);
+}
+
+absl::Status Change::SetStable(const JobStable& wish) {
+  const JobRecord* known = tables_.FindJob(wish.job_id());
+  if (known == nullptr) return NoSuchJob();
+  const JobVersion* version = tables_.FindVersion(*known, wish.number());
+  if (version == nullptr) return NoSuchVersion(wish.job_id(), wish.number());
+  JobVersion marked = *version;
+  marked.set_stable(wish.stable());
+  tables_.Put(std::move(marked));
+  JobRecord job = *known;
+  job.set_modify_index(index());
+  tables_.Put(std::move(job));
+  return absl::OkStatus();
+}
+
+absl::Status Change::Scale(const JobScale& wish) {
+  const JobVersion* current = tables_.FindCurrent(wish.job_id());
+  if (current == nullptr) return NoSuchJob();
+  const Group* group = FindGroup(current->job(), wish.group());
+  if (group == nullptr) {
+    return Refused(
+        absl::StrCat("task group \"", wish.group(),
+                     "\" specified for scaling does not exist in job"));
+  }
+  if (current->stop()) return Refused("a job that is stopped cannot be scaled");
+  const Deployment* deployment = tables_.FindDeployment(*current);
+  if (deployment != nullptr && IsActive(*deployment)) {
+    return Refused("job scaling blocked due to active deployment");
+  }
+  Scaling scaling;
+  scaling.set_group(wish.group());
+  scaling.set_unix_ms(now());
+  scaling.set_previous_count(group->count());
+  scaling.set_count(wish.count());
+  scaling.set_message(wish.message());
+  scaling.set_index(index());
+  if (wish.message().size() > kEventBytesMax) {
+    return Refused(
+        absl::StrCat("the message is longer than ", kEventBytesMax, " bytes"));
+  }
+  JobRegister again;
+  *again.mutable_job() = current->job();
+  for (Group& one : *again.mutable_job()->mutable_groups()) {
+    if (one.name() == wish.group()) one.set_count(wish.count());
+  }
+  again.set_enforce_index(wish.has_version_index());
+  again.set_version_index(wish.version_index());
+  if (absl::Status status = Register(again); !status.ok()) return status;
+  JobRecord job = *tables_.FindJob(wish.job_id());
+  job.set_modify_index(index());
+  *job.add_scalings() = std::move(scaling);
+  if (job.scalings_size() > kScalingsKept)
+    job.mutable_scalings()->DeleteSubrange(0, 1);
+  tables_.Put(std::move(job));
   return absl::OkStatus();
 }
 

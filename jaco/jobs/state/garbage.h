@@ -14,6 +14,7 @@ bool IsGarbage(const JobTables& tables, const Allocation& allocation);
 bool IsGarbage(const JobTables& tables, const Evaluation& evaluation);
 bool IsGarbage(const JobTables& tables, const JobRecord& job);
 bool IsGarbage(const JobTables& tables, const Host& host);
+bool IsGarbage(const JobTables& tables, const Deployment& deployment);
 
 }  // namespace jaco::jobs
 

@@ -170,18 +170,26 @@ void JobTables::Put(Allocation allocation) {
     return;
   }
   const uint64_t before = known->version_index();
+  for (const std::string& name : known->services()) {
+    index_.service_changes[name].second = allocation.modify_index();
+  }
   allocations_.Replace(*known, std::move(allocation));
   if (before != known->version_index()) ForgetIfUnused(before);
+}
+
+void NoteReport(const Report& report, Allocation& allocation) {
+  allocation.set_report_revision(report.revision());
+  *allocation.mutable_tasks() = report.tasks();
+  *allocation.mutable_checks() = report.checks();
+  allocation.set_status(report.status());
+  allocation.set_healthy(report.healthy());
 }
 
 void JobTables::NoteProgress(const Allocation& known, const Report& report,
                              uint64_t index, int64_t unix_ms) {
   const ClientStatus before = known.status();
   allocations_.Amend(known, [&](Allocation& allocation) {
-    allocation.set_report_revision(report.revision());
-    *allocation.mutable_tasks() = report.tasks();
-    allocation.set_status(report.status());
-    allocation.set_healthy(report.healthy());
+    NoteReport(report, allocation);
     allocation.set_modify_index(index);
     allocation.set_modify_unix_ms(unix_ms);
   });

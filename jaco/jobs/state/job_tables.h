@@ -70,6 +70,9 @@ inline constexpr absl::string_view kRowPrefix = "job/";
 
 class Report;
 
+// Copies the word of the agent, by which the allocation goes on, into it.
+void NoteReport(const Report& report, Allocation& allocation);
+
 enum class JobStatus { kPending, kRunning, kDead };
 
 // Pointers and references live until the state changes. A Find gives null when

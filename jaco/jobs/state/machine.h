@@ -19,6 +19,9 @@ absl::StatusOr<Outcome> Apply(const fsm::CommandContext& context,
 absl::Status CheckRegister(const JobTables& tables, const JobRegister& wish);
 absl::Status CheckRegister(const JobTables& tables, const HostRegister& wish);
 
+// permission_denied when the job needs more than these powers.
+absl::Status CheckPowers(const Job& job, const Powers& powers);
+
 // Whether Apply would change anything; the wish has passed CheckRegister.
 bool IsNews(const JobTables& tables, const HostRegister& wish);
 

@@ -18,6 +18,14 @@ const Constraint* UnmetOf(const Owner& owner, const Host& host) {
   return nullptr;
 }
 
+bool NeedsNewAgent(const Job& job, const Group& group) {
+  return IsOnEveryHost(job.type()) || !job.parent_id().empty() ||
+         !group.services().empty() ||
+         std::any_of(
+             group.tasks().begin(), group.tasks().end(),
+             [](const Task& task) { return !task.templates().empty(); });
+}
+
 }  // namespace
 
 bool IsInDatacenters(const Job& job, const Host& host) {
@@ -37,9 +45,50 @@ std::string FirstUnmet(const Job& job, const Group& group, const Host& host) {
   for (const Task& task : group.tasks()) {
     const std::string* driver = FindValue(
         host.facts().attributes(), absl::StrCat("driver.", task.driver()));
-    if (driver == nullptr || *driver != "1") return kMissingDrivers;
+    if (driver != nullptr && *driver == "1") continue;
+    const bool cannot_isolate =
+        task.driver() == "exec" &&
+        FindValue(host.facts().attributes(), kIsolationUnavailable) != nullptr;
+    return cannot_isolate ? kIsolationMissing : kMissingDrivers;
   }
-  return "";
+  const bool too_old =
+      NeedsNewAgent(job, group) &&
+      FindValue(host.facts().attributes(), kKnowsServices) == nullptr;
+  return too_old ? kAgentTooOld : "";
+}
+
+bool MayKeep(const Job& job, const Group& group, const Host& host) {
+  if (!IsInDatacenters(job, host)) return false;
+  const std::string unmet = FirstUnmet(job, group, host);
+  return unmet.empty() || unmet == kMissingDrivers ||
+         unmet == kIsolationMissing;
+}
+
+bool Preempts(const SchedulerConfig& config, JobType type) {
+  if (type == JOB_TYPE_SYSTEM) return !config.system_does_not_preempt();
+  if (type == JOB_TYPE_SYSBATCH) return config.sysbatch_preempts();
+  return type == JOB_TYPE_BATCH ? config.batch_preempts()
+                                : config.service_preempts();
+}
+
+bool MayPreempt(const JobTables& tables, const Job& job,
+                const Allocation& victim) {
+  constexpr uint32_t kPriorityGap = 10;
+  return Preempts(tables.config(), job.type()) && victim.job_id() != job.id() &&
+         tables.VersionOf(victim).job().priority() + kPriorityGap <=
+             job.priority();
+}
+
+DrainRest RestOfDrain(const JobTables& tables, const HostIndex& host) {
+  for (const auto& [serial, allocation] : host.unfinished) {
+    if (allocation->host_seat() == 0 ||
+        tables.VersionOf(*allocation).job().type() != JOB_TYPE_SYSTEM) {
+      return DrainRest::kOthers;
+    }
+  }
+  return host.unfinished.empty() || host.host->drain().ignore_system_jobs()
+             ? DrainRest::kNothing
+             : DrainRest::kSystemJobs;
 }
 
 Room::Room(const HostIndex& host, const Promised* promised,

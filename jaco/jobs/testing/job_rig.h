@@ -63,7 +63,8 @@ class JobRig {
         "host_register { host_id: '%s' secret_hash: '%064x' start_count: 1 "
         "empty: true facts { name: 'h%d' datacenter: 'dc1' "
         "capacity { cpu_mhz: 1000 memory_mb: %d disk_mb: 1000 } "
-        "attributes { key: 'driver.raw_exec' value: '1' } } }",
+        "attributes { key: 'driver.raw_exec' value: '1' } "
+        "attributes { key: 'nomad.service_discovery' value: 'true' } } }",
         HostId(number), number, number, memory_mb));
   }
   void AddHosts(int count, uint64_t memory_mb = 1000) {

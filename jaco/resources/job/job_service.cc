@@ -12,7 +12,9 @@
 #include "jaco/jobs/state/machine.h"
 #include "jaco/server/jobs/job_log.h"
 #include "jaco/server/jobs/job_metrics.h"
+#include "jaco/server/jobs/launcher.h"
 #include "jaco/server/leader_call.pb.h"
+#include "jaco/server/rights.h"
 #include "jaco/server/security/token.h"
 
 namespace jaco::server {
@@ -30,25 +32,25 @@ absl::Status Stopping() {
   return MakeError(ErrorCode::kNoLeader, "this server is stopping");
 }
 
-// A task's own user may be root.
-absl::Status CheckUsers(const Caller& caller, const jobs::Job& job) {
-  if (caller.privileged) return absl::OkStatus();
-  for (const jobs::Group& group : job.groups()) {
-    for (const jobs::Task& task : group.tasks()) {
-      if (task.user().empty()) continue;
-      return MakeError(
-          ErrorCode::kPermissionDenied,
-          absl::StrCat("task ", task.name(),
-                       " names a user: that needs a privileged token (`jaco "
-                       "token issue --allow-privileged`), or the unix socket"));
-    }
-  }
-  return absl::OkStatus();
+// A task's own user may be root, and a template may read any key.
+jobs::Powers PowersOf(const Caller& caller) {
+  jobs::Powers powers;
+  powers.set_names_users(caller.privileged);
+  powers.set_reads_keys(caller.rights == nullptr ||
+                        std::count(caller.rights->key_roles.begin(),
+                                   caller.rights->key_roles.end(), "root") > 0);
+  return powers;
+}
+
+bool IsForOperators(jobs::Command::ChangeCase change) {
+  return (change >= jobs::Command::kJobRegister &&
+          change <= jobs::Command::kHostPurge) ||
+         (change >= jobs::Command::kJobRevert &&
+          change <= jobs::Command::kSchedulerChange);
 }
 
 absl::Status CheckChange(const Caller& caller, const jobs::Command& command) {
-  if (command.change_case() == jobs::Command::CHANGE_NOT_SET ||
-      command.change_case() > jobs::Command::kHostPurge) {
+  if (!IsForOperators(command.change_case())) {
     return Invalid("operators cannot ask for this change");
   }
   if (command.ByteSizeLong() > jobs::kJobBytesMax + jobs::kSubmissionBytesMax) {
@@ -57,7 +59,7 @@ absl::Status CheckChange(const Caller& caller, const jobs::Command& command) {
                                   " bytes at most, and its source ",
                                   jobs::kSubmissionBytesMax));
   }
-  return CheckUsers(caller, command.job_register().job());
+  return jobs::CheckPowers(command.job_register().job(), PowersOf(caller));
 }
 
 absl::Status CheckErrand(const jobs::Errand& errand) {
@@ -83,6 +85,7 @@ absl::Status CheckCall(const jobs::AgentCall& call) {
   const auto& reports = call.reports().reports();
   const bool within_limits =
       call.poll().marks_size() <= kMarksMax &&
+      call.lookup().known_size() <= jobs::kLookupInputsMax &&
       reports.size() <= jobs::kChangesPerCommand / 2 &&
       std::all_of(reports.begin(), reports.end(), jobs::IsWellFormed) &&
       call.result().data().size() <= jobs::kLogReadBytesMax &&
@@ -98,8 +101,9 @@ JobService::JobService(Node* node)
       leader_(node),
       desk_(node, &leader_),
       reports_(node),
-      waiters_(node),
-      hold_(node) {
+      lookups_(node),
+      hold_(node),
+      waiters_(node, &hold_) {
   node->serve_jobs() = [this](const std::string& call, ProposeDone done) {
     desk_.Serve(call, std::move(done));
   };
@@ -131,29 +135,47 @@ void JobService::OnRows(raft::LogIndex index,
 }
 
 // A server that has not caught up cannot tell the cluster's level.
-absl::Status JobService::CheckKnowsJobs() const {
+absl::Status JobService::CheckKnows(fsm::Feature feature) const {
   if (absl::Status serving = node_->CheckServing(); !serving.ok()) {
     return serving;
   }
-  if (node_->state().Has(fsm::Feature::kJobs)) return absl::OkStatus();
+  if (node_->state().Has(feature)) return absl::OkStatus();
   if (!node_->state().cluster().has_value()) {
     return MakeError(ErrorCode::kNoLeader,
                      "this server has not heard from a leader yet");
   }
   return MakeError(
       ErrorCode::kConfigMismatch,
-      absl::StrCat("jobs need feature level ",
-                   static_cast<uint32_t>(fsm::Feature::kJobs),
+      absl::StrCat("jobs need feature level ", static_cast<uint32_t>(feature),
                    ", the cluster is at ", node_->state().feature_level(),
                    ": upgrade all servers"));
 }
 
+absl::Status JobService::CheckZone(const jobs::Job& job) const {
+  const std::string& zone = job.periodic().time_zone();
+  const env::Clock& clock = *node_->env().clock;
+  if (zone.empty() || clock.ZoneOffset(zone, clock.WallNow()).has_value()) {
+    return absl::OkStatus();
+  }
+  return Invalid(absl::StrCat("Invalid time zone \"", zone,
+                              "\": it is written as \"Europe/Berlin\", and the "
+                              "servers need the package tzdata"));
+}
+
+int64_t JobService::NextLaunch(const jobs::Job& job) const {
+  return LaunchAfter(job, WallMs(*node_), *node_->env().clock);
+}
+
 void JobService::Change(const Caller& caller, jobs::Command command,
                         Reply<jobs::Outcome> reply) {
+  if (command.has_job_revert()) {
+    *command.mutable_job_revert()->mutable_powers() = PowersOf(caller);
+  }
   hold_.Run<jobs::Outcome>(
       [this, caller, command = std::move(command)](Reply<jobs::Outcome> done) {
-        absl::Status status = CheckKnowsJobs();
+        absl::Status status = CheckKnows(FeatureOf(command));
         status.Update(CheckChange(caller, command));
+        status.Update(CheckZone(command.job_register().job()));
         if (!status.ok()) return node_->Refuse(status, std::move(done));
         ProposeJobs(*node_, caller, command, std::move(done));
       },
@@ -162,13 +184,7 @@ void JobService::Change(const Caller& caller, jobs::Command command,
 
 void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
                        bool stale, Reply<uint64_t> reply) {
-  auto await = [this, topic = std::move(topic), after, wait,
-                reply = std::move(reply)](const absl::Status& read) mutable {
-    if (!read.ok()) return reply(read);
-    waiters_.Await(std::move(topic), after, ending_ ? Duration() : wait,
-                   std::move(reply));
-  };
-  stale ? hold_.ReadStale(std::move(await)) : hold_.Read(std::move(await));
+  waiters_.Await(std::move(topic), after, wait, stale, std::move(reply));
 }
 
 void JobService::DryRun(jobs::Job job, Reply<jobs::Forecast> reply) {
@@ -177,6 +193,7 @@ void JobService::DryRun(jobs::Job job, Reply<jobs::Forecast> reply) {
   hold_.Read([this, wish = std::move(wish),
               reply = std::move(reply)](absl::Status status) mutable {
     if (status.ok()) status = jobs::CheckRegister(tables(), wish);
+    if (status.ok()) status = CheckZone(wish.job());
     if (!status.ok()) return reply(std::move(status));
     reply(jobs::DryRun(tables(), wish.job(), WallMs(*node_)));
   });
@@ -184,7 +201,7 @@ void JobService::DryRun(jobs::Job job, Reply<jobs::Forecast> reply) {
 
 template <typename Answer>
 void JobService::AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply) {
-  if (absl::Status status = CheckKnowsJobs(); !status.ok()) {
+  if (absl::Status status = CheckKnows(fsm::Feature::kJobs); !status.ok()) {
     return node_->Refuse(std::move(status), std::move(reply));
   }
   LeaderCall wrapped;
@@ -253,6 +270,8 @@ void JobService::Serve(const Caller& caller, jobs::AgentCall call,
   if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
   call.set_secret(HashToken(call.secret()));
   if (call.has_reports()) return Report(std::move(call), std::move(reply));
+  if (call.has_lookup())
+    return lookups_.Serve(std::move(call), std::move(reply));
   jobs::LeaderCall asked;
   asked.set_may_join(caller.agent != Caller::Agent::kHost);
   if (call.poll().of_server() && caller.identity == Caller().identity) {

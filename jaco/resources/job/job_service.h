@@ -13,6 +13,7 @@
 #include "jaco/server/jobs/job_leader.h"
 #include "jaco/server/jobs/job_waiters.h"
 #include "jaco/server/jobs/jobs.h"
+#include "jaco/server/jobs/lookups.h"
 #include "jaco/server/jobs/report_queue.h"
 #include "jaco/server/lifecycle/node.h"
 
@@ -22,13 +23,14 @@ class JobService final : public Jobs {
  public:
   explicit JobService(Node* node);
 
+  void UseKeys(Keys* keys) override { lookups_.UseKeys(keys); }
   const jobs::JobTables& tables() const override;
   void Change(const Caller& caller, jobs::Command command,
               Reply<jobs::Outcome> reply) override;
   void Await(JobTopic topic, uint64_t after, Duration wait, bool stale,
              Reply<uint64_t> reply) override;
   void DryRun(jobs::Job job, Reply<jobs::Forecast> reply) override;
-  int64_t NextLaunch(const jobs::Job& /*job*/) const override { return 0; }
+  int64_t NextLaunch(const jobs::Job& job) const override;
   void Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) override;
   void CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) override;
   void Serve(const Caller& caller, jobs::AgentCall call,
@@ -38,7 +40,8 @@ class JobService final : public Jobs {
 
  private:
   void OnRows(raft::LogIndex index, absl::Span<const fsm::RowChange> changes);
-  absl::Status CheckKnowsJobs() const;
+  absl::Status CheckKnows(fsm::Feature feature) const;
+  absl::Status CheckZone(const jobs::Job& job) const;
   // The answer is the leader's, as a message of this type.
   template <typename Answer>
   void AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply);
@@ -52,8 +55,9 @@ class JobService final : public Jobs {
   JobLeader leader_;
   AgentDesk desk_;
   ReportQueue reports_;
-  JobWaiters waiters_;
+  Lookups lookups_;
   ElectionHold hold_;
+  JobWaiters waiters_;
   std::map<uint64_t, Reply<jobs::Work>> polls_;  // that wait for the leader
   uint64_t poll_numbers_ = 0;
   bool ending_ = false;

@@ -63,6 +63,10 @@ jobs::Garbage Collector::Next(const jobs::JobTables& tables, Instant now,
       Search(tables, tables.evaluations(), before(options_.keep_allocations),
              garbage.mutable_evaluations());
       break;
+    case Stage::kDeployments:
+      Search(tables, tables.deployments(), before(options_.keep_allocations),
+             garbage.mutable_deployments());
+      break;
     case Stage::kHosts:
       Search(tables, tables.hosts(), before(options_.keep_hosts),
              garbage.mutable_hosts());

@@ -31,7 +31,14 @@ class Collector {
   bool IsBusy() const { return stage_ != Stage::kIdle; }
 
  private:
-  enum class Stage { kJobs, kAllocations, kEvaluations, kHosts, kIdle };
+  enum class Stage {
+    kJobs,
+    kAllocations,
+    kEvaluations,
+    kDeployments,
+    kHosts,
+    kIdle
+  };
   using Ids = google::protobuf::RepeatedPtrField<std::string>;
 
   template <typename Row>

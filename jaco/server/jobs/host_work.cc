@@ -32,14 +32,25 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
   part.set_id(job.id());
   part.set_name(job.name());
   part.set_type(job.type());
+  part.set_parent_id(job.parent_id());
+  part.set_payload(job.payload());
   *part.mutable_meta() = job.meta();
   *part.add_groups() = group;
   assignment->set_slot(allocation.slot());
   *assignment->mutable_ports() = allocation.ports();
   assignment->set_stop(allocation.stop() != jobs::STOP_REASON_NONE);
-  const bool migrated = allocation.cause() == jobs::CAUSE_MIGRATION;
-  assignment->set_min_healthy_time_ns(
-      (migrated ? group.migrate() : group.update()).min_healthy_time_ns());
+  const bool on_trial = !allocation.deployment_id().empty() &&
+                        allocation.verdict() == jobs::VERDICT_NONE;
+  const bool moved = allocation.cause() == jobs::CAUSE_MIGRATION ||
+                     allocation.cause() == jobs::CAUSE_REBALANCE;
+  const jobs::Rolling& rolling =
+      moved && !on_trial ? group.migrate() : group.update();
+  assignment->set_min_healthy_time_ns(rolling.min_healthy_time_ns());
+  assignment->set_ignores_checks(rolling.health_check() ==
+                                 jobs::HEALTH_CHECK_TASK_STATES);
+  assignment->set_version_index(allocation.version_index());
+  if (on_trial)
+    assignment->set_healthy_deadline_ns(rolling.healthy_deadline_ns());
   assignment->set_has_run(std::any_of(
       allocation.tasks().begin(), allocation.tasks().end(),
       [](const jobs::TaskState& task) { return task.start_unix_ms() != 0; }));

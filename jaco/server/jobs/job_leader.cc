@@ -15,7 +15,7 @@ JobLeader::JobLeader(Node* node)
 
 JobLeader::Reign& JobLeader::PresentReign() {
   if (task_.BeginsToLead() || !reign_.has_value()) {
-    reign_.emplace(node_->options().jobs, node_->env().clock->Now());
+    reign_.emplace(node_->options().jobs, node_->env());
     has_news_ = true;
   }
   return *reign_;
@@ -71,12 +71,27 @@ std::optional<jobs::Command> JobLeader::NextCommand(Reign& reign) {
     *command.mutable_expiries() = std::move(due.expiries);
     return command;
   }
+  // Launches and plans take turns, so that neither starves the other.
+  if (!std::exchange(reign.has_launched, false)) {
+    if (auto launch = NextLaunch(reign)) return launch;
+  }
   *command.mutable_plans() = reign.planner.Next(
       tables, {now, wall_ms, env::DrawSeed(*node_->env().entropy)});
   if (!command.plans().plans().empty()) return command;
+  if (auto launch = NextLaunch(reign)) return launch;
   *command.mutable_garbage() = reign.collector.Next(tables, now, wall_ms);
   if (command.garbage().ByteSizeLong() > 0) return command;
   return std::nullopt;
+}
+
+std::optional<jobs::Command> JobLeader::NextLaunch(Reign& reign) {
+  std::optional<jobs::Launch> launch =
+      reign.launcher.Next(JobTablesOf(*node_), WallMs(*node_));
+  if (!launch.has_value()) return std::nullopt;
+  reign.has_launched = true;
+  jobs::Command command;
+  *command.mutable_launch() = *std::move(launch);
+  return command;
 }
 
 void JobLeader::Log(const jobs::Expiries& expiries) const {
@@ -86,6 +101,14 @@ void JobLeader::Log(const jobs::Expiries& expiries) const {
         absl::StrCat("the agent of ",
                      JobTablesOf(*node_).FindHost(id)->facts().name(),
                      " is silent: its allocations are given up and replaced"));
+  }
+  for (const jobs::Stall& stall : expiries.stalls()) {
+    node_->env().logger->Write(
+        LogLevel::kWarning, "jobs",
+        absl::StrCat(
+            "the deployment of ",
+            JobTablesOf(*node_).FindDeployment(stall.deployment_id())->job_id(),
+            " fails: group ", stall.group(), " has not become healthy"));
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include "jaco/server/jobs/collector.h"
 #include "jaco/server/jobs/job_timers.h"
+#include "jaco/server/jobs/launcher.h"
 #include "jaco/server/jobs/planner.h"
 #include "jaco/server/leader_task.h"
 #include "jaco/server/lifecycle/node.h"
@@ -34,20 +35,24 @@ class JobLeader {
  private:
   // The memory of one leadership.
   struct Reign {
-    Reign(const JobOptions& options, Instant now)
-        : timers(options, now),
-          planner(options, now),
-          collector(options, now) {}
+    Reign(const JobOptions& options, const env::Environment& env)
+        : timers(options, env.clock->Now()),
+          planner(options, env.clock->Now()),
+          collector(options, env.clock->Now()),
+          launcher(env.clock, env.logger, JobTimers::TickOf(options)) {}
 
     JobTimers timers;
     Planner planner;
     Collector collector;
+    Launcher launcher;
+    bool has_launched = false;  // by the last command
   };
 
   Reign& PresentReign();
   bool HasRows() const;
   bool Look();
   std::optional<jobs::Command> NextCommand(Reign& reign);
+  std::optional<jobs::Command> NextLaunch(Reign& reign);
   void Log(const jobs::Expiries& expiries) const;
 
   Node* const node_;

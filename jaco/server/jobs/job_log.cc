@@ -18,12 +18,21 @@ int64_t WallMs(const Node& node) {
   return absl::ToUnixMillis(node.env().clock->WallNow());
 }
 
+// An older server would make no deployment of a job, and not know a newer
+// command. All else that is new follows from those.
+fsm::Feature FeatureOf(const jobs::Command& command) {
+  const bool is_new = command.has_job_register() ||
+                      command.change_case() > jobs::Command::kGarbage ||
+                      command.host_drain().ignore_system_jobs();
+  return is_new ? fsm::Feature::kDeployments : fsm::Feature::kJobs;
+}
+
 fsm::Command ForLog(const Node& node, jobs::Command command) {
   command.clear_seed();
   AppendLittleEndian(env::DrawSeed(*node.env().entropy),
                      command.mutable_seed());
   fsm::Command entry;
-  entry.set_needs_level(static_cast<uint32_t>(fsm::Feature::kJobs));
+  entry.set_needs_level(static_cast<uint32_t>(FeatureOf(command)));
   return CommandWith(std::move(entry), fsm::JobState::kCommand, command);
 }
 

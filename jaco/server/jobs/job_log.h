@@ -16,6 +16,9 @@ const jobs::JobTables& JobTablesOf(const Node& node);
 
 int64_t WallMs(const Node& node);
 
+// The feature that all servers need before `command` is proposed.
+fsm::Feature FeatureOf(const jobs::Command& command);
+
 // The command of the log for `command`, with a new seed.
 fsm::Command ForLog(const Node& node, jobs::Command command);
 

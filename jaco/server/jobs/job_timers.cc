@@ -1,9 +1,11 @@
 #include "jaco/server/jobs/job_timers.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "jaco/jobs/facts.h"
 #include "jaco/jobs/limits.h"
+#include "jaco/jobs/state/room.h"
 
 namespace jaco::server {
 namespace {
@@ -38,6 +40,7 @@ JobTimers::Due JobTimers::TakeDue(const jobs::JobTables& tables, Instant now,
   FindSilent(tables, now, due);
   FindFences(tables, now, due);
   FindDrains(tables, now, wall_ms, due);
+  FindStalls(tables, now, due);
   FindRipe(tables, now, wall_ms, due);
   next_look_ = changes_left_ > 0 ? now + TickOf(options_) / 2 : now;
   return due;
@@ -90,15 +93,44 @@ void JobTimers::FindDrains(const jobs::JobTables& tables, Instant now,
     const jobs::Drain& drain = host->drain();
     const jobs::HostIndex& rows = tables.IndexOfHost(host->id());
     const bool waits = drain.forced() || drain.deadline_ns() == 0;
-    if (waits && !rows.unfinished.empty()) continue;
+    const bool is_over =
+        jobs::RestOfDrain(tables, rows) == jobs::DrainRest::kNothing;
+    if (waits && !is_over) continue;
     const Duration deadline = Nanoseconds(drain.deadline_ns());
     const bool passed =
-        rows.unfinished.empty() || AgeOf(drains_, index, now) >= deadline ||
+        is_over || AgeOf(drains_, index, now) >= deadline ||
         wall_ms >= drain.start_unix_ms() + deadline.milliseconds();
     if (!passed || changes_left_ <= 0) continue;
     due.expiries.add_drains(index);
     changes_left_ -= ChangesOn(rows);
   }
+}
+
+// The wall clock has no say: a wrong one would fail and revert all deployments.
+void JobTimers::FindStalls(const jobs::JobTables& tables, Instant now,
+                           Due& due) {
+  constexpr int64_t kChangesOfStall = 16;
+  decltype(stages_) owing;
+  for (const auto& [version, deployment] : tables.index().running) {
+    for (int i = 0; i < deployment->groups_size(); ++i) {
+      const jobs::GroupDeployment& stage = deployment->groups(i);
+      if (!jobs::OwesProgress(stage)) continue;
+      const std::tuple key(version, i, stage.progress_index());
+      const Duration age = AgeOf(stages_, key, now);
+      owing.insert(owing.end(), stages_.extract(key));
+      const Duration deadline =
+          Nanoseconds(stage.update().progress_deadline_ns());
+      const bool stalls =
+          deadline == Duration() ? stage.unhealthy() > 0 : age >= deadline;
+      if (!stalls || changes_left_ <= 0) continue;
+      jobs::Stall& stall = *due.expiries.add_stalls();
+      stall.set_deployment_id(deployment->id());
+      stall.set_group(stage.name());
+      stall.set_progress_index(stage.progress_index());
+      changes_left_ -= kChangesOfStall;
+    }
+  }
+  stages_ = std::move(owing);
 }
 
 void JobTimers::FindRipe(const jobs::JobTables& tables, Instant now,

@@ -1,4 +1,5 @@
-// The leader's timers for hosts, fences, drains and delayed evaluations.
+// The leader's timers for hosts, fences, drains, deployments and delayed
+// evaluations.
 
 #ifndef JACO_SERVER_JOBS_JOB_TIMERS_H_
 #define JACO_SERVER_JOBS_JOB_TIMERS_H_
@@ -6,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "jaco/base/time.h"
@@ -43,6 +45,7 @@ class JobTimers {
   void FindFences(const jobs::JobTables& tables, Instant now, Due& due);
   void FindDrains(const jobs::JobTables& tables, Instant now, int64_t wall_ms,
                   Due& due);
+  void FindStalls(const jobs::JobTables& tables, Instant now, Due& due);
   void FindRipe(const jobs::JobTables& tables, Instant now, int64_t wall_ms,
                 Due& due);
 
@@ -55,6 +58,8 @@ class JobTimers {
   // These have the time when a row was first seen.
   std::map<uint64_t, Instant> fences_, drains_;
   std::map<std::string, Instant> delayed_;
+  // This is by a version, the position of a group, and its progress_index.
+  std::map<std::tuple<uint64_t, int, uint64_t>, Instant> stages_;
 };
 
 }  // namespace jaco::server

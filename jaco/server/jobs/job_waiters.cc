@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "jaco/base/error.h"
 #include "jaco/server/jobs/job_log.h"
 
 namespace jaco::server {
@@ -18,10 +17,12 @@ bool IsRowOf(absl::string_view key) {
   return absl::StartsWith(key, fsm::RowTraits<Row>::kPrefix);
 }
 
-// Versions change with their jobs, and count as those.
+// Versions change with their jobs, and count as those. So does the
+// configuration.
 Kind KindOf(absl::string_view key) {
   if (IsRowOf<jobs::Allocation>(key)) return Kind::kAllocation;
   if (IsRowOf<jobs::Evaluation>(key)) return Kind::kEvaluation;
+  if (IsRowOf<jobs::Deployment>(key)) return Kind::kDeployment;
   return IsRowOf<jobs::Host>(key) ? Kind::kHost : Kind::kJob;
 }
 
@@ -49,11 +50,24 @@ ChangedRow Describe(const jobs::JobTables& tables,
   } else if (row.topic.kind == Kind::kEvaluation) {
     std::optional<jobs::Evaluation> gone;
     row.job_id = RowOf(tables.FindEvaluation(id), change, gone).job_id();
+  } else if (row.topic.kind == Kind::kDeployment) {
+    std::optional<jobs::Deployment> gone;
+    row.job_id = RowOf(tables.FindDeployment(id), change, gone).job_id();
   } else if (row.topic.kind == Kind::kAllocation) {
     std::optional<jobs::Allocation> gone;
     const auto& allocation = RowOf(tables.FindAllocation(id), change, gone);
     row.job_id = allocation.job_id();
     row.host_id = allocation.host_id();
+    row.services.assign(allocation.services().begin(),
+                        allocation.services().end());
+    // An update in place may have taken a service away.
+    jobs::Allocation before;
+    if (change.before != nullptr && change.after != nullptr &&
+        allocation.order_index() == allocation.modify_index() &&
+        before.ParseFromString(change.before->second)) {
+      row.services.insert(row.services.end(), before.services().begin(),
+                          before.services().end());
+    }
   }
   return row;
 }
@@ -84,6 +98,14 @@ uint64_t JobWaiters::IndexOf(const JobTopic& topic) {
     if (const jobs::Evaluation* evaluation = tables.FindEvaluation(id)) {
       return tables.IndexOfJob(evaluation->job_id()).changed;
     }
+  } else if (topic.kind == Kind::kDeployment) {
+    if (const jobs::Deployment* deployment = tables.FindDeployment(id)) {
+      return tables.IndexOfJob(deployment->job_id()).changed;
+    }
+  } else if (topic.kind == Kind::kService) {
+    const auto service = tables.index().service_changes.find(id);
+    if (service != tables.index().service_changes.end())
+      return service->second.second;
   } else if (topic.kind == Kind::kAllocation) {
     if (const jobs::Allocation* allocation = tables.FindAllocation(id)) {
       return allocation->modify_index();
@@ -99,28 +121,50 @@ uint64_t JobWaiters::IndexOf(const JobTopic& topic) {
 }
 
 void JobWaiters::Await(JobTopic topic, uint64_t after, Duration wait,
-                       Reply<uint64_t> reply) {
+                       bool stale, Reply<uint64_t> reply) {
+  auto begin = [this, topic = std::move(topic), wait,
+                waiter = Waiter{after, stale, std::move(reply)}](
+                   const absl::Status& read) mutable {
+    read.ok() ? Begin(std::move(topic), wait, std::move(waiter))
+              : waiter.reply(read);
+  };
+  stale ? hold_.ReadStale(std::move(begin)) : hold_.Read(std::move(begin));
+}
+
+void JobWaiters::Begin(JobTopic topic, Duration wait, Waiter waiter) {
   const uint64_t index = IndexOf(topic);
-  if (index > after || wait <= Duration()) return reply(index);
+  if (index > waiter.after || wait <= Duration() || ended_)
+    return waiter.reply(index);
   if (waiters_.size() >= kWaitersMax) {
-    return reply(
-        MakeError(ErrorCode::kRateLimited, "too many blocking queries wait"));
+    TimeOut({by_number_.begin()->second, by_number_.begin()->first});
   }
-  Key key(std::move(topic), ++numbers_);
-  const env::TimerId timer = node_->env().loop->After(
-      std::min(wait, Jobs::kWaitMax), [this, key] { End(key); });
-  waiters_[std::move(key)] = {after, std::move(reply), timer};
+  by_number_[++numbers_] = topic;
+  Key key(std::move(topic), numbers_);
+  waiter.timer = node_->env().loop->After(std::min(wait, Jobs::kWaitMax),
+                                          [this, key] { TimeOut(key); });
+  waiters_[std::move(key)] = std::move(waiter);
+}
+
+JobWaiters::Waiter JobWaiters::Take(const Key& key) {
+  Waiter waiter = std::move(waiters_.extract(key).mapped());
+  by_number_.erase(key.second);
+  node_->env().loop->Cancel(waiter.timer);
+  return waiter;
 }
 
 void JobWaiters::End(const Key& key) {
-  auto node = waiters_.extract(key);
-  if (node.empty()) return;
-  node_->env().loop->Cancel(node.mapped().timer);
-  node.mapped().reply(IndexOf(node.key().first));
+  if (waiters_.contains(key)) Take(key).reply(IndexOf(key.first));
+}
+
+void JobWaiters::TimeOut(const Key& key) {
+  JobTopic topic = key.first;
+  Waiter waiter = Take(key);
+  Await(std::move(topic), 0, Duration(), waiter.stale, std::move(waiter.reply));
 }
 
 void JobWaiters::EndAll() {
-  while (!waiters_.empty()) End(waiters_.begin()->first);
+  ended_ = true;
+  while (!waiters_.empty()) End(Key(waiters_.begin()->first));
 }
 
 // The list of jobs shows their allocations and evaluations, too.
@@ -130,12 +174,18 @@ void JobWaiters::OnChange(raft::LogIndex index, const fsm::RowChange& change) {
   if (kind != Kind::kHost) {
     changed_[static_cast<size_t>(Kind::kJob)] = index.value();
   }
+  if (kind == Kind::kAllocation) {
+    changed_[static_cast<size_t>(Kind::kService)] = index.value();
+  }
 }
 
 void JobWaiters::Wake(const ChangedRow& row) {
   WakeTopic(row.topic);
   WakeTopic({row.topic.kind});
   if (!row.host_id.empty()) WakeTopic({Kind::kHost, row.host_id});
+  for (const std::string& name : row.services)
+    WakeTopic({Kind::kService, name});
+  if (!row.services.empty()) WakeTopic({Kind::kService});
   if (row.job_id.empty()) return;
   WakeTopic({Kind::kJob, row.job_id});
   WakeTopic({Kind::kJob});
@@ -143,6 +193,8 @@ void JobWaiters::Wake(const ChangedRow& row) {
   const jobs::JobTables& tables = JobTablesOf(*node_);
   if (const auto* allocation = tables.FindAllocation(row.topic.id)) {
     WakeTopic({Kind::kEvaluation, allocation->evaluation_id()});
+    if (allocation->deployment_id().empty()) return;
+    WakeTopic({Kind::kDeployment, allocation->deployment_id()});
   }
 }
 

@@ -10,8 +10,10 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "jaco/fsm/row_set.h"
+#include "jaco/server/election_hold.h"
 #include "jaco/server/jobs/jobs.h"
 #include "jaco/server/lifecycle/node.h"
 
@@ -22,6 +24,7 @@ struct ChangedRow {
   JobTopic topic;
   std::string job_id = {};
   std::string host_id = {};
+  std::vector<std::string> services = {};
 };
 // `tables` have the change.
 ChangedRow Describe(const jobs::JobTables& tables,
@@ -30,18 +33,20 @@ ChangedRow Describe(const jobs::JobTables& tables,
 // Loop thread.
 class JobWaiters {
  public:
+  // Beyond this the oldest wait ends early.
   static constexpr size_t kWaitersMax = 20'000;
 
-  // `node` outlives this.
-  explicit JobWaiters(Node* node) : node_(node) {}
+  // Both outlive this.
+  JobWaiters(Node* node, ElectionHold* hold) : node_(node), hold_(*hold) {}
   ~JobWaiters();
   JobWaiters(const JobWaiters&) = delete;
   JobWaiters& operator=(const JobWaiters&) = delete;
 
-  // As Jobs::Await with `stale`, but `reply` may run at once.
-  void Await(JobTopic topic, uint64_t after, Duration wait,
+  // As Jobs::Await. The read is repeated at the end of the time: a server that
+  // is cut off does not say that nothing has changed.
+  void Await(JobTopic topic, uint64_t after, Duration wait, bool stale,
              Reply<uint64_t> reply);
-  // All waits end now.
+  // All waits end now, and later ones at once.
   void EndAll();
 
   bool empty() const { return waiters_.empty(); }
@@ -53,6 +58,7 @@ class JobWaiters {
  private:
   struct Waiter {
     uint64_t after = 0;
+    bool stale = false;
     Reply<uint64_t> reply;
     env::TimerId timer = 0;
   };
@@ -62,10 +68,16 @@ class JobWaiters {
   uint64_t IndexOfAll(JobTopic::Kind kind);
   void WakeTopic(JobTopic topic);
   void LookAtWoken();
+  void Begin(JobTopic topic, Duration wait, Waiter waiter);
+  Waiter Take(const Key& key);
   void End(const Key& key);
+  void TimeOut(const Key& key);
 
   Node* const node_;
+  ElectionHold& hold_;
   std::map<Key, Waiter> waiters_;
+  std::map<uint64_t, JobTopic> by_number_;
+  bool ended_ = false;
   uint64_t numbers_ = 0;
   std::set<JobTopic> woken_;
   env::TimerId look_ = 0;

@@ -18,6 +18,8 @@
 
 namespace jaco::server {
 
+class Keys;
+
 // The rows that a reader is interested in.
 struct JobTopic {
   // A job includes its allocations, evaluations and deployments, and a host its
@@ -45,6 +47,10 @@ class Jobs : public Service {
   static constexpr absl::string_view kName = "job";
   static constexpr Duration kWaitMax = Seconds(600);
 
+  // The server calls this once, first. Templates read `keys`, which outlive
+  // this.
+  virtual void UseKeys(Keys* /*keys*/) {}
+
   // The state of this server. It is read within a reply of Await.
   virtual const jobs::JobTables& tables() const = 0;
 
@@ -58,8 +64,7 @@ class Jobs : public Service {
 
   // Answers with the index of the topic's last change, which is at least 1,
   // when that is above `after`, or after `wait`. Unless `stale`, the tables
-  // then have all that was acknowledged before the call. rate_limited when too
-  // many wait.
+  // then have all that was acknowledged before the call.
   virtual void Await(JobTopic topic, uint64_t after, Duration wait, bool stale,
                      Reply<uint64_t> reply) = 0;
 

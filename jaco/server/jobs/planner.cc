@@ -158,18 +158,27 @@ void Planner::PlanBlocked(Batch& batch, Instant now) {
   }
 }
 
-void Planner::Sweep(Batch& batch, Instant now) {
-  if (options_.sweep_every == Duration()) return;
-  const jobs::JobTables& tables = batch.tables();
-  if (sweep_.empty() && now >= next_sweep_) {
+// New room anywhere may be a better place for a job that rebalances.
+void Planner::ListForSweep(const jobs::JobTables& tables, Instant now) {
+  const jobs::Index& index = tables.index();
+  if (options_.sweep_every != Duration() && now >= next_sweep_) {
     next_sweep_ = now + options_.sweep_every;
     for (const auto& [id, job] : tables.jobs()) sweep_.push_back(id);
-    for (const auto& [id, job] : tables.index().jobs) {
+    for (const auto& [id, job] : index.jobs) {
       if (job.unfinished > 0 && tables.FindJob(id) == nullptr) {
         sweep_.push_back(id);
       }
     }
+  } else if (balanced_with_ != index.room_epoch && now >= next_balance_) {
+    next_balance_ = now + options_.heartbeat_ttl / 4;
+    balanced_with_ = index.room_epoch;
+    sweep_.assign(index.rebalancing.begin(), index.rebalancing.end());
   }
+}
+
+void Planner::Sweep(Batch& batch, Instant now) {
+  const jobs::JobTables& tables = batch.tables();
+  if (sweep_.empty()) ListForSweep(tables, now);
   for (; !sweep_.empty() && !batch.IsFull(); sweep_.pop_front()) {
     const std::string& id = sweep_.front();
     if (!IsOverlooked(batch.PlanFor(id), tables.IndexOfJob(id))) continue;

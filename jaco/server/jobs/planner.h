@@ -43,6 +43,7 @@ class Planner {
 
   void PlanRipe(Batch& batch);
   void PlanBlocked(Batch& batch, Instant now);
+  void ListForSweep(const jobs::JobTables& tables, Instant now);
   void Sweep(Batch& batch, Instant now);
 
   const JobOptions options_;
@@ -54,6 +55,9 @@ class Planner {
   Instant next_pass_;
   std::deque<std::string> sweep_;  // ids of jobs
   Instant next_sweep_;
+  // The room with which the jobs that rebalance were last looked at.
+  std::optional<uint64_t> balanced_with_;
+  Instant next_balance_;
 };
 
 }  // namespace jaco::server

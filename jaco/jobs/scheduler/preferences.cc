@@ -1,0 +1,146 @@
+#include "jaco/jobs/scheduler/preferences.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "jaco/jobs/constraint.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
+
+namespace jaco::jobs {
+namespace {
+
+constexpr int64_t kWhole = 1'000'000;
+constexpr int64_t kWholePercent = 100;
+// A value that is to get nothing is worse than any that has too much.
+constexpr int64_t kLastResort = -kWhole * kWholePercent * 4 * kCountMax;
+
+int CountOf(const ValueCounts& counts, absl::string_view value) {
+  const auto it = counts.find(value);
+  return it == counts.end() ? 0 : it->second;
+}
+
+}  // namespace
+
+Preferences::Preferences(const JobTables& tables, const Job& job,
+                         const Group& group, JobCounts* of_job)
+    : job_(job), group_(group) {
+  const auto add_affinities = [this](const auto& owner) {
+    for (const Affinity& one : owner.affinities()) affinities_.push_back(&one);
+  };
+  add_affinities(job);
+  add_affinities(group);
+  for (const Task& task : group.tasks()) add_affinities(task);
+  for (const auto* spreads : {&job.spreads(), &group.spreads()}) {
+    for (const Spread& one : *spreads) {
+      AddRule({.attribute = &one.attribute(), .spread = &one}, tables,
+              of_group_, false);
+    }
+  }
+  for (const bool of_all : {true, false}) {
+    for (const Constraint& one :
+         of_all ? job.constraints() : group.constraints()) {
+      if (one.operand() != kDistinctProperty) continue;
+      AddRule({.attribute = &one.left(), .distinct = &one}, tables,
+              of_all ? *of_job : of_group_, of_all);
+    }
+  }
+}
+
+void Preferences::AddRule(Rule rule, const JobTables& tables, JobCounts& counts,
+                          bool of_all) {
+  const auto [entry, added] = counts.try_emplace(*rule.attribute);
+  rule.counts = &entry->second;
+  for (const auto& [name, group] : tables.IndexOfJob(job_.id()).groups) {
+    if (!added || (!of_all && name != group_.name())) continue;
+    for (const auto& [key, one] : group.slots) {
+      if (!IsLive(*one.allocation)) continue;
+      const auto value = SideOn(entry->first, *one.host->host);
+      if (value.has_value()) ++entry->second[*value];
+    }
+  }
+  rules_.push_back(std::move(rule));
+}
+
+Preferences::Profile Preferences::ProfileOf(const Host& host) const {
+  Profile profile;
+  int64_t weights = 0;
+  for (const Affinity* affinity : affinities_) {
+    weights += std::abs(affinity->weight());
+    if (Holds(affinity->condition(), host))
+      profile.affinity += affinity->weight();
+  }
+  if (weights > 0) profile.affinity = profile.affinity * kWhole / weights;
+  for (const Rule& rule : rules_)
+    profile.values.push_back(SideOn(*rule.attribute, host));
+  return profile;
+}
+
+void Preferences::Know(const Profile& profile) {
+  for (size_t i = 0; i < rules_.size(); ++i) {
+    if (profile.values[i].has_value())
+      rules_[i].known.insert(*profile.values[i]);
+  }
+}
+
+// The gain is the part of its share that a value lacks after one more. The
+// values without a target share the rest.
+int64_t Preferences::GainOf(const Rule& rule,
+                            std::optional<absl::string_view> value) const {
+  if (!value.has_value()) return kLastResort;
+  const int64_t count = std::max<int64_t>(group_.count(), 1);
+  int64_t percent = kWholePercent;
+  int64_t sharers = static_cast<int64_t>(rule.known.size());
+  for (const SpreadTarget& target : rule.spread->targets()) {
+    if (target.value() == *value) {
+      percent = target.percent();
+      sharers = 1;
+      break;
+    }
+    if (target.value() == "*") continue;
+    percent -= target.percent();
+    sharers -= rule.known.contains(target.value()) ? 1 : 0;
+  }
+  if (percent == 0) return kLastResort;
+  const int64_t taken = CountOf(*rule.counts, *value) + 1;
+  const int64_t excess = kWhole * kWholePercent * taken / (percent * count) *
+                         std::max<int64_t>(sharers, 1);
+  return std::max(kWhole - excess, kLastResort + 1);
+}
+
+int64_t Preferences::Score(const Profile& profile) const {
+  int64_t gains = 0;
+  int64_t weights = 0;
+  for (size_t i = 0; i < rules_.size(); ++i) {
+    if (rules_[i].spread == nullptr) continue;
+    gains += GainOf(rules_[i], profile.values[i]) * rules_[i].spread->weight();
+    weights += rules_[i].spread->weight();
+  }
+  return profile.affinity + (weights == 0 ? 0 : gains / weights);
+}
+
+std::string Preferences::Forbids(const Profile& profile, int more) const {
+  for (size_t i = 0; i < rules_.size(); ++i) {
+    const Rule& rule = rules_[i];
+    if (rule.distinct == nullptr || !profile.values[i].has_value()) continue;
+    if (CountOf(*rule.counts, *profile.values[i]) + more >
+        LimitOf(*rule.distinct)) {
+      return Describe(*rule.distinct);
+    }
+  }
+  return "";
+}
+
+// Rules about one attribute share their counts.
+void Preferences::Count(const Host& host, int change) {
+  for (auto rule = rules_.begin(); rule != rules_.end(); ++rule) {
+    const bool counted = std::any_of(
+        rules_.begin(), rule,
+        [&](const Rule& earlier) { return earlier.counts == rule->counts; });
+    const auto value = SideOn(*rule->attribute, host);
+    if (!counted && value.has_value()) (*rule->counts)[*value] += change;
+  }
+}
+
+}  // namespace jaco::jobs

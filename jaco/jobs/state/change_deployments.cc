@@ -1,0 +1,378 @@
+// Deployments begin with their version, and go on by the verdicts on their
+// allocations.
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/forecast.h"
+#include "jaco/jobs/state/change.h"
+
+namespace jaco::jobs {
+namespace {
+
+constexpr absl::string_view kWatcher = "deployment-watcher";
+
+template <typename... Words>
+absl::Status NotNow(const Words&... words) {
+  return MakeError(ErrorCode::kValidationFailed, absl::StrCat(words...));
+}
+
+// The newest version before the one in force that is stable, or null.
+const JobVersion* LastStable(const JobTables& tables,
+                             const std::string& job_id) {
+  const auto& versions = tables.FindJob(job_id)->versions();
+  for (auto index = versions.rbegin() + 1; index != versions.rend(); ++index) {
+    const JobVersion* version = tables.FindVersion(*index);
+    if (version->stable() && !version->stop()) return version;
+  }
+  return nullptr;
+}
+
+// Notes whether allocations are replaced, and by which version they get along
+// meanwhile: the last stable one, or else that which most of them have.
+void LookBack(const JobTables& tables, const JobVersion& version, bool proven,
+              GroupDeployment& stage) {
+  const Job& job = version.job();
+  const auto differs = [&](const JobVersion& other) {
+    return MayNeedReplacing(other.job(), job, stage.name());
+  };
+  const JobVersion* fallback = nullptr;
+  uint32_t most = 0;
+  for (const auto& [index, live] :
+       tables.IndexOfGroup(job.id(), stage.name()).live) {
+    const JobVersion& running = *tables.FindVersion(index);
+    const uint32_t count = live.all - live.canaries;
+    if (count == 0 || index < version.job_create_index()) continue;
+    if (!proven && differs(running))
+      stage.set_desired_canaries(stage.update().canaries());
+    if (count > most) fallback = &running;
+    most = std::max(most, count);
+  }
+  if (fallback == nullptr) return;
+  const JobVersion* stable = LastStable(tables, job.id());
+  if (stable != nullptr && FindGroup(stable->job(), stage.name()) != nullptr) {
+    fallback = stable;
+  }
+  if (differs(*fallback)) stage.set_fallback_index(fallback->index());
+}
+
+GroupDeployment* StageOf(Deployment& deployment, const std::string& name) {
+  return const_cast<GroupDeployment*>(FindGroup(deployment, name));
+}
+
+template <typename Predicate>
+bool AnyGroup(const Deployment& deployment, Predicate predicate) {
+  return std::any_of(deployment.groups().begin(), deployment.groups().end(),
+                     predicate);
+}
+
+bool AwaitsOperator(const GroupDeployment& stage) {
+  return AwaitsPromotion(stage) && !stage.update().auto_promote();
+}
+
+const char* DescriptionOf(const Deployment& active) {
+  if (active.status() == DEPLOYMENT_STATUS_PAUSED)
+    return "Deployment is paused";
+  if (AnyGroup(active, AwaitsOperator)) {
+    return "Deployment is running but requires manual promotion";
+  }
+  return AnyGroup(active, AwaitsPromotion)
+             ? "Deployment is running pending automatic promotion"
+             : "Deployment is running";
+}
+
+// Groups without canaries have no say in it.
+bool PromotesItself(const Deployment& deployment) {
+  return AnyGroup(deployment, AwaitsPromotion) &&
+         !AnyGroup(deployment, AwaitsOperator) &&
+         !AnyGroup(deployment, [](const GroupDeployment& stage) {
+           return AwaitsPromotion(stage) && OwesProgress(stage);
+         });
+}
+
+void Recount(const JobTables& tables, Deployment& deployment) {
+  for (GroupDeployment& stage : *deployment.mutable_groups()) {
+    const auto& live =
+        tables.IndexOfGroup(deployment.job_id(), stage.name()).live;
+    const auto own = live.find(deployment.version_index());
+    const GroupIndex::Live counts =
+        own == live.end() ? GroupIndex::Live() : own->second;
+    stage.set_healthy(counts.healthy);
+    stage.set_healthy_canaries(counts.healthy_canaries);
+  }
+}
+
+const char* VerbOf(const DeploymentChange& wish) {
+  if (wish.has_pause()) return wish.pause() ? "pause" : "resume";
+  if (wish.has_verdicts()) return "set health of allocations for a";
+  return wish.has_fail() ? "fail" : "promote";
+}
+
+}  // namespace
+
+// ---- Beginning and end.
+
+void Change::BeginDeployment(const JobVersion& version, bool proven) {
+  if (version.stop()) return;
+  Deployment deployment;
+  for (const Group& group : version.job().groups()) {
+    const Rolling& update = group.update();
+    if (update.healthy_deadline_ns() == 0 || update.max_parallel() == 0 ||
+        group.count() == 0) {
+      continue;
+    }
+    GroupDeployment& stage = *deployment.add_groups();
+    stage.set_name(group.name());
+    *stage.mutable_update() = update;
+    stage.set_desired_total(group.count());
+    LookBack(tables_, version, proven, stage);
+    NoteProgress(stage);
+  }
+  if (deployment.groups().empty()) return;
+  deployment.set_id(NewId());
+  deployment.set_job_id(version.job().id());
+  deployment.set_version_index(version.index());
+  deployment.set_version_number(version.number());
+  deployment.set_job_create_index(version.job_create_index());
+  deployment.set_description(DescriptionOf(deployment));
+  deployment.set_create_index(index());
+  deployment.set_create_unix_ms(now());
+  Save(std::move(deployment));
+}
+
+void Change::CancelDeployment(const std::string& job_id,
+                              absl::string_view why) {
+  const JobVersion* current = tables_.FindCurrent(job_id);
+  const Deployment* known =
+      current == nullptr ? nullptr : tables_.FindDeployment(*current);
+  Deployment* deployment = known == nullptr ? nullptr : DraftOf(known->id());
+  if (deployment == nullptr) return;
+  deployment->set_status(DEPLOYMENT_STATUS_CANCELLED);
+  deployment->set_description(std::string(why));
+  Save(*deployment);
+}
+
+// The same job again would fail again, and so on for ever.
+void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
+  const std::string& job_id = deployment.job_id();
+  const JobVersion* stable = LastStable(tables_, job_id);
+  const bool reverts = AnyGroup(deployment, [](const GroupDeployment& stage) {
+    return stage.update().auto_revert();
+  });
+  std::string description(why);
+  JobVersion again;
+  if (reverts && stable == nullptr) {
+    description += " - no stable job version to auto revert to";
+  } else if (reverts &&
+             stable->job().SerializeAsString() ==
+                 tables_.FindCurrent(job_id)->job().SerializeAsString()) {
+    absl::StrAppend(&description, " - not rolling back to stable job version ",
+                    stable->number(), " as current job has same specification");
+  } else if (reverts) {
+    absl::StrAppend(&description, " - rolling back to job version ",
+                    stable->number());
+    outcome_.set_reverted_to(stable->number());
+    again = *stable;
+  }
+  Recount(tables_, deployment);
+  deployment.set_status(DEPLOYMENT_STATUS_FAILED);
+  deployment.set_description(std::move(description));
+  Save(deployment);
+  if (again.has_job()) {
+    AddVersion(std::move(again), /*proven=*/true);
+    context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "reverted", job_id);
+  }
+  Wake(job_id, kWatcher);
+}
+
+// A version is known by the index of its command, so a command reverts one job
+// at most. The leader names the others again.
+void Change::FailIfStalled(const Stall& stall) {
+  Deployment* deployment = DraftOf(stall.deployment_id());
+  if (deployment == nullptr ||
+      deployment->status() != DEPLOYMENT_STATUS_RUNNING ||
+      tables_.FindVersion(index()) != nullptr) {
+    return;
+  }
+  const GroupDeployment* stage = FindGroup(*deployment, stall.group());
+  if (stage == nullptr) return;
+  if (stage->update().progress_deadline_ns() == 0) {
+    if (stage->unhealthy() == 0) return;
+    FailDeployment(*deployment, "Failed due to unhealthy allocations");
+  } else if (stage->progress_index() == stall.progress_index() &&
+             OwesProgress(*stage)) {
+    FailDeployment(*deployment, "Failed due to progress deadline");
+  }
+}
+
+// ---- Operators.
+
+absl::Status Change::Steer(const DeploymentChange& wish) {
+  if (tables_.FindDeployment(wish.id()) == nullptr) {
+    return MakeError(ErrorCode::kNotFound, "deployment not found");
+  }
+  Deployment* deployment = DraftOf(wish.id());
+  if (deployment == nullptr)
+    return NotNow("can't ", VerbOf(wish), " terminal deployment");
+  absl::Status status;
+  if (wish.has_promote()) {
+    status = Promote(wish.promote(), *deployment);
+  } else if (wish.has_verdicts()) {
+    status = Judge(wish.verdicts(), *deployment);
+  } else if (wish.has_fail()) {
+    FailDeployment(*deployment, "Deployment marked as failed");
+  } else if (wish.has_pause()) {
+    deployment->set_status(wish.pause() ? DEPLOYMENT_STATUS_PAUSED
+                                        : DEPLOYMENT_STATUS_RUNNING);
+    for (GroupDeployment& stage : *deployment->mutable_groups())
+      NoteProgress(stage);
+  } else {
+    status = NotNow("there is nothing to do with the deployment");
+  }
+  if (!status.ok()) return status;
+  context_.Audit(fsm::AUDIT_TYPE_DEPLOYMENT_CHANGE,
+                 wish.has_verdicts() ? "health" : VerbOf(wish),
+                 deployment->job_id());
+  Ask(NewEvaluation(deployment->job_id(), kWatcher));
+  return absl::OkStatus();
+}
+
+absl::Status Change::Promote(const DeploymentChange::Promotion& wish,
+                             Deployment& deployment) {
+  const auto& names = wish.groups();
+  for (const std::string& name : names) {
+    if (FindGroup(deployment, name) != nullptr) continue;
+    return NotNow("Task group \"", name, "\" is not in the deployment");
+  }
+  bool any = false;
+  for (GroupDeployment& stage : *deployment.mutable_groups()) {
+    if (!AwaitsPromotion(stage) ||
+        (!names.empty() &&
+         std::count(names.begin(), names.end(), stage.name()) == 0)) {
+      continue;
+    }
+    if (OwesProgress(stage)) {
+      return NotNow("Task group \"", stage.name(), "\" has ",
+                    stage.healthy_canaries(), "/", stage.desired_canaries(),
+                    " healthy allocations");
+    }
+    stage.set_promoted(true);
+    NoteProgress(stage);
+    any = true;
+  }
+  return any ? absl::OkStatus() : NotNow("no canaries to promote");
+}
+
+absl::Status Change::Judge(const DeploymentChange::Verdicts& wish,
+                           const Deployment& deployment) {
+  if (wish.healthy().empty() && wish.unhealthy().empty()) {
+    return NotNow("must specify at least one healthy/unhealthy allocation ID");
+  }
+  for (const auto* ids : {&wish.healthy(), &wish.unhealthy()}) {
+    for (const std::string& id : *ids) {
+      const Allocation* known = tables_.FindAllocation(id);
+      if (known == nullptr || known->deployment_id() != deployment.id() ||
+          !IsLive(*known)) {
+        return NotNow("allocation \"", id,
+                      "\" does not run in this deployment");
+      }
+      if (known->verdict() != VERDICT_NONE) {
+        return NotNow("the health of allocation \"", id,
+                      "\" is settled already");
+      }
+    }
+  }
+  for (const auto* ids : {&wish.unhealthy(), &wish.healthy()}) {
+    for (const std::string& id : *ids) {
+      Allocation allocation = *tables_.FindAllocation(id);
+      Judge(allocation,
+            ids == &wish.healthy() ? VERDICT_HEALTHY : VERDICT_UNHEALTHY);
+      Save(std::move(allocation));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// ---- Allocations.
+
+// An allocation that takes the version in place has proved itself before.
+void Change::Enrol(Allocation& allocation, const Deployment* deployment) {
+  const bool was_approved = allocation.verdict() == VERDICT_HEALTHY;
+  allocation.clear_deployment_id();
+  allocation.clear_verdict();
+  allocation.clear_verdict_unix_ms();
+  if (deployment == nullptr) return;
+  allocation.set_deployment_id(deployment->id());
+  GroupDeployment& stage =
+      *StageOf(*DraftOf(deployment->id()), allocation.group());
+  stage.set_placed(stage.placed() + 1);
+  if (stage.placed() == 1) NoteProgress(stage);
+  if (allocation.healthy() &&
+      (was_approved || stage.update().health_check() != HEALTH_CHECK_MANUAL)) {
+    Judge(allocation, VERDICT_HEALTHY);
+  }
+}
+
+void Change::Judge(Allocation& allocation, Verdict verdict) {
+  if (verdict == VERDICT_NONE || allocation.verdict() != VERDICT_NONE) return;
+  allocation.set_verdict(verdict);
+  allocation.set_verdict_unix_ms(now());
+  GroupDeployment& stage =
+      *StageOf(*DraftOf(allocation.deployment_id()), allocation.group());
+  if (verdict == VERDICT_HEALTHY) return NoteProgress(stage);
+  stage.set_unhealthy(stage.unhealthy() + 1);
+}
+
+void Change::NoteProgress(GroupDeployment& stage) const {
+  stage.set_progress_index(index());
+  stage.set_progress_unix_ms(now());
+}
+
+// ---- Drafts.
+
+Deployment* Change::DraftOf(const std::string& id) {
+  const Deployment* known = id.empty() ? nullptr : tables_.FindDeployment(id);
+  if (known == nullptr || !IsActive(*known)) return nullptr;
+  return &drafts_.try_emplace(id, *known).first->second;
+}
+
+void Change::Advance(Deployment& deployment) {
+  Recount(tables_, deployment);
+  const bool runs = deployment.status() == DEPLOYMENT_STATUS_RUNNING;
+  if (runs && PromotesItself(deployment)) {
+    Promote({}, deployment).IgnoreError();
+    Wake(deployment.job_id(), kWatcher);
+  }
+  deployment.set_description(DescriptionOf(deployment));
+  if (!runs || AnyGroup(deployment, AwaitsPromotion) ||
+      AnyGroup(deployment, OwesProgress)) {
+    return;
+  }
+  deployment.set_status(DEPLOYMENT_STATUS_SUCCESSFUL);
+  deployment.set_description("Deployment completed successfully");
+  JobStable mark;
+  mark.set_job_id(deployment.job_id());
+  mark.set_number(deployment.version_number());
+  mark.set_stable(true);
+  SetStable(mark).IgnoreError();
+  if (tables_.FindJob(deployment.job_id())->rebalances()) {
+    Wake(deployment.job_id(), kWatcher);
+  }
+}
+
+void Change::SaveDeployments() {
+  for (auto& [id, deployment] : drafts_) {
+    if (!IsActive(deployment)) continue;
+    Advance(deployment);
+    if (deployment.SerializeAsString() !=
+        tables_.FindDeployment(id)->SerializeAsString()) {
+      Save(std::move(deployment));
+    }
+  }
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,256 @@
+// The parts of a plan that make and change allocations. No other place makes
+// any.
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/rollout.h"
+#include "jaco/jobs/state/room.h"
+
+namespace jaco::jobs {
+namespace {
+
+using Namesakes = std::vector<const Allocation*>;
+
+// A serial number is the command's index, and then so many bits that count.
+constexpr int kSerialBits = 20;
+constexpr int kUnlimitedReschedulesKept = 6;
+
+// The name has to be as the scheduler saw it.
+bool NameAllows(const Placement& placement, const Namesakes& namesakes,
+                const JobVersion& version) {
+  const Allocation* previous = namesakes.empty() ? nullptr : namesakes.back();
+  if (placement.previous_id() != (previous == nullptr ? "" : previous->id())) {
+    return false;
+  }
+  const bool replaces = placement.cause() != CAUSE_MISSING &&
+                        placement.cause() != CAUSE_RESCHEDULE;
+  if (replaces != (previous != nullptr && IsLive(*previous))) return false;
+  return std::none_of(
+      namesakes.begin(), namesakes.end(), [&version](const Allocation* one) {
+        return one->succeeded() && one->version_index() == version.index();
+      });
+}
+
+bool HostAllows(const Placement& placement, const HostIndex& host,
+                const Namesakes& namesakes, const Job& job,
+                const Group& group) {
+  if (!TakesWork(*host.host)) return false;
+  if (!IsInDatacenters(job, *host.host)) return false;
+  if (!FirstUnmet(job, group, *host.host).empty()) return false;
+  const Room room(host, nullptr, namesakes);
+  if (!room.Lacks(ResourcesOf(group)).empty()) return false;
+  std::set<uint32_t> ports;
+  for (const uint32_t port : placement.ports()) {
+    if (!room.IsFree(port) || !ports.insert(port).second) return false;
+  }
+  return placement.ports_size() == group.ports_size();
+}
+
+// A name remembers its reschedules through all its allocations of a version.
+void InheritReschedules(const Allocation& previous, const Placement& placement,
+                        const ReschedulePolicy& policy, Allocation& next) {
+  if (previous.version_index() != next.version_index()) return;
+  auto& events = *next.mutable_reschedules();
+  events = previous.reschedules();
+  if (placement.cause() != CAUSE_RESCHEDULE) return;
+  Reschedule& event = *events.Add();
+  event.set_unix_ms(next.create_unix_ms());
+  event.set_previous_id(previous.id());
+  event.set_previous_host_id(previous.host_id());
+  event.set_delay_ns(placement.delay_ns());
+  const int kept =
+      std::max(kUnlimitedReschedulesKept, static_cast<int>(policy.attempts()));
+  if (events.size() > kept) events.DeleteSubrange(0, events.size() - kept);
+}
+
+StopReason ReasonFor(Cause cause) {
+  switch (cause) {
+    case CAUSE_UPDATE:
+      return STOP_REASON_UPDATE;
+    case CAUSE_MIGRATION:
+      return STOP_REASON_MIGRATION;
+    case CAUSE_REBALANCE:
+      return STOP_REASON_REBALANCED;
+    default:
+      return STOP_REASON_RESCHEDULED;
+  }
+}
+
+// The version that the placement gets; null when its deployment forbids it now.
+const JobVersion* VersionFor(const Placement& placement, const Rollout& rollout,
+                             const JobVersion& current,
+                             const Namesakes& namesakes) {
+  if (placement.canary()) {
+    return placement.slot() < rollout.canaries() ? &current : nullptr;
+  }
+  if (rollout.is_held_back() && placement.cause() == CAUSE_UPDATE)
+    return nullptr;
+  const JobVersion* version = rollout.VersionFor(
+      placement.slot(), namesakes.empty() ? nullptr : namesakes.back());
+  return placement.falls_back() == (version != &current) ? version : nullptr;
+}
+
+// Adds the victims to those whose room the placement counts on. False: one of
+// them may not be preempted.
+bool AddVictims(const JobTables& tables, const Placement& placement,
+                const Job& job, Namesakes& leaving) {
+  for (const std::string& id : placement.victims()) {
+    const Allocation* victim = tables.IndexOfHost(placement.host_id()).Find(id);
+    if (victim == nullptr ||
+        std::count(leaving.begin(), leaving.end(), victim) > 0 ||
+        (IsLive(*victim) && !MayPreempt(tables, job, *victim))) {
+      return false;
+    }
+    leaving.push_back(victim);
+  }
+  return true;
+}
+
+void NameServices(const Group& group, Allocation& allocation) {
+  std::set<std::string> names;
+  for (const Service& service : group.services()) names.insert(service.name());
+  allocation.mutable_services()->Assign(names.begin(), names.end());
+}
+
+void Furnish(const Placement& placement, const JobVersion& version,
+             const Group& group, Allocation& next) {
+  next.set_id(placement.id());
+  next.set_job_id(version.job().id());
+  next.set_version_index(version.index());
+  next.set_group(group.name());
+  *next.mutable_resources() = ResourcesOf(group);
+  *next.mutable_ports() = group.ports();
+  for (int i = 0; i < group.ports_size(); ++i) {
+    next.mutable_ports(i)->set_number(placement.ports(i));
+  }
+  next.set_host_id(placement.host_id());
+  next.set_cause(placement.cause());
+  next.set_previous_id(placement.previous_id());
+  NameServices(group, next);
+}
+
+}  // namespace
+
+uint64_t Change::NewSerial() { return index() << kSerialBits | ++made_; }
+
+bool Change::Update(const std::string& id, const JobVersion& version) {
+  const Allocation* known = tables_.FindAllocation(id);
+  if (known == nullptr || !IsLive(*known) || known->canary() ||
+      known->job_id() != version.job().id()) {
+    return false;
+  }
+  const Group* group = FindGroup(version.job(), known->group());
+  if (group == nullptr) return false;
+  Allocation allocation = *known;
+  allocation.set_version_index(version.index());
+  allocation.set_order_index(index());
+  NameServices(*group, allocation);
+  Enrol(allocation, Rollout(tables_, version, group->name()).active());
+  Save(std::move(allocation));
+  return true;
+}
+
+// The new serial number makes the canary the newest of its slot.
+bool Change::Adopt(const std::string& id, const JobVersion& version) {
+  const Allocation* known = tables_.FindAllocation(id);
+  if (known == nullptr || !IsLive(*known) || !known->canary() ||
+      known->held() || known->version_index() != version.index() ||
+      known->slot() >= tables_.GroupOf(*known).count() ||
+      !Rollout(tables_, version, known->group()).is_promoted()) {
+    return false;
+  }
+  Allocation canary = *known;
+  const Namesakes namesakes =
+      tables_.AllocationsIn(canary.job_id(), canary.group(), canary.slot());
+  if (!namesakes.empty()) {
+    Allocation previous = *namesakes.back();
+    previous.set_next_id(id);
+    canary.set_previous_id(previous.id());
+    if (IsLive(previous)) {
+      Halt(std::move(previous), STOP_REASON_UPDATE);
+    } else {
+      Save(std::move(previous));
+    }
+  }
+  canary.set_canary(false);
+  canary.set_serial(NewSerial());
+  Save(std::move(canary));
+  return true;
+}
+
+bool Change::Place(const Placement& placement, const Plan& plan,
+                   const JobVersion& current) {
+  const Job& job = current.job();
+  const HostIndex& host = tables_.IndexOfHost(placement.host_id());
+  if (placement.group() >= static_cast<uint32_t>(job.groups_size()) ||
+      host.host == nullptr || !IsUuid(placement.id()) ||
+      tables_.FindAllocation(placement.id()) != nullptr) {
+    return false;
+  }
+  const Group& wanted = job.groups(static_cast<int>(placement.group()));
+  if (placement.slot() >= wanted.count() && !placement.canary()) return false;
+  Allocation next;
+  next.set_slot(placement.slot());
+  next.set_canary(placement.canary());
+  if (IsOnEveryHost(job.type())) next.set_host_seat(host.host->create_index());
+  const Namesakes namesakes =
+      tables_.AllocationsIn(job.id(), wanted.name(), SeatOf(next));
+  const Rollout rollout(tables_, current, wanted.name());
+  const JobVersion* version =
+      VersionFor(placement, rollout, current, namesakes);
+  if (version == nullptr || !NameAllows(placement, namesakes, *version))
+    return false;
+  const Group& group = *FindGroup(version->job(), wanted.name());
+  Namesakes leaving = namesakes;
+  if (!AddVictims(tables_, placement, version->job(), leaving) ||
+      !HostAllows(placement, host, leaving, version->job(), group)) {
+    return false;
+  }
+
+  Furnish(placement, *version, group, next);
+  next.set_serial(NewSerial());
+  next.set_evaluation_id(plan.evaluation_id());
+  next.set_create_index(index());
+  next.set_order_index(index());
+  next.set_create_unix_ms(now());
+  if (version == &current) Enrol(next, rollout.active());
+  if (!namesakes.empty()) Succeed(*namesakes.back(), placement, next);
+  Preempt(placement, next);
+  next.set_held(!leaving.empty() && MustWait(next));
+  Save(std::move(next));
+  return true;
+}
+
+void Change::Succeed(const Allocation& previous, const Placement& placement,
+                     Allocation& next) {
+  InheritReschedules(previous, placement, tables_.GroupOf(next).reschedule(),
+                     next);
+  Allocation replaced = previous;
+  replaced.set_next_id(next.id());
+  if (replaced.stop() == STOP_REASON_NONE &&
+      placement.cause() != CAUSE_MISSING) {
+    Halt(std::move(replaced), ReasonFor(placement.cause()));
+  } else {
+    Save(std::move(replaced));
+  }
+}
+
+void Change::Preempt(const Placement& placement, Allocation& next) {
+  *next.mutable_awaited() = placement.victims();
+  for (const std::string& id : placement.victims()) {
+    Allocation victim = *tables_.FindAllocation(id);
+    if (!IsLive(victim)) continue;
+    const std::string job_id = victim.job_id();
+    victim.set_preempted_by(next.id());
+    next.add_victims(id);
+    Halt(std::move(victim), STOP_REASON_PREEMPTED);
+    Wake(job_id, "preemption");
+  }
+}
+
+}  // namespace jaco::jobs

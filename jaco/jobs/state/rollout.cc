@@ -1,0 +1,35 @@
+#include "jaco/jobs/state/rollout.h"
+
+#include "jaco/jobs/facts.h"
+
+namespace jaco::jobs {
+
+Rollout::Rollout(const JobTables& tables, const JobVersion& version,
+                 const std::string& group)
+    : version_(version) {
+  const Deployment* deployment = tables.FindDeployment(version);
+  const GroupDeployment* stage =
+      deployment == nullptr ? nullptr : FindGroup(*deployment, group);
+  if (stage == nullptr) return;
+  if (IsActive(*deployment)) active_ = deployment;
+  if (active_ != nullptr && AwaitsPromotion(*stage)) {
+    canaries_ = stage->desired_canaries();
+  }
+  promoted_ = stage->promoted();
+  held_back_ = AwaitsPromotion(*stage) ||
+               deployment->status() == DEPLOYMENT_STATUS_PAUSED ||
+               deployment->status() == DEPLOYMENT_STATUS_FAILED;
+  if (held_back_) fallback_ = tables.FindVersion(stage->fallback_index());
+  if (fallback_ != nullptr) {
+    fallback_count_ = FindGroup(fallback_->job(), group)->count();
+  }
+}
+
+const JobVersion* Rollout::VersionFor(uint32_t slot,
+                                      const Allocation* newest) const {
+  if (fallback_ == nullptr) return &version_;
+  if (newest == nullptr) return slot < fallback_count_ ? fallback_ : nullptr;
+  return newest->version_index() == version_.index() ? &version_ : fallback_;
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,152 @@
+// The rules for services, checks, and the files that a task is given.
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
+#include "jaco/jobs/inspection.h"
+#include "jaco/jobs/template.h"
+
+namespace jaco::jobs {
+namespace {
+
+constexpr size_t kLabelBytesMax = 63;
+constexpr size_t kPathBytesMax = 1024;
+constexpr uint32_t kFileModeMax = 0777;
+constexpr Duration kCheckIntervalMin = Milliseconds(100);
+constexpr Duration kCheckTimeoutMax = Seconds(300);
+
+// A name of a service is a label in DNS.
+bool IsLabel(absl::string_view name) {
+  return !name.empty() && name.size() <= kLabelBytesMax && name[0] != '-' &&
+         name.back() != '-' &&
+         std::all_of(name.begin(), name.end(), [](char c) {
+           return c == '-' ||
+                  absl::ascii_isalnum(static_cast<unsigned char>(c));
+         });
+}
+
+bool HasPort(const Group& group, const std::string& port) {
+  return PortOf(port, group.ports()) != 0 ||
+         std::any_of(
+             group.ports().begin(), group.ports().end(),
+             [&port](const Port& known) { return known.label() == port; });
+}
+
+bool IsWord(absl::string_view text) {
+  return !HasControl(text) && !absl::StrContains(text, ' ');
+}
+
+void CheckRequest(const Check& check, Inspection& in) {
+  in.Want(absl::StartsWith(check.path(), "/") && IsWord(check.path()),
+          "an http check needs a path that begins with / and has no space");
+  in.Want(IsWord(check.method()), "the method is no word");
+  for (const Pair& header : check.headers()) {
+    in.Want(!header.key().empty() && IsWord(header.key()) &&
+                !HasControl(header.value()),
+            "a header has no name, or a control character");
+  }
+}
+
+void CheckOne(const Group& group, const Service& service, const Check& check,
+              Inspection& in) {
+  in.CheckName("its name", check.name());
+  in.CheckTime("interval", check.interval_ns());
+  in.CheckTime("timeout", check.timeout_ns(), kCheckTimeoutMax);
+  in.CheckTime("grace", check.restart_grace_ns());
+  in.Want(std::min(check.interval_ns(), check.timeout_ns()) >=
+              kCheckIntervalMin.nanoseconds(),
+          "interval and timeout are at least 100ms");
+  in.Want(check.task().empty() || FindTask(group, check.task()) != nullptr,
+          "there is no task \"", check.task(), "\"");
+  if (check.type() == CHECK_TYPE_SCRIPT) {
+    in.Want(!check.command().empty(), "a script check needs a command");
+    in.CheckText("command", check.command());
+    for (const std::string& arg : check.args()) in.CheckText("args", arg);
+    return;
+  }
+  in.Want(HasPort(group, check.port().empty() ? service.port() : check.port()),
+          "it needs a port of the group's network, or a number");
+  if (check.type() == CHECK_TYPE_HTTP) CheckRequest(check, in);
+}
+
+void CheckService(const Group& group, const Service& service, Inspection& in) {
+  const std::string outer = in.place;
+  const std::string own = absl::StrCat(outer, "Service ", service.name());
+  in.place = own + ": ";
+  in.Want(IsLabel(service.name()),
+          "a name has 1 to 63 letters, digits, and dashes within");
+  in.Want(service.task().empty() || FindTask(group, service.task()) != nullptr,
+          "there is no task \"", service.task(), "\"");
+  in.Want(service.port().empty() || HasPort(group, service.port()),
+          "the group's network has no port \"", service.port(), "\"");
+  in.CheckName("address", service.address());
+  std::set<absl::string_view> names;
+  for (const Check& check : service.checks()) {
+    in.place = absl::StrCat(own, ", check ", check.name(), ": ");
+    in.Want(names.insert(check.name()).second, "the name is used twice");
+    CheckOne(group, service, check, in);
+  }
+  in.place = outer;
+}
+
+bool StaysWithin(absl::string_view path) {
+  if (path.size() > kPathBytesMax || HasControl(path)) return false;
+  for (const absl::string_view part : absl::StrSplit(path, '/')) {
+    if (part.empty() || part == "..") return false;
+  }
+  return !absl::EndsWith(path, ".");
+}
+
+void CheckTemplate(const Template& one, Inspection& in) {
+  const std::string what = absl::StrCat("Template ", one.destination(), ": ");
+  const std::string flaw = FlawOfTemplate(one.text());
+  in.Want(flaw.empty(), what, flaw);
+  in.Want(StaysWithin(PathInTask(one.destination())), what,
+          "the destination is a file within the task's directory, as "
+          "local/app.conf");
+  in.Want(one.mode() <= kFileModeMax, what, "perms are at most 0777");
+  in.CheckTime("splay", one.splay_ns());
+  if (one.change_mode() != CHANGE_MODE_SIGNAL) return;
+  in.Want(IsSignal(one.change_signal()), what, "change_signal is none of ",
+          kSignals);
+  in.Want(!one.is_env(), what, "a signal cannot change the environment");
+}
+
+}  // namespace
+
+void CheckServices(const Group& group, Inspection& inspection) {
+  int checks = 0;
+  std::set<std::tuple<std::string, std::string, std::string>> seen;
+  for (const Service& service : group.services()) {
+    inspection.Want(
+        seen.emplace(service.name(), service.task(), service.port()).second,
+        "Service ", service.name(), " is duplicate");
+    CheckService(group, service, inspection);
+    checks += service.checks_size();
+  }
+  inspection.Want(group.services_size() <= kServicesMax, "More than ",
+                  kServicesMax, " services");
+  inspection.Want(checks <= kChecksMax, "More than ", kChecksMax, " checks");
+  inspection.Want(InputsOf(group).size() <= kInputsMax,
+                  "Templates name more than ", kInputsMax,
+                  " keys and services");
+}
+
+void CheckFiles(const Task& task, Inspection& inspection) {
+  inspection.Want(task.templates_size() <= kTemplatesMax, "More than ",
+                  kTemplatesMax, " templates");
+  std::set<std::string> paths;
+  for (const Template& one : task.templates()) {
+    CheckTemplate(one, inspection);
+    inspection.Want(paths.insert(PathInTask(one.destination())).second,
+                    "Two templates have the destination ", one.destination());
+  }
+  inspection.Want(
+      task.payload_file().empty() || StaysWithin(task.payload_file()),
+      "The payload's file is not within local/");
+}
+
+}  // namespace jaco::jobs
