@@ -149,7 +149,7 @@ class Daemon {
 
   absl::Status OpenDns() {
     if (config_.dns.listeners.empty()) return absl::OkStatus();
-    dns_.emplace(config_.dns, server_, Prng(env::DrawSeed(entropy_)));
+    dns_.emplace(config_.dns, server_, &clock_, Prng(env::DrawSeed(entropy_)));
     return AsConflict(dns_->Listen(loop_.io_context(), &log_));
   }
 

@@ -12,12 +12,16 @@ namespace jaco::cmd {
 namespace {
 
 constexpr size_t kKnownNamesMax = 4096;
+// A host's new address changes no mark.
+constexpr Duration kKnownLife = Seconds(1);
 
 }  // namespace
 
-DnsApi::DnsApi(const DnsConfig& config, server::Server* server, Prng prng)
+DnsApi::DnsApi(const DnsConfig& config, server::Server* server,
+               const env::Clock* clock, Prng prng)
     : config_(config),
       server_(*server),
+      clock_(*clock),
       zone_(
           config.domain, [this](const std::string& name) { return Find(name); },
           prng) {}
@@ -50,8 +54,9 @@ const std::vector<net::DnsInstance>* DnsApi::Find(const std::string& name) {
   }
   if (known_.size() >= kKnownNamesMax) known_.clear();
   Known& known = known_[spellings.empty() ? "" : name];
-  if (known.marks == marks) return &known.instances;
-  known = {std::move(marks)};
+  const Instant now = clock_.Now();
+  if (known.marks == marks && now < known.until) return &known.instances;
+  known = {std::move(marks), now + kKnownLife};
   for (const std::string* spelling : spellings) {
     for (const jobs::Instance& one : jobs::InstancesOf(tables, *spelling)) {
       if (!one.healthy()) continue;

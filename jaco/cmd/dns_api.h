@@ -10,7 +10,9 @@
 #include "absl/status/status.h"
 #include "jaco/base/logger.h"
 #include "jaco/base/prng.h"
+#include "jaco/base/time.h"
 #include "jaco/cmd/config.h"
+#include "jaco/env/clock.h"
 #include "jaco/net/dns_listener.h"
 #include "jaco/net/dns_zone.h"
 #include "jaco/server/server.h"
@@ -20,8 +22,9 @@ namespace jaco::cmd {
 // The services in the state of this server, by DNS. Loop thread.
 class DnsApi {
  public:
-  // `config` and `server` outlive this object.
-  DnsApi(const DnsConfig& config, server::Server* server, Prng prng);
+  // The first three outlive this object.
+  DnsApi(const DnsConfig& config, server::Server* server,
+         const env::Clock* clock, Prng prng);
 
   // The errors are those of net::Listen.
   absl::Status Listen(boost::asio::io_context& io, Logger* logger);
@@ -29,6 +32,7 @@ class DnsApi {
  private:
   struct Known {
     std::vector<uint64_t> marks;  // of the services with that name in any case
+    Instant until;
     std::vector<net::DnsInstance> instances;
   };
 
@@ -36,6 +40,7 @@ class DnsApi {
 
   const DnsConfig& config_;
   server::Server& server_;
+  const env::Clock& clock_;
   std::map<std::string, Known> known_;  // by the name in lower case
   net::DnsZone zone_;
   std::list<net::DnsListener> listeners_;

@@ -203,6 +203,8 @@ class ImagesTest(WithAgent):
         subprocess.run(['skopeo', 'copy', '-q', f'oci:{layout}', archive],
                        check=True)
         self.assertEqual(self.output_of(archive), 'second\n')
+        self.assertIn('is no OCI archive',
+                      Job(self.host, {'image': 'oci-archive:b.tar'}).events())
         (self.images() / 'link').symlink_to(layout)
         for path in layout, '../../../layout', 'link':
             self.assertIn('not within agent_image_dir',

@@ -192,7 +192,14 @@ class CachedImage {
                               : argument);
     }
     arguments.push_back("oci:" + tag());
-    return RunTool(arguments).status();
+    absl::Status status = RunTool(arguments).status();
+    if (absl::StartsWith(source_.identity, "oci-archive:") &&
+        absl::StrContains(status.message(), "index.json: no such file")) {
+      return absl::InvalidArgumentError(
+          "the file is no OCI archive: one of `docker save` is named with "
+          "docker-archive:");
+    }
+    return status;
   }
 
   const ImageSource source_;
