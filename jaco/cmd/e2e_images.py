@@ -68,6 +68,7 @@ class Registry(http.server.ThreadingHTTPServer):
     def __init__(self, image: Image | None) -> None:
         super().__init__(('127.0.0.1', 0), RegistryHandler)
         self.image = image
+        self.credentials = ''  # that it wants, as in a header; empty: none
         self.asked: list[str] = []
         self.open = threading.Event()
         self.open.set()
@@ -97,6 +98,11 @@ class RegistryHandler(http.server.BaseHTTPRequestHandler):
         self.server.asked.append(self.path)
         if image is None:
             return self.send_error(503)
+        wanted = self.server.credentials
+        if wanted and self.headers['Authorization'] != 'Basic ' + wanted:
+            self.send_response(401)
+            self.send_header('WWW-Authenticate', 'Basic realm="images"')
+            return self.end_headers()
         name = self.path.rsplit('/', 1)[1]
         if '/manifests/' in self.path:
             name = image.manifest['digest']

@@ -4,6 +4,7 @@
     e2e_isolation_test.py JACOD JACO
 """
 
+import base64
 import itertools
 import json
 import os
@@ -12,6 +13,7 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import tempfile
 import unittest
 from typing import Any
 
@@ -243,6 +245,17 @@ class ImagesTest(WithAgent):
         job.stop()
         registry.open.set()
         self.assertEqual(self.output_of(f'{registry.address}/a:1'), 'late\n')
+
+    def test_a_registry_is_shown_the_credentials_of_the_setting(self) -> None:
+        file = self.enterContext(tempfile.NamedTemporaryFile('w', buffering=1))
+        registry = self.start_with(saying('in'),
+                                   agent_registry_auth_file=file.name)
+        registry.credentials = base64.b64encode(b'user:word').decode()
+        auths = {registry.address: {'auth': registry.credentials}}
+        print(json.dumps({'auths': auths}), file=file)
+        self.assertEqual(self.output_of(f'{registry.address}/a'), 'in\n')
+        registry.image = saying('again')
+        self.assertEqual(self.output_of(f'{registry.address}/a'), 'again\n')
 
     def test_plain_http_takes_the_setting(self) -> None:
         registry = Registry(saying('no'))
