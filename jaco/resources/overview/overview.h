@@ -65,6 +65,7 @@ struct ClusterView {
   uint64_t hosts = 0;
   std::vector<std::string> jobs_blocked;  // ids
   std::vector<std::string> jobs_failing;
+  std::vector<std::string> jobs_not_deployed;
   std::vector<std::string> hosts_down;     // names
   std::vector<std::string> tokens_ending;  // identities; within a week
 };

@@ -74,6 +74,9 @@ void FillJobs(const jobs::JobTables& tables, ClusterView& view) {
   for (const auto& [id, job] : tables.jobs()) {
     if (HasRestartingTask(tables.IndexOfJob(id), looks))
       view.jobs_failing.push_back(id);
+    const auto* deployment = tables.FindDeployment(*tables.FindCurrent(id));
+    if (deployment && deployment->status() == jobs::DEPLOYMENT_STATUS_FAILED)
+      view.jobs_not_deployed.push_back(id);
   }
   std::vector<std::string>& failing = view.jobs_failing;
   std::ranges::sort(failing);

@@ -216,6 +216,8 @@ void AddNamed(const ClusterView& view, Problems& problems) {
       "jobs lack a host for some of their tasks: ", "job status");
   add(view.jobs_failing, "job_failing",
       "jobs have tasks that failed and wait for another try: ", "job status");
+  add(view.jobs_not_deployed, "deployment_failed",
+      "jobs have a version whose deployment has failed: ", "job status");
   add(view.hosts_down, "host_down", "agents are down: ", "node status");
   add(view.tokens_ending, "token_ending",
       "tokens end within a week: ", "token rotate", " --grace 24h");

@@ -22,33 +22,83 @@ function hostRow(host) {
   const state = host.Status !== 'ready' ? host.Status :
       host.Drain                        ? 'draining' :
                                           resting;
+  const drivers = Object.entries(host.Drivers ?? {})
+                      .map(
+                          ([name, driver]) => driver.Healthy ?
+                              name :
+                              `no ${name} (${driver.HealthDescription})`);
   return [
     plain(host.Name), badge(state), host.Datacenter, host.Address,
-    host.ID.slice(0, 8)
+    plain(drivers.join(', ')), host.ID.slice(0, 8)
   ];
 }
 
-/** @param {string} prefix */
+/**
+ * A list has true or false where a job in full has a block or null.
+ * @param {any} job
+ */
+function kindsOfParent(job) {
+  return [
+    ...job.Periodic ? ['periodic'] : [],
+    ...job.ParameterizedJob && !job.Dispatched ? ['parameterized'] : [],
+  ];
+}
+
+/** @param {any} job */
+function typeOf(job) {
+  return [job.Type, ...kindsOfParent(job)].join(', ');
+}
+
+/** @param {any} job */
+function statusOf(job) {
+  if (job.Stop) return badge('stopped');
+  return badge(job.Status, job.Status === 'dead' ? 'ended' : job.Status);
+}
+
+/** @param {any} summary */
+function childrenOf({Children: {Pending, Running, Dead}}) {
+  const counts =
+      Object.entries({running: Running, pending: Pending, ended: Dead})
+          .filter(([, count]) => count > 0)
+          .map(([word, count]) => `${count} ${word}`);
+  return `Children: ${counts.join(', ') || 'none'}`;
+}
+
+/**
+ * @param {any[]} jobs
+ * @param {string} empty
+ */
+function jobTable(jobs, empty) {
+  const rows = jobs.map(
+      (job) =>
+          [link('job', job.ID, plain(job.ID)), statusOf(job), typeOf(job),
+           kindsOfParent(job).length > 0 ? childrenOf(job.JobSummary) :
+                                           countsOf(job.JobSummary),
+           moment(job.SubmitTime)]);
+  return table(
+      ['Job', 'Status', 'Type', 'Allocations', 'Submitted'], rows, empty);
+}
+
+/**
+ * Children are shown with their parents, unless a prefix asks for them.
+ * @param {string} prefix
+ */
 async function jobsView(prefix) {
   const [jobs, hosts] = await Promise.all([
     askList('jobs', prefix),
     askList('nodes').catch((error) => ({rows: [], more: quiet(error.message)})),
   ]);
-  const rows = jobs.rows.map(
-      (job) =>
-          [link('job', job.ID, plain(job.ID)),
-           badge(job.Status, job.Stop ? 'stopped' : job.Status), job.Type,
-           countsOf(job.JobSummary), moment(job.SubmitTime)]);
+  const ids = new Set(jobs.rows.map(({ID}) => ID));
   return [
     h('h1', {}, 'Jobs'),
     finder('jobs', prefix),
-    table(
-        ['Job', 'Status', 'Type', 'Allocations', 'Submitted'], rows,
+    jobTable(
+        jobs.rows.filter(({ParentID}) => !ids.has(ParentID)),
         'There are no such jobs.'),
     jobs.more,
     h('h2', {}, 'Hosts'),
     table(
-        ['Host', 'Status', 'Datacenter', 'Address', 'Id'],
+        ['Host', 'Status', 'Datacenter', 'Address', 'Drivers', 'Id'],
         hosts.rows.map(hostRow), 'No host is shown.'),
     hosts.more,
   ];
@@ -73,33 +123,89 @@ function blockedBoxes(evaluations) {
   });
 }
 
+/** @param {any} job */
+function jobFacts(job) {
+  const periodic = job.Periodic;
+  return {
+    'Status': statusOf(job),
+    'Type': typeOf(job),
+    'Version': job.Version,
+    ...job.ParentID &&
+        {'Parent': link('job', job.ParentID, plain(job.ParentID))},
+    ...periodic && {
+      'Schedule': plain(`${periodic.Spec || periodic.Specs.join('; ')} (${
+          periodic.TimeZone || 'UTC'})`),
+      'Next launch': job.NextLaunch ? moment(job.NextLaunch) : 'none',
+    },
+    ...job.LastSkippedLaunch &&
+        {'Skipped for overlap': moment(job.LastSkippedLaunch)},
+  };
+}
+
+/** @param {any[]} rows */
+function newestFirst(rows) {
+  return rows.sort((a, b) => b.CreateIndex - a.CreateIndex);
+}
+
+/** @param {any} job */
+async function parentView(job) {
+  const found = await askList('jobs', `${job.ID}/`);
+  const children = found.rows.filter(({ParentID}) => ParentID === job.ID);
+  return [
+    facts(jobFacts(job)),
+    h('h2', {}, 'Children'),
+    jobTable(newestFirst(children), 'There are none.'),
+    found.more,
+  ];
+}
+
+/**
+ * Those that have not ended come first, by their names.
+ * @param {any[]} allocations
+ */
+function allocationTable(allocations) {
+  const ended = (/** @type {any} */ one) =>
+      Number(!['pending', 'running'].includes(one.ClientStatus));
+  const rows =
+      newestFirst(allocations)
+          .sort(
+              (a, b) => ended(a) - ended(b) ||
+                  (ended(a) ?
+                       0 :
+                       a.Name.localeCompare(b.Name, 'en', {numeric: true})))
+          .map(
+              (one) =>
+                  [link('allocation', one.ID, one.ID.slice(0, 8)),
+                   plain(one.Name), badge(one.ClientStatus), healthOf(one),
+                   one.DesiredStatus, plain(one.NodeName), one.JobVersion,
+                   moment(one.ModifyTime)]);
+  return table(
+      [
+        'Id', 'Name', 'Status', 'Health', 'Wanted', 'Host', 'Version', 'Changed'
+      ],
+      rows, 'There are none.');
+}
+
 /** @param {string} id */
 async function jobView(id) {
   const path = `job/${encodeURIComponent(id)}`;
-  const [job, summary, allocations, evaluations] = await Promise.all([
-    ask(`${path}?stale`),
+  const title = h('h1', {}, `Job ${plain(id)}`);
+  const job = await ask(`${path}?stale`);
+  if (kindsOfParent(job).length > 0) return [title, ...await parentView(job)];
+  const [summary, allocations, evaluations, deployments] = await Promise.all([
     ask(`${path}/summary?stale`),
     askList(`${path}/allocations`),
     ask(`${path}/evaluations?stale`),
+    ask(`${path}/deployments?stale`).then(newestFirst),
   ]);
-  const rows = allocations.rows.map(
-      (one) =>
-          [link('allocation', one.ID, one.ID.slice(0, 8)), plain(one.Name),
-           badge(one.ClientStatus), one.DesiredStatus, plain(one.NodeName),
-           one.JobVersion, moment(one.ModifyTime)]);
   return [
-    h('h1', {}, `Job ${plain(id)}`),
+    title,
     ...blockedBoxes(evaluations),
-    facts({
-      'Status': job.Stop ? 'stopped' : job.Status,
-      'Type': job.Type,
-      'Version': job.Version,
-      'Allocations': countsOf(summary),
-    }),
+    ...deploymentBoxes(job, deployments),
+    facts({...jobFacts(job), 'Allocations': countsOf(summary)}),
+    ...deploymentPart(deployments[0]),
     h('h2', {}, 'Allocations'),
-    table(
-        ['Id', 'Name', 'Status', 'Wanted', 'Host', 'Version', 'Changed'], rows,
-        'There are none.'),
+    allocationTable(allocations.rows),
     allocations.more,
   ];
 }
@@ -145,6 +251,8 @@ async function taskPart(id, name, task) {
 /** @param {string} id */
 async function allocationView(id) {
   const one = await ask(`allocation/${encodeURIComponent(id)}?stale`);
+  const checks =
+      await ask(`client/allocation/${one.ID}/checks?stale`).catch(() => ({}));
   const tasks = Object.entries(one.TaskStates ?? {})
                     .map(([name, task]) => taskPart(one.ID, name, task));
   return [
@@ -152,10 +260,15 @@ async function allocationView(id) {
     facts({
       'Job': link('job', one.JobID, plain(one.JobID)),
       'Status': badge(one.ClientStatus),
+      'Health': healthOf(one),
       'Wanted': one.DesiredStatus,
       'Host': plain(one.NodeName),
       'Id': one.ID.slice(0, 8),
     }),
+    quiet(
+        one.DesiredDescription &&
+        `It is not wanted: ${one.DesiredDescription}.`),
+    ...checksPart(Object.values(checks)),
     ...await Promise.all(tasks),
   ];
 }

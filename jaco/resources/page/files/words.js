@@ -8,6 +8,9 @@ const MOODS = {
   ready: 'good',
   live: 'good',
   answers: 'good',
+  successful: 'good',
+  passing: 'good',
+  paused: 'warn',
   behind: 'warn',
   pending: 'warn',
   draining: 'warn',
@@ -15,6 +18,8 @@ const MOODS = {
   queued: 'warn',
   down: 'bad',
   failed: 'bad',
+  failing: 'bad',
+  unhealthy: 'bad',
   lost: 'bad',
   offline: 'bad',
 };

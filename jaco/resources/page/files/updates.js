@@ -1,0 +1,122 @@
+// Deployments, and the checks by which they judge.
+'use strict';
+
+/** @param {any} group */
+function awaitsPromotion(group) {
+  return group.DesiredCanaries > 0 && !group.Promoted;
+}
+
+/**
+ * The number of healthy allocations that the group's next step takes.
+ * @param {any} group
+ */
+function goalOf(group) {
+  return awaitsPromotion(group) ? group.DesiredCanaries : group.DesiredTotal;
+}
+
+/**
+ * @param {any} deployment
+ * @param {string} name
+ */
+function progressRow(deployment, name) {
+  const group = deployment.TaskGroups[name];
+  const goal = goalOf(group);
+  const bar = h('progress', {
+    'value': group.HealthyAllocs,
+    'max': goal,
+    'aria-label': 'Healthy allocations'
+  });
+  const canaries =
+      `${group.DesiredCanaries}${group.Promoted ? ', promoted' : ''}`;
+  const due = deployment.Status === 'running' && group.HealthyAllocs < goal &&
+      group.RequireProgressBy;
+  return [
+    plain(name),
+    h('span', {}, bar,
+      `${group.HealthyAllocs} of ${goal}${
+          awaitsPromotion(group) ? ' canaries' : ''}`),
+    group.DesiredCanaries > 0 ? canaries : '–', group.PlacedAllocs,
+    group.UnhealthyAllocs, due ? moment(due) : '–'
+  ];
+}
+
+/** @param {any} deployment This is the job's latest, or null. */
+function deploymentPart(deployment) {
+  if (!deployment) return [];
+  const rows = Object.keys(deployment.TaskGroups)
+                   .map((name) => progressRow(deployment, name));
+  return [
+    h('h2', {}, `Deployment of version ${deployment.JobVersion} `,
+      badge(deployment.Status)),
+    table(
+        ['Group', 'Healthy', 'Canaries', 'Placed', 'Unhealthy', 'Deadline'],
+        rows, 'It has no groups.'),
+  ];
+}
+
+/**
+ * The things about the deployments of a job that an operator has to know.
+ * @param {any} job
+ * @param {any[]} deployments The newest comes first.
+ */
+function deploymentBoxes(job, [latest, former]) {
+  if (!latest || latest.JobVersion !== job.Version) return [];
+  const box =
+      (/** @type {string} */ severity, /** @type {string} */ what,
+       next = '') => [problemBox({severity, what, next})];
+  const groups = Object.values(latest.TaskGroups);
+  if (latest.Status === 'failed') {
+    return box(
+        'warning', latest.StatusDescription,
+        `a corrected file, or \`jaco job revert ${job.ID} VERSION\``);
+  }
+  if (latest.Status === 'paused') {
+    return box(
+        'note', 'the deployment is paused',
+        `\`jaco deployment resume ${latest.ID.slice(0, 8)}\``);
+  }
+  if (latest.Status === 'running' &&
+      groups.every((group) => group.HealthyAllocs >= goalOf(group)) &&
+      groups.some((group) => awaitsPromotion(group) && !group.AutoPromote)) {
+    return box(
+        'note', 'the canaries are healthy, and wait for promotion',
+        `\`jaco job promote ${job.ID}\``);
+  }
+  if (!former?.StatusDescription.includes(' - rolling back')) return [];
+  return box(
+      'note', `version ${former.JobVersion}: ${former.StatusDescription}`);
+}
+
+/**
+ * An allocation that has ended is healthy no more.
+ * @param {any} allocation
+ */
+function healthOf({DeploymentStatus: status, ClientStatus: state}) {
+  const words = [
+    ...status?.Canary ? ['canary'] : [],
+    ...status?.Healthy && state === 'running' ? ['healthy'] : [],
+    ...status?.Healthy === false ? ['unhealthy'] : [],
+  ];
+  if (words.length === 0) return '–';
+  return h('span', {}, ...words.flatMap((word) => [badge(word), ' ']));
+}
+
+/** @type {Record<string, string>} */
+const CHECK_WORDS = {
+  success: 'passing',
+  failure: 'failing'
+};
+
+/** @param {any[]} checks */
+function checksPart(checks) {
+  if (checks.length === 0) return [];
+  const rows = checks.map(
+      (check) =>
+          [check.Service, plain(check.Check),
+           badge(CHECK_WORDS[check.Status] ?? check.Status),
+           plain(check.Output)]);
+  return [
+    h('h2', {}, 'Checks'),
+    table(['Service', 'Check', 'Status', 'Output'], rows, ''),
+  ];
+}
