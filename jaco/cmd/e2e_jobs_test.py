@@ -34,6 +34,7 @@ JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 TASK_USER = 'nobody' if '4294967295' in pathlib.Path(
     '/proc/self/uid_map').read_text(encoding='ascii') else 'root'
 COUNTS = {'service': 2, 'batch': 3}
+QUICK = 'update { min_healthy_time = "100ms" }'
 
 # A task holds the lock of its name for as long as it runs, and ends when the
 # test lets go of the gate of its type, at the latest with the test.
@@ -43,6 +44,7 @@ job "%(name)s" {
   type = "%(type)s"
   group "g" {
     count = %(count)d
+    %(update)s
     task "t" {
       driver = "raw_exec"
       env {
@@ -180,7 +182,8 @@ class JobsTest(unittest.TestCase):
     def begin_run(self, asked: Machine, job: str, kind: str) -> Any:
         file = self.desk / f'{job}.nomad'
         file.write_text(
-            JOB % {'name': job, 'type': kind, 'count': COUNTS[kind]}, 'ascii')
+            JOB % {'name': job, 'type': kind, 'count': COUNTS[kind],
+                   'update': QUICK if kind == 'service' else ''}, 'ascii')
         return subprocess.Popen(
             [JACO, 'job', 'run', file, '--var', f'desk={self.desk}',
              '--socket', asked.socket],

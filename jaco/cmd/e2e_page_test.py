@@ -12,14 +12,16 @@ import tempfile
 from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 
-from e2e_cluster import ClusterTest, job, main
+from e2e_cluster import job, main
 from e2e_host import agreed_leader, wait
+from e2e_jobs import JobsTest, task, web
+from e2e_jobs import job as job_file
 from sim.browser import start_browser
 
 MARKUP = '<img src=x onerror=alert(1)>'
 
 
-class PageTest(ClusterTest):
+class PageTest(JobsTest):
 
   def setUp(self):
     folder = tempfile.TemporaryDirectory()
@@ -99,6 +101,36 @@ class PageTest(ClusterTest):
       one.start()
     self.see('live')
     wait('it is well', lambda: 'Broken' not in self.browser.title)
+
+  def test_deployments_and_children(self):
+    self.begin()
+    self.run_job(web('a'))
+    self.run_job(web('b', 'canary = 1'))
+    self.run_job(job_file('nightly', task('echo done'), 'type = "batch"\n'
+                          'periodic { crons = ["0 0 29 2 *"] }'))
+    child = self.jaco('job', 'periodic', 'force', 'nightly',
+                      '--wait').split('"')[1]
+    self.open(self.node, self.node.token('page', '--read-only'))
+    self.follow('Jobs')
+    self.see('batch, periodic', 'Children: 1 ended')
+    self.picture('kinds')
+    self.follow('nightly')
+    self.see('Next launch', '0 0 29 2 *')
+    self.picture('parent')
+    self.follow(child)
+    self.see('Parent', '1 complete')
+    self.follow('Jobs')
+    self.follow('web')
+    self.see('1 of 1 canaries', 'jaco job promote web')
+    self.picture('canaries')
+    self.picture('canaries-phone', 360)
+    self.jaco('job', 'promote', 'web')
+    self.see('successful', '2 of 2', '1, promoted')
+    self.run_job(web('c', path='/missing'), '--detach')
+    self.see('Deployment of version 2')
+    self.jaco('deployment', 'fail', self.get('/v1/job/web/deployment')['ID'])
+    self.see('whose deployment has failed', 'jaco job revert web')
+    self.picture('failed')
 
   def test_jobs_keys_and_variables(self):
     node = self.server('node-1')
