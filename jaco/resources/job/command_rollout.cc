@@ -83,7 +83,8 @@ class Rollout {
     const auto checks = client_->GetIfAny(
         PathOf("client/allocation", one["ID"].Text(), "/checks"));
     if (!checks) return std::nullopt;
-    return WhyChecksFail(*checks);
+    const std::string failing = WhyChecksFail(*checks);
+    return failing.empty() ? WhyItLingers(one) : failing;
   }
 
   // A revert stops the allocations that were bad, so their ailments are noted

@@ -215,7 +215,21 @@ std::vector<Json> FailingOf(const Json& job, const Json& allocations) {
   return failing;
 }
 
+std::string WhyItLingers(const Json& allocation) {
+  for (const auto& [name, task] : allocation["TaskStates"].Members()) {
+    const std::vector<Json> events = task["Events"].Items();
+    const Json last = events.empty() ? Json() : events.back();
+    const std::string type = last["Type"].Text();
+    if (type != "Template" && type != "Alloc Unhealthy") continue;
+    return absl::StrCat("task \"", name, "\": ", last["DisplayMessage"].Text());
+  }
+  return "";
+}
+
 std::string WhyItWaits(const Json& allocation, const Json& all) {
+  if (const std::string why = WhyItLingers(allocation); !why.empty()) {
+    return "waits for " + why;
+  }
   for (const Json& other : all.Items()) {
     if (SeatOf(other) == SeatOf(allocation) &&
         other["ID"].Text() != allocation["ID"].Text() && !HasEnded(other)) {

@@ -45,6 +45,9 @@ std::string WhyItFails(const Json& allocation);
 // The allocations of the job's present version that have failed and have no
 // successor, or in which a task waits to be started again after a failure.
 std::vector<Json> FailingOf(const Json& job, const Json& allocations);
+// The last word of a task that waits for a template, or is not healthy in time;
+// empty when there is none.
+std::string WhyItLingers(const Json& allocation);
 // The reason why the allocation is pending. `all` are those of its job.
 std::string WhyItWaits(const Json& allocation, const Json& all);
 

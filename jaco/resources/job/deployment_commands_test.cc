@@ -108,6 +108,15 @@ TEST_F(DeploymentCommandsTest, AFailingTaskIsToldAtOnce) {
   EXPECT_THAT(out_.str(), HasSubstr("Nothing was reverted."));
 }
 
+TEST_F(DeploymentCommandsTest, AMissingKeyIsTheReason) {
+  On(kDeployment, {Failed("Too slow")});
+  On(kMembers, {List({Alloc("a1", 0, 1, "pending",
+                            "'TaskStates':{'t':{'Events':[{'Type':'Template',"
+                            "'DisplayMessage':'Missing: key a'}]}}")})});
+  EXPECT_EQ(RunFile(), 1);
+  EXPECT_THAT(out_.str(), HasSubstr("node-1: task \"t\": Missing: key a\n"));
+}
+
 TEST_F(DeploymentCommandsTest, OnlyAPromotionByHandEndsTheRun) {
   On(kDeployment, {Deployment("running", "'DesiredCanaries':1"),
                    Deployment("running", kCanary)});

@@ -33,6 +33,11 @@ TEST(ProblemsTest, SoundServersHaveNone) {
   EXPECT_EQ(After([](auto&) {}), "");
 }
 
+TEST(ProblemsTest, AFailedDeploymentIsOne) {
+  EXPECT_EQ(After([](ClusterView& view) { view.jobs_not_deployed = {"web"}; }),
+            "warning deployment_failed;");
+}
+
 TEST(ProblemsTest, TheWorstComeFirst) {
   EXPECT_EQ(After([](ClusterView& view) {
               view.members[0].vitals->disk_free_bytes = 900'000'000;
