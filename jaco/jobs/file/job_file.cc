@@ -5,10 +5,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "jaco/base/error.h"
-#include "jaco/base/unicode.h"
 #include "jaco/jobs/file/assemble.h"
 #include "jaco/jobs/file/data_tree.h"
 #include "jaco/jobs/file/hcl_tree.h"
@@ -21,6 +19,7 @@ namespace {
 
 using file::Form;
 using file::Source;
+using file::TextOfFile;
 using file::Value;
 
 absl::Status TooLarge(absl::string_view name, absl::string_view what,
@@ -29,18 +28,6 @@ absl::Status TooLarge(absl::string_view name, absl::string_view what,
       ErrorCode::kTooLarge,
       absl::StrCat(Source(name, "").Place(0), ": ", what, " ", bytes,
                    " bytes; the limit is ", kSubmissionBytesMax));
-}
-
-// The text in UTF-8, with lines that end in "\n".
-absl::StatusOr<std::string> TextOfFile(absl::string_view name,
-                                       absl::string_view bytes) {
-  const absl::StatusOr<std::string> text = DecodeText(bytes);
-  if (text.ok()) {
-    return absl::StrReplaceAll(*text, {{"\r\n", "\n"}, {"\r", "\n"}});
-  }
-  Source source(name, "");
-  source.Fail(0, text.status().message());
-  return source.status();
 }
 
 // The first line that is no comment decides; the name only where that could be

@@ -39,6 +39,9 @@ TEST(JobFileTest, AllFormsGiveTheSameJob) {
 TEST(JobFileTest, ExamplesAreGoodAndComeBackFromJson) {
   for (const char* path :
        {"examples/jobs/web.nomad", "examples/jobs/report.nomad",
+        "examples/jobs/canary.nomad", "examples/jobs/count.nomad",
+        "examples/jobs/everywhere.nomad", "examples/jobs/nightly.nomad",
+        "jaco/jobs/file/testdata/served.nomad",
         "jaco/jobs/file/testdata/full.nomad"}) {
     const Job job = JobOf(BytesOf(path));
     EXPECT_THAT(ProblemsOf(job), IsEmpty());

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
@@ -149,6 +150,17 @@ Value Source::Copy(const Value& value, int line, int depth) {
     copy.items.push_back(Copy(item, line, depth + 1));
   }
   return copy;
+}
+
+absl::StatusOr<std::string> TextOfFile(absl::string_view name,
+                                       absl::string_view bytes) {
+  const absl::StatusOr<std::string> text = DecodeText(bytes);
+  if (text.ok()) {
+    return absl::StrReplaceAll(*text, {{"\r\n", "\n"}, {"\r", "\n"}});
+  }
+  Source source(name, "");
+  source.Fail(0, text.status().message());
+  return source.status();
 }
 
 bool IsZero(const Value& value) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 
@@ -72,6 +73,10 @@ class Source {
   absl::Status status_;
   size_t room_ = kExpandedBytesMax;
 };
+
+// The text in UTF-8, with lines that end in "\n"; parse_failed with the name.
+absl::StatusOr<std::string> TextOfFile(absl::string_view name,
+                                       absl::string_view bytes);
 
 // Whether `value` is null, false, 0 or empty, as Go writes what nobody has set.
 bool IsZero(const Value& value);

@@ -1,0 +1,228 @@
+#include "jaco/jobs/compose/compose.h"
+
+#include <map>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/compose/document.h"
+#include "jaco/jobs/compose/interpolation.h"
+#include "jaco/jobs/compose/overlay.h"
+#include "jaco/jobs/compose/service.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/file/data_tree.h"
+#include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/limits.h"
+#include "jaco/jobs/validate.h"
+
+namespace jaco::jobs::compose {
+namespace {
+
+constexpr Refused kRefusedAtTop[] = {
+    {"volumes",
+     "a task has the directories /local and /alloc, which end with it"},
+    {"networks", "tasks share the network of their host"},
+    {"configs secrets", "use environment or env_file, or a job with templates"},
+    {"include models", ""},
+};
+
+// A job of one group and one task, with all defaults.
+Job UsualJob() { return ReadJobFile("", "task: {t: {driver: exec}}")->job; }
+
+bool IsMissing(const absl::Status& status) {
+  return !status.ok() && CodeOf(status) == ErrorCode::kNotFound;
+}
+
+absl::StatusOr<Value> LoadYaml(Reading& reading, const std::string& path) {
+  const absl::StatusOr<std::string> text = reading.Load(path);
+  if (!text.ok()) return text.status();
+  file::Source source(path, *text);
+  Value root = file::ReadYaml(source);
+  if (!source.ok()) return source.status();
+  return root;
+}
+
+// Sets `path`, if it is empty, to the first of the usual names that exists.
+absl::StatusOr<Value> LoadCompose(const Document& overlay, std::string& path) {
+  if (!path.empty()) return LoadYaml(overlay.reading(), path);
+  for (const char* name : {"compose.yml", "compose.yaml", "docker-compose.yml",
+                           "docker-compose.yaml"}) {
+    path = overlay.Beside(name);
+    absl::StatusOr<Value> root = LoadYaml(overlay.reading(), path);
+    if (!IsMissing(root.status())) return root;
+  }
+  return MakeError(
+      ErrorCode::kNotFound,
+      absl::StrCat("there is no ", Quoted(overlay.Beside("compose.yml")),
+                   ", nor compose.yaml or docker-compose.yml beside it; "
+                   "--compose names another file"));
+}
+
+absl::Status LoadVariables(Reading& reading, const std::string& path,
+                           Environment& variables) {
+  const absl::StatusOr<std::string> text = reading.Load(path);
+  if (text.ok())
+    ReadEnvFile(Document(&reading, path, nullptr), *text, {}, variables);
+  return text.status();
+}
+
+class Composition {
+ public:
+  // The arguments outlive the object.
+  Composition(const Document& compose, const Document& overlay_file,
+              const Overlay& overlay)
+      : compose_(compose), overlay_file_(overlay_file), overlay_(overlay) {}
+
+  Job Of(const Value& root) {
+    Keys keys(compose_, &root, "the file");
+    // Compose ignores the first, and the overlay has the name.
+    keys["version"];
+    keys["name"];
+    const std::map<std::string, const Value*> services =
+        ServicesOf(root, keys["services"]);
+    Job job = UsualJob();
+    const Group usual = job.groups(0);
+    job.clear_groups();
+    job.set_id(overlay_.deployment);
+    job.set_name(overlay_.deployment);
+    SetValue(kComposeMeta, "true", job.mutable_meta());
+    for (const auto& [name, service] : services) {
+      Fill(*service, *job.add_groups() = usual);
+    }
+    keys.RefuseRest(kRefusedAtTop);
+    RefuseStrayOverrides(services);
+    if (global_ != nullptr) job.set_type(JOB_TYPE_SYSTEM);
+    if (global_ != nullptr && counted_ != nullptr) {
+      compose_.Refuse(
+          global_->line, "service ", Quoted(global_->name), " is global and ",
+          Quoted(counted_->name),
+          " is not: global services need a deployment of their own");
+    }
+    return job;
+  }
+
+ private:
+  // They are sorted by name, so that their order in the file changes nothing.
+  std::map<std::string, const Value*> ServicesOf(const Value& root,
+                                                 const Value* given) const {
+    if (given == nullptr || given->kind != Value::kObject ||
+        given->items.empty() || given->items.size() > kGroupsMax) {
+      compose_.Refuse(given == nullptr ? root.line : given->line,
+                      "a compose file needs the key services, with 1 to ",
+                      kGroupsMax, " services by their names");
+      return {};
+    }
+    std::map<std::string, const Value*> services;
+    for (const Value& service : given->items) {
+      if (IsName(service.name)) {
+        services[service.name] = &service;
+      } else {
+        compose_.Refuse(service.line, "the name of a service has ", kNameRule,
+                        ", unlike ", Quoted(service.name));
+      }
+    }
+    return services;
+  }
+
+  void Fill(const Value& service, Group& group) {
+    const bool global = FillGroup(compose_, service, group);
+    group.mutable_services(0)->add_tags(overlay_.deployment);
+    const auto found = overlay_.services.find(service.name);
+    const Override given =
+        found == overlay_.services.end() ? Override() : found->second;
+    if (given.placement == "global" ||
+        (global && given.placement.empty() && !given.replicas.has_value())) {
+      global_ = &service;
+      MakeGlobal(service, group);
+    } else {
+      counted_ = &service;
+      Place(overlay_file_, given, group);
+      const std::string* rebalance = FindValue(group.meta(), "rebalance");
+      group.set_rebalance(rebalance != nullptr &&
+                          absl::EqualsIgnoreCase(*rebalance, "true"));
+    }
+  }
+
+  void MakeGlobal(const Value& service, Group& group) const {
+    if (group.update().auto_revert() || !group.reschedule().unlimited()) {
+      compose_.Refuse(service.line, "service ", Quoted(service.name),
+                      " is global, and so cannot have ",
+                      group.update().auto_revert() ? "failure_action: rollback"
+                                                   : "an end to its restarts");
+    }
+    group.set_count(1);
+    group.clear_migrate();
+    group.mutable_update()->clear_healthy_deadline_ns();
+    group.mutable_update()->clear_progress_deadline_ns();
+  }
+
+  void RefuseStrayOverrides(
+      const std::map<std::string, const Value*>& services) const {
+    std::vector<std::string> names;
+    names.reserve(services.size());
+    for (const auto& [name, service] : services) names.push_back(name);
+    for (const auto& [name, given] : overlay_.services) {
+      if (services.empty() || services.contains(name)) continue;
+      overlay_file_.Refuse(given.line, "the compose file has no service ",
+                           Quoted(name),
+                           overlay_.services.size() > kGroupsMax
+                               ? ""
+                               : file::DidYouMean(name, names));
+    }
+  }
+
+  const Document& compose_;
+  const Document& overlay_file_;
+  const Overlay& overlay_;
+  // The last service of each kind.
+  const Value* global_ = nullptr;
+  const Value* counted_ = nullptr;
+};
+
+absl::StatusOr<ComposedJob> Compose(const ComposeFiles& files,
+                                    const Document& overlay_file,
+                                    const Overlay& overlay) {
+  Reading& reading = overlay_file.reading();
+  std::string path = files.compose;
+  const absl::StatusOr<Value> root = LoadCompose(overlay_file, path);
+  if (!root.ok()) return root.status();
+  Environment variables;
+  const Document compose(&reading, path, &variables);
+  const bool named = !overlay.environment.empty();
+  const absl::Status loaded = LoadVariables(
+      reading,
+      named ? overlay_file.Beside(overlay.environment) : compose.Beside(".env"),
+      variables);
+  if (!loaded.ok() && (named || !IsMissing(loaded))) return loaded;
+  ComposedJob composed{
+      .job = Composition(compose, overlay_file, overlay).Of(*root)};
+  if (reading.Verdict().ok()) {
+    for (const std::string& problem : ProblemsOf(composed.job))
+      compose.Refuse(0, problem);
+  }
+  if (const absl::Status verdict = reading.Verdict(); !verdict.ok())
+    return verdict;
+  composed.warnings = reading.warnings();
+  for (const auto& [name, given] : overlay.services)
+    composed.hosts.insert(given.hosts.begin(), given.hosts.end());
+  return composed;
+}
+
+}  // namespace
+
+}  // namespace jaco::jobs::compose
+
+namespace jaco::jobs {
+
+absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files) {
+  compose::Reading reading(&files);
+  const compose::Document document(&reading, files.overlay, nullptr);
+  if (files.overlay.empty()) return compose::Compose(files, document, {});
+  const absl::StatusOr<file::Value> root =
+      compose::LoadYaml(reading, files.overlay);
+  if (!root.ok()) return root.status();
+  return compose::Compose(files, document, compose::OverlayOf(document, *root));
+}
+
+}  // namespace jaco::jobs

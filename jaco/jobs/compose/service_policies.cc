@@ -1,0 +1,186 @@
+// Health, restarts, resources and updates of a service.
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/strip.h"
+#include "jaco/jobs/compose/service.h"
+#include "jaco/jobs/limits.h"
+
+namespace jaco::jobs::compose {
+namespace {
+
+constexpr double kMhzOfCpu = 1'000;
+
+// False for a check that is turned off, or wrong.
+bool FillTest(const Document& document, const Value& test, Check& check) {
+  const absl::Span<const Value> words =
+      test.IsScalar() ? absl::Span<const Value>() : document.Items(&test);
+  const std::string kind = test.IsScalar() ? "CMD-SHELL"
+                           : words.empty() ? ""
+                                           : document.Text(&words[0]);
+  if (kind == "CMD" && words.size() >= 2) {
+    check.set_command(document.Text(&words[1]));
+    for (const Value& word : words.subspan(2))
+      check.add_args(document.Text(&word));
+  } else if (kind == "CMD-SHELL" && (test.IsScalar() || words.size() == 2)) {
+    check.set_command("/bin/sh");
+    check.add_args("-c");
+    check.add_args(document.Text(test.IsScalar() ? &test : &words[1]));
+  } else {
+    if (kind != "NONE") {
+      document.Refuse(test.line,
+                      "test takes a text, [CMD, PROGRAM, ...], [CMD-SHELL, "
+                      "TEXT] or [NONE]");
+    }
+    return false;
+  }
+  return true;
+}
+
+// A number above 0 times `unit`, rounded up; 0 for any other text.
+uint32_t Amount(absl::string_view text, double unit) {
+  double number = 0;
+  if (!absl::SimpleAtod(text, &number) || !(number > 0) ||
+      number * unit > INT32_MAX)
+    return 0;
+  return static_cast<uint32_t>(std::ceil(number * unit - 1e-9));
+}
+
+// These two give 0 for a key that is not set, or is 0.
+uint32_t MegabytesOf(const Document& document, const Value* value) {
+  const std::string text = absl::AsciiStrToLower(document.Text(value));
+  if (value == nullptr || text == "0") return 0;
+  absl::string_view number =
+      absl::StripSuffix(absl::StripSuffix(text, "ib"), "b");
+  const double unit = absl::ConsumeSuffix(&number, "g")   ? 1024.0
+                      : absl::ConsumeSuffix(&number, "m") ? 1.0
+                      : absl::ConsumeSuffix(&number, "k") ? 1.0 / 1024
+                                                          : 1.0 / (1 << 20);
+  const uint32_t megabytes = Amount(number, unit);
+  if (megabytes == 0) document.Misfit(*value, "a size, as 512m or 1.5g", text);
+  return megabytes;
+}
+
+uint32_t MegahertzOf(const Document& document, const Value* value) {
+  const std::string text = document.Text(value);
+  if (value == nullptr || file::PlainNumber(text) == "0") return 0;
+  const uint32_t megahertz = Amount(text, kMhzOfCpu);
+  if (megahertz == 0) document.Misfit(*value, "a number of cpus, as 0.5", text);
+  return megahertz;
+}
+
+const Value* Either(const Value* one, const Value* other) {
+  return one != nullptr ? one : other;
+}
+
+// The time that a task may need until its health check has had its say.
+int64_t PatienceOf(const Service& service) {
+  if (service.checks().empty()) return 0;
+  const Check& check = service.checks(0);
+  return check.restart_grace_ns() +
+         2 * (check.interval_ns() + check.timeout_ns());
+}
+
+}  // namespace
+
+void FillHealthCheck(const Document& document, Keys& keys, Service& service) {
+  const Value* given = keys["healthcheck"];
+  if (given == nullptr) return;
+  Keys health(document, given, "healthcheck");
+  Check check;
+  check.set_name("healthcheck");
+  check.set_type(CHECK_TYPE_SCRIPT);
+  check.set_interval_ns(document.Nanoseconds(health["interval"], 0));
+  check.set_timeout_ns(document.Nanoseconds(health["timeout"], 0));
+  check.set_restart_limit(document.Count(health["retries"], 0));
+  check.set_restart_grace_ns(document.Nanoseconds(health["start_period"], 0));
+  // Compose takes 0 for its default.
+  if (check.interval_ns() == 0) check.set_interval_ns(30 * kSecond);
+  if (check.timeout_ns() == 0) check.set_timeout_ns(30 * kSecond);
+  if (check.restart_limit() == 0) check.set_restart_limit(3);
+  const Value* test = health["test"];
+  const bool disabled = document.Flag(health["disable"], false);
+  health.WarnOfUseless({"start_interval"});
+  health.RefuseRest();
+  if (disabled) return;
+  if (test == nullptr) {
+    document.Refuse(given->line,
+                    "healthcheck needs a test; that of the image is not used");
+  } else if (FillTest(document, *test, check)) {
+    *service.add_checks() = check;
+  }
+}
+
+void FillRestart(const Document& document, Keys& keys, Group& group) {
+  const Value* given = keys["restart"];
+  if (given == nullptr) return;
+  const std::string word = document.Text(given);
+  absl::string_view limit = word;
+  int32_t attempts = 0;
+  RestartPolicy& restart = *group.mutable_restart();
+  restart.set_delay_ns(kSecond);
+  if (word == "always" || word == "unless-stopped" || word == "on-failure") {
+    restart.set_attempts(10);
+    restart.set_interval_ns(60 * kSecond);
+    restart.set_waits(true);
+  } else if (word == "no" ||
+             (absl::ConsumePrefix(&limit, "on-failure:") &&
+              absl::SimpleAtoi(limit, &attempts) && attempts >= 0)) {
+    restart.set_attempts(attempts);
+    restart.set_interval_ns(kDurationMax.nanoseconds());
+    group.mutable_reschedule()->set_unlimited(false);
+  } else {
+    document.Misfit(
+        *given, "no, always, unless-stopped, on-failure or on-failure:N", word);
+  }
+  *group.mutable_tasks(0)->mutable_restart() = restart;
+}
+
+// A task has one amount of each, which is both reserved and its limit.
+void FillResources(const Document& document, Keys& keys, Keys& deploy,
+                   Task& task) {
+  Keys resources(document, deploy["resources"], "resources");
+  Keys limits(document, resources["limits"], "limits");
+  Keys reserved(document, resources["reservations"], "reservations");
+  const uint32_t memory =
+      MegabytesOf(document, Either(limits["memory"], keys["mem_limit"]));
+  const uint32_t memory_min = MegabytesOf(
+      document, Either(reserved["memory"], keys["mem_reservation"]));
+  const uint32_t cpu =
+      MegahertzOf(document, Either(limits["cpus"], keys["cpus"]));
+  const uint32_t cpu_min = MegahertzOf(document, reserved["cpus"]);
+  task.set_memory_mb(
+      std::max(memory == 0 ? task.memory_mb() : memory, memory_min));
+  task.set_cpu_mhz(std::max(cpu == 0 ? task.cpu_mhz() : cpu, cpu_min));
+  resources.RefuseRest();
+  limits.RefuseRest({{"pids", ""}});
+  reserved.RefuseRest({{"devices generic_resources", ""}});
+}
+
+void FillUpdate(const Document& document, Keys& deploy, Group& group) {
+  Keys keys(document, deploy["update_config"], "update_config");
+  Rolling& update = *group.mutable_update();
+  // With 0, all are replaced at once, and still watched.
+  const uint32_t parallelism = document.Count(keys["parallelism"], 1);
+  update.set_max_parallel(parallelism == 0 ? kCountMax : parallelism);
+  const int64_t monitor =
+      document.Nanoseconds(keys["monitor"], update.min_healthy_time_ns());
+  update.set_min_healthy_time_ns(
+      std::max(monitor, document.Nanoseconds(keys["delay"], 0)));
+  update.set_auto_revert(document.Choice(keys["failure_action"],
+                                         {"pause", "rollback"}) == "rollback");
+  document.Choice(keys["order"], {"stop-first"});
+  keys.RefuseRest({{"max_failure_ratio", ""}});
+  const int64_t needed =
+      update.min_healthy_time_ns() + PatienceOf(group.services(0));
+  update.set_healthy_deadline_ns(
+      std::max(update.healthy_deadline_ns(), 2 * needed));
+  update.set_progress_deadline_ns(2 * update.healthy_deadline_ns());
+}
+
+}  // namespace jaco::jobs::compose

@@ -1,0 +1,22 @@
+# A system job: one isolated copy on every node that can isolate tasks, also on
+# those that join later.
+#
+#   jaco job run everywhere.nomad
+
+job "load" {
+  type = "system"
+
+  task "load" {
+    driver = "exec"
+
+    config {
+      command = "/bin/sh"
+      args    = ["-c", "trap exit INT; while cat /proc/loadavg; do sleep 60 & wait; done"]
+    }
+
+    resources {
+      cpu    = 20
+      memory = 16
+    }
+  }
+}
