@@ -3,6 +3,7 @@
 #include "jaco/resources/job/alloc_commands.h"
 #include "jaco/resources/job/child_commands.h"
 #include "jaco/resources/job/command_client.h"
+#include "jaco/resources/job/compose_commands.h"
 #include "jaco/resources/job/deployment_commands.h"
 #include "jaco/resources/job/drain_commands.h"
 #include "jaco/resources/job/host_commands.h"
@@ -46,6 +47,7 @@ void AddJobCommands(CommandLine& line) {
            "Forget ended jobs and allocations, with their logs, and nodes that "
            "are down",
            "system gc", CollectGarbage);
+  AddComposeCommands(line);
 }
 
 }  // namespace jaco::cmd
