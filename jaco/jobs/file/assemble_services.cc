@@ -12,6 +12,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/jobs/facts.h"
 #include "jaco/jobs/file/assembly.h"
+#include "jaco/jobs/template.h"
 
 namespace jaco::jobs::file {
 namespace {
@@ -167,12 +168,10 @@ uint32_t ModeOf(const Assembly& assembly, const Setting& given) {
   return mode;
 }
 
-std::string DestinationOf(absl::string_view path) {
-  if (absl::ConsumePrefix(&path, "${NOMAD_TASK_DIR}/"))
-    return absl::StrCat("local/", path);
-  if (absl::ConsumePrefix(&path, "${NOMAD_SECRETS_DIR}/"))
-    return absl::StrCat("secrets/", path);
-  return std::string(path);
+// One that has no plain form stays as it is.
+std::string DestinationOf(const std::string& written) {
+  const std::string path = PathInTask(written);
+  return path.empty() || PathInTask(path) != path ? written : path;
 }
 
 void FillChange(const Assembly& assembly, const Setting& given,

@@ -36,7 +36,7 @@ inline Job JobOf(absl::string_view bytes, const JobVariables& variables = {}) {
   return read.ok() ? read->job : Job();
 }
 
-// That job on one line. It has to come back from JSON, too.
+// The job of such a file, on one line. It has to come back from JSON, too.
 inline std::string Read(absl::string_view bytes) {
   const Job job = JobOf(bytes);
   const auto again = JobFromJson(JobToJson(job));
