@@ -5,5 +5,5 @@
 deployment: shop
 environment: shop.env
 services:
-  - name: web
+  - name: worker
     replicas: 2

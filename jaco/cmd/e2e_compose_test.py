@@ -25,7 +25,8 @@ services:
   web:
     <<: *usual
     command:
-      - echo $$MOTTO >/local/version; exec httpd -f -p ${PORT} -h /local
+      - echo $$MOTTO >/local/version;
+        exec httpd -f -p 127.0.0.1:${PORT} -h /local
     environment: [MOTTO]
     ports: ["${PORT}:${PORT}"]
     healthcheck:

@@ -131,7 +131,7 @@ TEST_F(ComposeTest, TheExampleIsGoodAsEditorsSaveIt) {
   }
   const Job plain = Good();
   EXPECT_THAT(Read()->warnings, IsEmpty());
-  EXPECT_EQ(plain.groups(0).count(), 2);
+  EXPECT_EQ(plain.groups(1).count(), 2);
   EXPECT_EQ(*FindValue(plain.groups(0).tasks(0).env(), "MOTTO"),
             "Open all night");
   for (auto& [path, bytes] : files_) {
@@ -255,6 +255,7 @@ TEST_F(ComposeTest, RefusesByNameAndLine) {
            {"healthcheck: {interval: 1s}", "healthcheck needs a test"},
            {"stop_grace_period: 10", "\"stop_grace_period\" takes a time"},
            {"mem_limit: lots", "\"mem_limit\" takes a size"},
+           {"cpus: [1]", "\"cpus\" takes text, not a list"},
            {"cpus: nan", "\"cpus\" takes a number of cpus"},
            {"restart: never", "\"restart\" takes no, always"},
            {"network_mode: none", "\"network_mode\" takes host, not \"none\""},
@@ -288,9 +289,9 @@ TEST_F(ComposeTest, AllProblemsComeAtOnce) {
       Error(),
       testing::MatchesRegex(
           "4 problems:\n"
-          "  d/jaco.yaml:2: \"routes\" .*\n  d/compose.yml:2: .* has no image\n"
-          "  d/compose.yml:3: \"build\" .*\n  d/compose.yml:4: \"volumes\" "
-          ".*"));
+          "  d/compose.yml:2: .* has no image\n"
+          "  d/compose.yml:3: \"build\" .*\n  d/compose.yml:4: \"volumes\" .*\n"
+          "  d/jaco.yaml:2: \"routes\" .*"));
 }
 
 TEST_F(ComposeTest, VariablesCannotGrowWithoutBounds) {

@@ -17,15 +17,6 @@
 namespace jaco::jobs::compose {
 namespace {
 
-// An anchor or a file that several services use has its flaws only once.
-void AddLine(absl::string_view place, absl::string_view message,
-             std::vector<std::string>& lines) {
-  if (lines.size() == Reading::kLinesMax) return;
-  std::string line = absl::StrCat(place, ": ", message);
-  if (std::ranges::find(lines, line) == lines.end())
-    lines.push_back(std::move(line));
-}
-
 const Refused* FindRefused(absl::Span<const Refused> all,
                            absl::string_view name) {
   for (const Refused& refused : all) {
@@ -71,12 +62,27 @@ absl::StatusOr<std::string> Reading::Load(const std::string& path) {
   return file::TextOfFile(path, *bytes);
 }
 
-void Reading::Refuse(absl::string_view place, absl::string_view message) {
-  AddLine(place, message, problems_);
+void Reading::Add(const file::Source& file, int line, absl::string_view message,
+                  Findings& findings) {
+  if (findings.size() == kLinesMax) return;
+  findings.emplace(file.Place(0), line,
+                   absl::StrCat(file.Place(line), ": ", message));
 }
 
-void Reading::Warn(absl::string_view place, absl::string_view message) {
-  AddLine(place, message, warnings_);
+std::vector<std::string> Reading::Lines(const Findings& findings) {
+  std::vector<std::string> lines;
+  for (const auto& [file, line, text] : findings) lines.push_back(text);
+  return lines;
+}
+
+void Reading::Refuse(const file::Source& file, int line,
+                     absl::string_view message) {
+  Add(file, line, message, problems_);
+}
+
+void Reading::Warn(const file::Source& file, int line,
+                   absl::string_view message) {
+  Add(file, line, message, warnings_);
 }
 
 bool Reading::Spend(size_t bytes) {
@@ -93,12 +99,12 @@ absl::Status Reading::Verdict() const {
   }
   if (problems_.empty()) return absl::OkStatus();
   if (problems_.size() == 1)
-    return MakeError(ErrorCode::kValidationFailed, problems_[0]);
+    return MakeError(ErrorCode::kValidationFailed, Lines(problems_)[0]);
   return MakeError(
       ErrorCode::kValidationFailed,
       absl::StrCat(problems_.size(),
                    problems_.size() == kLinesMax ? " or more" : "",
-                   " problems:\n  ", absl::StrJoin(problems_, "\n  ")));
+                   " problems:\n  ", absl::StrJoin(Lines(problems_), "\n  ")));
 }
 
 Document::Document(Reading* reading, const std::string& path,
@@ -113,6 +119,7 @@ std::string Document::Beside(const std::string& name) const {
 
 void Document::Misfit(const Value& value, absl::string_view wanted,
                       absl::string_view text) const {
+  if (std::exchange(misfit_, &value) == &value) return;
   Refuse(value.line, Takes(value), wanted, ", not ",
          value.IsScalar() ? Quoted(text) : file::Shown(value));
 }

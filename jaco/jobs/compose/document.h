@@ -7,7 +7,9 @@
 #include <cstdint>
 #include <initializer_list>
 #include <map>
+#include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -41,18 +43,24 @@ class Reading {
   // The text in UTF-8, with lines that end in "\n".
   absl::StatusOr<std::string> Load(const std::string& path);
 
-  void Refuse(absl::string_view place, absl::string_view message);
-  void Warn(absl::string_view place, absl::string_view message);
+  void Refuse(const file::Source& file, int line, absl::string_view message);
+  void Warn(const file::Source& file, int line, absl::string_view message);
   // Pays for texts that are read or put in; false when there are too many.
   bool Spend(size_t bytes);
 
   absl::Status Verdict() const;
-  const std::vector<std::string>& warnings() const { return warnings_; }
+  std::vector<std::string> warnings() const { return Lines(warnings_); }
 
  private:
+  // The file, the line, and the message with both in front.
+  using Findings = std::set<std::tuple<std::string, int, std::string>>;
+  static void Add(const file::Source& file, int line, absl::string_view message,
+                  Findings& findings);
+  static std::vector<std::string> Lines(const Findings& findings);
+
   const ComposeFiles* const files_;
-  std::vector<std::string> problems_;
-  std::vector<std::string> warnings_;
+  Findings problems_;
+  Findings warnings_;
   size_t spent_ = 0;
   int loads_ = 0;
 };
@@ -72,11 +80,11 @@ class Document {
 
   template <typename... Words>
   void Refuse(int line, const Words&... words) const {
-    reading_->Refuse(place_.Place(line), absl::StrCat(words...));
+    reading_->Refuse(place_, line, absl::StrCat(words...));
   }
   template <typename... Words>
   void Warn(int line, const Words&... words) const {
-    reading_->Warn(place_.Place(line), absl::StrCat(words...));
+    reading_->Warn(place_, line, absl::StrCat(words...));
   }
   // Refuses `value`, whose text with its variables is `text`.
   void Misfit(const Value& value, absl::string_view wanted,
@@ -96,6 +104,7 @@ class Document {
   const std::string path_;
   const file::Source place_;
   const Environment* const variables_;
+  mutable const Value* misfit_ = nullptr;  // the last one, which is told once
 };
 
 // Keys that have no counterpart here.
