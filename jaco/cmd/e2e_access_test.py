@@ -116,7 +116,11 @@ class AccessTest(ClusterTest):
     self.assertEqual([one['Path'] for one in listed], ['shop/db'])
     own = self.node.ask(token, 'GET', '/v1/acl/token/self').body
     self.assertEqual(own, dict(made, SecretID=''))
+    self.policy('scale', 'namespace "default" { policy = "scale" }')
     self.policy('later', 'namespace "default" { policy = "deny" }')
+    for policies, status in ((['scale'], 404), (['scale', 'later'], 403)):
+      self.assertEqual(self.status(self.client(*policies)['SecretID'], 'GET',
+                                   '/v1/job/a/scale'), status)
     self.assertEqual(self.status(token, 'GET', '/v1/jobs'), 403)
     self.assertEqual(self.status(token, 'GET', '/v1/var/shop/db'), 403)
 

@@ -6,81 +6,19 @@
 
 import base64
 import concurrent.futures
-import contextlib
-import http.client
 import json
 import os
-import ssl
 import sys
 import time
 import unittest
 
 from e2e_host import TASK_USER, Host, agreed_leader, wait
+from e2e_nomad_client import Client, job_of
 
 JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 
 TICKS = ('trap "echo hangup" HUP; echo begun; '
          'while :; do sleep 0.2; echo tick; done')
-
-
-def job_of(name, script, kind='service', count=1, memory=16):
-  """A job as the command line sends it: absent settings are null."""
-  task = {'Name': 't', 'Driver': 'raw_exec', 'User': '', 'Env': None,
-          'Config': {'command': '/bin/sh', 'args': ['-c', script]},
-          'Resources': {'CPU': 10, 'MemoryMB': memory, 'Cores': None}}
-  group = {'Name': 'g', 'Count': count, 'Tasks': [task], 'Networks': None,
-           'EphemeralDisk': {'SizeMB': 110}}
-  return {'ID': name, 'Name': name, 'Type': kind, 'Region': None,
-          'Namespace': None, 'Stop': None, 'TaskGroups': [group]}
-
-
-class Client:
-  """Speaks to one server as Go's client does: TLS, a token, and no Accept."""
-
-  def __init__(self, host, token):
-    self.host, self.token = host, token
-
-  @contextlib.contextmanager
-  def open(self, method, target, body=None):
-    context = ssl.create_default_context(
-        cafile=os.path.join(self.host.data, 'node', 'ca.crt'))
-    connection = http.client.HTTPSConnection(self.host.api, context=context,
-                                             timeout=60)
-    with contextlib.closing(connection):
-      connection.request(method, target, body and json.dumps(body),
-                         {'X-Nomad-Token': self.token})
-      yield connection.getresponse()
-
-  def raw(self, method, target, body=None):
-    with self.open(method, target, body) as response:
-      return response.status, response.read().decode(), response.headers
-
-  def call(self, method, target, body=None):
-    status, text, _ = self.raw(method, target, body)
-    assert status == 200, (method, target, status, text)
-    return json.loads(text) if text else None
-
-  def get(self, target):
-    return self.call('GET', target)
-
-  def monitor(self, evaluation_id):
-    """Polls an evaluation until it ends; returns it and its allocations."""
-    target = '/v1/evaluation/' + evaluation_id
-    wait('the evaluation', lambda: self.get(target)['Status'] == 'complete')
-    return self.get(target), self.get(target + '/allocations')
-
-  def run(self, job, **more):
-    answer = self.call('PUT', '/v1/jobs', {'Job': job, **more})
-    return self.monitor(answer['EvalID'])
-
-  def allocations(self, job_id, status):
-    return [a for a in self.get('/v1/job/%s/allocations' % job_id)
-            if a['ClientStatus'] == status]
-
-  def running(self, job_id, count):
-    wait('%d of %s' % (count, job_id),
-         lambda: len(self.allocations(job_id, 'running')) == count)
-    return self.allocations(job_id, 'running')
 
 
 def log_of(allocation, more=''):
@@ -114,14 +52,7 @@ class NomadTest(unittest.TestCase):
     self.leader = agreed_leader(self.hosts)
     follower = next(h for h in self.hosts if h is not self.leader)
     self.nomad = Client(follower, self.token)
-    self.addCleanup(self.purge_all)
-
-  def purge_all(self):
-    for job in self.nomad.get('/v1/jobs'):
-      self.nomad.call('DELETE', '/v1/job/%s?purge=true' % job['ID'])
-    wait('the end of all tasks', lambda: not any(
-        a['ClientStatus'] in ('pending', 'running')
-        for a in self.nomad.get('/v1/allocations')))
+    self.addCleanup(self.nomad.purge_all)
 
   def test_plan_run_status_and_stop(self):
     nomad, job = self.nomad, job_of('shop/web', TICKS, count=2)
@@ -145,7 +76,8 @@ class NomadTest(unittest.TestCase):
     shown = nomad.get(target)
     self.assertEqual((shown['Status'], shown['Version']), ('running', 0))
     self.assertIn(evaluation, nomad.get(target + '/evaluations'))
-    self.assertIsNone(nomad.get(target + '/deployment'))
+    self.assertEqual(nomad.get(target + '/deployment')['ID'],
+                     evaluation['DeploymentID'])
     self.assertEqual(nomad.get(target + '/summary')['Summary']['g']['Running'],
                      2)
     self.assertEqual(nomad.get(target + '/submission?version=0')['Source'],

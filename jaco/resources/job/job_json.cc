@@ -4,7 +4,6 @@
 #include <map>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/validate.h"
@@ -22,8 +21,6 @@ const char* JobStatusName(jobs::JobStatus status) {
 
 // Go's clients follow these pointers without looking.
 void AddServersMembers(json::object& job) {
-  job["ParentID"] = "";
-  job["Dispatched"] = false;
   job["Stable"] = false;
   job["Stop"] = false;
   job["Status"] = "";
@@ -193,12 +190,6 @@ json::object JobValue(const jobs::JobTables& tables,
       exists && tables.FindCurrent(record->id())->index() == version.index();
   json::object job = jobs::JobToJson(version.job());
   AddServersMembers(job);
-  job["ParentID"] = version.job().parent_id();
-  job["Dispatched"] = version.job().dispatched();
-  if (version.job().dispatched()) {
-    job["Payload"] = absl::Base64Escape(version.job().payload());
-    job["DispatchIdempotencyToken"] = version.job().idempotency_token();
-  }
   job["Stable"] = version.stable();
   job["Stop"] = version.stop();
   job["Status"] = JobStatusName(exists ? tables.StatusOf(record->id())
