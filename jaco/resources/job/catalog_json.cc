@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/state/catalog.h"
 #include "jaco/resources/job/values_json.h"
 
 namespace jaco::net {

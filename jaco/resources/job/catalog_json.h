@@ -5,8 +5,7 @@
 
 #include <string>
 
-#include "jaco/jobs/agent.pb.h"
-#include "jaco/jobs/state/job_tables.h"
+#include "jaco/jobs/state/catalog.h"
 
 namespace jaco::net {
 

@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "jaco/jobs/command.pb.h"
+#include "jaco/server/jobs/jobs.h"
 
 namespace jaco::net {
 

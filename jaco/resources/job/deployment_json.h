@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "jaco/jobs/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
+#include "jaco/server/jobs/jobs.h"
 
 namespace jaco::net {
 
