@@ -123,6 +123,12 @@ class UpdatesTest(unittest.TestCase):
     return self.nomad.raw('PUT', '/v1/deployment/%s/%s' % (verb, deployment_id),
                           {'DeploymentID': deployment_id, **body})[:2]
 
+  def found(self, prefix, condition):
+    """The jobs as Nomad's command line looks for them."""
+    query = {'filter': condition, 'per_page': 20, 'prefix': prefix}
+    return [job['ID'] for job in self.nomad.get(
+        '/v1/jobs?' + urllib.parse.urlencode(query))]
+
   def versions(self, job_id):
     return [(one['Version'], one['Stable']) for one in self.nomad.get(
         target_of(job_id, '/versions'))['Versions']]
@@ -247,6 +253,9 @@ class UpdatesTest(unittest.TestCase):
     self.assertEqual(child, again)
     wait('its end', lambda: nomad.get('/v1/job/mail/summary')['Children'] == {
         'Pending': 0, 'Running': 0, 'Dead': 1})
+    self.assertEqual(
+        self.found('m', 'ParentID == "" and ParameterizedJob is not nil'),
+        ['mail'])
     done, = nomad.allocations(child, 'complete')
     self.assertEqual(nomad.raw(
         'GET', '/v1/client/fs/logs/%s?task=t&type=stdout&plain=true' %
@@ -263,6 +272,7 @@ class UpdatesTest(unittest.TestCase):
     self.assertTrue(nomad.call('PUT', '/v1/jobs', {'Job': shown})['Unchanged'])
     evaluation, _ = nomad.monitor(
         nomad.call('POST', '/v1/job/year/periodic/force')['EvalID'])
+    self.assertEqual(self.found('y', 'Periodic is not nil'), ['year'])
     child, = nomad.get('/v1/jobs?prefix=year/periodic-')
     self.assertEqual((child['ID'], child['ParentID']),
                      (evaluation['JobID'], 'year'))

@@ -110,6 +110,8 @@ TEST_F(JobChangeRoutesTest, AParentShowsItsChildrenAndLaunches) {
   EXPECT_EQ(all.At("/0/JobSummary/Children"),
             R"({"Pending":0,"Running":0,"Dead":1})");
   EXPECT_EQ(all.At("/1/ParentID"), R"("web")");
+  EXPECT_EQ(Get("/v1/jobs?filter=Periodic+is+not+nil").Ids(),
+            std::vector<std::string>{"web"});
   PutRow(*jobs_.rows.FindVersion(10), "stop: true");
   EXPECT_EQ(Get("/v1/job/web").At("/NextLaunch"), "null");
 }

@@ -114,17 +114,41 @@ void ValidateJob(RouteCall call) {
 
 // ---- Reads.
 
+// Nomad's command line finds the jobs to launch and to dispatch by these two.
+absl::StatusOr<KeepRow> FilterOf(const RouteCall& call) {
+  const std::string filter = call.query.First("filter").value_or("");
+  if (filter.empty()) return KeepRow();
+  const bool periodic = filter == "Periodic is not nil";
+  if (!periodic &&
+      filter != R"(ParentID == "" and ParameterizedJob is not nil)") {
+    return NotSupportedYet(
+        absl::StrCat("the `filter` ", QuotedForMessage(filter)));
+  }
+  return KeepRow(
+      [periodic](const jobs::JobTables& tables, const std::string& id) {
+        const jobs::JobVersion* const current = tables.FindCurrent(id);
+        return current != nullptr &&
+               (periodic ? current->job().has_periodic()
+                         : current->job().has_parameterized() &&
+                               current->job().parent_id().empty());
+      });
+}
+
 void ListJobs(RouteCall call) {
   absl::Status status;
   const bool meta = FlagOf(call, "meta", &status);
+  absl::StatusOr<KeepRow> filter = FilterOf(call);
+  status.Update(filter.status());
   if (!status.ok()) return call.answer.Fail(status);
-  AnswerList(std::move(call), {Topic::kJob}, WholeTable(&jobs::JobTables::jobs),
-             [meta](const jobs::JobTables& tables,
-                    const std::string& id) -> std::optional<std::string> {
-               const jobs::JobRecord* const job = tables.FindJob(id);
-               if (job == nullptr) return std::nullopt;
-               return EncodeJobStub(tables, *job, meta);
-             });
+  AnswerList(
+      std::move(call), {Topic::kJob}, WholeTable(&jobs::JobTables::jobs),
+      [meta](const jobs::JobTables& tables,
+             const std::string& id) -> std::optional<std::string> {
+        const jobs::JobRecord* const job = tables.FindJob(id);
+        if (job == nullptr) return std::nullopt;
+        return EncodeJobStub(tables, *job, meta);
+      },
+      *std::move(filter));
 }
 
 // `encode` makes the body of the tables and the job of the path.

@@ -32,11 +32,6 @@ HttpResponse JobError(const absl::Status& status, const Asker& asker) {
 absl::Status CheckJobQuery(const Query& query) {
   absl::Status status = kNomadPaths.check(query);
   status.Update(CheckNamespace(query.First("namespace").value_or("")));
-  if (!query.First("filter").value_or("").empty()) {
-    status.Update(MakeError(ErrorCode::kValidationFailed,
-                            "`filter` is not supported yet; lists take "
-                            "`prefix`, and evaluations `job` and `status`"));
-  }
   return status;
 }
 
@@ -112,6 +107,13 @@ bool FlagOf(const RouteCall& call, const std::string& name,
 
 absl::StatusOr<server::Wait> WaitOf(const RouteCall& call) {
   const Query& query = call.query;
+  // The list of jobs reads its filter itself.
+  if (call.access != Access::kListJobs &&
+      !query.First("filter").value_or("").empty()) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "`filter` is not supported yet; lists take `prefix`, and "
+                     "evaluations `job` and `status`");
+  }
   server::Wait wait{.limit = kWaitDefault, .stale = call.stale};
   const std::string index = query.First("index").value_or("");
   if (!index.empty() && !absl::SimpleAtoi(index, &wait.after)) {

@@ -19,7 +19,7 @@
 namespace jaco::net {
 
 // These are Nomad's paths on which not_found is a 404. A namespace other than
-// ours and a filter are refused.
+// ours is refused.
 extern const PathFamily kJobPaths;
 
 using Topic = server::JobTopic::Kind;
@@ -65,7 +65,7 @@ void FailAsServer(Answer& answer, const absl::Status& status);
 bool FlagOf(const RouteCall& call, const std::string& name,
             absl::Status* status);
 
-// Reads ?index and ?wait. validation_failed.
+// Reads ?index and ?wait. validation_failed, also for a ?filter.
 absl::StatusOr<server::Wait> WaitOf(const RouteCall& call);
 
 // The reply to a wait: it sends what `show` makes, with the headers that Nomad
