@@ -73,7 +73,7 @@ class PageTest(JobsTest):
     self.open(node, 'wrong')
     self.see('the token is not known')
     self.press(f' "{node.token("page", "--read-only")}" ', Keys.ENTER)
-    self.see('live', 'free', '3, 3')
+    self.see('live', 'free', '3 of 3')
     files = self.run_script('performance.getEntries().filter('
                             '(one) => one.name.includes("://"))'
                             '.map((one) => [one.name, one.decodedBodySize])')
@@ -131,6 +131,10 @@ class PageTest(JobsTest):
     self.jaco('deployment', 'fail', self.get('/v1/job/web/deployment')['ID'])
     self.see('whose deployment has failed', 'jaco job revert web')
     self.picture('failed')
+    self.browser.get(f'{self.browser.current_url.split("#")[0]}#/allocation/' +
+                     self.passing('web')[0]['AllocID'])
+    self.see('Checks', 'passing', '200 OK')
+    self.picture('checks')
 
   def test_jobs_keys_and_variables(self):
     node = self.server('node-1')
@@ -156,6 +160,7 @@ class PageTest(JobsTest):
     node.command('kv', 'put', 'other', 'b')
     self.follow('Keys')
     self.see('other')
+    self.picture('keys')
     self.run_script('document.querySelector("main input").focus()')
     self.press('grü')
     node.command('kv', 'put', 'newer', 'b')
@@ -170,8 +175,10 @@ class PageTest(JobsTest):
     self.follow('Variables')
     node.command('var', 'put', 'shop/db', 'a=b')
     self.see('shop/db')
+    self.picture('variables')
     self.follow('Log')
     self.see('raft: term')
+    self.picture('log')
     ours = [line for line in self.browser.get_log('browser')
             if not line['message'].startswith('chrome')]
     self.assertEqual([line for line in ours

@@ -56,9 +56,11 @@ function memberRow(member) {
                                'nonvoter';
   const status =
       member.status === 'READY' ? '' : ` ${member.status.toLowerCase()}`;
+  // A new leader counts the whole log as the lag of a member that is down.
+  const lag = member.health === 'down' ? null : member.lag;
   return [
-    member.name, h('span', {}, badge(member.health), status), role,
-    member.lag ?? '–', diskOf(member.vitals), member.address, member.version
+    member.name, h('span', {}, badge(member.health), status), role, lag ?? '–',
+    diskOf(member.vitals), member.address, member.version
   ];
 }
 
@@ -79,11 +81,11 @@ async function clusterView(unused, overview) {
     h('h1', {}, 'Cluster'),
     facts({
       'Leader': overview.leader || 'none',
-      'Members, voters': `${members.length}, ${voters}`,
+      'Voters': `${voters} of ${members.length}`,
       'Voters that may fail': overview.failure_tolerance ?? '–',
-      'Term, index': `${overview.raft_term}, ${overview.raft_index}`,
+      'Term / index': `${overview.raft_term} / ${overview.raft_index}`,
       'Keys': size(overview.keys_bytes),
-      'Jobs, hosts': `${overview.jobs}, ${overview.hosts}`,
+      'Jobs / hosts': `${overview.jobs} / ${overview.hosts}`,
     }),
     h('h2', {}, 'Members'),
     table(

@@ -73,8 +73,8 @@ async function keyView(key) {
   return [
     title,
     facts({
-      'Changed at': one.mod_revision,
-      'Made at': one.create_revision,
+      'Changed at revision': one.mod_revision,
+      'Made at revision': one.create_revision,
       'Version': one.version,
       'Size': size(atob(one.value ?? '').length),
     }),

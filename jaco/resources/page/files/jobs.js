@@ -244,8 +244,8 @@ async function taskPart(id, name, task) {
       h('h2', {}, `Task ${plain(name)} `,
         badge(task.Failed ? 'failed' : task.State)),
       table(['Time', 'Event', 'Message'], rows, 'Nothing has happened yet.'),
-      h('h2', {}, 'The end of its output'), out,
-      h('h2', {}, 'The end of its errors'), errors);
+      h('h3', {}, 'The end of its output'), out,
+      h('h3', {}, 'The end of its errors'), errors);
 }
 
 /** @param {string} id */
