@@ -42,7 +42,7 @@ class KindsTest(JobsTest):
     self.assertEqual(self.nodes_of('each'), ['node-1'])
     self.jaco('node', 'eligibility', 'node-2', '--enable')
     wait('it is back', lambda: self.nodes_of('each') == both)
-    self.assertIn('1 a node', self.jaco('job', 'status', 'each'))
+    self.assertIn('1 per node', self.jaco('job', 'status', 'each'))
 
   def test_a_periodic_job_does_not_overlap(self) -> None:
     self.begin()

@@ -27,10 +27,11 @@ class UpdatesTest(JobsTest):
     self.assertIn('3 of 3 healthy', self.run_job(web('a', count=3)))
     self.assertEqual(self.versions(), ['a'] * 3)
     self.run_job(web('b', count=3), '--detach')
+    deployment = self.latest()
     leader.kill()
-    self.jaco('deployment', 'status', self.latest(), '--follow')
+    self.jaco('deployment', 'status', deployment, '--follow')
     self.assertEqual(self.versions(), ['b'] * 3)
-    # Each copy was stopped only after the one before it was healthy.
+    # No two copies were replaced at once.
     new = sorted(self.running('web'), key=lambda one: one['CreateIndex'])
     self.assertEqual(len({one['CreateIndex'] for one in new}), 3)
     self.assertIn('as it was', self.run_job(web('b', count=3)))

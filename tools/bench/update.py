@@ -163,19 +163,21 @@ class Bench(e2e_jobs.JobsTest):
     await asyncio.gather(*(one for client in clients for one in client.open))
     return clients, took
 
-  def update(self, title: str, text: str, code: int = 0) -> int:
-    """Prints the figures of one update; the result is the lost requests."""
+  def update(self, title: str, text: str, code: int = 0,
+             least: int = 0) -> int:
+    """Prints the figures of one update, which takes `least` seconds at best.
+
+    The result is the number of lost requests.
+    """
     clients, took = asyncio.run(self.under_load(text, code))
     none: Counter[str] = collections.Counter()
     answers = sum((client.answers for client in clients), none)
     losses = sum((client.losses for client in clients), none)
-    least = self.shape.least_seconds()
+    ratio = f', {took / least:.2f} times {least} s' if least else ''
     print(f'{title}: {(answers + losses).total()} requests, {losses.total()} '
           f'lost {dict(losses)}; answers by version {dict(answers)}; never '
           f'fewer than {min(client.fewest for client in clients)} copies; '
-          f'{took:.1f} s' + ('' if code else
-                             f', {took / least:.2f} times {least} s'),
-          flush=True)
+          f'{took:.1f} s{ratio}', flush=True)
     return losses.total()
 
   def measure(self) -> bool:
@@ -184,7 +186,7 @@ class Bench(e2e_jobs.JobsTest):
     self.followers = [server for server in servers if server is not leader]
     job = self.shape.job
     self.run_job(job('a'))
-    lost = self.update('good', job('b'))
+    lost = self.update('good', job('b'), least=self.shape.least_seconds())
     lost += self.update('bad, with its revert', job('c', bad=True), code=1)
     self.assertEqual([e2e_jobs.fetch(entry) for entry in self.passing('web')],
                      ['b'] * self.shape.copies)

@@ -126,8 +126,9 @@ std::vector<Json> EachCheck(const Json& checks) {
 std::string WhyChecksFail(const Json& checks) {
   for (const Json& check : EachCheck(checks)) {
     if (StatusOfCheck(check) != "failing") continue;
-    return absl::StrCat("check \"", check["Check"].Text(),
-                        "\" fails: ", OutputOf(check));
+    const std::string output = OutputOf(check);
+    return absl::StrCat("check \"", check["Check"].Text(), "\" fails: ",
+                        output.substr(0, output.find_first_of("\r\n")));
   }
   return "";
 }

@@ -29,7 +29,7 @@ std::string FormatProgress(const Json& deployment);
 
 // The checks in an answer about an allocation or in an entry of a service.
 std::vector<Json> EachCheck(const Json& checks);
-// The first of them that fails, with its output; empty: none does.
+// The first of them that fails, with a line of its output; empty: none does.
 std::string WhyChecksFail(const Json& checks);
 // A table of them; empty when there are none.
 std::string FormatChecks(const Json& checks);

@@ -127,10 +127,12 @@ class Rollout {
       if (!waits) return false;
       any |= TellOnce("waits", *waits) && !waits->empty();
     }
-    const absl::Time due = DeadlineOfProgress(deployment_);
-    if (any && due != absl::InfiniteFuture() && !std::exchange(warned_, true)) {
+    const absl::Duration left = DeadlineOfProgress(deployment_) - absl::Now();
+    const bool is_far =
+        left > Patience(client_->world()) && left != absl::InfiniteDuration();
+    if (any && is_far && !std::exchange(warned_, true)) {
       client_->Say(Line("Without progress the deployment fails in ",
-                        Roughly(due - absl::Now()), "; `jaco deployment fail ",
+                        Roughly(left), "; `jaco deployment fail ",
                         id_.substr(0, 8), "` ends it now."));
     }
     return true;

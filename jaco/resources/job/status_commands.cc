@@ -92,7 +92,7 @@ std::string FormatGroups(const Json& job, const Json& summary) {
   for (const Json& group : job["TaskGroups"].Items()) {
     const std::string name = group["Name"].Text();
     rows.push_back({name, absl::StrCat(group["Count"].Number(),
-                                       IsOnEveryHost(job) ? " a node" : "")});
+                                       IsOnEveryHost(job) ? " per node" : "")});
     for (const absl::string_view count : kCounts) {
       rows.back().push_back(
           absl::StrCat(summary["Summary"][name][count].Number()));
@@ -225,7 +225,7 @@ std::string FormatAllocationHead(const Json& one) {
     if (!value.empty()) rows.push_back({name, value});
   };
   add("Deployment:", ShortId(one["DeploymentID"]));
-  add("Health:", HealthOf(one));
+  add("Judged:", HealthOf(one));
   add("Replaces:", ShortId(one["PreviousAllocation"]));
   add("Replaced by:", ShortId(one["NextAllocation"]));
   for (const Json& victim : one["PreemptedAllocations"].Items()) {
