@@ -25,9 +25,9 @@ bool HasEnded(const Json& allocation);
 bool IsWanted(const Json& allocation);
 // All its tasks have run for the time that its group asks for.
 bool IsHealthy(const Json& allocation);
-// Its deployment, or an operator, has found it bad.
+// The allocation was found bad, by its deployment or by an operator.
 bool IsUnhealthy(const Json& allocation);
-// It runs beside the allocation of its name, until it is promoted.
+// A canary runs beside the allocation of its name, until it is promoted.
 bool IsCanary(const Json& allocation);
 // "web.cache[0] (90fc1dfe) on node-1".
 std::string Whereabouts(const Json& allocation);

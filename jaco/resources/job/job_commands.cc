@@ -1,6 +1,7 @@
 #include "jaco/resources/job/job_commands.h"
 
 #include "jaco/resources/job/alloc_commands.h"
+#include "jaco/resources/job/catalog_commands.h"
 #include "jaco/resources/job/child_commands.h"
 #include "jaco/resources/job/command_client.h"
 #include "jaco/resources/job/compose_commands.h"
@@ -10,7 +11,6 @@
 #include "jaco/resources/job/log_commands.h"
 #include "jaco/resources/job/run_commands.h"
 #include "jaco/resources/job/scheduler_commands.h"
-#include "jaco/resources/job/service_commands.h"
 #include "jaco/resources/job/status_commands.h"
 #include "jaco/resources/job/version_commands.h"
 
@@ -38,7 +38,7 @@ void AddJobCommands(CommandLine& line) {
   AddVersionCommands(line);
   AddDeploymentCommands(line);
   AddChildCommands(line);
-  AddServiceCommands(line);
+  AddCatalogCommands(line);
   AddSchedulerCommands(line);
   AddAllocCommands(line);
   AddHostCommands(line);

@@ -1,4 +1,4 @@
-#include "jaco/resources/job/service_commands.h"
+#include "jaco/resources/job/catalog_commands.h"
 
 #include <cstdint>
 #include <memory>
@@ -74,7 +74,7 @@ int Show(JobClient& client, const ServiceOptions& options) {
 
 }  // namespace
 
-void AddServiceCommands(CommandLine& line) {
+void AddCatalogCommands(CommandLine& line) {
   const auto options = std::make_shared<ServiceOptions>();
   line.Group("service", "Find the services of jobs that run");
   line.Add("service list", "List the services and their tags", "service list",
