@@ -141,7 +141,13 @@ void CheckFiles(const Task& task, Inspection& inspection) {
   std::set<std::string> paths;
   for (const Template& one : task.templates()) {
     CheckTemplate(one, inspection);
-    inspection.Want(paths.insert(PathInTask(one.destination())).second,
+    const std::string path = PathInTask(one.destination());
+    inspection.Want(task.driver() != "exec" || path.starts_with("local/") ||
+                        path.starts_with("secrets/") ||
+                        path.starts_with("tmp/"),
+                    "Template ", one.destination(),
+                    ": an isolated task sees only local/, secrets/ and tmp/");
+    inspection.Want(paths.insert(path).second,
                     "Two templates have the destination ", one.destination());
   }
   inspection.Want(

@@ -96,7 +96,9 @@ TEST(ScenarioTest, AnOperationThatNobodyDoesIsNamed) {
   EXPECT_EQ(ClusterSubject().Check(scenario).message(),
             "operation at 5 us: nobody does \"pay\" here; there are issue "
             "revoke list backup show put get delete swap transaction compact "
-            "lease lock watch job-run job-stop job-evaluate job-collect "
+            "lease lock watch job-run job-stop job-evaluate "
+            "job-revert job-scale job-dispatch job-steer job-configure job-key "
+            "job-collect "
             "job-watch task-move task-logs task-restart host-drain "
             "host-undrain host-eligibility host-purge agent-crash host-crash "
             "host-wipe host-cut host-disk-full task-kill var-put var-swap "

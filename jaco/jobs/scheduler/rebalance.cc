@@ -8,7 +8,7 @@
 namespace jaco::jobs {
 namespace {
 
-// So many hosts are tried in vain at most, the worst first.
+// The search ends when so many hosts were tried in vain, the worst first.
 constexpr size_t kSourcesMax = 32;
 // A move for load alone leaves its target this much, in millionths, below where
 // its source was.

@@ -107,6 +107,7 @@ class Change {
   absl::Status Evaluate(const HostEvaluate& wish);
   absl::Status Purge(const HostPurge& wish);
   void Expire(const Expiries& expiries);
+  void TouchServicesOn(const std::string& host_id);
   void LoseAllOf(const std::string& host_id);
   void WakeAllOf(const std::string& host_id, absl::string_view trigger);
   void WakeSystemJobs(const std::string& host_id);

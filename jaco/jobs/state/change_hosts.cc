@@ -137,6 +137,9 @@ absl::Status Change::Register(const HostRegister& wish) {
   Host host;
   if (const Host* known = tables_.FindHost(wish.host_id())) {
     host = *known;
+    if (host.facts().SerializeAsString() != wish.facts().SerializeAsString()) {
+      TouchServicesOn(host.id());
+    }
     if (HasDrivers(host.facts()) != HasDrivers(wish.facts())) {
       Note(host, "Driver",
            HasDrivers(wish.facts()) ? "Drivers are on again"
@@ -163,6 +166,15 @@ absl::Status Change::Register(const HostRegister& wish) {
   Save(std::move(host));
   WakeSystemJobs(wish.host_id());
   return absl::OkStatus();
+}
+
+// The address and the tags of a service follow from its host's facts, and those
+// who watch it look at its allocations.
+void Change::TouchServicesOn(const std::string& host_id) {
+  const AllocationList unfinished = tables_.IndexOfHost(host_id).unfinished;
+  for (const auto& [serial, allocation] : unfinished) {
+    if (!allocation->services().empty()) Save(Allocation(*allocation));
+  }
 }
 
 absl::Status Change::SetDrain(const HostDrain& wish) {

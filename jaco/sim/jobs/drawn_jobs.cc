@@ -1,5 +1,7 @@
 #include "jaco/sim/jobs/drawn_jobs.h"
 
+#include <iterator>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/constraint.h"
@@ -17,12 +19,18 @@ uint32_t DrawNumber(Prng& prng, uint64_t low, uint64_t high) {
   return static_cast<uint32_t>(prng.Between(low, high));
 }
 
+uint32_t CountMaxOf(const jobs::Job& job) {
+  if (job.type() == jobs::JOB_TYPE_SYSTEM) return 1;
+  return jobs::IsParent(job) || job.type() == jobs::JOB_TYPE_SYSBATCH ? 2 : 5;
+}
+
 // The first argument says how the program fails, if at all.
 void DrawProgram(jobs::Task& task, Prng& prng) {
   task.clear_args();
-  task.add_args(prng.Chance(3, 4)   ? "sound"
-                : prng.Chance(3, 4) ? "crashes"
-                                    : "missing");
+  constexpr const char* kFaults[] = {"crashes", "crashes", "missing", "sick",
+                                     "flaps"};
+  task.add_args(prng.Chance(2, 3) ? "sound"
+                                  : kFaults[prng.Below(std::size(kFaults))]);
   task.add_args(absl::StrCat("v", prng.Below(1000)));
 }
 
@@ -31,10 +39,37 @@ void DrawSize(jobs::Task& task, Prng& prng) {
   task.set_memory_mb(100 * DrawNumber(prng, 1, 4));
 }
 
-void DrawConstraints(jobs::Group& group, Prng& prng) {
+void DrawPreferences(jobs::Group& group, Prng& prng) {
+  group.clear_affinities();
+  group.clear_spreads();
+  if (prng.Chance(1, 8)) {
+    jobs::Affinity& affinity = *group.add_affinities();
+    affinity.set_weight(prng.Chance(1, 2) ? 50 : -100);
+    affinity.mutable_condition()->set_left("${node.unique.name}");
+    affinity.mutable_condition()->set_operand("regexp");
+    affinity.mutable_condition()->set_right("h[12]$");
+  }
+  if (!prng.Chance(1, 6)) return;
+  jobs::Spread& spread = *group.add_spreads();
+  spread.set_attribute("${meta.rack}");
+  spread.set_weight(50);
+  if (!prng.Chance(1, 2)) return;
+  spread.add_targets()->set_value("0");
+  spread.mutable_targets(0)->set_percent(25 * DrawNumber(prng, 0, 4));
+}
+
+void DrawConstraints(jobs::Group& group, jobs::JobType type, Prng& prng) {
   group.clear_constraints();
-  if (prng.Chance(1, 5)) {
-    group.add_constraints()->set_operand(std::string(jobs::kDistinctHosts));
+  if (!jobs::IsOnEveryHost(type)) {
+    DrawPreferences(group, prng);
+    if (prng.Chance(1, 5)) {
+      group.add_constraints()->set_operand(std::string(jobs::kDistinctHosts));
+    } else if (prng.Chance(1, 10)) {
+      jobs::Constraint& constraint = *group.add_constraints();
+      constraint.set_operand(std::string(jobs::kDistinctProperty));
+      constraint.set_left("${meta.rack}");
+      constraint.set_right("2");
+    }
   }
   if (!prng.Chance(1, 5)) return;
   jobs::Constraint& constraint = *group.add_constraints();
@@ -43,7 +78,20 @@ void DrawConstraints(jobs::Group& group, Prng& prng) {
   constraint.set_right(absl::StrCat(prng.Below(2)));
 }
 
-void DrawPolicies(jobs::Group& group, bool is_service, Prng& prng) {
+void DrawDeployment(jobs::Rolling& update, Prng& prng) {
+  const Duration patience = prng.Between(Milliseconds(1500), Seconds(3));
+  update.set_healthy_deadline_ns(patience.nanoseconds());
+  if (!prng.Chance(1, 6)) {
+    update.set_progress_deadline_ns(
+        DrawNs(prng, patience + Seconds(1), Seconds(7)));
+  }
+  update.set_auto_revert(prng.Chance(1, 2));
+  if (prng.Chance(1, 2)) update.set_canaries(DrawNumber(prng, 1, 2));
+  update.set_auto_promote(update.canaries() > 0 && prng.Chance(1, 2));
+  if (prng.Chance(1, 12)) update.set_health_check(jobs::HEALTH_CHECK_MANUAL);
+}
+
+void DrawPolicies(jobs::Group& group, jobs::JobType type, Prng& prng) {
   jobs::ReschedulePolicy& policy = *group.mutable_reschedule();
   policy.set_unlimited(prng.Chance(1, 2));
   policy.set_attempts(policy.unlimited() ? 0 : DrawNumber(prng, 0, 2));
@@ -51,12 +99,53 @@ void DrawPolicies(jobs::Group& group, bool is_service, Prng& prng) {
   policy.set_delay_ns(DrawNs(prng, Seconds(1), Seconds(4)));
   policy.set_delay_function(static_cast<jobs::DelayFunction>(prng.Below(3)));
   policy.set_max_delay_ns(Seconds(5).nanoseconds());
-  if (!is_service) return;
+  if (jobs::IsBatch(type)) return;
   for (jobs::Rolling* rolling :
        {group.mutable_update(), group.mutable_migrate()}) {
+    rolling->Clear();
     rolling->set_max_parallel(prng.Chance(2, 3) ? 1 : DrawNumber(prng, 0, 2));
     rolling->set_min_healthy_time_ns(DrawNs(prng, Duration(), Seconds(1)));
   }
+  if (type != jobs::JOB_TYPE_SERVICE) return;
+  group.set_rebalance(prng.Chance(1, 3));
+  if (group.update().max_parallel() > 0 && prng.Chance(4, 5)) {
+    DrawDeployment(*group.mutable_update(), prng);
+  }
+}
+
+void DrawService(const std::string& name, jobs::Group& group, Prng& prng) {
+  jobs::Service& service = *group.add_services();
+  service.set_name(name);
+  service.set_task("t1");
+  service.set_port("80");
+  if (prng.Chance(1, 4)) return;
+  jobs::Check& check = *service.add_checks();
+  check.set_name("alive");
+  check.set_interval_ns(DrawNs(prng, Milliseconds(300), Seconds(1)));
+  check.set_timeout_ns(Milliseconds(200).nanoseconds());
+  if (!prng.Chance(1, 4)) return;
+  check.set_restart_limit(DrawNumber(prng, 1, 3));
+  check.set_restart_grace_ns(Seconds(1).nanoseconds());
+}
+
+// A restart for a service would change that service, and so on for ever.
+void DrawTemplate(jobs::Task& task, bool with_keys, Prng& prng) {
+  jobs::Template& one = *task.add_templates();
+  one.set_change_mode(
+      static_cast<jobs::ChangeMode>(prng.Between(with_keys ? 0 : 1, 2)));
+  one.set_change_signal("SIGHUP");
+  if (prng.Chance(1, 2)) one.set_splay_ns(DrawNs(prng, Duration(), Seconds(1)));
+  if (one.change_mode() != jobs::CHANGE_MODE_RESTART &&
+      (!with_keys || prng.Chance(1, 2))) {
+    one.set_destination(kWatchedService);
+    one.set_text(absl::StrCat("{{ range service `", kWatchedService,
+                              "` }}{{ .AllocID }} {{ end }}"));
+    return;
+  }
+  one.set_destination(kConfigKey);
+  one.set_text(prng.Chance(1, 3) ? absl::StrCat("{{ key `", kConfigKey, "` }}")
+                                 : absl::StrCat("{{ keyOrDefault `", kConfigKey,
+                                                "` `none` }}"));
 }
 
 jobs::Task DrawTask(int number, bool is_service, Prng& prng) {
@@ -76,10 +165,14 @@ jobs::Task DrawTask(int number, bool is_service, Prng& prng) {
   return task;
 }
 
-jobs::Group DrawGroup(int number, bool is_service, Prng& prng) {
+jobs::Group DrawGroup(int number, const jobs::Job& job, bool with_keys,
+                      Prng& prng) {
+  const bool is_service = !jobs::IsBatch(job.type());
   jobs::Group group;
   group.set_name(absl::StrCat("g", number));
-  group.set_count(DrawNumber(prng, 1, 4));
+  group.set_count(DrawNumber(
+      prng, 1,
+      CountMaxOf(job) - (job.type() == jobs::JOB_TYPE_SERVICE ? 1 : 0)));
   group.set_disk_mb(10);
   *group.add_tasks() = DrawTask(1, is_service, prng);
   if (prng.Chance(1, 5)) {
@@ -97,9 +190,26 @@ jobs::Group DrawGroup(int number, bool is_service, Prng& prng) {
   if (prng.Chance(1, 6)) {
     group.set_shutdown_delay_ns(DrawNs(prng, Duration(), Seconds(1)));
   }
-  DrawConstraints(group, prng);
-  DrawPolicies(group, is_service, prng);
+  if (is_service && prng.Chance(2, 3)) DrawService(job.id(), group, prng);
+  if (is_service && prng.Chance(1, 4))
+    DrawTemplate(*group.mutable_tasks(0), with_keys, prng);
+  DrawConstraints(group, job.type(), prng);
+  DrawPolicies(group, job.type(), prng);
   return group;
+}
+
+void DrawKind(jobs::Job& job, Prng& prng) {
+  const std::string& id = job.id();
+  job.set_type(absl::StartsWith(id, "web") ? jobs::JOB_TYPE_SERVICE
+               : id == "system"            ? jobs::JOB_TYPE_SYSTEM
+               : id == "sysbatch"          ? jobs::JOB_TYPE_SYSBATCH
+                                           : jobs::JOB_TYPE_BATCH);
+  if (id == "param") job.mutable_parameterized();
+  if (id != "cron") return;
+  jobs::Periodic& periodic = *job.mutable_periodic();
+  periodic.add_crons(absl::StrCat("*/", prng.Between(2, 6), " * * * * * *"));
+  periodic.set_prohibit_overlap(prng.Chance(2, 3));
+  if (prng.Chance(1, 2)) periodic.set_time_zone("Sim/Fickle");
 }
 
 }  // namespace
@@ -113,25 +223,27 @@ jobs::HostFacts DrawHost(uint32_t number, Prng& prng) {
   facts.mutable_capacity()->set_memory_mb(100 * prng.Between(6, 20));
   facts.mutable_capacity()->set_disk_mb(100'000);
   jobs::SetValue("driver.raw_exec", "1", facts.mutable_attributes());
+  jobs::SetValue(jobs::kKnowsServices, "true", facts.mutable_attributes());
   jobs::SetValue("rack", absl::StrCat(number % 2), facts.mutable_meta());
   return facts;
 }
 
 std::string DrawJobId(Prng& prng) {
-  const uint64_t number = prng.Below(5);
-  return absl::StrCat(number < 3 ? "web" : "batch", number);
+  constexpr const char* kIds[] = {
+      "web0",   "web0",   "web0",   "web1",   "web1",     "web1", "web2",
+      "batch3", "batch4", "system", "system", "sysbatch", "cron", "param"};
+  return kIds[prng.Below(std::size(kIds))];
 }
 
-jobs::Job DrawJob(const std::string& id, Prng& prng) {
-  const bool is_service = absl::StartsWith(id, "web");
+jobs::Job DrawJob(const std::string& id, bool with_keys, Prng& prng) {
   jobs::Job job;
   job.set_id(id);
   job.set_name(id);
-  job.set_type(is_service ? jobs::JOB_TYPE_SERVICE : jobs::JOB_TYPE_BATCH);
+  DrawKind(job, prng);
   job.set_priority(DrawNumber(prng, 1, 100));
   job.add_datacenters(prng.Chance(3, 4) ? "*" : "dc1");
-  *job.add_groups() = DrawGroup(1, is_service, prng);
-  if (prng.Chance(1, 5)) *job.add_groups() = DrawGroup(2, is_service, prng);
+  *job.add_groups() = DrawGroup(1, job, with_keys, prng);
+  if (prng.Chance(1, 5)) *job.add_groups() = DrawGroup(2, job, with_keys, prng);
   return job;
 }
 
@@ -141,13 +253,13 @@ void Vary(jobs::Job& job, Prng& prng) {
   switch (prng.Below(7)) {
     case 0:
     case 1:
-      return group.set_count(DrawNumber(prng, 0, 5));
+      return group.set_count(DrawNumber(prng, 0, CountMaxOf(job)));
     case 2:
       return DrawSize(*group.mutable_tasks(0), prng);
     case 3:
-      return DrawConstraints(group, prng);
+      return DrawConstraints(group, job.type(), prng);
     case 4:
-      return DrawPolicies(group, job.type() == jobs::JOB_TYPE_SERVICE, prng);
+      return DrawPolicies(group, job.type(), prng);
     default:
       return DrawProgram(*group.mutable_tasks(0), prng);
   }
@@ -160,11 +272,19 @@ Conduct DrawConduct(const env::ProcessSpec& spec, bool healed, Prng& prng) {
   if (spec.command == "work") {
     conduct.exits_after = prng.Between(Duration(), Seconds(4));
   }
-  if (healed || spec.args.front() == "sound") return conduct;
-  conduct.starts = spec.args.front() != "missing";
+  const std::string& program = spec.args.front();
+  if (healed || (program != "crashes" && program != "missing")) return conduct;
+  conduct.starts = program != "missing";
   conduct.exits_after = prng.Between(Duration(), Seconds(1));
   conduct.exit_code = spec.command == "work" || prng.Chance(2, 3) ? 1 : 0;
   return conduct;
+}
+
+bool DrawAnswer(const std::string& program, Duration age, bool healed,
+                Prng& prng) {
+  if (age < Milliseconds(200)) return false;
+  return healed ||
+         (program != "sick" && (program != "flaps" || prng.Chance(2, 3)));
 }
 
 }  // namespace jaco::sim

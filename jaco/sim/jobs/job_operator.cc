@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "jaco/base/error.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/server/keys/raft_keys.h"
 #include "jaco/sim/jobs/drawn_jobs.h"
 
 namespace jaco::sim {
@@ -24,11 +26,71 @@ const Row* DrawRow(const std::map<std::string, Row>& rows, Prng& prng) {
 
 void DrawDrain(jobs::HostDrain& drain, Prng& prng) {
   drain.set_enable(true);
+  drain.set_ignore_system_jobs(prng.Chance(1, 3));
   const uint64_t kind = prng.Below(3);
   if (kind == 1) drain.set_deadline_ns(-1);
   if (kind == 2) {
     drain.set_deadline_ns(prng.Between(Seconds(1), Seconds(6)).nanoseconds());
   }
+}
+
+// The deployment is mostly one that is under way.
+void DrawSteering(const jobs::JobTables& tables, jobs::DeploymentChange& change,
+                  Prng& prng) {
+  const jobs::Deployment* deployment = nullptr;
+  for (int i = 0;
+       i < 8 && (deployment == nullptr || !jobs::IsActive(*deployment)); ++i) {
+    deployment = DrawRow(tables.deployments(), prng);
+  }
+  if (deployment == nullptr) return;
+  change.set_id(deployment->id());
+  const uint64_t die = prng.Below(12);
+  if (die < 5) {
+    change.mutable_promote();
+  } else if (die < 9) {
+    change.set_pause(deployment->status() != jobs::DEPLOYMENT_STATUS_PAUSED);
+  } else if (die < 10) {
+    change.set_fail(true);
+  }
+  if (die < 10) return;
+  for (const jobs::Allocation* one :
+       tables.AllocationsOf(deployment->job_id())) {
+    if (one->deployment_id() == deployment->id() && one->healthy() &&
+        one->verdict() == jobs::VERDICT_NONE) {
+      change.mutable_verdicts()->add_healthy(one->id());
+    }
+  }
+}
+
+void DrawConfig(jobs::SchedulerConfig& config, Prng& prng) {
+  config.set_binpack(prng.Chance(1, 4));
+  config.set_system_does_not_preempt(prng.Chance(1, 4));
+  config.set_sysbatch_preempts(prng.Chance(1, 2));
+  config.set_batch_preempts(prng.Chance(1, 2));
+  config.set_service_preempts(prng.Chance(3, 4));
+}
+
+// These are about a job that exists. False: `what` is none of them.
+bool DrawAboutJob(const std::string& what, const jobs::JobVersion& current,
+                  jobs::Command& command, Prng& prng) {
+  const std::string& id = current.job().id();
+  if (what == "job-revert") {
+    command.mutable_job_revert()->set_job_id(id);
+    command.mutable_job_revert()->set_number(prng.Below(current.number() + 1));
+  } else if (what == "job-scale") {
+    jobs::JobScale& scale = *command.mutable_job_scale();
+    scale.set_job_id(id);
+    scale.set_group("g1");
+    scale.set_count(static_cast<uint32_t>(
+        prng.Below(jobs::IsParent(current.job()) ? 3 : 6)));
+  } else if (what == "job-dispatch" && current.job().has_periodic()) {
+    command.mutable_job_force()->set_job_id(id);
+  } else if (what == "job-dispatch") {
+    command.mutable_job_dispatch()->set_job_id(id);
+    if (prng.Chance(1, 2))
+      command.mutable_job_dispatch()->set_idempotency_token("once");
+  }
+  return command.change_case() != jobs::Command::CHANGE_NOT_SET;
 }
 
 }  // namespace
@@ -50,6 +112,7 @@ void JobOperator::Do(const Operation& operation) {
   Prng prng(operation.draw);
   const std::string& what = operation.what;
   if (what == "job-collect") return Collect();
+  if (what == "job-key") return WriteConfig(DrawServer(prng));
   if (what == "job-watch") return Watch(prng);
   if (what == "task-logs" || what == "task-restart") return Errand(what, prng);
   if (std::optional<jobs::Command> command = CommandFor(what, prng)) {
@@ -60,14 +123,17 @@ void JobOperator::Do(const Operation& operation) {
 std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
                                                      Prng& prng) {
   jobs::Command command;
-  const std::string id = DrawJobId(prng);
+  std::string id = DrawJobId(prng);
+  if (what == "job-dispatch") id = prng.Chance(3, 4) ? "param" : "cron";
   const jobs::JobVersion* current = tables_.FindCurrent(id);
   const jobs::Allocation* allocation = DrawRow(tables_.allocations(), prng);
   const jobs::Host* host = DrawRow(tables_.hosts(), prng);
+  if (current != nullptr && DrawAboutJob(what, *current, command, prng))
+    return command;
   if (what == "job-run") {
     jobs::Job& job = *command.mutable_job_register()->mutable_job();
     const bool anew = current == nullptr || prng.Chance(1, 6);
-    job = anew ? DrawJob(id, prng) : current->job();
+    job = anew ? DrawJob(id, WithKeys(), prng) : current->job();
     if (!anew && prng.Chance(5, 6)) Vary(job, prng);
   } else if (what == "job-stop") {
     command.mutable_job_stop()->set_job_id(id);
@@ -75,6 +141,10 @@ std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
   } else if (what == "job-evaluate") {
     command.mutable_job_evaluate()->set_job_id(id);
     command.mutable_job_evaluate()->set_force_reschedule(prng.Chance(1, 2));
+  } else if (what == "job-steer" && !tables_.deployments().empty()) {
+    DrawSteering(tables_, *command.mutable_deployment_change(), prng);
+  } else if (what == "job-configure") {
+    DrawConfig(*command.mutable_scheduler_change()->mutable_config(), prng);
   } else if (what == "task-move" && allocation != nullptr) {
     command.mutable_allocation_stop()->set_id(allocation->id());
   } else if (what == "host-drain" && host != nullptr) {
@@ -107,6 +177,11 @@ void JobOperator::Change(jobs::Command command, Prng prng, int tries) {
          tries](const absl::StatusOr<jobs::Outcome>& outcome) {
           if (outcome.ok()) return;
           if (CodeOf(outcome.status()) == ErrorCode::kValidationFailed) {
+            // The others may come at the wrong moment.
+            if (command.has_job_evaluate() ||
+                command.change_case() > jobs::Command::kHostPurge) {
+              return;
+            }
             return world_.findings().Report(
                 "job_refused", std::string(outcome.status().message()));
           }
@@ -169,6 +244,39 @@ void JobOperator::Watch(Prng& prng) {
                                         " was answered with ", *index));
         });
   });
+}
+
+void JobOperator::WriteConfig(NodeNumber server) {
+  if (!WithKeys()) return;
+  At(server, [this, server](server::Jobs& /*jobs*/) {
+    kv::Command command;
+    command.mutable_put()->set_key(kConfigKey);
+    command.mutable_put()->set_value(absl::StrCat("c", ++configs_));
+    world_.node(server).server()->keys().Write(std::move(command),
+                                               [](const auto&) {});
+  });
+}
+
+void JobOperator::ReadConfig() {
+  const NodeNumber server = world_.Leader();
+  At(server, [this, server](server::Jobs& /*jobs*/) {
+    etcdserverpb::RangeRequest range;
+    range.set_key(kConfigKey);
+    world_.node(server).server()->keys().Range(
+        std::move(range), [this, server](const auto& found) {
+          if (!found.ok()) return;
+          if (found->kvs().empty()) return WriteConfig(server);
+          config_ = found->kvs(0).value();
+        });
+  });
+}
+
+void JobOperator::StopLaunches() {
+  for (const std::string& id : tables_.index().launching) {
+    jobs::Command command;
+    command.mutable_job_stop()->set_job_id(id);
+    Change(std::move(command), Prng(0), /*tries=*/0);
+  }
 }
 
 void JobOperator::PurgeJobs() {

@@ -35,15 +35,22 @@ class JobOperator {
   void Do(const Operation& operation);
 
   // These ask the leader, once.
+  void StopLaunches();
   void PurgeJobs();
   void PurgeHosts();
   void Collect();
+  // Reads the key of templates into config(), and sets it if it is not there.
+  void ReadConfig();
+  const std::optional<std::string>& config() const { return config_; }
 
  private:
   using Call = absl::AnyInvocable<void(server::Jobs&)>;
 
   std::optional<jobs::Command> CommandFor(const std::string& what, Prng& prng);
   void Change(jobs::Command command, Prng prng, int tries);
+  void WriteConfig(NodeNumber server);
+  // The checkers of the key store know of no other writer.
+  bool WithKeys() const { return !world_.options().keys; }
   void Errand(const std::string& what, Prng& prng);
   void Watch(Prng& prng);
   // Runs `call` as an event of the server, if that is up.
@@ -54,6 +61,8 @@ class JobOperator {
   const jobs::JobTables& tables_;
   ProcessRules& rules_;
   const EventOwner owner_;
+  uint64_t configs_ = 0;  // that were written; no two are the same
+  std::optional<std::string> config_;
 };
 
 }  // namespace jaco::sim

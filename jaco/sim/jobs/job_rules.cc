@@ -4,31 +4,16 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/base/check.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/facts.h"
+#include "jaco/jobs/state/room.h"
+#include "jaco/sim/jobs/job_rows.h"
 
 namespace jaco::sim {
 namespace {
 
 using jobs::Allocation;
-
-// The clocks of two leaders may differ by so much.
-constexpr int64_t kClocksDifferMs = 2'200;
-
-template <typename Row>
-std::optional<Row> RowIn(const fsm::SharedRow& row) {
-  if (row == nullptr ||
-      !absl::StartsWith(row->first, fsm::RowTraits<Row>::kPrefix)) {
-    return std::nullopt;
-  }
-  Row parsed;
-  const bool good = parsed.ParseFromString(row->second);
-  JACO_CHECK(good);
-  return parsed;
-}
 
 bool Runs(const Allocation& allocation) {
   return allocation.status() == jobs::CLIENT_STATUS_PENDING ||
@@ -72,6 +57,8 @@ void JobRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
                                     evaluation->job_id(), " was forgotten"));
     }
   }
+  deployments_.OnEntry(tables, index, changes);
+  launches_.OnEntry(tables, changes);
   CheckHosts(tables, index);
   CheckNames(tables);
   CheckEvaluations(tables);
@@ -112,11 +99,25 @@ void JobRules::OnPlaced(const jobs::JobTables& tables,
     return Fail("job_placement", placed, "is on a host that takes no work");
   }
   const jobs::JobVersion* version = tables.FindCurrent(placed.job_id());
-  if (version == nullptr || version->stop() ||
-      version->index() != placed.version_index() ||
-      placed.slot() >= tables.GroupOf(placed).count()) {
+  const jobs::Group* wanted =
+      version == nullptr || version->stop() || jobs::IsParent(version->job())
+          ? nullptr
+          : jobs::FindGroup(version->job(), placed.group());
+  if (wanted == nullptr ||
+      placed.slot() >=
+          (placed.canary() ? wanted->update().canaries() : wanted->count()) ||
+      (version->index() != placed.version_index() &&
+       FallbackOf(tables, *version, placed.group()) !=
+           &tables.VersionOf(placed))) {
     return Fail("job_placement", placed, "is not wanted by its job");
   }
+  if (!jobs::MayKeep(tables.VersionOf(placed).job(), tables.GroupOf(placed),
+                     *host)) {
+    Fail("job_placement", placed, "is on a host that its version rules out");
+  }
+  if (placed.canary()) canaries_.insert(placed.id());
+  CheckVictims(tables, placed);
+  if (placed.cause() == jobs::CAUSE_REBALANCE) OnRebalanced(tables, placed);
   if (!open_evaluations_.contains(placed.evaluation_id())) {
     Fail("job_placement", placed, "is of no open evaluation");
   }
@@ -164,6 +165,7 @@ void JobRules::OnUpdated(const jobs::JobTables& tables,
       on_trial_.begin(), on_trial_.end(), [&](const std::string& id) {
         const Allocation* other = tables.FindAllocation(id);
         return other != nullptr && jobs::IsLive(*other) &&
+               other->cause() == jobs::CAUSE_UPDATE &&
                other->version_index() == placed.version_index() &&
                other->group() == placed.group();
       });
@@ -171,6 +173,40 @@ void JobRules::OnUpdated(const jobs::JobTables& tables,
   if (max != 0 && on_trial > max) {
     Fail("job_pace", placed,
          absl::StrCat("makes ", on_trial, " updates at a time, of ", max));
+  }
+}
+
+void JobRules::OnRebalanced(const jobs::JobTables& tables,
+                            const Allocation& placed) {
+  if (healthy_since_.contains(placed.previous_id()))
+    on_trial_.insert(placed.id());
+  const jobs::Group& group = tables.GroupOf(placed);
+  uint32_t wave = 0;
+  for (const Allocation* other : tables.AllocationsOf(placed.job_id())) {
+    const bool moves = other->cause() == jobs::CAUSE_REBALANCE &&
+                       jobs::IsLive(*other) &&
+                       other->group() == placed.group() &&
+                       other->version_index() == placed.version_index() &&
+                       on_trial_.contains(other->id());
+    wave += moves ? 1 : 0;
+  }
+  const uint32_t max = group.migrate().max_parallel();
+  if (!group.rebalance() || (max != 0 && wave > max)) {
+    Fail("job_rebalance", placed,
+         absl::StrCat("is one of ", wave, " that move"));
+  }
+}
+
+void JobRules::CheckVictims(const jobs::JobTables& tables,
+                            const Allocation& placed) {
+  const jobs::Job& job = tables.VersionOf(placed).job();
+  for (const std::string& id : placed.victims()) {
+    const Allocation& victim = *tables.FindAllocation(id);
+    if (!jobs::Preempts(tables.config(), job.type()) ||
+        victim.host_id() != placed.host_id() ||
+        tables.VersionOf(victim).job().priority() + 10 > job.priority()) {
+      Fail("job_preemption", victim, "was preempted, and may not be");
+    }
   }
 }
 
@@ -213,39 +249,53 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
   }
 }
 
+// A canary that was promoted runs beside those before it, and no other does.
+void JobRules::CheckSeat(const jobs::JobTables& tables,
+                         std::vector<const Allocation*> seat) {
+  std::sort(seat.begin(), seat.end(),
+            [](const Allocation* a, const Allocation* b) {
+              return a->serial() < b->serial();
+            });
+  int live = 0;
+  int released = 0;  // that may have processes
+  for (const Allocation* one : seat) {
+    live += jobs::IsLive(*one) ? 1 : 0;
+    const bool may_run = !one->held() && (Runs(*one) || one->fence_ns() > 0);
+    const bool promoted = !one->canary() && WasCanary(one->id());
+    if (live > 1 || (may_run && released > 0 && !promoted)) {
+      Fail("job_name", *one, "is the second of its name");
+    }
+    released += may_run ? 1 : 0;
+    const bool awaits =
+        std::any_of(one->awaited().begin(), one->awaited().end(),
+                    [&tables](const std::string& id) {
+                      const Allocation* other = tables.FindAllocation(id);
+                      return other != nullptr && Runs(*other);
+                    });
+    if (one->held() && released == 0 && !awaits) {
+      Fail("job_name", *one, "is held back for nobody");
+    }
+  }
+}
+
 void JobRules::CheckNames(const jobs::JobTables& tables) {
-  struct Holders {
-    int live = 0;
-    int released = 0;  // that may have processes
-    const Allocation* held = nullptr;
-  };
-  // Both are by job, group, and a slot or a status.
-  using Key = std::tuple<absl::string_view, absl::string_view, uint32_t>;
-  std::map<Key, Holders> names;
+  // Both are by job, group, and a seat or a status.
+  using Key = std::tuple<absl::string_view, absl::string_view, uint64_t>;
+  std::map<Key, std::vector<const Allocation*>> seats;
   std::map<Key, uint32_t> by_status;
   for (const auto& [id, allocation] : tables.allocations()) {
     if (tables.FindVersion(allocation.version_index()) == nullptr ||
-        tables.FindEvaluation(allocation.evaluation_id()) == nullptr) {
-      Fail("job_references", allocation, "has lost its version or evaluation");
+        tables.FindEvaluation(allocation.evaluation_id()) == nullptr ||
+        (!allocation.deployment_id().empty() &&
+         tables.FindDeployment(allocation.deployment_id()) == nullptr)) {
+      Fail("job_references", allocation,
+           "has lost its version, evaluation or deployment");
     }
     ++by_status[{allocation.job_id(), allocation.group(), allocation.status()}];
-    Holders& holders =
-        names[{allocation.job_id(), allocation.group(), allocation.slot()}];
-    holders.live += jobs::IsLive(allocation) ? 1 : 0;
-    if (allocation.held()) {
-      holders.held = &allocation;
-    } else if (Runs(allocation) || allocation.fence_ns() > 0) {
-      ++holders.released;
-    }
-    if (holders.live > 1 || holders.released > 1) {
-      Fail("job_name", allocation, "is the second of its name");
-    }
+    seats[{allocation.job_id(), allocation.group(), jobs::SeatOf(allocation)}]
+        .push_back(&allocation);
   }
-  for (const auto& [name, holders] : names) {
-    if (holders.held != nullptr && holders.released == 0) {
-      Fail("job_name", *holders.held, "is held back for nobody");
-    }
-  }
+  for (auto& [key, seat] : seats) CheckSeat(tables, std::move(seat));
   for (const auto& [key, count] : by_status) {
     const auto& [job_id, group, status] = key;
     if (tables.IndexOfJob(std::string(job_id))

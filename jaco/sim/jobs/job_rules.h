@@ -10,11 +10,15 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <vector>
 
 #include "absl/types/span.h"
 #include "jaco/fsm/row_set.h"
+#include "jaco/jobs/facts.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/jobs/deployment_rules.h"
+#include "jaco/sim/jobs/launch_rules.h"
 
 namespace jaco::sim {
 
@@ -31,12 +35,14 @@ class JobRules {
 
   // Whether the servers have ever given the allocation up as lost.
   bool WasLost(const std::string& id) const { return lost_.contains(id); }
+  bool WasCanary(const std::string& id) const { return canaries_.contains(id); }
 
  private:
   // A name within one version of its job.
-  using Turn = std::tuple<uint64_t, std::string, uint32_t>;
+  using Turn = std::tuple<uint64_t, std::string, jobs::Seat>;
   static Turn TurnOf(const jobs::Allocation& allocation) {
-    return {allocation.version_index(), allocation.group(), allocation.slot()};
+    return {allocation.version_index(), allocation.group(),
+            jobs::SeatOf(allocation)};
   }
 
   void Fail(absl::string_view invariant, const jobs::Allocation& allocation,
@@ -48,6 +54,12 @@ class JobRules {
   void OnRescheduled(const jobs::JobTables& tables,
                      const jobs::Allocation& placed);
   void OnUpdated(const jobs::JobTables& tables, const jobs::Allocation& placed);
+  void OnRebalanced(const jobs::JobTables& tables,
+                    const jobs::Allocation& placed);
+  void CheckVictims(const jobs::JobTables& tables,
+                    const jobs::Allocation& placed);
+  void CheckSeat(const jobs::JobTables& tables,
+                 std::vector<const jobs::Allocation*> seat);
   void CheckHosts(const jobs::JobTables& tables, uint64_t index);
   void CheckNames(const jobs::JobTables& tables);
   void CheckEvaluations(const jobs::JobTables& tables);
@@ -55,7 +67,7 @@ class JobRules {
   Findings& findings_;
   const bool clocks_are_right_;
   std::set<std::string> open_evaluations_;  // before the entry
-  std::set<std::string> lost_;
+  std::set<std::string> lost_, canaries_;
   std::set<Turn> succeeded_;
   std::map<Turn, uint32_t> reschedules_;
   // The index since which an allocation has been healthy without a pause.
@@ -63,6 +75,8 @@ class JobRules {
   // Allocations that took the place of a healthy one, and were never healthy
   // yet.
   std::set<std::string> on_trial_;
+  DeploymentRules deployments_{findings_, clocks_are_right_};
+  LaunchRules launches_{findings_};
 };
 
 }  // namespace jaco::sim

@@ -1,5 +1,6 @@
 #include "jaco/sim/jobs/job_workload.h"
 
+#include <map>
 #include <set>
 #include <utility>
 
@@ -13,9 +14,11 @@
 #include "jaco/sim/jobs/drawn_jobs.h"
 #include "jaco/sim/jobs/job_goals.h"
 #include "jaco/sim/jobs/job_operator.h"
+#include "jaco/sim/jobs/job_rows.h"
 #include "jaco/sim/jobs/job_rules.h"
 #include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/jobs/process_rules.h"
+#include "jaco/sim/jobs/service_rules.h"
 #include "jaco/sim/stream.h"
 
 namespace jaco::sim {
@@ -58,6 +61,7 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
         programs_(MakeStream(world.seed(), Stream::kJobs, kProgramsStream)),
         rules_(world.findings(), ClocksAreRight(world.options())),
         processes_(tables(), rules_, world.findings()),
+        services_(tables(), processes_, world.findings()),
         operator_(world, tables(), processes_) {
     state_.OnChange(
         std::string(jobs::kRowPrefix),
@@ -101,7 +105,24 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
     for (const auto& host : hosts_) host->Heal();
   }
 
-  std::string WhyNotWell() const {
+  // A periodic job has to be launched once more, and is stopped then. A clock
+  // that was ahead holds launches up for as long.
+  std::string WhyStillLaunching() {
+    for (const std::string& id : tables().index().launching) {
+      const int64_t last = tables().FindJob(id)->launched_unix_ms();
+      if (launched_.try_emplace(id, last).first->second == last &&
+          ClocksAreRight(world_.options())) {
+        return absl::StrCat(id, " is not launched");
+      }
+    }
+    operator_.StopLaunches();
+    return tables().index().launching.empty() ? ""
+                                              : "periodic jobs are not stopped";
+  }
+
+  std::string WhyNotWell() {
+    if (std::string why = WhyStillLaunching(); !why.empty()) return why;
+    if (services_.NeedsConfig()) operator_.ReadConfig();
     size_t ready = 0;
     for (const auto& [id, host] : tables().hosts())
       ready += jobs::IsReady(host);
@@ -112,8 +133,10 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
       }
     }
     if (ready != hosts_.size()) return "a host without an agent is not down";
-    const std::string unmet = UnmetGoal(tables());
-    return unmet.empty() ? processes_.Mismatch() : unmet;
+    std::string unmet = UnmetGoal(tables());
+    if (unmet.empty()) unmet = processes_.Mismatch();
+    return unmet.empty() ? services_.Mismatch(operator_.config().value_or(""))
+                         : unmet;
   }
 
   std::string WhyNotStopped() {
@@ -142,6 +165,11 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
 
   void OnChanges(uint64_t index, absl::Span<const fsm::RowChange> changes) {
     rules_.OnEntry(tables(), index, changes);
+    for (const fsm::RowChange& change : changes) {
+      const auto allocation = RowIn<jobs::Allocation>(change.after);
+      if (allocation.has_value())
+        services_.OnAllocation(*allocation, world_.now());
+    }
     const server::JobOptions times = JobOptionsOf(world_.options());
     const Duration timeout = times.heartbeat_ttl + times.heartbeat_grace;
     const int64_t drift_ppm =
@@ -169,13 +197,19 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
           jobs::NameOf(*one), " ", id, " on ", one->host_id().substr(0, 8), " ",
           jobs::ClientStatus_Name(one->status()), " ",
           jobs::StopReason_Name(one->stop()), one->held() ? " held" : "",
-          one->healthy() ? " healthy" : "",
+          one->healthy() ? " healthy" : "", " v",
+          tables().VersionOf(*one).number(), one->canary() ? " canary" : "",
           one->fence_ns() > 0 ? " fenced" : "");
     } else if (const jobs::Evaluation* evaluation =
                    tables().FindEvaluation(id)) {
       text = absl::StrCat(evaluation->job_id(), " ", evaluation->trigger(), " ",
                           id, " ",
                           jobs::EvaluationStatus_Name(evaluation->status()));
+    } else if (const jobs::Deployment* deployment =
+                   tables().FindDeployment(id)) {
+      text =
+          absl::StrCat(deployment->job_id(), " v", deployment->version_number(),
+                       " ", deployment->description());
     } else if (const jobs::Host* host = tables().FindHost(id)) {
       text = absl::StrCat(host->facts().name(), " ", id, " ",
                           host->events().rbegin()->message());
@@ -220,6 +254,7 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
                           absl::StrCat("start ", id.allocation, " ", id.task));
     if (conduct.starts) {
       processes_.OnStart(id, spec);
+      services_.OnStart(id, spec, world_.now());
     } else {
       processes_.Excuse(id.allocation);
     }
@@ -233,7 +268,24 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
         tables().GroupOf(*allocation).tasks_size() > 1) {
       return;
     }
-    processes_.OnStop(id);
+    if (!services_.OnStop(id, world_.now())) processes_.OnStop(id);
+  }
+
+  bool OnProbe(const env::ProcessId& id) override {
+    const ServiceRules::Process& process = services_.At(id);
+    const bool passes = DrawAnswer(
+        process.program, world_.now() - process.since, healed_, programs_);
+    services_.OnAnswer(id, passes);
+    return passes;
+  }
+
+  void OnWrite(const env::ProcessId& id, const env::TaskFile& file) override {
+    services_.At(id).file = file;
+    services_.At(id).has_read_it = false;
+  }
+
+  void OnSignal(const env::ProcessId& id) override {
+    services_.At(id).has_read_it = true;
   }
 
   void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) override {
@@ -241,6 +293,7 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
                           absl::StrCat("end ", id.allocation, " ", id.task,
                                        " with ", end.exit_code));
     processes_.OnEnd(id, end);
+    services_.OnEnd(id);
   }
 
   void OnAnswered(const std::string& host_id, Instant sent) override {
@@ -253,9 +306,12 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
   fsm::ClusterState state_{kStateLimits};  // after all that is committed
   JobRules rules_;
   ProcessRules processes_;
+  ServiceRules services_;
   JobOperator operator_;
   std::vector<std::unique_ptr<AgentHost>> hosts_;
   std::set<std::string> down_;  // hosts
+  std::map<std::string, int64_t>
+      launched_;  // by job, when the faults had ended
   bool healed_ = false;
   bool disks_fail_ = false;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/facts.h"
@@ -48,9 +49,8 @@ void ProcessRules::OnStart(const env::ProcessId& id,
       .name = NameIn(spec),
       .host_id = allocation == nullptr ? "" : allocation->host_id(),
       .leased = spec.lease != Instant::Never(),
-      .is_work =
-          allocation != nullptr &&
-          tables_.VersionOf(*allocation).job().type() == jobs::JOB_TYPE_BATCH};
+      .is_work = allocation != nullptr &&
+                 jobs::IsBatch(tables_.VersionOf(*allocation).job().type())};
   for (const auto& [other_task, other] : running_) {
     if (!lost && other.host_id == process.host_id &&
         rules_.WasLost(other_task.first)) {
@@ -58,6 +58,17 @@ void ProcessRules::OnStart(const env::ProcessId& id,
            absl::StrCat("runs beside ", other_task.first, ", which is lost"));
     }
     if (other.name != process.name || other_task.first == id.allocation) {
+      continue;
+    }
+    // The name of a system job is on every host, and a canary is beside its
+    // namesake.
+    if (absl::StartsWith(process.name, "sys") &&
+        other.host_id != process.host_id)
+      continue;
+    if (rules_.WasCanary(id.allocation) ||
+        (rules_.WasCanary(other_task.first) &&
+         (allocation == nullptr ||
+          allocation->previous_id() != other_task.first))) {
       continue;
     }
     if (lost && !process.leased) continue;
@@ -72,10 +83,13 @@ void ProcessRules::OnStart(const env::ProcessId& id,
 
 void ProcessRules::OnStop(const env::ProcessId& id) {
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
-  if (allocation != nullptr && jobs::IsLive(*allocation) &&
-      !excused_.contains(id.allocation)) {
-    Fail("task_killed", id, "was stopped, and is wanted");
-  }
+  if (!IsUnprovoked(id) || !jobs::IsLive(*allocation)) return;
+  Fail("task_killed", id, "was stopped, and is wanted");
+}
+
+bool ProcessRules::IsUnprovoked(const env::ProcessId& id) const {
+  return tables_.FindAllocation(id.allocation) != nullptr &&
+         !excused_.contains(id.allocation);
 }
 
 void ProcessRules::OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) {

@@ -33,6 +33,8 @@ class ProcessRules {
   // An operator has asked for a restart, or a task has ended or not started:
   // the agent may stop processes of the allocation by itself.
   void Excuse(const std::string& allocation) { excused_.insert(allocation); }
+  // Whether the allocation is known, and not excused.
+  bool IsUnprovoked(const env::ProcessId& id) const;
 
   // The agent of this host has had the answer to a poll, sent at `sent`.
   void OnAnswered(const std::string& host_id, Instant sent, Instant now);

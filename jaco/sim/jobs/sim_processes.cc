@@ -158,6 +158,36 @@ void SimProcesses::Stop(const env::ProcessId& id,
   Order([this, id, policy] { supervisors_.Stop(id, policy, Kind::kStopped); });
 }
 
+void SimProcesses::Signal(const env::ProcessId& id,
+                          absl::string_view /*signal*/) {
+  Order([this, id] {
+    if (supervisors_.FindRunning(id) != nullptr)
+      supervisors_.witness_.OnSignal(id);
+  });
+}
+
+void SimProcesses::Write(const env::ProcessId& id,
+                         std::vector<env::TaskFile> files,
+                         absl::AnyInvocable<void(absl::Status)> done) {
+  Order([this, id, files = std::move(files), done = std::move(done)]() mutable {
+    for (const env::TaskFile& file : files) {
+      if (supervisors_.FindRunning(id) != nullptr)
+        supervisors_.witness_.OnWrite(id, file);
+    }
+    done(absl::OkStatus());
+  });
+}
+
+// The answer is on its way for a while, and the process may end meanwhile.
+void SimProcesses::Ask(const env::ProcessId& id, env::Probe probe,
+                       absl::AnyInvocable<void(env::ProbeResult)> done) {
+  const bool passes = supervisors_.FindRunning(id) != nullptr &&
+                      supervisors_.witness_.OnProbe(id);
+  loop_.After(
+      std::min(probe.timeout, prng_.Tail(Milliseconds(10))),
+      [passes, done = std::move(done)]() mutable { done({.passed = passes}); });
+}
+
 void SimProcesses::Renew(const env::ProcessId& id, Instant lease) {
   Order([this, id, lease] { supervisors_.Renew(id, lease); });
 }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "jaco/base/prng.h"
@@ -34,6 +35,13 @@ class ProcessWitness {
   virtual void OnStop(const env::ProcessId& id) = 0;
   // This is not said of one that did not start.
   virtual void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) = 0;
+
+  // These three are about a process that runs. The first says whether a check
+  // of it passes.
+  virtual bool OnProbe(const env::ProcessId& /*id*/) { return true; }
+  virtual void OnWrite(const env::ProcessId& /*id*/,
+                       const env::TaskFile& /*file*/) {}
+  virtual void OnSignal(const env::ProcessId& /*id*/) {}
 };
 
 // The supervisors of one host: they outlive agents, and their files outlive
@@ -98,8 +106,11 @@ class SimProcesses final : public env::Processes {
              Observer observer) override;
   void Attach(const env::ProcessId& id, Observer observer) override;
   void Stop(const env::ProcessId& id, const env::StopPolicy& policy) override;
-  void Signal(const env::ProcessId& /*id*/,
-              absl::string_view /*signal*/) override {}
+  void Signal(const env::ProcessId& id, absl::string_view signal) override;
+  void Write(const env::ProcessId& id, std::vector<env::TaskFile> files,
+             absl::AnyInvocable<void(absl::Status)> done) override;
+  void Ask(const env::ProcessId& id, env::Probe probe,
+           absl::AnyInvocable<void(env::ProbeResult)> done) override;
   void Renew(const env::ProcessId& id, Instant lease) override;
   void ReadLog(
       absl::string_view allocation, absl::string_view task, env::LogRange range,

@@ -1,0 +1,135 @@
+#include "jaco/jobs/template.h"
+
+#include <string>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/testing/job_rig.h"
+#include "jaco/jobs/validate.h"
+
+namespace jaco::jobs {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Pair;
+using testing::Parsed;
+
+// The result is the text, or the error's message.
+std::string Rendered(const std::string& text) {
+  Inputs inputs;
+  inputs[{Input::KIND_KEY, "a"}].set_value(" One\n");
+  inputs[{Input::KIND_KEY, "none"}];
+  inputs[{Input::KIND_KEY, "huge"}].set_too_large(true);
+  inputs[{Input::KIND_PREFIX, "app/"}] = Parsed<Input>(
+      "entries { key: 'x' value: '1' } entries { key: 'deep/y' value: '2' }");
+  inputs[{Input::KIND_SERVICE, "db"}] = Parsed<Input>(
+      "instances { address: 'h1' port: 1 tags: ['main', 'v2'] } "
+      "instances { address: 'h2' port: 2 }");
+  inputs[{Input::KIND_SERVICE, "gone"}];
+  const Job job = testing::JobOf("web", 1);
+  const HostFacts facts = Parsed<HostFacts>("name: 'h'");
+  const auto result =
+      Render(text, inputs,
+             Variables({"id", facts, "id", 3, job.groups(0).ports()}, job,
+                       job.groups(0), nullptr));
+  return result.ok() ? *result : std::string(result.status().message());
+}
+
+TEST(TemplateTest, ReadsKeysAndVariables) {
+  EXPECT_EQ(
+      Rendered(
+          R"({{ key "a" | trimSpace | toUpper }}{{ keyOrDefault `none` "\t" }})"),
+      "ONE\t");
+  EXPECT_EQ(
+      Rendered(
+          R"({{env "NOMAD_ALLOC_INDEX"}} {{ env "node.unique.name" }}{{ env "X" }})"),
+      "3 h");
+  EXPECT_EQ(
+      Rendered(
+          R"({{ range ls "app" }}{{ .Key }}={{ .Value }};{{ end }}{{ len (tree "app/") }})"),
+      "x=1;2");
+}
+
+TEST(TemplateTest, AKeyIsMissingOnlyWhereItIsReached) {
+  EXPECT_EQ(Rendered(R"({{ key "none" }})"), "key none");
+  EXPECT_EQ(
+      Rendered(
+          R"({{ if keyExists "none" }}{{ key "none" }}{{ else }}no{{ end }})"),
+      "no");
+  EXPECT_THAT(Rendered(R"({{ key "huge" }})"), HasSubstr("more than"));
+}
+
+TEST(TemplateTest, ListsServices) {
+  EXPECT_EQ(Rendered(R"({{ range $i, $s := nomadService "db" -}}
+      {{ if ne $i 0 }},{{ end }}{{ $s.Address }}:{{ .Port }}
+      {{- end }})"),
+            "h1:1,h2:2");
+  EXPECT_EQ(
+      Rendered(
+          R"({{ range service "main.db" }}{{ .Tags | join "+" }}{{ end }})"),
+      "main+v2");
+  EXPECT_EQ(Rendered(R"({{ range service "gone" }}x{{ else }}down{{ end }})"),
+            "down");
+}
+
+TEST(TemplateTest, HasBranchesVariablesAndComments) {
+  EXPECT_EQ(Rendered("{{ $n := 0 }}{{ range service `db` }}{{ $n = add $n "
+                     ".Port }}{{ end }}"
+                     "{{- /* }} */ -}} {{ if lt $n 3 }}a{{ else if eq $n 2 3 "
+                     "}}b{{ else }}c{{ end }}"
+                     "{{ with or `` $n }}{{ . }}{{ end }}"),
+            "b3");
+}
+
+TEST(TemplateTest, FlawsHaveTheirLines) {
+  EXPECT_EQ(FlawOfTemplate("\n{{ secret `x` }}"),
+            "line 2: the function \"secret\" is not supported");
+  EXPECT_THAT(FlawOfTemplate("{{ key (env `X`) }}"),
+              HasSubstr("name in quotes"));
+  EXPECT_THAT(FlawOfTemplate("{{ if 1 }}\n"),
+              HasSubstr("block of line 1 has no end"));
+  EXPECT_THAT(FlawOfTemplate("{{ end }}"), HasSubstr("belongs to no"));
+  EXPECT_THAT(FlawOfTemplate("{{ if 1 }}{{ $a := 1 }}{{ end }}{{ $a }}"),
+              HasSubstr("$a is not"));
+  EXPECT_THAT(FlawOfTemplate("{{ " + std::string(1000, '(')),
+              HasSubstr("too deep"));
+  EXPECT_EQ(Rendered("{{ range service `db` }}{{ .Adress }}{{ end }}"),
+            "line 1: there is no field .Adress");
+}
+
+TEST(TemplateTest, NoTemplateRunsForLong) {
+  std::string text = "{{ $l := split `` `0123456789` }}";
+  for (int i = 0; i < 12; ++i) text += "{{ range $l }}";
+  for (int i = 0; i < 12; ++i) text += "{{ end }}";
+  EXPECT_THAT(Rendered(text), HasSubstr("too many steps"));
+}
+
+TEST(TemplateTest, ReadsAnEnvironmentAsPeopleWriteIt) {
+  EXPECT_THAT(
+      *ReadEnvironment(
+          "\xef\xbb\xbf# x\r\nexport A = \"a\\nb\"\r\n\nB='c\\n'\nC=d=e"),
+      ElementsAre(Pair("A", "a\nb"), Pair("B", "c\\n"), Pair("C", "d=e")));
+  EXPECT_EQ(ReadEnvironment("A=1\nsecret").status().message(),
+            "line 2 of the result is no NAME=VALUE");
+}
+
+TEST(TemplateTest, OnlyKeysNeedAPowerAndFilesStayInTheTask) {
+  Job job = testing::JobOf("web", 1);
+  Template& one = *job.mutable_groups(0)->mutable_tasks(0)->add_templates();
+  one.set_text("{{ service `db` }}");
+  EXPECT_FALSE(PowersFor(job).reads_keys());
+  one.set_text("{{ if false }}{{ `a` | ls }}{{ end }}");
+  EXPECT_TRUE(PowersFor(job).reads_keys());
+  for (const char* path :
+       {"", "/etc/x", "local/../../x", "${HOME}/x", "local/"}) {
+    one.set_destination(path);
+    EXPECT_THAT(ProblemsOf(job), ElementsAre(HasSubstr("within the task")))
+        << path;
+  }
+  one.set_destination("${NOMAD_SECRETS_DIR}/.env");
+  EXPECT_THAT(ProblemsOf(job), ElementsAre());
+}
+
+}  // namespace
+}  // namespace jaco::jobs

@@ -1,0 +1,181 @@
+#include "jaco/sim/jobs/deployment_rules.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/time.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/sim/jobs/job_rows.h"
+
+namespace jaco::sim {
+namespace {
+
+using jobs::Allocation;
+using jobs::Deployment;
+using jobs::GroupDeployment;
+
+// The live allocations of a group that the deployment has found healthy.
+uint32_t CountHealthy(const jobs::JobTables& tables,
+                      const Deployment& deployment,
+                      const GroupDeployment& stage, bool canaries) {
+  uint32_t count = 0;
+  for (const auto& [id, one] : tables.allocations()) {
+    const bool counts = one.deployment_id() == deployment.id() &&
+                        one.group() == stage.name() && jobs::IsLive(one) &&
+                        one.canary() == canaries &&
+                        one.verdict() == jobs::VERDICT_HEALTHY;
+    count += counts ? 1 : 0;
+  }
+  return count;
+}
+
+// The newest version of the job from before the deployment that is stable.
+const jobs::JobVersion* StableBefore(const jobs::JobTables& tables,
+                                     const Deployment& deployment) {
+  const jobs::JobVersion* stable = nullptr;
+  for (const uint64_t index : tables.FindJob(deployment.job_id())->versions()) {
+    const jobs::JobVersion* version = tables.FindVersion(index);
+    if (index < deployment.version_index() && version->stable())
+      stable = version;
+  }
+  return stable;
+}
+
+}  // namespace
+
+const GroupDeployment* HeldBack(const jobs::JobTables& tables,
+                                const jobs::JobVersion& version,
+                                const std::string& group) {
+  const Deployment* deployment = tables.FindDeployment(version);
+  const GroupDeployment* stage =
+      deployment == nullptr ? nullptr : jobs::FindGroup(*deployment, group);
+  if (stage == nullptr) return nullptr;
+  const bool spreads =
+      deployment->status() == jobs::DEPLOYMENT_STATUS_SUCCESSFUL ||
+      (deployment->status() == jobs::DEPLOYMENT_STATUS_RUNNING &&
+       (stage->desired_canaries() == 0 || stage->promoted()));
+  return spreads ? nullptr : stage;
+}
+
+const jobs::JobVersion* FallbackOf(const jobs::JobTables& tables,
+                                   const jobs::JobVersion& version,
+                                   const std::string& group) {
+  const GroupDeployment* stage = HeldBack(tables, version, group);
+  return stage == nullptr ? nullptr
+                          : tables.FindVersion(stage->fallback_index());
+}
+
+void DeploymentRules::Fail(absl::string_view invariant,
+                           const Deployment& deployment,
+                           absl::string_view what) {
+  findings_.Report(
+      invariant,
+      absl::StrCat("the deployment of ", deployment.job_id(), ", version ",
+                   deployment.version_number(), ", ", what));
+}
+
+void DeploymentRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
+                              absl::Span<const fsm::RowChange> changes) {
+  for (const fsm::RowChange& change : changes) {
+    if (change.before == nullptr) {
+      if (const auto placed = RowIn<Allocation>(change.after))
+        OnPlaced(tables, *placed);
+    }
+    const auto before = RowIn<Deployment>(change.before);
+    const auto after = RowIn<Deployment>(change.after);
+    if (before && after) OnChanged(tables, index, *before, *after);
+    if (before && !after && jobs::IsActive(*before)) {
+      Fail("job_garbage", *before, "was forgotten, and is under way");
+    }
+  }
+  for (const auto& [id, deployment] : tables.deployments()) {
+    const jobs::JobVersion* current = tables.FindCurrent(deployment.job_id());
+    if (jobs::IsActive(deployment) &&
+        (current == nullptr ||
+         current->index() != deployment.version_index())) {
+      Fail("job_deployment", deployment,
+           "is under way, and its version is not in force");
+    }
+  }
+}
+
+void DeploymentRules::OnPlaced(const jobs::JobTables& tables,
+                               const Allocation& placed) {
+  const jobs::JobVersion* current = tables.FindCurrent(placed.job_id());
+  if (current == nullptr || placed.canary()) return;
+  const GroupDeployment* stage = HeldBack(tables, *current, placed.group());
+  if (stage == nullptr) return;
+  const Allocation* previous = tables.FindAllocation(placed.previous_id());
+  const bool gains_a_slot =
+      placed.version_index() == current->index() &&
+      stage->fallback_index() != 0 &&
+      (previous == nullptr || previous->version_index() != current->index());
+  if (placed.cause() == jobs::CAUSE_UPDATE || gains_a_slot) {
+    Fail("job_canary", *tables.FindDeployment(*current),
+         absl::StrCat("is held back, and has placed ", jobs::NameOf(placed)));
+  }
+}
+
+void DeploymentRules::OnChanged(const jobs::JobTables& tables, uint64_t index,
+                                const Deployment& before,
+                                const Deployment& after) {
+  if (!jobs::IsActive(before))
+    return Fail("job_deployment", after, "has changed after its end");
+  if (after.status() == jobs::DEPLOYMENT_STATUS_FAILED)
+    OnFailed(tables, index, before, after);
+  for (int i = 0; i < after.groups_size(); ++i) {
+    const GroupDeployment& stage = after.groups(i);
+    if (stage.promoted() && !before.groups(i).promoted() &&
+        CountHealthy(tables, after, stage, true) < stage.desired_canaries()) {
+      Fail("job_canary", after, "was promoted without its healthy canaries");
+    }
+    if (after.status() == jobs::DEPLOYMENT_STATUS_SUCCESSFUL &&
+        (CountHealthy(tables, after, stage, false) < stage.desired_total() ||
+         (stage.desired_canaries() > 0 && !stage.promoted()))) {
+      Fail("job_deployment", after,
+           "has succeeded without its healthy allocations");
+    }
+  }
+}
+
+void DeploymentRules::OnFailed(const jobs::JobTables& tables, uint64_t index,
+                               const Deployment& before,
+                               const Deployment& after) {
+  const auto any = [&before](auto predicate) {
+    return std::any_of(before.groups().begin(), before.groups().end(),
+                       predicate);
+  };
+  if (absl::StartsWith(after.description(), "Failed due") &&
+      before.status() == jobs::DEPLOYMENT_STATUS_PAUSED) {
+    Fail("job_deployment", after, "has failed while it was paused");
+  }
+  if (clocks_are_right_ &&
+      absl::StrContains(after.description(), "progress deadline") &&
+      !any([&after](const GroupDeployment& stage) {
+        return after.modify_unix_ms() - stage.progress_unix_ms() +
+                   kClocksDifferMs >=
+               Nanoseconds(stage.update().progress_deadline_ns())
+                   .milliseconds();
+      })) {
+    Fail("job_deployment", after, "has failed before its deadline");
+  }
+  const jobs::JobVersion& current = *tables.FindCurrent(after.job_id());
+  const jobs::JobVersion* failed = tables.FindVersion(after.version_index());
+  const jobs::JobVersion* stable = StableBefore(tables, after);
+  const bool is_due =
+      stable != nullptr &&
+      stable->job().SerializeAsString() != failed->job().SerializeAsString() &&
+      any([](const GroupDeployment& stage) {
+        return stage.update().auto_revert();
+      });
+  if (is_due != (current.index() == index) ||
+      (is_due && current.job().SerializeAsString() !=
+                     stable->job().SerializeAsString())) {
+    Fail("job_revert", after,
+         is_due ? "has not gone back to the stable version"
+                : "has gone back, and may not");
+  }
+}
+
+}  // namespace jaco::sim

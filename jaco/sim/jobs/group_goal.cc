@@ -1,0 +1,277 @@
+#include "jaco/sim/jobs/group_goal.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/constraint.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/state/room.h"
+#include "jaco/sim/jobs/deployment_rules.h"
+
+namespace jaco::sim {
+namespace {
+
+using jobs::Allocation;
+
+// A seat that needs an allocation.
+struct Need {
+  uint32_t slot = 0;
+  const jobs::JobVersion* version = nullptr;
+  const Allocation* leaving = nullptr;  // the live one that it would replace
+  const jobs::Host* only = nullptr;
+};
+
+bool Has(const jobs::Group& group, absl::string_view operand) {
+  return std::any_of(
+      group.constraints().begin(), group.constraints().end(),
+      [operand](const auto& one) { return one.operand() == operand; });
+}
+
+// The drawn distinct_property allows two in a rack.
+bool IsRackFull(const jobs::JobTables& tables, const jobs::Host& host,
+                const jobs::Job& job, const jobs::Group& group,
+                const Allocation* leaving) {
+  int count = 0;
+  for (const Allocation* other : tables.AllocationsOf(job.id())) {
+    if (other == leaving || other->group() != group.name() ||
+        !jobs::IsLive(*other))
+      continue;
+    const jobs::HostFacts& facts = tables.FindHost(other->host_id())->facts();
+    count += facts.meta(0).value() == host.facts().meta(0).value() ? 1 : 0;
+  }
+  return count >= 2;
+}
+
+// With `preempts` those of a lower priority make room, and `leaving` only where
+// the host is fixed.
+bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
+               const std::string& name, const Need& need, bool preempts) {
+  const jobs::Job& job = need.version->job();
+  const jobs::Group& group = *jobs::FindGroup(job, name);
+  if (host.down_index() != 0 || host.ineligible() || !Meets(job, group, host))
+    return false;
+  if (need.only != nullptr && need.only != &host) return false;
+  if (Has(group, jobs::kDistinctProperty) &&
+      IsRackFull(tables, host, job, group, need.leaving)) {
+    return false;
+  }
+  jobs::Resources sum = jobs::ResourcesOf(group);
+  for (const auto& [id, other] : tables.allocations()) {
+    if (other.host_id() != host.id() || jobs::IsFinished(other)) continue;
+    if (&other == need.leaving && (!preempts || need.only != nullptr)) continue;
+    if (preempts && jobs::MayPreempt(tables, job, other)) continue;
+    if (Has(group, jobs::kDistinctHosts) && other.job_id() == job.id() &&
+        other.group() == name) {
+      return false;
+    }
+    sum.set_cpu_mhz(sum.cpu_mhz() + other.resources().cpu_mhz());
+    sum.set_memory_mb(sum.memory_mb() + other.resources().memory_mb());
+    for (const jobs::Port& wanted : group.ports()) {
+      for (const jobs::Port& taken : other.ports()) {
+        if (wanted.number() == taken.number()) return false;
+      }
+    }
+  }
+  return sum.cpu_mhz() <= host.facts().capacity().cpu_mhz() &&
+         sum.memory_mb() <= host.facts().capacity().memory_mb();
+}
+
+class GroupGoal {
+ public:
+  GroupGoal(const jobs::JobTables& tables, const jobs::JobVersion& version,
+            const jobs::Group& group)
+      : tables_(tables),
+        version_(version),
+        group_(group),
+        held_back_(HeldBack(tables, version, group.name())),
+        fallback_(FallbackOf(tables, version, group.name())) {
+    const jobs::Deployment* deployment = tables.FindDeployment(version);
+    if (deployment != nullptr && jobs::IsActive(*deployment) &&
+        jobs::FindGroup(*deployment, group.name()) != nullptr) {
+      active_ = deployment;
+    }
+  }
+
+  GroupVerdict Judge() {
+    LookAtSeats();
+    for (const Need& need : needs_) {
+      if (need.leaving != nullptr && IsPaced(need)) continue;
+      if (!Fits(need)) {
+        verdict_.lacks_room = true;
+        continue;
+      }
+      return {absl::StrCat(
+          jobs::NameOf(version_.job().id(), group_.name(), need.slot),
+          " could be placed, and is not")};
+    }
+    if (group_.rebalance() && needs_.empty()) LookAtBalance();
+    return verdict_;
+  }
+
+ private:
+  bool Fits(const Need& need) const {
+    return std::any_of(
+        tables_.hosts().begin(), tables_.hosts().end(), [&](const auto& host) {
+          return CouldTake(tables_, host.second, group_.name(), need, false) ||
+                 CouldTake(tables_, host.second, group_.name(), need, true);
+        });
+  }
+
+  void LookAtSeats() {
+    if (jobs::IsOnEveryHost(version_.job().type())) return LookAtHosts();
+    for (uint32_t slot = 0; slot < group_.count(); ++slot) Look(slot, {slot});
+    if (active_ == nullptr || held_back_ == nullptr || held_back_->promoted())
+      return;
+    for (uint32_t slot = 0; slot < held_back_->desired_canaries(); ++slot) {
+      Look(jobs::kCanarySeats | slot, {slot, &version_});
+    }
+  }
+
+  void LookAtHosts() {
+    if (tables_.StatusOf(version_.job().id()) == jobs::JobStatus::kDead) return;
+    verdict_.may_block = true;
+    for (const auto& [id, host] : tables_.hosts()) {
+      if (!jobs::TakesWork(host) || !Meets(version_.job(), group_, host))
+        continue;
+      verdict_.may_block = false;
+      for (uint32_t slot = 0; slot < group_.count(); ++slot) {
+        Look(jobs::HostSeat(host.create_index(), slot),
+             {slot, &version_, nullptr, &host});
+      }
+    }
+  }
+
+  // Failed allocations that wait for room hold the others up, and so do those
+  // that wait for a verdict. Those that have failed for good keep their version
+  // from the slots that lack it.
+  bool IsPaced(const Need& need) const {
+    const bool updates =
+        !tables_.FindHost(need.leaving->host_id())->has_drain() &&
+        !IsCurrent(*need.leaving);
+    if (updates && doubted_) return true;
+    const bool spreads = need.version == &version_ && !IsCurrent(*need.leaving);
+    const uint32_t max =
+        (updates ? group_.update() : group_.migrate()).max_parallel();
+    return max != 0 && waiting_ + (spreads ? given_up_ : 0) >= max;
+  }
+
+  bool IsCurrent(const Allocation& one) const {
+    return one.version_index() == version_.index();
+  }
+
+  const jobs::JobVersion* VersionFor(uint32_t slot,
+                                     const Allocation* newest) const {
+    if (fallback_ == nullptr || (newest != nullptr && IsCurrent(*newest)))
+      return &version_;
+    const bool had_it =
+        slot < jobs::FindGroup(fallback_->job(), group_.name())->count();
+    return newest != nullptr || had_it ? fallback_ : nullptr;
+  }
+
+  void Look(jobs::Seat seat, Need need) {
+    const std::vector<const Allocation*> all =
+        tables_.AllocationsIn(version_.job().id(), group_.name(), seat);
+    for (const Allocation* one : all) {
+      if (one->succeeded() && IsCurrent(*one)) return;
+    }
+    const Allocation* newest = all.empty() ? nullptr : all.back();
+    if (need.version == nullptr) need.version = VersionFor(need.slot, newest);
+    if (need.version == nullptr) return;
+    if (newest != nullptr && jobs::IsLive(*newest))
+      return LookAtLive(*newest, need);
+    if (newest != nullptr && newest->version_index() == need.version->index() &&
+        newest->status() == jobs::CLIENT_STATUS_FAILED &&
+        newest->stop() == jobs::STOP_REASON_NONE) {
+      NoteVerdict(*newest);
+      const jobs::ReschedulePolicy& policy =
+          tables_.GroupOf(*newest).reschedule();
+      const auto had = static_cast<uint32_t>(newest->reschedules_size());
+      if (!policy.unlimited() && had >= policy.attempts()) {
+        given_up_ += IsCurrent(*newest) && !newest->canary() ? 1 : 0;
+        return;
+      }
+      ++waiting_;
+    }
+    needs_.push_back(need);
+  }
+
+  void NoteVerdict(const Allocation& one) {
+    doubted_ |= active_ != nullptr && IsCurrent(one) &&
+                one.verdict() == jobs::VERDICT_UNHEALTHY;
+  }
+
+  void LookAtLive(const Allocation& live, Need need) {
+    NoteVerdict(live);
+    need.leaving = &live;
+    if (tables_.FindHost(live.host_id())->has_drain() ||
+        (!IsCurrent(live) && held_back_ == nullptr)) {
+      return needs_.push_back(need);
+    }
+    if (active_ != nullptr && IsCurrent(live) &&
+        live.verdict() != jobs::VERDICT_HEALTHY) {
+      ++waiting_;
+    }
+  }
+
+  // No host that could take a copy has two fewer than another.
+  void LookAtBalance() {
+    if (active_ != nullptr || held_back_ != nullptr ||
+        tables_.config().binpack() || !group_.affinities().empty() ||
+        !group_.spreads().empty()) {
+      return;
+    }
+    const auto count_on = [this](const std::string& host_id) {
+      const std::vector<const Allocation*> all =
+          tables_.AllocationsOf(version_.job().id());
+      return std::count_if(all.begin(), all.end(), [&](const Allocation* one) {
+        return jobs::IsLive(*one) && one->group() == group_.name() &&
+               one->host_id() == host_id;
+      });
+    };
+    for (const Allocation* one : tables_.AllocationsOf(version_.job().id())) {
+      if (!jobs::IsLive(*one) || one->group() != group_.name()) continue;
+      for (const auto& [id, host] : tables_.hosts()) {
+        if (count_on(id) + 2 <= count_on(one->host_id()) &&
+            CouldTake(tables_, host, group_.name(),
+                      {one->slot(), &version_, one}, false)) {
+          verdict_.unmet = absl::StrCat(
+              jobs::NameOf(*one), " does not move to ", host.facts().name());
+        }
+      }
+    }
+  }
+
+  const jobs::JobTables& tables_;
+  const jobs::JobVersion& version_;
+  const jobs::Group& group_;
+  const jobs::GroupDeployment* const held_back_;
+  const jobs::JobVersion* const fallback_;
+  const jobs::Deployment* active_ = nullptr;
+  std::vector<Need> needs_;
+  uint32_t waiting_ = 0;  // for a reschedule or a verdict
+  uint32_t given_up_ = 0;
+  bool doubted_ = false;
+  GroupVerdict verdict_;
+};
+
+}  // namespace
+
+bool Meets(const jobs::Job& job, const jobs::Group& group,
+           const jobs::Host& host) {
+  const std::string& datacenter = job.datacenters(0);
+  return (datacenter == "*" || datacenter == host.facts().datacenter()) &&
+         std::all_of(group.constraints().begin(), group.constraints().end(),
+                     [&host](const jobs::Constraint& constraint) {
+                       return jobs::Holds(constraint, host);
+                     });
+}
+
+GroupVerdict JudgeGroup(const jobs::JobTables& tables,
+                        const jobs::JobVersion& version,
+                        const jobs::Group& group) {
+  return GroupGoal(tables, version, group).Judge();
+}
+
+}  // namespace jaco::sim

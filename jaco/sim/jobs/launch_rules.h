@@ -1,0 +1,38 @@
+// The invariants of periodic and dispatched jobs.
+
+#ifndef JACO_SIM_JOBS_LAUNCH_RULES_H_
+#define JACO_SIM_JOBS_LAUNCH_RULES_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/types/span.h"
+#include "jaco/fsm/row_set.h"
+#include "jaco/jobs/state/job_tables.h"
+#include "jaco/sim/checkers/findings.h"
+
+namespace jaco::sim {
+
+// The time between the launches of a drawn job, whose pattern is "*/N * * * * *
+// *".
+int64_t PeriodMsOf(const jobs::Job& job);
+
+class LaunchRules {
+ public:
+  // `findings` outlives this.
+  explicit LaunchRules(Findings& findings) : findings_(findings) {}
+
+  void OnEntry(const jobs::JobTables& tables,
+               absl::Span<const fsm::RowChange> changes);
+
+ private:
+  void OnTime(const jobs::JobTables& tables, const jobs::JobRecord& before,
+              const jobs::JobRecord& after);
+  void OnChild(const jobs::JobTables& tables, const jobs::JobRecord& child);
+
+  Findings& findings_;
+};
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_JOBS_LAUNCH_RULES_H_

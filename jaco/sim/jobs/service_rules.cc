@@ -1,0 +1,123 @@
+#include "jaco/sim/jobs/service_rules.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/sim/jobs/drawn_jobs.h"
+
+namespace jaco::sim {
+namespace {
+
+// A drawn group has one check and one template at most, both of its first task.
+const jobs::Check* CheckOf(const jobs::Group& group) {
+  if (group.services().empty() || group.services(0).checks().empty())
+    return nullptr;
+  return &group.services(0).checks(0);
+}
+
+const jobs::Template* TemplateOf(const jobs::Group& group) {
+  return group.tasks(0).templates().empty() ? nullptr
+                                            : &group.tasks(0).templates(0);
+}
+
+}  // namespace
+
+void ServiceRules::Fail(absl::string_view invariant,
+                        const std::string& allocation, absl::string_view what) {
+  findings_.Report(invariant,
+                   absl::StrCat("allocation ", allocation, " ", what));
+}
+
+void ServiceRules::OnAllocation(const jobs::Allocation& allocation,
+                                Instant now) {
+  if (!jobs::IsLive(allocation)) withdrawn_.try_emplace(allocation.id(), now);
+  if (allocation.healthy() && CheckOf(tables_.GroupOf(allocation)) != nullptr &&
+      !has_passed_.contains(allocation.id())) {
+    Fail("task_health", allocation.id(),
+         "is healthy, and no check of it has passed");
+  }
+}
+
+void ServiceRules::OnStart(const env::ProcessId& id,
+                           const env::ProcessSpec& spec, Instant now) {
+  const ProcessRules::Task task(id.allocation, id.task);
+  Process& process =
+      running_[task] = {.program = spec.args.front(), .since = now};
+  if (!spec.files.empty()) process.file = spec.files.front();
+  const auto before = outdated_.extract(task);
+  if (!before.empty() && before.mapped() == spec.files.front().bytes) {
+    Fail("task_config", id.allocation,
+         "was restarted with the text that it had");
+  }
+}
+
+bool ServiceRules::OnStop(const env::ProcessId& id, Instant now) {
+  const auto process = running_.find({id.allocation, id.task});
+  if (process == running_.end() || !processes_.IsUnprovoked(id)) return false;
+  const jobs::Allocation& allocation = *tables_.FindAllocation(id.allocation);
+  const jobs::Group& group = tables_.GroupOf(allocation);
+  if (process->second.file.has_value() &&
+      TemplateOf(group)->change_mode() == jobs::CHANGE_MODE_RESTART) {
+    outdated_[process->first] = process->second.file->bytes;
+    if (group.tasks_size() > 1) processes_.Excuse(id.allocation);
+    return true;
+  }
+  if (!jobs::IsLive(allocation) && !jobs::IsFinished(allocation) &&
+      now - withdrawn_.at(id.allocation) <
+          Nanoseconds(group.shutdown_delay_ns())) {
+    Fail("task_delay", id.allocation, "was stopped within its shutdown_delay");
+  }
+  return false;
+}
+
+void ServiceRules::OnAnswer(const env::ProcessId& id, bool passed) {
+  if (passed) has_passed_.insert(id.allocation);
+  const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
+  if (!passed && allocation != nullptr &&
+      CheckOf(tables_.GroupOf(*allocation))->restart_limit() > 0) {
+    processes_.Excuse(id.allocation);
+  }
+}
+
+bool ServiceRules::NeedsConfig() const {
+  return std::any_of(tables_.allocations().begin(), tables_.allocations().end(),
+                     [this](const auto& row) {
+                       const jobs::Template* one =
+                           TemplateOf(tables_.GroupOf(row.second));
+                       return jobs::IsLive(row.second) && one != nullptr &&
+                              one->destination() == kConfigKey;
+                     });
+}
+
+// At rest every live allocation is healthy.
+std::string ServiceRules::Mismatch(const std::string& config) const {
+  std::set<std::string> serving;
+  for (const auto& [id, one] : tables_.allocations()) {
+    if (jobs::IsLive(one) && one.job_id() == kWatchedService &&
+        !tables_.GroupOf(one).services().empty()) {
+      serving.insert(id);
+    }
+  }
+  for (const auto& [task, process] : running_) {
+    if (!process.file.has_value()) continue;
+    const std::string& text = process.file->bytes;
+    const std::set<std::string> listed =
+        absl::StrSplit(text, ' ', absl::SkipEmpty());
+    if (process.file->path == kConfigKey ? text != config : listed != serving) {
+      return absl::StrCat(task.first, " has an old ", process.file->path, ": ",
+                          text);
+    }
+    const jobs::Group& group =
+        tables_.GroupOf(*tables_.FindAllocation(task.first));
+    if (!process.has_read_it &&
+        TemplateOf(group)->change_mode() != jobs::CHANGE_MODE_NOOP) {
+      return absl::StrCat(task.first, " was not told of its new ",
+                          process.file->path);
+    }
+  }
+  return "";
+}
+
+}  // namespace jaco::sim
