@@ -349,7 +349,8 @@ bool Simulation::Small() {
   if (what.empty()) return true;
   if (world_.now() < next_write_) return false;
   trace_.Note({EventKind::kPhase}, what);
-  if (keys_.has_value() && ++writes_ % world_.options().snapshot_entries == 0) {
+  const bool has_keys = keys_.has_value() || jobs_.has_value();
+  if (has_keys && ++writes_ % world_.options().snapshot_entries == 0) {
     next_write_ = world_.now() + kKeysFlushed;
   }
   workload_.IssueOneMore();

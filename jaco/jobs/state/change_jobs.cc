@@ -279,7 +279,10 @@ absl::Status Change::SetStable(const JobStable& wish) {
 
 absl::Status Change::Scale(const JobScale& wish) {
   const JobVersion* current = tables_.FindCurrent(wish.job_id());
-  if (current == nullptr) return NoSuchJob();
+  if (current == nullptr) {
+    return MakeError(ErrorCode::kNotFound,
+                     absl::StrCat("job \"", wish.job_id(), "\" not found"));
+  }
   const Group* group = FindGroup(current->job(), wish.group());
   if (group == nullptr) {
     return Refused(

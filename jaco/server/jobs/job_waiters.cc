@@ -92,7 +92,12 @@ uint64_t JobWaiters::IndexOf(const JobTopic& topic) {
   const std::string& id = topic.id;
   if (topic.kind == Kind::kJob) {
     if (const jobs::JobRecord* job = tables.FindJob(id)) {
-      return std::max(job->modify_index(), tables.IndexOfJob(id).changed);
+      uint64_t index =
+          std::max(job->modify_index(), tables.IndexOfJob(id).changed);
+      for (const std::string& child : tables.ChildrenOf(id)) {
+        index = std::max(index, tables.IndexOfJob(child).changed);
+      }
+      return index;
     }
   } else if (topic.kind == Kind::kEvaluation) {
     if (const jobs::Evaluation* evaluation = tables.FindEvaluation(id)) {
@@ -189,8 +194,11 @@ void JobWaiters::Wake(const ChangedRow& row) {
   if (row.job_id.empty()) return;
   WakeTopic({Kind::kJob, row.job_id});
   WakeTopic({Kind::kJob});
-  if (row.topic.kind != Kind::kAllocation) return;
   const jobs::JobTables& tables = JobTablesOf(*node_);
+  if (const jobs::JobRecord* job = tables.FindJob(row.job_id)) {
+    WakeTopic({Kind::kJob, job->parent_id()});
+  }
+  if (row.topic.kind != Kind::kAllocation) return;
   if (const auto* allocation = tables.FindAllocation(row.topic.id)) {
     WakeTopic({Kind::kEvaluation, allocation->evaluation_id()});
     if (allocation->deployment_id().empty()) return;

@@ -222,7 +222,9 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
       return Fail("job_placement", allocation, "is on a host that is gone");
     }
     if (host->events().rbegin()->index() == index &&
-        host->events().rbegin()->message() == "Node drain complete") {
+        host->events().rbegin()->message() == "Node drain complete" &&
+        !(sparing_.contains(host->id()) &&
+          tables.VersionOf(allocation).job().type() == jobs::JOB_TYPE_SYSTEM)) {
       Fail("job_drain", allocation, "runs on a host whose drain is complete");
     }
     if (jobs::IsLive(allocation)) wanted[host->id()].Add(allocation);
@@ -231,6 +233,11 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
         static_cast<int64_t>(allocation.resources().memory_mb());
   }
   for (const auto& [id, host] : tables.hosts()) {
+    if (host.drain().ignore_system_jobs()) {
+      sparing_.insert(id);
+    } else {
+      sparing_.erase(id);
+    }
     const jobs::Resources& capacity = host.facts().capacity();
     for (const Burden* burden : {&wanted[id], &running[id]}) {
       if (burden->cpu_mhz <= capacity.cpu_mhz() &&

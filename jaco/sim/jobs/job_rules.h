@@ -68,6 +68,8 @@ class JobRules {
   const bool clocks_are_right_;
   std::set<std::string> open_evaluations_;  // before the entry
   std::set<std::string> lost_, canaries_;
+  std::set<std::string>
+      sparing_;  // hosts whose drain ignored system jobs before the entry
   std::set<Turn> succeeded_;
   std::map<Turn, uint32_t> reschedules_;
   // The index since which an allocation has been healthy without a pause.
