@@ -178,7 +178,7 @@ void ShowHealth(RouteCall call) {
   ListInstances(std::move(call), EncodeHealth);
 }
 
-constexpr Route kRoutes[] = {
+constexpr Route kCatalogRoutes[] = {
     ReadRoute("/v1/services", ListServices),
     ReadRoute("/v1/service/{name}", ShowService),
     ReadRoute("/v1/job/{id...}/services", ListServicesOfJob),
@@ -188,6 +188,6 @@ constexpr Route kRoutes[] = {
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfCatalog() { return kRoutes; }
+absl::Span<const Route> RoutesOfCatalog() { return kCatalogRoutes; }
 
 }  // namespace jaco::net

@@ -14,7 +14,7 @@ namespace jaco::net {
 namespace {
 
 template <DecodeChange kDecode>
-void Change(RouteCall call) {
+void ChangeOfJob(RouteCall call) {
   absl::Status status = CheckText(call.argument);
   auto command = kDecode(call.argument, call.body);
   status.Update(command.status());
@@ -75,18 +75,19 @@ void Scale(RouteCall call) {
               }));
 }
 
-constexpr Route kRoutes[] = {
-    PutRoute("/v1/job/{id...}/revert", Change<DecodeRevert>,
+constexpr Route kChangeRoutes[] = {
+    PutRoute("/v1/job/{id...}/revert", ChangeOfJob<DecodeRevert>,
              Access::kRevertJobs),
-    PutRoute("/v1/job/{id...}/stable", Change<DecodeStable>, Access::kMarkJobs),
+    PutRoute("/v1/job/{id...}/stable", ChangeOfJob<DecodeStable>,
+             Access::kMarkJobs),
     PutRoute("/v1/job/{id...}/scale", Scale, Access::kScaleJobs),
     PutRoute("/v1/job/{id...}/dispatch", Dispatch, Access::kDispatchJobs),
-    PutRoute("/v1/job/{id...}/periodic/force", Change<DecodeForce>,
+    PutRoute("/v1/job/{id...}/periodic/force", ChangeOfJob<DecodeForce>,
              Access::kLaunchJobs),
 };
 
 }  // namespace
 
-absl::Span<const Route> RoutesOfJobChanges() { return kRoutes; }
+absl::Span<const Route> RoutesOfJobChanges() { return kChangeRoutes; }
 
 }  // namespace jaco::net

@@ -62,6 +62,19 @@ absl::Status CheckChange(const Caller& caller, const jobs::Command& command) {
   return jobs::CheckPowers(command.job_register().job(), PowersOf(caller));
 }
 
+// A failed deployment goes back to a stable version, whoever has submitted it.
+absl::Status CheckStable(const jobs::JobTables& tables, const Caller& caller,
+                         const jobs::JobStable& wish) {
+  const jobs::JobRecord* job = tables.FindJob(wish.job_id());
+  const jobs::JobVersion* version =
+      job == nullptr || !wish.stable()
+          ? nullptr
+          : tables.FindVersion(*job, wish.number());
+  return version == nullptr
+             ? absl::OkStatus()
+             : jobs::CheckPowers(version->job(), PowersOf(caller));
+}
+
 absl::Status CheckErrand(const jobs::Errand& errand) {
   if (errand.errand_case() == jobs::Errand::ERRAND_NOT_SET) {
     return Invalid("there is nothing to ask the agent for");
@@ -175,6 +188,7 @@ void JobService::Change(const Caller& caller, jobs::Command command,
       [this, caller, command = std::move(command)](Reply<jobs::Outcome> done) {
         absl::Status status = CheckKnows(FeatureOf(command));
         status.Update(CheckChange(caller, command));
+        status.Update(CheckStable(tables(), caller, command.job_stable()));
         status.Update(CheckZone(command.job_register().job()));
         if (!status.ok()) return node_->Refuse(status, std::move(done));
         ProposeJobs(*node_, caller, command, std::move(done));

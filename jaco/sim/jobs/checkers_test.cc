@@ -9,6 +9,7 @@
 #include "jaco/sim/jobs/job_goals.h"
 #include "jaco/sim/jobs/job_rules.h"
 #include "jaco/sim/jobs/process_rules.h"
+#include "jaco/sim/jobs/service_rules.h"
 
 namespace jaco::sim {
 namespace {
@@ -67,6 +68,16 @@ class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
                             .lease = leased ? Instant() : Instant::Never()});
     return id;
   }
+  // Registers another program, whose update has these fields, too.
+  jobs::Deployment Deploy(const std::string& update) {
+    jobs::Job job = JobOf(
+        "a", 2,
+        "update { max_parallel: 1 healthy_deadline_ns: 1 " + update + " }");
+    job.mutable_groups(0)->mutable_tasks(0)->add_args("new");
+    Register(job);
+    EXPECT_EQ(Check(), "");
+    return tables.deployments().begin()->second;
+  }
   void LoseHost() {
     Do(absl::StrCat("expiries { silent_hosts: '", HostId(1), "' }"));
     Check();
@@ -77,6 +88,7 @@ class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
   Findings findings_;
   JobRules rules_{findings_, /*clocks_are_right=*/true};
   ProcessRules processes_{tables, rules_, findings_};
+  ServiceRules services_{tables, processes_, findings_};
 };
 
 TEST_F(JobCheckersTest, Fit) {
@@ -132,6 +144,87 @@ TEST_F(JobCheckersTest, Pace) {
   Follow(0, jobs::CAUSE_UPDATE);
   Follow(1, jobs::CAUSE_UPDATE);
   EXPECT_EQ(Check(), "job_pace");
+}
+
+TEST_F(JobCheckersTest, Rebalance) {
+  Follow(0, jobs::CAUSE_REBALANCE);
+  EXPECT_EQ(Check(), "job_rebalance");
+}
+
+TEST_F(JobCheckersTest, Preemption) {
+  Follow(0);
+  Allocation next = Newest("a");
+  tables.Remove(Newest("a"));
+  rows.rows().TakeEdits();
+  next.add_victims(Newest("a").id());
+  tables.Put(next);
+  EXPECT_EQ(Check(), "job_preemption");
+}
+
+TEST_F(JobCheckersTest, Canary) {
+  Deploy("canaries: 1");
+  Follow(0, jobs::CAUSE_UPDATE);
+  EXPECT_EQ(Check(), "job_canary");
+}
+
+TEST_F(JobCheckersTest, Deployment) {
+  jobs::Deployment deployment = Deploy("");
+  deployment.set_status(jobs::DEPLOYMENT_STATUS_SUCCESSFUL);
+  tables.Put(deployment);
+  EXPECT_EQ(Check(), "job_deployment");
+}
+
+TEST_F(JobCheckersTest, Revert) {
+  Do("job_stable { job_id: 'a' stable: true }");
+  jobs::Deployment deployment = Deploy("auto_revert: true");
+  deployment.set_status(jobs::DEPLOYMENT_STATUS_FAILED);
+  tables.Put(deployment);
+  EXPECT_EQ(Check(), "job_revert");
+}
+
+TEST_F(JobCheckersTest, Launch) {
+  jobs::Job job = JobOf("p", 1);
+  job.set_type(jobs::JOB_TYPE_BATCH);
+  job.mutable_periodic()->add_crons("*/5 * * * * * *");
+  const uint64_t version = Register(job).version_index();
+  Check();
+  Do(absl::StrCat("launch { job_id: 'p' version_index: ", version,
+                  " unix_ms: ", now_ms + 1000, " }"));
+  EXPECT_EQ(Check(), "job_launch");
+}
+
+TEST_F(JobCheckersTest, Health) {
+  jobs::Job job = JobOf("b", 1,
+                        "services { name: 'b' port: '1' checks { name: 'c' "
+                        "interval_ns: 1000000000 timeout_ns: 1000000000 } }");
+  Launch(job);
+  Obey();
+  services_.OnAllocation(Newest("b"), Instant());
+  EXPECT_EQ(Broken(), "task_health");
+}
+
+TEST_F(JobCheckersTest, Delay) {
+  Launch(JobOf("b", 1, "shutdown_delay_ns: 1000000000"));
+  const env::ProcessId id{Newest("b").id(), "t", 1};
+  services_.OnStart(id, {.args = {"sound"}}, Instant());
+  Do("allocation_stop { id: '" + id.allocation + "' }");
+  services_.OnAllocation(Newest("b"), Instant());
+  services_.OnStop(id, Instant() + Milliseconds(999));
+  EXPECT_EQ(Broken(), "task_delay");
+}
+
+TEST_F(JobCheckersTest, Config) {
+  jobs::Job job = JobOf("b", 1);
+  job.mutable_groups(0)->mutable_tasks(0)->add_templates()->set_destination(
+      "conf");
+  Launch(job);
+  const env::ProcessId id{Newest("b").id(), "t", 1};
+  const env::ProcessSpec spec{.args = {"sound"}, .files = {{"conf", "c1"}}};
+  services_.OnStart(id, spec, Instant());
+  EXPECT_THAT(services_.Mismatch("c2"), HasSubstr("has an old conf"));
+  EXPECT_TRUE(services_.OnStop(id, Instant()));
+  services_.OnStart(id, spec, Instant());
+  EXPECT_EQ(Broken(), "task_config");
 }
 
 TEST_F(JobCheckersTest, Drain) {

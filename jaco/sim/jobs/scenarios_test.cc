@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/server/jobs/jobs.h"
+#include "jaco/server/rights.h"
 #include "jaco/sim/jobs/agent_host.h"
 #include "jaco/sim/jobs/drawn_jobs.h"
 #include "jaco/sim/jobs/job_times.h"
@@ -326,6 +327,63 @@ TEST(JobScenariosTest, TheHostOfARemovedServerGetsNoNewTasks) {
   site.Submit(JobOf("after", 3, distinct));
   site.Run(Seconds(1));
   EXPECT_EQ(site.running, 5);
+}
+
+TEST(JobScenariosTest,
+     AClockThatIsAnHourAheadLaunchesOnceAndFailsNoDeployment) {
+  Site site;
+  jobs::Job cron = Work();
+  cron.mutable_periodic()->add_crons("* * * * *");
+  site.Submit(cron);
+  site.Submit(
+      JobOf("web", 1,
+            "update { max_parallel: 1 health_check: HEALTH_CHECK_MANUAL "
+            "healthy_deadline_ns: 1 progress_deadline_ns: 60000000000 }"));
+  site.Run(Seconds(1));
+  site.world.node(site.world.Leader()).JumpWall(Seconds(3600));
+  site.Run(Seconds(5));
+  EXPECT_EQ(site.tables().ChildrenOf("work").size(), 1);
+  EXPECT_EQ(site.tables().index().running.size(), 1);
+}
+
+TEST(JobScenariosTest, AServerThatIsCutOffDoesNotSayThatNothingHasChanged) {
+  Site site;
+  const NodeNumber leader = site.world.Leader();
+  std::vector<bool> answered;
+  site.Leader().Get<server::Jobs>().Await(
+      {}, UINT64_MAX, Seconds(3), /*stale=*/false,
+      [&](const auto& got) { answered.push_back(got.ok()); });
+  site.Run(Seconds(1));
+  for (NodeNumber i = 1; i <= 3; ++i) {
+    if (i != leader) site.world.Crash(i, StopKind::kPowerLoss, Seconds(100));
+  }
+  site.Run(Seconds(15));
+  EXPECT_EQ(answered, std::vector({false}));
+}
+
+TEST(JobScenariosTest, ATemplateReadsKeysOnlyForThoseWhoMayReadAll) {
+  Site site;
+  jobs::Job job = JobOf("web", 1);
+  jobs::Template& one =
+      *job.mutable_groups(0)->mutable_tasks(0)->add_templates();
+  one.set_destination("local/x");
+  one.set_text("{{ key `x` }}");
+  for (const char* role : {"shop", "root"}) {
+    site.Submit(job, {.identity = "alice",
+                      .rights = std::make_shared<server::Rights>(
+                          server::Rights{.key_roles = {role}})});
+    site.Run(Seconds(1));
+    EXPECT_EQ(site.acknowledged, role == std::string("root"));
+  }
+  EXPECT_EQ(site.starts, 0);
+  EXPECT_EQ(site.tables()
+                .AllocationsOf("web")
+                .at(0)
+                ->tasks(0)
+                .events()
+                .rbegin()
+                ->message(),
+            "Missing: key x");
 }
 
 TEST(JobScenariosTest, OnlyPrivilegedCallersChooseAUser) {
