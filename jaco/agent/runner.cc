@@ -172,7 +172,15 @@ bool Runner::HasLease() const {
 Instant Runner::StepTask(int task) {
   Live& live = tasks_[task];
   TaskRecord& record = *record_.mutable_tasks(task);
-  if (live.followed) return StepTemplates(task);
+  if (live.followed) {
+    const Instant next = StepTemplates(task);
+    if (!live.restart_at.has_value()) return next;
+    if (Now() < *live.restart_at) return *live.restart_at;
+    live.restart_at.reset();
+    workshop_.outside.processes->Stop(IdOf(task),
+                                      StopPolicyOf(group().tasks(task)));
+    return Instant::Never();
+  }
   if (!confirmed_ || !HasLease()) return Instant::Never();
   if (!record.begun()) {
     if (Now() < live.due) return live.due;
@@ -193,11 +201,17 @@ Instant Runner::StepTask(int task) {
   return Instant::Never();
 }
 
+Duration Runner::DelayOf(int task) const {
+  return Nanoseconds(group().shutdown_delay_ns() +
+                     group().tasks(task).shutdown_delay_ns());
+}
+
 void Runner::StopForRestart(int task, absl::string_view why) {
+  Live& live = tasks_[task];
   FateOf(task).Note("Restart Signaled", why);
-  tasks_[task].restarts = true;
-  workshop_.outside.processes->Stop(IdOf(task),
-                                    StopPolicyOf(group().tasks(task)));
+  if (std::exchange(live.restarts, true)) return;
+  const bool waits = !live.unhealthy && !group().services().empty();
+  live.restart_at = Now() + (waits ? DelayOf(task) : Duration());
 }
 
 // An allocation that was given up has a successor already, and does not wait.
@@ -209,9 +223,7 @@ Instant Runner::StopTask(int task) {
   }
   if (live.stop_sent) return Instant::Never();
   const jobs::Task& wanted = group().tasks(task);
-  const Instant due =
-      stopping_since_ +
-      Nanoseconds(group().shutdown_delay_ns() + wanted.shutdown_delay_ns());
+  const Instant due = stopping_since_ + DelayOf(task);
   if (Now() < due && !abandoned_ && !record_.lost()) return due;
   const env::StopPolicy policy = StopPolicyOf(wanted);
   if (std::any_of(record_.tasks().begin(), record_.tasks().end(), HasFailed)) {
@@ -271,6 +283,7 @@ void Runner::OnEnded(int task, const env::ProcessEnd& end) {
   Live& live = tasks_[task];
   live.followed = live.restarts = false;
   live.renew_at.reset();
+  live.restart_at.reset();
   ResetChecks(task);
   if (end.kind == env::ProcessEnd::Kind::kLeaseOver && !record_.stopping()) {
     record_.set_lost(true);
@@ -358,7 +371,8 @@ jobs::Report Runner::MakeReport() const {
       std::all_of(tasks.begin(), tasks.end(),
                   [](const auto& task) { return task.succeeded(); });
   for (int i = 0; i < tasks.size(); ++i) {
-    *report.add_tasks() = tasks[i].state();
+    jobs::TaskState& state = *report.add_tasks() = tasks[i].state();
+    if (tasks_[i].restarts) state.set_phase(jobs::TASK_PHASE_PENDING);
     if (group().tasks(i).leader()) succeeded = tasks[i].succeeded();
   }
   if (!IsOver()) {

@@ -89,8 +89,9 @@ class Runner {
     bool stop_sent = false;
     std::optional<env::ProcessSpec> spec =
         {};                  // of the attempt that is being saved
-    bool restarts = false;   // it has been told to stop for that
+    bool restarts = false;   // it is about to stop for a restart
     bool unhealthy = false;  // and a check is the reason
+    std::optional<Instant> restart_at = {};  // of the signal for that
     jobs::InputNames inputs = {};
     bool outdated = true;  // its templates may give other texts now
     std::optional<Instant> renew_at = {};  // they do, and wait for their splay
@@ -128,7 +129,10 @@ class Runner {
                     workshop_.identity.host_id(), directory});
   }
   bool IsRunning(int task) const;
+  // A task that is not unhealthy leaves the catalog for its shutdown_delay
+  // first.
   void StopForRestart(int task, absl::string_view why);
+  Duration DelayOf(int task) const;
 
   // Does all that is due, and sets the timer for the rest.
   void Step();

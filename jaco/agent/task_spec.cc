@@ -44,8 +44,11 @@ absl::Status AddServices(const jobs::Task& task, const jobs::Inputs& inputs,
                          bool needed, Variables& variables) {
   for (const std::string& name : jobs::ServicesInVariables(task)) {
     std::vector<std::string> addresses;
+    const jobs::ServiceQuery query(name);
     for (const jobs::Instance& one :
-         inputs.at({jobs::Input::KIND_SERVICE, name}).instances()) {
+         inputs.at({jobs::Input::KIND_SERVICE, std::string(query.name)})
+             .instances()) {
+      if (!query.Takes(one)) continue;
       addresses.push_back(
           one.port() == 0
               ? one.address()

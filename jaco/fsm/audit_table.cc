@@ -8,6 +8,12 @@
 namespace jaco::fsm {
 
 void AuditTable::Append(AuditEvent event) {
+  // An entry has one event, which takes the details of all that it does.
+  if (!events_.empty() && events_.back().index() == event.index()) {
+    events_.back().mutable_details()->MergeFrom(event.details());
+    tables_->rows().Put(RowKey(event), events_.back().SerializeAsString());
+    return;
+  }
   JACO_CHECK(events_.empty() || events_.back().index() < event.index());
   if (events_.size() >= events_max_) {
     tables_->rows().Remove(RowKey(events_.front()));

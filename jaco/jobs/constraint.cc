@@ -26,17 +26,21 @@ Side ValueIn(const Pairs& pairs, absl::string_view key) {
   return value == nullptr ? Side() : Side(*value);
 }
 
+constexpr size_t kPatternBytesMax = 512;
+
 bool IsVariable(absl::string_view side) {
   return absl::StartsWith(side, "${") && absl::EndsWith(side, "}");
 }
 
-// One pattern is tried on many hosts in a row, so the last few stay compiled.
+// Patterns are compiled on the loop, so they are small, and many stay compiled.
+// One that is too long stands as one that does not compile.
 const RE2& Compiled(absl::string_view pattern) {
-  constexpr size_t kKept = 64;
-  constexpr int64_t kMemoryMax = 1 << 20;
+  constexpr size_t kKept = 1'024;
+  constexpr int64_t kMemoryMax = 64 << 10;
   thread_local std::map<std::string, RE2> compiled;
-  const std::string key(pattern);
-  if (compiled.size() == kKept && !compiled.contains(key)) compiled.clear();
+  const std::string key(pattern.size() > kPatternBytesMax ? "(" : pattern);
+  if (compiled.size() == kKept && !compiled.contains(key))
+    compiled.erase(compiled.begin());
   RE2::Options options(RE2::Quiet);
   options.set_max_mem(kMemoryMax);
   return compiled.try_emplace(key, key, options).first->second;
@@ -129,8 +133,11 @@ std::string FlawOf(const Constraint& constraint) {
   }
   if (IsVariable(right)) return "";
   if (operand == "regexp" && !Compiled(right).ok()) {
-    return absl::StrCat("Regular expression failed to compile: ",
-                        Shortened(right));
+    return absl::StrCat(
+        "Regular expression failed to compile: ", Shortened(right), ": ",
+        right.size() > kPatternBytesMax
+            ? absl::StrCat("it is longer than ", kPatternBytesMax, " bytes")
+            : Shortened(Compiled(right).error()));
   }
   if ((operand == "version" || operand == "semver") &&
       !IsInRange("0", right, operand == "semver").has_value()) {

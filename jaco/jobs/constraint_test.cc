@@ -48,6 +48,7 @@ TEST(ConstraintTest, OnlySemverPutsPreReleasesAmongTheOthers) {
 
 TEST(ConstraintTest, FlawsAreNamed) {
   EXPECT_THAT(FlawOf(Of("a", "regexp", "(")), HasSubstr("compile"));
+  EXPECT_THAT(FlawOf(Of("a", "regexp", "\\pL{40}")), HasSubstr("too large"));
   EXPECT_THAT(FlawOf(Of("a", "semver", "~> 1")), HasSubstr("Malformed"));
   EXPECT_THAT(FlawOf(Of("a", "version", ">= 1 < 2")), HasSubstr("Malformed"));
   EXPECT_THAT(FlawOf(Of("a", "distinct_property", "0")), HasSubstr("count"));

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -29,16 +28,19 @@ struct Field {
   const char* name;
   int low;
   int high;
-  absl::string_view words = "";  // of three letters each, for `low` and on
+  absl::string_view words = "";  // for `low` and on; three letters do, too
 };
 constexpr Field kSecondField = {"second", 0, 59};
 constexpr Field kMinuteField = {"minute", 0, 59};
 constexpr Field kHourField = {"hour", 0, 23};
 constexpr Field kDayField = {"day of the month", 1, 31};
 constexpr Field kMonthField = {
-    "month", 1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"};
-constexpr Field kWeekdayField = {"day of the week", 0, 7,
-                                 "sun mon tue wed thu fri sat"};
+    "month", 1, 12,
+    "january february march april may june july august september october "
+    "november december"};
+constexpr Field kWeekdayField = {
+    "day of the week", 0, 7,
+    "sunday monday tuesday wednesday thursday friday saturday"};
 constexpr Field kYearField = {"year", kFirstYear, kLastYear};
 
 constexpr std::pair<const char*, const char*> kAbbreviations[] = {
@@ -116,7 +118,8 @@ class Cron {
   int ReadValue(const Field& field, absl::string_view text) {
     int value = field.low;
     for (const absl::string_view word : absl::StrSplit(field.words, ' ')) {
-      if (!word.empty() && absl::StartsWith(text, word)) return value;
+      if (!word.empty() && (text == word || text == word.substr(0, 3)))
+        return value;
       ++value;
     }
     if (absl::SimpleAtoi(text, &value) && value >= field.low &&
@@ -140,9 +143,11 @@ class Cron {
     const size_t dash = text.find('-');
     const int first =
         IsAny(text) ? field.low : ReadValue(field, text.substr(0, dash));
-    int last = IsAny(text) || slash != text.npos ? field.high : first;
+    // A week has seven days, though Sunday has two numbers.
+    const int high = &field == &kWeekdayField ? kSaturday : field.high;
+    int last = IsAny(text) || slash != text.npos ? high : first;
     if (dash != text.npos) last = ReadValue(field, text.substr(dash + 1));
-    const int values = field.high - field.low + 1;
+    const int values = high - field.low + 1;
     if (last < first) last += values;
     Marks marks;
     for (int value = first; value <= last; value += step) {
@@ -187,7 +192,6 @@ class Cron {
         weekdays_ |= ReadRange(kWeekdayField, part);
       }
     }
-    if (weekdays_[7]) weekdays_.set(0);
   }
 
   bool MatchesInMonth(absl::CivilDay day) const {

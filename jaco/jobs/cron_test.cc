@@ -55,6 +55,8 @@ TEST(CronTest, ReadsListsRangesNamesAndAbbreviations) {
               ElementsAre("2026-02-01 03:05:00", "2026-02-01 03:10:00",
                           "2026-02-01 03:55:00"));
   EXPECT_THAT(Next(1, "@Weekly"), ElementsAre("2026-01-04 00:00:00"));
+  EXPECT_EQ(Next(4, "0 0 * * sat-tuesday/2"), Next(4, "0 0 * * 6,1"));
+  EXPECT_EQ(Next(4, "0 0 * * 1/2"), Next(4, "0 0 * * 1,3,5"));
   EXPECT_EQ(Next(2, "0 0 * * 7"), Next(2, "0 0 ? * SUN"));
 }
 
@@ -90,6 +92,7 @@ TEST(CronTest, NamesTheFieldThatIsWrong) {
   EXPECT_THAT(FlawOfCron("60 * * * *"), HasSubstr("minute is from 0 to 59"));
   EXPECT_THAT(FlawOfCron("*/0 * * * *"), HasSubstr("step"));
   EXPECT_THAT(FlawOfCron("0 0 * * 1#6"), HasSubstr("week"));
+  EXPECT_THAT(FlawOfCron("0 0 * * mon..fri"), HasSubstr("day of the week"));
   EXPECT_THAT(FlawOfCron("@reboot"), HasSubstr("5 to 7 fields"));
   EXPECT_EQ(FlawOfCron("0 0 * jul wed"), "");
 }

@@ -54,6 +54,7 @@ struct Inspection {
   }
 
   std::string place;
+  int patterns = 0;  // regular expressions so far
   std::vector<std::string> problems;
 };
 

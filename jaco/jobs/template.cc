@@ -27,8 +27,10 @@ using stencil::Value;
 constexpr size_t kCostMax = 16 * kRenderedBytesMax;
 constexpr size_t kStepCost = 64;
 constexpr size_t kInputNameBytesMax = 1024;
+constexpr absl::string_view kFields =
+    " Address Port Tags Name ID AllocID JobID Node Datacenter Key Value ";
 
-// The input that a call reads, if any. A service may be named as TAG.NAME.
+// The input that a call reads, if any.
 std::optional<InputName> InputOfCall(const Term& call) {
   if (call.kind != Term::kCall || call.arguments.empty()) return std::nullopt;
   std::string name = call.arguments[0].text;
@@ -40,7 +42,7 @@ std::optional<InputName> InputOfCall(const Term& call) {
   }
   if (call.text != "service" && call.text != "nomadService")
     return std::nullopt;
-  return InputName(Input::KIND_SERVICE, name.substr(name.rfind('.') + 1));
+  return InputName(Input::KIND_SERVICE, std::string(ServiceQuery(name).name));
 }
 
 // Finds the first flaw of a tree, and its inputs.
@@ -63,6 +65,11 @@ struct Survey {
 
   void Visit(const Term& term) {
     if (term.kind == Term::kPath && term.text != ".") Know(term.text);
+    for (const std::string& field : term.fields) {
+      if (!absl::StrContains(kFields, absl::StrCat(" ", field, " "))) {
+        Fail("there is no field .", field, "; there are", kFields);
+      }
+    }
     if (term.kind != Term::kCall) return;
     const stencil::Function* function = stencil::FindFunction(term.text);
     if (function == nullptr) {
@@ -79,13 +86,21 @@ struct Survey {
         return Fail(term.text, " takes a name in quotes, of 1 to ",
                     kInputNameBytesMax, " bytes of UTF-8");
       }
+      if (input->first == Input::KIND_SERVICE) {
+        if (!IsServiceName(input->second)) {
+          return Fail(
+              term.text,
+              " takes NAME or TAG.NAME, and |any behind that for all copies");
+        }
+        if (!ServiceQuery(name.text).any) healthy_of.insert(input->second);
+      }
       inputs.insert(*input);
     }
     for (const Term& argument : term.arguments) Visit(argument);
   }
 
   void Know(const std::string& variable) {
-    constexpr size_t kVariablesMax = 1'000;
+    constexpr size_t kVariablesMax = 64;
     if (variables.size() > kVariablesMax) return Fail("too many variables");
     if (std::count(variables.begin(), variables.end(), variable) == 0) {
       Fail("the variable ", variable, " is not defined");
@@ -98,6 +113,7 @@ struct Survey {
   }
 
   InputNames inputs;
+  std::set<std::string> healthy_of;  // services
   std::string flaw;
   std::vector<std::string> variables;
   int line = 0;
@@ -126,14 +142,10 @@ Value RecordOf(const Instance& instance) {
 
 // The list that a call of service, ls or tree gives.
 Value ListOf(const Term& call, const Input& input) {
-  const std::string& name = call.arguments[0].text;
-  const size_t dot = name.rfind('.');
+  const ServiceQuery query(call.arguments[0].text);
   std::vector<Value> items;
   for (const Instance& one : input.instances()) {
-    if (dot == name.npos || std::count(one.tags().begin(), one.tags().end(),
-                                       name.substr(0, dot)) > 0) {
-      items.push_back(RecordOf(one));
-    }
+    if (query.Takes(one)) items.push_back(RecordOf(one));
   }
   for (const Input::Entry& entry : input.entries()) {
     if (entry.key().empty()) continue;
@@ -251,11 +263,15 @@ class Rendering {
 
   Value Call(const Term& call, const Value& dot) {
     stencil::Arguments arguments;
-    for (const Term& term : call.arguments)
+    for (const Term& term : call.arguments) {
       arguments.push_back(ValueOf(term, dot));
+      if (call.text == (arguments.back().IsTrue() ? "or" : "and")) break;
+    }
     if (!status_.ok()) return {};
     if (const auto function = stencil::FindFunction(call.text)->call) {
-      return function(arguments);
+      const Value value = function(arguments);
+      return value.kind == Value::kError ? Fail(call.text, ": ", value.text)
+                                         : value;
     }
     const std::optional<InputName> name = InputOfCall(call);
     if (!name.has_value()) {
@@ -272,8 +288,8 @@ class Rendering {
       return ListOf(call, input);
     }
     if (call.text == "keyExists") return Value::Bool(input.has_value());
+    if (arguments.size() == 2 && input.value().empty()) return arguments[1];
     if (input.has_value()) return Value::Text(input.value());
-    if (arguments.size() == 2) return arguments[1];
     status_.Update(absl::UnavailableError(absl::StrCat("key ", name->second)));
     return {};
   }
@@ -297,19 +313,59 @@ void AddServicesIn(absl::string_view text, std::set<std::string>& names) {
   }
 }
 
-// The result is nullopt for quotes that do not close.
+// The value without its quotes, and a comment behind it; nullopt for quotes
+// that do not close.
 std::optional<std::string> Unquoted(absl::string_view value) {
   if (value.empty() || (value[0] != '"' && value[0] != '\'')) {
-    return std::string(value);
+    return std::string(
+        absl::StripAsciiWhitespace(value.substr(0, value.find(" #"))));
   }
-  if (value.size() < 2 || value.back() != value[0]) return std::nullopt;
-  const absl::string_view inner = value.substr(1, value.size() - 2);
+  size_t end = 1;
+  while (end < value.size() && value[end] != value[0]) {
+    end += value[0] == '"' && value[end] == '\\' ? 2 : 1;
+  }
+  if (end >= value.size()) return std::nullopt;
+  const absl::string_view rest =
+      absl::StripAsciiWhitespace(value.substr(end + 1));
+  if (!rest.empty() && rest[0] != '#') return std::nullopt;
+  const absl::string_view inner = value.substr(1, end - 1);
   std::string text;
   if (value[0] == '"' && absl::CUnescape(inner, &text)) return text;
   return std::string(inner);
 }
 
 }  // namespace
+
+bool IsServiceName(absl::string_view name) {
+  constexpr size_t kLabelBytesMax = 63;
+  return !name.empty() && name.size() <= kLabelBytesMax && name[0] != '-' &&
+         name.back() != '-' &&
+         std::all_of(name.begin(), name.end(), [](char c) {
+           return c == '-' ||
+                  absl::ascii_isalnum(static_cast<unsigned char>(c));
+         });
+}
+
+ServiceQuery::ServiceQuery(absl::string_view text) {
+  any = absl::ConsumeSuffix(&text, "|any");
+  if (!any) absl::ConsumeSuffix(&text, "|passing");
+  const size_t dot = text.rfind('.');
+  name = text.substr(dot + 1);
+  if (dot != text.npos) tag = text.substr(0, dot);
+}
+
+bool ServiceQuery::Takes(const Instance& instance) const {
+  return (any || instance.healthy()) &&
+         (tag.empty() ||
+          std::count(instance.tags().begin(), instance.tags().end(), tag) > 0);
+}
+
+std::set<std::string> HealthWatchedBy(absl::string_view text) {
+  Survey survey;
+  if (const auto pieces = stencil::Parse(text); pieces.ok())
+    survey.Visit(*pieces);
+  return std::move(survey.healthy_of);
+}
 
 std::string FlawOfTemplate(absl::string_view text) {
   const auto pieces = stencil::Parse(text);
@@ -345,7 +401,7 @@ InputNames InputsOf(const Task& task) {
     }
   }
   for (const std::string& name : ServicesInVariables(task)) {
-    survey.inputs.emplace(Input::KIND_SERVICE, name);
+    survey.inputs.emplace(Input::KIND_SERVICE, ServiceQuery(name).name);
   }
   return std::move(survey.inputs);
 }

@@ -20,6 +20,22 @@ using InputName = std::pair<Input::Kind, std::string>;
 using InputNames = std::set<InputName>;
 using Inputs = std::map<InputName, Input>;
 
+// A name of a service is a label in DNS.
+bool IsServiceName(absl::string_view name);
+
+// The instances that a text stands for: NAME or TAG.NAME, the healthy ones
+// unless |any follows. The text outlives the query.
+struct ServiceQuery {
+  explicit ServiceQuery(absl::string_view text);
+  bool Takes(const Instance& instance) const;
+
+  absl::string_view name;
+  absl::string_view tag;
+  bool any = false;
+};
+// The services whose health shows in a template.
+std::set<std::string> HealthWatchedBy(absl::string_view text);
+
 // The flaw of a template, with its line; empty for a good one. Keys and
 // services are named by plain texts, so that it is known what a job reads.
 std::string FlawOfTemplate(absl::string_view text);
@@ -32,7 +48,7 @@ std::string PathInTask(absl::string_view destination);
 // The inputs of all templates, and of each ${service.NAME} in env and args.
 InputNames InputsOf(const Task& task);
 InputNames InputsOf(const Group& group);
-// The names in those ${service.NAME} alone.
+// The queries in those ${service.QUERY} alone.
 std::set<std::string> ServicesInVariables(const Task& task);
 
 // `inputs` have all that the text names. kUnavailable says which key is

@@ -36,25 +36,47 @@ std::vector<Value> Parts(absl::string_view text, absl::string_view between) {
   return parts;
 }
 
-std::strong_ordering Compared(const Arguments& two) {
-  if (two[0].kind != Value::kNumber || two[1].kind != Value::kNumber) {
-    return two[0].text <=> two[1].text;
-  }
-  return two[0].number <=> two[1].number;
+// No message has a value in it, which may be secret.
+Value Wrong(const char* message) {
+  return {.kind = Value::kError, .text = message};
+}
+
+bool AreAlike(const Arguments& all) {
+  return all[0].items == nullptr &&
+         std::all_of(all.begin(), all.end(),
+                     [&](const Value& one) { return one.kind == all[0].kind; });
+}
+
+constexpr char kUnlike[] =
+    "it takes values of one kind; parseInt makes a number of a text";
+
+// The three say whether the first may be less than the second, equal, and
+// greater.
+template <bool kLess, bool kEqual, bool kGreater>
+Value Compare(const Arguments& two) {
+  if (!AreAlike(two)) return Wrong(kUnlike);
+  const std::strong_ordering order = two[0].kind == Value::kText
+                                         ? two[0].text <=> two[1].text
+                                         : two[0].number <=> two[1].number;
+  return Value::Bool(std::is_lt(order)   ? kLess
+                     : std::is_eq(order) ? kEqual
+                                         : kGreater);
 }
 
 Value EqualsAny(const Arguments& all) {
+  if (!AreAlike(all)) return Wrong(kUnlike);
   return Value::Bool(
       std::any_of(all.begin() + 1, all.end(),
                   [&](const Value& one) { return one.text == all[0].text; }));
 }
 
-// The result is the first argument whose truth decides, or else the last.
-template <bool kDeciding>
-Value FirstThatIs(const Arguments& all) {
-  return *std::find_if(all.begin(), all.end() - 1, [](const Value& one) {
-    return one.IsTrue() == kDeciding;
-  });
+// The arguments end with the one that decides.
+Value Last(const Arguments& all) { return all.back(); }
+
+Value Split(const Arguments& two) {
+  const absl::string_view text = absl::StripAsciiWhitespace(two[1].text);
+  return Value::Of(Value::kList, text.empty() ? std::vector<Value>()
+                                              : Parts(text, two[0].text));
 }
 
 Value Length(const Arguments& one) {
@@ -74,10 +96,14 @@ Value Contains(const Arguments& two) {
 
 Value ItemAt(const Arguments& two) {
   const auto place = static_cast<uint64_t>(two[1].number);
-  return place < two[0].Items().size() ? two[0].Items()[place] : Value();
+  if (two[1].kind == Value::kNumber && place < two[0].Items().size())
+    return two[0].Items()[place];
+  return Wrong("the list has no such item");
 }
 
 Value Sum(const Arguments& two) {
+  if (!AreAlike(two) || two[0].kind != Value::kNumber)
+    return Wrong("it takes numbers");
   return Value::Number(
       static_cast<int64_t>(static_cast<uint64_t>(two[0].number) +
                            static_cast<uint64_t>(two[1].number)));
@@ -85,12 +111,16 @@ Value Sum(const Arguments& two) {
 
 Value ParsedNumber(const Arguments& one) {
   int64_t number = 0;
-  return Value::Number(absl::SimpleAtoi(one[0].text, &number) ? number : 0);
+  if (one[0].text.empty() || absl::SimpleAtoi(one[0].text, &number))
+    return Value::Number(number);
+  return Wrong("the text is no number");
 }
 
 Value FromBase64(const Arguments& one) {
   std::string bytes;
-  return Value::Text(absl::Base64Unescape(one[0].text, &bytes) ? bytes : "");
+  return absl::Base64Unescape(one[0].text, &bytes)
+             ? Value::Text(bytes)
+             : Wrong("the text is no base64");
 }
 
 using In = const Arguments&;
@@ -105,14 +135,14 @@ constexpr Function kFunctions[] = {
     {"service", 1, 1},
     {"nomadService", 1, 1},
     {"eq", 2, kArgumentsMax, EqualsAny},
-    {"ne", 2, 2, [](In in) { return Value::Bool(std::is_neq(Compared(in))); }},
-    {"lt", 2, 2, [](In in) { return Value::Bool(std::is_lt(Compared(in))); }},
-    {"le", 2, 2, [](In in) { return Value::Bool(std::is_lteq(Compared(in))); }},
-    {"gt", 2, 2, [](In in) { return Value::Bool(std::is_gt(Compared(in))); }},
-    {"ge", 2, 2, [](In in) { return Value::Bool(std::is_gteq(Compared(in))); }},
+    {"ne", 2, 2, Compare<true, false, true>},
+    {"lt", 2, 2, Compare<true, false, false>},
+    {"le", 2, 2, Compare<true, true, false>},
+    {"gt", 2, 2, Compare<false, false, true>},
+    {"ge", 2, 2, Compare<false, true, true>},
     {"not", 1, 1, [](In in) { return Value::Bool(!in[0].IsTrue()); }},
-    {"and", 1, kArgumentsMax, FirstThatIs<false>},
-    {"or", 1, kArgumentsMax, FirstThatIs<true>},
+    {"and", 1, kArgumentsMax, Last},
+    {"or", 1, kArgumentsMax, Last},
     {"len", 1, 1, Length},
     {"index", 2, 2, ItemAt},
     {"contains", 2, 2, Contains},
@@ -120,10 +150,7 @@ constexpr Function kFunctions[] = {
     {"parseInt", 1, 1, ParsedNumber},
     {"join", 2, 2,
      [](In in) { return Value::Text(Joined(in[1].Items(), in[0].text)); }},
-    {"split", 2, 2,
-     [](In in) {
-       return Value::Of(Value::kList, Parts(in[1].text, in[0].text));
-     }},
+    {"split", 2, 2, Split},
     {"replaceAll", 3, 3,
      [](In in) {
        return Value::Text(Joined(Parts(in[2].text, in[0].text), in[1].text));

@@ -16,7 +16,7 @@ namespace jaco::jobs::stencil {
 
 // A copy is cheap, but for its text.
 struct Value {
-  enum Kind { kText, kNumber, kBool, kList, kRecord };
+  enum Kind { kText, kNumber, kBool, kList, kRecord, kError };
 
   static Value Text(std::string text) { return {.text = std::move(text)}; }
   static Value Number(int64_t number);
@@ -29,7 +29,8 @@ struct Value {
   std::string Printed() const;
 
   Kind kind = kText;
-  std::string text = {};  // also of a number and a bool
+  std::string text =
+      {};  // also of a number and a bool; the message of an error
   int64_t number = 0;
   std::shared_ptr<const std::vector<Value>> items = nullptr;
   absl::string_view name = {};  // of a field of a record

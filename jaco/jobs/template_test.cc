@@ -24,8 +24,9 @@ std::string Rendered(const std::string& text) {
   inputs[{Input::KIND_PREFIX, "app/"}] = Parsed<Input>(
       "entries { key: 'x' value: '1' } entries { key: 'deep/y' value: '2' }");
   inputs[{Input::KIND_SERVICE, "db"}] = Parsed<Input>(
-      "instances { address: 'h1' port: 1 tags: ['main', 'v2'] } "
-      "instances { address: 'h2' port: 2 }");
+      "instances { address: 'h1' port: 1 tags: ['main', 'v2'] healthy: true } "
+      "instances { address: 'h2' port: 2 healthy: true } instances { port: 9 "
+      "}");
   inputs[{Input::KIND_SERVICE, "gone"}];
   const Job job = testing::JobOf("web", 1);
   const HostFacts facts = Parsed<HostFacts>("name: 'h'");
@@ -94,8 +95,48 @@ TEST(TemplateTest, FlawsHaveTheirLines) {
               HasSubstr("$a is not"));
   EXPECT_THAT(FlawOfTemplate("{{ " + std::string(1000, '(')),
               HasSubstr("too deep"));
-  EXPECT_EQ(Rendered("{{ range service `db` }}{{ .Adress }}{{ end }}"),
-            "line 1: there is no field .Adress");
+  EXPECT_EQ(Rendered("{{ range service `db` }}{{ .Key }}{{ end }}"),
+            "line 1: there is no field .Key");
+}
+
+TEST(TemplateTest, AWrongValueIsAnErrorAndNoText) {
+  EXPECT_EQ(Rendered("{{ `a*` | base64Decode }}"),
+            "line 1: base64Decode: the text is no base64");
+  for (const char* wrong : {"parseInt `10k`", "add `10` 1", "gt `10` 9",
+                            "index (service `db`) 2"}) {
+    EXPECT_THAT(Rendered(absl::StrCat("{{ ", wrong, " }}")),
+                HasSubstr("line 1: "));
+  }
+  EXPECT_THAT(FlawOfTemplate("{{ service `db@dc1` }}"), HasSubstr("TAG.NAME"));
+  EXPECT_THAT(FlawOfTemplate("{{ .NodeAddress }}"), HasSubstr("no field"));
+}
+
+TEST(TemplateTest, MeansWhatItDoesUnderNomad) {
+  EXPECT_EQ(Rendered("{{ and (keyExists `none`) (key `none`) }}"), "false");
+  EXPECT_EQ(
+      Rendered("{{ ` ` | split `,` | len }} {{ service `db|any` | len }}"),
+      "0 3");
+  EXPECT_THAT(*ReadEnvironment("A=b # c\nB=\"#\" # c"),
+              ElementsAre(Pair("A", "b"), Pair("B", "#")));
+}
+
+TEST(TemplateTest, NoTemplateRestartsItsOwnServiceWithoutEnd) {
+  Job job = testing::JobOf("web", 1, "services { name: 'peer' }");
+  Template& one = *job.mutable_groups(0)->mutable_tasks(0)->add_templates();
+  one.set_destination("local/peers");
+  one.set_text("{{ service `peer` }}");
+  EXPECT_THAT(ProblemsOf(job), ElementsAre(HasSubstr("peer|any")));
+  one.set_text("{{ service `peer|any` }}");
+  EXPECT_THAT(ProblemsOf(job), ElementsAre());
+}
+
+TEST(TemplateTest, AComposeJobLeavesItsEnvironmentToTheShell) {
+  Job job = testing::JobOf("web", 1);
+  SetValue("jaco.compose", "1", job.mutable_meta());
+  const HostFacts facts;
+  Variables variables({"id", facts, "id", 3, job.groups(0).ports()}, job,
+                      job.groups(0), nullptr, {{"PW", "x"}});
+  EXPECT_EQ(variables.Replace("${PW} ${NOMAD_ALLOC_INDEX}"), "${PW} 3");
 }
 
 TEST(TemplateTest, NoTemplateRunsForLong) {

@@ -9,9 +9,18 @@ namespace jaco::jobs {
 namespace {
 
 constexpr int kConditionsMax = 64;
+constexpr int kPatternsMax = 32;
 constexpr int kSpreadsMax = 8;
 constexpr int kWeightMax = 100;
 constexpr uint32_t kWholePercent = 100;
+
+std::string FlawWithinBudget(const Constraint& constraint, Inspection& in) {
+  if (constraint.operand() != "regexp" || ++in.patterns <= kPatternsMax)
+    return FlawOf(constraint);
+  if (in.patterns > kPatternsMax + 1) return "";
+  return absl::StrCat("A job has ", kPatternsMax,
+                      " regular expressions at most");
+}
 
 template <typename Owner>
 void CheckConditions(const Job& job, const Owner& owner, Inspection& in) {
@@ -20,14 +29,14 @@ void CheckConditions(const Job& job, const Owner& owner, Inspection& in) {
   in.Want(owner.affinities_size() <= kConditionsMax, "More than ",
           kConditionsMax, " affinities");
   for (const Constraint& constraint : owner.constraints()) {
-    const std::string flaw = FlawOf(constraint);
+    const std::string flaw = FlawWithinBudget(constraint, in);
     in.Want(flaw.empty(), flaw);
     in.Want(
         constraint.operand() != kDistinctProperty || !IsOnEveryHost(job.type()),
         "System jobs may not have distinct_property");
   }
   for (const Affinity& affinity : owner.affinities()) {
-    const std::string flaw = FlawOf(affinity.condition());
+    const std::string flaw = FlawWithinBudget(affinity.condition(), in);
     in.Want(flaw.empty(), "Affinity: ", flaw);
     in.Want(!absl::StartsWith(affinity.condition().operand(), "distinct_"),
             "An affinity cannot be distinct_hosts or distinct_property");

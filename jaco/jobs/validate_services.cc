@@ -4,7 +4,6 @@
 #include <set>
 #include <tuple>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "jaco/jobs/inspection.h"
 #include "jaco/jobs/template.h"
@@ -12,21 +11,10 @@
 namespace jaco::jobs {
 namespace {
 
-constexpr size_t kLabelBytesMax = 63;
 constexpr size_t kPathBytesMax = 1024;
 constexpr uint32_t kFileModeMax = 0777;
 constexpr Duration kCheckIntervalMin = Milliseconds(100);
 constexpr Duration kCheckTimeoutMax = Seconds(300);
-
-// A name of a service is a label in DNS.
-bool IsLabel(absl::string_view name) {
-  return !name.empty() && name.size() <= kLabelBytesMax && name[0] != '-' &&
-         name.back() != '-' &&
-         std::all_of(name.begin(), name.end(), [](char c) {
-           return c == '-' ||
-                  absl::ascii_isalnum(static_cast<unsigned char>(c));
-         });
-}
 
 bool HasPort(const Group& group, const std::string& port) {
   return PortOf(port, group.ports()) != 0 ||
@@ -76,7 +64,7 @@ void CheckService(const Group& group, const Service& service, Inspection& in) {
   const std::string outer = in.place;
   const std::string own = absl::StrCat(outer, "Service ", service.name());
   in.place = own + ": ";
-  in.Want(IsLabel(service.name()),
+  in.Want(IsServiceName(service.name()),
           "a name has 1 to 63 letters, digits, and dashes within");
   in.Want(service.task().empty() || FindTask(group, service.task()) != nullptr,
           "there is no task \"", service.task(), "\"");
@@ -115,9 +103,26 @@ void CheckTemplate(const Template& one, Inspection& in) {
   in.Want(!one.is_env(), what, "a signal cannot change the environment");
 }
 
+// Each restart would change the list, and so restart the other copies.
+void CheckFeedback(const Group& group, const Task& task, Inspection& in) {
+  for (const Template& one : task.templates()) {
+    if (one.change_mode() != CHANGE_MODE_RESTART) continue;
+    const std::set<std::string> watched = HealthWatchedBy(one.text());
+    for (const Service& service : group.services()) {
+      const bool is_own =
+          service.task().empty() || service.task() == task.name();
+      in.Want(!is_own || !watched.contains(service.name()), "Template ",
+              one.destination(),
+              " would restart its own service without end: name it as \"",
+              service.name(), "|any\", or choose another change_mode");
+    }
+  }
+}
+
 }  // namespace
 
 void CheckServices(const Group& group, Inspection& inspection) {
+  for (const Task& task : group.tasks()) CheckFeedback(group, task, inspection);
   int checks = 0;
   std::set<std::tuple<std::string, std::string, std::string>> seen;
   for (const Service& service : group.services()) {

@@ -28,7 +28,10 @@ std::string VariableName(absl::string_view prefix, absl::string_view key) {
 
 Variables::Variables(const Place& place, const Job& job, const Group& group,
                      const Task* task, Values given)
-    : facts_(place.facts), host_id_(place.host_id), values_(std::move(given)) {
+    : facts_(place.facts),
+      host_id_(place.host_id),
+      values_(std::move(given)),
+      is_compose_(FindValue(job.meta(), "jaco.compose") != nullptr) {
   AddNames(place, job, group, task);
   AddPorts(place);
   AddMeta(job.meta());
@@ -118,7 +121,11 @@ std::string Variables::Replace(absl::string_view text) {
     if (close == text.npos) return absl::StrCat(result, text);
     // In a shell's ${A:-${B}} the inner one counts.
     const size_t open = text.rfind("${", close);
-    const auto value = Find(text.substr(open + 2, close - open - 2));
+    const absl::string_view name = text.substr(open + 2, close - open - 2);
+    const bool is_the_shells = is_compose_ &&
+                               !absl::StartsWith(name, "NOMAD_") &&
+                               values_.contains(std::string(name));
+    const auto value = is_the_shells ? std::nullopt : Find(name);
     replaced_bytes_ += value.value_or("").size();
     if (value.has_value() && replaced_bytes_ <= kReplacedBytesMax) {
       absl::StrAppend(&result, text.substr(0, open), *value);

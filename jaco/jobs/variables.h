@@ -43,7 +43,8 @@ class Variables {
 
   // A name is that of a variable, env["NAME"], node.*, attr.* or meta.*.
   std::optional<absl::string_view> Find(absl::string_view name) const;
-  // Replaces each ${NAME}. One without a value stays as it is, for a shell.
+  // Replaces each ${NAME}. One without a value stays as it is, for a shell. So
+  // does any of the environment but Nomad's in a job made of a compose file.
   std::string Replace(absl::string_view text);
   // The environment, as NAME=VALUE.
   std::vector<std::string> All() const;
@@ -57,6 +58,7 @@ class Variables {
   const HostFacts& facts_;
   const absl::string_view host_id_;
   Values values_;
+  const bool is_compose_;
   Values hidden_;
   size_t replaced_bytes_ = 0;
 };

@@ -159,6 +159,21 @@ TEST_F(DeploymentTest, RevertsOnceThoughTheOldVersionFailsToo) {
   EXPECT_EQ(tables.FindCurrent("a")->number(), 3);
 }
 
+TEST_F(DeploymentTest, AnOperatorFailsItAndItReverts) {
+  Launch(Web("bad", "auto_revert: true"));
+  EXPECT_TRUE(Steer("fail: true").ok());
+  EXPECT_EQ(Programs(), "old old old");
+}
+
+TEST_F(DeploymentTest, ACanaryThatHasFallenIllIsNotPromoted) {
+  Launch(Web("new", "canaries: 1"));
+  Finish();
+  Report(*tables.AllocationsOf("a").back(), "status: CLIENT_STATUS_RUNNING");
+  EXPECT_THAT(std::string(Steer("promote {}").message()), HasSubstr("0/1"));
+  Stall();
+  EXPECT_EQ(Programs(), "old old old");
+}
+
 TEST_F(DeploymentTest, APausedOneNeitherGoesOnNorFails) {
   Launch(Web("new"));
   EXPECT_TRUE(Steer("pause: true").ok());

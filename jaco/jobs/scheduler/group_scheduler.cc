@@ -344,7 +344,10 @@ class GroupScheduler {
     }
     Placer::Wish wish{.namesakes = namesakes, .only = vacancy.host};
     if (vacancy.cause == CAUSE_UPDATE) wish.preferred = vacancy.previous.host;
-    if (vacancy.cause == CAUSE_RESCHEDULE) wish.avoided = vacancy.previous.host;
+    if (vacancy.cause == CAUSE_RESCHEDULE ||
+        (previous != nullptr && previous->stop() == STOP_REASON_REBALANCED)) {
+      wish.avoided = vacancy.previous.host;
+    }
     if (const std::optional<Placer::Choice> choice = placer->Place(wish)) {
       used_placer_ = placer;
       Add(vacancy, *choice);

@@ -194,6 +194,35 @@ TEST_F(KindsTest, CopiesMoveToANewHostAFewAtATimeIfTheyMay) {
   EXPECT_EQ(Layout("b"), "h1 h1");
 }
 
+TEST_F(KindsTest, NothingMovesBackToWhereItHasFailedOrWasNeverHealthy) {
+  AddRacks(2, 2);
+  Launch(JobOf(
+      "a", 1,
+      "rebalance: true reschedule { unlimited: true delay_ns: 1000000000 } "
+      "affinities { weight: 9 condition { left: '${meta.rack}' operand: '=' "
+      "right: '1' } }"));
+  for (const int host : {1, 3}) {
+    Obey();
+    AddRacks(host, host);
+    Do("job_evaluate { job_id: 'a' }");
+    Settle();
+    Report(*tables.FindAllocation(Newest("a").previous_id()),
+           "status: CLIENT_STATUS_COMPLETE");
+    ASSERT_EQ(Layout("a"), absl::StrCat("h", host));
+    Do(absl::StrCat("host_eligibility { host_id: '", HostId(1), "' }"));
+    Report(Newest("a"), host == 1 ? "status: CLIENT_STATUS_FAILED"
+                                  : absl::StrCat("overdue_version: ",
+                                                 Newest("a").version_index()));
+    now_ms += 2000;
+    Settle();
+    Do(absl::StrCat("host_eligibility { eligible: true host_id: '", HostId(1),
+                    "' }"));
+    Obey();
+    EXPECT_EQ(Balance(), 0);
+    EXPECT_EQ(Layout("a"), "h2");
+  }
+}
+
 TEST_F(KindsTest, ACopyLeavesAHostThatNoLongerMeetsItsConstraints) {
   AddRacks(1, 3);
   Launch(JobOf("a", 1,

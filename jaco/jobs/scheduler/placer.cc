@@ -244,7 +244,7 @@ bool Placer::LookAtNextHost() {
   if (!walk_.has_value()) walk_.emplace(round_);
   const HostIndex* host = walk_->Next();
   if (host == nullptr) return false;
-  if (!Admits(*host)) return true;
+  if (shunned_.contains(host->host->id()) || !Admits(*host)) return true;
   const Preferences::Profile profile = preferences_.ProfileOf(*host->host);
   preferences_.Know(profile);
   candidates_[profile].insert(CandidateOf(*host));

@@ -72,7 +72,7 @@ class Placer {
 
   // Takes room for up to `count` of the `live` allocations on hosts that are
   // clearly better than theirs. Every such move brings a fixed end nearer, so
-  // that nothing moves to and fro.
+  // that nothing moves to and fro, and none goes where one has failed.
   std::vector<std::pair<GroupIndex::Entry, Choice>> Rebalance(
       const std::vector<GroupIndex::Entry>& live, uint32_t count);
 
@@ -132,7 +132,8 @@ class Placer {
   const bool job_is_distinct_;
   JobUse& use_;
   Preferences preferences_;
-  std::set<uint64_t> left_;  // serial numbers
+  std::set<std::string> shunned_;  // hosts to which nothing is moved
+  std::set<uint64_t> left_;        // serial numbers
   std::optional<Occupancy> of_group_, distinct_;
   std::optional<Round::Walk> walk_;
   std::map<Preferences::Profile, Candidates> candidates_;

@@ -10,6 +10,8 @@ namespace {
 
 // The search ends when so many hosts were tried in vain, the worst first.
 constexpr size_t kSourcesMax = 32;
+// A name remembers no more hosts on which it has failed, so it stays then.
+constexpr int kReschedulesKept = 6;
 // A move for load alone leaves its target this much, in millionths, below where
 // its source was.
 constexpr int64_t kLoadMargin = 100'000;
@@ -18,6 +20,11 @@ constexpr int64_t kLoadMargin = 100'000;
 
 std::vector<std::pair<GroupIndex::Entry, Placer::Choice>> Placer::Rebalance(
     const std::vector<GroupIndex::Entry>& live, uint32_t count) {
+  for (const GroupIndex::Entry& entry : live) {
+    for (const Reschedule& event : entry.allocation->reschedules()) {
+      shunned_.insert(event.previous_host_id());
+    }
+  }
   while (!preferences_.empty() && LookAtNextHost()) {
   }
   // The keys are the score, the group's allocations, the load, and the place.
@@ -33,7 +40,10 @@ std::vector<std::pair<GroupIndex::Entry, Placer::Choice>> Placer::Rebalance(
   for (const auto& key : worst_first) {
     if (moves.size() == count || settled.size() == kSourcesMax) break;
     const GroupIndex::Entry& entry = live[std::get<size_t>(key)];
-    if (settled.contains(entry.host->host->create_index())) continue;
+    if (settled.contains(entry.host->host->create_index()) ||
+        entry.allocation->reschedules_size() >= kReschedulesKept) {
+      continue;
+    }
     if (std::optional<Choice> choice = TryMove(entry)) {
       moves.emplace_back(entry, *std::move(choice));
     } else {

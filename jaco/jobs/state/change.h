@@ -89,6 +89,7 @@ class Change {
   absl::Status StopAllocation(const AllocationStop& wish);
   void Take(const Report& report);
   void TakeProgress(const Allocation& allocation, const Report& report);
+  void TakeMoveBack(Allocation allocation);
   void TakeLate(Allocation allocation, const Report& report);
   Verdict VerdictBy(const Report& report, const Allocation& allocation) const;
   void Halt(Allocation allocation, StopReason reason);

@@ -100,10 +100,18 @@ void Change::Take(const Report& report) {
 }
 
 void Change::TakeProgress(const Allocation& allocation, const Report& report) {
+  if (allocation.cause() == CAUSE_REBALANCE && IsLive(allocation) &&
+      !report.healthy() && allocation.deployment_id().empty() &&
+      report.overdue_version() == allocation.version_index()) {
+    return TakeMoveBack(allocation);
+  }
   const Verdict verdict = VerdictBy(report, allocation);
   const bool health_changes =
       allocation.healthy() != report.healthy() || verdict != VERDICT_NONE;
-  if (verdict == VERDICT_NONE && allocation.services().empty()) {
+  const bool is_counted =
+      verdict != VERDICT_NONE ||
+      (health_changes && allocation.verdict() != VERDICT_NONE);
+  if (!is_counted && allocation.services().empty()) {
     tables_.NoteProgress(allocation, report, index(), now());
   } else {
     Allocation changed = allocation;
@@ -114,6 +122,18 @@ void Change::TakeProgress(const Allocation& allocation, const Report& report) {
   if (health_changes && IsLive(allocation) && IsRolling(allocation.job_id())) {
     Wake(allocation.job_id(), "rolling-update");
   }
+}
+
+// The host is noted as a reschedule would note it, so that nothing moves there
+// again.
+void Change::TakeMoveBack(Allocation allocation) {
+  const std::string job_id = allocation.job_id();
+  Reschedule& event = *allocation.add_reschedules();
+  event.set_unix_ms(now());
+  event.set_previous_id(allocation.id());
+  event.set_previous_host_id(allocation.host_id());
+  Halt(std::move(allocation), STOP_REASON_REBALANCED);
+  Wake(job_id, "alloc-failure");
 }
 
 // The result is none unless the report settles an open question of a

@@ -98,7 +98,9 @@ void Index::Count(const Allocation& allocation, int sign) {
 void Index::CountLive(const Allocation& allocation, int sign,
                       GroupIndex& group) {
   GroupIndex::Live& live = group.live[allocation.version_index()];
-  const int healthy = allocation.verdict() == VERDICT_HEALTHY ? sign : 0;
+  const int healthy =
+      allocation.verdict() == VERDICT_HEALTHY && allocation.healthy() ? sign
+                                                                      : 0;
   live.all += sign;
   live.healthy += healthy;
   if (allocation.canary()) {

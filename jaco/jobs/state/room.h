@@ -20,8 +20,7 @@ bool IsInDatacenters(const Job& job, const Host& host);
 inline constexpr char kMissingDrivers[] = "missing drivers";
 inline constexpr char kIsolationMissing[] =
     "missing drivers: ISOLATION_UNAVAILABLE";
-inline constexpr char kAgentTooOld[] =
-    "an agent that knows services and templates";
+inline constexpr char kAgentTooOld[] = "a newer agent: upgrade this one";
 
 // The text of the first constraint of the job, the group or its tasks that the
 // host does not meet, or else one of the three above; empty when it meets all.

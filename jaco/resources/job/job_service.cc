@@ -170,9 +170,10 @@ absl::Status JobService::CheckZone(const jobs::Job& job) const {
   if (zone.empty() || clock.ZoneOffset(zone, clock.WallNow()).has_value()) {
     return absl::OkStatus();
   }
-  return Invalid(absl::StrCat("Invalid time zone \"", zone,
-                              "\": it is written as \"Europe/Berlin\", and the "
-                              "servers need the package tzdata"));
+  return Invalid(
+      absl::StrCat("Invalid time zone \"", zone,
+                   "\": it is written as \"Europe/Berlin\", and the "
+                   "servers need the package tzdata at their start"));
 }
 
 int64_t JobService::NextLaunch(const jobs::Job& job) const {

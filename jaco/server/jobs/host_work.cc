@@ -49,8 +49,11 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
   assignment->set_ignores_checks(rolling.health_check() ==
                                  jobs::HEALTH_CHECK_TASK_STATES);
   assignment->set_version_index(allocation.version_index());
-  if (on_trial)
-    assignment->set_healthy_deadline_ns(rolling.healthy_deadline_ns());
+  const bool rebalanced = allocation.cause() == jobs::CAUSE_REBALANCE &&
+                          allocation.deployment_id().empty();
+  if (on_trial || rebalanced) {
+    assignment->set_healthy_deadline_ns(group.update().healthy_deadline_ns());
+  }
   assignment->set_has_run(std::any_of(
       allocation.tasks().begin(), allocation.tasks().end(),
       [](const jobs::TaskState& task) { return task.start_unix_ms() != 0; }));

@@ -35,7 +35,7 @@ bool Launcher::IsDue(const jobs::JobTables& tables, const std::string& id,
           LogLevel::kError, "jobs",
           absl::StrCat(
               id, " is not launched: this server does not know the time zone ",
-              zone, "; install tzdata"));
+              zone, "; install tzdata, and restart it"));
     }
   }
   return timer.due_ms != 0 && timer.due_ms <= wall_ms;

@@ -129,7 +129,7 @@ void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
     input.set_mark(MarkOfService(tables.index(), known.name()));
     if (input.mark() == known.mark() || question->IsFull()) continue;
     for (jobs::Instance& instance : jobs::InstancesOf(tables, known.name())) {
-      if (instance.healthy()) *input.add_instances() = std::move(instance);
+      *input.add_instances() = std::move(instance);
     }
     question->Add(std::move(input));
   }

@@ -15,7 +15,8 @@ using jobs::Allocation;
 using jobs::Deployment;
 using jobs::GroupDeployment;
 
-// The live allocations of a group that the deployment has found healthy.
+// The live allocations of a group that the deployment has found healthy, and
+// that are so.
 uint32_t CountHealthy(const jobs::JobTables& tables,
                       const Deployment& deployment,
                       const GroupDeployment& stage, bool canaries) {
@@ -24,7 +25,7 @@ uint32_t CountHealthy(const jobs::JobTables& tables,
     const bool counts = one.deployment_id() == deployment.id() &&
                         one.group() == stage.name() && jobs::IsLive(one) &&
                         one.canary() == canaries &&
-                        one.verdict() == jobs::VERDICT_HEALTHY;
+                        one.verdict() == jobs::VERDICT_HEALTHY && one.healthy();
     count += counts ? 1 : 0;
   }
   return count;

@@ -215,7 +215,18 @@ class GroupGoal {
     }
   }
 
-  // No host that could take a copy has two fewer than another.
+  bool HasFailedOn(const std::string& host_id) const {
+    for (const Allocation* one : tables_.AllocationsOf(version_.job().id())) {
+      if (!jobs::IsLive(*one) || one->group() != group_.name()) continue;
+      for (const jobs::Reschedule& event : one->reschedules()) {
+        if (event.previous_host_id() == host_id) return true;
+      }
+    }
+    return false;
+  }
+
+  // No host that could take a copy has two fewer than another, but for those on
+  // which one has failed.
   void LookAtBalance() {
     if (active_ != nullptr || held_back_ != nullptr ||
         tables_.config().binpack() || !group_.affinities().empty() ||
@@ -233,7 +244,8 @@ class GroupGoal {
     for (const Allocation* one : tables_.AllocationsOf(version_.job().id())) {
       if (!jobs::IsLive(*one) || one->group() != group_.name()) continue;
       for (const auto& [id, host] : tables_.hosts()) {
-        if (count_on(id) + 2 <= count_on(one->host_id()) &&
+        if (count_on(id) + 2 <= count_on(one->host_id()) && !HasFailedOn(id) &&
+            one->reschedules_size() < 6 &&
             CouldTake(tables_, host, group_.name(),
                       {one->slot(), &version_, one}, false)) {
           verdict_.unmet = absl::StrCat(

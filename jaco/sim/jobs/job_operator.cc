@@ -45,9 +45,9 @@ void DrawSteering(const jobs::JobTables& tables, jobs::DeploymentChange& change,
   if (deployment == nullptr) return;
   change.set_id(deployment->id());
   const uint64_t die = prng.Below(12);
-  if (die < 5) {
+  if (die < 4) {
     change.mutable_promote();
-  } else if (die < 9) {
+  } else if (die < 7) {
     change.set_pause(deployment->status() != jobs::DEPLOYMENT_STATUS_PAUSED);
   } else if (die < 10) {
     change.set_fail(true);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/server/jobs/jobs.h"
 #include "jaco/server/rights.h"
@@ -384,6 +385,23 @@ TEST(JobScenariosTest, ATemplateReadsKeysOnlyForThoseWhoMayReadAll) {
                 .rbegin()
                 ->message(),
             "Missing: key x");
+}
+
+TEST(JobScenariosTest, ARestartLeavesTheCatalogForItsShutdownDelayFirst) {
+  Site site;
+  site.Submit(JobOf("web", 1,
+                    "shutdown_delay_ns: 3000000000 services { name: 'web' }"));
+  site.Run(Seconds(1));
+  jobs::Errand errand;
+  errand.set_allocation_id(site.tables().AllocationsOf("web")[0]->id());
+  errand.set_restart(true);
+  site.Leader().Get<server::Jobs>().Send(errand, [](const auto&) {});
+  site.Run(Milliseconds(2500));
+  EXPECT_FALSE(jobs::InstancesOf(site.tables(), "web").at(0).healthy());
+  EXPECT_EQ(site.starts, 1);
+  site.Run(Seconds(2));
+  EXPECT_TRUE(jobs::InstancesOf(site.tables(), "web").at(0).healthy());
+  EXPECT_EQ(site.starts, 2);
 }
 
 TEST(JobScenariosTest, OnlyPrivilegedCallersChooseAUser) {
