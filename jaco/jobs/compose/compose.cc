@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/compose/document.h"
 #include "jaco/jobs/compose/interpolation.h"
@@ -43,13 +44,38 @@ absl::StatusOr<Value> LoadYaml(Reading& reading, const std::string& path) {
   return root;
 }
 
+constexpr const char* kUsualNames[] = {
+    "compose.yml", "compose.yaml", "docker-compose.yml", "docker-compose.yaml"};
+constexpr const char* kOverrideNames[] = {
+    "compose.override.yml", "compose.override.yaml",
+    "docker-compose.override.yml", "docker-compose.override.yaml"};
+
+// Tells of the files beside `chosen` that Docker might read.
+void NoteRivals(const Document& overlay, const std::string& chosen) {
+  Reading& reading = overlay.reading();
+  for (const char* name : kUsualNames) {
+    const std::string path = overlay.Beside(name);
+    if (path == chosen || IsMissing(reading.Load(path).status())) continue;
+    Document(&reading, path, nullptr)
+        .Warn(0, "this file is not read, only ", Quoted(chosen),
+              "; --compose chooses");
+  }
+  for (const char* name : kOverrideNames) {
+    const std::string path = overlay.Beside(name);
+    if (IsMissing(reading.Load(path).status())) continue;
+    Document(&reading, path, nullptr)
+        .Refuse(0, "override files are not merged: move its keys into ",
+                Quoted(chosen), ", or name that with --compose to do without");
+  }
+}
+
 // Sets `path`, if it is empty, to the first of the usual names that exists.
 absl::StatusOr<Value> LoadCompose(const Document& overlay, std::string& path) {
   if (!path.empty()) return LoadYaml(overlay.reading(), path);
-  for (const char* name : {"compose.yml", "compose.yaml", "docker-compose.yml",
-                           "docker-compose.yaml"}) {
+  for (const char* name : kUsualNames) {
     path = overlay.Beside(name);
     absl::StatusOr<Value> root = LoadYaml(overlay.reading(), path);
+    if (root.ok()) NoteRivals(overlay, path);
     if (!IsMissing(root.status())) return root;
   }
   return MakeError(
@@ -57,6 +83,59 @@ absl::StatusOr<Value> LoadCompose(const Document& overlay, std::string& path) {
       absl::StrCat("there is no ", Quoted(overlay.Beside("compose.yml")),
                    ", nor compose.yaml or docker-compose.yml beside it; "
                    "--compose names another file"));
+}
+
+// An overlay has its services in a list.
+bool IsComposeFile(const Value& root) {
+  bool has_services = false;
+  for (const Value& item : root.items) {
+    if (item.name == "deployment") return false;
+    has_services |= item.name == "services" && item.kind == Value::kObject;
+  }
+  return has_services;
+}
+
+absl::StatusOr<Value> LoadOverlay(const Document& document,
+                                  const std::string& path) {
+  constexpr absl::string_view kEnough =
+      "a jaco.yaml with the one line `deployment: NAME` is enough";
+  absl::StatusOr<Value> root = LoadYaml(document.reading(), path);
+  if (IsMissing(root.status())) {
+    return MakeError(ErrorCode::kNotFound,
+                     absl::StrCat("there is no overlay ", Quoted(path),
+                                  "; beside the compose file, ", kEnough));
+  }
+  if (!root.ok() || !IsComposeFile(*root)) return root;
+  document.Refuse(0,
+                  "this is the compose file, which --compose takes, not the "
+                  "overlay; beside it, ",
+                  kEnough);
+  return document.reading().Verdict();
+}
+
+// Makes ${service.NAME} mean the job's own service of that name, if it has one.
+void KeepServicesApart(Job& job) {
+  std::map<std::string, std::string> tagged;
+  for (const Group& group : job.groups()) {
+    const std::string& found_by = group.services(0).name();
+    for (const std::string& name : {group.name(), found_by}) {
+      tagged[absl::StrCat("${service.", name, "}")] =
+          absl::StrCat("${service.", job.id(), ".", found_by, "}");
+    }
+  }
+  const auto tag = [&](std::string* text) {
+    if (absl::StrContains(*text, "${service."))
+      absl::StrReplaceAll(tagged, text);
+  };
+  for (Group& group : *job.mutable_groups()) {
+    Task& task = *group.mutable_tasks(0);
+    tag(task.mutable_command());
+    for (std::string& word : *task.mutable_args()) tag(&word);
+    for (Pair& pair : *task.mutable_env()) tag(pair.mutable_value());
+    for (Check& check : *group.mutable_services(0)->mutable_checks()) {
+      for (std::string& word : *check.mutable_args()) tag(&word);
+    }
+  }
 }
 
 absl::Status LoadVariables(Reading& reading, const std::string& path,
@@ -90,6 +169,7 @@ class Composition {
     for (const auto& [name, service] : services) {
       Fill(*service, *job.add_groups() = usual);
     }
+    KeepServicesApart(job);
     keys.RefuseRest(kRefusedAtTop);
     RefuseStrayOverrides(services);
     if (global_ != nullptr) job.set_type(JOB_TYPE_SYSTEM);
@@ -220,7 +300,7 @@ absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files) {
   const compose::Document document(&reading, files.overlay, nullptr);
   if (files.overlay.empty()) return compose::Compose(files, document, {});
   const absl::StatusOr<file::Value> root =
-      compose::LoadYaml(reading, files.overlay);
+      compose::LoadOverlay(document, files.overlay);
   if (!root.ok()) return root.status();
   return compose::Compose(files, document, compose::OverlayOf(document, *root));
 }

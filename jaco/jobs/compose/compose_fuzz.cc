@@ -6,9 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/base/error.h"
 #include "jaco/base/unicode.h"
 #include "jaco/jobs/compose/compose.h"
 #include "jaco/jobs/file/job_file.h"
@@ -21,7 +23,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string overlay = parts.size() > 1 ? "jaco.yaml" : "";
   parts.resize(3);
   const auto read = jobs::ReadCompose(
-      {.overlay = overlay, .read = [&](const std::string& path) {
+      {.overlay = overlay,
+       .read = [&](const std::string& path) -> absl::StatusOr<std::string> {
+         if (absl::StrContains(path, ".override."))
+           return jaco::MakeError(jaco::ErrorCode::kNotFound, "no such file");
          return parts[path == "compose.yml" ? 0 : path == overlay ? 1 : 2];
        }});
   if (!read.ok()) {

@@ -150,6 +150,7 @@ TEST_F(ComposeTest, CommandAndEntrypoint) {
            {R"(command: a  "b \" \c" '\d'e f\ g '')", R"(: a|b " \c|\de|f g|)"},
            {"entrypoint: a b\ncommand: [c]", "a: b|c"},
            {"entrypoint: []\ncommand: a b", "a: b"},
+           {"entrypoint: ['']\ncommand: a b", "a: b"},
        }) {
     const Task task = Web(keys).tasks(0);
     EXPECT_EQ(task.command() + ": " + absl::StrJoin(task.args(), "|"), wanted);
@@ -165,6 +166,8 @@ TEST_F(ComposeTest, Interpolation) {
            {"${U:-${V:-${A}}}${A:-${U:?no}}${E?no}", "aa"},
            {"${U:-{b}}${A:-{b}}}", "{b}a}"},
            {"$${service.db}", "${service.db}"},
+           {"$${service.web}", "${service.shop.web}"},
+           {"$${service.prod.web}", "${service.prod.web}"},
        }) {
     EXPECT_EQ(Environment("environment: {X: '" + text + "'}"),
               "X=" + wanted + ";");
@@ -201,7 +204,37 @@ TEST_F(ComposeTest, RestartsThatEnd) {
     EXPECT_EQ(group.tasks(0).restart().attempts(), attempts);
     EXPECT_FALSE(group.tasks(0).restart().waits());
     EXPECT_FALSE(group.reschedule().unlimited());
+    EXPECT_THAT(Read()->warnings, ElementsAre(HasSubstr("an exit with 0")));
   }
+}
+
+TEST_F(ComposeTest, ServicesOfTheFileAreThoseOfTheDeployment) {
+  SetWeb("command: a $${service.my_db} $${service.my-db}");
+  files_["d/compose.yml"] += "  my_db: {image: i}";
+  EXPECT_THAT(
+      Good().groups(1).tasks(0).args(),
+      ElementsAre("a", "${service.shop.my-db}", "${service.shop.my-db}"));
+}
+
+TEST_F(ComposeTest, HarmlessKeysWarn) {
+  Web("init: true\ntty: true\nlogging: {driver: local}");
+  EXPECT_THAT(Read()->warnings, testing::SizeIs(3));
+}
+
+TEST_F(ComposeTest, NoFileThatDockerReadsIsPassedOverInSilence) {
+  files_["d/compose.yaml"] = "";
+  Web("");
+  EXPECT_THAT(Read()->warnings,
+              ElementsAre(StartsWith("d/compose.yaml: this file is not read")));
+  files_["d/compose.override.yaml"] = "";
+  EXPECT_THAT(Error(), StartsWith("d/compose.override.yaml: override files"));
+}
+
+TEST_F(ComposeTest, SaysWhatAnOverlayIs) {
+  files_["d/jaco.yaml"] = "services: {web: {image: i}}";
+  EXPECT_THAT(Error(), StartsWith("d/jaco.yaml: this is the compose file"));
+  files_.clear();
+  EXPECT_THAT(Error(), HasSubstr("the one line `deployment: NAME` is enough"));
 }
 
 TEST_F(ComposeTest, Memory) {
@@ -247,6 +280,7 @@ TEST_F(ComposeTest, RefusesByNameAndLine) {
            {"ports: 80", "\"ports\" takes a list"},
            {"command: a 'b", "a quote in command is not closed"},
            {"command: []", "an empty command needs an entrypoint"},
+           {"entrypoint: ['']", "an empty entrypoint needs a command"},
            {"user: ${U:?who}", "the variable \"U\" needs a value: \"who\""},
            {"user: ${U", "\"${\" begins none of"},
            {"user: ${U/a/b}", "\"${\" begins none of"},

@@ -32,14 +32,13 @@ constexpr Refused kRefusedInService[] = {
      "security_opt sysctls ulimits pid ipc uts "
      "cgroup cgroup_parent userns_mode isolation runtime read_only",
      "all tasks are isolated in one way"},
-    {"logging log_driver log_opt", "`jaco logs` reads the output"},
+    {"log_driver log_opt", "`jaco logs` reads the output"},
     {"annotations attach blkio_config cpu_count cpu_percent cpu_period "
      "cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares "
-     "cpuset credential_spec extends init label_file mem_swappiness "
+     "cpuset credential_spec extends label_file mem_swappiness "
      "memswap_limit models oom_kill_disable "
-     "oom_score_adj pids_limit platform post_start pre_stop profiles provider "
-     "pull_policy shm_size stdin_open "
-     "storage_opt tty use_api_socket",
+     "oom_score_adj pids_limit post_start pre_stop profiles provider "
+     "shm_size storage_opt use_api_socket",
      ""},
 };
 
@@ -93,11 +92,13 @@ void FillCommand(const Document& document, Keys& keys, Task& task) {
   const Value* entrypoint = keys["entrypoint"];
   const Value* command = keys["command"];
   Words words = WordsOf(document, entrypoint);
+  if (words == Words{""}) words.clear();
   for (std::string& word : WordsOf(document, command))
     words.push_back(std::move(word));
   if (words.empty()) {
     if (const Value* given = entrypoint != nullptr ? entrypoint : command;
-        given != nullptr && file::IsZero(*given)) {
+        given != nullptr &&
+        (given->kind == Value::kList || file::IsZero(*given))) {
       document.Refuse(given->line, "an empty ", given->name, " needs ",
                       given == command ? "an entrypoint" : "a command",
                       " beside it");
@@ -227,7 +228,8 @@ bool FillGroup(const Document& document, const Value& service, Group& group) {
   FillRestart(document, keys, group);
   FillUpdate(document, deploy, group);
   document.Choice(keys["network_mode"], {"host"});
-  keys.WarnOfUseless({"container_name"});
+  keys.WarnOfUseless({"container_name", "init", "logging", "platform",
+                      "pull_policy", "stdin_open", "tty"});
   keys.RefuseRest(kRefusedInService);
   deploy.RefuseRest(kRefusedInDeploy);
   return global;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/compose/service.h"
@@ -137,6 +138,13 @@ void FillRestart(const Document& document, Keys& keys, Group& group) {
   } else {
     document.Misfit(
         *given, "no, always, unless-stopped, on-failure or on-failure:N", word);
+  }
+  if (word == "no" || absl::StartsWith(word, "on-failure")) {
+    document.Warn(given->line,
+                  "a service is meant to keep running: an exit with 0 counts "
+                  "as a failure too",
+                  restart.attempts() > 0 ? ", and restarts it" : "",
+                  "; work that ends is for a batch job");
   }
   *group.mutable_tasks(0)->mutable_restart() = restart;
 }

@@ -165,7 +165,7 @@ TEST(JobFileTest, RefusesByNameAndLine) {
            {"id: j\nname: !!binary YQ==", "the tag"},
            {"id: j\nname: \"\\_\"", "name takes text in UTF-8"},
            {"id: j\nmeta: &a {b: *a}", "the alias is within its own anchor"},
-           {"id: j\n--- {id: k}", "a file has only one job"},
+           {"id: j\n--- {id: k}", "a file has only one YAML document"},
        }) {
     EXPECT_THAT(ErrorOf(file), StartsWith("f:2: " + wanted)) << file;
   }

@@ -152,7 +152,7 @@ class YamlEvents : public YAML::EventHandler {
   void SetRoot(Value value) {
     if (value.kind == Value::kNull) return;
     if (root_.kind != Value::kNull) {
-      source_.Fail(value.line, "a file has only one job, and one document");
+      source_.Fail(value.line, "a file has only one YAML document");
     }
     root_ = std::move(value);
   }

@@ -93,8 +93,10 @@ std::string PreemptionOf(const Json& allocation) {
 // Says what has become of the allocations of a job since a change.
 class Starts {
  public:
-  Starts(JobClient* client, Json job, const Json& before)
-      : client_(client), job_(std::move(job)) {
+  Starts(JobClient* client, Json job, const Json& before, Concern concern)
+      : client_(client),
+        job_(std::move(job)),
+        outcome_follows_(concern == Concern::kOutcome && IsBatch(job_)) {
     for (const Json& one : before.Items()) before_[one["ID"].Text()] = one;
   }
 
@@ -129,6 +131,7 @@ class Starts {
       const std::string news = NewsOf(one);
       all_known = all_known && !news.empty();
       if (news.empty() || std::exchange(told->second, news) == news) continue;
+      if (IsLeftToOutcome(one)) continue;
       if (told_.size() <= kLinesShown ||
           (failing_.contains(told->first) && failing_.size() <= kLinesShown)) {
         client_->Say(Line(Whereabouts(one), news));
@@ -141,7 +144,7 @@ class Starts {
   void TellOtherFailures(bool silently) {
     std::vector<std::string> lines;
     for (const Json& one : FailingOf(job_, all_)) {
-      if (failing_.contains(one["ID"].Text())) continue;
+      if (failing_.contains(one["ID"].Text()) || IsLeftToOutcome(one)) continue;
       lines.push_back(Line(Whereabouts(one), NewsOf(one)));
     }
     if (!silently) client_->Say(FirstLines(lines));
@@ -169,7 +172,7 @@ class Starts {
     std::string text = FirstLines(waiting);
     if (told_.size() > kLinesShown) text += Line("Running: ", running);
     if (changed_) text += UpdateOf(job_, all_);
-    if (failed()) text += NextAfterFailure(id(), has_log_);
+    if (failed() && !outcome_follows_) text += NextAfterFailure(id(), has_log_);
     client_->Say(text);
   }
 
@@ -178,8 +181,11 @@ class Starts {
     all_ = picture.allocations;
     const bool ended =
         !all_.Items().empty() && std::ranges::all_of(all_.Items(), HasEnded);
+    const bool told_later = std::ranges::any_of(
+        FailingOf(job_, all_),
+        [this](const Json& one) { return IsLeftToOutcome(one); });
     client_->Say(Line("No allocation changes.") +
-                 TroublesOf(picture, absl::Now()));
+                 (told_later ? "" : TroublesOf(picture, absl::Now())));
     if (all_.Items().empty() && IsOnEveryHost(job_)) {
       client_->Say(
           Line("No node that takes work meets the job's datacenters and "
@@ -195,6 +201,10 @@ class Starts {
   static constexpr absl::string_view kRuns = " is running";
 
   std::string id() const { return job_["ID"].Text(); }
+
+  bool IsLeftToOutcome(const Json& one) const {
+    return outcome_follows_ && one["ClientStatus"].Text() == "failed";
+  }
 
   absl::string_view ChangeOf(const Json& now) const {
     const auto before = before_.find(now["ID"].Text());
@@ -223,6 +233,7 @@ class Starts {
 
   JobClient* const client_;
   const Json job_;
+  const bool outcome_follows_;  // even after a failure, and tells of that
   std::map<std::string, Json> before_;
   Json all_;
   bool changed_ = false;
@@ -288,13 +299,22 @@ std::optional<int> TellOutcome(JobClient& client, const JobPicture& picture) {
 }
 
 // False after an error.
-bool TellNoRoom(JobClient& client, const Json& job, const Json& unplaced) {
+bool TellNoRoom(JobClient& client, const Json& job, const Json& unplaced,
+                const Json& before) {
   const auto hosts = client.Hosts();
   if (!hosts) return false;
-  client.Say(WhyUnplaced(unplaced, job, *hosts) +
-             Line("The job stays registered and is placed when there is room; "
-                  "`jaco job stop ",
-                  job["ID"].Text(), "` withdraws it."));
+  const std::string id = job["ID"].Text();
+  const bool is_update =
+      job["Version"].Number() > 0 &&
+      std::ranges::any_of(before.Items(), [](const Json& one) {
+        return IsWanted(one) && !HasEnded(one);
+      });
+  client.Say(
+      WhyUnplaced(unplaced, job, *hosts) +
+      Line("The job stays registered and is placed when there is room; ",
+           is_update ? absl::StrCat("`jaco job revert ", id,
+                                    " VERSION` takes the change back.")
+                     : absl::StrCat("`jaco job stop ", id, "` withdraws it.")));
   return true;
 }
 
@@ -330,7 +350,7 @@ int FollowEvaluation(JobClient& client, const std::string& job_id,
   }
   const auto job = unplaced ? client.Get(PathOf("job", job_id)) : std::nullopt;
   if (!job) return 1;
-  Starts starts(&client, *job, before);
+  Starts starts(&client, *job, before, concern);
   if (!starts.Look()) return 1;
   starts.TellPlaces();
   const bool placed = unplaced->Members().empty();
@@ -349,7 +369,7 @@ int FollowEvaluation(JobClient& client, const std::string& job_id,
   }
   if (concern != Concern::kNewAllocations) starts.TellOtherFailures(unchanged);
   starts.TellRest();
-  if (!placed && !TellNoRoom(client, *job, *unplaced)) return 1;
+  if (!placed && !TellNoRoom(client, *job, *unplaced, before)) return 1;
   const int code = !placed ? kExitUnplaced : starts.failed() ? 1 : 0;
   const bool waits =
       concern == Concern::kOutcome && (code == 0 || IsBatch(*job));

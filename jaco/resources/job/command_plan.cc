@@ -1,10 +1,14 @@
 #include "jaco/resources/job/command_plan.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/time.h"
 #include "jaco/resources/job/command_trouble.h"
 #include "jaco/resources/job/command_words.h"
 
@@ -35,12 +39,29 @@ std::string NotesOf(const Json& part) {
   return notes;
 }
 
+// The API has these fields in nanoseconds.
+constexpr absl::string_view kDurationFields[] = {
+    "Delay",         "Grace",    "HealthyDeadline", "Interval",
+    "KillTimeout",   "MaxDelay", "MinHealthyTime",  "ProgressDeadline",
+    "ShutdownDelay", "Splay",    "Stagger",         "StopOnClientAfter",
+    "Timeout"};
+
+std::string QuotedSide(const Json& field, absl::string_view side) {
+  std::string text = field[side].Text();
+  int64_t nanoseconds = 0;
+  if (std::ranges::count(kDurationFields, field["Name"].Text()) > 0 &&
+      absl::SimpleAtoi(text, &nanoseconds)) {
+    text = absl::FormatDuration(absl::Nanoseconds(nanoseconds));
+  }
+  return absl::StrCat("\"", text, "\"");
+}
+
 std::string FormatField(const Json& field, const std::string& indent) {
   const absl::string_view mark = MarkOf(field);
   if (mark.empty()) return "";
   std::vector<std::string> values;
-  if (mark != "+ ") values.push_back("\"" + field["Old"].Text() + "\"");
-  if (mark != "- ") values.push_back("\"" + field["New"].Text() + "\"");
+  if (mark != "+ ") values.push_back(QuotedSide(field, "Old"));
+  if (mark != "- ") values.push_back(QuotedSide(field, "New"));
   return Line(indent, mark, field["Name"].Text(), ": ",
               absl::StrJoin(values, " => "), NotesOf(field));
 }

@@ -17,6 +17,7 @@ namespace {
 
 bool IsFailure(const Json& event) {
   const std::string type = event["Type"].Text();
+  if (type == "Template") return event["FailsTask"].IsTrue();
   return type == "Terminated" || absl::StrContains(type, "Fail");
 }
 
@@ -32,7 +33,9 @@ std::string StoryOf(const Json& task) {
                            ": ", message);
     }
     if (type == "Restart Signaled") cause.clear();
-    sequel = absl::EndsWith(type, "Restarting") ? " (" + message + ")" : "";
+    const bool waits = type == "Template" && !IsFailure(event);
+    sequel =
+        waits || absl::EndsWith(type, "Restarting") ? " (" + message + ")" : "";
   }
   if (cause.empty()) return task["Failed"].IsTrue() ? "has failed" : "";
   return cause + sequel;
@@ -56,6 +59,20 @@ std::string SequelOf(const JobPicture& picture, absl::Time now) {
                       ".");
 }
 
+// The complaint of a template that a task has had last; empty: there is none.
+std::string WhyTemplatesLag(const Json& allocation) {
+  for (const auto& [name, task] : allocation["TaskStates"].Members()) {
+    const std::vector<Json> events = task["Events"].Items();
+    if (events.empty() || events.back()["Type"].Text() != "Template") continue;
+    const std::string message = events.back()["DisplayMessage"].Text();
+    if (absl::StartsWith(message, "Missing") ||
+        absl::StartsWith(message, "Template failed")) {
+      return absl::StrCat("task \"", name, "\": ", message);
+    }
+  }
+  return "";
+}
+
 std::string TroubleOf(const Json& allocation, const Json& all,
                       const std::string& sequel) {
   const std::string status = allocation["ClientStatus"].Text();
@@ -72,7 +89,9 @@ std::string TroubleOf(const Json& allocation, const Json& all,
   }
   if (!why.empty()) return Line(which, ": ", why);
   if (status == "pending") return Line(which, " ", WhyItWaits(allocation, all));
-  return "";
+  const std::string lag =
+      HasEnded(allocation) ? "" : WhyTemplatesLag(allocation);
+  return lag.empty() ? "" : Line(which, ": ", lag);
 }
 
 bool Fails(const Json& allocation) {
@@ -281,6 +300,41 @@ std::optional<JobPicture> PictureOf(JobClient& client, const Json& job) {
   return JobPicture{job, *allocations, *evaluations, *hosts, *deployment};
 }
 
+std::set<std::string> CheckedServicesOf(const Json& job) {
+  std::set<std::string> names;
+  for (const Json& group : job["TaskGroups"].Items()) {
+    std::vector<Json> owners = group["Tasks"].Items();
+    owners.push_back(group);
+    for (const Json& owner : owners) {
+      for (const Json& service : owner["Services"].Items()) {
+        if (!service["Checks"].Items().empty())
+          names.insert(service["Name"].Text());
+      }
+    }
+  }
+  return names;
+}
+
+std::optional<std::string> FailingChecksOf(JobClient& client,
+                                           const JobPicture& picture) {
+  std::map<std::string, std::string> reasons;  // by allocation
+  for (const std::string& name : CheckedServicesOf(picture.job)) {
+    const auto entries = client.Get(PathOf("service", name));
+    if (!entries) return std::nullopt;
+    for (const Json& entry : entries->Items()) {
+      const std::string why = WhyChecksFail(entry["Checks"]);
+      if (!why.empty()) reasons.emplace(entry["AllocID"].Text(), why);
+    }
+  }
+  std::vector<std::string> lines;
+  for (const Json& one : InOrder(picture.allocations)) {
+    const auto why = reasons.find(one["ID"].Text());
+    if (why != reasons.end())
+      lines.push_back(Line(Whereabouts(one), ": ", why->second));
+  }
+  return FirstLines(lines);
+}
+
 bool HasFailedDeployment(const JobPicture& picture) {
   return IsCurrent(picture.job, picture.deployment) &&
          picture.deployment["Status"].Text() == "failed";
@@ -293,7 +347,12 @@ std::string TroublesOf(const JobPicture& picture, absl::Time now) {
   for (const Json& allocation : NewestOfEachName(picture.allocations)) {
     // The reason for a wait takes a walk through all allocations.
     const Json all = lines.size() < kLinesShown ? picture.allocations : Json();
-    std::string trouble = TroubleOf(allocation, all, sequel);
+    const bool given_up =
+        HasFailedDeployment(picture) && IsCurrent(picture.job, allocation);
+    std::string trouble = TroubleOf(
+        allocation, all,
+        given_up ? "It is not replaced, because its deployment has failed."
+                 : sequel);
     if (!trouble.empty()) lines.push_back(std::move(trouble));
   }
   return WhyUnplaced(UnplacedOf(picture.evaluations), picture.job,

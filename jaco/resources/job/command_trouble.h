@@ -4,6 +4,7 @@
 #define JACO_RESOURCES_JOB_COMMAND_TROUBLE_H_
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -75,6 +76,11 @@ struct JobPicture {
 };
 std::optional<JobPicture> PictureOf(JobClient& client, const Json& job);
 
+// The names of the job's services that have checks.
+std::set<std::string> CheckedServicesOf(const Json& job);
+// Lines about the allocations whose checks fail; nullopt after an error.
+std::optional<std::string> FailingChecksOf(JobClient& client,
+                                           const JobPicture& picture);
 // The deployment of the version in force has failed.
 bool HasFailedDeployment(const JobPicture& picture);
 // Lines about all that keeps the job from running as wanted; empty: nothing.

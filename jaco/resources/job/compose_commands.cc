@@ -1,6 +1,5 @@
 #include "jaco/resources/job/compose_commands.h"
 
-#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <memory>
 #include <set>
@@ -25,6 +24,7 @@ constexpr char kUsualOverlay[] = "jaco.yaml";
 
 struct ComposeOptions {
   std::string overlay;
+  std::string overlay_by_flag;
   std::string compose;
   std::string deployment;
   bool dry_run = false;
@@ -142,15 +142,36 @@ int Apply(JobClient& client, const ComposeOptions& options) {
 }
 
 int Validate(JobClient& client, const ComposeOptions& options) {
-  const bool unnamed = options.overlay.empty() && options.compose.empty();
+  if (!options.overlay.empty() && !options.overlay_by_flag.empty()) {
+    return client.Fail(ErrorCode::kValidationFailed,
+                       "give the overlay either with --jaco or without");
+  }
+  const std::string overlay = options.overlay + options.overlay_by_flag;
+  const bool unnamed = overlay.empty() && options.compose.empty();
   const auto composed =
-      Load(client, unnamed ? kUsualOverlay : options.overlay, options.compose);
+      Load(client, unnamed ? kUsualOverlay : overlay, options.compose);
   if (!composed) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(
         absl::StrCat("{", JobMember(composed->job), "}"));
   return client.Say(
       Line("Valid: ", Counted(composed->job.groups_size(), "service")));
+}
+
+// The newest of the earlier `versions` that differs from the present one, which
+// comes first; one that was healthy, if there is any.
+std::optional<Json> WayBack(const std::vector<Json>& versions) {
+  std::optional<Json> newest;
+  for (const Json& one : versions) {
+    // A stop is a version too, but nothing to go back to.
+    if (one["Stop"].IsTrue() || !IsComposed(one)) continue;
+    if (!versions[0]["Stop"].IsTrue() &&
+        one["TaskGroups"].Serialize() == versions[0]["TaskGroups"].Serialize())
+      continue;
+    if (one["Stable"].IsTrue()) return one;
+    if (!newest) newest = one;
+  }
+  return newest;
 }
 
 int RollBack(JobClient& client, const ComposeOptions& options) {
@@ -161,17 +182,20 @@ int RollBack(JobClient& client, const ComposeOptions& options) {
   const auto before =
       history ? AllocationsBefore(client, options, id) : std::nullopt;
   if (!before) return 1;
-  // The newest comes first. A stop is a version too, but nothing to go back to.
   const std::vector<Json> versions = (*history)["Versions"].Items();
-  const auto previous = std::find_if(
-      versions.begin() + (versions.empty() ? 0 : 1), versions.end(),
-      [](const Json& one) { return !one["Stop"].IsTrue() && IsComposed(one); });
-  if (previous == versions.end()) {
+  const std::optional<Json> previous = WayBack(versions);
+  if (!previous) {
     return client.Fail(
         ErrorCode::kConflict,
         absl::StrCat("deployment \"", id, "\" has no previous revision"));
   }
   const Json version = (*previous)["Version"];
+  // Nothing judges the versions of a global deployment.
+  if (!(*previous)["Stable"].IsTrue() && !IsOnEveryHost(*previous)) {
+    client.session().Tell(Line("Warning: revision ", RevisionOf(version),
+                               " was never healthy, but no other one to go "
+                               "back to was"));
+  }
   const auto answer = client.PutOnce(
       PathOf("job", id, "/revert"),
       absl::StrCat(R"({"JobID":)", JsonString(id), R"(,"JobVersion":)",
@@ -225,14 +249,15 @@ void AddComposeCommands(CommandLine& line) {
       .Flag("--dry-run", &options->dry_run, "Only show what would change")
       .Flag("--wait", &options->wait, wait_help);
   line.Add("validate", "Check a compose file and its overlay, without a server",
-           "validate --jaco jaco.yaml", WithClient(options, Validate))
-      .Option("--jaco", &options->overlay,
+           "validate jaco.yaml", WithClient(options, Validate))
+      .Option("overlay", &options->overlay,
               "The overlay; jaco.yaml unless a file is given")
+      .Option("--jaco", &options->overlay_by_flag, "The same, as an option")
       .Option("--compose", &options->compose, compose_help)
       .Output()
       .ThisHost();
   AddComposeViewCommands(line);
-  line.Add("rollback", "Run the previous revision of a compose file again",
+  line.Add("rollback", "Go back to the last healthy revision of a compose file",
            "rollback shop", WithClient(options, RollBack))
       .Required("deployment", &options->deployment, "Its name")
       .Flag("--wait", &options->wait, wait_help);

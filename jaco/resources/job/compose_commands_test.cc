@@ -84,21 +84,47 @@ TEST_F(ComposeCommandsTest, ValidateNeedsNoOverlay) {
               HasSubstr("jaco.yaml:1: a compose file needs the key services"));
 }
 
-TEST_F(ComposeCommandsTest, RollbackPassesOverAStop) {
-  const auto versions = [](const std::vector<std::string>& all) {
-    return absl::StrCat("{'Versions':", List(all), "}");
+TEST_F(ComposeCommandsTest, ValidateTakesTheOverlayAsApplyDoes) {
+  EXPECT_EQ(Run({"validate", overlay_}), 0) << err_.str();
+  EXPECT_EQ(Run({"validate", "--jaco", overlay_}), 0) << err_.str();
+  EXPECT_EQ(Run({"validate", overlay_, "--jaco", overlay_}), 1);
+}
+
+TEST_F(ComposeCommandsTest, RollbackSeeksAnotherRevisionThatWasHealthy) {
+  const auto roll_back = [&](const std::vector<std::string>& all) {
+    On("GET /v1/job/web/versions",
+       {absl::StrCat("{'Versions':", List(all), "}")});
+    return Run({"rollback", "web"});
   };
-  On("GET /v1/job/web/versions",
-     {versions({Composed(2), Composed(1, ",'Stop':true"), Composed(0)}),
-      versions({Composed(0)})});
+  const std::string other = ",'TaskGroups':[]", stable = ",'Stable':true";
   On("PUT /v1/job/web/revert", {"{}"});
-  EXPECT_EQ(Run({"rollback", "web"}), 0) << err_.str();
+  EXPECT_EQ(roll_back({Composed(4), Composed(3, other), Composed(2, stable),
+                       Composed(1, other + stable + ",'Stop':true"),
+                       Composed(0, other + stable)}),
+            0);
   EXPECT_EQ(out_.str(), "Rolled back to revision: 1\n");
-  EXPECT_EQ(Run({"rollback", "web"}), 1);
+  EXPECT_EQ(err_.str(), "");
+  EXPECT_EQ(roll_back({Composed(0)}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("has no previous revision"));
   EXPECT_THAT(
       Sent("PUT /v1/job/web/revert"),
-      ElementsAre(R"({"JobID":"web","JobVersion":0,"EnforcePriorVersion":2})"));
+      ElementsAre(R"({"JobID":"web","JobVersion":0,"EnforcePriorVersion":4})"));
+  EXPECT_EQ(roll_back({Composed(2), Composed(1, other), Composed(0, other)}),
+            0);
+  EXPECT_THAT(err_.str(), HasSubstr("revision 2 was never healthy"));
+}
+
+TEST_F(ComposeCommandsTest, StatusHasTheCheckThatFails) {
+  On("GET /v1/jobs?meta=true&prefix=", {List({Composed(1)})});
+  On(kJob,
+     {Composed(1,
+               ",'TaskGroups':[{'Services':[{'Name':'g','Checks':[{}]}]}]")});
+  On(kAllocs, {List({Replica("a1", 0, "running")})});
+  On(kEvals, {"[]"});
+  On("GET /v1/service/g", {"[{'AllocID':'a1','Checks':[{'Check':'c','Status':'"
+                           "failure','Output':'no'}]}]"});
+  EXPECT_EQ(Run({"status"}), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("node-1: check \"c\" fails: no\n"));
 }
 
 TEST_F(ComposeCommandsTest, AWatchShowsEachChangeOnce) {

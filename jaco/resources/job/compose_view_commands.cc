@@ -130,11 +130,15 @@ std::string FormatTables(const std::vector<JobPicture>& pictures,
       Section("Replicas", replicas.size() == 1 ? "" : Columns(replicas)));
 }
 
-std::string FormatTroubles(const std::vector<JobPicture>& pictures) {
+// The result is nullopt after an error.
+std::optional<std::string> FormatTroubles(
+    JobClient& client, const std::vector<JobPicture>& pictures) {
   std::string text;
   for (const JobPicture& picture : pictures) {
+    const auto checks = FailingChecksOf(client, picture);
+    if (!checks) return std::nullopt;
     text += Section("Problems of " + picture.job["ID"].Text(),
-                    TroublesOf(picture, absl::Now()));
+                    *checks + TroublesOf(picture, absl::Now()));
   }
   return text;
 }
@@ -164,10 +168,11 @@ int ShowStatus(JobClient& client, const ViewOptions& options) {
     const std::string tables = FormatTables(*pictures, options);
     if (tables == shown) continue;
     const bool first = std::exchange(shown, tables).empty();
+    const auto troubles = FormatTroubles(client, *pictures);
+    if (!troubles) return 1;
     const int code =
         client.wants_table()
-            ? client.Say(absl::StrCat(first ? "" : "---\n", tables,
-                                      FormatTroubles(*pictures)))
+            ? client.Say(absl::StrCat(first ? "" : "---\n", tables, *troubles))
             : client.session().PrintBody(JsonOfPictures(*pictures, options));
     if (code != 0 || !options.follow) return code;
   }

@@ -202,12 +202,55 @@ TEST_F(DeploymentCommandsTest, ScaleNamesWhatItLacks) {
   On(kLatest, {Deployment("paused")});
   EXPECT_EQ(Run({"job", "scale", "web", "3"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("`jaco deployment status d1 --follow`"));
+  On(kLatest, {Deployment("running", kCanary)});
+  EXPECT_EQ(Run({"job", "scale", "web", "3"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("`jaco job promote web`"));
+}
+
+TEST_F(DeploymentCommandsTest, StatusNamesTheTrueCause) {
+  On("GET /v1/job/web/summary", {"{}"});
+  On("GET /v1/service/www", {"[]"});
+  const auto status_with = [&](absl::string_view status,
+                               absl::string_view task) {
+    On(kAllocs, {List({Alloc("a1", 0, 1, status,
+                             absl::StrCat("'JobVersion':1,'DeploymentStatus':{'"
+                                          "Canary':true,'Healthy':true},"
+                                          "'TaskStates':{'t':{",
+                                          task, "}}"))})});
+    EXPECT_EQ(Run({"job", "status", "web"}), 0) << err_.str();
+    return out_.str();
+  };
+  On(kLatest, {Deployment("running", "'DesiredCanaries':1,'HealthyAllocs':0")});
+  EXPECT_THAT(
+      status_with(
+          "running",
+          "'Events':[{'Type':'Template','DisplayMessage':'Missing: key a'}]"),
+      StartsWith("web.g[0] (a1) on node-1: task \"t\": Missing: key a\n"
+                 "Deployment d1 of version 1 is running.\n"));
+  On(kLatest, {Failed("Bad")});
+  EXPECT_THAT(
+      status_with(
+          "failed",
+          "'Failed':true,'Events':[{'Type':'Terminated'},{'Type':'Template','"
+          "FailsTask':true,'DisplayMessage':'Template failed: x'}]"),
+      HasSubstr("did not start: Template failed: x\n  It is not replaced, "
+                "because its deployment has failed.\n"));
+}
+
+TEST_F(DeploymentCommandsTest, AnUpdateWithoutRoomIsNotToBeStopped) {
+  On("GET /v1/evaluation/e1", {"{'FailedTGAllocs':{'g':{'NodesEvaluated':1,'"
+                               "NodesAvailable':{'dc1':1}}}}"});
+  On(kHosts, {List({Host(1)})});
+  On(kAllocs, {List({Alloc("a1", 0, 1, "running")})});
+  EXPECT_EQ(RunFile(), 2) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("`jaco job revert web VERSION`"));
 }
 
 TEST_F(DeploymentCommandsTest, HistoryAndRevert) {
   const std::string versions =
       "{'Versions':[{'Version':1},{'Version':0,'Stable':true}],'Diffs':[{"
-      "'Type':'Edited','ID':'web'}]}";
+      "'Type':'Edited','ID':'web','Fields':[{'Type':'Edited','Name':'Stagger','"
+      "Old':'500000000','New':'90000000000'}]}]}";
   On("GET /v1/job/web/versions", {versions});
   On("GET /v1/job/web/versions?diffs=true", {versions});
   On("GET /v1/job/web/deployments", {List({Failed("")})});
@@ -216,7 +259,8 @@ TEST_F(DeploymentCommandsTest, HistoryAndRevert) {
             "VERSION  STABLE  SUBMITTED  DEPLOYMENT\n"
             "1        no      -          failed (d1)\n"
             "0        yes     -          -\n\n"
-            "From version 0 to 1\n~ Job \"web\"\n");
+            "From version 0 to 1\n~ Job \"web\"\n"
+            "  ~ Stagger: \"500ms\" => \"1m30s\"\n");
   EXPECT_EQ(Run({"job", "revert", "web", "7"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("no version 7, only: 1, 0"));
   On("PUT /v1/job/web/revert", {"{'EvalID':'e1'}"});

@@ -226,6 +226,17 @@ TEST_F(JobRunTest, WaitsUntilAServiceIsHealthy) {
   EXPECT_EQ(Run({"job", "run", "--wait", "--detach", file_}), 1);
 }
 
+TEST_F(JobRunTest, TheFailureOfAnAwaitedBatchJobIsToldOnce) {
+  On("GET /v1/job/web", {Batch("dead")});
+  On(kAllocs, {"[]", New("failed")});
+  EXPECT_EQ(Run({"job", "run", "--wait", file_}), 1);
+  const std::string out = out_.str();
+  for (const char* word : {"failed", "Next:"}) {
+    EXPECT_THAT(out, HasSubstr(word));
+    EXPECT_EQ(out.find(word), out.rfind(word)) << out;
+  }
+}
+
 TEST_F(JobRunTest, WaitsThroughTheRestartsOfABatchJob) {
   for (const std::string end : {"complete", "failed"}) {
     On("GET /v1/job/web", {Batch("running"), Batch("running"), Batch("dead")});

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -121,43 +120,6 @@ int ShowParent(JobClient& client, const Json& job) {
                          : "\nIt has no children.\n" + NextChildOf(job, now)));
 }
 
-// The names of those that have checks.
-std::set<std::string> ServicesOf(const Json& job) {
-  std::set<std::string> names;
-  for (const Json& group : job["TaskGroups"].Items()) {
-    std::vector<Json> owners = group["Tasks"].Items();
-    owners.push_back(group);
-    for (const Json& owner : owners) {
-      for (const Json& service : owner["Services"].Items()) {
-        if (!service["Checks"].Items().empty())
-          names.insert(service["Name"].Text());
-      }
-    }
-  }
-  return names;
-}
-
-// Lines about the allocations whose checks fail; nullopt after an error.
-std::optional<std::string> FailingChecksOf(JobClient& client,
-                                           const JobPicture& picture) {
-  std::map<std::string, std::string> reasons;  // by allocation
-  for (const std::string& name : ServicesOf(picture.job)) {
-    const auto entries = client.Get(PathOf("service", name));
-    if (!entries) return std::nullopt;
-    for (const Json& entry : entries->Items()) {
-      const std::string why = WhyChecksFail(entry["Checks"]);
-      if (!why.empty()) reasons.emplace(entry["AllocID"].Text(), why);
-    }
-  }
-  std::vector<std::string> lines;
-  for (const Json& one : InOrder(picture.allocations)) {
-    const auto why = reasons.find(one["ID"].Text());
-    if (why != reasons.end())
-      lines.push_back(Line(Whereabouts(one), ": ", why->second));
-  }
-  return FirstLines(lines);
-}
-
 std::string FormatLatest(const Json& deployment) {
   if (deployment.IsNull()) return "";
   return Section(
@@ -269,7 +231,7 @@ int ShowAllocation(JobClient& client, const std::string& prefix) {
   if (!client.wants_table())
     return client.session().PrintBody(one->Serialize());
   const auto checks =
-      ServicesOf((*one)["Job"]).empty()
+      CheckedServicesOf((*one)["Job"]).empty()
           ? Json()
           : client.GetIfAny(
                 PathOf("client/allocation", (*one)["ID"].Text(), "/checks"));

@@ -139,12 +139,15 @@ std::optional<Json> FindGroup(JobClient& client, const Json& job,
 bool MayScale(JobClient& client, const std::string& job_id) {
   const auto latest = client.Get(PathOf("job", job_id, "/deployment"));
   if (!latest || !IsActive(*latest)) return latest.has_value();
-  client.Fail(
-      ErrorCode::kConflict,
-      absl::StrCat("job \"", job_id,
-                   "\" is not scaled during a deployment; `jaco "
-                   "deployment status ",
-                   ShortId((*latest)["ID"]), " --follow` waits for its end"));
+  const std::string advice =
+      AwaitsOperator(*latest)
+          ? absl::StrCat("its canaries wait for `jaco job promote ", job_id,
+                         "`")
+          : absl::StrCat("`jaco deployment status ", ShortId((*latest)["ID"]),
+                         " --follow` waits for its end");
+  client.Fail(ErrorCode::kConflict,
+              absl::StrCat("job \"", job_id,
+                           "\" is not scaled during a deployment; ", advice));
   return false;
 }
 
