@@ -202,6 +202,7 @@ async function jobView(id) {
     title,
     ...blockedBoxes(evaluations),
     ...deploymentBoxes(job, deployments),
+    ...await failingCheckBoxes(job),
     facts({...jobFacts(job), 'Allocations': countsOf(summary)}),
     ...deploymentPart(deployments[0]),
     h('h2', {}, 'Allocations'),

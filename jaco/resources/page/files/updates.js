@@ -107,6 +107,35 @@ const CHECK_WORDS = {
   failure: 'failing'
 };
 
+const FAILING_SHOWN = 5;
+
+/**
+ * The first checks of a job that fail now, with their output.
+ * @param {any} job
+ */
+async function failingCheckBoxes(job) {
+  /** @type {any[]} */
+  const groups = job.TaskGroups;
+  const names = groups.flatMap((group) => [group, ...group.Tasks])
+                    .flatMap((owner) => owner.Services ?? [])
+                    .filter((service) => service.Checks?.length > 0)
+                    .map((service) => service.Name);
+  const lists = await Promise.all([...new Set(names)].map(
+      (name) =>
+          ask(`service/${encodeURIComponent(name)}?stale`).catch(() => [])));
+  return lists.flat()
+      .filter((entry) => entry.JobID === job.ID)
+      .flatMap(
+          (entry) =>
+              Object.values(entry.Checks ?? [])
+                  .filter((check) => check.Status === 'failure')
+                  .map(
+                      (check) => `check ${check.Check} of allocation ${
+                          entry.AllocID.slice(0, 8)} fails: ${check.Output}`))
+      .slice(0, FAILING_SHOWN)
+      .map((what) => problemBox({severity: 'warning', what, next: ''}));
+}
+
 /** @param {any[]} checks */
 function checksPart(checks) {
   if (checks.length === 0) return [];
