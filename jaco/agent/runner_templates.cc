@@ -47,7 +47,9 @@ std::optional<env::ProcessSpec> Runner::Render(int task) {
                   /*starts=*/!live.followed);
   });
   if (spec.ok()) {
-    live.complaint.clear();
+    if (!std::exchange(live.complaint, "").empty()) {
+      FateOf(task).Note("Template", "Its templates are complete");
+    }
     return *std::move(spec);
   }
   if (live.followed || absl::IsUnavailable(spec.status())) {
