@@ -12,6 +12,7 @@ parameters:
   choose: [text, 'COUNT|KEY: so many, the same ones for the same key']
   dc: [text, only those in this datacenter]
   diffs: [bool, with the differences between versions]
+  filter: [text, 'only `Tags contains "TAG"`']
   follow: [bool, go on until the task has ended]
   force: [bool, also when the cluster cannot spare it]
   format: [text, '"prometheus" for that text format']

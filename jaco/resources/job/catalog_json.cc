@@ -170,4 +170,16 @@ std::string EncodeHealth(const jobs::JobTables& tables,
       {"Checks", ConsulsChecks(tables, allocation, instance)}});
 }
 
+std::string EncodeHealthChecks(const jobs::JobTables& tables,
+                               const jobs::Allocation& allocation,
+                               const jobs::Instance& instance,
+                               const std::string& state) {
+  std::string rows;
+  for (const json::value& check : ConsulsChecks(tables, allocation, instance)) {
+    if (state != "any" && check.at("Status") != state.c_str()) continue;
+    absl::StrAppend(&rows, rows.empty() ? "" : ",", json::serialize(check));
+  }
+  return rows;
+}
+
 }  // namespace jaco::net

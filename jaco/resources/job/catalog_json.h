@@ -29,6 +29,12 @@ std::string EncodeCatalog(const jobs::JobTables& tables,
 std::string EncodeHealth(const jobs::JobTables& tables,
                          const jobs::Allocation& allocation,
                          const jobs::Instance& instance);
+// The checks of EncodeHealth whose status is `state`, or all for "any", with
+// commas between them.
+std::string EncodeHealthChecks(const jobs::JobTables& tables,
+                               const jobs::Allocation& allocation,
+                               const jobs::Instance& instance,
+                               const std::string& state);
 
 }  // namespace jaco::net
 

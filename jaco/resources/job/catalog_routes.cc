@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +16,7 @@
 #include "jaco/base/hash.h"
 #include "jaco/jobs/state/catalog.h"
 #include "jaco/resources/job/catalog_json.h"
+#include "jaco/resources/job/requests_json.h"
 #include "jaco/resources/job/route_calls.h"
 #include "jaco/resources/job/route_lists.h"
 #include "jaco/resources/job/route_parts.h"
@@ -39,16 +42,36 @@ struct Wanted {
   std::vector<std::string> tags = {};
 };
 
+// The one filter that is read is that of traefik: Tags contains "TAG".
+std::vector<std::string> WantedTags(const RouteCall& call,
+                                    absl::Status* status) {
+  std::vector<std::string> tags = call.query.All("tag");
+  const std::string filter = call.query.First("filter").value_or("");
+  absl::string_view tag = filter;
+  if (absl::ConsumePrefix(&tag, "Tags contains \"") &&
+      absl::ConsumeSuffix(&tag, "\"") &&
+      tag.find_first_of("\"\\") == tag.npos) {
+    tags.emplace_back(tag);
+  } else if (!filter.empty()) {
+    status->Update(NotSupportedYet(
+        absl::StrCat("the `filter` ", QuotedForMessage(filter))));
+  }
+  return tags;
+}
+
 Wanted WantedOf(const RouteCall& call, absl::Status* status) {
   return {.name = call.argument,
           .passing = FlagOf(call, "passing", status),
           .datacenter = call.query.First("dc").value_or(""),
-          .tags = call.query.All("tag")};
+          .tags = WantedTags(call, status)};
 }
 
+// The result is empty for an instance that does not show.
+using ShowInstance = std::function<decltype(EncodeInstance)>;
+
 // A row of these lists is an allocation, with all of its instances.
-ShowRow InstanceRows(Wanted wanted, decltype(&EncodeInstance) encode) {
-  return [wanted = std::move(wanted), encode](
+ShowRow InstanceRows(Wanted wanted, ShowInstance encode) {
+  return [wanted = std::move(wanted), encode = std::move(encode)](
              const jobs::JobTables& tables,
              const std::string& id) -> std::optional<std::string> {
     const jobs::Allocation* const allocation = tables.FindAllocation(id);
@@ -57,6 +80,7 @@ ShowRow InstanceRows(Wanted wanted, decltype(&EncodeInstance) encode) {
     for (const jobs::Instance& one : jobs::InstancesOf(tables, *allocation)) {
       if (wanted.Has(one)) rows.push_back(encode(tables, *allocation, one));
     }
+    std::erase(rows, "");
     if (rows.empty()) return std::nullopt;
     return absl::StrJoin(rows, ",");
   };
@@ -178,12 +202,38 @@ void ShowHealth(RouteCall call) {
   ListInstances(std::move(call), EncodeHealth);
 }
 
+// Watchers compare these lists. Each instance has a check with its id in them,
+// so that every replacement shows.
+void ListChecks(RouteCall call) {
+  const std::string state = call.argument;
+  if (state != "any" && state != "passing" && state != "warning" &&
+      state != "critical") {
+    return call.answer.Fail(
+        MakeError(ErrorCode::kValidationFailed,
+                  "the state of checks is any, passing, warning or critical"));
+  }
+  const auto open = [](const jobs::JobTables& tables, const ListRange& range) {
+    std::set<std::string> ids;
+    for (const auto& [name, service] : tables.index().services) {
+      for (const auto& [serial, one] : service.live) ids.insert(one->id());
+    }
+    return CursorOver({ids.begin(), ids.end()}, range);
+  };
+  ShowRow show =
+      InstanceRows({.datacenter = call.query.First("dc").value_or("")},
+                   [state](const auto&... about) {
+                     return EncodeHealthChecks(about..., state);
+                   });
+  AnswerList(std::move(call), {Topic::kService}, open, std::move(show));
+}
+
 constexpr Route kCatalogRoutes[] = {
     ReadRoute("/v1/services", ListServices),
     ReadRoute("/v1/service/{name}", ShowService),
     ReadRoute("/v1/job/{id...}/services", ListServicesOfJob),
     ReadRoute("/v1/catalog/services", AsConsul<ListCatalog>),
     ReadRoute("/v1/health/service/{name}", AsConsul<ShowHealth>),
+    ReadRoute("/v1/health/state/{state}", AsConsul<ListChecks>),
 };
 
 }  // namespace

@@ -100,5 +100,30 @@ TEST_F(CatalogRoutesTest, ConsulsClientsGetTheirShapesAndHeaders) {
             "400 `near` is not supported yet");
 }
 
+TEST_F(CatalogRoutesTest, AFilterMayAskForOneTag) {
+  const std::string target = "/v1/service/www?filter=Tags+contains+%22";
+  EXPECT_THAT(Get(target + "a%22").Ids(), SizeIs(2));
+  EXPECT_EQ(Get(target + "traefik.enable%3Dtrue%22").Said(), "200 []");
+  EXPECT_EQ(Get(target + "a%22+or+Tags+contains+%22b%22").status, 400);
+  EXPECT_EQ(Get("/v1/services?filter=Tags+contains+%22a%22").status, 400);
+}
+
+TEST_F(CatalogRoutesTest, TheListOfChecksShowsEveryInstance) {
+  Got all = Get("/v1/health/state/any?index=3");
+  EXPECT_EQ(jobs_.waits.back().topic,
+            server::JobTopic{server::JobTopic::Kind::kService});
+  EXPECT_EQ(all.headers["X-Consul-Index"], "77");
+  EXPECT_EQ(all.At("/3/ServiceID"), R"("_nomad-task-sick-group-g-admin-")");
+  EXPECT_EQ(all.At("/6"), "absent");
+  const Got critical = Get("/v1/health/state/critical");
+  EXPECT_EQ(critical.At("/1/Output"), R"("refused")");
+  EXPECT_EQ(critical.At("/2"), "absent");
+  EXPECT_EQ(Get("/v1/health/state/warning").body, "[]");
+  EXPECT_EQ(Get("/v1/health/state/any?dc=other").body, "[]");
+  EXPECT_EQ(Get("/v1/health/state/well").status, 400);
+  ChangeAllocation("sick", "stop: STOP_REASON_UPDATE");
+  EXPECT_EQ(Get("/v1/health/state/any").At("/3"), "absent");
+}
+
 }  // namespace
 }  // namespace jaco::net

@@ -48,6 +48,26 @@ void FailChange(Answer& answer, const absl::Status& status, int refusals) {
       PlainText(403, absl::StrCat(status.message(), ": Permission denied")));
 }
 
+absl::StatusOr<server::Wait> WaitBesideFilter(const RouteCall& call) {
+  const Query& query = call.query;
+  server::Wait wait{.limit = kWaitDefault, .stale = call.stale};
+  const std::string index = query.First("index").value_or("");
+  if (!index.empty() && !absl::SimpleAtoi(index, &wait.after)) {
+    return MakeError(ErrorCode::kValidationFailed, "Invalid index");
+  }
+  const std::string text = query.First("wait").value_or("");
+  if (text.empty()) return wait;
+  const auto limit = ParseGoDuration(text);
+  if (!limit.ok()) {
+    return MakeError(ErrorCode::kValidationFailed, "Invalid wait time");
+  }
+  if (*limit > absl::ZeroDuration()) {
+    wait.limit = std::min(Nanoseconds(absl::ToInt64Nanoseconds(*limit)),
+                          server::Jobs::kWaitMax);
+  }
+  return wait;
+}
+
 }  // namespace
 
 const PathFamily kJobPaths = {.name = "nomad",
@@ -106,30 +126,14 @@ bool FlagOf(const RouteCall& call, const std::string& name,
 }
 
 absl::StatusOr<server::Wait> WaitOf(const RouteCall& call) {
-  const Query& query = call.query;
   // The list of jobs reads its filter itself.
   if (call.access != Access::kListJobs &&
-      !query.First("filter").value_or("").empty()) {
+      !call.query.First("filter").value_or("").empty()) {
     return MakeError(ErrorCode::kValidationFailed,
                      "`filter` is not supported yet; lists take `prefix`, and "
                      "evaluations `job` and `status`");
   }
-  server::Wait wait{.limit = kWaitDefault, .stale = call.stale};
-  const std::string index = query.First("index").value_or("");
-  if (!index.empty() && !absl::SimpleAtoi(index, &wait.after)) {
-    return MakeError(ErrorCode::kValidationFailed, "Invalid index");
-  }
-  const std::string text = query.First("wait").value_or("");
-  if (text.empty()) return wait;
-  const auto limit = ParseGoDuration(text);
-  if (!limit.ok()) {
-    return MakeError(ErrorCode::kValidationFailed, "Invalid wait time");
-  }
-  if (*limit > absl::ZeroDuration()) {
-    wait.limit = std::min(Nanoseconds(absl::ToInt64Nanoseconds(*limit)),
-                          server::Jobs::kWaitMax);
-  }
-  return wait;
+  return WaitBesideFilter(call);
 }
 
 server::Reply<uint64_t> AfterWait(
@@ -165,7 +169,10 @@ HttpResponse Changed(uint64_t index, std::string body) {
 void AnswerRead(RouteCall call, server::JobTopic topic, Show show) {
   server::Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  const auto wait = WaitOf(call);
+  // The lists of one service's instances read their filter themselves.
+  const auto wait = topic.kind == Topic::kService && !topic.id.empty()
+                        ? WaitBesideFilter(call)
+                        : WaitOf(call);
   if (!wait.ok()) return call.answer.Fail(wait.status());
   jobs->Await(std::move(topic), wait->after, wait->limit, wait->stale,
               AfterWait(std::move(call), [jobs, show = std::move(show)](
