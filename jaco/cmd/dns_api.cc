@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/host_port.h"
@@ -47,10 +48,14 @@ const std::vector<net::DnsInstance>* DnsApi::Find(const std::string& name) {
   const jobs::JobTables& tables = server_.Get<server::Jobs>().tables();
   std::vector<const std::string*> spellings;
   std::vector<uint64_t> marks;
-  for (const auto& [spelling, service] : tables.index().services) {
-    if (!absl::EqualsIgnoreCase(spelling, name)) continue;
-    spellings.push_back(&spelling);
-    marks.push_back(service.mark);
+  const auto& services = tables.index().services;
+  auto [it, end] = services.equal_range(name);
+  // Capitals sort first, so all other spellings lie between these two.
+  if (it == end) it = services.lower_bound(absl::AsciiStrToUpper(name));
+  for (; it != end; ++it) {
+    if (!absl::EqualsIgnoreCase(it->first, name)) continue;
+    spellings.push_back(&it->first);
+    marks.push_back(it->second.mark);
   }
   if (known_.size() >= kKnownNamesMax) known_.clear();
   Known& known = known_[spellings.empty() ? "" : name];

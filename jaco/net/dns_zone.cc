@@ -124,6 +124,13 @@ bool HasTag(const DnsInstance& instance, absl::string_view tag) {
                                     });
 }
 
+// With the tag v1.2 there is a name below that of the tag 2.
+bool HasTagBelow(const DnsInstance& instance, const std::string& tag) {
+  return std::ranges::any_of(instance.tags, [&tag](const std::string& own) {
+    return absl::EndsWithIgnoreCase(own, "." + tag);
+  });
+}
+
 }  // namespace
 
 DnsZone::DnsZone(std::string domain, Catalog catalog, Prng prng)
@@ -177,10 +184,15 @@ DnsAnswer DnsZone::FindInstances(const std::vector<std::string>& labels,
   const std::vector<DnsInstance>* const all = catalog_(wanted.service);
   if (all == nullptr) return {ns_r_servfail};
   std::vector<const DnsInstance*> left;
+  bool has_names_below = false;
   for (const DnsInstance& instance : *all) {
-    if (HasTag(instance, wanted.tag)) left.push_back(&instance);
+    if (HasTag(instance, wanted.tag)) {
+      left.push_back(&instance);
+    } else if (HasTagBelow(instance, wanted.tag)) {
+      has_names_below = true;
+    }
   }
-  if (left.empty()) return {ns_r_nxdomain};
+  if (left.empty() && !has_names_below) return {ns_r_nxdomain};
   InstanceRecords records(domain_, type);
   while (!left.empty() && records.answer().answers.size() < records_max) {
     std::swap(left[prng_.Below(left.size())], left.back());

@@ -127,6 +127,8 @@ TEST_F(DnsZoneTest, TagsChoose) {
     EXPECT_THAT(Answers(front + ".service.x.jaco", ns_t_a),
                 ElementsAre("10.0.0.1"));
   }
+  EXPECT_EQ(Code("2.web.service.x.jaco"), ns_r_noerror);
+  EXPECT_THAT(Answers("2.web.service.x.jaco", ns_t_a), IsEmpty());
   EXPECT_EQ(Code("red.web.service.x.jaco"), ns_r_nxdomain);
 }
 
