@@ -16,6 +16,7 @@
 #include "jaco/cmd/host_address.h"
 #include "jaco/cmd/settings_jobs.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/host_view.h"
 #include "jaco/jobs/facts.h"
 #include "jaco/server/lifecycle/whereabouts.h"
 
@@ -167,16 +168,25 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine) {
   return facts;
 }
 
+std::vector<std::string> PrivateFilesOf(const Config& config) {
+  return {config.unix_socket,        config.seal_key_file,
+          config.bootstrap_key_file, config.etcd.key_file,
+          config.agent.token_file,   config.agent.registry_auth_file};
+}
+
 env::IsolationOptions IsolationOf(const Config& config,
                                   const Machine& machine) {
   const AgentConfig& agent = config.agent;
+  std::vector<std::string> hidden = {"/etc/jaco", config.data_dir,
+                                     config.record_dir};
+  for (const std::string& file : PrivateFilesOf(config)) {
+    const env::Cover cover = env::CoverOf(file);
+    hidden.insert(hidden.end(), cover.hidden.begin(), cover.hidden.end());
+  }
   return {
       .core_mhz =
           agent.cpu_hard_limit ? static_cast<uint32_t>(CoreMhz(machine)) : 0,
-      .hidden = {"/etc/jaco", config.data_dir, config.unix_socket,
-                 config.seal_key_file, config.bootstrap_key_file,
-                 config.etcd.key_file, config.record_dir, agent.token_file,
-                 agent.registry_auth_file},
+      .hidden = hidden,
       .image_dir = agent.image_dir.empty()
                        ? AgentDirectoryOf(config) + "/images"
                        : agent.image_dir,

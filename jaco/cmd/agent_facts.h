@@ -34,6 +34,8 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine);
 
 // The settings of the agent's isolated tasks.
 env::IsolationOptions IsolationOf(const Config& config, const Machine& machine);
+// The files that no isolated task is to open; empty for one that is not set.
+std::vector<std::string> PrivateFilesOf(const Config& config);
 
 // The few variables of `environment` that tasks get, as NAME=VALUE. Those about
 // the user are left out for root, whose tasks run as others.

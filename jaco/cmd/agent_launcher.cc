@@ -43,7 +43,7 @@ std::vector<std::string> AgentVariables(bool dev) {
       variables.push_back(absl::StrCat(name, "=", value));
     }
   }
-  return variables;
+  return env::WithFetchVariables(std::move(variables));
 }
 
 }  // namespace

@@ -24,6 +24,7 @@
 #include "jaco/cmd/input_file.h"
 #include "jaco/cmd/secret_text.h"
 #include "jaco/cmd/settings_jobs.h"
+#include "jaco/env/posix/host_view.h"
 #include "jaco/env/posix/isolation_trial.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_disk.h"
@@ -148,6 +149,13 @@ class AgentProgram {
             : absl::FailedPreconditionError("the setting agent_exec is false");
     if (!status.ok()) {
       Log(absl::StrCat("no task can be isolated here: ", status.message()));
+      return status;
+    }
+    for (const std::string& file : PrivateFilesOf(config_)) {
+      if (env::CoverOf(file).lasts) continue;
+      logger_.Write(LogLevel::kWarning, "agent",
+                    absl::StrCat("isolated tasks will see ", file,
+                                 " once it is replaced: move it to /etc/jaco"));
     }
     return status;
   }

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <system_error>
 
 #include "absl/cleanup/cleanup.h"
@@ -86,6 +87,18 @@ std::vector<std::string> NamesIn(int directory) {
 
 std::string ErrnoText(int error_number) {
   return std::generic_category().message(error_number);
+}
+
+std::vector<std::string> WithFetchVariables(
+    std::vector<std::string> variables) {
+  for (const std::string name :
+       {"HTTPS_PROXY", "HTTP_PROXY", "NO_PROXY", "https_proxy", "http_proxy",
+        "no_proxy", "SSL_CERT_FILE", "SSL_CERT_DIR"}) {
+    if (const char* const value = getenv(name.c_str())) {
+      variables.push_back(name + "=" + value);
+    }
+  }
+  return variables;
 }
 
 void KeepOnly(std::vector<int> kept) {

@@ -62,6 +62,10 @@ absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
                               const std::vector<std::string>& variables,
                               const std::vector<int>& files);
 
+// Adds to `variables` those of this process that name proxies and trusted
+// certificates, which the fetch of an image needs.
+std::vector<std::string> WithFetchVariables(std::vector<std::string> variables);
+
 // Closes all descriptors of this process above 2, except `kept`.
 void KeepOnly(std::vector<int> kept);
 

@@ -25,7 +25,8 @@ absl::StatusOr<bool> RunToEnd(const std::vector<std::string>& arguments,
     const std::string program = absl::StrCat(place, "/", arguments[0]);
     if (access(program.c_str(), X_OK) != 0) continue;
     const auto pid =
-        Spawn(program, arguments, {absl::StrCat("PATH=", kSystemPath)},
+        Spawn(program, arguments,
+              WithFetchVariables({absl::StrCat("PATH=", kSystemPath)}),
               {-1, out, err});
     if (!pid.ok()) return absl::UnknownError(pid.status().message());
     int status = 0;

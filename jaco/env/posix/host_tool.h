@@ -16,9 +16,9 @@ namespace jaco::env {
 inline constexpr absl::string_view kSystemPath =
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-// Both calls block, look for the program in kSystemPath, and give
-// it no variable but PATH. kNotFound says that it is not installed, and
-// kUnknown has the last words of one that has failed.
+// Both calls block, look for the program in kSystemPath, and give it only PATH
+// and the variables of WithFetchVariables. kNotFound says that it is not
+// installed, and kUnknown has the last words of one that has failed.
 
 // The result is the beginning of its output.
 absl::StatusOr<std::string> RunTool(const std::vector<std::string>& arguments);

@@ -8,8 +8,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <climits>
-#include <cstdlib>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -21,6 +19,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/host_tool.h"
+#include "jaco/env/posix/host_view.h"
 #include "jaco/env/posix/image_text.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/task_remains.h"
@@ -40,11 +39,6 @@ struct ImageSource {
   std::string identity;                // changes with the bytes of a file
   bool is_latest = false;
 };
-
-std::string RealPath(const std::string& path) {
-  char real[PATH_MAX];
-  return realpath(path.c_str(), real) == nullptr ? "" : real;
-}
 
 // Whether a file outside the directory exists is not told.
 absl::StatusOr<ImageSource> LocalSource(const ImageName& name,
@@ -81,16 +75,17 @@ absl::StatusOr<ImageSource> SourceOf(const TaskOrder& order) {
   if (!name.ok()) return name.status();
   const IsolationOptions& host = order.host;
   if (!name->path.empty()) return LocalSource(*name, host.image_dir);
-  const bool is_insecure =
-      std::count(host.insecure_registries.begin(),
-                 host.insecure_registries.end(), name->registry) > 0;
-  return ImageSource{{is_insecure ? "--tls-verify=false" : "--tls-verify=true",
-                      host.registry_auth_file.empty()
+  ImageSource source{{host.registry_auth_file.empty()
                           ? "--no-creds"
-                          : "--authfile=" + host.registry_auth_file,
-                      "docker://" + name->reference},
+                          : "--authfile=" + host.registry_auth_file},
                      name->reference,
                      name->is_latest};
+  // For all other registries the host's registries.conf decides.
+  if (std::ranges::count(host.insecure_registries, name->registry) > 0) {
+    source.arguments.emplace_back("--tls-verify=false");
+  }
+  source.arguments.push_back("docker://" + name->reference);
+  return source;
 }
 
 // One directory of the cache.
@@ -198,6 +193,13 @@ class CachedImage {
       return absl::InvalidArgumentError(
           "the file is no OCI archive: one of `docker save` is named with "
           "docker-archive:");
+    }
+    if (absl::StartsWith(source_.identity, "docker-archive:") &&
+        absl::StrContains(status.message(), "invalid tar header")) {
+      return absl::InvalidArgumentError(
+          "the file is no plain tar archive: if it is compressed, run gunzip "
+          "or "
+          "the like on it");
     }
     return status;
   }

@@ -1,5 +1,6 @@
 #include "jaco/env/posix/runc_config.h"
 
+#include <fcntl.h>
 #include <sched.h>
 #include <unistd.h>
 
@@ -10,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "jaco/env/posix/descriptor.h"
 
 namespace jaco::env {
 namespace {
@@ -35,6 +37,16 @@ constexpr absl::string_view kRefusedCalls =
 // Programs do without these when the kernel seems not to have them. The flags
 // of clone3 are out of a filter's sight.
 constexpr absl::string_view kMissingCalls = "clone3 io_uring_setup";
+// The filter kills a program of any other architecture; none stands for the
+// host's own.
+#if defined(__x86_64__)
+constexpr absl::string_view kArchitectures =
+    "SCMP_ARCH_X86_64 SCMP_ARCH_X86 SCMP_ARCH_X32";
+#elif defined(__aarch64__)
+constexpr absl::string_view kArchitectures = "SCMP_ARCH_AARCH64 SCMP_ARCH_ARM";
+#else
+constexpr absl::string_view kArchitectures;
+#endif
 constexpr absl::string_view kMaskedPaths =
     "/proc/acpi /proc/asound /proc/kcore /proc/keys /proc/latency_stats "
     "/proc/sched_debug /proc/scsi /proc/timer_list /sys/firmware "
@@ -55,6 +67,18 @@ json::array WordsOf(absl::string_view text) {
 
 bool HasCgroupsV2() {
   return access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0;
+}
+
+// The root of version 2 has no such file, but the cgroups below it have.
+bool CanLimitSwap() {
+  const Descriptor root = OpenDirectoryAt(AT_FDCWD, "/sys/fs/cgroup");
+  const auto has = [&root](const std::string& file) {
+    return faccessat(root.get(), file.c_str(), F_OK, 0) == 0;
+  };
+  return has("memory/memory.memsw.limit_in_bytes") || has("memory.swap.max") ||
+         std::ranges::any_of(NamesIn(root.get()), [&](const std::string& name) {
+           return has(name + "/memory.swap.max");
+         });
 }
 
 json::object ProcessOf(const Container& container) {
@@ -116,11 +140,7 @@ json::object ResourcesOf(const Container& container) {
   if (limits.memory_mb != 0) {
     memory["limit"] = int64_t{limits.memory_mb} << 20;
     // This counts memory and swap together.
-    if (HasCgroupsV2() ||
-        access("/sys/fs/cgroup/memory/memory.memsw.limit_in_bytes", F_OK) ==
-            0) {
-      memory["swap"] = int64_t{limits.memory_mb} << 20;
-    }
+    if (CanLimitSwap()) memory["swap"] = int64_t{limits.memory_mb} << 20;
   }
   const json::object no_devices = {{"allow", false}, {"access", "rwm"}};
   return {{"cpu", cpu},
@@ -141,6 +161,7 @@ json::object CallFilter() {
                                                  {"valueTwo", CLONE_NEWUSER},
                                                  {"op", "SCMP_CMP_MASKED_EQ"}});
   return {{"defaultAction", "SCMP_ACT_ALLOW"},
+          {"architectures", WordsOf(kArchitectures)},
           {"syscalls", json::array{rule(kRefusedCalls, EPERM),
                                    rule(kMissingCalls, ENOSYS), new_user}}};
 }

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <climits>
-#include <cstdlib>
 #include <tuple>
 #include <utility>
 
@@ -18,7 +17,9 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/host_tool.h"
+#include "jaco/env/posix/host_view.h"
 #include "jaco/env/posix/image_cache.h"
+#include "jaco/env/posix/image_root.h"
 #include "jaco/env/posix/image_text.h"
 #include "jaco/env/posix/runc_config.h"
 #include "jaco/env/posix/task_inputs.h"
@@ -34,8 +35,6 @@ constexpr uint32_t kOwnUids = 0x0800'0000;
 constexpr char kOwnUserName[] = "jaco-task";
 constexpr size_t kBundleFileBytesMax = 4 << 20;
 
-constexpr const char* kHostPrograms[] = {"/bin",   "/etc", "/lib",  "/lib32",
-                                         "/lib64", "/opt", "/sbin", "/usr"};
 constexpr std::pair<const char*, mode_t> kOwnDirectories[] = {
     {"local", 0755}, {"secrets", 0700}, {"tmp", 01777}};
 
@@ -107,11 +106,9 @@ class BundleMaker {
     return ErrnoStatus("write", path, errno);
   }
 
-  // No link of an image is followed.
   std::string ReadEtc(const std::string& name) const {
-    const Descriptor etc =
-        OpenDirectoryAt(AT_FDCWD, has_image() ? rootfs_ + "/etc" : "/etc");
-    return ReadAt(etc.get(), name, kBundleFileBytesMax).value_or("");
+    return ReadInRoot(has_image() ? rootfs_ : "/", "/etc/" + name,
+                      kBundleFileBytesMax);
   }
 
   void TakeOwnUser() {
@@ -149,11 +146,8 @@ class BundleMaker {
     std::vector<std::string> paths = order_.host.hidden;
     paths.push_back(order_.root);
     for (const std::string& path : paths) {
-      char real[PATH_MAX];
-      if (realpath(path.c_str(), real) != nullptr &&
-          absl::StartsWith(real, top + "/")) {
-        container_.hidden.emplace_back(real);
-      }
+      const std::string real = RealPath(path);
+      if (absl::StartsWith(real, top + "/")) container_.hidden.push_back(real);
     }
   }
 
@@ -265,6 +259,11 @@ class BundleMaker {
     const std::string& directory =
         spec_.work_dir.empty() ? image_.work_dir : spec_.work_dir;
     container_.work_dir = absl::StrCat("/", absl::StripPrefix(directory, "/"));
+    // One that runc makes would be root's.
+    if (has_image()) {
+      MakeDirectoriesInRoot(rootfs_, container_.work_dir,
+                            container_.account.uid, container_.account.gid);
+    }
     container_.env = spec_.env;
     for (const std::string& variable : image_.env) {
       AddVariable(variable, &container_.env);

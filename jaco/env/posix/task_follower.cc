@@ -26,7 +26,7 @@ constexpr Duration kLookAgainMax = Seconds(1);
 constexpr size_t kSignalsWaitingMax = 16;
 constexpr size_t kScriptsWaitingMax = 64;
 
-// A supervisor needs no variable but those that find the program's libraries.
+// These find the program's libraries.
 std::vector<std::string> LoaderVariables() {
   const char* const path = getenv("LD_LIBRARY_PATH");
   if (path == nullptr) return {};
@@ -159,7 +159,7 @@ absl::Status Follower::Spawn(int control) {
   }
   const auto pid = SpawnSelf({kSupervisorName, std::string(kSupervisorArgument),
                               id_.allocation, id_.task},
-                             LoaderVariables(),
+                             WithFetchVariables(LoaderVariables()),
                              {order.get(), -1, -1, control, listener.get()});
   if (!pid.ok()) return pid.status();
   child_ = *pid;

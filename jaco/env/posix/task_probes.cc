@@ -4,8 +4,6 @@
 #include <sys/socket.h>
 
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/parser.hpp>
 #include <cerrno>
 #include <optional>
 #include <string>
@@ -15,14 +13,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/host_port.h"
+#include "jaco/env/posix/http_verdict.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/env/posix/task_protocol.h"
 
 namespace jaco::env {
 namespace {
-
-namespace http = boost::beast::http;
 
 constexpr size_t kOutputBytesMax = 512;
 // An answer is read so far, to spare the task a reset in the middle of it.
@@ -68,30 +65,6 @@ std::optional<std::string> RequestOf(const Probe& probe) {
   }
   if (!is_fit) return std::nullopt;
   return absl::StrCat(head, "\r\n", probe.body);
-}
-
-// The result is nullopt while the head of the final answer is not whole.
-std::optional<ProbeResult> VerdictOn(absl::string_view answer) {
-  while (!answer.empty()) {
-    http::response_parser<http::empty_body> parser;
-    parser.header_limit(kAnswerBytesMax);
-    parser.skip(true);
-    boost::system::error_code error;
-    const size_t used =
-        parser.put(boost::asio::buffer(answer.data(), answer.size()), error);
-    if (error == http::error::need_more) break;
-    const absl::string_view line =
-        answer.substr(0, answer.find_first_of("\r\n"));
-    if (error) return ProbeResult{false, absl::StrCat("not HTTP: ", line)};
-    answer.remove_prefix(used);
-    const unsigned kind = parser.get().result_int() / 100;
-    if (kind == 1) continue;
-    if (kind == 2 || answer.empty() || parser.chunked()) {
-      return ProbeResult{kind == 2, std::string(line)};
-    }
-    return ProbeResult{false, absl::StrCat(line, ": ", answer)};
-  }
-  return std::nullopt;
 }
 
 // The connection is under way; a failure leaves its reason in errno.

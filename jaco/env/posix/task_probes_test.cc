@@ -107,13 +107,25 @@ TEST_F(TaskProbesTest, HttpPassesWithAStatusOf2xx) {
   EXPECT_EQ(AskServerThatSays("SSH-2.0-other\r\n\r\n").output,
             "not HTTP: SSH-2.0-other");
   EXPECT_THAT(
-      AskServerThatSays("HTTP/1.1 200 OK\r\nA: " + std::string(70'000, 'a'))
+      AskServerThatSays("HTTP/1.1 100 Go\r\nA: " + std::string(70'000, 'a'))
           .passed,
       false);
   probe_.timeout = Milliseconds(50);
   EXPECT_EQ(Ask(probe_).output, "no answer within 50 ms");
   probe_.headers = {{"a", "b\r\nc: d"}};
   EXPECT_THAT(Ask(probe_).output, HasSubstr("line break"));
+}
+
+TEST_F(TaskProbesTest, HttpNeedsOnlyTheStatusLine) {
+  for (const char* answer :
+       {"HTTP/1.1 200\r\n\r\n", "HTTP/1.0 200 OK\nA: b\n\n",
+        "HTTP/1.1 200 OK\r\nContent-Length: 1\r\nTransfer-Encoding: "
+        "chunked\r\n"}) {
+    EXPECT_TRUE(AskServerThatSays(answer).passed) << answer;
+  }
+  EXPECT_EQ(AskServerThatSays("HTTP/1.1 503\n\nbusy").output,
+            "HTTP/1.1 503: busy");
+  EXPECT_FALSE(AskServerThatSays("HTTP/1.1 2000\r\n\r\n").passed);
 }
 
 TEST_F(TaskProbesTest, AScriptRunsAsItsTaskAlsoForALaterProgram) {

@@ -1,7 +1,12 @@
 // Isolated tasks among the host's programs. jaco/cmd/e2e_isolation_test.py has
 // those with images.
 
+#include <arpa/inet.h>
+#include <elf.h>
+#include <sys/socket.h>
+
 #include <csignal>
+#include <cstdlib>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,6 +14,8 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/env/posix/host_view.h"
+#include "jaco/env/posix/image_root.h"
 #include "jaco/env/posix/isolation_trial.h"
 #include "jaco/env/posix/posix_processes_test.h"
 #include "jaco/env/posix/task_protocol.h"
@@ -18,6 +25,7 @@ namespace jaco::env {
 namespace {
 
 using Kind = ProcessEnd::Kind;
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
@@ -97,6 +105,85 @@ TEST_F(TaskWallsTest, SeesLittleOfTheHost) {
   EXPECT_EQ(Output(),
             "gone\n0\nSigBlk:\t0000000000000000\nCapBnd:\t0000000000000400\n"
             "NoNewPrivs:\t1\nrefused\n0\n1\n2\n3\n");
+}
+
+TEST(HostViewTest, AFileIsHiddenWithItsDirectoryUnlessTasksNeedThat) {
+  const Cover own = CoverOf("/etc/apt/absent");
+  EXPECT_THAT(own.hidden, ElementsAre("/etc/apt/absent", "/etc/apt"));
+  EXPECT_TRUE(own.lasts);
+  for (const char* file : {"/etc/passwd", "/etc/apt/../key", "/bin/key"}) {
+    EXPECT_THAT(CoverOf(file).hidden, ElementsAre(file));
+    EXPECT_FALSE(CoverOf(file).lasts);
+  }
+  EXPECT_TRUE(CoverOf("/var/key").lasts);
+  EXPECT_THAT(CoverOf("").hidden, IsEmpty());
+}
+
+TEST_F(TaskWallsTest, TheLinksOfAnImageStayWithinIt) {
+  ASSERT_EQ(symlink("/../..", (root_ + "/up").c_str()), 0);
+  MakeDirectoriesInRoot(root_, "/up/srv/app", 1234, 50);
+  struct stat info = {};
+  ASSERT_EQ(stat((root_ + "/srv/app").c_str(), &info), 0);
+  EXPECT_EQ(info.st_uid, 1234);
+  WriteAll(
+      OpenRegularAt(AT_FDCWD, root_ + "/srv/users", O_WRONLY | O_CREAT).get(),
+      "app");
+  ASSERT_EQ(symlink("/srv/users", (root_ + "/passwd").c_str()), 0);
+  EXPECT_EQ(ReadInRoot(root_, "/passwd", 99), "app");
+  EXPECT_EQ(ReadInRoot(root_, "/up/etc/passwd", 99), "");
+}
+
+// Nothing listens at the port, and no proxy is asked for 127.0.0.1.
+TEST_F(TaskWallsTest, AnImageIsFetchedThroughTheProxyOfTheAgent) {
+  const Descriptor port(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+  auto* const plain = reinterpret_cast<sockaddr*>(&address);
+  socklen_t size = sizeof(address);
+  ASSERT_EQ(bind(port.get(), plain, size), 0);
+  getsockname(port.get(), plain, &size);
+  const int number = ntohs(address.sin_port);
+  setenv("HTTPS_PROXY", absl::StrCat("http://127.0.0.1:", number).c_str(), 1);
+  ProcessSpec spec = Walled("");
+  spec.isolation->image = absl::StrCat("0.0.0.0:", number, "/a:1");
+  const std::string message = Run(spec).message;
+  unsetenv("HTTPS_PROXY");
+  if (absl::StrContains(message, "not installed")) GTEST_SKIP() << message;
+  EXPECT_THAT(message, HasSubstr("proxyconnect"));
+}
+
+// A program for i386 that exits with the errno of unshare(0).
+std::string ProgramOf32Bits() {
+  constexpr char kCode[] =
+      "\xb8\x36\x01\0\0\x31\xdb\xcd\x80"  // eax = unshare(0)
+      "\x29\xc3\xb8\x01\0\0\0\xcd\x80";   // exit(-eax)
+  constexpr uint32_t kBase = 0x804'8000;
+  constexpr uint32_t kHeads = sizeof(Elf32_Ehdr) + sizeof(Elf32_Phdr);
+  constexpr uint32_t kSize = kHeads + sizeof(kCode);
+  const Elf32_Ehdr file = {
+      .e_ident = {ELFMAG0, 'E', 'L', 'F', ELFCLASS32, ELFDATA2LSB, EV_CURRENT},
+      .e_type = ET_EXEC,
+      .e_machine = EM_386,
+      .e_entry = kBase + kHeads,
+      .e_phoff = sizeof(Elf32_Ehdr),
+      .e_phentsize = sizeof(Elf32_Phdr),
+      .e_phnum = 1};
+  const Elf32_Phdr part = {.p_type = PT_LOAD,
+                           .p_vaddr = kBase,
+                           .p_filesz = kSize,
+                           .p_memsz = kSize,
+                           .p_flags = PF_R | PF_X};
+  const auto bytes = [](const auto& thing) {
+    return std::string(reinterpret_cast<const char*>(&thing), sizeof(thing));
+  };
+  return bytes(file) + bytes(part) + bytes(kCode);
+}
+
+TEST_F(TaskWallsTest, AProgramOf32BitsRunsUnderTheSameFilter) {
+  ProcessSpec spec = Shell("local/old");
+  spec.files = {{"local/old", ProgramOf32Bits(), 0755}};
+  if (Run(spec).exit_code != 0) GTEST_SKIP() << "the host runs none for i386";
+  spec.isolation = Walled("").isolation;
+  EXPECT_EQ(Run(spec).exit_code, EPERM);
 }
 
 TEST_F(TaskWallsTest, EachAllocationHasItsOwnUserUnlessOneIsNamed) {
