@@ -113,6 +113,16 @@ TEST_F(DeploymentTest, CanariesRunBesideAllAndTakeTheirSlotsWhenPromoted) {
   EXPECT_EQ(Latest().status(), DEPLOYMENT_STATUS_SUCCESSFUL);
 }
 
+TEST_F(DeploymentTest, ACanaryLeavesADrainingHostAsACanary) {
+  Launch(Web("new", "canaries: 1"));
+  Finish();
+  const std::string host_id = tables.AllocationsOf("a").back()->host_id();
+  Do("host_drain { enable: true host_id: '" + host_id + "' }");
+  Finish();
+  EXPECT_FALSE(tables.FindHost(host_id)->has_drain());
+  EXPECT_EQ(Programs(), "old old old new*");
+}
+
 TEST_F(DeploymentTest,
        AGroupWithoutCanariesDoesNotKeepAnotherFromItsPromotion) {
   Job job = Web("new", "canaries: 1 auto_promote: true");
