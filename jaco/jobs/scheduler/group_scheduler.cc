@@ -234,7 +234,7 @@ class GroupScheduler {
     }
     if (IsCurrent(allocation)) {
       ++counts_.ignore;
-      if (Rebalances() && !placer_.MayStay(entry))
+      if (Rebalances() && IsMisplaced(entry))
         return Replace(seat, CAUSE_REBALANCE);
       if (Rebalances()) movable_.push_back(entry);
     } else if (Differs(allocation) || !placer_.MayStay(entry)) {
@@ -365,6 +365,13 @@ class GroupScheduler {
   bool Rebalances() const {
     return group_.rebalance() && draft_.paced && rollout_.active() == nullptr &&
            !rollout_.is_held_back();
+  }
+
+  // A new allocation is not one too many for the one that it follows.
+  bool IsMisplaced(const GroupIndex::Entry& entry) {
+    return entry.allocation->healthy()
+               ? !placer_.MayStay(entry)
+               : !MayKeep(version_.job(), group_, *entry.host->host);
   }
 
   void Rebalance() {

@@ -223,6 +223,17 @@ TEST_F(KindsTest, NothingMovesBackToWhereItHasFailedOrWasNeverHealthy) {
   }
 }
 
+TEST_F(KindsTest, ASuccessorIsNotMovedForTheOneThatItFollows) {
+  AddHosts(1);
+  Job job = JobOf("a", 1,
+                  "rebalance: true constraints { operand: 'distinct_hosts' }");
+  Launch(job);
+  job.mutable_groups(0)->mutable_tasks(0)->add_args("new");
+  Launch(job);
+  Launch(job);
+  EXPECT_EQ(tables.allocations().size(), 2);
+}
+
 TEST_F(KindsTest, ACopyLeavesAHostThatNoLongerMeetsItsConstraints) {
   AddRacks(1, 3);
   Launch(JobOf("a", 1,
