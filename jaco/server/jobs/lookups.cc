@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/hash.h"
 #include "jaco/jobs/limits.h"
@@ -151,8 +152,13 @@ void Lookups::ReadKeys(std::unique_ptr<Question> question) {
       std::move(request),
       [this, question = std::move(question)](
           const absl::StatusOr<etcdserverpb::TxnResponse>& response) mutable {
-        if (!response.ok()) return question->reply(std::move(question->answer));
-        TakeKeys(std::move(question), *response);
+        if (response.ok()) return TakeKeys(std::move(question), *response);
+        if (question->bytes > 0)
+          return question->reply(std::move(question->answer));
+        question->reply(
+            MakeError(ErrorCode::kTimeout,
+                      absl::StrCat("the keys of templates cannot be read: ",
+                                   response.status().message())));
       });
 }
 

@@ -24,7 +24,8 @@ class Lookups {
   void UseKeys(Keys* keys) { keys_ = keys; }
 
   // The call's secret is hashed. permission_denied for an unknown host; the
-  // errors of Node::Read. Keys that cannot be read now are left out.
+  // errors of Node::Read. Keys that cannot be read now are left out, or are a
+  // timeout if there is no other news, so that the agent tries another server.
   void Serve(jobs::AgentCall call, Reply<jobs::Work> reply);
 
  private:

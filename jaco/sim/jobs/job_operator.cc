@@ -8,6 +8,8 @@
 #include "absl/strings/str_replace.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/facts.h"
+#include "jaco/resources/alarm/alarm_service.h"
+#include "jaco/resources/alarm/alarm_state.h"
 #include "jaco/server/keys/raft_keys.h"
 #include "jaco/sim/jobs/drawn_jobs.h"
 
@@ -257,6 +259,19 @@ void JobOperator::WriteConfig(NodeNumber server) {
   });
 }
 
+// A disk that was full leaves an alarm, and no key is written until it is
+// disarmed.
+void JobOperator::DisarmAlarms(NodeNumber server) {
+  At(server, [this, server](server::Jobs& /*jobs*/) {
+    server::Server& up = *world_.node(server).server();
+    for (const auto& [key, alarm] :
+         up.state().Get<fsm::AlarmState>().alarms()) {
+      up.Get<server::AlarmService>().Set(alarm, /*raised=*/false,
+                                         [](const absl::Status&) {});
+    }
+  });
+}
+
 void JobOperator::ReadConfig() {
   const NodeNumber server = world_.Leader();
   At(server, [this, server](server::Jobs& /*jobs*/) {
@@ -265,7 +280,10 @@ void JobOperator::ReadConfig() {
     world_.node(server).server()->keys().Range(
         std::move(range), [this, server](const auto& found) {
           if (!found.ok()) return;
-          if (found->kvs().empty()) return WriteConfig(server);
+          if (found->kvs().empty()) {
+            DisarmAlarms(server);
+            return WriteConfig(server);
+          }
           config_ = found->kvs(0).value();
         });
   });

@@ -49,6 +49,7 @@ class JobOperator {
   std::optional<jobs::Command> CommandFor(const std::string& what, Prng& prng);
   void Change(jobs::Command command, Prng prng, int tries);
   void WriteConfig(NodeNumber server);
+  void DisarmAlarms(NodeNumber server);
   // The checkers of the key store know of no other writer.
   bool WithKeys() const { return !world_.options().keys; }
   void Errand(const std::string& what, Prng& prng);
