@@ -193,7 +193,8 @@ class UpdatesTest(unittest.TestCase):
       self.assertEqual(status, 500)
       self.assertIn('Task group "g" has 0/1 healthy allocations', text)
       self.steer('allocation-health', new, HealthyAllocationIDs=[canary['ID']])
-      self.assertEqual(self.steer('promote', new, Groups=['g'])[0], 200)
+      wait('the canary runs, and is promoted',
+           lambda: self.steer('promote', new, Groups=['g'])[0] == 200)
       for pause, word in ((True, 'paused'), (False, 'running')):
         self.steer('pause', new, Pause=pause)
         self.assertEqual(nomad.get('/v1/deployment/' + new)['Status'], word)
