@@ -32,9 +32,9 @@ struct ComposeOptions {
 };
 
 // Prints the warnings.
-std::optional<jobs::ComposedJob> Load(JobClient& client,
-                                      const std::string& overlay,
-                                      const std::string& compose) {
+std::optional<jobs::ComposedJob> LoadCompose(JobClient& client,
+                                             const std::string& overlay,
+                                             const std::string& compose) {
   auto composed = jobs::ReadCompose(
       {overlay, compose, [&](const std::string& path) {
          return ReadInput(path, jobs::kSubmissionBytesMax, client.world().in);
@@ -117,9 +117,9 @@ int Apply(JobClient& client, const ComposeOptions& options) {
     return client.Fail(ErrorCode::kValidationFailed,
                        "give either --dry-run or --wait");
   }
-  const auto composed =
-      Load(client, options.overlay.empty() ? kUsualOverlay : options.overlay,
-           options.compose);
+  const auto composed = LoadCompose(
+      client, options.overlay.empty() ? kUsualOverlay : options.overlay,
+      options.compose);
   if (!composed) return 1;
   const jobs::Job& job = composed->job;
   const auto was = client.GetIfAny(PathOf("job", job.id()));
@@ -149,7 +149,7 @@ int Validate(JobClient& client, const ComposeOptions& options) {
   const std::string overlay = options.overlay + options.overlay_by_flag;
   const bool unnamed = overlay.empty() && options.compose.empty();
   const auto composed =
-      Load(client, unnamed ? kUsualOverlay : overlay, options.compose);
+      LoadCompose(client, unnamed ? kUsualOverlay : overlay, options.compose);
   if (!composed) return 1;
   if (!client.wants_table())
     return client.session().PrintBody(

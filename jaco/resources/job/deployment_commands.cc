@@ -18,8 +18,8 @@
 namespace jaco::cmd {
 namespace {
 
-constexpr char kIdHelp[] = "The deployment's id, or its beginning";
-constexpr char kDetachHelp[] = "Do not follow the deployment";
+constexpr char kDeploymentIdHelp[] = "The deployment's id, or its beginning";
+constexpr char kDeploymentDetachHelp[] = "Do not follow the deployment";
 
 struct DeploymentOptions {
   std::string id;
@@ -196,7 +196,7 @@ int Judge(JobClient& client, const DeploymentOptions& options) {
 
 void AddPromoteOptions(Command& command, DeploymentOptions* options) {
   command.Each("--group", &options->groups, "Only this group; default: all")
-      .Flag("--detach", &options->detach, kDetachHelp);
+      .Flag("--detach", &options->detach, kDeploymentDetachHelp);
 }
 
 }  // namespace
@@ -210,7 +210,7 @@ void AddDeploymentCommands(CommandLine& line) {
       .Output();
   line.Add("deployment status", "Show a deployment and its allocations",
            "deployment status 3f2a9c1e", WithClient(options, Show))
-      .Required("id", &options->id, kIdHelp)
+      .Required("id", &options->id, kDeploymentIdHelp)
       .Flag("-f,--follow", &options->follow,
             "Follow it as `jaco job run` does, and end by its result")
       .Output();
@@ -218,7 +218,7 @@ void AddDeploymentCommands(CommandLine& line) {
       line.Add("deployment promote",
                "Accept the canaries, and update the other copies",
                "deployment promote 3f2a9c1e", WithClient(options, Promote))
-          .Required("id", &options->id, kIdHelp),
+          .Required("id", &options->id, kDeploymentIdHelp),
       options.get());
   AddPromoteOptions(
       line.Add("job promote",
@@ -228,21 +228,21 @@ void AddDeploymentCommands(CommandLine& line) {
       options.get());
   line.Add("deployment pause", "Replace no more copies for now",
            "deployment pause 3f2a9c1e", WithClient(options, Pause))
-      .Required("id", &options->id, kIdHelp);
+      .Required("id", &options->id, kDeploymentIdHelp);
   line.Add("deployment resume", "Let a paused deployment go on",
            "deployment resume 3f2a9c1e", WithClient(options, Resume))
-      .Required("id", &options->id, kIdHelp)
-      .Flag("--detach", &options->detach, kDetachHelp);
+      .Required("id", &options->id, kDeploymentIdHelp)
+      .Flag("--detach", &options->detach, kDeploymentDetachHelp);
   line.Add("deployment fail",
            "Give a deployment up; a job with auto_revert goes back",
            "deployment fail 3f2a9c1e", WithClient(options, Fail))
-      .Required("id", &options->id, kIdHelp)
+      .Required("id", &options->id, kDeploymentIdHelp)
       .Flag("--detach", &options->detach, "Do not follow the revert");
   line.Add("deployment health",
            "Judge allocations by hand, as health_check = \"manual\" asks",
            "deployment health 3f2a9c1e --healthy 90fc1dfe",
            WithClient(options, Judge))
-      .Required("id", &options->id, kIdHelp)
+      .Required("id", &options->id, kDeploymentIdHelp)
       .List("--healthy", &options->healthy, "Allocations that are good")
       .List("--unhealthy", &options->unhealthy, "Allocations that are bad");
 }
