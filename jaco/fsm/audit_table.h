@@ -37,8 +37,9 @@ class AuditTable final : public AnyTable {
   // The table keeps so many events, up to kEventsMax.
   void LimitTo(size_t events) { events_max_ = events; }
 
-  // `event.index()` is above that of every earlier event. The oldest goes when
-  // there would be too many.
+  // `event.index()` is not below that of any earlier event; with that of the
+  // newest it adds its details there. The oldest goes when there would be too
+  // many.
   void Append(AuditEvent event);
 
   absl::Status Load(const KeyValue& row) override;

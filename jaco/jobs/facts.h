@@ -20,6 +20,9 @@ const std::string* FindValue(const Pairs& pairs, absl::string_view key);
 // Adds the pair or replaces its value, and keeps `pairs` sorted.
 void SetValue(absl::string_view key, absl::string_view value, Pairs* pairs);
 
+// The meta of a job that is made of a compose file has this key.
+inline constexpr absl::string_view kComposeMeta = "jaco.compose";
+
 // An agent that runs checks and templates has this attribute, as "true".
 inline constexpr absl::string_view kKnowsServices = "nomad.service_discovery";
 // An agent that cannot isolate tasks has this attribute, with the reason.

@@ -28,6 +28,7 @@ inline constexpr size_t kInputBytesMax = 2 << 20;
 inline constexpr size_t kPayloadBytesMax = 16 << 10;
 inline constexpr int kScalingsKept = 20;
 inline constexpr int kVersionsKept = 6;
+inline constexpr int kReschedulesKept = 6;  // of a name, beyond its attempts
 inline constexpr Duration kKillTimeoutMax = Seconds(300);
 inline constexpr Duration kDurationMax = Seconds(int64_t{3650} * 24 * 3600);
 

@@ -31,7 +31,7 @@ Variables::Variables(const Place& place, const Job& job, const Group& group,
     : facts_(place.facts),
       host_id_(place.host_id),
       values_(std::move(given)),
-      is_compose_(FindValue(job.meta(), "jaco.compose") != nullptr) {
+      is_compose_(FindValue(job.meta(), kComposeMeta) != nullptr) {
   AddNames(place, job, group, task);
   AddPorts(place);
   AddMeta(job.meta());

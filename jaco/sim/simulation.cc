@@ -305,7 +305,8 @@ bool Simulation::GrantWishes() {
 bool Simulation::JobsAreWell() {
   if (!RunJobsUntil(&JobWorkload::WhyNotWell)) return false;
   return !lost_.servers.empty() ||
-         (RunJobsUntil(&JobWorkload::WhyNotStopped) &&
+         (RunJobsUntil(&JobWorkload::WhyNotDrained) &&
+          RunJobsUntil(&JobWorkload::WhyNotStopped) &&
           RunJobsUntil(&JobWorkload::WhyNotForgotten));
 }
 

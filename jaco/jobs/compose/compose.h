@@ -15,9 +15,6 @@
 
 namespace jaco::jobs {
 
-// The meta of a job that is made of a compose file has this key.
-inline constexpr absl::string_view kComposeMeta = "jaco.compose";
-
 struct ComposeFiles {
   std::string overlay;  // empty: there is none, and the job is named "compose"
   std::string compose;  // empty: the one beside the overlay

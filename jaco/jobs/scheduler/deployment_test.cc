@@ -144,6 +144,23 @@ TEST_F(DeploymentTest,
   EXPECT_EQ(Programs(), "old old old");
 }
 
+TEST_F(DeploymentTest, AVersionThatComesBackToANameHasItsReschedulesStill) {
+  const uint64_t old = Newest("a").version_index();
+  Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
+  now_ms += 2000;
+  Finish();
+  ASSERT_EQ(Newest("a").reschedules_size(), 1);
+  Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
+  Launch(Web("second"));
+  ASSERT_NE(Newest("a").version_index(), old);
+  EXPECT_EQ(Newest("a").reschedules_size(), 0);
+  Launch(Web("third", "canaries: 1"));
+  Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
+  Settle();
+  ASSERT_EQ(Newest("a").version_index(), old);
+  EXPECT_EQ(Newest("a").reschedules_size(), 1);
+}
+
 TEST_F(DeploymentTest, AnUnhealthyCopyHoldsAllOthersUp) {
   Job job = Web("new");
   job.mutable_groups(0)->mutable_update()->set_max_parallel(2);

@@ -223,6 +223,31 @@ TEST_F(KindsTest, NothingMovesBackToWhereItHasFailedOrWasNeverHealthy) {
   }
 }
 
+TEST_F(KindsTest, AMoveThatIsTakenBackUsesUpNoAttempt) {
+  AddRacks(2, 2);
+  Launch(JobOf("a", 1,
+               "rebalance: true reschedule { attempts: 1 delay_ns: 1000000000 "
+               "interval_ns: 1000000000000 } affinities { weight: 9 condition "
+               "{ left: '${meta.rack}' operand: '=' right: '1' } }"));
+  Obey();
+  AddRacks(1, 1);
+  Do("job_evaluate { job_id: 'a' }");
+  Settle();
+  Report(*tables.FindAllocation(Newest("a").previous_id()),
+         "status: CLIENT_STATUS_COMPLETE");
+  Report(Newest("a"),
+         absl::StrCat("overdue_version: ", Newest("a").version_index()));
+  Settle();
+  Obey();
+  ASSERT_EQ(Newest("a").reschedules_size(), 1);
+  for (const bool is_replaced : {true, false}) {
+    Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
+    now_ms += 2000;
+    Settle();
+    EXPECT_EQ(IsLive(Newest("a")), is_replaced);
+  }
+}
+
 TEST_F(KindsTest, ASuccessorIsNotMovedForTheOneThatItFollows) {
   AddHosts(1);
   Job job = JobOf("a", 1,

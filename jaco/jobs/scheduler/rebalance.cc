@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "jaco/jobs/limits.h"
 #include "jaco/jobs/scheduler/placer.h"
 
 namespace jaco::jobs {
@@ -10,8 +11,6 @@ namespace {
 
 // The search ends when so many hosts were tried in vain, the worst first.
 constexpr size_t kSourcesMax = 32;
-// A name remembers no more hosts on which it has failed, so it stays then.
-constexpr int kReschedulesKept = 6;
 // A move for load alone leaves its target this much, in millionths, below where
 // its source was.
 constexpr int64_t kLoadMargin = 100'000;
@@ -40,6 +39,7 @@ std::vector<std::pair<GroupIndex::Entry, Placer::Choice>> Placer::Rebalance(
   for (const auto& key : worst_first) {
     if (moves.size() == count || settled.size() == kSourcesMax) break;
     const GroupIndex::Entry& entry = live[std::get<size_t>(key)];
+    // A name that can remember no further host on which it has failed stays.
     if (settled.contains(entry.host->host->create_index()) ||
         entry.allocation->reschedules_size() >= kReschedulesKept) {
       continue;

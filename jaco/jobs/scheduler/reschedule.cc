@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <vector>
 
 namespace jaco::jobs {
 
 std::optional<Duration> RescheduleDelay(const ReschedulePolicy& policy,
                                         const Allocation& failed) {
-  const auto& events = failed.reschedules();
+  std::vector<Reschedule> events;
+  for (const Reschedule& event : failed.reschedules()) {
+    if (!event.of_move()) events.push_back(event);
+  }
   const auto ms_since = [&failed](const Reschedule& event) {
     return failed.finish_unix_ms() - event.unix_ms();
   };

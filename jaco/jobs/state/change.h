@@ -8,12 +8,19 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "jaco/base/error.h"
 #include "jaco/fsm/resource.h"
 #include "jaco/jobs/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 
 namespace jaco::jobs {
+
+template <typename... Words>
+absl::Status Refused(const Words&... words) {
+  return MakeError(ErrorCode::kValidationFailed, absl::StrCat(words...));
+}
 
 // Rows are changed as copies, which Save stamps and puts back.
 class Change {

@@ -132,6 +132,8 @@ void Change::TakeMoveBack(Allocation allocation) {
   event.set_unix_ms(now());
   event.set_previous_id(allocation.id());
   event.set_previous_host_id(allocation.host_id());
+  event.set_version_index(allocation.version_index());
+  event.set_of_move(true);
   Halt(std::move(allocation), STOP_REASON_REBALANCED);
   Wake(job_id, "alloc-failure");
 }

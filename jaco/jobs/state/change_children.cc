@@ -19,20 +19,15 @@ namespace {
 
 constexpr size_t kDispatchMetaBytesMax = 64 << 10;
 
-template <typename... Words>
-absl::Status NoChild(const Words&... words) {
-  return MakeError(ErrorCode::kValidationFailed, absl::StrCat(words...));
-}
-
 absl::Status CheckPayload(PayloadRule rule, const std::string& payload) {
   if (rule == PAYLOAD_RULE_REQUIRED && payload.empty()) {
-    return NoChild("Payload is not provided but required by parameterized job");
+    return Refused("Payload is not provided but required by parameterized job");
   }
   if (rule == PAYLOAD_RULE_FORBIDDEN && !payload.empty()) {
-    return NoChild("Payload provided but forbidden by parameterized job");
+    return Refused("Payload provided but forbidden by parameterized job");
   }
   if (payload.size() <= kPayloadBytesMax) return absl::OkStatus();
-  return NoChild("Payload exceeds maximum size; ", payload.size(), " > ",
+  return Refused("Payload exceeds maximum size; ", payload.size(), " > ",
                  kPayloadBytesMax);
 }
 
@@ -47,7 +42,7 @@ absl::Status CheckMeta(const Parameterized& rules, const Pairs& given) {
     bytes += pair.ByteSizeLong() + 1;
     if (bytes > kDispatchMetaBytesMax ||
         absl::StrContains(pair.value(), '\0')) {
-      return NoChild("Dispatch meta has a null character, or more than ",
+      return Refused("Dispatch meta has a null character, or more than ",
                      kDispatchMetaBytesMax, " bytes");
     }
     SetValue(pair.key(), "", &meta);
@@ -57,14 +52,14 @@ absl::Status CheckMeta(const Parameterized& rules, const Pairs& given) {
     }
   }
   if (!wrong.empty()) {
-    return NoChild("Dispatch request included unpermitted metadata keys: [",
+    return Refused("Dispatch request included unpermitted metadata keys: [",
                    absl::StrJoin(wrong, " "), "]");
   }
   for (const std::string& key : rules.meta_required()) {
     if (FindValue(meta, key) == nullptr) wrong.emplace_back(key);
   }
   if (wrong.empty()) return absl::OkStatus();
-  return NoChild("Dispatch did not provide required meta keys: [",
+  return Refused("Dispatch did not provide required meta keys: [",
                  absl::StrJoin(wrong, " "), "]");
 }
 
@@ -73,16 +68,16 @@ absl::Status CheckDispatch(const JobVersion* parent, const JobDispatch& wish) {
     return MakeError(ErrorCode::kNotFound, "parameterized job not found");
   }
   if (!parent->job().has_parameterized()) {
-    return NoChild("Specified job \"", wish.job_id(),
+    return Refused("Specified job \"", wish.job_id(),
                    "\" is not a parameterized job");
   }
   if (parent->stop())
-    return NoChild("Specified job \"", wish.job_id(), "\" is stopped");
+    return Refused("Specified job \"", wish.job_id(), "\" is stopped");
   if (std::max(wish.id_prefix().size(), wish.idempotency_token().size()) >
           kNameBytesMax ||
       HasControl(wish.id_prefix()) ||
       absl::StrContains(wish.id_prefix(), ' ')) {
-    return NoChild(
+    return Refused(
         "The prefix of the id has a space, or it or the token is longer than ",
         kNameBytesMax, " bytes");
   }
@@ -166,9 +161,9 @@ absl::Status Change::Force(const JobForce& wish) {
   if (parent == nullptr)
     return MakeError(ErrorCode::kNotFound, "job not found");
   if (!parent->job().has_periodic())
-    return NoChild("can't force launch non-periodic job");
+    return Refused("can't force launch non-periodic job");
   if (parent->stop() || !IsLaunched(parent->job())) {
-    return NoChild("can't force run non-tracked job \"", wish.job_id(),
+    return Refused("can't force run non-tracked job \"", wish.job_id(),
                    "\" (default)");
   }
   std::string id;

@@ -16,11 +16,6 @@ namespace {
 
 constexpr absl::string_view kWatcher = "deployment-watcher";
 
-template <typename... Words>
-absl::Status NotNow(const Words&... words) {
-  return MakeError(ErrorCode::kValidationFailed, absl::StrCat(words...));
-}
-
 // The newest version before the one in force that is stable, or null.
 const JobVersion* LastStable(const JobTables& tables,
                              const std::string& job_id) {
@@ -217,7 +212,7 @@ absl::Status Change::Steer(const DeploymentChange& wish) {
   }
   Deployment* deployment = DraftOf(wish.id());
   if (deployment == nullptr)
-    return NotNow("can't ", VerbOf(wish), " terminal deployment");
+    return Refused("can't ", VerbOf(wish), " terminal deployment");
   absl::Status status;
   if (wish.has_promote()) {
     status = Promote(wish.promote(), *deployment);
@@ -231,7 +226,7 @@ absl::Status Change::Steer(const DeploymentChange& wish) {
     for (GroupDeployment& stage : *deployment->mutable_groups())
       NoteProgress(stage);
   } else {
-    status = NotNow("there is nothing to do with the deployment");
+    status = Refused("there is nothing to do with the deployment");
   }
   if (!status.ok()) return status;
   context_.Audit(fsm::AUDIT_TYPE_DEPLOYMENT_CHANGE,
@@ -246,7 +241,7 @@ absl::Status Change::Promote(const DeploymentChange::Promotion& wish,
   const auto& names = wish.groups();
   for (const std::string& name : names) {
     if (FindGroup(deployment, name) != nullptr) continue;
-    return NotNow("Task group \"", name, "\" is not in the deployment");
+    return Refused("Task group \"", name, "\" is not in the deployment");
   }
   bool any = false;
   for (GroupDeployment& stage : *deployment.mutable_groups()) {
@@ -256,33 +251,33 @@ absl::Status Change::Promote(const DeploymentChange::Promotion& wish,
       continue;
     }
     if (OwesProgress(stage)) {
-      return NotNow("Task group \"", stage.name(), "\" has ",
-                    stage.healthy_canaries(), "/", stage.desired_canaries(),
-                    " healthy allocations");
+      return Refused("Task group \"", stage.name(), "\" has ",
+                     stage.healthy_canaries(), "/", stage.desired_canaries(),
+                     " healthy allocations");
     }
     stage.set_promoted(true);
     NoteProgress(stage);
     any = true;
   }
-  return any ? absl::OkStatus() : NotNow("no canaries to promote");
+  return any ? absl::OkStatus() : Refused("no canaries to promote");
 }
 
 absl::Status Change::Judge(const DeploymentChange::Verdicts& wish,
                            const Deployment& deployment) {
   if (wish.healthy().empty() && wish.unhealthy().empty()) {
-    return NotNow("must specify at least one healthy/unhealthy allocation ID");
+    return Refused("must specify at least one healthy/unhealthy allocation ID");
   }
   for (const auto* ids : {&wish.healthy(), &wish.unhealthy()}) {
     for (const std::string& id : *ids) {
       const Allocation* known = tables_.FindAllocation(id);
       if (known == nullptr || known->deployment_id() != deployment.id() ||
           !IsLive(*known)) {
-        return NotNow("allocation \"", id,
-                      "\" does not run in this deployment");
+        return Refused("allocation \"", id,
+                       "\" does not run in this deployment");
       }
       if (known->verdict() != VERDICT_NONE) {
-        return NotNow("the health of allocation \"", id,
-                      "\" is settled already");
+        return Refused("the health of allocation \"", id,
+                       "\" is settled already");
       }
     }
   }

@@ -69,10 +69,6 @@ absl::Status CheckLimits(const JobTables& tables, const JobRegister& wish,
   return absl::OkStatus();
 }
 
-absl::Status Refused(absl::string_view why) {
-  return MakeError(ErrorCode::kValidationFailed, why);
-}
-
 absl::Status NoSuchJob() {
   return MakeError(ErrorCode::kNotFound, "job not found");
 }

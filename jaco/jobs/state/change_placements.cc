@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/rollout.h"
 #include "jaco/jobs/state/room.h"
@@ -18,7 +19,6 @@ using Namesakes = std::vector<const Allocation*>;
 
 // A serial number is the command's index, and then so many bits that count.
 constexpr int kSerialBits = 20;
-constexpr int kUnlimitedReschedulesKept = 6;
 
 // The name has to be as the scheduler saw it.
 bool NameAllows(const Placement& placement, const Namesakes& namesakes,
@@ -51,10 +51,28 @@ bool HostAllows(const Placement& placement, const HostIndex& host,
   return placement.ports_size() == group.ports_size();
 }
 
+// Each version that is still there keeps its reschedules of the name.
+void SortReschedules(const JobTables& tables, const Allocation& previous,
+                     Allocation& next) {
+  for (const auto* events :
+       {&previous.other_reschedules(), &previous.reschedules()}) {
+    for (const Reschedule& event : *events) {
+      if (event.version_index() == next.version_index()) {
+        *next.add_reschedules() = event;
+      } else if (tables.FindVersion(event.version_index()) != nullptr) {
+        *next.add_other_reschedules() = event;
+      }
+    }
+  }
+}
+
 // A name remembers its reschedules through all its allocations of a version.
-void InheritReschedules(const Allocation& previous, const Placement& placement,
-                        const ReschedulePolicy& policy, Allocation& next) {
-  if (previous.version_index() != next.version_index()) return;
+void InheritReschedules(const JobTables& tables, const Allocation& previous,
+                        const Placement& placement, Allocation& next) {
+  if (previous.version_index() != next.version_index()) {
+    return SortReschedules(tables, previous, next);
+  }
+  *next.mutable_other_reschedules() = previous.other_reschedules();
   auto& events = *next.mutable_reschedules();
   events = previous.reschedules();
   if (placement.cause() != CAUSE_RESCHEDULE) return;
@@ -63,9 +81,10 @@ void InheritReschedules(const Allocation& previous, const Placement& placement,
   event.set_previous_id(previous.id());
   event.set_previous_host_id(previous.host_id());
   event.set_delay_ns(placement.delay_ns());
-  const int kept =
-      std::max(kUnlimitedReschedulesKept, static_cast<int>(policy.attempts()));
-  if (events.size() > kept) events.DeleteSubrange(0, events.size() - kept);
+  event.set_version_index(next.version_index());
+  const int64_t surplus = int64_t{events.size()} - kReschedulesKept -
+                          tables.GroupOf(next).reschedule().attempts();
+  if (surplus > 0) events.DeleteSubrange(0, static_cast<int>(surplus));
 }
 
 StopReason ReasonFor(Cause cause) {
@@ -171,6 +190,9 @@ bool Change::Adopt(const std::string& id, const JobVersion& version) {
     Allocation previous = *namesakes.back();
     previous.set_next_id(id);
     canary.set_previous_id(previous.id());
+    if (previous.version_index() != canary.version_index()) {
+      SortReschedules(tables_, previous, canary);
+    }
     if (IsLive(previous)) {
       Halt(std::move(previous), STOP_REASON_UPDATE);
     } else {
@@ -228,8 +250,7 @@ bool Change::Place(const Placement& placement, const Plan& plan,
 
 void Change::Succeed(const Allocation& previous, const Placement& placement,
                      Allocation& next) {
-  InheritReschedules(previous, placement, tables_.GroupOf(next).reschedule(),
-                     next);
+  InheritReschedules(tables_, previous, placement, next);
   Allocation replaced = previous;
   replaced.set_next_id(next.id());
   if (replaced.stop() == STOP_REASON_NONE &&

@@ -68,7 +68,7 @@ absl::Status FillRights(const TokenWish& wish, Command& command) {
 // A server that has seen no change says where its state was when it was first
 // asked.
 AclService::Watched::Watched(Node* node, absl::string_view table)
-    : waiters(node, table, [this, node](const RowWaiters::Topic&) {
+    : waiters(node, table, [this, node](const RowTopic&) {
         const uint64_t applied = node->state().applied().value();
         if (changed == 0 || changed > applied) changed = applied;
         return changed;

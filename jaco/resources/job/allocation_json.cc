@@ -126,15 +126,16 @@ json::value HealthValue(const jobs::Allocation& allocation) {
 }
 
 json::value TrackerValue(const jobs::Allocation& allocation) {
-  if (allocation.reschedules().empty()) return nullptr;
   json::array events;
   for (const jobs::Reschedule& event : allocation.reschedules()) {
+    if (event.of_move()) continue;
     events.push_back(
         json::object{{"RescheduleTime", UnixNanos(event.unix_ms())},
                      {"PrevAllocID", event.previous_id()},
                      {"PrevNodeID", event.previous_host_id()},
                      {"Delay", event.delay_ns()}});
   }
+  if (events.empty()) return nullptr;
   json::object tracker;
   tracker["Events"] = std::move(events);
   return tracker;

@@ -116,7 +116,7 @@ JobService::JobService(Node* node)
       reports_(node),
       lookups_(node),
       hold_(node),
-      waiters_(node, &hold_) {
+      waiters_(node) {
   node->serve_jobs() = [this](const std::string& call, ProposeDone done) {
     desk_.Serve(call, std::move(done));
   };
@@ -140,9 +140,9 @@ void JobService::OnRows(raft::LogIndex index,
   leader_.OnRowsChanged();
   for (const fsm::RowChange& change : changes) {
     waiters_.OnChange(index, change);
-    if (waiters_.empty() && !desk_.has_polls()) continue;
+    if (waiters_.size() == 0 && !desk_.has_polls()) continue;
     const ChangedRow row = Describe(tables(), change);
-    if (!waiters_.empty()) waiters_.Wake(row);
+    if (waiters_.size() > 0) waiters_.WakeAllOf(row);
     desk_.OnHostChanged(row.host_id);
   }
 }
@@ -199,7 +199,8 @@ void JobService::Change(const Caller& caller, jobs::Command command,
 
 void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
                        bool stale, Reply<uint64_t> reply) {
-  waiters_.Await(std::move(topic), after, wait, stale, std::move(reply));
+  waiters_.Await(std::move(topic), {after, std::min(wait, kWaitMax), stale},
+                 std::move(reply));
 }
 
 void JobService::DryRun(jobs::Job job, Reply<jobs::Forecast> reply) {
@@ -339,7 +340,7 @@ void JobService::Collect(Metrics* metrics) {
 void JobService::EndWaits() {
   ending_ = true;
   hold_.End();
-  waiters_.EndAll();
+  waiters_.End();
   for (auto& [number, reply] : std::exchange(polls_, {})) reply(Stopping());
 }
 

@@ -51,12 +51,12 @@ VariableService::VariableService(Node* node)
       vault_(node),
       upkeep_(node, &vault_),
       waiters_(node, fsm::RowTraits<fsm::Variable>::kPrefix,
-               [this](const RowWaiters::Topic& topic) {
+               [this](const RowTopic& topic) {
                  return std::max(IndexOf(topic), state().restore_index());
                }),
       hold_(node) {}
 
-uint64_t VariableService::IndexOf(const RowWaiters::Topic& topic) const {
+uint64_t VariableService::IndexOf(const RowTopic& topic) const {
   const auto& rows = state().variables().rows();
   uint64_t index = state().remove_index();
   auto it = rows.lower_bound(topic.name);

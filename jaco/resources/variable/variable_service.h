@@ -39,7 +39,7 @@ class VariableService final : public Variables {
     int tries = 0;
   };
 
-  uint64_t IndexOf(const RowWaiters::Topic& topic) const;
+  uint64_t IndexOf(const RowTopic& topic) const;
   void Try(Attempt attempt);
   void TryAfterRead(Attempt attempt);
   void AddFirstKey(Attempt attempt);

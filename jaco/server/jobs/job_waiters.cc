@@ -72,22 +72,16 @@ ChangedRow Describe(const jobs::JobTables& tables,
   return row;
 }
 
-JobWaiters::~JobWaiters() {
-  env::EventLoop& loop = *node_->env().loop;
-  for (const auto& [key, waiter] : waiters_) loop.Cancel(waiter.timer);
-  loop.Cancel(look_);
-}
-
 // A server that has seen no change since its start says where its state was
 // when it was first asked.
-uint64_t JobWaiters::IndexOfAll(Kind kind) {
+uint64_t JobWaiters::FindOfAll(Kind kind) {
   uint64_t& changed = changed_[static_cast<size_t>(kind)];
   const uint64_t applied = node_->state().applied().value();
   if (changed == 0 || changed > applied) changed = applied;
-  return std::max<uint64_t>(changed, 1);
+  return changed;
 }
 
-uint64_t JobWaiters::IndexOf(const JobTopic& topic) {
+uint64_t JobWaiters::Find(const JobTopic& topic) {
   const jobs::JobTables& tables = JobTablesOf(*node_);
   const std::string& id = topic.id;
   if (topic.kind == Kind::kJob) {
@@ -122,54 +116,7 @@ uint64_t JobWaiters::IndexOf(const JobTopic& topic) {
     }
     return index;
   }
-  return IndexOfAll(topic.kind);
-}
-
-void JobWaiters::Await(JobTopic topic, uint64_t after, Duration wait,
-                       bool stale, Reply<uint64_t> reply) {
-  auto begin = [this, topic = std::move(topic), wait,
-                waiter = Waiter{after, stale, std::move(reply)}](
-                   const absl::Status& read) mutable {
-    read.ok() ? Begin(std::move(topic), wait, std::move(waiter))
-              : waiter.reply(read);
-  };
-  stale ? hold_.ReadStale(std::move(begin)) : hold_.Read(std::move(begin));
-}
-
-void JobWaiters::Begin(JobTopic topic, Duration wait, Waiter waiter) {
-  const uint64_t index = IndexOf(topic);
-  if (index > waiter.after || wait <= Duration() || ended_)
-    return waiter.reply(index);
-  if (waiters_.size() >= kWaitersMax) {
-    TimeOut({by_number_.begin()->second, by_number_.begin()->first});
-  }
-  by_number_[++numbers_] = topic;
-  Key key(std::move(topic), numbers_);
-  waiter.timer = node_->env().loop->After(std::min(wait, Jobs::kWaitMax),
-                                          [this, key] { TimeOut(key); });
-  waiters_[std::move(key)] = std::move(waiter);
-}
-
-JobWaiters::Waiter JobWaiters::Take(const Key& key) {
-  Waiter waiter = std::move(waiters_.extract(key).mapped());
-  by_number_.erase(key.second);
-  node_->env().loop->Cancel(waiter.timer);
-  return waiter;
-}
-
-void JobWaiters::End(const Key& key) {
-  if (waiters_.contains(key)) Take(key).reply(IndexOf(key.first));
-}
-
-void JobWaiters::TimeOut(const Key& key) {
-  JobTopic topic = key.first;
-  Waiter waiter = Take(key);
-  Await(std::move(topic), 0, Duration(), waiter.stale, std::move(waiter.reply));
-}
-
-void JobWaiters::EndAll() {
-  ended_ = true;
-  while (!waiters_.empty()) End(Key(waiters_.begin()->first));
+  return FindOfAll(topic.kind);
 }
 
 // The list of jobs shows their allocations and evaluations, too.
@@ -184,47 +131,25 @@ void JobWaiters::OnChange(raft::LogIndex index, const fsm::RowChange& change) {
   }
 }
 
-void JobWaiters::Wake(const ChangedRow& row) {
-  WakeTopic(row.topic);
-  WakeTopic({row.topic.kind});
-  if (!row.host_id.empty()) WakeTopic({Kind::kHost, row.host_id});
-  for (const std::string& name : row.services)
-    WakeTopic({Kind::kService, name});
-  if (!row.services.empty()) WakeTopic({Kind::kService});
+void JobWaiters::WakeAllOf(const ChangedRow& row) {
+  Wake(row.topic);
+  Wake({row.topic.kind});
+  if (!row.host_id.empty()) Wake({Kind::kHost, row.host_id});
+  for (const std::string& name : row.services) Wake({Kind::kService, name});
+  if (!row.services.empty()) Wake({Kind::kService});
   if (row.job_id.empty()) return;
-  WakeTopic({Kind::kJob, row.job_id});
-  WakeTopic({Kind::kJob});
+  Wake({Kind::kJob, row.job_id});
+  Wake({Kind::kJob});
   const jobs::JobTables& tables = JobTablesOf(*node_);
   if (const jobs::JobRecord* job = tables.FindJob(row.job_id)) {
-    WakeTopic({Kind::kJob, job->parent_id()});
+    Wake({Kind::kJob, job->parent_id()});
   }
   if (row.topic.kind != Kind::kAllocation) return;
   if (const auto* allocation = tables.FindAllocation(row.topic.id)) {
-    WakeTopic({Kind::kEvaluation, allocation->evaluation_id()});
+    Wake({Kind::kEvaluation, allocation->evaluation_id()});
     if (allocation->deployment_id().empty()) return;
-    WakeTopic({Kind::kDeployment, allocation->deployment_id()});
+    Wake({Kind::kDeployment, allocation->deployment_id()});
   }
-}
-
-void JobWaiters::WakeTopic(JobTopic topic) {
-  const auto first = waiters_.lower_bound({topic, 0});
-  if (first == waiters_.end() || first->first.first != topic) return;
-  woken_.insert(std::move(topic));
-  if (look_ != 0) return;
-  look_ = node_->env().loop->After(Duration(), [this] { LookAtWoken(); });
-}
-
-void JobWaiters::LookAtWoken() {
-  look_ = 0;
-  std::vector<Key> over;
-  for (const JobTopic& topic : std::exchange(woken_, {})) {
-    const uint64_t index = IndexOf(topic);
-    for (auto it = waiters_.lower_bound({topic, 0});
-         it != waiters_.end() && it->first.first == topic; ++it) {
-      if (index > it->second.after) over.push_back(it->first);
-    }
-  }
-  for (const Key& key : over) End(key);
 }
 
 }  // namespace jaco::server

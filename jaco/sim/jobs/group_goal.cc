@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/constraint.h"
 #include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
 #include "jaco/jobs/state/room.h"
 #include "jaco/sim/jobs/deployment_rules.h"
 
@@ -187,7 +188,9 @@ class GroupGoal {
       NoteVerdict(*newest);
       const jobs::ReschedulePolicy& policy =
           tables_.GroupOf(*newest).reschedule();
-      const auto had = static_cast<uint32_t>(newest->reschedules_size());
+      const auto had = std::count_if(
+          newest->reschedules().begin(), newest->reschedules().end(),
+          [](const jobs::Reschedule& event) { return !event.of_move(); });
       if (!policy.unlimited() && had >= policy.attempts()) {
         given_up_ += IsCurrent(*newest) && !newest->canary() ? 1 : 0;
         return;
@@ -245,7 +248,7 @@ class GroupGoal {
       if (!jobs::IsLive(*one) || one->group() != group_.name()) continue;
       for (const auto& [id, host] : tables_.hosts()) {
         if (count_on(id) + 2 <= count_on(one->host_id()) && !HasFailedOn(id) &&
-            one->reschedules_size() < 6 &&
+            one->reschedules_size() < jobs::kReschedulesKept &&
             CouldTake(tables_, host, group_.name(),
                       {one->slot(), &version_, one}, false)) {
           verdict_.unmet = absl::StrCat(

@@ -297,6 +297,30 @@ void JobOperator::StopLaunches() {
   }
 }
 
+void JobOperator::StopBacklog() {
+  constexpr int kChildrenKept = 6;
+  for (const auto& [parent, children] : tables_.index().children) {
+    int open = 0;
+    for (const std::string& id : children) {
+      if (tables_.StatusOf(id) == jobs::JobStatus::kDead ||
+          ++open <= kChildrenKept) {
+        continue;
+      }
+      jobs::Command command;
+      command.mutable_job_stop()->set_job_id(id);
+      Change(std::move(command), Prng(0), /*tries=*/0);
+    }
+  }
+}
+
+void JobOperator::Drain(const std::string& host_id) {
+  jobs::Command command;
+  command.mutable_host_drain()->set_host_id(host_id);
+  command.mutable_host_drain()->set_enable(true);
+  command.mutable_host_drain()->set_deadline_ns(Seconds(6).nanoseconds());
+  Change(std::move(command), Prng(0), /*tries=*/0);
+}
+
 void JobOperator::PurgeJobs() {
   for (const auto& [id, job] : tables_.jobs()) {
     jobs::Command command;

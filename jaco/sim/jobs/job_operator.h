@@ -36,6 +36,10 @@ class JobOperator {
 
   // These ask the leader, once.
   void StopLaunches();
+  // A parent keeps no more children than one host gets through in the time that
+  // jobs have to come to rest.
+  void StopBacklog();
+  void Drain(const std::string& host_id);
   void PurgeJobs();
   void PurgeHosts();
   void Collect();

@@ -116,6 +116,7 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
       }
     }
     operator_.StopLaunches();
+    operator_.StopBacklog();
     return tables().index().launching.empty() ? ""
                                               : "periodic jobs are not stopped";
   }
@@ -137,6 +138,18 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
     if (unmet.empty()) unmet = processes_.Mismatch();
     return unmet.empty() ? services_.Mismatch(operator_.config().value_or(""))
                          : unmet;
+  }
+
+  std::string WhyNotDrained() {
+    for (const auto& [id, one] : tables().allocations()) {
+      if (canarys_host_.empty() && one.canary() && jobs::IsLive(one)) {
+        canarys_host_ = one.host_id();
+      }
+    }
+    const jobs::Host* host = tables().FindHost(canarys_host_);
+    if (host == nullptr || host->ineligible()) return WhyNotWell();
+    operator_.Drain(canarys_host_);
+    return "the host of a canary does not drain";
   }
 
   std::string WhyNotStopped() {
@@ -312,6 +325,7 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
   std::set<std::string> down_;  // hosts
   std::map<std::string, int64_t>
       launched_;  // by job, when the faults had ended
+  std::string canarys_host_;
   bool healed_ = false;
   bool disks_fail_ = false;
 };
@@ -326,6 +340,8 @@ void JobWorkload::AfterEvent() { impl_->AfterEvent(); }
 void JobWorkload::Finish() { impl_->Finish(); }
 
 std::string JobWorkload::WhyNotWell() { return impl_->WhyNotWell(); }
+
+std::string JobWorkload::WhyNotDrained() { return impl_->WhyNotDrained(); }
 
 std::string JobWorkload::WhyNotStopped() { return impl_->WhyNotStopped(); }
 

@@ -28,9 +28,11 @@ class JobWorkload {
   // Operators begin nothing new, hosts are sound, and no program fails.
   void Finish();
 
-  // The next three are asked again and again, and say what is not so yet; empty
+  // The next four are asked again and again, and say what is not so yet; empty
   // when it is. First, all jobs are as they are wanted.
   std::string WhyNotWell();
+  // Then the host of a canary that still waits drains, and they are so again.
+  std::string WhyNotDrained();
   // Then all jobs are purged, and their processes end.
   std::string WhyNotStopped();
   // Then the agents end, and no row is left.

@@ -1,0 +1,146 @@
+// Blocking queries: readers who wait for the next change of a topic.
+
+#ifndef JACO_SERVER_WAITERS_H_
+#define JACO_SERVER_WAITERS_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "jaco/server/election_hold.h"
+#include "jaco/server/lifecycle/node.h"
+#include "jaco/server/wait.h"
+
+namespace jaco::server {
+
+// Loop thread. Topics have an order.
+template <typename Topic>
+class Waiters {
+ public:
+  // Beyond this the oldest wait ends early. A server has fewer connections, so
+  // most of those have lost their client.
+  static constexpr size_t kWaitersMax = 40'000;
+
+  // Gives the index of the topic's last change.
+  using IndexOf = std::function<uint64_t(const Topic&)>;
+
+  // `node` outlives this.
+  Waiters(Node* node, IndexOf index_of)
+      : loop_(*node->env().loop), index_of_(std::move(index_of)), hold_(node) {}
+  ~Waiters() {
+    for (const auto& [key, waiter] : waiters_) loop_.Cancel(waiter.timer);
+    loop_.Cancel(look_);
+  }
+  Waiters(const Waiters&) = delete;
+  Waiters& operator=(const Waiters&) = delete;
+
+  // The errors are those of ElectionHold::Read, also at the end of the time: a
+  // server that is cut off does not say that nothing has changed.
+  void Await(Topic topic, const Wait& wait, Reply<uint64_t> reply) {
+    auto begin = [this, topic = std::move(topic), wait,
+                  reply = std::move(reply)](const absl::Status& read) mutable {
+      read.ok() ? Begin(std::move(topic), wait, std::move(reply)) : reply(read);
+    };
+    wait.stale ? hold_.ReadStale(std::move(begin))
+               : hold_.Read(std::move(begin));
+  }
+
+  // The topic may have changed. Its waits end in a later turn, if it has.
+  void Wake(Topic topic) {
+    const auto first = waiters_.lower_bound({topic, 0});
+    if (first == waiters_.end() || first->first.first != topic) return;
+    woken_.insert(std::move(topic));
+    if (look_ == 0) look_ = loop_.After(Duration(), [this] { LookAtWoken(); });
+  }
+
+  // All waits end now, and later ones at once.
+  void End() {
+    ended_ = true;
+    hold_.End();
+    while (!waiters_.empty()) {
+      const uint64_t index = IndexNow(waiters_.begin()->first.first);
+      Take(waiters_.begin())(index);
+    }
+  }
+
+  size_t size() const { return waiters_.size(); }
+  // This is the last of the topics that are waited for; there is one.
+  const Topic& last() const { return waiters_.rbegin()->first.first; }
+
+ private:
+  struct Waiter {
+    uint64_t found = 0;  // the index when it came
+    uint64_t after = 0;
+    bool stale = false;
+    Reply<uint64_t> reply;
+    env::TimerId timer = 0;
+  };
+  using Key = std::pair<Topic, uint64_t>;  // with a number of its own
+  using Place = typename std::map<Key, Waiter>::iterator;
+
+  uint64_t IndexNow(const Topic& topic) const {
+    return std::max<uint64_t>(index_of_(topic), 1);
+  }
+
+  void Begin(Topic topic, const Wait& wait, Reply<uint64_t> reply) {
+    const uint64_t index = IndexNow(topic);
+    if (index > wait.after || wait.limit <= Duration() || ended_) {
+      return reply(index);
+    }
+    if (waiters_.size() >= kWaitersMax) TimeOut(by_number_.begin()->second);
+    const Place waiter =
+        waiters_
+            .emplace(Key(std::move(topic), ++numbers_),
+                     Waiter{index, wait.after, wait.stale, std::move(reply)})
+            .first;
+    by_number_.emplace(numbers_, waiter);
+    waiter->second.timer =
+        loop_.After(wait.limit, [this, waiter] { TimeOut(waiter); });
+  }
+
+  Reply<uint64_t> Take(Place waiter) {
+    auto taken = waiters_.extract(waiter);
+    by_number_.erase(taken.key().second);
+    loop_.Cancel(taken.mapped().timer);
+    return std::move(taken.mapped().reply);
+  }
+
+  void TimeOut(Place waiter) {
+    Topic topic = waiter->first.first;
+    const Wait at_once{.limit = Duration(), .stale = waiter->second.stale};
+    Await(std::move(topic), at_once, Take(waiter));
+  }
+
+  // No reply takes another waiter away: new ones come in a later turn.
+  void LookAtWoken() {
+    look_ = 0;
+    for (const Topic& topic : std::exchange(woken_, {})) {
+      const uint64_t index = IndexNow(topic);
+      auto it = waiters_.lower_bound({topic, 0});
+      while (it != waiters_.end() && it->first.first == topic) {
+        const Place waiter = it++;
+        if (index > waiter->second.after || index < waiter->second.found) {
+          Take(waiter)(index);
+        }
+      }
+    }
+  }
+
+  env::EventLoop& loop_;
+  const IndexOf index_of_;
+  ElectionHold hold_;
+  std::map<Key, Waiter> waiters_;
+  std::map<uint64_t, Place> by_number_;
+  uint64_t numbers_ = 0;
+  std::set<Topic> woken_;
+  env::TimerId look_ = 0;
+  bool ended_ = false;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_SERVER_WAITERS_H_
