@@ -67,8 +67,14 @@ void Runner::Restore(AllocationRecord record) {
         Now() -
         Within(WallMs() - task.state().start_unix_ms(), jobs::kDurationMax);
     if (task.begun()) workshop_.outside.processes->Attach(IdOf(i), Follow(i));
+    if (task.begun() && task.restart_asked()) ScheduleRestart(i);
   }
   TakeAssignment();
+  for (size_t i = 0; i < watches_.size(); ++i) {
+    const int64_t since_ms = record_.checks(static_cast<int>(i)).unix_ms();
+    watches_[i].passing_since =
+        Now() - Within(WallMs() - since_ms, jobs::kDurationMax);
+  }
   Step();
 }
 
@@ -95,7 +101,7 @@ void Runner::TakeAssignment() {
   if (version_ == assignment().version_index()) return;
   version_ = assignment().version_index();
   version_since_ = Now();
-  was_healthy_ = overdue_ = false;
+  overdue_ = false;
 }
 
 // An allocation that has run here, and of which nothing is known, may have
@@ -177,6 +183,12 @@ Instant Runner::StepTask(int task) {
     if (!live.restart_at.has_value()) return next;
     if (Now() < *live.restart_at) return *live.restart_at;
     live.restart_at.reset();
+    // A task is not stopped for templates that it could not start with.
+    if (!live.unhealthy && !record.restart_asked() && !Render(task)) {
+      live.restarts = false;
+      changed_();
+      return Instant::Never();
+    }
     workshop_.outside.processes->Stop(IdOf(task),
                                       StopPolicyOf(group().tasks(task)));
     return Instant::Never();
@@ -189,6 +201,7 @@ Instant Runner::StepTask(int task) {
     // stop.
     if (!live.spec.has_value())
       return IsDead(record) ? Now() : Instant::Never();
+    TakeComplaintBack(task);
     NoteRendered(task, live.spec->files);
     record.set_attempt(record.attempt() + 1);
     record.set_begun(true);
@@ -207,8 +220,12 @@ Duration Runner::DelayOf(int task) const {
 }
 
 void Runner::StopForRestart(int task, absl::string_view why) {
-  Live& live = tasks_[task];
   FateOf(task).Note("Restart Signaled", why);
+  ScheduleRestart(task);
+}
+
+void Runner::ScheduleRestart(int task) {
+  Live& live = tasks_[task];
   if (std::exchange(live.restarts, true)) return;
   const bool waits = !live.unhealthy && !group().services().empty();
   live.restart_at = Now() + (waits ? DelayOf(task) : Duration());
@@ -251,11 +268,15 @@ Instant Runner::StepHealth() {
   }
   const bool healthy = since <= Now();
   if (std::exchange(healthy_, healthy) != healthy) changed_();
-  was_healthy_ |= healthy;
-  if (healthy) return Instant::Never();
   const Duration patience = Nanoseconds(assignment().healthy_deadline_ns());
-  if (patience == Duration() || was_healthy_ || overdue_ || IsOver())
-    return since;
+  const bool on_trial =
+      patience != Duration() && record_.healthy_version() != version_;
+  if (healthy && on_trial) {
+    record_.set_healthy_version(version_);
+    ++wanted_save_;
+  }
+  if (healthy) return Instant::Never();
+  if (!on_trial || overdue_ || IsOver()) return since;
   if (Now() < version_since_ + patience)
     return std::min(since, version_since_ + patience);
   overdue_ = true;
@@ -282,6 +303,7 @@ env::Processes::Observer Runner::Follow(int task) {
 void Runner::OnEnded(int task, const env::ProcessEnd& end) {
   Live& live = tasks_[task];
   live.followed = live.restarts = false;
+  record_.mutable_tasks(task)->clear_restart_asked();
   live.renew_at.reset();
   live.restart_at.reset();
   ResetChecks(task);
@@ -415,6 +437,7 @@ absl::Status Runner::Restart(const std::string& task) {
   const auto running = Running(task);
   if (!running.ok()) return running.status();
   for (const int i : *running) {
+    record_.mutable_tasks(i)->set_restart_asked(true);
     StopForRestart(i, "User requested the task to restart");
   }
   Step();

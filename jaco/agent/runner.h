@@ -96,7 +96,6 @@ class Runner {
     bool outdated = true;  // its templates may give other texts now
     std::optional<Instant> renew_at = {};  // they do, and wait for their splay
     bool writing = false;
-    std::string complaint = {};  // the last one about them
   };
   // The part of a check's state that is not on the disk.
   struct Watch {
@@ -132,6 +131,7 @@ class Runner {
   // A task that is not unhealthy leaves the catalog for its shutdown_delay
   // first.
   void StopForRestart(int task, absl::string_view why);
+  void ScheduleRestart(int task);
   Duration DelayOf(int task) const;
 
   // Does all that is due, and sets the timer for the rest.
@@ -163,8 +163,10 @@ class Runner {
   // The result is nullopt while inputs are not known, and after a complaint.
   std::optional<env::ProcessSpec> Render(int task);
   void Complain(int task, const absl::Status& error);
+  void TakeComplaintBack(int task);
   void NoteRendered(int task, const std::vector<env::TaskFile>& files);
   Instant StepTemplates(int task);
+  Duration WaitForWave(int task, Duration splay);
   void Renew(int task, std::vector<env::TaskFile> files,
              const std::vector<int>& changed);
 
@@ -179,7 +181,6 @@ class Runner {
   // The version that it has, the time since then, and how that has gone.
   uint64_t version_ = 0;
   Instant version_since_;
-  bool was_healthy_ = false;
   bool overdue_ = false;
   // Answers of checks and writes may come when the runner is gone.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

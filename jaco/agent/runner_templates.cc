@@ -9,12 +9,17 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/agent/runner.h"
 #include "jaco/base/hash.h"
+#include "jaco/jobs/facts.h"
+#include "jaco/jobs/limits.h"
 
 namespace jaco::agent {
 namespace {
 
 // A file that could not be written is tried again after so long.
 constexpr Duration kWritePause = Seconds(5);
+constexpr uint64_t kWaves = 4;
+// Agents hear of a change so far apart.
+constexpr Duration kNewsTime = Seconds(1);
 
 uint64_t HashOf(const env::TaskFile& file) {
   return Murmur3(file.bytes, {0, 0}).low;
@@ -46,12 +51,7 @@ std::optional<env::ProcessSpec> Runner::Render(int task) {
     return SpecOf(site, group().tasks(task), workshop_.inputs,
                   /*starts=*/!live.followed);
   });
-  if (spec.ok()) {
-    if (!std::exchange(live.complaint, "").empty()) {
-      FateOf(task).Note("Template", "Its templates are complete");
-    }
-    return *std::move(spec);
-  }
+  if (spec.ok()) return *std::move(spec);
   if (live.followed || absl::IsUnavailable(spec.status())) {
     Complain(task, spec.status());
   } else {
@@ -62,12 +62,18 @@ std::optional<env::ProcessSpec> Runner::Render(int task) {
 }
 
 void Runner::Complain(int task, const absl::Status& error) {
-  std::string complaint = absl::StrCat(
+  const std::string complaint = EventText(absl::StrCat(
       absl::IsUnavailable(error) ? "Missing: " : "Template failed: ",
-      error.message());
-  if (complaint == tasks_[task].complaint) return;
+      error.message()));
+  if (complaint == record_.tasks(task).complaint()) return;
   FateOf(task).Note("Template", complaint);
-  tasks_[task].complaint = std::move(complaint);
+  record_.mutable_tasks(task)->set_complaint(complaint);
+}
+
+void Runner::TakeComplaintBack(int task) {
+  if (record_.tasks(task).complaint().empty()) return;
+  record_.mutable_tasks(task)->clear_complaint();
+  FateOf(task).Note("Template", "Its templates are complete");
 }
 
 void Runner::NoteRendered(int task, const std::vector<env::TaskFile>& files) {
@@ -94,20 +100,40 @@ Instant Runner::StepTemplates(int task) {
   const auto& rendered = record_.tasks(task).rendered();
   std::vector<int> changed;
   int64_t splay_ns = 0;
+  bool restarts = false;
   for (int i = 0; i < templates.size(); ++i) {
     if (i < rendered.size() && rendered[i] == HashOf(spec->files[i])) continue;
     changed.push_back(i);
     if (templates[i].change_mode() == jobs::CHANGE_MODE_NOOP) continue;
     splay_ns = std::max(splay_ns, templates[i].splay_ns());
+    restarts |= templates[i].change_mode() == jobs::CHANGE_MODE_RESTART;
   }
-  if (changed.empty()) return Instant::Never();
-  if (has_waited || splay_ns == 0) {
+  if (changed.empty()) {
+    TakeComplaintBack(task);
+    return Instant::Never();
+  }
+  const Duration splay = Nanoseconds(splay_ns);
+  Duration wait;
+  if (!has_waited && splay_ns > 0) wait = workshop_.prng.Between(wait, splay);
+  if (!has_waited && restarts) wait = wait + WaitForWave(task, splay);
+  if (wait == Duration()) {
     Renew(task, std::move(spec->files), changed);
     return Instant::Never();
   }
-  live.renew_at =
-      Now() + workshop_.prng.Between(Duration(), Nanoseconds(splay_ns));
+  live.renew_at = Now() + wait;
   return *live.renew_at;
+}
+
+// Copies that leave the catalog before they restart would all be out of it at
+// once. Those of a system job have no slots to go by.
+Duration Runner::WaitForWave(int task, Duration splay) {
+  if (group().services().empty() || DelayOf(task) == Duration()) return {};
+  const uint64_t wave = jobs::IsOnEveryHost(assignment().job().type())
+                            ? workshop_.prng.Below(kWaves)
+                            : assignment().slot() % kWaves;
+  const Duration length = kNewsTime + splay + DelayOf(task) +
+                          Nanoseconds(assignment().min_healthy_time_ns());
+  return std::min(length, jobs::kDurationMax) * static_cast<int64_t>(wave);
 }
 
 void Runner::Renew(int task, std::vector<env::TaskFile> files,
@@ -145,6 +171,7 @@ void Runner::Renew(int task, std::vector<env::TaskFile> files,
               "Signaling", absl::StrCat("Template re-rendered; sent ", signal));
           workshop_.outside.processes->Signal(id, signal);
         }
+        TakeComplaintBack(task);
         NoteRendered(task, files);
         ++wanted_save_;
         Step();

@@ -127,8 +127,11 @@ class Cron {
       return value;
     }
     if (flaw_.empty()) {
-      flaw_ = absl::StrCat("the ", field.name, " is from ", field.low, " to ",
-                           field.high);
+      flaw_ = absl::StrCat(
+          "the ", field.name, " is from ", field.low, " to ", field.high,
+          field.words.empty() ? ""
+                              : ", or an English name, whole or as its first "
+                                "three letters");
     }
     return field.low;
   }

@@ -90,6 +90,7 @@ TEST(CronTest, SomePatternsNeverMatch) {
 
 TEST(CronTest, NamesTheFieldThatIsWrong) {
   EXPECT_THAT(FlawOfCron("60 * * * *"), HasSubstr("minute is from 0 to 59"));
+  EXPECT_THAT(FlawOfCron("0 0 * * tues"), HasSubstr("first three letters"));
   EXPECT_THAT(FlawOfCron("*/0 * * * *"), HasSubstr("step"));
   EXPECT_THAT(FlawOfCron("0 0 * * 1#6"), HasSubstr("week"));
   EXPECT_THAT(FlawOfCron("0 0 * * mon..fri"), HasSubstr("day of the week"));

@@ -68,7 +68,8 @@ void CheckPlacement(const Job& job, const Task& task, Inspection& inspection);
 void CheckKind(const Job& job, Inspection& inspection);
 void CheckKind(const Job& job, const Group& group, Inspection& inspection);
 
-// validate_services.cc has these two.
+// validate_services.cc has these three.
+void CheckFeedback(const Job& job, Inspection& inspection);
 void CheckServices(const Group& group, Inspection& inspection);
 void CheckFiles(const Task& task, Inspection& inspection);
 

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/testing/job_rig.h"
@@ -128,6 +129,32 @@ TEST(TemplateTest, NoTemplateRestartsItsOwnServiceWithoutEnd) {
   EXPECT_THAT(ProblemsOf(job), ElementsAre(HasSubstr("peer|any")));
   one.set_text("{{ service `peer|any` }}");
   EXPECT_THAT(ProblemsOf(job), ElementsAre());
+}
+
+TEST(TemplateTest, GroupsMayNotRestartEachOtherInACircle) {
+  Job job = testing::JobOf("a", 1);
+  const Group plain = job.groups(0);
+  job.clear_groups();
+  for (int i = 0; i < 3; ++i) {
+    Group& group = *job.add_groups() = plain;
+    group.set_name(absl::StrCat("g", i));
+    group.add_services()->set_name(absl::StrCat("s", i));
+    Template& one = *group.mutable_tasks(0)->add_templates();
+    one.set_destination("local/x");
+    one.set_text(
+        absl::StrCat("{{ service `s", i + 1, "` }}{{ service `s3` }}"));
+  }
+  EXPECT_THAT(ProblemsOf(job), ElementsAre());
+  job.mutable_groups(2)->mutable_tasks(0)->mutable_templates(0)->set_text(
+      "{{ service `s0` }}");
+  EXPECT_THAT(ProblemsOf(job), ElementsAre(HasSubstr("s0|any")));
+}
+
+TEST(TemplateTest, AVariableNamesAServiceThatCanExist) {
+  Job job = testing::JobOf("a", 1);
+  job.mutable_groups(0)->mutable_tasks(0)->add_args(
+      "${service.v_1.db|any} ${service.my_db}");
+  EXPECT_THAT(ProblemsOf(job), ElementsAre(HasSubstr("${service.my_db}")));
 }
 
 TEST(TemplateTest, AComposeJobLeavesItsEnvironmentToTheShell) {

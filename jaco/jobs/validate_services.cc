@@ -1,6 +1,7 @@
 // The rules for services, checks, and the files that a task is given.
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <tuple>
 
@@ -103,26 +104,59 @@ void CheckTemplate(const Template& one, Inspection& in) {
   in.Want(!one.is_env(), what, "a signal cannot change the environment");
 }
 
-// Each restart would change the list, and so restart the other copies.
-void CheckFeedback(const Group& group, const Task& task, Inspection& in) {
-  for (const Template& one : task.templates()) {
-    if (one.change_mode() != CHANGE_MODE_RESTART) continue;
-    const std::set<std::string> watched = HealthWatchedBy(one.text());
-    for (const Service& service : group.services()) {
-      const bool is_own =
-          service.task().empty() || service.task() == task.name();
-      in.Want(!is_own || !watched.contains(service.name()), "Template ",
-              one.destination(),
-              " would restart its own service without end: name it as \"",
-              service.name(), "|any\", or choose another change_mode");
+// A task that restarts leaves its services, which restarts those who watch
+// them. That must not come round.
+class Feedback {
+ public:
+  void Add(const Group& group, const Task& task) {
+    for (const Template& one : task.templates()) {
+      if (one.change_mode() != CHANGE_MODE_RESTART) continue;
+      const std::set<std::string> watched = HealthWatchedBy(one.text());
+      for (const Service& own : group.services()) {
+        if (!own.task().empty() && own.task() != task.name()) continue;
+        for (const std::string& name : watched) {
+          watches_[own.name()].emplace(name, &one);
+        }
+      }
     }
   }
-}
+
+  void Check(Inspection& in) {
+    while (!watches_.empty()) Follow(watches_.begin()->first, in);
+  }
+
+ private:
+  void Follow(const std::string& service, Inspection& in) {
+    const auto own = watches_.extract(service);
+    if (own.empty()) return;
+    path_.insert(own.key());
+    for (const auto& [name, one] : own.mapped()) {
+      in.Want(!path_.contains(name), "Template ", one->destination(),
+              " would restart without end, as its restart changes the service ",
+              name, ": name that as \"", name,
+              "|any\", or choose another change_mode");
+      Follow(name, in);
+    }
+    path_.erase(own.key());
+  }
+
+  // These are the services that the tasks of each one watch.
+  std::map<std::string, std::map<std::string, const Template*>> watches_;
+  std::set<std::string> path_;
+};
 
 }  // namespace
 
+void CheckFeedback(const Job& job, Inspection& inspection) {
+  Feedback feedback;
+  for (const Group& group : job.groups()) {
+    if (group.services_size() > kServicesMax) continue;
+    for (const Task& task : group.tasks()) feedback.Add(group, task);
+  }
+  feedback.Check(inspection);
+}
+
 void CheckServices(const Group& group, Inspection& inspection) {
-  for (const Task& task : group.tasks()) CheckFeedback(group, task, inspection);
   int checks = 0;
   std::set<std::tuple<std::string, std::string, std::string>> seen;
   for (const Service& service : group.services()) {
@@ -143,6 +177,11 @@ void CheckServices(const Group& group, Inspection& inspection) {
 void CheckFiles(const Task& task, Inspection& inspection) {
   inspection.Want(task.templates_size() <= kTemplatesMax, "More than ",
                   kTemplatesMax, " templates");
+  for (const std::string& query : ServicesInVariables(task)) {
+    inspection.Want(IsServiceName(ServiceQuery(query).name), "${service.",
+                    query,
+                    "}: a service's name has letters, digits and dashes");
+  }
   std::set<std::string> paths;
   for (const Template& one : task.templates()) {
     CheckTemplate(one, inspection);

@@ -119,8 +119,10 @@ void KeepServicesApart(Job& job) {
   for (const Group& group : job.groups()) {
     const std::string& found_by = group.services(0).name();
     for (const std::string& name : {group.name(), found_by}) {
-      tagged[absl::StrCat("${service.", name, "}")] =
-          absl::StrCat("${service.", job.id(), ".", found_by, "}");
+      for (const char* end : {"}", "|any}", "|passing}"}) {
+        tagged[absl::StrCat("${service.", name, end)] =
+            absl::StrCat("${service.", job.id(), ".", found_by, end);
+      }
     }
   }
   const auto tag = [&](std::string* text) {

@@ -167,6 +167,7 @@ TEST_F(ComposeTest, Interpolation) {
            {"${U:-{b}}${A:-{b}}}", "{b}a}"},
            {"$${service.db}", "${service.db}"},
            {"$${service.web}", "${service.shop.web}"},
+           {"$${service.web|any}", "${service.shop.web|any}"},
            {"$${service.prod.web}", "${service.prod.web}"},
        }) {
     EXPECT_EQ(Environment("environment: {X: '" + text + "'}"),

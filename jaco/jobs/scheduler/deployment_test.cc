@@ -190,6 +190,7 @@ TEST_F(DeploymentTest, AnOperatorFailsItAndItReverts) {
   Launch(Web("bad", "auto_revert: true"));
   EXPECT_TRUE(Steer("fail: true").ok());
   EXPECT_EQ(Programs(), "old old old");
+  EXPECT_EQ(audit().events().back().type(), fsm::AUDIT_TYPE_DEPLOYMENT_CHANGE);
 }
 
 TEST_F(DeploymentTest, ACanaryThatHasFallenIllIsNotPromoted) {

@@ -10,6 +10,7 @@
 #include "jaco/jobs/facts.h"
 #include "jaco/jobs/forecast.h"
 #include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/rollout.h"
 
 namespace jaco::jobs {
 namespace {
@@ -196,7 +197,9 @@ void Change::FailIfStalled(const Stall& stall) {
   const GroupDeployment* stage = FindGroup(*deployment, stall.group());
   if (stage == nullptr) return;
   if (stage->update().progress_deadline_ns() == 0) {
-    if (stage->unhealthy() == 0) return;
+    if (stage->unhealthy() == 0 && !HasRelapse(tables_, *deployment, *stage)) {
+      return;
+    }
     FailDeployment(*deployment, "Failed due to unhealthy allocations");
   } else if (stage->progress_index() == stall.progress_index() &&
              OwesProgress(*stage)) {
@@ -218,20 +221,21 @@ absl::Status Change::Steer(const DeploymentChange& wish) {
     status = Promote(wish.promote(), *deployment);
   } else if (wish.has_verdicts()) {
     status = Judge(wish.verdicts(), *deployment);
-  } else if (wish.has_fail()) {
-    FailDeployment(*deployment, "Deployment marked as failed");
   } else if (wish.has_pause()) {
     deployment->set_status(wish.pause() ? DEPLOYMENT_STATUS_PAUSED
                                         : DEPLOYMENT_STATUS_RUNNING);
     for (GroupDeployment& stage : *deployment->mutable_groups())
       NoteProgress(stage);
-  } else {
+  } else if (!wish.has_fail()) {
     status = Refused("there is nothing to do with the deployment");
   }
   if (!status.ok()) return status;
   context_.Audit(fsm::AUDIT_TYPE_DEPLOYMENT_CHANGE,
                  wish.has_verdicts() ? "health" : VerbOf(wish),
                  deployment->job_id());
+  if (wish.has_fail()) {
+    FailDeployment(*deployment, "Deployment marked as failed");
+  }
   Ask(NewEvaluation(deployment->job_id(), kWatcher));
   return absl::OkStatus();
 }

@@ -1,5 +1,7 @@
 #include "jaco/jobs/state/rollout.h"
 
+#include <algorithm>
+
 #include "jaco/jobs/facts.h"
 
 namespace jaco::jobs {
@@ -30,6 +32,19 @@ const JobVersion* Rollout::VersionFor(uint32_t slot,
   if (fallback_ == nullptr) return &version_;
   if (newest == nullptr) return slot < fallback_count_ ? fallback_ : nullptr;
   return newest->version_index() == version_.index() ? &version_ : fallback_;
+}
+
+bool HasRelapse(const JobTables& tables, const Deployment& deployment,
+                const GroupDeployment& stage) {
+  const auto all = tables.AllocationsOf(deployment.job_id());
+  return std::any_of(all.begin(), all.end(), [&](const Allocation* one) {
+    return one->verdict() == VERDICT_HEALTHY &&
+           (IsLive(*one) ? !one->healthy()
+                         : one->status() == CLIENT_STATUS_FAILED) &&
+           one->stop() == STOP_REASON_NONE && one->next_id().empty() &&
+           one->deployment_id() == deployment.id() &&
+           one->group() == stage.name();
+  });
 }
 
 }  // namespace jaco::jobs

@@ -43,6 +43,11 @@ class Rollout {
   bool promoted_ = false;
 };
 
+// Whether a copy that the deployment has found healthy is so no longer, and has
+// no successor. This looks at all allocations of the job.
+bool HasRelapse(const JobTables& tables, const Deployment& deployment,
+                const GroupDeployment& stage);
+
 }  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_STATE_ROLLOUT_H_

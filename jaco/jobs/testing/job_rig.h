@@ -136,6 +136,8 @@ class JobRig {
     return text;
   }
 
+  const fsm::AuditTable& audit() const { return audit_; }
+
   fsm::Tables rows;
   JobTables tables{&rows};
   int64_t now_ms = 1'000'000;

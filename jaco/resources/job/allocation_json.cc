@@ -64,7 +64,11 @@ std::string DesiredDescription(const jobs::Allocation& allocation) {
     case jobs::STOP_REASON_PREEMPTED:
       return "Preempted by alloc ID " + allocation.preempted_by();
     case jobs::STOP_REASON_REBALANCED:
-      return "it is moved to a node that suits it better";
+      return !allocation.reschedules().empty() &&
+                     allocation.reschedules().rbegin()->previous_id() ==
+                         allocation.id()
+                 ? "it has not become healthy on the node that it was moved to"
+                 : "it is moved to a node that suits it better";
     default:
       return "";
   }

@@ -59,12 +59,14 @@ std::string SequelOf(const JobPicture& picture, absl::Time now) {
                       ".");
 }
 
-// The complaint of a template that a task has had last; empty: there is none.
+// The complaint of a template that still holds; empty: there is none.
 std::string WhyTemplatesLag(const Json& allocation) {
   for (const auto& [name, task] : allocation["TaskStates"].Members()) {
-    const std::vector<Json> events = task["Events"].Items();
-    if (events.empty() || events.back()["Type"].Text() != "Template") continue;
-    const std::string message = events.back()["DisplayMessage"].Text();
+    std::string message;
+    for (const Json& event : task["Events"].Items()) {
+      if (event["Type"].Text() != "Template") continue;
+      message = event["DisplayMessage"].Text();
+    }
     if (absl::StartsWith(message, "Missing") ||
         absl::StartsWith(message, "Template failed")) {
       return absl::StrCat("task \"", name, "\": ", message);
@@ -235,11 +237,11 @@ std::vector<Json> FailingOf(const Json& job, const Json& allocations) {
 }
 
 std::string WhyItLingers(const Json& allocation) {
+  if (std::string lag = WhyTemplatesLag(allocation); !lag.empty()) return lag;
   for (const auto& [name, task] : allocation["TaskStates"].Members()) {
     const std::vector<Json> events = task["Events"].Items();
     const Json last = events.empty() ? Json() : events.back();
-    const std::string type = last["Type"].Text();
-    if (type != "Template" && type != "Alloc Unhealthy") continue;
+    if (last["Type"].Text() != "Alloc Unhealthy") continue;
     return absl::StrCat("task \"", name, "\": ", last["DisplayMessage"].Text());
   }
   return "";

@@ -112,7 +112,8 @@ TEST_F(DeploymentCommandsTest, AMissingKeyIsTheReason) {
   On(kDeployment, {Failed("Too slow")});
   On(kMembers, {List({Alloc("a1", 0, 1, "pending",
                             "'TaskStates':{'t':{'Events':[{'Type':'Template',"
-                            "'DisplayMessage':'Missing: key a'}]}}")})});
+                            "'DisplayMessage':'Missing: key a'},{'Type':'Alloc "
+                            "Unhealthy','DisplayMessage':'Late'}]}}")})});
   EXPECT_EQ(RunFile(), 1);
   EXPECT_THAT(out_.str(), HasSubstr("node-1: task \"t\": Missing: key a\n"));
 }

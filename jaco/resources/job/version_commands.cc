@@ -140,7 +140,10 @@ bool MayScale(JobClient& client, const std::string& job_id) {
   const auto latest = client.Get(PathOf("job", job_id, "/deployment"));
   if (!latest || !IsActive(*latest)) return latest.has_value();
   const std::string advice =
-      AwaitsOperator(*latest)
+      (*latest)["Status"].Text() == "paused"
+          ? absl::StrCat("it is paused until `jaco deployment resume ",
+                         ShortId((*latest)["ID"]), "`")
+      : AwaitsOperator(*latest)
           ? absl::StrCat("its canaries wait for `jaco job promote ", job_id,
                          "`")
           : absl::StrCat("`jaco deployment status ", ShortId((*latest)["ID"]),

@@ -51,8 +51,12 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
   assignment->set_version_index(allocation.version_index());
   const bool rebalanced = allocation.cause() == jobs::CAUSE_REBALANCE &&
                           allocation.deployment_id().empty();
-  if (on_trial || rebalanced) {
-    assignment->set_healthy_deadline_ns(group.update().healthy_deadline_ns());
+  const int64_t deadline_ns = group.update().healthy_deadline_ns();
+  if (on_trial) {
+    assignment->set_healthy_deadline_ns(deadline_ns);
+  } else if (rebalanced && deadline_ns != 0) {
+    assignment->set_healthy_deadline_ns(deadline_ns +
+                                        rolling.min_healthy_time_ns());
   }
   assignment->set_has_run(std::any_of(
       allocation.tasks().begin(), allocation.tasks().end(),

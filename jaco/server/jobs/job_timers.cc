@@ -5,6 +5,7 @@
 
 #include "jaco/jobs/facts.h"
 #include "jaco/jobs/limits.h"
+#include "jaco/jobs/state/rollout.h"
 #include "jaco/jobs/state/room.h"
 
 namespace jaco::server {
@@ -115,13 +116,16 @@ void JobTimers::FindStalls(const jobs::JobTables& tables, Instant now,
     for (int i = 0; i < deployment->groups_size(); ++i) {
       const jobs::GroupDeployment& stage = deployment->groups(i);
       if (!jobs::OwesProgress(stage)) continue;
-      const std::tuple key(version, i, stage.progress_index());
-      const Duration age = AgeOf(stages_, key, now);
-      owing.insert(owing.end(), stages_.extract(key));
-      const Duration deadline =
-          Nanoseconds(stage.update().progress_deadline_ns());
-      const bool stalls =
-          deadline == Duration() ? stage.unhealthy() > 0 : age >= deadline;
+      const bool has_deadline = stage.update().progress_deadline_ns() != 0;
+      bool stalls = !has_deadline && stage.unhealthy() > 0;
+      if (has_deadline || jobs::HasRelapse(tables, *deployment, stage)) {
+        const std::tuple key(version, i, stage.progress_index());
+        stalls |=
+            AgeOf(stages_, key, now) >=
+            Nanoseconds(has_deadline ? stage.update().progress_deadline_ns()
+                                     : stage.update().healthy_deadline_ns());
+        owing.insert(owing.end(), stages_.extract(key));
+      }
       if (!stalls || changes_left_ <= 0) continue;
       jobs::Stall& stall = *due.expiries.add_stalls();
       stall.set_deployment_id(deployment->id());

@@ -68,13 +68,27 @@ std::string UnmetOfJob(const jobs::JobTables& tables,
                                   : " lacks room, and is not blocked");
 }
 
+bool HasFailedCopy(const jobs::JobTables& tables,
+                   const jobs::Deployment& deployment,
+                   const std::string& group) {
+  const auto all = tables.AllocationsOf(deployment.job_id());
+  return std::any_of(all.begin(), all.end(), [&](const Allocation* one) {
+    return one->deployment_id() == deployment.id() && one->group() == group &&
+           one->status() == jobs::CLIENT_STATUS_FAILED &&
+           one->stop() == jobs::STOP_REASON_NONE && one->next_id().empty();
+  });
+}
+
 // A deployment runs on only for an operator, or without a deadline.
-bool MayRunOn(const jobs::Deployment& deployment) {
+bool MayRunOn(const jobs::JobTables& tables,
+              const jobs::Deployment& deployment) {
   bool needs_operator = false;
   for (const jobs::GroupDeployment& stage : deployment.groups()) {
     if (jobs::OwesProgress(stage)) {
-      if (stage.update().progress_deadline_ns() != 0 || stage.unhealthy() > 0)
+      if (stage.update().progress_deadline_ns() != 0 || stage.unhealthy() > 0 ||
+          HasFailedCopy(tables, deployment, stage.name())) {
         return false;
+      }
       needs_operator = true;
     }
     needs_operator |=
@@ -111,7 +125,7 @@ std::string UnmetGoal(const jobs::JobTables& tables) {
   }
   for (const auto& [id, deployment] : tables.deployments()) {
     if (deployment.status() == jobs::DEPLOYMENT_STATUS_RUNNING &&
-        !MayRunOn(deployment)) {
+        !MayRunOn(tables, deployment)) {
       return absl::StrCat("the deployment of ", deployment.job_id(),
                           " does not end");
     }

@@ -6,10 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/server/jobs/jobs.h"
+#include "jaco/server/keys/raft_keys.h"
 #include "jaco/server/rights.h"
 #include "jaco/sim/jobs/agent_host.h"
 #include "jaco/sim/jobs/drawn_jobs.h"
@@ -60,6 +62,26 @@ class Site : public ProcessWitness, public PollWitness {
         caller, command,
         [this](const auto& outcome) { acknowledged = outcome.ok(); });
   }
+  void SetKey(const std::string& value) {
+    kv::Command command;
+    command.mutable_put()->set_key("n");
+    command.mutable_put()->set_value(value);
+    Leader().keys().Write(std::move(command), [](const auto&) {});
+  }
+  void Restart(const std::string& job) {
+    jobs::Errand errand;
+    errand.set_allocation_id(tables().AllocationsOf(job)[0]->id());
+    errand.set_restart(true);
+    Leader().Get<server::Jobs>().Send(errand, [](const auto&) {});
+  }
+  void RestartAgents() {
+    for (auto& host : hosts) host->Interrupt(Outage::kAgent, Seconds(1));
+  }
+  int64_t Passing(const std::string& service) {
+    const auto all = jobs::InstancesOf(tables(), service);
+    return std::count_if(all.begin(), all.end(),
+                         [](const auto& one) { return one.healthy(); });
+  }
   Duration HostTimeout() const {
     const server::JobOptions times = JobOptionsOf(world.options());
     return times.heartbeat_ttl + times.heartbeat_grace;
@@ -77,6 +99,7 @@ class Site : public ProcessWitness, public PollWitness {
     if (spec.command != "work") return {.obeys_after = Seconds(1)};
     return {.exits_after = Seconds(1), .exit_code = 0};
   }
+  bool OnProbe(const env::ProcessId&) override { return checks_pass; }
   void OnStop(const env::ProcessId&) override {}
   void OnEnd(const env::ProcessId&, const env::ProcessEnd&) override {
     --running;
@@ -87,6 +110,7 @@ class Site : public ProcessWitness, public PollWitness {
   int running = 0;
   int most_running = 0;
   bool acknowledged = false;
+  bool checks_pass = true;
   Trace trace{static_cast<Observer*>(nullptr)};
   World world;
   std::vector<std::unique_ptr<AgentHost>> hosts;
@@ -122,7 +146,7 @@ TEST(JobScenariosTest, AgentsRestartWithoutTouchingTasksAndLearnOfExits) {
   site.Submit(JobOf("web", 2));
   site.Submit(Work());
   site.Run(Milliseconds(200));
-  for (auto& host : site.hosts) host->Interrupt(Outage::kAgent, Seconds(1));
+  site.RestartAgents();
   site.Run(Seconds(3));
   EXPECT_EQ(site.starts, 3);
   EXPECT_EQ(site.running, 2);
@@ -392,16 +416,129 @@ TEST(JobScenariosTest, ARestartLeavesTheCatalogForItsShutdownDelayFirst) {
   site.Submit(JobOf("web", 1,
                     "shutdown_delay_ns: 3000000000 services { name: 'web' }"));
   site.Run(Seconds(1));
-  jobs::Errand errand;
-  errand.set_allocation_id(site.tables().AllocationsOf("web")[0]->id());
-  errand.set_restart(true);
-  site.Leader().Get<server::Jobs>().Send(errand, [](const auto&) {});
+  site.Restart("web");
   site.Run(Milliseconds(2500));
   EXPECT_FALSE(jobs::InstancesOf(site.tables(), "web").at(0).healthy());
   EXPECT_EQ(site.starts, 1);
   site.Run(Seconds(2));
   EXPECT_TRUE(jobs::InstancesOf(site.tables(), "web").at(0).healthy());
   EXPECT_EQ(site.starts, 2);
+}
+
+TEST(JobScenariosTest, ARestartThatWasAskedForOutlastsItsAgent) {
+  Site site;
+  site.Submit(JobOf("web", 1,
+                    "shutdown_delay_ns: 3000000000 services { name: 'web' }"));
+  site.Run(Seconds(1));
+  site.Restart("web");
+  site.Run(Seconds(1));
+  site.RestartAgents();
+  site.Run(Seconds(7));
+  EXPECT_EQ(site.starts, 2);
+}
+
+// The copies wait three seconds out of the catalog, and restart for a number.
+jobs::Job Configured(uint32_t count) {
+  jobs::Job job =
+      JobOf("web", count,
+            "shutdown_delay_ns: 3000000000 services { name: 'web' } update { "
+            "max_parallel: 1 min_healthy_time_ns: 2000000000 }");
+  jobs::Template& one =
+      *job.mutable_groups(0)->mutable_tasks(0)->add_templates();
+  one.set_destination("local/n");
+  one.set_text("{{ key `n` | parseInt }}");
+  return job;
+}
+
+TEST(JobScenariosTest, ChangedKeysTakeOneCopyOfThreeOutOfServiceAtATime) {
+  Site site;
+  site.SetKey("1");
+  site.Submit(Configured(3));
+  site.Run(Seconds(3));
+  site.SetKey("2");
+  for (int i = 0; i < 200; ++i) {
+    site.Run(Milliseconds(100));
+    ASSERT_GE(site.Passing("web"), 2);
+  }
+  EXPECT_EQ(site.starts, 6);
+}
+
+TEST(JobScenariosTest, ARestartIsCalledOffWhenItsTemplateFailsMeanwhile) {
+  Site site;
+  site.SetKey("1");
+  site.Submit(Configured(1));
+  site.Run(Seconds(3));
+  site.SetKey("2");
+  site.Run(Milliseconds(1500));
+  ASSERT_EQ(site.Passing("web"), 0);
+  site.SetKey("3x");
+  site.Run(Seconds(6));
+  EXPECT_EQ(site.starts, 1);
+  EXPECT_EQ(site.Passing("web"), 1);
+  site.SetKey("3");
+  site.Run(Seconds(7));
+  EXPECT_EQ(site.starts, 2);
+}
+
+constexpr char kChecked[] =
+    "services { name: 'web' port: '80' checks { name: 'c' interval_ns: "
+    "200000000 timeout_ns: 100000000 } } ";
+
+TEST(JobScenariosTest, ACopyIsAsHealthyAfterARestartOfItsAgentAsBefore) {
+  Site site;
+  site.Submit(JobOf("web", 1,
+                    absl::StrCat(kChecked,
+                                 "update { max_parallel: 1 "
+                                 "min_healthy_time_ns: 5000000000 }")));
+  site.Run(Seconds(7));
+  site.RestartAgents();
+  site.Run(Seconds(3));
+  EXPECT_TRUE(site.tables().AllocationsOf("web").at(0)->healthy());
+}
+
+TEST(JobScenariosTest, ADeploymentWithoutADeadlineFailsForACopyThatFallsIll) {
+  Site site;
+  jobs::Job job =
+      JobOf("web", 3,
+            absl::StrCat(kChecked,
+                         "constraints { operand: 'distinct_hosts' } update { "
+                         "max_parallel: 1 healthy_deadline_ns: 3000000000 }"));
+  site.Submit(job);
+  site.Run(Seconds(8));
+  const auto status = [&site] {
+    return site.tables().deployments().begin()->second.status();
+  };
+  site.checks_pass = false;
+  site.Run(Seconds(2));
+  EXPECT_EQ(status(), jobs::DEPLOYMENT_STATUS_RUNNING);
+  site.Run(Seconds(3));
+  EXPECT_EQ(status(), jobs::DEPLOYMENT_STATUS_FAILED);
+}
+
+TEST(JobScenariosTest, AMovedCopyThatHasProvedItselfIsNotMovedBack) {
+  Site site;
+  site.hosts[1]->Stop(Outage::kAgent);
+  site.Run(site.HostTimeout() + Seconds(2));
+  site.Submit(JobOf(
+      "web", 2,
+      absl::StrCat(kChecked,
+                   "rebalance: true update { max_parallel: 1 "
+                   "healthy_deadline_ns: 2000000000 } migrate { max_parallel: "
+                   "1 min_healthy_time_ns: 3000000000 }")));
+  site.Run(Seconds(3));
+  site.hosts[1]->Start();
+  site.Run(Seconds(15));
+  const auto moved = [&site] {
+    return site.tables()
+        .IndexOfHost(site.hosts[1]->host_id())
+        .unfinished.size();
+  };
+  EXPECT_EQ(moved(), 1);
+  site.checks_pass = false;
+  site.RestartAgents();
+  site.Run(Seconds(12));
+  EXPECT_EQ(moved(), 1);
+  EXPECT_EQ(site.starts, 3);
 }
 
 TEST(JobScenariosTest, OnlyPrivilegedCallersChooseAUser) {
