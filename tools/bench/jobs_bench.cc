@@ -1,6 +1,7 @@
 // Places many tasks on simulated hosts. Real servers replicate them, and all of
 // it shares one core: servers, their disks and network, and the hosts, whose
-// agents only poll and report that their tasks run.
+// agents only poll and report that their tasks run, and are healthy if a
+// deployment asks.
 //
 // A run is deterministic, so each turn of its loop is the same work in every
 // run. Two are made, and a turn counts with the shorter of its times: the rest
@@ -123,6 +124,7 @@ class LightAgent {
       report.set_id(assignment.id());
       report.set_revision(uint64_t{1} << 32 | 1);
       report.set_status(jobs::CLIENT_STATUS_RUNNING);
+      report.set_healthy(assignment.healthy_deadline_ns() != 0);
       report.add_tasks()->set_phase(jobs::TASK_PHASE_RUNNING);
       if (call.reports().reports_size() < kReportsPerCall) continue;
       Report(std::exchange(call, call_));
@@ -149,7 +151,13 @@ class LightAgent {
   std::vector<uint64_t> marks_;
 };
 
-jobs::Command RegisterJob(uint64_t number, uint32_t count) {
+struct Load {
+  uint64_t hosts = 0;
+  uint64_t tasks = 0;
+  bool deploys = false;  // each job has a deployment
+};
+
+jobs::Command RegisterJob(uint64_t number, uint32_t count, bool deploys) {
   jobs::Command command;
   jobs::Job& job = *command.mutable_job_register()->mutable_job();
   job.set_id(absl::StrCat("job-", number));
@@ -160,6 +168,10 @@ jobs::Command RegisterJob(uint64_t number, uint32_t count) {
   group.set_name("group");
   group.set_count(count);
   group.set_disk_mb(100);
+  if (deploys) {
+    group.mutable_update()->set_max_parallel(1);
+    group.mutable_update()->set_healthy_deadline_ns(Seconds(300).nanoseconds());
+  }
   jobs::Task& task = *group.add_tasks();
   task.set_name("task");
   task.set_driver("raw_exec");
@@ -182,8 +194,11 @@ struct Times {
 
 class Trial {
  public:
-  Trial(uint64_t hosts, uint64_t tasks, Times* times)
-      : hosts_(hosts), tasks_(tasks), times_(*times) {}
+  Trial(const Load& load, Times* times)
+      : hosts_(load.hosts),
+        tasks_(load.tasks),
+        deploys_(load.deploys),
+        times_(*times) {}
 
   void Run() {
     Found();
@@ -198,12 +213,15 @@ class Trial {
     for (uint64_t done = 0; done < tasks_; done += kTasksOfJob) {
       const auto count =
           static_cast<uint32_t>(std::min<uint64_t>(kTasksOfJob, tasks_ - done));
-      JobsAt(0).Change(server::Caller::Local(), RegisterJob(done, count),
+      JobsAt(0).Change(server::Caller::Local(),
+                       RegisterJob(done, count, deploys_),
                        [](const auto& outcome) { JACO_CHECK(outcome.ok()); });
     }
     RunUntil([this] { return Least(&PlacedIn) == tasks_; });
     times_.placed = CpuSeconds() - start;
     RunUntil([this] { return Least(&RunningIn) == tasks_; });
+    const uint64_t all = (tasks_ + kTasksOfJob - 1) / kTasksOfJob;
+    RunUntil([&] { return Least(&DeployedIn) == (deploys_ ? all : 0); });
     times_.running = CpuSeconds() - start;
   }
 
@@ -222,6 +240,10 @@ class Trial {
       }
     }
     return running;
+  }
+
+  static uint64_t DeployedIn(const jobs::JobTables& tables) {
+    return tables.deployments().size() - tables.index().running.size();
   }
 
   server::Jobs& JobsAt(size_t server) {
@@ -282,6 +304,7 @@ class Trial {
 
   const uint64_t hosts_;
   const uint64_t tasks_;
+  const bool deploys_;
   Times& times_;
   const sim::SwarmOptions options_;
   sim::EventQueue queue_;
@@ -293,14 +316,14 @@ class Trial {
 
 // Each run has a process of its own, whose pages are fresh, and which frees no
 // row at its end.
-const Times& Measure(uint64_t hosts, uint64_t tasks) {
+const Times& Measure(const Load& load) {
   void* shared = mmap(nullptr, sizeof(Times), PROT_READ | PROT_WRITE,
                       MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   JACO_CHECK(shared != MAP_FAILED);
   auto* const times = static_cast<Times*>(shared);
   const pid_t child = fork();
   if (child == 0) {
-    Trial trial(hosts, tasks, times);
+    Trial trial(load, times);
     trial.Run();
     _exit(0);
   }
@@ -324,13 +347,13 @@ void PrintTurns(const char* title, const Times& one, const Times& other) {
   std::fflush(stdout);
 }
 
-const Times& RunOnce(uint64_t hosts, uint64_t tasks) {
-  const Times& times = Measure(hosts, tasks);
+const Times& RunOnce(const Load& load) {
+  const Times& times = Measure(load);
   std::printf(
       "placed on all of %d servers after %.1f s (%.0f us each), running after "
       "%.1f s; ",
-      kServers, times.placed, times.placed * 1e6 / static_cast<double>(tasks),
-      times.running);
+      kServers, times.placed,
+      times.placed * 1e6 / static_cast<double>(load.tasks), times.running);
   PrintTurns("", times, times);
   return times;
 }
@@ -339,19 +362,20 @@ const Times& RunOnce(uint64_t hosts, uint64_t tasks) {
 }  // namespace jaco
 
 int main(int count, char** arguments) {
-  uint64_t hosts = 0;
-  uint64_t tasks = 0;
-  if (count != 3 || !absl::SimpleAtoi(arguments[1], &hosts) ||
+  jaco::Load load;
+  auto& [hosts, tasks, deploys] = load;
+  deploys = count == 4 && std::string(arguments[3]) == "--deployments";
+  if (count != (deploys ? 4 : 3) || !absl::SimpleAtoi(arguments[1], &hosts) ||
       !absl::SimpleAtoi(arguments[2], &tasks) || hosts == 0 || tasks == 0 ||
       hosts > 10'000 || tasks > 2'000'000 || tasks / hosts > 400) {
     std::fputs(
-        "usage: jobs_bench HOSTS TASKS\n"
+        "usage: jobs_bench HOSTS TASKS [--deployments]\n"
         "up to 10000 hosts and 2000000 tasks, 400 on a host\n",
         stderr);
     return 2;
   }
-  const jaco::Times& first = jaco::RunOnce(hosts, tasks);
-  const jaco::Times& second = jaco::RunOnce(hosts, tasks);
+  const jaco::Times& first = jaco::RunOnce(load);
+  const jaco::Times& second = jaco::RunOnce(load);
   jaco::PrintTurns("in both runs: ", first, second);
   return 0;
 }
