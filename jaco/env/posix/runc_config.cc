@@ -119,9 +119,11 @@ json::array MountsOf(const Container& container) {
   add("/dev/shm", "tmpfs", "shm", "noexec nodev mode=1777");
   add("/sys", "sysfs", "sysfs", "noexec nodev ro");
   add("/sys/fs/cgroup", "cgroup", "cgroup", "noexec nodev ro");
+  // The read-only ones are private, or what the host mounts below them later
+  // would come through, and be writable.
   for (const Container::Bind& bind : container.binds) {
     add(bind.target, "bind", bind.source,
-        bind.is_writable ? "nodev bind" : "nodev rbind ro rro");
+        bind.is_writable ? "nodev bind" : "nodev rbind rprivate ro rro");
   }
   return mounts;
 }

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -35,6 +36,14 @@ constexpr useconds_t kSweepPauseMicroseconds = 2000;
   pollfd end = {supervisor, POLLIN};
   while (poll(&end, 1, -1) <= 0) continue;
   _exit(0);
+}
+
+// This keeps from the host the mount that runc makes of its own program, for
+// which systemd would write a line to the journal at each run of a script.
+void KeepMountsFromHost() {
+  if (unshare(CLONE_NEWNS) == 0) {
+    mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr);
+  }
 }
 
 }  // namespace
@@ -106,6 +115,7 @@ void TaskWalls::ForkScriptWithin(int channel) const {
   const uint64_t brand = NewBrand();
   const auto start = [&](const ProcessSpec& script, int out) {
     TakeBrand(brand);
+    KeepMountsFromHost();
     return RunDetached(BundlePath(order_), "exec",
                        CommandWithin(order_, script), out, out);
   };

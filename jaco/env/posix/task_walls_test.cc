@@ -3,6 +3,9 @@
 
 #include <arpa/inet.h>
 #include <elf.h>
+#include <poll.h>
+#include <sched.h>
+#include <sys/mount.h>
 #include <sys/socket.h>
 
 #include <csignal>
@@ -48,6 +51,16 @@ class TaskWallsTest : public PosixProcessesTest {
     ProcessSpec spec = Shell(script);
     spec.isolation = Isolation{.cpu_mhz = 500, .memory_mb = 64};
     return spec;
+  }
+
+  // Gives the test mounts of its own, which are shared, as under systemd.
+  bool TakeSharedMounts() {
+    const bool has_them =
+        unshare(CLONE_NEWNS) == 0 &&
+        mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
+        mount(nullptr, "/", nullptr, MS_REC | MS_SHARED, nullptr) == 0;
+    Reopen();
+    return has_them;
   }
 
   uint64_t Brand() const {
@@ -105,6 +118,17 @@ TEST_F(TaskWallsTest, SeesLittleOfTheHost) {
   EXPECT_EQ(Output(),
             "gone\n0\nSigBlk:\t0000000000000000\nCapBnd:\t0000000000000400\n"
             "NoNewPrivs:\t1\nrefused\n0\n1\n2\n3\n");
+}
+
+TEST_F(TaskWallsTest, WhatTheHostMountsLaterDoesNotReachATask) {
+  ASSERT_TRUE(TakeSharedMounts());
+  ASSERT_EQ(mount("early", "/usr/src", "tmpfs", 0, nullptr), 0);
+  EXPECT_EQ(mkdir("/usr/src/late", 0755), 0);
+  Begin(Walled("echo up; exec sleep 99"));
+  EXPECT_EQ(mount("late", "/usr/src/late", "tmpfs", 0, "mode=777"), 0);
+  EXPECT_THAT(Ask(Script("touch /usr/src/late/f")).output,
+              HasSubstr("Read-only file system"));
+  umount2("/usr/src", MNT_DETACH);
 }
 
 TEST(HostViewTest, AFileIsHiddenWithItsDirectoryUnlessTasksNeedThat) {
@@ -254,6 +278,16 @@ TEST_F(TaskWallsTest, AScriptRunsWithinTheWallsAndLeavesNothing) {
           .passed);
   EXPECT_THAT(Ask({.kind = Probe::Kind::kScript, .command = "absent"}).output,
               HasSubstr("not found"));
+}
+
+TEST_F(TaskWallsTest, AScriptMountsNothingOnTheHost) {
+  ASSERT_TRUE(TakeSharedMounts());
+  Begin(Walled("echo up; exec sleep 99"));
+  const Descriptor mounts(open("/proc/self/mounts", O_RDONLY | O_CLOEXEC));
+  ASSERT_TRUE(mounts.ok());
+  EXPECT_TRUE(Ask(Script("true")).passed);
+  pollfd change = {mounts.get(), POLLPRI};
+  EXPECT_EQ(poll(&change, 1, 0), 0);
 }
 
 TEST_F(TaskWallsTest, NothingOutlivesAKilledSupervisorEvenWithoutAnAgent) {
