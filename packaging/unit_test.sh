@@ -17,12 +17,39 @@ sed -n 's/.*see "\([^"]*\)" in docs\/manual\/security.md.*/\1/p' "$unit" |
       exit 1
     }
   done
+directory="$(mktemp -d)"
+trap 'rm -rf "$directory"' EXIT
+
+# after_stop STATE CGROUP runs the agent's ExecStopPost on a host in STATE. The
+# unit's cgroup matches CGROUP, and supervisors have a name of this test's own.
+name="task-${directory: -10}"
+after_stop() {
+  printf '#!/bin/sh\necho %s\n' "$1" >"$directory/systemctl"
+  chmod +x "$directory/systemctl"
+  PATH="$directory:$PATH" sh -c "$(
+    sed -n "/^ExecStopPost=/,/'\$/p" "$agent_unit" |
+      sed -e '1d' -e "s/[\\']\$//" -e 's/\$\$/$/g' \
+        -e "s/jaco-task/$name/" -e "s#/%n#$2#"
+  )"
+}
+cp /bin/sh "$directory/$name"
+# shellcheck disable=SC2016
+"$directory/$name" -c '
+  trap "trap \"\" TERM; sleep 0.5; : >$0/stopped; exit" TERM
+  : >$0/runs
+  while [ -e $0/runs ]; do sleep 0.05; done' "$directory" &
+until [[ -e "$directory/runs" ]]; do sleep 0.05; done
+# Tasks are stopped and waited for when the host goes down, and only the unit's.
+after_stop running '.*'
+after_stop stopping /another.service
+[[ ! -e "$directory/stopped" ]] || exit 1
+after_stop stopping '.*'
+[[ -e "$directory/stopped" ]] || exit 1
+
 if ! command -v systemd-analyze >/dev/null; then
   echo "SKIPPED: there is no systemd-analyze here"
   exit 0
 fi
-directory="$(mktemp -d)"
-trap 'rm -rf "$directory"' EXIT
 # The programs are not installed here.
 for file in "$unit" "$agent_unit"; do
   sed -E 's#^(Exec[A-Za-z]*)=/usr/(local/)?bin/jaco.*#\1=/bin/true#' "$file" \
