@@ -182,12 +182,15 @@ Instant Runner::StepTask(int task) {
     const Instant next = StepTemplates(task);
     if (!live.restart_at.has_value()) return next;
     if (Now() < *live.restart_at) return *live.restart_at;
+    if (!confirmed_) return Instant::Never();
     live.restart_at.reset();
     // A task is not stopped for templates that it could not start with.
-    if (!live.unhealthy && !record.restart_asked() && !Render(task)) {
+    if (!live.unhealthy && !record.restart_asked() &&
+        !Render(task, /*starts=*/true)) {
       live.restarts = false;
+      live.outdated = true;
       changed_();
-      return Instant::Never();
+      return Now();
     }
     workshop_.outside.processes->Stop(IdOf(task),
                                       StopPolicyOf(group().tasks(task)));
@@ -196,7 +199,7 @@ Instant Runner::StepTask(int task) {
   if (!confirmed_ || !HasLease()) return Instant::Never();
   if (!record.begun()) {
     if (Now() < live.due) return live.due;
-    live.spec = Render(task);
+    live.spec = Render(task, /*starts=*/true);
     // A template that is wrong has failed the task, and its siblings have to
     // stop.
     if (!live.spec.has_value())
@@ -305,6 +308,7 @@ void Runner::OnEnded(int task, const env::ProcessEnd& end) {
   live.followed = live.restarts = false;
   record_.mutable_tasks(task)->clear_restart_asked();
   live.renew_at.reset();
+  live.recycle_at.reset();
   live.restart_at.reset();
   ResetChecks(task);
   if (end.kind == env::ProcessEnd::Kind::kLeaseOver && !record_.stopping()) {

@@ -94,7 +94,9 @@ class Runner {
     std::optional<Instant> restart_at = {};  // of the signal for that
     jobs::InputNames inputs = {};
     bool outdated = true;  // its templates may give other texts now
-    std::optional<Instant> renew_at = {};  // they do, and wait for their splay
+    // They do, and wait for their splay: to be written, or for a restart.
+    std::optional<Instant> renew_at = {};
+    std::optional<Instant> recycle_at = {};
     bool writing = false;
   };
   // The part of a check's state that is not on the disk.
@@ -161,13 +163,15 @@ class Runner {
 
   // runner_templates.cc.
   // The result is nullopt while inputs are not known, and after a complaint.
-  std::optional<env::ProcessSpec> Render(int task);
+  // With `starts` all has to be there that a new process needs.
+  std::optional<env::ProcessSpec> Render(int task, bool starts);
   void Complain(int task, const absl::Status& error);
   void TakeComplaintBack(int task);
   void NoteRendered(int task, const std::vector<env::TaskFile>& files);
   Instant StepTemplates(int task);
-  Duration WaitForWave(int task, Duration splay);
-  void Renew(int task, std::vector<env::TaskFile> files,
+  void FollowChanges(int task, bool renews, bool recycles);
+  Duration WaitForWave() const;
+  void Renew(int task, const std::vector<env::TaskFile>& files,
              const std::vector<int>& changed);
 
   const Workshop& workshop_;

@@ -17,12 +17,19 @@ namespace {
 
 // A file that could not be written is tried again after so long.
 constexpr Duration kWritePause = Seconds(5);
-constexpr uint64_t kWaves = 4;
-// Agents hear of a change so far apart.
-constexpr Duration kNewsTime = Seconds(1);
+constexpr uint32_t kWavesMax = 4;
+// Clocks of hosts differ by less.
+constexpr Duration kWaveMargin = Seconds(1);
 
 uint64_t HashOf(const env::TaskFile& file) {
   return Murmur3(file.bytes, {0, 0}).low;
+}
+
+// True once, when the time has come.
+bool TakeIfDue(std::optional<Instant>& time, Instant now) {
+  if (!time.has_value() || now < *time) return false;
+  time.reset();
+  return true;
 }
 
 }  // namespace
@@ -41,15 +48,14 @@ void Runner::OnInputs() {
   Step();
 }
 
-std::optional<env::ProcessSpec> Runner::Render(int task) {
+std::optional<env::ProcessSpec> Runner::Render(int task, bool starts) {
   Live& live = tasks_[task];
   live.outdated = false;
   for (const jobs::InputName& name : live.inputs) {
     if (!workshop_.inputs.contains(name)) return std::nullopt;
   }
   absl::StatusOr<env::ProcessSpec> spec = AtSite([&](const Site& site) {
-    return SpecOf(site, group().tasks(task), workshop_.inputs,
-                  /*starts=*/!live.followed);
+    return SpecOf(site, group().tasks(task), workshop_.inputs, starts);
   });
   if (spec.ok()) return *std::move(spec);
   if (live.followed || absl::IsUnavailable(spec.status())) {
@@ -90,71 +96,102 @@ Instant Runner::StepTemplates(int task) {
       live.restarts || live.writing) {
     return Instant::Never();
   }
-  if (live.renew_at.has_value() && Now() < *live.renew_at)
-    return *live.renew_at;
-  const bool has_waited =
-      std::exchange(live.renew_at, std::nullopt).has_value();
-  std::optional<env::ProcessSpec> spec;
-  if (has_waited || live.outdated) spec = Render(task);
-  if (!spec.has_value()) return Instant::Never();
+  const bool renews = TakeIfDue(live.renew_at, Now());
+  const bool recycles = TakeIfDue(live.recycle_at, Now());
+  if (live.outdated || renews || recycles)
+    FollowChanges(task, renews, recycles);
+  return std::min(live.renew_at.value_or(Instant::Never()),
+                  live.recycle_at.value_or(Instant::Never()));
+}
+
+// A change begins a wait, and is acted on when that is over. Files do not wait
+// for a restart.
+void Runner::FollowChanges(int task, bool renews, bool recycles) {
+  const std::optional<env::ProcessSpec> spec = Render(task, /*starts=*/false);
+  if (!spec.has_value()) return;
+  const auto& templates = group().tasks(task).templates();
   const auto& rendered = record_.tasks(task).rendered();
   std::vector<int> changed;
-  int64_t splay_ns = 0;
-  bool restarts = false;
+  bool needs_restart = false;
+  int64_t signal_splay_ns = 0;
+  int64_t restart_splay_ns = 0;
   for (int i = 0; i < templates.size(); ++i) {
     if (i < rendered.size() && rendered[i] == HashOf(spec->files[i])) continue;
+    const jobs::Template& one = templates[i];
+    if (one.change_mode() == jobs::CHANGE_MODE_RESTART) {
+      needs_restart = true;
+      restart_splay_ns = std::max(restart_splay_ns, one.splay_ns());
+      continue;
+    }
     changed.push_back(i);
-    if (templates[i].change_mode() == jobs::CHANGE_MODE_NOOP) continue;
-    splay_ns = std::max(splay_ns, templates[i].splay_ns());
-    restarts |= templates[i].change_mode() == jobs::CHANGE_MODE_RESTART;
+    if (one.change_mode() == jobs::CHANGE_MODE_NOOP) continue;
+    signal_splay_ns = std::max(signal_splay_ns, one.splay_ns());
   }
-  if (changed.empty()) {
-    TakeComplaintBack(task);
-    return Instant::Never();
+  if (changed.empty() && !needs_restart) return TakeComplaintBack(task);
+  const auto drawn = [this](int64_t splay_ns) {
+    return Now() + workshop_.prng.Between(Duration(), Nanoseconds(splay_ns));
+  };
+  Live& live = tasks_[task];
+  if (needs_restart && recycles && Render(task, /*starts=*/true)) {
+    return StopForRestart(task,
+                          "Template with change_mode restart re-rendered");
   }
-  const Duration splay = Nanoseconds(splay_ns);
-  Duration wait;
-  if (!has_waited && splay_ns > 0) wait = workshop_.prng.Between(wait, splay);
-  if (!has_waited && restarts) wait = wait + WaitForWave(task, splay);
-  if (wait == Duration()) {
-    Renew(task, std::move(spec->files), changed);
-    return Instant::Never();
+  if (needs_restart && !recycles && !live.recycle_at.has_value()) {
+    live.recycle_at = drawn(restart_splay_ns) + WaitForWave();
   }
-  live.renew_at = Now() + wait;
-  return *live.renew_at;
+  if (changed.empty()) return;
+  if (renews) return Renew(task, spec->files, changed);
+  if (!live.renew_at.has_value()) live.renew_at = drawn(signal_splay_ns);
 }
 
 // Copies that leave the catalog before they restart would all be out of it at
-// once. Those of a system job have no slots to go by.
-Duration Runner::WaitForWave(int task, Duration splay) {
-  if (group().services().empty() || DelayOf(task) == Duration()) return {};
-  const uint64_t wave = jobs::IsOnEveryHost(assignment().job().type())
-                            ? workshop_.prng.Below(kWaves)
-                            : assignment().slot() % kWaves;
-  const Duration length = kNewsTime + splay + DelayOf(task) +
-                          Nanoseconds(assignment().min_healthy_time_ns());
-  return std::min(length, jobs::kDurationMax) * static_cast<int64_t>(wave);
+// once. So they take turns by the wall clock, which all hosts share whenever
+// they hear of a change.
+Duration Runner::WaitForWave() const {
+  Duration delay;
+  int64_t splay_ns = 0;
+  for (int i = 0; i < group().tasks_size(); ++i) {
+    delay = std::max(delay, DelayOf(i));
+    for (const jobs::Template& one : group().tasks(i).templates()) {
+      if (one.change_mode() != jobs::CHANGE_MODE_RESTART) continue;
+      splay_ns = std::max(splay_ns, one.splay_ns());
+    }
+  }
+  const bool everywhere = jobs::IsOnEveryHost(assignment().job().type());
+  const uint32_t waves =
+      everywhere ? kWavesMax : std::min(group().count(), kWavesMax);
+  if (waves < 2 || group().services().empty() || delay == Duration()) {
+    return {};
+  }
+  const uint64_t number =
+      everywhere ? Murmur3(assignment().id(), {0, 0}).low : assignment().slot();
+  const Duration length =
+      kWaveMargin + delay +
+      Nanoseconds(splay_ns + group().update().min_healthy_time_ns());
+  const int64_t length_ms = std::min(length, jobs::kDurationMax).milliseconds();
+  const int64_t round_ms = length_ms * waves;
+  const int64_t start_ms = length_ms * static_cast<int64_t>(number % waves);
+  return Milliseconds((start_ms - WallMs() % round_ms + round_ms) % round_ms);
 }
 
-void Runner::Renew(int task, std::vector<env::TaskFile> files,
+void Runner::Renew(int task, const std::vector<env::TaskFile>& files,
                    const std::vector<int>& changed) {
   std::set<std::string> signals;
   std::vector<env::TaskFile> written;
+  auto hashes = record_.tasks(task).rendered();
+  hashes.Resize(static_cast<int>(files.size()), 0);
   for (const int i : changed) {
     const jobs::Template& one = group().tasks(task).templates(i);
-    if (one.change_mode() == jobs::CHANGE_MODE_RESTART) {
-      return StopForRestart(task,
-                            "Template with change_mode restart re-rendered");
-    }
     if (one.change_mode() == jobs::CHANGE_MODE_SIGNAL)
       signals.insert(one.change_signal());
     written.push_back(files[i]);
+    hashes[i] = HashOf(files[i]);
   }
   tasks_[task].writing = true;
   workshop_.outside.processes->Write(
       IdOf(task), std::move(written),
       [this, alive = std::weak_ptr(alive_), task, id = IdOf(task),
-       files = std::move(files),
+       hashes = std::move(hashes),
        signals = std::move(signals)](const absl::Status& status) {
         if (alive.expired()) return;
         Live& live = tasks_[task];
@@ -172,7 +209,7 @@ void Runner::Renew(int task, std::vector<env::TaskFile> files,
           workshop_.outside.processes->Signal(id, signal);
         }
         TakeComplaintBack(task);
-        NoteRendered(task, files);
+        *record_.mutable_tasks(task)->mutable_rendered() = hashes;
         ++wanted_save_;
         Step();
       });

@@ -92,7 +92,9 @@ struct Survey {
               term.text,
               " takes NAME or TAG.NAME, and |any behind that for all copies");
         }
-        if (!ServiceQuery(name.text).any) healthy_of.insert(input->second);
+        if (!ServiceQuery(name.text).any) {
+          healthy_of.emplace(absl::StripSuffix(name.text, "|passing"));
+        }
       }
       inputs.insert(*input);
     }

@@ -33,7 +33,7 @@ struct ServiceQuery {
   absl::string_view tag;
   bool any = false;
 };
-// The services whose health shows in a template.
+// The services whose health shows in a template, as NAME or TAG.NAME.
 std::set<std::string> HealthWatchedBy(absl::string_view text);
 
 // The flaw of a template, with its line; empty for a good one. Keys and

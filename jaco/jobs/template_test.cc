@@ -148,6 +148,11 @@ TEST(TemplateTest, GroupsMayNotRestartEachOtherInACircle) {
   job.mutable_groups(2)->mutable_tasks(0)->mutable_templates(0)->set_text(
       "{{ service `s0` }}");
   EXPECT_THAT(ProblemsOf(job), ElementsAre(HasSubstr("s0|any")));
+  job.mutable_groups(2)->mutable_tasks(0)->mutable_templates(0)->set_text(
+      "{{ service `first.s0` }}");
+  EXPECT_THAT(ProblemsOf(job), ElementsAre());
+  job.mutable_groups(0)->mutable_services(0)->add_tags("first");
+  EXPECT_THAT(ProblemsOf(job), ElementsAre(HasSubstr("first.s0|any")));
 }
 
 TEST(TemplateTest, AVariableNamesAServiceThatCanExist) {

@@ -59,7 +59,7 @@ class JobInspection : Inspection {
       CheckGroup(job, group);
       place.clear();
     }
-    CheckFeedback(job, *this);
+    if (problems.empty()) CheckFeedback(job, *this);
     Want(count <= kCountMax, "Total count ", count, " is greater than ",
          kCountMax);
   }

@@ -1,9 +1,12 @@
 // The rules for services, checks, and the files that a task is given.
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <set>
 #include <tuple>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_split.h"
 #include "jaco/jobs/inspection.h"
@@ -109,40 +112,56 @@ void CheckTemplate(const Template& one, Inspection& in) {
 class Feedback {
  public:
   void Add(const Group& group, const Task& task) {
+    Watcher watcher{&group};
     for (const Template& one : task.templates()) {
       if (one.change_mode() != CHANGE_MODE_RESTART) continue;
-      const std::set<std::string> watched = HealthWatchedBy(one.text());
-      for (const Service& own : group.services()) {
-        if (!own.task().empty() && own.task() != task.name()) continue;
-        for (const std::string& name : watched) {
-          watches_[own.name()].emplace(name, &one);
-        }
+      for (const std::string& query : HealthWatchedBy(one.text())) {
+        watcher.queries.emplace(query, &one);
+      }
+    }
+    if (watcher.queries.empty()) return;
+    Watcher* added = &watchers_.emplace_back(std::move(watcher));
+    for (const Service& own : group.services()) {
+      if (!own.task().empty() && own.task() != task.name()) continue;
+      providers_[own.name()].push_back(added);
+      for (const std::string& tag : own.tags()) {
+        providers_[absl::StrCat(tag, ".", own.name())].push_back(added);
       }
     }
   }
 
   void Check(Inspection& in) {
-    while (!watches_.empty()) Follow(watches_.begin()->first, in);
+    for (Watcher& watcher : watchers_) Follow(watcher, in);
   }
 
  private:
-  void Follow(const std::string& service, Inspection& in) {
-    const auto own = watches_.extract(service);
-    if (own.empty()) return;
-    path_.insert(own.key());
-    for (const auto& [name, one] : own.mapped()) {
-      in.Want(!path_.contains(name), "Template ", one->destination(),
+  struct Watcher {
+    const Group* group;
+    std::map<std::string, const Template*> queries = {};
+    bool seen = false;
+    bool on_path = false;
+  };
+
+  void Follow(Watcher& watcher, Inspection& in) {
+    if (std::exchange(watcher.seen, true)) return;
+    watcher.on_path = true;
+    for (const auto& [query, one] : watcher.queries) {
+      bool comes_round = false;
+      for (Watcher* provider : providers_[query]) {
+        comes_round |= provider->on_path;
+        Follow(*provider, in);
+      }
+      in.Want(!comes_round, "Template ", one->destination(), " of group ",
+              watcher.group->name(),
               " would restart without end, as its restart changes the service ",
-              name, ": name that as \"", name,
+              query, ": name that as \"", query,
               "|any\", or choose another change_mode");
-      Follow(name, in);
     }
-    path_.erase(own.key());
+    watcher.on_path = false;
   }
 
-  // These are the services that the tasks of each one watch.
-  std::map<std::string, std::map<std::string, const Template*>> watches_;
-  std::set<std::string> path_;
+  std::deque<Watcher> watchers_;
+  std::map<std::string, std::vector<Watcher*>> providers_;  // by query
 };
 
 }  // namespace
@@ -150,7 +169,6 @@ class Feedback {
 void CheckFeedback(const Job& job, Inspection& inspection) {
   Feedback feedback;
   for (const Group& group : job.groups()) {
-    if (group.services_size() > kServicesMax) continue;
     for (const Task& task : group.tasks()) feedback.Add(group, task);
   }
   feedback.Check(inspection);

@@ -145,10 +145,12 @@ TEST_F(DeploymentTest,
 }
 
 TEST_F(DeploymentTest, AVersionThatComesBackToANameHasItsReschedulesStill) {
-  const uint64_t old = Newest("a").version_index();
   Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
   now_ms += 2000;
   Finish();
+  Launch(Web("old", "", 4));
+  Finish();
+  const uint64_t old = Newest("a").version_index();
   ASSERT_EQ(Newest("a").reschedules_size(), 1);
   Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
   Launch(Web("second"));

@@ -167,6 +167,13 @@ bool Change::Update(const std::string& id, const JobVersion& version) {
   if (group == nullptr) return false;
   Allocation allocation = *known;
   allocation.set_version_index(version.index());
+  if (known->version_index() != version.index()) {
+    allocation.clear_other_reschedules();
+    SortReschedules(tables_, *known, allocation);
+    for (Reschedule& event : *allocation.mutable_reschedules()) {
+      event.set_version_index(version.index());
+    }
+  }
   allocation.set_order_index(index());
   NameServices(*group, allocation);
   Enrol(allocation, Rollout(tables_, version, group->name()).active());

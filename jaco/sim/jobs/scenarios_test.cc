@@ -62,9 +62,9 @@ class Site : public ProcessWitness, public PollWitness {
         caller, command,
         [this](const auto& outcome) { acknowledged = outcome.ok(); });
   }
-  void SetKey(const std::string& value) {
+  void SetKey(const std::string& value, const std::string& key = "n") {
     kv::Command command;
-    command.mutable_put()->set_key("n");
+    command.mutable_put()->set_key(key);
     command.mutable_put()->set_value(value);
     Leader().keys().Write(std::move(command), [](const auto&) {});
   }
@@ -100,6 +100,7 @@ class Site : public ProcessWitness, public PollWitness {
     return {.exits_after = Seconds(1), .exit_code = 0};
   }
   bool OnProbe(const env::ProcessId&) override { return checks_pass; }
+  void OnSignal(const env::ProcessId&) override { ++signals; }
   void OnStop(const env::ProcessId&) override {}
   void OnEnd(const env::ProcessId&, const env::ProcessEnd&) override {
     --running;
@@ -107,6 +108,7 @@ class Site : public ProcessWitness, public PollWitness {
   void OnAnswered(const std::string&, Instant) override {}
 
   int starts = 0;
+  int signals = 0;
   int running = 0;
   int most_running = 0;
   bool acknowledged = false;
@@ -455,12 +457,52 @@ TEST(JobScenariosTest, ChangedKeysTakeOneCopyOfThreeOutOfServiceAtATime) {
   site.SetKey("1");
   site.Submit(Configured(3));
   site.Run(Seconds(3));
-  site.SetKey("2");
-  for (int i = 0; i < 200; ++i) {
+  for (int i = 0; i < 600; ++i) {
+    if (i % 37 == 0 && i < 300) site.SetKey(absl::StrCat(i + 2));
     site.Run(Milliseconds(100));
     ASSERT_GE(site.Passing("web"), 2);
   }
+  EXPECT_GE(site.starts, 8);
+  EXPECT_EQ(site.Passing("web"), 3);
+}
+
+TEST(JobScenariosTest, ACopyThatWaitsForItsWaveGetsSignals) {
+  Site site;
+  site.SetKey("1");
+  jobs::Job job = Configured(3);
+  jobs::Template& one =
+      *job.mutable_groups(0)->mutable_tasks(0)->add_templates();
+  one.set_destination("local/s");
+  one.set_text("{{ keyOrDefault `s` `none` }}");
+  one.set_change_mode(jobs::CHANGE_MODE_SIGNAL);
+  one.set_change_signal("SIGHUP");
+  site.Submit(job);
+  site.Run(Seconds(3));
+  site.SetKey("2");
+  site.SetKey("2", "s");
+  site.Run(Seconds(2));
+  EXPECT_GE(site.signals, 2);
+  site.Run(Seconds(22));
   EXPECT_EQ(site.starts, 6);
+}
+
+TEST(JobScenariosTest, NoTemplateStopsATaskThatLacksAServiceToStartAgain) {
+  Site site;
+  site.SetKey("1");
+  site.Submit(JobOf("db", 1, "services { name: 'db' }"));
+  jobs::Job job = Configured(1);
+  job.mutable_groups(0)->mutable_tasks(0)->add_args("${service.db}");
+  site.Submit(job);
+  site.Run(Seconds(4));
+  site.Submit(JobOf("db", 0));
+  site.Run(Seconds(3));
+  site.SetKey("2");
+  site.Run(Seconds(8));
+  EXPECT_EQ(site.Passing("web"), 1);
+  EXPECT_EQ(site.starts, 2);
+  site.Submit(JobOf("db", 1, "services { name: 'db' }"));
+  site.Run(Seconds(9));
+  EXPECT_EQ(site.starts, 4);
 }
 
 TEST(JobScenariosTest, ARestartIsCalledOffWhenItsTemplateFailsMeanwhile) {
