@@ -33,6 +33,8 @@ MIN_HEALTHY_TIME = 1
 HEALTHY_DEADLINE = 15
 REQUEST_TIMEOUT = 10
 
+Address = Tuple[str, int]
+
 
 class Shape(NamedTuple):
   copies: int
@@ -43,6 +45,7 @@ class Shape(NamedTuple):
     """A bad version listens, and answers 404."""
     check = e2e_jobs.check('http', 'path = "/version"', '1s') if checked else ''
     script = e2e_jobs.HTTPD.replace('>local/version', '>local/other', bad)
+    script = script.replace('127.0.0.1', '$NOMAD_IP_http')
     return e2e_jobs.job('web', f'''
       count          = {self.copies}
       shutdown_delay = "{SHUTDOWN_DELAY}s"
@@ -77,9 +80,10 @@ class Shape(NamedTuple):
     return waves * (SHUTDOWN_DELAY + START + MIN_HEALTHY_TIME)
 
 
-async def get(port: int, target: str, token: str = '') -> Tuple[bytes, bytes]:
+async def get(address: Address, target: str,
+              token: str = '') -> Tuple[bytes, bytes]:
   """The head and the body of the answer, on a connection of its own."""
-  reader, writer = await asyncio.open_connection('127.0.0.1', port)
+  reader, writer = await asyncio.open_connection(*address)
   try:
     writer.write(f'GET {target} HTTP/1.0\r\nHost: jaco\r\n'
                  f'X-Nomad-Token: {token}\r\n\r\n'.encode())
@@ -97,7 +101,7 @@ class Client:
   def __init__(self, server: e2e_cluster.Server, token: str):
     self.server, self.token = server, token
     self.index = 0
-    self.ports: List[int] = []
+    self.copies: List[Address] = []
     self.fewest = sys.maxsize
     self.answers: Counter[str] = collections.Counter()
     self.losses: Counter[str] = collections.Counter()
@@ -105,11 +109,11 @@ class Client:
 
   async def look(self) -> None:
     head, body = await get(
-        self.server.port, f'/v1/service/web?passing=true&index={self.index}',
-        self.token)
+        ('127.0.0.1', self.server.port),
+        f'/v1/service/web?passing=true&index={self.index}', self.token)
     self.index = int(head.lower().split(b'x-nomad-index:')[1].split()[0])
-    self.ports = [entry['Port'] for entry in json.loads(body)]
-    self.fewest = min(self.fewest, len(self.ports))
+    self.copies = [(one['Address'], one['Port']) for one in json.loads(body)]
+    self.fewest = min(self.fewest, len(self.copies))
 
   async def follow(self) -> None:
     while True:
@@ -117,10 +121,10 @@ class Client:
 
   async def request(self, number: int) -> None:
     try:
-      if not self.ports:
+      if not self.copies:
         raise ConnectionError('no copy passes')
       _, body = await asyncio.wait_for(
-          get(self.ports[number % len(self.ports)], '/version'),
+          get(self.copies[number % len(self.copies)], '/version'),
           REQUEST_TIMEOUT)
       self.answers[body.decode().strip()] += 1
     except (OSError, asyncio.TimeoutError) as error:
@@ -142,6 +146,12 @@ class Bench(e2e_jobs.JobsTest):
     super().__init__()
     self.shape = shape
     self.followers: List[e2e_cluster.Server] = []
+
+  def with_agent(self, name: str, **settings: Any) -> e2e_cluster.Server:
+    """Each node has an address of its own, as two may draw the same port."""
+    return super().with_agent(
+        name, advertise='127.0.0.' + name.split('-')[1],
+        advertise_api='127.0.0.1', advertise_peers='127.0.0.1', **settings)
 
   async def under_load(self, text: str,
                        code: int) -> Tuple[List[Client], float]:
