@@ -202,6 +202,9 @@ TEST_F(DeploymentCommandsTest, ScaleNamesWhatItLacks) {
             R"({"Count":3,"Target":{"Group":"g"},"Message":""})");
   On(kLatest, {Deployment("paused")});
   EXPECT_EQ(Run({"job", "scale", "web", "3"}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("`jaco deployment resume d1`"));
+  On(kLatest, {Deployment("running")});
+  EXPECT_EQ(Run({"job", "scale", "web", "3"}), 1);
   EXPECT_THAT(err_.str(), HasSubstr("`jaco deployment status d1 --follow`"));
   On(kLatest, {Deployment("running", kCanary)});
   EXPECT_EQ(Run({"job", "scale", "web", "3"}), 1);

@@ -10,7 +10,7 @@
 #include "jaco/server/jobs/jobs.h"
 #include "jaco/server/rights.h"
 #include "jaco/sim/jobs/agent_host.h"
-#include "jaco/sim/jobs/test_site.h"
+#include "jaco/sim/jobs/testing/site.h"
 
 namespace jaco::sim {
 namespace {

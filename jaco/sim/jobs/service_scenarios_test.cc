@@ -8,7 +8,7 @@
 #include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/testing/job_rig.h"
 #include "jaco/server/rights.h"
-#include "jaco/sim/jobs/test_site.h"
+#include "jaco/sim/jobs/testing/site.h"
 
 namespace jaco::sim {
 namespace {

@@ -1,7 +1,7 @@
 // Real servers and agents, for tests that say what happens to them.
 
-#ifndef JACO_SIM_JOBS_TEST_SITE_H_
-#define JACO_SIM_JOBS_TEST_SITE_H_
+#ifndef JACO_SIM_JOBS_TESTING_SITE_H_
+#define JACO_SIM_JOBS_TESTING_SITE_H_
 
 #include <algorithm>
 #include <memory>
@@ -117,4 +117,4 @@ class Site : public ProcessWitness, public PollWitness {
 
 }  // namespace jaco::sim
 
-#endif  // JACO_SIM_JOBS_TEST_SITE_H_
+#endif  // JACO_SIM_JOBS_TESTING_SITE_H_
