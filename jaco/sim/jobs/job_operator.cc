@@ -95,6 +95,13 @@ bool DrawAboutJob(const std::string& what, const jobs::JobVersion& current,
   return command.change_case() != jobs::Command::CHANGE_NOT_SET;
 }
 
+jobs::Command StopOf(const std::string& job_id, bool purge = false) {
+  jobs::Command command;
+  command.mutable_job_stop()->set_job_id(job_id);
+  command.mutable_job_stop()->set_purge(purge);
+  return command;
+}
+
 }  // namespace
 
 NodeNumber JobOperator::DrawServer(Prng& prng) const {
@@ -138,8 +145,7 @@ std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
     job = anew ? DrawJob(id, WithKeys(), prng) : current->job();
     if (!anew && prng.Chance(5, 6)) Vary(job, prng);
   } else if (what == "job-stop") {
-    command.mutable_job_stop()->set_job_id(id);
-    command.mutable_job_stop()->set_purge(prng.Chance(1, 2));
+    command = StopOf(id, /*purge=*/prng.Chance(1, 2));
   } else if (what == "job-evaluate") {
     command.mutable_job_evaluate()->set_job_id(id);
     command.mutable_job_evaluate()->set_force_reschedule(prng.Chance(1, 2));
@@ -291,9 +297,7 @@ void JobOperator::ReadConfig() {
 
 void JobOperator::StopLaunches() {
   for (const std::string& id : tables_.index().launching) {
-    jobs::Command command;
-    command.mutable_job_stop()->set_job_id(id);
-    Change(std::move(command), Prng(0), /*tries=*/0);
+    Change(StopOf(id), Prng(0), /*tries=*/0);
   }
 }
 
@@ -306,9 +310,7 @@ void JobOperator::StopBacklog() {
           ++open <= kChildrenKept) {
         continue;
       }
-      jobs::Command command;
-      command.mutable_job_stop()->set_job_id(id);
-      Change(std::move(command), Prng(0), /*tries=*/0);
+      Change(StopOf(id), Prng(0), /*tries=*/0);
     }
   }
 }
@@ -323,10 +325,7 @@ void JobOperator::Drain(const std::string& host_id) {
 
 void JobOperator::PurgeJobs() {
   for (const auto& [id, job] : tables_.jobs()) {
-    jobs::Command command;
-    command.mutable_job_stop()->set_job_id(id);
-    command.mutable_job_stop()->set_purge(true);
-    Change(std::move(command), Prng(0), /*tries=*/0);
+    Change(StopOf(id, /*purge=*/true), Prng(0), /*tries=*/0);
   }
 }
 
