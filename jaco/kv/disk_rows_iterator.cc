@@ -21,6 +21,8 @@ RowsIterator::RowsIterator(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family,
                            const rocksdb::Snapshot* snapshot)
     : end_(std::move(end)) {
   rocksdb::ReadOptions options;
+  // Otherwise RocksDB before 8.7 skips the rest of a level after a read error.
+  options.ignore_range_deletions = true;
   // A copy reads everything once: what others read often stays in the cache.
   options.fill_cache = snapshot == nullptr;
   options.snapshot = snapshot;

@@ -186,6 +186,8 @@ absl::Status RocksDbStateStore::ReadApplied() {
 absl::StatusOr<StoredState> RocksDbStateStore::Load() {
   if (!failed_.ok()) return failed_;
   rocksdb::ReadOptions options;
+  // Otherwise RocksDB before 8.7 skips the rest of a level after a read error.
+  options.ignore_range_deletions = true;
   options.fill_cache = false;
   std::unique_ptr<rocksdb::Iterator> iterator(db_->NewIterator(options));
   StoredState state;
