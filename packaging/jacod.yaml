@@ -1,212 +1,226 @@
-# jacod's settings, as /etc/jaco/jacod.yaml. Every key may be left out. A
-# value behind a # is the default, unless it says "example". Unknown keys
-# are an error. docs/manual/settings.md says more.
+# jacod's configuration file, /etc/jaco/jacod.yaml. Every key is optional.
+# A commented-out value is the default, unless it is marked "example".
+# Unknown keys are an error. See docs/manual/settings.md for details.
 
 # Name of this server in the cluster: up to 128 letters, digits, `-`, `.`, `_`.
-# It is fixed once the server is a member: another name is warned of in the log,
-# and means nothing until the server was removed and joins anew.
+# The name is fixed once the server is a member. A different name causes a
+# warning in the log and takes effect only after the server is removed and joins
+# again.
 #node_name: node-1   # example
 
 # Directory where the server keeps its data. jacod creates it with mode 0700.
 #data_dir: /var/lib/jaco
 
-# Socket of the API on this host. `jaco` reads the variable too.
+# Unix socket of the local API. `jaco` also reads the environment variable.
 #unix_socket: /var/run/jaco/jaco.sock
 
-# Group that may use the socket, besides the daemon's user. A group that is
-# named must exist, and jacod be in it: under systemd, by `SupplementaryGroups=`
-# of the unit.
+# Group that may use the socket, in addition to the daemon's user. If set, the
+# group must exist and jacod must be a member of it; under systemd, use
+# `SupplementaryGroups=` in the unit.
 #socket_group: jaco   # example
 
-# Address of the API on the network. It is HTTPS, with a token; see Security.
+# Network address of the API. It uses HTTPS and requires a token; see Security.
 #listen_addr: 0.0.0.0:7000
 
-# More addresses of the API, as a list. Each is `https://HOST:PORT`, or
+# List of additional API addresses. Each is `https://HOST:PORT`, or
 # `http://HOST:PORT` on loopback.
 #api_listeners: [http://127.0.0.1:7002]   # example
 
-# Address where the other servers connect. With `0.0.0.0`, they are told an
-# address of the host.
+# Address on which to listen for other servers. With `0.0.0.0`, the server
+# advertises one of the host's addresses.
 #cluster_addr: 0.0.0.0:7001
 
-# Host name or address under which others reach this server: the other servers,
-# and clients of the API. It is needed behind NAT, in containers, and where the
-# host has several addresses.
+# Host name or address to advertise to other servers and API clients. Set it
+# behind NAT, in containers, and on hosts with several addresses.
 #advertise: node-1.example.net   # example
 
-# The same for the API alone, as `HOST[:PORT]`.
+# Address to advertise for the API only, as `HOST[:PORT]`.
 #advertise_api: 203.0.113.5:17000   # example
 
-# The same for the other servers alone, as `HOST[:PORT]`.
+# Address to advertise to other servers only, as `HOST[:PORT]`.
 #advertise_peers: 203.0.113.5:17001   # example
 
-# More names and addresses for the server's certificate, as a list. It has those
-# of the host and what is advertised already. 8 at most.
+# List of up to 8 additional names and addresses for the server's certificate.
+# The certificate already includes the host's own and the advertised ones.
 #tls_names: [jaco.example.net]   # example
 
-# File with 64 hex characters that seal the keyring on disk.
+# File with the key, 64 hex characters, that encrypts the keyring on disk.
 #seal_key_file: /run/credentials/jacod.service/jaco-seal-key   # example
 
-# Whether SIGTERM takes the server out of its cluster for good. See Fewer
+# Whether SIGTERM removes the server from its cluster permanently. See removing
 # servers.
 #leave_on_terminate: false
 
-# Whether programs on other hosts may make this server found or join a cluster
-# while it has none.
+# Whether remote clients may make this server create or join a cluster while it
+# is not in one.
 #remote_bootstrap: false
 
-# Number of servers that found a cluster together, 1 to 63.
+# Number of servers that bootstrap a cluster together, 1 to 63.
 #bootstrap_expect: 3   # example
 
-# Addresses of these servers' APIs, as a list of `HOST[:PORT]`. 64 at most.
+# List of up to 64 API addresses of servers to bootstrap with or join, each as
+# `HOST[:PORT]`.
 #retry_join: [10.0.0.5, 10.0.0.6, 10.0.0.7]   # example
 
 # File that holds the `bootstrap_key`.
 #bootstrap_key_file: /etc/jaco/bootstrap_key   # example
 
-# Addresses where clients of etcd are served, as a list. Each is
-# `https://HOST:PORT`, or `http://HOST:PORT` on loopback.
+# List of addresses on which to serve etcd clients. Each is `https://HOST:PORT`,
+# or `http://HOST:PORT` on loopback.
 #etcd_listen: [http://127.0.0.1:2379]   # example
 
-# URLs that these clients are told for this server, as a list.
+# List of this server's client URLs to advertise to etcd clients.
 #etcd_advertise_urls: [https://10.0.0.5:2379]   # example
 
-# URLs at which other servers find this one, as these clients are told.
+# List of this server's peer URLs to report to etcd clients.
 #etcd_advertise_peer_urls: [https://10.0.0.5:7000]   # example
 
-# File with the certificate that these clients are shown, in PEM.
+# PEM file with the certificate to present to etcd clients.
 #etcd_cert_file: /etc/jaco/etcd.crt   # example
 
-# File with the key of that certificate.
+# File with the private key for `etcd_cert_file`.
 #etcd_key_file: /etc/jaco/etcd.key   # example
 
-# File with the authorities of these clients' certificates.
+# File with the CA certificates for verifying etcd clients.
 #etcd_trusted_ca_file: /etc/jaco/etcd-clients.crt   # example
 
-# Whether each of these clients has to show a certificate. Its common name is
-# then the name of the user.
+# Whether etcd clients must present a certificate. The certificate's common name
+# is used as the user name.
 #etcd_client_cert_auth: false
 
-# Whether `etcd_listen` may have `http://` beyond loopback: everybody on the way
-# reads and changes what is sent.
+# Whether `etcd_listen` may use `http://` on addresses other than loopback.
+# Anyone on the network path can then read and modify the traffic.
 #etcd_allow_cleartext: false
 
-# Directory that gets all inputs of the server, sealed, for `jaco-sim replay`.
-# Recordings says more.
+# Directory in which to record all inputs of the server, encrypted, for
+# `jaco-sim replay`. See Recordings.
 #record_dir: /var/lib/jaco/recordings   # example
 
-# Bytes that all recordings may take. One takes half of that at most.
+# Maximum total size of recordings, in bytes. A single recording uses at most
+# half of it.
 #record_bytes: 1073741824
 
-# Bytes that the keys and their history may take on the leader's disk, before
-# writes are refused. `0`: there is no limit. It should be the same on all
-# servers.
+# Storage quota in bytes for keys and their history on the leader's disk. Writes
+# are rejected above it; `0` means no limit. Use the same value on all servers.
 #keys_quota_bytes: 34359738368
 
-# Seconds for which former values of keys can still be read, at least. `0`:
-# until somebody compacts. It should be the same on all servers.
+# Minimum number of seconds for which old revisions of keys stay readable. `0`
+# keeps them until a client compacts them. Use the same value on all servers.
 #keys_history_seconds: 86400
 
-# Number of latest writes whose former values can still be read, instead of
-# `keys_history_seconds`. `0`: the seconds hold.
+# Number of recent revisions to keep readable, instead of using
+# `keys_history_seconds`. `0` means that `keys_history_seconds` applies.
 #keys_history_revisions: 0
 
-# Least level of what is logged: `debug`, `info`, `warn` or `error`. The log
-# goes to standard error.
+# Time between two background scrubs of the data directory. `0` turns them off.
+#scrub_interval: 24h
+
+# Read rate of the scrub of each store, in bytes per second.
+#scrub_bytes_per_second: 16777216
+
+# Time between two comparisons of this server's data with that of the other
+# members. `0` turns them off.
+#digest_check_interval: 60s
+
+# Minimum log level: `debug`, `info`, `warn` or `error`. The log goes to
+# standard error.
 #log_level: info
 
-# Milliseconds without a leader before a server stands for election, 100 to
-# 60000. It waits for one to two of these. At least three heartbeats.
+# Election timeout in milliseconds, 100 to 60000. A server starts an election
+# after one to two timeouts without a leader. It must be at least three
+# heartbeat intervals.
 #election_timeout_ms: 1000
 
 # Milliseconds between the leader's heartbeats, 10 to 60000.
 #heartbeat_interval_ms: 100
 
-# Preference for this server as the leader, 0 to 100. Of the voters, one with
-# the highest leads (Who leads).
+# Leadership priority of this server, 0 to 100. A voter with the highest
+# priority becomes the leader.
 #priority: 100
 
-# Whether the leader answers reads by its lease. See Lease reads before.
+# Whether the leader uses its lease to serve reads. Read Lease reads before you
+# enable it.
 #lease_reads: false
 
-# Largest error of the rate of any server's clock, in millionths, 0 to 500000.
-# It is for leases.
+# Maximum clock drift of any server, in parts per million, 0 to 500000. It is
+# used for leases.
 #clock_drift_ppm_max: 100000
 
-# Whether this host has an agent, which runs the tasks of jobs.
+# Whether to run an agent, which runs the tasks of jobs on this node.
 #agent: true
 
-# Directory of the agent, with the files and logs of its tasks.
+# Directory where the agent keeps the files and logs of its tasks.
 #agent_dir: /srv/jaco-agent   # example
 
-# Datacenter of this host, as jobs name it.
+# Datacenter of this node, as named in jobs.
 #datacenter: dc1
 
-# Class of this host, `${node.class}` in constraints.
+# Class of this node, available as `${node.class}` in constraints.
 #node_class: storage   # example
 
-# More facts about this host, as a list of `KEY=VALUE`. Each is `${meta.KEY}` in
-# constraints.
+# Metadata of this node, as a list of `KEY=VALUE`. Each value is available as
+# `${meta.KEY}` in constraints.
 #node_meta: [rack=r1, disk=ssd]   # example
 
-# Whether the agent offers the driver `raw_exec`, which runs commands of the
-# host. Without it the host runs isolated tasks only.
+# Whether to enable the `raw_exec` driver, which runs commands directly on the
+# host. If disabled, the node runs only isolated tasks.
 #agent_raw_exec: true
 
-# Whether the agent offers the driver `exec`, which isolates tasks, where the
-# host allows it.
+# Whether to enable the `exec` driver, which runs tasks in a sandbox, if the
+# host supports it.
 #agent_exec: true
 
-# Whether an isolated task is held to its `cpu` also while processors are idle.
+# Whether an isolated task is limited to its `cpu` even when CPUs are idle.
 #agent_cpu_hard_limit: false
 
-# Directory of the archives and layouts that jobs may name as their image.
+# Directory with the archives and layouts that jobs may use as their image.
 #agent_image_dir: /srv/images   # example
 
-# Room in `agent_dir` for images that were fetched, in MiB.
+# Disk space in `agent_dir` for caching pulled images, in MiB.
 #agent_image_cache_mb: 10240
 
-# Registries that may speak plain HTTP or show any certificate, as a list of
-# `HOST[:PORT]` as images name them.
+# List of registries that may use plain HTTP or an unverified certificate, each
+# as `HOST[:PORT]` spelled as in image names.
 #agent_insecure_registries: [registry.lan:5000]   # example
 
 # File with credentials for registries, from `skopeo login --authfile`. Every
 # job may use them.
 #agent_registry_auth_file: /etc/jaco/registries.json   # example
 
-# User of the `raw_exec` tasks that name none, if the agent runs as root.
+# Default user for `raw_exec` tasks if the agent runs as root.
 #agent_task_user: nobody
 
-# Processor time that tasks may be given on this host, in MHz.
+# CPU capacity that this node offers to tasks, in MHz.
 #agent_cpu_mhz: 8000   # example
 
-# Memory that tasks may be given on this host, in MiB.
+# Memory that this node offers to tasks, in MiB.
 #agent_memory_mb: 4096   # example
 
-# Room in `agent_dir` that tasks may be given, in MiB.
+# Disk space in `agent_dir` that this node offers to tasks, in MiB.
 #agent_disk_mb: 20000   # example
 
-# Addresses of servers' APIs for a host without a server, as a list of
-# `HOST[:PORT]`. 64 at most.
+# List of up to 64 server API addresses for a node without a server, each as
+# `HOST[:PORT]`.
 #agent_servers: [10.0.0.5, 10.0.0.6]   # example
 
 # File that holds the `agent_token`.
 #agent_token_file: /etc/jaco/agent_token   # example
 
-# File with the cluster's authority, by which such a host knows the servers.
+# File with the cluster's CA certificate, with which a node without a server
+# verifies the servers.
 #agent_ca_file: /etc/jaco/ca.crt   # example
 
-# Time in which the leader expects to hear of each agent, `100ms` to `1h`. It
-# should be the same on all servers.
+# Time within which the leader expects a heartbeat from each agent, `100ms` to
+# `1h`. Use the same value on all servers.
 #heartbeat_ttl: 10s
 
-# Time beyond `heartbeat_ttl` until a silent host is down, and its tasks are
-# placed elsewhere.
+# Additional time after `heartbeat_ttl` before a node that has missed heartbeats
+# is marked down and its tasks are rescheduled.
 #heartbeat_grace: 10s
 
-# Addresses at which the server answers DNS about services, as a list of
-# `ADDRESS[:PORT]`. The port is 8600 unless it is named.
+# List of addresses on which to serve DNS for service discovery, each as
+# `ADDRESS[:PORT]`. The default port is 8600.
 #dns_listen: [127.0.0.1:8600]   # example
 
-# Domain of those names, as in `web.service.jaco`.
+# DNS domain of service names, as in `web.service.jaco`.
 #dns_domain: jaco

@@ -1,5 +1,6 @@
 """What every C++ target of this repository has in common.
 
+Folders below jaco/ mostly use the macros of folder.bzl, which build on these.
 Targets are private unless they say otherwise. Each package below jaco/ that
 uses one of these macros also gets a `layers_test`: its sources keep to the
 layers that tools/layers.py lists.
@@ -20,8 +21,9 @@ layers that tools/layers.py lists.
     )
 """
 
-load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library", "cc_proto_library", "cc_test")
+load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library", "cc_test")
 load("@rules_proto//proto:defs.bzl", "proto_library")
+load("//tools:proto.bzl", "proto_sources")
 load("//tools:together.bzl", "together")
 
 # System headers are exempt: the compiler finds them in /usr/include.
@@ -38,6 +40,9 @@ JACO_COPTS = [
 ] + ([] if Label("//tools:jaco.bzl").workspace_name else ["-Werror"])
 
 _PRIVATE = ["//visibility:private"]
+
+# The visibility of targets that the whole repository may use.
+INTERNAL = ["//:__subpackages__"]
 
 # System headers that the compiler parses once for all sources. Labels here are
 # Label()s: packages of other repositories call these macros, too.
@@ -59,15 +64,22 @@ def _layers_test():
         data = sources,
     )
 
-def jaco_cc_library(name, srcs = [], copts = [], deps = [], visibility = _PRIVATE, **kwargs):
-    """A cc_library with the warnings of this repository."""
+def jaco_joined_library(name, copts = [], deps = [], uses_gtest = False, **kwargs):
+    """Like jaco_cc_library, for `srcs` that the caller has passed to together()."""
     _layers_test()
     cc_library(
         name = name,
-        srcs = together(name, srcs),
-        copts = JACO_COPTS + _PRELUDE_COPTS + copts,
+        copts = JACO_COPTS + (_TEST_PRELUDE_COPTS if uses_gtest else _PRELUDE_COPTS) + copts,
+        deps = deps + (_TEST_PRELUDE if uses_gtest else _PRELUDE),
+        **kwargs
+    )
+
+def jaco_cc_library(name, srcs = [], visibility = _PRIVATE, **kwargs):
+    """A cc_library with the warnings of this repository."""
+    jaco_joined_library(
+        name = name,
+        srcs = together(name, srcs, only_optimised = True),
         visibility = visibility,
-        deps = deps + _PRELUDE,
         **kwargs
     )
 
@@ -76,7 +88,7 @@ def jaco_cc_binary(name, srcs = [], copts = [], deps = [], visibility = _PRIVATE
     _layers_test()
     cc_binary(
         name = name,
-        srcs = together(name, srcs),
+        srcs = together(name, srcs, only_optimised = True),
         copts = JACO_COPTS + _PRELUDE_COPTS + copts,
         visibility = visibility,
         deps = deps + _PRELUDE,
@@ -126,7 +138,7 @@ def jaco_fuzz_target(name, srcs, deps, hdrs = [], test = True):
         hdrs = hdrs,
         # Nothing but main() of libFuzzer or of the test refers to it.
         alwayslink = True,
-        deps = deps,
+        deps = deps + [Label("//third_party/absl")],
     )
     jaco_cc_binary(
         name = name,
@@ -139,15 +151,18 @@ def jaco_fuzz_target(name, srcs, deps, hdrs = [], test = True):
         corpus = name[:-len("_fuzz")]
         jaco_cc_test(
             name = name + "_test",
-            srcs = ["//jaco/base/testing:fuzz_test.cc"],
             args = ["testdata/fuzz/" + corpus],
             data = ["//testdata/fuzz:" + corpus],
             main = False,
+            size = "medium",
             deps = [
                 ":" + name + "_target",
-                "//jaco/base:prng",
+                "//jaco/base:fuzz_main",
             ],
         )
+
+def _cc_label(proto):
+    return (proto if ":" in proto else proto + ":" + proto.split("/")[-1]) + "_cc"
 
 def jaco_proto_library(name, srcs, deps = [], visibility = _PRIVATE, **kwargs):
     """A proto_library `name` and its C++ code, `name`_cc.
@@ -155,7 +170,7 @@ def jaco_proto_library(name, srcs, deps = [], visibility = _PRIVATE, **kwargs):
     Args:
       name: of the proto_library; C++ targets depend on `name`_cc.
       srcs: .proto files; they import each other by their path from the root.
-      deps: proto_libraries (not their _cc).
+      deps: other jaco_proto_library targets (not their _cc).
       visibility: of both targets.
       **kwargs: handed on to both.
     """
@@ -166,9 +181,22 @@ def jaco_proto_library(name, srcs, deps = [], visibility = _PRIVATE, **kwargs):
         deps = deps,
         **kwargs
     )
-    cc_proto_library(
+    stems = [source[:-len(".proto")] for source in srcs]
+    headers = [stem + ".pb.h" for stem in stems]
+    sources = [stem + ".pb.cc" for stem in stems]
+    proto_sources(
+        name = name + "_sources",
+        outs = headers + sources,
+        proto = ":" + name,
+        visibility = _PRIVATE,
+        **kwargs
+    )
+    cc_library(
         name = name + "_cc",
+        srcs = sources,
+        hdrs = headers,
+        copts = ["-std=c++20"] + _PRELUDE_COPTS,
         visibility = visibility,
-        deps = [":" + name],
+        deps = [_cc_label(dep) for dep in deps] + _PRELUDE + [Label("//third_party:protobuf")],
         **kwargs
     )

@@ -41,10 +41,8 @@ class LayersTest(unittest.TestCase):
 
   def test_bad_graph_is_refused(self):
     self.assertEqual(_run(['--graph', 'bad.xml'], _DATA), (1, ''.join([
-        '//jaco/raft:raft: must not depend on //jaco/env:clock\n',
-        '//jaco/storage:raft_log: must not depend on '
-        '//jaco/fsm:command_proto_cc\n',
-        '//jaco/storage:raft_log: must not depend on //jaco/raft:raft\n',
+        '//jaco/jobs/state:state: must not depend on //jaco/jobs/http:http\n',
+        '//jaco/raft:raft: must not depend on //jaco/env:env\n',
     ])))
 
 

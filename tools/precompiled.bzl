@@ -5,21 +5,12 @@ Abseil and protocol buffers. g++ reads them several times faster in its own
 format, which `precompiled_header` produces. Where the format does not fit the
 flags of a source, g++ reads the plain header instead.
 
-Sanitizers and clang get an empty header: they compile each source with what it
-includes itself, so that a missing include is found.
+clang always reads the plain header. With `--config=separate` the header is
+empty, so that a missing include is found.
 """
 
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
 load("@rules_cc//cc:defs.bzl", "cc_library")
-
-def _is_precompiled(ctx, toolchain):
-    if toolchain.compiler == "clang":
-        return False
-    return not [
-        flag
-        for flag in ctx.fragments.cpp.copts
-        if flag.startswith("-fsanitize")
-    ]
 
 def _compile(ctx, toolchain, header, output):
     """Compiles `header` with the flags that every source gets."""
@@ -64,13 +55,15 @@ def _compile(ctx, toolchain, header, output):
 def _precompiled_files_impl(ctx):
     toolchain = find_cpp_toolchain(ctx)
     header = ctx.outputs.header
-    if not _is_precompiled(ctx, toolchain):
+    if ctx.var.get("jaco_sources") == "separate":
         ctx.actions.write(header, "// Empty: see tools/precompiled.bzl.\n")
         return [DefaultInfo(files = depset([header]))]
     ctx.actions.write(header, "".join([
         "#include <%s>\n" % include
         for include in ctx.attr.includes
     ]))
+    if toolchain.compiler == "clang":
+        return [DefaultInfo(files = depset([header]))]
     precompiled = ctx.actions.declare_file(header.basename + ".gch")
     _compile(ctx, toolchain, header, precompiled)
     return [DefaultInfo(files = depset([header, precompiled]))]

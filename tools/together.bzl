@@ -1,63 +1,98 @@
-"""Sources of one target that are compiled as one, where that is quicker.
+"""Joins C++ sources into a few translation units.
 
-Half of the time of a small source goes into headers and into templates that its
-neighbours instantiate, too. Optimised builds, which are mostly built as a whole,
-therefore compile the sources of a target together. Others compile each alone, so
-that little is compiled after a change, and a missing include is found.
+Most of the time of a small source goes into headers and into templates that its
+neighbours instantiate too, so a joined unit compiles about four times faster
+than its sources one by one. `--config=separate` turns joining off.
 
-Names in anonymous namespaces must differ within a target.
+File-local names must be unique within a library. Tests are exempt: joining
+gives the anonymous namespace of each *_test.cc a name of its own.
 """
 
-def _joined_source_impl(ctx):
-    source = ctx.actions.declare_file(ctx.label.name + ".cc")
-    arguments = ctx.actions.args()
-    arguments.add(source)
-    arguments.add_all(ctx.files.srcs)
-    ctx.actions.run_shell(
+JoinedInfo = provider(
+    doc = "Marks a generated file as the concatenation of other sources.",
+    fields = {"sources": "The list of the joined files."},
+)
+
+# The #line directives keep the original names in diagnostics. g++ then treats
+# the sources as headers, and would warn about fields of file-local types.
+_JOIN = """
+exec >"$1"
+shift
+echo '#pragma GCC diagnostic ignored "-Wsubobject-linkage"'
+for source; do
+    printf '#line 1 "%s"\\n' "$source"
+    case "$source" in
+        *_test.cc)
+            sed "s/^namespace {/namespace ${source//[^a-zA-Z0-9]/_} {/" "$source" ;;
+        *) cat "$source" ;;
+    esac
+done
+"""
+
+def join_sources(actions, sources, output):
+    """Registers an action that writes the joined `sources` to `output`."""
+    actions.run_shell(
         mnemonic = "JoinSources",
-        inputs = ctx.files.srcs,
-        outputs = [source],
-        arguments = [arguments],
-        # Messages name the sources themselves, which g++ takes for headers then:
-        # it would warn of what uses names of an anonymous namespace.
-        command = """
-            exec >"$1"
-            shift
-            echo '#pragma GCC diagnostic ignored "-Wsubobject-linkage"'
-            for source; do
-                printf '#line 1 "%s"\\n' "$source"
-                cat "$source"
-            done
-        """,
+        inputs = sources,
+        outputs = [output],
+        arguments = [actions.args().add(output).add_all(sources)],
+        command = _JOIN,
     )
-    return [DefaultInfo(files = depset([source]))]
+
+def _joined_source_impl(ctx):
+    output = ctx.actions.declare_file(ctx.label.name + ".cc")
+    join_sources(ctx.actions, ctx.files.srcs, output)
+    return [
+        DefaultInfo(files = depset([output])),
+        JoinedInfo(sources = ctx.files.srcs),
+    ]
 
 _joined_source = rule(
     implementation = _joined_source_impl,
     attrs = {"srcs": attr.label_list(allow_files = [".cc"])},
 )
 
-def together(name, srcs):
-    """What a C++ target has as `srcs`, so that they are compiled as one.
+def _units(name, sources, sources_max):
+    """Declares units of equal size and returns their labels."""
+    count = (len(sources) + sources_max - 1) // sources_max
+    labels = []
+    for i in range(count):
+        unit = "%s_joined_%d" % (name, i + 1)
+        _joined_source(
+            name = unit,
+            srcs = sources[i * len(sources) // count:(i + 1) * len(sources) // count],
+            tags = ["manual"],
+            visibility = ["//visibility:private"],
+        )
+        labels.append(":" + unit)
+    return labels
+
+def together(name, srcs, sources_max = 30, only_optimised = False):
+    """Returns the `srcs` of a C++ target, with its .cc files joined.
 
     Args:
-      name: of the target.
-      srcs: a list.
+      name: the name of the target.
+      srcs: a list of files.
+      sources_max: the maximum number of sources in one unit.
+      only_optimised: whether only optimised builds join the sources.
 
     Returns:
-      `srcs`, or instead of its .cc files one, depending on the configuration.
+      A list or a select() to use as `srcs`.
     """
-    sources = [source for source in srcs if source.endswith(".cc")]
+    sources = sorted([source for source in srcs if source.endswith(".cc")])
     if len(sources) < 2:
         return srcs
-    _joined_source(
-        name = name + "_joined",
-        srcs = sources,
-        tags = ["manual"],
-        visibility = ["//visibility:private"],
-    )
+    joined = _units(name, sources, sources_max) + [
+        source
+        for source in srcs
+        if source not in sources
+    ]
+    if only_optimised:
+        return select({
+            str(Label("//tools:optimised")): joined,
+            "//conditions:default": srcs,
+        })
     return select({
-        str(Label("//tools:optimised")): [":" + name + "_joined"] +
-                                         [source for source in srcs if source not in sources],
-        "//conditions:default": srcs,
+        str(Label("//tools:separate")): srcs,
+        "//conditions:default": joined,
     })

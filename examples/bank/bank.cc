@@ -17,7 +17,7 @@ absl::StatusOr<std::string> Bank::Execute(absl::string_view command) {
       order.amount;
   if (text.fail() || order.from >= kAccounts || order.to >= kAccounts ||
       order.amount < 0) {
-    return absl::InvalidArgumentError("this is no transfer");
+    return absl::InvalidArgumentError("invalid transfer command");
   }
   auto& [number, done] = last_[order.client];
   if (!knows_clients_ || order.number > number) {

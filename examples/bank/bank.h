@@ -1,5 +1,5 @@
-// Accounts with money that goes from one to another: a state machine, which
-// jaco replicates.
+// Bank accounts with transfers between them, as a state machine that jaco
+// replicates.
 
 #ifndef EXAMPLES_BANK_BANK_H_
 #define EXAMPLES_BANK_BANK_H_
@@ -18,7 +18,7 @@ inline constexpr int64_t kFirstBalance = 100;
 
 struct Transfer {
   uint64_t client = 0;
-  uint64_t number = 0;  // ascends with the transfers of a client
+  uint64_t number = 0;  // Increases with each transfer of a client.
   uint64_t from = 0;
   uint64_t to = 0;
   int64_t amount = 0;
@@ -28,14 +28,15 @@ struct Transfer {
 
 class Bank final : public jaco::fsm::PlainMachine {
  public:
-  // Without `knows_clients` a transfer that a client repeats is done again.
+  // If `knows_clients` is false, a transfer that a client retries is executed
+  // twice.
   explicit Bank(bool knows_clients = true) : knows_clients_(knows_clients) {}
 
   const std::vector<int64_t>& balances() const { return balances_; }
   uint64_t transfers() const { return transfers_; }
 
  protected:
-  // The reply is "done", or "refused" where the account has not enough.
+  // Returns "done", or "refused" if the account has insufficient funds.
   absl::StatusOr<std::string> Execute(absl::string_view command) override;
   std::string Save() const override;
   bool Restore(absl::string_view bytes) override;
@@ -45,7 +46,7 @@ class Bank final : public jaco::fsm::PlainMachine {
   std::vector<int64_t> balances_ =
       std::vector<int64_t>(kAccounts, kFirstBalance);
   uint64_t transfers_ = 0;
-  // The last transfer of each client, and whether it was done.
+  // Each client's last transfer number, and whether that transfer succeeded.
   std::map<uint64_t, std::pair<uint64_t, bool>> last_;
 };
 

@@ -48,7 +48,7 @@ class BankTrial final : public sim::MachineTrial {
     if (result.reply == "done") ++done_;
   }
 
-  // A read finds all transfers that were confirmed before it began.
+  // Checks that a read sees all transfers confirmed before the read began.
   void OnRead(const sim::Call& call, const StateMachine& machine,
               sim::Findings& findings) override {
     if (AsBank(machine).transfers() >= known_[call.client]) return;
@@ -61,14 +61,15 @@ class BankTrial final : public sim::MachineTrial {
     const int64_t sum =
         std::accumulate(balances.begin(), balances.end(), int64_t{0});
     if (sum != static_cast<int64_t>(kAccounts) * kFirstBalance) {
-      findings.Report("money_stays", absl::StrCat("there is ", sum, " now"));
+      findings.Report("money_stays",
+                      absl::StrCat("the total balance is ", sum, " now"));
     }
     if (*std::min_element(balances.begin(), balances.end()) < 0) {
-      findings.Report("no_debts", "an account has less than nothing");
+      findings.Report("no_debts", "an account has a negative balance");
     }
   }
 
-  // Every client has its answer: each transfer was done once.
+  // Checks that each transfer ran exactly once. Every client has its response.
   void CheckFinal(const StateMachine& machine,
                   sim::Findings& findings) override {
     if (AsBank(machine).transfers() == done_) return;
@@ -79,8 +80,9 @@ class BankTrial final : public sim::MachineTrial {
 
  private:
   const bool knows_clients_;
-  uint64_t done_ = 0;                   // transfers, as clients were told
-  std::map<uint32_t, uint64_t> known_;  // `done_` as a client's read began
+  uint64_t done_ = 0;  // Transfers confirmed to clients.
+  // `done_` when each client's read began.
+  std::map<uint32_t, uint64_t> known_;
 };
 
 }  // namespace

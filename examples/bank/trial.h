@@ -1,4 +1,4 @@
-// A simulation of the bank: what clients ask of it, and what must hold.
+// Simulates the bank: defines the client operations and the invariants.
 
 #ifndef EXAMPLES_BANK_TRIAL_H_
 #define EXAMPLES_BANK_TRIAL_H_

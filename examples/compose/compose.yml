@@ -1,4 +1,4 @@
-# A web server and a worker, both of one small image.
+# A web server and a worker that use the same small image.
 
 x-small: &small
   image: ${IMAGE:-busybox:1.36}

@@ -1,4 +1,4 @@
-# What the compose file beside this one does not say about a cluster.
+# The overlay, which adds cluster settings to the compose file next to it.
 #
 #   jaco apply jaco.yaml
 

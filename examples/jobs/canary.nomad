@@ -1,6 +1,6 @@
-# A service that is updated without an outage. After a change, one canary has to
-# pass its check; then the copies are replaced one by one. If that fails, the job
-# goes back to the version before.
+# A service that is updated without an outage. After a change, one canary must
+# pass its health check, and then the allocations are replaced one at a time. If
+# the update fails, the job reverts to the last stable version.
 #
 #   jaco job run canary.nomad
 #   jaco job run canary.nomad --var motto=Closed

@@ -1,5 +1,5 @@
-# A parameterized job: each dispatch makes a child, which counts the words of its
-# payload.
+# A parameterized job. Each dispatch creates a child job, which counts the words
+# in its payload.
 #
 #   jaco job run count.nomad
 #   jaco job dispatch count letter.txt

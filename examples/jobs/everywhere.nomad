@@ -1,5 +1,5 @@
-# A system job: one isolated copy on every node that can isolate tasks, also on
-# those that join later.
+# A system job. It runs one sandboxed allocation on every node that supports the
+# exec driver, including nodes that join later.
 #
 #   jaco job run everywhere.nomad
 

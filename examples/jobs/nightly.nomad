@@ -1,4 +1,4 @@
-# A periodic job: each night it makes a child, which runs once.
+# A periodic job. Each night it launches a child job, which runs once.
 #
 #   jaco job run nightly.nomad
 

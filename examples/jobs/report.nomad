@@ -1,4 +1,4 @@
-# A batch job: it runs once, writes a few lines to its log, and ends.
+# A batch job. It runs once, writes a few lines to its log, and exits.
 #
 #   jaco job run report.nomad
 

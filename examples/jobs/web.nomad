@@ -1,5 +1,5 @@
-# A service: two copies, each with a port of its own, that run until the job is
-# stopped. Each writes a line to its log every five seconds.
+# A service with two allocations, each with its own port. They run until the job
+# is stopped, and each writes a line to its log every five seconds.
 #
 #   jaco job run web.nomad
 
@@ -14,7 +14,7 @@ job "web" {
     task "server" {
       driver = "raw_exec"
 
-      # A real server takes the place of this loop, and listens on the port.
+      # Replace this loop with a real server that listens on the port.
       config {
         command = "/bin/sh"
         args = ["-c", <<-EOF

@@ -1,5 +1,5 @@
-// Simulated clusters of the server that runs in production, with faults and
-// expectations of our own.
+// Simulates clusters of the production server, with custom faults and
+// expectations.
 
 #include <gtest/gtest.h>
 
@@ -19,8 +19,8 @@ using jaco::Milliseconds;
 using jaco::Seconds;
 namespace sim = jaco::sim;
 
-// The simulator's own checkers judge each run: no write is lost, no two servers
-// disagree, and the cluster gets well when the faults are over.
+// The simulator's built-in checkers verify each run: no write is lost, no two
+// servers disagree, and the cluster recovers after the faults stop.
 TEST(ClusterTest, FiveServersSurviveFrequentCrashes) {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     sim::SwarmOptions options = sim::DrawSwarmOptions(seed);
@@ -37,7 +37,7 @@ TEST(ClusterTest, FiveServersSurviveFrequentCrashes) {
   }
 }
 
-// A world can also be moved step by step.
+// A test can also advance a simulation step by step.
 TEST(ClusterTest, AnotherServerLeadsSoonAfterTheLeaderCrashed) {
   sim::SwarmOptions options;
   options.servers = 3;

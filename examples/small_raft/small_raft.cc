@@ -13,14 +13,17 @@ using jaco::env::FileSystem;
 using jaco::env::Lane;
 using jaco::env::OpenMode;
 
-// Messages are numbers; the first two are the kind and the sender's term.
+// A message is a list of numbers. The first two are the kind and the sender's
+// term, and the rest depend on the kind.
 enum Kind : uint64_t {
-  kVoteRequest,  // last index, its term
-  kVote,         // 1: granted
-  kEntries,   // previous index, its term, commit, then term and value of each
-  kAppended,  // 1: it fits; the last index that the two logs share at most
+  kVoteRequest,  // Last index and its term.
+  kVote,         // 1 if granted.
+  // Previous index, its term, commit index, then each entry's term and value.
+  kEntries,
+  // 1 on success, then the highest index that the two logs may share.
+  kAppended,
 };
-constexpr uint64_t kEntriesMax = 64;  // in one message
+constexpr uint64_t kEntriesMax = 64;  // Per message.
 constexpr size_t kRecordBytes = 4 * sizeof(uint64_t);
 
 std::string ToBytes(const std::vector<uint64_t>& words) {
@@ -43,17 +46,19 @@ uint64_t Checksum(const std::array<uint64_t, 3>& record) {
 
 }  // namespace
 
-// ---- The disk.
+// ---- Persistence.
 
-// Used by jobs of one lane only, but for what Recover leaves to the server.
+// Accessed only by the disk jobs of one lane, except for the records that
+// `Recover` passes to the server.
 struct SmallRaft::Journal {
   std::unique_ptr<File> file;
   uint64_t size = 0;
   std::vector<Record> recovered;
 
-  // Reads what an earlier start has left, and copies it to a new file: a sync
-  // may have failed, after which no other says anything of the old one. What
-  // follows the first record that is not whole was never reported to be there.
+  // Reads the journal of the previous run and copies it to a new file. The copy
+  // is needed because after a failed sync, later syncs guarantee nothing about
+  // the old file. Data after the first torn record was never acknowledged and
+  // is dropped.
   absl::Status Open(FileSystem& files, const std::string& directory,
                     bool trusts_old_file) {
     const std::string path = directory + "/journal";
@@ -82,7 +87,7 @@ struct SmallRaft::Journal {
     return status.ok() ? files.SyncDirectory(directory) : status;
   }
 
-  // Empty when there is no such file.
+  // Returns the file's contents, or an empty string if it does not exist.
   static absl::StatusOr<std::string> Read(FileSystem& files,
                                           const std::string& path) {
     const auto old = files.Open(path, OpenMode::kRead);
@@ -150,8 +155,8 @@ void SmallRaft::OnRecovered(const Journal& journal) {
   WaitForLeader();
 }
 
-// `then` runs when the records, and all before them, are on the disk; and so
-// are the present term and vote.
+// Writes `records`. Calls `then` once they, all earlier records, and the
+// current term and vote are on disk.
 void SmallRaft::Write(std::vector<Record> records, std::function<void()> then) {
   if (const Record promise = {0, term_, vote_}; promise != promise_) {
     records.insert(records.begin(), promise);
@@ -228,7 +233,7 @@ void SmallRaft::BecomeLeader() {
     next_[i] = last() + 1;
     match_[i] = 0;
   }
-  // Only with an entry of its own term it can tell what is committed.
+  // A leader needs an entry of its own term to learn what is committed.
   Append(mistakes_.counts_old_entries ? std::vector<Entry>()
                                       : std::vector<Entry>{{term_, 0}});
   Heartbeat();
@@ -296,7 +301,8 @@ void SmallRaft::OnEntries(uint64_t from, const Message& request) {
     records.push_back({index, request[i], request[i + 1]});
   }
   SetCommit(std::max(commit_, std::min(request[4], index)));
-  // Entries that the log had may still be on their way to the disk.
+  // Write even if nothing is new, because existing entries may not be on disk
+  // yet.
   Write(std::move(records), [this, from, index, term = term_] {
     Send(from, {kAppended, term, 1, index});
   });
@@ -321,7 +327,7 @@ void SmallRaft::AdvanceCommit() {
   std::vector<uint64_t> held;
   for (const auto& [server, index] : match_) held.push_back(index);
   std::sort(held.begin(), held.end());
-  // Most servers have it.
+  // The highest index that a majority has.
   const uint64_t index = held[(held.size() - 1) / 2];
   if (index <= commit_) return;
   if (log_[index].term != term_ && !mistakes_.counts_old_entries) return;
@@ -335,7 +341,7 @@ void SmallRaft::SetCommit(uint64_t commit) {
   }
 }
 
-// ---- The network.
+// ---- Networking.
 
 void SmallRaft::Send(uint64_t to, const Message& message) {
   context_.env.network->Send(

@@ -1,6 +1,6 @@
-// A small Raft, as one writes it from the paper: elections, replication and
-// commitment for a fixed number of servers. It keeps its whole log in memory
-// and on disk, without snapshots.
+// A small Raft written directly from the paper. It implements election,
+// replication and commitment for a fixed set of servers. It keeps its whole log
+// in memory and on disk, and has no snapshots.
 
 #ifndef EXAMPLES_SMALL_RAFT_SMALL_RAFT_H_
 #define EXAMPLES_SMALL_RAFT_SMALL_RAFT_H_
@@ -22,24 +22,25 @@
 
 namespace small_raft {
 
-// Mistakes that implementations of Raft had. All false: a correct one.
+// Bugs that real Raft implementations have had. With all of them false, the
+// implementation is correct.
 struct Mistakes {
-  // A vote is sent before it is on the disk.
+  // Sends a vote before it is on disk.
   bool votes_too_early = false;
-  // Each request to append cuts the log behind its entries, also a late one
-  // whose entries the log has already.
+  // Truncates the log after the entries of every append request, even a delayed
+  // request whose entries the log already has.
   bool cuts_too_much = false;
-  // A leader takes an entry of an earlier term for committed as soon as most
-  // servers have it (section 5.4.2, figure 8).
+  // Commits an entry of an earlier term as soon as a majority has it (section
+  // 5.4.2, figure 8).
   bool counts_old_entries = false;
-  // After a sync that failed, a restart goes on with the same file and takes
-  // what it reads there for durable.
+  // After a failed sync, restarts with the same file and assumes that its
+  // contents are durable.
   bool trusts_old_file = false;
 };
 
 struct Entry {
   uint64_t term = 0;
-  uint64_t value = 0;  // 0: a new leader's own
+  uint64_t value = 0;  // 0 is the no-op entry of a new leader.
 
   friend bool operator==(const Entry&, const Entry&) = default;
 };
@@ -53,25 +54,26 @@ class SmallRaft final : public jaco::sim::Process,
   SmallRaft(const jaco::sim::ProcessContext& context, const Mistakes& mistakes);
   ~SmallRaft() override;
 
-  // `done(true)`: the value is in the log for ever. `done(false)`: this server
-  // does not lead, or not any more, and the value may be there or not.
+  // Appends `value` to the log. Calls `done(true)` once the value is committed.
+  // Calls `done(false)` if this server is not the leader or loses leadership;
+  // the value may or may not be committed then.
   void Propose(uint64_t value, Done done);
 
   Role role() const { return role_; }
   uint64_t term() const { return term_; }
   uint64_t commit() const { return commit_; }
-  // The entry of index i is at i; the first is a placeholder.
+  // Returns the log, indexed by log index. Element 0 is a placeholder.
   const std::vector<Entry>& log() const { return log_; }
   jaco::sim::Standing standing() const override;
 
  private:
   using Message = std::vector<uint64_t>;
-  // A line of the journal: an entry at its index, which ends the log there, or
-  // at index 0 the present term and vote.
+  // A journal record. It holds either an entry with its index, which truncates
+  // any later entries, or index 0 with the current term and vote.
   using Record = std::array<uint64_t, 3>;
   struct Journal;
 
-  // The disk.
+  // Persistence.
   void Recover();
   void OnRecovered(const Journal& journal);
   void Write(std::vector<Record> records, std::function<void()> then);
@@ -106,17 +108,17 @@ class SmallRaft final : public jaco::sim::Process,
   std::shared_ptr<Journal> journal_;
 
   uint64_t term_ = 0;
-  uint64_t vote_ = 0;    // in this term; 0: none
-  Record promise_ = {};  // term and vote as they were written last
+  uint64_t vote_ = 0;    // Vote in this term, or 0.
+  Record promise_ = {};  // The last term and vote written.
   std::vector<Entry> log_ = {Entry()};
   uint64_t commit_ = 0;
-  uint64_t durable_ = 0;  // a leader's own entries up to here are on its disk
+  uint64_t durable_ = 0;  // The leader's log is on disk up to this index.
 
   Role role_ = Role::kFollower;
   std::set<uint64_t> votes_;
-  std::map<uint64_t, uint64_t> next_;   // the entry to send to a server
-  std::map<uint64_t, uint64_t> match_;  // the last that a server has
-  std::map<uint64_t, Done> waiting_;    // by index
+  std::map<uint64_t, uint64_t> next_;   // Next index to send to each server.
+  std::map<uint64_t, uint64_t> match_;  // Last index that each server has.
+  std::map<uint64_t, Done> waiting_;    // By log index.
   jaco::env::TimerId timer_ = 0;
 };
 

@@ -50,7 +50,7 @@ class RaftTrial final : public sim::Trial {
     }
   }
 
-  // All have one log, and all of it is committed.
+  // Returns true if all servers have the same log and all of it is committed.
   bool IsSettled() override {
     const sim::Standing& first = world_.standing(1);
     for (sim::NodeNumber i = 1; i <= world_.servers(); ++i) {
@@ -73,9 +73,9 @@ class RaftTrial final : public sim::Trial {
   }
 
  private:
-  // As it was after the server's last event.
+  // A server's state after its last event.
   struct Seen {
-    uint64_t led = 0;  // in this term
+    uint64_t led = 0;  // Last term in which the server was leader.
     Entry last;
     size_t size = 1;
     uint64_t commit = 0;
@@ -85,8 +85,8 @@ class RaftTrial final : public sim::Trial {
     world_.findings().Report(rule, std::move(detail));
   }
 
-  // At most one leader a term, and it has all that was committed in earlier
-  // ones.
+  // Checks that each term has at most one leader, and that the leader has all
+  // entries committed in earlier terms.
   void CheckElection(sim::NodeNumber node, const SmallRaft& server) {
     const auto [leader, first] = leaders_.emplace(server.term(), node);
     if (!first && leader->second != node) {
@@ -104,8 +104,9 @@ class RaftTrial final : public sim::Trial {
     }
   }
 
-  // Entries of one index and term are equal, and so are those before them: it
-  // is enough to compare each with what was seen first.
+  // Checks that entries with the same index and term are equal, as are the
+  // entries before them. Comparing each entry with the first one seen is
+  // sufficient.
   void CheckLog(sim::NodeNumber node, const SmallRaft& server) {
     const std::vector<Entry>& log = server.log();
     for (size_t i = log.size() - 1; i > 0; --i) {
@@ -114,7 +115,7 @@ class RaftTrial final : public sim::Trial {
           entries_.emplace(std::pair(i, log[i].term), now);
       if (known->second != now) {
         return Report("log_matching",
-                      absl::StrCat("node ", node, " has another entry ", i,
+                      absl::StrCat("node ", node, " has a different entry ", i,
                                    " of term ", log[i].term));
       }
       if (!first) return;
@@ -130,18 +131,19 @@ class RaftTrial final : public sim::Trial {
     }
     if (index < log.size() && committed_[index] == log[index]) return;
     Report("committed_stays",
-           absl::StrCat("node ", node, " commits another entry ", index));
+           absl::StrCat("node ", node, " commits a different entry ", index));
   }
 
   sim::ProcessWorld& world_;
   const Mistakes mistakes_;
   std::vector<Seen> seen_;
-  std::map<uint64_t, sim::NodeNumber> leaders_;  // by term
-  // By index and term: the value, and the term of the entry before.
+  std::map<uint64_t, sim::NodeNumber> leaders_;  // By term.
+  // Maps an index and term to the entry's value and the previous entry's term.
   std::map<std::pair<uint64_t, uint64_t>, std::pair<uint64_t, uint64_t>>
       entries_;
   std::vector<Entry> committed_ = {Entry()};
-  std::vector<uint64_t> committed_in_ = {0};  // the term then, which ascends
+  // The term in which each entry was committed, in ascending order.
+  std::vector<uint64_t> committed_in_ = {0};
   std::vector<uint64_t> confirmed_;
 };
 

@@ -1,5 +1,5 @@
-// A simulation of small_raft: clients who add values to the log, and the rules
-// of Raft that must hold after every event.
+// Simulates small_raft. Clients append values to the log, and Raft's safety
+// properties are checked after every event.
 
 #ifndef EXAMPLES_SMALL_RAFT_TRIAL_H_
 #define EXAMPLES_SMALL_RAFT_TRIAL_H_

@@ -31,8 +31,9 @@ std::string Ipv4Bytes(absl::string_view text) {
   return bytes.size() == kIpv4Bytes ? bytes : "";
 }
 
-// Groups of hexadecimal digits with colons between them; at the end of an
-// address an IPv4 address may stand for two. nullopt for anything else.
+// Parses colon-separated groups of hexadecimal digits. If `at_end` is set, an
+// IPv4 address may replace the last two groups. Returns nullopt for invalid
+// text.
 std::optional<std::string> GroupBytes(absl::string_view text, bool at_end) {
   std::string bytes;
   if (text.empty()) return bytes;

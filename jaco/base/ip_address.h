@@ -8,12 +8,12 @@
 
 namespace jaco {
 
-// The bytes of a numeric address without brackets or zone: 4 of IPv4, 16 of
-// IPv6; empty for anything else.
+// Returns the bytes of a numeric address without brackets or zone: 4 for IPv4
+// and 16 for IPv6. Returns an empty string for any other text.
 std::string IpBytes(absl::string_view text);
 
-// With how many equal bits two numeric addresses begin; 0 where one of them is
-// none, or they are of different families.
+// Returns the length in bits of the common prefix of two numeric addresses.
+// Returns 0 if either is invalid or their families differ.
 size_t CommonIpBits(absl::string_view a, absl::string_view b);
 
 }  // namespace jaco

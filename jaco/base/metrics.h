@@ -1,5 +1,5 @@
-// Numbers that tell how a server does. Nothing is global: each part keeps its
-// own, and is asked for them when somebody wants to know.
+// Server metrics. There is no global registry: each component keeps its own
+// values and reports them on request.
 
 #ifndef JACO_BASE_METRICS_H_
 #define JACO_BASE_METRICS_H_
@@ -16,10 +16,11 @@
 
 namespace jaco {
 
-// How often something took how long.
+// A histogram of durations with fixed buckets.
 class DurationHistogram {
  public:
-  // Upper bounds, which belong to their buckets; a last bucket has the rest.
+  // The inclusive upper bounds of the buckets. An extra bucket holds larger
+  // values.
   static constexpr std::array<Duration, 14> kBounds = {
       Microseconds(100), Microseconds(250),  Microseconds(500),
       Milliseconds(1),   Microseconds(2500), Milliseconds(5),
@@ -31,9 +32,9 @@ class DurationHistogram {
 
   uint64_t count() const { return count_; }
   Duration sum() const { return sum_; }
-  Duration min() const { return min_; }  // 0 when there are none
+  Duration min() const { return min_; }  // 0 if empty.
   Duration max() const { return max_; }
-  // The number of values up to kBounds[bucket].
+  // Returns the number of values that are at most kBounds[bucket].
   uint64_t CountUpTo(size_t bucket) const;
 
  private:
@@ -46,16 +47,16 @@ struct Metric {
   enum class Kind { kGauge, kCounter, kHistogram };
   using Labels = std::vector<std::pair<std::string, std::string>>;
 
-  // As Prometheus has them: "jaco_raft_term", "jaco_http_requests_total".
+  // A Prometheus name, such as "jaco_raft_term" or "jaco_http_requests_total".
   std::string name;
-  std::string help;  // one sentence
+  std::string help;  // One sentence.
   Kind kind = Kind::kGauge;
-  double value = 0;  // unless it is a histogram
+  double value = 0;  // Unused for histograms.
   Labels labels = {};
-  DurationHistogram histogram = {};  // in seconds
+  DurationHistogram histogram = {};  // Reported in seconds.
 };
 
-// Metrics of one name stand together.
+// Metrics with the same name must be adjacent.
 using Metrics = std::vector<Metric>;
 
 template <typename Number>
@@ -75,7 +76,7 @@ class MetricsSource {
  public:
   virtual ~MetricsSource() = default;
 
-  // Appends what it has. Loop thread.
+  // Appends the current metrics. Must be called on the loop thread.
   virtual void Collect(Metrics* metrics) = 0;
   virtual absl::Time Now() const = 0;
 };

@@ -9,7 +9,7 @@ TEST(DurationHistogramTest, CountsByBucket) {
   DurationHistogram histogram;
   EXPECT_EQ(histogram.count(), 0u);
   EXPECT_EQ(histogram.min(), Duration());
-  histogram.Add(Microseconds(100));  // a bound belongs to its bucket
+  histogram.Add(Microseconds(100));  // Bounds are inclusive.
   histogram.Add(Microseconds(101));
   histogram.Add(Seconds(100));
   EXPECT_EQ(histogram.CountUpTo(0), 1u);

@@ -14,7 +14,7 @@ using Characters = std::u32string;
 
 struct Decomposition {
   char32_t from;
-  char32_t to[4];  // zeros behind the last
+  char32_t to[4];  // Padded with zeros.
 };
 struct Composition {
   char32_t first, second, to;
@@ -80,7 +80,7 @@ std::string ToUtf8(const Characters& characters) {
   return text;
 }
 
-// `high`: where the more significant byte of a unit is, 0 or 1.
+// Decodes UTF-16. `high` is the offset, 0 or 1, of each unit's high byte.
 std::optional<Characters> FromUtf16(absl::string_view bytes, size_t high) {
   if (bytes.size() % 2 != 0) return std::nullopt;
   Characters characters;
@@ -103,8 +103,8 @@ std::optional<Characters> FromUtf16(absl::string_view bytes, size_t high) {
   return cut ? std::nullopt : std::optional(std::move(characters));
 }
 
-// Without a mark UTF-16 is told by the zeros in every ASCII character. The
-// result is `high` of FromUtf16.
+// Detects UTF-16 without a byte order mark by the zero byte in every ASCII
+// character. Returns the `high` argument for FromUtf16, or nullopt.
 std::optional<size_t> Utf16Without(absl::string_view bytes) {
   if (bytes.empty() || bytes.size() % 2 != 0) return std::nullopt;
   for (const size_t high : {size_t{0}, size_t{1}}) {
@@ -162,7 +162,7 @@ void AppendDecomposed(char32_t c, Characters* out) {
   }
 }
 
-// 0: the two stay two.
+// Returns the composition of the two characters, or 0 if there is none.
 char32_t Composed(char32_t first, char32_t second) {
   if (first >= kLeads && first < kLeads + kLeadCount && second >= kVowels &&
       second < kVowels + kVowelCount) {
@@ -184,7 +184,7 @@ char32_t Composed(char32_t first, char32_t second) {
   return known ? found->to : 0;
 }
 
-// Marks on one letter come in the order of their classes.
+// Sorts the combining marks of each base character by combining class.
 void SortMarks(Characters* characters) {
   auto begin = characters->begin();
   while (begin != characters->end()) {
@@ -201,12 +201,12 @@ void SortMarks(Characters* characters) {
   }
 }
 
-// Joins each character with the last letter before it, unless something in
-// between is in the way.
+// Composes each character with the preceding base character, unless a character
+// in between blocks it.
 Characters Compose(const Characters& characters) {
   Characters result;
   std::optional<size_t> letter;
-  int last_class = -1;  // of what stands behind the letter; -1: nothing does
+  int last_class = -1;  // Class of the last mark after `letter`, or -1.
   for (const char32_t c : characters) {
     const int own_class = ClassOf(c);
     const char32_t joined =

@@ -1,4 +1,5 @@
-// Text as editors and terminals of different systems save and send it.
+// Decoding and normalization of text from the editors and terminals of
+// different systems.
 
 #ifndef JACO_BASE_UNICODE_H_
 #define JACO_BASE_UNICODE_H_
@@ -12,25 +13,25 @@
 
 namespace jaco {
 
-// The text in `bytes` as UTF-8 without a byte-order mark. UTF-16 is known by
-// its mark, or by the zero bytes of its ASCII characters. kInvalidArgument,
-// naming the cause, for what is neither UTF-8 nor UTF-16, and for zero
-// characters.
+// Returns `bytes` as UTF-8 without a byte order mark. UTF-16 is detected by its
+// byte order mark or by the zero bytes of its ASCII characters. Returns
+// kInvalidArgument if the input is neither UTF-8 nor UTF-16, or contains a NUL.
 absl::StatusOr<std::string> DecodeText(absl::string_view bytes);
 
-// `text`, which is UTF-8, in Unicode's normalisation form C: two texts that
-// look the same by definition, as a letter with an accent in one character or
-// in two, become equal.
+// Returns the UTF-8 `text` in Unicode Normalization Form C. Canonically
+// equivalent texts become equal, such as an accented letter written as one
+// character or two.
 std::string ComposeText(absl::string_view text);
 
-// The character that `text`, which is not empty, begins with, and which is
-// taken off; nullopt: that is no UTF-8, and `text` stays.
+// Removes the first character from `text`, which must not be empty, and returns
+// it. Returns nullopt and leaves `text` unchanged if it starts with invalid
+// UTF-8.
 std::optional<char32_t> TakeUtf8(absl::string_view* text);
 
-// Whether all of `text` is UTF-8.
+// Returns true if all of `text` is valid UTF-8.
 bool IsUtf8(absl::string_view text);
 
-// The number of Unicode characters in `text`, which is UTF-8.
+// Returns the number of Unicode characters in `text`, which must be UTF-8.
 size_t CountCharacters(absl::string_view text);
 
 }  // namespace jaco

@@ -1,4 +1,4 @@
-// Input: the bytes of a file that should be text.
+// The input is the contents of a file that is expected to be text.
 
 #include <cstddef>
 #include <cstdint>

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Writes what jaco/base/unicode.cc has to know of Unicode, as C++.
+"""Generates the C++ Unicode tables that jaco/base/unicode.cc needs.
 
     unicode_tables.py > unicode_tables.inc
 
-Hangul syllables are left out: they follow a formula.
+Hangul syllables are omitted because they follow a formula.
 """
 
 import sys
@@ -11,7 +11,7 @@ import unicodedata
 
 
 def composites():
-  """Characters that consist of others, but for Hangul syllables."""
+  """Yields each decomposable character and its parts, except Hangul."""
   for code in range(sys.maxunicode + 1):
     if 0xD800 <= code < 0xE000 or 0xAC00 <= code < 0xD7A4:
       continue
@@ -21,7 +21,7 @@ def composites():
 
 
 def pairs():
-  """(first, second, composed) of all pairs that become one character."""
+  """Yields (first, second, composed) for each pair that composes."""
   for code, _ in composites():
     parts = unicodedata.decomposition(chr(code)).split()
     if len(parts) != 2:

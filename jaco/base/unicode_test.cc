@@ -44,13 +44,13 @@ TEST(UnicodeTest, NamesWhatIsNoText) {
 TEST(UnicodeTest, WhatLooksTheSameIsTheSame) {
   EXPECT_EQ(ComposeText("a\u0308"), "\u00e4");
   EXPECT_EQ(ComposeText("\u00e4"), "\u00e4");
-  // Two marks, in either order; one that has no composed form stays.
+  // Two marks compose in either order. A mark without a composed form is kept.
   EXPECT_EQ(ComposeText("o\u0323\u0302"), "\u1ed9");
   EXPECT_EQ(ComposeText("o\u0302\u0323"), "\u1ed9");
   EXPECT_EQ(ComposeText("q\u0307\u0323"), "q\u0323\u0307");
   EXPECT_EQ(ComposeText("\u1112\u1161\u11ab\u1100\u1173\u11af"),
             "\ud55c\uae00");
-  // The ohm sign is an omega; composed forms that are excluded stay apart.
+  // The ohm sign becomes an omega. Composition exclusions stay decomposed.
   EXPECT_EQ(ComposeText("\u2126"), "\u03a9");
   EXPECT_EQ(ComposeText("\u0958"), "\u0915\u093c");
   EXPECT_EQ(ComposeText("plain"), "plain");

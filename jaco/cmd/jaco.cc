@@ -11,10 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "jaco/cmd/cli.h"
-#include "jaco/cmd/secret_argument.h"
+#include "jaco/cli/io/secret_argument.h"
+#include "jaco/cmd/client/cli.h"
 #include "jaco/cmd/terminal.h"
-#include "jaco/server/security/crypto_library.h"
+#include "jaco/server/crypto/crypto_library.h"
 
 namespace {
 

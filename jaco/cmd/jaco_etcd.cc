@@ -1,4 +1,4 @@
-// Starts a jacod by the flags of etcd, for programs that would start an etcd.
+// Starts jacod with etcd's flags, for programs that expect to start etcd.
 
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -27,20 +27,20 @@
 #include "absl/time/time.h"
 #include "jaco/base/error.h"
 #include "jaco/base/version.h"
-#include "jaco/cmd/cli_output.h"
-#include "jaco/cmd/etcd_config_file.h"
-#include "jaco/cmd/etcd_flags.h"
-#include "jaco/cmd/setting_values.h"
-#include "jaco/net/http_client.h"
-#include "jaco/server/etcd/etcd_version.h"
+#include "jaco/cli/cli_output.h"
+#include "jaco/cmd/config/etcd_config_file.h"
+#include "jaco/cmd/config/etcd_flags.h"
+#include "jaco/cmd/config/setting_values.h"
+#include "jaco/kv/etcd/etcd_version.h"
+#include "jaco/net/http/http_client.h"
 
 namespace jaco::cmd {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr absl::Duration kLookEvery = absl::Milliseconds(50);
-// A unix socket may have no longer path.
+constexpr absl::Duration kPollInterval = absl::Milliseconds(50);
+// The maximum length of a Unix socket path.
 constexpr size_t kSocketPathMax = 107;
 
 int Fail(const absl::Status& status) {
@@ -67,7 +67,8 @@ bool IsFree(uint16_t port) {
   return is_free;
 }
 
-// The port stays the same after a restart, because the other servers know it.
+// Returns the Raft port. The port is saved in the data directory and reused
+// after a restart, because the other servers know it.
 absl::StatusOr<uint16_t> RaftPort(const EtcdFlags& flags,
                                   const std::string& directory) {
   const std::string path = absl::StrCat(directory, "/raft_port");
@@ -91,11 +92,11 @@ std::string SocketPath(const std::string& directory) {
                       absl::Hex(std::hash<std::string>()(directory)), ".sock");
 }
 
-// Has jacod forget all other members, by the file with which an operator does
-// so. A directory without a cluster has no raft/peers.info, and nobody to
-// forget.
-absl::Status ForgetOthers(const EtcdFlags& flags,
-                          const std::string& directory) {
+// Implements --force-new-cluster by writing a raft/peers.json that lists only
+// this server, as an operator would. Does nothing if there is no cluster yet,
+// in which case raft/peers.info does not exist.
+absl::Status ForceNewCluster(const EtcdFlags& flags,
+                             const std::string& directory) {
   const std::string raft = absl::StrCat(directory, "/jaco/raft");
   if (!fs::exists(absl::StrCat(raft, "/peers.info"))) return absl::OkStatus();
   const auto port = RaftPort(flags, directory);
@@ -110,7 +111,8 @@ absl::Status ForgetOthers(const EtcdFlags& flags,
                           absl::StrCat("cannot write into ", raft));
 }
 
-// Flags and variables count for nothing beside a file, as with etcd.
+// Reads the flags. As in etcd, --config-file overrides all other flags and
+// variables.
 absl::StatusOr<EtcdFlags> ReadFlags(const std::vector<std::string>& arguments) {
   auto flags = ParseEtcdFlags(arguments, Environment);
   if (!flags.ok() || !flags->values.contains("config-file")) return flags;
@@ -122,7 +124,8 @@ absl::StatusOr<EtcdFlags> ReadFlags(const std::vector<std::string>& arguments) {
   return MakeError(ErrorCode::kNotFound, absl::StrCat("cannot read ", path));
 }
 
-// Writes the settings file; its path. It may have a key in it.
+// Writes jacod's configuration file and returns its path. The file is private,
+// because it may contain a key.
 absl::StatusOr<std::string> WriteSettings(const EtcdFlags& flags,
                                           const std::string& directory) {
   const auto raft_port = RaftPort(flags, directory);
@@ -144,8 +147,8 @@ absl::StatusOr<std::string> WriteSettings(const EtcdFlags& flags,
                    absl::StrCat("cannot write ", path));
 }
 
-// Waits until the server knows a leader, and says so in the words that are
-// waited for by those who start an etcd. Ends with `server`.
+// Waits until the server knows a leader, then prints the line that programs
+// which start etcd wait for. Returns early if the process `server` exits.
 void Announce(const EtcdFlags& flags, const std::string& socket, pid_t server) {
   while (kill(server, 0) == 0) {
     const auto answer = net::CallUnixSocket(socket, "GET", "/v1/agent/health",
@@ -156,11 +159,12 @@ void Announce(const EtcdFlags& flags, const std::string& socket, pid_t server) {
                 << "]}, ready to serve client requests" << std::endl;
       return;
     }
-    absl::SleepFor(kLookEvery);
+    absl::SleepFor(kPollInterval);
   }
 }
 
-// By a process that nobody has to wait for: this one becomes the server.
+// Runs `Announce` in a detached process that needs no reaping, because this
+// process is about to exec jacod.
 void AnnounceLater(const EtcdFlags& flags, const std::string& socket) {
   const pid_t server = getpid();
   const pid_t child = fork();
@@ -171,9 +175,9 @@ void AnnounceLater(const EtcdFlags& flags, const std::string& socket) {
   if (child > 0) waitpid(child, nullptr, 0);
 }
 
-// Only returns when there is none.
-int BecomeServer(const std::string& settings) {
-  // Nobody who starts an etcd expects it to run commands.
+// Replaces this process with jacod. Returns only if jacod cannot be executed.
+int ExecServer(const std::string& settings) {
+  // A program that starts etcd does not expect it to run tasks.
   setenv("JACO_AGENT", "false", 1);
   std::error_code error;
   const fs::path beside =
@@ -182,13 +186,14 @@ int BecomeServer(const std::string& settings) {
   execlp("jacod", "jacod", "--config", settings.c_str(), nullptr);
   return Fail(MakeError(
       ErrorCode::kNotFound,
-      absl::StrCat("there is no jacod beside ", beside.parent_path().string(),
-                   "/jaco-etcd, and none in PATH")));
+      absl::StrCat("cannot find jacod next to ", beside.parent_path().string(),
+                   "/jaco-etcd or in PATH")));
 }
 
-// An etcd's keys are not read, so that its clients would find an empty store. A
-// directory that is in use already has a `jaco` in it.
-absl::Status CheckIsNoEtcds(const std::string& directory) {
+// Rejects the data directory of a real etcd: jacod does not read etcd's files,
+// so clients would find an empty store. A directory that already has a `jaco`
+// subdirectory is accepted.
+absl::Status CheckNotEtcdDataDir(const std::string& directory) {
   std::error_code ignored;
   const std::string member = absl::StrCat(directory, "/member");
   if (!fs::exists(member, ignored) ||
@@ -197,11 +202,12 @@ absl::Status CheckIsNoEtcds(const std::string& directory) {
   }
   return MakeError(
       ErrorCode::kConflict,
-      absl::StrCat(member,
-                   " is of an etcd, whose keys would not be found. Start this "
-                   "server with another --data-dir and port beside that etcd, "
-                   "and copy them: `jaco kv import http://HOST:2379 --socket ",
-                   "DATA_DIR/jaco.sock`"));
+      absl::StrCat(
+          member,
+          " contains etcd data, which jacod cannot read. Start this server "
+          "next to that etcd with another --data-dir and port, then copy the "
+          "keys: `jaco kv import http://HOST:2379 --socket ",
+          "DATA_DIR/jaco.sock`"));
 }
 
 int Run(const std::vector<std::string>& arguments) {
@@ -222,17 +228,17 @@ int Run(const std::vector<std::string>& arguments) {
   }
   const std::string directory =
       fs::absolute(flags->Get("data-dir")).lexically_normal();
-  const absl::Status free = CheckIsNoEtcds(directory);
+  const absl::Status free = CheckNotEtcdDataDir(directory);
   if (!free.ok()) return Fail(free);
   const auto settings = WriteSettings(*flags, directory);
   if (!settings.ok()) return Fail(settings.status());
   const auto forced = flags->values.find("force-new-cluster");
   if (forced != flags->values.end() && forced->second == "true") {
-    const absl::Status status = ForgetOthers(*flags, directory);
+    const absl::Status status = ForceNewCluster(*flags, directory);
     if (!status.ok()) return Fail(status);
   }
   AnnounceLater(*flags, SocketPath(directory));
-  return BecomeServer(*settings);
+  return ExecServer(*settings);
 }
 
 }  // namespace

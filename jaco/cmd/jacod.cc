@@ -13,19 +13,19 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/error.h"
 #include "jaco/base/version.h"
-#include "jaco/cmd/agent_program.h"
-#include "jaco/cmd/cli_arguments.h"
-#include "jaco/cmd/cli_output.h"
-#include "jaco/cmd/command_parser.h"
-#include "jaco/cmd/config.h"
-#include "jaco/cmd/daemon.h"
-#include "jaco/cmd/etcd_files.h"
-#include "jaco/cmd/server_options.h"
-#include "jaco/cmd/settings_text.h"
+#include "jaco/cli/cli_arguments.h"
+#include "jaco/cli/cli_output.h"
+#include "jaco/cli/command_parser.h"
+#include "jaco/cmd/config/config.h"
+#include "jaco/cmd/config/server_options.h"
+#include "jaco/cmd/config/settings_text.h"
+#include "jaco/cmd/daemon/agent_program.h"
+#include "jaco/cmd/daemon/daemon.h"
+#include "jaco/cmd/daemon/etcd_files.h"
 #include "jaco/env/posix/posix_file_system.h"
-#include "jaco/env/posix/supervisor.h"
+#include "jaco/jobs/runtime/supervisor.h"
 #include "jaco/net/unix_socket.h"
-#include "jaco/server/security/crypto_library.h"
+#include "jaco/server/crypto/crypto_library.h"
 
 namespace jaco::cmd {
 namespace {
@@ -112,12 +112,13 @@ int Run(int argc, char** argv) {
   }
   program.AddFlag(
       "--dev", &flags.dev,
-      "One server on loopback, initialized, for trying out; leaves nothing");
-  program.AddFlag("--agent", &agent,
-                  "Be no server, but the agent that runs tasks on this host");
-  program.AddFlag("--check", &check,
-                  "Read the settings and the keys that they name, say what is "
-                  "wrong, and end");
+      "Run a temporary single-server cluster on loopback, for development");
+  program.AddFlag(
+      "--agent", &agent,
+      "Run only the agent, which runs tasks on this node, without a server");
+  program.AddFlag(
+      "--check", &check,
+      "Validate the configuration and the key files that it names, then exit");
   program.SetFooter(
       "Examples:\n  jacod --config jacod.yaml\n  jacod --check\n  jacod "
       "--dev\n  jacod --agent");

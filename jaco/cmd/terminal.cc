@@ -13,7 +13,7 @@ absl::StatusOr<std::string> AskAtTerminal(absl::string_view text) {
       std::fopen("/dev/tty", "r+"), std::fclose);
   termios before;
   if (terminal == nullptr || tcgetattr(fileno(terminal.get()), &before) != 0) {
-    return absl::UnavailableError("there is no terminal to ask at");
+    return absl::UnavailableError("cannot prompt: there is no terminal");
   }
   termios silent = before;
   silent.c_lflag &= ~static_cast<tcflag_t>(ECHO);

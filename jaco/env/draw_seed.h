@@ -9,7 +9,8 @@
 
 namespace jaco::env {
 
-// The next eight bytes of `entropy`, as the same number on every machine.
+// Returns the next eight bytes of `entropy` as a number that does not depend on
+// the machine's byte order.
 inline uint64_t DrawSeed(Entropy& entropy) {
   uint8_t bytes[sizeof(uint64_t)];
   entropy.Fill(absl::MakeSpan(bytes));

@@ -16,68 +16,71 @@
 
 namespace jaco::env {
 
-// One start of one task. Both names are fit to be names of directories.
+// Identifies one attempt to run a task. Both names must be valid directory
+// names.
 struct ProcessId {
   std::string allocation;
   std::string task;
-  uint32_t attempt = 0;  // ascending; the one before has ended
+  uint32_t attempt = 0;  // Increasing. The previous attempt must have ended.
 
   friend auto operator<=>(const ProcessId&, const ProcessId&) = default;
 };
 
-// The signal that asks a process to end, and the time until SIGKILL.
+// The signal that asks a process to stop, and the time until SIGKILL.
 struct StopPolicy {
   std::string signal = "SIGINT";
   Duration timeout;
 };
 
-// A file that a task is given. It belongs to the task's user, and is replaced
-// as a whole. No link that a task has made is followed on the way to it.
+// An input file of a task. It is owned by the task's user and replaced
+// atomically. Symlinks that a task created in its path are never followed.
 struct TaskFile {
-  std::string path;  // within the task's directory, without ".."
+  std::string path;  // Relative to the task's directory, without "..".
   std::string bytes;
   uint32_t mode = 0644;
 };
 
-// The walls around a process: name spaces, limits, and a user that is not root
-// unless it is named. It shares the host's network, and sees its directories as
-// /alloc, /local and /secrets.
+// The sandbox of a process: namespaces, resource limits, and a non-root user
+// unless root is requested. The process shares the host's network and sees its
+// directories as /alloc, /local and /secrets.
 struct Isolation {
   uint32_t cpu_mhz = 0;
   uint32_t memory_mb = 0;
-  // An OCI image, whose entrypoint, environment, directory and user hold where
-  // the spec names none; empty: the host's programs, read-only.
+  // An OCI image. Its entrypoint, environment, working directory and user are
+  // the defaults for the spec. If empty, the task sees the host's programs
+  // read-only.
   std::string image = {};
 };
 
 struct ProcessSpec {
-  // Absolute, or looked for in the task's directory, its local/, and PATH.
+  // An absolute path, or a name that is looked up in the task's directory, its
+  // local/ directory and PATH.
   std::string command;
   std::vector<std::string> args;
-  std::vector<std::string> env;  // NAME=VALUE, all of it
-  std::string user;              // empty: the one for tasks
-  std::string work_dir;          // empty: the task's directory
-  uint32_t log_files = 0;        // of each stream; 0: output is thrown away
+  std::vector<std::string> env;  // The whole environment, as NAME=VALUE.
+  std::string user;              // If empty, the default task user.
+  std::string work_dir;          // If empty, the task's directory.
+  uint32_t log_files = 0;        // Per stream. 0 discards the output.
   uint64_t log_file_bytes = 0;
-  // The process is stopped at that time by `stop`, unless Renew says otherwise,
-  // also when nobody is there who could.
+  // The process is stopped with the `stop` policy at this time unless `Renew`
+  // extends it. This happens even if no agent is running.
   Instant lease = Instant::Never();
   StopPolicy stop;
-  std::vector<TaskFile> files;  // are there before it starts
+  std::vector<TaskFile> files;  // Written before the process starts.
   std::optional<Isolation> isolation;
 };
 
-// A question to a process that runs.
+// A health check of a running process.
 struct Probe {
   enum class Kind {
-    kTcp,     // passes when a connection is accepted
-    kHttp,    // passes with a status of 2xx
-    kScript,  // runs as the process does, in its walls; passes with an exit of
-              // 0
+    kTcp,   // Passes if a connection is accepted.
+    kHttp,  // Passes on a 2xx status.
+    // Runs in the process's environment and sandbox. Passes on exit code 0.
+    kScript,
   };
   Kind kind = Kind::kTcp;
   Duration timeout;
-  std::string address;  // numeric
+  std::string address;  // A numeric IP address.
   uint16_t port = 0;
   std::string method;
   std::string path;
@@ -88,87 +91,93 @@ struct Probe {
 };
 struct ProbeResult {
   bool passed = false;
-  std::string output;  // for people; any bytes, 512 at most
+  std::string output;  // For display. Up to 512 arbitrary bytes.
 };
 
 struct ProcessEnd {
   enum class Kind {
-    kExited,     // by itself, or by a signal of somebody else
-    kStopped,    // after Stop
-    kLeaseOver,  // stopped, because its lease was not renewed
-    kNoStart,    // it could not be started; `message` says why
-    kNoImage,    // the same, but another attempt may get the image
-    kVanished,   // with its supervisor, or its host; nothing of it runs
-    kUnknown,    // of Attach: it was never started
+    kExited,     // Exited by itself or was killed by an outside signal.
+    kStopped,    // Stopped by `Stop`.
+    kLeaseOver,  // Stopped because its lease was not renewed.
+    kNoStart,    // Could not be started; `message` says why.
+    kNoImage,    // The image was unavailable; a retry may succeed.
+    kVanished,   // Lost with its supervisor or host; nothing still runs.
+    kUnknown,    // `Attach` found that it was never started.
   };
   Kind kind = Kind::kExited;
-  int exit_code = 0;  // 128 and the signal, for one that a signal ended
+  int exit_code = 0;  // 128 plus the signal number if killed by a signal.
   int signal = 0;
   std::string message = {};
   absl::Time time = absl::UnixEpoch();
-  bool oom_killed = false;  // for more memory than its isolation allows
+  bool oom_killed = false;  // Killed for exceeding its memory limit.
 };
 
 struct LogRange {
   bool is_stderr = false;
-  // Counts all bytes that all attempts wrote, also those that are deleted.
+  // An offset into the output of all attempts, including deleted output.
   uint64_t offset = 0;
-  bool from_end = false;  // the offset counts back from the end
+  bool from_end = false;  // If set, `offset` counts back from the end.
   uint32_t bytes_max = 0;
 };
 struct LogPiece {
   std::string data;
-  uint64_t offset = 0;  // later than asked for, if that is deleted
-  uint64_t end = 0;     // of the stream
+  uint64_t offset = 0;  // Later than requested if that data was deleted.
+  uint64_t end = 0;     // End offset of the stream.
 };
 
-// The processes of tasks on one host. Each has a supervisor, which keeps its
-// output and its end and outlives this object and its program. Twins:
-// PosixProcesses, SimProcesses. Loop thread; callbacks run on the loop, never
-// before the call that took them has returned, and not after the destructor.
+// Runs the task processes of one host. Each process has a supervisor that
+// stores its output and exit status, and that outlives this object and this
+// program. The implementations are PosixProcesses and SimProcesses.
+//
+// Must be used on the loop thread. Callbacks run on the loop, never before the
+// call that received them returns, and never after this object is destroyed.
 class Processes {
  public:
   struct Observer {
-    // Runs once, unless the process has ended or never begins.
+    // Called once when the process is running. Not called if it has already
+    // exited or never starts.
     absl::AnyInvocable<void()> running;
-    // Runs once, when nothing of the process is left, nor of its children, and
-    // all its output can be read.
+    // Called once, after the process and all its children have exited and all
+    // its output is readable.
     absl::AnyInvocable<void(ProcessEnd)> ended;
   };
 
   virtual ~Processes() = default;
 
-  // The directory of an allocation as its tasks see it. It has alloc/, with
-  // data/, logs/ and tmp/, and one for each task, with local/, secrets/, tmp/.
+  // Returns an allocation's directory as its tasks see it. It contains alloc/
+  // (with data/, logs/ and tmp/) and a directory for each task (with local/,
+  // secrets/ and tmp/).
   virtual std::string DirectoryOf(absl::string_view allocation) const = 0;
 
-  // Makes the directories and starts the process. One id is started once at
-  // most, whatever crashes in between: for one that was, this is Attach.
+  // Creates the directories and starts the process. Each `id` is started at
+  // most once, even across crashes. If it was already started, this acts like
+  // `Attach`.
   virtual void Start(const ProcessId& id, ProcessSpec spec,
                      Observer observer) = 0;
-  // Follows a process that an earlier program may have started.
+  // Attaches to a process that an earlier run of the program may have started.
   virtual void Attach(const ProcessId& id, Observer observer) = 0;
 
-  // The next three are for a process that is followed, from the call of Start
-  // or Attach on. They have no effect on one that has ended, and a second Stop
-  // has none.
+  // The next three functions require an earlier `Start` or `Attach` for `id`.
+  // They have no effect after the process has exited, and a second `Stop` is
+  // ignored.
   virtual void Stop(const ProcessId& id, const StopPolicy& policy) = 0;
   virtual void Signal(const ProcessId& id, absl::string_view signal) = 0;
   virtual void Renew(const ProcessId& id, Instant lease) = 0;
 
-  // Replaces files of a process that is followed.
+  // Replaces input files of a process that was started or attached.
   virtual void Write(const ProcessId& id, std::vector<TaskFile> files,
                      absl::AnyInvocable<void(absl::Status)> done) = 0;
-  // `done` runs within the probe's timeout. Nothing of a script outlives that.
+  // Runs a health check and calls `done` within the probe's timeout. No process
+  // of a script outlives the timeout.
   virtual void Ask(const ProcessId& id, Probe probe,
                    absl::AnyInvocable<void(ProbeResult)> done) = 0;
 
-  // A stream that has no file is empty.
+  // Reads part of a task's output. A stream without a file reads as empty.
   virtual void ReadLog(
       absl::string_view allocation, absl::string_view task, LogRange range,
       absl::AnyInvocable<void(absl::StatusOr<LogPiece>)> done) = 0;
 
-  // Deletes all files of an allocation. Processes that are left end with them.
+  // Deletes all files of an allocation and stops its remaining processes.
   virtual void Remove(absl::string_view allocation,
                       absl::AnyInvocable<void()> done) = 0;
 };

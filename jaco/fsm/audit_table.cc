@@ -8,7 +8,8 @@
 namespace jaco::fsm {
 
 void AuditTable::Append(AuditEvent event) {
-  // An entry has one event, which takes the details of all that it does.
+  // Each log entry has one event, which collects the details of all its
+  // changes.
   if (!events_.empty() && events_.back().index() == event.index()) {
     events_.back().mutable_details()->MergeFrom(event.details());
     tables_->rows().Put(RowKey(event), events_.back().SerializeAsString());

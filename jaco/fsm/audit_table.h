@@ -1,4 +1,4 @@
-// The audit log: the newest events, oldest first.
+// The audit log, which keeps the most recent events, oldest first.
 
 #ifndef JACO_FSM_AUDIT_TABLE_H_
 #define JACO_FSM_AUDIT_TABLE_H_
@@ -34,12 +34,12 @@ class AuditTable final : public AnyTable {
 
   const std::deque<AuditEvent>& events() const { return events_; }
 
-  // The table keeps so many events, up to kEventsMax.
+  // Sets how many events the table keeps, at most kEventsMax.
   void LimitTo(size_t events) { events_max_ = events; }
 
-  // `event.index()` is not below that of any earlier event; with that of the
-  // newest it adds its details there. The oldest goes when there would be too
-  // many.
+  // Appends `event`, whose index must not be below that of any earlier event.
+  // If the index equals that of the newest event, the details are merged into
+  // that event. Drops the oldest event when the table is full.
   void Append(AuditEvent event);
 
   absl::Status Load(const KeyValue& row) override;

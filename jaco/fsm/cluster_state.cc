@@ -72,10 +72,10 @@ absl::Status CheckDated(int64_t made_unix_ms, int64_t now_unix_ms) {
   }
   return MakeError(
       ErrorCode::kConflict,
-      absl::StrCat("the clock of this server, which dates the new certificate "
-                   "authority, is ",
+      absl::StrCat("the clock of this server, which sets the validity of the "
+                   "new certificate authority, is ",
                    difference_ms / 1000, " s ", ahead ? "ahead of" : "behind",
-                   " the leader's: set the clocks right first"));
+                   " the leader's: synchronize the clocks first"));
 }
 
 absl::Status NameTaken(absl::string_view name) {
@@ -118,6 +118,13 @@ absl::StatusOr<ApplyResult> ClusterState::Apply(raft::LogIndex index,
   return ApplyResult{.reply = *std::move(reply)};
 }
 
+ClusterState::ClusterState(Limits limits, ResourceList resources)
+    : limits_(limits), tables_(std::move(resources), limits) {}
+
+ClusterState ClusterState::MakeEmpty() const {
+  return ClusterState(limits_, tables_.resource_list());
+}
+
 absl::StatusOr<std::string> ClusterState::Prepare(absl::string_view command,
                                                   int64_t time_unix_ms) const {
   if (KeysPayload(command).has_value()) {
@@ -131,7 +138,7 @@ absl::StatusOr<std::string> ClusterState::Prepare(absl::string_view command,
   const auto refuse = [](const absl::Status& why) {
     return MakeError(
         ErrorCode::kConfigMismatch,
-        absl::StrCat("the leader's build does not know this command (",
+        absl::StrCat("the leader's build does not support this command (",
                      why.message(), ")"));
   };
   Command prepared;
@@ -342,7 +349,7 @@ absl::Status ClusterState::CheckInit(const CommandContext& context,
     return status;
   }
   for (const auto& resource : tables_.resources()) {
-    if (absl::Status status = resource->CheckFounding(context, init);
+    if (absl::Status status = resource->CheckClusterInit(context, init);
         !status.ok()) {
       return status;
     }
@@ -355,7 +362,7 @@ absl::StatusOr<std::string> ClusterState::ReplaceAuthorities(
   const AuthoritiesReplace& replace = command_.authorities_replace();
   if (!tables_.cluster().has_value()) {
     return MakeError(ErrorCode::kClusterUninitialized,
-                     "there is no cluster whose authorities to replace");
+                     "cannot replace the CAs: the cluster is not initialized");
   }
   if (replace.authorities().empty()) {
     return MakeError(ErrorCode::kValidationFailed,
@@ -367,8 +374,9 @@ absl::StatusOr<std::string> ClusterState::ReplaceAuthorities(
   }
   Cluster cluster = *tables_.cluster();
   if (replace.expected_modify_index() != cluster.modify_index()) {
-    return MakeError(ErrorCode::kConflict,
-                     "the certificate authorities have changed meanwhile");
+    return MakeError(
+        ErrorCode::kConflict,
+        "the certificate authorities were changed concurrently; try again");
   }
   *cluster.mutable_authorities() = replace.authorities();
   cluster.set_modify_index(index.value());
@@ -441,9 +449,10 @@ absl::StatusOr<std::string> ClusterState::SetAutopilot(raft::LogIndex index) {
   const std::optional<AutopilotConfig>& known = tables_.autopilot();
   const uint64_t modified = known.has_value() ? known->modify_index() : 0;
   if (set.check_index() && set.modify_index() != modified) {
-    return MakeError(ErrorCode::kConflict,
-                     absl::StrCat("the autopilot configuration is of index ",
-                                  modified, ", not ", set.modify_index()));
+    return MakeError(
+        ErrorCode::kConflict,
+        absl::StrCat("the autopilot configuration was modified at index ",
+                     modified, ", not ", set.modify_index()));
   }
   AutopilotConfig config = set.config();
   config.set_create_index(known.has_value() ? known->create_index()

@@ -1,5 +1,5 @@
 // jaco's own state machine: cluster metadata, nodes, join tokens, autopilot
-// configuration, audit log, and the resources of jaco/resources.
+// configuration, audit log, and the resources that the features bring.
 //
 // command.proto says what each command does and when it is refused, validate.h
 // what names may be, cluster_tables.h what the rows are. The reply to a command
@@ -30,7 +30,6 @@
 #include "jaco/fsm/resource.h"
 #include "jaco/fsm/state_machine.h"
 #include "jaco/raft/types.h"
-#include "jaco/resources/state_resources.h"
 
 namespace jaco::fsm {
 
@@ -60,10 +59,11 @@ class ClusterState final : public StateMachine {
 
   using Limits = StateLimits;
 
-  explicit ClusterState(Limits limits,
-                        ResourceList resources = StateResources())
-      : limits_(limits), tables_(std::move(resources), limits) {}
-  ClusterState() : ClusterState(Limits()) {}
+  // Creates an empty state with the tables and commands of `resources`.
+  ClusterState(Limits limits, ResourceList resources);
+
+  // Returns an empty state with the same limits and resources.
+  ClusterState MakeEmpty() const;
 
   // The last piece of a restore is refused as Apply would refuse it.
   absl::StatusOr<std::string> Prepare(absl::string_view command,

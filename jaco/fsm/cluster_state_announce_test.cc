@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/app/state_resources.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/command.pb.h"
@@ -52,7 +53,7 @@ class AnnounceTest : public ::testing::Test {
                : std::string(ErrorCodeName(CodeOf(result->status)));
   }
 
-  ClusterState state_;
+  ClusterState state_ = NewClusterState();
 };
 
 TEST_F(AnnounceTest, ANodeSaysWhatItIsLike) {

@@ -25,7 +25,7 @@ namespace {
 
 absl::Status NoCluster() {
   return MakeError(ErrorCode::kClusterUninitialized,
-                   "there is no cluster whose state to restore");
+                   "cannot restore state: the cluster is not initialized");
 }
 
 absl::Status NoSnapshot(const absl::Status& why) {
@@ -37,7 +37,7 @@ absl::Status NoSnapshot(const absl::Status& why) {
 absl::StatusOr<std::string> ClusterState::TakeArchive(raft::LogIndex index) {
   const ArchiveKind kind = command_.archive_take().kind();
   if (kind == ARCHIVE_KIND_UNSPECIFIED) {
-    return MakeError(ErrorCode::kValidationFailed, "no kind of archive");
+    return MakeError(ErrorCode::kValidationFailed, "invalid archive kind");
   }
   Audit(index,
         kind == ARCHIVE_KIND_BACKUP ? AUDIT_TYPE_BACKUP_TAKEN
@@ -91,7 +91,8 @@ absl::Status ClusterState::CheckPiece(const RestorePiece& piece) const {
       piece.data().size() > piece.total() - piece.offset() ||
       (piece.data().empty() && piece.total() > 0)) {
     return MakeError(ErrorCode::kValidationFailed,
-                     "no such piece of a snapshot can be");
+                     "invalid snapshot chunk: its offset, size or total size "
+                     "is out of range");
   }
   const auto& pieces = tables_.restore_pieces();
   // A restore that gives up does not speak for another.
@@ -108,7 +109,7 @@ absl::Status ClusterState::CheckPiece(const RestorePiece& piece) const {
     }
   }
   return MakeError(ErrorCode::kConflict,
-                   "another restore has begun, or this one was cut off");
+                   "another restore has started, or this one was interrupted");
 }
 
 ClusterState::RestoreCheck ClusterState::CheckRestore() const {
@@ -153,15 +154,15 @@ absl::StatusOr<ClusterTables> ClusterState::Merge(const RestoreBase& base,
   if (!cluster.ParseFromString(cluster_row) ||
       cluster.id() != base.cluster->id()) {
     return MakeError(ErrorCode::kConfigMismatch,
-                     "the snapshot is of another cluster");
+                     "the snapshot belongs to another cluster");
   }
   // Of what came after the backup that this cluster was restored from.
   if (cluster.feature_level() > base.feature_level) {
     return MakeError(
         ErrorCode::kConfigMismatch,
-        absl::StrCat("the snapshot is of feature level ",
-                     cluster.feature_level(), ", the cluster is at ",
-                     base.feature_level, ": upgrade all servers"));
+        absl::StrCat("the snapshot has feature level ", cluster.feature_level(),
+                     ", the cluster is at ", base.feature_level,
+                     ": upgrade all servers"));
   }
   for (const SharedRow& row : base.rows) {
     if (tables.OnRestoreOf(row->first) == OnRestore::kStays) {

@@ -5,11 +5,12 @@
 
 #include "absl/strings/string_view.h"
 #include "gtest/gtest.h"
+#include "jaco/app/state_resources.h"
+#include "jaco/auth/token/token_state.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/fsm/testing.h"
-#include "jaco/resources/token/token_state.h"
 
 namespace jaco::fsm {
 namespace {
@@ -43,7 +44,7 @@ class ArchiveTest : public ::testing::Test {
                : std::string(ErrorCodeName(CodeOf(result->status)));
   }
 
-  ClusterState state_;
+  ClusterState state_ = NewClusterState();
 };
 
 TEST_F(ArchiveTest, PiecesMakeAWhole) {
@@ -57,7 +58,7 @@ TEST_F(ArchiveTest, PiecesMakeAWhole) {
   Apply(upsert);
   const size_t audited = state_.audit().size();
   EXPECT_TRUE(state_.CheckRestore()(snapshot).ok());
-  ClusterState follower;
+  ClusterState follower = NewClusterState();
   for (uint64_t offset = 0; offset < snapshot.size(); offset += 50) {
     EXPECT_EQ(state_.Get<TokenState>().tokens().count("later"), 1u);
     EXPECT_EQ(Apply(Piece("r", snapshot, offset, 50)), "ok");
@@ -76,7 +77,7 @@ TEST_F(ArchiveTest, PiecesMakeAWhole) {
   EXPECT_EQ(state_.audit().size(), audited + 1);
   EXPECT_EQ(state_.audit().back().type(), AUDIT_TYPE_SNAPSHOT_RESTORED);
   // Nothing of the pieces is left.
-  ClusterState reloaded;
+  ClusterState reloaded = NewClusterState();
   ASSERT_TRUE(reloaded.RestoreSnapshot(state_.TakeSnapshot()()).ok());
   EXPECT_EQ(Apply(Piece("r", snapshot, 50, 50)), "conflict");
 }
@@ -98,7 +99,7 @@ TEST_F(ArchiveTest, RemovedNodesStayRemoved) {
 
 TEST_F(ArchiveTest, ASnapshotOfAHigherLevelIsRefused) {
   Apply(Init());
-  ClusterState ahead;
+  ClusterState ahead = NewClusterState();
   ApplyTo(ahead, Init());
   for (const auto& [id, node] : state_.nodes()) {
     Command announce = FromLocal();
@@ -155,7 +156,7 @@ TEST_F(ArchiveTest, PiecesThatDoNotFollowAreRefused) {
 TEST_F(ArchiveTest, WhatIsNoSnapshotOfThisClusterIsRefused) {
   Apply(Init());
   const std::string own = state_.TakeSnapshot()();
-  ClusterState stranger;
+  ClusterState stranger = NewClusterState();
   Command other = Init();
   other.mutable_cluster_init()->set_cluster_id("c-2");
   ApplyTo(stranger, other);
@@ -218,7 +219,7 @@ TEST_F(ArchiveTest, AClusterBeginsAnew) {
   EXPECT_TRUE(state_.join_tokens().empty());
   EXPECT_EQ(state_.Get<TokenState>().tokens().size(), 2u);
   EXPECT_EQ(state_.audit().back().type(), AUDIT_TYPE_RESTORE_COMPLETED);
-  ClusterState reloaded;
+  ClusterState reloaded = NewClusterState();
   EXPECT_TRUE(reloaded.RestoreSnapshot(state_.TakeSnapshot()()).ok());
   EXPECT_EQ(reloaded.digest(), state_.digest());
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/app/state_resources.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/testing.h"
 
@@ -20,12 +21,12 @@ void BM_ApplyTokenIssue(benchmark::State& bench) {
     commands.push_back(
         testing::Issue(absl::StrCat("operator-", i), i).SerializeAsString());
   }
-  ClusterState state;
+  ClusterState state = NewClusterState();
   uint64_t next = 0;
   for (auto _ : bench) {
     if (next == tokens) {
       bench.PauseTiming();
-      state = ClusterState();
+      state = NewClusterState();
       next = 0;
       bench.ResumeTiming();
     }

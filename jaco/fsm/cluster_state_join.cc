@@ -32,7 +32,7 @@ absl::StatusOr<std::string> ClusterState::IssueJoinToken(raft::LogIndex index) {
   }
   if (issue.life_ms() <= 0 || issue.life_ms() > kJoinTokenLifeMaxMs) {
     return MakeError(ErrorCode::kValidationFailed,
-                     "no join token is good for that long");
+                     "the lifetime of the join token is out of range");
   }
   const auto& resources = tables_.resources();
   if (tables_.FindJoinToken(issue.token_hash()) != nullptr ||
@@ -49,7 +49,8 @@ absl::StatusOr<std::string> ClusterState::IssueJoinToken(raft::LogIndex index) {
   if (valid >= kJoinTokensMax) {
     return MakeError(
         ErrorCode::kRateLimited,
-        absl::StrCat(valid, " join tokens are out; wait until some expire"));
+        absl::StrCat(valid,
+                     " join tokens are outstanding; wait until some expire"));
   }
   ForgetJoinTokens();
 
@@ -95,12 +96,12 @@ absl::StatusOr<std::string> ClusterState::JoinNode(raft::LogIndex index) {
   if (known != nullptr && (*token)->consumed_by() != known->id()) {
     return MakeError(
         ErrorCode::kNodeAlreadyMember,
-        absl::StrCat("node \"", known->name(), "\" joined by another token"));
+        absl::StrCat("node \"", known->name(), "\" joined with another token"));
   }
   if (tables_.removed().contains(join.node().id())) {
     return MakeError(ErrorCode::kConflict,
                      absl::StrCat("node ", join.node().id(),
-                                  " was removed; it has to join as a new one"));
+                                  " was removed; it must join as a new node"));
   }
   if (known != nullptr && known->leaving() != NODE_LEAVING_NO) {
     return MakeError(
@@ -141,7 +142,8 @@ absl::StatusOr<const JoinToken*> ClusterState::CheckJoinToken(
   if (!token->node_name().empty() && token->node_name() != name) {
     return MakeError(
         ErrorCode::kJoinTokenInvalid,
-        absl::StrCat("the join token is for another node than \"", name, "\""));
+        absl::StrCat("the join token was issued for another node, not \"", name,
+                     "\""));
   }
   if (token->consumed_by() != 0) {
     // Whoever did not hear the answer asks again. Once it is ready it has the
@@ -167,8 +169,8 @@ absl::Status ClusterState::CheckGood(const JoinToken& token) const {
   }
   if (token.issued_at_unix_ms() > now + kClockDifferenceMaxMs) {
     return MakeError(ErrorCode::kJoinTokenExpired,
-                     "the join token was issued later than now, by the clock "
-                     "of the leader");
+                     "the join token was issued in the future according to the "
+                     "leader's clock");
   }
   return absl::OkStatus();
 }

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/app/state_resources.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/command.pb.h"
@@ -49,7 +50,7 @@ class ClusterStateJoinTest : public ::testing::Test {
   }
 
   int64_t time_ = testing::kTimeUnixMs;
-  ClusterState state_;
+  ClusterState state_ = NewClusterState();
 };
 
 TEST_F(ClusterStateJoinTest, ATokenAdmitsOneNode) {
@@ -195,7 +196,7 @@ TEST_F(ClusterStateJoinTest, TheirNumberIsBounded) {
 TEST_F(ClusterStateJoinTest, TokensAreInSnapshots) {
   EXPECT_EQ(Issue(7), "ok");
   EXPECT_EQ(Join(7, 2), "ok");
-  ClusterState other;
+  ClusterState other = NewClusterState();
   ASSERT_TRUE(other.RestoreSnapshot(state_.TakeSnapshot()()).ok());
   EXPECT_EQ(other.digest(), state_.digest());
   EXPECT_EQ(other.join_tokens().at(testing::Hash(7)).consumed_by(), 2);

@@ -1,9 +1,11 @@
-// Commands of the key store go through the cluster's state unread.
+// Tests that the cluster state passes key store commands through without
+// parsing them.
 
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "gtest/gtest.h"
+#include "jaco/app/state_resources.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/command.pb.h"
@@ -29,7 +31,7 @@ class ClusterStateKeysTest : public ::testing::Test {
     EXPECT_TRUE(testing::ApplyNext(state_, announce).status.ok());
   }
 
-  ClusterState state_;
+  ClusterState state_ = NewClusterState();
 };
 
 TEST_F(ClusterStateKeysTest, TheFirstOneLeavesAMark) {
@@ -53,7 +55,7 @@ TEST_F(ClusterStateKeysTest, GetIntoTheLogOnceAllServersKnowThem) {
   EXPECT_EQ(*prepared, KeysCommand());
 }
 
-// Backups of earlier builds are of the cluster's state alone.
+// Backups from earlier builds contain only the cluster state.
 TEST_F(ClusterStateKeysTest, AClusterFromABackupBeginsWithoutKeys) {
   ASSERT_TRUE(state_.Apply(raft::LogIndex(7), KeysCommand()).ok());
   ASSERT_TRUE(

@@ -37,7 +37,7 @@ absl::StatusOr<std::string> ClusterState::LeaveNode(raft::LogIndex index) {
   if (leaves && !others_stay) {
     return MakeError(ErrorCode::kConflict,
                      absl::StrCat("node \"", node->name(),
-                                  "\" is the last one of the cluster"));
+                                  "\" is the last node of the cluster"));
   }
   if (tables_.FindNode(leave.id()) == nullptr) PutNode(index, *node);
   Node changed = *tables_.FindNode(leave.id());

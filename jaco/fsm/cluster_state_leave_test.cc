@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/app/state_resources.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/command.pb.h"
@@ -33,7 +34,7 @@ class ClusterStateLeaveTest : public ::testing::Test {
     return Do(command);
   }
 
-  ClusterState state_;
+  ClusterState state_ = NewClusterState();
 };
 
 TEST_F(ClusterStateLeaveTest, AMemberThatTheTableDoesNotKnow) {
@@ -171,7 +172,7 @@ TEST_F(ClusterStateLeaveTest, RowsKeepAllOfIt) {
   EXPECT_EQ(Do(testing::Remove(3)), "ok");
   testing::RowStore store;
   store.Take(state_);
-  ClusterState loaded;
+  ClusterState loaded = NewClusterState();
   ASSERT_TRUE(loaded.Load(store.Rows(), state_.applied()).ok());
   EXPECT_EQ(loaded.digest(), state_.digest());
   EXPECT_EQ(loaded.removed().size(), 1u);

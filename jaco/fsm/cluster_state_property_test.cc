@@ -11,11 +11,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/app/state_resources.h"
+#include "jaco/auth/token/token_state.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/fsm/testing.h"
-#include "jaco/resources/token/token_state.h"
 
 namespace jaco::fsm {
 namespace {
@@ -73,7 +74,7 @@ std::optional<ErrorCode> Outcome(ClusterState& state, const Command& command) {
 // A new machine in the same state.
 ClusterState Restart(const ClusterState& state, const testing::RowStore& store,
                      Op how) {
-  ClusterState next;
+  ClusterState next = NewClusterState();
   if (how == Op::kReload) {
     RC_ASSERT(next.Load(store.Rows(), state.applied()).ok());
   } else {
@@ -96,7 +97,7 @@ rc::Gen<Step> AnyStep() {
 
 RC_GTEST_PROP(ClusterStateProperty, TokensAreAsInTheModel, ()) {
   const auto steps = *rc::gen::container<std::vector<Step>>(AnyStep());
-  ClusterState state;
+  ClusterState state = NewClusterState();
   testing::RowStore store;
   TokenModel model;
   for (const Step& step : steps) {

@@ -11,6 +11,8 @@
 #include "absl/strings/string_view.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/app/state_resources.h"
+#include "jaco/auth/token/token_state.h"
 #include "jaco/base/crc32c.h"
 #include "jaco/base/endian.h"
 #include "jaco/base/prng.h"
@@ -19,7 +21,6 @@
 #include "jaco/fsm/restore_fuzz.h"
 #include "jaco/fsm/snapshot.h"
 #include "jaco/fsm/testing.h"
-#include "jaco/resources/token/token_state.h"
 
 namespace jaco::fsm {
 namespace {
@@ -48,7 +49,9 @@ absl::StatusCode RestoreError(ClusterState& state, absl::string_view bytes) {
 }
 
 TEST(ClusterStateDigestTest, RepeatsAndTellsStatesApart) {
-  ClusterState a, b, empty;
+  ClusterState a = NewClusterState();
+  ClusterState b = NewClusterState();
+  ClusterState empty = NewClusterState();
   ApplyAll(a);
   ApplyAll(b);
   EXPECT_EQ(a.digest(), b.digest());
@@ -59,7 +62,8 @@ TEST(ClusterStateDigestTest, RepeatsAndTellsStatesApart) {
 }
 
 TEST(ClusterStateDigestTest, DoesNotCoverApplied) {
-  ClusterState a, b;
+  ClusterState a = NewClusterState();
+  ClusterState b = NewClusterState();
   ApplyAll(a);
   ApplyAll(b);
   b.AdvanceTo(raft::LogIndex(99));
@@ -67,11 +71,11 @@ TEST(ClusterStateDigestTest, DoesNotCoverApplied) {
 }
 
 TEST(ClusterStateLoadTest, RowsAloneBringTheStateBack) {
-  ClusterState state;
+  ClusterState state = NewClusterState();
   testing::RowStore store;
   ApplyAll(state);
   store.Take(state);
-  ClusterState loaded;
+  ClusterState loaded = NewClusterState();
   ASSERT_TRUE(loaded.Load(store.Rows(), state.applied()).ok());
   EXPECT_EQ(loaded.digest(), state.digest());
   EXPECT_EQ(loaded.applied(), state.applied());
@@ -85,13 +89,13 @@ TEST(ClusterStateLoadTest, RowsAloneBringTheStateBack) {
 }
 
 TEST(ClusterStateLoadTest, GarbageIsDataLoss) {
-  ClusterState state;
+  ClusterState state = NewClusterState();
   testing::RowStore store;
   ApplyAll(state);
   store.Take(state);
   const std::vector<KeyValue> good = store.Rows();
   const auto load = [&](std::vector<KeyValue> rows) {
-    return ClusterState().Load(rows, raft::LogIndex(9)).code();
+    return NewClusterState().Load(rows, raft::LogIndex(9)).code();
   };
   ASSERT_EQ(load(good), absl::StatusCode::kOk);
   for (size_t i = 0; i < good.size(); ++i) {
@@ -119,18 +123,19 @@ TEST(ClusterStateLoadTest, TwoOfAKindAreDataLoss) {
   std::vector<KeyValue> rows = {{"t/a", token.SerializeAsString()}};
   token.set_identity("b");
   rows.emplace_back("t/b", token.SerializeAsString());
-  EXPECT_EQ(ClusterState().Load(rows, raft::LogIndex(9)).code(),
+  EXPECT_EQ(NewClusterState().Load(rows, raft::LogIndex(9)).code(),
             absl::StatusCode::kDataLoss);
 
   rows = {
       {"n/0000000000000001", testing::NodeNamed(1, "n").SerializeAsString()},
       {"n/0000000000000002", testing::NodeNamed(2, "n").SerializeAsString()}};
-  EXPECT_EQ(ClusterState().Load(rows, raft::LogIndex(9)).code(),
+  EXPECT_EQ(NewClusterState().Load(rows, raft::LogIndex(9)).code(),
             absl::StatusCode::kDataLoss);
 }
 
 TEST(ClusterStateSnapshotTest, RoundTrip) {
-  ClusterState state, restored;
+  ClusterState state = NewClusterState();
+  ClusterState restored = NewClusterState();
   ApplyAll(state);
   state.AdvanceTo(raft::LogIndex(99));
   ASSERT_TRUE(restored.RestoreSnapshot(state.TakeSnapshot()()).ok());
@@ -140,7 +145,8 @@ TEST(ClusterStateSnapshotTest, RoundTrip) {
 }
 
 TEST(ClusterStateSnapshotTest, RestoreEditsTheStoreToo) {
-  ClusterState from, to;
+  ClusterState from = NewClusterState();
+  ClusterState to = NewClusterState();
   ApplyAll(from);
   testing::RowStore store;
   testing::ApplyNext(to, testing::Issue("alice", 5));
@@ -149,13 +155,13 @@ TEST(ClusterStateSnapshotTest, RestoreEditsTheStoreToo) {
   testing::ApplyNext(to, testing::Issue("erin", 7));  // not yet taken
   ASSERT_TRUE(to.RestoreSnapshot(from.TakeSnapshot()()).ok());
   store.Take(to);
-  ClusterState loaded;
+  ClusterState loaded = NewClusterState();
   ASSERT_TRUE(loaded.Load(store.Rows(), to.applied()).ok());
   EXPECT_EQ(loaded.digest(), from.digest());
 }
 
 TEST(ClusterStateSnapshotTest, EveryTruncationIsRefused) {
-  ClusterState state;
+  ClusterState state = NewClusterState();
   ApplyAll(state);
   const std::string snapshot = state.TakeSnapshot()();
   state.TakeRowEdits();
@@ -168,7 +174,7 @@ TEST(ClusterStateSnapshotTest, EveryTruncationIsRefused) {
 }
 
 TEST(ClusterStateSnapshotTest, EveryFlippedByteIsRefused) {
-  ClusterState state;
+  ClusterState state = NewClusterState();
   ApplyAll(state);
   std::string snapshot = state.TakeSnapshot()();
   state.TakeRowEdits();
@@ -184,7 +190,7 @@ TEST(ClusterStateSnapshotTest, EveryFlippedByteIsRefused) {
 }
 
 TEST(ClusterStateSnapshotTest, AnotherVersionIsNamed) {
-  ClusterState state;
+  ClusterState state = NewClusterState();
   std::string snapshot = state.TakeSnapshot()();
   snapshot[8] = 2;
   EXPECT_EQ(RestoreError(state, snapshot),
@@ -197,7 +203,7 @@ std::vector<SharedRow> OneRow(absl::string_view key) {
 
 // A checksum is no proof of sense.
 TEST(ClusterStateSnapshotTest, BadContentsWithAGoodChecksumAreRefused) {
-  ClusterState state;
+  ClusterState state = NewClusterState();
   const raft::LogIndex applied(1);
   EXPECT_EQ(RestoreError(state, EncodeSnapshot(applied, OneRow("x"))),
             absl::StatusCode::kDataLoss);
@@ -213,7 +219,7 @@ TEST(ClusterStateSnapshotTest, BadContentsWithAGoodChecksumAreRefused) {
 
 TEST(ClusterStateSnapshotTest, RandomBytesDoNoHarm) {
   Prng prng(1);
-  ClusterState state;
+  ClusterState state = NewClusterState();
   ApplyAll(state);
   const std::string good = state.TakeSnapshot()();
   for (int round = 0; round < 2'000; ++round) {

@@ -12,10 +12,11 @@
 #include "absl/strings/string_view.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/app/state_resources.h"
+#include "jaco/auth/token/token_state.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/fsm/testing.h"
-#include "jaco/resources/token/token_state.h"
 
 namespace jaco::fsm {
 namespace {
@@ -66,7 +67,7 @@ class ClusterStateTest : public ::testing::Test {
     return text;
   }
 
-  ClusterState state_;
+  ClusterState state_ = NewClusterState();
 };
 
 TEST_F(ClusterStateTest, InitMakesTheClusterItsNodesAndTheBootstrapToken) {
@@ -202,7 +203,7 @@ TEST_F(ClusterStateTest, ATokenThatIsOverCanBeReplaced) {
 
 // The oldest revocation goes first, whatever the age of the token.
 TEST_F(ClusterStateTest, RevokedTokensAreForgottenBeyondTheirNumber) {
-  state_ = ClusterState({.revoked_tokens = 2});
+  state_ = NewClusterState({.revoked_tokens = 2});
   for (uint64_t n = 1; n <= 4; ++n) {
     Reply<Token>(testing::Issue(absl::StrCat("t", n), n));
   }
@@ -217,7 +218,7 @@ TEST_F(ClusterStateTest, RevokedTokensAreForgottenBeyondTheirNumber) {
   Reply<Token>(testing::Issue("t3", 9));
   // As after a restart: what was revoked first is still known.
   const auto snapshot = state_.TakeSnapshot()();
-  state_ = ClusterState({.revoked_tokens = 2});
+  state_ = NewClusterState({.revoked_tokens = 2});
   ASSERT_TRUE(state_.RestoreSnapshot(snapshot).ok());
   Reply<Token>(testing::Revoke("t3"));
   EXPECT_EQ(state_.Get<TokenState>().tokens().count("t1"), 0u);
@@ -243,7 +244,7 @@ TEST_F(ClusterStateTest, RevokedTokensAreForgottenInTime) {
 
 // As a program leaves them that gets a new one each time.
 TEST_F(ClusterStateTest, TokensThatEndedAreForgotten) {
-  state_ = ClusterState({.revoked_tokens = 2});
+  state_ = NewClusterState({.revoked_tokens = 2});
   const auto issue = [](uint64_t n, int64_t now, int64_t end) {
     Command command = testing::Issue(absl::StrCat("t", n), n);
     command.set_time_unix_ms(testing::kTimeUnixMs + now);
@@ -260,7 +261,7 @@ TEST_F(ClusterStateTest, TokensThatEndedAreForgotten) {
   EXPECT_EQ(Refusal(issue(3, 8, 1000)), ErrorCode::kTokenExists);
   // As after a restart.
   const auto snapshot = state_.TakeSnapshot()();
-  state_ = ClusterState({.revoked_tokens = 2});
+  state_ = NewClusterState({.revoked_tokens = 2});
   ASSERT_TRUE(state_.RestoreSnapshot(snapshot).ok());
   Command revoke = testing::Revoke("t5");
   revoke.set_time_unix_ms(testing::kTimeUnixMs + 9);
@@ -387,7 +388,7 @@ TEST_F(ClusterStateTest, SetsTheAutopilotConfiguration) {
 
   testing::RowStore store;
   store.Take(state_);
-  ClusterState loaded;
+  ClusterState loaded = NewClusterState();
   ASSERT_TRUE(loaded.Load(store.Rows(), state_.applied()).ok());
   EXPECT_EQ(loaded.digest(), state_.digest());
   EXPECT_EQ(loaded.TakeSnapshot()(), state_.TakeSnapshot()());
@@ -489,7 +490,7 @@ TEST_F(ClusterStateTest, TheAuditLogKeepsTheNewest) {
   EXPECT_THAT(state_.audit(), SizeIs(ClusterState::kAuditEventsMax));
   EXPECT_EQ(state_.audit().front().index(), kExtra + 1);
 
-  ClusterState loaded;
+  ClusterState loaded = NewClusterState();
   ASSERT_TRUE(loaded.Load(store.Rows(), state_.applied()).ok());
   EXPECT_EQ(loaded.digest(), state_.digest());
   EXPECT_THAT(loaded.audit(), SizeIs(ClusterState::kAuditEventsMax));

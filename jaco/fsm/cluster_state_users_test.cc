@@ -1,12 +1,13 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "jaco/app/state_resources.h"
+#include "jaco/auth/user/user_state.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/fsm/testing.h"
 #include "jaco/fsm/validate.h"
-#include "jaco/resources/user/user_state.h"
 
 namespace jaco::fsm {
 namespace {
@@ -43,7 +44,7 @@ class ClusterStateUsersTest : public ::testing::Test {
     return Do(command);
   }
 
-  ClusterState state_;
+  ClusterState state_ = NewClusterState();
 };
 
 TEST_F(ClusterStateUsersTest, ComeChangeAndGo) {
@@ -60,7 +61,7 @@ TEST_F(ClusterStateUsersTest, ComeChangeAndGo) {
   EXPECT_EQ(second.create_index(), first.create_index());
   EXPECT_GT(second.modify_index(), first.modify_index());
 
-  ClusterState copy;
+  ClusterState copy = NewClusterState();
   ASSERT_TRUE(copy.RestoreSnapshot(state_.TakeSnapshot()()).ok());
   EXPECT_EQ(copy.digest(), state_.digest());
   EXPECT_EQ(copy.Get<UserState>().users().size(), 1u);

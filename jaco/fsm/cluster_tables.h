@@ -180,7 +180,7 @@ class ClusterTables {
     Table<RemovedNode> removed{&tables, OnRestore::kStays};
     Table<JoinToken> join_tokens{&tables, OnRestore::kStays};
     AuditTable audit{&tables};
-    Table<RestorePiece> restore_pieces{&tables, OnRestore::kForgotten};
+    Table<RestorePiece> restore_pieces{&tables, OnRestore::kCleared};
     ResourceList list;
     std::vector<std::unique_ptr<Resource>> resources;
     Commands commands;

@@ -7,7 +7,7 @@
 namespace jaco::fsm {
 namespace {
 
-// Protobuf's: (1000 << 3) | length-delimited, as a varint.
+// The protobuf tag (1000 << 3) | length-delimited, as a varint.
 constexpr absl::string_view kTag = "\xC2\x3E";
 constexpr int kVarintBits = 7;
 constexpr uint8_t kVarintGoesOn = 1 << kVarintBits;

@@ -1,6 +1,7 @@
-// Commands of the key store as they stand in the log: a Command whose only
-// field has number 1000. The cluster's state machine passes them on unread, so
-// they cost it nothing, and builds that do not know the field stop at it.
+// The log encoding of key store commands: a `Command` whose only field has
+// number 1000. The cluster's state machine passes them on without parsing them,
+// so they cost it nothing. Builds that do not know the field stop at such an
+// entry.
 
 #ifndef JACO_FSM_KEYS_COMMAND_H_
 #define JACO_FSM_KEYS_COMMAND_H_
@@ -13,10 +14,12 @@
 
 namespace jaco::fsm {
 
-// A Command without a payload yet, which takes `payload_bytes` more.
+// Returns the prefix of a `Command`. The caller appends a payload of
+// `payload_bytes`.
 std::string BeginKeysCommand(size_t payload_bytes);
 
-// The payload, within `command`; nullopt for any other command.
+// Returns a view of the payload inside `command`, or nullopt if it is not a key
+// store command.
 std::optional<absl::string_view> KeysPayload(absl::string_view command);
 
 }  // namespace jaco::fsm

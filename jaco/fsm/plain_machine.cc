@@ -10,8 +10,9 @@ namespace jaco::fsm {
 namespace {
 
 constexpr char kRow[] = "state";
-// A snapshot is a version, the index, the state, and a hash of all that.
-constexpr uint64_t kVersion = 1;
+// A snapshot consists of a version, the index, the state, and a hash of all
+// three.
+constexpr uint64_t kPlainVersion = 1;
 constexpr size_t kHeadBytes = 2 * sizeof(uint64_t);
 constexpr size_t kHashBytes = sizeof(uint64_t);
 
@@ -54,7 +55,8 @@ absl::Status PlainMachine::Load(const std::vector<KeyValue>& rows,
   const bool known =
       rows.empty() || (rows.size() == 1 && rows[0].first == kRow);
   if (!known || !Restore(rows.empty() ? "" : rows[0].second)) {
-    return absl::DataLossError("the stored rows are not of this machine");
+    return absl::DataLossError(
+        "the stored rows do not belong to this state machine");
   }
   applied_ = applied;
   return absl::OkStatus();
@@ -62,7 +64,7 @@ absl::Status PlainMachine::Load(const std::vector<KeyValue>& rows,
 
 StateMachine::Snapshot PlainMachine::TakeSnapshot() const {
   std::string text;
-  AppendLittleEndian(kVersion, &text);
+  AppendLittleEndian(kPlainVersion, &text);
   AppendLittleEndian(applied_.value(), &text);
   text += bytes();
   AppendLittleEndian(Murmur3(text).low, &text);
@@ -77,15 +79,16 @@ absl::Status PlainMachine::RestoreSnapshot(absl::string_view snapshot) {
       snapshot.substr(0, snapshot.size() - kHashBytes);
   if (LoadLittleEndian<uint64_t>(text.data() + text.size()) !=
       Murmur3(text).low) {
-    return absl::DataLossError("the snapshot is damaged");
+    return absl::DataLossError("the snapshot is corrupt");
   }
   const auto version = LoadLittleEndian<uint64_t>(text.data());
-  if (version != kVersion) {
+  if (version != kPlainVersion) {
     return absl::FailedPreconditionError(
         absl::StrCat("the snapshot has version ", version));
   }
   if (!Restore(text.substr(kHeadBytes))) {
-    return absl::DataLossError("the snapshot is not of this machine");
+    return absl::DataLossError(
+        "the snapshot does not belong to this state machine");
   }
   applied_ = raft::LogIndex(
       LoadLittleEndian<uint64_t>(text.data() + sizeof(uint64_t)));

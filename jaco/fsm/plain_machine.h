@@ -1,6 +1,6 @@
-// The shortest way to a state machine of your own, for states that are small
-// enough to be written out as a whole after each command: say what a command
-// does, and what the state is in bytes.
+// The simplest base class for a custom state machine. It suits states that are
+// small enough to be serialized completely after each command. A subclass
+// defines how to execute a command and how to save and restore the state.
 
 #ifndef JACO_FSM_PLAIN_MACHINE_H_
 #define JACO_FSM_PLAIN_MACHINE_H_
@@ -31,18 +31,19 @@ class PlainMachine : public StateMachine {
   absl::Status RestoreSnapshot(absl::string_view snapshot) final;
 
  protected:
-  // Changes the state as `command` says, and depends on nothing but the two.
-  // Returns what the proposer gets; or, when the command is refused, an error:
-  // the state is unchanged then. Bytes of any kind may be a command.
+  // Applies `command`, which may be arbitrary bytes. The outcome must depend
+  // only on the state and the command. Returns the result for the proposer, or
+  // an error if the command is refused, in which case the state must be
+  // unchanged.
   virtual absl::StatusOr<std::string> Execute(absl::string_view command) = 0;
-  // The state in bytes. Equal states have equal ones.
+  // Returns the serialized state. Equal states must serialize to equal bytes.
   virtual std::string Save() const = 0;
-  // Replaces the state. False for what Save cannot have written; the state is
-  // then unchanged. Empty bytes are the state that a machine begins with.
+  // Replaces the state; empty `bytes` mean the initial state. Returns false and
+  // leaves the state unchanged if `Save` cannot have produced `bytes`.
   virtual bool Restore(absl::string_view bytes) = 0;
 
  private:
-  // The present result of Save.
+  // Returns the cached result of `Save` for the current state.
   const std::string& bytes() const;
 
   raft::LogIndex applied_;

@@ -7,7 +7,7 @@
 namespace jaco::fsm {
 namespace {
 
-// Its state is the commands, one behind the other.
+// A machine whose state is the concatenation of its commands.
 class Diary final : public PlainMachine {
  public:
   std::string text;

@@ -42,7 +42,8 @@ bool IsKnownField(const Message& message, const FieldDescriptor* field) {
   return true;
 }
 
-// Tells whether all of its fields and values of enums, at any depth, are known.
+// Returns true if all fields and enum values of `message` are known, at any
+// depth.
 bool HasKnownContent(const Message& message) {
   const Reflection& reflection = *message.GetReflection();
   if (!reflection.GetUnknownFields(message).empty()) return false;
@@ -54,7 +55,8 @@ bool HasKnownContent(const Message& message) {
                      });
 }
 
-// The payload that command.proto has no line for; null when there is none.
+// Returns the payload that is not declared in command.proto, or null if there
+// is none.
 const UnknownField* ForeignPayload(const Command& command) {
   const UnknownFieldSet& fields =
       command.GetReflection()->GetUnknownFields(command);

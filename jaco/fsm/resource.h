@@ -1,6 +1,6 @@
-// One kind of thing in the replicated state, with its rows and its commands.
-// A resource lives in a folder below jaco/resources; jaco/resources/README.md
-// shows how to make one.
+// A resource is one kind of object in the replicated state, with its rows and
+// commands. Each has its feature's folder; jaco/app/README.md
+// explains how to add one.
 
 #ifndef JACO_FSM_RESOURCE_H_
 #define JACO_FSM_RESOURCE_H_
@@ -25,34 +25,35 @@
 
 namespace jaco::fsm {
 
-// The same on every server of a cluster; tests make them small.
+// These limits must be the same on every server of a cluster. Tests lower them.
 struct StateLimits {
-  size_t revoked_tokens = 1'000;                 // the newest; at least 1
-  size_t audit_events = AuditTable::kEventsMax;  // the same, and no more
+  size_t revoked_tokens = 1'000;  // the newest are kept; at least 1
+  size_t audit_events = AuditTable::kEventsMax;  // newest; kEventsMax at most
 };
 
-// Facts that a command may use besides its own fields, and the place where it
-// leaves its trace.
+// What a command may use besides its own fields, and the audit log in which it
+// records its effect.
 struct CommandContext {
   raft::LogIndex index;
-  int64_t time_unix_ms = 0;    // of the leader that proposed it
-  absl::string_view identity;  // who asked
-  bool has_cluster = false;    // one was founded
+  int64_t time_unix_ms = 0;    // by the clock of the proposing leader
+  absl::string_view identity;  // of the caller
+  bool has_cluster = false;    // the cluster is initialized
   uint32_t feature_level = 0;  // of the cluster
   AuditTable* audit = nullptr;
 
-  // Adds an event with one detail; one command has one event.
+  // Adds a detail to the command's audit event, creating the event if
+  // necessary.
   void Audit(AuditType type, absl::string_view key,
              absl::string_view value) const;
 };
 
-// The payloads of commands, by their field number in a Command. A number keeps
-// its meaning for ever. Those below 1000 are in command.proto; a resource may
-// take others without a line there.
+// Maps the field numbers of `Command` payloads to their handlers. A number must
+// never be reused. Numbers below 1000 are declared in command.proto; a resource
+// may use higher numbers without declaring them there.
 class Commands {
  public:
-  // Gives the serialised entity that the command was about, or an error of the
-  // closed set: the state is then unchanged.
+  // Returns the serialized entity that the command affected, or an error with
+  // an ErrorCode. After an error the state must be unchanged.
   template <typename Payload>
   using Apply = std::function<absl::StatusOr<std::string>(const CommandContext&,
                                                           const Payload&)>;
@@ -66,11 +67,11 @@ class Commands {
         });
   }
 
-  // Reads `bytes`. kFailedPrecondition for what is no command, and for one with
-  // a payload, a field or a value of an enum that this build does not know.
+  // Parses `bytes`. Returns kFailedPrecondition if they are not a command, or
+  // contain a payload, field or enum value that this build does not know.
   absl::Status Read(absl::string_view bytes, Command* command) const;
 
-  // Applies a command that Read has accepted.
+  // Applies a command that `Read` has accepted.
   absl::StatusOr<std::string> Run(const CommandContext& context,
                                   const Command& command) const;
 
@@ -86,37 +87,40 @@ class Commands {
   std::map<int, Handler> handlers_;
 };
 
-// `command` with a payload that command.proto has no line for.
+// Returns `command` with a payload that is not declared in command.proto.
 Command CommandWith(Command command, int number,
                     const google::protobuf::Message& payload);
 
-// Single-threaded, and as deterministic as StateMachine demands.
+// Not thread-safe. Must be deterministic, as StateMachine requires.
 class Resource {
  public:
   virtual ~Resource() = default;
 
-  // Names the commands; they live as long as the resource.
+  // Registers the resource's command handlers, which are valid as long as the
+  // resource.
   virtual void AddCommands(Commands* commands) = 0;
 
-  // A cluster begins: Found takes what is this resource's from `init`, which
-  // CheckFounding has accepted.
-  virtual absl::Status CheckFounding(const CommandContext& /*context*/,
-                                     const ClusterInit& /*init*/) const {
+  // Called when a cluster is initialized. CheckClusterInit validates this
+  // resource's part of `init`, and `Found` then applies it.
+  virtual absl::Status CheckClusterInit(const CommandContext& /*context*/,
+                                        const ClusterInit& /*init*/) const {
     return absl::OkStatus();
   }
   virtual void Found(const CommandContext& /*context*/,
                      const ClusterInit& /*init*/) {}
 
-  // The rows of a snapshot or of a backup have come, at `index`. Builds that
-  // lack the resource may apply the same entry: without rows it adds none.
+  // Called after a snapshot or backup was restored at `index`. If the resource
+  // has no rows, this must not add any, because builds without the resource may
+  // apply the same entry.
   virtual void OnRestored(raft::LogIndex /*index*/) {}
 
-  // Tells whether a secret with this hash opens something already: no two
-  // secrets of a cluster are the same.
+  // Returns true if a secret with this hash is already in use. All secrets of a
+  // cluster must be distinct.
   virtual bool HasSecret(absl::string_view /*hash*/) const { return false; }
 };
 
-// Makes a resource whose tables are among `tables`, which outlive it.
+// Creates a resource and registers its tables in `tables`, which must outlive
+// it.
 using MakeResource = std::unique_ptr<Resource> (*)(Tables* tables,
                                                    const StateLimits& limits);
 struct NamedResource {

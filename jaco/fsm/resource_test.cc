@@ -1,5 +1,5 @@
-// A resource that no other file knows: its rows and its command take part in
-// the state like all others.
+// Tests that the rows and the command of a resource defined only in this file
+// work like those of the built-in resources.
 
 #include "jaco/fsm/resource.h"
 
@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/app/state_resources.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/table.h"
@@ -19,7 +20,7 @@
 
 namespace jaco::fsm {
 
-// Notes are pairs of texts; a command has the same form.
+// A note is a pair of strings. The command uses the same message type.
 template <>
 struct RowTraits<AuditDetail> {
   using Key = std::string;
@@ -111,7 +112,7 @@ TEST_F(ResourceTest, ALeaderPutsItsCommandsIntoTheLog) {
 }
 
 TEST_F(ResourceTest, ABuildWithoutItDoesNotGuess) {
-  ClusterState other;
+  ClusterState other = NewClusterState();
   const std::string command = SetNote("a", "first");
   EXPECT_TRUE(absl::IsFailedPrecondition(
       other.Apply(raft::LogIndex(1), command).status()));
@@ -133,8 +134,8 @@ TEST_F(ResourceTest, SnapshotsAndStoresHaveItsRows) {
   EXPECT_EQ(from_store.Get<NoteState>().Note("a"), "first");
   EXPECT_THAT(
       std::string(
-          ClusterState().Load(store.Rows(), state_.applied()).message()),
-      HasSubstr("of no table"));
+          NewClusterState().Load(store.Rows(), state_.applied()).message()),
+      HasSubstr("belongs to no table"));
 }
 
 TEST_F(ResourceTest, WatchersSeeWhatChanged) {
@@ -157,7 +158,7 @@ TEST_F(ResourceTest, WatchersSeeWhatChanged) {
             ErrorCode::kValidationFailed);
   EXPECT_THAT(seen, IsEmpty());
 
-  // A snapshot of a state that never had the note.
+  // Take a snapshot of a state that never had the note.
   ClusterState other({}, WithNotes());
   testing::ApplyNext(other, testing::Init());
   ASSERT_TRUE(state_.RestoreSnapshot(other.TakeSnapshot()()).ok());

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "jaco/app/state_resources.h"
 #include "jaco/base/check.h"
 #include "jaco/base/crc32c.h"
 #include "jaco/base/endian.h"
@@ -16,7 +17,7 @@ namespace jaco::fsm {
 namespace {
 
 void Restore(absl::string_view bytes) {
-  ClusterState state;
+  ClusterState state = NewClusterState();
   if (state.RestoreSnapshot(bytes).ok()) {
     JACO_CHECK(state.TakeSnapshot()() == bytes);
   } else {

@@ -20,7 +20,8 @@ void ExpectRows(const std::vector<SharedRow>& rows, const Model& model) {
   EXPECT_EQ(values, std::vector<KeyValue>(model.begin(), model.end()));
 }
 
-// The rows grow to thousands and shrink to none, so chunks split and go.
+// The set grows to thousands of rows and shrinks to none, so chunks are split
+// and removed.
 TEST(RowSetTest, PicturesStayAsTheyWereWhileRowsComeAndGo) {
   Prng prng(1);
   RowSet rows;

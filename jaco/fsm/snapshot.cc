@@ -92,7 +92,7 @@ absl::StatusOr<SnapshotContent> DecodeSnapshot(absl::string_view bytes) {
     std::string value(reader.ReadSized());
     content.rows.emplace_back(std::move(key), std::move(value));
   }
-  if (!reader.AtEnd()) return Damaged("rows do not fill it");
+  if (!reader.AtEnd()) return Damaged("the rows do not match its size");
   return content;
 }
 

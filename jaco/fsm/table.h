@@ -1,6 +1,6 @@
-// Typed rows of the replicated state. A table is a map of messages, and each of
-// its messages is also a row of the state's RowSet: bytes by key, from which
-// digest, durable store, snapshots and the change feed are made.
+// Typed rows of the replicated state. A table is a map of protobuf messages.
+// Each message is also stored serialized in the state's RowSet, from which the
+// digest, the durable store, snapshots and the change feed are derived.
 //
 //   template <> struct RowTraits<Token> {
 //     using Key = std::string;
@@ -29,10 +29,9 @@
 
 namespace jaco::fsm {
 
-// Names the key and the prefix of a message that is a row. A key is a string,
-// or a number, which is written as 16 hex digits. Prefix and key are part of
-// the digest and of the durable format: they never change for a row that
-// exists.
+// Defines the key and the key prefix of a row type. A key is a string, or a
+// number that is written as 16 hex digits. The prefix and key are part of the
+// digest and the on-disk format, so they must never change for an existing row.
 template <typename Row>
 struct RowTraits;
 
@@ -41,20 +40,20 @@ inline std::string KeyText(uint64_t key) {
   return absl::StrCat(absl::Hex(key, absl::kZeroPad16));
 }
 
-// The only row of its kind has no key: kPrefix is all of it.
+// The key type of a singleton row, whose whole key is kPrefix.
 struct NoKey {};
 inline std::string KeyText(NoKey) { return {}; }
 
-// The key of the row that holds `row`.
+// Returns the full key of `row`, including the prefix.
 template <typename Row>
 std::string RowKey(const Row& row) {
   return absl::StrCat(RowTraits<Row>::kPrefix,
                       KeyText(RowTraits<Row>::KeyOf(row)));
 }
 
-// Reads the message in a row. kDataLoss for bytes that this build would not
-// have written: the digest is of the bytes, so there may be only one spelling
-// of them.
+// Parses the message in `row`. Returns kDataLoss unless this build would have
+// written exactly the same bytes: the digest covers the bytes, so each message
+// must have only one encoding.
 template <typename Row>
 absl::Status ParseRow(const KeyValue& row, Row* message) {
   const std::string& value = row.second;
@@ -63,59 +62,61 @@ absl::Status ParseRow(const KeyValue& row, Row* message) {
     return BadRow(row.first, "does not parse");
   }
   if (RowKey(*message) != row.first) {
-    return BadRow(row.first, "holds another's value");
+    return BadRow(row.first, "holds the value of another key");
   }
   if (!message->GetReflection()->GetUnknownFields(*message).empty() ||
       message->SerializeAsString() != value) {
-    return BadRow(row.first, "is not as this build writes it");
+    return BadRow(row.first, "is not in the encoding that this build writes");
   }
   return absl::OkStatus();
 }
 
-// Rows by key. Classes that keep an index beside the rows override the three
-// hooks.
+// A map of rows by key. Subclasses that maintain a secondary index override the
+// three protected hooks.
 template <typename Row>
 class Table : public AnyTable {
  public:
   using Key = typename RowTraits<Row>::Key;
   using Rows = std::map<Key, Row>;
 
-  // `tables` outlives the table.
+  // `tables` must outlive the table.
   Table(Tables* tables, OnRestore on_restore)
       : AnyTable(RowTraits<Row>::kPrefix, on_restore), tables_(tables) {
     tables->Add(this);
   }
 
   const Rows& rows() const { return rows_; }
-  // Null when there is none.
+  // Returns the row with `key`, or null if there is none.
   const Row* Find(const Key& key) const {
     const auto it = rows_.find(key);
     return it == rows_.end() ? nullptr : &it->second;
   }
 
-  // Adds the row or replaces that of the same key. Returns its serialised form,
-  // which lives until the next non-const call.
+  // Adds `row` or replaces the row with the same key. Returns the serialized
+  // row, which is valid until the next non-const call.
   const std::string& Put(Row row) {
     const auto [it, added] = rows_.try_emplace(RowTraits<Row>::KeyOf(row));
     if (!added) OnRemove(it->second);
     return Store(std::move(row), it->second);
   }
 
-  // This is Put without a search: `known` is the table's row of the same key.
+  // Like `Put`, but without a lookup. `known` must be the table's row with the
+  // same key.
   void Replace(const Row& known, Row row) {
     OnRemove(known);
     Store(std::move(row), const_cast<Row&>(known));
   }
 
-  // Has `edit` change `known`, a row of the table, where it stands. No hook
-  // runs, so the key stays, and the caller mends any index.
+  // Calls `edit` to modify `known`, a row of this table, in place. No hook
+  // runs, so `edit` must not change the key, and the caller must update any
+  // secondary index.
   template <typename Edit>
   void Amend(const Row& known, Edit edit) {
     edit(const_cast<Row&>(known));
     tables_->rows().Put(RowKey(known), known.SerializeAsString());
   }
 
-  // The caller has made sure that the row exists.
+  // Removes the row with `key`, which must exist.
   void Remove(const Key& key) {
     const auto it = rows_.find(key);
     JACO_CHECK_MSG(it != rows_.end(), "row of ", RowTraits<Row>::kPrefix,
@@ -135,16 +136,16 @@ class Table : public AnyTable {
     return absl::OkStatus();
   }
 
-  // Rows keep their places in memory, so an index may point to them.
+  // Rows keep their addresses, so pointers in a secondary index stay valid.
   void TakeFrom(AnyTable& other) override {
     rows_ = std::move(static_cast<Table&>(other).rows_);
   }
 
  protected:
-  // `row` is where it stays.
+  // `row` is at its final address, so an index may point to it.
   virtual void OnPut(const Row& /*row*/) {}
   virtual void OnRemove(const Row& /*row*/) {}
-  // Tells whether a row that was read may stand beside those before it.
+  // Returns an error if a loaded row conflicts with the rows loaded before it.
   virtual absl::Status CheckLoaded(const Row& /*row*/) const {
     return absl::OkStatus();
   }
@@ -160,7 +161,7 @@ class Table : public AnyTable {
   Rows rows_;
 };
 
-// A table of one row at most, whose Key is NoKey.
+// A table with at most one row. The row's `Key` must be NoKey.
 template <typename Row>
 class SingleRow final : public AnyTable {
  public:

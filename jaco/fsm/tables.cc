@@ -35,7 +35,7 @@ absl::Status Tables::Load(std::vector<KeyValue> rows) {
   for (KeyValue& row : rows) {
     if (!rows_.ComesNext(row.first)) return BadRow(row.first, "out of order");
     AnyTable* const table = TableOf(row.first);
-    if (table == nullptr) return BadRow(row.first, "of no table");
+    if (table == nullptr) return BadRow(row.first, "belongs to no table");
     if (absl::Status status = table->Load(row); !status.ok()) return status;
     rows_.LoadNext(std::move(row));
   }

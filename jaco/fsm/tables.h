@@ -1,4 +1,4 @@
-// All tables of a replicated state, and the rows that they have in common.
+// All tables of a replicated state, and the RowSet that they share.
 
 #ifndef JACO_FSM_TABLES_H_
 #define JACO_FSM_TABLES_H_
@@ -14,21 +14,21 @@
 
 namespace jaco::fsm {
 
-// Says what becomes of a table when a snapshot replaces the state of a running
-// cluster.
+// What happens to a table when a snapshot is restored into a running cluster.
 enum class OnRestore {
-  kReplaced,   // the snapshot's rows come
-  kStays,      // the cluster's own rows stay
-  kForgotten,  // none is left
+  kReplaced,  // the snapshot's rows replace the table's
+  kStays,     // the cluster keeps its own rows
+  kCleared,   // the table is emptied
 };
 
-// kDataLoss: `key` is no row of this state, because of `why`.
+// Returns a kDataLoss error saying that the row `key` is invalid because of
+// `why`.
 absl::Status BadRow(absl::string_view key, absl::string_view why);
 
-// One table, whatever its rows are.
+// The base class of all tables, independent of the row type.
 class AnyTable {
  public:
-  // `prefix` is a constant: what the keys of all its rows begin with.
+  // `prefix` starts the keys of all rows of the table. It must be a constant.
   AnyTable(absl::string_view prefix, OnRestore on_restore)
       : prefix_(prefix), on_restore_(on_restore) {}
   AnyTable(const AnyTable&) = delete;
@@ -41,10 +41,11 @@ class AnyTable {
     return absl::StartsWith(key, prefix_);
   }
 
-  // Takes in a row that is there already, without recording a change. kDataLoss
-  // for one that cannot be.
+  // Loads an existing row without recording a change. Returns kDataLoss if the
+  // row is invalid.
   virtual absl::Status Load(const KeyValue& row) = 0;
-  // Replaces the content by that of `other`, a table of the same class.
+  // Replaces the contents with those of `other`, which must have the same
+  // class.
   virtual void TakeFrom(AnyTable& other) = 0;
 
  private:
@@ -52,28 +53,29 @@ class AnyTable {
   const OnRestore on_restore_;
 };
 
-// Tables register themselves when they are made, and live as long.
+// Tables register themselves on construction and must live as long as this
+// object.
 class Tables {
  public:
   Tables() = default;
   Tables(const Tables&) = delete;
   Tables& operator=(const Tables&) = delete;
 
-  // No two tables own one key.
+  // Registers `table`. No two tables may own the same key.
   void Add(AnyTable* table);
-  // The table that a row of this key belongs to; null when there is none.
+  // Returns the table that owns `key`, or null if there is none.
   AnyTable* TableOf(absl::string_view key) const;
 
   RowSet& rows() { return rows_; }
   const RowSet& rows() const { return rows_; }
 
-  // Fills empty tables; no change is recorded. kDataLoss for rows that are not
-  // those of these tables, in ascending order.
+  // Fills the empty tables without recording changes. Returns kDataLoss if
+  // `rows` are not in ascending order or do not belong to these tables.
   absl::Status Load(std::vector<KeyValue> rows);
 
-  // Makes the content of `next`, which has the same tables and no changes of
-  // its own, the content of these. The changes are those that turn the old rows
-  // into the new.
+  // Replaces the contents with those of `next`, which must have the same tables
+  // and no recorded changes. Records the differences between the old and new
+  // rows as changes.
   void ReplaceBy(Tables& next);
 
  private:

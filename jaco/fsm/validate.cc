@@ -88,7 +88,7 @@ absl::Status ValidateUserName(absl::string_view name) {
                   "is not printable ASCII without & < > \" and colon");
   }
   if (UserIdentity(name).size() > kNameBytesMax) {
-    return Refuse("user name", "is too long, for one of such characters");
+    return Refuse("user name", "is too long for a name with such characters");
   }
   return absl::OkStatus();
 }
@@ -117,7 +117,7 @@ absl::Status ValidateUser(const User& user) {
       user.passes() > kPasswordPassesMax ||
       user.memory_kib() < kPasswordMemoryKibMin ||
       user.memory_kib() > kPasswordMemoryKibMax) {
-    return Refuse("password", "has a salt, keys or a cost that cannot be");
+    return Refuse("password", "has an invalid salt, keys or cost");
   }
   return absl::OkStatus();
 }
@@ -180,10 +180,10 @@ absl::Status ValidateAutopilot(const AutopilotConfig& config) {
     return value >= least && value <= most;
   };
   if (!within(config.last_contact_threshold_ns(), 1, kDayNs)) {
-    return Refuse("LastContactThreshold", "is not above 0 and up to a day");
+    return Refuse("LastContactThreshold", "must be above 0 and at most a day");
   }
   if (!within(config.server_stabilization_time_ns(), 0, kDayNs)) {
-    return Refuse("ServerStabilizationTime", "is not from 0 to a day");
+    return Refuse("ServerStabilizationTime", "must be from 0 to a day");
   }
   if (config.min_quorum() > kMinQuorumMax) {
     return Refuse("MinQuorum", absl::StrCat("is ", config.min_quorum(),

@@ -19,10 +19,11 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/app/server_routes.h"
 #include "jaco/base/error.h"
-#include "jaco/net/http_client.h"
-#include "jaco/net/http_server.h"
-#include "jaco/net/testing_authority.h"
+#include "jaco/net/http/http_client.h"
+#include "jaco/net/http/http_server.h"
+#include "jaco/net/tls/testing_authority.h"
 
 namespace jaco::net {
 namespace {
@@ -94,7 +95,8 @@ class HttpsCrowdTest : public testing::Test {
                 absl::StrCat(caller.identity, " ", request.body.size());
             if (request.target == "/large") body.resize(100 << 10, 'x');
             reply({.body = std::move(body)});
-          });
+          },
+          HttpServerOptions{.routes = &ServerRoutes()});
       server_->OpenTo([](absl::string_view, absl::string_view target) {
         return target == "/open" || target == "/large";
       });

@@ -20,13 +20,14 @@
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/app/server_routes.h"
 #include "jaco/base/error.h"
-#include "jaco/net/bootstrap_psk.h"
-#include "jaco/net/http_client.h"
-#include "jaco/net/http_server.h"
-#include "jaco/net/https_bootstrap_peer.h"
-#include "jaco/net/https_join_peer.h"
-#include "jaco/net/testing_authority.h"
+#include "jaco/cluster/transport/https_bootstrap_peer.h"
+#include "jaco/cluster/transport/https_join_peer.h"
+#include "jaco/net/http/http_client.h"
+#include "jaco/net/http/http_server.h"
+#include "jaco/net/tls/bootstrap_psk.h"
+#include "jaco/net/tls/testing_authority.h"
 
 namespace jaco::net {
 namespace {
@@ -100,7 +101,8 @@ class HttpsTest : public testing::Test {
                                                          caller.identity, " ",
                                                          request.body.size())});
         },
-        HttpServerOptions{.connections_max = 20,
+        HttpServerOptions{.routes = &ServerRoutes(),
+                          .connections_max = 20,
                           .handshake_timeout = Milliseconds(500)});
   }
   HttpServer::Authenticate Authenticator() {
@@ -231,8 +233,7 @@ TEST_F(HttpsTest, TheTokenGoesToNobodyElse) {
   deceived.authorities = stranger_.authority().certificate;
   const absl::Status status = Call(deceived).status();
   EXPECT_EQ(CodeOf(status), ErrorCode::kPeerUntrusted);
-  EXPECT_THAT(std::string(status.message()),
-              HasSubstr("is not to be trusted: "));
+  EXPECT_THAT(std::string(status.message()), HasSubstr("is not trusted: "));
   HttpRemote elsewhere = remote_;
   OnLoop([&] {
     EXPECT_TRUE(tls_.Update(authority_.For({"c1", 1, "n", {"other"}})).ok());

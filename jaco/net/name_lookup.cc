@@ -23,7 +23,7 @@ struct FreeAddresses {
   void operator()(addrinfo* list) const { freeaddrinfo(list); }
 };
 
-// With `flags` of getaddrinfo(3).
+// Resolves `host` with the getaddrinfo(3) flags `flags`.
 NameLookup::Result Resolve(const std::string& host, int flags) {
   addrinfo hints = {};
   hints.ai_socktype = SOCK_STREAM;
@@ -63,7 +63,7 @@ struct NameLookup::State {
 
   const int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   std::mutex mutex;
-  Result result = absl::UnavailableError("it is still looked up");
+  Result result = absl::UnavailableError("the lookup is still in progress");
 };
 
 NameLookup::NameLookup(const std::string& host)
@@ -103,7 +103,7 @@ NameLookup::Result LookUpName(const std::string& host, absl::Time deadline,
       return absl::UnavailableError("the lookup was interrupted");
     }
     if (ready == 0 && left <= 0) {
-      return absl::DeadlineExceededError("no name server answers in time");
+      return absl::DeadlineExceededError("no name server responded in time");
     }
   }
   return lookup.result();

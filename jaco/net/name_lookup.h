@@ -1,5 +1,5 @@
-// Names of hosts, looked up on threads of their own that nobody waits for: the
-// system's resolver takes as long as it likes, and cannot be told to stop.
+// Resolves host names on detached threads, because the system resolver can take
+// arbitrarily long and cannot be cancelled.
 
 #ifndef JACO_NET_NAME_LOOKUP_H_
 #define JACO_NET_NAME_LOOKUP_H_
@@ -17,24 +17,26 @@ class Interrupt;
 
 class NameLookup {
  public:
-  // Numeric addresses, each once, in the order in which they are to be tried.
+  // Distinct numeric addresses, in the order in which to try them.
   using Result = absl::StatusOr<std::vector<std::string>>;
 
-  // A numeric `host` is answered at once.
+  // Starts the lookup. For a numeric `host` the result is available
+  // immediately.
   explicit NameLookup(const std::string& host);
 
-  // Readable as soon as there is a result.
+  // Returns a descriptor that becomes readable when the result is available.
   int fd() const;
-  // kUnavailable with the resolver's reason, and as long as there is no result.
+  // Returns the addresses, or kUnavailable if the lookup failed or has not
+  // finished.
   Result result() const;
 
  private:
   struct State;
-  std::shared_ptr<State> state_;  // outlives this for as long as it takes
+  std::shared_ptr<State> state_;  // shared with the lookup thread
 };
 
-// The same, blocking: also kDeadlineExceeded, and kUnavailable when
-// `interrupt`, which may be null, is raised.
+// Resolves `host` synchronously. Also returns kDeadlineExceeded at `deadline`,
+// and kUnavailable if `interrupt` (which may be null) is raised.
 NameLookup::Result LookUpName(const std::string& host, absl::Time deadline,
                               const Interrupt* interrupt);
 

@@ -28,8 +28,8 @@ TEST(NameLookupTest, ANameHasAddresses) {
   EXPECT_THAT(*found, Not(IsEmpty()));
 }
 
-// "localhost" takes its time, too, if little: the thread that looks it up has
-// to start.
+// Even "localhost" is not resolved instantly, because the lookup thread has to
+// start.
 TEST(NameLookupTest, NobodyWaitsLongerThanHeWants) {
   const auto late = LookUpName("localhost", absl::InfinitePast(), nullptr);
   EXPECT_TRUE(late.ok() || absl::IsDeadlineExceeded(late.status()));

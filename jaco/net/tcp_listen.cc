@@ -23,7 +23,8 @@ absl::StatusCode CodeOfError(const error_code& error) {
   return absl::StatusCode::kInternal;
 }
 
-absl::Status Refuse(absl::string_view host_port, const error_code& error) {
+absl::Status CannotListen(absl::string_view host_port,
+                          const error_code& error) {
   return absl::Status(
       CodeOfError(error),
       absl::StrCat("cannot listen on ", host_port, ": ", error.message()));
@@ -36,7 +37,7 @@ absl::StatusOr<Tcp::endpoint> ParseListener(absl::string_view host_port) {
   if (!target.ok()) return target.status();
   error_code error;
   const auto ip = boost::asio::ip::make_address(target->host, error);
-  if (error) return Refuse(host_port, error);
+  if (error) return CannotListen(host_port, error);
   return Tcp::endpoint(ip, target->port);
 }
 
@@ -51,7 +52,7 @@ absl::StatusOr<uint16_t> Listen(absl::string_view host_port,
   if (!error) acceptor.listen(TcpAcceptor::max_listen_connections, error);
   uint16_t port = 0;
   if (!error) port = acceptor.local_endpoint(error).port();
-  if (error) return Refuse(host_port, error);
+  if (error) return CannotListen(host_port, error);
   return port;
 }
 

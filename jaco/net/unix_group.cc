@@ -10,7 +10,7 @@ namespace jaco::net {
 
 absl::StatusOr<std::optional<gid_t>> FindGroup(const std::string& name,
                                                GroupLookup lookup) {
-  // The names of all members come along.
+  // The buffer must hold the names of all members, so it may have to grow.
   constexpr size_t kBytesMin = size_t{16} << 10;
   constexpr size_t kBytesMax = size_t{64} << 20;
   int error = ERANGE;
@@ -25,7 +25,7 @@ absl::StatusOr<std::optional<gid_t>> FindGroup(const std::string& name,
     } while (error == EINTR);
     if (found != nullptr) return found->gr_gid;
   }
-  // getgrnam_r(3) lists these for a name that is not there.
+  // getgrnam_r(3) documents all of these as meaning "not found".
   if (error == 0 || error == ENOENT || error == ESRCH || error == EBADF ||
       error == EPERM) {
     return std::nullopt;

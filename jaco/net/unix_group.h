@@ -13,12 +13,13 @@
 
 namespace jaco::net {
 
-// As getgrnam_r(3).
+// Has the signature of getgrnam_r(3).
 using GroupLookup = absl::FunctionRef<int(
     const char* name, group* entry, char* buffer, size_t size, group** found)>;
 
-// The id of the group `name`, however many members it has; nullopt when there
-// is none. kInternal when the lookup fails, as without a directory server.
+// Returns the id of the group `name`, however many members it has, or nullopt
+// if it does not exist. Returns kInternal if the lookup fails, for example
+// because a directory server is unreachable.
 absl::StatusOr<std::optional<gid_t>> FindGroup(const std::string& name,
                                                GroupLookup lookup = getgrnam_r);
 

@@ -7,7 +7,7 @@
 namespace jaco::net {
 namespace {
 
-// A group whose members take `bytes`.
+// Returns a fake lookup for a group whose members need `bytes` of buffer.
 auto GroupOf(size_t bytes) {
   return [bytes](const char*, group* entry, char*, size_t size, group** found) {
     *found = size < bytes ? nullptr : entry;

@@ -63,7 +63,7 @@ absl::Status RemoveStale(const std::string& path, const sockaddr_un& address) {
   }
   if (SomebodyAnswers(address)) {
     return absl::FailedPreconditionError(
-        absl::StrCat("another process answers on ", path));
+        absl::StrCat("another process is listening on ", path));
   }
   if (unlink(path.c_str()) != 0) return Failed("remove", path, errno);
   return absl::OkStatus();
@@ -102,7 +102,7 @@ absl::Status GiveToGroup(const std::string& path, absl::string_view name) {
       name.empty()) {
     return absl::OkStatus();
   }
-  return Failed(absl::StrCat("give to group ", name, " the socket"), path,
+  return Failed(absl::StrCat("assign to group ", name, " the socket"), path,
                 errno);
 }
 
@@ -114,7 +114,7 @@ absl::StatusOr<sockaddr_un> UnixAddress(absl::string_view path) {
   if (path.empty() || path.size() >= sizeof(address.sun_path)) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the socket path \"", path, "\" has ", path.size(), " bytes; 1 to ",
-        sizeof(address.sun_path) - 1, " are possible"));
+        sizeof(address.sun_path) - 1, " are allowed"));
   }
   memcpy(address.sun_path, path.data(), path.size());
   return address;

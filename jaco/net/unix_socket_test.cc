@@ -79,7 +79,7 @@ TEST_F(UnixSocketTest, AnotherGroupThatIsNamedDoes) {
   if (other == nullptr) GTEST_SKIP() << "there is one group only";
   const std::string name = other->gr_name;
   EXPECT_EXIT(OpenWithoutChown(name), testing::ExitedWithCode(1),
-              "give to group .* the socket .*: Operation not permitted");
+              "assign to group .* the socket .*: Operation not permitted");
   EXPECT_NE(access(path_.c_str(), F_OK), 0);
 }
 

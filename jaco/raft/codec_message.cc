@@ -249,7 +249,7 @@ absl::StatusOr<Message> ReadAppendEntriesResponse(ByteReader& reader) {
   response.promise = Nanoseconds(reader.Read<int64_t>());
   response.priority = reader.Read<uint8_t>();
   if (response.promise < Duration()) {
-    return absl::InvalidArgumentError("a promise of less than no time");
+    return absl::InvalidArgumentError("a negative lease promise");
   }
   if (response.priority > kPriorityMax) {
     return absl::InvalidArgumentError(

@@ -48,7 +48,7 @@ Kind ReadHead(ByteReader& reader) {
 
 absl::Status CheckHead(const SnapshotId& id, uint64_t offset) {
   if (id.last.index == LogIndex(0) || id.size == 0) {
-    return absl::InvalidArgumentError("a snapshot of nothing");
+    return absl::InvalidArgumentError("an empty snapshot");
   }
   if (offset > id.size) {
     return absl::InvalidArgumentError(absl::StrCat(

@@ -231,7 +231,7 @@ TEST(CodecTest, SnapshotFrames) {
   ASSERT_TRUE(DecodeSnapshotMessage(chunk).ok());
   ExpectRefused(with(chunk, 1, 2), "unknown version 2");
   ExpectRefused(with(chunk, 2, 3), "unknown snapshot frame type 3");
-  ExpectRefused(with(chunk, 27, 0), "snapshot of nothing");
+  ExpectRefused(with(chunk, 27, 0), "an empty snapshot");
   ExpectRefused(with(chunk, 47, 9), "chunk of 2 bytes at offset 9 of 10");
   ExpectRefused(with(chunk, chunk.size() - 1, 'x'), "wrong checksum");
   ExpectRefused(with(ack, ack.size() - 1, 3), "unknown status 3");
@@ -254,7 +254,7 @@ TEST(CodecTest, FramesThatNoEncoderMakes) {
   bytes.back() = 101;
   ExpectRefused(DecodeMessage(bytes), "priority of 101");
   bytes[bytes.size() - 2] = '\x80';
-  ExpectRefused(DecodeMessage(bytes), "promise of less than no time");
+  ExpectRefused(DecodeMessage(bytes), "negative lease promise");
 }
 
 TEST(CodecTest, EntriesThatDoNotFollow) {

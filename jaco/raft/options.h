@@ -1,4 +1,4 @@
-// The consensus core starts with its settings, and with what its disk has.
+// The settings of the Raft core, and the persistent state that it starts with.
 
 #ifndef JACO_RAFT_OPTIONS_H_
 #define JACO_RAFT_OPTIONS_H_
@@ -16,82 +16,90 @@ namespace jaco::raft {
 
 struct Options {
   NodeId id;
-  // A follower that hears nothing for a time drawn from
-  // [election_timeout, 2 * election_timeout) starts a pre-vote. A leader that
-  // hears from no quorum for election_timeout steps down (CheckQuorum, §6.2),
-  // and a follower that heard from a leader within election_timeout refuses
-  // (pre-)votes (§4.2.3).
+  // A follower that hears nothing for a random time in [election_timeout, 2 *
+  // election_timeout) starts a pre-vote. A leader that does not hear from a
+  // quorum for election_timeout steps down (CheckQuorum, §6.2). A follower that
+  // has heard from a leader within election_timeout rejects votes and pre-votes
+  // (§4.2.3).
   Duration election_timeout = Milliseconds(1000);
   Duration heartbeat_interval = Milliseconds(100);
-  // Limits of one AppendEntries, and of what is in flight to one follower.
+  // Limits on one AppendEntries request, and on the data in flight to one
+  // follower.
   size_t append_entries_max = 1024;
   size_t append_bytes_max = size_t{1} << 20;
   size_t inflight_messages_max = 64;
   size_t inflight_bytes_max = size_t{8} << 20;
-  // Entries in a leader's log that are not handed out to be applied: they are
-  // not committed, or not durable here. Beyond either limit Propose answers
+  // Limits on the leader's entries that cannot be applied yet, because they are
+  // uncommitted or not durable locally. Above either limit, `Propose` returns
   // kRateLimited.
   size_t uncommitted_entries_max = 16384;
   size_t uncommitted_bytes_max = size_t{64} << 20;
-  // One command; beyond it Propose answers kTooLarge.
+  // The maximum size of a command. Above it, `Propose` returns kTooLarge.
   size_t command_bytes_max = size_t{4} << 20;
-  // Reads that wait for their index, own and those of followers together;
-  // beyond it they are refused with kRateLimited.
+  // The maximum number of reads waiting for a read index, including those from
+  // followers. Further reads fail with kRateLimited.
   size_t reads_max = 16384;
-  // Leadership confirmations under way for reads (§6.4). Further reads wait
-  // until one is over and then share the next.
+  // The maximum number of concurrent leadership confirmations for reads (§6.4).
+  // Further reads wait until one finishes and then share the next.
   size_t read_rounds_max = 4;
-  // Committed entries in one Ready: these many, and one beyond the bytes.
+  // Limits on the committed entries in one `Ready`. The byte limit may be
+  // exceeded by one entry.
   size_t committed_entries_max = 4096;
   size_t committed_bytes_max = size_t{4} << 20;
-  // This says how often each byte of an entry counts there; null: once.
+  // Returns how many times each byte of an entry counts towards
+  // committed_bytes_max. If null, each byte counts once.
   size_t (*committed_weight)(absl::string_view data) = nullptr;
-  // Promises leaders not to vote for others for election_timeout after each of
-  // their messages, and as a leader answers reads at once as long as a quorum
-  // has promised so much (§6.4.1). Servers with and without it may be mixed.
-  // Without it a broken connection to the leader starts an election at once.
-  // election_timeout may not be lowered while any server has this.
+  // Enables leader leases (§6.4.1). A follower promises not to vote for another
+  // server for election_timeout after each message from its leader. A leader
+  // serves reads immediately while a quorum's promises hold. A cluster may mix
+  // servers with and without this option. Without it, a broken connection to
+  // the leader starts an election immediately. election_timeout must not be
+  // lowered while any server has this option.
   bool lease_reads = false;
-  // How far the rate of any server's clock is off from true time at most, in
-  // millionths; below a million. If that is wrong, reads may be stale. Programs
-  // that set clocks by the network make them run fast or slow by up to a tenth.
+  // The maximum rate error of any server's clock, in parts per million. Must be
+  // below one million. If clocks drift more, reads may be stale. Time
+  // synchronization daemons slew clocks by up to 10%.
   int64_t clock_drift_ppm_max = 100'000;
-  // Up to kPriorityMax. A server of a lower priority waits longer before it
-  // stands for election, by up to election_timeout, and hands over to one of a
-  // higher priority that has been fit to lead for kFitTimeouts election
-  // timeouts.
+  // The election priority, up to kPriorityMax. A server with a lower priority
+  // waits up to election_timeout longer before it campaigns. As leader, it
+  // transfers leadership to a server with a higher priority once that server
+  // has been fit to lead for kFitTimeouts election timeouts.
   uint8_t priority = kPriorityMax;
-  // Where others reach this server now, whatever the configuration says; empty:
-  // there. Nobody need have heard of it.
+  // This server's current address, which overrides the one in the
+  // configuration. Other servers need not know it yet. If empty, the
+  // configuration's is used.
   std::string address;
-  // A busy leader lets messages that nobody waits for gather for so long at
-  // most (raft_linger.cc); 0: all leave at once.
+  // The longest time that a busy leader delays non-urgent messages to batch
+  // them (raft_linger.cc). 0 sends all messages immediately.
   Duration linger;
-  // A server that starts asks for pre-votes within a heartbeat interval. That
-  // disturbs no leader, and a cluster that was down has one much sooner.
+  // If true, a starting server requests pre-votes within one heartbeat
+  // interval. This does not disrupt a leader, and a restarted cluster elects
+  // one much sooner.
   bool asks_at_start = false;
-  // Where there are more learners than these, each server hands entries to so
-  // many of them (raft_relay.cc); at least 1. See Raft::AllowRelays.
+  // If there are more learners than this, each server relays entries to this
+  // many of them (raft_relay.cc). Must be at least 1. See Raft::AllowRelays.
   size_t relay_fanout = 4;
 };
 
-// Stable storage and the state machine say this after a restart.
+// The state recovered from stable storage and the state machine at a restart.
 struct RestoredState {
   HardState hard_state;
-  // The log is `log_start` (compacted away, or {0, 0}) followed by `entries`.
+  // The log consists of `entries`, which follow `log_start`. `log_start` is the
+  // last compacted entry, or {0, 0}.
   EntryId log_start;
-  Configuration configuration;  // as of log_start; empty for a fresh log
+  Configuration configuration;  // As of log_start. Empty for a new log.
   std::vector<EntryPtr> entries;
-  // Known committed and contained in the state machine.
+  // The last index that is known to be committed and applied to the state
+  // machine.
   LogIndex applied;
-  // Not 0: the log was damaged and lost entries of terms up to this one that
-  // may have been acknowledged; `hard_state` has a later term. The server
-  // neither votes nor stands for election until its log holds, durably, an
-  // entry of a later term: whoever leads then has all that was committed, and
-  // so has a log that matches. docs/decisions/0008-repair.md.
+  // If nonzero, the log was corrupt and lost entries, possibly acknowledged, of
+  // terms up to this one. `hard_state` then has a later term. The server
+  // neither votes nor campaigns until its log durably holds an entry of a later
+  // term. The leader of that term has all committed entries, and so does any
+  // log that matches it. See docs/decisions/0008-repair.md.
   Term repair_above;
-  // Some start before this one had Options::lease_reads: a leader may count on
-  // what was promised then. true is always safe.
+  // True if an earlier run had Options::lease_reads, so a leader may still rely
+  // on a promise from that run. true is always safe.
   bool leases_promised = true;
 };
 

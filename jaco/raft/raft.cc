@@ -93,7 +93,7 @@ absl::StatusOr<EntryId> Raft::Propose(Instant now, std::string command) {
   if (log_.last().index - handed_out_ >= options_.uncommitted_entries_max ||
       leader->uncommitted_bytes >= options_.uncommitted_bytes_max) {
     return MakeError(ErrorCode::kRateLimited,
-                     "too many writes wait to be applied; try again");
+                     "too many writes are waiting to be applied; try again");
   }
   dirty_ = true;
   now_ = now;

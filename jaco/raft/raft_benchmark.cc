@@ -9,7 +9,7 @@
 #include "benchmark/benchmark.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
-#include "jaco/raft/checking/crowd.h"
+#include "jaco/raft/checking/learner_cluster.h"
 #include "jaco/raft/codec.h"
 #include "jaco/raft/raft.h"
 
@@ -151,7 +151,8 @@ BENCHMARK(EncodeAndDecodeAppend)->Arg(1)->Arg(64);
 // The time is the leader's, with encoding, for the ten writes of a tick.
 void WritesWithLearners(benchmark::State& state) {
   constexpr int kWrites = 10;
-  Crowd crowd(static_cast<size_t>(state.range(0)), state.range(1) != 0);
+  LearnerCluster crowd(static_cast<size_t>(state.range(0)),
+                       state.range(1) != 0);
   double bytes = 0;
   double messages = 0;
   crowd.SetFilter([&](NodeId from, const OutgoingMessage& sent) {

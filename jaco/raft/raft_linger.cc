@@ -1,8 +1,8 @@
-// A message and a sync cost much the same whether they carry one entry or a
-// hundred. So a busy leader sends at once only what somebody waits for: each
-// batch to the quickest quorum. The rest gathers for Options::linger at most.
-// To the protocol that is a network with a delay, so safety does not depend on
-// anything here. docs/decisions/0025-linger.md.
+// A message or a sync costs about the same for one entry as for a hundred. So a
+// busy leader sends each batch immediately only to the fastest quorum, which is
+// what clients wait for. Messages to the other peers are batched for up to
+// Options::linger. To the protocol this looks like network delay, so safety
+// does not depend on this file. See docs/decisions/0025-linger.md.
 
 #include <algorithm>
 
@@ -18,7 +18,8 @@ void Raft::Hurry(Instant now, NodeId peer) {
   ServeDirectly(*progress);
 }
 
-// Changes of members and of leaders are rare, and concern everybody.
+// Returns true if messages may be delayed. They are not during membership
+// changes and leadership transfers, which are rare and affect all peers.
 bool Raft::MayLinger() const {
   const auto* leader = std::get_if<Leader>(&state_);
   return leader != nullptr && options_.linger > Duration() &&
@@ -26,15 +27,16 @@ bool Raft::MayLinger() const {
          !leader->peers.empty() && configurations_.index() <= commit_;
 }
 
-// New entries cannot be written here before the last batch is, so they need not
-// leave before that.
+// Returns true if new entries should be held back. They cannot be written
+// locally until the previous batch is durable, so they need not be sent before
+// then.
 bool Raft::GathersEntries() const {
   if (!MayLinger()) return false;
   const LogIndex sent = std::get<Leader>(state_).linger.last;
   return sent < log_.last().index && durability_.index() < sent;
 }
 
-// False: nothing is new.
+// Starts a new batch. Returns false if there is nothing new to send.
 bool Raft::BeginBatch() {
   auto& leader = std::get<Leader>(state_);
   Linger& linger = leader.linger;
@@ -56,8 +58,7 @@ void Raft::SendUrgentAppends() {
     linger.deadline = deadline;
     return;
   }
-  // A batch shortly before the deadline goes to all: that shows who is
-  // quickest.
+  // Send a batch to all peers shortly before the deadline, to find the fastest.
   const bool is_race = BeginBatch() && deadline - now_ < options_.linger / 4;
   const bool spares = linger.busy && !is_race && MayLinger();
   linger.deadline = Instant::Never();
@@ -71,7 +72,8 @@ void Raft::SendUrgentAppends() {
   }
 }
 
-// Whether this server and the peers that `counts` takes are a quorum.
+// Returns true if this server and the peers that satisfy `counts` form a
+// quorum.
 template <typename Predicate>
 bool Raft::IsQuorumWith(Predicate counts) const {
   const auto& peers = std::get<Leader>(state_).peers;
@@ -88,7 +90,7 @@ bool Raft::IsUrgent(const Progress& peer) const {
       now_ < peer.hurried_until) {
     return true;
   }
-  // More would gain little, and make the peer look as if it lagged.
+  // A larger batch would gain little and make the peer appear to lag.
   constexpr size_t kUnsentMax = 128;
   const uint64_t unsent = log_.last().index.Next() - peer.next;
   if (unsent >= std::min(kUnsentMax, options_.append_entries_max)) return true;
@@ -100,8 +102,9 @@ bool Raft::IsUrgent(const Progress& peer) const {
          });
 }
 
-// `peer` does not contain the answer yet. Entries count before rounds: a server
-// whose disk hangs confirms those as quickly as any.
+// Records whether `peer` is among the fastest. Must be called before `response`
+// is applied to `peer`. Acknowledged entries take precedence over read rounds,
+// because a server with a hung disk still confirms rounds quickly.
 void Raft::NoteQuickAnswer(Progress& peer,
                            const AppendEntriesResponse& response) {
   if (options_.linger <= Duration() || !response.success) return;

@@ -14,7 +14,8 @@ using Receivers = std::vector<uint64_t>;
 
 constexpr Duration kLinger = Milliseconds(4);
 
-// Server 1 leads the voters 2 and 3, and the learner 4.
+// Server 1 is the leader, servers 2 and 3 are voters, and server 4 is a
+// learner.
 class LingerTest : public ::testing::Test {
  protected:
   LingerTest() {
@@ -44,7 +45,7 @@ class LingerTest : public ::testing::Test {
     raft_.OnPersisted(now_, written_);
     return Take();
   }
-  // The peer has all that it was sent.
+  // Makes server `from` acknowledge everything that it was sent.
   Receivers Answer(uint64_t from) {
     const Progress& peer = raft_.progress()->at(from - 2);
     raft_.Step(now_, peer.id,
@@ -59,7 +60,7 @@ class LingerTest : public ::testing::Test {
     EXPECT_TRUE(raft_.Propose(now_, "x").ok());
     return Take();
   }
-  // All get a write, and server 2 answers first.
+  // Replicates one write to all peers. Server 2 responds first.
   void WriteOnce() {
     EXPECT_THAT(Propose(), ElementsAre(2, 3, 4));
     Persist();

@@ -1,8 +1,9 @@
-// Many learners get committed entries from each other, along a tree, so that a
-// write costs the leader the same however many there are. Heartbeats still come
-// from the leader. Each asks for what was relayed before the last one, and a
-// learner that lacks it is served as any follower is. So learners keep no state
-// for relays, and a relay may get lost. docs/decisions/0026-relays.md.
+// When there are many learners, they relay committed entries to each other
+// along a tree, so the leader's cost for a write does not grow with their
+// number. Heartbeats still come from the leader. Each heartbeat checks for the
+// entries relayed before the previous heartbeat, and a learner that lacks them
+// is served directly like any follower. Learners therefore keep no relay state,
+// and losing a relay is harmless. See docs/decisions/0026-relays.md.
 
 #include <algorithm>
 #include <utility>
@@ -13,14 +14,15 @@
 namespace jaco::raft {
 namespace {
 
-// Each relay costs every learner a sync.
+// Limits the rate of relays, because each costs every learner a sync.
 constexpr int64_t kRelaysPerHeartbeat = 4;
 
 }  // namespace
 
 // ---- The learner's side.
 
-// A relay only makes the log longer: conflicts are the leader's business.
+// A relay only appends to the log. Conflicts are left for the leader to
+// resolve.
 void Raft::Handle(Instant /*now*/, NodeId /*from*/, const Relay& relay) {
   if (relay.term != hard_state_.term) return;
   PassOn(relay, relay.onward);
@@ -32,8 +34,9 @@ void Raft::Handle(Instant /*now*/, NodeId /*from*/, const Relay& relay) {
   }
 }
 
-// The first of each share of `places` gets the relay, and the rest of its share
-// to look after. A learner that drops out changes no other branch.
+// Splits `places` into groups and sends the relay to the first learner of each,
+// which forwards it to the rest of its group. A learner that drops out does not
+// affect other branches.
 void Raft::PassOn(const Relay& relay, absl::Span<const NodeId> places) {
   const size_t fanout = options_.relay_fanout;
   std::vector<absl::Span<const NodeId>> branches = {places};
@@ -61,8 +64,9 @@ bool Raft::UsesRelays() const {
   return may_relay_ && configuration().learners.size() > options_.relay_fanout;
 }
 
-// A learner with the latest configuration knows where the others are. One that
-// falls behind gets no more: that bounds what waits for it.
+// Returns true if `peer` can receive relays. It needs the latest configuration
+// to know the other learners' addresses. A learner that falls behind gets no
+// more relays, which bounds the data queued for it.
 bool Raft::TakesRelays(const Progress& peer) const {
   const Relays& relays = std::get<Leader>(state_).relays;
   return !peer.silent && !peer.departing && !configuration().IsVoter(peer.id) &&
@@ -100,7 +104,8 @@ void Raft::SendRelays() {
   }
 }
 
-// A heartbeat is due for all.
+// Decides which learners are served by relays. Called when a heartbeat is due
+// for all peers.
 void Raft::ReviewRelays() {
   auto& leader = std::get<Leader>(state_);
   auto& earlier = leader.relays.sent_at_heartbeat;
@@ -121,7 +126,8 @@ void Raft::ReviewRelays() {
   }
 }
 
-// Entries that were relayed and then compacted are no reason for a snapshot.
+// Stops relaying to `peer`. Assumes that it has the relayed entries that were
+// since compacted, to avoid sending a needless snapshot.
 void Raft::ServeDirectly(Progress& peer) {
   if (!std::exchange(peer.relayed, false)) return;
   peer.direct_until = now_ + options_.election_timeout;

@@ -3,15 +3,15 @@
 #include <variant>
 
 #include "gtest/gtest.h"
-#include "jaco/raft/checking/crowd.h"
+#include "jaco/raft/checking/learner_cluster.h"
 #include "jaco/raft/raft.h"
 
 namespace jaco::raft {
 namespace {
 
-// The first learner heads a branch.
-constexpr NodeId kHead(Crowd::kFirstLearner);
-// At one write a tick, relays leave a learner no further behind.
+// The first learner is the head of a relay branch.
+constexpr NodeId kHead(LearnerCluster::kFirstLearner);
+// The maximum lag of a relayed learner, in entries, at one write per tick.
 constexpr uint64_t kLag = 40;
 
 size_t EntriesIn(const Message& message) {
@@ -22,8 +22,8 @@ size_t EntriesIn(const Message& message) {
   return append == nullptr ? 0 : append->entries.size();
 }
 
-// How often the leader sends each entry.
-double CopiesByLeader(Crowd& crowd) {
+// Returns the average number of times that the leader sends each entry.
+double CopiesByLeader(LearnerCluster& crowd) {
   constexpr int kWrites = 500;
   crowd.Run(Milliseconds(100));
   size_t entries = 0;
@@ -31,8 +31,8 @@ double CopiesByLeader(Crowd& crowd) {
     if (from == NodeId(1)) entries += EntriesIn(sent.message);
     return true;
   });
-  crowd.Run(Crowd::kTick * kWrites, 1);
-  crowd.Run(Crowd::kTick * kLag);
+  crowd.Run(LearnerCluster::kTick * kWrites, 1);
+  crowd.Run(LearnerCluster::kTick * kLag);
   crowd.SetFilter(nullptr);
   EXPECT_EQ(crowd.CountBehind(0), 0);
   return static_cast<double>(entries) / kWrites;
@@ -40,18 +40,18 @@ double CopiesByLeader(Crowd& crowd) {
 
 TEST(RelayTest, AThousandLearnersCostTheLeaderAsManyCopiesAsFour) {
   for (const size_t learners : {4, 60, 1000}) {
-    Crowd crowd(learners, /*may_relay=*/true);
+    LearnerCluster crowd(learners, /*may_relay=*/true);
     EXPECT_EQ(CopiesByLeader(crowd), 2 + 4) << learners;
   }
 }
 
 TEST(RelayTest, NothingIsRelayedUntilAllMembersKnowHow) {
-  Crowd crowd(20, /*may_relay=*/false);
+  LearnerCluster crowd(20, /*may_relay=*/false);
   EXPECT_EQ(CopiesByLeader(crowd), 2 + 20);
 }
 
 TEST(RelayTest, LearnersSayNothingButAnswersToHeartbeats) {
-  Crowd crowd(60, /*may_relay=*/true);
+  LearnerCluster crowd(60, /*may_relay=*/true);
   int answers = 0;
   crowd.SetFilter([&](NodeId from, const OutgoingMessage& sent) {
     answers += from >= kHead && sent.to == NodeId(1);
@@ -59,13 +59,13 @@ TEST(RelayTest, LearnersSayNothingButAnswersToHeartbeats) {
   });
   for (uint64_t tick = 1; tick <= 1000; ++tick) {
     crowd.At(1).RequestRead(crowd.now(), ReadId(tick));
-    crowd.Run(Crowd::kTick, 1);
+    crowd.Run(LearnerCluster::kTick, 1);
   }
   EXPECT_EQ(answers, 60 * 10);
 }
 
 TEST(RelayTest, ALearnerThatIsGoneHoldsUpItsBranchForTwoHeartbeats) {
-  Crowd crowd(60, /*may_relay=*/true);
+  LearnerCluster crowd(60, /*may_relay=*/true);
   size_t lost = 0;
   crowd.SetFilter([&](NodeId from, const OutgoingMessage& sent) {
     if (sent.to == kHead) lost += EntriesIn(sent.message);
@@ -75,7 +75,7 @@ TEST(RelayTest, ALearnerThatIsGoneHoldsUpItsBranchForTwoHeartbeats) {
   EXPECT_EQ(crowd.CountBehind(kLag), 15);
   crowd.Run(Milliseconds(120), 1);
   for (int tick = 0; tick < 2000; ++tick) {
-    crowd.Run(Crowd::kTick, 1);
+    crowd.Run(LearnerCluster::kTick, 1);
     ASSERT_EQ(crowd.CountBehind(kLag), 1) << tick;
   }
   lost = 0;
@@ -87,18 +87,18 @@ TEST(RelayTest, ALearnerThatIsGoneHoldsUpItsBranchForTwoHeartbeats) {
 }
 
 TEST(RelayTest, LearnersThatCannotReachEachOtherAreServedByTheLeader) {
-  Crowd crowd(20, /*may_relay=*/true);
+  LearnerCluster crowd(20, /*may_relay=*/true);
   crowd.SetFilter([](NodeId from, const OutgoingMessage& sent) {
     return from < kHead || sent.to < kHead;
   });
   for (int tick = 0; tick < 3000; ++tick) {
-    crowd.Run(Crowd::kTick, 1);
+    crowd.Run(LearnerCluster::kTick, 1);
     ASSERT_EQ(crowd.CountBehind(200 + kLag), 0) << tick;
   }
 }
 
 TEST(RelayTest, AThousandLearnersGetEverythingThoughMessagesAreLost) {
-  Crowd crowd(1000, /*may_relay=*/true);
+  LearnerCluster crowd(1000, /*may_relay=*/true);
   Prng prng(1);
   crowd.SetFilter(
       [&](NodeId, const OutgoingMessage&) { return !prng.Chance(1, 100); });
@@ -109,28 +109,28 @@ TEST(RelayTest, AThousandLearnersGetEverythingThoughMessagesAreLost) {
 }
 
 TEST(RelayTest, AReadAtALearnerDoesNotWaitForTheNextRelay) {
-  Crowd crowd(60, /*may_relay=*/true);
+  LearnerCluster crowd(60, /*may_relay=*/true);
   crowd.Run(Milliseconds(10), 1);
   const LogIndex commit = crowd.At(1).commit();
   crowd.At(60).RequestRead(crowd.now(), ReadId(1));
-  crowd.Run(Crowd::kTick * 5);
+  crowd.Run(LearnerCluster::kTick * 5);
   EXPECT_GE(crowd.At(60).applied(), commit);
   EXPECT_LT(crowd.At(59).applied(), commit);
 }
 
 TEST(RelayTest, ALearnerThatGetsAVoteIsServedAtOnce) {
-  Crowd crowd(20, /*may_relay=*/true);
+  LearnerCluster crowd(20, /*may_relay=*/true);
   crowd.Run(Milliseconds(10), 1);
   Configuration target = crowd.At(1).configuration();
   target.voters = {NodeId(1), target.learners.back()};
   target.learners.pop_back();
   ASSERT_TRUE(crowd.At(1).ProposeConfiguration(crowd.now(), target).ok());
-  crowd.Run(Crowd::kTick * 10);
+  crowd.Run(LearnerCluster::kTick * 10);
   EXPECT_EQ(crowd.At(1).ConfigurationAt(crowd.At(1).commit()), target);
 }
 
 TEST(RelayTest, EntriesThatAreCompactedBeforeTheirAnswerNeedNoSnapshot) {
-  Crowd crowd(20, /*may_relay=*/true);
+  LearnerCluster crowd(20, /*may_relay=*/true);
   for (int i = 0; i < 20; ++i) {
     const LogIndex applied = crowd.At(1).applied();
     crowd.Run(Milliseconds(50), 1);

@@ -89,8 +89,8 @@ void Raft::CheckCommitted(const EntryId& id) {
       ErrorCode::kDataLoss,
       absl::StrCat("entry ", id.index.value(), " of term ", ours->value(),
                    " is committed here, and of term ", id.term.value(),
-                   " in the leader's log: the cluster was brought back without "
-                   "what this server has"));
+                   " in the leader's log: the cluster was recovered without "
+                   "this server's entries"));
 }
 
 // Does not wait for the disk, as it claims nothing of the log. But a server

@@ -18,7 +18,7 @@
 namespace jaco::server {
 
 class Service;
-struct Rights;
+struct Permissions;
 
 // Runs once, on the loop, never before the call that took it has returned.
 template <typename Response>
@@ -54,7 +54,7 @@ struct Caller {
   Agent agent = Agent::kNo;
   // All that the bearer of a token with roles or policies may do (rights.h).
   // Null for everybody else.
-  std::shared_ptr<const Rights> rights = nullptr;
+  std::shared_ptr<const Permissions> rights = nullptr;
   std::string token_hash = {};  // empty: it has shown no operator token
 
   static Caller Local() { return {.privileged = true}; }
@@ -360,6 +360,15 @@ class Api {
   // set: nothing has changed then; timeout: it goes on by itself.
   virtual void RemoveNode(const Caller& caller, RemoveNodeRequest request,
                           Reply<RemoveNodeResponse> reply) = 0;
+
+  // Returns `caller` with the permissions that it has now, according to this
+  // server's state. Responses that are sent long after their request check this
+  // first. Fails with token_invalid or token_revoked.
+  virtual absl::StatusOr<Caller> Reauthenticate(const Caller& caller) {
+    return caller;
+  }
+  // Returns true while the paths of the bootstrap API need no token.
+  virtual bool IsOpenForBootstrap() = 0;
 
   // What operator_api.h has; lives as long as this.
   virtual OperatorApi& operators() = 0;

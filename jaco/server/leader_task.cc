@@ -27,9 +27,10 @@ void LeaderTask::Look() {
   if (IsLeader() && look_()) Arm(tick_);
 }
 
-bool LeaderTask::BeginsToLead() {
+bool LeaderTask::TakeNewLeadership() {
   const raft::Raft& raft = *node_->raft();
-  // A server that has joined another cluster since may lead in the same term.
+  // Compare the id too: after joining another cluster, this server may be the
+  // leader in a term with the same number.
   if (raft.term() == term_ && raft.id() == self_) return false;
   term_ = raft.term();
   self_ = raft.id();
@@ -48,9 +49,11 @@ void LeaderTask::Propose(fsm::Command command) {
   node_->Propose({.identity = "system"}, std::move(command),
                  [this](const auto& result, raft::LogIndex) {
                    --proposals_;
-                   // Its entry may be there, and wait for room on the disk.
+                   // After a failure the entry may still be in the log, waiting
+                   // for disk space.
                    if (result.ok() || !IsLeader()) return;
-                   // The task would propose the same again, for ever.
+                   // Log this error, because the task would otherwise silently
+                   // propose the same command forever.
                    if (CodeOf(result.status()) == ErrorCode::kTooLarge) {
                      node_->env().logger->Write(LogLevel::kError, "leader",
                                                 result.status().message());

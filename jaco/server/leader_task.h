@@ -1,5 +1,5 @@
-// Work that the leader does by itself: it looks at the state now and then, and
-// proposes what follows from it, once.
+// Background work of the leader: a task periodically checks the state and
+// proposes each command that follows from it exactly once.
 
 #ifndef JACO_SERVER_LEADER_TASK_H_
 #define JACO_SERVER_LEADER_TASK_H_
@@ -9,40 +9,40 @@
 #include "jaco/env/event_loop.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/raft/raft.h"
-#include "jaco/server/lifecycle/node.h"
+#include "jaco/server/node/node.h"
 
 namespace jaco::server {
 
-// Loop thread. A task knows one leadership at a time: that of this server, in
-// this term, in this cluster.
+// A task tracks one leadership at a time, identified by server, term and
+// cluster. Must be used on the event loop thread.
 class LeaderTask {
  public:
-  // `look` runs while this server leads, a tick after it said that it wants to,
-  // and soon after Wake. `node` outlives the task.
+  // `look` runs only while this server is the leader: soon after `Wake`, and
+  // one tick after it returned true. `node` must outlive the task.
   LeaderTask(Node* node, Duration tick, absl::AnyInvocable<bool()> look)
       : node_(node), tick_(tick), look_(std::move(look)) {}
   ~LeaderTask() { node_->env().loop->Cancel(timer_); }
   LeaderTask(const LeaderTask&) = delete;
   LeaderTask& operator=(const LeaderTask&) = delete;
 
-  // Looks as soon as the caller is through with what it does.
+  // Schedules `look` to run as soon as the caller returns to the event loop.
   void Wake() { Arm(Duration()); }
 
   bool IsLeader() const;
-  // Takes notice of a leadership that is new; true the first time. `look` calls
-  // it before it asks for anything below.
-  bool BeginsToLead();
+  // Returns true, and resets the task, on the first call of a new leadership.
+  // `look` must call this before any of the methods below.
+  bool TakeNewLeadership();
 
-  // Everything that this server has proposed as the leader is decided, and the
-  // state has that and all that came before this leadership. Only then does
-  // anything new follow from the state.
+  // Returns true if all of this leader's proposals are decided, and the state
+  // includes them and all entries from before this leadership. Only then is it
+  // safe to derive new commands from the state.
   bool IsSettled() const;
   bool IsProposing() const { return proposals_ > 0; }
-  // The end of the log when the leadership began.
+  // Returns the last log index at the time this leadership began.
   raft::LogIndex led_since() const { return led_since_; }
 
-  // Proposes `command` in the name of the system. The outcome is in the state
-  // once IsSettled().
+  // Proposes `command` under the system identity. The state reflects the
+  // outcome once IsSettled() returns true.
   void Propose(fsm::Command command);
 
  private:
@@ -57,9 +57,10 @@ class LeaderTask {
   raft::Term term_;
   raft::NodeId self_;
   raft::LogIndex led_since_;
-  // Proposals of this leadership with an unknown fate are up to here.
+  // The highest log index that may hold a proposal of this leadership whose
+  // outcome is unknown.
   raft::LogIndex undecided_;
-  int proposals_ = 0;  // under way
+  int proposals_ = 0;  // in progress
 };
 
 }  // namespace jaco::server

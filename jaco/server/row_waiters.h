@@ -8,13 +8,13 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "jaco/server/lifecycle/node.h"
+#include "jaco/server/node/node.h"
 #include "jaco/server/waiters.h"
 
 namespace jaco::server {
 
-// The row with this name, or all whose names begin with it. A name is a row's
-// key without the prefix of its table.
+// Selects the row with this name or, with `is_prefix`, all rows whose names
+// begin with it. A row's name is its key without the table prefix.
 struct RowTopic {
   bool is_prefix = false;
   std::string name;
@@ -22,10 +22,10 @@ struct RowTopic {
   friend auto operator<=>(const RowTopic&, const RowTopic&) = default;
 };
 
-// These waiters are woken by the changes of the table.
+// Waiters that are woken when rows of one table change.
 class RowWaiters : public Waiters<RowTopic> {
  public:
-  // `node` outlives this. `table` is the prefix of the rows' keys.
+  // `node` must outlive this object. `table` is the key prefix of the rows.
   RowWaiters(Node* node, absl::string_view table, IndexOf index_of);
 
  private:

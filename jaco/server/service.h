@@ -1,4 +1,4 @@
-// The calls that one resource answers on one server.
+// The base class for the server side of a resource's API.
 
 #ifndef JACO_SERVER_SERVICE_H_
 #define JACO_SERVER_SERVICE_H_
@@ -15,16 +15,17 @@ namespace jaco::server {
 
 class Node;
 
-// A resource's service has a name, `kName`, and is made from the server's Node,
-// which outlives it. Routes and other services reach it by its class:
+// A subclass defines a constant `kName` and is constructed from the server's
+// `Node`, which outlives it. Routes and other services look it up by class:
 // `api.Get<LockService>()`.
 class Service {
  public:
   virtual ~Service() = default;
 
-  // The server is about to stop: waits end now, and later ones at once.
+  // Called before the server stops. Finishes all blocking queries and makes
+  // later ones return immediately.
   virtual void EndWaits() {}
-  // Appends the numbers of the resource, as this server knows them.
+  // Appends the resource's metrics, based on this server's local state.
   virtual void Collect(Metrics* /*metrics*/) {}
 };
 
@@ -33,18 +34,16 @@ struct NamedService {
   std::unique_ptr<Service> (*make)(Node* node);
 };
 
-// All of them; jaco/resources/BUILD.bazel has the list.
-std::vector<NamedService> ServiceResources();
-
 // The services of one server.
 class Services {
  public:
-  explicit Services(Node* node) {
-    for (const NamedService& service : ServiceResources()) {
+  // Creates the services of `list`, in its order.
+  Services(Node* node, const std::vector<NamedService>& list) {
+    for (const NamedService& service : list) {
       services_.emplace(service.name, service.make(node));
     }
   }
-  // Null when there is none of that name.
+  // Returns the service called `name`, or null if there is none.
   Service* Find(absl::string_view name) const {
     const auto it = services_.find(name);
     return it == services_.end() ? nullptr : it->second.get();
@@ -54,7 +53,7 @@ class Services {
     return static_cast<S&>(*Find(S::kName));
   }
 
-  // Takes in a service that needs more of the server than its Node.
+  // Adds a service that cannot be constructed from the `Node` alone.
   template <typename S>
   void Add(std::unique_ptr<S> service) {
     services_.emplace(S::kName, std::move(service));

@@ -7,9 +7,10 @@
 
 namespace jaco::server {
 
-// The terms of a blocking query. It is answered with the index of its topic's
-// last change, which is at least 1, when that is above `after`, or after
-// `limit`. Unless `stale`, the state then has all that was acknowledged before.
+// Parameters of a blocking query. The query returns the index of its topic's
+// last change (at least 1) once that index exceeds `after`, or when `limit` has
+// elapsed. Unless `stale` is set, the state then includes all previously
+// acknowledged writes.
 struct Wait {
   uint64_t after = 0;
   Duration limit;

@@ -1,4 +1,4 @@
-// Blocking queries: readers who wait for the next change of a topic.
+// Blocking queries: reads that wait for the next change of a topic.
 
 #ifndef JACO_SERVER_WAITERS_H_
 #define JACO_SERVER_WAITERS_H_
@@ -11,24 +11,24 @@
 #include <set>
 #include <utility>
 
-#include "jaco/server/election_hold.h"
-#include "jaco/server/lifecycle/node.h"
+#include "jaco/server/no_leader_retry.h"
+#include "jaco/server/node/node.h"
 #include "jaco/server/wait.h"
 
 namespace jaco::server {
 
-// Loop thread. Topics have an order.
+// `Topic` must be ordered. Must be used on the event loop thread.
 template <typename Topic>
 class Waiters {
  public:
-  // Beyond this the oldest wait ends early. A server has fewer connections, so
-  // most of those have lost their client.
+  // Beyond this many waiters, the oldest returns early. A server has fewer
+  // connections than this, so most such waiters have lost their client.
   static constexpr size_t kWaitersMax = 40'000;
 
-  // Gives the index of the topic's last change.
+  // Returns the index of the topic's last change.
   using IndexOf = std::function<uint64_t(const Topic&)>;
 
-  // `node` outlives this.
+  // `node` must outlive this object.
   Waiters(Node* node, IndexOf index_of)
       : loop_(*node->env().loop), index_of_(std::move(index_of)), hold_(node) {}
   ~Waiters() {
@@ -38,8 +38,9 @@ class Waiters {
   Waiters(const Waiters&) = delete;
   Waiters& operator=(const Waiters&) = delete;
 
-  // The errors are those of ElectionHold::Read, also at the end of the time: a
-  // server that is cut off does not say that nothing has changed.
+  // Waits for a change of `topic`. Fails with the errors of
+  // NoLeaderRetry::Read, also when the wait times out, so that a partitioned
+  // server does not report that nothing has changed.
   void Await(Topic topic, const Wait& wait, Reply<uint64_t> reply) {
     auto begin = [this, topic = std::move(topic), wait,
                   reply = std::move(reply)](const absl::Status& read) mutable {
@@ -49,7 +50,8 @@ class Waiters {
                : hold_.Read(std::move(begin));
   }
 
-  // The topic may have changed. Its waits end in a later turn, if it has.
+  // Signals that `topic` may have changed. If it has, its waiters are completed
+  // in a later event loop iteration.
   void Wake(Topic topic) {
     const auto first = waiters_.lower_bound({topic, 0});
     if (first == waiters_.end() || first->first.first != topic) return;
@@ -57,7 +59,7 @@ class Waiters {
     if (look_ == 0) look_ = loop_.After(Duration(), [this] { LookAtWoken(); });
   }
 
-  // All waits end now, and later ones at once.
+  // Completes all waiters and makes later queries return immediately.
   void End() {
     ended_ = true;
     hold_.End();
@@ -68,18 +70,18 @@ class Waiters {
   }
 
   size_t size() const { return waiters_.size(); }
-  // This is the last of the topics that are waited for; there is one.
+  // Returns the greatest topic that has a waiter. Requires size() > 0.
   const Topic& last() const { return waiters_.rbegin()->first.first; }
 
  private:
   struct Waiter {
-    uint64_t found = 0;  // the index when it came
+    uint64_t found = 0;  // the topic's index when the wait began
     uint64_t after = 0;
     bool stale = false;
     Reply<uint64_t> reply;
     env::TimerId timer = 0;
   };
-  using Key = std::pair<Topic, uint64_t>;  // with a number of its own
+  using Key = std::pair<Topic, uint64_t>;  // the number makes the key unique
   using Place = typename std::map<Key, Waiter>::iterator;
 
   uint64_t IndexNow(const Topic& topic) const {
@@ -115,7 +117,8 @@ class Waiters {
     Await(std::move(topic), at_once, Take(waiter));
   }
 
-  // No reply takes another waiter away: new ones come in a later turn.
+  // The iterator stays valid: a reply never removes another waiter, and new
+  // waiters are added in a later event loop iteration.
   void LookAtWoken() {
     look_ = 0;
     for (const Topic& topic : std::exchange(woken_, {})) {
@@ -132,7 +135,7 @@ class Waiters {
 
   env::EventLoop& loop_;
   const IndexOf index_of_;
-  ElectionHold hold_;
+  NoLeaderRetry hold_;
   std::map<Key, Waiter> waiters_;
   std::map<uint64_t, Place> by_number_;
   uint64_t numbers_ = 0;

@@ -1,4 +1,4 @@
-// The limits of a server that a seed draws.
+// Copies the randomized server limits from `options` to `raft` and `replica`.
 
 #ifndef JACO_SIM_DRAWN_LIMITS_H_
 #define JACO_SIM_DRAWN_LIMITS_H_

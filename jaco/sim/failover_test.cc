@@ -16,7 +16,7 @@ namespace {
 
 constexpr uint64_t kRuns = 150;
 
-class FailoverTest : public testing::TestWithParam<int> {
+class FailoverTest : public ::testing::TestWithParam<int> {
  protected:
   static Duration TimeWithoutALeader(uint64_t seed, Duration link_delay) {
     SwarmOptions options;
@@ -57,7 +57,7 @@ TEST_P(FailoverTest, IsShortAlways) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Servers, FailoverTest, testing::Values(3, 5, 7));
+INSTANTIATE_TEST_SUITE_P(Servers, FailoverTest, ::testing::Values(3, 5, 7));
 
 }  // namespace
 }  // namespace jaco::sim

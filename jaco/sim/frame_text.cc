@@ -46,7 +46,7 @@ std::string Text(const server::ForwardAddress& address) {
                       address.address);
 }
 
-// Commands are bytes: an append names its entries by their ids only.
+// Commands are binary, so entries are shown by their IDs only.
 std::string Text(raft::Message message) {
   std::vector<raft::EntryPtr> entries;
   if (auto* append = std::get_if<raft::AppendEntriesRequest>(&message)) {

@@ -1,4 +1,4 @@
-// Frames between servers in words, for people.
+// Human-readable descriptions of the frames that servers exchange.
 
 #ifndef JACO_SIM_FRAME_TEXT_H_
 #define JACO_SIM_FRAME_TEXT_H_
@@ -9,7 +9,8 @@
 
 namespace jaco::sim {
 
-// One short line, as "Append term=2 prev=1:4 commit=3 entries=5..6".
+// Returns one short line, such as "Append term=2 prev=1:4 commit=3
+// entries=5..6".
 std::string DescribeFrame(absl::string_view frame);
 
 }  // namespace jaco::sim

@@ -1,4 +1,5 @@
-// The worlds of a program that jaco_sim_test (tools/sim.bzl) declares.
+// The entry point of a simulator program built with jaco_sim_test
+// (tools/sim.bzl).
 
 #ifndef JACO_SIM_MAKE_SUBJECT_H_
 #define JACO_SIM_MAKE_SUBJECT_H_
@@ -9,7 +10,7 @@
 
 namespace jaco::sim {
 
-// Declared here, and defined by each program in one of its sources.
+// Returns the system to simulate. Each program must define this function.
 std::unique_ptr<Subject> MakeSubject();
 
 }  // namespace jaco::sim

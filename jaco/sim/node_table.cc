@@ -8,11 +8,11 @@
 namespace jaco::sim {
 namespace {
 
-// The end of a log is so long.
+// The number of entries shown from the tail of each log.
 constexpr uint64_t kEntriesShown = 8;
 constexpr char kColumns[] = "%-5s %-12s %5s %6s %6s %7s %6s %7s  %s\n";
 
-// The table of members that the server has applied, behind its configuration.
+// Returns the server's applied member table, shown after its configuration.
 std::string TableOf(const fsm::ClusterState& state) {
   std::string text;
   for (const auto& [id, node] : state.nodes()) {
@@ -48,7 +48,7 @@ std::string RowOf(World& world, NodeNumber number) {
                                       TableOf(node.server()->state())));
 }
 
-// As "..., 3:17/noop, 3:18".
+// Returns the tail of `log`, such as "..., 3:17/noop, 3:18".
 std::string EndOfLog(const raft::Log& log) {
   std::string text;
   raft::LogIndex index = log.start().index;
@@ -59,7 +59,7 @@ std::string EndOfLog(const raft::Log& log) {
   while (index < log.last().index) {
     index = index.Next();
     raft::Entry shown = *log.At(index);
-    // Bytes, which say nothing to people.
+    // Omit command data, which is binary.
     if (shown.kind == raft::EntryKind::kCommand) shown.data.clear();
     absl::StrAppend(&text, text.empty() ? "" : ", ", raft::Describe(shown));
   }

@@ -1,4 +1,4 @@
-// All nodes of a world at one moment, as a table for people.
+// A human-readable table of the current state of all simulated nodes.
 
 #ifndef JACO_SIM_NODE_TABLE_H_
 #define JACO_SIM_NODE_TABLE_H_
@@ -9,8 +9,8 @@
 
 namespace jaco::sim {
 
-// A line a node, below a line of headings; then the ends of their logs, and the
-// links that let nothing through.
+// Returns a header line and one line for each node, followed by the tail of
+// each log and the links that are blocked.
 std::string DescribeNodes(World& world);
 
 }  // namespace jaco::sim

@@ -1,5 +1,5 @@
-// Somebody who watches a run, line by line. Watching changes nothing: a run has
-// the same hash with and without.
+// The interface for observing a run line by line. An observer does not affect
+// the run: the trace hash is the same with or without it.
 
 #ifndef JACO_SIM_OBSERVER_H_
 #define JACO_SIM_OBSERVER_H_
@@ -9,42 +9,45 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
-#include "jaco/sim/event.h"
+#include "jaco/sim/env/event.h"
 
 namespace jaco::sim {
 
-// An event, or something that happened within it. Lines of one event have its
-// number and follow each other; the first is the event itself.
+// An event, or something that happened during an event. The lines of one event
+// are consecutive and share its number. The first line is the event itself.
 struct TraceLine {
   uint64_t event = 0;
   Instant at;
   EventLabel label;
-  // Names a frame from kSend to its arrivals or its loss; 0: no frame.
+  // Identifies a frame from kSend until it arrives or is lost. 0 means no
+  // frame.
   uint64_t frame = 0;
   absl::string_view text;
 };
 
-// Where a server stands in its protocol.
+// The protocol state of a server.
 struct Standing {
-  absl::string_view role;  // "leader"; never freed
+  absl::string_view role;  // For example "leader". Must never be freed.
   uint64_t term = 0;
-  uint64_t last = 0;     // the last entry of its log
-  uint64_t durable = 0;  // the last that is on its disk
+  uint64_t last = 0;     // Index of the last log entry.
+  uint64_t durable = 0;  // Index of the last entry on disk.
   uint64_t commit = 0;
   uint64_t applied = 0;
-  bool changing = false;  // its members
-  std::string members;    // "1 2 3"; empty where nobody wants lines
+  bool changing = false;  // A membership change is in progress.
+  // For example "1 2 3". Empty unless an observer wants lines.
+  std::string members;
 };
 
 class Observer {
  public:
   virtual ~Observer() = default;
 
-  // Whether it wants lines. Making their text takes several times as long as
-  // the run, which is as fast as ever without.
+  // Returns true if the observer needs trace lines. Formatting them takes
+  // several times as long as the run itself, and an observer that returns false
+  // costs nothing.
   virtual bool WantsLines() const { return true; }
   virtual void OnLine(const TraceLine& line) = 0;
-  // Comes right before the kState line that says the same in words.
+  // Called just before the kState line that describes the same state as text.
   virtual void OnStanding(NodeNumber /*node*/, const Standing& /*now*/) {}
 };
 

@@ -3,13 +3,13 @@
 #include <type_traits>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/sim/event.h"
+#include "jaco/sim/env/event.h"
 
 namespace jaco::sim {
 namespace {
 
-constexpr int64_t kMillion = 1'000'000;
-constexpr int64_t kDayUs = 24 * 3600 * kMillion;
+constexpr int64_t kPpmScale = 1'000'000;
+constexpr int64_t kDayUs = 24 * 3600 * kPpmScale;
 constexpr int64_t kBytesMax = int64_t{1} << 30;
 
 int64_t ToInteger(Duration value) { return value.microseconds(); }
@@ -25,7 +25,7 @@ void FromInteger(int64_t integer, Integer& value) {
   value = static_cast<Integer>(integer);
 }
 
-// `Member` is a lambda without captures from the options to one of them.
+// `Member` is a captureless lambda that returns one field of the options.
 template <typename Member>
 constexpr OptionField Field(absl::string_view name, int64_t min, int64_t max,
                             int64_t calm, Member /*member*/) {
@@ -44,7 +44,7 @@ constexpr OptionField Field(absl::string_view name, int64_t min, int64_t max,
 
 using Options = SwarmOptions;
 
-constexpr OptionField kFields[] = {
+constexpr OptionField kOptionFields[] = {
     Field(
         "servers", 1, kNodesMax, 3,
         [](Options& o) -> auto& { return o.servers; }),
@@ -54,7 +54,7 @@ constexpr OptionField kFields[] = {
     Field(
         "rocksdb", 0, 1, 0, [](Options& o) -> auto& { return o.rocksdb; }),
     Field(
-        "store_flush_entries", 1, kMillion, 8192,
+        "store_flush_entries", 1, kPpmScale, 8192,
         [](Options& o) -> auto& { return o.store_flush_entries; }),
     Field(
         "segment_bytes", 1024, int64_t{16} << 20, 65536,
@@ -63,7 +63,7 @@ constexpr OptionField kFields[] = {
         "copy_on_write", 0, 1, 0,
         [](Options& o) -> auto& { return o.copy_on_write; }),
     Field(
-        "lying_disk_one_in", 0, kMillion, 0,
+        "lying_disk_one_in", 0, kPpmScale, 0,
         [](Options& o) -> auto& { return o.lying_disk_one_in; }),
     Field(
         "election_timeout_us", 1000, kDayUs * 30, 300'000,
@@ -87,16 +87,16 @@ constexpr OptionField kFields[] = {
         "link_tail_us", 0, kDayUs, 0,
         [](Options& o) -> auto& { return o.link.delay_tail; }),
     Field(
-        "loss_ppm", 0, kMillion, 0,
+        "loss_ppm", 0, kPpmScale, 0,
         [](Options& o) -> auto& { return o.link.loss; }),
     Field(
-        "duplicate_ppm", 0, kMillion, 0,
+        "duplicate_ppm", 0, kPpmScale, 0,
         [](Options& o) -> auto& { return o.link.duplicate; }),
     Field(
-        "reorder_ppm", 0, kMillion, 0,
+        "reorder_ppm", 0, kPpmScale, 0,
         [](Options& o) -> auto& { return o.link.reorder; }),
     Field(
-        "late_ppm", 0, kMillion, 0,
+        "late_ppm", 0, kPpmScale, 0,
         [](Options& o) -> auto& { return o.link.late; }),
     Field(
         "late_by_us", 0, kDayUs, 0,
@@ -120,10 +120,10 @@ constexpr OptionField kFields[] = {
         "priorities", 0, 1, 0,
         [](Options& o) -> auto& { return o.priorities; }),
     Field(
-        "snapshot_entries", 1, kMillion, 8192,
+        "snapshot_entries", 1, kPpmScale, 8192,
         [](Options& o) -> auto& { return o.snapshot_entries; }),
     Field(
-        "snapshot_trailing", 0, kMillion, 1024,
+        "snapshot_trailing", 0, kPpmScale, 1024,
         [](Options& o) -> auto& { return o.snapshot_trailing; }),
     Field(
         "snapshot_log_bytes", 1, kBytesMax, int64_t{16} << 20,
@@ -135,34 +135,34 @@ constexpr OptionField kFields[] = {
         "snapshot_window", 1, 1024, 4,
         [](Options& o) -> auto& { return o.snapshot_window; }),
     Field(
-        "append_entries", 1, kMillion, 1024,
+        "append_entries", 1, kPpmScale, 1024,
         [](Options& o) -> auto& { return o.append_entries; }),
     Field(
         "append_bytes", 1, kBytesMax, int64_t{1} << 20,
         [](Options& o) -> auto& { return o.append_bytes; }),
     Field(
-        "inflight_messages", 1, kMillion, 64,
+        "inflight_messages", 1, kPpmScale, 64,
         [](Options& o) -> auto& { return o.inflight_messages; }),
     Field(
         "inflight_bytes", 1, kBytesMax, int64_t{8} << 20,
         [](Options& o) -> auto& { return o.inflight_bytes; }),
     Field(
-        "uncommitted_entries", 1, kMillion, 16384,
+        "uncommitted_entries", 1, kPpmScale, 16384,
         [](Options& o) -> auto& { return o.uncommitted_entries; }),
     Field(
-        "reads_max", 1, kMillion, 16384,
+        "reads_max", 1, kPpmScale, 16384,
         [](Options& o) -> auto& { return o.reads_max; }),
     Field(
-        "read_rounds", 1, kMillion, 4,
+        "read_rounds", 1, kPpmScale, 4,
         [](Options& o) -> auto& { return o.read_rounds; }),
     Field(
-        "committed_entries", 1, kMillion, 4096,
+        "committed_entries", 1, kPpmScale, 4096,
         [](Options& o) -> auto& { return o.committed_entries; }),
     Field(
         "write_bytes", 1, kBytesMax, int64_t{4} << 20,
         [](Options& o) -> auto& { return o.write_bytes; }),
     Field(
-        "forwards", 1, kMillion, 4096,
+        "forwards", 1, kPpmScale, 4096,
         [](Options& o) -> auto& { return o.forwards; }),
     Field(
         "propose_timeout_us", 1000, kDayUs, 10'000'000,
@@ -196,6 +196,8 @@ constexpr OptionField kFields[] = {
     Field(
         "variables", 0, 1, 0, [](Options& o) -> auto& { return o.variables; }),
     Field(
+        "integrity", 0, 1, 0, [](Options& o) -> auto& { return o.integrity; }),
+    Field(
         "plan_changes", 1, 256, 128,
         [](Options& o) -> auto& { return o.plan_changes; }),
     Field(
@@ -207,10 +209,10 @@ constexpr OptionField kFields[] = {
         "client_timeout_us", 1, kDayUs, 2'000'000,
         [](Options& o) -> auto& { return o.client_timeout; }),
     Field(
-        "fault_time_us", 0, 1'000'000 * kMillion, 0,
+        "fault_time_us", 0, 1'000'000 * kPpmScale, 0,
         [](Options& o) -> auto& { return o.fault_time; }),
     Field(
-        "liveness_time_us", 1, 1'000'000 * kMillion, 20'000'000,
+        "liveness_time_us", 1, 1'000'000 * kPpmScale, 20'000'000,
         [](Options& o) -> auto& { return o.liveness_time; }),
     Field(
         "lose_some", 0, 1, 0, [](Options& o) -> auto& { return o.lose_some; }),
@@ -220,26 +222,26 @@ constexpr OptionField kFields[] = {
 
 }  // namespace
 
-absl::Span<const OptionField> OptionFields() { return kFields; }
+absl::Span<const OptionField> OptionFields() { return kOptionFields; }
 
 const OptionField* FindOptionField(absl::string_view name) {
-  for (const OptionField& field : kFields) {
+  for (const OptionField& field : kOptionFields) {
     if (field.name == name) return &field;
   }
   return nullptr;
 }
 
 absl::Status CheckOptions(const SwarmOptions& options) {
-  for (const OptionField& field : kFields) {
+  for (const OptionField& field : kOptionFields) {
     const int64_t value = field.get(options);
     if (value >= field.min && value <= field.max) continue;
-    return absl::InvalidArgumentError(absl::StrCat(field.name, ": ", value,
-                                                   " is not from ", field.min,
-                                                   " to ", field.max));
+    return absl::InvalidArgumentError(
+        absl::StrCat(field.name, ": ", value, " is not in the range ",
+                     field.min, " to ", field.max));
   }
   if (options.servers + options.spares > kNodesMax) {
     return absl::InvalidArgumentError(
-        absl::StrCat("servers and spares: together more than ", kNodesMax));
+        absl::StrCat("servers plus spares must not exceed ", kNodesMax));
   }
   return absl::OkStatus();
 }

@@ -1,5 +1,5 @@
-// The options of a world by name: files, command lines and messages have them
-// by this one table.
+// The table of simulation options by name. Scenario files, command lines and
+// error messages all use it.
 
 #ifndef JACO_SIM_OPTION_FIELDS_H_
 #define JACO_SIM_OPTION_FIELDS_H_
@@ -14,26 +14,26 @@
 
 namespace jaco::sim {
 
-// All but SwarmOptions::faults.
+// Describes one option. Every option except SwarmOptions::faults has an entry.
 struct OptionField {
-  absl::string_view name;  // times end in _us
+  absl::string_view name;  // Names of durations end in _us.
   int64_t min;
   int64_t max;
-  // The value with the least going on: whoever simplifies a world tries it.
+  // The least disruptive value, which the shrinker tries.
   int64_t calm;
   int64_t (*get)(const SwarmOptions& options);
   void (*set)(SwarmOptions& options, int64_t value);
 };
 
 absl::Span<const OptionField> OptionFields();
-// nullptr: no option has that name.
+// Returns the option called `name`, or nullptr if there is none.
 const OptionField* FindOptionField(absl::string_view name);
 
-// kInvalidArgument names the option whose value is out of its range, or those
-// that do not go together.
+// Returns kInvalidArgument, naming the options, if a value is out of range or
+// two options conflict.
 absl::Status CheckOptions(const SwarmOptions& options);
 
-// The names of all kinds of faults, with spaces between them.
+// Returns the names of all fault kinds, separated by spaces.
 std::string FaultKindNames();
 
 }  // namespace jaco::sim

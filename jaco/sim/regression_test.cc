@@ -1,4 +1,4 @@
-// Scenarios that once showed a bug pass now.
+// Checks that scenarios that reproduced past bugs pass.
 
 #include <gtest/gtest.h>
 

@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
+#include "jaco/auth/token/token_state.h"
 #include "jaco/base/error.h"
-#include "jaco/resources/token/token_state.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
 #include "jaco/sim/world.h"

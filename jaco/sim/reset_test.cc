@@ -15,7 +15,7 @@
 namespace jaco::sim {
 namespace {
 
-class ResetTest : public testing::TestWithParam<int> {
+class ResetTest : public ::testing::TestWithParam<int> {
  protected:
   static SwarmOptions Options() {
     SwarmOptions options;
@@ -82,7 +82,7 @@ TEST_P(ResetTest, AllOfALeadersResetsLeaveALeader) {
   EXPECT_FALSE(world_.findings().first().has_value());
 }
 
-INSTANTIATE_TEST_SUITE_P(Servers, ResetTest, testing::Values(3, 5));
+INSTANTIATE_TEST_SUITE_P(Servers, ResetTest, ::testing::Values(3, 5));
 
 }  // namespace
 }  // namespace jaco::sim

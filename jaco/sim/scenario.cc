@@ -10,7 +10,7 @@
 #include "google/protobuf/io/tokenizer.h"
 #include "google/protobuf/text_format.h"
 #include "jaco/base/check.h"
-#include "jaco/sim/event.h"
+#include "jaco/sim/env/event.h"
 #include "jaco/sim/option_fields.h"
 #include "jaco/sim/scenario.pb.h"
 
@@ -19,7 +19,7 @@ namespace {
 
 using google::protobuf::FieldDescriptor;
 
-// Years: no sum of two times overflows.
+// About 35 years, small enough that adding two times cannot overflow.
 constexpr int64_t kMicrosMax = int64_t{1} << 50;
 constexpr uint32_t kClientsMax = 1000;
 
@@ -37,11 +37,11 @@ absl::Status Invalid(absl::string_view place, absl::string_view what) {
 }
 
 std::string UnknownFault(absl::string_view kind) {
-  return absl::StrCat("there is no fault \"", kind, "\"; there are ",
-                      FaultKindNames());
+  return absl::StrCat("unknown fault \"", kind,
+                      "\"; valid faults: ", FaultKindNames());
 }
 
-// ---- To a file.
+// ---- Writing.
 
 file::Options ToFile(const SwarmOptions& options) {
   file::Options result;
@@ -87,7 +87,7 @@ file::Operation ToFile(const Operation& operation) {
   return result;
 }
 
-// ---- From a file.
+// ---- Parsing.
 
 bool IsTime(int64_t micros) { return micros >= 0 && micros <= kMicrosMax; }
 
@@ -102,9 +102,9 @@ absl::StatusOr<SwarmOptions> FromFile(const file::Options& options) {
         is_bool ? static_cast<int64_t>(reflection.GetBool(options, &place))
                 : reflection.GetInt64(options, &place);
     if (value < field.min || value > field.max) {
-      return Invalid(
-          absl::StrCat("options: ", field.name),
-          absl::StrCat(value, " is not from ", field.min, " to ", field.max));
+      return Invalid(absl::StrCat("options: ", field.name),
+                     absl::StrCat(value, " is not in the range ", field.min,
+                                  " to ", field.max));
     }
     field.set(result, value);
   }
@@ -148,14 +148,14 @@ absl::StatusOr<Fault> FromFile(const file::Fault& fault, int nodes) {
 
 absl::StatusOr<Operation> FromFile(const file::Operation& operation) {
   if (operation.what().empty()) {
-    return absl::InvalidArgumentError("it does not say what to do");
+    return absl::InvalidArgumentError("the field \"what\" is missing");
   }
   if (!IsTime(operation.at_us())) {
-    return absl::InvalidArgumentError("its time is negative or too long");
+    return absl::InvalidArgumentError("at_us is negative or too large");
   }
   if (operation.client() >= kClientsMax) {
     return absl::InvalidArgumentError(
-        absl::StrCat("clients are numbered up to ", kClientsMax - 1));
+        absl::StrCat("the client number must not exceed ", kClientsMax - 1));
   }
   return Operation{.at = Instant() + Microseconds(operation.at_us()),
                    .what = operation.what(),
@@ -163,7 +163,7 @@ absl::StatusOr<Operation> FromFile(const file::Operation& operation) {
                    .draw = operation.draw()};
 }
 
-// Keeps the first error of the text parser, with its place.
+// Keeps the first error of the text parser, with its line and column.
 class FirstError final : public google::protobuf::io::ErrorCollector {
  public:
   void AddError(int line, int column, const std::string& message) override {
@@ -193,7 +193,7 @@ std::string ScenarioText(const Scenario& scenario) {
   google::protobuf::TextFormat::Printer printer;
   std::string text;
   JACO_CHECK(printer.PrintToString(head, &text));
-  // People read and edit the rest: a line for each.
+  // Print each fault and operation on one line, because people edit them.
   printer.SetSingleLineMode(true);
   const auto add = [&](absl::string_view name, const auto& item) {
     std::string line;
@@ -206,10 +206,10 @@ std::string ScenarioText(const Scenario& scenario) {
 }
 
 absl::StatusOr<Scenario> ParseScenario(absl::string_view text) {
-  absl::ConsumePrefix(&text, "\xef\xbb\xbf");  // some editors' mark
+  absl::ConsumePrefix(&text, "\xef\xbb\xbf");  // Byte order mark.
   if (absl::StrContains(text, '\0')) {
     return absl::InvalidArgumentError(
-        "it is in UTF-16, or no text at all: save it as UTF-8");
+        "it is UTF-16 or binary; save it as UTF-8");
   }
   if (text.size() > kScenarioBytesMax) {
     return absl::InvalidArgumentError("it is larger than 64 MiB");
@@ -218,7 +218,7 @@ absl::StatusOr<Scenario> ParseScenario(absl::string_view text) {
   FirstError error;
   google::protobuf::TextFormat::Parser parser;
   parser.RecordErrorsTo(&error);
-  // A comment ends with its line, whatever ends that.
+  // Normalize line endings so that a comment ends at any kind of line break.
   if (!parser.ParseFromString(
           absl::StrReplaceAll(text, {{"\r\n", "\n"}, {"\r", "\n"}}), &read)) {
     return absl::InvalidArgumentError(error.text());
@@ -253,7 +253,7 @@ absl::StatusOr<Scenario> ParseScenario(absl::string_view text) {
     scenario.operations.push_back(*std::move(operation));
   }
   if (!read.has_seed()) {
-    return absl::InvalidArgumentError("it names no seed");
+    return absl::InvalidArgumentError("it has no seed");
   }
   SortByTime(scenario.faults);
   SortByTime(scenario.operations);

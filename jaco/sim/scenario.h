@@ -1,5 +1,5 @@
-// A run as data: what happens in a world, and everything that it depends on. A
-// seed is one way of making it, a file another.
+// A complete description of a run: its options, faults and operations. A
+// scenario is generated from a seed or read from a file.
 
 #ifndef JACO_SIM_SCENARIO_H_
 #define JACO_SIM_SCENARIO_H_
@@ -11,29 +11,31 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "jaco/sim/operations.h"
-#include "jaco/sim/schedule.h"
+#include "jaco/sim/faults/schedule.h"
 #include "jaco/sim/swarm_options.h"
+#include "jaco/sim/workload/operations.h"
 
 namespace jaco::sim {
 
 struct Scenario {
-  // Decides what is not written down: delays, which frames are lost, what a
-  // disk keeps when its power fails.
+  // Seeds everything that is not listed explicitly: delays, lost frames, and
+  // what a disk keeps after a power failure.
   uint64_t seed = 0;
   SwarmOptions options;
-  std::vector<Fault> faults;          // by time
-  std::vector<Operation> operations;  // by time
-  std::string violates;  // the check that fails in it; empty: none is known
+  std::vector<Fault> faults;          // Sorted by time.
+  std::vector<Operation> operations;  // Sorted by time.
+  std::string violates;               // The check known to fail, or empty.
 };
 
-// A limit on the text of a scenario, and on its faults and operations together.
+// Limits on the size of a scenario file and on its total number of faults and
+// operations.
 inline constexpr size_t kScenarioBytesMax = size_t{64} << 20;
 inline constexpr size_t kScenarioEventsMax = 1'000'000;
 
-// As scenario.proto has it. Options with their first value are left out.
+// Returns the scenario in the text format of scenario.proto. Options with
+// default values are omitted.
 std::string ScenarioText(const Scenario& scenario);
-// kInvalidArgument names the line or the value that cannot be.
+// Parses a scenario. Returns kInvalidArgument naming the invalid line or value.
 absl::StatusOr<Scenario> ParseScenario(absl::string_view text);
 
 }  // namespace jaco::sim

@@ -53,7 +53,7 @@ TEST(ScenarioTest, AFileRunsAsItsSeed) {
   }
 }
 
-// The file and the table of options are two lists.
+// scenario.proto and OptionFields() list the options separately and must agree.
 TEST(ScenarioTest, TheFileHasAllOptions) {
   const auto* options = file::Options::descriptor();
   for (const OptionField& field : OptionFields()) {
@@ -66,25 +66,25 @@ TEST(ScenarioTest, TheFileHasAllOptions) {
     EXPECT_LE(first, field.max) << field.name;
   }
   EXPECT_EQ(static_cast<size_t>(options->field_count()),
-            OptionFields().size() + 1);  // `rate`
+            OptionFields().size() + 1);  // Plus `rate`.
 }
 
 TEST(ScenarioTest, ErrorsNameTheirPlace) {
   EXPECT_EQ(ErrorOf("seed: 7\noptions { servers: 12 }"),
-            "options: servers: 12 is not from 1 to 9");
+            "options: servers: 12 is not in the range 1 to 9");
   EXPECT_EQ(ErrorOf("options { servers: 5 spares: 5 }"),
-            "options: servers and spares: together more than 9");
+            "options: servers plus spares must not exceed 9");
   EXPECT_EQ(ErrorOf("fault { at_us: 5 kind: \"crahs\" }"),
-            "fault at 5 us: there is no fault \"crahs\"; there are " +
+            "fault at 5 us: unknown fault \"crahs\"; valid faults: " +
                 FaultKindNames());
   EXPECT_EQ(ErrorOf("fault { at_us: 5 kind: \"crash\" node: 4 }"),
             "fault at 5 us: there are only 3 nodes");
   EXPECT_EQ(ErrorOf("fault { at_us: -5 kind: \"crash\" }"),
             "fault at -5 us: a time is negative or too long");
   EXPECT_EQ(ErrorOf("operation { at_us: 5 }"),
-            "operation at 5 us: it does not say what to do");
+            "operation at 5 us: the field \"what\" is missing");
   EXPECT_EQ(ErrorOf("operation { at_us: 5 what: \"put\" client: 1000 }"),
-            "operation at 5 us: clients are numbered up to 999");
+            "operation at 5 us: the client number must not exceed 999");
   EXPECT_EQ(ErrorOf("seed: 7\nsede: 7"),
             "line 2, column 5: Message type \"jaco.sim.file.Scenario\" has no "
             "field named \"sede\".");
@@ -93,16 +93,17 @@ TEST(ScenarioTest, ErrorsNameTheirPlace) {
 TEST(ScenarioTest, AnOperationThatNobodyDoesIsNamed) {
   Scenario scenario;
   scenario.operations.push_back({Instant() + Microseconds(5), "pay", 0, 0});
-  EXPECT_EQ(ClusterSubject().Check(scenario).message(),
-            "operation at 5 us: nobody does \"pay\" here; there are issue "
-            "revoke list backup show put get delete swap transaction compact "
-            "lease lock watch job-run job-stop job-evaluate "
-            "job-revert job-scale job-dispatch job-steer job-configure job-key "
-            "job-collect "
-            "job-watch task-move task-logs task-restart host-drain "
-            "host-undrain host-eligibility host-purge agent-crash host-crash "
-            "host-wipe host-cut host-disk-full task-kill var-put var-swap "
-            "var-get var-remove var-watch var-lock var-rotate var-events");
+  EXPECT_EQ(
+      ClusterSubject().Check(scenario).message(),
+      "operation at 5 us: unknown operation \"pay\"; valid operations: issue "
+      "revoke list backup show put get delete swap transaction compact "
+      "lease lock watch job-run job-stop job-evaluate "
+      "job-revert job-scale job-dispatch job-steer job-configure job-key "
+      "job-collect "
+      "job-watch task-move task-logs task-restart host-drain "
+      "host-undrain host-eligibility host-purge agent-crash host-crash "
+      "host-wipe host-cut host-disk-full task-kill var-put var-swap "
+      "var-get var-remove var-watch var-lock var-rotate var-events");
 }
 
 }  // namespace

@@ -6,15 +6,15 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
-#include "jaco/server/lifecycle/whereabouts.h"
-#include "jaco/sim/addressed_network.h"
+#include "jaco/server/node/advertise_address.h"
 #include "jaco/sim/checkers/state_limits.h"
 #include "jaco/sim/drawn_limits.h"
+#include "jaco/sim/env/addressed_network.h"
+#include "jaco/sim/env/sim_host.h"
+#include "jaco/sim/env/sim_pki.h"
+#include "jaco/sim/env/stream.h"
 #include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/keys/etcd_port.h"
-#include "jaco/sim/sim_host.h"
-#include "jaco/sim/sim_pki.h"
-#include "jaco/sim/stream.h"
 
 namespace jaco::sim {
 namespace {
@@ -29,17 +29,27 @@ void SetAutopilot(const SwarmOptions& options,
   autopilot.tick = options.heartbeat_interval * 2;
   autopilot.settle_min = options.settle_time;
   autopilot.remove_dead_after = options.remove_dead_after;
-  autopilot.leave_patience = options.settle_time * 4;
+  autopilot.leave_timeout = options.settle_time * 4;
   autopilot.config.set_last_contact_threshold_ns(
       options.election_timeout.nanoseconds());
   autopilot.config.set_server_stabilization_time_ns(0);
+}
+
+server::IntegrityOptions IntegrityOptionsOf(const SwarmOptions& options) {
+  if (!options.integrity) {
+    return {.scrub_interval = Duration(), .digest_interval = Duration()};
+  }
+  return {.scrub_interval = Seconds(3),
+          .scrub_bytes_per_second = uint64_t{1} << 30,
+          .digest_interval = Seconds(1),
+          .retry = Milliseconds(500)};
 }
 
 // `incarnation` draws what may differ from start to start.
 server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
                                 Prng incarnation) {
   const SwarmOptions& options = context.options;
-  const server::FoundingMember member = MemberOf(number);
+  const server::InitialMember member = MemberOf(number);
   server::ServerOptions result;
   result.node_name = member.name;
   result.data_dir = SimNode::kDataDirectory;
@@ -70,6 +80,7 @@ server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
                   .retry_max = options.election_timeout * 8};
   SetAutopilot(options, result.autopilot);
   result.jobs = JobOptionsOf(options);
+  result.integrity = IntegrityOptionsOf(options);
   result.state = kStateLimits;
   result.join_peer = context.join_peer;
   return result;
@@ -93,7 +104,7 @@ std::unique_ptr<env::Network> NetworkOf(const NodeContext& context,
 
 }  // namespace
 
-server::FoundingMember MemberOf(NodeNumber number) {
+server::InitialMember MemberOf(NodeNumber number) {
   return {raft::NodeId(number), absl::StrCat("n", int{number}),
           absl::StrCat(kAddressHead, int{number}, kAddressTail)};
 }
@@ -245,7 +256,7 @@ void SimNode::Doom(absl::string_view what, const absl::Status& status,
                    bool runs) {
   failed_ = true;
   // A disk that is full may keep a server from starting. One that runs waits.
-  if (computer_.IsDisksFault(status, /*waits_for_room=*/runs)) return;
+  if (computer_.IsExplainedByDiskFault(status, /*waits_for_room=*/runs)) return;
   context_.findings.Report(
       "server_failed",
       absl::StrCat("node ", number_, ": ", what, ": ", status.ToString()));

@@ -11,16 +11,16 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "jaco/app/server.h"
 #include "jaco/base/time.h"
 #include "jaco/raft/checking/invariants.h"
-#include "jaco/server/server.h"
 #include "jaco/sim/checkers/findings.h"
-#include "jaco/sim/disk_damage.h"
-#include "jaco/sim/event_queue.h"
-#include "jaco/sim/sim_computer.h"
-#include "jaco/sim/sim_file_system.h"
-#include "jaco/sim/sim_network.h"
-#include "jaco/sim/sim_tls.h"
+#include "jaco/sim/env/event_queue.h"
+#include "jaco/sim/env/sim_computer.h"
+#include "jaco/sim/env/sim_file_system.h"
+#include "jaco/sim/env/sim_network.h"
+#include "jaco/sim/env/sim_tls.h"
+#include "jaco/sim/faults/disk_damage.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
 
@@ -53,7 +53,7 @@ struct NodeContext {
 };
 
 // A node's name and address; its id is its number, unless it joins by a token.
-server::FoundingMember MemberOf(NodeNumber number);
+server::InitialMember MemberOf(NodeNumber number);
 
 class SimNode {
  public:

@@ -8,23 +8,24 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/prng.h"
-#include "jaco/server/keys/raft_keys.h"
-#include "jaco/server/membership/voter_policy.h"
-#include "jaco/sim/bearer.h"
-#include "jaco/sim/calm_wishes.h"
-#include "jaco/sim/cluster_trades.h"
-#include "jaco/sim/growth.h"
+#include "jaco/cluster/membership/voter_policy.h"
+#include "jaco/kv/service/replicated_kv.h"
+#include "jaco/sim/env/stream.h"
+#include "jaco/sim/faults/loss.h"
+#include "jaco/sim/faults/nemesis.h"
+#include "jaco/sim/faults/schedule.h"
 #include "jaco/sim/jobs/job_workload.h"
+#include "jaco/sim/keys/integrity_workload.h"
 #include "jaco/sim/keys/key_workload.h"
-#include "jaco/sim/loss.h"
-#include "jaco/sim/nemesis.h"
 #include "jaco/sim/node_table.h"
-#include "jaco/sim/schedule.h"
-#include "jaco/sim/stream.h"
 #include "jaco/sim/text_trace.h"
 #include "jaco/sim/trace.h"
 #include "jaco/sim/variables/variable_workload.h"
-#include "jaco/sim/workload.h"
+#include "jaco/sim/workload/bearer.h"
+#include "jaco/sim/workload/cluster_client_kinds.h"
+#include "jaco/sim/workload/fault_free_checks.h"
+#include "jaco/sim/workload/growth.h"
+#include "jaco/sim/workload/workload.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
@@ -35,7 +36,8 @@ constexpr uint64_t kEventsMax = 20'000'000;
 // For so many election timeouts nobody else may become leader.
 constexpr int64_t kSteadyTimeouts = 6;
 // Logs are cut when a snapshot has been taken, and when keys are durable.
-constexpr Duration kKeysFlushed = server::RaftKeys::kFlushEvery + Seconds(1);
+constexpr Duration kKeysFlushed =
+    server::ReplicatedKv::kFlushEvery + Seconds(1);
 
 class Simulation {
  public:
@@ -50,6 +52,7 @@ class Simulation {
     if (scenario.options.keys) {
       keys_.emplace(world_, scenario.seed, scenario.operations);
     }
+    if (scenario.options.integrity) integrity_.emplace(world_);
     if (scenario.options.hosts > 0) jobs_.emplace(world_, scenario.operations);
     if (scenario.options.variables)
       variables_.emplace(world_, scenario.operations);
@@ -67,6 +70,8 @@ class Simulation {
   bool RunWithoutSome();
   bool GetWell();
   bool KeysAreWell(Instant deadline);
+  bool CorruptionIsRepaired();
+  bool DivergenceIsRepaired();
   bool JobsAreWell();
   bool RunJobsUntil(std::string (JobWorkload::*why_not)());
   bool NothingLeaks();
@@ -87,6 +92,7 @@ class Simulation {
   Bearer bearer_;
   Nemesis nemesis_;
   std::optional<KeyWorkload> keys_;
+  std::optional<IntegrityWorkload> integrity_;
   std::optional<JobWorkload> jobs_;
   std::optional<VariableWorkload> variables_;
   Prng loss_;
@@ -154,6 +160,7 @@ bool Simulation::RunUntil(Instant deadline, absl::string_view wish,
       return false;
     }
     if (keys_.has_value()) keys_->AfterEvent();
+    if (integrity_.has_value()) integrity_->AfterEvent();
     if (jobs_.has_value()) jobs_->AfterEvent();
     if (variables_.has_value()) variables_->AfterEvent();
     if (findings.first().has_value()) return false;
@@ -174,9 +181,11 @@ bool Simulation::RunLiveness() {
   workload_.Finish();
   bearer_.Stop();
   if (keys_.has_value()) keys_->Finish();
+  if (integrity_.has_value()) integrity_->Finish();
   if (jobs_.has_value()) jobs_->Finish();
   if (variables_.has_value()) variables_->Finish();
-  return (!world_.options().lose_some || RunWithoutSome()) && GetWell();
+  return (!world_.options().lose_some || RunWithoutSome()) && GetWell() &&
+         (!integrity_.has_value() || DivergenceIsRepaired());
 }
 
 // Nobody may have to wait for servers that the rest can do without.
@@ -197,7 +206,38 @@ bool Simulation::RunWithoutSome() {
   return true;
 }
 
+bool Simulation::CorruptionIsRepaired() {
+  constexpr Duration kLookEvery = Milliseconds(500);
+  const Instant deadline = world_.now() + world_.options().liveness_time * 2;
+  for (;;) {
+    const std::string what = integrity_->Unrepaired();
+    if (what.empty()) return true;
+    if (world_.now() >= deadline) {
+      return RunUntil(deadline,
+                      absl::StrCat("corruption is repaired (", what, ")"),
+                      [] { return false; });
+    }
+    const Instant next = world_.now() + kLookEvery;
+    world_.queue().Schedule(next, kWorldOwner, {EventKind::kPhase}, [] {});
+    if (!RunUntil(next, "", [] { return false; })) return false;
+  }
+}
+
+// This comes last, when no client can see the difference. KeyDigests judges the
+// result of the repair.
+bool Simulation::DivergenceIsRepaired() {
+  if (!keys_.has_value()) return true;
+  keys_->StopSampling();
+  if (!integrity_->DivergeOneMember()) return true;
+  return CorruptionIsRepaired() &&
+         KeysAreWell(world_.now() + world_.options().liveness_time);
+}
+
 bool Simulation::GetWell() {
+  if (integrity_.has_value() && lost_.servers.empty() &&
+      !CorruptionIsRepaired()) {
+    return false;
+  }
   if (jobs_.has_value() && !JobsAreWell()) return false;
   // A server that hears and is not heard keeps its callers waiting.
   const Instant deadline = world_.now() + world_.options().liveness_time *
@@ -288,13 +328,13 @@ bool Simulation::GrantWishes() {
                world_.fabric().LastArrival());
   world_.queue().Schedule(calm, kWorldOwner, {EventKind::kPhase}, [] {});
   if (!RunUntil(calm, "", [] { return false; })) return false;
-  CalmWishes wishes(world_, [this](Duration time, absl::string_view wish,
-                                   absl::FunctionRef<bool()> done) {
+  FaultFreeChecks wishes(world_, [this](Duration time, absl::string_view wish,
+                                        absl::FunctionRef<bool()> done) {
     const Instant deadline = world_.now() + time;
     world_.queue().Schedule(deadline, kWorldOwner, {EventKind::kPhase}, [] {});
     return RunUntil(deadline, wish, done);
   });
-  return wishes.AreGranted() &&
+  return wishes.RequestsComplete() &&
          (!IsSlow(world_.options()) || wishes.LeadersAreReplaced()) &&
          RunUntil(world_.now() + world_.options().liveness_time,
                   "all members follow one leader after a wish",
@@ -303,11 +343,11 @@ bool Simulation::GrantWishes() {
 
 // With all servers back, jobs and hosts go, so that the cluster can be quiet.
 bool Simulation::JobsAreWell() {
-  if (!RunJobsUntil(&JobWorkload::WhyNotWell)) return false;
+  if (!RunJobsUntil(&JobWorkload::WhyNotConverged)) return false;
   return !lost_.servers.empty() ||
          (RunJobsUntil(&JobWorkload::WhyNotDrained) &&
           RunJobsUntil(&JobWorkload::WhyNotStopped) &&
-          RunJobsUntil(&JobWorkload::WhyNotForgotten));
+          RunJobsUntil(&JobWorkload::WhyNotCollected));
 }
 
 // Rolling updates, reschedules and drains take their turns, each for seconds.
@@ -469,7 +509,7 @@ Scenario ClusterSubject::Draw(uint64_t seed,
 
 absl::Status ClusterSubject::Check(const Scenario& scenario) const {
   return CheckOperations(scenario.operations,
-                         ClusterTrades(scenario.options).All());
+                         ClusterClientKinds(scenario.options).All());
 }
 
 RunResult ClusterSubject::Run(const Scenario& scenario, Observer* observer,

@@ -8,10 +8,10 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/sim/cluster_trades.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
-#include "jaco/sim/workload.h"
+#include "jaco/sim/workload/cluster_client_kinds.h"
+#include "jaco/sim/workload/workload.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {

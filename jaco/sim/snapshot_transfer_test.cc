@@ -12,11 +12,11 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/time.h"
 #include "jaco/raft/types.h"
-#include "jaco/sim/cluster_trades.h"
 #include "jaco/sim/sim_node.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
-#include "jaco/sim/workload.h"
+#include "jaco/sim/workload/cluster_client_kinds.h"
+#include "jaco/sim/workload/workload.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
@@ -175,7 +175,7 @@ TEST(SnapshotTransferTest, AnotherLeaderTakesOver) {
     EXPECT_EQ(found, parts);
     EXPECT_GE(cluster.SizeAt(kFollower, found[0]), arrived);
     arrived = cluster.SizeAt(kFollower, found[0]);
-    return testing::Test::HasFailure();
+    return ::testing::Test::HasFailure();
   }));
   EXPECT_NE(cluster.world().Leader(), old);
   ASSERT_TRUE(

@@ -8,11 +8,11 @@
 namespace jaco::sim {
 namespace {
 
-// Behind, equal or ahead.
+// Returns 0, 1 or 2 if `a` is less than, equal to or greater than `b`.
 uint64_t Compare(uint64_t a, uint64_t b) { return a < b ? 0 : a == b ? 1 : 2; }
 
-// All of a server that counts, compared with the furthest of the others.
-uint64_t CodeOf(const Standing& node, uint64_t term, uint64_t commit) {
+// Encodes a server's state relative to the highest term and commit index.
+uint64_t CoverageCodeOf(const Standing& node, uint64_t term, uint64_t commit) {
   uint64_t code = 0;
   for (const char c : node.role) {
     code = Mix64(code ^ static_cast<uint8_t>(c));
@@ -41,7 +41,7 @@ uint64_t StateCoverage::Fingerprint() const {
   std::array<uint64_t, kNodesMax> codes = {};
   size_t count = 0;
   for (const auto& [number, node] : nodes_) {
-    codes[count++] = CodeOf(node, term, commit);
+    codes[count++] = CoverageCodeOf(node, term, commit);
   }
   std::sort(codes.begin(), codes.begin() + static_cast<ptrdiff_t>(count));
   uint64_t hash = count;

@@ -1,5 +1,6 @@
-// The abstract states that the protocol of a world has been in: how its servers
-// stand to each other, whichever they are and however far their logs go.
+// Collects the abstract protocol states that a run reaches. An abstract state
+// describes how the servers relate to each other, ignoring their identities and
+// absolute log positions.
 
 #ifndef JACO_SIM_STATE_COVERAGE_H_
 #define JACO_SIM_STATE_COVERAGE_H_
@@ -8,21 +9,21 @@
 #include <map>
 #include <set>
 
-#include "jaco/sim/event.h"
+#include "jaco/sim/env/event.h"
 #include "jaco/sim/observer.h"
 
 namespace jaco::sim {
 
 class StateCoverage final : public Observer {
  public:
-  // A limit on the states of one run; further ones are left out.
+  // The maximum number of states for one run. Further states are dropped.
   static constexpr size_t kStatesMax = 100'000;
 
   bool WantsLines() const override { return false; }
   void OnLine(const TraceLine& /*line*/) override {}
   void OnStanding(NodeNumber node, const Standing& now) override;
 
-  // Fingerprints, the same for equal states of any two runs.
+  // Returns the fingerprints of the states, which are comparable across runs.
   const std::set<uint64_t>& states() const { return states_; }
 
  private:

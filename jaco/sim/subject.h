@@ -1,4 +1,5 @@
-// Worlds of one kind, for tools that run many of them.
+// A system to simulate. The command-line tools run scenarios through this
+// interface.
 
 #ifndef JACO_SIM_SUBJECT_H_
 #define JACO_SIM_SUBJECT_H_
@@ -18,24 +19,26 @@ class Subject {
  public:
   virtual ~Subject() = default;
 
-  // Its name, as "jaco clusters".
+  // Returns a name such as "jaco clusters".
   virtual std::string name() const = 0;
-  // Whether its servers are those of jaco: some options are theirs alone.
+  // Returns true if the servers are jaco's own. Some options apply only to
+  // those.
   virtual bool IsCluster() const { return false; }
 
-  // The options that the seed stands for.
+  // Returns the options generated from `seed`.
   virtual SwarmOptions DrawOptions(uint64_t seed) const = 0;
-  // Changes the options into those of a walk; see swarm_options.h.
+  // Changes the options to those of a walk; see swarm_options.h.
   virtual void MakeWalk(uint64_t /*seed*/, SwarmOptions& /*options*/) const {}
-  // The run of that seed with these options.
+  // Returns the scenario generated from `seed` with these options.
   virtual Scenario Draw(uint64_t seed, const SwarmOptions& options) const = 0;
 
-  // kInvalidArgument names what such a world does not have.
+  // Returns kInvalidArgument if the scenario uses a feature that this subject
+  // does not support.
   virtual absl::Status Check(const Scenario& scenario) const = 0;
 
-  // Runs a scenario that passed Check, to its end, to its first violation or
-  // until `last_event` has happened. Depends on nothing but the scenario. Tells
-  // `observer` unless it is nullptr.
+  // `Run` runs a scenario that passed `Check` until its end, its first
+  // violation or event number `last_event`. The result depends only on the
+  // scenario. `observer` may be nullptr.
   static constexpr uint64_t kNoEvent = ~uint64_t{0};
   virtual RunResult Run(const Scenario& scenario, Observer* observer,
                         uint64_t last_event = kNoEvent) const = 0;

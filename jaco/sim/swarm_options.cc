@@ -6,8 +6,8 @@
 #include "jaco/base/check.h"
 #include "jaco/base/prng.h"
 #include "jaco/raft/raft.h"
+#include "jaco/sim/env/stream.h"
 #include "jaco/sim/option_fields.h"
-#include "jaco/sim/stream.h"
 
 namespace jaco::sim {
 namespace {
@@ -378,12 +378,15 @@ SwarmOptions DrawSwarmOptions(uint64_t seed) {
   options.variables =
       !IsSlow(options) &&
       MakeStream(seed, Stream::kVariables, 0, kHasVariables).Chance(1, 8);
+  options.integrity = options.keys && options.rocksdb &&
+                      MakeStream(seed, Stream::kIntegrity).Chance(2, 3);
   return options;
 }
 
 void MakeJobs(uint64_t seed, SwarmOptions& options) {
   if (IsSlow(options)) options = DrawWorld(seed);
   options.keys = false;
+  options.integrity = false;
   options.hosts =
       static_cast<int>(MakeStream(seed, Stream::kJobs, 0, 1).Between(1, 5));
   Prng prng = MakeStream(seed, Stream::kJobs);
@@ -432,7 +435,7 @@ void MakeWalk(uint64_t seed, SwarmOptions& options) {
 
 namespace {
 
-std::string Text(Duration time) {
+std::string DurationText(Duration time) {
   const int64_t micros = time.microseconds();
   return micros % 1000 == 0 ? absl::StrCat(micros / 1000, "ms")
                             : absl::StrCat(micros, "us");
@@ -452,7 +455,8 @@ std::string Describe(const SwarmOptions& options) {
     const FaultOptions& faults = options.faults[static_cast<size_t>(i)];
     if (faults.interval == Duration()) continue;
     absl::StrAppend(&text, " ", FaultKindName(static_cast<FaultKind>(i)), "=",
-                    Text(faults.interval), "/", Text(faults.length));
+                    DurationText(faults.interval), "/",
+                    DurationText(faults.length));
   }
   return text;
 }

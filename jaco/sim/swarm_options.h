@@ -13,8 +13,8 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
-#include "jaco/sim/sim_disk.h"
-#include "jaco/sim/sim_network.h"
+#include "jaco/sim/env/sim_disk.h"
+#include "jaco/sim/env/sim_network.h"
 
 namespace jaco::sim {
 
@@ -163,6 +163,9 @@ struct SwarmOptions {
   uint64_t plan_changes = 128;  // in one command of the scheduler
   // Clients use variables and their locks.
   bool variables = false;
+  // Servers scrub their files and compare digests every few seconds, and bits
+  // flip in their table files while they run. Needs `keys` and `rocksdb`.
+  bool integrity = false;
 
   int clients = 3;
   Duration client_pause = Milliseconds(100);  // between operations, on average

@@ -1,4 +1,4 @@
-// A trace as text in fixed columns. README.md has the legend.
+// Formats a trace as text in fixed columns. README.md explains the columns.
 
 #ifndef JACO_SIM_TEXT_TRACE_H_
 #define JACO_SIM_TEXT_TRACE_H_
@@ -9,23 +9,25 @@
 #include <string>
 
 #include "jaco/base/time.h"
-#include "jaco/sim/event.h"
+#include "jaco/sim/env/event.h"
 #include "jaco/sim/observer.h"
 
 namespace jaco::sim {
 
-// "leader term=3 last=17 durable=17 commit=16 applied=16 members=1 2 3".
+// Returns a text such as "leader term=3 last=17 durable=17 commit=16 applied=16
+// members=1 2 3".
 std::string Describe(const Standing& standing);
 
-// A line of the trace, and the names of its columns.
+// Returns one formatted trace line. kTraceHeader names its columns.
 std::string Describe(const TraceLine& line);
 inline constexpr char kTraceHeader[] =
     "#   event     seconds kind      node peer  amount  what";
 
-// The lines that somebody wants to see.
+// Selects the trace lines to print.
 struct TraceFilter {
-  std::set<NodeNumber> nodes;  // these or, for a frame, their peers; empty: all
-  std::set<EventKind> kinds;   // empty: all
+  // A frame also matches by its peer. Empty means all nodes.
+  std::set<NodeNumber> nodes;
+  std::set<EventKind> kinds;  // Empty means all kinds.
   Instant from;
   Instant until = Instant::Never();
 
@@ -34,7 +36,7 @@ struct TraceFilter {
 
 class TextTrace final : public Observer {
  public:
-  // `out` outlives it, and gets the header at once.
+  // Writes the header to `out` immediately. `out` must outlive this object.
   TextTrace(std::FILE* out, TraceFilter filter);
 
   void OnLine(const TraceLine& line) override;

@@ -17,7 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
-#include "jaco/sim/event.h"
+#include "jaco/sim/env/event.h"
 #include "jaco/sim/observer.h"
 
 namespace jaco::sim {

@@ -6,20 +6,21 @@ namespace jaco::sim {
 namespace {
 
 constexpr uint64_t kChangesMax = 6;
-// A limit on the faults of a scenario that was varied again and again.
-constexpr size_t kFaultsMax = 4000;
+// Limits the faults of a scenario that has been mutated repeatedly.
+constexpr size_t kVariedFaultsMax = 4000;
 
 Fault& Any(std::vector<Fault>& faults, Prng& prng) {
   return faults[prng.Below(faults.size())];
 }
 
-// By up to a second, often much less.
+// Returns `at` shifted randomly by up to a second, usually much less.
 Instant Near(Instant at, Prng& prng) {
   const Duration by = Microseconds(1) * (int64_t{1} << prng.Below(20));
   return prng.Chance(1, 2) ? at + by : std::max(Instant(), at - by);
 }
 
-// Servers are set up for the kinds of faults that their world has.
+// Copies some faults from `other`. Only kinds enabled in `scenario` are copied,
+// because servers are configured for those kinds.
 void TakeSome(const Scenario& other, Scenario& scenario, Prng& prng) {
   const int nodes = scenario.options.servers + scenario.options.spares;
   for (const Fault& fault : other.faults) {
@@ -54,7 +55,7 @@ void ChangeOne(Scenario& scenario, Prng& prng) {
       break;
     }
     default:
-      // Two things at once are what nobody thought of.
+      // Make two faults coincide, which is a case that code often overlooks.
       fault.at = Near(Any(faults, prng).at, prng);
   }
 }
@@ -68,7 +69,8 @@ Scenario Vary(const Scenario& parent, const Scenario& other, Prng& prng) {
   for (uint64_t i = prng.Between(1, kChangesMax); i > 0; --i) {
     if (!scenario.faults.empty()) ChangeOne(scenario, prng);
   }
-  if (scenario.faults.size() > kFaultsMax) scenario.faults.resize(kFaultsMax);
+  if (scenario.faults.size() > kVariedFaultsMax)
+    scenario.faults.resize(kVariedFaultsMax);
   std::stable_sort(scenario.faults.begin(), scenario.faults.end(),
                    [](const Fault& a, const Fault& b) { return a.at < b.at; });
   return scenario;

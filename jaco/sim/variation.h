@@ -1,4 +1,4 @@
-// Scenarios that are nearly like another one.
+// Mutation of scenarios, for guided searches.
 
 #ifndef JACO_SIM_VARIATION_H_
 #define JACO_SIM_VARIATION_H_
@@ -8,9 +8,9 @@
 
 namespace jaco::sim {
 
-// `parent` with a few changes: other luck, faults that come sooner, later, once
-// more, not at all or elsewhere, or some of `other`, whose kinds the parent
-// has, too.
+// Returns `parent` with a few random changes. The seed may change, and faults
+// may be moved, repeated, removed or aimed at other nodes. Faults may also be
+// copied from `other` if the parent has faults of their kind.
 Scenario Vary(const Scenario& parent, const Scenario& other, Prng& prng);
 
 }  // namespace jaco::sim

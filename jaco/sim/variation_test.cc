@@ -10,7 +10,7 @@
 namespace jaco::sim {
 namespace {
 
-// Whatever is varied, and again, is a scenario that files can have.
+// Even after repeated mutation, a scenario must be valid in a scenario file.
 TEST(VariationTest, VariationsAreScenarios) {
   const ClusterSubject subject;
   std::set<std::string> texts;

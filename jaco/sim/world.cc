@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/raft/codec.h"
+#include "jaco/sim/env/sim_clock.h"
+#include "jaco/sim/env/stream.h"
 #include "jaco/sim/frame_text.h"
-#include "jaco/sim/sim_clock.h"
-#include "jaco/sim/stream.h"
 
 namespace jaco::sim {
 namespace {
@@ -222,10 +222,7 @@ void World::Damage(NodeNumber number, DamageKind kind, Duration down_for,
   // What gets damaged is on the medium: sync marks that are only in the page
   // cache must not make it look tellable from a torn tail.
   StopNode(node(number), StopKind::kPowerLoss);
-  // Rows that rotted and are not read stay so. Others have to have them.
-  const bool may_rot_keys = !options_.walk && !options_.MembersChange() &&
-                            2 * int{number} < options_.servers;
-  if (node(number).Damage(kind, may_rot_keys, prng)) {
+  if (node(number).Damage(kind, MayRotKeys(number), prng)) {
     ++damages_;
     damaged_[number] = true;
     damage_unseen_[number] = true;

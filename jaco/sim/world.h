@@ -15,11 +15,11 @@
 #include "jaco/base/time.h"
 #include "jaco/sim/checkers/cluster_checkers.h"
 #include "jaco/sim/checkers/findings.h"
-#include "jaco/sim/checkers/join_history.h"
+#include "jaco/sim/checkers/history/join_history.h"
 #include "jaco/sim/checkers/random_timeouts.h"
-#include "jaco/sim/event_queue.h"
-#include "jaco/sim/sim_join_peer.h"
-#include "jaco/sim/sim_network.h"
+#include "jaco/sim/env/event_queue.h"
+#include "jaco/sim/env/sim_join_peer.h"
+#include "jaco/sim/env/sim_network.h"
 #include "jaco/sim/sim_node.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
@@ -91,6 +91,12 @@ class World : SimJoinPeer::Place {
                 Duration down_for);
   // Those that are damaged and not known to be sound again.
   std::set<NodeNumber> Damaged() const;
+  // Returns true for the minority of nodes whose keys may be corrupted. The
+  // others always keep an intact copy.
+  bool MayRotKeys(NodeNumber number) const {
+    return !options_.walk && !options_.MembersChange() &&
+           2 * int{number} < options_.servers;
+  }
   // Takes the address of a node's host away, and with it all ways to others;
   // gives it another one, or the same again. False where it must not be: there
   // would be nobody who knows the other of two.
@@ -169,7 +175,8 @@ class World : SimJoinPeer::Place {
   bool OnlyPromisesSpeakAgainst(NodeNumber candidate, NodeNumber voter,
                                 const raft::RequestVoteRequest& request);
   NodeNumber CountsOn(NodeNumber voter, raft::Term term);
-  void CheckFaithful(NodeNumber voter, NodeNumber candidate, raft::Term term);
+  void CheckVoteKeepsPromise(NodeNumber voter, NodeNumber candidate,
+                             raft::Term term);
   void CheckPromisesTo(const SimNode& leader);
   void CheckLeases(NodeNumber leader, raft::Term term);
 

@@ -1,12 +1,12 @@
-// World's look at a node after each of its events.
+// The checks that `World` runs on a node after each of its events.
 
 #include <algorithm>
 #include <utility>
 
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/raft/describe.h"
-#include "jaco/server/keys/raft_keys.h"
 #include "jaco/sim/checkers/ready_disk.h"
-#include "jaco/sim/checkers/sole_heir.h"
+#include "jaco/sim/checkers/sole_voter_successor.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
@@ -20,8 +20,8 @@ bool Same(const raft::Observation& a, const raft::Observation& b) {
          a.durable == b.durable && a.last == b.last;
 }
 
-// Whether the server has durably what its log no longer says of keys. After a
-// repair of the log they may still be on their way.
+// Returns true if the server has persisted the key changes that were compacted
+// out of its log. After a log repair, the keys may still be in transfer.
 bool HasKeys(server::Server& server) {
   const raft::LogIndex since = server.state().keys_since();
   const raft::LogIndex start = server.raft()->log().start().index;
@@ -108,20 +108,24 @@ void World::Check(SimNode& node, const NodeView& view) {
     timeouts_.OnStart(server.raft()->election_deadline() - node.Now(),
                       findings_);
   }
-  // A disk that lies is there to show what comes of it.
+  // Skip this check for disks that lie about syncs, whose purpose is to show
+  // the resulting failures.
   if (view.fresh && options_.lying_disk_one_in == 0) {
-    CheckNamesLast(view.node, node.disk(), SimNode::kDataDirectory, findings_);
+    CheckNamesAreDurable(view.node, node.disk(), SimNode::kDataDirectory,
+                         findings_);
   }
   CheckMayBeRepaired(view, node.disk(), SimNode::kDataDirectory, findings_);
   if (!LeadsNewMembers(node.last_seen(), view.at)) return;
   const auto own = server.state().nodes().find(view.at.id.value());
   if (own != server.state().nodes().end() &&
       own->second.leaving() != fsm::NODE_LEAVING_NO) {
-    CheckSoleHeir(view, raft::LogIndex(own->second.modify_index()), findings_);
+    CheckSoleVoterSuccessor(view, raft::LogIndex(own->second.modify_index()),
+                            findings_);
   }
 }
 
-// Members go by their numbers: the ids of a walk say nothing.
+// Describes members by node number, because the IDs in a walk are meaningless
+// to a reader.
 std::string World::DescribeMembers(raft::Configuration members) const {
   for (auto* list : {&members.voters, &members.outgoing, &members.learners}) {
     for (raft::NodeId& id : *list) {
@@ -142,8 +146,8 @@ void World::CheckJoins(SimNode& node) {
   joins_.CheckMembers(raft.configuration(), findings_);
 }
 
-// Whether the node has joined again. Nothing that its former self sent may be
-// taken for its own.
+// Records the node's ID. Returns true if the node has rejoined under a new ID.
+// Frames sent under the old ID must then not be attributed to it.
 bool World::Recognize(SimNode& node, raft::NodeId id) {
   if (node.id() == id) return false;
   const bool anew = node.id() != raft::kNoNode;

@@ -1,5 +1,5 @@
-// World's part in promises: those that leave in messages, and leases, for which
-// the clocks of both sides are needed.
+// The checks that `World` runs on promises: those sent in messages, and leader
+// leases, which need the clocks of both sides.
 
 #include <algorithm>
 #include <utility>
@@ -47,7 +47,7 @@ void World::OnSendSnapshot(NodeNumber from, absl::string_view frame) {
 void World::NotePromise(NodeNumber from, NodeNumber to,
                         const raft::Message& message) {
   if (const auto* vote = std::get_if<raft::RequestVoteResponse>(&message)) {
-    if (vote->granted) CheckFaithful(from, to, vote->term);
+    if (vote->granted) CheckVoteKeepsPromise(from, to, vote->term);
     return;
   }
   const auto* answer = std::get_if<raft::AppendEntriesResponse>(&message);
@@ -56,8 +56,8 @@ void World::NotePromise(NodeNumber from, NodeNumber to,
   until = std::max(until, node(from).WorldTimeAfter(answer->promise));
 }
 
-// Whether the voter would vote for the candidate, had it not promised a leader
-// to wait.
+// Returns true if the voter would vote for the candidate except that it
+// promised a leader not to.
 bool World::OnlyPromisesSpeakAgainst(NodeNumber candidate, NodeNumber voter,
                                      const raft::RequestVoteRequest& request) {
   const auto& seen = node(voter).last_seen();
@@ -66,8 +66,8 @@ bool World::OnlyPromisesSpeakAgainst(NodeNumber candidate, NodeNumber voter,
          CountsOn(voter, request.term) != kWorld;
 }
 
-// Finds a leader of an earlier term than `term` that does; kWorld: there is
-// none.
+// Returns a leader of a term before `term` that relies on a promise from
+// `voter`, or kWorld if there is none.
 NodeNumber World::CountsOn(NodeNumber voter, raft::Term term) {
   for (const auto& other : nodes_) {
     if (!other->up() || other->server()->raft() == nullptr) continue;
@@ -81,10 +81,10 @@ NodeNumber World::CountsOn(NodeNumber voter, raft::Term term) {
   return kWorld;
 }
 
-// A server that votes for another, or says that it would, must not have
-// promised any leader to wait (§6.4.1).
-void World::CheckFaithful(NodeNumber voter, NodeNumber candidate,
-                          raft::Term term) {
+// Checks that a server that grants a vote or pre-vote has no outstanding
+// promise to a leader not to vote (§6.4.1).
+void World::CheckVoteKeepsPromise(NodeNumber voter, NodeNumber candidate,
+                                  raft::Term term) {
   if (checkers_.promises().StandsForTransfer(IdOf(candidate))) return;
   const NodeNumber leader = CountsOn(voter, term);
   if (leader == kWorld) return;
@@ -93,7 +93,7 @@ void World::CheckFaithful(NodeNumber voter, NodeNumber candidate,
                                          " counts on its promise not to"));
 }
 
-// A leader counts on no promise for longer than it was given.
+// Checks that a leader relies on no promise for longer than it was given.
 void World::CheckPromisesTo(const SimNode& leader) {
   const raft::Raft& raft = *leader.server()->raft();
   for (const raft::Progress& peer : *raft.progress()) {
@@ -103,18 +103,19 @@ void World::CheckPromisesTo(const SimNode& leader) {
     seen = peer.promised_until;
     if (seen <= leader.Now()) continue;
     const Instant until = leader.WorldTimeAfter(seen - leader.Now());
-    // Clocks round.
+    // Allow for rounding in the clocks.
     if (until <= promised_until_[from][leader.number()] + Microseconds(1)) {
       continue;
     }
     findings_.Report("lease",
                      absl::StrCat("node ", leader.number(), " counts on node ",
                                   from, " for longer than ",
-                                  "that promised not to vote for others"));
+                                  "that node promised not to vote for others"));
   }
 }
 
-// While one node holds a lease, be it paused, none leads in a later term.
+// Checks that no node leads in a later term while another node holds a lease,
+// even if the holder is paused.
 void World::CheckLeases(NodeNumber leader, raft::Term term) {
   const NodeNumber seen = Leader();
   if (seen != kWorld && node(seen).last_seen()->hard_state.term > term) {

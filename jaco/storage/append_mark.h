@@ -1,6 +1,6 @@
-// RocksDB takes a manifest for damaged when a power failure has torn the last
-// append to it. So while an append is under way an empty file stands beside it,
-// "<path>.ends-<size>", and readers go no further than that says.
+// RocksDB treats a manifest as corrupt if a power failure tore its last append.
+// To prevent that, an empty marker file named "<path>.ends-<size>" exists while
+// an append is in progress, and readers ignore everything beyond that size.
 
 #ifndef JACO_STORAGE_APPEND_MARK_H_
 #define JACO_STORAGE_APPEND_MARK_H_
@@ -18,16 +18,19 @@ namespace jaco::storage {
 
 class AppendMark {
  public:
-  // `path` names its directory. `fs` outlives this. Errors are those of `fs`.
+  // `path` must include a directory. `fs` must outlive this object. Methods
+  // return errors from `fs`.
   AppendMark(env::FileSystem& fs, std::string path)
       : fs_(fs), path_(std::move(path)) {}
 
-  // Both are durable when they return. A file has one mark at most.
+  // Create and remove the marker for `size`, durably. A file may have at most
+  // one marker.
   absl::Status Set(uint64_t size) const;
   absl::Status Remove(uint64_t size) const;
-  // The result is the size that was set; nullopt: all of the file counts.
+  // Returns the size in the marker, or nullopt if there is no marker and the
+  // whole file is valid.
   absl::StatusOr<std::optional<uint64_t>> Find() const;
-  // Removes the mark that an earlier process has left, if there is one.
+  // Removes any marker that an earlier process left behind.
   absl::Status Clear() const;
 
  private:

@@ -9,7 +9,7 @@
 
 namespace jaco::storage {
 
-// Holds the latest error that was left here. Any thread may call it.
+// Holds the most recently stored error. Thread-safe.
 class ErrorSlot {
  public:
   ErrorSlot() = default;
@@ -22,7 +22,7 @@ class ErrorSlot {
     Exchange(std::make_unique<absl::Status>(std::move(error)));
   }
 
-  // Ok when there is none. Leaves none.
+  // Returns and clears the stored error. Returns OK if there is none.
   absl::Status Take() {
     const std::unique_ptr<absl::Status> error = Exchange(nullptr);
     return error == nullptr ? absl::OkStatus() : *error;

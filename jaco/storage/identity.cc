@@ -9,10 +9,10 @@ namespace jaco::storage {
 namespace {
 
 constexpr absl::string_view kName = "identity";
-constexpr absl::string_view kMagic = "jaco-id\n";
+constexpr absl::string_view kIdentityMagic = "jaco-id\n";
 // Version 1 does not say whether leases were promised: so they may have been.
 // It is what older builds can read, and written wherever it says enough.
-constexpr uint32_t kVersion = 2;
+constexpr uint32_t kIdentityVersion = 2;
 
 std::string PathIn(absl::string_view data_directory) {
   return absl::StrCat(data_directory, "/", kName);
@@ -27,9 +27,10 @@ std::string ReadText(ByteReader& reader) {
   return std::string(reader.ReadBytes(reader.Read<uint32_t>()));
 }
 
-std::string Encode(const Identity& identity) {
-  std::string bytes(kMagic);
-  AppendLittleEndian(identity.leases_promised ? uint32_t{1} : kVersion, &bytes);
+std::string EncodeIdentity(const Identity& identity) {
+  std::string bytes(kIdentityMagic);
+  AppendLittleEndian(identity.leases_promised ? uint32_t{1} : kIdentityVersion,
+                     &bytes);
   AppendLittleEndian(identity.node_id.value(), &bytes);
   AppendText(identity.node_name, &bytes);
   if (identity.placement.has_value()) {
@@ -40,8 +41,8 @@ std::string Encode(const Identity& identity) {
   return bytes;
 }
 
-absl::StatusOr<Identity> Decode(absl::string_view path,
-                                absl::string_view bytes) {
+absl::StatusOr<Identity> DecodeIdentity(absl::string_view path,
+                                        absl::string_view bytes) {
   const absl::Status damaged =
       absl::DataLossError(absl::StrCat(path, " is damaged"));
   if (bytes.size() < sizeof(uint32_t)) return damaged;
@@ -50,12 +51,12 @@ absl::StatusOr<Identity> Decode(absl::string_view path,
     return damaged;
   }
   ByteReader reader(body);
-  if (reader.ReadBytes(kMagic.size()) != kMagic) return damaged;
+  if (reader.ReadBytes(kIdentityMagic.size()) != kIdentityMagic) return damaged;
   const auto version = reader.Read<uint32_t>();
-  if (version < 1 || version > kVersion) {
+  if (version < 1 || version > kIdentityVersion) {
     return absl::FailedPreconditionError(
         absl::StrCat(path, ": format version ", version,
-                     "; this build knows versions 1 to ", kVersion));
+                     "; this build knows versions 1 to ", kIdentityVersion));
   }
   Identity identity;
   identity.node_id = raft::NodeId(reader.Read<uint64_t>());
@@ -78,7 +79,7 @@ absl::StatusOr<std::optional<Identity>> LoadIdentity(
   const auto bytes = ReadWholeFile(fs, path);
   if (!bytes.ok()) return bytes.status();
   if (!bytes->has_value()) return std::optional<Identity>();
-  absl::StatusOr<Identity> identity = Decode(path, **bytes);
+  absl::StatusOr<Identity> identity = DecodeIdentity(path, **bytes);
   if (!identity.ok()) return identity.status();
   return *std::move(identity);
 }
@@ -86,7 +87,7 @@ absl::StatusOr<std::optional<Identity>> LoadIdentity(
 absl::Status StoreIdentity(env::FileSystem& fs,
                            absl::string_view data_directory,
                            const Identity& identity) {
-  return ReplaceFile(fs, data_directory, kName, Encode(identity));
+  return ReplaceFile(fs, data_directory, kName, EncodeIdentity(identity));
 }
 
 }  // namespace jaco::storage

@@ -11,9 +11,9 @@
 namespace jaco::storage {
 namespace {
 
-constexpr absl::string_view kMagic = "jacoprm\n";
+constexpr absl::string_view kPromiseMagic = "jacoprm\n";
 // Version 1 had the second copy at 512.
-constexpr uint32_t kVersion = 2;
+constexpr uint32_t kPromiseVersion = 2;
 constexpr uint64_t kCopyBytes = 512;
 // In blocks of their own: a sector that a disk tears or loses has up to 4 KiB,
 // and where one is unreadable the kernel gives back nothing of its page.
@@ -25,8 +25,8 @@ constexpr uint64_t kCopiesAt[] = {0, kCopyBytes, kSecondCopyAt};
 constexpr uint32_t kChecksumAt = 56;
 
 std::string EncodeCopy(const Promise& promise) {
-  std::string bytes(kMagic);
-  AppendLittleEndian(kVersion, &bytes);
+  std::string bytes(kPromiseMagic);
+  AppendLittleEndian(kPromiseVersion, &bytes);
   AppendLittleEndian(kChecksumAt, &bytes);
   AppendLittleEndian(promise.hard_state.term.value(), &bytes);
   AppendLittleEndian(promise.hard_state.voted_for.value(), &bytes);
@@ -43,7 +43,7 @@ std::string EncodeCopy(const Promise& promise) {
 // another version has.
 absl::StatusOr<std::optional<Promise>> DecodeCopy(absl::string_view bytes) {
   ByteReader reader(bytes);
-  const bool magic = reader.ReadBytes(kMagic.size()) == kMagic;
+  const bool magic = reader.ReadBytes(kPromiseMagic.size()) == kPromiseMagic;
   const auto version = reader.Read<uint32_t>();
   const auto covered = reader.Read<uint32_t>();
   if (!magic || covered > kCopyBytes - sizeof(uint32_t) ||
@@ -51,10 +51,10 @@ absl::StatusOr<std::optional<Promise>> DecodeCopy(absl::string_view bytes) {
           Crc32c(bytes.substr(0, covered))) {
     return std::nullopt;
   }
-  if (version == 0 || version > kVersion) {
+  if (version == 0 || version > kPromiseVersion) {
     return absl::FailedPreconditionError(
         absl::StrCat("format version ", version,
-                     "; this build knows versions up to ", kVersion));
+                     "; this build knows versions up to ", kPromiseVersion));
   }
   if (covered != kChecksumAt) return std::nullopt;
   Promise promise;

@@ -12,7 +12,8 @@
 namespace jaco::storage {
 namespace {
 
-// RocksDB's own limits are set to this where ours are to come first.
+// A value that effectively disables a RocksDB limit, so that jaco's limits
+// apply first.
 constexpr int kNever = 1 << 30;
 
 class NullLogger final : public rocksdb::Logger {
@@ -21,7 +22,8 @@ class NullLogger final : public rocksdb::Logger {
   void Logv(const char*, va_list) override {}
 };
 
-// One thread: nothing to wait for, so nothing may ever make a call wait.
+// Disables everything that makes a call wait, because there is no other thread
+// to wait for.
 void StayOnOneThread(rocksdb::Options& options) {
   options.max_subcompactions = 1;
   options.max_file_opening_threads = 1;
@@ -47,9 +49,11 @@ rocksdb::Options RepeatableOptions(rocksdb::Env* env) {
   options.compression = rocksdb::kNoCompression;
   options.table_cache_numshardbits = 0;
   options.db_host_id = "";
-  options.fail_if_options_file_error = false;  // our file system has none
+  // Our file system adapter does not store an options file.
+  options.fail_if_options_file_error = false;
   options.allow_fallocate = false;
-  options.write_buffer_size = size_t{1} << 30;  // more than callers let wait
+  // Larger than what callers write between flushes.
+  options.write_buffer_size = size_t{1} << 30;
   StayOnOneThread(options);
   return options;
 }
@@ -58,6 +62,12 @@ rocksdb::BlockBasedTableOptions RepeatableTableOptions(size_t cache_bytes) {
   rocksdb::BlockBasedTableOptions options;
   options.block_cache = rocksdb::NewLRUCache(cache_bytes,
                                              /*num_shard_bits=*/0);
+  return options;
+}
+
+rocksdb::ReadOptions ScanOptions() {
+  rocksdb::ReadOptions options;
+  options.ignore_range_deletions = true;
   return options;
 }
 

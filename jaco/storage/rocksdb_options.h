@@ -1,11 +1,11 @@
-// RocksDB without a thought of its own: the same calls make the same file
+// Options that make RocksDB deterministic: the same calls cause the same file
 // operations, and no call waits for another.
 //
-// Nothing that it decides may depend on anything but the calls. When its
-// memtable is full does (node heights in its skip list are drawn from a
-// per-thread generator), so callers flush by counts of their own; and which
-// shard of a cache a block is in does (keys hold a random session id), so
-// caches have one shard.
+// RocksDB's decisions must depend only on the calls that it receives. Two
+// things would break that. The point at which a memtable is full depends on
+// skip list node heights, which come from a per-thread random generator, so
+// callers flush based on their own counts. The cache shard of a block depends
+// on a random session ID, so caches have a single shard.
 
 #ifndef JACO_STORAGE_ROCKSDB_OPTIONS_H_
 #define JACO_STORAGE_ROCKSDB_OPTIONS_H_
@@ -18,11 +18,19 @@
 
 namespace jaco::storage {
 
-// Creates what is missing, compresses nothing, flushes when told to.
+// Returns options that create a missing database, disable compression, and
+// flush only on request.
 rocksdb::Options RepeatableOptions(rocksdb::Env* env);
 
-// Tables whose blocks share a new cache of `cache_bytes`.
+// Returns table options with a new block cache of `cache_bytes`.
 rocksdb::BlockBasedTableOptions RepeatableTableOptions(size_t cache_bytes);
+
+// Returns the options that every iterator must use. With the defaults, RocksDB
+// before 8.7 skips the rest of a level and reports success when it cannot open
+// a table file or read its first block. That bug is in the handling of range
+// deletions, which these options turn off, so a database that is read with them
+// must never be written with DeleteRange.
+rocksdb::ReadOptions ScanOptions();
 
 }  // namespace jaco::storage
 

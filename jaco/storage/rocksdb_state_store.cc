@@ -18,6 +18,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -34,6 +35,7 @@
 #include "jaco/storage/rocksdb_env.h"
 #include "jaco/storage/rocksdb_options.h"
 #include "jaco/storage/rocksdb_status.h"
+#include "jaco/storage/state_checksum.h"
 #include "jaco/storage/state_store.h"
 
 namespace jaco::storage {
@@ -72,8 +74,11 @@ void LimitMemory(rocksdb::Options& options) {
 }
 
 rocksdb::Options MakeOptions(rocksdb::Env* env,
-                             std::shared_ptr<rocksdb::EventListener> listener) {
+                             std::shared_ptr<rocksdb::EventListener> listener,
+                             const std::optional<StateChecksum>* checksum) {
   rocksdb::Options options = RepeatableOptions(env);
+  options.table_properties_collector_factories.push_back(
+      RecordInTables(checksum));
   options.listeners.push_back(std::move(listener));
   LimitMemory(options);
   return options;
@@ -134,15 +139,21 @@ class RocksDbStateStore final : public StateStore {
   // of any kind is kept and answers every later call.
   absl::Status Finish(const rocksdb::Status& status);
   absl::Status Fail(absl::Status status);
+  // Completes Open and OpenReadOnly, given RocksDB's result.
+  absl::Status FinishOpening(rocksdb::Status status);
   absl::Status ReadApplied();
+  // Checks that a scan has returned all rows, and starts to track them.
+  absl::Status Verify(const StoredState& state);
   absl::Status Translate(const rocksdb::Status& status) const;
   absl::Status ReadAll(rocksdb::Iterator& iterator, StoredState& state) const;
 
   const std::string directory_;
   RocksDbEnv env_;  // outlives db_
   std::shared_ptr<BackgroundErrors> background_errors_;
+  std::optional<StateChecksum> recorded_;  // as of the last flush; outlives db_
   std::unique_ptr<rocksdb::DB> db_;
   absl::Status failed_;
+  std::optional<StateChecksumTracker> tracker_;  // nullopt before Load
 
   raft::LogIndex applied_;
   raft::LogIndex durable_;
@@ -152,20 +163,27 @@ class RocksDbStateStore final : public StateStore {
 absl::Status RocksDbStateStore::Open() {
   rocksdb::DB* db = nullptr;
   const rocksdb::Status status = rocksdb::DB::Open(
-      MakeOptions(env_.get(), background_errors_), directory_, &db);
+      MakeOptions(env_.get(), background_errors_, &recorded_), directory_, &db);
   db_.reset(db);
-  if (absl::Status opened = Finish(status); !opened.ok()) return opened;
-  return ReadApplied();
+  return FinishOpening(status);
 }
 
 absl::Status RocksDbStateStore::OpenReadOnly() {
-  rocksdb::Options options = MakeOptions(env_.get(), background_errors_);
+  rocksdb::Options options =
+      MakeOptions(env_.get(), background_errors_, &recorded_);
   options.create_if_missing = false;
   rocksdb::DB* db = nullptr;
   const rocksdb::Status status =
       rocksdb::DB::OpenForReadOnly(options, directory_, &db);
   db_.reset(db);
-  return Finish(status);
+  return FinishOpening(status);
+}
+
+// The checksum is read before compactions run, so that their output has it.
+absl::Status RocksDbStateStore::FinishOpening(rocksdb::Status status) {
+  if (status.ok()) status = ReadRecordedChecksum(*db_, &recorded_);
+  if (absl::Status opened = Finish(status); !opened.ok()) return opened;
+  return ReadApplied();
 }
 
 // What is read right after opening comes from table files.
@@ -185,9 +203,7 @@ absl::Status RocksDbStateStore::ReadApplied() {
 
 absl::StatusOr<StoredState> RocksDbStateStore::Load() {
   if (!failed_.ok()) return failed_;
-  rocksdb::ReadOptions options;
-  // Otherwise RocksDB before 8.7 skips the rest of a level after a read error.
-  options.ignore_range_deletions = true;
+  rocksdb::ReadOptions options = ScanOptions();
   options.fill_cache = false;
   std::unique_ptr<rocksdb::Iterator> iterator(db_->NewIterator(options));
   StoredState state;
@@ -196,7 +212,30 @@ absl::StatusOr<StoredState> RocksDbStateStore::Load() {
   iterator.reset();
   if (absl::Status done = Finish(status); !done.ok()) return done;
   if (!read.ok()) return Fail(read);
+  if (absl::Status whole = Verify(state); !whole.ok()) return Fail(whole);
   return state;
+}
+
+absl::Status RocksDbStateStore::Verify(const StoredState& state) {
+  StateChecksumTracker scanned;
+  for (const Row& row : state.rows) scanned.Put(row.key, row.value);
+  StateChecksum expected;
+  if (tracker_.has_value()) {
+    expected = tracker_->At(applied_);
+  } else if (recorded_.has_value() && recorded_->applied >= applied_) {
+    expected = *recorded_;
+  } else {  // The store is empty, or an older version of jaco flushed it last.
+    expected = scanned.At(applied_);
+  }
+  if (scanned.At(state.applied) != expected) {
+    return DamageError(
+        absl::StrCat("state store ", directory_, ": the ", state.rows.size(),
+                     " rows read at index ", state.applied.value(),
+                     " do not match the checksum of the ", expected.rows,
+                     " rows written at index ", expected.applied.value()));
+  }
+  tracker_ = std::move(scanned);
+  return absl::OkStatus();
 }
 
 absl::Status RocksDbStateStore::ReadAll(rocksdb::Iterator& iterator,
@@ -224,6 +263,9 @@ absl::Status RocksDbStateStore::ReadAll(rocksdb::Iterator& iterator,
 absl::Status RocksDbStateStore::Write(absl::Span<const RowChange> changes,
                                       raft::LogIndex applied) {
   if (!failed_.ok()) return failed_;
+  if (!tracker_.has_value()) {
+    if (absl::Status loaded = Load().status(); !loaded.ok()) return loaded;
+  }
   rocksdb::WriteBatch batch;
   rocksdb::Status status = batch.Put(kMetaKey, EncodeAppliedRow(applied));
   std::string key;
@@ -231,8 +273,13 @@ absl::Status RocksDbStateStore::Write(absl::Span<const RowChange> changes,
     if (!status.ok()) break;
     key.assign(1, kRowPrefix);
     key += change.key;
-    status = change.value.has_value() ? batch.Put(key, *change.value)
-                                      : batch.Delete(key);
+    if (change.value.has_value()) {
+      status = batch.Put(key, *change.value);
+      tracker_->Put(change.key, *change.value);
+    } else {
+      status = batch.Delete(key);
+      tracker_->Remove(change.key);
+    }
   }
   rocksdb::WriteOptions options;
   options.disableWAL = true;
@@ -247,6 +294,7 @@ absl::Status RocksDbStateStore::Write(absl::Span<const RowChange> changes,
 absl::Status RocksDbStateStore::Flush() {
   if (!failed_.ok()) return failed_;
   if (durable_ == applied_ && unflushed_bytes_ == 0) return absl::OkStatus();
+  recorded_ = tracker_->At(applied_);
   rocksdb::FlushOptions options;
   options.wait = false;  // for the queue that Finish runs
   options.allow_write_stall = true;

@@ -16,11 +16,11 @@
 namespace jaco::storage {
 namespace {
 
-// Stands on both sides of a code. No path and no message has this character.
+// Delimits an embedded code. This character occurs in no path or message.
 constexpr char kMark = '\x1f';
 
-// Takes the first code out of `message`, which RocksDB may have put into a
-// longer one.
+// Removes the first embedded code from `message` and returns it. The code can
+// be anywhere, because RocksDB may wrap a message in a longer one.
 std::optional<absl::StatusCode> TakeCode(std::string* message) {
   const size_t begin = message->find(kMark);
   if (begin == std::string::npos) return std::nullopt;
@@ -36,8 +36,9 @@ std::optional<absl::StatusCode> TakeCode(std::string* message) {
 
 }  // namespace
 
-// All but "not found" become a plain IOError, which is final. For NoSpace, or
-// an error marked as retryable, RocksDB would start a thread that tries again.
+// Every error except "not found" becomes a plain IOError, which RocksDB treats
+// as permanent. For NoSpace or a retryable error, RocksDB would start a
+// recovery thread.
 rocksdb::IOStatus ToRocksDb(const absl::Status& status) {
   if (status.ok()) return rocksdb::IOStatus::OK();
   if (absl::IsNotFound(status)) {
@@ -55,7 +56,8 @@ absl::Status FromRocksDb(const rocksdb::Status& status,
   std::string text = status.ToString();
   const std::optional<absl::StatusCode> code = TakeCode(&text);
   const std::string message = absl::StrCat(store, ": ", text);
-  // RocksDB also calls it corruption when it cannot ask for the size of a file.
+  // Check the embedded code first: RocksDB also reports corruption when it
+  // fails to get the size of a file.
   if (code.has_value()) return absl::Status(*code, message);
   if (status.IsCorruption()) return DamageError(message);
   return absl::InternalError(message);

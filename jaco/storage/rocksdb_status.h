@@ -1,5 +1,6 @@
-// How errors of ours get through RocksDB. Its statuses know few codes, and it
-// hands them from thread to thread: so each carries its code in its message.
+// Converts between absl::Status and RocksDB's statuses. RocksDB has few status
+// codes and passes statuses between threads, so the original code is embedded
+// in the message.
 
 #ifndef JACO_STORAGE_ROCKSDB_STATUS_H_
 #define JACO_STORAGE_ROCKSDB_STATUS_H_
@@ -14,12 +15,12 @@ class Status;
 
 namespace jaco::storage {
 
-// An error of the file system, for RocksDB to hand on.
+// Converts a file system error to a status that RocksDB can propagate.
 rocksdb::IOStatus ToRocksDb(const absl::Status& status);
 
-// An error that RocksDB reports, with a message that begins with `store`. An
-// error that went through ToRocksDb has its code again. Corruption that RocksDB
-// found by itself is damage (storage/damage.h), all else kInternal.
+// Converts a RocksDB status, prefixing its message with `store`. An error from
+// ToRocksDb gets its original code back. Corruption that RocksDB detected
+// becomes a DamageError (see storage/damage.h). Any other error is kInternal.
 absl::Status FromRocksDb(const rocksdb::Status& status,
                          absl::string_view store);
 

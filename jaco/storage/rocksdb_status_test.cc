@@ -25,7 +25,7 @@ TEST(RocksDbStatusTest, ErrorsKeepTheirCodes) {
   }
 }
 
-// As when a file's size is asked for while a database opens.
+// RocksDB wraps errors like this when it fails to get a file's size at startup.
 TEST(RocksDbStatusTest, ErrorsWithinOthersKeepTheirCodes) {
   const Status inside = ToRocksDb(absl::ResourceExhaustedError("no room"));
   const Status outside = Status::Corruption(

@@ -18,22 +18,22 @@
 namespace jaco::storage {
 namespace {
 
-constexpr absl::string_view kMagic = "jacosnp\n";
-constexpr uint32_t kVersion = 1;
+constexpr absl::string_view kSnapshotMagic = "jacosnp\n";
+constexpr uint32_t kSnapshotVersion = 1;
 // At the end, of everything before, in all versions.
 constexpr size_t kChecksumBytes = sizeof(uint32_t);
-constexpr absl::string_view kSuffix = ".snapshot";
+constexpr absl::string_view kSnapshotSuffix = ".snapshot";
 constexpr absl::string_view kPartSuffix = ".part";
-constexpr size_t kDigits = 20;
+constexpr size_t kSnapshotDigits = 20;
 
 std::string Encode(const Snapshot& snapshot) {
   const std::string configuration =
       raft::EncodeConfiguration(snapshot.configuration);
   std::string bytes;
-  bytes.reserve(kMagic.size() + 44 + configuration.size() +
+  bytes.reserve(kSnapshotMagic.size() + 44 + configuration.size() +
                 snapshot.state.size());
-  bytes.append(kMagic.data(), kMagic.size());
-  AppendLittleEndian(kVersion, &bytes);
+  bytes.append(kSnapshotMagic.data(), kSnapshotMagic.size());
+  AppendLittleEndian(kSnapshotVersion, &bytes);
   AppendLittleEndian(snapshot.last.term.value(), &bytes);
   AppendLittleEndian(snapshot.last.index.value(), &bytes);
   AppendLittleEndian(static_cast<uint32_t>(configuration.size()), &bytes);
@@ -49,20 +49,20 @@ absl::StatusOr<Snapshot> Decode(absl::string_view path,
   const auto damaged = [&](absl::string_view what) {
     return DamageError(absl::StrCat("snapshot ", path, " is damaged: ", what));
   };
-  if (!absl::StartsWith(bytes, kMagic)) return damaged("bad magic");
+  if (!absl::StartsWith(bytes, kSnapshotMagic)) return damaged("bad magic");
   const size_t covered = bytes.size() - std::min(bytes.size(), kChecksumBytes);
-  if (covered < kMagic.size() ||
+  if (covered < kSnapshotMagic.size() ||
       LoadLittleEndian<uint32_t>(bytes.data() + covered) !=
           Crc32c(bytes.substr(0, covered))) {
     return damaged("wrong checksum");
   }
   bytes = bytes.substr(0, covered);
-  ByteReader reader(bytes.substr(kMagic.size()));
+  ByteReader reader(bytes.substr(kSnapshotMagic.size()));
   const auto version = reader.Read<uint32_t>();
-  if (reader.ok() && version != kVersion) {
+  if (reader.ok() && version != kSnapshotVersion) {
     return absl::FailedPreconditionError(
         absl::StrCat("snapshot ", path, ": format version ", version,
-                     "; this build knows version ", kVersion));
+                     "; this build knows version ", kSnapshotVersion));
   }
   Snapshot snapshot;
   snapshot.last.term = raft::Term(reader.Read<uint64_t>());
@@ -109,14 +109,14 @@ std::string NameOf(const raft::EntryId& last) {
 }
 
 std::optional<raft::EntryId> EntryOfName(absl::string_view name) {
-  if (!absl::ConsumeSuffix(&name, kSuffix)) return std::nullopt;
-  if (name.size() != 2 * kDigits + 1 || name[kDigits] != '-') {
+  if (!absl::ConsumeSuffix(&name, kSnapshotSuffix)) return std::nullopt;
+  if (name.size() != 2 * kSnapshotDigits + 1 || name[kSnapshotDigits] != '-') {
     return std::nullopt;
   }
   uint64_t index = 0;
   uint64_t term = 0;
-  if (!absl::SimpleAtoi(name.substr(0, kDigits), &index) ||
-      !absl::SimpleAtoi(name.substr(kDigits + 1), &term)) {
+  if (!absl::SimpleAtoi(name.substr(0, kSnapshotDigits), &index) ||
+      !absl::SimpleAtoi(name.substr(kSnapshotDigits + 1), &term)) {
     return std::nullopt;
   }
   return raft::EntryId{raft::Term(term), raft::LogIndex(index)};
@@ -125,7 +125,7 @@ std::optional<raft::EntryId> EntryOfName(absl::string_view name) {
 }  // namespace
 
 std::string SnapshotStore::PathOf(const raft::EntryId& last) const {
-  return absl::StrCat(directory_, "/", NameOf(last), kSuffix);
+  return absl::StrCat(directory_, "/", NameOf(last), kSnapshotSuffix);
 }
 
 std::string SnapshotStore::PartPathOf(const raft::SnapshotId& id) const {

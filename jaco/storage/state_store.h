@@ -46,6 +46,8 @@ class StateStore {
   // this build does not know. After an error the store is of no more use: every
   // later call gives it again.
 
+  // Returns all rows. Rows that are missing or differ from those that were
+  // written are damage.
   virtual absl::StatusOr<StoredState> Load() = 0;
 
   // Atomically makes the changes, in their order, and sets the applied index.

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus. Names that other programs have, too, are chosen by
-# job="jaco": change that where your scrape job has another name.
+# Alert rules for Prometheus. Metrics whose names other programs also use are
+# selected with job="jaco". Change that label if your scrape job has another name.
 groups:
   - name: jaco
     rules:
@@ -8,131 +8,144 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'Prometheus does not reach {{ $labels.instance }}.'
-          next: 'jaco doctor, on that host'
+          summary: 'Prometheus cannot scrape {{ $labels.instance }}.'
+          next: 'Run jaco doctor on that server.'
       - alert: JacoNoLeader
         expr: jaco_raft_has_leader == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} knows no leader.'
-          next: 'jaco doctor; start the voters that are down'
+          summary: '{{ $labels.instance }} has no leader.'
+          next: 'Run jaco doctor, and start the voters that are down.'
       - alert: JacoMemberDown
         expr: jaco_member_up == 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.node }} does not answer the leader.'
-          next: 'jaco doctor, on that host'
+          summary: '{{ $labels.node }} is not responding to the leader.'
+          next: 'Run jaco doctor on that server.'
       - alert: JacoMemberBehind
         expr: jaco_member_healthy == 0 and jaco_member_up == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.node }} does not keep up with the leader.'
-          next: 'jaco doctor, on that host'
+          summary: '{{ $labels.node }} is lagging behind the leader.'
+          next: 'Run jaco doctor on that server.'
       - alert: JacoNoReserve
         expr: nomad_nomad_autopilot_failure_tolerance == 0 and jaco_raft_voters > 1
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'The cluster stops if one more voter fails.'
-          next: 'bring the other voters back before any restart'
+          summary: 'The cluster will lose its quorum if one more voter fails.'
+          next: 'Bring the failed voters back before you restart any server.'
       - alert: JacoLeaderFlapping
         expr: increase(jaco_raft_leader_changes_total[15m]) > 4
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has seen many elections.'
-          next: 'jaco doctor on all voters; raise election_timeout_ms'
+          summary: '{{ $labels.instance }} has seen more than 4 leader changes in 15 minutes.'
+          next: 'Run jaco doctor on all voters, and consider raising election_timeout_ms.'
       - alert: JacoRepairing
         expr: jaco_raft_repairing == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} repairs a damaged log.'
-          next: 'journalctl -k, on that host'
+          summary: '{{ $labels.instance }} is repairing a corrupt Raft log.'
+          next: 'Check for disk errors with journalctl -k on that server.'
+      - alert: JacoCorruption
+        expr: jaco_integrity_failing == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has not repaired the corruption that its {{ $labels.check }} check found in {{ $labels.store }}.'
+          next: 'Run jaco doctor, and see "Corrupt files" in the runbook.'
+      - alert: JacoCorruptionFound
+        expr: increase(jaco_integrity_findings_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has found corruption in {{ $labels.store }}.'
+          next: 'Check for disk and memory errors with journalctl -k on that server.'
       - alert: JacoSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="jaco"}[5m])) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Syncs of the log are slow on {{ $labels.instance }}.'
-          next: 'move data_dir to a faster disk'
+          summary: 'The p99 fsync latency of the Raft log on {{ $labels.instance }} is above 250 ms.'
+          next: 'Move data_dir to a faster disk.'
       - alert: JacoDiskNearlyFull
         expr: jaco_disk_free_bytes / jaco_disk_bytes < 0.1 and jaco_disk_free_bytes < 20 * 2^30
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} is nearly full.'
-          next: 'free some room; never delete files of jacod'
+          next: 'Free some disk space, but never delete files in data_dir.'
       - alert: JacoKeysNearQuota
         expr: etcd_mvcc_db_total_size_in_bytes{job="jaco"} / (etcd_server_quota_backend_bytes > 0) > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'The keys of {{ $labels.instance }} near their quota.'
-          next: 'jaco kv compact, or raise keys_quota_bytes'
+          summary: 'The key-value store on {{ $labels.instance }} uses more than 80% of its quota.'
+          next: 'Run jaco kv compact, or raise keys_quota_bytes.'
       - alert: JacoKeysAlarm
         expr: jaco_keys_alarm == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'The key store has the alarm {{ $labels.alarm }}.'
-          next: 'jaco alarm list'
+          summary: 'The key-value store has raised the alarm {{ $labels.alarm }}.'
+          next: 'Run jaco alarm list.'
       - alert: JacoVariablesNearLimit
         expr: jaco_variables / jaco_variables_max > 0.8 or jaco_variable_bytes / jaco_variable_bytes_max > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Variables near their limit.'
-          next: 'jaco var list; jaco var purge'
+          summary: 'Variables use more than 80% of their count or size limit.'
+          next: 'Find unused variables with jaco var list, and delete them with jaco var purge.'
       - alert: JacoCertificateExpiring
         expr: jaco_certificate_expiry_seconds - time() < 30 * 86400
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has not renewed its certificate.'
-          next: 'jaco monitor, on that host'
+          summary: 'The certificate of {{ $labels.instance }} was not renewed and expires within 30 days.'
+          next: 'Run jaco monitor on that server to see its log.'
       - alert: JacoAuthorityExpiring
         expr: jaco_authority_expiry_seconds - time() < 180 * 86400
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'The certificate authority ends within half a year.'
-          next: 'jaco cluster rotate-ca'
+          summary: 'The cluster CA expires within 180 days.'
+          next: 'Run jaco cluster rotate-ca.'
       - alert: JacoApiErrors
         expr: sum without (listener, code) (rate(jaco_http_requests_total{code="5xx"}[5m])) / sum without (listener, code) (rate(jaco_http_requests_total[5m])) > 0.05
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Many requests fail at {{ $labels.instance }}.'
-          next: 'jaco doctor; jaco monitor'
+          summary: 'More than 5% of the API requests to {{ $labels.instance }} fail with a server error.'
+          next: 'Run jaco doctor, and read the log with jaco monitor.'
       - alert: JacoFilesNearLimit
         expr: process_open_fds{job="jaco"} / process_max_fds > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} runs out of open files.'
-          next: 'raise LimitNOFILE in the unit'
+          summary: '{{ $labels.instance }} uses more than 80% of its open file limit.'
+          next: 'Raise LimitNOFILE in the systemd unit.'
       - alert: JacoJobQueued
         expr: nomad_nomad_job_summary_queued{job="jaco"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Tasks of {{ $labels.exported_job }} lack a host.'
-          next: 'jaco job status'
+          summary: 'Allocations of job {{ $labels.exported_job }} cannot be placed on any node.'
+          next: 'Run jaco job status to see the reason.'
       - alert: JacoTasksFailing
         expr: delta(nomad_nomad_job_summary_failed{job="jaco"}[10m]) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: 'Tasks of {{ $labels.exported_job }} fail.'
-          next: 'jaco job status; jaco job logs'
+          summary: 'Tasks of job {{ $labels.exported_job }} are failing.'
+          next: 'Run jaco job status and jaco job logs.'
       - alert: JacoAgentDown
         expr: jaco_hosts_down > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Agents have fallen silent.'
-          next: 'jaco node status'
+          summary: 'At least one node is down because its agent missed heartbeats.'
+          next: 'Run jaco node status.'

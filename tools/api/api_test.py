@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The description of the API against the table of routes, and against servers.
+"""Tests the API description against the route table and real servers.
 
     api_test.py JACOD JACO
 """
@@ -16,7 +16,7 @@ import unittest
 import jsonschema
 
 ROOT = pathlib.Path.cwd()
-sys.path += [str(ROOT / 'tools/api'), str(ROOT / 'jaco/cmd')]
+sys.path += [str(ROOT / 'tools/api'), str(ROOT / 'jaco/cmd/e2e')]
 
 # pylint: disable=wrong-import-position
 import generate  # noqa: E402
@@ -26,7 +26,7 @@ from e2e_host import TASK_USER, Host, wait  # noqa: E402
 JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 MANUAL = ROOT / 'docs/manual/api'
 DESCRIPTION = json.loads((MANUAL / 'openapi.json').read_text())
-# Curl ends so where an example cuts a stream off.
+# curl's exit code when an example stops a stream with --max-time.
 TIMED_OUT = 28
 
 
@@ -55,7 +55,7 @@ class DescriptionTest(unittest.TestCase):
 
 
 class ExamplesTest(unittest.TestCase):
-  """Runs the lines of the pages, as they stand there."""
+  """Runs the examples exactly as the pages show them."""
 
   def setUp(self):
     self.server = self.host('node-1', agent_task_user=TASK_USER)
@@ -90,7 +90,7 @@ class ExamplesTest(unittest.TestCase):
     return next(filter(wanted, self.get(target)))
 
   def peer(self, name):
-    """The member of this name, which joins if it has not."""
+    """Returns the member `name`, joining a new server if necessary."""
     def find():
       return [one for one in self.get('/v1/operator/raft/configuration')[
           'Servers'] if one['Node'] == name + '.global']
@@ -134,7 +134,8 @@ class ExamplesTest(unittest.TestCase):
     line = line.replace('curl ', r"curl -sS -w '%{stderr}\n%{http_code}' ", 1)
     done = None
 
-    # These two are refused until the other servers have caught up.
+    # retire-ca and autopilot/health fail until the other servers have caught
+    # up, so retry them.
     def is_answered():
       nonlocal done
       done = self.shell(line, **variables)

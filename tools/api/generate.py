@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""Writes the OpenAPI description of the API, and the pages made from it.
+"""Generates the OpenAPI description of the API and its manual pages.
 
     generate.py ROOT
 
-ROOT is the root of the repository. The sources are paths.yaml and schemas.yaml
-beside this file, and the table of routes, testdata/routes/routes.txt.
+ROOT is the root of the repository. The inputs are paths.yaml and schemas.yaml
+in this directory, and the route table, testdata/routes/routes.txt.
 """
 
 import json
@@ -24,19 +24,19 @@ _SCALARS: Dict[str, Json] = {
     'bool': {'type': 'boolean'}, 'any': {},
     'time': {'type': 'string', 'format': 'date-time'},
 }
-# OpenAPI allows one name for a segment that two APIs share.
+# OpenAPI allows only one parameter name for a path segment that two APIs share.
 _SHARED = {'/v1/node/{name}': '/v1/node/{id}'}
 
 
 class Route(NamedTuple):
-  """A line of the table of routes."""
+  """One row of the route table."""
   who: str
   reads: str
   family: str
 
 
 def read_routes(root: pathlib.Path) -> Dict[Tuple[str, str], Route]:
-  """The table by method and path."""
+  """Returns the routes by method and path."""
   routes = {}
   text = (root / 'testdata/routes/routes.txt').read_text(encoding='utf-8')
   for line in text.splitlines()[1:]:
@@ -56,7 +56,7 @@ def is_optional(kind: Any) -> bool:
 
 
 def schema_of(kind: Any) -> Json:
-  """The JSON schema of a type as schemas.yaml writes it."""
+  """Returns the JSON schema for a type in the notation of schemas.yaml."""
   if isinstance(kind, list):
     return {'type': 'array', 'items': schema_of(kind[0])}
   if isinstance(kind, dict) and '*' in kind:
@@ -78,7 +78,7 @@ def content_of(kind: Any) -> Json:
 
 
 def curl_line(method: str, path: str, details: Json, route: Route) -> str:
-  """The example of an operation, for a shell."""
+  """Returns the example curl command for an operation."""
   on_socket = (details.get('socket') or details.get('new') or
                route.who == 'this host')
   words = ['curl',
@@ -107,7 +107,7 @@ def parameters_of(path: str, details: Json, sets: Json) -> List[Json]:
 
 def operation_of(method: str, path: str, summary: str, details: Json,
                  route: Route, sets: Json) -> Json:
-  """One operation of OpenAPI, without its tag."""
+  """Returns one OpenAPI operation, without its tag."""
   status = str(details.get('status', 200))
   answer = content_of(details['out']) if 'out' in details else {}
   error = 'Error' if route.family == 'jaco' else 'text/plain'
@@ -120,7 +120,7 @@ def operation_of(method: str, path: str, summary: str, details: Json,
       'parameters': parameters_of(shared(path), details, sets),
       'responses': {
           status if status < '400' or status == '501' else '200':
-              {'description': 'The answer.', **answer},
+              {'description': 'The response.', **answer},
           'default': {'description': 'An error.', **content_of(error)}},
       'x-example': {'curl': curl_line(method, path, details, route),
                     'status': int(status), 'new': details.get('new', False)},
@@ -133,7 +133,7 @@ def operation_of(method: str, path: str, summary: str, details: Json,
 
 
 def operations_in(page: Json) -> Iterator[Tuple[str, str, str, Json]]:
-  """Method, path, summary and details of each operation of a page."""
+  """Yields the method, path, summary and details of a page's operations."""
   for name, (summary, details) in page['operations'].items():
     method, path = name.split()
     yield method, path, summary, details
@@ -145,7 +145,7 @@ def operations_in(page: Json) -> Iterator[Tuple[str, str, str, Json]]:
 
 def paths_of(source: Json, routes: Dict[Tuple[str, str], Route],
              sets: Json) -> Json:
-  """KeyError for a path that the table does not have."""
+  """Returns the OpenAPI paths; raises KeyError for an unknown route."""
   paths: Json = {}
   for tag, page in source.items():
     for order, (method, path, summary, details) in enumerate(
@@ -165,14 +165,14 @@ def paths_of(source: Json, routes: Dict[Tuple[str, str], Route],
 
 
 def describe(root: pathlib.Path) -> Json:
-  """The OpenAPI description."""
+  """Returns the OpenAPI description."""
   source, types = (
       yaml.safe_load((root / 'tools/api' / name).read_text(encoding='utf-8'))
       for name in ('paths.yaml', 'schemas.yaml'))
   return {
       'openapi': '3.1.0',
       'info': {'title': 'jaco', 'version': '1',
-               'description': 'The API of jacod. HEAD works where GET does.'},
+               'description': 'The jacod API. All GET paths also accept HEAD.'},
       'servers': [{'url': 'https://localhost:7000'}],
       'security': [{'bearer': []}, {'nomad': []}, {'user': []}],
       'tags': [{'name': tag, 'description': page['title'],
@@ -195,7 +195,7 @@ def describe(root: pathlib.Path) -> Json:
 
 
 def as_text(description: Json) -> str:
-  """JSON with a line for each operation, parameter and schema."""
+  """Returns JSON with one line for each operation, parameter and schema."""
   def dump(value: Any, depth: int) -> str:
     if depth == 3 or not isinstance(value, dict):
       return json.dumps(value)
@@ -206,7 +206,7 @@ def as_text(description: Json) -> str:
 
 
 def generated(root: pathlib.Path) -> Dict[pathlib.Path, str]:
-  """The text of each file that this program writes."""
+  """Returns the contents of each generated file, by path."""
   description = describe(root)
   folder = root / 'docs/manual/api'
   return {folder / 'openapi.json': as_text(description),

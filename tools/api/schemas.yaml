@@ -1,54 +1,54 @@
-# The parameters and bodies of the API, for generate.py.
+# The parameters and bodies of the API. This file is an input of generate.py.
 #
 # A type is text, int, bool, time, any, the name of a schema, [TYPE] for a list,
-# or members; "*" stands for all names. A "?" behind a type allows null or absence.
-# Answers may have more members than stand here.
+# or a map of fields, in which "*" matches any name. A type followed by "?" may be
+# null or absent. Responses may have more fields than are listed here.
 
 parameters:
-  address: [text, host:port of the other server]
-  after: [int, only what has a higher number]
-  all: [bool, also those of earlier jobs of this id]
-  cas: [int, 'only if it was changed last at this index; 0: only if there is none']
-  choose: [text, 'COUNT|KEY: so many, the same ones for the same key']
-  dc: [text, only those in this datacenter]
-  diffs: [bool, with the differences between versions]
-  filter: [text, 'only `Tags contains "TAG"`']
-  follow: [bool, go on until the task has ended]
-  force: [bool, also when the cluster cannot spare it]
-  format: [text, '"prometheus" for that text format']
-  id: [text, the Raft id]
-  idempotency_token: [text, a second call with it gives the child of the first]
-  index: [int, wait for a change after this index]
-  job: [text, only those of this job]
-  limit: [int, so many at most]
-  lock-acquire: [bool, take the lock]
-  lock-release: [bool, give the lock up]
-  lock-renew: [bool, keep the lock]
-  log_level: [text, 'debug, info, warn or error']
-  meta: [bool, with the meta of jobs]
-  next_token: [text, go on from here]
-  node: [text, the name of a server]
-  offset: [int, bytes from the origin]
-  origin: [text, start or end]
-  passing: [bool, only the healthy ones]
-  per_page: [int, so many in one answer]
-  plain: [bool, 'the bytes, without frames']
-  prefix: [text, only those that begin so]
-  purge: [bool, forget it at once]
-  related: [bool, with the evaluations before and after it]
-  resources: [bool, with the resources]
-  reverse: [bool, the last first]
-  since: [text, a duration or a time]
-  stale: [bool, 'as this server knows it, also without a leader']
-  status: [text, only those with this status]
-  tag: [text, only those with this tag; may be repeated]
-  task: [text, the name of the task]
-  topic: [text, 'TOPIC or TOPIC:KEY; may be repeated']
-  type: [text, the kind that is wanted]
-  version: [int, the version of the job]
-  wait: [text, 'for so long at most, as 30s']
+  address: [text, 'The address of the other server, as host:port.']
+  after: [int, Return only entries with a higher number.]
+  all: [bool, Include results from earlier jobs with the same ID.]
+  cas: [int, 'Check-and-set: write only if the last change was at this index. With 0, write only if the object does not exist.']
+  choose: [text, 'COUNT|KEY: return COUNT instances, always the same ones for the same KEY.']
+  dc: [text, Return only results in this datacenter.]
+  diffs: [bool, Include the differences between versions.]
+  filter: [text, A filter expression. Only `Tags contains "TAG"` is supported.]
+  follow: [bool, Keep streaming until the task exits.]
+  force: [bool, Remove the server even if the cluster cannot safely lose it.]
+  format: [text, Set to "prometheus" for the Prometheus text format.]
+  id: [text, The Raft ID of the server.]
+  idempotency_token: [text, A repeated call with the same token returns the child job of the first call.]
+  index: [int, 'Blocking query: wait for a change after this index.']
+  job: [text, Return only results for this job.]
+  limit: [int, The maximum number of results.]
+  lock-acquire: [bool, Acquire the lock.]
+  lock-release: [bool, Release the lock.]
+  lock-renew: [bool, Renew the lock.]
+  log_level: [text, 'The minimum log level: debug, info, warn or error.']
+  meta: [bool, Include the metadata of jobs.]
+  next_token: [text, Continue from this pagination token.]
+  node: [text, The name of a server.]
+  offset: [int, The offset in bytes from the origin.]
+  origin: [text, 'Where the offset is counted from: start or end.']
+  passing: [bool, Return only healthy instances.]
+  per_page: [int, The maximum number of results per page.]
+  plain: [bool, Return raw bytes instead of JSON frames.]
+  prefix: [text, Return only results that begin with this prefix.]
+  purge: [bool, Remove the job from the state immediately.]
+  related: [bool, Include the preceding and following evaluations.]
+  resources: [bool, Include resource information.]
+  reverse: [bool, Return the results in reverse order.]
+  since: [text, 'Return only events since this time, or within this duration.']
+  stale: [bool, 'Read this server''s local state, even if there is no leader.']
+  status: [text, Return only results with this status.]
+  tag: [text, Return only instances with this tag. May be repeated.]
+  task: [text, The name of the task.]
+  topic: [text, 'The topic, as TOPIC or TOPIC:KEY. May be repeated.']
+  type: [text, 'The type of audit event, health check or log to return.']
+  version: [int, The version of the job.]
+  wait: [text, 'The maximum wait of a blocking query, such as 30s.']
 
-# Parameters that come together.
+# Groups of parameters that are used together.
 sets:
   read: index wait stale
   list: index wait stale prefix per_page next_token reverse
@@ -86,7 +86,7 @@ schemas:
     {events: [{index: int, type: text, ts: time, identity: text, payload: {'*': text}}],
      index: int, next: int, more: bool, oldest: int, gap: bool}
   Names: [text]
-  TokenWish:
+  TokenRequest:
     {identity: text, roles: 'Names?', policies: 'Names?', expires_at: 'time?',
      allow_privileged: 'bool?', read_only: 'bool?', agent: 'bool?', replaces: 'int?'}
   IssuedToken: {identity: text, token: text, issued_at: time, index: int}
@@ -97,7 +97,7 @@ schemas:
       [{identity: text, issued_at: time, revoked_at: 'time?', expires_at: 'time?',
         allow_privileged: bool, read_only: bool, roles: 'Names?', policies: 'Names?',
         create_index: int, modify_index: int}]
-  AclTokenWish:
+  AclTokenRequest:
     {AccessorID: 'text?', Name: 'text?', Type: text, Policies: 'Names?', Global: 'bool?',
      ExpirationTTL: 'text?', ExpirationTime: 'time?'}
   AclToken:
@@ -106,18 +106,18 @@ schemas:
   Policy: {Name: text, Description: 'text?', Rules: 'text?', CreateIndex: 'int?', ModifyIndex: 'int?'}
   Items: {'*': text}
   Lock: {ID: 'text?', TTL: 'text?', LockDelay: 'text?'}
-  VariableWish: {Items: 'Items?', Lock: 'Lock?'}
+  VariableRequest: {Items: 'Items?', Lock: 'Lock?'}
   Variable:
     {Namespace: text, Path: text, Items: 'Items?', Lock: 'Lock?', CreateIndex: int,
      CreateTime: int, ModifyIndex: int, ModifyTime: int}
   VariableKey: {KeyID: text, Algorithm: text, State: text, CreateTime: int}
   KeyRange: {key: text, range_end: 'text?'}
-  KeyAnswer: {header: {revision: 'text?'}}
+  KeyResponse: {header: {revision: 'text?'}}
   Job:
     {ID: text, Name: 'text?', Type: 'text?', Status: 'text?', Version: 'int?', Stable: 'bool?',
      ParentID: 'text?', NextLaunch: 'time?', LastSkippedLaunch: 'time?',
      TaskGroups: [{Name: text, Count: 'int?', Tasks: [{Name: text, Driver: text, Config: {'*': any}}]}]}
-  JobWish: {Job: Job, EnforceIndex: 'bool?', JobModifyIndex: 'int?', PreserveCounts: 'bool?'}
+  JobRequest: {Job: Job, EnforceIndex: 'bool?', JobModifyIndex: 'int?', PreserveCounts: 'bool?'}
   JobOutcome: {EvalID: text, Index: int, Unchanged: bool, DispatchedJobID: 'text?'}
   JobSummary:
     JobID: text

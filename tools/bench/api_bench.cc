@@ -18,7 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "jaco/net/http_client.h"
+#include "jaco/net/http/http_client.h"
 
 namespace jaco {
 namespace {

@@ -1,11 +1,11 @@
-// Places many tasks on simulated hosts. Real servers replicate them, and all of
-// it shares one core: servers, their disks and network, and the hosts, whose
-// agents only poll and report that their tasks run, and are healthy if a
-// deployment asks.
+// Measures the scheduling of many tasks on simulated nodes. Real servers
+// replicate the placements. The servers, their disks and network, and the nodes
+// all share one core. The agents only poll and report that their tasks are
+// running, and healthy if a deployment asks.
 //
-// A run is deterministic, so each turn of its loop is the same work in every
-// run. Two are made, and a turn counts with the shorter of its times: the rest
-// is the machine's.
+// A run is deterministic, so each event loop iteration does the same work in
+// every run. The benchmark runs twice and takes the shorter time of each
+// iteration, to filter out noise from the machine.
 
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -25,9 +25,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/server/jobs/jobs.h"
-#include "jaco/server/short_turns.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/service/jobs.h"
+#include "jaco/server/apply_batch_limit.h"
 #include "jaco/sim/sim_node.h"
 
 namespace jaco {
@@ -43,7 +44,7 @@ double CpuSeconds() {
          static_cast<double>(now.tv_nsec) / 1e9;
 }
 
-// One server with production's options, but for its state store.
+// A server with production options, except for its state store.
 struct Machine {
   Machine(const sim::SimComputer::Site& site, sim::Fabric& fabric,
           sim::NodeNumber number)
@@ -55,7 +56,7 @@ struct Machine {
     options.peer_address = sim::MemberOf(number).address;
     options.data_dir = "/data";
     options.use_rocksdb = false;
-    server::KeepTurnsShort(&options.raft);
+    server::LimitApplyBatch(&options.raft);
     sim::SimComputer::Hardware& hardware = computer.hardware();
     server = std::make_unique<server::Server>(
         options, env::Environment{.clock = &hardware.clock,
@@ -71,15 +72,15 @@ struct Machine {
   std::unique_ptr<server::Server> server;
 };
 
-// This agent pauses after a list as long as the real one does, and like that
-// one it goes to the next server when a poll is refused.
+// A minimal agent. Like the real agent, it pauses after receiving its
+// allocations and switches to the next server when a poll fails.
 class LightAgent {
  public:
   LightAgent(sim::EventQueue& queue,
              std::array<server::Jobs*, kServers> servers, uint64_t number,
              uint64_t tasks)
       : queue_(queue), servers_(servers), turn_(number - 1) {
-    call_.set_host_id(jobs::UuidOf(Mix64(number), number));
+    call_.set_host_id(UuidOf(Mix64(number), number));
     call_.set_secret(call_.host_id());
     facts_.set_name(absl::StrCat("host-", number));
     facts_.set_datacenter("dc1");
@@ -182,7 +183,7 @@ jobs::Command RegisterJob(uint64_t number, uint32_t count, bool deploys) {
   return command;
 }
 
-// The times of a run, in memory that the process of the run shares with ours.
+// The timings of a run, in memory shared with the run's child process.
 struct Times {
   static constexpr size_t kTurnsMax = 1 << 24;
 
@@ -281,8 +282,9 @@ class Trial {
     }
   }
 
-  // Disk jobs have threads of their own in production, and hold no loop. Time
-  // on the processor does not count what other programs take.
+  // Runs events until `done` returns true. Disk jobs do not count as loop time,
+  // because they have their own threads in production. Measuring CPU time
+  // excludes other programs.
   template <typename Done>
   void RunUntil(Done done) {
     constexpr int kEventsPerLook = 1'000;
@@ -314,8 +316,8 @@ class Trial {
   std::vector<std::unique_ptr<LightAgent>> agents_;
 };
 
-// Each run has a process of its own, whose pages are fresh, and which frees no
-// row at its end.
+// Runs the benchmark in a child process and returns its timings. A new process
+// starts with fresh memory and can exit without freeing its rows.
 const Times& Measure(const Load& load) {
   void* shared = mmap(nullptr, sizeof(Times), PROT_READ | PROT_WRITE,
                       MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -370,7 +372,7 @@ int main(int count, char** arguments) {
       hosts > 10'000 || tasks > 2'000'000 || tasks / hosts > 400) {
     std::fputs(
         "usage: jobs_bench HOSTS TASKS [--deployments]\n"
-        "up to 10000 hosts and 2000000 tasks, 400 on a host\n",
+        "limits: 10000 nodes, 2000000 tasks and 400 tasks per node\n",
         stderr);
     return 2;
   }

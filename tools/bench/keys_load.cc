@@ -1,11 +1,11 @@
-// Writes keys into a running server over etcd's API and shows how long that
-// takes:
+// Writes keys to a running server over the etcd API and prints the throughput
+// and latency:
 //
 //   bazel run --config=opt //tools/bench:keys_load -- PORT[,PORT...]
 //   [NAME=NUMBER...]
 //
-// PORT is one of `etcd_listen`, on this host and without TLS. NAME is one of
-// kSettings. Point it at a server whose data nobody needs.
+// PORT is a local `etcd_listen` port without TLS. NAME is a key of kSettings.
+// Use only a server whose data can be overwritten.
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -31,25 +31,25 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/net/sansio/grpc/grpc_client_session.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/net/grpc/grpc_client_session.h"
 
 namespace jaco {
 namespace {
 
 std::map<std::string, uint64_t>& Settings() {
   static auto* const kSettings = new std::map<std::string, uint64_t>{
-      {"keys", 10'000'000},  // there are at the end
-      {"first", 0},          // keys are there already
-      {"value", 800},        // bytes
-      {"recent", 50},        // percent of the writes change a recent key
-      {"batch", 1},          // writes in a transaction; keys are new then
-      {"clients", 64},       // each has one call open
+      {"keys", 10'000'000},  // total number of keys at the end
+      {"first", 0},          // number of keys that already exist
+      {"value", 800},        // value size in bytes
+      {"recent", 50},        // percent of writes that update a recent key
+      {"batch", 1},          // writes per transaction; above 1, only new keys
+      {"clients", 64},       // each has one call in flight
       {"connections", 8},
-      {"rate", 0},       // writes a second at most; 0: no limit
-      {"seconds", 0},    // ends it earlier; 0: no limit
-      {"report", 10},    // seconds between two lines
-      {"spaces", 1000},  // prefixes that the keys are divided among
+      {"rate", 0},       // maximum writes per second, or 0 for no limit
+      {"seconds", 0},    // time limit, or 0 for no limit
+      {"report", 10},    // seconds between progress lines
+      {"spaces", 1000},  // number of key prefixes
   };
   return *kSettings;
 }
@@ -60,7 +60,7 @@ double Now() {
       .count();
 }
 
-// In no order, as names with random parts are.
+// Returns key number `i`. Keys are unordered, like names with random parts.
 std::string Key(uint64_t i) {
   uint64_t hash = (i + 1) * 0x9e3779b97f4a7c15;
   hash = (hash ^ (hash >> 31)) * 0xbf58476d1ce4e5b9;
@@ -69,7 +69,7 @@ std::string Key(uint64_t i) {
                          hash % Settings()["spaces"], hash);
 }
 
-// The writes that are to be done, in their order.
+// Generates the sequence of writes.
 class Writes {
  public:
   Writes() : next_(Settings()["first"]) {
@@ -78,7 +78,7 @@ class Writes {
 
   bool done() const { return next_ >= Settings()["keys"]; }
 
-  // One transaction, or one put where the batch is 1.
+  // Returns the next transaction, or a single put if the batch size is 1.
   std::string Next() {
     if (Settings()["batch"] == 1) return NextPut().SerializeAsString();
     etcdserverpb::TxnRequest txn;
@@ -112,7 +112,7 @@ class Writes {
   uint64_t next_;
 };
 
-// How long calls took.
+// Collects call latencies.
 class Latencies {
  public:
   void Add(double seconds) { micros_.push_back(1e6F * float(seconds)); }
@@ -263,7 +263,7 @@ class Load {
   Writes writes_;
   std::list<Connection> connections_;
   std::vector<pollfd> sockets_;
-  Latencies recent_;  // since the last line
+  Latencies recent_;  // since the last progress line
   Latencies all_;
   std::map<std::string, uint64_t> errors_;
   const double begun_ = Now();

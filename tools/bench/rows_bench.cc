@@ -1,12 +1,12 @@
-// Loads a key store and shows how fast it is written, read, copied and opened:
+// Fills a key-value store and measures writing, reading, copying and opening:
 //
 //   bazel run --config=opt //tools/bench:rows_bench -- DIRECTORY
 //   [NAME=NUMBER...]
 //
-// DIRECTORY is created, and stays; its parent exists. NAME is one of kSettings.
-// One thread is the lane, another runs flushes. A line shows the calls a
-// second, how long a call took (a call is a batch), and the processor time that
-// the lane and the whole process took for a put.
+// DIRECTORY is created and kept, and its parent must exist. NAME is a key of
+// kSettings. One thread applies writes and another runs flushes. Each output
+// line shows the calls per second, the latency of a call (one batch), and the
+// CPU time per put of the applying thread and of the whole process.
 
 #include <sys/resource.h>
 #include <unistd.h>
@@ -35,9 +35,9 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/env/posix/posix_file_system.h"
-#include "jaco/kv/disk_rows.h"
-#include "jaco/kv/disk_rows_export.h"
-#include "jaco/kv/rows.h"
+#include "jaco/kv/rocksdb/rocksdb_store.h"
+#include "jaco/kv/rocksdb/rocksdb_store_export.h"
+#include "jaco/kv/store/store.h"
 #include "jaco/storage/rocksdb_env.h"
 
 namespace jaco::kv {
@@ -45,13 +45,13 @@ namespace {
 
 std::map<std::string, double>& Settings() {
   static auto* const kSettings = new std::map<std::string, double>{
-      {"keys", 1'000'000},  // loaded unless the store has some
-      {"value", 256},       // bytes
-      {"seconds", 2},       // a measurement takes
-      {"flush_mib", 64},    // DiskRowsOptions::flush_bytes
+      {"keys", 1'000'000},  // loaded only if the store is empty
+      {"value", 256},       // value size in bytes
+      {"seconds", 2},       // duration of each measurement
+      {"flush_mib", 64},    // RocksDbStoreOptions::flush_bytes
       {"waiting_mib", 192}, {"cache_mib", 512},
-      {"threads", 0},  // 1: RocksDB has threads of its own
-      {"copy", 1},     // 0: no export
+      {"threads", 0},  // 1 lets RocksDB use its own threads
+      {"copy", 1},     // 0 skips the export
   };
   return *kSettings;
 }
@@ -74,8 +74,8 @@ uint64_t ResidentMib() {
   return pages * static_cast<uint64_t>(sysconf(_SC_PAGESIZE)) >> 20;
 }
 
-DiskRowsOptions Options() {
-  DiskRowsOptions options;
+RocksDbStoreOptions Options() {
+  RocksDbStoreOptions options;
   options.flush_bytes = static_cast<size_t>(Settings()["flush_mib"]) << 20;
   options.waiting_bytes_max = static_cast<size_t>(Settings()["waiting_mib"])
                               << 20;
@@ -96,7 +96,7 @@ void OrDie(const absl::Status& status) {
   JACO_CHECK_MSG(status.ok(), status.ToString());
 }
 
-// 16 to 40 bytes, in no order.
+// Returns key number `i`. Keys are unordered and 16 to 40 bytes long.
 std::string Key(uint64_t i) {
   uint64_t hash = (i + 1) * 0x9e3779b97f4a7c15;
   hash = (hash ^ (hash >> 31)) * 0xbf58476d1ce4e5b9;
@@ -160,16 +160,16 @@ class Bench {
     });
   }
 
-  // Into a store beside this one, while puts go on.
+  // Copies the store into a second store while puts continue.
   void Copy() {
     FinishFlush();
-    const std::shared_ptr<RowsExport> source = rows_->BeginExport();
+    const std::shared_ptr<StoreExport> source = rows_->BeginExport();
     uint64_t bytes = 0;
     const double start = Now();
     double end = 0;
     auto copied = std::async(std::launch::async, [&] {
       auto import =
-          OrDie(RowsImport::Open(fs_, directory_ + ".copy", Options().db));
+          OrDie(StoreImport::Open(fs_, directory_ + ".copy", Options().db));
       while (!import->done()) {
         const std::string chunk = OrDie(source->Read(import->position()));
         bytes += chunk.size();
@@ -207,12 +207,12 @@ class Bench {
  private:
   void Open() {
     const double start = Now();
-    rows_ = OrDie(DiskRows::Open(fs_, directory_, Options()));
+    rows_ = OrDie(RocksDbStore::Open(fs_, directory_, Options()));
     std::printf("opened in %.3f s, revision %ld, resident %lu MiB\n",
                 Now() - start, rows_->revision(), ResidentMib());
   }
 
-  // Half of the keys are 1/16 of all.
+  // Returns a random key. Half of the results come from 1/16 of the keys.
   std::string RandomKey() {
     const double part = std::pow(1e-9 * (generator_() % 1'000'000'000), 4);
     return Key(static_cast<uint64_t>(Settings()["keys"] * part));
@@ -244,7 +244,7 @@ class Bench {
     }
   }
 
-  // As the lane does: flushes end and begin between batches.
+  // Finishes and starts flushes between batches, as the server does.
   void PollFlush() {
     const bool full = !rows_->HasRoom();
     if (rows_->flushing() && (full || flush_.wait_for(std::chrono::seconds(
@@ -271,7 +271,7 @@ class Bench {
     longest_flush_ = std::max(longest_flush_, seconds);
   }
 
-  // Calls `step`, which does `count` things, until it gives false.
+  // Calls `step`, which performs `count` operations, until it returns false.
   void Measure(const std::string& name, int count, double seconds,
                const std::function<bool()>& step) {
     waits_ = flushes_ = 0;
@@ -306,7 +306,7 @@ class Bench {
   env::PosixFileSystem fs_;
   std::mt19937_64 generator_{1};
   std::string values_;
-  std::unique_ptr<DiskRows> rows_;
+  std::unique_ptr<RocksDbStore> rows_;
   std::future<std::pair<absl::Status, double>> flush_;
   int flushes_ = 0;
   int waits_ = 0;

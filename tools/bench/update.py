@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
-"""Counts the requests that are lost while a service is updated under load.
+"""Counts failed requests during a rolling update of a service under load.
 
   tools/bench/update.py JACOD JACO [COPIES [AT_A_TIME [REQUESTS_A_SECOND]]]
 
-Three servers with their agents run on this host. A copy is busybox's httpd,
-which begins to listen a while after its start. The clients follow the passing
-copies by blocking queries at the followers, and never try a request again.
+Three servers and their agents run on this machine. Each allocation runs
+busybox's httpd, which starts listening after a delay. The clients track the
+healthy instances with blocking queries on the followers, and never retry.
 
-There are three updates: a good one, a bad one that is reverted, and a good one
-of a job without checks. The exit code is 1 unless the first two lose no request
-and the last one loses some.
+The benchmark runs a working update, a broken update that is reverted, and a
+working update without health checks. It exits with 1 unless the first two have
+no failed requests and the last has some.
 """
 
 import asyncio
@@ -21,12 +21,13 @@ import sys
 import time
 from typing import Any, Counter, List, NamedTuple, Set, Tuple
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), '../../jaco/cmd'))
+sys.path.insert(
+    0, os.path.join(os.path.dirname(__file__), '../../jaco/cmd/e2e'))
 import e2e_cluster  # noqa: E402
 import e2e_host  # noqa: E402
 import e2e_jobs  # noqa: E402
 
-# These are seconds.
+# Durations in seconds.
 SHUTDOWN_DELAY = 2
 START = 2
 MIN_HEALTHY_TIME = 1
@@ -42,7 +43,7 @@ class Shape(NamedTuple):
   rate: int
 
   def job(self, version: str, checked: bool = True, bad: bool = False) -> str:
-    """A bad version listens, and answers 404."""
+    """Returns a job file. A bad version listens but responds with 404."""
     check = e2e_jobs.check('http', 'path = "/version"', '1s') if checked else ''
     script = e2e_jobs.HTTPD.replace('>local/version', '>local/other', bad)
     script = script.replace('127.0.0.1', '$NOMAD_IP_http')
@@ -96,7 +97,7 @@ async def get(address: Address, target: str,
 
 
 class Client:
-  """Sends requests to the passing copies in turn, and counts the outcomes."""
+  """Sends requests to healthy instances in turn and counts the outcomes."""
 
   def __init__(self, server: e2e_cluster.Server, token: str):
     self.server, self.token = server, token
@@ -148,7 +149,7 @@ class Bench(e2e_jobs.JobsTest):
     self.followers: List[e2e_cluster.Server] = []
 
   def with_agent(self, name: str, **settings: Any) -> e2e_cluster.Server:
-    """Each node has an address of its own, as two may draw the same port."""
+    """Gives each node its own address, as two may pick the same port."""
     return super().with_agent(
         name, advertise='127.0.0.' + name.split('-')[1],
         advertise_api='127.0.0.1', advertise_peers='127.0.0.1', **settings)
@@ -175,9 +176,10 @@ class Bench(e2e_jobs.JobsTest):
 
   def update(self, title: str, text: str, code: int = 0,
              least: int = 0) -> int:
-    """Prints the figures of one update, which takes `least` seconds at best.
+    """Runs one update and prints its results.
 
-    The result is the number of lost requests.
+    `least` is the minimum possible duration in seconds. Returns the number of
+    failed requests.
     """
     clients, took = asyncio.run(self.under_load(text, code))
     none: Counter[str] = collections.Counter()

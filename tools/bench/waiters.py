@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Measures blocking queries, each on its own variable, while others write.
+"""Measures blocking queries on many variables under write load.
 
   tools/bench/waiters.py JACOD JACO [WAITERS [WRITES_A_SECOND [SECONDS]]]
 
-Three servers run on this host. The queries wait at the followers, and ask again
-when they are answered. The exit code is 1 unless each write has woken its own
-query once, with the index of that write, and no other.
+Three servers run on this machine. Each query waits on a follower for its own
+variable and is repeated after each response. The benchmark exits with 1 unless
+each write wakes only its own query, exactly once and with the write's index.
 """
 
 import asyncio
@@ -16,15 +16,16 @@ import sys
 import time
 from typing import Dict, List, Optional, Tuple
 
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), '../../jaco/cmd'))
+sys.path.insert(
+    0, os.path.join(os.path.dirname(__file__), '../../jaco/cmd/e2e'))
 import e2e_cluster  # noqa: E402
 
 WRITERS = 64
-Changes = List[Tuple[int, float]]  # an index, and when it was written or heard
+Changes = List[Tuple[int, float]]  # (index, time written or received)
 
 
 class Connection:
-  """One request at a time, over HTTP/1.1."""
+  """An HTTP/1.1 connection that sends one request at a time."""
 
   def __init__(self, port: int, token: str):
     self.port = port
@@ -55,7 +56,7 @@ def resident_bytes(server: e2e_cluster.Server) -> int:
 
 
 class Run:
-  """The writes that were made, and the answers that the queries got."""
+  """Records the writes and the responses to the blocking queries."""
 
   def __init__(self, servers: List[e2e_cluster.Server], token: str, size: int):
     self.leader, *self.followers = servers

@@ -1,19 +1,19 @@
-"""What clients ask of the key store, in the JSON of etcd's gateway."""
+"""Generates key-value requests in the JSON format of etcd's gateway."""
 
 import base64
 import json
 
-# Few, so that clients meet.
+# There are only a few keys, so that clients conflict.
 KEYS = tuple('k%d' % i for i in range(8))
 
 
 def coded(text):
-  """Bytes are base64 in this JSON."""
+  """Returns `text` in base64, as the gateway encodes bytes."""
   return base64.b64encode(text.encode()).decode()
 
 
 def text_of(message):
-  """One word, as histories want it."""
+  """Returns `message` as JSON without spaces, as histories require."""
   return json.dumps(message, separators=(',', ':'))
 
 
@@ -21,15 +21,15 @@ ALL_KEYS = {'key': coded('k'), 'range_end': coded('l')}
 
 
 class Requests:
-  """Draws the requests of one client, whose name is in each value."""
+  """Generates one client's requests. Each value includes the client's name."""
 
   def __init__(self, name, chance):
     self._name, self._chance = name, chance
     self._puts = 0
-    self._revisions = {}  # that a key had when it was seen last
+    self._revisions = {}  # last seen revision of each key
 
   def draw(self):
-    """The method, as the gateway calls it, and the request."""
+    """Returns a random request and the name of its gateway method."""
     key = self._chance.choice(KEYS)
     die = self._chance.random()
     if die < 0.3:
@@ -49,7 +49,7 @@ class Requests:
             'value': coded('%s/%d' % (self._name, self._puts))}
 
   def _swap(self, key):
-    """Compare and set; where it fails the client reads why."""
+    """Returns a compare-and-swap that reads the key if it fails."""
     return {
         'compare': [{'key': coded(key), 'target': 'MOD', 'result': 'EQUAL',
                      'mod_revision': str(self._revisions.get(key, 0))}],
@@ -58,11 +58,11 @@ class Requests:
     }
 
   def put_together(self, keys):
-    """A put of each key, all at one revision."""
+    """Returns a transaction that puts all `keys` at one revision."""
     return {'success': [{'request_put': self._put(key)} for key in keys]}
 
   def learn(self, answer):
-    """Remembers the revisions of keys, to compare with."""
+    """Records the revisions in a response for later comparisons."""
     reads = [answer] + [part.get('response_range', {})
                         for part in answer.get('responses', ())]
     for read in reads:

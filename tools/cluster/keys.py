@@ -1,5 +1,4 @@
-"""Clients of the key store: some write and read, some watch. All speak the JSON
-of etcd's gateway to the port for etcd's clients."""
+"""Key-value clients and watchers that use etcd's JSON gateway."""
 
 import contextlib
 import http.client
@@ -12,20 +11,20 @@ from key_requests import ALL_KEYS, KEYS, Requests, coded, text_of
 from worker import Worker
 
 CALL_SECONDS = 3
-# A watch without a message for so long connects anew.
+# A watch reconnects if it receives no message for this long.
 SILENCE_SECONDS = 2
-# After so long, on average, it goes to another member.
+# A watch moves to another member after this long on average.
 STAY_SECONDS = 5
-# Codes of gRPC with which a call did not happen: invalid argument, not found,
-# out of range.
+# These gRPC codes mean that the call had no effect: invalid argument, not found
+# and out of range.
 _REFUSALS = (3, 5, 11)
-# Unknown, internal, data loss: those should never be.
+# These gRPC codes indicate a bug: unknown, internal and data loss.
 _DEFECTS = (2, 13, 15)
 _EVERYTHING = {'key': coded('\0'), 'range_end': coded('\0'), 'prev_kv': True}
 
 
 class Gateway(http.client.HTTPConnection):
-  """A connection to the port for etcd's clients of a member."""
+  """A connection to a member's etcd client port."""
 
   def __init__(self, member, seconds):
     super().__init__('127.0.0.1', timeout=seconds)
@@ -50,8 +49,7 @@ def _outcome(status, answer, defects):
 
 
 class KeyClient(Worker):
-  """Puts, deletes, reads, compares and sets; after a failure it goes on at the
-  next member."""
+  """Puts, deletes, reads and swaps keys, changing member after a failure."""
 
   def __init__(self, number, members, history, rate, seed):
     super().__init__('k%d' % number, seed, 1 / rate)
@@ -65,7 +63,7 @@ class KeyClient(Worker):
       self.requests.learn(answer)
 
   def call(self, method, request):
-    """The answer, or None. `method` is the last part of its path."""
+    """Returns the response, or None. `method` is the end of the URL path."""
     members = list(self._members)
     member = members[self._number % len(members)]
     text = text_of(request)
@@ -107,13 +105,12 @@ class KeyClient(Worker):
 
 
 class Watcher(Worker):
-  """Watches keys at one member after the other, and goes on behind the last
-  change that it saw."""
+  """Watches keys on each member in turn, resuming after the last event."""
 
   def __init__(self, number, members, history, wanted, seed):
     super().__init__('w%d' % number, seed, 0.02)
     self._members, self._history, self._wanted = members, history, wanted
-    self.next = 1  # revision
+    self.next = 1  # next revision to receive
 
   def operate(self):
     member = self.chance.choice(list(self._members))
@@ -122,7 +119,7 @@ class Watcher(Worker):
       with contextlib.closing(Gateway(member, SILENCE_SECONDS)) as connection:
         self._watch(member, connection, until)
     except (OSError, http.client.HTTPException, ValueError):
-      pass  # The next call is for another connection.
+      pass  # The next call opens a new connection.
 
   def _watch(self, member, connection, until):
     called = time.monotonic_ns()
@@ -142,16 +139,16 @@ class Watcher(Worker):
 
 
 class KeyLoad:
-  """Several clients at a time, and one watch more than there are members."""
+  """Runs concurrent clients, one watch per member and one extra watch."""
 
   def __init__(self, cluster, history, clients, rate, seed=0):
-    """`rate`: operations per second, of all together."""
+    """`rate` is the total operations per second of all clients."""
     self._cluster, self._history, self._rate = cluster, history, rate
     self._clients = [
         KeyClient(number, cluster.members, history, rate / clients, seed)
         for number in range(clients)
     ]
-    # The first one tells the checker what each revision changed.
+    # The first watch tells the checker what each revision changed.
     wanted = [_EVERYTHING] + [self._range(i)
                               for i in range(len(cluster.members))]
     self._watchers = [
@@ -163,13 +160,16 @@ class KeyLoad:
 
   @staticmethod
   def _range(number):
-    """All keys or one, with previous values or without."""
+    """Returns a watch of all keys or one, with or without previous values."""
     keys = ALL_KEYS if number % 3 else {'key': coded(KEYS[number % len(KEYS)])}
     return dict(keys, prev_kv=number % 2 == 1)
 
   def end(self):
-    """Every member, all of which have to be up and well, has to show all keys,
-    and every watch a last change of each."""
+    """Stops the load. All members must be running and healthy.
+
+    Checks that every member returns all keys and that every watch receives a
+    final change to each of its keys.
+    """
     for client in self._clients:
       client.end()
     number = len(self._clients)
@@ -183,8 +183,11 @@ class KeyLoad:
     self._finish_watches(reader)
 
   def _put(self, writer):
-    """The revision of a put of all keys, or None. An alarm may have been raised
-    late, after its disk had room again."""
+    """Puts all keys. Returns the revision, or None on failure.
+
+    The put can fail because an alarm may be raised late, after the disk has
+    free space again.
+    """
     answer = writer.call('txn', writer.requests.put_together(KEYS))
     if answer is None:
       self._cluster.clear_alarms()

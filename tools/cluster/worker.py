@@ -1,12 +1,14 @@
-"""A thread that does one thing after the other until somebody ends it."""
+"""A thread that repeats an operation until it is stopped."""
 
 import random
 import threading
 
 
 class Worker(threading.Thread):
-  """Calls operate() of its kind again and again, `pause` seconds apart on
-  average, and close() in the end."""
+  """Calls the subclass's operate() repeatedly, and close() when stopped.
+
+  Calls are `pause` seconds apart on average.
+  """
 
   def __init__(self, label, seed, pause):
     super().__init__(name=label, daemon=True)
@@ -22,7 +24,7 @@ class Worker(threading.Thread):
     pass
 
   def rest(self, seconds):
-    """Whether the thread shall end."""
+    """Sleeps for up to `seconds`. Returns True if the thread should stop."""
     return self._ended.wait(seconds)
 
   def run(self):
@@ -30,7 +32,7 @@ class Worker(threading.Thread):
       while not self.rest(self._pause * 2 * self.chance.random()):
         self.operate()
     except Exception as error:  # pylint: disable=broad-except
-      self.error = error  # end() raises it
+      self.error = error  # re-raised by end()
     finally:
       self.close()
 

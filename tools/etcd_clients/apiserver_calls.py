@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 """Replays the calls of Kubernetes API servers while history is compacted.
 
-Writers create, update and delete objects by optimistic transactions; some
-objects end with their lease. Informers list them in pages and watch the changes
-that follow, each at another server and anew now and then. The leader is killed
-in between. Every informer has to see every change once, in order, with the
-object before it, and to have the same objects as the store in the end.
+Writers create, update and delete objects with optimistic transactions, and some
+objects expire with their lease. Informers on different servers list the objects
+in pages, watch for changes and occasionally restart the watch. The leader is
+killed during the run. Every informer must see every change once, in order and
+with the previous object, and must finally match the store.
 """
 
 import importlib.util
@@ -18,18 +18,18 @@ from typing import Any, Callable, Dict, List, Optional
 from object_store import PREFIX, Gone, Store, Watch
 from servers import Failure, Servers, check, parser, program_of, wait
 
-SKIPPED = 77  # the exit code when a package is missing
+SKIPPED = 77  # exit code if a package is missing
 OBJECTS = 300
 WRITERS = 4
 LEASE_SECONDS = 5
 COMPACT_EVERY_SECONDS = 1.0
 PROGRESS_EVERY_SECONDS = 0.1
-# A watch is made anew after so many answers.
+# A watch is restarted after this many responses.
 ANSWERS_MAX = 400
 
 
 class Worker(threading.Thread):
-  """Works at one server after the other until it is told to end."""
+  """A client thread that uses each server in turn until it is stopped."""
 
   def __init__(self, ports: List[int], place: int) -> None:
     super().__init__(daemon=True)
@@ -39,7 +39,7 @@ class Worker(threading.Thread):
     self.failure: Optional[BaseException] = None
 
   def work(self, store: Store) -> None:
-    """Goes on until it is told to end, or the server fails."""
+    """Runs until the worker is stopped or the server fails."""
     raise NotImplementedError
 
   def run(self) -> None:
@@ -88,7 +88,7 @@ class Writer(Worker):
 
 
 class Compactor(Worker):
-  """Compacts what was there a while ago, if no other does."""
+  """Compacts old revisions, unless another compactor does so first."""
 
   version = 0
   revision = 0
@@ -99,13 +99,13 @@ class Compactor(Worker):
 
 
 class Informer(Worker):
-  """Keeps a copy of all objects."""
+  """Keeps a cache of all objects by listing and watching."""
 
   def __init__(self, ports: List[int], place: int, asks: bool) -> None:
     super().__init__(ports, place)
-    self._asks = asks  # for progress
+    self._asks = asks  # whether to request progress notifications
     self.objects: Dict[bytes, int] = {}
-    self.revision = 0  # up to this one it has seen all
+    self.revision = 0  # all changes up to this revision were seen
     self.events = 0
     self.lists = 0
 
@@ -122,7 +122,7 @@ class Informer(Worker):
     try:
       self._follow(watch)
     except Gone:
-      self.revision = 0  # it was away for too long
+      self.revision = 0  # the revision was compacted, so list again
     finally:
       watch.end()
       asking.join()
@@ -162,7 +162,7 @@ class Informer(Worker):
 
 
 class Trial:
-  """All workers, and what they have to come to."""
+  """Runs all workers and checks the outcome."""
 
   def __init__(self, servers: Servers, asks: bool) -> None:
     ports = [server.client_port for server in servers.all]
@@ -184,7 +184,7 @@ class Trial:
       time.sleep(0.1)
 
   def run(self, seconds: float) -> None:
-    """Fails when an informer does."""
+    """Runs the workers. Raises an exception if an informer fails."""
     for worker in self._all():
       worker.start()
     self._go_on(seconds / 2)
@@ -199,21 +199,21 @@ class Trial:
     self._compare()
 
   def _compare(self) -> None:
-    # Objects with a lease end meanwhile.
+    # Objects with a lease may still expire during this wait.
     store = Store(self._ports[0])
     wait('all informers have the objects of the store', lambda: all(
         informer.objects == store.list()[1] for informer in self._informers))
     self._go_on(0)
 
   def close(self) -> None:
-    """Ends all workers."""
+    """Stops all workers."""
     for worker in self._all():
       worker.ended.set()
     for worker in self._all():
       worker.join()
 
   def report(self) -> None:
-    """The numbers."""
+    """Prints the counters of the run."""
     rows: Dict[str, Callable[[], int]] = {
         'changes': lambda: sum(each.changes for each in self._writers),
         'conflicts': lambda: sum(each.conflicts for each in self._writers),
@@ -226,12 +226,12 @@ class Trial:
 
 
 def main() -> int:
-  """The exit code."""
+  """Runs the test and returns the exit code."""
   arguments = parser(__doc__)
   arguments.add_argument('--seconds', type=float, default=30)
   arguments.add_argument(
       '--no-progress', action='store_true',
-      help='do not ask for progress, which etcd before 3.4.31 tells too early')
+      help='skip progress requests; etcd before 3.4.31 responds too early')
   options = arguments.parse_args()
   program = program_of(options)
   if importlib.util.find_spec('etcd3') is None:

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Every kind of command of etcdctl 3.4, against three servers."""
+"""Runs every kind of etcdctl 3.4 command against three servers."""
 
 import json
 import os
@@ -13,60 +13,60 @@ from typing import Any, Callable, List
 
 from servers import Failure, Servers, check, parser, program_of, wait
 
-SKIPPED = 77  # the exit code when a package is missing
+SKIPPED = 77  # exit code if a package is missing
 SECONDS_MAX = 60
 
 
 class Etcdctl:
-  """The program, with the endpoints of the servers."""
+  """Runs etcdctl with the endpoints of the servers."""
 
   def __init__(self, servers: Servers) -> None:
     self.servers = servers
     self._command = ['etcdctl', '--endpoints', servers.addresses]
 
   def run(self, *arguments: str, text: str = '') -> Any:
-    """The process, when it has ended."""
+    """Runs a command and returns the completed process."""
     return subprocess.run(self._command + list(arguments), input=text,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True, check=False, timeout=SECONDS_MAX)
 
   def do(self, *arguments: str, text: str = '') -> str:
-    """The output of a command that has to succeed."""
+    """Runs a command that must succeed and returns its output."""
     done = self.run(*arguments, text=text)
     check(done.returncode == 0,
           'etcdctl %s: %s' % (' '.join(arguments), done.stdout))
     return str(done.stdout)
 
   def expect(self, pattern: str, *arguments: str, text: str = '') -> None:
-    """The whole output has to match."""
+    """Runs a command and checks that its whole output matches `pattern`."""
     output = self.do(*arguments, text=text)
     check(re.fullmatch(pattern, output, re.DOTALL) is not None,
           'etcdctl %s says %r' % (' '.join(arguments), output))
 
   def refuse(self, text: str, *arguments: str) -> None:
-    """The command has to fail, and to say why."""
+    """Checks that a command fails with `text` in its output."""
     done = self.run(*arguments)
     check(done.returncode != 0 and text in done.stdout,
           'etcdctl %s says %r' % (' '.join(arguments), done.stdout))
 
   def start(self, *arguments: str) -> subprocess.Popen:
-    """A command that goes on."""
+    """Starts a long-running command and returns its process."""
     return subprocess.Popen(self._command + list(arguments), text=True,
                             stdout=subprocess.PIPE)
 
   def json(self, *arguments: str) -> Any:
-    """The output of a command, as data."""
+    """Runs a command and returns its parsed JSON output."""
     return json.loads(self.do('--write-out=json', *arguments))
 
 
 def end(process: subprocess.Popen) -> None:
-  """As somebody at a terminal does."""
+  """Interrupts the process, as Ctrl-C does, and waits for it to exit."""
   process.send_signal(signal.SIGINT)
   process.communicate(timeout=SECONDS_MAX)
 
 
 def keys(ctl: Etcdctl) -> None:
-  """put, get, del, txn, compaction."""
+  """Tests put, get, del, txn and compaction."""
   for number in range(5):
     ctl.expect('OK\n', 'put', 'k%d' % number, 'v%d' % number)
   ctl.expect('k1\nv1\nk2\nv2\n', 'get', 'k1', 'k3')
@@ -82,7 +82,7 @@ def keys(ctl: Etcdctl) -> None:
 
 
 def leases(ctl: Etcdctl) -> None:
-  """lease grant, list, timetolive, keep-alive, revoke."""
+  """Tests lease grant, list, timetolive, keep-alive and revoke."""
   lease = '%x' % ctl.json('lease', 'grant', '100')['ID']
   ctl.do('put', 'leased', 'v', '--lease=' + lease)
   ctl.expect('lease %s granted with TTL\\(100s\\), remaining\\(\\d+s\\), '
@@ -97,7 +97,7 @@ def leases(ctl: Etcdctl) -> None:
 
 
 def watches(ctl: Etcdctl) -> None:
-  """watch, with history and values before."""
+  """Tests watch with old revisions and previous values."""
   revision = ctl.json('put', 'w', '1')['header']['revision']
   ctl.do('put', 'w', '2')
   watch = ctl.start('watch', 'w', '--prev-kv', '--rev=%d' % revision)
@@ -110,7 +110,7 @@ def watches(ctl: Etcdctl) -> None:
 
 
 def locks(ctl: Etcdctl) -> None:
-  """lock and elect: one owner, then the next."""
+  """Tests that lock and elect pass from one owner to the next."""
   for command in (['lock', 'l'], ['elect', 'e', 'first']):
     first = ctl.start(*command)
     assert first.stdout is not None
@@ -126,7 +126,7 @@ def locks(ctl: Etcdctl) -> None:
 
 
 def members(ctl: Etcdctl) -> None:
-  """member list, endpoint health, status and hashkv, move-leader."""
+  """Tests member list, endpoint health, status, hashkv and move-leader."""
   listed = ctl.json('member', 'list')['members']
   found = {member['name']: member['clientURLs'] for member in listed}
   check(found == {each.name: [each.url] for each in ctl.servers.all},
@@ -143,7 +143,7 @@ def members(ctl: Etcdctl) -> None:
 
 
 def hashes(ctl: Etcdctl) -> None:
-  """All members have the same keys."""
+  """Checks that all members have the same keys."""
 
   def is_equal() -> bool:
     found = ctl.json('endpoint', 'hashkv', '--cluster')
@@ -153,14 +153,14 @@ def hashes(ctl: Etcdctl) -> None:
 
 
 def upkeep(ctl: Etcdctl) -> None:
-  """defrag, alarm, and the small load of check perf."""
+  """Tests defrag, alarm and check perf with its small load."""
   check(ctl.do('defrag', '--cluster').count('Finished') == 3, 'no defrag')
   ctl.expect('', 'alarm', 'list')
   ctl.expect('', 'alarm', 'disarm')
 
 
 def accounts(ctl: Etcdctl) -> None:
-  """user, role and auth."""
+  """Tests the user, role and auth commands."""
   root, ann = '--user=root:secret', '--user=ann:word'
   ctl.do('user', 'add', 'root:secret')
   ctl.do('user', 'add', 'ann:word')
@@ -182,7 +182,7 @@ STEPS: List[Callable[[Etcdctl], None]] = [
 
 
 def main() -> int:
-  """The exit code."""
+  """Runs the tests and returns the exit code."""
   program = program_of(parser(__doc__).parse_args())
   if shutil.which('etcdctl') is None:
     print('skipped: etcd-client is not installed')

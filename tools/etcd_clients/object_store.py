@@ -1,4 +1,4 @@
-"""The store of a Kubernetes API server: its calls to an etcd, over gRPC."""
+"""Makes the etcd gRPC calls of a Kubernetes API server's storage layer."""
 
 import importlib
 import queue
@@ -7,18 +7,18 @@ from typing import Any, Dict, Iterator, List, Optional, Tuple
 PREFIX = b'/registry/'
 PREFIX_END = b'/registry0'
 COMPACT_KEY = b'compact_rev_key'
-PAGE = 40  # objects of a list
+PAGE = 40  # objects per page of a list
 CALL_SECONDS_MAX = 20
 # WatchRequest{progress_request: {}}, which python3-etcd3 has no message for.
 PROGRESS_REQUEST = b'\x1a\x00'
 
 
 class Gone(Exception):
-  """The history that is asked for was compacted."""
+  """Raised when the requested revision has been compacted."""
 
 
 class Store:
-  """The calls of one client, over a connection of its own."""
+  """One client with its own connection."""
 
   def __init__(self, port: int) -> None:
     self.grpc: Any = importlib.import_module('grpc')
@@ -28,7 +28,7 @@ class Store:
     self._leases = self._rpc.LeaseStub(self._channel)
 
   def close(self) -> None:
-    """Ends the connection."""
+    """Closes the connection."""
     self._channel.close()
 
   def _page(self, key: bytes, revision: int) -> Any:
@@ -42,8 +42,10 @@ class Store:
       raise
 
   def list(self) -> Tuple[int, Dict[bytes, int]]:
-    """The revision of the first page, and the objects of that with the
-    revisions of their last changes."""
+    """Lists all objects at the revision of the first page.
+
+    Returns that revision and the mod revision of each object.
+    """
     objects: Dict[bytes, int] = {}
     page = self._page(PREFIX, 0)
     revision = page.header.revision
@@ -54,20 +56,23 @@ class Store:
       page = self._page(page.kvs[-1].key + b'\0', revision)
 
   def grant(self, seconds: int) -> int:
-    """A lease for events."""
+    """Grants a lease for event objects and returns its ID."""
     return int(self._leases.LeaseGrant(
         self._rpc.LeaseGrantRequest(TTL=seconds), timeout=CALL_SECONDS_MAX).ID)
 
   def get(self, key: bytes) -> int:
-    """The revision of the last change; 0: there is no such object."""
+    """Returns the object's mod revision, or 0 if it does not exist."""
     found = self._keys.Range(self._rpc.RangeRequest(key=key),
                              timeout=CALL_SECONDS_MAX).kvs
     return int(found[0].mod_revision) if found else 0
 
   def change(self, key: bytes, revision: int, value: Optional[bytes],
              lease: int = 0) -> Tuple[bool, int]:
-    """Puts, or deletes without a value, the object whose last change was at
-    the revision. Whether it was, and the revision of the last change now."""
+    """Puts the object if its mod revision equals `revision`.
+
+    Deletes the object instead if `value` is None. Returns whether the change
+    was made, and the object's current mod revision.
+    """
     rpc = self._rpc
     compare = rpc.Compare(result=rpc.Compare.EQUAL, target=rpc.Compare.MOD,
                           key=key, mod_revision=revision)
@@ -89,8 +94,11 @@ class Store:
     return self._rpc.RequestOp(request_range=self._rpc.RangeRequest(key=key))
 
   def compact(self, version: int, revision: int) -> Tuple[int, int]:
-    """Of several that call it with the same version of the compaction key one
-    compacts, at the revision. The version now, and the present revision."""
+    """Compacts at `revision` if the compaction key still has `version`.
+
+    Only one of several concurrent callers succeeds. Returns the key's current
+    version and the store's current revision.
+    """
     rpc = self._rpc
     compare = rpc.Compare(result=rpc.Compare.EQUAL, key=COMPACT_KEY,
                           target=rpc.Compare.VERSION, version=version)
@@ -109,7 +117,7 @@ class Store:
     return version + 1, int(answer.header.revision)
 
   def watch(self, revision: int) -> 'Watch':
-    """All changes of objects from the revision on."""
+    """Returns a watch of all objects, starting at `revision`."""
     create = self._rpc.WatchCreateRequest(
         key=PREFIX, range_end=PREFIX_END, start_revision=revision,
         prev_kv=True, progress_notify=True)
@@ -121,7 +129,7 @@ class Store:
 
 
 class Watch:
-  """A stream with one watch."""
+  """A gRPC stream with one watch."""
 
   def __init__(self, call: Any, create: bytes) -> None:
     self._requests: 'queue.Queue[Optional[bytes]]' = queue.Queue()
@@ -130,8 +138,11 @@ class Watch:
                          metadata=[('hasleader', 'true')])
 
   def answers(self) -> Iterator[Tuple[int, List[Any]]]:
-    """The revision of each answer, and its events; none: nothing up to that
-    revision is still to come. Raises Gone, and errors of gRPC."""
+    """Yields the revision and the events of each response.
+
+    A response without events means that all events up to its revision have been
+    delivered. Raises Gone or a gRPC error.
+    """
     for answer in self._answers:
       if answer.canceled:
         raise Gone
@@ -139,14 +150,14 @@ class Watch:
         yield answer.header.revision, list(answer.events)
 
   def ask_for_progress(self) -> None:
-    """An answer without events is to come."""
+    """Requests a progress notification, which has no events."""
     self._requests.put(PROGRESS_REQUEST)
 
   def is_open(self) -> bool:
-    """Whether answers may come."""
+    """Returns whether the stream is still active."""
     return bool(self._answers.is_active())
 
   def end(self) -> None:
-    """The answers end, too, with an error."""
+    """Cancels the stream, which makes answers() raise an error."""
     self._requests.put(None)
     self._answers.cancel()

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
-"""Runs the tests that Debian's packages of clients bring along.
+"""Runs the test suites that come with Debian's etcd client packages.
 
-They run against one server of three. Some fail with every server, etcd
-included: those are known by name, and any other failure counts.
+The tests use one server of a three-server cluster. Some tests also fail against
+etcd and are listed as known failures. Any other failure is an error.
 """
 
 import importlib.util
@@ -14,10 +14,10 @@ from typing import Dict, List, NamedTuple, Set
 
 from servers import Server, Servers, parser, program_of
 
-SKIPPED = 77  # the exit code when a package is missing
+SKIPPED = 77  # exit code if a package is missing
 SECONDS_MAX = 900
-# These tests of etcd3gw ask for a server at etcd's port, under a path that etcd
-# itself has no more.
+# The etcd3gw tests expect etcd's default port and a URL path that etcd itself
+# does not serve, so this script redirects them.
 REDIRECT = '''
 import functools, importlib, sys, unittest.mock
 import pytest
@@ -31,17 +31,17 @@ sys.exit(pytest.main(sys.argv[1:]))
 
 
 class Suite(NamedTuple):
-  """The tests of a package."""
+  """The test suite of one package."""
   package: str
-  needs: List[str]  # modules
-  tests: str  # the module of the tests
-  failures: Set[str]  # with every server
+  needs: List[str]  # required modules
+  tests: str  # module that contains the tests
+  failures: Set[str]  # tests that also fail against etcd
 
 
 SUITES = [
     Suite('python3-tooz', ['tooz', 'etcd3', 'testtools'],
           'tooz.tests.test_coordination',
-          # The wait for a lock does not fit Debian's tenacity.
+          # Waiting for a lock is incompatible with Debian's tenacity.
           {'test_get_lock_concurrency_locking_same_lock'}),
     Suite('python3-etcd3gw', ['etcd3gw', 'oslotest'],
           'etcd3gw.tests.test_etcd3gw', set()),
@@ -49,12 +49,12 @@ SUITES = [
 
 
 def is_there(module: str) -> bool:
-  """Whether it is installed."""
+  """Returns whether `module` is installed."""
   return importlib.util.find_spec(module) is not None
 
 
 def run(suite: Suite, server: Server) -> str:
-  """The output of pytest."""
+  """Runs the suite and returns the output of pytest."""
   spec = importlib.util.find_spec(suite.tests)
   assert spec is not None and spec.origin is not None
   pytest = ['-m', 'pytest']
@@ -70,7 +70,7 @@ def run(suite: Suite, server: Server) -> str:
 
 
 def judge(suite: Suite, output: str) -> bool:
-  """Whether nothing failed but what always does."""
+  """Returns whether all failures are known failures."""
   failed = set(re.findall(r'^(?:FAILED|ERROR) \S+::(\w+)', output, re.M))
   result = output.strip().splitlines()[-1]
   is_fine = failed <= suite.failures and ' passed' in result
@@ -85,7 +85,7 @@ def judge(suite: Suite, output: str) -> bool:
 
 
 def main() -> int:
-  """The exit code."""
+  """Runs the suites and returns the exit code."""
   program = program_of(parser(__doc__).parse_args())
   fine = []
   with Servers(program, 3) as servers:

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""PostgreSQL under Patroni, whose primary and whose leader of keys are killed.
+"""Tests PostgreSQL failover under Patroni while processes are killed.
 
-Three servers and two nodes of Patroni run on loopback while a client writes
-rows. The primary is killed, then the leader of the servers, then the new
-primary. Every row whose insert was acknowledged has to be there in the end.
-Root becomes the user postgres, because PostgreSQL refuses root.
+Three servers and two Patroni nodes run on loopback while a client inserts rows.
+The test kills the primary, then the Raft leader, then the new primary. Every
+acknowledged row must exist at the end. If started as root, the test switches to
+the user postgres, because PostgreSQL refuses to run as root.
 """
 
 import importlib
@@ -24,10 +24,10 @@ from servers import (Failure, Servers, call, check, free_ports, parser,
                      program_of, wait)
 
 POSTGRES = '/usr/lib/postgresql/15/bin'
-SKIPPED = 77  # the exit code when a package is missing
-# After this time Patroni gives a silent primary up; it takes no less.
+SKIPPED = 77  # exit code if a package is missing
+# The TTL of the primary's lease. This is the minimum that Patroni accepts.
 LEASE_SECONDS = 20
-FAILOVER_SECONDS_MAX = 180  # with room for slow hosts
+FAILOVER_SECONDS_MAX = 180  # allows for slow machines
 WATCHED_SECONDS = 15
 SETTINGS = '''
 scope: demo
@@ -64,7 +64,7 @@ postgresql:
 
 
 class Node:
-  """A Patroni with its PostgreSQL."""
+  """One Patroni process and its PostgreSQL server."""
 
   def __init__(self, name: str, root: str, servers: str) -> None:
     self.name = name
@@ -80,13 +80,13 @@ class Node:
           port=self.port, api_port=api_port, postgres=POSTGRES))
 
   def start(self) -> None:
-    """Starts Patroni, which starts PostgreSQL when it is time."""
+    """Starts Patroni, which in turn starts PostgreSQL."""
     with open(self._log, 'ab') as log:
       self._process = subprocess.Popen(['patroni', self._settings],
                                        stdout=log, stderr=log)
 
   def kill(self) -> None:
-    """As if its host had lost power."""
+    """Kills the node, as a power failure would."""
     if self._process is not None and self._process.poll() is None:
       self._process.kill()
       self._process.wait()
@@ -98,16 +98,16 @@ class Node:
       pass
 
   def has_role(self, role: str) -> bool:
-    """Whether its Patroni says so: primary, or sync for a synchronous copy."""
+    """Returns whether Patroni reports `role`, which is primary or sync."""
     try:
       call(self.url, '/' + role)
       return True
-    except OSError:  # an error of HTTP, too
+    except OSError:  # includes HTTP errors
       return False
 
 
 class Writer(threading.Thread):
-  """Writes a row after the other, to the node that takes them."""
+  """Inserts rows one at a time on the current primary."""
 
   def __init__(self, nodes: List[Node]) -> None:
     super().__init__(daemon=True)
@@ -119,12 +119,12 @@ class Writer(threading.Thread):
         'connect_timeout': 2, 'target_session_attrs': 'read-write',
         'options': '-c statement_timeout=3000',
     }
-    self.acknowledged: List[int] = []  # the numbers of rows
-    self.times: List[float] = []  # of these
+    self.acknowledged: List[int] = []  # row numbers
+    self.times: List[float] = []  # time of each acknowledgement
     self._ended = threading.Event()
 
   def connect(self) -> Any:
-    """A connection to the primary."""
+    """Returns a connection to the primary."""
     connection = self._postgres.connect(**self._target)
     connection.autocommit = True
     return connection
@@ -135,7 +135,7 @@ class Writer(threading.Thread):
       try:
         with self.connect().cursor() as cursor:
           while not self._ended.is_set():
-            number += 1  # one whose end is unknown is not used again
+            number += 1  # never reuse a number whose outcome is unknown
             cursor.execute('INSERT INTO rows VALUES (%s)', (number,))
             self.acknowledged.append(number)
             self.times.append(time.monotonic())
@@ -144,18 +144,18 @@ class Writer(threading.Thread):
         time.sleep(0.05)
 
   def end(self) -> None:
-    """Waits for the last row."""
+    """Stops the writer and waits for its last insert."""
     self._ended.set()
     self.join(30)
 
   def pause_after(self, moment: float) -> float:
-    """The longest time without an acknowledgement since then."""
+    """Returns the longest gap between acknowledgements since `moment`."""
     times = [moment] + [each for each in self.times if each > moment]
     times.append(time.monotonic())
     return max(after - before for before, after in zip(times, times[1:]))
 
   def missing(self) -> int:
-    """The number of acknowledged rows that are not there."""
+    """Returns the number of acknowledged rows that are missing."""
     with self.connect().cursor() as cursor:
       cursor.execute('SELECT number FROM rows')
       there = {row for row, in cursor.fetchall()}
@@ -163,7 +163,7 @@ class Writer(threading.Thread):
 
 
 class Trial:
-  """The nodes, and the table of times."""
+  """Runs the nodes and records the failover times."""
 
   def __init__(self, servers: Servers) -> None:
     self._servers = servers
@@ -173,7 +173,7 @@ class Trial:
     self._times: Dict[str, str] = {}
 
   def close(self) -> None:
-    """Ends the nodes."""
+    """Kills the nodes."""
     for node in self._nodes:
       node.kill()
 
@@ -183,7 +183,7 @@ class Trial:
     self._times[what] = text
 
   def _roles(self) -> Tuple[Node, Node]:
-    """The primary and its copy; waits until both are there."""
+    """Waits for a primary and a synchronous standby, and returns both."""
     found: List[Node] = []
 
     def look() -> bool:
@@ -228,7 +228,7 @@ class Trial:
     self._servers.start(leader)
 
   def run(self) -> None:
-    """Fails when something is not as it has to be."""
+    """Runs the test. Raises an exception if a check fails."""
     self._note('three servers answer after', self._servers.start_all())
     begun = time.monotonic()
     for node in self._nodes:
@@ -250,7 +250,7 @@ class Trial:
 
 
 def become_ordinary(program: str) -> str:
-  """The program, where the user postgres may run it, too."""
+  """Drops root privileges. Returns a path to `program` that stays usable."""
   if os.geteuid() != 0:
     return program
   user = pwd.getpwnam('postgres')
@@ -270,7 +270,7 @@ def become_ordinary(program: str) -> str:
 
 
 def main() -> int:
-  """The exit code."""
+  """Runs the test and returns the exit code."""
   program = program_of(parser(__doc__).parse_args())
   if (shutil.which('patroni') is None or not os.path.exists(POSTGRES)
       or importlib.util.find_spec('psycopg2') is None):

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Libraries of Python in their ordinary use: tooz, etcd3gw and etcd3.
+"""Tests typical use of the Python libraries tooz, etcd3gw and etcd3.
 
-Tooz keeps groups with heartbeats, locks and an elected leader; etcd3gw speaks
-JSON, and etcd3 gRPC. Each uses another server of the three.
+tooz provides groups with heartbeats, locks and leader election. etcd3gw uses
+the JSON gateway, and etcd3 uses gRPC. The libraries connect to different
+servers of a three-server cluster.
 """
 
 import importlib
@@ -13,12 +14,12 @@ from typing import Any, Callable, List, Tuple
 
 from servers import Failure, Server, Servers, check, parser, program_of, wait
 
-SKIPPED = 77  # the exit code when a package is missing
+SKIPPED = 77  # exit code if a package is missing
 LEASE_SECONDS = 3
 
 
 def start_member(server: Server, name: bytes) -> Any:
-  """A member of groups, with heartbeats of its own."""
+  """Starts and returns a tooz coordinator that sends heartbeats."""
   coordination = importlib.import_module('tooz.coordination')
   member = coordination.get_coordinator(
       'etcd3://127.0.0.1:%d?membership_timeout=%d&lock_timeout=%d' %
@@ -28,7 +29,7 @@ def start_member(server: Server, name: bytes) -> Any:
 
 
 def use_groups(first: Any, second: Any) -> None:
-  """Members come, stay as long as their hearts beat, and go."""
+  """Tests that members join, stay while they send heartbeats, and leave."""
   first.create_group(b'group').get()
   for member in (first, second):
     member.join_group(b'group', b'able').get()
@@ -41,7 +42,7 @@ def use_groups(first: Any, second: Any) -> None:
 
 
 def use_locks(first: Any, second: Any) -> None:
-  """A lock has one owner, and ends when its owner lets go."""
+  """Tests that a lock has one owner at a time and can be released."""
   owned, wanted = first.get_lock(b'lock'), second.get_lock(b'lock')
   check(owned.acquire(), 'the lock is not free')
   check(not wanted.acquire(blocking=False), 'the lock has two owners')
@@ -51,7 +52,7 @@ def use_locks(first: Any, second: Any) -> None:
 
 
 def use_tooz(servers: List[Server]) -> None:
-  """Two members, at two servers."""
+  """Tests tooz with two members on different servers."""
   first = start_member(servers[0], b'first')
   second = start_member(servers[1], b'second')
   use_locks(first, second)
@@ -60,7 +61,7 @@ def use_tooz(servers: List[Server]) -> None:
 
 
 def use_etcd3gw(servers: List[Server]) -> None:
-  """Keys, leases, locks and watches over JSON."""
+  """Tests keys, leases, locks and watches over JSON."""
   module = importlib.import_module('etcd3gw')
   client = module.client(port=servers[1].client_port)
   client.api_path = '/v3/'
@@ -84,7 +85,7 @@ def use_etcd3gw(servers: List[Server]) -> None:
 
 
 def use_etcd3(servers: List[Server]) -> None:
-  """The same over gRPC, and the cluster."""
+  """Tests keys, leases, locks, watches and cluster calls over gRPC."""
   module = importlib.import_module('etcd3')
   client = module.client('127.0.0.1', servers[2].client_port, timeout=20)
   client.put('grpc/1', 'one')
@@ -98,7 +99,7 @@ def use_etcd3(servers: List[Server]) -> None:
   found = [type(event).__name__ for event in (next(events), next(events))]
   check(found == ['PutEvent', 'DeleteEvent'], 'events are %s' % found)
   cancel()
-  # One that is taken cannot be waited for with Debian's tenacity.
+  # Waiting for a held lock does not work with Debian's tenacity.
   with client.lock('grpc', ttl=20) as lock:
     check(lock.is_acquired(), 'the lock was not had')
   urls = sorted(member.client_urls[0] for member in client.members)
@@ -111,7 +112,7 @@ USES: List[Tuple[str, Callable[[List[Server]], None]]] = [
 
 
 def main() -> int:
-  """The exit code."""
+  """Runs the tests and returns the exit code."""
   program = program_of(parser(__doc__).parse_args())
   present = [use for use in USES if importlib.util.find_spec(use[0])]
   failed = 0

@@ -1,5 +1,4 @@
-"""A cluster on loopback that is started by the flags of etcd: by jaco-etcd or,
-to compare, by etcd itself."""
+"""Runs a loopback cluster of jaco-etcd or, for comparison, of etcd."""
 
 import argparse
 import json
@@ -20,17 +19,17 @@ CALL_SECONDS_MAX = 5
 
 
 class Failure(Exception):
-  """A program is not served as etcd would serve it."""
+  """Raised when the servers do not behave as etcd does."""
 
 
 def check(is_so: bool, message: str) -> None:
-  """Fails with the message unless it is so."""
+  """Raises Failure with `message` unless `is_so` is true."""
   if not is_so:
     raise Failure(message)
 
 
 def wait(what: str, is_so: Callable[[], Any], seconds: float = 60) -> float:
-  """The seconds until it is so; fails after as many as are given."""
+  """Waits up to `seconds` for `is_so`. Returns the elapsed seconds."""
   begun = time.monotonic()
   while not is_so():
     check(time.monotonic() < begun + seconds,
@@ -40,7 +39,7 @@ def wait(what: str, is_so: Callable[[], Any], seconds: float = 60) -> float:
 
 
 def free_ports(count: int) -> List[int]:
-  """Ports of loopback that nobody uses, each once."""
+  """Returns `count` distinct unused loopback ports."""
   sockets = [socket.socket() for _ in range(count)]
   for each in sockets:
     each.bind(('127.0.0.1', 0))
@@ -51,14 +50,14 @@ def free_ports(count: int) -> List[int]:
 
 
 def call(url: str, path: str, request: Optional[object] = None) -> Any:
-  """An answer of the JSON gateway, or a page."""
+  """Sends an HTTP request and returns the parsed JSON response."""
   data = None if request is None else json.dumps(request).encode()
   with urllib.request.urlopen(url + path, data, CALL_SECONDS_MAX) as answer:
     return json.load(answer)
 
 
 class Server:
-  """A process that serves the clients of etcd."""
+  """One etcd-compatible server process."""
 
   def __init__(self, name: str, root: str, ports: Tuple[int, int]) -> None:
     self.name = name
@@ -70,7 +69,7 @@ class Server:
     self.process: Optional[subprocess.Popen] = None
 
   def start(self, program: str, members: str) -> None:
-    """Starts it as one of the `members`."""
+    """Starts the server with `members` as its initial cluster."""
     flags = {
         'name': self.name, 'data-dir': self.data,
         'listen-client-urls': self.url, 'advertise-client-urls': self.url,
@@ -83,14 +82,14 @@ class Server:
       self.process = subprocess.Popen(command, stdout=log, stderr=log)
 
   def is_healthy(self) -> bool:
-    """Whether it knows a leader and answers."""
+    """Returns whether the server responds and has a leader."""
     try:
       return str(call(self.url, '/health')['health']) == 'true'
     except OSError:
       return False
 
   def leads(self) -> bool:
-    """Whether it says that it is the leader."""
+    """Returns whether the server reports that it is the leader."""
     try:
       status = call(self.url, '/v3/maintenance/status', {})
     except OSError:
@@ -98,14 +97,14 @@ class Server:
     return bool(status.get('leader') == status['header']['member_id'])
 
   def stop(self, signum: int = signal.SIGKILL) -> None:
-    """Ends it, if it runs."""
+    """Stops the server if it is running."""
     if self.process is not None and self.process.poll() is None:
       self.process.send_signal(signum)
       self.process.wait(30)
 
 
 class Servers:
-  """As many servers as are wanted, in a directory that is theirs."""
+  """A cluster of `count` servers with its own directory."""
 
   def __init__(self, program: str, count: int) -> None:
     self._program = program
@@ -129,28 +128,28 @@ class Servers:
 
   @property
   def urls(self) -> List[str]:
-    """Where clients reach them."""
+    """Returns the client URLs."""
     return [server.url for server in self.all]
 
   @property
   def addresses(self) -> str:
-    """The same, as many clients want it: host:port,host:port."""
+    """Returns the client addresses as host:port,host:port."""
     return ','.join('127.0.0.1:%d' % each.client_port for each in self.all)
 
   def start(self, server: Server) -> None:
-    """Starts one, again or for the first time."""
+    """Starts or restarts one server."""
     server.start(self._program, ','.join(
         '%s=%s' % (each.name, each.peer_url) for each in self.all))
 
   def start_all(self) -> float:
-    """The seconds until all of them answer."""
+    """Starts all servers. Returns the seconds until all respond."""
     for server in self.all:
       self.start(server)
     return wait('all servers answer',
                 lambda: all(server.is_healthy() for server in self.all))
 
   def leader(self) -> Server:
-    """The one that leads; waits until there is one."""
+    """Waits for a leader and returns it."""
     found: List[Server] = []
 
     def look() -> bool:
@@ -162,17 +161,17 @@ class Servers:
 
 
 def parser(description: Optional[str]) -> argparse.ArgumentParser:
-  """The arguments that all scripts of this folder have."""
+  """Returns a parser for the arguments that all scripts here share."""
   arguments = argparse.ArgumentParser(
       description=(description or '').splitlines()[0])
   arguments.add_argument(
       '--etcd', metavar='PROGRAM', default=_JACO_ETCD,
-      help='jaco-etcd, with its jacod beside it, or an etcd')
+      help='run this etcd or jaco-etcd (with jacod in the same directory)')
   return arguments
 
 
 def program_of(options: argparse.Namespace) -> str:
-  """The program that is to be started; exits when it is not there."""
+  """Returns the path of the server program. Exits if it is missing."""
   path = os.path.abspath(options.etcd)
   if not os.access(path, os.X_OK):
     sys.exit('%s is missing: bazel build //jaco/cmd:jacod '

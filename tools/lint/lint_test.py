@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests the checks of new files with texts of its own."""
+"""Tests the list of files that the linters exempt."""
 
 import sys
 import unittest
@@ -7,29 +7,7 @@ import unittest
 sys.path.insert(0, 'tools/lint')
 sys.dont_write_bytecode = True
 
-import comment_words  # noqa: E402
 import new_files  # noqa: E402
-
-
-class CommentWordsTest(unittest.TestCase):
-
-  def test_finds_the_first_word_of_a_block(self) -> None:
-    self.assertEqual(
-        list(comment_words.findings('// Counts them.\n'
-                                    'int Count();\n'
-                                    '\n'
-                                    '  // What counts.\n'
-                                    '  // More of it.\n'
-                                    'int count;\n'
-                                    '# Whoever asks.\n')),
-        [(4, 'What'), (7, 'Whoever')])
-
-  def test_other_lines_and_words_are_free(self) -> None:
-    self.assertEqual(
-        list(comment_words.findings('// The count.\n'
-                                    '// What follows is a second line.\n'
-                                    'int count;  // What else.\n'
-                                    '// Offsets, Items and Software.\n')), [])
 
 
 class NewFilesTest(unittest.TestCase):

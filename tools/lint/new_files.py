@@ -14,7 +14,7 @@ _OLD_FILES = pathlib.Path(__file__).with_name('old_files.bzl')
 
 
 def old_files(text: str) -> FrozenSet[str]:
-  """The names in the text of old_files.bzl."""
+  """Returns the paths that the text of old_files.bzl lists."""
   for statement in ast.parse(text).body:
     if isinstance(statement, ast.Assign):
       return frozenset(ast.literal_eval(statement.value))
@@ -22,12 +22,12 @@ def old_files(text: str) -> FrozenSet[str]:
 
 
 def main(suffixes: List[str]) -> int:
-  """Prints them, one a line; the exit code."""
+  """Prints one path per line. Returns the exit code."""
   old = old_files(_OLD_FILES.read_text(encoding='utf-8'))
   tracked = subprocess.run(['git', 'ls-files'], check=True, text=True,
                            stdout=subprocess.PIPE).stdout.splitlines()
   for file in map(pathlib.Path, tracked):
-    if file.suffix in suffixes and file.name not in old and file.exists():
+    if file.suffix in suffixes and str(file) not in old and file.exists():
       print(file)
   return 0
 

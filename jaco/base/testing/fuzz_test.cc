@@ -73,7 +73,11 @@ TEST(FuzzTest, Corpus) {
 }
 
 TEST(FuzzTest, DamagedAndRandomBytes) {
+#ifdef __SANITIZE_ADDRESS__
+  constexpr int kRounds = 2'000;  // Each round takes ten times as long.
+#else
   constexpr int kRounds = 20'000;
+#endif
   const std::vector<std::string> corpus = Corpus();
   Prng prng(20'26);
   for (int i = 0; i < kRounds; ++i) {

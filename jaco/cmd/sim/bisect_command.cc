@@ -7,10 +7,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/cmd/sim/child.h"
+#include "jaco/cmd/sim/runner/child.h"
+#include "jaco/cmd/sim/runner/search_progress.h"
+#include "jaco/cmd/sim/runner/words.h"
 #include "jaco/cmd/sim/search_arguments.h"
-#include "jaco/cmd/sim/search_progress.h"
-#include "jaco/cmd/sim/words.h"
 #include "jaco/sim/shrink/parts.h"
 #include "jaco/sim/shrink/settings.h"
 #include "jaco/sim/shrink/shrinker.h"
@@ -18,17 +18,17 @@
 namespace jaco::sim {
 namespace {
 
-// The words of `git bisect run`, besides kStopsGit.
+// The exit codes that `git bisect run` expects, in addition to kStopsGit.
 enum GitExitCode { kGood = 0, kBad = 1, kSkip = 125 };
 
-int Refuse(const absl::Status& status) {
+int RefuseBisect(const absl::Status& status) {
   UsageError(status.message());
   return kStopsGit;
 }
 
-// Something that a violation may need.
+// A kind of fault or operation, or an option, that a violation may need.
 struct Ingredient {
-  absl::string_view kind;  // "fault", "operation" or "option"
+  absl::string_view kind;  // One of "fault", "operation" and "option".
   std::string name;
 
   friend bool operator==(const Ingredient&, const Ingredient&) = default;
@@ -54,17 +54,18 @@ class BisectCommand final : public Command {
       : program_(program), search_(program) {}
 
   cmd::CommandParser AddTo(cmd::CommandParser& program) override {
-    cmd::CommandParser parser = program.AddCommand(
-        "bisect",
-        "Find out which faults, operations and options a failure "
-        "needs, or in which commit it came");
+    cmd::CommandParser parser =
+        program.AddCommand("bisect",
+                           "Find the faults, operations and options that a "
+                           "failure needs, or the commit that introduced it");
     search_.AddTo(parser);
     parser.AddFlag(
         "--exit-code", &exit_code_,
-        "Run once, for `git bisect run`: 0 when it passes, 1 with the "
-        "violation, 125 when it fails otherwise or this version does not know "
-        "the scenario, 128 when the command is wrong");
-    parser.Add("-o,--output", &format_, "text or json").OneOf({"text", "json"});
+        "Run once for `git bisect run`. Exit with 0 if the run passes, 1 on "
+        "the violation, 125 if it fails differently or this version cannot run "
+        "the scenario, and 128 on a usage error");
+    parser.Add("-o,--output", &format_, "Set the output format: text or json")
+        .OneOf({"text", "json"});
     return parser;
   }
   int Run() override;
@@ -102,28 +103,29 @@ int BisectCommand::Run() {
 
 int BisectCommand::RunForGit() const {
   if (format_ == "json") {
-    return Refuse(absl::InvalidArgumentError("--exit-code prints no JSON"));
+    return RefuseBisect(absl::InvalidArgumentError(
+        "--exit-code cannot be used with JSON output"));
   }
   if (search_.has_limit()) {
-    return Refuse(
-        absl::InvalidArgumentError("--exit-code makes one run: no --for"));
+    return RefuseBisect(
+        absl::InvalidArgumentError("--exit-code cannot be used with --for"));
   }
   const auto scenario = search_.Load();
   if (!scenario.ok()) {
-    const int refused = Refuse(scenario.status());
+    const int refused = RefuseBisect(scenario.status());
     return absl::IsUnimplemented(scenario.status()) ? kSkip : refused;
   }
   const std::string& wanted = scenario->violates;
   if (wanted.empty()) {
-    return Refuse(absl::InvalidArgumentError(
-        "the scenario names no violation: --violates"));
+    return RefuseBisect(absl::InvalidArgumentError(
+        "the scenario names no violation; specify one with --violates"));
   }
-  const SeedReport report = RunApart(program_.subject, *scenario);
+  const SeedReport report = RunInChild(program_.subject, *scenario);
   const std::string cause = CauseOf(report);
   std::printf("%s\n", cause.empty() ? "passed" : cause.c_str());
   if (cause.empty()) return kGood;
   if (IsNamed(cause, wanted)) return kBad;
-  std::fprintf(stderr, "fails, but not by %s\n", wanted.c_str());
+  std::fprintf(stderr, "the run fails, but not with %s\n", wanted.c_str());
   return kSkip;
 }
 

@@ -7,8 +7,8 @@
 
 namespace jaco::sim {
 
-// `bisect`: which kinds of events and which options a violation needs, or
-// whether this build shows it at all.
+// The `bisect` command. It finds the kinds of events and the options that a
+// violation needs, or tests whether this build has the violation.
 std::unique_ptr<Command> MakeBisectCommand(const Program& program);
 
 }  // namespace jaco::sim

@@ -1,7 +1,7 @@
-// jaco's own clusters, for a jaco_sim_test without sources.
+// Simulates jaco's own clusters. Used by a jaco_sim_test that has no sources.
 
 #include "jaco/base/check.h"
-#include "jaco/server/security/crypto_library.h"
+#include "jaco/server/crypto/crypto_library.h"
 #include "jaco/sim/make_subject.h"
 #include "jaco/sim/simulation.h"
 

@@ -1,4 +1,4 @@
-// A command of a simulator's program, as `run` or `hunt`.
+// The interface of a simulator subcommand, such as `run` or `hunt`.
 
 #ifndef JACO_CMD_SIM_COMMAND_H_
 #define JACO_CMD_SIM_COMMAND_H_
@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "jaco/cmd/command_parser.h"
-#include "jaco/cmd/sim/verdict.h"
+#include "jaco/cli/command_parser.h"
+#include "jaco/cmd/sim/runner/verdict.h"
 #include "jaco/sim/subject.h"
 
 namespace jaco::sim {
@@ -18,15 +18,16 @@ enum ExitCode {
   kCrash = 2,
   kSafety = 3,
   kLiveness = 4,
-  // Instead of kUsage where git may call: `git bisect run` takes 1 for a bad
-  // commit, and ends at this.
+  // Replaces kUsage in commands that git may call. `git bisect run` treats 1 as
+  // a bad commit, but aborts on this code.
   kStopsGit = 128,
 };
 ExitCode ExitCodeOf(Outcome outcome);
 
-// All that commands share; it outlives them.
+// State shared by all commands. It must outlive them.
 struct Program {
-  std::string name;  // as it was started, for commands to repeat
+  // The name used to start the program, for printing commands.
+  std::string name;
   const Subject& subject;
 };
 
@@ -34,13 +35,13 @@ class Command {
  public:
   virtual ~Command() = default;
 
-  // Adds itself with its options. Returns its part of the command line.
+  // Registers the subcommand and its options, and returns its parser.
   virtual cmd::CommandParser AddTo(cmd::CommandParser& program) = 0;
-  // Returns the exit code.
+  // Runs the command and returns the exit code.
   virtual int Run() = 0;
 };
 
-// Prints "Error: validation_failed: ...". Returns kUsage.
+// Prints "Error: validation_failed: ..." and returns kUsage.
 int UsageError(absl::string_view message);
 
 }  // namespace jaco::sim

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How jaco-sim ends, and where its output goes, whatever happens to it.
+"""Tests jaco-sim's exit codes and output streams under adverse conditions.
 
     console_test.py JACO_SIM
 """
@@ -22,7 +22,7 @@ import unittest
 from typing import Dict, List, Optional, Tuple
 
 JACO_SIM = os.path.abspath(sys.argv[1])
-# A planted bug that every build has: syncs that lie.
+# An injected bug that is available in every build: syncs that do nothing.
 LYING = ['--lying-disk', '1', '--seconds', '5']
 BUG = ['--seed', '3', *LYING]
 SHORT = ['--seed', '1', '--seconds', '1']
@@ -31,7 +31,7 @@ WAIT_SECONDS_MAX = 60
 
 def run(*arguments: str, variables: Optional[Dict[str, str]] = None
         ) -> Tuple[int, str, str]:
-  """Returns the exit code and what jaco-sim said."""
+  """Returns jaco-sim's exit code, standard output and standard error."""
   done = subprocess.run([JACO_SIM, *arguments], capture_output=True, text=True,
                         check=False,
                         env={**os.environ, **(variables or {})})
@@ -39,7 +39,7 @@ def run(*arguments: str, variables: Optional[Dict[str, str]] = None
 
 
 def watch(kind: str, columns: int, arguments: List[str]) -> str:
-  """Returns what a terminal of this kind and width gets."""
+  """Returns the output sent to a terminal of this type and width."""
   ours, theirs = pty.openpty()
   fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack('4H', 24, columns, 0, 0))
   with subprocess.Popen([JACO_SIM, *arguments], stdout=subprocess.DEVNULL,
@@ -50,7 +50,7 @@ def watch(kind: str, columns: int, arguments: List[str]) -> str:
     while True:
       try:
         part = os.read(ours, 4096)
-      except OSError:  # Linux has no other end for terminals.
+      except OSError:  # Linux reports the end of a pty as an error.
         break
       if not part:
         break
@@ -92,13 +92,13 @@ class ConsoleTest(unittest.TestCase):
     self.assertEqual(
         bisect(*given, variables={'BUILD_WORKING_DIRECTORY': '/no/such'}), 128)
     self.assertEqual(run('bisect', '--exit-cod', *given)[0], 128)
-    # Scripts ask for it in this way, as older versions are without it.
+    # Scripts detect the flag this way, because older versions lack it.
     self.assertIn('exit-code', run('bisect', '--exit-code', '--help')[1])
 
   def test_an_unknown_command_has_no_help(self) -> None:
     code, said, errors = run('bisct', '--help')
     self.assertEqual((code, said), (1, ''))
-    self.assertIn('no command is called "bisct"; there are run hunt', errors)
+    self.assertIn('unknown command "bisct"; valid commands: run hunt', errors)
 
   def test_the_last_value_of_an_option_counts(self) -> None:
     code, said, errors = run('run', *SHORT, '--servers', '3', '--servers', '5')
@@ -110,9 +110,9 @@ class ConsoleTest(unittest.TestCase):
       with subprocess.Popen(
           [JACO_SIM, 'hunt', '--seeds', '1..', '-o', 'json'], text=True,
           stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
-        process.stderr.readline()  # It begins now.
+        process.stderr.readline()  # Wait until the command starts.
         time.sleep(0.2)
-        # As `timeout` does: to the process, and to its group.
+        # Signal twice, as `timeout` does for the process and then its group.
         process.send_signal(number)
         time.sleep(0.01)
         process.send_signal(number)
@@ -132,7 +132,7 @@ class ConsoleTest(unittest.TestCase):
         done = subprocess.run([JACO_SIM, *arguments], stdout=full, text=True,
                               stderr=subprocess.PIPE, check=False)
       self.assertEqual(done.returncode, 1, arguments)
-      self.assertIn('standard output cannot be written', done.stderr)
+      self.assertIn('cannot write to standard output', done.stderr)
 
   def test_standard_output_gets_one_scenario(self) -> None:
     notes = self.directory / 'notes'
@@ -163,7 +163,7 @@ class ConsoleTest(unittest.TestCase):
 
     path, text = found()
     name = pathlib.Path(path).name
-    # Another hunt comes to a run of the same number.
+    # A second hunt fails at a run with the same number.
     pathlib.Path(path).write_text('# earlier\n')
     other, again = found()
     self.assertEqual(pathlib.Path(path).read_text(), '# earlier\n')
@@ -171,7 +171,8 @@ class ConsoleTest(unittest.TestCase):
     self.assertEqual(again, text)
 
   def test_a_variation_that_cannot_be_saved_is_printed(self) -> None:
-    # Python ignores the signal that such a limit has, and so does its child.
+    # Python ignores SIGXFSZ, which the file size limit raises, and the child
+    # inherits that.
     done = subprocess.run(
         [JACO_SIM, 'hunt', '--guided', '--keep-going', '--seeds', '1..50',
          '--save', str(self.directory), '-o', 'json', *LYING],
@@ -190,7 +191,7 @@ class ConsoleTest(unittest.TestCase):
     _, said, _ = run('hunt', '--seeds', '3..9', *LYING, '--save', str(odd),
                      '--for', '50', '--jobs', '2')
     again = re.search('^  (jaco-sim run .*)$', said, re.M).group(1)
-    go_on = re.search('^to go on: (.*)$', said, re.M).group(1)
+    go_on = re.search('^to continue: (.*)$', said, re.M).group(1)
     self.assertIn(' --for 50 --jobs 2 --save ', go_on)
     done = subprocess.run(
         ['bash', '-c', f'jaco-sim() {{ "{JACO_SIM}" "$@"; }}; {again}'],
@@ -199,11 +200,11 @@ class ConsoleTest(unittest.TestCase):
 
   def test_what_cannot_be_done_is_refused(self) -> None:
     for arguments, cause in (
-        (['run', *SHORT, '--servers', '09', '--set', 'spares=3'], 'than 9'),
+        (['run', *SHORT, '--servers', '09', '--set', 'spares=3'], 'exceed 9'),
         (['explain', *SHORT, '--servers', '3', '--set', 'spares=0', '--node',
           '4'], 'nodes are 1 to 3'),
         (['shrink', *BUG, '--out', ''], 'a path is empty'),
-        (['bisect', '--exit-code', *BUG, '--for', '1'], 'no --for')):
+        (['bisect', '--exit-code', *BUG, '--for', '1'], 'used with --for')):
       code, _, said = run(*arguments)
       self.assertIn(code, (1, 128))
       self.assertIn(cause, said)
@@ -220,7 +221,7 @@ class ConsoleTest(unittest.TestCase):
     for source in ([*SHORT, '--set', 'link_delay_us=2000000', '--save', path],
                    ['--scenario', path]):
       _, said, warned = run('run', *source)
-      self.assertIn('may fail whatever its servers do', warned)
+      self.assertIn('even correct servers may fail', warned)
     self.assertIn('FAILED ' + path, said)
 
   def test_a_hunt_waits_for_a_run_that_outlasts_its_time(self) -> None:
@@ -247,7 +248,7 @@ class ConsoleTest(unittest.TestCase):
     report = ['report', '--scenario', str(scenario), '--from', '0.25', '--out']
     code, _, errors = run(*report, str(scenario))
     self.assertEqual(code, 1)
-    self.assertIn('that is the scenario', errors)
+    self.assertIn('would overwrite the scenario', errors)
     link.symlink_to('new.html')
     self.assertEqual(run(*report, str(link))[0], 0)
     self.assertTrue((self.directory / 'new.html').is_file())

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/cmd/sim/output.h"
+#include "jaco/cmd/sim/runner/output.h"
+#include "jaco/cmd/sim/runner/watched_run.h"
 #include "jaco/cmd/sim/trace_arguments.h"
-#include "jaco/cmd/sim/watched_run.h"
 #include "jaco/cmd/sim/world_arguments.h"
 #include "jaco/sim/text_trace.h"
 
@@ -36,8 +36,8 @@ class LastLines final : public Observer {
   std::deque<std::string> lines_;
 };
 
-// People want to know what struck and what was said at an event, not each file
-// operation; --kind shows those.
+// Returns the kinds of trace lines shown by default: faults and messages, but
+// not file operations. --kind selects other kinds.
 std::set<EventKind> TellingKinds() {
   return {EventKind::kFrame,   EventKind::kPeerDown, EventKind::kState,
           EventKind::kDrop,    EventKind::kStart,    EventKind::kStarted,
@@ -53,14 +53,15 @@ class ExplainCommand final : public Command {
       : program_(program), scenario_(program) {}
 
   cmd::CommandParser AddTo(cmd::CommandParser& program) override {
-    cmd::CommandParser parser =
-        program.AddCommand("explain", "Show all nodes at one event of a run");
+    cmd::CommandParser parser = program.AddCommand(
+        "explain", "Show the state of all nodes at one event of a run");
     scenario_.AddTo(parser);
     parser
         .Add("--at", &at_,
-             "The number of the event; without, where the run fails")
+             "Stop at this event number (default: where the run fails)")
         .Between(uint64_t{1}, ~uint64_t{0});
-    parser.Add("--lines", &lines_, "Lines of the trace before it")
+    parser
+        .Add("--lines", &lines_, "Show this many trace lines before the event")
         .Between(1, 100'000);
     filter_.AddTo(parser);
     return parser;
@@ -101,7 +102,7 @@ int ExplainCommand::Run() {
     std::printf("\n");
     PrintFailure(report, scenario_.Reproduction(), stdout, scenario_.Name());
   } else if (!at_.has_value()) {
-    std::printf("passed: --at shows any event\n");
+    std::printf("passed: use --at to show a specific event\n");
   }
   return kOk;
 }

@@ -7,7 +7,7 @@
 
 namespace jaco::sim {
 
-// `explain`: all nodes at one event of a run.
+// The `explain` command, which shows the state of all nodes at one event.
 std::unique_ptr<Command> MakeExplainCommand(const Program& program);
 
 }  // namespace jaco::sim

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_split.h"
 #include "jaco/base/error.h"
-#include "jaco/cmd/history_file.h"
-#include "jaco/cmd/sim/text_file.h"
+#include "jaco/cmd/sim/history/history_file.h"
+#include "jaco/cmd/sim/runner/text_file.h"
 
 namespace jaco::sim {
 namespace {
@@ -35,7 +35,7 @@ int CheckHistoryFile(const std::string& path) {
   std::printf("VIOLATION: %s: %s\n", violation->invariant.c_str(),
               violation->detail.c_str());
   constexpr size_t kOffendersMax = 20;
-  constexpr size_t kLineBytesMax = 160;  // lists are longer
+  constexpr size_t kLineBytesMax = 160;  // Truncates long list results.
   const std::vector<absl::string_view> lines = absl::StrSplit(text, '\n');
   for (const PastOperation* offender :
        Offenders(*history, *violation, kOffendersMax)) {
@@ -50,9 +50,14 @@ int CheckHistoryFile(const std::string& path) {
 class HistoryCommand final : public Command {
  public:
   cmd::CommandParser AddTo(cmd::CommandParser& program) override {
-    cmd::CommandParser parser = program.AddCommand(
-        "check-history", "Check what clients of real servers wrote down");
-    parser.Add("file", &path_, "As tools/torture writes it").Required();
+    cmd::CommandParser parser =
+        program.AddCommand("check-history",
+                           "Check a history recorded by clients of real "
+                           "servers for linearizability");
+    parser
+        .Add("file", &path_,
+             "Read the history from this file, as written by tools/torture")
+        .Required();
     return parser;
   }
   int Run() override { return CheckHistoryFile(path_); }

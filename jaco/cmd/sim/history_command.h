@@ -7,7 +7,8 @@
 
 namespace jaco::sim {
 
-// `check-history`: what clients of real servers wrote down.
+// The `check-history` command, which checks a history recorded by clients of
+// real servers.
 std::unique_ptr<Command> MakeHistoryCommand();
 
 }  // namespace jaco::sim

@@ -17,14 +17,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/base/version.h"
-#include "jaco/cmd/interruption.h"
-#include "jaco/cmd/sim/guided_hunt.h"
-#include "jaco/cmd/sim/hunt.h"
-#include "jaco/cmd/sim/output.h"
-#include "jaco/cmd/sim/progress.h"
+#include "jaco/cli/io/interruption.h"
+#include "jaco/cmd/sim/runner/guided_hunt.h"
+#include "jaco/cmd/sim/runner/hunt.h"
+#include "jaco/cmd/sim/runner/output.h"
+#include "jaco/cmd/sim/runner/progress.h"
+#include "jaco/cmd/sim/runner/text_file.h"
+#include "jaco/cmd/sim/runner/words.h"
 #include "jaco/cmd/sim/search_arguments.h"
-#include "jaco/cmd/sim/text_file.h"
-#include "jaco/cmd/sim/words.h"
 #include "jaco/cmd/sim/world_arguments.h"
 
 namespace jaco::sim {
@@ -59,34 +59,40 @@ class HuntCommand final : public Command {
   std::string format_ = "text";
 
   HuntOptions options_;
-  int64_t time_ns_ = 0;  // 0: no limit
+  int64_t time_ns_ = 0;  // 0 means no limit.
   uint64_t reached_in_time_ = 0;
   Progress progress_;
   size_t printed_ = 0;
   std::set<std::string> causes_;
-  std::map<uint64_t, std::string> saved_;  // by seed: the file
+  std::map<uint64_t, std::string> saved_;  // Saved scenario file by seed.
 };
 
 cmd::CommandParser HuntCommand::AddTo(cmd::CommandParser& program) {
-  cmd::CommandParser parser = program.AddCommand("hunt", "Run many seeds");
-  parser.Add("--seeds", &seeds_, "A..B, both included, or A..");
-  parser.Add("--for", &time_,
-             "Stop with the first run that ends after this time, as 10m");
-  parser.Add("--jobs", &jobs_, "Processes at a time").Between(1, 1024);
-  parser.AddFlag("--keep-going", &keep_going_, "After a failure");
+  cmd::CommandParser parser =
+      program.AddCommand("hunt", "Run many seeds to find failures");
+  parser.Add("--seeds", &seeds_,
+             "Run the seeds A..B (inclusive), or A.. for an open range");
+  parser.Add(
+      "--for", &time_,
+      "Stop at the first run that finishes after this time, such as 10m");
+  parser.Add("--jobs", &jobs_, "Run this many processes in parallel")
+      .Between(1, 1024);
+  parser.AddFlag("--keep-going", &keep_going_, "Continue after a failure");
   parser.AddFlag("--guided", &guided_,
-                 "Vary the runs that showed something new; needs --save");
+                 "Mutate the runs that reach new states (coverage-guided); "
+                 "requires --save");
   parser.Add("--save", &save_,
-             "Write the scenario of each failure into this directory");
-  parser.Add("-o,--output", &format_, "text or json").OneOf({"text", "json"});
+             "Save the scenario of each failure in this directory");
+  parser.Add("-o,--output", &format_, "Set the output format: text or json")
+      .OneOf({"text", "json"});
   world_.AddTo(parser);
   return parser;
 }
 
-// "A..B", both included, or "A..".
+// Parses "A..B" (inclusive) or "A..". Returns nullopt for invalid input.
 std::optional<std::pair<uint64_t, uint64_t>> ParseRange(
     const std::string& text) {
-  // The last seed of all would make a loop over seeds endless.
+  // Stay below the maximum value, which would make a loop over seeds endless.
   constexpr uint64_t kLastSeed = ~uint64_t{0} / 2;
   const std::pair<std::string, std::string> parts =
       absl::StrSplit(text, absl::MaxSplits("..", 1));
@@ -119,11 +125,11 @@ absl::Status HuntCommand::Prepare() {
   if (!save_.empty() && (!std::filesystem::is_directory(save_, ignored) ||
                          access(save_.c_str(), W_OK | X_OK) != 0)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("--save ", save_, ": not a directory to write into"));
+        absl::StrCat("--save ", save_, ": not a writable directory"));
   }
   if (guided_ && save_.empty()) {
     return absl::InvalidArgumentError(
-        "--guided needs --save: no seed stands for what it finds");
+        "--guided needs --save, because no seed reproduces a mutated run");
   }
   options_.first = range->first;
   reached_in_time_ = guided_ ? 0 : range->first;
@@ -178,13 +184,14 @@ bool HuntCommand::OnProgress(const HuntResult& so_far) {
                    absl::StrCat(TimeLeft(permille, so_far.wall_ns), "  ",
                                 RatesText(so_far)));
   }
-  // The oldest run is waited for: one that never ends must not pass.
+  // Wait for the oldest run, so that a run that never ends does not pass.
   const uint64_t reached = guided_ ? so_far.seeds : so_far.next;
   if (time_ns_ == 0 || so_far.wall_ns < time_ns_) reached_in_time_ = reached;
   return cmd::Interruption() == 0 && reached == reached_in_time_;
 }
 
-// At once: a long hunt may be cut short. The first of each cause in full.
+// Prints failures as they occur, because a long hunt may be interrupted. Only
+// the first failure of each cause is printed in full.
 void HuntCommand::PrintNewFailures(const HuntResult& so_far) {
   for (; printed_ < so_far.failures.size(); ++printed_) {
     const SeedReport& failure = so_far.failures[printed_];
@@ -204,18 +211,19 @@ void HuntCommand::PrintNewFailures(const HuntResult& so_far) {
   }
 }
 
-// The first failure is run once more, by itself, as people will do next.
+// Warns if the scenario is unfair. Also reruns the first failure in isolation,
+// as the user will do next, and warns if the result differs.
 void HuntCommand::WarnOfDoubts(const SeedReport& failure) const {
   if (failure.seed != options_.first) world_.WarnIfUnfair(failure.seed);
   if (printed_ > 0 || failure.outcome == Outcome::kCrash) return;
   const SeedReport again =
-      RunApart(program_.subject, world_.ScenarioOf(failure.seed));
+      RunInChild(program_.subject, world_.ScenarioOf(failure.seed));
   if (again.hash != failure.hash)
     std::fprintf(stderr, "Warning: %s\n", kRunsDiffer);
 }
 
-// False: the scenario is nowhere, as no seed stands for a variation. People get
-// it where they get the error.
+// Saves a failing scenario. Returns false if a mutated scenario, which no seed
+// reproduces, could not be saved. It is then printed with the error.
 bool HuntCommand::Save(const SeedReport& report, const Scenario& scenario) {
   Scenario failing = scenario;
   failing.violates = CauseOf(report);
@@ -232,7 +240,8 @@ bool HuntCommand::Save(const SeedReport& report, const Scenario& scenario) {
   return !guided_;
 }
 
-// Empty for a variation that could not be saved.
+// Returns the command line that runs subcommand `name` on the failure, or an
+// empty string for a mutated scenario that could not be saved.
 std::string HuntCommand::CommandFor(const char* name, uint64_t seed) const {
   const std::string command = absl::StrCat(program_.name, " ", name);
   if (const auto file = saved_.find(seed); file != saved_.end()) {
@@ -266,11 +275,11 @@ void HuntCommand::PrintEnd(const HuntResult& result) {
           ? ""
           : CommandFor("shrink", result.failures.front().seed);
   if (!shrink.empty()) {
-    std::printf("to make the first short: %s --out bug.scenario\n",
+    std::printf("to shrink the first failure: %s --out bug.scenario\n",
                 shrink.c_str());
   }
   if (guided_ || result.next > options_.last) return;
-  std::printf("to go on: %s\n", Continuation(result.next).c_str());
+  std::printf("to continue: %s\n", Continuation(result.next).c_str());
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 
 namespace jaco::sim {
 
-// `hunt`: many seeds.
+// The `hunt` command, which runs many seeds to find failures.
 std::unique_ptr<Command> MakeHuntCommand(const Program& program);
 
 }  // namespace jaco::sim

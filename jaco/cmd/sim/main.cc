@@ -12,15 +12,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/version.h"
-#include "jaco/cmd/interruption.h"
+#include "jaco/cli/io/interruption.h"
 #include "jaco/cmd/sim/bisect_command.h"
-#include "jaco/cmd/sim/child.h"
 #include "jaco/cmd/sim/explain_command.h"
 #include "jaco/cmd/sim/hunt_command.h"
 #include "jaco/cmd/sim/report_command.h"
 #include "jaco/cmd/sim/run_command.h"
+#include "jaco/cmd/sim/runner/child.h"
+#include "jaco/cmd/sim/runner/words.h"
 #include "jaco/cmd/sim/shrink_command.h"
-#include "jaco/cmd/sim/words.h"
 
 namespace jaco::sim {
 namespace {
@@ -52,39 +52,41 @@ std::string NamesOf(const cmd::CommandParser& program) {
   return names;
 }
 
-// An error is about the arguments.
+// Changes to `directory` unless it is null. Errors count as usage errors.
 absl::Status Enter(const char* directory) {
   if (directory == nullptr || chdir(directory) == 0) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat(directory, ": cannot be entered"));
+      absl::StrCat(directory, ": cannot change to this directory"));
 }
 
-// Returns what is to be printed instead of going on. The parser itself answers
-// --help whatever stands before it.
+// Parses the arguments. Returns text to print instead of running a command, if
+// any. Checks the command name first, because the parser would answer --help
+// even after an unknown command.
 absl::StatusOr<std::string> Parse(cmd::CommandParser& parser, int argc,
                                   char** argv) {
   if (argc < 2) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("a command is required; there are", NamesOf(parser)));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "a command is required; valid commands:", NamesOf(parser)));
   }
   const std::string first = argv[1];
   if (first[0] != '-' && !parser.Command(first).has_value()) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "no command is called \"", first, "\"; there are", NamesOf(parser)));
+        "unknown command \"", first, "\"; valid commands:", NamesOf(parser)));
   }
   return parser.Parse(argc, argv);
 }
 
-// Whatever a command printed has to arrive.
+// Flushes standard output and returns `code`. If the output could not be
+// written, returns `refusal` instead of success.
 int CodeWithOutput(int code, int refusal) {
   if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return code;
-  std::fputs("Error: standard output cannot be written\n", stderr);
+  std::fputs("Error: cannot write to standard output\n", stderr);
   return code == kOk ? refusal : code;
 }
 
 }  // namespace
 
-int RefusalCode(int argc, char** argv) {
+int UsageExitCode(int argc, char** argv) {
   for (int i = 1; i < argc; ++i) {
     const absl::string_view argument = argv[i];
     const bool is_command = i == 1 && argument == "bisect";
@@ -95,13 +97,13 @@ int RefusalCode(int argc, char** argv) {
 
 int Main(int argc, char** argv, const Subject& subject,
          std::vector<std::unique_ptr<Command>> more) {
-  const int refusal = RefusalCode(argc, argv);
-  Child::SetRefusalCode(refusal);
+  const int refusal = UsageExitCode(argc, argv);
+  Child::SetUsageExitCode(refusal);
   const auto refuse = [refusal](const absl::Status& status) {
     UsageError(status.message());
     return refusal;
   };
-  // `bazel run` starts programs elsewhere.
+  // `bazel run` changes the working directory, so change it back.
   const absl::Status entered = Enter(std::getenv("BUILD_WORKING_DIRECTORY"));
   if (!entered.ok()) return refuse(entered);
   const Program program{ShellWord(NameOf(argv[0])), subject};

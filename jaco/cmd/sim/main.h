@@ -1,4 +1,4 @@
-// The program of a simulator: all commands, for whatever is simulated.
+// The main function of a simulator, with all commands, for any subject.
 //
 //   int main(int argc, char** argv) {
 //     return jaco::sim::Main(argc, argv, MySubject());
@@ -15,13 +15,14 @@
 
 namespace jaco::sim {
 
-// Returns the exit code: 128 and the signal's number for a command that a
-// signal cut short. `more` are commands that only this program has.
+// Runs the command in `argv` and returns the exit code. If a signal interrupts
+// the command, the code is 128 plus the signal number. `more` lists additional
+// commands specific to this program.
 int Main(int argc, char** argv, const Subject& subject,
          std::vector<std::unique_ptr<Command>> more = {});
 
-// The exit code of a program that cannot do what these arguments ask for.
-int RefusalCode(int argc, char** argv);
+// Returns the exit code to use if the program cannot run these arguments.
+int UsageExitCode(int argc, char** argv);
 
 }  // namespace jaco::sim
 

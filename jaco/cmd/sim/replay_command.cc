@@ -9,16 +9,16 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/app/record/recorded_app.h"
+#include "jaco/app/record/recorder.h"
 #include "jaco/base/error.h"
+#include "jaco/base/printable.h"
 #include "jaco/base/version.h"
-#include "jaco/cmd/input_file.h"
-#include "jaco/cmd/printable.h"
-#include "jaco/cmd/secret_text.h"
-#include "jaco/cmd/sim/last_words.h"
-#include "jaco/cmd/sim/replay_story.h"
-#include "jaco/record/recorder.h"
-#include "jaco/record/stage.h"
-#include "jaco/sim/sim_file_system.h"
+#include "jaco/cli/io/input_file.h"
+#include "jaco/cli/io/secret_text.h"
+#include "jaco/cmd/sim/runner/crash_reporter.h"
+#include "jaco/cmd/sim/runner/replay_printer.h"
+#include "jaco/sim/env/sim_file_system.h"
 
 namespace jaco::sim {
 namespace {
@@ -26,7 +26,7 @@ namespace {
 namespace fs = std::filesystem;
 using record::Record;
 
-int Refuse(const absl::Status& status) {
+int RefuseReplay(const absl::Status& status) {
   std::fprintf(stderr, "Error: %s: %s\n",
                std::string(ErrorCodeName(CodeOf(status))).c_str(),
                cmd::Printable(status.message()).c_str());
@@ -40,8 +40,8 @@ absl::StatusOr<fs::path> FileAt(const std::string& path) {
   if (all.empty()) {
     return MakeError(
         ErrorCode::kNotFound,
-        absl::StrCat(path,
-                     " has no recording; `jacod --record DIR` makes them"));
+        absl::StrCat(
+            path, " has no recording; create one with `jacod --record DIR`"));
   }
   if (all.size() > 1) {
     std::fprintf(stderr,
@@ -51,15 +51,17 @@ absl::StatusOr<fs::path> FileAt(const std::string& path) {
   return all.back();
 }
 
-// The file that a recording names has to be a plain one: a pipe would hold us.
+// Loads the recording's key. A path taken from the recording must be a regular
+// file, because reading a pipe could block forever.
 absl::StatusOr<server::Keyring> KeyAt(const std::string& given,
-                                      const record::Preface& preface) {
+                                      const record::RecordingHeader& preface) {
   std::error_code error;
   if (given.empty() && !fs::is_regular_file(preface.key_path, error)) {
-    return MakeError(
-        ErrorCode::kNotFound,
-        absl::StrCat("the recording is sealed with ", preface.key_path,
-                     " of its host; name a copy of that with --key"));
+    return MakeError(ErrorCode::kNotFound,
+                     absl::StrCat("the recording is encrypted with the key ",
+                                  preface.key_path,
+                                  " on the host that recorded it; pass a copy "
+                                  "of that key with --key"));
   }
   const auto text = cmd::ReadInput(given.empty() ? preface.key_path : given,
                                    cmd::kSecretBytesMax, nullptr);
@@ -86,7 +88,7 @@ absl::Status Put(const record::FilePiece& piece, env::FileSystem& files) {
                 : (*file)->WriteAt(piece.offset, piece.bytes);
 }
 
-absl::Status PutFiles(record::Opener& records, env::FileSystem& files) {
+absl::Status PutFiles(record::RecordReader& records, env::FileSystem& files) {
   for (const Record* next = records.Peek(); next != nullptr;
        next = records.Peek()) {
     if (next->tag == Record::Tag::kEnd) {
@@ -109,22 +111,24 @@ class ReplayCommand final : public Command {
  public:
   cmd::CommandParser AddTo(cmd::CommandParser& program) override {
     cmd::CommandParser parser = program.AddCommand(
-        "replay",
-        "Run a server again on the inputs that `jacod --record` has kept");
+        "replay", "Replay a server from the inputs saved by `jacod --record`");
     parser
         .Add("recording", &path_,
-             "A recording, or a directory of them for its newest")
+             "Replay this recording, or the newest one in this directory")
         .Required();
-    parser.Add("--key", &key_,
-               "The key of the recording, if it is not where it was");
+    parser.Add(
+        "--key", &key_,
+        "Read the recording's key from this file instead of its original path");
     parser
         .Add("--until,--at", &until_,
-             "Stop behind this event, and show the server")
+             "Stop after this event and show the server's state")
         .Positive();
     parser.AddFlag("--trace", &trace_,
-                   "Print a line for each event and for what it does");
-    parser.Add("--from", &from_, "Print nothing of the events before this one");
-    parser.Add("-o,--output", &output_, "text, or json: one object at the end")
+                   "Print a line for each event and each of its effects");
+    parser.Add("--from", &from_, "Start printing at this event");
+    parser
+        .Add("-o,--output", &output_,
+             "Set the output format: text, or json for one object at the end")
         .OneOf({"text", "json"});
     parser.SetFooter(
         "Examples:\n  jaco-sim replay /var/lib/jaco/recordings\n"
@@ -135,39 +139,39 @@ class ReplayCommand final : public Command {
 
   int Run() override {
     const auto path = FileAt(path_);
-    if (!path.ok()) return Refuse(path.status());
+    if (!path.ok()) return RefuseReplay(path.status());
     std::ifstream in(*path, std::ios::binary);
     if (!in)
-      return Refuse(MakeError(ErrorCode::kPermissionDenied,
-                              path->string() + " cannot be read"));
+      return RefuseReplay(MakeError(ErrorCode::kPermissionDenied,
+                                    path->string() + " cannot be read"));
     const auto preface = record::ReadPreface(in);
-    if (!preface.ok()) return Refuse(preface.status());
+    if (!preface.ok()) return RefuseReplay(preface.status());
     if (preface->version != kVersion) {
-      return Refuse(MakeError(
-          ErrorCode::kConfigMismatch,
-          absl::StrCat(
-              "version ", preface->version,
-              " has recorded this, and only its jaco-sim replays it")));
+      return RefuseReplay(
+          MakeError(ErrorCode::kConfigMismatch,
+                    absl::StrCat("version ", preface->version,
+                                 " made this recording; replay it with the "
+                                 "jaco-sim of that version")));
     }
     const auto key = KeyAt(key_, *preface);
-    if (!key.ok()) return Refuse(key.status());
-    record::Opener records(&in, *key);
+    if (!key.ok()) return RefuseReplay(key.status());
+    record::RecordReader records(&in, *key);
     SimFileSystem files(Prng(1));
     if (const absl::Status put = PutFiles(records, files); !put.ok())
-      return Refuse(put);
+      return RefuseReplay(put);
     return Replay(path->string(), records, files);
   }
 
  private:
-  int Replay(const std::string& path, record::Opener& records,
+  int Replay(const std::string& path, record::RecordReader& records,
              env::FileSystem& files) {
     const bool is_json = output_ == "json";
-    ReplayStory story(
+    ReplayPrinter story(
         {.trace = trace_, .from = from_, .out = is_json ? stderr : stdout});
-    const LastWords last_words(absl::StrCat(
+    const CrashReporter last_words(absl::StrCat(
         "jaco-sim replay ", path, key_.empty() ? "" : " --key ", key_));
-    record::Stage stage(&records, &story, &files, &story);
-    record::Tape& tape = stage.tape();
+    record::RecordedApp stage(&records, &story, &files, &story);
+    record::InputLog& tape = stage.tape();
     while (tape.events() < until_ && tape.PlayEvent()) {
       if (tape.events() == 1) story.Follow(&stage.front()->server());
     }

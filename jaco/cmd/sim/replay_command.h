@@ -7,7 +7,8 @@
 
 namespace jaco::sim {
 
-// `replay`: the inputs that `jacod --record` has kept, through a server again.
+// The `replay` command, which runs a server on the inputs saved by `jacod
+// --record`.
 std::unique_ptr<Command> MakeReplayCommand();
 
 }  // namespace jaco::sim

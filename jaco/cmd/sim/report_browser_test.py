@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Reports of simulated runs as a reader meets them, in a browser.
+"""Tests the reports of simulated runs in a browser.
 
     report_browser_test.py JACO_SIM
 """
@@ -20,7 +20,7 @@ from browser import start_browser
 
 JACO_SIM = os.path.abspath(sys.argv[1])
 
-# No sync reaches the disk, and a server loses its power.
+# No sync reaches the disk, and a server loses power.
 BUG = """
 seed: 8
 options {
@@ -46,7 +46,7 @@ class ReportTest(unittest.TestCase):
     cls.addClassCleanup(cls.browser.quit)
 
   def make(self, *arguments):
-    """The path of a new report."""
+    """Creates a report and returns its path."""
     page = os.path.join(self.directory.name, self.id() + '.html')
     subprocess.run([JACO_SIM, 'report', '--out', page, *arguments], check=True,
                    timeout=120)
@@ -59,8 +59,8 @@ class ReportTest(unittest.TestCase):
     self.addCleanup(self.check_quiet)
 
   def check_quiet(self):
-    """Nothing was complained about, and nobody was asked for anything."""
-    # The browser complains about pages of its own, too.
+    """Checks that the page logged no errors and made no requests."""
+    # Ignore errors from the browser's internal pages.
     complaints = [entry for entry in self.browser.get_log('browser')
                   if not entry['message'].startswith('chrome:')]
     self.assertEqual(complaints, [])
@@ -68,7 +68,7 @@ class ReportTest(unittest.TestCase):
                 for entry in self.browser.get_log('performance')]
     requests = [message['params'] for message in messages
                 if message['method'] == 'Network.requestWillBeSent']
-    # The browser has pages of its own.
+    # Ignore requests from the browser's internal pages.
     asked = {request['request']['url'] for request in requests
              if request['documentURL'].startswith('file:')}
     self.assertEqual(asked, {self.browser.current_url})
@@ -86,7 +86,7 @@ class ReportTest(unittest.TestCase):
     self.browser.find_element(By.TAG_NAME, 'body').send_keys(keys)
 
   def shown(self, name):
-    """A number that the chart says of itself, once it is drawn."""
+    """Waits for a redraw and returns a numeric data attribute of the chart."""
     return int(self.browser.execute_async_script(
         'requestAnimationFrame(() => requestAnimationFrame(() => arguments[1]('
         'document.getElementById("chart").dataset[arguments[0]])));', name))
@@ -95,7 +95,7 @@ class ReportTest(unittest.TestCase):
     return self.shown('until') - self.shown('from')
 
   def colours(self):
-    """How many differ on the chart: an empty one has a single one."""
+    """Returns the number of colours on the chart. An empty chart has one."""
     return self.browser.execute_script("""
         const chart = document.getElementById('chart');
         const {data} = chart.getContext('2d').getImageData(
@@ -103,7 +103,7 @@ class ReportTest(unittest.TestCase):
         return new Set(new Uint32Array(data.buffer)).size;""")
 
   def has_colour(self, name):
-    """Whether the chart has this colour of the style sheet anywhere."""
+    """Returns true if the chart uses the named style sheet colour."""
     return self.browser.execute_script("""
         const chart = document.getElementById('chart');
         const {data} = chart.getContext('2d').getImageData(
@@ -142,7 +142,7 @@ class ReportTest(unittest.TestCase):
       file.write(BUG)
     self.open('--scenario', path)
     self.assertEqual(self.text('#badge'), 'Violated')
-    self.assertIn('Only a damaged log is repaired', self.text('#title'))
+    self.assertIn('Only a corrupt log is repaired', self.text('#title'))
     self.assertIn('node 2 is in repair', self.text('#detail'))
     self.assertIn('planted bug', self.text('#facts'))
     self.assertIn('Node 2 loses power', self.text('#moments'))
@@ -236,7 +236,7 @@ class ReportTest(unittest.TestCase):
     self.assertEqual(self.count('img'), 0)
 
   def refuse(self, *arguments):
-    """What a report that cannot be made says."""
+    """Runs a report command that must fail, and returns its error output."""
     made = subprocess.run([JACO_SIM, 'report', *arguments], text=True,
                           stderr=subprocess.PIPE, timeout=60, check=False)
     self.assertEqual(made.returncode, 1)

@@ -8,10 +8,10 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/version.h"
-#include "jaco/cmd/sim/output.h"
-#include "jaco/cmd/sim/text_file.h"
+#include "jaco/cmd/sim/runner/output.h"
+#include "jaco/cmd/sim/runner/text_file.h"
+#include "jaco/cmd/sim/runner/watched_run.h"
 #include "jaco/cmd/sim/trace_arguments.h"
-#include "jaco/cmd/sim/watched_run.h"
 #include "jaco/cmd/sim/world_arguments.h"
 #include "jaco/sim/report/recorder.h"
 #include "jaco/sim/report/report_page.h"
@@ -20,7 +20,7 @@
 namespace jaco::sim {
 namespace {
 
-// Browsers show so many without a wait.
+// The default number of events, which browsers can show without delay.
 constexpr uint64_t kReportedEvents = 50'000;
 constexpr uint64_t kReportedEventsMax = 1'000'000;
 
@@ -34,7 +34,7 @@ class ReportCommand final : public Command {
 
  private:
   absl::StatusOr<RecordLimits> Limits() const;
-  // Returns the exit code.
+  // Writes the report and returns the exit code.
   int Write(const Scenario& scenario, const RunResult& result,
             const RunRecord& record) const;
 
@@ -47,13 +47,16 @@ class ReportCommand final : public Command {
 };
 
 cmd::CommandParser ReportCommand::AddTo(cmd::CommandParser& program) {
-  cmd::CommandParser parser =
-      program.AddCommand("report", "Show one seed or scenario as a web page");
+  cmd::CommandParser parser = program.AddCommand(
+      "report", "Write an HTML report of one seed or scenario");
   scenario_.AddTo(parser);
   parser.Add("--out", &out_, "Write the page to this file").Required();
-  parser.Add("--from", &from_, "Leave out what is before this second, as 3.25");
-  parser.Add("--until", &until_, "Leave out what is after this second");
-  parser.Add("--last", &last_, "Show at most so many events, the last (50000)")
+  parser.Add("--from", &from_,
+             "Omit events before this simulated second, such as 3.25");
+  parser.Add("--until", &until_, "Omit events after this simulated second");
+  parser
+      .Add("--last", &last_,
+           "Show at most this many of the last events (default 50000)")
       .Between(uint64_t{1}, kReportedEventsMax);
   return parser;
 }
@@ -68,14 +71,15 @@ absl::StatusOr<RecordLimits> ReportCommand::Limits() const {
       absl::StrCat("--from ", from_, " is not before --until ", until_));
 }
 
-// A path that cannot be written is found before a long run, and what is there
-// stays until the new report is.
+// Checks the output path before the run, which may be long. An existing file is
+// kept until the new report is ready.
 int ReportCommand::Run() {
   const auto limits = Limits();
   if (!limits.ok()) return UsageError(limits.status().message());
   std::error_code ignored;
   if (std::filesystem::equivalent(scenario_.file(), out_, ignored)) {
-    return UsageError(absl::StrCat("--out ", out_, ": that is the scenario"));
+    return UsageError(
+        absl::StrCat("--out ", out_, ": would overwrite the scenario file"));
   }
   const auto scenario = scenario_.Load();
   if (!scenario.ok()) return UsageError(scenario.status().message());
@@ -101,7 +105,7 @@ int ReportCommand::Write(const Scenario& scenario, const RunResult& result,
   const absl::Status saved =
       SaveText(ReportPage(RunJson(heading, scenario, result, record)), out_);
   if (!saved.ok()) return UsageError(saved.message());
-  std::fprintf(StreamBeside(out_), "%s: %s, %llu events\n", out_.c_str(),
+  std::fprintf(MessageStreamFor(out_), "%s: %s, %llu events\n", out_.c_str(),
                result.violation.has_value()
                    ? result.violation->invariant.c_str()
                    : "passed",

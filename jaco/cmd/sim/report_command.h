@@ -7,7 +7,7 @@
 
 namespace jaco::sim {
 
-// `report`: one scenario as a picture, in one HTML file.
+// The `report` command, which visualizes one scenario in a single HTML file.
 std::unique_ptr<Command> MakeReportCommand(const Program& program);
 
 }  // namespace jaco::sim

@@ -8,12 +8,12 @@
 #include <string>
 
 #include "jaco/base/version.h"
-#include "jaco/cmd/sim/child.h"
-#include "jaco/cmd/sim/last_words.h"
-#include "jaco/cmd/sim/output.h"
-#include "jaco/cmd/sim/text_file.h"
+#include "jaco/cmd/sim/runner/child.h"
+#include "jaco/cmd/sim/runner/crash_reporter.h"
+#include "jaco/cmd/sim/runner/output.h"
+#include "jaco/cmd/sim/runner/text_file.h"
+#include "jaco/cmd/sim/runner/watched_run.h"
 #include "jaco/cmd/sim/trace_arguments.h"
-#include "jaco/cmd/sim/watched_run.h"
 #include "jaco/cmd/sim/world_arguments.h"
 #include "jaco/sim/shrink/search.h"
 #include "jaco/sim/text_trace.h"
@@ -21,8 +21,8 @@
 namespace jaco::sim {
 namespace {
 
-// While it lives, standard output goes where standard error goes: what a world
-// prints is no part of an answer in JSON.
+// Redirects standard output to standard error while it exists, so that output
+// from the simulated code does not corrupt the JSON result.
 class OutputAside {
  public:
   OutputAside() : output_(dup(STDOUT_FILENO)) { Become(STDERR_FILENO); }
@@ -51,17 +51,18 @@ class RunCommand final : public Command {
     cmd::CommandParser parser =
         program.AddCommand("run", "Run one seed or scenario");
     scenario_.AddTo(parser);
-    parser.AddFlag("--trace", &trace_, "Print a line an event");
+    parser.AddFlag("--trace", &trace_, "Print a line for each event");
     filter_.AddTo(parser);
     parser.Add("--save", &save_,
-               "Write the scenario to this file; - is standard output");
-    parser.Add("-o,--output", &format_, "text or json").OneOf({"text", "json"});
+               "Write the scenario to this file, or to standard output for -");
+    parser.Add("-o,--output", &format_, "Set the output format: text or json")
+        .OneOf({"text", "json"});
     return parser;
   }
   int Run() override;
 
  private:
-  // Both return the exit code.
+  // These run the scenario with JSON or text output, and return the exit code.
   int RunForProgram(const Scenario& scenario, const TraceFilter& filter) const;
   int RunForPeople(const Scenario& scenario, const TraceFilter& filter) const;
   void PrintJson(const SeedReport& report, std::chrono::nanoseconds wall) const;
@@ -90,7 +91,7 @@ int RunCommand::Run() {
     if (!saved.ok()) return UsageError(saved.message());
   }
   const bool json = format_ == "json";
-  std::FILE* out = json ? stderr : StreamBeside(save_);
+  std::FILE* out = json ? stderr : MessageStreamFor(save_);
   std::fprintf(out, "%s version %s\noptions %s\n", scenario_.Name().c_str(),
                std::string(kVersion).c_str(),
                Describe(scenario->options).c_str());
@@ -99,7 +100,7 @@ int RunCommand::Run() {
               : RunForPeople(*scenario, *filter);
 }
 
-// A run that ends its process has an answer, too.
+// Prints a JSON result even if the run crashes its process.
 int RunCommand::RunForProgram(const Scenario& scenario,
                               const TraceFilter& filter) const {
   const auto start = std::chrono::steady_clock::now();
@@ -111,7 +112,7 @@ int RunCommand::RunForProgram(const Scenario& scenario,
         RunWatched(program_.subject, scenario, scenario_.Reproduction(), trace)
             .report;
   } else {
-    report = RunApart(program_.subject, scenario);
+    report = RunInChild(program_.subject, scenario);
   }
   Compare(report, scenario);
   PrintJson(report, std::chrono::steady_clock::now() - start);
@@ -120,14 +121,15 @@ int RunCommand::RunForProgram(const Scenario& scenario,
 
 int RunCommand::RunForPeople(const Scenario& scenario,
                              const TraceFilter& filter) const {
-  // Sanitizers tell things once: here a reader sees them, and nobody else.
+  // Sanitizer reports in this process reach the user but cannot be detected
+  // here, so also run the scenario in a child.
   std::optional<SeedReport> apart;
-  if (Child::HasSanitizer()) apart = RunApart(program_.subject, scenario);
+  if (Child::HasSanitizer()) apart = RunInChild(program_.subject, scenario);
   std::optional<TextTrace> trace;
-  if (trace_) trace.emplace(StreamBeside(save_), filter);
+  if (trace_) trace.emplace(MessageStreamFor(save_), filter);
   RunResult result;
   {
-    const LastWords words(scenario_.Reproduction());
+    const CrashReporter words(scenario_.Reproduction());
     result = program_.subject.Run(scenario, trace_ ? &*trace : nullptr);
   }
   const SeedReport report =
@@ -139,7 +141,8 @@ int RunCommand::RunForPeople(const Scenario& scenario,
   return ExitCodeOf(report.outcome);
 }
 
-// People who look for one bug must not take another for it.
+// Warns if the run fails differently than the scenario declares, so that the
+// user does not mistake one bug for another.
 void RunCommand::Compare(const SeedReport& report,
                          const Scenario& scenario) const {
   const std::string cause = CauseOf(report);
@@ -155,12 +158,12 @@ void RunCommand::PrintJson(const SeedReport& report,
   one.hash = report.hash;
   one.wall_ns = wall.count();
   const auto again = [this](uint64_t) { return scenario_.Reproduction(); };
-  std::fprintf(StreamBeside(save_), "%s\n", ResultJson(one, again).c_str());
+  std::fprintf(MessageStreamFor(save_), "%s\n", ResultJson(one, again).c_str());
 }
 
 void RunCommand::PrintResult(const SeedReport& report,
                              const RunResult& result) const {
-  std::FILE* const out = StreamBeside(save_);
+  std::FILE* const out = MessageStreamFor(save_);
   std::fprintf(
       out,
       "events %llu simulated %s s hash %016llx calls %llu operations %llu "

@@ -7,7 +7,7 @@
 
 namespace jaco::sim {
 
-// `run`: one scenario, with its trace if that is wanted.
+// The `run` command, which runs one scenario and optionally prints its trace.
 std::unique_ptr<Command> MakeRunCommand(const Program& program);
 
 }  // namespace jaco::sim

@@ -5,18 +5,20 @@
 #include <limits>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/cmd/interruption.h"
+#include "jaco/cli/io/interruption.h"
+#include "jaco/cmd/sim/runner/words.h"
 #include "jaco/cmd/sim/trace_arguments.h"
-#include "jaco/cmd/sim/words.h"
 
 namespace jaco::sim {
 
 void SearchArguments::AddTo(cmd::CommandParser& parser) {
   scenario_.AddTo(parser);
-  parser.Add("--jobs", &jobs_, "Processes at a time").Between(1, 1024);
-  parser.Add("--for", &limit_, "Stop after this time, as 60s or 5m");
-  parser.Add("--violates", &violates_,
-             "Which violation, if not the one that the scenario names");
+  parser.Add("--jobs", &jobs_, "Run this many processes in parallel")
+      .Between(1, 1024);
+  parser.Add("--for", &limit_, "Stop after this time, such as 60s or 5m");
+  parser.Add(
+      "--violates", &violates_,
+      "Look for this violation instead of the one that the scenario names");
 }
 
 absl::StatusOr<Scenario> SearchArguments::Load() const {
@@ -51,18 +53,19 @@ absl::Status SearchArguments::Begin(Search& search,
   }
   if (search.cause().empty()) {
     return absl::InvalidArgumentError(
-        absl::StrCat(name, " passes: there is no failure to look into"));
+        absl::StrCat(name, " passes: there is no failure to investigate"));
   }
   return absl::InvalidArgumentError(absl::StrCat(
       name, " violates ", search.cause(), ", not ", scenario.violates,
-      "; to follow what it does: --violates ", ShellWord(search.cause())));
+      "; to investigate this violation, use --violates ",
+      ShellWord(search.cause())));
 }
 
 absl::StatusOr<Duration> ParseLimit(const std::string& text) {
   const auto time = ParseSeconds(text);
   if (time.ok() && *time > Duration()) return *time;
-  return absl::InvalidArgumentError(
-      absl::StrCat("--for ", text, ": not a time, as 60s or 5m"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--for ", text, ": invalid duration; use a value such as 60s or 5m"));
 }
 
 }  // namespace jaco::sim

@@ -1,4 +1,4 @@
-// The options of commands that search by many trials.
+// The options shared by commands that search by running many trials.
 
 #ifndef JACO_CMD_SIM_SEARCH_ARGUMENTS_H_
 #define JACO_CMD_SIM_SEARCH_ARGUMENTS_H_
@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/base/time.h"
 #include "jaco/cmd/sim/command.h"
-#include "jaco/cmd/sim/forked_trials.h"
+#include "jaco/cmd/sim/runner/forked_trials.h"
 #include "jaco/cmd/sim/world_arguments.h"
 #include "jaco/sim/shrink/search.h"
 
@@ -21,16 +21,17 @@ class SearchArguments {
 
   void AddTo(cmd::CommandParser& parser);
 
-  // The run that is looked into; `violates` is as the options have it. Errors
-  // are those of ScenarioArguments, or name the option that cannot be.
+  // Returns the scenario to investigate, with `violates` overridden by
+  // --violates. Returns the errors of ScenarioArguments, or one that names an
+  // invalid option.
   absl::StatusOr<Scenario> Load() const;
-  // Trials that end when the time is over, or at an interruption, which is
-  // remembered from now on. Load has succeeded.
+  // Returns trials that stop at the time limit or on an interrupt, and starts
+  // recording interrupts. `Load` must have succeeded.
   ForkedTrials MakeTrials(const Subject& subject) const;
-  // Begins `search`. An error says why there is nothing to search for.
+  // Starts `search`. Returns an error if there is no failure to search for.
   absl::Status Begin(Search& search, const Scenario& scenario) const;
 
-  // The command that runs the scenario again.
+  // Returns the command that reproduces the scenario.
   std::string Reproduction() const { return scenario_.Reproduction(); }
   bool has_limit() const { return !limit_.empty(); }
 
@@ -41,7 +42,7 @@ class SearchArguments {
   std::string violates_;
 };
 
-// The value of --for: "60", "60s" or "5m". An error names it.
+// Parses the value of --for, such as "60", "60s" or "5m".
 absl::StatusOr<Duration> ParseLimit(const std::string& text);
 
 }  // namespace jaco::sim

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands `shrink` and `bisect` of jaco-sim, as people and git use them.
+"""Tests jaco-sim's `shrink` and `bisect` as users and git call them.
 
     search_command_test.py JACO_SIM
 """
@@ -16,13 +16,13 @@ import unittest
 from typing import List, Tuple
 
 JACO_SIM = os.path.abspath(sys.argv[1])
-# A planted bug that every build has: syncs that lie.
+# An injected bug that is available in every build: syncs that do nothing.
 BUG = ['--seed', '3', '--lying-disk', '1', '--seconds', '5']
 WAIT_SECONDS_MAX = 60
 
 
 def run(*arguments: str) -> Tuple[int, str, str]:
-  """Returns the exit code and what jaco-sim said."""
+  """Returns jaco-sim's exit code, standard output and standard error."""
   done = subprocess.run([JACO_SIM, *arguments], capture_output=True, text=True,
                         check=False)
   return done.returncode, done.stdout, done.stderr
@@ -58,7 +58,7 @@ class SearchCommandTest(unittest.TestCase):
     code, said, _ = run('run', '--scenario', str(self.out))
     self.assertIn(code, (2, 3))
     self.assertIn('FAILED', said)
-    # More processes find the same, and nothing is left to go.
+    # More processes give the same result, and shrinking again removes nothing.
     self.shrink(*BUG, '--jobs', '3')
     self.assertEqual(self.out.read_text(), text)
     again = self.shrink('--scenario', str(self.out))
@@ -75,7 +75,7 @@ class SearchCommandTest(unittest.TestCase):
       said, _ = process.communicate(timeout=WAIT_SECONDS_MAX)
     self.assertEqual(process.returncode, 128 + signal.SIGINT)
     self.assertIn('stopped before the end', said)
-    self.assertIn('# Perhaps not all are needed', self.out.read_text())
+    self.assertIn('# May not be minimal', self.out.read_text())
     self.assertTrue(self.shrink('--scenario', str(self.out))['minimal'])
 
   def test_bad_input(self) -> None:
@@ -85,7 +85,7 @@ class SearchCommandTest(unittest.TestCase):
     self.assert_refused(['shrink', *BUG, '--out', '/no/such/file'],
                         '/no/such/file: cannot be written')
     self.assert_refused(['shrink', *BUG, *out, '--for', 'ever'],
-                        '--for ever: not a time')
+                        '--for ever: invalid duration')
     self.assert_refused(['shrink', *BUG, *out, '--set', 'loss_ppm=-1'],
                         'loss_ppm=-1: not a number from 0 to 1000000')
     self.assert_refused(['shrink', '--seed', '1', '--seconds', '1', *out],
@@ -116,7 +116,7 @@ class SearchCommandTest(unittest.TestCase):
       code, said, errors = run('shrink', '--seed', '3', '--lying-disk', '1',
                                '--for', limit, '--out', str(self.out), '-o',
                                'json')
-      if code == 0:  # Else not even the first run had ended.
+      if code == 0:  # Otherwise the first run had not finished.
         break
     self.assertEqual(code, 0, errors)
     result = json.loads(said)
@@ -150,7 +150,7 @@ class SearchCommandTest(unittest.TestCase):
     self.assertEqual(exit_code('--violates', 'lease'), 125)
     self.out.write_text(text.replace('lying_disk_one_in: 1', ''))
     self.assertEqual(exit_code(), 0)
-    # A later version has more options.
+    # Simulate a scenario from a later version, with an unknown option.
     self.out.write_text(text.replace('options {', 'options { later: 1'))
     self.assertEqual(exit_code(), 125)
     self.out.unlink()

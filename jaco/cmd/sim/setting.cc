@@ -12,9 +12,9 @@
 namespace jaco::sim {
 namespace {
 
-using Parts = std::pair<std::string, std::string>;
+using TextPair = std::pair<std::string, std::string>;
 
-// Files have whole microseconds.
+// Parses a positive duration, truncated to microseconds as in scenario files.
 std::optional<Duration> ParseTime(const std::string& text) {
   absl::Duration time;
   if (!absl::ParseDuration(text, &time)) return std::nullopt;
@@ -29,14 +29,13 @@ absl::Status ApplyFaults(const std::string& text, const std::string& value,
     faults = {};
     return absl::OkStatus();
   }
-  const Parts times = absl::StrSplit(value, absl::MaxSplits('/', 1));
+  const TextPair times = absl::StrSplit(value, absl::MaxSplits('/', 1));
   const auto interval = ParseTime(times.first);
   const auto length = ParseTime(times.second);
   if (!interval.has_value() || !length.has_value()) {
     return absl::InvalidArgumentError(
         absl::StrCat("--set ", text,
-                     ": not two times as 500ms/2s (how often, how long), and "
-                     "not off"));
+                     ": expected INTERVAL/DURATION, such as 500ms/2s, or off"));
   }
   faults = {*interval, *length};
   return absl::OkStatus();
@@ -48,22 +47,22 @@ absl::Status UnknownOption(const std::string& text, const std::string& name) {
     absl::StrAppend(&names, " ", known.name);
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("--set ", text, ": no option of a world is called ", name,
-                   "; there are", names, " ", FaultKindNames()));
+      absl::StrCat("--set ", text, ": unknown option ", name,
+                   "; valid options:", names, " ", FaultKindNames()));
 }
 
 }  // namespace
 
 absl::Status ApplySetting(const std::string& text, SwarmOptions& options) {
-  const Parts parts = absl::StrSplit(text, absl::MaxSplits('=', 1));
+  const TextPair parts = absl::StrSplit(text, absl::MaxSplits('=', 1));
   if (const auto kind = FaultKindOf(parts.first); kind.has_value()) {
     return ApplyFaults(text, parts.second, options.FaultsOf(*kind));
   }
   const OptionField* field = FindOptionField(parts.first);
   if (field == nullptr) return UnknownOption(text, parts.first);
   if (field->name == "walk") {
-    return absl::InvalidArgumentError(
-        absl::StrCat("--set ", text, ": a walk has more options: --walk"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--set ", text, ": use --walk, which also sets related options"));
   }
   int64_t value = 0;
   const bool is_switch = field->min == 0 && field->max == 1;

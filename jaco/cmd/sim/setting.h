@@ -1,4 +1,4 @@
-// An option of a world as text.
+// Parsing of simulation options given as text.
 
 #ifndef JACO_CMD_SIM_SETTING_H_
 #define JACO_CMD_SIM_SETTING_H_
@@ -10,9 +10,10 @@
 
 namespace jaco::sim {
 
-// Sets "servers=5", by the names of option_fields.h, or "crash=500ms/2s": a
-// fault of that kind every 500 ms on average, for 2 s on average; "crash=off":
-// none. kInvalidArgument names what cannot be.
+// Applies one setting to `options`. "servers=5" sets an option named in
+// option_fields.h. "crash=500ms/2s" injects that kind of fault every 500 ms for
+// 2 s, both on average, and "crash=off" disables it. Returns kInvalidArgument
+// for an invalid setting.
 absl::Status ApplySetting(const std::string& text, SwarmOptions& options);
 
 }  // namespace jaco::sim

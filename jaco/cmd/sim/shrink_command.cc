@@ -5,11 +5,11 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/cmd/sim/output.h"
+#include "jaco/cmd/sim/runner/output.h"
+#include "jaco/cmd/sim/runner/search_progress.h"
+#include "jaco/cmd/sim/runner/text_file.h"
+#include "jaco/cmd/sim/runner/words.h"
 #include "jaco/cmd/sim/search_arguments.h"
-#include "jaco/cmd/sim/search_progress.h"
-#include "jaco/cmd/sim/text_file.h"
-#include "jaco/cmd/sim/words.h"
 #include "jaco/sim/shrink/settings.h"
 #include "jaco/sim/shrink/shrinker.h"
 
@@ -36,21 +36,22 @@ class ShrinkCommand final : public Command {
         "shrink", "Find the simplest scenario that fails in the same way");
     parser
         .Add("--out", &out_,
-             "Write the scenario to this file; - is standard output")
+             "Write the scenario to this file, or to standard output for -")
         .Required();
     search_.AddTo(parser);
-    parser.Add("-o,--output", &format_, "text or json").OneOf({"text", "json"});
+    parser.Add("-o,--output", &format_, "Set the output format: text or json")
+        .OneOf({"text", "json"});
     return parser;
   }
   int Run() override;
 
  private:
-  absl::Status Save(const Search& search, const Shrunk& shrunk) const;
-  void Print(const Search& search, const Shrunk& shrunk,
+  absl::Status Save(const Search& search, const ShrinkResult& shrunk) const;
+  void Print(const Search& search, const ShrinkResult& shrunk,
              const ScenarioSize& before, int64_t wall_ns) const;
-  void PrintJson(const Search& search, const Shrunk& shrunk,
+  void PrintJson(const Search& search, const ShrinkResult& shrunk,
                  const ScenarioSize& before, int64_t wall_ns) const;
-  // A word for a shell: the file that the scenario is in.
+  // Returns the name of the output file, quoted for a shell.
   std::string File() const {
     return PlaceOf(out_) == Place::kStream ? "FILE" : ShellWord(out_);
   }
@@ -63,11 +64,11 @@ class ShrinkCommand final : public Command {
   SearchArguments search_;
   std::string out_;
   std::string format_ = "text";
-  bool saved_ = true;  // else nothing was found that is worth it
+  bool saved_ = true;  // False if the search found nothing worth saving.
 };
 
-// An interruption must not cost what was found, so a file has the best so far.
-// Where a text is there already, it stays until there is something better.
+// Saves the best scenario after each improvement, so that an interrupt loses
+// nothing. An existing file is kept until there is a better scenario.
 int ShrinkCommand::Run() {
   const auto scenario = search_.Load();
   if (!scenario.ok()) return UsageError(scenario.status().message());
@@ -80,14 +81,14 @@ int ShrinkCommand::Run() {
   bool simpler = false;
   Search search(trials, [&](const Search& so_far, bool better) {
     simpler = simpler || better;
-    // The last one of all counts.
+    // Ignore errors here. Only the final save must succeed.
     if (better && place != Place::kStream) Save(so_far, {}).IgnoreError();
     progress.Show(so_far);
   });
   const absl::Status begun = search_.Begin(search, *scenario);
   if (!begun.ok()) return UsageError(begun.message());
   if (place == Place::kFree) Save(search, {}).IgnoreError();
-  const Shrunk shrunk = Shrink(search);
+  const ShrinkResult shrunk = Shrink(search);
   progress.Clear();
   saved_ = simpler || shrunk.minimal || place != Place::kFile;
   const absl::Status saved = saved_ ? Save(search, shrunk) : absl::OkStatus();
@@ -97,7 +98,7 @@ int ShrinkCommand::Run() {
 }
 
 absl::Status ShrinkCommand::Save(const Search& search,
-                                 const Shrunk& shrunk) const {
+                                 const ShrinkResult& shrunk) const {
   Scenario scenario = search.best();
   scenario.violates = search.cause();
   std::string text = absl::StrCat("# Violates ", search.cause(), "\n# ",
@@ -108,15 +109,14 @@ absl::Status ShrinkCommand::Save(const Search& search,
   }
   text += '\n';
   if (!shrunk.minimal) {
-    absl::StrAppend(&text,
-                    "# Perhaps not all are needed; to go on: ", program_.name,
+    absl::StrAppend(&text, "# May not be minimal; to continue: ", program_.name,
                     " shrink --scenario ", File(), " --out ", File(), "\n");
   }
   absl::StrAppend(&text, "# ", Again(), "\n", AnnotatedText(scenario, shrunk));
   return SaveText(text, out_);
 }
 
-void ShrinkCommand::Print(const Search& search, const Shrunk& shrunk,
+void ShrinkCommand::Print(const Search& search, const ShrinkResult& shrunk,
                           const ScenarioSize& before, int64_t wall_ns) const {
   if (format_ == "json") return PrintJson(search, shrunk, before, wall_ns);
   const ScenarioSize after = SizeOf(search.best());
@@ -127,12 +127,12 @@ void ShrinkCommand::Print(const Search& search, const Shrunk& shrunk,
       before.options, "\n", search.trials(), " trials in ",
       SecondsText(wall_ns), " s",
       shrunk.minimal ? "" : "; stopped before the end",
-      saved_ ? "" : absl::StrCat("; ", out_, " stays as it was"), "\n  ",
+      saved_ ? "" : absl::StrCat("; ", out_, " was not changed"), "\n  ",
       Again(), "\n");
-  std::fputs(text.c_str(), StreamBeside(out_));
+  std::fputs(text.c_str(), MessageStreamFor(out_));
 }
 
-void ShrinkCommand::PrintJson(const Search& search, const Shrunk& shrunk,
+void ShrinkCommand::PrintJson(const Search& search, const ShrinkResult& shrunk,
                               const ScenarioSize& before,
                               int64_t wall_ns) const {
   const ScenarioSize after = SizeOf(search.best());
@@ -146,7 +146,7 @@ void ShrinkCommand::PrintJson(const Search& search, const Shrunk& shrunk,
       ",\"finished\":", search.stopped() ? "false" : "true",
       ",\"trials\":", search.trials(), ",\"seconds\":", SecondsText(wall_ns),
       ",\"command\":", JsonString(Again()), "}\n");
-  std::fputs(text.c_str(), StreamBeside(out_));
+  std::fputs(text.c_str(), MessageStreamFor(out_));
 }
 
 }  // namespace

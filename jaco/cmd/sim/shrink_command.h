@@ -7,7 +7,8 @@
 
 namespace jaco::sim {
 
-// `shrink`: the simplest scenario that fails as a given one does.
+// The `shrink` command, which finds the simplest scenario with the same
+// failure.
 std::unique_ptr<Command> MakeShrinkCommand(const Program& program);
 
 }  // namespace jaco::sim

@@ -1,4 +1,5 @@
-// The program of a jaco_sim_test: all commands for what MakeSubject() gives.
+// The main function of a jaco_sim_test. It offers all commands for the subject
+// that MakeSubject() returns.
 
 #include <memory>
 #include <utility>

@@ -8,10 +8,10 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/cmd/interruption.h"
-#include "jaco/cmd/sim/hunt.h"
-#include "jaco/cmd/sim/output.h"
-#include "jaco/cmd/sim/text_file.h"
+#include "jaco/cli/io/interruption.h"
+#include "jaco/cmd/sim/runner/hunt.h"
+#include "jaco/cmd/sim/runner/output.h"
+#include "jaco/cmd/sim/runner/text_file.h"
 #include "jaco/cmd/sim/world_arguments.h"
 
 namespace jaco::sim {
@@ -24,14 +24,15 @@ uint64_t NumberIn(const char* variable, uint64_t otherwise) {
                                                             : otherwise;
 }
 
-// A run that never ends is ended, and named, before Bazel ends the test.
+// Returns the time limit for one run. It is short enough to stop and identify
+// an endless run before Bazel times out the test.
 int SecondsMax() {
   const uint64_t timeout = NumberIn("TEST_TIMEOUT", 2 * kSeedSecondsMax);
   return static_cast<int>(
       std::clamp<uint64_t>(timeout / 2, 1, kSeedSecondsMax));
 }
 
-// Bazel wants to see that the test knows of shards.
+// Tells Bazel that this test supports sharding.
 void TouchStatusFile() {
   const char* const path = std::getenv("TEST_SHARD_STATUS_FILE");
   if (path == nullptr) return;
@@ -46,21 +47,21 @@ class TestCommand final : public Command {
   cmd::CommandParser AddTo(cmd::CommandParser& program) override {
     program_.name = program.name();
     cmd::CommandParser parser =
-        program.AddCommand("test", "Run this shard's seeds, as a Bazel test");
-    parser.Add("--first", &first_, "The first seed (1)")
+        program.AddCommand("test", "Run this shard's seeds as a Bazel test");
+    parser.Add("--first", &first_, "Start at this seed (default 1)")
         .Between(uint64_t{0}, kSeedMax)
-        .LastCounts();
-    parser.Add("--seeds", &seeds_, "How many")
+        .LastValueWins();
+    parser.Add("--seeds", &seeds_, "Run this many seeds")
         .Required()
         .Between(uint64_t{1}, kSeedMax)
-        .LastCounts();
+        .LastValueWins();
     parser
         .Add("--finds", &finds_,
-             "The rule that one of the seeds must break, or safety, liveness "
-             "or crash")
-        .LastCounts();
+             "Pass only if a seed violates this rule; also accepts safety, "
+             "liveness or crash")
+        .LastValueWins();
     parser.Add("--called", &program_.name,
-               "How people start this program, for commands to repeat");
+               "Use this program name in the printed commands");
     world_.AddTo(parser);
     return parser;
   }
@@ -69,9 +70,9 @@ class TestCommand final : public Command {
  private:
   static constexpr uint64_t kSeedMax = uint64_t{1} << 62;
 
-  // False where no seed is left for this shard.
+  // Sets this shard's seed range in `options`. Returns false if it is empty.
   bool TakeShard(HuntOptions& options) const;
-  // Returns the exit code.
+  // Runs the seeds and returns the exit code.
   int Search(HuntOptions options) const;
   int Stop(const HuntResult& so_far) const;
   bool IsWanted(const SeedReport& failure) const;
@@ -112,7 +113,7 @@ int TestCommand::Run() {
               world_.Text().empty() ? " by seed" : world_.Text().c_str());
   std::fflush(stdout);
   const int code = Search(options);
-  // A run that crashes may take minutes for it.
+  // Skip the determinism check after a crash, which may take minutes to repeat.
   if (code == kCrash || cmd::Interruption() != 0 || finds_ == "crash" ||
       RunsAlike(program_.subject, world_.ScenarioOf(options.first))) {
     return code;
@@ -121,7 +122,7 @@ int TestCommand::Run() {
   return kSafety;
 }
 
-// Goes on behind failures that are not the wanted one.
+// Continues past failures other than the one that --finds asks for.
 int TestCommand::Search(HuntOptions options) const {
   cmd::RememberInterruption();
   while (options.first <= options.last) {
@@ -142,7 +143,8 @@ int TestCommand::Search(HuntOptions options) const {
   return kSafety;
 }
 
-// Bazel asks a test to end when its time is over, and shows what it has said.
+// Reports the current seed when Bazel interrupts the test at its timeout. Bazel
+// shows this output.
 int TestCommand::Stop(const HuntResult& so_far) const {
   std::printf(
       "STOPPED at seed %llu: it never ends, or the test needs more time, more "
@@ -163,7 +165,8 @@ void TestCommand::Print(const SeedReport& failure) const {
   std::printf(
       "  %s shrink --seed %llu%s --out bug.scenario\n", program_.name.c_str(),
       static_cast<unsigned long long>(failure.seed), world_.Text().c_str());
-  // A seed is of one commit; Bazel keeps this file, also from other machines.
+  // Save the scenario, because a seed is only valid for one commit. Bazel keeps
+  // this file even if the test ran on another machine.
   const char* const outputs = std::getenv("TEST_UNDECLARED_OUTPUTS_DIR");
   if (outputs == nullptr) return;
   Scenario scenario = world_.ScenarioOf(failure.seed);

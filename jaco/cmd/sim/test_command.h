@@ -7,8 +7,8 @@
 
 namespace jaco::sim {
 
-// `test`: a range of seeds as a test of Bazel's, which may be one of several
-// shards. `subject` outlives the command.
+// The `test` command, which runs a range of seeds as a Bazel test and supports
+// sharding. `subject` must outlive the command.
 std::unique_ptr<Command> MakeTestCommand(const Subject& subject);
 
 }  // namespace jaco::sim

@@ -13,8 +13,8 @@
 namespace jaco::sim {
 namespace {
 
-// Seed 3 never ends; seed 4 neither, and the test is asked to end. Seeds from
-// 10 on count their runs.
+// Seeds 3 and 4 never finish, and seed 4 also signals the test to stop. Seeds
+// from 10 on count their runs.
 class Endless final : public Subject {
  public:
   std::string name() const override { return "endless worlds"; }
@@ -36,9 +36,9 @@ class Endless final : public Subject {
   }
 };
 
-// Ends this process with the exit code of the test.
+// Runs the `test` command and exits with its exit code.
 [[noreturn]] void RunTest(const char* first) {
-  // Death tests look at standard error.
+  // Death tests only match standard error.
   dup2(STDERR_FILENO, STDOUT_FILENO);
   const Endless subject;
   const auto command = MakeTestCommand(subject);
@@ -59,22 +59,22 @@ class Endless final : public Subject {
 }
 
 TEST(TestCommandDeathTest, NamesTheSeedAtWhichItsTimeWasOver) {
-  EXPECT_EXIT(RunTest("--first=4"), testing::ExitedWithCode(128 + SIGTERM),
+  EXPECT_EXIT(RunTest("--first=4"), ::testing::ExitedWithCode(128 + SIGTERM),
               "STOPPED at seed 4.*\n  bazel run //:x_sim -- run --seed 4");
 }
 
 TEST(TestCommandDeathTest, EndsASeedThatNeverEndsBeforeBazelDoes) {
   setenv("TEST_TIMEOUT", "2", /*replace=*/1);
-  setenv("TEST_UNDECLARED_OUTPUTS_DIR", testing::TempDir().c_str(),
+  setenv("TEST_UNDECLARED_OUTPUTS_DIR", ::testing::TempDir().c_str(),
          /*replace=*/1);
-  EXPECT_EXIT(RunTest("--first=1"), testing::ExitedWithCode(kCrash),
+  EXPECT_EXIT(RunTest("--first=1"), ::testing::ExitedWithCode(kCrash),
               "FAILED seed 3: crash.*\n  took more CPU time than a run may");
-  EXPECT_EQ(access((testing::TempDir() + "/3.scenario").c_str(), R_OK), 0);
+  EXPECT_EQ(access((::testing::TempDir() + "/3.scenario").c_str(), R_OK), 0);
 }
 
 TEST(TestCommandDeathTest, FailsWhereRunsOfOneSeedDiffer) {
-  EXPECT_EXIT(RunTest("--first=0"), testing::ExitedWithCode(kOk), "0 failed");
-  EXPECT_EXIT(RunTest("--first=10"), testing::ExitedWithCode(kSafety),
+  EXPECT_EXIT(RunTest("--first=0"), ::testing::ExitedWithCode(kOk), "0 failed");
+  EXPECT_EXIT(RunTest("--first=10"), ::testing::ExitedWithCode(kSafety),
               "FAILED: two runs of one seed differ");
 }
 

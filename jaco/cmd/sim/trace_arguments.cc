@@ -30,11 +30,12 @@ std::string AllKinds() {
 }  // namespace
 
 void TraceArguments::AddTo(cmd::CommandParser& parser) {
-  parser.Add("--node", &nodes_, "Of the trace: these nodes only, as 1,3");
+  parser.Add("--node", &nodes_, "Trace only these nodes, such as 1,3");
   parser.Add("--kind", &kinds_,
-             "Of the trace: these kinds of lines only, as frame,state");
-  parser.Add("--from", &from_, "Of the trace: from this second on, as 3.25");
-  parser.Add("--until", &until_, "Of the trace: to this second");
+             "Trace only these kinds of lines, such as frame,state");
+  parser.Add("--from", &from_,
+             "Start the trace at this simulated second, such as 3.25");
+  parser.Add("--until", &until_, "End the trace at this simulated second");
 }
 
 absl::StatusOr<TraceFilter> TraceArguments::Filter(int nodes) const {
@@ -43,8 +44,9 @@ absl::StatusOr<TraceFilter> TraceArguments::Filter(int nodes) const {
        absl::StrSplit(nodes_, ',', absl::SkipEmpty())) {
     int node = 0;
     if (!absl::SimpleAtoi(text, &node) || node < 0 || node > nodes) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "--node ", nodes_, ": nodes are 1 to ", nodes, ", the world 0"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("--node ", nodes_, ": nodes are 1 to ", nodes,
+                       ", or 0 for the simulator itself"));
     }
     filter.nodes.insert(static_cast<NodeNumber>(node));
   }
@@ -53,8 +55,8 @@ absl::StatusOr<TraceFilter> TraceArguments::Filter(int nodes) const {
     const auto kind = KindOf(text);
     if (!kind.has_value()) {
       return absl::InvalidArgumentError(
-          absl::StrCat("--kind ", kinds_, ": no line is called ", text,
-                       "; there are", AllKinds()));
+          absl::StrCat("--kind ", kinds_, ": unknown kind ", text,
+                       "; valid kinds:", AllKinds()));
     }
     filter.kinds.insert(*kind);
   }
@@ -63,7 +65,7 @@ absl::StatusOr<TraceFilter> TraceArguments::Filter(int nodes) const {
   if (!status.ok()) return status;
   if (filter.from > filter.until) {
     return absl::InvalidArgumentError(
-        absl::StrCat("--from ", from_, " is behind --until ", until_));
+        absl::StrCat("--from ", from_, " is after --until ", until_));
   }
   return filter;
 }
@@ -75,7 +77,7 @@ absl::StatusOr<Duration> ParseSeconds(const std::string& text) {
                       absl::ParseDuration(text + "s", &duration);
   if (!parsed || duration < absl::ZeroDuration() || duration > kMost) {
     return absl::InvalidArgumentError(
-        absl::StrCat(text, ": not a time, as 3.25 or 10m"));
+        absl::StrCat(text, ": invalid time; use a value such as 3.25 or 10m"));
   }
   return Nanoseconds(absl::ToInt64Nanoseconds(duration));
 }

@@ -1,4 +1,4 @@
-// The options of a command line that say which lines of a trace are shown.
+// The command-line options that filter the lines of a trace.
 
 #ifndef JACO_CMD_SIM_TRACE_ARGUMENTS_H_
 #define JACO_CMD_SIM_TRACE_ARGUMENTS_H_
@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "jaco/cmd/command_parser.h"
+#include "jaco/cli/command_parser.h"
 #include "jaco/sim/text_trace.h"
 
 namespace jaco::sim {
@@ -14,7 +14,8 @@ namespace jaco::sim {
 class TraceArguments {
  public:
   void AddTo(cmd::CommandParser& parser);
-  // An error names the option that cannot be in a world of so many nodes.
+  // Returns the filter, or an error that names an option that is invalid for a
+  // simulation with `nodes` nodes.
   absl::StatusOr<TraceFilter> Filter(int nodes) const;
   bool given() const { return !(nodes_ + kinds_ + from_ + until_).empty(); }
 
@@ -25,9 +26,10 @@ class TraceArguments {
   std::string until_;
 };
 
-// "3.25" or "3.25s" or "1m".
+// Parses a duration such as "3.25", "3.25s" or "1m".
 absl::StatusOr<Duration> ParseSeconds(const std::string& text);
-// The same as a time of a run, unless `text` is empty. An error names `option`.
+// Parses `text` like ParseSeconds and stores it in `moment` as a time in the
+// run. Does nothing if `text` is empty. Errors name `option`.
 absl::Status ParseMoment(absl::string_view option, const std::string& text,
                          Instant* moment);
 

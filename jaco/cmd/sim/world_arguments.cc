@@ -8,18 +8,18 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/cmd/sim/runner/text_file.h"
+#include "jaco/cmd/sim/runner/words.h"
 #include "jaco/cmd/sim/setting.h"
-#include "jaco/cmd/sim/text_file.h"
-#include "jaco/cmd/sim/words.h"
-#include "jaco/sim/cluster_trades.h"
 #include "jaco/sim/option_fields.h"
 #include "jaco/sim/shrink/settings.h"
+#include "jaco/sim/workload/cluster_client_kinds.h"
 
 namespace jaco::sim {
 namespace {
 
-// Whether a file is a scenario for all that its parser can tell, so that it has
-// something which this version lacks.
+// Returns true if a ParseScenario error suggests a valid scenario that uses a
+// feature which this version lacks. Depends on the wording of those errors.
 bool IsOfOtherVersion(absl::string_view error) {
   if (absl::StartsWith(error, "it ") ||
       absl::StrContains(error, "is negative") ||
@@ -36,7 +36,8 @@ void WarnNever(absl::string_view what, absl::string_view why) {
       stderr);
 }
 
-// Short scenarios have little time, and people add events to them.
+// Warns about events after the fault phase, which never run. This happens
+// easily when a user adds events to a shrunk scenario.
 template <typename Event>
 void WarnOfLate(const std::vector<Event>& events, const char* what,
                 Duration time) {
@@ -46,7 +47,7 @@ void WarnOfLate(const std::vector<Event>& events, const char* what,
             absl::StrCat("fault_time_us is ", time.microseconds()));
 }
 
-// Some faults and operations are of worlds of one kind only.
+// Warns about faults and operations that the scenario's options do not enable.
 void WarnOfMisplaced(const Subject& subject, const Scenario& scenario) {
   if (!subject.IsCluster()) return;
   const auto fault = std::find_if(scenario.faults.begin(),
@@ -57,7 +58,7 @@ void WarnOfMisplaced(const Subject& subject, const Scenario& scenario) {
   if (fault != scenario.faults.end() && !scenario.options.walk) {
     WarnNever(FaultKindName(fault->kind), "it needs a walk");
   }
-  const ClusterTrades trades(scenario.options);
+  const ClusterClientKinds trades(scenario.options);
   for (const Operation& operation : scenario.operations) {
     const std::string& what = operation.what;
     if (trades.tokens.Includes(what) || trades.bearer.Includes(what)) continue;
@@ -77,9 +78,10 @@ void WarnOfMisplaced(const Subject& subject, const Scenario& scenario) {
 void WarnOfUnfair(const Subject& subject, const Scenario& scenario,
                   const std::string& name) {
   if (!subject.IsCluster() || IsFair(scenario)) return;
-  std::fprintf(stderr,
-               "Warning: such a world may fail whatever its servers do (%s)\n",
-               name.c_str());
+  std::fprintf(
+      stderr,
+      "Warning: with these options even correct servers may fail (%s)\n",
+      name.c_str());
 }
 
 }  // namespace
@@ -88,40 +90,48 @@ void WorldArguments::AddTo(cmd::CommandParser& parser) {
   const cmd::CommandOption servers =
       parser
           .Add("--servers", &servers_,
-               "Servers at first (by seed 3 or 5); a seed may add spares")
+               "Start with this many servers (default: 3 or 5, by seed); a "
+               "seed may add spares")
           .Between(1, kNodesMax)
-          .LastCounts();
-  parser.Add("--seconds", &seconds_, "Simulated seconds with faults (30)")
+          .LastValueWins();
+  parser
+      .Add("--seconds", &seconds_,
+           "Inject faults for this many simulated seconds (default 30)")
       .Between(1, 1'000'000)
-      .LastCounts();
-  parser.Add("--clients", &clients_, "Clients of each kind (by seed 1 to 5)")
+      .LastValueWins();
+  parser
+      .Add("--clients", &clients_,
+           "Run this many clients of each kind (default: 1 to 5, by seed)")
       .Between(1, 1000)
-      .LastCounts();
+      .LastValueWins();
   parser
       .Add("--set", &set_,
-           "NAME=VALUE: any option of a world, as scenario files name it, or "
-           "crash=500ms/2s: such faults so often, for so long, or crash=off. "
-           "Once for each")
+           "Set NAME=VALUE, where NAME is an option from scenario files or a "
+           "kind of fault. crash=500ms/2s injects crashes every 500ms for 2s, "
+           "and crash=off disables them. May be repeated")
       .OneWord();
   parser
       .Add("--lying-disk", &lying_disk_,
-           "Plant a bug: one sync in so many is a lie")
+           "Inject a bug: make one in this many syncs succeed without syncing")
       .Between(uint64_t{1}, uint64_t{1'000'000})
-      .LastCounts();
+      .LastValueWins();
   if (!program_.subject.IsCluster()) return;
   parser
       .Add("--rocksdb", &rocksdb_,
            "Keep state in RocksDB (true) or in memory (false)")
-      .LastCounts();
+      .LastValueWins();
   parser
-      .Add("--keys", &keys_, "Clients use the key store (true) or not (false)")
-      .LastCounts();
+      .Add("--keys", &keys_,
+           "Enable (true) or disable (false) the key-value clients")
+      .LastValueWins();
   parser
       .AddFlag("--walk", &walk_,
-               "Servers join by tokens up to nine, and are removed again")
+               "Grow the cluster to nine servers with join tokens, then remove "
+               "them again")
       .Excludes(servers);
-  parser.AddFlag("--with-jobs", &with_jobs_,
-                 "Hosts with agents run jobs, as in some worlds by seed");
+  parser.AddFlag(
+      "--with-jobs", &with_jobs_,
+      "Run jobs on simulated nodes, which otherwise only some seeds do");
 }
 
 absl::Status WorldArguments::Check(uint64_t seed) const {
@@ -157,7 +167,7 @@ SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
   options.lying_disk_one_in = lying_disk_.value_or(0);
   if (seconds_.has_value()) options.fault_time = Seconds(*seconds_);
   for (const std::string& text : set_) {
-    ApplySetting(text, options).IgnoreError();  // Check has seen them
+    ApplySetting(text, options).IgnoreError();  // Already validated.
   }
   options.spares = std::min(options.spares, kNodesMax - options.servers);
   return options;
@@ -196,10 +206,11 @@ std::string WorldArguments::Reproduction(uint64_t seed) const {
 }
 
 void ScenarioArguments::AddTo(cmd::CommandParser& parser) {
-  const cmd::CommandOption seed = parser.Add("--seed", &seed_, "Which run");
+  const cmd::CommandOption seed =
+      parser.Add("--seed", &seed_, "Run the scenario generated from this seed");
   parser
       .Add("--scenario", &file_,
-           "The run that is in this file, instead of a seed's")
+           "Run the scenario in this file instead of a seed")
       .Excludes(seed);
   world_.AddTo(parser);
 }
@@ -219,8 +230,9 @@ absl::StatusOr<Scenario> ScenarioArguments::Load() const {
     return world_.ScenarioOf(seed);
   }
   if (!world_.Text().empty()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("a scenario has its options in its file:", world_.Text()));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "these options cannot be used with --scenario; set them in the file:",
+        world_.Text()));
   }
   std::error_code error;
   if (std::filesystem::file_size(file_, error) > kScenarioBytesMax && !error) {

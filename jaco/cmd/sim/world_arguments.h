@@ -1,4 +1,4 @@
-// The options of a command line that say which worlds are run.
+// The command-line options that select what to simulate.
 
 #ifndef JACO_CMD_SIM_WORLD_ARGUMENTS_H_
 #define JACO_CMD_SIM_WORLD_ARGUMENTS_H_
@@ -15,24 +15,24 @@
 
 namespace jaco::sim {
 
-// Changes to the worlds that seeds stand for.
+// Overrides for the options generated from a seed.
 class WorldArguments {
  public:
   explicit WorldArguments(const Program& program) : program_(program) {}
 
   void AddTo(cmd::CommandParser& parser);
 
-  // After parsing. An error names the option that cannot be, by the world of
-  // `seed`.
+  // Validates the parsed options against those generated from `seed`. Errors
+  // name the invalid option.
   absl::Status Check(uint64_t seed) const;
-  // Says so if the options ask more of the servers than they can do in the
-  // world of `seed`.
+  // Prints a warning if, with these options, even correct servers could fail
+  // the run for `seed`.
   void WarnIfUnfair(uint64_t seed) const;
-  // The run of a seed. Check has passed.
+  // Returns the scenario for `seed`. `Check` must have succeeded.
   Scenario ScenarioOf(uint64_t seed) const;
-  // As they have to be given again, with a space in front of each.
+  // Returns the options as command-line text, each preceded by a space.
   std::string Text() const;
-  // The command that runs the seed again.
+  // Returns the command that reproduces the run for `seed`.
   std::string Reproduction(uint64_t seed) const;
 
  private:
@@ -46,11 +46,11 @@ class WorldArguments {
   std::optional<int64_t> seconds_;
   std::optional<int> clients_;
   std::optional<uint64_t> lying_disk_;
-  std::vector<std::string> set_;  // "name=value"
+  std::vector<std::string> set_;  // Each is "name=value".
   bool walk_ = false;
 };
 
-// One run: of a seed, or from a file.
+// The options that select one run, by seed or from a scenario file.
 class ScenarioArguments {
  public:
   explicit ScenarioArguments(const Program& program)
@@ -58,14 +58,15 @@ class ScenarioArguments {
 
   void AddTo(cmd::CommandParser& parser);
 
-  // An error names the file and the line, or the option. kUnimplemented: the
-  // file has a scenario, which this version cannot run.
+  // Returns the scenario. Errors name the option, or the file and line.
+  // kUnimplemented means that the file is a scenario that this version cannot
+  // run.
   absl::StatusOr<Scenario> Load() const;
-  // The command that runs it again.
+  // Returns the command that reproduces the run.
   std::string Reproduction() const;
-  // "seed 7" or the file.
+  // Returns a name such as "seed 7", or the file name.
   std::string Name() const;
-  // Empty for a seed.
+  // Returns the scenario file, or an empty string if a seed was given.
   const std::string& file() const { return file_; }
 
  private:

@@ -19,8 +19,7 @@ namespace jaco::env {
 
 Descriptor::~Descriptor() {
   const int error = errno;
-  // Linux frees the number even when close is interrupted, so it is called
-  // once.
+  // Do not retry close: Linux frees the descriptor even if it is interrupted.
   if (ok()) close(fd_);
   errno = error;
 }
@@ -123,8 +122,9 @@ std::vector<char*> PointersTo(const std::vector<std::string>& texts) {
 
 namespace {
 
-// The files go through numbers above all of theirs, so that none is replaced
-// before it was copied.
+// Adds actions that make `files` the child's descriptors 0, 1 and so on. They
+// are first copied to higher numbers so that none is overwritten before it is
+// copied.
 void HandOver(const std::vector<int>& files,
               posix_spawn_file_actions_t* actions) {
   const int count = static_cast<int>(files.size());
@@ -160,7 +160,7 @@ void Detach(posix_spawnattr_t* attributes) {
 absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
                               const std::vector<std::string>& variables,
                               const std::vector<int>& files) {
-  // This name leads to the running program also after its file was replaced.
+  // This path refers to the running program even if its file was replaced.
   return Spawn("/proc/self/exe", arguments, variables, files);
 }
 

@@ -12,7 +12,7 @@
 
 namespace jaco::env {
 
-// An open file, which is closed with this object.
+// Owns a file descriptor and closes it on destruction.
 class Descriptor {
  public:
   Descriptor() = default;
@@ -32,44 +32,44 @@ class Descriptor {
   int fd_ = -1;
 };
 
-// The next four leave the reason of a failure in errno. `at` is an open
-// directory or AT_FDCWD, and a link at the end of `name` is not followed.
+// The next four functions set errno on failure. `at` is an open directory or
+// AT_FDCWD. If the last component of `name` is a symlink, it is not followed.
 Descriptor OpenDirectoryAt(int at, const std::string& name);
-// Fails for anything but a regular file, and never waits for a FIFO.
+// Opens a regular file. Fails for any other type, and never blocks on a FIFO.
 Descriptor OpenRegularAt(int at, const std::string& name, int flags,
                          int mode = 0600);
-// The first `bytes_max` bytes of a regular file.
+// Returns the first `bytes_max` bytes of a regular file.
 std::optional<std::string> ReadAt(int at, const std::string& name,
                                   size_t bytes_max);
 bool WriteAll(int fd, absl::string_view bytes);
 
-// All bytes from the position of `fd` on, but no more than `bytes_max`.
+// Reads up to `bytes_max` bytes from the current position of `fd`.
 std::string ReadRest(int fd, size_t bytes_max);
-// The names in an open directory, without "." and "..".
+// Returns the names in an open directory, except "." and "..".
 std::vector<std::string> NamesIn(int directory);
-// The system's words for an errno.
+// Returns the system's message for an errno value.
 std::string ErrnoText(int error_number);
 
-// Starts `program` in a session of its own, in the root
-// directory, with default signals. `files` become its descriptors 0, 1, ...,
-// with /dev/null for -1, and it gets no others. The result is its pid.
+// Starts `program` in a new session, in the root directory, with default signal
+// handling, and returns its pid. `files` become its descriptors 0, 1 and so on,
+// with /dev/null for -1. It inherits no other descriptors.
 absl::StatusOr<int> Spawn(const std::string& program,
                           const std::vector<std::string>& arguments,
                           const std::vector<std::string>& variables,
                           const std::vector<int>& files);
-// The same for this very program.
+// Like `Spawn`, but starts the currently running program.
 absl::StatusOr<int> SpawnSelf(const std::vector<std::string>& arguments,
                               const std::vector<std::string>& variables,
                               const std::vector<int>& files);
 
-// Adds to `variables` those of this process that name proxies and trusted
-// certificates, which the fetch of an image needs.
+// Returns `variables` plus this process's environment variables for proxies and
+// trusted certificates, which are needed to pull images.
 std::vector<std::string> WithFetchVariables(std::vector<std::string> variables);
 
-// Closes all descriptors of this process above 2, except `kept`.
+// Closes all descriptors above 2, except those in `kept`.
 void KeepOnly(std::vector<int> kept);
 
-// The list that exec takes; it points into `texts`.
+// Returns a null-terminated array for exec. It points into `texts`.
 std::vector<char*> PointersTo(const std::vector<std::string>& texts);
 
 }  // namespace jaco::env

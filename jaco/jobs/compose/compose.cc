@@ -7,28 +7,29 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "jaco/base/error.h"
+#include "jaco/hcl/data_tree.h"
 #include "jaco/jobs/compose/document.h"
 #include "jaco/jobs/compose/interpolation.h"
 #include "jaco/jobs/compose/overlay.h"
 #include "jaco/jobs/compose/service.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/file/data_tree.h"
 #include "jaco/jobs/file/job_file.h"
-#include "jaco/jobs/limits.h"
-#include "jaco/jobs/validate.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/validate.h"
 
 namespace jaco::jobs::compose {
 namespace {
 
 constexpr Refused kRefusedAtTop[] = {
     {"volumes",
-     "a task has the directories /local and /alloc, which end with it"},
-    {"networks", "tasks share the network of their host"},
+     "tasks only have the directories /local and /alloc, which are deleted "
+     "with the allocation"},
+    {"networks", "tasks share the network of their node"},
     {"configs secrets", "use environment or env_file, or a job with templates"},
     {"include models", ""},
 };
 
-// A job of one group and one task, with all defaults.
+// Returns a job with one group, one task and all defaults.
 Job UsualJob() { return ReadJobFile("", "task: {t: {driver: exec}}")->job; }
 
 bool IsMissing(const absl::Status& status) {
@@ -50,26 +51,28 @@ constexpr const char* kOverrideNames[] = {
     "compose.override.yml", "compose.override.yaml",
     "docker-compose.override.yml", "docker-compose.override.yaml"};
 
-// Tells of the files beside `chosen` that Docker might read.
+// Reports other files next to `chosen` that Docker Compose might read.
 void NoteRivals(const Document& overlay, const std::string& chosen) {
   Reading& reading = overlay.reading();
   for (const char* name : kUsualNames) {
     const std::string path = overlay.Beside(name);
     if (path == chosen || IsMissing(reading.Load(path).status())) continue;
     Document(&reading, path, nullptr)
-        .Warn(0, "this file is not read, only ", Quoted(chosen),
-              "; --compose chooses");
+        .Warn(0, "this file is ignored in favor of ", Quoted(chosen),
+              "; use --compose to choose the file");
   }
   for (const char* name : kOverrideNames) {
     const std::string path = overlay.Beside(name);
     if (IsMissing(reading.Load(path).status())) continue;
     Document(&reading, path, nullptr)
         .Refuse(0, "override files are not merged: move its keys into ",
-                Quoted(chosen), ", or name that with --compose to do without");
+                Quoted(chosen),
+                ", or pass that file to --compose to ignore the override");
   }
 }
 
-// Sets `path`, if it is empty, to the first of the usual names that exists.
+// Loads the compose file. If `path` is empty, sets it to the first standard
+// file name that exists.
 absl::StatusOr<Value> LoadCompose(const Document& overlay, std::string& path) {
   if (!path.empty()) return LoadYaml(overlay.reading(), path);
   for (const char* name : kUsualNames) {
@@ -80,12 +83,13 @@ absl::StatusOr<Value> LoadCompose(const Document& overlay, std::string& path) {
   }
   return MakeError(
       ErrorCode::kNotFound,
-      absl::StrCat("there is no ", Quoted(overlay.Beside("compose.yml")),
-                   ", nor compose.yaml or docker-compose.yml beside it; "
-                   "--compose names another file"));
+      absl::StrCat("cannot find ", Quoted(overlay.Beside("compose.yml")),
+                   ", compose.yaml or docker-compose.yml; use --compose to "
+                   "name another file"));
 }
 
-// An overlay has its services in a list.
+// Returns true if `root` looks like a compose file. Its `services` is a map,
+// whereas an overlay's is a list.
 bool IsComposeFile(const Value& root) {
   bool has_services = false;
   for (const Value& item : root.items) {
@@ -101,19 +105,21 @@ absl::StatusOr<Value> LoadOverlay(const Document& document,
       "a jaco.yaml with the one line `deployment: NAME` is enough";
   absl::StatusOr<Value> root = LoadYaml(document.reading(), path);
   if (IsMissing(root.status())) {
-    return MakeError(ErrorCode::kNotFound,
-                     absl::StrCat("there is no overlay ", Quoted(path),
-                                  "; beside the compose file, ", kEnough));
+    return MakeError(
+        ErrorCode::kNotFound,
+        absl::StrCat("cannot find the overlay ", Quoted(path),
+                     "; create it next to the compose file: ", kEnough));
   }
   if (!root.ok() || !IsComposeFile(*root)) return root;
   document.Refuse(0,
-                  "this is the compose file, which --compose takes, not the "
-                  "overlay; beside it, ",
+                  "this is a compose file, not an overlay; pass it to "
+                  "--compose and create an overlay next to it: ",
                   kEnough);
   return document.reading().Verdict();
 }
 
-// Makes ${service.NAME} mean the job's own service of that name, if it has one.
+// Rewrites ${service.NAME} to refer to this job's own service, if the job has a
+// service with that name.
 void KeepServicesApart(Job& job) {
   std::map<std::string, std::string> tagged;
   for (const Group& group : job.groups()) {
@@ -150,14 +156,15 @@ absl::Status LoadVariables(Reading& reading, const std::string& path,
 
 class Composition {
  public:
-  // The arguments outlive the object.
+  // The arguments must outlive the object.
   Composition(const Document& compose, const Document& overlay_file,
               const Overlay& overlay)
       : compose_(compose), overlay_file_(overlay_file), overlay_(overlay) {}
 
   Job Of(const Value& root) {
     Keys keys(compose_, &root, "the file");
-    // Compose ignores the first, and the overlay has the name.
+    // Accept and ignore these keys. Compose ignores `version` too, and the name
+    // comes from the overlay.
     keys["version"];
     keys["name"];
     const std::map<std::string, const Value*> services =
@@ -185,14 +192,15 @@ class Composition {
   }
 
  private:
-  // They are sorted by name, so that their order in the file changes nothing.
+  // Returns the services sorted by name, so that their order in the file does
+  // not affect the job.
   std::map<std::string, const Value*> ServicesOf(const Value& root,
                                                  const Value* given) const {
     if (given == nullptr || given->kind != Value::kObject ||
         given->items.empty() || given->items.size() > kGroupsMax) {
       compose_.Refuse(given == nullptr ? root.line : given->line,
                       "a compose file needs the key services, with 1 to ",
-                      kGroupsMax, " services by their names");
+                      kGroupsMax, " named services");
       return {};
     }
     std::map<std::string, const Value*> services;
@@ -200,8 +208,8 @@ class Composition {
       if (IsName(service.name)) {
         services[service.name] = &service;
       } else {
-        compose_.Refuse(service.line, "the name of a service has ", kNameRule,
-                        ", unlike ", Quoted(service.name));
+        compose_.Refuse(service.line, "a service name must have ", kNameRule,
+                        ", but got ", Quoted(service.name));
       }
     }
     return services;
@@ -231,7 +239,7 @@ class Composition {
       compose_.Refuse(service.line, "service ", Quoted(service.name),
                       " is global, and so cannot have ",
                       group.update().auto_revert() ? "failure_action: rollback"
-                                                   : "an end to its restarts");
+                                                   : "a limit on restarts");
     }
     group.set_count(1);
     group.clear_migrate();
@@ -257,7 +265,7 @@ class Composition {
   const Document& compose_;
   const Document& overlay_file_;
   const Overlay& overlay_;
-  // The last service of each kind.
+  // The last global service and the last replicated service seen.
   const Value* global_ = nullptr;
   const Value* counted_ = nullptr;
 };
@@ -280,7 +288,7 @@ absl::StatusOr<ComposedJob> Compose(const ComposeFiles& files,
   ComposedJob composed{
       .job = Composition(compose, overlay_file, overlay).Of(*root)};
   if (reading.Verdict().ok()) {
-    for (const std::string& problem : ProblemsOf(composed.job))
+    for (const std::string& problem : ValidationErrorsOf(composed.job))
       compose.Refuse(0, problem);
   }
   if (const absl::Status verdict = reading.Verdict(); !verdict.ok())

@@ -1,5 +1,5 @@
-// A compose file and its overlay, jaco.yaml, as a job. docs/manual/compose.md
-// has the keys.
+// Converts a compose file and its overlay, jaco.yaml, into a job. The supported
+// keys are listed in docs/manual/compose.md.
 
 #ifndef JACO_JOBS_COMPOSE_COMPOSE_H_
 #define JACO_JOBS_COMPOSE_COMPOSE_H_
@@ -11,26 +11,31 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "jaco/jobs/job.pb.h"
+#include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs {
 
 struct ComposeFiles {
-  std::string overlay;  // empty: there is none, and the job is named "compose"
-  std::string compose;  // empty: the one beside the overlay
-  // The bytes at a path; not_found when there is no such file.
+  // The path of the overlay. If empty, there is no overlay and the job is named
+  // "compose".
+  std::string overlay;
+  // The path of the compose file. If empty, the file next to the overlay is
+  // used.
+  std::string compose;
+  // Returns the contents of a file, or not_found if it does not exist.
   std::function<absl::StatusOr<std::string>(const std::string& path)> read;
 };
 
 struct ComposedJob {
-  Job job;  // ProblemsOf has found nothing
+  Job job;  // Already validated by ValidationErrorsOf.
   std::vector<std::string> warnings;
-  std::set<std::string> hosts;  // that the overlay names
+  std::set<std::string> hosts;  // The nodes that the overlay names.
 };
 
-// validation_failed has all problems of the files, a line each, as
-// "compose.yml:12: ...". A file that is no YAML gives parse_failed; too_large;
-// and the errors of `read`.
+// Reads the files and returns the job. A validation_failed error lists all
+// problems, one per line, in the form "compose.yml:12: ...". Also fails with
+// parse_failed for invalid YAML, with too_large, and with any error from
+// `read`.
 absl::StatusOr<ComposedJob> ReadCompose(const ComposeFiles& files);
 
 }  // namespace jaco::jobs

@@ -1,5 +1,5 @@
-// Input: a compose file; behind a line "====", its overlay; behind another, the
-// text of all other files.
+// The input is a compose file, then the overlay, then the contents of all other
+// files, separated by "====" lines.
 
 #include <cstddef>
 #include <cstdint>
@@ -33,7 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     JACO_CHECK(jaco::IsUtf8(read.status().message()));
     return 0;
   }
-  // The servers make the same job of what they are sent.
+  // The job must survive the round trip through JSON to the servers.
   const auto again = jobs::JobFromJson(jobs::JobToJson(read->job));
   JACO_CHECK(again.ok());
   JACO_CHECK(again->job.SerializeAsString() == read->job.SerializeAsString());

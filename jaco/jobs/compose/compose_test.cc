@@ -13,8 +13,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/jobs/facts.h"
 #include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
 namespace {
@@ -25,7 +25,7 @@ using ::testing::IsEmpty;
 using ::testing::StartsWith;
 using Cases = std::vector<std::pair<std::string, std::string>>;
 
-class ComposeTest : public testing::Test {
+class ComposeTest : public ::testing::Test {
  protected:
   absl::StatusOr<ComposedJob> Read() {
     return ReadCompose({.overlay = "d/jaco.yaml",
@@ -37,7 +37,7 @@ class ComposeTest : public testing::Test {
   }
   std::string Error() { return std::string(Read().status().message()); }
 
-  // The servers have to make the same job of it.
+  // Returns the job, and checks that it survives a round trip through JSON.
   Job Good() {
     const auto read = Read();
     EXPECT_TRUE(read.ok()) << read.status();
@@ -48,7 +48,8 @@ class ComposeTest : public testing::Test {
     return read->job;
   }
 
-  // The keys of the service "web" stand from line 4 on.
+  // Writes a compose file in which the service "web" has `keys`, starting at
+  // line 4.
   void SetWeb(absl::string_view keys) {
     files_["d/compose.yml"] =
         absl::StrCat("services:\n  web:\n    image: i\n    ",
@@ -205,7 +206,7 @@ TEST_F(ComposeTest, RestartsThatEnd) {
     EXPECT_EQ(group.tasks(0).restart().attempts(), attempts);
     EXPECT_FALSE(group.tasks(0).restart().waits());
     EXPECT_FALSE(group.reschedule().unlimited());
-    EXPECT_THAT(Read()->warnings, ElementsAre(HasSubstr("an exit with 0")));
+    EXPECT_THAT(Read()->warnings, ElementsAre(HasSubstr("exit status 0")));
   }
 }
 
@@ -219,21 +220,21 @@ TEST_F(ComposeTest, ServicesOfTheFileAreThoseOfTheDeployment) {
 
 TEST_F(ComposeTest, HarmlessKeysWarn) {
   Web("init: true\ntty: true\nlogging: {driver: local}");
-  EXPECT_THAT(Read()->warnings, testing::SizeIs(3));
+  EXPECT_THAT(Read()->warnings, ::testing::SizeIs(3));
 }
 
 TEST_F(ComposeTest, NoFileThatDockerReadsIsPassedOverInSilence) {
   files_["d/compose.yaml"] = "";
   Web("");
   EXPECT_THAT(Read()->warnings,
-              ElementsAre(StartsWith("d/compose.yaml: this file is not read")));
+              ElementsAre(StartsWith("d/compose.yaml: this file is ignored")));
   files_["d/compose.override.yaml"] = "";
   EXPECT_THAT(Error(), StartsWith("d/compose.override.yaml: override files"));
 }
 
 TEST_F(ComposeTest, SaysWhatAnOverlayIs) {
   files_["d/jaco.yaml"] = "services: {web: {image: i}}";
-  EXPECT_THAT(Error(), StartsWith("d/jaco.yaml: this is the compose file"));
+  EXPECT_THAT(Error(), StartsWith("d/jaco.yaml: this is a compose file"));
   files_.clear();
   EXPECT_THAT(Error(), HasSubstr("the one line `deployment: NAME` is enough"));
 }
@@ -265,7 +266,7 @@ TEST_F(ComposeTest, Placement) {
 TEST_F(ComposeTest, RefusesByNameAndLine) {
   for (const auto& [keys, wanted] : Cases{
            {"volumes: [a:/b]",
-            "\"volumes\" in service \"web\" is not supported: a"},
+            "\"volumes\" in service \"web\" is not supported: tasks"},
            {"privileged: true",
             "\"privileged\" in service \"web\" is not supp"},
            {"comand: a",
@@ -275,23 +276,23 @@ TEST_F(ComposeTest, RefusesByNameAndLine) {
            {"ports: [{target: 80, published: 81}]",
             "the port \"80\" cannot be"},
            {"ports: ['127.0.0.1:80:80']",
-            "a port cannot be kept to the address"},
-           {"ports: [http]", "\"http\" is no port"},
-           {"expose: [1-65535]", "a service has 256 ports at most"},
+            "a port cannot be restricted to the address"},
+           {"ports: [http]", "\"http\" is not a port"},
+           {"expose: [1-65535]", "a service can have at most 256 ports"},
            {"ports: 80", "\"ports\" takes a list"},
            {"command: a 'b", "a quote in command is not closed"},
            {"command: []", "an empty command needs an entrypoint"},
            {"entrypoint: ['']", "an empty entrypoint needs a command"},
            {"user: ${U:?who}", "the variable \"U\" needs a value: \"who\""},
-           {"user: ${U", "\"${\" begins none of"},
-           {"user: ${U/a/b}", "\"${\" begins none of"},
+           {"user: ${U", "invalid \"${\": expected"},
+           {"user: ${U/a/b}", "invalid \"${\": expected"},
            {"env_file: none", "env_file: no d/none"},
-           {"healthcheck: {test: [curl]}", "test takes a text, [CMD"},
+           {"healthcheck: {test: [curl]}", "test takes a string, [CMD"},
            {"healthcheck: {interval: 1s}", "healthcheck needs a test"},
-           {"stop_grace_period: 10", "\"stop_grace_period\" takes a time"},
+           {"stop_grace_period: 10", "\"stop_grace_period\" takes a duration"},
            {"mem_limit: lots", "\"mem_limit\" takes a size"},
            {"cpus: [1]", "\"cpus\" takes text, not a list"},
-           {"cpus: nan", "\"cpus\" takes a number of cpus"},
+           {"cpus: nan", "\"cpus\" takes a number of CPUs"},
            {"restart: never", "\"restart\" takes no, always"},
            {"network_mode: none", "\"network_mode\" takes host, not \"none\""},
            {"deploy: {update_config: {order: start-first}}",
@@ -322,7 +323,7 @@ TEST_F(ComposeTest, AllProblemsComeAtOnce) {
   EXPECT_EQ(CodeOf(Read().status()), ErrorCode::kValidationFailed);
   EXPECT_THAT(
       Error(),
-      testing::MatchesRegex(
+      ::testing::MatchesRegex(
           "4 problems:\n"
           "  d/compose.yml:2: .* has no image\n"
           "  d/compose.yml:3: \"build\" .*\n  d/compose.yml:4: \"volumes\" .*\n"

@@ -12,7 +12,7 @@
 #include "jaco/base/error.h"
 #include "jaco/base/unicode.h"
 #include "jaco/jobs/compose/interpolation.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs::compose {
 namespace {
@@ -27,7 +27,7 @@ const Refused* FindRefused(absl::Span<const Refused> all,
   return nullptr;
 }
 
-// The items of a list have no names.
+// Returns the start of a type error message. List items have no name to show.
 std::string Takes(const Value& value) {
   return value.name.empty() ? "expected " : Quoted(value.name) + " takes ";
 }
@@ -167,7 +167,7 @@ int64_t Document::Nanoseconds(const Value* value, int64_t otherwise) const {
   const int64_t ns =
       absl::ParseDuration(text, &time) ? absl::ToInt64Nanoseconds(time) : -1;
   if (ns >= 0 && ns <= kDurationMax.nanoseconds()) return ns;
-  Misfit(*value, "a time, as 30s or 1m30s", text);
+  Misfit(*value, "a duration such as 30s or 1m30s", text);
   return otherwise;
 }
 

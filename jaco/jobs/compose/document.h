@@ -1,4 +1,4 @@
-// The files of a deployment, and all that is wrong with them.
+// Reads compose and overlay files and collects their errors and warnings.
 
 #ifndef JACO_JOBS_COMPOSE_DOCUMENT_H_
 #define JACO_JOBS_COMPOSE_DOCUMENT_H_
@@ -17,8 +17,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "jaco/hcl/tree.h"
 #include "jaco/jobs/compose/compose.h"
-#include "jaco/jobs/file/tree.h"
 
 namespace jaco::jobs::compose {
 
@@ -26,33 +26,37 @@ using file::Quoted;
 using file::Value;
 using Environment = std::map<std::string, std::string>;
 
-// The names of deployments and of services follow this rule.
+// The rule for the names of deployments and services.
 inline constexpr absl::string_view kNameRule =
-    "1 to 63 letters, digits, and - _ . within";
+    "1 to 63 letters, digits, or inner - _ . characters";
 bool IsName(absl::string_view name);
 
-// One reading of all files. It goes on after a problem, to find the others.
+// The state shared while reading one set of files. Reading continues after a
+// problem, so that all problems can be reported together.
 class Reading {
  public:
-  static constexpr size_t kLinesMax = 50;  // of problems, and of warnings
+  // The limit for problems, and separately for warnings.
+  static constexpr size_t kLinesMax = 50;
   static constexpr int kFilesMax = 1'000;
 
-  // `files` is borrowed.
+  // `files` must outlive the object.
   explicit Reading(const ComposeFiles* files) : files_(files) {}
 
-  // The text in UTF-8, with lines that end in "\n".
+  // Returns the file's text as UTF-8 with "\n" line endings.
   absl::StatusOr<std::string> Load(const std::string& path);
 
   void Refuse(const file::Source& file, int line, absl::string_view message);
   void Warn(const file::Source& file, int line, absl::string_view message);
-  // Pays for texts that are read or put in; false when there are too many.
+  // Charges `bytes` of loaded or substituted text against the size limit.
+  // Returns false once the limit is exceeded.
   bool Spend(size_t bytes);
 
   absl::Status Verdict() const;
   std::vector<std::string> warnings() const { return Lines(warnings_); }
 
  private:
-  // The file, the line, and the message with both in front.
+  // Each entry is a file name, a line number, and the message prefixed with
+  // both.
   using Findings = std::set<std::tuple<std::string, int, std::string>>;
   static void Add(const file::Source& file, int line, absl::string_view message,
                   Findings& findings);
@@ -65,15 +69,17 @@ class Reading {
   int loads_ = 0;
 };
 
-// One file. Its methods refuse a value of the wrong type, and return an empty
-// one then. A null `value` stands for a key that is not set.
+// Reads typed values from one file. For a value of the wrong type, the methods
+// record a problem and return an empty or default result. A null `value` means
+// that the key is not set.
 class Document {
  public:
-  // The pointers are borrowed. With `variables`, ${NAME} in texts is replaced.
+  // The pointers must outlive the object. If `variables` is not null, ${NAME}
+  // is substituted in strings.
   Document(Reading* reading, const std::string& path,
            const Environment* variables);
 
-  // The path of a file that this one names.
+  // Resolves `name` relative to this file's directory.
   std::string Beside(const std::string& name) const;
   Reading& reading() const { return *reading_; }
   const Environment& variables() const { return *variables_; }
@@ -86,12 +92,13 @@ class Document {
   void Warn(int line, const Words&... words) const {
     reading_->Warn(place_, line, absl::StrCat(words...));
   }
-  // Refuses `value`, whose text with its variables is `text`.
+  // Records that `value` is not what was `wanted`. `text` is the value after
+  // variable substitution.
   void Misfit(const Value& value, absl::string_view wanted,
               absl::string_view text) const;
 
   std::string Text(const Value* value) const;
-  // One of `words`, or empty.
+  // Returns the value if it is one of `words`, and otherwise an empty string.
   std::string Choice(const Value* value,
                      std::initializer_list<absl::string_view> words) const;
   bool Flag(const Value* value, bool otherwise) const;
@@ -104,26 +111,30 @@ class Document {
   const std::string path_;
   const file::Source place_;
   const Environment* const variables_;
-  mutable const Value* misfit_ = nullptr;  // the last one, which is told once
+  // The last value reported by `Misfit`, to avoid reporting it twice.
+  mutable const Value* misfit_ = nullptr;
 };
 
-// Keys that have no counterpart here.
+// Compose keys that jaco does not support.
 struct Refused {
-  absl::string_view keys;    // as "a b"
-  absl::string_view reason;  // may be empty
+  absl::string_view keys;    // Separated by spaces.
+  absl::string_view reason;  // May be empty.
 };
 
-// The keys of a map. Those that nobody has asked for are refused in the end.
+// Looks up the keys of a map and remembers which were requested, so that
+// RefuseRest can reject the others.
 class Keys {
  public:
-  // The arguments outlive the object. `owner` names the map in messages.
+  // The arguments must outlive the object. `owner` is the map's name in
+  // messages.
   Keys(const Document& document, const Value* map, std::string owner);
 
-  // The result is null for a key that is missing or has no value.
+  // Returns the value for `key`, or null if the key is missing or has no value.
   const Value* operator[](absl::string_view key);
   void WarnOfUseless(std::initializer_list<const char*> keys);
-  // Keys that begin with "x-" pass, and so do those of `refused` that are empty
-  // or false.
+  // Records a problem for each key that was not requested. Keys that begin with
+  // "x-" are allowed, and so are keys in `refused` whose value is empty or
+  // false.
   void RefuseRest(absl::Span<const Refused> refused = {});
 
  private:

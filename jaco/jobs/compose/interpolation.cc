@@ -18,7 +18,7 @@ absl::string_view Take(absl::string_view& rest, size_t bytes) {
   return taken;
 }
 
-// `more` are the characters that count beside letters, digits and "_".
+// Consumes a name made of letters, digits, "_" and the characters in `more`.
 absl::string_view TakeName(absl::string_view& rest,
                            absl::string_view more = "") {
   size_t size = 0;
@@ -31,15 +31,16 @@ absl::string_view TakeName(absl::string_view& rest,
   return Take(rest, size);
 }
 
-// `used` is false within an alternative that does not apply, which is only
-// skipped.
+// Substitutes the variables in one string. The `used` parameter is false inside
+// an alternative that does not apply, which is parsed but not evaluated.
 class Interpolation {
  public:
   Interpolation(const Document& document, int line, absl::string_view text,
                 std::initializer_list<const Environment*> scopes)
       : document_(document), line_(line), scopes_(scopes), rest_(text) {}
 
-  // At a depth above 0 the text ends before its "}".
+  // Returns the substituted text. If `depth` is above 0, stops before the
+  // closing "}".
   std::string Text(int depth, bool used) {
     std::string text;
     for (int braces = 0; !rest_.empty();) {
@@ -89,14 +90,14 @@ class Interpolation {
     if (!used) return "";
     if (const std::string* value = Find(name)) return Paid(*value);
     document_.Warn(line_, "the variable ", Quoted(name),
-                   " is not set, and counts as empty");
+                   " is not set; using an empty string");
     return "";
   }
 
   std::string Malformed() {
     document_.Refuse(line_,
-                     "\"${\" begins none of ${A}, ${A:-b}, ${A:+b} and "
-                     "${A:?b}; a plain $ is written $$");
+                     "invalid \"${\": expected ${A}, ${A:-b}, ${A:+b} or "
+                     "${A:?b}; write $$ for a literal $");
     rest_ = "";
     return "";
   }
@@ -123,7 +124,8 @@ void SkipBlanks(absl::string_view& rest) {
   Take(rest, rest.find_first_not_of(" \t"));
 }
 
-// The text up to the closing quote, in the form that Interpolate takes.
+// Consumes a quoted string and returns its contents, escaped for `Interpolate`.
+// Returns nullopt if the quote is not closed.
 std::optional<std::string> TakeQuoted(absl::string_view& rest) {
   const char quote = Take(rest, 1)[0];
   const absl::string_view escapes = quote == '"' ? "\"\\$nrt" : "'";
@@ -142,7 +144,7 @@ std::optional<std::string> TakeQuoted(absl::string_view& rest) {
   return std::nullopt;
 }
 
-// Leaves the comment behind the value.
+// Consumes a value, but not the comment that may follow it.
 std::optional<std::string> TakeValue(absl::string_view& rest) {
   const absl::string_view line = rest.substr(0, rest.find('\n'));
   const absl::string_view value = absl::StripAsciiWhitespace(line);
@@ -154,7 +156,8 @@ std::optional<std::string> TakeValue(absl::string_view& rest) {
       Take(rest, std::min({line.size(), line.find(" #"), line.find("\t#")}))));
 }
 
-// Takes the rest of a line; false when that is more than a comment.
+// Consumes the rest of the line. Returns false if it held anything other than a
+// comment.
 bool TakeLineEnd(absl::string_view& rest) {
   SkipBlanks(rest);
   const absl::string_view end = Take(rest, rest.find('\n'));

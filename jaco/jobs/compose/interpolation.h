@@ -1,4 +1,4 @@
-// The variables of compose: ${NAME} in texts, and files of NAME=VALUE.
+// Implements compose variables: ${NAME} in strings, and NAME=VALUE files.
 
 #ifndef JACO_JOBS_COMPOSE_INTERPOLATION_H_
 #define JACO_JOBS_COMPOSE_INTERPOLATION_H_
@@ -11,15 +11,16 @@
 
 namespace jaco::jobs::compose {
 
-// Replaces $$, $A, ${A}, and ${A:-b}, ${A:+b}, ${A:?b} with or without the
-// colon. A value comes from the first of `scopes` that has it. Problems are
-// reported at `line` of `document`.
+// Replaces $$, $A and ${A}, as well as ${A:-b}, ${A:+b} and ${A:?b} with or
+// without the colon. Each value comes from the first of `scopes` that defines
+// it. Problems are reported at `line` of `document`.
 std::string Interpolate(const Document& document, int line,
                         absl::string_view text,
                         std::initializer_list<const Environment*> scopes);
 
-// Adds the variables in `text`, which is that of `document`, to `environment`.
-// Their values may use `outer` and each other. No message has a value in it.
+// Adds the variables in `text`, the contents of `document`, to `environment`.
+// Values may refer to `outer` and to earlier variables. Error messages never
+// contain a value.
 void ReadEnvFile(const Document& document, absl::string_view text,
                  const Environment& outer, Environment& environment);
 

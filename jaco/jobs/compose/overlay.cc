@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "jaco/jobs/constraint.h"
+#include "jaco/jobs/model/constraint.h"
 
 namespace jaco::jobs::compose {
 namespace {
@@ -37,7 +37,7 @@ void AddOverride(const Document& document, const Value& given,
   service.placement =
       document.Choice(keys["placement"], {"spread", "pack", "hosts", "global"});
   AddHosts(document, keys["hosts"], service);
-  keys.RefuseRest({{"networks", "tasks share the network of their host"}});
+  keys.RefuseRest({{"networks", "tasks share the network of their node"}});
   if (service.placement == "global" && service.replicas.has_value()) {
     document.Refuse(given.line, "service ", Quoted(name),
                     " uses placement=global; remove replicas");

@@ -1,4 +1,4 @@
-// The overlay, jaco.yaml: what a compose file does not say about a cluster.
+// Parses the overlay, jaco.yaml, which adds cluster settings to a compose file.
 
 #ifndef JACO_JOBS_COMPOSE_OVERLAY_H_
 #define JACO_JOBS_COMPOSE_OVERLAY_H_
@@ -10,7 +10,7 @@
 #include <string>
 
 #include "jaco/jobs/compose/document.h"
-#include "jaco/jobs/job.pb.h"
+#include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs::compose {
 
@@ -18,20 +18,21 @@ namespace jaco::jobs::compose {
 struct Override {
   int line = 0;
   std::optional<uint32_t> replicas;
-  std::string placement;  // spread, pack, hosts or global; empty: not set
+  std::string placement;  // spread, pack, hosts or global. Empty if not set.
   std::set<std::string> hosts;
 };
 
 struct Overlay {
   std::string deployment = "compose";
-  std::string environment;  // a path; empty: not set
+  // The path of an environment file. Empty if not set.
+  std::string environment;
   std::map<std::string, Override> services;
 };
 
 Overlay OverlayOf(const Document& document, const Value& root);
 
-// Sets the count, and says where the copies go. A global service is left to the
-// caller.
+// Sets the group's count and placement rules. The caller handles global
+// services.
 void Place(const Document& document, const Override& given, Group& group);
 
 }  // namespace jaco::jobs::compose

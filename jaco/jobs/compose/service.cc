@@ -11,7 +11,7 @@
 #include "jaco/base/error.h"
 #include "jaco/base/unicode.h"
 #include "jaco/jobs/compose/interpolation.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs::compose {
 namespace {
@@ -20,10 +20,11 @@ using Words = std::vector<std::string>;
 
 constexpr Refused kRefusedInService[] = {
     {"volumes volumes_from volume_driver tmpfs",
-     "a task has the directories /local and /alloc, which end with it"},
+     "tasks only have the directories /local and /alloc, which are deleted "
+     "with the allocation"},
     {"networks links external_links net hostname domainname dns dns_opt "
      "dns_search extra_hosts mac_address",
-     "tasks share the network of their host"},
+     "tasks share the network of their node"},
     {"build dockerfile develop",
      "build the image first, and name it with image"},
     {"depends_on", "services start together, and one that fails is restarted"},
@@ -31,8 +32,8 @@ constexpr Refused kRefusedInService[] = {
     {"privileged cap_add cap_drop devices device_cgroup_rules gpus group_add "
      "security_opt sysctls ulimits pid ipc uts "
      "cgroup cgroup_parent userns_mode isolation runtime read_only",
-     "all tasks are isolated in one way"},
-    {"log_driver log_opt", "`jaco logs` reads the output"},
+     "all tasks run in the same kind of sandbox"},
+    {"log_driver log_opt", "use `jaco logs` to read the output"},
     {"annotations attach blkio_config cpu_count cpu_percent cpu_period "
      "cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares "
      "cpuset credential_spec extends label_file mem_swappiness "
@@ -43,13 +44,13 @@ constexpr Refused kRefusedInService[] = {
 };
 
 constexpr Refused kRefusedInDeploy[] = {
-    {"placement", "the overlay has placement and hosts"},
-    {"restart_policy", "the service has restart"},
+    {"placement", "set placement and hosts in the overlay"},
+    {"restart_policy", "use the service's restart key"},
     {"endpoint_mode rollback_config", ""},
 };
 
-// Splits at blanks, with the quotes and backslashes of a shell; nullopt when a
-// quote is not closed.
+// Splits `text` at whitespace, handling quotes and backslashes like a shell.
+// Returns nullopt if a quote is not closed.
 std::optional<Words> SplitWords(absl::string_view text) {
   Words words;
   char quote = 0;
@@ -86,8 +87,8 @@ Words WordsOf(const Document& document, const Value* value) {
   return words;
 }
 
-// A task's command takes the place of the image's entrypoint, and its args that
-// of the image's command.
+// Sets the task's command and args. The task's command overrides the image's
+// entrypoint, and its args override the image's command.
 void FillCommand(const Document& document, Keys& keys, Task& task) {
   const Value* entrypoint = keys["entrypoint"];
   const Value* command = keys["command"];
@@ -110,8 +111,9 @@ void FillCommand(const Document& document, Keys& keys, Task& task) {
                            words.end());
 }
 
-// A map, or a list of NAME=VALUE. A name alone has its value in `usual`, or is
-// left out; without `usual` it is empty.
+// Adds a map, or a list of NAME=VALUE, to `pairs`. A name without a value takes
+// its value from `usual`, and is omitted if `usual` does not have it. If
+// `usual` is null, the value is empty.
 void AddPairs(const Document& document, const Value* given,
               const Environment* usual, Environment& pairs) {
   if (given == nullptr) return;
@@ -123,7 +125,7 @@ void AddPairs(const Document& document, const Value* given,
     const size_t sign = text.find('=');
     const std::string name = map ? item.name : text.substr(0, sign);
     if (!IsUtf8(name)) {
-      document.Refuse(item.line, Quoted(name), " is no text in UTF-8");
+      document.Refuse(item.line, Quoted(name), " is not valid UTF-8");
     } else if (map ? item.kind != Value::kNull : sign != text.npos) {
       pairs[name] = map ? text : text.substr(sign + 1);
     } else if (usual == nullptr) {
@@ -183,7 +185,7 @@ void FillStop(const Document& document, Keys& keys, Task& task) {
       given == nullptr ? "TERM" : absl::AsciiStrToUpper(document.Text(given));
   if (!absl::StartsWith(signal, "SIG")) signal.insert(0, "SIG");
   if (given != nullptr && !IsSignal(signal))
-    document.Misfit(*given, "the name of a signal, as SIGTERM", given->text);
+    document.Misfit(*given, "a signal name such as SIGTERM", given->text);
   task.set_kill_signal(signal == "SIGINT" ? "" : signal);
   task.set_kill_timeout_ns(
       document.Nanoseconds(keys["stop_grace_period"], 10 * kSecond));

@@ -1,4 +1,5 @@
-// Health, restarts, resources and updates of a service.
+// Converts a compose service's health check, restart policy, resources and
+// update settings.
 
 #include <algorithm>
 #include <cmath>
@@ -10,14 +11,15 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/compose/service.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs::compose {
 namespace {
 
 constexpr double kMhzOfCpu = 1'000;
 
-// False for a check that is turned off, or wrong.
+// Fills in the check's command. Returns false if the test is disabled or
+// invalid.
 bool FillTest(const Document& document, const Value& test, Check& check) {
   const absl::Span<const Value> words =
       test.IsScalar() ? absl::Span<const Value>() : document.Items(&test);
@@ -35,7 +37,7 @@ bool FillTest(const Document& document, const Value& test, Check& check) {
   } else {
     if (kind != "NONE") {
       document.Refuse(test.line,
-                      "test takes a text, [CMD, PROGRAM, ...], [CMD-SHELL, "
+                      "test takes a string, [CMD, PROGRAM, ...], [CMD-SHELL, "
                       "TEXT] or [NONE]");
     }
     return false;
@@ -43,7 +45,8 @@ bool FillTest(const Document& document, const Value& test, Check& check) {
   return true;
 }
 
-// A number above 0 times `unit`, rounded up; 0 for any other text.
+// Returns the positive number in `text` times `unit`, rounded up. Returns 0 for
+// any other text.
 uint32_t Amount(absl::string_view text, double unit) {
   double number = 0;
   if (!absl::SimpleAtod(text, &number) || !(number > 0) ||
@@ -52,7 +55,7 @@ uint32_t Amount(absl::string_view text, double unit) {
   return static_cast<uint32_t>(std::ceil(number * unit - 1e-9));
 }
 
-// These two give 0 for a key that is not set, or is 0.
+// MegabytesOf and MegahertzOf return 0 if the key is not set or is 0.
 uint32_t MegabytesOf(const Document& document, const Value* value) {
   const std::string text = absl::AsciiStrToLower(document.Text(value));
   if (value == nullptr || text == "0") return 0;
@@ -63,7 +66,8 @@ uint32_t MegabytesOf(const Document& document, const Value* value) {
                       : absl::ConsumeSuffix(&number, "k") ? 1.0 / 1024
                                                           : 1.0 / (1 << 20);
   const uint32_t megabytes = Amount(number, unit);
-  if (megabytes == 0) document.Misfit(*value, "a size, as 512m or 1.5g", text);
+  if (megabytes == 0)
+    document.Misfit(*value, "a size such as 512m or 1.5g", text);
   return megabytes;
 }
 
@@ -71,7 +75,8 @@ uint32_t MegahertzOf(const Document& document, const Value* value) {
   const std::string text = document.Text(value);
   if (value == nullptr || file::PlainNumber(text) == "0") return 0;
   const uint32_t megahertz = Amount(text, kMhzOfCpu);
-  if (megahertz == 0) document.Misfit(*value, "a number of cpus, as 0.5", text);
+  if (megahertz == 0)
+    document.Misfit(*value, "a number of CPUs such as 0.5", text);
   return megahertz;
 }
 
@@ -79,7 +84,7 @@ const Value* Either(const Value* one, const Value* other) {
   return one != nullptr ? one : other;
 }
 
-// The time that a task may need until its health check has had its say.
+// Returns how long a task may need before its health check gives a result.
 int64_t PatienceOf(const Service& service) {
   if (service.checks().empty()) return 0;
   const Check& check = service.checks(0);
@@ -100,7 +105,7 @@ void FillHealthCheck(const Document& document, Keys& keys, Service& service) {
   check.set_timeout_ns(document.Nanoseconds(health["timeout"], 0));
   check.set_restart_limit(document.Count(health["retries"], 0));
   check.set_restart_grace_ns(document.Nanoseconds(health["start_period"], 0));
-  // Compose takes 0 for its default.
+  // In compose files, 0 selects the default.
   if (check.interval_ns() == 0) check.set_interval_ns(30 * kSecond);
   if (check.timeout_ns() == 0) check.set_timeout_ns(30 * kSecond);
   if (check.restart_limit() == 0) check.set_restart_limit(3);
@@ -110,8 +115,9 @@ void FillHealthCheck(const Document& document, Keys& keys, Service& service) {
   health.RefuseRest();
   if (disabled) return;
   if (test == nullptr) {
-    document.Refuse(given->line,
-                    "healthcheck needs a test; that of the image is not used");
+    document.Refuse(
+        given->line,
+        "healthcheck needs a test; the image's health check is not used");
   } else if (FillTest(document, *test, check)) {
     *service.add_checks() = check;
   }
@@ -141,15 +147,16 @@ void FillRestart(const Document& document, Keys& keys, Group& group) {
   }
   if (word == "no" || absl::StartsWith(word, "on-failure")) {
     document.Warn(given->line,
-                  "a service is meant to keep running: an exit with 0 counts "
-                  "as a failure too",
-                  restart.attempts() > 0 ? ", and restarts it" : "",
-                  "; work that ends is for a batch job");
+                  "a service is meant to keep running: exit status 0 also "
+                  "counts as a failure",
+                  restart.attempts() > 0 ? " and causes a restart" : "",
+                  "; use a batch job for work that finishes");
   }
   *group.mutable_tasks(0)->mutable_restart() = restart;
 }
 
-// A task has one amount of each, which is both reserved and its limit.
+// Sets the task's CPU and memory. A task has a single amount of each, which is
+// both its reservation and its limit.
 void FillResources(const Document& document, Keys& keys, Keys& deploy,
                    Task& task) {
   Keys resources(document, deploy["resources"], "resources");
@@ -173,7 +180,8 @@ void FillResources(const Document& document, Keys& keys, Keys& deploy,
 void FillUpdate(const Document& document, Keys& deploy, Group& group) {
   Keys keys(document, deploy["update_config"], "update_config");
   Rolling& update = *group.mutable_update();
-  // With 0, all are replaced at once, and still watched.
+  // A parallelism of 0 replaces all allocations at once, but the deployment
+  // still monitors their health.
   const uint32_t parallelism = document.Count(keys["parallelism"], 1);
   update.set_max_parallel(parallelism == 0 ? kCountMax : parallelism);
   const int64_t monitor =

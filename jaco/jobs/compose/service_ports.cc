@@ -1,5 +1,5 @@
-// A task has the network of its host, so each port that it listens on is one of
-// the host's.
+// Converts the ports of a compose service. Tasks share their node's network, so
+// every port that a task listens on is a port of the node.
 
 #include <cstdint>
 #include <map>
@@ -10,12 +10,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/compose/service.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs::compose {
 namespace {
 
-// Any but the target may be empty; ports may be ranges.
+// A port mapping. Only `target` is required, and ports may be ranges.
 struct Mapping {
   std::string address;
   std::string published;
@@ -37,7 +37,7 @@ std::optional<Range> RangeOf(absl::string_view text) {
   return std::nullopt;
 }
 
-// The short form is [[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL].
+// Parses the short form, [[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL].
 Mapping ShortMapping(absl::string_view text) {
   if (!absl::ConsumeSuffix(&text, "/tcp")) absl::ConsumeSuffix(&text, "/udp");
   Mapping mapping;
@@ -68,18 +68,17 @@ std::optional<Range> PortsOf(const Document& document, const Value& given) {
   const std::optional<Range> range = RangeOf(mapping.target);
   if (!range.has_value()) {
     document.Refuse(given.line, Quoted(mapping.target),
-                    " is no port from 1 to 65535, and no range of them");
+                    " is not a port or port range from 1 to 65535");
   } else if (!mapping.published.empty() &&
              RangeOf(mapping.published) != range) {
-    document.Refuse(
-        given.line, "the port ", Quoted(mapping.target),
-        " cannot be published as ", Quoted(mapping.published),
-        ": tasks share the network of their host, so write the same port on "
-        "both sides, and let the program listen on it");
+    document.Refuse(given.line, "the port ", Quoted(mapping.target),
+                    " cannot be published as ", Quoted(mapping.published),
+                    ": tasks share the network of their node, so use the same "
+                    "port on both sides and make the program listen on it");
   } else if (!mapping.address.empty() && mapping.address != "0.0.0.0") {
-    document.Refuse(given.line, "a port cannot be kept to the address ",
+    document.Refuse(given.line, "a port cannot be restricted to the address ",
                     Quoted(mapping.address),
-                    ": tasks share the network of their host, so let the "
+                    ": tasks share the network of their node, so make the "
                     "program listen on that address");
   }
   return range;
@@ -98,8 +97,8 @@ void FillPorts(const Document& document, Keys& keys, Group& group) {
       for (uint32_t port = range->first; port <= range->second; ++port) {
         labels[absl::StrCat(port)] = port;
         if (labels.size() > kPortsMax)
-          return document.Refuse(given.line, "a service has ", kPortsMax,
-                                 " ports at most");
+          return document.Refuse(given.line, "a service can have at most ",
+                                 kPortsMax, " ports");
       }
     }
   }

@@ -9,8 +9,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/facts.h"
 #include "jaco/jobs/file/assembly.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs::file {
 namespace {
@@ -72,17 +72,18 @@ int64_t StopAfter(const Assembly& assembly, const Setting& group) {
   return std::max(after, older.number);
 }
 
-// JSON has two lists of ports, so the order of a file cannot be kept.
+// Adds the ports sorted by label. JSON splits them into two lists, so their
+// order in the file could not be preserved.
 void AddPorts(const Assembly& assembly, const Setting& given, Group& group) {
   const std::vector<const Setting*> networks = given.All("network");
   if (networks.size() > 1) {
-    assembly.Refuse(*networks[1], "a group has only one network");
+    assembly.Refuse(*networks[1], "a group can have only one network");
   }
   std::vector<std::pair<std::string, uint32_t>> ports;
   for (const Setting& port : given.Block("network").members) {
     const uint32_t number = Layers{&port}.Count("static", 0);
     if (port.key == "DynamicPorts" && number != 0) {
-      assembly.Refuse(port, "a port with a Value belongs to ReservedPorts");
+      assembly.Refuse(port, "a port with a Value must be in ReservedPorts");
     }
     ports.emplace_back(port.Text("Label", port.text), number);
   }
@@ -218,7 +219,8 @@ Job AssembleJob(Source& source, const Setting& given, Form form,
                           .update = given.Block("update"),
                           .migrate = given.Block("migrate")};
   FillJob(assembly, given, job);
-  // Nomad's command line puts these groups first, too.
+  // A task directly in the job gets its own group. Like Nomad's CLI, put these
+  // groups first.
   for (const Setting* task : given.All("task")) {
     Group& group = *job.add_groups();
     FillGroup(assembly,

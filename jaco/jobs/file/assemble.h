@@ -1,4 +1,4 @@
-// From settings to a job: defaults, and what groups and tasks inherit.
+// Builds a job from checked settings, applying defaults and inheritance.
 
 #ifndef JACO_JOBS_FILE_ASSEMBLE_H_
 #define JACO_JOBS_FILE_ASSEMBLE_H_
@@ -6,14 +6,14 @@
 #include <string>
 #include <vector>
 
+#include "jaco/hcl/tree.h"
 #include "jaco/jobs/file/settings.h"
-#include "jaco/jobs/file/tree.h"
-#include "jaco/jobs/job.pb.h"
+#include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs::file {
 
-// Settings that contradict each other fail `source`. Of several ways to say one
-// thing, the result has always the same.
+// Returns the job in canonical form, so that equivalent spellings give the same
+// result. Records an error in `source` if settings contradict each other.
 Job AssembleJob(Source& source, const Setting& given, Form form,
                 std::vector<std::string>& warnings);
 

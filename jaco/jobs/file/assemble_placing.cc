@@ -1,12 +1,12 @@
-// Constraints, affinities and spreads.
+// Assembles constraints, affinities and spreads.
 
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/constraint.h"
-#include "jaco/jobs/facts.h"
 #include "jaco/jobs/file/assembly.h"
+#include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs::file {
 namespace {
@@ -19,16 +19,18 @@ std::string UsualOperand(const std::string& operand) {
   return operand == "set_contains_all" ? "set_contains" : operand;
 }
 
-// A short form is a key that is named as an operator, and has one side.
+// Applies a short form, in which the key is the operator and its value is one
+// side of the condition.
 void ApplyShortForm(const Assembly& assembly, const Setting& form,
                     Constraint& condition) {
   const bool left = form.key == kDistinctProperty;
   std::string& side =
       left ? *condition.mutable_left() : *condition.mutable_right();
   if (!condition.operand().empty() || !side.empty()) {
-    assembly.Refuse(form, absl::StrCat(form.key, " stands for an operator and ",
-                                       left ? "an attribute" : "a value",
-                                       "; the block cannot have others"));
+    assembly.Refuse(form,
+                    absl::StrCat(form.key, " already sets the operator and ",
+                                 left ? "the attribute" : "the value",
+                                 "; the block cannot set them again"));
   }
   condition.set_operand(std::string(form.key));
   side = form.key != kDistinctHosts ? form.text
@@ -77,8 +79,8 @@ void AddConstraints(const Assembly& assembly, const Setting& owner,
   for (const Setting* given : owner.All("constraint")) {
     Constraint constraint = ConditionOf(assembly, *given);
     if (owner.key == "task" && IsAboutAllocations(constraint)) {
-      assembly.Refuse(*given,
-                      constraint.operand() + " belongs to a job or a group");
+      assembly.Refuse(*given, constraint.operand() +
+                                  " is only allowed in a job or a group");
     }
     if (constraint.operand() == kDistinctHosts) {
       if (!WantsDistinctHosts(assembly, *given, constraint.right())) continue;
@@ -102,8 +104,8 @@ void AddAffinities(const Assembly& assembly, const Setting& owner,
     affinity.set_weight(
         static_cast<int>(Layers{given}.Number("weight", kUsualWeight)));
     if (IsAboutAllocations(affinity.condition())) {
-      assembly.Refuse(
-          *given, affinity.condition().operand() + " belongs to a constraint");
+      assembly.Refuse(*given, affinity.condition().operand() +
+                                  " is only allowed in a constraint");
     }
   }
 }

@@ -1,12 +1,12 @@
-// How a group restarts, is rescheduled, updates and migrates.
+// Assembles a group's restart, reschedule, update and migrate policies.
 
 #include <algorithm>
 #include <cstdint>
 #include <string>
 
 #include "absl/strings/match.h"
-#include "jaco/jobs/facts.h"
 #include "jaco/jobs/file/assembly.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs::file {
 namespace {
@@ -57,7 +57,7 @@ Rolling UpdateOf(const Layers& given) {
   return rolling;
 }
 
-// Whether a key of update or migrate is zero or has its default.
+// Returns true if an `update` or `migrate` setting is zero or the default.
 bool IsUsual(const Setting& setting) {
   const int64_t usual =
       setting.key == "max_parallel"        ? 1
@@ -69,7 +69,8 @@ bool IsUsual(const Setting& setting) {
          setting.text != "manual";
 }
 
-// In JSON, clients fill these blocks with zeros or defaults for any job.
+// Rejects an `update` or `migrate` block. In JSON, a block with only zeros and
+// defaults is allowed, because clients send one for every job type.
 void RefuseRolling(const Assembly& assembly, const Setting* block) {
   if (block == nullptr) return;
   if (assembly.form == Form::kHcl ||
@@ -96,7 +97,9 @@ void CheckUpdateOfSystem(const Assembly& assembly, const Setting& update) {
   }
 }
 
-// Nomad's command line refuses the key of migrate, and lets meta through.
+// Returns true if meta enables rebalancing. This alternative exists because
+// Nomad's CLI rejects `rebalance` in a `migrate` block but accepts any meta
+// key.
 bool MetaSaysRebalance(const Job& job, const Group& group) {
   const std::string* word = FindValue(group.meta(), "rebalance");
   if (word == nullptr) word = FindValue(job.meta(), "rebalance");

@@ -1,4 +1,4 @@
-// Services, their checks, and templates.
+// Assembles services, checks and templates.
 
 #include <cstddef>
 #include <cstdint>
@@ -10,14 +10,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "jaco/jobs/facts.h"
 #include "jaco/jobs/file/assembly.h"
-#include "jaco/jobs/template.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/template.h"
 
 namespace jaco::jobs::file {
 namespace {
 
-// The value of a variable that is the same on every host.
+// Returns the value of a variable if it is the same on every node.
 std::optional<std::string> FixedValue(absl::string_view name, const Job& job,
                                       const Group& group, const Task* task) {
   if (name == "JOB" || name == "NOMAD_JOB_NAME") return job.name();
@@ -59,13 +59,12 @@ std::string ServiceName(const Assembly& assembly, const Setting& given,
   }
   absl::StrAppend(&name, rest);
   if (const size_t open = name.find("${"); open != name.npos) {
-    assembly.Refuse(
-        given,
-        absl::StrCat(
-            "the name of a service is the same on every node, and cannot have ",
-            Quoted(name.substr(open)),
-            "; there are ${JOB}, ${TASKGROUP}, ${BASE}, ${NOMAD_META_key} and, "
-            "in a task, ${TASK}"));
+    assembly.Refuse(given,
+                    absl::StrCat("a service name must be the same on every "
+                                 "node, so it cannot contain ",
+                                 Quoted(name.substr(open)),
+                                 "; use ${JOB}, ${TASKGROUP}, ${BASE}, "
+                                 "${NOMAD_META_key} or, in a task, ${TASK}"));
   }
   return name;
 }
@@ -104,7 +103,7 @@ void FillQuestion(const Assembly& assembly, const Setting& given,
   }
 }
 
-// In JSON, these numbers are 0 when they are not set.
+// Returns the number, or `otherwise` if it is 0. JSON uses 0 for unset values.
 int64_t NumberOr(const Setting& block, const char* key, int64_t otherwise) {
   const int64_t number = block.Block(key).number;
   return number == 0 ? otherwise : number;
@@ -162,13 +161,13 @@ uint32_t ModeOf(const Assembly& assembly, const Setting& given) {
     if (digit >= '0' && digit <= '7' && mode <= 07777) continue;
     assembly.Refuse(
         given.Block("perms"),
-        "perms takes an octal number, as \"644\", not " + Quoted(perms));
+        "perms takes an octal number such as \"644\", not " + Quoted(perms));
     break;
   }
   return mode;
 }
 
-// One that has no plain form stays as it is.
+// Returns the normalized destination, or `written` if it cannot be normalized.
 std::string DestinationOf(const std::string& written) {
   const std::string path = PathInTask(written);
   return path.empty() || PathInTask(path) != path ? written : path;
@@ -199,7 +198,7 @@ void AddServices(const Assembly& assembly, const Setting& owner,
     if (!assembly.source.Spend(given->line, task_name.size())) return;
     if (task != nullptr &&
         (task_name.empty() || FindTask(group, task_name) != task)) {
-      assembly.Refuse(owner, "a task with a service needs a name of its own");
+      assembly.Refuse(owner, "a task with a service needs a unique name");
     }
     if (task != nullptr && given->Text("task", task_name) != task_name) {
       assembly.Refuse(given->Block("task"),

@@ -1,4 +1,4 @@
-// The parts of AssembleJob, and what they share.
+// Declarations shared by the files that implement AssembleJob.
 
 #ifndef JACO_JOBS_FILE_ASSEMBLY_H_
 #define JACO_JOBS_FILE_ASSEMBLY_H_
@@ -11,10 +11,10 @@
 #include "absl/strings/string_view.h"
 #include "google/protobuf/repeated_field.h"
 #include "jaco/base/time.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/hcl/tree.h"
 #include "jaco/jobs/file/settings.h"
-#include "jaco/jobs/file/tree.h"
-#include "jaco/jobs/job.pb.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs::file {
 
@@ -23,8 +23,8 @@ inline constexpr int64_t kSecond = Seconds(1).nanoseconds();
 template <typename T>
 using Repeated = google::protobuf::RepeatedPtrField<T>;
 
-// Blocks of one kind, the innermost first: a key comes from the first that has
-// it.
+// Nested blocks of one kind, innermost first. A key is read from the first
+// block that sets it.
 class Layers {
  public:
   Layers(std::initializer_list<const Setting*> blocks) : blocks_(blocks) {}
@@ -51,19 +51,19 @@ class Layers {
   std::vector<const Setting*> blocks_;
 };
 
-// One job that is being put together.
+// The state used while assembling one job.
 struct Assembly {
-  // These name the line or the path of `setting`.
+  // These record an error or a warning at the line or JSON path of `setting`.
   void Refuse(const Setting& setting, absl::string_view message) const;
   void Warn(const Setting& setting, absl::string_view message) const;
-  // Refuses a block that the job's type cannot have.
+  // Rejects a block that the job's type does not allow.
   void RefuseForType(const Setting& block) const;
 
   Source& source;
   std::vector<std::string>& warnings;
   const Form form;
-  const Job& job;  // has its names, type and meta before all else
-  // These are the job's blocks, which its groups inherit.
+  const Job& job;  // Its ID, name, type and meta are filled in first.
+  // The job-level blocks, which groups inherit.
   const Setting& restart;
   const Setting& reschedule;
   const Setting& update;
@@ -73,7 +73,7 @@ struct Assembly {
 void CopyPairs(const Setting& map, Pairs* pairs);
 void CopyTexts(const Setting& list, Repeated<std::string>* texts);
 
-// These add the blocks that stand in `owner`, a job, a group or a task.
+// These add the blocks found in `owner`, which is a job, a group or a task.
 void AddConstraints(const Assembly& assembly, const Setting& owner,
                     Repeated<Constraint>* constraints);
 void AddAffinities(const Assembly& assembly, const Setting& owner,
@@ -82,14 +82,15 @@ void AddSpreads(const Assembly& assembly, const Setting& owner,
                 Repeated<Spread>* spreads);
 void AddTemplates(const Assembly& assembly, const Setting& owner,
                   Repeated<Template>* templates);
-// `task` is null for the services of the group itself.
+// Pass a null `task` to add the group's own services.
 void AddServices(const Assembly& assembly, const Setting& owner,
                  const Task* task, Group& group);
 
-// Refuses the blocks update, migrate and reschedule of a job or a group, or
-// their keys, where the job's type has no use for them.
+// Rejects the `update`, `migrate` and `reschedule` blocks of a job or group, or
+// keys in them, that do not apply to the job's type.
 void CheckPolicies(const Assembly& assembly, const Setting& owner);
-// Sets restart, reschedule, update, migrate and rebalance.
+// Sets the group's `restart`, `reschedule`, `update`, `migrate` and
+// `rebalance`.
 void FillPolicies(const Assembly& assembly, const Setting& given, Group& group);
 RestartPolicy RestartOf(JobType type, const Layers& given);
 

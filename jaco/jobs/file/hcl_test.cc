@@ -15,7 +15,8 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-// The values are on line 2, and `top` is behind the job from line 4 on.
+// Returns a job file with `values` on line 2 and `top` after the job, starting
+// at line 4.
 std::string WithValues(const std::string& values, const std::string& top = "") {
   return InJob("datacenters = " + values) + top;
 }
@@ -57,16 +58,16 @@ TEST(HclTest, RefusesByNameAndLine) {
            {"[\"%{if a}\"]", "f:2: directives (%{if}, %{for}) are not"},
            {"[]\ndynamic \"group\" {}", "f:3: \"dynamic\" blocks are not"},
            {"[\"${A:-b}\"]", "f:2: expected \"}\", found \":\"; a \"${\" that"},
-           {"[30s]", "f:2: \"30s\" is no number"},
-           {"[\"a]", "f:2: the text has no closing quote"},
-           {"[\"\\d\"]", "f:2: \"\\d\" is no escape"},
+           {"[30s]", "f:2: \"30s\" is not a number"},
+           {"[\"a]", "f:2: the string has no closing quote"},
+           {"[\"\\d\"]", "f:2: \"\\d\" is not a valid escape"},
            {"[\"\\ud800\"]", "f:2: "},
            {"[<<E\na", "f:2: the heredoc has no line \"E\""},
            {"[] /* a", "f:2: the comment has no \"*/\""},
            {"[]\ngroup \"g\" {", "f:1: the block \"job\" has no \"}\""},
            {"[] name = 1", "f:2: expected a new line, found \"name\""},
-           {"[\"a${[]}\"]", "f:2: expected a text, found a list"},
-           {"[meta[var.a]]", "f:2: the key in \"${meta[var.a]}\" has to be"},
+           {"[\"a${[]}\"]", "f:2: expected a string, found a list"},
+           {"[meta[var.a]]", "f:2: the key in \"${meta[var.a]}\" must be"},
            {"{a = 1, a = 2}", "f:2: \"a\" is set twice"},
        }) {
     EXPECT_THAT(ErrorOf(WithValues(written)), StartsWith(wanted)) << written;
@@ -75,7 +76,8 @@ TEST(HclTest, RefusesByNameAndLine) {
 
 TEST(HclTest, TopLevel) {
   EXPECT_EQ(ErrorOf("# nothing\n"), "f:1: the file has no block job \"NAME\"");
-  EXPECT_EQ(ErrorOf(InJob("") + InJob("")), "f:4: a file has only one job");
+  EXPECT_EQ(ErrorOf(InJob("") + InJob("")),
+            "f:4: a file can have only one job");
   EXPECT_EQ(ErrorOf("job {}"), "f:1: expected job \"NAME\" { ... }");
   EXPECT_THAT(ErrorOf("local {}"), HasSubstr("did you mean \"locals\"?"));
 }
@@ -103,7 +105,7 @@ TEST(HclTest, BadDefinitions) {
            {"variable a { type = text }", "f:4: the type \"text\" is not"},
            {"variable a { default = var.b }", "f:4: expected a plain value"},
            {"variable a {\ntype = list(bool)\ndefault = [2]\n}",
-            "f:6: variable \"a\": 2 is no bool"},
+            "f:6: variable \"a\": 2 is not a valid bool"},
            {"variable a {\ntype = object({b = any})\ndefault = {}\n}",
             "f:6: variable \"a\": \"b\" is missing"},
            {"locals {\na = local.b\nb = local.a\n}",
@@ -129,7 +131,7 @@ TEST(HclTest, VariablesTakeTheirType) {
             "9|10");
   const std::string file = WithValues("[]", "variable size { type = number }");
   EXPECT_EQ(ErrorOf(file, {.flags = {{"size", "x"}}}),
-            "--var size: variable \"size\": \"x\" is no number");
+            "--var size: variable \"size\": \"x\" is not a valid number");
   EXPECT_EQ(ErrorOf(file, {.files = {{"v", "\nsise = 1"}}}),
             "v:2: the job has no variable \"sise\"; did you mean \"size\"?");
   EXPECT_THAT(ErrorOf(file, {.flags = {{"other", "1"}}}),

@@ -1,5 +1,5 @@
-// The difference is taken between the jobs' JSON, so that it knows no key but
-// those whose shape is special.
+// Computes the diff of two jobs from their JSON form, so that this file only
+// needs to know about keys that have a special structure.
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -11,14 +11,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/file/job_file.h"
-#include "jaco/jobs/forecast.h"
+#include "jaco/jobs/model/dry_run_result.h"
 
 namespace jaco::jobs {
 namespace {
 
 namespace json = boost::json;
 
-// One side of a comparison: its fields as texts, and the objects within it.
+// One side of a comparison: an object's fields as strings, and its nested
+// objects.
 struct Outline {
   std::string name;
   std::map<std::string, std::string> fields;
@@ -33,8 +34,8 @@ std::string FieldText(const json::value& value) {
 
 Outline OutlineOf(const std::string& name, const json::object& object);
 
-// The items of a list of objects. Those with the same value of `key` are
-// compared with each other; without a key, an item is only added or deleted.
+// Describes a list of objects. Items with the same value of `key` are compared
+// with each other. If `key` is null, items can only be added or deleted.
 struct ItemKind {
   const char* list;
   const char* name;
@@ -77,7 +78,8 @@ void OutlineList(const std::string& name, const json::array& list,
     } else {
       Outline& all = outline.objects[name];
       all.name = name;
-      // The part of a field's name from a null character on is not shown.
+      // The text after the null character makes the name unique and is not
+      // displayed.
       all.fields[name + '\0' + text] = text;
     }
   }
@@ -105,7 +107,7 @@ Outline OutlineOf(const std::string& name, const json::object& object) {
   return outline;
 }
 
-// The two sides of each key, of which one may be null.
+// Pairs up the values of each key. A side that lacks the key is null.
 template <typename T>
 std::map<std::string, std::pair<const T*, const T*>> Paired(
     const std::map<std::string, T>& before,
@@ -132,7 +134,8 @@ json::value Annotation(const char* text) {
   return ListOrNull(std::move(list));
 }
 
-// A count has no leading zeros, so the longer one is the larger.
+// Returns the annotation for a changed count. Counts have no leading zeros, so
+// the longer string is the larger number.
 const char* CountAnnotation(const std::string& was, const std::string& is) {
   return std::pair(was.size(), was) < std::pair(is.size(), is)
              ? "forces create"
@@ -158,7 +161,8 @@ json::array FieldDiffs(const Outline& before, const Outline& after) {
   return diffs;
 }
 
-// The members Type, Name, Fields and Objects; the last two hold only changes.
+// Returns an object with Type, Name, Fields and Objects. The last two list only
+// what changed.
 json::object OutlineDiff(const Outline* before, const Outline* after) {
   const Outline none;
   const Outline& was = before == nullptr ? none : *before;
@@ -180,7 +184,7 @@ json::object OutlineDiff(const Outline* before, const Outline* after) {
 
 using Sides = std::pair<const json::object*, const json::object*>;
 
-// `left_out` are the members that are no change of their own.
+// Compares two objects. The members in `left_out` are not listed as changes.
 json::object SidesDiff(const std::string& name, Sides sides,
                        const std::set<std::string>& left_out) {
   Outline was;
@@ -195,7 +199,8 @@ json::object SidesDiff(const std::string& name, Sides sides,
   }
   json::object diff = OutlineDiff(sides.first == nullptr ? nullptr : &was,
                                   sides.second == nullptr ? nullptr : &is);
-  // Groups and tasks within, and the order of lists, count as well.
+  // Changes to nested groups and tasks, or to the order of a list, also count
+  // as an edit.
   if (sides.first != nullptr && sides.second != nullptr &&
       *sides.first != *sides.second) {
     diff["Type"] = "Edited";
@@ -203,7 +208,7 @@ json::object SidesDiff(const std::string& name, Sides sides,
   return diff;
 }
 
-// The groups of two jobs or the tasks of two groups, by name.
+// Pairs up the groups of two jobs, or the tasks of two groups, by name.
 std::map<std::string, Sides> PartsOf(Sides owners, const char* list) {
   std::map<std::string, Sides> parts;
   for (const auto side : {&Sides::first, &Sides::second}) {
@@ -215,7 +220,8 @@ std::map<std::string, Sides> PartsOf(Sides owners, const char* list) {
   return parts;
 }
 
-// `effect` is what becomes of the group's allocations.
+// Compares two groups. `effect` is the annotation that says what happens to the
+// group's allocations.
 json::object GroupDiff(const std::string& name, Sides groups,
                        const char* effect) {
   json::object diff = SidesDiff(name, groups, {"Name"});
@@ -225,7 +231,8 @@ json::object GroupDiff(const std::string& name, Sides groups,
     task["Annotations"] = Annotation(task["Type"] == "None" ? nullptr : effect);
     tasks.push_back(std::move(task));
   }
-  // A change of the job's meta replaces a group that is itself the same.
+  // A change to the job's meta replaces allocations even if the group is
+  // unchanged.
   if (effect != nullptr && diff["Type"] == "None") diff["Type"] = "Edited";
   diff["Tasks"] = ListOrNull(std::move(tasks));
   diff["Updates"] = nullptr;

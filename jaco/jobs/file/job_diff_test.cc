@@ -15,7 +15,8 @@ namespace {
 namespace json = boost::json;
 using ::testing::HasSubstr;
 
-// A line for each part that has changed, as "Edited /front/Count 3>4 [...]".
+// Returns one line for each changed part, such as "Edited /front/Count 3>4
+// [...]".
 std::string Changes(const json::object& diff, const std::string& above = "") {
   const auto text = [&](const char* key) {
     return diff.contains(key) ? std::string(diff.at(key).as_string()) : "";

@@ -7,12 +7,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "jaco/base/error.h"
+#include "jaco/hcl/data_tree.h"
+#include "jaco/hcl/hcl_tree.h"
+#include "jaco/hcl/tree.h"
 #include "jaco/jobs/file/assemble.h"
-#include "jaco/jobs/file/data_tree.h"
-#include "jaco/jobs/file/hcl_tree.h"
 #include "jaco/jobs/file/settings.h"
-#include "jaco/jobs/file/tree.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs {
 namespace {
@@ -30,8 +30,8 @@ absl::Status TooLarge(absl::string_view name, absl::string_view what,
                    " bytes; the limit is ", kSubmissionBytesMax));
 }
 
-// The first line that is no comment decides; the name only where that could be
-// either.
+// Detects the format from the first line that is not a comment. The file name
+// is only used if that line is ambiguous.
 Form FormOf(absl::string_view name, absl::string_view text) {
   const bool named_yaml = absl::EndsWithIgnoreCase(name, ".yaml") ||
                           absl::EndsWithIgnoreCase(name, ".yml");
@@ -69,7 +69,7 @@ size_t SizeOf(const JobVariables& variables) {
 
 absl::StatusOr<Value> ReadHcl(Source& source, const JobVariables& variables) {
   file::HclInputs inputs{variables.from_environment, {}, variables.flags};
-  // The sources point into these, which therefore must not move.
+  // The sources point into these strings, so the vector must not reallocate.
   std::vector<std::string> texts;
   texts.reserve(variables.files.size());
   for (const JobVariables::File& given : variables.files) {
@@ -85,7 +85,7 @@ absl::StatusOr<Value> ReadHcl(Source& source, const JobVariables& variables) {
   return file::ReadHclJob(source, std::move(inputs));
 }
 
-// The job within {"Job": ...}, or `root` itself.
+// Returns the job inside {"Job": ...}, or `root` if there is no such wrapper.
 Value Unwrapped(Source& source, Value root) {
   for (Value& job : root.items) {
     if (!absl::EqualsIgnoreCase(job.name, "job")) continue;
@@ -103,7 +103,8 @@ absl::StatusOr<Value> ReadTree(Source& source, Form form,
                                const JobVariables& variables) {
   if (form == Form::kHcl) return ReadHcl(source, variables);
   if (!variables.files.empty() || !variables.flags.empty()) {
-    source.Fail(0, "variables are given, but only a job in HCL has any");
+    source.Fail(
+        0, "variables were given, but only HCL job files support variables");
   }
   return Unwrapped(source, form == Form::kJson ? file::ReadJson(source)
                                                : file::ReadYaml(source));

@@ -1,4 +1,5 @@
-// Jobs as people write them: Nomad's HCL, its JSON, and YAML of that shape.
+// Reads job files in Nomad's HCL, Nomad's JSON, or YAML with the same
+// structure.
 
 #ifndef JACO_JOBS_FILE_JOB_FILE_H_
 #define JACO_JOBS_FILE_JOB_FILE_H_
@@ -10,22 +11,24 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "jaco/jobs/job.pb.h"
-#include "jaco/jobs/rows.pb.h"
+#include "jaco/jobs/model/job.pb.h"
+#include "jaco/jobs/model/rows.pb.h"
 
 namespace jaco::jobs {
 
-// A job with all defaults filled in. ProblemsOf (validate.h) has not seen it.
+// A parsed job with all defaults filled in. It has not been validated by
+// ValidationErrorsOf (validate.h) yet.
 struct ReadJob {
   Job job;
-  // Settings that are harmless and have no effect here, a sentence each.
+  // One sentence for each setting that is accepted but has no effect.
   std::vector<std::string> warnings;
-  std::string format;  // hcl2, json or yaml
+  std::string format;  // hcl2, json or yaml.
 };
 
-// Values for the variables of HCL; later members win.
+// Values for HCL variables. Later members take precedence.
 struct JobVariables {
-  std::map<std::string, std::string> from_environment;  // unknown ones are fine
+  // Names that the job does not declare are ignored.
+  std::map<std::string, std::string> from_environment;
   struct File {
     std::string name;
     std::string bytes;
@@ -34,27 +37,28 @@ struct JobVariables {
   std::map<std::string, std::string> flags;
 };
 
-// Reads a file in any of the three forms and any encoding of DecodeText. `name`
-// is for messages, and a hint at the form. parse_failed, as "web.nomad:12:
-// ...", also for all that is not known or not supported yet; too_large.
+// Parses a job file in any of the three formats and any encoding that
+// DecodeText supports. `name` appears in messages and helps detect the format.
+// Fails with too_large, or with parse_failed and a message like
+// "web.nomad:12: ...". Unknown and unsupported keys also give parse_failed.
 absl::StatusOr<ReadJob> ReadJobFile(absl::string_view name,
                                     absl::string_view bytes,
                                     const JobVariables& variables = {});
 
-// Reads the object that a client of Nomad sends as "Job". parse_failed, with
-// the path of the member; too_large when it is nested too deep.
+// Parses the object that Nomad clients send as "Job". Fails with parse_failed
+// and the path of the bad member, or with too_large if it is nested too deeply.
 absl::StatusOr<ReadJob> JobFromJson(const boost::json::value& value);
 
-// The job as Nomad's API has it, without the members that are the servers'
-// (Version, Status, Stop, indexes). JobFromJson gives the same job back, and
-// refuses a child.
+// Returns the job in the format of Nomad's API, without the members that the
+// servers maintain (Version, Status, Stop and the indexes). JobFromJson
+// converts the result back to the same job, except that it rejects child jobs.
 boost::json::object JobToJson(const Job& job);
 
-// The "Diff" of Nomad's plan and of its list of versions. Either side may be
-// null, for a job that is added or deleted. Tasks and groups carry the
-// annotations "forces create/destroy update" and "forces in-place update", and
-// parts that are added or deleted "forces create" and "forces destroy". The
-// "Updates" of groups are left to the caller.
+// Returns the "Diff" object of Nomad's plan and job versions responses. Pass
+// null for one side if the job is added or deleted. Changed tasks and groups
+// are annotated with "forces create/destroy update" or
+// "forces in-place update", and added or deleted ones with "forces create" or
+// "forces destroy". The caller fills in each group's "Updates".
 boost::json::object JobDiff(const Job* before, const Job* after);
 
 }  // namespace jaco::jobs

@@ -1,4 +1,5 @@
-// Input: a job file; behind a line "====", a file of variables.
+// The input is a job file, optionally followed by a "====" line and a variable
+// file.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +20,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   const auto read = jobs::ReadJobFile("job", bytes, variables);
   if (!read.ok()) {
-    // A message is one line of text that a terminal may be given.
+    // An error message must be a single line that is safe to print on a
+    // terminal.
     for (absl::string_view rest = read.status().message(); !rest.empty();) {
       JACO_CHECK(jaco::TakeUtf8(&rest).value_or(0) >= ' ');
     }

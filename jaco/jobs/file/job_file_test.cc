@@ -11,8 +11,8 @@
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/file/testing/reading.h"
-#include "jaco/jobs/limits.h"
-#include "jaco/jobs/validate.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/validate.h"
 
 namespace jaco::jobs {
 namespace {
@@ -44,7 +44,7 @@ TEST(JobFileTest, ExamplesAreGoodAndComeBackFromJson) {
         "jaco/jobs/file/testdata/served.nomad",
         "jaco/jobs/file/testdata/full.nomad"}) {
     const Job job = JobOf(BytesOf(path));
-    EXPECT_THAT(ProblemsOf(job), IsEmpty());
+    EXPECT_THAT(ValidationErrorsOf(job), IsEmpty());
     const auto again = JobFromJson(JobToJson(job));
     ASSERT_TRUE(again.ok()) << again.status();
     EXPECT_EQ(again->job.DebugString(), job.DebugString());
@@ -57,7 +57,7 @@ TEST(JobFileTest, TheManualsExampleIsGood) {
   for (const std::string fence : {"```hcl\n", "```yaml\n"}) {
     const size_t start = page.find(fence) + fence.size();
     const Job job = JobOf(page.substr(start, page.find("```", start) - start));
-    EXPECT_THAT(ProblemsOf(job), IsEmpty());
+    EXPECT_THAT(ValidationErrorsOf(job), IsEmpty());
   }
 }
 
@@ -84,7 +84,7 @@ TEST(JobFileTest, DefaultsOfAService) {
 TEST(JobFileTest, DefaultsOfABatchJob) {
   EXPECT_THAT(
       Read(InJob("type = \"batch\"\ngroup g {}")),
-      testing::EndsWith(
+      ::testing::EndsWith(
           "restart { attempts: 3 interval_ns: 86400000000000 delay_ns: "
           "15000000000 } reschedule { attempts: 1 interval_ns: 86400000000000 "
           "delay_ns: 5000000000 } }"));
@@ -93,10 +93,10 @@ TEST(JobFileTest, DefaultsOfABatchJob) {
 TEST(JobFileTest, TasksInheritFromTheJob) {
   EXPECT_THAT(Read(InJob("restart { attempts = 7 }\n"
                          "reschedule { attempts = 8 }\ntask t {}")),
-              testing::AllOf(HasSubstr("300 restart { attempts: 7"),
-                             HasSubstr("reschedule { attempts: 8"),
-                             testing::Not(HasSubstr("attempts: 2")),
-                             testing::Not(HasSubstr("unlimited"))));
+              ::testing::AllOf(HasSubstr("300 restart { attempts: 7"),
+                               HasSubstr("reschedule { attempts: 8"),
+                               ::testing::Not(HasSubstr("attempts: 2")),
+                               ::testing::Not(HasSubstr("unlimited"))));
 }
 
 TEST(JobFileTest, EqualMeaningGivesEqualBytes) {
@@ -128,24 +128,25 @@ TEST(JobFileTest, RefusesByNameAndLine) {
            {InJob("migrate {}\ntype = \"batch\""), "Job type \"batch\" does"},
            {InJob("constraint { operator = \"~\" }"), "the operator \"~\" is"},
            {InJob("constraint = {set_contains = 1, value = 2}"),
-            "set_contains stands for an operator and a value"},
+            "set_contains already sets the operator and the value"},
            {InJob("group {}"), "group needs a name"},
            {InGroup("scaling {}"), "group's \"scaling\" is not supported yet"},
            {InGroup("network { mode = \"bridge\" }"), "network's mode \"bri"},
            {InGroup("network { port a { to = 80 } }"), "port's \"to\" is"},
-           {InGroup("network = [{}, {}]"), "a group has only one network"},
+           {InGroup("network = [{}, {}]"), "a group can have only one network"},
            {InGroup("disconnect { replace = false }"), "disconnect's replace"},
            {InGroup("restart { mode = \"x\" }"), "mode \"x\" is unknown; it"},
            {InGroup("count = -1"), "count takes a whole number from 0 to"},
            {InGroup("count = 4294967297"), "count takes a whole number"},
            {InGroup("count = 1.5"), "count takes a whole number"},
-           {InTask("kill_timeout = \"30\""), "kill_timeout takes a time"},
-           {InTask("kill_timeout = \"inf\""), "kill_timeout takes a time"},
+           {InTask("kill_timeout = \"30\""), "kill_timeout takes a duration"},
+           {InTask("kill_timeout = \"inf\""), "kill_timeout takes a duration"},
            {InTask("leader = \"yes\""), "leader takes true or false"},
            {InTask("config { args = \"a\" }"), "args takes a list"},
            {InTask("env { A = [] }"), "env takes text, not a list"},
            {InTask("resources { cores = 1 }"), "resources' \"cores\" is not"},
-           {InTask("constraint { distinct_hosts = true }"), "distinct_hosts b"},
+           {InTask("constraint { distinct_hosts = true }"),
+            "distinct_hosts is only allowed in a job or a group"},
            {InTask("driver = \"\x1b[2J\""), "driver \"\\u001b[2J\" is not"},
            {"{\"ID\": \"j\",\n\"id\": \"k\"}", "\"id\" is set twice"},
            {"{\"ID\": \"a\\\":\",\n\"ID\": \"k\"}", "\"ID\" is set twice"},
@@ -157,24 +158,25 @@ TEST(JobFileTest, RefusesByNameAndLine) {
            {"{\"Job\": {},\n\"EnforceIndex\": true}", "unknown key \"Enforce"},
            {"{\"Type\": \"batch\",\n\"Update\": {\"MaxParallel\": 2}}",
             "Job type \"batch\" does not allow update block"},
-           {"{\"ID\": \"j\",\n}", "this is no JSON"},
+           {"{\"ID\": \"j\",\n}", "invalid JSON"},
            {"id: j\nprioity: 0", "unknown key \"prioity\" in job; did you"},
            {"id: j\nid: k", "\"id\" is set twice"},
-           {"id: j\nname: a: b", "this is no YAML"},
+           {"id: j\nname: a: b", "invalid YAML"},
            {"id: j\nname: 'a\npriority: 3\n", "a quote here or below is not"},
            {"id: j\nname: !!binary YQ==", "the tag"},
            {"id: j\nname: \"\\_\"", "name takes text in UTF-8"},
            {"id: j\nmeta: &a {b: *a}", "the alias is within its own anchor"},
-           {"id: j\n--- {id: k}", "a file has only one YAML document"},
+           {"id: j\n--- {id: k}", "a file can have only one YAML document"},
        }) {
     EXPECT_THAT(ErrorOf(file), StartsWith("f:2: " + wanted)) << file;
   }
 }
 
 TEST(JobFileTest, TheDriverIsNamedBeforeItsConfig) {
-  EXPECT_EQ(ErrorOf(InTask("config { image = \"a\" }\ndriver = \"docker\"")),
-            "f:3: driver \"docker\" is not supported yet; it can be: raw_exec, "
-            "exec; exec runs the image that its config names");
+  EXPECT_EQ(
+      ErrorOf(InTask("config { image = \"a\" }\ndriver = \"docker\"")),
+      "f:3: driver \"docker\" is not supported yet; it can be: raw_exec, "
+      "exec; to run an image, use the exec driver and set image in its config");
   EXPECT_THAT(ErrorOf(InGroup("network { port a { to = 80 } }\nservice {}\n"
                               "task t { driver = \"docker\" }")),
               StartsWith("f:4: driver \"docker\""));
@@ -258,7 +260,8 @@ TEST(JobFileTest, LookalikesAreNamed) {
 }
 
 TEST(JobFileTest, OnlyHclTakesVariables) {
-  EXPECT_THAT(ErrorOf("id: j", {.flags = {{"a", "b"}}}), HasSubstr("in HCL"));
+  EXPECT_THAT(ErrorOf("id: j", {.flags = {{"a", "b"}}}),
+              HasSubstr("only HCL job files"));
   EXPECT_EQ(ErrorOf("id: j", {.from_environment = {{"a", "b"}}}), "");
 }
 

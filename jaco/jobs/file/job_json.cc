@@ -5,9 +5,9 @@
 
 #include "absl/strings/escaping.h"
 #include "jaco/base/time.h"
-#include "jaco/jobs/facts.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/file/json_parts.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
 namespace {
@@ -265,7 +265,7 @@ boost::json::object JobToJson(const Job& job) {
   json::array groups;
   for (const Group& group : job.groups())
     groups.push_back(JsonOfGroup(job.type(), group));
-  // Each group has all of its own, so the job's Update is only for display.
+  // The job-level Update is only for display, because each group has its own.
   const Rolling update =
       job.groups().empty() ? Rolling() : job.groups(0).update();
   return Members()

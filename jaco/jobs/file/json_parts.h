@@ -1,4 +1,4 @@
-// The parts of JobToJson, and what they share.
+// Declarations shared by the files that implement JobToJson.
 
 #ifndef JACO_JOBS_FILE_JSON_PARTS_H_
 #define JACO_JOBS_FILE_JSON_PARTS_H_
@@ -8,11 +8,12 @@
 #include <string>
 #include <utility>
 
-#include "jaco/jobs/job.pb.h"
+#include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs::file {
 
-// Lists of pairs in braces are slow to compile and to run; this is neither.
+// Builds a JSON object. Boost's initializer lists would be much slower, both to
+// compile and to run.
 class Members {
  public:
   template <typename T>
@@ -30,7 +31,7 @@ class Members {
   boost::json::object object_;
 };
 
-// Nomad writes null for an empty list.
+// Converts each item to JSON. Like Nomad, returns null for an empty list.
 template <typename Items, typename JsonOfItem>
 boost::json::value JsonOfEach(const Items& items, JsonOfItem json_of_item) {
   if (items.empty()) return nullptr;
@@ -44,7 +45,7 @@ boost::json::value JsonOfTexts(const Texts& texts) {
   return JsonOfEach(texts, [](const std::string& text) { return text; });
 }
 
-// The services of a task; with a null `task`, those of the group itself.
+// Returns the services of `task`, or the group's own if `task` is null.
 boost::json::value JsonOfServices(const Group& group, const Task* task);
 boost::json::object JsonOfTemplate(const Template& file);
 

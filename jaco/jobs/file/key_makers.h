@@ -1,4 +1,4 @@
-// Short ways to write the rows of the tables of keys.
+// Shorthand constructors for the entries of the key tables.
 
 #ifndef JACO_JOBS_FILE_KEY_MAKERS_H_
 #define JACO_JOBS_FILE_KEY_MAKERS_H_

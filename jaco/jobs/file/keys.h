@@ -1,4 +1,4 @@
-// The keys of a job: one table for HCL, JSON and YAML.
+// The table of all keys that a job may have, shared by HCL, JSON and YAML.
 
 #ifndef JACO_JOBS_FILE_KEYS_H_
 #define JACO_JOBS_FILE_KEYS_H_
@@ -10,42 +10,43 @@ namespace jaco::jobs::file {
 
 struct Key {
   enum Type {
-    kAny,     // is not read
-    kText,    // also from a number or a bool
-    kCount,   // 0 to INT32_MAX
-    kWeight,  // -100 to 100
+    kAny,     // The value is not read.
+    kText,    // Numbers and bools are accepted too.
+    kCount,   // From 0 to INT32_MAX.
+    kWeight,  // From -100 to 100.
     kTime,
     kBool,
     kTexts,
     kMap,
-    kMapOfLists,  // each list is joined with commas
+    kMapOfLists,  // Each list is joined with commas.
     kBlock,
-    kBlocks,  // from here on, a key may be repeated
+    kBlocks,  // Keys of this type and the next may be repeated.
     kNamedBlocks,
   };
   enum Use {
-    kRead,      // `values`, if there are any, are all that Nomad has
-    kPartly,    // `values` are those that are supported
-    kRefused,   // unless it is empty, or one of `values`
-    kAbsent,    // is refused even if it is empty, which has a meaning
-    kHarmless,  // gives a warning, unless it is empty or one of `values`
-    kOfChild,   // is refused unless it is empty: the servers set it
-    kServers,   // is skipped
+    kRead,  // Supported. `values`, if set, lists all values that Nomad allows.
+    kPartly,    // Only the values in `values` are supported.
+    kRefused,   // Rejected unless it is empty or in `values`.
+    kAbsent,    // Rejected even if it is empty, because empty has a meaning.
+    kHarmless,  // Causes a warning unless it is empty or in `values`.
+    // Rejected unless it is empty. The servers set it for child jobs.
+    kOfChild,
+    kServers,  // Ignored, because the servers maintain it.
   };
 
-  // The name in HCL; one with a capital letter is not in HCL. JSON and YAML
-  // take it too, in any case and with or without underscores.
+  // The name in HCL. Names that start with a capital letter do not exist in
+  // HCL. JSON and YAML accept this name too, ignoring case and underscores.
   absl::string_view name;
   Type type = kAny;
   Use use = kRefused;
-  // The name in JSON, where it differs by more than that.
+  // The name in JSON, if it differs in more than case and underscores.
   absl::string_view json;
-  absl::string_view values;  // as "a, b"
-  // The keys of a block.
+  absl::string_view values;  // For example, "a, b".
+  // For a block, the keys that it may contain.
   absl::Span<const Key> keys;
 };
 
-// The block "job".
+// Returns the key of the top-level `job` block.
 const Key& JobKey();
 
 }  // namespace jaco::jobs::file

@@ -130,9 +130,9 @@ TEST(KindsTest, RefusesByNameAndLine) {
            {InJob("affinity { weight = -101 }"),
             "weight takes a whole number from -100"},
            {InJob("affinity { operator = \"distinct_hosts\" }"),
-            "distinct_hosts belongs to a constraint"},
+            "distinct_hosts is only allowed in a constraint"},
            {InTask("constraint { distinct_property = \"a\" }"),
-            "distinct_property belongs to a job"},
+            "distinct_property is only allowed in a job"},
        }) {
     EXPECT_THAT(ErrorOf(file), StartsWith("f:2: " + wanted)) << file;
   }

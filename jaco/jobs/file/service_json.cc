@@ -1,11 +1,11 @@
-// Services, their checks, and templates as Nomad's API has them.
+// Converts services, checks and templates to the JSON of Nomad's API.
 
 #include <boost/json/value.hpp>
 #include <cstdint>
 
 #include "absl/strings/str_format.h"
-#include "jaco/jobs/facts.h"
 #include "jaco/jobs/file/json_parts.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs::file {
 namespace {

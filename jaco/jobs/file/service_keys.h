@@ -1,4 +1,4 @@
-// The keys of services, their checks, and templates.
+// The key tables for services, checks and templates.
 
 #ifndef JACO_JOBS_FILE_SERVICE_KEYS_H_
 #define JACO_JOBS_FILE_SERVICE_KEYS_H_

@@ -14,17 +14,17 @@
 #include "absl/time/time.h"
 #include "jaco/base/unicode.h"
 #include "jaco/jobs/file/keys.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs::file {
 namespace {
 
-// No job within kJobBytesMax has so many. Defaults make a large thing of each
-// group and task, even of "{}".
+// No job that fits in kJobBytesMax reaches these limits. They bound memory use,
+// because defaults make even an empty group or task large.
 constexpr size_t kGroupsAndTasksMax = 6'000;
 constexpr size_t kSettingsMax = 200'000;
 
-// Case and underscores do not count.
+// Compares two names, ignoring case and underscores.
 bool SameLetters(absl::string_view a, absl::string_view b) {
   for (size_t i = 0, j = 0;; ++i, ++j) {
     while (i < a.size() && a[i] == '_') ++i;
@@ -53,7 +53,8 @@ bool IsListed(absl::string_view word, absl::string_view list) {
   return false;
 }
 
-// Nomad fills in some blocks with nothing but zeros and the words of `usual`.
+// Returns true if `value` holds only zeros and words from `usual`. Nomad fills
+// in some blocks that way.
 bool IsFilledIn(const Value& value, absl::string_view usual) {
   if (IsZero(value)) return true;
   if (usual.empty()) return false;
@@ -80,7 +81,8 @@ std::optional<int64_t> NanosecondsOf(absl::string_view text) {
   return absl::ToInt64Nanoseconds(time);
 }
 
-// As "port's ". The keys of the job itself need none.
+// Returns a prefix for messages, such as "port's ". It is empty for keys of the
+// job itself.
 std::string OwnerOf(const Setting& block) {
   if (block.key == "job") return "";
   return absl::StrCat(block.key, absl::EndsWith(block.key, "s") ? "' " : "'s ");
@@ -92,7 +94,8 @@ bool LacksBraces(absl::string_view attribute) {
          absl::StartsWith(attribute, "node.");
 }
 
-// The job's type, the drivers, and the blocks that lead to these.
+// Returns true for the keys of the first pass: the job type, the drivers, and
+// the blocks that contain drivers.
 bool IsOfOutline(const Key* key) {
   return key != nullptr && IsListed(key->name, "type, driver, group, task");
 }
@@ -152,7 +155,7 @@ class Checker {
   }
 
   void Unknown(const Key& block, const Value& value) {
-    // A newer client sends members that are not known here.
+    // Ignore unknown members without a value, because newer clients send them.
     if (form_ == Form::kJson && IsZero(value)) return;
     std::vector<std::string> known;
     for (const Key& key : block.keys) {
@@ -232,7 +235,8 @@ class Checker {
          key.use == Key::kRead ? " is unknown" : " is not supported yet",
          "; it can be: ", key.values,
          key.name == "driver" && IsListed(value.text, "docker, podman")
-             ? "; exec runs the image that its config names"
+             ? "; to run an image, use the exec driver and set image in its "
+               "config"
              : "");
   }
 
@@ -262,7 +266,7 @@ class Checker {
     return given.number == 0 || given.number == NanosecondsOf(key.values);
   }
 
-  // Several blocks are a list, or, if they have names, also a map by name.
+  // Reads repeated blocks from a list. Named blocks may also be given as a map.
   void Blocks(const Key& key, const Value& value, Setting& block) {
     const bool by_name = key.type == Key::kNamedBlocks && !value.block &&
                          value.kind == Value::kObject;
@@ -323,7 +327,8 @@ class Checker {
     const int64_t ns =
         (number ? WholeNumber(value) : NanosecondsOf(value.text)).value_or(-1);
     if (ns < 0 || ns > kDurationMax.nanoseconds()) {
-      Misfit(key, "a time from 0 to 10 years, as \"30s\" or \"1h30m\"", value);
+      Misfit(key, "a duration from 0 to 10 years, such as \"30s\" or \"1h30m\"",
+             value);
       return 0;
     }
     if (number && ns > 0 && ns < Milliseconds(1).nanoseconds()) {
@@ -342,7 +347,8 @@ class Checker {
   }
 
   std::vector<std::string> TextsOf(const Key& key, const Value& value) {
-    if (value.kind != Value::kList) Misfit(key, "a list, as [\"a\"]", value);
+    if (value.kind != Value::kList)
+      Misfit(key, "a list such as [\"a\"]", value);
     std::vector<std::string> texts;
     for (const Value& item : value.items) {
       if (source_.ok()) texts.push_back(TextOf(key, item));
@@ -381,8 +387,9 @@ class Checker {
 
 Setting CheckJob(Source& source, const Value& job, Form form,
                  std::vector<std::string>& warnings) {
-  // A job for another driver has many keys that are refused, as a port's "to".
-  // Its author learns more from the driver.
+  // Check the job type and drivers first. A job for an unsupported driver has
+  // many unsupported keys, such as a port's "to", but an error about the driver
+  // is more helpful.
   Checker(source, form, Checker::kOutline, warnings).Job(job);
   return Checker(source, form, Checker::kAll, warnings).Job(job);
 }

@@ -1,4 +1,4 @@
-// The values of a job file, checked against the table of keys.
+// Checks the values of a job file against the key table in keys.h.
 
 #ifndef JACO_JOBS_FILE_SETTINGS_H_
 #define JACO_JOBS_FILE_SETTINGS_H_
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "jaco/jobs/file/tree.h"
+#include "jaco/hcl/tree.h"
 
 namespace jaco::jobs::file {
 
@@ -18,29 +18,34 @@ enum class Form { kHcl, kJson, kYaml };
 
 inline constexpr size_t kWarningsMax = 20;
 
-// A key that is set, with a value of its type. All texts are UTF-8.
+// A key that is set in the file, with its type-checked value. All strings are
+// valid UTF-8.
 struct Setting {
-  // These look at the members of a block. Block gives an empty one for a key
-  // that is not set.
+  // These look up the members of a block. `Block` returns an empty setting if
+  // the key is not set.
   const Setting* Find(absl::string_view member) const;
   std::vector<const Setting*> All(absl::string_view member) const;
   const Setting& Block(absl::string_view member) const;
   std::string Text(absl::string_view member,
                    absl::string_view otherwise = "") const;
-  // Whether it has nothing but zeros and empty texts, at any depth.
+  // Returns true if the setting and all its members hold only zeros and empty
+  // strings.
   bool IsEmpty() const;
 
-  absl::string_view key;  // the name of its Key
+  absl::string_view key;  // The `name` of the `Key`.
   int line = 0;
-  std::string path;    // without a line, as "Job.TaskGroups[0].Count"
-  std::string text;    // also the label of a block
-  int64_t number = 0;  // a count, nanoseconds, or 1 for true
+  // The location if there is no line number, such as "Job.TaskGroups[0].Count".
+  std::string path;
+  std::string text;    // For a block, this is the label.
+  int64_t number = 0;  // A count, nanoseconds, or 1 for true.
   std::vector<std::string> texts;
   std::map<std::string, std::string> pairs;
-  std::vector<Setting> members;  // each of several blocks is one
+  // A repeated block has one entry per occurrence.
+  std::vector<Setting> members;
 };
 
-// The settings of `job`; all that is unknown or not supported fails `source`.
+// Returns the settings of `job`. Records an error in `source` for anything
+// unknown or unsupported.
 Setting CheckJob(Source& source, const Value& job, Form form,
                  std::vector<std::string>& warnings);
 

@@ -1,4 +1,4 @@
-// Deployments, through the machine and the scheduler together.
+// Tests deployments with the state machine and the scheduler together.
 
 #include <string>
 
@@ -61,7 +61,8 @@ class DeploymentTest : public ::testing::Test, public testing::JobRig {
                     Latest().groups(0).progress_index(), " } }"));
     Settle();
   }
-  // The programs of the live allocations by seat; a star marks a canary.
+  // Returns the program of each live allocation in `PlacementKey` order. A star
+  // marks a canary.
   std::string Programs() const {
     std::string text;
     for (const Allocation* one : tables.AllocationsOf("a")) {
@@ -243,7 +244,7 @@ TEST_F(DeploymentTest, RevertingNeedsThePowersOfTheOldJob) {
       std::string(Try(Parsed<Command>("job_revert { job_id: 'a' number: 1 }"))
                       .status()
                       .message()),
-      HasSubstr("names a user"));
+      HasSubstr("sets a user"));
 }
 
 TEST_F(DeploymentTest, ScalingReplacesNothingAndGoesOnAfterAFailureForRoom) {

@@ -7,27 +7,31 @@
 #include <utility>
 #include <vector>
 
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/scheduler/reschedule.h"
 #include "jaco/jobs/state/rollout.h"
 
 namespace jaco::jobs {
 namespace {
 
-// A seat that needs a new allocation.
+// A `PlacementKey` that needs a new allocation.
 struct Vacancy {
-  Seat seat = 0;
+  PlacementKey seat = 0;
   uint32_t slot = 0;
   Cause cause = CAUSE_MISSING;
-  GroupIndex::Entry previous = {};  // the seat's newest, if it has any
-  const HostIndex* host = nullptr;  // of a job that runs on every one
+  // The newest allocation with this `PlacementKey`, if any.
+  GroupIndex::Entry previous = {};
+  const HostIndex* host = nullptr;  // Only set for jobs that run on every node.
   Duration delay = {};
 
-  bool is_canary() const { return seat >= kCanarySeats && seat < kHostSeats; }
+  bool is_canary() const {
+    return seat >= kCanaryKeyBase && seat < kHostKeyBase;
+  }
 };
 
-// Clients would miss such an allocation, so few of them go at a time.
+// Returns true if the allocation is probably serving clients. Only a few such
+// allocations are replaced at a time.
 bool Serves(const Allocation& allocation) {
   if (allocation.status() != CLIENT_STATUS_RUNNING) return false;
   return allocation.healthy() ||
@@ -38,10 +42,11 @@ bool Serves(const Allocation& allocation) {
 
 bool IsForced(const Host& host) { return host.drain().forced(); }
 
-// Judges each seat first, and then fills the vacancies.
+// Plans one group in two steps: first decides what each slot needs, then places
+// allocations for the vacancies.
 class GroupScheduler {
  public:
-  GroupScheduler(const JobVersion& version, int position, Draft& draft)
+  GroupScheduler(const JobVersion& version, int position, PlanBuilder& draft)
       : version_(version),
         position_(position),
         group_(version.job().groups(position)),
@@ -51,12 +56,12 @@ class GroupScheduler {
         rollout_(tables_, version, group_.name()),
         placer_(draft.round, version.job(), group_, &draft.use) {}
 
-  GroupForecast Run() {
+  GroupDryRunResult Run() {
     if (AdoptCanaries()) return counts_;
     JudgeSeats();
     for (const Vacancy& vacancy : urgent_) {
-      // A slot without a host must not hold the others up for ever, unless this
-      // version has failed there.
+      // A slot that cannot be placed must not block the others forever, unless
+      // the slot is vacant because this version failed in it.
       if (Fill(vacancy) || vacancy.cause != CAUSE_MISSING) ++unsteady_;
     }
     for (const Vacancy& vacancy : paced_) {
@@ -80,12 +85,13 @@ class GroupScheduler {
     return allocation.version_index() == version_.index();
   }
 
-  // All else waits for the next plan, which sees the canaries in their slots.
+  // Moves promoted canaries into their regular slots. Returns true if all other
+  // changes must wait for the next plan, which will see the moved canaries.
   bool AdoptCanaries() {
     if (!rollout_.is_promoted() || !draft_.paced) return false;
     const int before = draft_.plan.adoptions_size();
-    for (auto it = Seats().lower_bound({kCanarySeats, 0}); it != Seats().end();
-         ++it) {
+    for (auto it = Seats().lower_bound({kCanaryKeyBase, 0});
+         it != Seats().end(); ++it) {
       const Allocation& canary = *it->second.allocation;
       if (IsLive(canary) && IsCurrent(canary) &&
           canary.verdict() == VERDICT_HEALTHY &&
@@ -99,7 +105,7 @@ class GroupScheduler {
     return draft_.plan.more();
   }
 
-  // ---- Judging.
+  // ---- Deciding what each slot needs.
 
   void JudgeSeats() {
     const uint32_t slots = IsOnEveryHost(type_) ? 0 : group_.count();
@@ -107,38 +113,40 @@ class GroupScheduler {
     draft_.round->CountEffort(Seats().size());
     const auto end = Seats().end();
     for (auto it = Seats().begin(); it != end;) {
-      const Seat seat = it->first.first;
+      const PlacementKey seat = it->first.first;
       GroupIndex::Entry newest;
       bool done = false;
       for (; it != end && it->first.first == seat; ++it) {
         newest = it->second;
         done |= newest.allocation->succeeded() && IsCurrent(*newest.allocation);
       }
-      for (; next < std::min<Seat>(seat, slots); ++next) Lacks({next, next});
+      for (; next < std::min<PlacementKey>(seat, slots); ++next)
+        Lacks({next, next});
       if (next == seat) ++next;
       Judge({seat, newest.allocation->slot(), CAUSE_MISSING, newest}, done);
     }
     for (; next < slots; ++next) Lacks({next, next});
     for (uint32_t slot = 0; slot < rollout_.canaries(); ++slot) {
-      if (IsVacant(kCanarySeats | slot)) Lacks({kCanarySeats | slot, slot});
+      if (IsVacant(kCanaryKeyBase | slot)) Lacks({kCanaryKeyBase | slot, slot});
     }
     if (IsOnEveryHost(type_)) JudgeHosts();
   }
 
-  bool IsVacant(Seat seat) const {
+  bool IsVacant(PlacementKey seat) const {
     const auto it = Seats().lower_bound({seat, 0});
     return it == Seats().end() || it->first.first != seat;
   }
 
-  // Hosts that do not meet the job's demands are worth a word only if all do
-  // not.
+  // Finds the vacancies of a job that runs on every node. Nodes that fail the
+  // job's constraints are reported only if no node meets them.
   void JudgeHosts() {
     bool admitted = false;
     for (const HostRank& rank : tables_.index().by_load) {
       if (!placer_.Admits(*rank.index)) continue;
       admitted = true;
       for (uint32_t slot = 0; slot < group_.count(); ++slot) {
-        const Seat seat = HostSeat(rank.index->host->create_index(), slot);
+        const PlacementKey seat =
+            HostPlacementKey(rank.index->host->create_index(), slot);
         if (IsVacant(seat))
           Lacks({.seat = seat, .slot = slot, .host = rank.index});
       }
@@ -159,9 +167,10 @@ class GroupScheduler {
            MayKeep(version_.job(), group_, *host);
   }
 
-  // Whether the host of a job that runs on every one takes an allocation now.
+  // Returns true if the node can take an allocation now. Used for jobs that run
+  // on every node.
   bool IsOpen(const HostIndex& host) const {
-    return TakesWork(*host.host) &&
+    return IsSchedulable(*host.host) &&
            FirstUnmet(version_.job(), group_, *host.host).empty();
   }
 
@@ -199,18 +208,19 @@ class GroupScheduler {
     urgent_.push_back(vacancy);
   }
 
-  // A batch job may finish on a host that drains, until the deadline, and a
-  // system job goes last.
+  // Returns true if the job's allocations must leave this node now. During a
+  // drain, batch jobs may run until the deadline, and system jobs leave last.
   bool IsDrained(const HostIndex& host) const {
     if (!host.host->has_drain()) return false;
     if (type_ == JOB_TYPE_SERVICE) return true;
     if (type_ != JOB_TYPE_SYSTEM) return IsForced(*host.host);
     return !host.host->drain().ignore_system_jobs() &&
            (IsForced(*host.host) ||
-            RestOfDrain(tables_, host) != DrainRest::kOthers);
+            RemainderOfDrain(tables_, host) != DrainRemainder::kOthers);
   }
 
-  // An allocation of a deployment is steady only with its verdict.
+  // Returns true if the allocation is healthy. If it is part of the active
+  // deployment, the deployment must also have marked it healthy.
   bool IsSteady(const Allocation& allocation) const {
     return allocation.healthy() &&
            (rollout_.active() == nullptr ||
@@ -242,8 +252,8 @@ class GroupScheduler {
       const bool stays = rollout_.is_held_back() ||
                          (seat.host != nullptr && !IsOpen(*seat.host));
       if (!stays) return Replace(seat, CAUSE_UPDATE);
-      // A replacement by the fallback is on trial as any other, for a drain's
-      // pace.
+      // An allocation that a drain has replaced with the fallback version
+      // counts against max_parallel until it is healthy, like any other.
       if (allocation.cause() != CAUSE_MIGRATION || seat.host != nullptr) return;
     } else {
       ++counts_.in_place;
@@ -269,7 +279,7 @@ class GroupScheduler {
     const Allocation& allocation = *vacancy.previous.allocation;
     const bool waits = !IsBatch(type_) && draft_.paced && Serves(allocation) &&
                        !IsForced(*vacancy.previous.host->host);
-    // A new allocation that has to move again is still on trial.
+    // A new allocation that must move again still counts against max_parallel.
     if (waits && IsCurrent(allocation) && !allocation.healthy()) ++unsteady_;
     vacancy.cause = cause;
     (waits ? paced_ : urgent_).push_back(vacancy);
@@ -289,7 +299,8 @@ class GroupScheduler {
     }
     const int64_t due = failed.finish_unix_ms() + delay->milliseconds();
     const int64_t left_ms = due - draft_.occasion.now_unix_ms;
-    // Much more is left when the failure was dated by a clock that was ahead.
+    // Far more time than the delay remains only if the failure was timestamped
+    // by a clock that ran ahead. Do not wait in that case.
     constexpr int64_t kUsualSkewMs = 5'000;
     if (left_ms <= 0 || left_ms > 2 * delay->milliseconds() + kUsualSkewMs ||
         due <= draft_.occasion.waited_until_unix_ms) {
@@ -304,9 +315,11 @@ class GroupScheduler {
       draft_.plan.set_wait_until_unix_ms(due);
   }
 
-  // ---- Filling.
+  // ---- Filling vacancies.
 
-  // A version that has failed for good does not spread, by a drain neither.
+  // Returns true if max_parallel allows filling the vacancy now. Slots where
+  // this version has failed permanently count against the limit, so that
+  // neither an update nor a drain spreads a broken version.
   bool IsItsTurn(const Vacancy& vacancy) const {
     const bool updates = vacancy.cause == CAUSE_UPDATE;
     if (updates && doubted_) return false;
@@ -317,8 +330,9 @@ class GroupScheduler {
     return max == 0 || unsteady_ + (spreads ? given_up_ : 0) < max;
   }
 
-  // The two placers do not know of each other, so a plan has the placements of
-  // one.
+  // Returns the placer for `version`, or null if the plan can take no more. The
+  // placers for the current and the fallback version do not share state, so one
+  // plan only has placements from one of them.
   Placer* PlacerFor(const JobVersion& version) {
     if (&version != &version_ && !fallback_placer_.has_value()) {
       fallback_placer_.emplace(draft_.round, version.job(),
@@ -332,17 +346,19 @@ class GroupScheduler {
     return draft_.HasRoom() ? placer : nullptr;
   }
 
-  // An allocation that runs is stopped only for a successor, or by a deadline.
+  // Places an allocation for the vacancy and returns true on success. On
+  // failure, a running predecessor is stopped only if its drain deadline has
+  // passed.
   bool Fill(const Vacancy& vacancy) {
     Placer* placer = PlacerFor(*VersionFor(vacancy));
     if (placer == nullptr) return false;
     const Allocation* previous = vacancy.previous.allocation;
-    std::vector<const Allocation*> namesakes;
+    std::vector<const Allocation*> predecessors;
     if (previous != nullptr) {
-      namesakes = tables_.AllocationsIn(previous->job_id(), group_.name(),
-                                        vacancy.seat);
+      predecessors = tables_.AllocationsIn(previous->job_id(), group_.name(),
+                                           vacancy.seat);
     }
-    Placer::Wish wish{.namesakes = namesakes, .only = vacancy.host};
+    Placer::Wish wish{.predecessors = predecessors, .only = vacancy.host};
     if (vacancy.cause == CAUSE_UPDATE) wish.preferred = vacancy.previous.host;
     if (vacancy.cause == CAUSE_RESCHEDULE ||
         (previous != nullptr && previous->stop() == STOP_REASON_REBALANCED)) {
@@ -367,7 +383,9 @@ class GroupScheduler {
            !rollout_.is_held_back();
   }
 
-  // A new allocation is not one too many for the one that it follows.
+  // Returns true if the allocation violates the job's placement rules. The
+  // distinct_* limits are skipped until it is healthy, because its predecessor
+  // may still be counted.
   bool IsMisplaced(const GroupIndex::Entry& entry) {
     return entry.allocation->healthy()
                ? !placer_.MayStay(entry)
@@ -408,31 +426,35 @@ class GroupScheduler {
   const int position_;
   const Group& group_;
   const JobType type_;
-  Draft& draft_;
+  PlanBuilder& draft_;
   const JobTables& tables_;
   const Rollout rollout_;
   Placer placer_;
   std::optional<Placer> fallback_placer_;
   const Placer* used_placer_ = nullptr;
   const Placer* failed_placer_ = &placer_;
-  std::map<uint64_t, bool> differs_;  // by version
+  // Caches the result of `Differs` by version index.
+  std::map<uint64_t, bool> differs_;
   std::vector<Vacancy> urgent_, paced_;
   std::vector<GroupIndex::Entry> movable_;
-  uint32_t unsteady_ = 0;  // seats that are on their way to being healthy
-  uint32_t given_up_ = 0;  // seats whose reschedule policy is used up
-  bool doubted_ = false;   // the deployment has found a seat unhealthy
+  // The number of slots whose allocation is not healthy yet.
+  uint32_t unsteady_ = 0;
+  // The number of slots that have no reschedule attempts left.
+  uint32_t given_up_ = 0;
+  // True if the deployment has marked an allocation unhealthy.
+  bool doubted_ = false;
   uint32_t unplaced_ = 0;
-  GroupForecast counts_;
+  GroupDryRunResult counts_;
 };
 
 }  // namespace
 
-bool Draft::HasRoom() {
+bool PlanBuilder::HasRoom() {
   if (round->IsFull()) plan.set_more(true);
   return !plan.more();
 }
 
-void Draft::Stop(const Allocation& allocation, StopReason reason) {
+void PlanBuilder::Stop(const Allocation& allocation, StopReason reason) {
   if (!HasRoom()) return;
   jobs::Stop& stop = *plan.add_stops();
   stop.set_id(allocation.id());
@@ -440,8 +462,10 @@ void Draft::Stop(const Allocation& allocation, StopReason reason) {
   round->CountChanges(1);
 }
 
-// The reasons go into the log, and into every evaluation of the job.
-void Draft::AddUnplaced(Unplaced unplaced) {
+// Adds a placement failure to the plan. Details are trimmed beyond a size
+// limit, because they are stored in the Raft log and in every evaluation of the
+// job.
+void PlanBuilder::AddUnplaced(Unplaced unplaced) {
   constexpr size_t kDetailedBytesMax = 8 << 10;
   if (unplaced_bytes > kDetailedBytesMax) {
     for (auto* tallies :
@@ -454,8 +478,8 @@ void Draft::AddUnplaced(Unplaced unplaced) {
   *plan.add_unplaced() = std::move(unplaced);
 }
 
-GroupForecast ScheduleGroup(const JobVersion& version, int position,
-                            Draft& draft) {
+GroupDryRunResult ScheduleGroup(const JobVersion& version, int position,
+                                PlanBuilder& draft) {
   return GroupScheduler(version, position, draft).Run();
 }
 

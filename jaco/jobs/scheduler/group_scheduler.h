@@ -1,33 +1,35 @@
-// The scheduler's work on one group. Only its own files include this.
+// Schedules one task group. Only the scheduler includes this header.
 
 #ifndef JACO_JOBS_SCHEDULER_GROUP_SCHEDULER_H_
 #define JACO_JOBS_SCHEDULER_GROUP_SCHEDULER_H_
 
-#include "jaco/jobs/command.pb.h"
-#include "jaco/jobs/forecast.h"
+#include "jaco/jobs/model/command.pb.h"
+#include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/scheduler/placer.h"
 #include "jaco/jobs/scheduler/scheduler.h"
 
 namespace jaco::jobs {
 
-// A plan that is being made.
-struct Draft {
-  // The result is false, and the plan says `more`, when the round is full.
+// A plan under construction.
+struct PlanBuilder {
+  // Returns true if the round can take more changes. Otherwise sets `more` in
+  // the plan and returns false.
   bool HasRoom();
   void Stop(const Allocation& allocation, StopReason reason);
   void AddUnplaced(Unplaced unplaced);
 
   Round* round = nullptr;
-  Occasion occasion;
-  bool paced = true;  // by max_parallel
+  ScheduleOptions occasion;
+  bool paced = true;  // True if max_parallel applies.
   JobUse use = {};
   Plan plan = {};
   size_t unplaced_bytes = 0;
 };
 
-// Adds to the draft what the group at this position in the job needs.
-GroupForecast ScheduleGroup(const JobVersion& version, int position,
-                            Draft& draft);
+// Adds to `draft` the changes needed by the job's group at index `position`.
+// Returns the number of allocations for each kind of change.
+GroupDryRunResult ScheduleGroup(const JobVersion& version, int position,
+                                PlanBuilder& draft);
 
 }  // namespace jaco::jobs
 

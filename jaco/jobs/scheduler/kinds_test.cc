@@ -1,4 +1,4 @@
-// System jobs, parents, preferences, preemption and rebalancing.
+// Tests system jobs, parent jobs, preferences, preemption and rebalancing.
 
 #include <algorithm>
 #include <string>
@@ -23,7 +23,7 @@ class KindsTest : public ::testing::Test, public testing::JobRig {
     job.MergeFrom(Parsed<Job>(fields));
     return job;
   }
-  // Hosts with odd numbers are in rack 1, and the others in rack 0.
+  // Adds nodes. Odd-numbered nodes are in rack 1 and the others in rack 0.
   void AddRacks(int first, int last) {
     for (int i = first; i <= last; ++i) {
       Command wish = HostWish(i);
@@ -32,7 +32,7 @@ class KindsTest : public ::testing::Test, public testing::JobRig {
       Do(wish);
     }
   }
-  // The result is the number of rounds in which something has moved.
+  // Rebalances until nothing moves. Returns the number of rounds with a move.
   int Balance() {
     for (int rounds = 0; rounds < 100; ++rounds) {
       const size_t before = tables.allocations().size();

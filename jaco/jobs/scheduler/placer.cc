@@ -4,14 +4,14 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/constraint.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs {
 namespace {
 
-// Adds the allocations of `group` that have not finished.
+// Adds the unfinished allocations of `group` to `occupancy`.
 void Occupy(const GroupIndex& group, Occupancy* occupancy) {
   for (const auto& [key, entry] : group.slots) {
     if (!IsFinished(*entry.allocation)) ++(*occupancy)[entry.host];
@@ -20,7 +20,7 @@ void Occupy(const GroupIndex& group, Occupancy* occupancy) {
 
 void AddTallies(const std::map<std::string, uint32_t>& counts,
                 google::protobuf::RepeatedPtrField<Tally>* tallies) {
-  // Hosts may be in any number of datacenters, and the row has to stay small.
+  // Keep the row small, even if the nodes are in very many datacenters.
   constexpr int kTalliesMax = 64;
   for (const auto& [name, hosts] : counts) {
     if (tallies->size() == kTalliesMax) return;
@@ -111,7 +111,7 @@ bool Placer::MayStay(const GroupIndex::Entry& entry) {
 std::optional<Placer::Choice> Placer::Place(const Wish& wish) {
   if (wish.only != nullptr) return TryOnly(wish);
   const Allocation* previous =
-      wish.namesakes.empty() ? nullptr : wish.namesakes.back();
+      wish.predecessors.empty() ? nullptr : wish.predecessors.back();
   const bool leaves =
       previous != nullptr && IsLive(*previous) && Leave(*previous);
   std::optional<Choice> choice = Search(wish);
@@ -126,8 +126,9 @@ std::optional<Placer::Choice> Placer::Search(const Wish& wish) {
   }
   if (!choice.has_value()) choice = TryBest(wish.avoided);
   if (!choice.has_value() && wish.avoided != nullptr) choice = TryBest(nullptr);
-  // A full host still has the room of the allocation that this one follows.
-  for (const Allocation* namesake : wish.namesakes) {
+  // A full node may still fit this allocation, because it can reuse the
+  // resources of its predecessor.
+  for (const Allocation* namesake : wish.predecessors) {
     if (choice.has_value() || IsFinished(*namesake)) continue;
     choice = TryNamesakesHost(round_.tables().IndexOfHost(namesake->host_id()),
                               wish);
@@ -139,15 +140,16 @@ std::optional<Placer::Choice> Placer::TryOnly(const Wish& wish) {
   const HostIndex& host = *wish.only;
   Choice choice{.host = &host};
   const std::string lack =
-      Fit(Room(host, round_.PromisedOf(host), wish.namesakes), &choice.ports);
+      Fit(FreeCapacity(host, round_.ReservationOf(host), wish.predecessors),
+          &choice.ports);
   if (lack.empty()) {
     Take(choice);
     return choice;
   }
   if (Preempts(round_.tables().config(), job_.type())) {
     const auto eviction =
-        EvictionOn(host, job_, group_, wish.namesakes, round_);
-    if (eviction.has_value()) return Evict(host, *eviction, wish.namesakes);
+        EvictionOn(host, job_, group_, wish.predecessors, round_);
+    if (eviction.has_value()) return Evict(host, *eviction, wish.predecessors);
   }
   ++exhausted_[lack];
   return std::nullopt;
@@ -155,25 +157,26 @@ std::optional<Placer::Choice> Placer::TryOnly(const Wish& wish) {
 
 std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
                                                        const Wish& wish) {
-  if (!TakesWork(*host.host) || !IsInDatacenters(job_, *host.host) ||
+  if (!IsSchedulable(*host.host) || !IsInDatacenters(job_, *host.host) ||
       !FirstUnmet(job_, group_, *host.host).empty() ||
       !preferences_.Forbids(preferences_.ProfileOf(*host.host)).empty()) {
     return std::nullopt;
   }
   if (Distinct() != nullptr) {
-    // MayStay has changed the occupancy, so this counts for itself.
+    // Check the node's allocations directly, because MayStay has changed the
+    // counts.
     for (const auto& [serial, other] : host.unfinished) {
       const bool clashes =
           other->job_id() == job_.id() &&
           (job_is_distinct_ || other->group() == group_.name());
-      if (clashes && std::count(wish.namesakes.begin(), wish.namesakes.end(),
-                                other) == 0) {
+      if (clashes && std::count(wish.predecessors.begin(),
+                                wish.predecessors.end(), other) == 0) {
         return std::nullopt;
       }
     }
   }
   Choice choice{.host = &host};
-  const Room room(host, round_.PromisedOf(host), wish.namesakes);
+  const FreeCapacity room(host, round_.ReservationOf(host), wish.predecessors);
   if (!Fit(room, &choice.ports).empty()) return std::nullopt;
   Take(choice);
   return choice;
@@ -207,7 +210,8 @@ std::optional<Placer::Pick> Placer::FindBest(const HostIndex* avoided) {
   }
   for (;;) {
     std::optional<Pick> pick = FirstCandidate(avoided);
-    // No later host can be better than one without any of the group.
+    // Stop at a node without allocations of this group, because no later node
+    // can be better.
     if ((!pick.has_value() || pick->candidate->first > 0) && LookAtNextHost())
       continue;
     if (!pick.has_value()) return std::nullopt;
@@ -218,7 +222,8 @@ std::optional<Placer::Pick> Placer::FindBest(const HostIndex* avoided) {
     } else {
       pick->choice.host = &host;
       const std::string lack =
-          Fit(Room(host, round_.PromisedOf(host), {}), &pick->choice.ports);
+          Fit(FreeCapacity(host, round_.ReservationOf(host), {}),
+              &pick->choice.ports);
       if (lack.empty()) return pick;
       ++exhausted_[lack];
       full_.push_back(&host);
@@ -258,8 +263,8 @@ void Placer::OfferEviction(const HostIndex& host) {
                      CandidateOf(host));
 }
 
-// An offer may be outdated by what its host has taken since, so it is made
-// anew.
+// Places an allocation by preempting others. Each eviction is recomputed before
+// use, because the node may have received allocations since it was priced.
 std::optional<Placer::Choice> Placer::TryPreemption() {
   if (!Preempts(round_.tables().config(), job_.type())) return std::nullopt;
   for (const HostIndex* host : std::exchange(full_, {})) OfferEviction(*host);
@@ -284,11 +289,12 @@ std::optional<Placer::Choice> Placer::TryPreemption() {
 
 std::optional<Placer::Choice> Placer::Evict(
     const HostIndex& host, const Eviction& eviction,
-    absl::Span<const Allocation* const> namesakes) {
+    absl::Span<const Allocation* const> predecessors) {
   Choice choice{.host = &host, .victims = eviction.leaving};
   std::vector<const Allocation*> gone = eviction.leaving;
-  gone.insert(gone.end(), namesakes.begin(), namesakes.end());
-  if (!Fit(Room(host, round_.PromisedOf(host), gone), &choice.ports).empty()) {
+  gone.insert(gone.end(), predecessors.begin(), predecessors.end());
+  if (!Fit(FreeCapacity(host, round_.ReservationOf(host), gone), &choice.ports)
+           .empty()) {
     return std::nullopt;
   }
   for (const Allocation* victim : choice.victims) round_.Dismiss(*victim);
@@ -296,7 +302,8 @@ std::optional<Placer::Choice> Placer::Evict(
   return choice;
 }
 
-std::string Placer::Fit(const Room& room, std::vector<uint32_t>* ports) {
+std::string Placer::Fit(const FreeCapacity& room,
+                        std::vector<uint32_t>* ports) {
   if (const absl::string_view lack = room.Lacks(resources_); !lack.empty()) {
     return std::string(lack);
   }
@@ -316,8 +323,9 @@ std::string Placer::Fit(const Room& room, std::vector<uint32_t>* ports) {
   return "";
 }
 
-// A drawn start keeps agents that share a machine out of each other's way.
-std::optional<uint32_t> Placer::FreePort(const Room& room,
+// Returns a free dynamic port. The search starts at a random port, so that
+// agents that share a machine rarely get the same one.
+std::optional<uint32_t> Placer::FreePort(const FreeCapacity& room,
                                          const std::vector<uint32_t>& taken) {
   constexpr uint32_t kPorts = kDynamicPortMax - kDynamicPortMin + 1;
   const auto start = static_cast<uint32_t>(round_.prng().Below(kPorts));

@@ -1,4 +1,4 @@
-// The choice of hosts for the allocations of one group.
+// Chooses nodes for the allocations of one group.
 
 #ifndef JACO_JOBS_SCHEDULER_PLACER_H_
 #define JACO_JOBS_SCHEDULER_PLACER_H_
@@ -20,8 +20,8 @@
 
 namespace jaco::jobs {
 
-// A number of allocations on each host. It is only looked up: its order reaches
-// nobody.
+// The number of allocations on each node. The map is never iterated, so its
+// unspecified order cannot affect a plan.
 using Occupancy = absl::flat_hash_map<const HostIndex*, int>;
 
 inline int CountOn(const Occupancy& occupancy, const HostIndex& host) {
@@ -29,55 +29,61 @@ inline int CountOn(const Occupancy& occupancy, const HostIndex& host) {
   return it == occupancy.end() ? 0 : it->second;
 }
 
-// The use that all groups of a job make of hosts, within one plan. Each part is
-// counted when it is first needed.
+// Node usage shared by all groups of a job while one plan is built. Each member
+// is computed on first use.
 struct JobUse {
   std::optional<Occupancy> hosts;
   JobCounts values;
 };
 
-// An allocation goes to the hosts that affinities and spreads like best, among
-// those to the one with the fewest of its group, and then to the least loaded.
-// With binpack the most loaded decides in place of the last two. Without any of
-// that, hosts are looked at in the order of their load, and no further than is
-// needed.
+// Ranks nodes first by affinity and spread score, then by the fewest
+// allocations of the group, then by the lowest load. With binpack, the highest
+// load replaces the last two criteria. Without affinities, spreads or binpack,
+// the placer visits nodes in order of load and stops as early as it can.
 class Placer {
  public:
   struct Choice {
     const HostIndex* host = nullptr;
     std::vector<uint32_t> ports = {};
-    std::vector<const Allocation*> victims = {};  // as Placement has them
+    // See `victims` in `Placement`.
+    std::vector<const Allocation*> victims = {};
   };
   struct Wish {
-    // The earlier allocations of the name.
-    absl::Span<const Allocation* const> namesakes;
+    // The earlier allocations with the same name.
+    absl::Span<const Allocation* const> predecessors;
     const HostIndex* preferred = nullptr;
-    const HostIndex* avoided = nullptr;  // taken only if there is no other
-    const HostIndex* only = nullptr;     // that Admits has accepted
+    const HostIndex* avoided = nullptr;  // Used only if no other node fits.
+    // If set, the only node to try. `Admits` must have accepted it.
+    const HostIndex* only = nullptr;
   };
 
-  // All arguments outlive the placer.
+  // All arguments must outlive the placer.
   Placer(Round* round, const Job& job, const Group& group, JobUse* use);
 
-  // Whether a live allocation may stay on its host with this version of the
-  // job. If it is one too many there, it no longer counts for the others.
+  // Returns true if a live allocation may stay on its node under this job
+  // version. An allocation that exceeds a distinct_* limit is removed from the
+  // counts, so that the remaining allocations can stay.
   bool MayStay(const GroupIndex::Entry& entry);
-  // Whether the host meets the job's demands. It counts for the reasons.
+  // Returns true if the node meets the job's datacenters and constraints. Also
+  // records the result for `Reasons`.
   bool Admits(const HostIndex& host);
 
-  // Takes room for one allocation; nullopt when there is none.
+  // Chooses a node and reserves resources for one allocation. Returns nullopt
+  // if no node fits.
   std::optional<Choice> Place(const Wish& wish);
-  // The reasons, once Place has found no room; the count is left to the caller.
+  // Returns why `Place` failed. The caller sets the count.
   Unplaced Reasons() const;
 
-  // Takes room for up to `count` of the `live` allocations on hosts that are
-  // clearly better than theirs. Every such move brings a fixed end nearer, so
-  // that nothing moves to and fro, and none goes where one has failed.
+  // Reserves resources to move up to `count` of the `live` allocations to
+  // clearly better nodes. Every move is a strict improvement, so allocations
+  // never move back and forth. No allocation moves to a node where one has
+  // failed.
   std::vector<std::pair<GroupIndex::Entry, Choice>> Rebalance(
       const std::vector<GroupIndex::Entry>& live, uint32_t count);
 
  private:
-  // A host that meets the constraints, with the group's allocations on it.
+  // The number of the group's allocations on a node that meets the constraints,
+  // and the node's rank.
   using Candidate = std::pair<int, HostRank>;
   using Candidates = std::set<Candidate>;
   struct Pick {
@@ -86,17 +92,20 @@ class Placer {
     int64_t score = 0;
     Choice choice = {};
   };
-  // The priority and the number of the victims, and then the candidate.
+  // The cost of a preemption: the highest priority among the victims, the
+  // number of victims, and the candidate node.
   using Price = std::tuple<uint32_t, uint32_t, Candidate>;
 
   const GroupIndex& IndexOfGroup() const;
-  // Spreading goes by the live allocations: the others are about to go.
+  // Returns the number of the group's live allocations on each node. Stopping
+  // allocations do not count toward spreading.
   Occupancy& OfGroup();
-  // The map by which hosts have to be distinct; null when they need not.
+  // Returns the counts for distinct_hosts, or null if the constraint is not
+  // used.
   Occupancy* Distinct();
   Candidate CandidateOf(const HostIndex& host);
-  // The allocation no longer counts for the preferences, or does again. The
-  // result is false when it had left before.
+  // `Leave` removes an allocation from the preference counts, and `Return` adds
+  // it back. `Leave` returns false if it changed nothing.
   bool Leave(const Allocation& allocation);
   void Return(const Allocation& allocation);
 
@@ -107,20 +116,21 @@ class Placer {
   std::optional<Choice> TryBest(const HostIndex* avoided);
   std::optional<Choice> TryPreemption();
   std::optional<Choice> Evict(const HostIndex& host, const Eviction& eviction,
-                              absl::Span<const Allocation* const> namesakes);
+                              absl::Span<const Allocation* const> predecessors);
   void OfferEviction(const HostIndex& host);
-  // The best candidate; FindBest also knows that it has room.
+  // These return the best candidate. FindBest also checks that it has capacity.
   std::optional<Pick> FirstCandidate(const HostIndex* avoided);
   std::optional<Pick> FindBest(const HostIndex* avoided);
   bool LookAtNextHost();
-  // The result is what the host lacks, or empty with the `ports` filled in.
-  std::string Fit(const Room& room, std::vector<uint32_t>* ports);
-  std::optional<uint32_t> FreePort(const Room& room,
+  // Returns the resource that the node lacks. If it lacks none, fills in
+  // `ports` and returns an empty string.
+  std::string Fit(const FreeCapacity& room, std::vector<uint32_t>* ports);
+  std::optional<uint32_t> FreePort(const FreeCapacity& room,
                                    const std::vector<uint32_t>& taken);
   void Take(const Choice& choice);
   Choice Take(Pick pick);
 
-  // rebalance.cc.
+  // Defined in rebalance.cc.
   std::optional<Choice> TryMove(const GroupIndex::Entry& entry);
   bool Relieves(const HostIndex& source, const HostIndex& target) const;
 
@@ -132,12 +142,15 @@ class Placer {
   const bool job_is_distinct_;
   JobUse& use_;
   Preferences preferences_;
-  std::set<std::string> shunned_;  // hosts to which nothing is moved
-  std::set<uint64_t> left_;        // serial numbers
+  // The nodes to which rebalancing must not move allocations.
+  std::set<std::string> shunned_;
+  // The serial numbers of the allocations passed to `Leave`.
+  std::set<uint64_t> left_;
   std::optional<Occupancy> of_group_, distinct_;
   std::optional<Round::Walk> walk_;
   std::map<Preferences::Profile, Candidates> candidates_;
-  std::vector<const HostIndex*> full_;  // that preemption has not looked at
+  // Full nodes that have not been considered for preemption yet.
+  std::vector<const HostIndex*> full_;
   std::set<Price> evictions_;
   uint32_t evaluated_ = 0;
   std::map<std::string, uint32_t> datacenters_, constraints_, exhausted_;

@@ -4,26 +4,25 @@
 #include <cstddef>
 #include <tuple>
 
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
 namespace {
 
-struct Prey {
-  uint32_t priority = 0;  // 0: it is leaving anyway
+struct PreemptionCandidate {
+  uint32_t priority = 0;  // 0 if the allocation is already stopping.
   uint64_t distance = 0;
   const Allocation* allocation = nullptr;
 };
 
 uint64_t Gap(uint64_t a, uint64_t b) { return a > b ? a - b : b - a; }
 
-std::vector<Prey> PreyOn(const HostIndex& host, const Job& job,
-                         const Resources& wanted,
-                         absl::Span<const Allocation* const> namesakes,
-                         const Round& round) {
-  std::vector<Prey> prey;
+std::vector<PreemptionCandidate> PreemptionCandidatesOn(
+    const HostIndex& host, const Job& job, const Resources& wanted,
+    absl::Span<const Allocation* const> predecessors, const Round& round) {
+  std::vector<PreemptionCandidate> prey;
   for (const auto& [serial, one] : host.unfinished) {
-    if (std::count(namesakes.begin(), namesakes.end(), one) > 0) continue;
+    if (std::count(predecessors.begin(), predecessors.end(), one) > 0) continue;
     const bool leaves = round.IsLeaving(*one);
     if (!leaves && !MayPreempt(round.tables(), job, *one)) continue;
     prey.push_back(
@@ -32,9 +31,12 @@ std::vector<Prey> PreyOn(const HostIndex& host, const Job& job,
              Gap(one->resources().memory_mb(), wanted.memory_mb()),
          one});
   }
-  std::stable_sort(prey.begin(), prey.end(), [](const Prey& a, const Prey& b) {
-    return std::tie(a.priority, a.distance) < std::tie(b.priority, b.distance);
-  });
+  std::stable_sort(
+      prey.begin(), prey.end(),
+      [](const PreemptionCandidate& a, const PreemptionCandidate& b) {
+        return std::tie(a.priority, a.distance) <
+               std::tie(b.priority, b.distance);
+      });
   return prey;
 }
 
@@ -42,17 +44,20 @@ std::vector<Prey> PreyOn(const HostIndex& host, const Job& job,
 
 std::optional<Eviction> EvictionOn(
     const HostIndex& host, const Job& job, const Group& group,
-    absl::Span<const Allocation* const> namesakes, Round& round) {
+    absl::Span<const Allocation* const> predecessors, Round& round) {
   const Resources wanted = ResourcesOf(group);
-  std::vector<Prey> prey = PreyOn(host, job, wanted, namesakes, round);
+  std::vector<PreemptionCandidate> prey =
+      PreemptionCandidatesOn(host, job, wanted, predecessors, round);
   round.CountEffort(host.unfinished.size());
-  // This asks about the first so many of the prey, but for one.
+  // Returns true if evicting the first `count` candidates, except the one at
+  // index `spared`, frees enough resources.
   const auto suffice = [&](size_t count, size_t spared = SIZE_MAX) {
-    std::vector<const Allocation*> gone(namesakes.begin(), namesakes.end());
+    std::vector<const Allocation*> gone(predecessors.begin(),
+                                        predecessors.end());
     for (size_t i = 0; i < count; ++i) {
       if (i != spared) gone.push_back(prey[i].allocation);
     }
-    const Room room(host, round.PromisedOf(host), gone);
+    const FreeCapacity room(host, round.ReservationOf(host), gone);
     return room.Lacks(wanted).empty() &&
            std::all_of(group.ports().begin(), group.ports().end(),
                        [&](const Port& port) {

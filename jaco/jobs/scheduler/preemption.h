@@ -1,4 +1,4 @@
-// The choice of allocations that make room for a more important one.
+// Chooses which allocations to preempt for one with a higher priority.
 
 #ifndef JACO_JOBS_SCHEDULER_PREEMPTION_H_
 #define JACO_JOBS_SCHEDULER_PREEMPTION_H_
@@ -13,18 +13,20 @@
 namespace jaco::jobs {
 
 struct Eviction {
-  // These are the victims, and those that are leaving anyway, as far as needed.
+  // The allocations whose resources are needed: the victims, and allocations
+  // that are already stopping.
   std::vector<const Allocation*> leaving;
   uint32_t victims = 0;
-  uint32_t top_priority = 0;  // of the victims
+  uint32_t top_priority = 0;  // The highest priority among the victims.
 };
 
-// The cheapest way to room for `group` on `host`, beside that of its
-// `namesakes`; nullopt when there is none. The lowest priorities go first, and
-// among those the nearest in size.
+// Returns the cheapest eviction that lets `group` fit on `host`, or nullopt if
+// there is none. The resources of `predecessors` count as free. Victims are
+// chosen by lowest priority, and then by how close they are to the group in
+// size.
 std::optional<Eviction> EvictionOn(
     const HostIndex& host, const Job& job, const Group& group,
-    absl::Span<const Allocation* const> namesakes, Round& round);
+    absl::Span<const Allocation* const> predecessors, Round& round);
 
 }  // namespace jaco::jobs
 

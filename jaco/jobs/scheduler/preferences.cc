@@ -4,16 +4,17 @@
 #include <cstdlib>
 #include <utility>
 
-#include "jaco/jobs/constraint.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
 
 namespace jaco::jobs {
 namespace {
 
 constexpr int64_t kWhole = 1'000'000;
 constexpr int64_t kWholePercent = 100;
-// A value that is to get nothing is worse than any that has too much.
+// The score of a value that should get no allocations. It is lower than the
+// score of any value that merely has too many.
 constexpr int64_t kLastResort = -kWhole * kWholePercent * 4 * kCountMax;
 
 int CountOf(const ValueCounts& counts, absl::string_view value) {
@@ -84,8 +85,8 @@ void Preferences::Know(const Profile& profile) {
   }
 }
 
-// The gain is the part of its share that a value lacks after one more. The
-// values without a target share the rest.
+// Returns the fraction of its target share that `value` would still lack after
+// one more allocation. Values without a target share the remaining percentage.
 int64_t Preferences::GainOf(const Rule& rule,
                             std::optional<absl::string_view> value) const {
   if (!value.has_value()) return kLastResort;
@@ -132,7 +133,8 @@ std::string Preferences::Forbids(const Profile& profile, int more) const {
   return "";
 }
 
-// Rules about one attribute share their counts.
+// Rules on the same attribute share their counts, so update each count only
+// once.
 void Preferences::Count(const Host& host, int change) {
   for (auto rule = rules_.begin(); rule != rules_.end(); ++rule) {
     const bool counted = std::any_of(

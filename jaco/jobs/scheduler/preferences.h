@@ -1,5 +1,5 @@
-// Affinities, spreads and distinct properties: all by which the attributes of a
-// host make it better or worse for one more allocation of a group.
+// Scores nodes for a group's next allocation by affinities and spreads, and
+// enforces distinct_property constraints.
 
 #ifndef JACO_JOBS_SCHEDULER_PREFERENCES_H_
 #define JACO_JOBS_SCHEDULER_PREFERENCES_H_
@@ -17,18 +17,20 @@
 
 namespace jaco::jobs {
 
-// The live allocations for each value of an attribute.
+// The number of live allocations for each value of an attribute.
 using ValueCounts = std::map<absl::string_view, int>;
-// The counts over all groups of a job, by the attribute.
+// The counts across all groups of a job, keyed by attribute.
 using JobCounts = std::map<std::string, ValueCounts>;
 
-// Preferences live until the tables change.
+// An instance is valid only until the tables change.
 class Preferences {
  public:
-  // Hosts with equal profiles are equally good.
+  // The properties of a node that affect its score. Nodes with equal profiles
+  // score the same.
   struct Profile {
     int64_t affinity = 0;
-    std::vector<std::optional<absl::string_view>> values;  // one for each rule
+    // One value for each rule.
+    std::vector<std::optional<absl::string_view>> values;
 
     bool operator<(const Profile& other) const {
       return std::tie(affinity, values) <
@@ -36,28 +38,28 @@ class Preferences {
     }
   };
 
-  // All arguments outlive this. The groups of a job share `of_job`.
+  // All arguments must outlive the object. The groups of a job share `of_job`.
   Preferences(const JobTables& tables, const Job& job, const Group& group,
               JobCounts* of_job);
 
   bool empty() const { return affinities_.empty() && rules_.empty(); }
   Profile ProfileOf(const Host& host) const;
-  // A host with this profile could take the group. An even spread is over the
-  // values that are known so.
+  // Records that a node with this profile could run the group. An even spread
+  // is computed over the attribute values recorded here.
   void Know(const Profile& profile);
 
-  // The gain of one more allocation there. Affinities and spreads each give a
-  // million at most.
+  // Returns the score for placing one more allocation on a node with this
+  // profile. Affinities and spreads each contribute at most one million.
   int64_t Score(const Profile& profile) const;
-  // The text of the distinct_property that `more` allocations there would
-  // break; empty when there is none.
+  // Returns the text of the distinct_property constraint that adding `more`
+  // allocations would violate, or an empty string if there is none.
   std::string Forbids(const Profile& profile, int more = 1) const;
 
-  // `change` may be negative.
+  // Adds `change`, which may be negative, to the counts for the node.
   void Count(const Host& host, int change);
 
  private:
-  // One of `spread` and `distinct` is set.
+  // Exactly one of `spread` and `distinct` is set.
   struct Rule {
     const std::string* attribute = nullptr;
     const Spread* spread = nullptr;

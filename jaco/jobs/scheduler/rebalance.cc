@@ -1,18 +1,19 @@
-// The placer's search for allocations that would be better off elsewhere.
+// The part of `Placer` that finds allocations to move to better nodes.
 
 #include <algorithm>
 #include <tuple>
 
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/scheduler/placer.h"
 
 namespace jaco::jobs {
 namespace {
 
-// The search ends when so many hosts were tried in vain, the worst first.
+// Source nodes are tried worst first. The search stops after this many have
+// yielded no move.
 constexpr size_t kSourcesMax = 32;
-// A move for load alone leaves its target this much, in millionths, below where
-// its source was.
+// A move that only balances load must leave the target's load at least this far
+// below the source's previous load, in millionths.
 constexpr int64_t kLoadMargin = 100'000;
 
 }  // namespace
@@ -26,7 +27,8 @@ std::vector<std::pair<GroupIndex::Entry, Placer::Choice>> Placer::Rebalance(
   }
   while (!preferences_.empty() && LookAtNextHost()) {
   }
-  // The keys are the score, the group's allocations, the load, and the place.
+  // Sorted by score, the node's number of allocations of the group, the node's
+  // load, and the index in `live`.
   std::set<std::tuple<int64_t, int, int64_t, size_t>> worst_first;
   for (size_t i = 0; i < live.size(); ++i) {
     const HostIndex& host = *live[i].host;
@@ -35,11 +37,13 @@ std::vector<std::pair<GroupIndex::Entry, Placer::Choice>> Placer::Rebalance(
                         i);
   }
   std::vector<std::pair<GroupIndex::Entry, Choice>> moves;
-  std::set<uint64_t> settled;  // hosts, by their create_index
+  // The create_index of each node that yielded no move.
+  std::set<uint64_t> settled;
   for (const auto& key : worst_first) {
     if (moves.size() == count || settled.size() == kSourcesMax) break;
     const GroupIndex::Entry& entry = live[std::get<size_t>(key)];
-    // A name that can remember no further host on which it has failed stays.
+    // Do not move an allocation whose reschedule history is full, because it
+    // could not record another node on which it failed.
     if (settled.contains(entry.host->host->create_index()) ||
         entry.allocation->reschedules_size() >= kReschedulesKept) {
       continue;
@@ -53,8 +57,9 @@ std::vector<std::pair<GroupIndex::Entry, Placer::Choice>> Placer::Rebalance(
   return moves;
 }
 
-// Scores decide first, then the spread of the group, then load. No later one
-// undoes what an earlier one has gained.
+// Moves the allocation if there is a better node. Nodes are compared by score,
+// then by the spread of the group, then by load. A move never trades an earlier
+// criterion for a later one.
 std::optional<Placer::Choice> Placer::TryMove(const GroupIndex::Entry& entry) {
   const HostIndex& source = *entry.host;
   const bool left = Leave(*entry.allocation);
@@ -76,7 +81,9 @@ std::optional<Placer::Choice> Placer::TryMove(const GroupIndex::Entry& entry) {
   return Take(*std::move(pick));
 }
 
-// The load of a host says little while something is leaving it.
+// Returns true if moving one allocation clearly improves the balance of load.
+// Returns false while an allocation is leaving `source`, because its load is
+// about to change.
 bool Placer::Relieves(const HostIndex& source, const HostIndex& target) const {
   for (const auto& [serial, allocation] : source.unfinished) {
     if (round_.IsLeaving(*allocation)) return false;
@@ -85,7 +92,7 @@ bool Placer::Relieves(const HostIndex& source, const HostIndex& target) const {
   relieved.Add(resources_, -1);
   Usage burdened = target.used;
   burdened.Add(resources_);
-  if (const Promised* promised = round_.PromisedOf(target))
+  if (const Reservation* promised = round_.ReservationOf(target))
     burdened.Add(promised->usage);
   const int64_t load = RankOf(source, source.used).load;
   return RankOf(source, relieved).load < load &&

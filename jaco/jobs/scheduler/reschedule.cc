@@ -33,7 +33,8 @@ std::optional<Duration> RescheduleDelay(const ReschedulePolicy& policy,
     const Duration before = events.size() < 2
                                 ? Duration()
                                 : Nanoseconds(events.rbegin()[1].delay_ns());
-    // A delay that fell back to the first one begins a new series.
+    // If the last delay was reset to the initial one, start a new Fibonacci
+    // series.
     next = before > last ? last : last + before;
   }
   return std::clamp(next, first, max);

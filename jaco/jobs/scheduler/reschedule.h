@@ -4,13 +4,13 @@
 #include <optional>
 
 #include "jaco/base/time.h"
-#include "jaco/jobs/job.pb.h"
-#include "jaco/jobs/rows.pb.h"
+#include "jaco/jobs/model/job.pb.h"
+#include "jaco/jobs/model/rows.pb.h"
 
 namespace jaco::jobs {
 
-// The time from the end of a failed allocation to its replacement; nullopt when
-// the policy is used up.
+// Returns how long to wait before replacing a failed allocation, or nullopt if
+// the policy has no attempts left.
 std::optional<Duration> RescheduleDelay(const ReschedulePolicy& policy,
                                         const Allocation& failed);
 

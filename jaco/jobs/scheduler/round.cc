@@ -1,6 +1,7 @@
 #include "jaco/jobs/scheduler/round.h"
 
-#include "jaco/jobs/facts.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
 
@@ -26,8 +27,9 @@ const HostIndex* Round::Walk::Next() {
   return (untouched_++)->index;
 }
 
-// People type the beginnings of ids, so a few are far apart. Many count on from
-// there: rows with neighbouring keys are much faster to put into the tables.
+// Users type ID prefixes, so the first few IDs of a round get random prefixes.
+// Later IDs count up from there, because rows with adjacent keys are much
+// faster to insert into the tables.
 std::string Round::NewId() {
   constexpr uint64_t kFarApart = 8;
   id_start_ = ++ids_ <= kFarApart ? prng_.Next() : id_start_ + 1;
@@ -35,14 +37,15 @@ std::string Round::NewId() {
   return UuidOf(high, prng_.Next());
 }
 
-const Promised* Round::PromisedOf(const HostIndex& host) const {
+const Reservation* Round::ReservationOf(const HostIndex& host) const {
   const auto touched = touched_.find(&host);
   return touched == touched_.end() ? nullptr : &touched->second.promised;
 }
 
 HostRank Round::RankOf(const HostIndex& host) const {
   Usage used = host.used;
-  if (const Promised* promised = PromisedOf(host)) used.Add(promised->usage);
+  if (const Reservation* promised = ReservationOf(host))
+    used.Add(promised->usage);
   return jobs::RankOf(host, used);
 }
 
@@ -50,8 +53,8 @@ void Round::Promise(const HostIndex& host, const Resources& resources,
                     absl::Span<const uint32_t> ports) {
   touched_ranks_.erase(RankOf(host));
   const size_t number = touched_.size();
-  Promised& promised = touched_.try_emplace(&host, Touched{.number = number})
-                           .first->second.promised;
+  Reservation& promised = touched_.try_emplace(&host, Touched{.number = number})
+                              .first->second.promised;
   promised.usage.Add(resources);
   promised.ports.insert(ports.begin(), ports.end());
   touched_ranks_.insert(RankOf(host));

@@ -1,5 +1,5 @@
-// The plans that go into one command. Later ones know what earlier ones have
-// taken.
+// A scheduling round: the plans that go into one command. Each plan sees the
+// resources that earlier plans in the round have reserved.
 
 #ifndef JACO_JOBS_SCHEDULER_ROUND_H_
 #define JACO_JOBS_SCHEDULER_ROUND_H_
@@ -14,20 +14,20 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/types/span.h"
 #include "jaco/base/prng.h"
+#include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/job_tables.h"
-#include "jaco/jobs/state/room.h"
 
 namespace jaco::jobs {
 
-// The tables do not change while a round lives.
+// The tables must not change while a `Round` exists.
 class Round {
  public:
-  // The hosts that take work, the least loaded first, as they were when the
-  // walk began.
+  // Iterates over the ready, eligible nodes in order of increasing load. The
+  // order is fixed when the walk begins.
   class Walk {
    public:
     explicit Walk(const Round& round);
-    // The result is null behind the last.
+    // Returns the next node, or null after the last.
     const HostIndex* Next();
 
    private:
@@ -37,7 +37,8 @@ class Round {
     size_t next_touched_ = 0;
   };
 
-  // Ids and ports follow from `seed`. The round has room for so many `changes`.
+  // IDs and ports are derived from `seed`. `changes` is the number of row
+  // changes that the round may make.
   Round(const JobTables& tables, uint64_t seed, int64_t changes)
       : tables_(tables), prng_(seed), changes_left_(changes) {}
 
@@ -45,16 +46,16 @@ class Round {
   Prng& prng() { return prng_; }
   std::string NewId();
 
-  // The result is null for a host of which nothing is taken.
-  const Promised* PromisedOf(const HostIndex& host) const;
+  // Returns what this round has reserved on the node, or null if nothing.
+  const Reservation* ReservationOf(const HostIndex& host) const;
   HostRank RankOf(const HostIndex& host) const;
   void Promise(const HostIndex& host, const Resources& resources,
                absl::Span<const uint32_t> ports);
 
-  // A plan of this round stops the allocation, to free its room or to relieve
-  // its host.
+  // Records that a plan in this round stops the allocation, for preemption or
+  // rebalancing.
   void Dismiss(const Allocation& allocation) { dismissed_.insert(&allocation); }
-  // Whether an allocation that has not finished is about to.
+  // Returns true if an unfinished allocation is stopping or will be stopped.
   bool IsLeaving(const Allocation& allocation) const {
     return allocation.stop() != STOP_REASON_NONE ||
            dismissed_.contains(&allocation);
@@ -62,14 +63,15 @@ class Round {
 
   bool IsFull() const { return changes_left_ <= 0; }
   void CountChanges(int64_t changes) { changes_left_ -= changes; }
-  // The effort is the number of hosts and allocations that were looked at.
+  // Returns the number of nodes and allocations examined so far.
   uint64_t effort() const { return effort_; }
   void CountEffort(uint64_t effort) { effort_ += effort; }
 
  private:
   struct Touched {
-    Promised promised;
-    size_t number = 0;  // of those that were touched before it
+    Reservation promised;
+    // The number of nodes that were touched before this one.
+    size_t number = 0;
   };
 
   const JobTables& tables_;
@@ -77,8 +79,9 @@ class Round {
   int64_t changes_left_;
   uint64_t effort_ = 0;
   uint64_t ids_ = 0;
-  uint64_t id_start_ = 0;  // the first 32 bits of the last one
-  // These two are only looked up: their order reaches nobody.
+  uint64_t id_start_ = 0;  // The first 32 bits of the last ID.
+  // These two containers are never iterated, so their unspecified order cannot
+  // affect a plan.
   absl::flat_hash_set<const Allocation*> dismissed_;
   absl::flat_hash_map<const HostIndex*, Touched> touched_;
   std::set<HostRank> touched_ranks_;

@@ -3,16 +3,16 @@
 #include <limits>
 #include <set>
 
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/scheduler/group_scheduler.h"
 #include "jaco/jobs/scheduler/placer.h"
 
 namespace jaco::jobs {
 namespace {
 
-// `version` is null for a job that is gone.
+// Plans all groups of a job. `version` is null if the job has been purged.
 void ScheduleJob(const std::string& job_id, const JobVersion* version,
-                 Draft& draft, Forecast* forecast) {
+                 PlanBuilder& draft, DryRunResult* forecast) {
   const JobIndex& index = draft.round->tables().IndexOfJob(job_id);
   const bool wanted =
       version != nullptr && !version->stop() && !IsParent(version->job());
@@ -28,20 +28,20 @@ void ScheduleJob(const std::string& job_id, const JobVersion* version,
   if (!wanted) return;
   const Job& job = version->job();
   for (int i = 0; i < job.groups_size() && !draft.plan.more(); ++i) {
-    const GroupForecast counts = ScheduleGroup(*version, i, draft);
+    const GroupDryRunResult counts = ScheduleGroup(*version, i, draft);
     if (forecast != nullptr) forecast->groups[job.groups(i).name()] = counts;
   }
 }
 
 }  // namespace
 
-Plan Schedule(const std::string& job_id, const Occasion& occasion,
+Plan Schedule(const std::string& job_id, const ScheduleOptions& occasion,
               Round* round) {
   const JobVersion* version = round->tables().FindCurrent(job_id);
-  Draft draft{.round = round, .occasion = occasion};
+  PlanBuilder draft{.round = round, .occasion = occasion};
   draft.plan.set_job_id(job_id);
   draft.plan.set_version_index(version == nullptr ? 0 : version->index());
-  // A sysbatch job that has ended is not taken up again without an evaluation.
+  // A finished sysbatch job is not started again without an evaluation.
   if (version == nullptr || version->job().type() != JOB_TYPE_SYSBATCH ||
       round->tables().StatusOf(job_id) != JobStatus::kDead) {
     ScheduleJob(job_id, version, draft, nullptr);
@@ -54,7 +54,8 @@ bool HasChanges(const Plan& plan) {
          !plan.placements().empty();
 }
 
-Forecast DryRun(const JobTables& tables, const Job& job, int64_t now_unix_ms) {
+DryRunResult DryRun(const JobTables& tables, const Job& job,
+                    int64_t now_unix_ms) {
   constexpr uint64_t kNew = std::numeric_limits<uint64_t>::max();
   const JobVersion* current = tables.FindCurrent(job.id());
   const bool unchanged =
@@ -66,10 +67,10 @@ Forecast DryRun(const JobTables& tables, const Job& job, int64_t now_unix_ms) {
   version.set_job_create_index(
       current == nullptr ? kNew : current->job_create_index());
   Round round(tables, /*seed=*/0, std::numeric_limits<int64_t>::max());
-  Draft draft{.round = &round,
-              .occasion = {.now_unix_ms = now_unix_ms},
-              .paced = false};
-  Forecast forecast;
+  PlanBuilder draft{.round = &round,
+                    .occasion = {.now_unix_ms = now_unix_ms},
+                    .paced = false};
+  DryRunResult forecast;
   ScheduleJob(job.id(), &version, draft, &forecast);
   std::set<std::string> victims;
   for (const Placement& placement : draft.plan.placements()) {
@@ -83,7 +84,7 @@ Forecast DryRun(const JobTables& tables, const Job& job, int64_t now_unix_ms) {
   forecast.victims.assign(victims.begin(), victims.end());
   for (const Group& group : job.groups()) {
     if (unchanged || IsParent(job)) break;
-    GroupForecast& counts = forecast.groups[group.name()];
+    GroupDryRunResult& counts = forecast.groups[group.name()];
     counts.canary = counts.destructive > 0 ? group.update().canaries() : 0;
   }
   forecast.unplaced.assign(draft.plan.unplaced().begin(),

@@ -1,5 +1,5 @@
-// The scheduler is a function of the tables: it
-// compares what a job wants with what there is, and plans the difference.
+// The scheduler is a pure function of the tables. It compares a job's desired
+// state with its allocations and plans the changes between them.
 
 #ifndef JACO_JOBS_SCHEDULER_SCHEDULER_H_
 #define JACO_JOBS_SCHEDULER_SCHEDULER_H_
@@ -7,30 +7,32 @@
 #include <cstdint>
 #include <string>
 
-#include "jaco/jobs/command.pb.h"
-#include "jaco/jobs/forecast.h"
+#include "jaco/jobs/model/command.pb.h"
+#include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/scheduler/round.h"
 
 namespace jaco::jobs {
 
-struct Occasion {
+struct ScheduleOptions {
   int64_t now_unix_ms = 0;
   bool force_reschedule = false;
-  // Reschedules up to this time have waited long enough, whatever the clock
-  // says.
+  // Reschedules that are due by this time count as due, regardless of the
+  // clock.
   int64_t waited_until_unix_ms = 0;
 };
 
-// Plans for one job as much as the round has room for. The fields about the
-// evaluation are left to the caller. A round has one plan of a job at most.
-Plan Schedule(const std::string& job_id, const Occasion& occasion,
+// Plans as many changes for one job as fit in the round. The caller fills in
+// the plan's evaluation fields. Call this at most once per job and round.
+Plan Schedule(const std::string& job_id, const ScheduleOptions& occasion,
               Round* round);
 
-// Whether the plan changes an allocation.
+// Returns true if the plan changes any allocation.
 bool HasChanges(const Plan& plan);
 
-// The outcome of registering `job`, which CheckRegister has accepted.
-Forecast DryRun(const JobTables& tables, const Job& job, int64_t now_unix_ms);
+// Returns what registering `job` would do. The job must have passed
+// CheckRegister.
+DryRunResult DryRun(const JobTables& tables, const Job& job,
+                    int64_t now_unix_ms);
 
 }  // namespace jaco::jobs
 

@@ -34,8 +34,8 @@ class SchedulerTest : public ::testing::Test, public testing::JobRig {
                     "' deadline_ns: ", deadline_ns, " }"));
     Settle();
   }
-  // The first of two allocations has made way for a new version. The result is
-  // the old version.
+  // Starts an update in which the first of two allocations has stopped to make
+  // way for the new version. Returns the old job.
   Job BeginUpdate() {
     AddHosts(2);
     Job job = JobOf("a", 2, kOneAtATime);
@@ -255,7 +255,7 @@ TEST_F(SchedulerTest, ADryRunCountsTheWholeUpdateAndChangesNothing) {
   Launch(JobOf("a", 2, kOneAtATime));
   Obey();
   const fsm::Digest before = rows.rows().digest();
-  const Forecast forecast =
+  const DryRunResult forecast =
       DryRun(tables, Changed(JobOf("a", 3, kOneAtATime)), now_ms);
   EXPECT_EQ(forecast.groups.at("g").destructive, 2);
   EXPECT_EQ(forecast.groups.at("g").place, 1);

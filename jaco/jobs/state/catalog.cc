@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/variables.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/variables.h"
 
 namespace jaco::jobs {
 namespace {
@@ -42,7 +42,7 @@ Instance InstanceOf(const Job& job, const Group& group, int position,
   instance.set_port(PortOf(service.port(), allocation.ports()));
   instance.set_healthy(IsHealthy(allocation, group, position));
   instance.set_position(static_cast<uint32_t>(position));
-  // Few texts have variables, and these take a while to gather.
+  // Build the variables lazily, because that is slow and few strings use them.
   std::optional<Variables> variables;
   const auto filled = [&](const std::string& text) {
     if (text.find("${") == text.npos) return text;
@@ -64,7 +64,8 @@ Instance InstanceOf(const Job& job, const Group& group, int position,
   return instance;
 }
 
-// `name` is empty for all services.
+// Appends the allocation's instances of the service `name`, or of all its
+// services if `name` is empty.
 void AddInstances(const JobTables& tables, const Allocation& allocation,
                   const std::string& name, std::vector<Instance>& instances) {
   const Host* host = tables.FindHost(allocation.host_id());

@@ -1,5 +1,5 @@
-// The services of the allocations that are wanted. They follow from those rows,
-// so nothing has to be registered, and nothing can be left behind.
+// The service catalog. It is derived from the rows of live allocations, so
+// services need no registration and cannot leave stale entries.
 
 #ifndef JACO_JOBS_STATE_CATALOG_H_
 #define JACO_JOBS_STATE_CATALOG_H_
@@ -7,22 +7,23 @@
 #include <string>
 #include <vector>
 
-#include "jaco/jobs/agent.pb.h"
+#include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 
 namespace jaco::jobs {
 
-// The instances of the service with this name, healthy or not, the oldest
-// first. Index::services has all names.
+// Returns the healthy and unhealthy instances of a service, oldest first.
+// Index::services lists all service names.
 std::vector<Instance> InstancesOf(const JobTables& tables,
                                   const std::string& name);
-// The instances of one allocation; none unless it is live and its tasks have
-// begun.
+// Returns the service instances of one allocation. There are none unless the
+// allocation is live and its tasks have been reported.
 std::vector<Instance> InstancesOf(const JobTables& tables,
                                   const Allocation& allocation);
 
-// The state of a check, by the positions of its service in the group and of
-// itself in that; pending if the agent has not told it.
+// Returns the state of a check, which is pending until the agent reports it.
+// `service` is an index into the group's services, and `check` is an index into
+// that service's checks.
 const CheckState& StateOf(const Allocation& allocation, const Group& group,
                           int service, int check);
 

@@ -4,14 +4,15 @@
 
 #include "jaco/base/error.h"
 #include "jaco/base/hash.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/garbage.h"
 #include "jaco/jobs/state/machine.h"
 
 namespace jaco::jobs {
 namespace {
 
-// The jobs that are gone have no say in it.
+// The priority of evaluations whose job no longer exists.
 constexpr uint32_t kUsualPriority = 50;
 
 template <typename Row>
@@ -25,7 +26,7 @@ absl::StatusOr<Outcome> Apply(const fsm::CommandContext& context,
                               const Command& command, JobTables* tables) {
   if (!context.has_cluster) {
     return MakeError(ErrorCode::kClusterUninitialized,
-                     "there is no cluster that could run jobs");
+                     "cannot run jobs: the cluster is not initialized");
   }
   Change change(context, command, tables);
   if (absl::Status status = change.Run(); !status.ok()) return status;
@@ -151,8 +152,8 @@ void Change::Ask(Evaluation evaluation) {
   Save(std::move(evaluation));
 }
 
-// A new modify_index keeps a plan that is under way from closing the
-// evaluation.
+// Reuses a pending evaluation if possible. Saving it with a new modify_index
+// prevents a plan that is already in flight from closing it.
 std::string Change::Wake(const std::string& job_id, absl::string_view trigger,
                          const std::string& host_id) {
   const JobIndex& job = tables_.IndexOfJob(job_id);

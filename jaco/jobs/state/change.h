@@ -1,4 +1,5 @@
-// One command at work on the tables. Only the machine's own files include this.
+// Applies one command to the job tables. Only the state machine includes this
+// header.
 
 #ifndef JACO_JOBS_STATE_CHANGE_H_
 #define JACO_JOBS_STATE_CHANGE_H_
@@ -12,7 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/resource.h"
-#include "jaco/jobs/command.pb.h"
+#include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 
 namespace jaco::jobs {
@@ -22,10 +23,11 @@ absl::Status Refused(const Words&... words) {
   return MakeError(ErrorCode::kValidationFailed, absl::StrCat(words...));
 }
 
-// Rows are changed as copies, which Save stamps and puts back.
+// To change a row, modify a copy and pass it to `Save`, which sets the modify
+// index and time and stores the row.
 class Change {
  public:
-  // All arguments outlive it.
+  // All arguments must outlive the object.
   Change(const fsm::CommandContext& context, const Command& command,
          JobTables* tables)
       : context_(context), command_(command), tables_(*tables) {}
@@ -37,7 +39,7 @@ class Change {
   uint64_t index() const { return context_.index.value(); }
   int64_t now() const { return context_.time_unix_ms; }
 
-  // change.cc.
+  // Defined in change.cc.
   absl::Status RunCommand();
   void Save(Allocation allocation);
   void Save(Evaluation evaluation);
@@ -46,35 +48,35 @@ class Change {
   std::string NewId();
   Evaluation NewEvaluation(const std::string& job_id,
                            absl::string_view trigger);
-  // Makes an evaluation that a client waits for.
+  // Saves an evaluation that a client will wait for.
   void Ask(Evaluation evaluation);
-  // Sees to it that the job is looked at after this command, and gives the id
-  // of the evaluation; empty when there is nothing to look at.
+  // Ensures that the job is evaluated after this command. Returns the ID of the
+  // evaluation, or an empty string if there is nothing to evaluate.
   std::string Wake(const std::string& job_id, absl::string_view trigger,
                    const std::string& host_id = "");
   void Forget(const Garbage& garbage);
   absl::Status Configure(const SchedulerChange& wish);
 
-  // change_jobs.cc.
+  // Defined in change_jobs.cc.
   absl::Status Register(const JobRegister& wish);
   absl::Status StopJob(const JobStop& wish);
   absl::Status Evaluate(const JobEvaluate& wish);
   absl::Status Revert(const JobRevert& wish);
   absl::Status SetStable(const JobStable& wish);
   absl::Status Scale(const JobScale& wish);
-  // A version that is `proven` needs no canaries.
+  // Adds a job version. A `proven` version is deployed without canaries.
   void AddVersion(JobVersion version, bool proven = false);
-  // Asks for an evaluation, unless the job is a parent.
+  // Creates an evaluation for the client, unless the job is a parent.
   void AskAbout(const std::string& job_id, absl::string_view trigger);
 
-  // change_children.cc.
+  // Defined in change_children.cc.
   absl::Status Dispatch(const JobDispatch& wish);
   absl::Status Force(const JobForce& wish);
   void Start(const Launch& launch);
   absl::Status AddChild(Job child, const std::string& id,
                         absl::string_view trigger);
 
-  // change_deployments.cc.
+  // Defined in change_deployments.cc.
   void BeginDeployment(const JobVersion& version, bool proven);
   void CancelDeployment(const std::string& job_id, absl::string_view why);
   absl::Status Steer(const DeploymentChange& wish);
@@ -83,32 +85,33 @@ class Change {
   absl::Status Judge(const DeploymentChange::Verdicts& wish,
                      const Deployment& deployment);
   void Judge(Allocation& allocation, Verdict verdict);
-  void Enrol(Allocation& allocation, const Deployment* deployment);
+  void JoinDeployment(Allocation& allocation, const Deployment* deployment);
   void FailIfStalled(const Stall& stall);
   void FailDeployment(Deployment& deployment, absl::string_view why);
   void NoteProgress(GroupDeployment& stage) const;
-  // The copy that this command works on; null unless the deployment is active.
+  // Returns this command's working copy of a deployment, or null if the
+  // deployment is not active.
   Deployment* DraftOf(const std::string& id);
   void Advance(Deployment& deployment);
   void SaveDeployments();
 
-  // change_allocations.cc.
+  // Defined in change_allocations.cc.
   absl::Status StopAllocation(const AllocationStop& wish);
   void Take(const Report& report);
   void TakeProgress(const Allocation& allocation, const Report& report);
-  void TakeMoveBack(Allocation allocation);
+  void UndoRebalanceMove(Allocation allocation);
   void TakeLate(Allocation allocation, const Report& report);
   Verdict VerdictBy(const Report& report, const Allocation& allocation) const;
   void Halt(Allocation allocation, StopReason reason);
   void Lose(Allocation allocation);
   void Finish(Allocation allocation, ClientStatus status);
   void Unfence(Allocation allocation);
-  void PassNameOn(const Allocation& from);
+  void ReleaseSuccessor(const Allocation& from);
   bool MustWait(const Allocation& allocation) const;
   void ReleaseIfFree(const Allocation& allocation);
   bool IsRolling(const std::string& job_id) const;
 
-  // change_hosts.cc.
+  // Defined in change_hosts.cc.
   absl::Status Register(const HostRegister& wish);
   absl::Status SetDrain(const HostDrain& wish);
   absl::Status SetEligibility(const HostEligibility& wish);
@@ -123,13 +126,14 @@ class Change {
   void Note(Host& host, absl::string_view subsystem,
             absl::string_view message) const;
 
-  // change_plans.cc.
+  // Defined in change_plans.cc.
   void Carry(const Plan& plan);
   void Close(const Plan& plan);
   std::string KeepBlocked(const Plan& plan);
   void KeepDelayed(const Plan& plan);
 
-  // change_placements.cc; false: the part no longer fits the state.
+  // Defined in change_placements.cc. These return false if their part of the
+  // plan is no longer valid for the current state.
   bool Update(const std::string& id, const JobVersion& version);
   bool Adopt(const std::string& id, const JobVersion& version);
   bool Place(const Placement& placement, const Plan& plan,
@@ -143,8 +147,8 @@ class Change {
   const Command& command_;
   JobTables& tables_;
   Outcome outcome_;
-  uint64_t made_ = 0;                         // ids and serial numbers
-  std::map<std::string, Deployment> drafts_;  // by id
+  uint64_t made_ = 0;  // Counts the IDs and serial numbers generated.
+  std::map<std::string, Deployment> drafts_;  // Keyed by deployment ID.
 };
 
 }  // namespace jaco::jobs

@@ -1,21 +1,23 @@
-// The life of an allocation after its placement, and the passing on of its
-// name.
+// Handles an allocation after its placement: reports, stopping, and releasing
+// the next allocation with the same name.
 
 #include <algorithm>
 #include <utility>
 
 #include "jaco/base/error.h"
 #include "jaco/base/time.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/machine.h"
 
 namespace jaco::jobs {
 namespace {
 
-// A supervisor ends its task this long after the last poll that was answered,
-// at the latest. The eighth is for clocks that run at different rates.
+// Returns how long a lost allocation's tasks may keep running after the last
+// successful poll, before their supervisors have stopped them. The extra eighth
+// allows for clock drift.
 int64_t FenceOf(const Group& group) {
   if (group.stop_on_client_after_ns() == 0) return 0;
   int64_t kill_ns = 0;
@@ -36,7 +38,8 @@ bool IsWithinLimits(const TaskState& task) {
                      });
 }
 
-// Only the work of a batch job is ever done.
+// Returns true if the report says that a batch job's work is done. Other job
+// types never succeed.
 bool Succeeds(const JobTables& tables, const Allocation& allocation,
               const Report& report) {
   return report.status() == CLIENT_STATUS_COMPLETE && report.succeeded() &&
@@ -77,7 +80,8 @@ void Change::Take(const Report& report) {
   const Allocation* known = index.Find(report.id());
   if (known == nullptr || known->held() || !IsWellFormed(report)) return;
   if (report.revision() <= known->report_revision()) return;
-  // The agent may have gone on otherwise since its restart.
+  // Ignore reports from before the agent's latest restart, because its state
+  // may have diverged since.
   const Host* host = index.host;
   if (host == nullptr || report.revision() >> 32 != host->start_count()) return;
   if (IsFinished(*known) && known->status() != CLIENT_STATUS_LOST) return;
@@ -93,7 +97,8 @@ void Change::Take(const Report& report) {
   const bool succeeded = Succeeds(tables_, allocation, report);
   allocation.set_succeeded(succeeded);
   Judge(allocation, VerdictBy(report, *known));
-  // An allocation of an older version does not count for the one in force.
+  // If the allocation ran an older version, the current version still has to
+  // run.
   const bool leaves_gap = !succeeded || IsRolling(job_id);
   Finish(std::move(allocation), report.status());
   if (was_live && leaves_gap) Wake(job_id, "alloc-failure");
@@ -103,7 +108,7 @@ void Change::TakeProgress(const Allocation& allocation, const Report& report) {
   if (allocation.cause() == CAUSE_REBALANCE && IsLive(allocation) &&
       !report.healthy() && allocation.deployment_id().empty() &&
       report.overdue_version() == allocation.version_index()) {
-    return TakeMoveBack(allocation);
+    return UndoRebalanceMove(allocation);
   }
   const Verdict verdict = VerdictBy(report, allocation);
   const bool health_changes =
@@ -124,9 +129,9 @@ void Change::TakeProgress(const Allocation& allocation, const Report& report) {
   }
 }
 
-// The host is noted as a reschedule would note it, so that nothing moves there
-// again.
-void Change::TakeMoveBack(Allocation allocation) {
+// Undoes a rebalancing move that did not become healthy. The node is recorded
+// in the reschedule history, so that the allocation is not moved there again.
+void Change::UndoRebalanceMove(Allocation allocation) {
   const std::string job_id = allocation.job_id();
   Reschedule& event = *allocation.add_reschedules();
   event.set_unix_ms(now());
@@ -138,8 +143,8 @@ void Change::TakeMoveBack(Allocation allocation) {
   Wake(job_id, "alloc-failure");
 }
 
-// The result is none unless the report settles an open question of a
-// deployment.
+// Returns the deployment health that `report` decides, or VERDICT_NONE if it
+// decides nothing or the health is already set.
 Verdict Change::VerdictBy(const Report& report,
                           const Allocation& allocation) const {
   if (allocation.deployment_id().empty() ||
@@ -161,8 +166,9 @@ Verdict Change::VerdictBy(const Report& report,
              : VERDICT_NONE;
 }
 
-// The allocation stays lost. Its end lifts the fence, and work that it has
-// done is not begun again.
+// Handles a report about a lost allocation, which stays lost. If the allocation
+// has finished, its fence is lifted. If it succeeded, its work is not run
+// again.
 void Change::TakeLate(Allocation allocation, const Report& report) {
   if (!IsFinished(report.status())) return;
   const std::string job_id = allocation.job_id();
@@ -172,8 +178,8 @@ void Change::TakeLate(Allocation allocation, const Report& report) {
   if (succeeded) Wake(job_id, "node-update");
 }
 
-// The scheduler replaces a few allocations at a time then, and goes on by
-// their health.
+// Returns true if the scheduler may be replacing the job's allocations a few at
+// a time, in which case it needs to see changes in their health.
 bool Change::IsRolling(const std::string& job_id) const {
   const JobVersion* current = tables_.FindCurrent(job_id);
   if (current == nullptr) return false;
@@ -184,7 +190,8 @@ bool Change::IsRolling(const std::string& job_id) const {
           tables_.index().rebalancing.contains(job_id));
 }
 
-// No agent has heard of one that is held, so nobody would report its end.
+// Marks an allocation as stopped. A held allocation finishes immediately,
+// because no agent knows about it and could report it finished.
 void Change::Halt(Allocation allocation, StopReason reason) {
   allocation.set_stop(reason);
   allocation.set_order_index(index());
@@ -213,7 +220,7 @@ void Change::Finish(Allocation allocation, ClientStatus status) {
   allocation.set_finish_unix_ms(now());
   Save(std::move(allocation));
   const Allocation& finished = *tables_.FindAllocation(id);
-  PassNameOn(finished);
+  ReleaseSuccessor(finished);
   const AllocationList awaiting =
       tables_.IndexOfHost(finished.host_id()).awaiting;
   for (const auto& [serial, other] : awaiting) ReleaseIfFree(*other);
@@ -224,14 +231,15 @@ void Change::Unfence(Allocation allocation) {
   const std::string id = allocation.id();
   allocation.set_fence_ns(0);
   Save(std::move(allocation));
-  PassNameOn(*tables_.FindAllocation(id));
+  ReleaseSuccessor(*tables_.FindAllocation(id));
 }
 
-// Only the newest allocation of a name can be held.
-void Change::PassNameOn(const Allocation& from) {
-  const std::vector<const Allocation*> namesakes =
-      tables_.AllocationsIn(from.job_id(), from.group(), SeatOf(from));
-  const Allocation& newest = *namesakes.back();
+// Releases the next allocation with the same name as `from`, if possible. Only
+// the newest allocation with a name can be held.
+void Change::ReleaseSuccessor(const Allocation& from) {
+  const std::vector<const Allocation*> predecessors =
+      tables_.AllocationsIn(from.job_id(), from.group(), PlacementKeyOf(from));
+  const Allocation& newest = *predecessors.back();
   if (!newest.held()) return;
   if (from.succeeded() && from.version_index() == newest.version_index()) {
     return Halt(newest, STOP_REASON_NOT_NEEDED);
@@ -240,8 +248,9 @@ void Change::PassNameOn(const Allocation& from) {
 }
 
 bool Change::MustWait(const Allocation& allocation) const {
-  for (const Allocation* namesake : tables_.AllocationsIn(
-           allocation.job_id(), allocation.group(), SeatOf(allocation))) {
+  for (const Allocation* namesake :
+       tables_.AllocationsIn(allocation.job_id(), allocation.group(),
+                             PlacementKeyOf(allocation))) {
     if (namesake != &allocation && HoldsName(*namesake)) return true;
   }
   const HostIndex& host = tables_.IndexOfHost(allocation.host_id());

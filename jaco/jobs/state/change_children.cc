@@ -1,5 +1,5 @@
-// Parameterized and periodic jobs get children. A child and its evaluation are
-// one entry of the log.
+// Creates the children of parameterized and periodic jobs. One log entry
+// creates both a child and its evaluation.
 
 #include <algorithm>
 #include <string>
@@ -10,8 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/base/error.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/change.h"
 
 namespace jaco::jobs {
@@ -42,8 +42,9 @@ absl::Status CheckMeta(const Parameterized& rules, const Pairs& given) {
     bytes += pair.ByteSizeLong() + 1;
     if (bytes > kDispatchMetaBytesMax ||
         absl::StrContains(pair.value(), '\0')) {
-      return Refused("Dispatch meta has a null character, or more than ",
-                     kDispatchMetaBytesMax, " bytes");
+      return Refused(
+          "Dispatch meta contains a null character or is larger than ",
+          kDispatchMetaBytesMax, " bytes");
     }
     SetValue(pair.key(), "", &meta);
     if (!has(rules.meta_required(), pair.key()) &&
@@ -78,7 +79,8 @@ absl::Status CheckDispatch(const JobVersion* parent, const JobDispatch& wish) {
       HasControl(wish.id_prefix()) ||
       absl::StrContains(wish.id_prefix(), ' ')) {
     return Refused(
-        "The prefix of the id has a space, or it or the token is longer than ",
+        "The ID prefix contains a space or control character, or the prefix or "
+        "idempotency token is longer than ",
         kNameBytesMax, " bytes");
   }
   const Parameterized& rules = parent->job().parameterized();
@@ -155,7 +157,8 @@ absl::Status Change::Dispatch(const JobDispatch& wish) {
   return status;
 }
 
-// The suffix keeps the id apart from that of a launch in the same second.
+// The numeric suffix keeps the child's ID distinct from that of a scheduled
+// launch in the same second.
 absl::Status Change::Force(const JobForce& wish) {
   const JobVersion* parent = tables_.FindCurrent(wish.job_id());
   if (parent == nullptr)
@@ -179,7 +182,7 @@ void Change::Start(const Launch& launch) {
   const JobRecord* known = tables_.FindJob(launch.job_id());
   if (known == nullptr || !known->launches()) return;
   if (launch.unix_ms() <= known->launched_unix_ms() &&
-      !IsBeyondBelief(*known, launch.unix_ms())) {
+      !HasImplausibleLaunchTime(*known, launch.unix_ms())) {
     return;
   }
   const JobVersion& parent = *tables_.FindCurrent(launch.job_id());

@@ -1,5 +1,5 @@
-// Deployments begin with their version, and go on by the verdicts on their
-// allocations.
+// Handles deployments. A deployment starts when its job version is created, and
+// advances as its allocations are marked healthy or unhealthy.
 
 #include <algorithm>
 #include <string>
@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/forecast.h"
+#include "jaco/jobs/model/dry_run_result.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/rollout.h"
 
@@ -17,7 +17,7 @@ namespace {
 
 constexpr absl::string_view kWatcher = "deployment-watcher";
 
-// The newest version before the one in force that is stable, or null.
+// Returns the newest stable version before the current one, or null.
 const JobVersion* LastStable(const JobTables& tables,
                              const std::string& job_id) {
   const auto& versions = tables.FindJob(job_id)->versions();
@@ -28,10 +28,11 @@ const JobVersion* LastStable(const JobTables& tables,
   return nullptr;
 }
 
-// Notes whether allocations are replaced, and by which version they get along
-// meanwhile: the last stable one, or else that which most of them have.
-void LookBack(const JobTables& tables, const JobVersion& version, bool proven,
-              GroupDeployment& stage) {
+// Compares `version` with the running allocations to set the group's canary
+// count and fallback version. The fallback is the last stable version, or else
+// the version that most allocations run.
+void SetCanariesAndFallback(const JobTables& tables, const JobVersion& version,
+                            bool proven, GroupDeployment& stage) {
   const Job& job = version.job();
   const auto differs = [&](const JobVersion& other) {
     return MayNeedReplacing(other.job(), job, stage.name());
@@ -81,12 +82,13 @@ const char* DescriptionOf(const Deployment& active) {
              : "Deployment is running";
 }
 
-// Groups without canaries have no say in it.
+// Returns true if the deployment should be promoted automatically now. Groups
+// without canaries are ignored.
 bool PromotesItself(const Deployment& deployment) {
   return AnyGroup(deployment, AwaitsPromotion) &&
          !AnyGroup(deployment, AwaitsOperator) &&
          !AnyGroup(deployment, [](const GroupDeployment& stage) {
-           return AwaitsPromotion(stage) && OwesProgress(stage);
+           return AwaitsPromotion(stage) && NeedsProgress(stage);
          });
 }
 
@@ -110,7 +112,7 @@ const char* VerbOf(const DeploymentChange& wish) {
 
 }  // namespace
 
-// ---- Beginning and end.
+// ---- Starting and finishing.
 
 void Change::BeginDeployment(const JobVersion& version, bool proven) {
   if (version.stop()) return;
@@ -125,7 +127,7 @@ void Change::BeginDeployment(const JobVersion& version, bool proven) {
     stage.set_name(group.name());
     *stage.mutable_update() = update;
     stage.set_desired_total(group.count());
-    LookBack(tables_, version, proven, stage);
+    SetCanariesAndFallback(tables_, version, proven, stage);
     NoteProgress(stage);
   }
   if (deployment.groups().empty()) return;
@@ -152,7 +154,8 @@ void Change::CancelDeployment(const std::string& job_id,
   Save(*deployment);
 }
 
-// The same job again would fail again, and so on for ever.
+// Fails the deployment, and reverts the job if auto_revert is set. It does not
+// revert to an identical job, which would fail and revert forever.
 void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
   const std::string& job_id = deployment.job_id();
   const JobVersion* stable = LastStable(tables_, job_id);
@@ -185,8 +188,8 @@ void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
   Wake(job_id, kWatcher);
 }
 
-// A version is known by the index of its command, so a command reverts one job
-// at most. The leader names the others again.
+// Versions are identified by the log index of their command, so one command can
+// revert at most one job. The leader proposes the remaining stalls again.
 void Change::FailIfStalled(const Stall& stall) {
   Deployment* deployment = DraftOf(stall.deployment_id());
   if (deployment == nullptr ||
@@ -197,17 +200,18 @@ void Change::FailIfStalled(const Stall& stall) {
   const GroupDeployment* stage = FindGroup(*deployment, stall.group());
   if (stage == nullptr) return;
   if (stage->update().progress_deadline_ns() == 0) {
-    if (stage->unhealthy() == 0 && !HasRelapse(tables_, *deployment, *stage)) {
+    if (stage->unhealthy() == 0 &&
+        !HasRegressed(tables_, *deployment, *stage)) {
       return;
     }
     FailDeployment(*deployment, "Failed due to unhealthy allocations");
   } else if (stage->progress_index() == stall.progress_index() &&
-             OwesProgress(*stage)) {
+             NeedsProgress(*stage)) {
     FailDeployment(*deployment, "Failed due to progress deadline");
   }
 }
 
-// ---- Operators.
+// ---- Operator requests.
 
 absl::Status Change::Steer(const DeploymentChange& wish) {
   if (tables_.FindDeployment(wish.id()) == nullptr) {
@@ -227,7 +231,7 @@ absl::Status Change::Steer(const DeploymentChange& wish) {
     for (GroupDeployment& stage : *deployment->mutable_groups())
       NoteProgress(stage);
   } else if (!wish.has_fail()) {
-    status = Refused("there is nothing to do with the deployment");
+    status = Refused("the request does not specify a change to the deployment");
   }
   if (!status.ok()) return status;
   context_.Audit(fsm::AUDIT_TYPE_DEPLOYMENT_CHANGE,
@@ -254,7 +258,7 @@ absl::Status Change::Promote(const DeploymentChange::Promotion& wish,
          std::count(names.begin(), names.end(), stage.name()) == 0)) {
       continue;
     }
-    if (OwesProgress(stage)) {
+    if (NeedsProgress(stage)) {
       return Refused("Task group \"", stage.name(), "\" has ",
                      stage.healthy_canaries(), "/", stage.desired_canaries(),
                      " healthy allocations");
@@ -281,7 +285,7 @@ absl::Status Change::Judge(const DeploymentChange::Verdicts& wish,
       }
       if (known->verdict() != VERDICT_NONE) {
         return Refused("the health of allocation \"", id,
-                       "\" is settled already");
+                       "\" has already been set");
       }
     }
   }
@@ -298,8 +302,10 @@ absl::Status Change::Judge(const DeploymentChange::Verdicts& wish,
 
 // ---- Allocations.
 
-// An allocation that takes the version in place has proved itself before.
-void Change::Enrol(Allocation& allocation, const Deployment* deployment) {
+// Moves the allocation into `deployment`, which may be null. An allocation that
+// is updated in place and is already healthy counts as healthy right away.
+void Change::JoinDeployment(Allocation& allocation,
+                            const Deployment* deployment) {
   const bool was_approved = allocation.verdict() == VERDICT_HEALTHY;
   allocation.clear_deployment_id();
   allocation.clear_verdict();
@@ -331,7 +337,7 @@ void Change::NoteProgress(GroupDeployment& stage) const {
   stage.set_progress_unix_ms(now());
 }
 
-// ---- Drafts.
+// ---- Working copies.
 
 Deployment* Change::DraftOf(const std::string& id) {
   const Deployment* known = id.empty() ? nullptr : tables_.FindDeployment(id);
@@ -348,7 +354,7 @@ void Change::Advance(Deployment& deployment) {
   }
   deployment.set_description(DescriptionOf(deployment));
   if (!runs || AnyGroup(deployment, AwaitsPromotion) ||
-      AnyGroup(deployment, OwesProgress)) {
+      AnyGroup(deployment, NeedsProgress)) {
     return;
   }
   deployment.set_status(DEPLOYMENT_STATUS_SUCCESSFUL);

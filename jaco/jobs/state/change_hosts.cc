@@ -1,4 +1,4 @@
-// Hosts come, go down, are drained and are forgotten.
+// Handles the registration, failure, draining and removal of nodes.
 
 #include <algorithm>
 #include <set>
@@ -7,16 +7,18 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/machine.h"
-#include "jaco/jobs/state/room.h"
 
 namespace jaco::jobs {
 namespace {
 
-// Sums of resources, times a million, stay far from the end of their type.
+// This limit keeps sums of resources from overflowing, even when they are
+// multiplied by a million.
 constexpr uint64_t kCapacityMax = uint64_t{1} << 36;
 constexpr size_t kSecretHashBytes = 64;
 constexpr size_t kAddressBytesMax = 300;
@@ -36,11 +38,11 @@ bool IsSorted(const Pairs& pairs) {
                             }) == pairs.end();
 }
 
-// The result is empty for a good one.
-absl::string_view FlawOf(const HostRegister& wish) {
+// Returns why the registration is invalid, or an empty string if it is valid.
+absl::string_view RegistrationError(const HostRegister& wish) {
   const HostFacts& facts = wish.facts();
   const Resources& capacity = facts.capacity();
-  if (!IsUuid(wish.host_id())) return "its id is no UUID";
+  if (!IsUuid(wish.host_id())) return "its ID is not a UUID";
   if (wish.secret_hash().size() != kSecretHashBytes) return "it has no secret";
   if (facts.ByteSizeLong() > kHostFactsBytesMax ||
       wish.server_address().size() > kAddressBytesMax) {
@@ -49,14 +51,15 @@ absl::string_view FlawOf(const HostRegister& wish) {
   if (facts.name().empty() || facts.datacenter().empty() ||
       !IsPlainName(facts.name()) || !IsPlainName(facts.datacenter()) ||
       !IsPlainName(facts.node_class()) || !IsPlainName(facts.address())) {
-    return "its name, datacenter or class is empty, too long, or no plain text";
+    return "its name or datacenter is empty, or its name, datacenter, class or "
+           "address is too long or contains a control character";
   }
   if (!IsSorted(facts.attributes()) || !IsSorted(facts.meta())) {
     return "its attributes or meta are not sorted";
   }
   if (std::max({capacity.cpu_mhz(), capacity.memory_mb(), capacity.disk_mb()}) >
       kCapacityMax) {
-    return "its resources are beyond belief";
+    return "its CPU, memory or disk capacity is implausibly large";
   }
   return "";
 }
@@ -85,30 +88,31 @@ std::set<std::string> LiveJobsOn(const HostIndex& host) {
 }  // namespace
 
 absl::Status CheckRegister(const JobTables& tables, const HostRegister& wish) {
-  if (const absl::string_view flaw = FlawOf(wish); !flaw.empty()) {
+  if (const absl::string_view flaw = RegistrationError(wish); !flaw.empty()) {
     return MakeError(ErrorCode::kValidationFailed,
-                     absl::StrCat("the host is refused: ", flaw));
+                     absl::StrCat("cannot register the node: ", flaw));
   }
   const Host* host = tables.FindHost(wish.host_id());
   if (host != tables.FindHostBySecret(wish.secret_hash())) {
     return MakeError(ErrorCode::kPermissionDenied,
-                     "the secret is not that of this host");
+                     "the secret does not belong to this node");
   }
   if (host == nullptr) {
     if (tables.hosts().size() < kHostsMax) return absl::OkStatus();
     return MakeError(ErrorCode::kTooLarge,
-                     absl::StrCat("there are ", kHostsMax, " hosts already"));
+                     absl::StrCat("the cluster has reached the limit of ",
+                                  kHostsMax, " nodes"));
   }
   const bool is_latest = wish.start_count() == host->start_count()
                              ? wish.start_nonce() == host->start_nonce()
                              : wish.start_count() > host->start_count();
   if (is_latest) return absl::OkStatus();
-  return MakeError(
-      ErrorCode::kConflict,
-      absl::StrCat("another agent has started as host ", host->id(), " since"));
+  return MakeError(ErrorCode::kConflict,
+                   absl::StrCat("another agent has started as node ",
+                                host->id(), " after this one"));
 }
 
-bool IsNews(const JobTables& tables, const HostRegister& wish) {
+bool WouldChangeHost(const JobTables& tables, const HostRegister& wish) {
   const Host* host = tables.FindHost(wish.host_id());
   return host == nullptr || BecomesReady(*host, wish) ||
          host->start_count() != wish.start_count() ||
@@ -128,8 +132,8 @@ void Change::Note(Host& host, absl::string_view subsystem,
   }
 }
 
-// A host that still runs what was given up takes no new work: that would share
-// its ports and its memory.
+// A down node that still runs lost allocations does not become ready, because
+// new allocations would compete with them for ports and memory.
 absl::Status Change::Register(const HostRegister& wish) {
   if (absl::Status status = CheckRegister(tables_, wish); !status.ok()) {
     return status;
@@ -168,8 +172,9 @@ absl::Status Change::Register(const HostRegister& wish) {
   return absl::OkStatus();
 }
 
-// The address and the tags of a service follow from its host's facts, and those
-// who watch it look at its allocations.
+// Marks the node's allocations that have services as modified. A service's
+// address and tags depend on the node's facts, but watchers only see changes to
+// allocations.
 void Change::TouchServicesOn(const std::string& host_id) {
   const AllocationList unfinished = tables_.IndexOfHost(host_id).unfinished;
   for (const auto& [serial, allocation] : unfinished) {
@@ -216,16 +221,17 @@ absl::Status Change::SetDrain(const HostDrain& wish) {
   return absl::OkStatus();
 }
 
-// A drain is complete when the tasks have ended, not when they were told to.
+// A drain is complete once the tasks have exited, not when they are told to
+// stop.
 void Change::EndDrainIfEmpty(const std::string& host_id) {
   const HostIndex& index = tables_.IndexOfHost(host_id);
   if (index.host == nullptr || !index.host->has_drain()) return;
-  const DrainRest rest = RestOfDrain(tables_, index);
-  if (rest == DrainRest::kSystemJobs) {
+  const DrainRemainder rest = RemainderOfDrain(tables_, index);
+  if (rest == DrainRemainder::kSystemJobs) {
     for (const std::string& id : LiveJobsOn(index))
       Wake(id, "node-drain", host_id);
   }
-  if (rest != DrainRest::kNothing) return;
+  if (rest != DrainRemainder::kNothing) return;
   Host host = *index.host;
   host.clear_drain();
   host.mutable_last_drain()->set_update_unix_ms(now());
@@ -295,13 +301,15 @@ void Change::Expire(const Expiries& expiries) {
     host.mutable_drain()->set_forced(true);
     Save(std::move(host));
     WakeAllOf(id, "node-drain");
-    // Nomad's clients wait for the end of a drain in an entry of its own.
+    // Nomad's clients expect a drain to complete in a later log entry than the
+    // one that started it.
     EndDrainIfEmpty(id);
   }
   for (const Stall& stall : expiries.stalls()) FailIfStalled(stall);
 }
 
-// The newest go first: the end of an older one would hand them to the agent.
+// Marks the newest allocations as lost first. Otherwise, finishing an older
+// allocation would release its held successor to the agent.
 void Change::LoseAllOf(const std::string& host_id) {
   WakeAllOf(host_id, "node-update");
   const AllocationList& unfinished = tables_.IndexOfHost(host_id).unfinished;
@@ -314,8 +322,8 @@ void Change::WakeAllOf(const std::string& host_id, absl::string_view trigger) {
   }
 }
 
-// A sysbatch job that has ended stays so: else a new host would run all
-// children of a periodic one that are still kept.
+// Evaluates the jobs that run on every node. Finished sysbatch jobs are
+// skipped, or else a new node would run every stored child of a periodic job.
 void Change::WakeSystemJobs(const std::string& host_id) {
   for (const std::string& job_id : tables_.index().on_every_host) {
     if (tables_.StatusOf(job_id) == JobStatus::kDead) continue;

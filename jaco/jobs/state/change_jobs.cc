@@ -1,4 +1,5 @@
-// Operators register, revert, scale, stop and evaluate jobs.
+// Handles operator commands that register, revert, scale, stop and evaluate
+// jobs.
 
 #include <algorithm>
 #include <utility>
@@ -6,11 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/machine.h"
-#include "jaco/jobs/validate.h"
 
 namespace jaco::jobs {
 namespace {
@@ -57,7 +58,8 @@ absl::Status CheckLimits(const JobTables& tables, const JobRegister& wish,
                      " bytes");
   }
   if (current == nullptr && tables.jobs().size() >= kJobsMax) {
-    return too_large("there are ", kJobsMax, " jobs already");
+    return too_large("the cluster has reached the limit of ", kJobsMax,
+                     " jobs");
   }
   const uint64_t before = current == nullptr ? 0 : CountOf(current->job());
   const uint64_t after = CountOf(wanted);
@@ -88,14 +90,16 @@ std::string KindOf(const Job& job) {
 
 absl::Status CheckSuccession(const Job& before, const Job& after) {
   if (before.parent_id() != after.parent_id()) {
-    return Refused("a job that another one has launched cannot be replaced");
+    return Refused(
+        "a child job of a periodic or parameterized job cannot be replaced");
   }
   if (KindOf(before) == KindOf(after)) return absl::OkStatus();
   return Refused(absl::StrCat("cannot update job from type \"", KindOf(before),
                               "\" to \"", KindOf(after), "\"; purge it first"));
 }
 
-// The oldest goes, unless it is the newest that is stable.
+// Drops the oldest version. If that is the only stable version, drops the
+// second oldest instead.
 void DropOldestVersion(const JobTables& tables, JobRecord& job) {
   const auto is_stable = [&tables](uint64_t index) {
     return tables.FindVersion(index)->stable();
@@ -123,19 +127,18 @@ void Summarize(const JobVersion& version, JobRecord& record) {
 
 }  // namespace
 
-absl::Status CheckPowers(const Job& job, const Powers& powers) {
-  const Powers needed = PowersFor(job);
+absl::Status CheckCapabilities(const Job& job, const Powers& powers) {
+  const Powers needed = RequiredCapabilities(job);
   if (needed.names_users() && !powers.names_users()) {
     return MakeError(
         ErrorCode::kPermissionDenied,
-        "a task names a user: that needs a privileged token (`jaco "
-        "token issue --allow-privileged`), or the unix socket");
+        "a task sets a user, which requires a privileged token (`jaco token "
+        "issue --allow-privileged`) or the unix socket");
   }
   if (needed.reads_keys() && !powers.reads_keys()) {
-    return MakeError(
-        ErrorCode::kPermissionDenied,
-        "a template reads keys: that needs an operator's token, or "
-        "one with the role keys:root");
+    return MakeError(ErrorCode::kPermissionDenied,
+                     "a template reads keys, which requires an operator's "
+                     "token or a token with the role keys:root");
   }
   return absl::OkStatus();
 }
@@ -143,7 +146,7 @@ absl::Status CheckPowers(const Job& job, const Powers& powers) {
 absl::Status CheckRegister(const JobTables& tables, const JobRegister& wish) {
   const JobVersion* current = tables.FindCurrent(wish.job().id());
   const Job wanted = WantedJob(wish, current);
-  const std::vector<std::string> problems = ProblemsOf(wanted);
+  const std::vector<std::string> problems = ValidationErrorsOf(wanted);
   if (!problems.empty()) return Refused(DescribeProblems(problems));
   absl::Status status;
   if (current != nullptr) status = CheckSuccession(current->job(), wanted);
@@ -247,7 +250,7 @@ absl::Status Change::Revert(const JobRevert& wish) {
                      absl::StrCat("Current job has version ", current->number(),
                                   "; enforcing version ", wish.prior_number()));
   }
-  if (absl::Status may = CheckPowers(earlier->job(), wish.powers());
+  if (absl::Status may = CheckCapabilities(earlier->job(), wish.powers());
       !may.ok()) {
     return may;
   }
@@ -285,7 +288,7 @@ absl::Status Change::Scale(const JobScale& wish) {
         absl::StrCat("task group \"", wish.group(),
                      "\" specified for scaling does not exist in job"));
   }
-  if (current->stop()) return Refused("a job that is stopped cannot be scaled");
+  if (current->stop()) return Refused("a stopped job cannot be scaled");
   const Deployment* deployment = tables_.FindDeployment(*current);
   if (deployment != nullptr && IsActive(*deployment)) {
     return Refused("job scaling blocked due to active deployment");

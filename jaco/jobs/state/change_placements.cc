@@ -1,48 +1,53 @@
-// The parts of a plan that make and change allocations. No other place makes
-// any.
+// Applies the parts of a plan that create and update allocations. Allocations
+// are created nowhere else.
 
 #include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/change.h"
+#include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/rollout.h"
-#include "jaco/jobs/state/room.h"
 
 namespace jaco::jobs {
 namespace {
 
-using Namesakes = std::vector<const Allocation*>;
+using Predecessors = std::vector<const Allocation*>;
 
-// A serial number is the command's index, and then so many bits that count.
+// A serial number is the command's log index followed by a counter with this
+// many bits.
 constexpr int kSerialBits = 20;
 
-// The name has to be as the scheduler saw it.
-bool NameAllows(const Placement& placement, const Namesakes& namesakes,
+// Returns true if the earlier allocations with this name are still as the
+// scheduler saw them.
+bool NameAllows(const Placement& placement, const Predecessors& predecessors,
                 const JobVersion& version) {
-  const Allocation* previous = namesakes.empty() ? nullptr : namesakes.back();
+  const Allocation* previous =
+      predecessors.empty() ? nullptr : predecessors.back();
   if (placement.previous_id() != (previous == nullptr ? "" : previous->id())) {
     return false;
   }
   const bool replaces = placement.cause() != CAUSE_MISSING &&
                         placement.cause() != CAUSE_RESCHEDULE;
   if (replaces != (previous != nullptr && IsLive(*previous))) return false;
-  return std::none_of(
-      namesakes.begin(), namesakes.end(), [&version](const Allocation* one) {
-        return one->succeeded() && one->version_index() == version.index();
-      });
+  return std::none_of(predecessors.begin(), predecessors.end(),
+                      [&version](const Allocation* one) {
+                        return one->succeeded() &&
+                               one->version_index() == version.index();
+                      });
 }
 
 bool HostAllows(const Placement& placement, const HostIndex& host,
-                const Namesakes& namesakes, const Job& job,
+                const Predecessors& predecessors, const Job& job,
                 const Group& group) {
-  if (!TakesWork(*host.host)) return false;
+  if (!IsSchedulable(*host.host)) return false;
   if (!IsInDatacenters(job, *host.host)) return false;
   if (!FirstUnmet(job, group, *host.host).empty()) return false;
-  const Room room(host, nullptr, namesakes);
+  const FreeCapacity room(host, nullptr, predecessors);
   if (!room.Lacks(ResourcesOf(group)).empty()) return false;
   std::set<uint32_t> ports;
   for (const uint32_t port : placement.ports()) {
@@ -51,7 +56,8 @@ bool HostAllows(const Placement& placement, const HostIndex& host,
   return placement.ports_size() == group.ports_size();
 }
 
-// Each version that is still there keeps its reschedules of the name.
+// Splits the reschedule history of `previous` into events of the version of
+// `next` and events of other versions. Events of deleted versions are dropped.
 void SortReschedules(const JobTables& tables, const Allocation& previous,
                      Allocation& next) {
   for (const auto* events :
@@ -66,7 +72,8 @@ void SortReschedules(const JobTables& tables, const Allocation& previous,
   }
 }
 
-// A name remembers its reschedules through all its allocations of a version.
+// Carries the reschedule history over from `previous` to `next`, so that it
+// spans all allocations with the same name and version.
 void InheritReschedules(const JobTables& tables, const Allocation& previous,
                         const Placement& placement, Allocation& next) {
   if (previous.version_index() != next.version_index()) {
@@ -100,24 +107,25 @@ StopReason ReasonFor(Cause cause) {
   }
 }
 
-// The version that the placement gets; null when its deployment forbids it now.
+// Returns the job version for the placement, or null if the deployment no
+// longer allows the placement.
 const JobVersion* VersionFor(const Placement& placement, const Rollout& rollout,
                              const JobVersion& current,
-                             const Namesakes& namesakes) {
+                             const Predecessors& predecessors) {
   if (placement.canary()) {
     return placement.slot() < rollout.canaries() ? &current : nullptr;
   }
   if (rollout.is_held_back() && placement.cause() == CAUSE_UPDATE)
     return nullptr;
   const JobVersion* version = rollout.VersionFor(
-      placement.slot(), namesakes.empty() ? nullptr : namesakes.back());
+      placement.slot(), predecessors.empty() ? nullptr : predecessors.back());
   return placement.falls_back() == (version != &current) ? version : nullptr;
 }
 
-// Adds the victims to those whose room the placement counts on. False: one of
-// them may not be preempted.
+// Adds the placement's victims to `leaving`, whose resources count as free.
+// Returns false if one of them cannot be preempted.
 bool AddVictims(const JobTables& tables, const Placement& placement,
-                const Job& job, Namesakes& leaving) {
+                const Job& job, Predecessors& leaving) {
   for (const std::string& id : placement.victims()) {
     const Allocation* victim = tables.IndexOfHost(placement.host_id()).Find(id);
     if (victim == nullptr ||
@@ -136,8 +144,8 @@ void NameServices(const Group& group, Allocation& allocation) {
   allocation.mutable_services()->Assign(names.begin(), names.end());
 }
 
-void Furnish(const Placement& placement, const JobVersion& version,
-             const Group& group, Allocation& next) {
+void InitAllocation(const Placement& placement, const JobVersion& version,
+                    const Group& group, Allocation& next) {
   next.set_id(placement.id());
   next.set_job_id(version.job().id());
   next.set_version_index(version.index());
@@ -176,12 +184,13 @@ bool Change::Update(const std::string& id, const JobVersion& version) {
   }
   allocation.set_order_index(index());
   NameServices(*group, allocation);
-  Enrol(allocation, Rollout(tables_, version, group->name()).active());
+  JoinDeployment(allocation, Rollout(tables_, version, group->name()).active());
   Save(std::move(allocation));
   return true;
 }
 
-// The new serial number makes the canary the newest of its slot.
+// Moves a promoted canary into its regular slot. A new serial number makes it
+// the newest allocation in that slot.
 bool Change::Adopt(const std::string& id, const JobVersion& version) {
   const Allocation* known = tables_.FindAllocation(id);
   if (known == nullptr || !IsLive(*known) || !known->canary() ||
@@ -191,10 +200,10 @@ bool Change::Adopt(const std::string& id, const JobVersion& version) {
     return false;
   }
   Allocation canary = *known;
-  const Namesakes namesakes =
+  const Predecessors predecessors =
       tables_.AllocationsIn(canary.job_id(), canary.group(), canary.slot());
-  if (!namesakes.empty()) {
-    Allocation previous = *namesakes.back();
+  if (!predecessors.empty()) {
+    Allocation previous = *predecessors.back();
     previous.set_next_id(id);
     canary.set_previous_id(previous.id());
     if (previous.version_index() != canary.version_index()) {
@@ -227,28 +236,28 @@ bool Change::Place(const Placement& placement, const Plan& plan,
   next.set_slot(placement.slot());
   next.set_canary(placement.canary());
   if (IsOnEveryHost(job.type())) next.set_host_seat(host.host->create_index());
-  const Namesakes namesakes =
-      tables_.AllocationsIn(job.id(), wanted.name(), SeatOf(next));
+  const Predecessors predecessors =
+      tables_.AllocationsIn(job.id(), wanted.name(), PlacementKeyOf(next));
   const Rollout rollout(tables_, current, wanted.name());
   const JobVersion* version =
-      VersionFor(placement, rollout, current, namesakes);
-  if (version == nullptr || !NameAllows(placement, namesakes, *version))
+      VersionFor(placement, rollout, current, predecessors);
+  if (version == nullptr || !NameAllows(placement, predecessors, *version))
     return false;
   const Group& group = *FindGroup(version->job(), wanted.name());
-  Namesakes leaving = namesakes;
+  Predecessors leaving = predecessors;
   if (!AddVictims(tables_, placement, version->job(), leaving) ||
       !HostAllows(placement, host, leaving, version->job(), group)) {
     return false;
   }
 
-  Furnish(placement, *version, group, next);
+  InitAllocation(placement, *version, group, next);
   next.set_serial(NewSerial());
   next.set_evaluation_id(plan.evaluation_id());
   next.set_create_index(index());
   next.set_order_index(index());
   next.set_create_unix_ms(now());
-  if (version == &current) Enrol(next, rollout.active());
-  if (!namesakes.empty()) Succeed(*namesakes.back(), placement, next);
+  if (version == &current) JoinDeployment(next, rollout.active());
+  if (!predecessors.empty()) Succeed(*predecessors.back(), placement, next);
   Preempt(placement, next);
   next.set_held(!leaving.empty() && MustWait(next));
   Save(std::move(next));

@@ -1,16 +1,17 @@
-// The plan applier, and the evaluations that follow from a plan.
+// Applies plans and creates their follow-up evaluations.
 
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/change.h"
 
 namespace jaco::jobs {
 namespace {
 
-// Copies, since saving one changes the index.
+// Returns the job's open evaluations that match `wanted`. They are copies,
+// because saving an evaluation modifies the index.
 std::vector<Evaluation> OpenOnes(const JobIndex& job,
                                  bool (*wanted)(const Evaluation&)) {
   std::vector<Evaluation> found;
@@ -54,7 +55,8 @@ void Change::Carry(const Plan& plan) {
   }
 }
 
-// Complete does not mean placed: a blocked evaluation goes on with the rest.
+// Completes the plan's evaluation. This does not mean that everything was
+// placed: a blocked evaluation retries the rest.
 void Change::Close(const Plan& plan) {
   const bool was_blocked =
       tables_.FindEvaluation(plan.evaluation_id())->status() ==
@@ -70,7 +72,8 @@ void Change::Close(const Plan& plan) {
   KeepDelayed(plan);
 }
 
-// A job has one blocked evaluation while something has no host, and else none.
+// Ensures that the job has exactly one blocked evaluation if anything is
+// unplaced, and none otherwise. Returns its ID.
 std::string Change::KeepBlocked(const Plan& plan) {
   std::vector<Evaluation> blocked = OpenOnes(
       tables_.IndexOfJob(plan.job_id()), [](const Evaluation& evaluation) {
@@ -104,7 +107,8 @@ std::string Change::KeepBlocked(const Plan& plan) {
   return id;
 }
 
-// A job has one delayed evaluation while a reschedule waits, and else none.
+// Ensures that the job has exactly one delayed evaluation if a reschedule is
+// pending, and none otherwise.
 void Change::KeepDelayed(const Plan& plan) {
   bool wanted = plan.wait_until_unix_ms() != 0;
   for (Evaluation& evaluation :

@@ -1,6 +1,6 @@
 #include "jaco/jobs/state/garbage.h"
 
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/rollout.h"
 
 namespace jaco::jobs {
@@ -45,7 +45,7 @@ bool IsGarbage(const JobTables& /*tables*/, const Host& host) {
   return !IsReady(host);
 }
 
-// One that is not of the version in force has ended.
+// A deployment of an older version has always finished.
 bool IsGarbage(const JobTables& tables, const Deployment& deployment) {
   const JobVersion* current = tables.FindCurrent(deployment.job_id());
   return (current == nullptr ||

@@ -1,5 +1,6 @@
-// Rows that nothing needs any more, whatever their age. The leader looks for
-// them, and the state machine asks again before it forgets one.
+// Decides which rows are no longer needed, regardless of their age. The leader
+// searches for such rows, and the state machine checks each again before
+// deleting it.
 
 #ifndef JACO_JOBS_STATE_GARBAGE_H_
 #define JACO_JOBS_STATE_GARBAGE_H_
@@ -8,8 +9,10 @@
 
 namespace jaco::jobs {
 
-// The allocation that tells what became of its name stays with its version:
-// without it the work would be done again, and a used-up policy begin anew.
+// These return true if the row can be deleted. An allocation that records the
+// outcome for its name is kept while its version is in use. Without it,
+// finished work would run again and an exhausted reschedule policy would start
+// over.
 bool IsGarbage(const JobTables& tables, const Allocation& allocation);
 bool IsGarbage(const JobTables& tables, const Evaluation& evaluation);
 bool IsGarbage(const JobTables& tables, const JobRecord& job);

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "jaco/base/hash.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
 namespace {
@@ -24,10 +24,10 @@ void ListIn(AllocationList& list, const Allocation& allocation, int sign) {
 }
 
 bool IsRanked(const HostIndex& index) {
-  return index.host != nullptr && TakesWork(*index.host);
+  return index.host != nullptr && IsSchedulable(*index.host);
 }
 
-// The share of the scarcer of processor and memory that is taken, in
+// Returns the used fraction of CPU or memory, whichever is higher, in
 // millionths.
 int64_t LoadOf(const Usage& usage, const Resources& capacity) {
   const auto share = [](int64_t used, uint64_t all) {
@@ -62,17 +62,17 @@ void Index::Count(const Allocation& allocation, int sign) {
   HostIndex& host = hosts[allocation.host_id()];
   JobIndex& job = jobs[allocation.job_id()];
   GroupIndex& group = job.groups[allocation.group()];
-  const std::pair key(SeatOf(allocation), allocation.serial());
+  const std::pair key(PlacementKeyOf(allocation), allocation.serial());
   if (sign > 0) {
     group.slots.emplace(key, GroupIndex::Entry{&allocation, &host});
     host.by_id.emplace(allocation.id(), &allocation);
     job.changed = std::max(job.changed, allocation.modify_index());
-    if (IsFinished(allocation)) ++room_epoch;
+    if (IsFinished(allocation)) ++capacity_epoch;
   } else {
     group.slots.erase(key);
     host.by_id.erase(allocation.id());
   }
-  // A row of a newer build, or a damaged one, may have any number here.
+  // A corrupt row, or one written by a newer build, may have an unknown status.
   if (ClientStatus_IsValid(allocation.status())) {
     group.by_status[allocation.status()] += sign;
   }
@@ -208,7 +208,7 @@ void Index::Add(const Host& host) {
   by_secret.emplace(host.secret_hash(), &host);
   if (host.has_drain()) draining.emplace(host.drain().index(), &host);
   if (!host.server_address().empty()) servers.insert(host.server_address());
-  ++room_epoch;
+  ++capacity_epoch;
 }
 
 void Index::Remove(const Host& host) {

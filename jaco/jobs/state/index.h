@@ -1,5 +1,5 @@
-// The ways to rows other than by their keys. All of it follows from the rows,
-// and is kept in step with them.
+// In-memory secondary indexes over the job tables. They are derived from the
+// rows and updated whenever a row changes.
 
 #ifndef JACO_JOBS_STATE_INDEX_H_
 #define JACO_JOBS_STATE_INDEX_H_
@@ -15,11 +15,11 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/node_hash_map.h"
 #include "absl/strings/string_view.h"
-#include "jaco/jobs/rows.pb.h"
+#include "jaco/jobs/model/rows.pb.h"
 
 namespace jaco::jobs {
 
-// Resources as numbers to add and subtract.
+// Signed resource totals, which can be added and subtracted.
 struct Usage {
   int64_t cpu_mhz = 0;
   int64_t memory_mb = 0;
@@ -31,31 +31,35 @@ struct Usage {
   void Add(const Usage& other);
 };
 
-// Allocations by their serial number.
+// Allocations keyed by serial number.
 using AllocationList = absl::btree_map<uint64_t, const Allocation*>;
 
 struct HostIndex {
-  // The result is null for an allocation that is not on this host. This is much
-  // faster than a search among those of all hosts.
+  // Returns the allocation with this ID, or null if it is not on this node.
+  // This is much faster than searching the allocations of all nodes.
   const Allocation* Find(absl::string_view id) const {
     const auto it = by_id.find(id);
     return it == by_id.end() ? nullptr : it->second;
   }
 
-  const Host* host = nullptr;  // null: allocations have outlived it
+  // Null if the node was removed but still has allocations.
+  const Host* host = nullptr;
   AllocationList all;
-  absl::flat_hash_map<absl::string_view, const Allocation*> by_id;  // for Find
-  // The rest is of those that have not finished.
+  // Used by `Find`.
+  absl::flat_hash_map<absl::string_view, const Allocation*> by_id;
+  // The remaining members only cover unfinished allocations.
   AllocationList unfinished;
-  AllocationList awaiting;  // that are held, and await others
+  // Held allocations that wait for the resources of other allocations.
+  AllocationList awaiting;
   Usage used;
-  std::map<uint32_t, int> ports;  // the number of holders of each
+  // The number of allocations that use each port.
+  std::map<uint32_t, int> ports;
 };
 
-// A host that takes work, ordered by load.
+// Orders the ready, eligible nodes by load.
 struct HostRank {
   int64_t load = 0;
-  uint64_t order = 0;  // among equals: the host's create_index
+  uint64_t order = 0;  // The node's create_index, which breaks ties.
   const HostIndex* index = nullptr;
 
   friend bool operator<(const HostRank& a, const HostRank& b) {
@@ -63,7 +67,7 @@ struct HostRank {
   }
 };
 
-// The rank that the host has when `used` of it is taken.
+// Returns the rank that the node would have with the usage `used`.
 HostRank RankOf(const HostIndex& index, const Usage& used);
 
 struct GroupIndex {
@@ -71,17 +75,18 @@ struct GroupIndex {
     const Allocation* allocation = nullptr;
     const HostIndex* host = nullptr;
   };
-  // The live allocations of one version; the healthy are so by their verdict.
+  // Counts the live allocations of one version. An allocation counts as healthy
+  // only after its deployment has marked it so.
   struct Live {
     uint32_t all = 0;
     uint32_t canaries = 0;
     uint32_t healthy = 0;
     uint32_t healthy_canaries = 0;
   };
-  // By seat, then by serial number.
+  // Keyed by `PlacementKey` and then by serial number.
   using Slots = absl::btree_map<std::pair<uint64_t, uint64_t>, Entry>;
   Slots slots;
-  std::map<uint64_t, Live> live;  // by version
+  std::map<uint64_t, Live> live;  // Keyed by version index.
   std::array<uint32_t, ClientStatus_ARRAYSIZE> by_status = {};
 };
 
@@ -89,25 +94,27 @@ struct JobIndex {
   std::map<std::string, GroupIndex> groups;
   uint32_t unfinished = 0;
   std::map<uint64_t, uint32_t> live_by_version;
-  // The number of allocations that name each evaluation.
+  // The number of allocations that refer to each evaluation.
   std::map<std::string, uint32_t> placed_by;
-  // Both are by create_index.
+  // `evaluations` and `open` are ordered by create_index.
   using Evaluations =
       std::map<std::pair<uint64_t, absl::string_view>, const Evaluation*>;
   Evaluations evaluations;
   Evaluations open;
-  std::map<uint64_t, const Deployment*> deployments;  // by version
-  // The newest modify_index of its other rows. It differs
-  // between servers once these are forgotten, and is for readers only.
+  std::map<uint64_t, const Deployment*> deployments;  // Keyed by version index.
+  // The highest modify_index of the job's allocations, evaluations and
+  // deployments. It can differ between servers after garbage collection, so
+  // only reads may use it.
   uint64_t changed = 0;
 };
 
 struct ServiceIndex {
   AllocationList live;
-  uint64_t mark = 0;  // changes with any of them, the same on every server
+  // A fingerprint of the allocations in `live`. It is the same on every server.
+  uint64_t mark = 0;
 };
 
-// Evaluations in the order in which they are worked on.
+// Orders evaluations for processing: highest priority first, then oldest first.
 struct ByUrgency {
   bool operator()(const Evaluation* a, const Evaluation* b) const {
     if (a->priority() != b->priority()) return a->priority() > b->priority();
@@ -117,13 +124,14 @@ struct ByUrgency {
 };
 using EvaluationQueue = std::set<const Evaluation*, ByUrgency>;
 
-// A row is added when it stands where it stays, and removed before it changes.
-// Entries of `jobs` and `hosts` keep their places until they are pruned.
+// The index stores pointers to rows. Add a row once it is at its final address,
+// and remove it before modifying it. Entries of `jobs` and `hosts` keep their
+// addresses until they are pruned.
 struct Index {
   void Add(const Allocation& allocation) { Count(allocation, 1); }
   void Remove(const Allocation& allocation) { Count(allocation, -1); }
-  // `allocation` has not finished, and had the status `before`. Nothing else
-  // that is counted here has changed.
+  // Updates the index after the status of an unfinished allocation has changed
+  // from `before`. No other indexed field may have changed.
   void Restate(const Allocation& allocation, ClientStatus before);
   void Add(const Evaluation& evaluation);
   void Remove(const Evaluation& evaluation);
@@ -133,35 +141,40 @@ struct Index {
   void Remove(const JobRecord& job) { List(job, -1); }
   void Add(const Deployment& deployment) { Count(deployment, 1); }
   void Remove(const Deployment& deployment) { Count(deployment, -1); }
-  void Add(const SchedulerConfig& /*config*/) { ++room_epoch; }
+  void Add(const SchedulerConfig& /*config*/) { ++capacity_epoch; }
   void Remove(const SchedulerConfig& /*config*/) {}
-  // These forget an entry that has nothing left.
+  // These erase the entry for `id` if it is empty.
   void PruneJob(const std::string& id);
   void PruneHost(const std::string& id);
 
   std::map<std::string, JobIndex> jobs;
-  // This is only looked up: its order reaches nobody.
+  // This map is never iterated, so its unspecified order has no effect.
   absl::node_hash_map<std::string, HostIndex> hosts;
   std::set<HostRank> by_load;
   std::map<absl::string_view, const Host*> by_secret;
-  std::map<uint64_t, const Host*> draining;   // by Drain.index
-  std::multiset<std::string> servers;         // Host.server_address
-  std::map<uint64_t, uint32_t> version_uses;  // by allocations and deployments
-  // These have the ids of the jobs whose records say so.
+  std::map<uint64_t, const Host*> draining;  // Keyed by Drain.index.
+  // The Host.server_address of every node that has one.
+  std::multiset<std::string> servers;
+  // The number of allocations and deployments that refer to each version.
+  std::map<uint64_t, uint32_t> version_uses;
+  // The IDs of the jobs whose JobRecord has the corresponding flag.
   std::set<std::string> on_every_host, rebalancing, launching;
-  // The ids of children, by their parent's and by that with their token.
+  // The IDs of child jobs, keyed by parent ID and by parent ID and idempotency
+  // token.
   std::map<std::string, std::set<std::string>> children;
   std::map<std::pair<std::string, std::string>, std::string> by_token;
-  std::map<uint64_t, const Deployment*> running;  // by version
-  std::map<std::string, ServiceIndex> services;   // by name
-  // The number of rows that name each service, and their newest modify_index.
-  // That differs between servers once they are forgotten.
+  // The running deployments, keyed by version index.
+  std::map<uint64_t, const Deployment*> running;
+  std::map<std::string, ServiceIndex> services;  // Keyed by service name.
+  // For each service, the number of allocations that name it and their highest
+  // modify_index. The modify_index can differ between servers after garbage
+  // collection.
   std::map<std::string, std::pair<uint32_t, uint64_t>> service_changes;
   AllocationList fenced;
   EvaluationQueue due, delayed, blocked;
-  // This rises whenever there may be more room than before. It differs between
-  // servers, and is for the leader only.
-  uint64_t room_epoch = 0;
+  // Increases whenever capacity may have become available. It differs between
+  // servers, so only the leader's planner may use it.
+  uint64_t capacity_epoch = 0;
 
  private:
   void Count(const Allocation& allocation, int sign);

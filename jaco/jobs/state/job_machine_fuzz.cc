@@ -1,5 +1,6 @@
-// Any bytes as a command for tables with jobs at work: nothing crashes, a
-// refusal changes nothing, and the scheduler comes to rest afterwards.
+// Applies arbitrary bytes as a command to tables with active jobs. Checks that
+// nothing crashes, that a rejected command changes nothing, and that the
+// scheduler converges afterwards.
 
 #include <cstddef>
 #include <cstdint>

@@ -4,8 +4,8 @@
 #include <type_traits>
 
 #include "jaco/base/check.h"
-#include "jaco/jobs/command.pb.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/command.pb.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
 
@@ -17,9 +17,9 @@ template <typename Row>
 void JobTables::Indexed<Row>::TakeFrom(fsm::AnyTable& other) {
   fsm::Table<Row>::TakeFrom(other);
   if constexpr (std::is_same_v<Row, Allocation>) {
-    const uint64_t epoch = index_->room_epoch;
+    const uint64_t epoch = index_->capacity_epoch;
     *index_ = std::move(*static_cast<Indexed&>(other).index_);
-    index_->room_epoch = epoch + 1;
+    index_->capacity_epoch = epoch + 1;
   }
 }
 

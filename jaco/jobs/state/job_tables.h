@@ -1,5 +1,5 @@
-// Jobs, their versions, deployments, evaluations, allocations and hosts in the
-// replicated state.
+// The replicated tables of jobs, job versions, deployments, evaluations,
+// allocations and nodes.
 
 #ifndef JACO_JOBS_STATE_JOB_TABLES_H_
 #define JACO_JOBS_STATE_JOB_TABLES_H_
@@ -13,7 +13,7 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/fsm/table.h"
-#include "jaco/jobs/rows.pb.h"
+#include "jaco/jobs/model/rows.pb.h"
 #include "jaco/jobs/state/index.h"
 
 namespace jaco::fsm {
@@ -65,24 +65,25 @@ struct RowTraits<jobs::SchedulerConfig> {
 
 namespace jaco::jobs {
 
-// The keys of all these tables begin with this.
+// The common key prefix of all these tables.
 inline constexpr absl::string_view kRowPrefix = "job/";
 
 class Report;
 
-// Copies the word of the agent, by which the allocation goes on, into it.
+// Copies the state in a report about an unfinished allocation into
+// `allocation`.
 void NoteReport(const Report& report, Allocation& allocation);
 
 enum class JobStatus { kPending, kRunning, kDead };
 
-// Pointers and references live until the state changes. A Find gives null when
-// there is no such row.
+// Returned pointers and references are valid until the state changes. The Find
+// methods return null if there is no such row.
 class JobTables {
  public:
-  // `tables` outlives this.
+  // `tables` must outlive this object.
   explicit JobTables(fsm::Tables* tables);
 
-  // All five are by id.
+  // The next five tables are keyed by ID.
   const std::map<std::string, JobRecord>& jobs() const { return jobs_.rows(); }
   const std::map<std::string, Evaluation>& evaluations() const {
     return evaluations_.rows();
@@ -117,35 +118,41 @@ class JobTables {
   const Deployment* FindDeployment(const std::string& id) const {
     return deployments_.Find(id);
   }
-  // The deployment of a version. That of the one in force is never forgotten.
+  // Returns the deployment of a version. The current version's deployment is
+  // never garbage-collected.
   const Deployment* FindDeployment(const JobVersion& version) const;
-  // The version with this number, of those that the job lists.
+  // Returns the version with this number among those that `job` lists.
   const JobVersion* FindVersion(const JobRecord& job, uint64_t number) const;
-  // The version in force of the job with this id.
+  // Returns the current version of the job.
   const JobVersion* FindCurrent(const std::string& job_id) const;
-  // Every allocation has its version, and its group in that.
+  // These never fail: the version of an allocation always exists and contains
+  // the allocation's group.
   const JobVersion& VersionOf(const Allocation& allocation) const;
   const Group& GroupOf(const Allocation& allocation) const;
 
-  // These are empty for an id that nothing names.
+  // These return an empty index for an unknown ID.
   const JobIndex& IndexOfJob(const std::string& id) const;
   const GroupIndex& IndexOfGroup(const std::string& job_id,
                                  const std::string& name) const;
   const HostIndex& IndexOfHost(const std::string& id) const;
-  // The allocations of all jobs that had this id, by group, slot and age.
+  // Returns the allocations of every job that has had this ID, ordered by
+  // group, slot and age.
   std::vector<const Allocation*> AllocationsOf(const std::string& job_id) const;
-  // The allocations that have the seat (facts.h), the oldest first.
+  // Returns the allocations with this `PlacementKey` (see facts.h), oldest
+  // first.
   std::vector<const Allocation*> AllocationsIn(const std::string& job_id,
                                                const std::string& group,
                                                uint64_t seat) const;
-  // The ids of the jobs that this one has launched or dispatched.
+  // Returns the IDs of the jobs that this job has launched or dispatched.
   const std::set<std::string>& ChildrenOf(const std::string& job_id) const;
 
-  // A job runs while an allocation has not finished, and is pending while an
-  // evaluation is open. A parent, or a system job, runs until it is stopped.
+  // Returns the job's status. A job is running while it has an unfinished
+  // allocation, and otherwise pending while it has an open evaluation. Parent
+  // jobs and system jobs are running until they are stopped.
   JobStatus StatusOf(const std::string& job_id) const;
 
-  // These are for the machine. A version goes with the last row that needs it.
+  // Only the state machine calls the methods below. A version is deleted
+  // together with the last row that refers to it.
   void Put(JobRecord job);
   void Put(JobVersion version) { versions_.Put(std::move(version)); }
   void Put(Evaluation evaluation) { evaluations_.Put(std::move(evaluation)); }
@@ -153,11 +160,12 @@ class JobTables {
   void Put(Host host) { hosts_.Put(std::move(host)); }
   void Put(Deployment deployment) { deployments_.Put(std::move(deployment)); }
   void Put(SchedulerConfig config) { configs_.Put(std::move(config)); }
-  // Takes over a report by which `known`, a row of these tables that has no
-  // services, goes on. This is the commonest change, and makes no copy.
+  // Applies a progress report to `known`, which must be a row of these tables
+  // and have no services. This is the most common change, so it avoids copying
+  // the row.
   void NoteProgress(const Allocation& known, const Report& report,
                     uint64_t index, int64_t unix_ms);
-  // The argument is a row of these tables.
+  // The argument must be a row of these tables.
   void Remove(const JobRecord& job);
   void Remove(const Evaluation& evaluation);
   void Remove(const Allocation& allocation);
@@ -165,8 +173,8 @@ class JobTables {
   void Remove(const Deployment& deployment);
 
  private:
-  // A table whose rows are in the Index. That of allocations takes the whole
-  // Index along when a snapshot replaces the state.
+  // A table that keeps the `Index` up to date. When a snapshot replaces the
+  // state, the allocation table takes over the snapshot's whole `Index`.
   template <typename Row>
   class Indexed final : public fsm::Table<Row> {
    public:

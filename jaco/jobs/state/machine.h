@@ -1,4 +1,4 @@
-// The state machine of jobs: command.proto says what each command does.
+// The state machine for jobs. command.proto describes each command.
 
 #ifndef JACO_JOBS_STATE_MACHINE_H_
 #define JACO_JOBS_STATE_MACHINE_H_
@@ -6,26 +6,30 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "jaco/fsm/resource.h"
-#include "jaco/jobs/command.pb.h"
+#include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 
 namespace jaco::jobs {
 
-// After an error, which is of the closed set, the tables are unchanged.
+// Applies `command` to `tables`. Every error has an `ErrorCode` and leaves the
+// tables unchanged.
 absl::StatusOr<Outcome> Apply(const fsm::CommandContext& context,
                               const Command& command, JobTables* tables);
 
-// The verdicts of Apply on these, for those who ask before they propose.
+// These return the error that `Apply` would return, so that callers can check a
+// command before proposing it.
 absl::Status CheckRegister(const JobTables& tables, const JobRegister& wish);
 absl::Status CheckRegister(const JobTables& tables, const HostRegister& wish);
 
-// permission_denied when the job needs more than these powers.
-absl::Status CheckPowers(const Job& job, const Powers& powers);
+// Returns permission_denied if the job needs a capability that is not in
+// `powers`.
+absl::Status CheckCapabilities(const Job& job, const Powers& powers);
 
-// Whether Apply would change anything; the wish has passed CheckRegister.
-bool IsNews(const JobTables& tables, const HostRegister& wish);
+// Returns true if applying the registration would change anything. It must have
+// passed CheckRegister.
+bool WouldChangeHost(const JobTables& tables, const HostRegister& wish);
 
-// Whether a report is within the limits.
+// Returns true if the report is valid and within the size limits.
 bool IsWellFormed(const Report& report);
 
 }  // namespace jaco::jobs

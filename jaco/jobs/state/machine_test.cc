@@ -6,8 +6,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/jobs/constraint.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/testing/job_rig.h"
 
 namespace jaco::jobs {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
 
@@ -34,8 +34,8 @@ const JobVersion* Rollout::VersionFor(uint32_t slot,
   return newest->version_index() == version_.index() ? &version_ : fallback_;
 }
 
-bool HasRelapse(const JobTables& tables, const Deployment& deployment,
-                const GroupDeployment& stage) {
+bool HasRegressed(const JobTables& tables, const Deployment& deployment,
+                  const GroupDeployment& stage) {
   const auto all = tables.AllocationsOf(deployment.job_id());
   return std::any_of(all.begin(), all.end(), [&](const Allocation* one) {
     return one->verdict() == VERDICT_HEALTHY &&

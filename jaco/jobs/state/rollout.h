@@ -1,5 +1,5 @@
-// The way of a version through one group. The scheduler and the state machine
-// ask the same code.
+// The state of a version's rollout in one group. The scheduler and the state
+// machine share this code.
 
 #ifndef JACO_JOBS_STATE_ROLLOUT_H_
 #define JACO_JOBS_STATE_ROLLOUT_H_
@@ -11,26 +11,28 @@
 
 namespace jaco::jobs {
 
-// A rollout lives until the tables change.
+// An instance is valid only until the tables change.
 class Rollout {
  public:
-  // `version` is in force, and has the group.
+  // `version` must be the current version and contain the group.
   Rollout(const JobTables& tables, const JobVersion& version,
           const std::string& group);
 
-  // The deployment is null unless it is under way, and about this group.
+  // Returns the deployment if it is active and includes this group, or else
+  // null.
   const Deployment* active() const { return active_; }
-  // No allocation is replaced for the sake of the version while this is true:
-  // it awaits its promotion, is paused, or has failed.
+  // Returns true if the deployment is paused, has failed or awaits promotion.
+  // No allocation is replaced for the update during that time.
   bool is_held_back() const { return held_back_; }
-  // The number of seats for canaries.
+  // Returns the number of canaries that should run.
   uint32_t canaries() const { return canaries_; }
   bool is_promoted() const { return promoted_; }
-  // The version is null unless it stands in for the one in force.
+  // Returns the version that is used instead of the current one, or null.
   const JobVersion* fallback() const { return fallback_; }
 
-  // The version that a new allocation gets in a slot, whose newest allocation
-  // may be null. The result is null while the slot stays empty.
+  // Returns the version for a new allocation in `slot`, or null if the slot
+  // should stay empty. `newest` is the slot's newest allocation and may be
+  // null.
   const JobVersion* VersionFor(uint32_t slot, const Allocation* newest) const;
 
  private:
@@ -43,10 +45,10 @@ class Rollout {
   bool promoted_ = false;
 };
 
-// Whether a copy that the deployment has found healthy is so no longer, and has
-// no successor. This looks at all allocations of the job.
-bool HasRelapse(const JobTables& tables, const Deployment& deployment,
-                const GroupDeployment& stage);
+// Returns true if an allocation that the deployment marked healthy is no longer
+// healthy and has no replacement. Scans all allocations of the job.
+bool HasRegressed(const JobTables& tables, const Deployment& deployment,
+                  const GroupDeployment& stage);
 
 }  // namespace jaco::jobs
 

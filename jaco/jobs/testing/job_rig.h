@@ -1,4 +1,4 @@
-// Tables with a scheduler and obedient agents, without servers.
+// A test rig with job tables, the scheduler and fake agents, but no servers.
 
 #ifndef JACO_JOBS_TESTING_JOB_RIG_H_
 #define JACO_JOBS_TESTING_JOB_RIG_H_
@@ -13,7 +13,8 @@
 #include "absl/strings/str_format.h"
 #include "google/protobuf/text_format.h"
 #include "jaco/base/check.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/scheduler/scheduler.h"
 #include "jaco/jobs/state/machine.h"
 
@@ -27,8 +28,8 @@ Message Parsed(const std::string& text) {
   return message;
 }
 
-// A job with one group, "g", of one task with 100 MHz and 100 MB. `group` has
-// more of the group's fields.
+// Returns a job with one group, "g", that has one task with 100 MHz and 100 MB.
+// `group` holds additional group fields in protobuf text format.
 inline Job JobOf(const std::string& id, uint32_t count,
                  const std::string& group = "") {
   return Parsed<Job>(absl::StrCat(
@@ -90,7 +91,8 @@ class JobRig {
     plan.set_evaluation_modify_index(evaluation.modify_index());
     return command;
   }
-  // Plans all evaluations that are due, and then the others, once.
+  // Plans due evaluations until none is left, then tries each blocked or
+  // expired delayed evaluation once.
   void Settle() {
     const Index& index = tables.index();
     while (!index.due.empty()) Do(PlanFor(**index.due.begin()));
@@ -104,13 +106,14 @@ class JobRig {
     }
   }
 
-  // `fields` are those of the report, as text.
+  // Applies a report with `fields`, which are in protobuf text format.
   void Report(const Allocation& allocation, const std::string& fields) {
     Do(absl::StrCat("reports { reports { id: '", allocation.id(),
                     "' host_id: '", allocation.host_id(), "' revision: ",
                     (uint64_t{1} << 32) + index_, " ", fields, " } }"));
   }
-  // All that is told to stop ends, and all that is released becomes healthy.
+  // Acts as the agents: completes every stopped allocation, then reports every
+  // released allocation as healthy.
   void Obey() {
     for (const bool stops : {true, false}) {
       for (const auto& [id, one] : tables.allocations()) {
@@ -124,7 +127,8 @@ class JobRig {
   const Allocation& Newest(const std::string& job, uint32_t slot = 0) const {
     return *tables.AllocationsIn(job, "g", slot).back();
   }
-  // The live allocations by slot, as "h1 h2* h1": a star marks a held one.
+  // Returns the nodes of the live allocations in slot order, such as
+  // "h1 h2* h1". A star marks a held allocation.
   std::string Layout(const std::string& job) const {
     std::string text;
     for (const Allocation* one : tables.AllocationsOf(job)) {

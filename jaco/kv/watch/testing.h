@@ -1,4 +1,4 @@
-// A client's stream for tests: keeps what it is sent, and has room when told.
+// A WatchSink for tests. It records responses, and the test sets its capacity.
 
 #ifndef JACO_KV_WATCH_TESTING_H_
 #define JACO_KV_WATCH_TESTING_H_
@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/kv/machine/testing.h"
+#include "jaco/kv/mvcc/testing.h"
+#include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/watch/watch_hub.h"
 
 namespace jaco::kv::testing {
@@ -22,7 +22,7 @@ class RecordingSink final : public WatchSink {
     responses_.push_back(std::move(response));
   }
 
-  // Has room for so many responses that were not taken.
+  // Makes HasRoom return false once `room` responses are waiting to be taken.
   void SetRoom(size_t room) { room_ = room; }
 
   std::vector<etcdserverpb::WatchResponse> Take() {

@@ -4,10 +4,10 @@
 #include <utility>
 #include <vector>
 
-#include "jaco/etcd/proto/kv.pb.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/kv/machine/key_value.h"
-#include "jaco/kv/rows.h"
+#include "jaco/kv/mvcc/key_value.h"
+#include "jaco/kv/proto/kv.pb.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
 namespace {
@@ -15,7 +15,7 @@ namespace {
 using etcdserverpb::WatchCreateRequest;
 using etcdserverpb::WatchResponse;
 
-// Room for the tag and the length of an event, and for the header.
+// Allowances for the tag and length of an event, and for the response header.
 constexpr int64_t kEventFrameBytes = 8;
 constexpr int64_t kHeaderBytes = 128;
 
@@ -59,7 +59,7 @@ std::vector<WatchResponse> Fragments(WatchResponse response,
     parts.push_back(std::move(response));
     return parts;
   }
-  int64_t bytes = bytes_max;  // the first event begins a part
+  int64_t bytes = bytes_max;  // Makes the first event start a new part.
   for (mvccpb::Event& event : *response.mutable_events()) {
     const auto event_bytes =
         static_cast<int64_t>(event.ByteSizeLong()) + kEventFrameBytes;

@@ -1,4 +1,4 @@
-// Changes as one watcher wants to see them.
+// Converts changes to watch events according to a watcher's options.
 
 #ifndef JACO_KV_WATCH_WATCH_EVENTS_H_
 #define JACO_KV_WATCH_WATCH_EVENTS_H_
@@ -6,12 +6,13 @@
 #include <cstdint>
 #include <vector>
 
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/kv/rows.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
 
-// A part of a response is smaller, unless it has one event only.
+// Each fragment of a response is smaller than this, unless it consists of a
+// single event.
 inline constexpr int64_t kFragmentBytesMax = int64_t{2} << 20;
 
 struct EventOptions {
@@ -22,13 +23,14 @@ struct EventOptions {
 
 EventOptions EventOptionsOf(const etcdserverpb::WatchCreateRequest& request);
 
-// Adds the change that `revision` made, unless the options leave it out. Gives
-// the bytes that were added.
+// Appends an event for `change` at `revision` to `response`, unless `options`
+// filter it out. Returns the approximate number of bytes added.
 int64_t AddEvent(Revision revision, const Change& change,
                  const EventOptions& options,
                  etcdserverpb::WatchResponse* response);
 
-// Cuts a response between events; all parts but the last are marked.
+// Splits `response` at event boundaries and returns the parts. All parts but
+// the last have `fragment` set.
 std::vector<etcdserverpb::WatchResponse> Fragments(
     etcdserverpb::WatchResponse response,
     int64_t bytes_max = kFragmentBytesMax);

@@ -11,13 +11,13 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
-#include "jaco/etcd/error.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/kv/machine/key_range.h"
-#include "jaco/kv/machine/key_value.h"
-#include "jaco/kv/machine/machine.h"
-#include "jaco/kv/machine/range.h"
-#include "jaco/kv/rows.h"
+#include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/mvcc/key_value.h"
+#include "jaco/kv/mvcc/machine.h"
+#include "jaco/kv/mvcc/range.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
 #include "jaco/kv/watch/watch_events.h"
 #include "jaco/kv/watch/watch_index.h"
 
@@ -27,7 +27,7 @@ namespace {
 using etcdserverpb::WatchCreateRequest;
 using etcdserverpb::WatchResponse;
 
-// The id in answers that are about no watcher.
+// The watch ID in responses that do not belong to a watcher.
 constexpr int64_t kNoWatchId = -1;
 
 constexpr absl::string_view kRangeIsEmpty = "mvcc: watcher range is empty";
@@ -220,7 +220,7 @@ void WatchHub::Publish(const Events& events) {
   }
 }
 
-void WatchHub::OnRowsReplaced() {
+void WatchHub::OnStoreReplaced() {
   JACO_CHECK(rows_.revision() >= revision_);
   for (auto& [id, watcher] : watchers_) {
     Leave(id, watcher);
@@ -229,6 +229,18 @@ void WatchHub::OnRowsReplaced() {
   revision_ = rows_.revision();
   for (auto& [id, watcher] : watchers_) Enter(id, watcher);
   for (auto& [id, stream] : streams_) AnswerProgress(stream);
+}
+
+void WatchHub::OnHistoryDiscarded() {
+  const Revision discarded = std::exchange(revision_, rows_.revision());
+  while (!watchers_.empty()) {
+    const auto& [id, watcher] = *watchers_.begin();
+    WatchResponse response = ResponseFor(watcher.watch_id);
+    response.set_canceled(true);
+    response.set_compact_revision(discarded);
+    streams_.at(watcher.stream).sink->Send(std::move(response));
+    Remove(id);
+  }
 }
 
 void WatchHub::SendEvents(Watcher& watcher, WatchResponse response) {
@@ -269,7 +281,8 @@ absl::Status WatchHub::CatchUp(WatcherId id, Stream& stream, int64_t rows_max) {
   }
   absl::StatusOr<History> history = ReadHistory(watcher, rows_max);
   if (!history.ok()) return history.status();
-  // The watchers of a key fall behind together, and one reading serves them.
+  // Watchers of the same key fall behind together, so one read of the history
+  // can serve all of them.
   const auto give = [&](WatcherId to, WatchResponse response) {
     Watcher& served = watchers_.at(to);
     response.set_watch_id(served.watch_id);
@@ -298,8 +311,8 @@ absl::StatusOr<WatchHub::History> WatchHub::ReadHistory(const Watcher& watcher,
   int64_t read = 0;
   int64_t read_bytes = 0;
   int64_t sent_bytes = 0;
-  int64_t revisions = 0;  // with events
-  int events_before = 0;  // the last revision
+  int64_t revisions = 0;  // Revisions that produced events.
+  int events_before = 0;  // Events before the last revision.
   const auto visit = [&](Revision revision, const Change& change) {
     if (revision != last) {
       if (history.response.events_size() > events_before) ++revisions;

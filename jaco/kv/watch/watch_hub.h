@@ -1,9 +1,10 @@
-// Tells clients what changes. Knows no network: answers go to a sink that says
-// when it has room.
+// Delivers changes to watchers. The hub does no networking: it sends responses
+// to a WatchSink, which signals backpressure.
 //
-// A watcher is live when it has been sent everything up to the present; then a
-// write costs only the watchers that it concerns. One that begins in the past,
-// or whose sink had no room, reads history a slice at a time until it is live.
+// A watcher is live once it has been sent everything up to the current
+// revision. The cost of a write depends only on the live watchers that it
+// matches. A watcher that starts in the past, or whose sink was full, reads
+// history in slices until it is live.
 
 #ifndef JACO_KV_WATCH_WATCH_HUB_H_
 #define JACO_KV_WATCH_WATCH_HUB_H_
@@ -18,84 +19,93 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/kv/machine/machine.h"
-#include "jaco/kv/rows.h"
+#include "jaco/kv/mvcc/machine.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
 #include "jaco/kv/watch/watch_events.h"
 #include "jaco/kv/watch/watch_index.h"
 
 namespace jaco::kv {
 
-// All streams together have no more; further watchers are refused.
+// The maximum number of watchers across all streams. Further watchers are
+// rejected.
 inline constexpr size_t kWatchersMax = 1'000'000;
-// In one response from history.
+// The maximum number of revisions in one response from history.
 inline constexpr int64_t kResponseRevisionsMax = 1000;
-// A response from history ends with the revision that makes it larger.
+// A response from history ends with the revision that brings it to this size.
 inline constexpr int64_t kResponseBytesMax = int64_t{1} << 20;
 
-// The stream of one client.
+// The sending side of one client's watch stream.
 class WatchSink {
  public:
   virtual ~WatchSink() = default;
-  // Whether it wants more events. Once it did not and does again, its owner
-  // calls WatchHub::OnRoom.
+  // Returns true if the sink accepts more events. When the result changes from
+  // false to true, the sink's owner must call WatchHub::OnRoom.
   virtual bool HasRoom() const = 0;
-  // Takes the next response of the stream; headers have the revision alone. The
-  // answers to requests come without regard to room: do not read further
-  // requests while there is none. Must not call the hub.
+  // Sends the next response. Only the revision is set in its header. Responses
+  // to client requests are sent even if HasRoom() is false, so stop reading
+  // requests while it is. Must not call back into the hub.
   virtual void Send(etcdserverpb::WatchResponse response) = 0;
 };
 
 using WatchStreamId = uint64_t;
 
-// Single-threaded, with the machine whose events it is given.
+// Not thread-safe. Use it on the same thread as the `Machine` that produces its
+// events.
 class WatchHub {
  public:
   // `rows` must outlive the hub.
-  explicit WatchHub(Rows& rows) : rows_(rows), revision_(rows.revision()) {}
+  explicit WatchHub(Store& rows) : rows_(rows), revision_(rows.revision()) {}
   WatchHub(const WatchHub&) = delete;
   WatchHub& operator=(const WatchHub&) = delete;
 
-  // `sink` must outlive the stream.
+  // Opens a stream and returns its ID. `sink` must outlive the stream.
   WatchStreamId Open(WatchSink* sink);
   void Close(WatchStreamId stream);
 
-  // The client's requests.
+  // These methods handle the client's requests.
   void Create(WatchStreamId stream,
               const etcdserverpb::WatchCreateRequest& request);
   void Cancel(WatchStreamId stream, int64_t watch_id);
   void RequestProgress(WatchStreamId stream);
-  // Answers a create request that something else stands against.
+  // Rejects a create request with `reason`.
   void Refuse(WatchStreamId stream, absl::string_view reason);
 
-  // Whether anybody needs the changes of the next revisions.
+  // Returns true if any watcher exists, so `Events` must include their changes.
   bool HasWatchers() const { return !watchers_.empty(); }
   size_t watchers() const { return watchers_.size(); }
-  // Takes the next revision, before anything else is called.
+  // Delivers the changes of the next revision. After a write to the store, call
+  // this before any other method.
   void Publish(const Events& events);
 
-  // The rows were replaced by those of a later revision, as a snapshot has
-  // them. Watchers read from history what they missed.
-  void OnRowsReplaced();
+  // Call this when a snapshot of a later revision has replaced the store.
+  // Watchers read the changes that they missed from history.
+  void OnStoreReplaced();
 
-  // The sink has room again.
+  // Call this when the store was replaced because its history was wrong. The
+  // new store may be at any revision. Cancels all watchers as if their
+  // revisions were compacted, so clients discard what they received and read
+  // the keys again.
+  void OnHistoryDiscarded();
+
+  // Call this when the stream's sink accepts events again.
   void OnRoom(WatchStreamId stream);
 
-  // Whether to call Step.
+  // Returns true if `Step` should be called.
   bool HasWork() const { return !to_read_.empty(); }
-  // Sends some history to one watcher: reads about `rows_max` changes, but a
-  // revision whole. Errors: those of the rows.
+  // Sends a slice of history to one watcher. Reads about `rows_max` changes but
+  // never splits a revision. Propagates errors from the store.
   absl::Status Step(int64_t rows_max);
 
-  // Tells the live watchers that asked for it how far they are, if they had no
-  // event since the last call.
+  // Sends a progress notification to each live watcher that requested them and
+  // has had no event since the last call.
   void NotifyProgress();
 
  private:
   enum class State : uint8_t {
-    kLive,    // in index_
-    kFuture,  // in future_: its first revision is not the next one
-    kBehind,  // in the stream's list
+    kLive,    // In `index_`.
+    kFuture,  // In `future_`: it starts after the next revision.
+    kBehind,  // In Stream::behind.
   };
 
   struct Watcher {
@@ -104,19 +114,20 @@ class WatchHub {
     KeyRange range;
     EventOptions options;
     bool fragment = false;
-    bool had_events = false;  // since the last NotifyProgress
+    bool had_events = false;  // Since the last NotifyProgress.
     State state = State::kLive;
-    Revision next = 0;  // unless live: the first revision that it was not sent
-    uint64_t turn = 0;  // if behind
+    // Unless the watcher is live, the first revision that it has not been sent.
+    Revision next = 0;
+    uint64_t turn = 0;  // Its key in Stream::behind, if it is behind.
   };
 
   struct Stream {
     WatchSink* sink = nullptr;
-    absl::btree_map<int64_t, WatcherId> watchers;  // by watch_id
+    absl::btree_map<int64_t, WatcherId> watchers;  // By watch_id.
     int64_t next_watch_id = 0;
-    absl::btree_map<uint64_t, WatcherId> behind;  // by turn
+    absl::btree_map<uint64_t, WatcherId> behind;  // In the order of service.
     size_t future = 0;
-    bool is_to_read = false;  // in to_read_
+    bool is_to_read = false;  // True if the stream is in `to_read_`.
     bool wants_progress = false;
   };
 
@@ -125,13 +136,14 @@ class WatchHub {
     Revision next = 0;
   };
 
-  // Why the request cannot be; empty if it can.
+  // Returns the reason to reject `request`, or an empty string if it is valid.
   absl::string_view Refusal(
       const Stream& stream, const KeyRange& range,
       const etcdserverpb::WatchCreateRequest& request) const;
   etcdserverpb::WatchResponse ResponseFor(int64_t watch_id) const;
 
-  // Puts the watcher where its `next` belongs, or takes it out of there.
+  // `Enter` adds the watcher to the container that matches its `next` revision.
+  // `Leave` removes it from that container.
   void Enter(WatcherId id, Watcher& watcher);
   void Leave(WatcherId id, const Watcher& watcher);
   void Remove(WatcherId id);
@@ -140,11 +152,12 @@ class WatchHub {
   void SendEvents(Watcher& watcher, etcdserverpb::WatchResponse response);
   absl::Status CatchUp(WatcherId id, Stream& stream, int64_t rows_max);
   absl::StatusOr<History> ReadHistory(const Watcher& watcher, int64_t rows_max);
-  // Answers the request for progress once all watchers of the stream are live.
+  // Responds to a pending progress request once all watchers of the stream are
+  // live.
   void AnswerProgress(Stream& stream);
 
-  Rows& rows_;
-  Revision revision_;  // the last one that was published
+  Store& rows_;
+  Revision revision_;  // The last published revision.
   absl::btree_map<WatchStreamId, Stream> streams_;
   absl::btree_map<WatcherId, Watcher> watchers_;
   WatchStreamId next_stream_ = 1;
@@ -152,10 +165,12 @@ class WatchHub {
   uint64_t next_turn_ = 1;
 
   WatchIndex index_;
-  absl::btree_set<std::pair<Revision, WatcherId>> future_;  // by first revision
-  // Streams with watchers that are behind, in turn; some may be closed.
+  // Watchers of future revisions, ordered by their start revision.
+  absl::btree_set<std::pair<Revision, WatcherId>> future_;
+  // A round-robin queue of streams with lagging watchers. It may contain
+  // streams that have been closed.
   std::deque<WatchStreamId> to_read_;
-  absl::btree_set<WatcherId> to_notify_;  // those with progress_notify
+  absl::btree_set<WatcherId> to_notify_;  // Watchers with progress_notify.
 };
 
 }  // namespace jaco::kv

@@ -6,19 +6,19 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/kv/machine/machine.h"
-#include "jaco/kv/memory_rows.h"
+#include "jaco/kv/mvcc/machine.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/memory_store.h"
 #include "jaco/kv/watch/testing.h"
 #include "jaco/kv/watch/watch_hub.h"
 
 namespace jaco::kv {
 namespace {
 
-// One write of a key that one watcher wants, beside `range(0)` watchers of
-// other keys and as many of other prefixes.
+// Publishes a write that one watcher matches, while `range(0)` watchers watch
+// other keys and the same number watch other prefixes.
 void BM_Publish(benchmark::State& bench) {
-  MemoryRows rows;
+  MemoryStore rows;
   WatchHub hub(rows);
   testing::RecordingSink sink;
   const WatchStreamId stream = hub.Open(&sink);

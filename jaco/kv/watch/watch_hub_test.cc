@@ -11,8 +11,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/kv/machine/testing.h"
+#include "jaco/kv/mvcc/testing.h"
+#include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/watch/testing.h"
 
 namespace jaco::kv {
@@ -42,7 +42,7 @@ class WatchHubTest : public ::testing::Test {
     return sink_.TakeLines();
   }
 
-  testing::Store store_;
+  testing::TestKvStore store_;
   WatchHub hub_{store_.rows()};
   testing::RecordingSink sink_;
   WatchStreamId stream_ = hub_.Open(&sink_);
@@ -50,8 +50,8 @@ class WatchHubTest : public ::testing::Test {
   int64_t rows_max_ = 2;
 };
 
-// The numbers are those of the traps in machine/traps_test.cc, which are about
-// requests.
+// The trap numbers are shared with jaco/kv/mvcc/traps_test.cc, which has the
+// cases about requests.
 
 TEST_F(WatchHubTest, Trap26LeaseEndsInOneResponseByKey) {
   Do("lease_grant { ID: 7 TTL: 60 }");
@@ -282,7 +282,7 @@ TEST_F(WatchHubTest, ReadsWhatASnapshotSkips) {
   sink_.Take();
   for (int i = 0; i < 2; ++i) store_.Do("put { key: 'k' }");
   published_ = store_.events().size();
-  hub_.OnRowsReplaced();
+  hub_.OnStoreReplaced();
   EXPECT_THAT(sink_.TakeLines(), IsEmpty()) << "progress comes after events";
   EXPECT_EQ(Answers().size(), 2);
   Do("put { key: 'k' }");

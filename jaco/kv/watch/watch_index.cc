@@ -9,15 +9,16 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/base/prng.h"
-#include "jaco/kv/machine/key_range.h"
-#include "jaco/kv/rows.h"
+#include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
 namespace {
 
 using End = std::optional<std::string>;
 
-// No end is above all others.
+// Returns true if `a` is less than `b`. nullopt (unbounded) is the greatest
+// end.
 bool EndsBefore(const End& a, const End& b) {
   return a.has_value() && (!b.has_value() || *a < *b);
 }
@@ -34,7 +35,7 @@ bool IsOneKey(const KeyRange& range) {
 }  // namespace
 
 struct WatchIndex::Node {
-  // Call it after a change below this node.
+  // Recomputes `last_end`. Call this after the subtree changes.
   void Update() {
     last_end = &range.end;
     for (const Tree* child : {&before, &after}) {
@@ -46,10 +47,11 @@ struct WatchIndex::Node {
 
   KeyRange range;
   Watchers watchers;
-  uint64_t priority = 0;  // not below those of the children
+  uint64_t priority = 0;  // At least the priority of each child.
   Tree before;
   Tree after;
-  const End* last_end = nullptr;  // the largest of this tree, in its node
+  // Points to the largest range end in this subtree.
+  const End* last_end = nullptr;
 };
 
 WatchIndex::WatchIndex() = default;

@@ -1,4 +1,5 @@
-// Finds the watchers of a key among very many, by keys and by ranges of keys.
+// An index that finds the watchers of a key among many watchers of single keys
+// and key ranges.
 
 #ifndef JACO_KV_WATCH_WATCH_INDEX_H_
 #define JACO_KV_WATCH_WATCH_INDEX_H_
@@ -12,15 +13,15 @@
 #include "absl/container/btree_set.h"
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
-#include "jaco/kv/rows.h"
+#include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
 
-// Numbers the watchers of a hub in the order of their creation.
+// Identifies a watcher. A hub assigns IDs in order of creation.
 using WatcherId = uint64_t;
 
-// Find costs the logarithm of the number of different ranges, and the watchers
-// that it finds.
+// `Find` takes time logarithmic in the number of distinct ranges, plus linear
+// in the number of watchers found.
 class WatchIndex {
  public:
   using Visit = absl::FunctionRef<void(WatcherId)>;
@@ -30,12 +31,14 @@ class WatchIndex {
   WatchIndex(const WatchIndex&) = delete;
   WatchIndex& operator=(const WatchIndex&) = delete;
 
-  // `range` is not empty; `id` is not there yet.
+  // Adds a watcher. `range` must not be empty, and `id` must not be in the
+  // index.
   void Add(const KeyRange& range, WatcherId id);
-  // Takes back what Add was called with.
+  // Removes a watcher. The arguments must match an earlier call to `Add`.
   void Remove(const KeyRange& range, WatcherId id);
 
-  // In an order that depends on nothing but the calls before.
+  // Visits every watcher of `key`. The order is deterministic: it depends only
+  // on earlier calls.
   void Find(absl::string_view key, Visit visit) const;
 
  private:
@@ -45,18 +48,20 @@ class WatchIndex {
 
   static void Insert(Tree node, Tree& tree);
   static void Remove(const KeyRange& range, WatcherId id, Tree& tree);
-  // Parts the tree into the ranges before `range` and the others.
+  // Splits `tree` into the ranges that sort before `range` and all others.
   static void Split(Tree tree, const KeyRange& range, Tree& before,
                     Tree& after);
-  // All of `before` come before all of `after`.
+  // Returns the union of two trees. Every range in `before` must sort before
+  // every range in `after`.
   static Tree Join(Tree before, Tree after);
   static void Find(const Node* tree, absl::string_view key, Visit visit);
   Node* Locate(const KeyRange& range) const;
 
   // Watchers of single keys.
   absl::btree_map<std::string, Watchers> keys_;
-  // A treap: a search tree by range that is balanced by random priorities. Each
-  // node knows the largest end below it, so that Find skips what ends too soon.
+  // Watchers of ranges, in a treap: a search tree that is balanced by random
+  // priorities. Each node records the largest range end in its subtree, so that
+  // `Find` can skip subtrees that end before the key.
   Tree ranges_;
   uint64_t nodes_made_ = 0;
 };

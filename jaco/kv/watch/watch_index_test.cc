@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/prng.h"
-#include "jaco/kv/machine/key_range.h"
-#include "jaco/kv/rows.h"
+#include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/store/store.h"
 
 namespace jaco::kv {
 namespace {
@@ -35,7 +35,8 @@ TEST(WatchIndexTest, FindsKeysAndRanges) {
   EXPECT_EQ(Found(index, "a"), (std::multiset<WatcherId>{4}));
 }
 
-// Two letters, so that ranges touch and cover each other in every way.
+// Returns a key of one or two letters, so that ranges touch and overlap in
+// every possible way.
 std::string AnyKey(Prng& prng) {
   std::string key(1, static_cast<char>('a' + prng.Next() % 12));
   if (prng.Next() % 2 == 0) {

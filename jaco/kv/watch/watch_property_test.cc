@@ -1,4 +1,4 @@
-// Random watchers, some slow, against the list of all changes.
+// Checks random watchers, some of them slow, against the list of all changes.
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/kv/machine/key_range.h"
-#include "jaco/kv/machine/testing.h"
-#include "jaco/kv/rows.h"
+#include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/mvcc/testing.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
 #include "jaco/kv/watch/testing.h"
 #include "jaco/kv/watch/watch_events.h"
 #include "jaco/kv/watch/watch_hub.h"
@@ -27,7 +27,7 @@ using etcdserverpb::WatchResponse;
 
 std::string AnyKey() { return std::string(1, *rc::gen::inRange('a', 'e')); }
 
-// A client that believes in what it is promised.
+// A watch client that checks the guarantees of the responses it receives.
 class Client {
  public:
   explicit Client(WatchHub& hub) : hub_(hub), stream_(hub.Open(&sink_)) {}
@@ -92,8 +92,8 @@ class Client {
     WatchCreateRequest request;
     Revision first = 0;
     bool is_created = false;
-    Revision last = 0;      // that had events
-    Revision promised = 0;  // by an answer about progress
+    Revision last = 0;      // The last revision that had events.
+    Revision promised = 0;  // The revision of the last progress notification.
     std::vector<std::string> events;
   };
 
@@ -120,10 +120,10 @@ class Client {
   WatchHub& hub_;
   testing::RecordingSink sink_;
   const WatchStreamId stream_;
-  std::vector<Watched> watches_;  // by watch_id
+  std::vector<Watched> watches_;  // Indexed by watch_id.
 };
 
-void WriteSomething(testing::Store& store) {
+void WriteSomething(testing::TestKvStore& store) {
   const std::string key = AnyKey();
   const std::string put = absl::StrCat("put { key: '", key, "' }");
   switch (*rc::gen::inRange(0, 4)) {
@@ -141,7 +141,7 @@ void WriteSomething(testing::Store& store) {
 }
 
 RC_GTEST_PROP(WatchProperty, EveryWatcherSeesItsChangesOnceAndInOrder, ()) {
-  testing::Store store;
+  testing::TestKvStore store;
   WatchHub hub(store.rows());
   Client clients[] = {Client(hub), Client(hub), Client(hub)};
   size_t published = 0;

@@ -13,7 +13,7 @@
 namespace jaco::net {
 namespace {
 
-absl::Status Refuse(absl::string_view why) {
+absl::Status RefuseName(absl::string_view why) {
   return MakeError(ErrorCode::kValidationFailed, why);
 }
 
@@ -87,10 +87,11 @@ absl::StatusOr<env::NodeNames> FromGeneralNames(const GENERAL_NAMES* names) {
       parsed->hosts = std::move(result.hosts);
       result = *std::move(parsed);
     } else {
-      return Refuse("there are names of a kind that no node has");
+      return RefuseName(
+          "it has a type of name that node certificates do not use");
     }
   }
-  if (result.node_id == 0) return Refuse("it names no node");
+  if (result.node_id == 0) return RefuseName("it names no node");
   const absl::Status status = CheckNodeNames(result);
   if (!status.ok()) return status;
   return result;

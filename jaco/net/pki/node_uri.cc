@@ -29,7 +29,7 @@ absl::Status Check(absl::string_view what, absl::string_view text, size_t max,
   }
   return MakeError(
       ErrorCode::kValidationFailed,
-      absl::StrCat("no certificate can carry the ", what, " \"",
+      absl::StrCat("a certificate cannot contain the ", what, " \"",
                    absl::CHexEscape(text.substr(0, kNodeNameBytesMax)), "\""));
 }
 
@@ -42,7 +42,7 @@ absl::Status CheckNodeNames(const env::NodeNames& names) {
     status = Check("node name", names.node_name, kNodeNameBytesMax, "._-@:");
   }
   if (status.ok() && names.node_id == 0) {
-    status = MakeError(ErrorCode::kValidationFailed, "node id 0 is nobody's");
+    status = MakeError(ErrorCode::kValidationFailed, "node id 0 is invalid");
   }
   if (status.ok() && names.hosts.size() > kHostsMax) {
     status = MakeError(ErrorCode::kValidationFailed,

@@ -55,7 +55,7 @@ absl::StatusOr<std::vector<CertificatePtr>> ParseCertificates(
     found.push_back(std::move(next));
   }
   if (!AtEndOfPem()) {
-    return Refuse("damaged certificate: ", TakeOpenSslError());
+    return Refuse("corrupt certificate: ", TakeOpenSslError());
   }
   ERR_clear_error();
   if (found.empty()) return Refuse("no certificate in PEM format", "");

@@ -21,7 +21,7 @@
 #include "jaco/net/pki/names.h"
 #include "jaco/net/pki/node_uri.h"
 #include "jaco/net/pki/openssl_handles.h"
-#include "jaco/net/pki/verdict.h"
+#include "jaco/net/pki/verify_error.h"
 
 namespace jaco::net {
 namespace {
@@ -30,7 +30,7 @@ constexpr absl::string_view kAuthorityName = "jaco CA";
 constexpr size_t kCommonNameBytesMax = 64;  // RFC 5280, ub-common-name
 constexpr int kX509Version3 = 2;
 
-absl::Status Refuse(absl::string_view what, absl::string_view why) {
+absl::Status RefuseRequest(absl::string_view what, absl::string_view why) {
   return MakeError(ErrorCode::kValidationFailed, absl::StrCat(what, ": ", why));
 }
 absl::Status Untrusted(absl::string_view why) {
@@ -138,34 +138,36 @@ absl::StatusOr<Signer> OpenAuthority(const env::Authority& authority) {
   Signer signer{std::move(certificates->front()), *std::move(key)};
   if (X509_check_private_key(signer.certificate.get(), signer.key.get()) != 1) {
     ERR_clear_error();
-    return Refuse("authority", "its key belongs to another certificate");
+    return RefuseRequest("authority", "its key belongs to another certificate");
   }
   if (X509_check_ca(signer.certificate.get()) != 1) {
-    return Refuse("authority", "its certificate is none of an authority");
+    return RefuseRequest("authority",
+                         "its certificate is not a CA certificate");
   }
   return signer;
 }
 
 absl::StatusOr<RequestPtr> OpenRequest(absl::string_view pem) {
   if (pem.size() > kPemBytesMax) {
-    return Refuse("certificate request", "too large");
+    return RefuseRequest("certificate request", "too large");
   }
   const BioPtr reader(
       BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
   RequestPtr request(
       PEM_read_bio_X509_REQ(reader.get(), nullptr, nullptr, nullptr));
   if (request == nullptr) {
-    return Refuse("not a certificate request in PEM format",
-                  TakeOpenSslError());
+    return RefuseRequest("not a certificate request in PEM format",
+                         TakeOpenSslError());
   }
   EVP_PKEY* const key = X509_REQ_get0_pubkey(request.get());
   if (key == nullptr || EVP_PKEY_id(key) != EVP_PKEY_ED25519) {
     ERR_clear_error();
-    return Refuse("certificate request", "its key is not an Ed25519 key");
+    return RefuseRequest("certificate request",
+                         "its key is not an Ed25519 key");
   }
   if (X509_REQ_verify(request.get(), key) != 1) {
     ERR_clear_error();
-    return Refuse("certificate request", "its signature is wrong");
+    return RefuseRequest("certificate request", "its signature is invalid");
   }
   return request;
 }
@@ -210,7 +212,7 @@ absl::Status VerifyChain(const std::vector<CertificatePtr>& certificates,
   X509_VERIFY_PARAM_set_time(rules, absl::ToTimeT(now));
   X509_VERIFY_PARAM_set_purpose(rules, X509_PURPOSE_SSL_CLIENT);
   const bool trusted = X509_verify_cert(context) == 1;
-  const std::string why = trusted ? "" : DescribeVerdict(context);
+  const std::string why = trusted ? "" : DescribeVerifyError(context);
   sk_X509_free(others);
   ERR_clear_error();
   return trusted

@@ -92,7 +92,7 @@ TEST_F(OpenSslPkiTest, ANodeIsNoAuthority) {
   EXPECT_THAT(std::string(pki_.Issue(pretended, made->request, names_, kNow)
                               .status()
                               .message()),
-              HasSubstr("none of an authority"));
+              HasSubstr("not a CA certificate"));
   const env::Authority mixed{NewAuthority().certificate, authority.key};
   EXPECT_FALSE(pki_.Issue(mixed, made->request, names_, kNow).ok());
 }

@@ -11,7 +11,7 @@
 namespace jaco::raft {
 namespace {
 
-NodeId Node(absl::string_view text) {
+NodeId MemberId(absl::string_view text) {
   uint64_t number = 0;
   return absl::SimpleAtoi(text, &number) ? NodeId(number) : kNoNode;
 }
@@ -25,7 +25,7 @@ void Conversation::Change(const Words& words) {
   std::vector<NodeId>* list = &target.voters;
   for (size_t i = 2; i < words.size(); ++i) {
     if (words[i] == "learners") list = &target.learners;
-    if (Node(words[i]) != kNoNode) list->push_back(Node(words[i]));
+    if (MemberId(words[i]) != kNoNode) list->push_back(MemberId(words[i]));
   }
   absl::StatusOr<EntryId> id = EntryId();
   const Ready ready = server->Take([&](Raft& raft) {
@@ -42,7 +42,7 @@ void Conversation::Transfer(const Words& words) {
   if (server == nullptr || words.size() < 3) return Fail("to whom?");
   absl::Status status;
   const Ready ready = server->Take([&](Raft& raft) {
-    status = raft.TransferLeadership(server->now(), Node(words[2]));
+    status = raft.TransferLeadership(server->now(), MemberId(words[2]));
   });
   Line(status.ok() ? absl::StrCat(words[1], " hands over to ", words[2])
                    : absl::StrCat(words[1], " refuses: ", status.message()));
@@ -53,7 +53,7 @@ void Conversation::Reset(const Words& words) {
   TestServer* server = Server(words, 1);
   if (server == nullptr || words.size() < 3) return Fail("whose?");
   Act(*server, server->Take([&](Raft& raft) {
-    raft.OnPeerDown(server->now(), Node(words[2]));
+    raft.OnPeerDown(server->now(), MemberId(words[2]));
   }));
 }
 

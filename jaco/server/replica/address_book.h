@@ -1,6 +1,7 @@
-// Where the other members are. The configuration says it. What a member says of
-// itself since counts as soon as it was reached there, and not before: a wrong
-// word must not take the place of a good address.
+// Tracks the addresses of the other members. They come from the Raft
+// configuration. A newer address that a member reports for itself is used only
+// after the member was reached there, so that a wrong report cannot replace a
+// working address.
 
 #ifndef JACO_SERVER_REPLICA_ADDRESS_BOOK_H_
 #define JACO_SERVER_REPLICA_ADDRESS_BOOK_H_
@@ -17,52 +18,53 @@
 
 namespace jaco::server {
 
-// Loop thread.
+// Must be used on the event loop thread.
 class AddressBook {
  public:
   using Reached = absl::AnyInvocable<void()>;
 
-  // How soon an address is tried again at which nobody was reached: the pause
-  // doubles.
+  // Limits of the exponential backoff between probes of an unreachable address.
   static constexpr Duration kPauseMin = Milliseconds(500);
   static constexpr Duration kPauseMax = Seconds(4);
-  // For so long it counts that a server was reached.
+  // A successful probe is valid for this long.
   static constexpr Duration kReachedFor = Seconds(30);
 
-  // Both outlive this.
+  // `clock` and `network` must outlive this object.
   AddressBook(env::Clock* clock, env::Network* network)
       : clock_(clock), network_(network) {}
 
-  // Takes over what is new in the configuration in force. Members that left
-  // stay: they are yet to be told.
+  // Adopts the changes in the active configuration. Removed members are kept,
+  // because they still have to be told of their removal.
   void Follow(const raft::Configuration& configuration);
 
-  // nullptr when nobody has said where `node` is.
+  // Returns the address of `node`, or null if none is known.
   const env::PeerAddress* Find(raft::NodeId node) const;
 
-  // `node` is said to be at `address`. `reached`, which may be null, runs, now
-  // or later, if that is not what the configuration says, and is so.
+  // Records a report that `node` is at `address`. If that differs from the
+  // configuration and is confirmed, calls `reached` (which may be null),
+  // immediately or later.
   void Hear(raft::NodeId node, const std::string& address,
             Reached reached = nullptr);
 
-  // Whether `node` was reached at `address` lately.
+  // Returns true if `node` was recently reached at `address`.
   bool WasReached(raft::NodeId node, const std::string& address) const;
-  // The same; if it was not, that is tried, and another call will know.
+  // Like WasReached, but starts a probe if the result is false, so that a later
+  // call may return true.
   bool HasReached(raft::NodeId node, const std::string& address);
 
-  // Somebody else has reached `node` at `address`.
+  // Records that another server reached `node` at `address`.
   void NoteReached(raft::NodeId node, const std::string& address);
 
  private:
   struct Place {
     std::string configured;
-    env::PeerAddress address;  // in force
-    // The address that was tried last.
+    env::PeerAddress address;  // the address in use
+    // The address that was probed last.
     std::string tried;
     bool trying = false;
     Duration pause;
     Instant next;
-    // At which it was reached, and when.
+    // Where and when the node was last reached.
     std::string reached;
     Instant reached_at;
   };
@@ -73,7 +75,7 @@ class AddressBook {
   env::Clock* const clock_;
   env::Network* const network_;
   std::map<raft::NodeId, Place> places_;
-  // Answers of the network may come when this is gone.
+  // Guards network callbacks, which may run after this object is destroyed.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -60,7 +60,8 @@ TEST_F(AddressBookTest, ANewAddressCountsOnceSomebodyWasReachedThere) {
   network_.Answer(true);
   EXPECT_EQ(Address(), "new:1");
   EXPECT_EQ(reached_, 1);
-  // A second question about a known address has its answer at once.
+  // A second report of an address that is already confirmed completes
+  // immediately.
   book_.Hear(kNode, "new:1", [this] { ++reached_; });
   EXPECT_EQ(reached_, 2);
   EXPECT_THAT(network_.probed, ElementsAre("new:1"));
@@ -76,7 +77,7 @@ TEST_F(AddressBookTest, AWrongOneChangesNothingAndIsTriedEverMoreSeldom) {
   EXPECT_EQ(reached_, 0);
   EXPECT_GT(network_.probed.size(), 12u);
   EXPECT_LT(network_.probed.size(), 20u);
-  // The next one need not wait for that.
+  // A different address is probed without waiting for the backoff.
   book_.Hear(kNode, "right:1");
   network_.Answer(true);
   EXPECT_EQ(Address(), "right:1");

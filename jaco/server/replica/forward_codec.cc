@@ -12,7 +12,7 @@ namespace jaco::server {
 namespace {
 
 constexpr uint8_t kForwardFrame = 0x46;
-constexpr uint8_t kVersion = 1;
+constexpr uint8_t kForwardVersion = 1;
 enum class Type : uint8_t {
   kRequest = 1,
   kResponse = 2,
@@ -71,7 +71,7 @@ absl::StatusOr<ForwardMessage> ReadResponse(ByteReader& reader) {
     return response;
   }
   const std::optional<ErrorCode> known = ErrorCodeFromName(code);
-  if (!known.has_value()) return Malformed("an unknown error code");
+  if (!known.has_value()) return Malformed("unknown error code");
   response.status = MakeError(*known, text);
   return response;
 }
@@ -85,21 +85,22 @@ bool IsForwardFrame(absl::string_view frame) {
 std::string EncodeForward(const ForwardMessage& message) {
   std::string frame;
   frame.push_back(static_cast<char>(kForwardFrame));
-  frame.push_back(static_cast<char>(kVersion));
+  frame.push_back(static_cast<char>(kForwardVersion));
   std::visit([&frame](const auto& m) { Append(m, &frame); }, message);
   return frame;
 }
 
 absl::StatusOr<ForwardMessage> DecodeForward(absl::string_view frame) {
   ByteReader reader(frame);
-  if (reader.Read<uint8_t>() != kForwardFrame) return Malformed("another kind");
+  if (reader.Read<uint8_t>() != kForwardFrame)
+    return Malformed("wrong frame kind");
   const auto version = reader.Read<uint8_t>();
-  if (reader.ok() && version != kVersion) {
+  if (reader.ok() && version != kForwardVersion) {
     return Malformed(absl::StrCat("unknown version ", version,
-                                  "; this build knows ", kVersion));
+                                  "; this build knows ", kForwardVersion));
   }
   const auto type = reader.Read<uint8_t>();
-  if (!reader.ok()) return Malformed("cut short");
+  if (!reader.ok()) return Malformed("truncated");
   absl::StatusOr<ForwardMessage> message = Malformed("unknown type");
   if (type == static_cast<uint8_t>(Type::kRequest) ||
       type == static_cast<uint8_t>(Type::kCall)) {
@@ -110,9 +111,9 @@ absl::StatusOr<ForwardMessage> DecodeForward(absl::string_view frame) {
     const raft::NodeId node(reader.Read<uint64_t>());
     message = ForwardAddress{node, std::string(reader.ReadSized())};
   }
-  if (message.ok() && !reader.ok()) return Malformed("cut short");
+  if (message.ok() && !reader.ok()) return Malformed("truncated");
   if (message.ok() && !reader.AtEnd()) {
-    return Malformed(absl::StrCat(reader.remaining(), " surplus bytes"));
+    return Malformed(absl::StrCat(reader.remaining(), " trailing bytes"));
   }
   return message;
 }

@@ -19,7 +19,7 @@ constexpr size_t kIncarnationsMax = 64;
 
 absl::Status LostError() {
   return MakeError(ErrorCode::kTimeout,
-                   "the leader did not say what became of the write; it may "
+                   "the leader did not report the result of the write; it may "
                    "have taken effect, or take effect later");
 }
 
@@ -75,7 +75,8 @@ void Forwarder::Send(raft::NodeId leader, ForwardRequest request,
       pending_bytes_ + bytes > limits_.forward_bytes) {
     return PostError(*env_.loop,
                      MakeError(ErrorCode::kRateLimited,
-                               "too many writes are under way to the leader"),
+                               "too many writes are being forwarded to the "
+                               "leader; try again later"),
                      std::move(done));
   }
   request.incarnation = incarnation_;

@@ -9,9 +9,9 @@ namespace jaco::server {
 namespace {
 
 constexpr uint8_t kRemovalNotice = 0x52;
-constexpr uint8_t kVersion = 1;
+constexpr uint8_t kNoticeVersion = 1;
 
-absl::Status Malformed(absl::string_view why) {
+absl::Status MalformedNotice(absl::string_view why) {
   return absl::InvalidArgumentError(absl::StrCat("removal notice: ", why));
 }
 
@@ -24,23 +24,23 @@ bool IsRemovalNotice(absl::string_view frame) {
 std::string EncodeRemovalNotice() {
   std::string frame;
   frame.push_back(static_cast<char>(kRemovalNotice));
-  frame.push_back(static_cast<char>(kVersion));
+  frame.push_back(static_cast<char>(kNoticeVersion));
   return frame;
 }
 
 absl::Status DecodeRemovalNotice(absl::string_view frame) {
   ByteReader reader(frame);
   if (reader.Read<uint8_t>() != kRemovalNotice) {
-    return Malformed("another kind");
+    return MalformedNotice("wrong frame kind");
   }
   const auto version = reader.Read<uint8_t>();
-  if (!reader.ok()) return Malformed("cut short");
-  if (version != kVersion) {
-    return Malformed(absl::StrCat("unknown version ", version,
-                                  "; this build knows ", kVersion));
+  if (!reader.ok()) return MalformedNotice("truncated");
+  if (version != kNoticeVersion) {
+    return MalformedNotice(absl::StrCat("unknown version ", version,
+                                        "; this build knows ", kNoticeVersion));
   }
   if (!reader.AtEnd()) {
-    return Malformed(absl::StrCat(reader.remaining(), " surplus bytes"));
+    return MalformedNotice(absl::StrCat(reader.remaining(), " trailing bytes"));
   }
   return absl::OkStatus();
 }

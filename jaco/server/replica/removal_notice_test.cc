@@ -30,8 +30,8 @@ TEST(RemovalNoticeTest, WhatNoEncoderMakes) {
   // Whatever a later version has behind that.
   EXPECT_THAT(WhyNot("\x52\x02more"), HasSubstr("unknown version 2"));
   EXPECT_TRUE(IsRemovalNotice("\x52"));
-  EXPECT_THAT(WhyNot("\x52"), HasSubstr("cut short"));
-  EXPECT_THAT(WhyNot("\x52\x01more"), HasSubstr("4 surplus bytes"));
+  EXPECT_THAT(WhyNot("\x52"), HasSubstr("truncated"));
+  EXPECT_THAT(WhyNot("\x52\x01more"), HasSubstr("4 trailing bytes"));
 }
 
 TEST(RemovalNoticeTest, OtherFramesAreNone) {

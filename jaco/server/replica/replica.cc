@@ -16,7 +16,7 @@
 namespace jaco::server {
 namespace {
 
-constexpr absl::string_view kSubsystem = "raft";
+constexpr absl::string_view kRaftSubsystem = "raft";
 
 size_t BytesOf(const raft::Persist& write) {
   size_t bytes = 0;
@@ -44,7 +44,7 @@ absl::string_view AddressIn(const raft::Message& message) {
 Replica::Replica(const env::Environment& environment, Parts parts)
     : env_(environment),
       limits_(parts.limits),
-      bad_frames_(environment.logger, LogLevel::kWarning, kSubsystem),
+      bad_frames_(environment.logger, LogLevel::kWarning, kRaftSubsystem),
       raft_(parts.options, std::move(parts.restored), Prng(parts.seed),
             environment.clock->Now()),
       machine_(parts.machine),
@@ -170,9 +170,9 @@ void Replica::OnFrame(env::PeerId from, absl::string_view frame) {
     status = OnRaftFrame(sender, frame);
   }
   if (status.ok()) return;
-  bad_frames_.Write(
-      env_.clock->Now(), absl::StrCat(from),
-      absl::StrCat("a bad frame from ", NameOf(from), ": ", status.message()));
+  bad_frames_.Write(env_.clock->Now(), absl::StrCat(from),
+                    absl::StrCat("invalid frame from ", NameOf(from), ": ",
+                                 status.message()));
 }
 
 absl::Status Replica::OnRaftFrame(raft::NodeId from, absl::string_view frame) {
@@ -228,14 +228,14 @@ void Replica::OnWritten(Batch& batch, const absl::Status& status) {
   writing_ = false;
   if (std::exchange(disk_full_, false)) {
     handed_to_.clear();
-    env_.logger->Write(LogLevel::kInfo, kSubsystem,
-                       "there is room for the Raft log again");
+    env_.logger->Write(LogLevel::kInfo, kRaftSubsystem,
+                       "there is disk space for the Raft log again");
   }
   const bool repairing = raft_.repairing();
   raft_.OnPersisted(env_.clock->Now(), batch.back().id);
   snapshots_.OnDurable();
   if (repairing && !raft_.repairing()) {
-    env_.logger->Write(LogLevel::kInfo, kSubsystem,
+    env_.logger->Write(LogLevel::kInfo, kRaftSubsystem,
                        "the Raft log is repaired; this server votes again");
   }
   SubmitWrites();
@@ -246,9 +246,9 @@ void Replica::OnWritten(Batch& batch, const absl::Status& status) {
 // Nothing of it was written: the same writes go first when there is room.
 void Replica::OnDiskFull(Batch& batch, const absl::Status& status) {
   if (!std::exchange(disk_full_, true)) {
-    env_.logger->Write(
-        LogLevel::kError, kSubsystem,
-        absl::StrCat(status.message(), "; writes wait until there is room"));
+    env_.logger->Write(LogLevel::kError, kRaftSubsystem,
+                       absl::StrCat(status.message(),
+                                    "; writes wait until there is disk space"));
   }
   raft_.OnWriteRefused(env_.clock->Now(), env_.clock->Now() + kDiskFullRetry);
   writes_.insert(writes_.begin(), std::make_move_iterator(batch.begin()),
@@ -286,17 +286,18 @@ void Replica::HandOver() {
   const raft::NodeId target = best->id;
   if (!TransferLeadership(target).ok()) return;
   handed_to_.insert(target);
-  env_.logger->Write(LogLevel::kWarning, kSubsystem,
-                     absl::StrCat("leadership goes to ", name_of_(target),
-                                  ", which may have room"));
+  env_.logger->Write(
+      LogLevel::kWarning, kRaftSubsystem,
+      absl::StrCat("transferring leadership to ", name_of_(target),
+                   ", which may have disk space"));
 }
 
 // ---- The state machine and its mirror.
 
-StateMirror::Hooks Replica::MirrorHooks() {
+StateStoreWriter::Hooks Replica::MirrorHooks() {
   return {.durable = [this] { return raft_.durable(); },
           .fail = [this](const absl::Status& status) { Fail(status); },
-          .made_room = [this] { snapshots_.MakeRoom(); }};
+          .freed_space = [this] { snapshots_.MakeRoom(); }};
 }
 
 void Replica::ApplyCommitted(const std::vector<raft::EntryPtr>& entries) {
@@ -349,7 +350,7 @@ bool Replica::ApplyEntry(const raft::Entry& entry) {
     waiting.done(Applied{entry.id.index, std::move(result)});
   } else {
     waiting.done(MakeError(ErrorCode::kNoLeader,
-                           "the write was lost in a change of leaders"));
+                           "the write was lost in a leader change"));
   }
   return true;
 }

@@ -24,12 +24,12 @@
 #include "jaco/fsm/state_machine.h"
 #include "jaco/raft/raft.h"
 #include "jaco/server/replica/address_book.h"
+#include "jaco/server/replica/async_state_machine.h"
+#include "jaco/server/replica/clone_detector.h"
 #include "jaco/server/replica/forwarder.h"
-#include "jaco/server/replica/peer_starts.h"
 #include "jaco/server/replica/replica_limits.h"
-#include "jaco/server/replica/second_machine.h"
 #include "jaco/server/replica/snapshots.h"
-#include "jaco/server/replica/state_mirror.h"
+#include "jaco/server/replica/state_store_writer.h"
 #include "jaco/storage/raft_log.h"
 #include "jaco/storage/snapshot_store.h"
 #include "jaco/storage/state_store.h"
@@ -46,11 +46,11 @@ class Replica final : public env::FrameReceiver {
     uint64_t seed = 0;                     // another at each start
     fsm::StateMachine* machine = nullptr;  // at restored.applied
     // Gets the commands that `machine` passes on; nullptr: there are none.
-    SecondMachine* second = nullptr;
+    AsyncStateMachine* second = nullptr;
     std::shared_ptr<storage::RaftLog> log;
-    // See StateMirror; without both, state is in memory only.
+    // See StateStoreWriter; without both, state is in memory only.
     std::shared_ptr<storage::StateStore> store;
-    StorePlace store_place;
+    StoreLocation store_place;
     StoreOptions store_options;
     raft::LogIndex stored;  // what `store` holds: machine's edits come on top
     storage::SnapshotStore snapshots;
@@ -120,7 +120,7 @@ class Replica final : public env::FrameReceiver {
   bool HasReached(raft::NodeId node, const std::string& address);
 
   // Tells all members that this server is there. They have to hear it once in
-  // PeerStarts::kSilence.
+  // CloneDetector::kSilence.
   void SayHere();
   // Whether this server and `member` say so to each other. Many nonvoters do
   // not among themselves: each would need a connection to every other.
@@ -132,7 +132,7 @@ class Replica final : public env::FrameReceiver {
   // Whether a server of another cluster is where `member` is looked for.
   bool HasStranger(raft::NodeId member) const;
   // Members that run twice.
-  std::vector<Twins> Conflicts() const;
+  std::vector<CloneConflict> Conflicts() const;
   // Empty, or what a member says of this server: it is the copy of another that
   // runs. From then on it neither votes nor acknowledges anything; members that
   // start later would take its word, and the other's elsewhere.
@@ -149,6 +149,13 @@ class Replica final : public env::FrameReceiver {
   // A leader sends `follower` a snapshot, whether or not it needs one. Has no
   // effect before anything is applied.
   void SendSnapshot(raft::NodeId follower);
+
+  // These three replace corrupt files with what is in memory.
+  void RebuildStateStore() { mirror_.Rebuild(); }
+  void TakeSnapshot() { snapshots_.TakeNow(); }
+  // Drops as much of the log as it can, and takes a snapshot so that the next
+  // call can drop the rest.
+  void CompactLog() { snapshots_.MakeRoom(); }
 
   // `done` runs when the state machine contains everything that was committed
   // before this call (§6.4); rate_limited when too many reads wait; no_leader
@@ -239,7 +246,7 @@ class Replica final : public env::FrameReceiver {
   void OnNotice(raft::NodeId from);
   Forwarder::Hooks ForwarderHooks();
 
-  StateMirror::Hooks MirrorHooks();
+  StateStoreWriter::Hooks MirrorHooks();
 
   // replica_snapshot.cc.
   Snapshots::Hooks SnapshotHooks();
@@ -251,7 +258,7 @@ class Replica final : public env::FrameReceiver {
   CountedLog bad_frames_;
   raft::Raft raft_;
   fsm::StateMachine* const machine_;
-  SecondMachine* const second_;
+  AsyncStateMachine* const second_;
   const std::shared_ptr<storage::RaftLog> log_;
   absl::AnyInvocable<void(absl::Status)> failed_;
   absl::AnyInvocable<void(const raft::RoleChange&)> role_changed_;
@@ -262,7 +269,7 @@ class Replica final : public env::FrameReceiver {
   const std::function<std::optional<std::string>(raft::NodeId)> removed_;
   const std::function<std::string(raft::NodeId)> name_of_;
 
-  PeerStarts starts_;
+  CloneDetector starts_;
   std::map<raft::NodeId, Instant> heard_;
   std::map<raft::NodeId, Instant> strangers_;  // met last, by whom was meant
   std::string refusal_;
@@ -272,7 +279,7 @@ class Replica final : public env::FrameReceiver {
   int leaders_unsaid_ = 0;
 
   Snapshots snapshots_;
-  StateMirror mirror_;
+  StateStoreWriter mirror_;
   Forwarder forwarder_;
 
   bool pumping_ = false;

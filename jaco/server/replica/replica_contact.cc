@@ -1,5 +1,5 @@
-// Replica's part in who is there: which members are heard, whether one of them
-// runs twice, and what the log says of leaders.
+// The part of `Replica` that tracks contact with members, detects clones and
+// logs leader changes.
 
 #include <memory>
 #include <optional>
@@ -25,7 +25,8 @@ void Replica::SendToOthers(const env::FramePtr& frame) {
   }
 }
 
-// An address that says nothing: every build takes it, and does nothing.
+// Returns a keep-alive frame: an empty address announcement, which every build
+// accepts and ignores.
 env::FramePtr Replica::HereFrame() const {
   return std::make_shared<const std::string>(
       EncodeForward(ForwardAddress{raft_.id(), ""}));
@@ -65,12 +66,13 @@ bool Replica::HasStranger(raft::NodeId member) const {
          HeardFrom(member).value_or(Instant()) < met->second;
 }
 
-// ---- Servers that run twice.
+// ---- Clones.
 
-// A server that has just started has not heard this one yet, and would let in a
-// copy that it hears first.
+// Announces this server to a peer that has just started. Otherwise the peer
+// would accept a clone of this server if it heard from the clone first.
 absl::Status Replica::CheckStart(const env::PeerStart& from) {
-  // The silence of the original says nothing here: the voters judge.
+  // This server is not in regular contact with that peer, so lack of contact
+  // proves nothing. The voters detect its clones.
   if (!KeepsInTouchWith(raft::NodeId(from.id))) return absl::OkStatus();
   const bool known = starts_.Counts(from);
   absl::Status status = starts_.Check(from, env_.clock->Now());
@@ -85,7 +87,7 @@ void Replica::OnStartEnded(const env::PeerStart& from) {
   starts_.OnEnded(from);
 }
 
-std::vector<Twins> Replica::Conflicts() const {
+std::vector<CloneConflict> Replica::Conflicts() const {
   return starts_.Conflicts(env_.clock->Now());
 }
 
@@ -94,10 +96,10 @@ void Replica::OnRefused(env::PeerId peer, absl::string_view why) {
   if (!IsCopy()) refusal_ = std::string(why);
 }
 
-// ---- Who leads.
+// ---- Leader changes.
 
-// Candidacies are nobody's business: a server that cannot be elected tries for
-// ever.
+// Candidacies are not logged, because a server that cannot be elected campaigns
+// forever.
 void Replica::OnRoleChange(const raft::RoleChange& change) {
   if (change.leader == raft::kNoNode) return;
   if (std::exchange(leader_news_, change).has_value()) ++leaders_unsaid_;

@@ -17,12 +17,13 @@ namespace {
 absl::Status UndecidedError() {
   return MakeError(
       ErrorCode::kTimeout,
-      "the write was not decided in time; it may take effect later");
+      "the write timed out before it was committed; it may take effect later");
 }
 
 absl::Status DiskFullError(absl::string_view what) {
-  return MakeError(ErrorCode::kDiskFull,
-                   absl::StrCat("the disk under the Raft log is full; ", what));
+  return MakeError(
+      ErrorCode::kDiskFull,
+      absl::StrCat("the disk that holds the Raft log is full; ", what));
 }
 
 // A new leader's state lacks what was committed last, and after a start all of
@@ -53,7 +54,8 @@ void Replica::Ask(std::string call, ProposeDone done) {
   const raft::NodeId leader = raft_.leader();
   if (leader == raft::kNoNode) {
     return PostError(*env_.loop,
-                     MakeError(ErrorCode::kNoLeader, "there is nobody to ask"),
+                     MakeError(ErrorCode::kNoLeader,
+                               "no leader is known to handle the request"),
                      std::move(done));
   }
   if (leader != raft_.id()) {
@@ -77,7 +79,7 @@ void Replica::ProposeHere(std::string command, ProposeDone done) {
 absl::StatusOr<raft::EntryId> Replica::Enter(std::string command) {
   if (raft_.role() == raft::Role::kLeader) {
     if (disk_full_) {
-      return DiskFullError("nothing is written until there is room");
+      return DiskFullError("nothing is written until there is disk space");
     }
     if (second_ != nullptr) {
       if (absl::Status s = second_->Admit(command); !s.ok()) return s;
@@ -142,8 +144,8 @@ void Replica::ExpireProposals() {
 // They stay in the log, and may be committed yet.
 void Replica::EndProposals(std::map<raft::LogIndex, Waiting> proposals) {
   for (auto& [index, waiting] : proposals) {
-    waiting.done(disk_full_ ? DiskFullError("this write waits for room and may "
-                                            "take effect later")
+    waiting.done(disk_full_ ? DiskFullError("this write is waiting for disk "
+                                            "space and may take effect later")
                             : UndecidedError());
   }
 }
@@ -171,7 +173,8 @@ void Replica::Read(ReadDone done) {
   if (confirmed_reads_.size() >= limits_.confirmed_reads) {
     return PostError(*env_.loop,
                      MakeError(ErrorCode::kRateLimited,
-                               "too many reads wait for what was committed"),
+                               "too many reads are waiting for committed "
+                               "entries to be applied; try again later"),
                      std::move(done));
   }
   const raft::ReadId id = ++next_read_;
@@ -230,7 +233,8 @@ void Replica::ExpireReads() {
   ArmReadTimer();
   for (ReadDone& done : expired) {
     done(MakeError(ErrorCode::kNoLeader,
-                   "what the read has to wait for does not get here"));
+                   "read timed out: this server has not applied the log up to "
+                   "the read index; try another server"));
   }
 }
 

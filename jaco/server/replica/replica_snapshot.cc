@@ -32,7 +32,7 @@ Snapshots::Hooks Replica::SnapshotHooks() {
               },
           .fail = [this](const absl::Status& status) { Fail(status); },
           .pump = [this] { Pump(); },
-          .give_room = [this] { return mirror_.GiveWay(); },
+          .give_room = [this] { return mirror_.FreeDiskSpace(); },
           .named = [this] { return snapshots_named_ && snapshots_named_(); },
           .name_of = [this](raft::NodeId id) { return name_of_(id); }};
 }
@@ -52,7 +52,7 @@ absl::Status Replica::InstallSnapshot(const storage::Snapshot& snapshot) {
   if (!raft_.CanInstallSnapshot(snapshot.last)) {
     return index <= raft_.commit()
                ? absl::OkStatus()
-               : absl::FailedPreconditionError("of another term or role");
+               : absl::FailedPreconditionError("the term or role has changed");
   }
   absl::Status status = machine_->RestoreSnapshot(snapshot.state);
   if (!status.ok()) {

@@ -11,7 +11,7 @@
 namespace jaco::server {
 namespace {
 
-constexpr absl::string_view kSubsystem = "snapshot";
+constexpr absl::string_view kSnapshotSubsystem = "snapshot";
 
 // Where none has room, one that is to make room is tried so rarely at least.
 constexpr Duration kRoomRetryMax = Seconds(300);
@@ -157,7 +157,8 @@ void Snapshots::OnTaken(raft::LogIndex index, const absl::Status& status) {
   taking_ = false;
   if (absl::IsResourceExhausted(status)) {
     Delay(missed_, kRoomRetryMax);
-    env_.logger->Write(LogLevel::kWarning, kSubsystem, status.message());
+    env_.logger->Write(LogLevel::kWarning, kSnapshotSubsystem,
+                       status.message());
     if (!hooks_.give_room()) Delay(no_room_, kRoomRetryMax);
   } else if (!status.ok()) {
     hooks_.fail(status);
@@ -244,6 +245,13 @@ void Snapshots::MakeRoom() {
   if (stopped_) return;
   Compact(/*trailing=*/0);
   TakeForRoom();
+}
+
+void Snapshots::TakeNow() {
+  const raft::LogIndex applied = raft_->applied();
+  if (stopped_ || taking_ || applied.value() == 0) return;
+  if (applied > raft_->durable()) return;
+  Take({*raft_->log().TermAt(applied), applied});
 }
 
 // It takes room itself. Behind what is durable a restart could not use it.
@@ -416,7 +424,8 @@ void Snapshots::OnLoaded(const raft::SnapshotToSend& wanted, raft::Term term,
   if (!status.ok() || last.index < raft_->log().start().index) {
     // A damaged or missing one is made up for by a new one.
     if (!status.ok()) {
-      env_.logger->Write(LogLevel::kError, kSubsystem, status.message());
+      env_.logger->Write(LogLevel::kError, kSnapshotSubsystem,
+                         status.message());
     }
     transfers_.erase(it);
     Postpone(wanted.to);
@@ -432,9 +441,9 @@ void Snapshots::OnLoaded(const raft::SnapshotToSend& wanted, raft::Term term,
       std::make_unique<SnapshotSender>(options_.sending, term, wanted.session,
                                        id, std::move(file), env_.clock->Now());
   env_.logger->Write(
-      LogLevel::kInfo, kSubsystem,
-      absl::StrCat("sending that of index ", last.index.value(), ", ", id.size,
-                   " bytes, to ", hooks_.name_of(wanted.to)));
+      LogLevel::kInfo, kSnapshotSubsystem,
+      absl::StrCat("sending the snapshot of index ", last.index.value(), ", ",
+                   id.size, " bytes, to ", hooks_.name_of(wanted.to)));
   Advance(wanted.to);
 }
 

@@ -80,6 +80,8 @@ class Snapshots {
   // There is no room for the log to go on: all of it goes that nobody needs who
   // answers, and a snapshot is taken to let more of it go.
   void MakeRoom();
+  // Takes a snapshot of the applied state, even if there is one already.
+  void TakeNow();
   // An error for a frame that cannot be read.
   absl::Status OnFrame(raft::NodeId from, absl::string_view frame);
   void Send(const std::vector<raft::SnapshotToSend>& wanted);

@@ -3,6 +3,7 @@
 #ifndef JACO_SIM_CHECKERS_CLUSTER_CHECKERS_H_
 #define JACO_SIM_CHECKERS_CLUSTER_CHECKERS_H_
 
+#include "jaco/sim/checkers/active_configuration.h"
 #include "jaco/sim/checkers/committed_log.h"
 #include "jaco/sim/checkers/configuration_rules.h"
 #include "jaco/sim/checkers/durable_log.h"
@@ -11,7 +12,6 @@
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/checkers/leader_completeness.h"
 #include "jaco/sim/checkers/log_matching.h"
-#include "jaco/sim/checkers/members_in_force.h"
 #include "jaco/sim/checkers/message_promises.h"
 #include "jaco/sim/checkers/monotonicity.h"
 #include "jaco/sim/checkers/node_view.h"
@@ -31,7 +31,7 @@ class ClusterCheckers {
   const ElectionSafety& elections() const { return election_safety_; }
   const CommittedLog& committed() const { return committed_; }
   const StateDigest& state() const { return state_digest_; }
-  const MembersInForce& members() const { return members_in_force_; }
+  const ActiveConfiguration& members() const { return members_in_force_; }
   // Messages are shown to it as they leave their senders.
   MessagePromises& promises() { return message_promises_; }
 
@@ -47,7 +47,7 @@ class ClusterCheckers {
   DurableLog durable_log_;
   CommittedLog committed_;
   StateDigest state_digest_;
-  MembersInForce members_in_force_;
+  ActiveConfiguration members_in_force_;
   MessagePromises message_promises_;
 };
 

@@ -11,7 +11,7 @@
 #include "jaco/raft/codec.h"
 #include "jaco/sim/checkers/fake_node.h"
 #include "jaco/sim/checkers/random_timeouts.h"
-#include "jaco/sim/checkers/sole_heir.h"
+#include "jaco/sim/checkers/sole_voter_successor.h"
 
 namespace jaco::sim {
 namespace {
@@ -20,7 +20,7 @@ using raft::LogIndex;
 using raft::NodeId;
 using raft::Term;
 
-class CheckersTest : public testing::Test {
+class CheckersTest : public ::testing::Test {
  protected:
   std::string Found() const {
     return findings_.first().has_value() ? findings_.first()->invariant : "";
@@ -390,9 +390,9 @@ TEST(SoleHeirTest, HasHeardThatTheVoterLeaves) {
   leader.peers[0].id = raft::NodeId(2);
   leader.peers[0].match = raft::LogIndex(1);
   Findings findings;
-  CheckSoleHeir(leader.view, raft::LogIndex(1), findings);
+  CheckSoleVoterSuccessor(leader.view, raft::LogIndex(1), findings);
   EXPECT_FALSE(findings.first().has_value());
-  CheckSoleHeir(leader.view, raft::LogIndex(2), findings);
+  CheckSoleVoterSuccessor(leader.view, raft::LogIndex(2), findings);
   EXPECT_TRUE(findings.first().has_value());
 }
 

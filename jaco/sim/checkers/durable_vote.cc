@@ -7,7 +7,7 @@
 namespace jaco::sim {
 namespace {
 
-std::string Text(const raft::HardState& state) {
+std::string HardStateText(const raft::HardState& state) {
   return absl::StrCat("term ", state.term.value(), " vote ",
                       state.voted_for.value());
 }
@@ -26,9 +26,10 @@ void DurableVote::Check(const NodeView& view, Findings& findings) {
   const raft::HardState& now = view.at.durable_hard_state;
   if (now == last) return;
   if (!MayFollow(last, now)) {
-    findings.Report("durable_vote",
-                    absl::StrCat("node ", view.node, ": ", Text(last),
-                                 " was durable, now it is ", Text(now)));
+    findings.Report(
+        "durable_vote",
+        absl::StrCat("node ", view.node, ": ", HardStateText(last),
+                     " was durable, now it is ", HardStateText(now)));
   }
   last = now;
 }

@@ -1,4 +1,4 @@
-// Nodes made by hand, for tests of checkers.
+// Fake nodes for testing the checkers.
 
 #ifndef JACO_SIM_CHECKERS_FAKE_NODE_H_
 #define JACO_SIM_CHECKERS_FAKE_NODE_H_
@@ -20,7 +20,7 @@ inline raft::EntryPtr MakeEntry(uint64_t term, uint64_t index,
       {raft::Term(term), raft::LogIndex(index)}, raft::EntryKind::kNoop, data});
 }
 
-// A log with one entry a term given.
+// Returns a log with one entry for each element of `terms`.
 inline std::unique_ptr<raft::Log> MakeLog(const std::vector<uint64_t>& terms) {
   auto log = std::make_unique<raft::Log>(raft::EntryId{},
                                          std::vector<raft::EntryPtr>{});
@@ -30,8 +30,8 @@ inline std::unique_ptr<raft::Log> MakeLog(const std::vector<uint64_t>& terms) {
   return log;
 }
 
-// A node of a cluster of three with a log of its own; the fields are the
-// test's to change.
+// A node of a three-node cluster, with its own log. Tests may modify the
+// fields.
 struct FakeNode {
   FakeNode(NodeNumber number, const std::vector<uint64_t>& terms)
       : log(MakeLog(terms)) {

@@ -69,20 +69,22 @@ raft::LogIndex MessagePromises::LongestMatch(const Link& link,
   return longest;
 }
 
-// ---- Whether what is sent is so.
+// ---- Checks that each promise sent is true.
 
 void MessagePromises::Handle(const Sending& at,
                              const raft::RequestVoteRequest& request) {
   if (request.pre_vote) return;
   const raft::Observation& sender = at.sender;
   if (sender.durable_hard_state != raft::HardState{request.term, sender.id}) {
-    ReportPromise(sender, "asks for votes without its own on its disk",
+    ReportPromise(sender, "requests votes before its own vote is on disk",
                   at.findings);
   }
   if (request.transfer > 0 &&
       !told_.contains({sender.id, request.term.Previous(), request.transfer})) {
-    ReportPromise(sender, "stands for a leader that did not tell it to",
-                  at.findings);
+    ReportPromise(
+        sender,
+        "campaigns for a leadership transfer that the leader did not request",
+        at.findings);
   }
   candidacies_[sender.id] = {request.term, request.last, request.transfer > 0};
 }
@@ -99,14 +101,15 @@ void MessagePromises::Handle(const Sending& at,
         at.findings);
   }
   const Candidacy& candidacy = candidacies_[at.to];
-  // The vote may come after the election: the log is the leader's own then.
+  // The vote may be sent after the election. The voter's log then already comes
+  // from the new leader.
   if (candidacy.term == response.term && sender.leader != at.to &&
       !raft::AtLeastAsUpToDate(candidacy.last, sender.last)) {
-    ReportPromise(
-        sender,
-        absl::StrCat("has a log to ", raft::Describe(sender.last),
-                     " and votes for one to ", raft::Describe(candidacy.last)),
-        at.findings);
+    ReportPromise(sender,
+                  absl::StrCat("has a log up to ", raft::Describe(sender.last),
+                               " but votes for a log up to ",
+                               raft::Describe(candidacy.last)),
+                  at.findings);
   }
   SaidIn(response.term, {sender.id, at.to}).vote = true;
 }
@@ -114,8 +117,8 @@ void MessagePromises::Handle(const Sending& at,
 void MessagePromises::Handle(const Sending& at,
                              const raft::AppendEntriesResponse& response) {
   const raft::Observation& sender = at.sender;
-  // Without a session it says only that there is a later term, and does not
-  // undo what was answered before.
+  // A response without a session only announces a later term. It does not
+  // replace an earlier response.
   if (response.session > raft::LogIndex()) {
     answered_[{sender.id, at.to}] = {response.term, sent_};
   }
@@ -127,11 +130,11 @@ void MessagePromises::Handle(const Sending& at,
   }
   if (!response.success) return;
   if (response.match > sender.durable) {
-    ReportPromise(
-        sender,
-        absl::StrCat("acknowledges entry ", response.match.value(),
-                     ", but its disk has the log to ", sender.durable.value()),
-        at.findings);
+    ReportPromise(sender,
+                  absl::StrCat("acknowledges entry ", response.match.value(),
+                               ", but its log is only durable up to ",
+                               sender.durable.value()),
+                  at.findings);
   }
   NoteMatch(at, response);
 }
@@ -154,8 +157,8 @@ void MessagePromises::NoteMatch(const Sending& at,
   if (term.has_value()) kept = {response.term, {*term, response.match}};
 }
 
-// A leader that steps down because it has to is no leader any more by then, and
-// tells the best there is.
+// A leader that is forced to step down is already a follower at this point and
+// picks the most up-to-date voter, so only current leaders are checked.
 void MessagePromises::Handle(const Sending& at,
                              const raft::TimeoutNow& request) {
   const raft::Observation& sender = at.sender;
@@ -163,11 +166,11 @@ void MessagePromises::Handle(const Sending& at,
   if (sender.role != raft::Role::kLeader) return;
   const raft::LogIndex match = LongestMatch({at.to, sender.id}, request.term);
   if (match >= sender.last.index) return;
-  ReportPromise(
-      sender,
-      absl::StrCat("hands over to ", at.to.value(), ", which has the log to ",
-                   match.value(), " only, not ", sender.last.index.value()),
-      at.findings);
+  ReportPromise(sender,
+                absl::StrCat("transfers leadership to ", at.to.value(),
+                             ", whose log only reaches ", match.value(),
+                             ", not ", sender.last.index.value()),
+                at.findings);
 }
 
 void MessagePromises::Handle(const Sending& at,
@@ -175,8 +178,8 @@ void MessagePromises::Handle(const Sending& at,
   reads_[{at.sender.id, request.id}] = {at.committed, sent_};
 }
 
-// A read sees everything that was committed anywhere when it was asked for
-// (§6.4).
+// Checks that a read sees every entry that was committed on any server when the
+// read was requested (§6.4).
 void MessagePromises::Handle(const Sending& at,
                              const raft::ReadIndexResponse& response) {
   const auto asked = reads_.find({at.to, response.id});
@@ -193,13 +196,14 @@ void MessagePromises::Handle(const Sending& at,
                   absl::StrCat("lets a read of ", at.to.value(),
                                " see the log to ", response.index.value(),
                                "; entry ", asked->second.committed.value(),
-                               " was committed before it was asked for"),
+                               " was committed before the read was requested"),
                   at.findings);
   }
   reads_.erase(asked);
 }
 
-// The leader may have committed in this very event.
+// Checks that only committed entries are relayed. The leader may have committed
+// them in the current event.
 void MessagePromises::Handle(const Sending& at, const raft::Relay& relay) {
   const raft::LogIndex last = relay.previous.index + relay.entries.size();
   if (last <= std::max(at.committed, at.sender.commit.index)) return;
@@ -234,7 +238,7 @@ void MessagePromises::CheckSnapshot(const raft::Observation& sender,
                 findings);
 }
 
-// ---- Whether what is counted was sent.
+// ---- Checks that each promise counted was sent.
 
 void MessagePromises::Check(const NodeView& view, Findings& findings) {
   CheckKept(view, findings);
@@ -272,7 +276,7 @@ void MessagePromises::CheckProgress(const NodeView& view,
     ReportPromise(view.at,
                   absl::StrCat("counts ", peer.id.value(), " for entry ",
                                peer.match.value(), ", which acknowledged ",
-                               said.value(), " since it is a member"),
+                               said.value(), " since it joined"),
                   findings);
   }
 }
@@ -280,7 +284,7 @@ void MessagePromises::CheckProgress(const NodeView& view,
 void MessagePromises::CheckKept(const NodeView& view, Findings& findings) {
   const auto found = acknowledged_.find(view.at.id);
   if (found == acknowledged_.end()) return;
-  // Damage takes what it wants: DurableLog looks after that.
+  // Disk corruption can destroy any entry. DurableLog checks that case.
   if (view.damaged || view.at.repairing) {
     acknowledged_.erase(found);
     return;
@@ -293,7 +297,7 @@ void MessagePromises::CheckKept(const NodeView& view, Findings& findings) {
   }
   ReportPromise(view.at,
                 absl::StrCat("acknowledged entry ", raft::Describe(kept.last),
-                             " and does not have it any more"),
+                             " but no longer has it"),
                 findings);
 }
 

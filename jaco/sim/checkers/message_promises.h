@@ -1,5 +1,6 @@
-// Promises travel in messages. A server sends none that its disk does not hold
-// (figure 3.1, §3.8), and nobody counts one that was not sent to him.
+// Checks the promises, such as votes and acknowledgements, that Raft messages
+// carry. A server must persist a promise before sending it (figure 3.1, §3.8),
+// and a server may only count promises that were sent to it.
 
 #ifndef JACO_SIM_CHECKERS_MESSAGE_PROMISES_H_
 #define JACO_SIM_CHECKERS_MESSAGE_PROMISES_H_
@@ -21,34 +22,35 @@ namespace jaco::sim {
 
 class MessagePromises {
  public:
-  // Messages from one server to another, as it is when they leave it. Those
-  // with entries promise nothing and need not be shown. `committed` is the last
-  // entry that any server has committed.
+  // Checks a message against the state of `sender` at the time of sending.
+  // Messages that carry entries promise nothing and may be skipped. `committed`
+  // is the last index that any server has committed.
   void OnSend(const raft::Observation& sender, raft::NodeId to,
               const raft::Message& message, raft::LogIndex committed,
               Findings& findings);
 
-  // A follower that installs a snapshot up to `last` needs the entries behind
-  // it next: a leader that has compacted them away, or never had them, sends it
-  // in vain.
+  // Checks that the leader's log continues after the snapshot that ends at
+  // `last`. The follower needs those entries next, so the snapshot is useless
+  // if the leader has compacted them or never had them.
   static void CheckSnapshot(const raft::Observation& sender,
                             const raft::EntryId& last, Findings& findings);
 
-  // Votes and acknowledgements that a leader counts were sent to it, in its
-  // term; and a log keeps what was acknowledged for as long as the term lasts.
+  // Checks that every vote and acknowledgement that a leader counts was sent to
+  // it in its term, and that a log keeps acknowledged entries until the term
+  // ends.
   void Check(const NodeView& view, Findings& findings);
 
-  // Whether the election in which `candidate` stands now was asked for by its
-  // leader, which gave up its lease for that.
+  // Returns true if the current election of `candidate` is part of a leadership
+  // transfer, for which the old leader gave up its lease.
   bool StandsForTransfer(raft::NodeId candidate) const;
 
  private:
-  using Link = std::pair<raft::NodeId, raft::NodeId>;  // from, to
-  // By one server to another in one term, the latest.
+  using Link = std::pair<raft::NodeId, raft::NodeId>;  // Sender, receiver.
+  // What one server has promised another in the latest term.
   struct Said {
     raft::Term term;
     bool vote = false;
-    // How far the log was acknowledged, by session.
+    // The highest acknowledged index of each session.
     absl::InlinedVector<std::pair<raft::LogIndex, raft::LogIndex>, 1> matches;
   };
   struct Candidacy {
@@ -57,12 +59,13 @@ class MessagePromises {
     bool transfer = false;
   };
   struct Acknowledged {
-    raft::Term term;  // in which it was
+    raft::Term term;  // Term of the acknowledgement.
     raft::EntryId last;
   };
   struct Asked {
-    raft::LogIndex committed;  // anywhere, by then
-    uint64_t at = 0;           // as sent_
+    // Highest index committed on any server at the time.
+    raft::LogIndex committed;
+    uint64_t at = 0;  // Value of sent_ at the time.
   };
   struct Sending {
     const raft::Observation& sender;
@@ -80,12 +83,12 @@ class MessagePromises {
   void Handle(const Sending& at, const raft::ReadIndexResponse& response);
   static void Handle(const Sending& at, const raft::Relay& relay);
   Said& SaidIn(raft::Term term, const Link& link);
-  // How far the log was acknowledged in that term and session.
+  // Returns the highest index acknowledged in `term` and `session`.
   raft::LogIndex MatchOf(const Link& link, raft::Term term,
                          raft::LogIndex session) const;
-  // Whether a quorum has answered the leader since `at`.
+  // Returns true if a quorum has responded to the leader since `at`.
   bool HeardFromQuorum(const raft::Observation& leader, uint64_t at) const;
-  // The same in any session.
+  // Returns the highest index acknowledged in `term`, in any session.
   raft::LogIndex LongestMatch(const Link& link, raft::Term term) const;
   void NoteMatch(const Sending& at,
                  const raft::AppendEntriesResponse& response);
@@ -96,16 +99,16 @@ class MessagePromises {
   std::map<Link, Said> said_;
   std::map<raft::NodeId, Candidacy> candidacies_;
   std::map<raft::NodeId, Acknowledged> acknowledged_;
-  // Targets of transfers, with the term and the number.
+  // The target, term and number of each leadership transfer.
   std::set<std::tuple<raft::NodeId, raft::Term, uint64_t>> told_;
-  // Reads that followers have asked for, by follower.
+  // Pending ReadIndex requests, by follower and read ID.
   std::map<std::pair<raft::NodeId, raft::ReadId>, Asked> reads_;
-  uint64_t sent_ = 0;  // messages, which order what happens
-  // When a leader was answered last, and in which term.
+  uint64_t sent_ = 0;  // Message count, used as a logical clock.
+  // The term and time of the last response to a leader on each link.
   std::map<Link, std::pair<raft::Term, uint64_t>> answered_;
-  // Leaders need not ask for every read.
+  // True if leaders use leases and need not contact a quorum for every read.
   bool leases_ = false;
-  PerNode<raft::Term> led_ = {};  // the last term that was looked at
+  PerNode<raft::Term> led_ = {};  // Last term checked for each leader.
 };
 
 }  // namespace jaco::sim

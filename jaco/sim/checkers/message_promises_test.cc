@@ -14,8 +14,8 @@ using raft::LogIndex;
 using raft::NodeId;
 using raft::Term;
 
-// Server 1 wants to lead, 2 and 3 vote and acknowledge.
-class MessagePromisesTest : public testing::Test {
+// Server 1 is the candidate or leader. Servers 2 and 3 vote and acknowledge.
+class MessagePromisesTest : public ::testing::Test {
  protected:
   std::string Found() const {
     return findings_.first().has_value() ? findings_.first()->detail : "";
@@ -45,7 +45,7 @@ class MessagePromisesTest : public testing::Test {
                                      .session = LogIndex(session),
                                      .match = LogIndex(match)});
   }
-  // Server 1 leads, and counts 2 for `match` entries.
+  // Makes server 1 the leader, with `match` as the match index of server 2.
   void Count(uint64_t term, uint64_t match, uint64_t session = 1) {
     raft::Progress peer;
     peer.id = NodeId(2);
@@ -86,15 +86,16 @@ TEST_F(MessagePromisesTest, ACandidateWithoutItsOwnVote) {
   one_.SetTerm(2);
   Send(one_, 2, raft::RequestVoteRequest{.term = Term(2)});
   EXPECT_EQ(Found(),
-            "server 1 in term 2 asks for votes without its own on its disk");
+            "server 1 in term 2 requests votes before its own vote is on disk");
 }
 
 TEST_F(MessagePromisesTest, AVoteForAShorterLog) {
   FakeNode shorter(1, {1});
   Stand(shorter, 2);
   Vote(two_, 2, 1);
-  EXPECT_EQ(Found(),
-            "server 2 in term 2 has a log to 1:2 and votes for one to 1:1");
+  EXPECT_EQ(
+      Found(),
+      "server 2 in term 2 has a log up to 1:2 but votes for a log up to 1:1");
 }
 
 TEST_F(MessagePromisesTest, AVoteOfAnotherTermElectsNobody) {
@@ -109,8 +110,8 @@ TEST_F(MessagePromisesTest, AnAcknowledgementOfWhatIsNotOnTheDisk) {
   two_.view.at.durable = LogIndex(1);
   Acknowledge(two_, 2, 2);
   EXPECT_EQ(Found(),
-            "server 2 in term 2 acknowledges entry 2, but its disk has the log "
-            "to 1");
+            "server 2 in term 2 acknowledges entry 2, but its log is only "
+            "durable up to 1");
 }
 
 TEST_F(MessagePromisesTest, AcknowledgementsOfAnotherTermOrSessionDoNotCount) {
@@ -123,20 +124,19 @@ TEST_F(MessagePromisesTest, AcknowledgementsOfAnotherTermOrSessionDoNotCount) {
   Count(3, 1, /*session=*/6);
   EXPECT_EQ(Found(),
             "server 1 in term 3 counts 2 for entry 1, which acknowledged 0 "
-            "since it is a member");
+            "since it joined");
 }
 
 TEST_F(MessagePromisesTest, WhatWasAcknowledgedStays) {
   Acknowledge(two_, 2, 2);
   FakeNode cut(2, {1});
   cut.SetTerm(3);
-  Check(cut);  // a later leader may have replaced it
+  Check(cut);  // A later leader may have replaced the entry.
   EXPECT_EQ(Found(), "");
   cut.SetTerm(2);
   Check(cut);
   EXPECT_EQ(Found(),
-            "server 2 in term 2 acknowledged entry 1:2 and does not have it "
-            "any more");
+            "server 2 in term 2 acknowledged entry 1:2 but no longer has it");
 }
 
 TEST_F(MessagePromisesTest, DamageMayTakeWhatWasAcknowledged) {
@@ -155,8 +155,8 @@ TEST_F(MessagePromisesTest, LeadershipGoesToWhoHasTheLog) {
   EXPECT_EQ(Found(), "");
   Send(one_, 3, raft::TimeoutNow{.term = Term(2)});
   EXPECT_EQ(Found(),
-            "server 1 in term 2 hands over to 3, which has the log to 0 only, "
-            "not 2");
+            "server 1 in term 2 transfers leadership to 3, whose log only "
+            "reaches 0, not 2");
 }
 
 TEST_F(MessagePromisesTest, NobodyStandsForALeaderOfAnotherTerm) {
@@ -166,7 +166,8 @@ TEST_F(MessagePromisesTest, NobodyStandsForALeaderOfAnotherTerm) {
   EXPECT_EQ(Found(), "");
   Stand(one_, 4, /*transfer=*/1);
   EXPECT_EQ(Found(),
-            "server 1 in term 4 stands for a leader that did not tell it to");
+            "server 1 in term 4 campaigns for a leadership transfer that the "
+            "leader did not request");
 }
 
 TEST_F(MessagePromisesTest, ReadsSeeWhatWasCommittedBefore) {
@@ -188,7 +189,7 @@ TEST_F(MessagePromisesTest, ReadsSeeWhatWasCommittedBefore) {
   answer(8, 1);
   EXPECT_EQ(Found(),
             "server 1 in term 1 lets a read of 2 see the log to 1; entry 2 was "
-            "committed before it was asked for");
+            "committed before the read was requested");
 }
 
 TEST_F(MessagePromisesTest, TheLogLeadsOnFromASnapshot) {

@@ -9,7 +9,7 @@
 #include "jaco/raft/checking/invariants.h"
 #include "jaco/raft/log.h"
 #include "jaco/raft/types.h"
-#include "jaco/sim/event.h"
+#include "jaco/sim/env/event.h"
 
 namespace jaco::sim {
 

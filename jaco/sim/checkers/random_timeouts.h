@@ -1,5 +1,6 @@
-// Servers draw their election timeouts independently (§3.4). Those that draw
-// alike stand at the same moments, and split the votes again and again.
+// Checks that servers choose their election timeouts independently (§3.4).
+// Servers with equal timeouts campaign at the same time and split the vote
+// repeatedly.
 
 #ifndef JACO_SIM_CHECKERS_RANDOM_TIMEOUTS_H_
 #define JACO_SIM_CHECKERS_RANDOM_TIMEOUTS_H_
@@ -14,16 +15,18 @@ namespace jaco::sim {
 
 class RandomTimeouts {
  public:
-  // Timeouts are drawn to the nanosecond: two may be equal by chance.
+  // Timeouts have nanosecond resolution, but a few may be equal by chance.
   static constexpr int kEqualMax = 3;
 
-  // A server has started, and waits for `timeout` before it stands. One that is
-  // alone does not wait.
+  // Records the first election timeout of a server that has started. The only
+  // server of a cluster has no timeout and is ignored.
   void OnStart(Duration timeout, Findings& findings) {
     if (timeout <= Duration() || ++starts_[timeout] <= kEqualMax) return;
-    findings.Report("random_timeouts",
-                    absl::StrCat(kEqualMax + 1, " starts drew the timeout of ",
-                                 timeout.nanoseconds(), " ns"));
+    findings.Report(
+        "random_timeouts",
+        absl::StrCat(kEqualMax + 1,
+                     " server starts chose the same election timeout of ",
+                     timeout.nanoseconds(), " ns"));
   }
 
  private:

@@ -9,7 +9,8 @@
 namespace jaco::sim {
 namespace {
 
-// The file is read from a copy: operations on `files` are those of the server.
+// Returns the sole voter recorded in the promise file, or kNoNode. Reads a copy
+// of the file, because operations on `files` would count as the server's own.
 raft::NodeId SoleVoterIn(const SimFileSystem& files,
                          const std::string& directory) {
   const std::string path = storage::PromiseFile(directory + "/raft").path();
@@ -27,8 +28,8 @@ raft::NodeId SoleVoterIn(const SimFileSystem& files,
 
 }  // namespace
 
-void CheckNamesLast(NodeNumber node, const SimFileSystem& files,
-                    const std::string& directory, Findings& findings) {
+void CheckNamesAreDurable(NodeNumber node, const SimFileSystem& files,
+                          const std::string& directory, Findings& findings) {
   for (const std::string& place : {directory, directory + "/snapshots"}) {
     for (const std::string& name : files.UnsyncedNames(place)) {
       if (name != "identity" && !absl::EndsWith(name, ".snapshot")) continue;
@@ -41,13 +42,13 @@ void CheckNamesLast(NodeNumber node, const SimFileSystem& files,
 
 void CheckMayBeRepaired(const NodeView& view, const SimFileSystem& files,
                         const std::string& directory, Findings& findings) {
-  // The promise takes who votes from the log.
+  // The promise file takes the set of voters from the log.
   if (!view.at.repairing || view.configuration->voters.size() != 1) return;
   if (SoleVoterIn(files, directory) != view.at.id) return;
   findings.Report("ready_disk",
                   absl::StrCat("node ", view.node,
-                               " is being repaired, and its promise says that "
-                               "nobody else votes"));
+                               " is being repaired, but its promise file says "
+                               "that it is the only voter"));
 }
 
 }  // namespace jaco::sim

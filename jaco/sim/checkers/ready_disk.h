@@ -1,5 +1,6 @@
-// A server's files are ready for the next failure at all times. These checks
-// find what would otherwise show only if that failure came within moments.
+// Checks that a server's files can survive a failure at any time. These checks
+// find bugs that would otherwise show only if a failure hit a very short
+// window.
 
 #ifndef JACO_SIM_CHECKERS_READY_DISK_H_
 #define JACO_SIM_CHECKERS_READY_DISK_H_
@@ -8,18 +9,18 @@
 
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/checkers/node_view.h"
-#include "jaco/sim/sim_file_system.h"
+#include "jaco/sim/env/sim_file_system.h"
 
 namespace jaco::sim {
 
-// A server that has just started goes by the snapshots and the identity in
-// `directory`. A process that was killed may have left them names that the
-// next power failure takes away.
-void CheckNamesLast(NodeNumber node, const SimFileSystem& files,
-                    const std::string& directory, Findings& findings);
+// Checks that the snapshot and identity files in `directory`, which a server
+// that has just started relies on, have durable names. A killed process may
+// have left directory entries that the next power failure would lose.
+void CheckNamesAreDurable(NodeNumber node, const SimFileSystem& files,
+                          const std::string& directory, Findings& findings);
 
-// A server that is being repaired by others has not written down that it is
-// the only voter: after more damage it would refuse to start.
+// Checks that a server under repair by its peers has not recorded itself as the
+// only voter. Such a server would refuse to start after further corruption.
 void CheckMayBeRepaired(const NodeView& view, const SimFileSystem& files,
                         const std::string& directory, Findings& findings);
 

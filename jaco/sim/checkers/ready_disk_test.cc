@@ -8,7 +8,7 @@
 namespace jaco::sim {
 namespace {
 
-class ReadyDiskTest : public testing::Test {
+class ReadyDiskTest : public ::testing::Test {
  protected:
   ReadyDiskTest() {
     for (const char* path : {"/d", "/d/raft", "/d/snapshots"}) {
@@ -17,7 +17,7 @@ class ReadyDiskTest : public testing::Test {
   }
   bool NamesLast() {
     Findings findings;
-    CheckNamesLast(1, files_, "/d", findings);
+    CheckNamesAreDurable(1, files_, "/d", findings);
     return !findings.first().has_value();
   }
   bool MayBeRepaired(raft::NodeId sole_voter) {

@@ -6,6 +6,7 @@
 
 #include <vector>
 
+#include "jaco/app/state_resources.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/state_machine.h"
 #include "jaco/raft/types.h"
@@ -26,8 +27,8 @@ class StateDigest {
   const fsm::ClusterState& machine() const { return machine_; }
 
  private:
-  fsm::ClusterState machine_{kStateLimits};
-  std::vector<fsm::Digest> digests_ = {fsm::ClusterState().digest()};
+  fsm::ClusterState machine_ = fsm::NewClusterState(kStateLimits);
+  std::vector<fsm::Digest> digests_ = {fsm::NewClusterState().digest()};
 };
 
 }  // namespace jaco::sim

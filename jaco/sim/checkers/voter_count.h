@@ -1,6 +1,6 @@
 // Every configuration that is not joint has an odd number of voters, at most 7
-// (server/voter_policy.h); the one that the cluster began with may be different
-// and stay.
+// (cluster/membership/voter_policy.h); the one that the cluster began with may
+// be different and stay.
 
 #ifndef JACO_SIM_CHECKERS_VOTER_COUNT_H_
 #define JACO_SIM_CHECKERS_VOTER_COUNT_H_
@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/cluster/membership/voter_policy.h"
 #include "jaco/raft/describe.h"
 #include "jaco/raft/types.h"
-#include "jaco/server/membership/voter_policy.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/checkers/node_view.h"
 

@@ -5,17 +5,18 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
-#include "jaco/sim/sim_clock.h"
-#include "jaco/sim/sim_computer.h"
-#include "jaco/sim/sim_disk.h"
-#include "jaco/sim/sim_entropy.h"
-#include "jaco/sim/sim_event_loop.h"
-#include "jaco/sim/stream.h"
+#include "jaco/sim/env/sim_clock.h"
+#include "jaco/sim/env/sim_computer.h"
+#include "jaco/sim/env/sim_disk.h"
+#include "jaco/sim/env/sim_entropy.h"
+#include "jaco/sim/env/sim_event_loop.h"
+#include "jaco/sim/env/stream.h"
 
 namespace jaco::sim {
 namespace {
 
-// The streams of hosts follow those of the workload.
+// Returns the random stream for one start of a host. Host streams are numbered
+// after the workload's streams.
 Prng StreamOfHost(const World& world, uint32_t host, uint64_t start) {
   constexpr uint64_t kFirstHost = 100;
   return MakeStream(world.seed(), Stream::kJobs, kFirstHost + host, start);
@@ -23,10 +24,10 @@ Prng StreamOfHost(const World& world, uint32_t host, uint64_t start) {
 
 }  // namespace
 
-// Members are destroyed from the last to the first: the agent before what it
-// runs on.
-struct AgentHost::Life {
-  Life(AgentHost& host, Prng prng)
+// The state of one run of the agent. Members are destroyed in reverse order, so
+// the agent is destroyed before its environment.
+struct AgentHost::Incarnation {
+  Incarnation(AgentHost& host, Prng prng)
       : clock(host.world_.queue(),
               {.wall = prng.Between(Seconds(0), Seconds(2)) - Seconds(1)}),
         loop(host.world_.queue(), clock, kWorld, Duration(), Prng(0)),
@@ -52,8 +53,8 @@ struct AgentHost::Life {
   agent::Agent agent;
 };
 
-AgentHost::AgentHost(World& world, ProcessWitness& processes,
-                     PollWitness& polls, uint32_t number,
+AgentHost::AgentHost(World& world, ProcessObserver& processes,
+                     PollObserver& polls, uint32_t number,
                      agent::AgentOptions options)
     : world_(world),
       number_(number),
@@ -75,15 +76,15 @@ void AgentHost::MakeDirectory() {
 }
 
 std::string AgentHost::host_id() const {
-  return life_ == nullptr ? "" : life_->agent.host_id();
+  return incarnation_ == nullptr ? "" : incarnation_->agent.host_id();
 }
 
-// An agent that cannot start is started again, as by systemd.
+// If the agent fails to start, it is restarted, as systemd would do.
 void AgentHost::Start() {
-  if (life_ != nullptr) return;
-  life_ =
-      std::make_unique<Life>(*this, StreamOfHost(world_, number_, ++starts_));
-  life_->agent.Start([this](const absl::Status& status) {
+  if (incarnation_ != nullptr) return;
+  incarnation_ = std::make_unique<Incarnation>(
+      *this, StreamOfHost(world_, number_, ++starts_));
+  incarnation_->agent.Start([this](const absl::Status& status) {
     if (status.ok()) return;
     if (!disk_may_fail_) {
       world_.findings().Report(
@@ -98,7 +99,7 @@ void AgentHost::Start() {
 
 void AgentHost::Stop(Outage outage) {
   world_.queue().CancelAll(owner_);
-  life_.reset();
+  incarnation_.reset();
   route_.HangUp();
   files_.FailAt(std::numeric_limits<uint64_t>::max(),
                 SimFileSystem::Fault::kIoError);

@@ -1,4 +1,5 @@
-// One simulated host: files and supervisors that last, and an agent, or none.
+// A simulated host. Its files and supervisors persist while its agent stops and
+// restarts.
 
 #ifndef JACO_SIM_JOBS_AGENT_HOST_H_
 #define JACO_SIM_JOBS_AGENT_HOST_H_
@@ -7,10 +8,10 @@
 #include <memory>
 #include <string>
 
-#include "jaco/agent/agent.h"
+#include "jaco/jobs/agent/agent.h"
+#include "jaco/sim/env/sim_file_system.h"
 #include "jaco/sim/jobs/agent_route.h"
 #include "jaco/sim/jobs/sim_processes.h"
-#include "jaco/sim/sim_file_system.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
@@ -18,37 +19,37 @@ namespace jaco::sim {
 class AgentHost {
  public:
   enum class Outage {
-    kAgent,  // the agent dies, and its tasks go on
-    kPower,  // all die, and what was not synced may be lost
-    kDisk,   // all die, and the host comes back with an empty disk
+    kAgent,  // The agent dies and its tasks keep running.
+    kPower,  // Everything dies, and unsynced data may be lost.
+    kDisk,   // Everything dies, and the host returns with an empty disk.
   };
 
-  // The first three outlive the host, which begins without an agent. Its
-  // `number` counts from 1, and keys its random streams.
-  AgentHost(World& world, ProcessWitness& processes, PollWitness& polls,
+  // `world`, `processes` and `polls` must outlive the host. The agent is not
+  // started yet. `number` starts at 1 and selects the host's random streams.
+  AgentHost(World& world, ProcessObserver& processes, PollObserver& polls,
             uint32_t number, agent::AgentOptions options);
   ~AgentHost();
   AgentHost(const AgentHost&) = delete;
   AgentHost& operator=(const AgentHost&) = delete;
 
-  // The first has no effect while there is an agent.
+  // Start has no effect if the agent is already running.
   void Start();
   void Stop(Outage outage);
-  // The agent starts again after `down_for`.
+  // Stops the agent and restarts it after `down_for`.
   void Interrupt(Outage outage, Duration down_for);
-  // The `operations`-th operation on its files from now on fails.
+  // Makes the `operations`-th file operation from now fail.
   void FailDisk(uint64_t operations);
-  // Ends all faults, and starts the agent.
+  // Clears all faults and starts the agent.
   void Heal();
 
   AgentRoute& route() { return route_; }
   SimFileSystem& files() { return files_; }
   Supervisors& supervisors() { return supervisors_; }
-  // The id is empty unless an agent has started.
+  // Returns the host ID, or an empty string if no agent has started.
   std::string host_id() const;
 
  private:
-  struct Life;
+  struct Incarnation;
 
   void MakeDirectory();
 
@@ -61,7 +62,7 @@ class AgentHost {
   AgentRoute route_;
   uint64_t starts_ = 0;
   bool disk_may_fail_ = false;
-  std::unique_ptr<Life> life_;
+  std::unique_ptr<Incarnation> incarnation_;
 };
 
 }  // namespace jaco::sim

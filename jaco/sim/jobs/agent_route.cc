@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
-#include "jaco/server/jobs/jobs.h"
+#include "jaco/jobs/service/jobs.h"
 
 namespace jaco::sim {
 namespace {
@@ -20,7 +20,7 @@ std::string AgentRoute::AddressOf(NodeNumber server) {
   return absl::StrCat("n", int{server});
 }
 
-AgentRoute::AgentRoute(World& world, PollWitness& witness,
+AgentRoute::AgentRoute(World& world, PollObserver& witness,
                        NodeNumber own_server, Prng prng)
     : world_(world),
       witness_(witness),
@@ -73,7 +73,7 @@ void AgentRoute::Call(const agent::Destination& to, const jobs::AgentCall& call,
   }
   if (server == kWorld) return Answer(number, NoAnswer("no such server"));
   if (IsLost(/*is_answer=*/false)) return;
-  // The event is the server's: a paused one does not take calls.
+  // The event belongs to the server, so a paused server does not take the call.
   queue.Schedule(world_.now() + Delay(), owner_, {EventKind::kClient, server},
                  [this, number, server, to, call = call]() mutable {
                    Arrive(number, server, to, std::move(call));

@@ -1,4 +1,4 @@
-// The simulated way from one host to the servers' APIs.
+// The simulated network path from one host to the servers' APIs.
 
 #ifndef JACO_SIM_JOBS_AGENT_ROUTE_H_
 #define JACO_SIM_JOBS_AGENT_ROUTE_H_
@@ -8,39 +8,39 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "jaco/agent/servers.h"
 #include "jaco/base/prng.h"
+#include "jaco/jobs/agent/servers.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 
-// The world's eye on heartbeats.
-class PollWitness {
+// Observes agent heartbeats on behalf of the checkers.
+class PollObserver {
  public:
-  virtual ~PollWitness() = default;
-  // A poll that the host sent at `sent` has had its answer.
+  virtual ~PollObserver() = default;
+  // Called when a poll that the host sent at `sent` has received its response.
   virtual void OnAnswered(const std::string& host_id, Instant sent) = 0;
 };
 
-// Calls and answers are lost, or come late: also calls whose agent has given
-// them up, or is gone.
+// Drops and delays calls and responses. A call may still arrive after its agent
+// has abandoned it or died.
 class AgentRoute final : public agent::Servers {
  public:
-  // Every server takes this for a token for agents.
+  // A token that every server accepts as an agent token.
   static constexpr absl::string_view kToken = "token-for-agents";
   static std::string AddressOf(NodeNumber server);
 
-  // The first two outlive the route. `own_server` may be kWorld.
-  AgentRoute(World& world, PollWitness& witness, NodeNumber own_server,
+  // `world` and `witness` must outlive the route. `own_server` may be kWorld.
+  AgentRoute(World& world, PollObserver& witness, NodeNumber own_server,
              Prng prng);
   ~AgentRoute() override { world_.queue().CancelAll(owner_); }
 
   void Call(const agent::Destination& to, const jobs::AgentCall& call,
             Duration timeout, Done done) override;
 
-  // The agent is gone, and its calls are not answered.
+  // Drops the callbacks of all pending calls, because the agent has died.
   void HangUp();
-  // Nothing passes for so long; with `one_way` calls do, and answers do not.
+  // Drops all traffic for `length`. If `one_way` is true, drops only responses.
   void Cut(Duration length, bool one_way);
   void Heal();
 
@@ -48,7 +48,7 @@ class AgentRoute final : public agent::Servers {
   struct Waiting {
     Done done;
     EventId timeout = 0;
-    std::string polling_host;  // empty for other calls
+    std::string polling_host;  // Empty unless the call is a poll.
     Instant sent;
   };
 
@@ -60,7 +60,7 @@ class AgentRoute final : public agent::Servers {
   void End(uint64_t number, absl::StatusOr<jobs::Work> work);
 
   World& world_;
-  PollWitness& witness_;
+  PollObserver& witness_;
   const NodeNumber own_server_;
   const EventOwner owner_;
   Prng prng_;

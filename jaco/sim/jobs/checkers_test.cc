@@ -1,4 +1,4 @@
-// Each checker of jobs fires.
+// Tests that each job checker detects a violation.
 
 #include <functional>
 #include <string>
@@ -18,7 +18,8 @@ using jobs::Allocation;
 using jobs::testing::JobOf;
 using ::testing::HasSubstr;
 
-// A healthy service with two copies, on two hosts, and an open evaluation.
+// Sets up a healthy service with two allocations on two hosts, and an open
+// evaluation.
 class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
  protected:
   JobCheckersTest() {
@@ -31,7 +32,7 @@ class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
     EXPECT_EQ(Check(), "");
   }
 
-  // The result is the invariant that the changes since the last call break.
+  // Returns the invariant violated by the changes since the last call.
   std::string Check() {
     rules_.OnEntry(tables, 1, rows.rows().changes());
     rows.rows().TakeEdits();
@@ -45,7 +46,7 @@ class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
     edit(allocation);
     tables.Put(allocation);
   }
-  // Puts another allocation behind the newest of the slot.
+  // Adds an allocation that succeeds the newest one in `slot`.
   void Follow(uint32_t slot, jobs::Cause cause = jobs::CAUSE_MISSING) {
     Edit(slot, [&](Allocation& next) {
       Allocation fresh;
@@ -68,7 +69,8 @@ class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
                             .lease = leased ? Instant() : Instant::Never()});
     return id;
   }
-  // Registers another program, whose update has these fields, too.
+  // Registers a new job version with `update` added to its update block, and
+  // returns the deployment.
   jobs::Deployment Deploy(const std::string& update) {
     jobs::Job job = JobOf(
         "a", 2,
@@ -304,12 +306,12 @@ TEST_F(JobCheckersTest, Down) {
 }
 
 TEST_F(JobCheckersTest, Goals) {
-  EXPECT_THAT(UnmetGoal(tables), HasSubstr("has not ended"));
+  EXPECT_THAT(UnmetGoal(tables), HasSubstr("has not finished"));
   Settle();
   EXPECT_EQ(UnmetGoal(tables), "");
   EXPECT_THAT(processes_.Mismatch(), HasSubstr("has no process"));
   Edit(0, [](auto& one) { one.set_status(jobs::CLIENT_STATUS_LOST); });
-  EXPECT_EQ(UnmetGoal(tables), "a.g[0] could be placed, and is not");
+  EXPECT_EQ(UnmetGoal(tables), "a.g[0] could be placed but is not");
 }
 
 }  // namespace

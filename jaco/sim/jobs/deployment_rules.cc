@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/time.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/sim/jobs/job_rows.h"
 
 namespace jaco::sim {
@@ -15,8 +15,8 @@ using jobs::Allocation;
 using jobs::Deployment;
 using jobs::GroupDeployment;
 
-// The live allocations of a group that the deployment has found healthy, and
-// that are so.
+// Returns the number of the group's live allocations that the deployment has
+// marked healthy and that are still healthy.
 uint32_t CountHealthy(const jobs::JobTables& tables,
                       const Deployment& deployment,
                       const GroupDeployment& stage, bool canaries) {
@@ -31,7 +31,7 @@ uint32_t CountHealthy(const jobs::JobTables& tables,
   return count;
 }
 
-// The newest version of the job from before the deployment that is stable.
+// Returns the job's newest stable version from before the deployment, or null.
 const jobs::JobVersion* StableBefore(const jobs::JobTables& tables,
                                      const Deployment& deployment) {
   const jobs::JobVersion* stable = nullptr;
@@ -87,7 +87,7 @@ void DeploymentRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
     const auto after = RowIn<Deployment>(change.after);
     if (before && after) OnChanged(tables, index, *before, *after);
     if (before && !after && jobs::IsActive(*before)) {
-      Fail("job_garbage", *before, "was forgotten, and is under way");
+      Fail("job_garbage", *before, "was garbage-collected while active");
     }
   }
   for (const auto& [id, deployment] : tables.deployments()) {
@@ -96,7 +96,7 @@ void DeploymentRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
         (current == nullptr ||
          current->index() != deployment.version_index())) {
       Fail("job_deployment", deployment,
-           "is under way, and its version is not in force");
+           "is active, but its version is not the current one");
     }
   }
 }
@@ -114,7 +114,7 @@ void DeploymentRules::OnPlaced(const jobs::JobTables& tables,
       (previous == nullptr || previous->version_index() != current->index());
   if (placed.cause() == jobs::CAUSE_UPDATE || gains_a_slot) {
     Fail("job_canary", *tables.FindDeployment(*current),
-         absl::StrCat("is held back, and has placed ", jobs::NameOf(placed)));
+         absl::StrCat("is held back but placed ", jobs::NameOf(placed)));
   }
 }
 
@@ -122,20 +122,21 @@ void DeploymentRules::OnChanged(const jobs::JobTables& tables, uint64_t index,
                                 const Deployment& before,
                                 const Deployment& after) {
   if (!jobs::IsActive(before))
-    return Fail("job_deployment", after, "has changed after its end");
+    return Fail("job_deployment", after, "changed after it finished");
   if (after.status() == jobs::DEPLOYMENT_STATUS_FAILED)
     OnFailed(tables, index, before, after);
   for (int i = 0; i < after.groups_size(); ++i) {
     const GroupDeployment& stage = after.groups(i);
     if (stage.promoted() && !before.groups(i).promoted() &&
         CountHealthy(tables, after, stage, true) < stage.desired_canaries()) {
-      Fail("job_canary", after, "was promoted without its healthy canaries");
+      Fail("job_canary", after,
+           "was promoted before its canaries were healthy");
     }
     if (after.status() == jobs::DEPLOYMENT_STATUS_SUCCESSFUL &&
         (CountHealthy(tables, after, stage, false) < stage.desired_total() ||
          (stage.desired_canaries() > 0 && !stage.promoted()))) {
       Fail("job_deployment", after,
-           "has succeeded without its healthy allocations");
+           "succeeded before its allocations were healthy");
     }
   }
 }
@@ -174,8 +175,8 @@ void DeploymentRules::OnFailed(const jobs::JobTables& tables, uint64_t index,
       (is_due && current.job().SerializeAsString() !=
                      stable->job().SerializeAsString())) {
     Fail("job_revert", after,
-         is_due ? "has not gone back to the stable version"
-                : "has gone back, and may not");
+         is_due ? "did not revert to the stable version"
+                : "reverted when it should not have");
   }
 }
 

@@ -1,4 +1,4 @@
-// The invariants of deployments that hold after every entry of the log.
+// Deployment invariants that must hold after every log entry.
 
 #ifndef JACO_SIM_JOBS_DEPLOYMENT_RULES_H_
 #define JACO_SIM_JOBS_DEPLOYMENT_RULES_H_
@@ -13,19 +13,19 @@
 
 namespace jaco::sim {
 
-// The group's part in the version's deployment while that may not spread; else
-// null.
+// Returns the group's state in the version's deployment if the rollout is held
+// back, and null otherwise.
 const jobs::GroupDeployment* HeldBack(const jobs::JobTables& tables,
                                       const jobs::JobVersion& version,
                                       const std::string& group);
-// The version that stands in for it meanwhile, or null.
+// Returns the version that is used while the rollout is held back, or null.
 const jobs::JobVersion* FallbackOf(const jobs::JobTables& tables,
                                    const jobs::JobVersion& version,
                                    const std::string& group);
 
 class DeploymentRules {
  public:
-  // The arguments are those of JobRules.
+  // The arguments are the same as for JobRules.
   DeploymentRules(Findings& findings, bool clocks_are_right)
       : findings_(findings), clocks_are_right_(clocks_are_right) {}
 

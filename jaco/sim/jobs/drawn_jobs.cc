@@ -4,9 +4,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/constraint.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/limits.h"
+#include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
 
 namespace jaco::sim {
 namespace {
@@ -24,7 +24,7 @@ uint32_t CountMaxOf(const jobs::Job& job) {
   return jobs::IsParent(job) || job.type() == jobs::JOB_TYPE_SYSBATCH ? 2 : 5;
 }
 
-// The first argument says how the program fails, if at all.
+// Sets the task's arguments. The first says how the program fails, if it does.
 void DrawProgram(jobs::Task& task, Prng& prng) {
   task.clear_args();
   constexpr const char* kFaults[] = {"crashes", "crashes", "missing", "sick",
@@ -128,7 +128,8 @@ void DrawService(const std::string& name, jobs::Group& group, Prng& prng) {
   check.set_restart_grace_ns(Seconds(1).nanoseconds());
 }
 
-// A restart for a service would change that service, and so on for ever.
+// Adds a random template. A template that watches the service never restarts
+// its task, because the restart would change the service and loop forever.
 void DrawTemplate(jobs::Task& task, bool with_keys, Prng& prng) {
   jobs::Template& one = *task.add_templates();
   one.set_change_mode(
@@ -265,8 +266,9 @@ void Vary(jobs::Job& job, Prng& prng) {
   }
 }
 
-Conduct DrawConduct(const env::ProcessSpec& spec, bool healed, Prng& prng) {
-  Conduct conduct;
+ProgramBehavior DrawProgramBehavior(const env::ProcessSpec& spec, bool healed,
+                                    Prng& prng) {
+  ProgramBehavior conduct;
   conduct.obeys_after =
       prng.Chance(1, 4) ? Seconds(100) : prng.Tail(Milliseconds(50));
   if (spec.command == "work") {

@@ -1,4 +1,4 @@
-// Jobs, hosts and programs, as seeds draw them.
+// Random generation of jobs, hosts and program behavior.
 
 #ifndef JACO_SIM_JOBS_DRAWN_JOBS_H_
 #define JACO_SIM_JOBS_DRAWN_JOBS_H_
@@ -7,31 +7,34 @@
 #include <string>
 
 #include "jaco/base/prng.h"
-#include "jaco/jobs/job.pb.h"
-#include "jaco/jobs/rows.pb.h"
+#include "jaco/jobs/model/job.pb.h"
+#include "jaco/jobs/model/rows.pb.h"
 #include "jaco/sim/jobs/sim_processes.h"
 
 namespace jaco::sim {
 
-// A template gives a task the value of this key, or the allocations of this
-// service, in a file of the same name.
+// Generated templates render either the value of this key or the allocations of
+// this service, into a file of the same name.
 inline constexpr char kConfigKey[] = "conf";
 inline constexpr char kWatchedService[] = "web0";
 
-// A few allocations fill such a host.
+// Returns a random host with capacity for only a few allocations.
 jobs::HostFacts DrawHost(uint32_t number, Prng& prng);
 
-// The id of one of a few jobs. An id always has the same type.
+// Returns one of a few job IDs. A given ID always has the same job type.
 std::string DrawJobId(Prng& prng);
-// Templates read kConfigKey only `with_keys`.
+// Returns a random job. Its templates read kConfigKey only if `with_keys` is
+// set.
 jobs::Job DrawJob(const std::string& id, bool with_keys, Prng& prng);
-// Changes one thing: a count, a program, resources, a constraint, a policy.
+// Changes one property of `job`: a count, program, resource, constraint or
+// policy.
 void Vary(jobs::Job& job, Prng& prng);
 
-// The conduct of the program that a drawn job names. Once the world is `healed`
-// no program fails.
-Conduct DrawConduct(const env::ProcessSpec& spec, bool healed, Prng& prng);
-// Whether a check of that program passes, when it has run for `age`.
+// Returns random behavior for the program of a generated job. No program fails
+// if `healed` is true.
+ProgramBehavior DrawProgramBehavior(const env::ProcessSpec& spec, bool healed,
+                                    Prng& prng);
+// Returns true if a health check passes for a program that has run for `age`.
 bool DrawAnswer(const std::string& program, Duration age, bool healed,
                 Prng& prng);
 

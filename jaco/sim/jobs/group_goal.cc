@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/constraint.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/limits.h"
-#include "jaco/jobs/state/room.h"
+#include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/state/free_capacity.h"
 #include "jaco/sim/jobs/deployment_rules.h"
 
 namespace jaco::sim {
@@ -16,21 +16,23 @@ namespace {
 
 using jobs::Allocation;
 
-// A seat that needs an allocation.
+// A placement that needs an allocation.
 struct Need {
   uint32_t slot = 0;
   const jobs::JobVersion* version = nullptr;
-  const Allocation* leaving = nullptr;  // the live one that it would replace
+  // The live allocation that the new one would replace.
+  const Allocation* leaving = nullptr;
   const jobs::Host* only = nullptr;
 };
 
-bool Has(const jobs::Group& group, absl::string_view operand) {
+bool HasConstraint(const jobs::Group& group, absl::string_view operand) {
   return std::any_of(
       group.constraints().begin(), group.constraints().end(),
       [operand](const auto& one) { return one.operand() == operand; });
 }
 
-// The drawn distinct_property allows two in a rack.
+// Returns true if the host's rack already has the two allocations that the
+// generated distinct_property constraint allows.
 bool IsRackFull(const jobs::JobTables& tables, const jobs::Host& host,
                 const jobs::Job& job, const jobs::Group& group,
                 const Allocation* leaving) {
@@ -45,8 +47,9 @@ bool IsRackFull(const jobs::JobTables& tables, const jobs::Host& host,
   return count >= 2;
 }
 
-// With `preempts` those of a lower priority make room, and `leaving` only where
-// the host is fixed.
+// Returns true if `host` has capacity for `need`. If `preempts` is set,
+// allocations of lower priority count as free capacity. `leaving` counts as
+// free only if the placement is tied to this host.
 bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
                const std::string& name, const Need& need, bool preempts) {
   const jobs::Job& job = need.version->job();
@@ -54,7 +57,7 @@ bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
   if (host.down_index() != 0 || host.ineligible() || !Meets(job, group, host))
     return false;
   if (need.only != nullptr && need.only != &host) return false;
-  if (Has(group, jobs::kDistinctProperty) &&
+  if (HasConstraint(group, jobs::kDistinctProperty) &&
       IsRackFull(tables, host, job, group, need.leaving)) {
     return false;
   }
@@ -63,8 +66,8 @@ bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
     if (other.host_id() != host.id() || jobs::IsFinished(other)) continue;
     if (&other == need.leaving && (!preempts || need.only != nullptr)) continue;
     if (preempts && jobs::MayPreempt(tables, job, other)) continue;
-    if (Has(group, jobs::kDistinctHosts) && other.job_id() == job.id() &&
-        other.group() == name) {
+    if (HasConstraint(group, jobs::kDistinctHosts) &&
+        other.job_id() == job.id() && other.group() == name) {
       return false;
     }
     sum.set_cpu_mhz(sum.cpu_mhz() + other.resources().cpu_mhz());
@@ -95,17 +98,17 @@ class GroupGoal {
     }
   }
 
-  GroupVerdict Judge() {
+  GroupGoalResult Judge() {
     LookAtSeats();
     for (const Need& need : needs_) {
       if (need.leaving != nullptr && IsPaced(need)) continue;
       if (!Fits(need)) {
-        verdict_.lacks_room = true;
+        verdict_.lacks_capacity = true;
         continue;
       }
       return {absl::StrCat(
           jobs::NameOf(version_.job().id(), group_.name(), need.slot),
-          " could be placed, and is not")};
+          " could be placed but is not")};
     }
     if (group_.rebalance() && needs_.empty()) LookAtBalance();
     return verdict_;
@@ -126,7 +129,7 @@ class GroupGoal {
     if (active_ == nullptr || held_back_ == nullptr || held_back_->promoted())
       return;
     for (uint32_t slot = 0; slot < held_back_->desired_canaries(); ++slot) {
-      Look(jobs::kCanarySeats | slot, {slot, &version_});
+      Look(jobs::kCanaryKeyBase | slot, {slot, &version_});
     }
   }
 
@@ -134,19 +137,20 @@ class GroupGoal {
     if (tables_.StatusOf(version_.job().id()) == jobs::JobStatus::kDead) return;
     verdict_.may_block = true;
     for (const auto& [id, host] : tables_.hosts()) {
-      if (!jobs::TakesWork(host) || !Meets(version_.job(), group_, host))
+      if (!jobs::IsSchedulable(host) || !Meets(version_.job(), group_, host))
         continue;
       verdict_.may_block = false;
       for (uint32_t slot = 0; slot < group_.count(); ++slot) {
-        Look(jobs::HostSeat(host.create_index(), slot),
+        Look(jobs::HostPlacementKey(host.create_index(), slot),
              {slot, &version_, nullptr, &host});
       }
     }
   }
 
-  // Failed allocations that wait for room hold the others up, and so do those
-  // that wait for a verdict. Those that have failed for good keep their version
-  // from the slots that lack it.
+  // Returns true if max_parallel delays `need`. Failed allocations that wait
+  // for capacity count against the limit, as do allocations whose health is
+  // undecided. Permanently failed allocations keep their version from spreading
+  // to other slots.
   bool IsPaced(const Need& need) const {
     const bool updates =
         !tables_.FindHost(need.leaving->host_id())->has_drain() &&
@@ -171,7 +175,7 @@ class GroupGoal {
     return newest != nullptr || had_it ? fallback_ : nullptr;
   }
 
-  void Look(jobs::Seat seat, Need need) {
+  void Look(jobs::PlacementKey seat, Need need) {
     const std::vector<const Allocation*> all =
         tables_.AllocationsIn(version_.job().id(), group_.name(), seat);
     for (const Allocation* one : all) {
@@ -228,8 +232,9 @@ class GroupGoal {
     return false;
   }
 
-  // No host that could take a copy has two fewer than another, but for those on
-  // which one has failed.
+  // Checks the balance: no host that could take an allocation may have two
+  // fewer than another host. Hosts on which an allocation has failed are
+  // exempt.
   void LookAtBalance() {
     if (active_ != nullptr || held_back_ != nullptr ||
         tables_.config().binpack() || !group_.affinities().empty() ||
@@ -265,10 +270,11 @@ class GroupGoal {
   const jobs::JobVersion* const fallback_;
   const jobs::Deployment* active_ = nullptr;
   std::vector<Need> needs_;
-  uint32_t waiting_ = 0;  // for a reschedule or a verdict
+  // Allocations waiting for a reschedule or a health verdict.
+  uint32_t waiting_ = 0;
   uint32_t given_up_ = 0;
   bool doubted_ = false;
-  GroupVerdict verdict_;
+  GroupGoalResult verdict_;
 };
 
 }  // namespace
@@ -283,9 +289,9 @@ bool Meets(const jobs::Job& job, const jobs::Group& group,
                      });
 }
 
-GroupVerdict JudgeGroup(const jobs::JobTables& tables,
-                        const jobs::JobVersion& version,
-                        const jobs::Group& group) {
+GroupGoalResult CheckGroupGoal(const jobs::JobTables& tables,
+                               const jobs::JobVersion& version,
+                               const jobs::Group& group) {
   return GroupGoal(tables, version, group).Judge();
 }
 

@@ -1,4 +1,4 @@
-// The allocations that one group has to have once the faults have ended.
+// Checks the allocations that a task group must have after the faults stop.
 
 #ifndef JACO_SIM_JOBS_GROUP_GOAL_H_
 #define JACO_SIM_JOBS_GROUP_GOAL_H_
@@ -9,20 +9,24 @@
 
 namespace jaco::sim {
 
-struct GroupVerdict {
-  std::string unmet = {};   // empty: the group is as it should be
-  bool lacks_room = false;  // it has a true reason to be blocked
-  bool may_block = false;   // no host meets its demands, and it is on every one
+struct GroupGoalResult {
+  std::string unmet = {};  // Empty if the group has reached its goal.
+  bool lacks_capacity =
+      false;  // The group is blocked by a real lack of capacity.
+  // The group runs on every eligible host but there is none, so it may be
+  // blocked.
+  bool may_block = false;
 };
 
-// Whether the host meets the constraints and datacenters of a drawn job.
+// Returns true if `host` meets a generated job's constraints and datacenters.
 bool Meets(const jobs::Job& job, const jobs::Group& group,
            const jobs::Host& host);
 
-// Every allocation is healthy or has ended by then.
-GroupVerdict JudgeGroup(const jobs::JobTables& tables,
-                        const jobs::JobVersion& version,
-                        const jobs::Group& group);
+// Returns whether the group has reached its goal, and why not. Requires that
+// every allocation is healthy or finished.
+GroupGoalResult CheckGroupGoal(const jobs::JobTables& tables,
+                               const jobs::JobVersion& version,
+                               const jobs::Group& group);
 
 }  // namespace jaco::sim
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/sim/jobs/deployment_rules.h"
 #include "jaco/sim/jobs/group_goal.h"
 
@@ -21,7 +21,8 @@ std::string UnmetOfAllocation(const jobs::JobTables& tables,
   if (allocation.fence_ns() > 0) return say("is fenced");
   if (jobs::IsFinished(allocation)) return "";
   if (!jobs::IsLive(allocation)) return say("has not stopped");
-  if (!allocation.healthy()) return say("has neither ended nor become healthy");
+  if (!allocation.healthy())
+    return say("has neither finished nor become healthy");
   const jobs::JobVersion* version = tables.FindCurrent(allocation.job_id());
   const jobs::Group* group =
       version == nullptr || version->stop()
@@ -52,20 +53,20 @@ std::string UnmetOfAllocation(const jobs::JobTables& tables,
 
 std::string UnmetOfJob(const jobs::JobTables& tables,
                        const jobs::JobVersion& version) {
-  bool lacks_room = false;
+  bool lacks_capacity = false;
   bool may_block = false;
   for (const jobs::Group& group : version.job().groups()) {
     if (version.stop() || jobs::IsParent(version.job())) break;
-    const GroupVerdict verdict = JudgeGroup(tables, version, group);
+    const GroupGoalResult verdict = CheckGroupGoal(tables, version, group);
     if (!verdict.unmet.empty()) return verdict.unmet;
-    lacks_room |= verdict.lacks_room;
+    lacks_capacity |= verdict.lacks_capacity;
     may_block |= verdict.may_block;
   }
   const std::string& id = version.job().id();
   const bool blocked = !tables.IndexOfJob(id).open.empty();
-  if (blocked == lacks_room || (blocked && may_block)) return "";
+  if (blocked == lacks_capacity || (blocked && may_block)) return "";
   return absl::StrCat(id, blocked ? " is blocked without a reason"
-                                  : " lacks room, and is not blocked");
+                                  : " lacks capacity but is not blocked");
 }
 
 bool HasFailedCopy(const jobs::JobTables& tables,
@@ -79,12 +80,13 @@ bool HasFailedCopy(const jobs::JobTables& tables,
   });
 }
 
-// A deployment runs on only for an operator, or without a deadline.
+// Returns true if the deployment may keep running, which is the case only if it
+// waits for an operator or has no deadline.
 bool MayRunOn(const jobs::JobTables& tables,
               const jobs::Deployment& deployment) {
   bool needs_operator = false;
   for (const jobs::GroupDeployment& stage : deployment.groups()) {
-    if (jobs::OwesProgress(stage)) {
+    if (jobs::NeedsProgress(stage)) {
       if (stage.update().progress_deadline_ns() != 0 || stage.unhealthy() > 0 ||
           HasFailedCopy(tables, deployment, stage.name())) {
         return false;
@@ -97,7 +99,8 @@ bool MayRunOn(const jobs::JobTables& tables,
   return needs_operator;
 }
 
-// The allocations of a system job keep no drain from its end.
+// Returns true if the host's drain can complete. Allocations of system jobs do
+// not delay it.
 bool IsDrained(const jobs::JobTables& tables, const jobs::Host& host) {
   const jobs::AllocationList& unfinished =
       tables.IndexOfHost(host.id()).unfinished;
@@ -117,7 +120,7 @@ std::string UnmetGoal(const jobs::JobTables& tables) {
                         tables.FindJob(evaluation.job_id()) == nullptr);
     if (!waits) continue;
     return absl::StrCat("evaluation ", id, " of ", evaluation.job_id(), " (",
-                        evaluation.trigger(), ") has not ended");
+                        evaluation.trigger(), ") has not finished");
   }
   for (const auto& [id, allocation] : tables.allocations()) {
     std::string unmet = UnmetOfAllocation(tables, allocation);
@@ -127,7 +130,7 @@ std::string UnmetGoal(const jobs::JobTables& tables) {
     if (deployment.status() == jobs::DEPLOYMENT_STATUS_RUNNING &&
         !MayRunOn(tables, deployment)) {
       return absl::StrCat("the deployment of ", deployment.job_id(),
-                          " does not end");
+                          " does not finish");
     }
   }
   for (const auto& [id, job] : tables.jobs()) {
@@ -137,7 +140,7 @@ std::string UnmetGoal(const jobs::JobTables& tables) {
   for (const auto& [id, host] : tables.hosts()) {
     if (host.has_drain() && IsDrained(tables, host)) {
       return absl::StrCat("the drain of ", host.facts().name(),
-                          " does not end");
+                          " does not finish");
     }
   }
   return "";

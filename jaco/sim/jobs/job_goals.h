@@ -1,4 +1,4 @@
-// The invariants of jobs that hold once the faults are over and all is quiet.
+// Job invariants that must hold after the faults stop and the cluster is idle.
 
 #ifndef JACO_SIM_JOBS_JOB_GOALS_H_
 #define JACO_SIM_JOBS_JOB_GOALS_H_
@@ -9,11 +9,11 @@
 
 namespace jaco::sim {
 
-// Says what is left to do; empty when every evaluation has ended or is blocked
-// for a true reason, every job has what it wants or such a reason, and every
-// drain is through or has one. All programs behave by then, and batch jobs end.
-// The judgement shares only Holds, ResourcesOf and the index of the tables with
-// the scheduler, so it does not see a bug in those.
+// Returns a description of unfinished work. Returns an empty string if every
+// evaluation, job and drain is either complete or blocked for a valid reason.
+// Assumes that programs no longer fail and that batch jobs finish. The check
+// shares only `Holds`, ResourcesOf and the table index with the scheduler, so
+// it cannot detect bugs in those.
 std::string UnmetGoal(const jobs::JobTables& tables);
 
 }  // namespace jaco::sim

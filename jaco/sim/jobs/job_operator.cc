@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "jaco/base/error.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/resources/alarm/alarm_service.h"
-#include "jaco/resources/alarm/alarm_state.h"
-#include "jaco/server/keys/raft_keys.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/kv/alarm/alarm_service.h"
+#include "jaco/kv/alarm/alarm_state.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/jobs/drawn_jobs.h"
 
 namespace jaco::sim {
@@ -18,7 +18,7 @@ namespace {
 
 constexpr int kOperatorTries = 3;
 
-// The result is null when there is no row.
+// Returns a random row, or null if `rows` is empty.
 template <typename Row>
 const Row* DrawRow(const std::map<std::string, Row>& rows, Prng& prng) {
   if (rows.empty()) return nullptr;
@@ -36,7 +36,7 @@ void DrawDrain(jobs::HostDrain& drain, Prng& prng) {
   }
 }
 
-// The deployment is mostly one that is under way.
+// Fills in a random change to a deployment, preferring an active deployment.
 void DrawSteering(const jobs::JobTables& tables, jobs::DeploymentChange& change,
                   Prng& prng) {
   const jobs::Deployment* deployment = nullptr;
@@ -72,7 +72,8 @@ void DrawConfig(jobs::SchedulerConfig& config, Prng& prng) {
   config.set_service_preempts(prng.Chance(3, 4));
 }
 
-// These are about a job that exists. False: `what` is none of them.
+// Fills in a command that acts on an existing job. Returns false if `what` is
+// not such a command.
 bool DrawAboutJob(const std::string& what, const jobs::JobVersion& current,
                   jobs::Command& command, Prng& prng) {
   const std::string& id = current.job().id();
@@ -185,7 +186,8 @@ void JobOperator::Change(jobs::Command command, Prng prng, int tries) {
          tries](const absl::StatusOr<jobs::Outcome>& outcome) {
           if (outcome.ok()) return;
           if (CodeOf(outcome.status()) == ErrorCode::kValidationFailed) {
-            // The others may come at the wrong moment.
+            // These commands may legitimately be rejected because of their
+            // timing.
             if (command.has_job_evaluate() ||
                 command.change_case() > jobs::Command::kHostPurge) {
               return;
@@ -208,7 +210,7 @@ void JobOperator::Errand(const std::string& what, Prng& prng) {
     errand.mutable_log()->set_bytes_max(1 << 16);
   } else {
     errand.set_restart(true);
-    rules_.Excuse(allocation->id());
+    rules_.AllowStops(allocation->id());
   }
   const bool has_run =
       !allocation->tasks().empty() && allocation->tasks(0).start_unix_ms() != 0;
@@ -229,7 +231,7 @@ void JobOperator::Errand(const std::string& what, Prng& prng) {
   });
 }
 
-// A blocking query that waits until its time is up has seen no change.
+// Issues a blocking query and checks that it times out only if nothing changed.
 void JobOperator::Watch(Prng& prng) {
   const jobs::Allocation* allocation = DrawRow(tables_.allocations(), prng);
   if (allocation == nullptr) return;
@@ -249,7 +251,7 @@ void JobOperator::Watch(Prng& prng) {
             return;
           world_.findings().Report(
               "job_query", absl::StrCat("a query for ", id, " after ", after,
-                                        " was answered with ", *index));
+                                        " returned ", *index));
         });
   });
 }
@@ -265,8 +267,8 @@ void JobOperator::WriteConfig(NodeNumber server) {
   });
 }
 
-// A disk that was full leaves an alarm, and no key is written until it is
-// disarmed.
+// Disarms all alarms. A full disk raises an alarm that blocks writes of keys
+// until it is disarmed.
 void JobOperator::DisarmAlarms(NodeNumber server) {
   At(server, [this, server](server::Jobs& /*jobs*/) {
     server::Server& up = *world_.node(server).server();

@@ -1,4 +1,4 @@
-// Operators who run, change and stop jobs, and drain hosts.
+// Simulated operators who run, update and stop jobs, and drain hosts.
 
 #ifndef JACO_SIM_JOBS_JOB_OPERATOR_H_
 #define JACO_SIM_JOBS_JOB_OPERATOR_H_
@@ -9,20 +9,20 @@
 
 #include "absl/functional/any_invocable.h"
 #include "jaco/base/prng.h"
-#include "jaco/jobs/command.pb.h"
-#include "jaco/server/jobs/jobs.h"
+#include "jaco/jobs/model/command.pb.h"
+#include "jaco/jobs/service/jobs.h"
 #include "jaco/sim/jobs/process_rules.h"
-#include "jaco/sim/operations.h"
+#include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 
-// A wish is tried at a few servers, and given up then: the checkers go by what
-// the log has, not by what was asked for.
+// Each request is tried on a few servers and then abandoned. This is safe
+// because the checkers rely on the log, not on what was requested.
 class JobOperator {
  public:
-  // All three outlive the operator. `tables` are those of all that is
-  // committed.
+  // All arguments must outlive the operator. `tables` reflect all committed
+  // entries.
   JobOperator(World& world, const jobs::JobTables& tables, ProcessRules& rules)
       : world_(world),
         tables_(tables),
@@ -34,16 +34,18 @@ class JobOperator {
 
   void Do(const Operation& operation);
 
-  // These ask the leader, once.
+  // StopLaunches and the five functions after it send their requests to the
+  // leader once, without retries.
   void StopLaunches();
-  // A parent keeps no more children than one host gets through in the time that
-  // jobs have to come to rest.
+  // Limits the children of each parent job to what one host can finish within
+  // the time that jobs have to settle.
   void StopBacklog();
   void Drain(const std::string& host_id);
   void PurgeJobs();
   void PurgeHosts();
   void Collect();
-  // Reads the key of templates into config(), and sets it if it is not there.
+  // Reads the key that templates use into config(). Writes the key if it is
+  // missing.
   void ReadConfig();
   const std::optional<std::string>& config() const { return config_; }
 
@@ -54,11 +56,12 @@ class JobOperator {
   void Change(jobs::Command command, Prng prng, int tries);
   void WriteConfig(NodeNumber server);
   void DisarmAlarms(NodeNumber server);
-  // The checkers of the key store know of no other writer.
+  // Returns true if the operator may write keys. The key-value checkers assume
+  // that their own clients are the only writers.
   bool WithKeys() const { return !world_.options().keys; }
   void Errand(const std::string& what, Prng& prng);
   void Watch(Prng& prng);
-  // Runs `call` as an event of the server, if that is up.
+  // Runs `call` in an event of `server`, if that server is up.
   void At(NodeNumber server, Call call);
   NodeNumber DrawServer(Prng& prng) const;
 
@@ -66,7 +69,7 @@ class JobOperator {
   const jobs::JobTables& tables_;
   ProcessRules& rules_;
   const EventOwner owner_;
-  uint64_t configs_ = 0;  // that were written; no two are the same
+  uint64_t configs_ = 0;  // Count of values written, which makes each unique.
   std::optional<std::string> config_;
 };
 

@@ -1,4 +1,5 @@
-// The rows of jobs, as the checkers read them from the changes of an entry.
+// Helpers with which the checkers read job rows from the changes of a log
+// entry.
 
 #ifndef JACO_SIM_JOBS_JOB_ROWS_H_
 #define JACO_SIM_JOBS_JOB_ROWS_H_
@@ -13,10 +14,10 @@
 
 namespace jaco::sim {
 
-// The clocks of two leaders may differ by so much.
+// The maximum difference between the clocks of two leaders.
 inline constexpr int64_t kClocksDifferMs = 2'200;
 
-// The result is nullopt for no row, and for one of another table.
+// Returns the parsed row, or nullopt if `row` is null or of another table.
 template <typename Row>
 std::optional<Row> RowIn(const fsm::SharedRow& row) {
   if (row == nullptr ||

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/time.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/jobs/state/room.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/state/free_capacity.h"
 #include "jaco/sim/jobs/job_rows.h"
 
 namespace jaco::sim {
@@ -20,8 +20,8 @@ bool Runs(const Allocation& allocation) {
          allocation.status() == jobs::CLIENT_STATUS_RUNNING;
 }
 
-// The sums over the allocations of one host.
-struct Burden {
+// The total resources used by the allocations of one host.
+struct HostUsage {
   void Add(const Allocation& allocation) {
     cpu_mhz += allocation.resources().cpu_mhz();
     memory_mb += allocation.resources().memory_mb();
@@ -52,9 +52,9 @@ void JobRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
     if (before || after) OnAllocation(tables, index, before, after);
     const auto evaluation = RowIn<jobs::Evaluation>(change.before);
     if (evaluation && change.after == nullptr && jobs::IsOpen(*evaluation)) {
-      findings_.Report("job_garbage",
-                       absl::StrCat("an open evaluation of ",
-                                    evaluation->job_id(), " was forgotten"));
+      findings_.Report("job_garbage", absl::StrCat("an open evaluation of ",
+                                                   evaluation->job_id(),
+                                                   " was garbage-collected"));
     }
   }
   deployments_.OnEntry(tables, index, changes);
@@ -69,7 +69,8 @@ void JobRules::OnAllocation(const jobs::JobTables& tables, uint64_t index,
                             const std::optional<Allocation>& after) {
   if (!after.has_value()) {
     if (Runs(*before) || before->fence_ns() > 0) {
-      Fail("job_garbage", *before, "was forgotten, and may still run");
+      Fail("job_garbage", *before,
+           "was garbage-collected but may still be running");
     }
     return;
   }
@@ -77,7 +78,7 @@ void JobRules::OnAllocation(const jobs::JobTables& tables, uint64_t index,
   if ((before->stop() != jobs::STOP_REASON_NONE &&
        after->stop() != before->stop()) ||
       (!Runs(*before) && after->status() != before->status())) {
-    Fail("job_finality", *after, "has come back after its end");
+    Fail("job_finality", *after, "became active again after it finished");
   }
   if (after->succeeded()) succeeded_.insert(TurnOf(*after));
   const bool given_up = Runs(*before) &&
@@ -96,7 +97,8 @@ void JobRules::OnPlaced(const jobs::JobTables& tables,
                         const Allocation& placed) {
   const jobs::Host* host = tables.FindHost(placed.host_id());
   if (host == nullptr || host->down_index() != 0 || host->ineligible()) {
-    return Fail("job_placement", placed, "is on a host that takes no work");
+    return Fail("job_placement", placed,
+                "is on a host that is down or ineligible");
   }
   const jobs::JobVersion* version = tables.FindCurrent(placed.job_id());
   const jobs::Group* wanted =
@@ -119,10 +121,10 @@ void JobRules::OnPlaced(const jobs::JobTables& tables,
   CheckVictims(tables, placed);
   if (placed.cause() == jobs::CAUSE_REBALANCE) OnRebalanced(tables, placed);
   if (!open_evaluations_.contains(placed.evaluation_id())) {
-    Fail("job_placement", placed, "is of no open evaluation");
+    Fail("job_placement", placed, "has no open evaluation");
   }
   if (succeeded_.contains(TurnOf(placed))) {
-    Fail("job_once", placed, "does work again that is done");
+    Fail("job_once", placed, "repeats work that has already succeeded");
   }
   if (placed.cause() == jobs::CAUSE_UPDATE) OnUpdated(tables, placed);
   const Allocation* previous = tables.FindAllocation(placed.previous_id());
@@ -134,14 +136,15 @@ void JobRules::OnPlaced(const jobs::JobTables& tables,
   }
 }
 
-// The intervals of the workload's policies are longer than any run.
+// Checks the reschedule policy. The workload's reschedule intervals are longer
+// than any run, so the count of attempts never resets.
 void JobRules::OnRescheduled(const jobs::JobTables& tables,
                              const Allocation& placed) {
   if (tables.FindEvaluation(placed.evaluation_id())->force_reschedule()) return;
   const jobs::ReschedulePolicy& policy = tables.GroupOf(placed).reschedule();
   const uint32_t count = ++reschedules_[TurnOf(placed)];
   if (!policy.unlimited() && count > policy.attempts()) {
-    Fail("job_reschedule", placed, "is one reschedule more than is allowed");
+    Fail("job_reschedule", placed, "exceeds the allowed number of reschedules");
   }
   const int64_t waited_ms =
       placed.create_unix_ms() -
@@ -153,7 +156,8 @@ void JobRules::OnRescheduled(const jobs::JobTables& tables,
   }
 }
 
-// The scheduler has seen all from before the version, whenever it planned.
+// Checks max_parallel. Only health from before the job version counts, because
+// the scheduler is certain to have seen that, whenever it planned.
 void JobRules::OnUpdated(const jobs::JobTables& tables,
                          const Allocation& placed) {
   const auto since = healthy_since_.find(placed.previous_id());
@@ -172,7 +176,8 @@ void JobRules::OnUpdated(const jobs::JobTables& tables,
   const uint32_t max = tables.GroupOf(placed).update().max_parallel();
   if (max != 0 && on_trial > max) {
     Fail("job_pace", placed,
-         absl::StrCat("makes ", on_trial, " updates at a time, of ", max));
+         absl::StrCat("makes ", on_trial,
+                      " concurrent updates, but the limit is ", max));
   }
 }
 
@@ -205,15 +210,17 @@ void JobRules::CheckVictims(const jobs::JobTables& tables,
     if (!jobs::Preempts(tables.config(), job.type()) ||
         victim.host_id() != placed.host_id() ||
         tables.VersionOf(victim).job().priority() + 10 > job.priority()) {
-      Fail("job_preemption", victim, "was preempted, and may not be");
+      Fail("job_preemption", victim,
+           "was preempted but is not eligible for preemption");
     }
   }
 }
 
-// An allocation that is held has no process, and one that is stopping has.
+// Checks the resource use of each host. A held allocation has no process yet,
+// while a stopping allocation still has one.
 void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
-  std::map<absl::string_view, Burden> wanted;
-  std::map<absl::string_view, Burden> running;
+  std::map<absl::string_view, HostUsage> wanted;
+  std::map<absl::string_view, HostUsage> running;
   std::map<absl::string_view, int64_t> taken_mb;
   for (const auto& [id, allocation] : tables.allocations()) {
     if (!Runs(allocation)) continue;
@@ -239,24 +246,26 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
       sparing_.erase(id);
     }
     const jobs::Resources& capacity = host.facts().capacity();
-    for (const Burden* burden : {&wanted[id], &running[id]}) {
+    for (const HostUsage* burden : {&wanted[id], &running[id]}) {
       if (burden->cpu_mhz <= capacity.cpu_mhz() &&
           burden->memory_mb <= capacity.memory_mb() && !burden->clash) {
         continue;
       }
-      findings_.Report("job_fit", absl::StrCat(host.facts().name(),
-                                               " has more than fits, or gives "
-                                               "a port twice"));
+      findings_.Report(
+          "job_fit", absl::StrCat(host.facts().name(),
+                                  " is over capacity or assigns a port twice"));
     }
     if (taken_mb[id] != tables.IndexOfHost(id).used.memory_mb) {
-      findings_.Report("job_counts",
-                       absl::StrCat("the use of ", host.facts().name(),
-                                    " is not that of its rows"));
+      findings_.Report(
+          "job_counts",
+          absl::StrCat("the recorded resource use of ", host.facts().name(),
+                       " does not match its rows"));
     }
   }
 }
 
-// A canary that was promoted runs beside those before it, and no other does.
+// Checks that one allocation of a name runs at a time. Only a promoted canary
+// may run alongside its predecessors.
 void JobRules::CheckSeat(const jobs::JobTables& tables,
                          std::vector<const Allocation*> seat) {
   std::sort(seat.begin(), seat.end(),
@@ -264,13 +273,13 @@ void JobRules::CheckSeat(const jobs::JobTables& tables,
               return a->serial() < b->serial();
             });
   int live = 0;
-  int released = 0;  // that may have processes
+  int released = 0;  // Allocations that may have processes.
   for (const Allocation* one : seat) {
     live += jobs::IsLive(*one) ? 1 : 0;
     const bool may_run = !one->held() && (Runs(*one) || one->fence_ns() > 0);
     const bool promoted = !one->canary() && WasCanary(one->id());
     if (live > 1 || (may_run && released > 0 && !promoted)) {
-      Fail("job_name", *one, "is the second of its name");
+      Fail("job_name", *one, "is a second allocation with the same name");
     }
     released += may_run ? 1 : 0;
     const bool awaits =
@@ -280,13 +289,13 @@ void JobRules::CheckSeat(const jobs::JobTables& tables,
                       return other != nullptr && Runs(*other);
                     });
     if (one->held() && released == 0 && !awaits) {
-      Fail("job_name", *one, "is held back for nobody");
+      Fail("job_name", *one, "is held back but waits for no allocation");
     }
   }
 }
 
 void JobRules::CheckNames(const jobs::JobTables& tables) {
-  // Both are by job, group, and a seat or a status.
+  // Both maps are keyed by job, group, and either a placement or a status.
   using Key = std::tuple<absl::string_view, absl::string_view, uint64_t>;
   std::map<Key, std::vector<const Allocation*>> seats;
   std::map<Key, uint32_t> by_status;
@@ -299,7 +308,8 @@ void JobRules::CheckNames(const jobs::JobTables& tables) {
            "has lost its version, evaluation or deployment");
     }
     ++by_status[{allocation.job_id(), allocation.group(), allocation.status()}];
-    seats[{allocation.job_id(), allocation.group(), jobs::SeatOf(allocation)}]
+    seats[{allocation.job_id(), allocation.group(),
+           jobs::PlacementKeyOf(allocation)}]
         .push_back(&allocation);
   }
   for (auto& [key, seat] : seats) CheckSeat(tables, std::move(seat));
@@ -309,7 +319,7 @@ void JobRules::CheckNames(const jobs::JobTables& tables) {
             .groups.at(std::string(group))
             .by_status[status] != count) {
       findings_.Report("job_counts", absl::StrCat("the summary of ", job_id,
-                                                  " is not that of its rows"));
+                                                  " does not match its rows"));
     }
   }
 }

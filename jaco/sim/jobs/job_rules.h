@@ -1,5 +1,5 @@
-// The invariants of jobs that hold after every entry of the log. They are
-// counted from the rows, not from the indexes that the scheduler goes by.
+// Checks the job invariants that must hold after every log entry. The checks
+// use the rows themselves, not the indexes that the scheduler relies on.
 
 #ifndef JACO_SIM_JOBS_JOB_RULES_H_
 #define JACO_SIM_JOBS_JOB_RULES_H_
@@ -14,7 +14,7 @@
 
 #include "absl/types/span.h"
 #include "jaco/fsm/row_set.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/jobs/deployment_rules.h"
@@ -24,25 +24,25 @@ namespace jaco::sim {
 
 class JobRules {
  public:
-  // `findings` outlives this. With `clocks_are_right` no wall clock is wrong by
-  // more than a second.
+  // `findings` must outlive this object. `clocks_are_right` means that no wall
+  // clock is off by more than a second.
   JobRules(Findings& findings, bool clocks_are_right)
       : findings_(findings), clocks_are_right_(clocks_are_right) {}
 
-  // One entry has made these changes, and `tables` have them.
+  // Checks the changes of one log entry. `tables` must already include them.
   void OnEntry(const jobs::JobTables& tables, uint64_t index,
                absl::Span<const fsm::RowChange> changes);
 
-  // Whether the servers have ever given the allocation up as lost.
+  // Returns true if the servers have ever marked the allocation as lost.
   bool WasLost(const std::string& id) const { return lost_.contains(id); }
   bool WasCanary(const std::string& id) const { return canaries_.contains(id); }
 
  private:
-  // A name within one version of its job.
-  using Turn = std::tuple<uint64_t, std::string, jobs::Seat>;
+  // Identifies an allocation name within one version of its job.
+  using Turn = std::tuple<uint64_t, std::string, jobs::PlacementKey>;
   static Turn TurnOf(const jobs::Allocation& allocation) {
     return {allocation.version_index(), allocation.group(),
-            jobs::SeatOf(allocation)};
+            jobs::PlacementKeyOf(allocation)};
   }
 
   void Fail(absl::string_view invariant, const jobs::Allocation& allocation,
@@ -66,15 +66,15 @@ class JobRules {
 
   Findings& findings_;
   const bool clocks_are_right_;
-  std::set<std::string> open_evaluations_;  // before the entry
+  std::set<std::string> open_evaluations_;  // As of before the entry.
   std::set<std::string> lost_, canaries_;
   std::set<std::string>
-      sparing_;  // hosts whose drain ignored system jobs before the entry
+      sparing_;  // Hosts whose drain ignored system jobs before the entry.
   std::set<Turn> succeeded_;
   std::map<Turn, uint32_t> reschedules_;
-  // The index since which an allocation has been healthy without a pause.
+  // The index since which each allocation has been continuously healthy.
   std::map<std::string, uint64_t> healthy_since_;
-  // Allocations that took the place of a healthy one, and were never healthy
+  // Allocations that replaced a healthy allocation and have not been healthy
   // yet.
   std::set<std::string> on_trial_;
   DeploymentRules deployments_{findings_, clocks_are_right_};

@@ -1,5 +1,5 @@
-// The times of jobs and hosts in a simulated world: seconds, where production
-// has minutes and hours.
+// Returns the job and host timeouts for simulations. They are in seconds where
+// production uses minutes or hours.
 
 #ifndef JACO_SIM_JOBS_JOB_TIMES_H_
 #define JACO_SIM_JOBS_JOB_TIMES_H_

@@ -5,11 +5,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/app/state_resources.h"
 #include "jaco/fsm/cluster_state.h"
-#include "jaco/jobs/facts.h"
-#include "jaco/resources/job/job_state.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/state/job_state.h"
 #include "jaco/sim/checkers/state_limits.h"
-#include "jaco/sim/cluster_trades.h"
+#include "jaco/sim/env/stream.h"
 #include "jaco/sim/jobs/agent_host.h"
 #include "jaco/sim/jobs/drawn_jobs.h"
 #include "jaco/sim/jobs/job_goals.h"
@@ -19,12 +20,12 @@
 #include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/jobs/process_rules.h"
 #include "jaco/sim/jobs/service_rules.h"
-#include "jaco/sim/stream.h"
+#include "jaco/sim/workload/cluster_client_kinds.h"
 
 namespace jaco::sim {
 namespace {
 
-// These key streams; 0 is that of the options.
+// Random stream numbers. Stream 0 is used for the options.
 constexpr uint64_t kHostsStream = 1;
 constexpr uint64_t kProgramsStream = 2;
 
@@ -36,7 +37,7 @@ bool ClocksAreRight(SwarmOptions options) {
          !options.walk;
 }
 
-// The first hosts are also those of servers.
+// Returns random options for an agent. The first hosts may also run servers.
 agent::AgentOptions DrawAgent(const World& world, uint32_t number) {
   Prng prng = MakeStream(world.seed(), Stream::kJobs, kHostsStream, number);
   agent::AgentOptions options;
@@ -53,7 +54,7 @@ agent::AgentOptions DrawAgent(const World& world, uint32_t number) {
 
 }  // namespace
 
-class JobWorkload::Impl final : ProcessWitness, PollWitness {
+class JobWorkload::Impl final : ProcessObserver, PollObserver {
  public:
   Impl(World& world, const std::vector<Operation>& operations)
       : world_(world),
@@ -70,11 +71,11 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
         });
     for (int i = 1; i <= world.options().hosts; ++i) {
       hosts_.push_back(std::make_unique<AgentHost>(
-          world, static_cast<ProcessWitness&>(*this),
-          static_cast<PollWitness&>(*this), i, DrawAgent(world, i)));
+          world, static_cast<ProcessObserver&>(*this),
+          static_cast<PollObserver&>(*this), i, DrawAgent(world, i)));
       hosts_.back()->Start();
     }
-    const ClusterTrades trades(world.options());
+    const ClusterClientKinds trades(world.options());
     for (const Operation& operation : operations) {
       const bool is_fault = trades.mishaps.Includes(operation.what);
       if (!is_fault && !trades.jobs.Includes(operation.what)) continue;
@@ -105,8 +106,9 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
     for (const auto& host : hosts_) host->Heal();
   }
 
-  // A periodic job has to be launched once more, and is stopped then. A clock
-  // that was ahead holds launches up for as long.
+  // Waits for each periodic job to launch once more and then stops it. Returns
+  // what is still missing. A clock that was ahead delays launches by that
+  // amount.
   std::string WhyStillLaunching() {
     for (const std::string& id : tables().index().launching) {
       const int64_t last = tables().FindJob(id)->launched_unix_ms();
@@ -121,7 +123,7 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
                                               : "periodic jobs are not stopped";
   }
 
-  std::string WhyNotWell() {
+  std::string WhyNotConverged() {
     if (std::string why = WhyStillLaunching(); !why.empty()) return why;
     if (services_.NeedsConfig()) operator_.ReadConfig();
     size_t ready = 0;
@@ -147,26 +149,27 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
       }
     }
     const jobs::Host* host = tables().FindHost(canarys_host_);
-    if (host == nullptr || host->ineligible()) return WhyNotWell();
+    if (host == nullptr || host->ineligible()) return WhyNotConverged();
     operator_.Drain(canarys_host_);
     return "the host of a canary does not drain";
   }
 
   std::string WhyNotStopped() {
     operator_.PurgeJobs();
-    return tables().jobs().empty() ? WhyNotWell() : "jobs are not purged";
+    return tables().jobs().empty() ? WhyNotConverged() : "jobs are not purged";
   }
 
-  std::string WhyNotForgotten() {
+  std::string WhyNotCollected() {
     for (const auto& host : hosts_) host->Stop(AgentHost::Outage::kAgent);
     operator_.PurgeJobs();
     operator_.PurgeHosts();
-    // Rows that a wrong clock has dated are not old for an hour.
+    // Rows stamped by a wrong clock may not expire for an hour, so force
+    // collection.
     if (!ClocksAreRight(world_.options())) operator_.Collect();
     const jobs::Index& index = tables().index();
     const size_t rows = tables().jobs().size() + tables().versions().size() +
                         index.jobs.size() + index.hosts.size();
-    return rows == 0 ? "" : "rows of jobs and hosts that are gone stay";
+    return rows == 0 ? "" : "rows of purged jobs and hosts remain";
   }
 
   uint64_t tasks() const { return processes_.starts(); }
@@ -231,7 +234,8 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
     world_.trace().Show({EventKind::kLog}, absl::StrCat("jobs: ", text));
   }
 
-  // Outages are as often within a host's timeout as beyond it.
+  // Injects a host fault. About half of the outages outlast the heartbeat
+  // timeout.
   void Strike(const Operation& operation) {
     Prng prng(operation.draw);
     const uint64_t number = prng.Below(hosts_.size());
@@ -260,21 +264,23 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
     }
   }
 
-  Conduct OnStart(const env::ProcessId& id,
-                  const env::ProcessSpec& spec) override {
-    const Conduct conduct = DrawConduct(spec, healed_, programs_);
+  ProgramBehavior OnStart(const env::ProcessId& id,
+                          const env::ProcessSpec& spec) override {
+    const ProgramBehavior conduct =
+        DrawProgramBehavior(spec, healed_, programs_);
     world_.trace().NoteAs({EventKind::kCall}, "start",
                           absl::StrCat("start ", id.allocation, " ", id.task));
     if (conduct.starts) {
       processes_.OnStart(id, spec);
       services_.OnStart(id, spec, world_.now());
     } else {
-      processes_.Excuse(id.allocation);
+      processes_.AllowStops(id.allocation);
     }
     return conduct;
   }
 
-  // A task that has no room for its record fails, and takes its sibling along.
+  // If the disk is too full for a task's record, that task fails and its
+  // sibling is stopped, so such stops are not checked.
   void OnStop(const env::ProcessId& id) override {
     const jobs::Allocation* allocation = tables().FindAllocation(id.allocation);
     if (disks_fail_ && allocation != nullptr &&
@@ -316,15 +322,16 @@ class JobWorkload::Impl final : ProcessWitness, PollWitness {
   World& world_;
   const EventOwner owner_;
   Prng programs_;
-  fsm::ClusterState state_{kStateLimits};  // after all that is committed
+  fsm::ClusterState state_ =
+      fsm::NewClusterState(kStateLimits);  // Reflects all committed entries.
   JobRules rules_;
   ProcessRules processes_;
   ServiceRules services_;
   JobOperator operator_;
   std::vector<std::unique_ptr<AgentHost>> hosts_;
-  std::set<std::string> down_;  // hosts
+  std::set<std::string> down_;  // IDs of the hosts that are down.
   std::map<std::string, int64_t>
-      launched_;  // by job, when the faults had ended
+      launched_;  // The last launch time of each job when the faults stopped.
   std::string canarys_host_;
   bool healed_ = false;
   bool disks_fail_ = false;
@@ -339,13 +346,13 @@ void JobWorkload::AfterEvent() { impl_->AfterEvent(); }
 
 void JobWorkload::Finish() { impl_->Finish(); }
 
-std::string JobWorkload::WhyNotWell() { return impl_->WhyNotWell(); }
+std::string JobWorkload::WhyNotConverged() { return impl_->WhyNotConverged(); }
 
 std::string JobWorkload::WhyNotDrained() { return impl_->WhyNotDrained(); }
 
 std::string JobWorkload::WhyNotStopped() { return impl_->WhyNotStopped(); }
 
-std::string JobWorkload::WhyNotForgotten() { return impl_->WhyNotForgotten(); }
+std::string JobWorkload::WhyNotCollected() { return impl_->WhyNotCollected(); }
 
 uint64_t JobWorkload::tasks() const { return impl_->tasks(); }
 

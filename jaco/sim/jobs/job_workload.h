@@ -1,5 +1,4 @@
-// The hosts of a world, all that operators do with jobs, and the checkers of
-// both.
+// The simulated hosts, the operators' job requests, and the checkers for both.
 
 #ifndef JACO_SIM_JOBS_JOB_WORKLOAD_H_
 #define JACO_SIM_JOBS_JOB_WORKLOAD_H_
@@ -9,36 +8,39 @@
 #include <string>
 #include <vector>
 
-#include "jaco/sim/operations.h"
+#include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 
 class JobWorkload {
  public:
-  // `world` outlives it, and has options().hosts.
+  // `world` must outlive this object, and its options().hosts must be nonzero.
   JobWorkload(World& world, const std::vector<Operation>& operations);
   ~JobWorkload();
   JobWorkload(const JobWorkload&) = delete;
   JobWorkload& operator=(const JobWorkload&) = delete;
 
-  // Looks at what was committed; after each event.
+  // Checks newly committed entries. Must be called after each event.
   void AfterEvent();
 
-  // Operators begin nothing new, hosts are sound, and no program fails.
+  // Stops new operator requests, heals all hosts and stops programs from
+  // failing.
   void Finish();
 
-  // The next four are asked again and again, and say what is not so yet; empty
-  // when it is. First, all jobs are as they are wanted.
-  std::string WhyNotWell();
-  // Then the host of a canary that still waits drains, and they are so again.
+  // The next four functions are the final phases of a run, in order. Each is
+  // polled until it returns an empty string; otherwise it returns what is still
+  // missing. This phase waits until all jobs reach their desired state.
+  std::string WhyNotConverged();
+  // Drains the host of a waiting canary, and waits until all jobs reach their
+  // desired state again.
   std::string WhyNotDrained();
-  // Then all jobs are purged, and their processes end.
+  // Purges all jobs and waits until their processes exit.
   std::string WhyNotStopped();
-  // Then the agents end, and no row is left.
-  std::string WhyNotForgotten();
+  // Stops the agents and waits until all rows are garbage-collected.
+  std::string WhyNotCollected();
 
-  // The processes that were started.
+  // Returns the number of processes that were started.
   uint64_t tasks() const;
 
  private:

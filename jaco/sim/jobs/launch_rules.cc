@@ -24,7 +24,8 @@ void LaunchRules::OnEntry(const jobs::JobTables& tables,
   }
 }
 
-// A launch is that of the next time, or one for all that were missed.
+// Checks that a launch is either for the next scheduled time or a single launch
+// that covers all missed times.
 void LaunchRules::OnTime(const jobs::JobTables& tables,
                          const jobs::JobRecord& before,
                          const jobs::JobRecord& after) {
@@ -37,7 +38,8 @@ void LaunchRules::OnTime(const jobs::JobTables& tables,
   const int64_t period = PeriodMsOf(job);
   const int64_t next = (before.launched_unix_ms() / period + 1) * period;
   const int64_t time = after.launched_unix_ms();
-  if (time != next && time < next + period) fail("is not one of its times");
+  if (time != next && time < next + period)
+    fail("is not a scheduled launch time");
   const std::string id = absl::StrCat(after.id(), "/periodic-", time / 1000);
   const jobs::JobRecord* child = tables.FindJob(id);
   const bool launched =

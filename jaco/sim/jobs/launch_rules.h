@@ -1,4 +1,4 @@
-// The invariants of periodic and dispatched jobs.
+// Invariants of periodic and dispatched jobs.
 
 #ifndef JACO_SIM_JOBS_LAUNCH_RULES_H_
 #define JACO_SIM_JOBS_LAUNCH_RULES_H_
@@ -13,13 +13,13 @@
 
 namespace jaco::sim {
 
-// The time between the launches of a drawn job, whose pattern is "*/N * * * * *
-// *".
+// Returns the launch period of a generated job, whose cron pattern is "*/N * *
+// * * * *".
 int64_t PeriodMsOf(const jobs::Job& job);
 
 class LaunchRules {
  public:
-  // `findings` outlives this.
+  // `findings` must outlive this object.
   explicit LaunchRules(Findings& findings) : findings_(findings) {}
 
   void OnEntry(const jobs::JobTables& tables,

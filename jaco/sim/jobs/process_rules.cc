@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 
 namespace jaco::sim {
 namespace {
@@ -27,8 +27,8 @@ void ProcessRules::Fail(absl::string_view invariant, const env::ProcessId& id,
                                            id.allocation, " ", what));
 }
 
-// A name may run twice only where the servers have given a host up, and the
-// job has not asked for the contrary.
+// Checks a process start. Two allocations with the same name may run at once
+// only if the servers marked a host as down and the job does not forbid it.
 void ProcessRules::OnStart(const env::ProcessId& id,
                            const env::ProcessSpec& spec) {
   ++starts_;
@@ -37,14 +37,15 @@ void ProcessRules::OnStart(const env::ProcessId& id,
   const bool lost = rules_.WasLost(id.allocation);
   if (!lost && (allocation == nullptr || allocation->held() ||
                 jobs::IsFinished(*allocation))) {
-    return Fail("task_wanted", id, "was started, and is not wanted");
+    return Fail("task_wanted", id, "was started but should not be running");
   }
   if (allocation != nullptr && !jobs::IsLive(*allocation) &&
       uninformed_.contains(allocation->host_id())) {
     return Fail("task_wanted", id,
                 "was stopped, and a new agent has started it");
   }
-  if (done_.contains(task)) Fail("job_once", id, "was started after its end");
+  if (done_.contains(task))
+    Fail("job_once", id, "was started again after it succeeded");
   const Process process{
       .name = NameIn(spec),
       .host_id = allocation == nullptr ? "" : allocation->host_id(),
@@ -60,8 +61,8 @@ void ProcessRules::OnStart(const env::ProcessId& id,
     if (other.name != process.name || other_task.first == id.allocation) {
       continue;
     }
-    // The name of a system job is on every host, and a canary is beside its
-    // namesake.
+    // A system job uses the same name on every host, and a canary runs
+    // alongside the allocation with the same name.
     if (absl::StartsWith(process.name, "sys") &&
         other.host_id != process.host_id)
       continue;
@@ -83,11 +84,11 @@ void ProcessRules::OnStart(const env::ProcessId& id,
 
 void ProcessRules::OnStop(const env::ProcessId& id) {
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
-  if (!IsUnprovoked(id) || !jobs::IsLive(*allocation)) return;
-  Fail("task_killed", id, "was stopped, and is wanted");
+  if (!IsStopUnexpected(id) || !jobs::IsLive(*allocation)) return;
+  Fail("task_killed", id, "was stopped but should be running");
 }
 
-bool ProcessRules::IsUnprovoked(const env::ProcessId& id) const {
+bool ProcessRules::IsStopUnexpected(const env::ProcessId& id) const {
   return tables_.FindAllocation(id.allocation) != nullptr &&
          !excused_.contains(id.allocation);
 }
@@ -101,11 +102,11 @@ void ProcessRules::OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) {
   }
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
   if (allocation != nullptr && tables_.GroupOf(*allocation).tasks_size() > 1) {
-    Excuse(id.allocation);
+    AllowStops(id.allocation);
   }
 }
 
-// The leader has heard a poll at some time between its sending and its answer.
+// The leader received the poll at some point between `sent` and `now`.
 void ProcessRules::OnAnswered(const std::string& host_id, Instant sent,
                               Instant now) {
   uninformed_.erase(host_id);
@@ -119,7 +120,7 @@ void ProcessRules::OnReady(const jobs::Host& host) {
   for (const auto& [task, process] : running_) {
     if (process.host_id != host.id()) continue;
     Fail("host_empty", {task.first, task.second},
-         "is lost and still runs, and its host is ready for others");
+         "is lost but still running, and its host accepts new work");
   }
 }
 
@@ -129,9 +130,10 @@ void ProcessRules::OnDown(const jobs::Host& host, Instant now,
   const Duration silence = std::max(
       std::exchange(beats.longest_silence, Duration()), now - beats.last_sent);
   if (silence >= timeout) return;
-  findings_.Report("host_down",
-                   absl::StrCat(host.facts().name(), " was given up after ",
-                                silence.milliseconds(), " ms of silence"));
+  findings_.Report(
+      "host_down",
+      absl::StrCat(host.facts().name(), " was marked down after only ",
+                   silence.milliseconds(), " ms without a heartbeat"));
 }
 
 std::string ProcessRules::Mismatch() const {
@@ -147,7 +149,7 @@ std::string ProcessRules::Mismatch() const {
   }
   if (wanted == running_.size()) return "";
   return absl::StrCat(running_.size() - wanted,
-                      " processes run that no allocation stands for");
+                      " running processes belong to no allocation");
 }
 
 }  // namespace jaco::sim

@@ -1,4 +1,5 @@
-// The invariants of tasks' processes, by the world's own knowledge of them.
+// Invariants of task processes, checked against the processes that actually run
+// in the simulation.
 
 #ifndef JACO_SIM_JOBS_PROCESS_RULES_H_
 #define JACO_SIM_JOBS_PROCESS_RULES_H_
@@ -16,13 +17,13 @@
 
 namespace jaco::sim {
 
-// The tables are those of all that is committed, so no agent knows more.
+// The tables reflect all committed entries, so no agent can have newer state.
 class ProcessRules {
  public:
-  // A task of an allocation.
+  // An allocation ID and a task name.
   using Task = std::pair<std::string, std::string>;
 
-  // All three outlive this.
+  // All arguments must outlive this object.
   ProcessRules(const jobs::JobTables& tables, const JobRules& rules,
                Findings& findings)
       : tables_(tables), rules_(rules), findings_(findings) {}
@@ -30,32 +31,37 @@ class ProcessRules {
   void OnStart(const env::ProcessId& id, const env::ProcessSpec& spec);
   void OnStop(const env::ProcessId& id);
   void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end);
-  // An operator has asked for a restart, or a task has ended or not started:
-  // the agent may stop processes of the allocation by itself.
-  void Excuse(const std::string& allocation) { excused_.insert(allocation); }
-  // Whether the allocation is known, and not excused.
-  bool IsUnprovoked(const env::ProcessId& id) const;
+  // Allows the agent to stop the allocation's processes on its own. Called when
+  // an operator requests a restart, or when a task exits or fails to start.
+  void AllowStops(const std::string& allocation) {
+    excused_.insert(allocation);
+  }
+  // Returns true if the allocation exists and was not passed to `AllowStops`.
+  bool IsStopUnexpected(const env::ProcessId& id) const;
 
-  // The agent of this host has had the answer to a poll, sent at `sent`.
+  // Records that the host's agent got the response to a poll sent at `sent`.
   void OnAnswered(const std::string& host_id, Instant sent, Instant now);
-  // The agent of this host has died, and the next one knows nothing new yet.
+  // Records that the host's agent died. The next agent has only old state until
+  // its first poll returns.
   void OnAgentGone(const std::string& host_id) { uninformed_.insert(host_id); }
-  // A host that was down is ready again.
+  // Checks a host that was down and is ready again.
   void OnReady(const jobs::Host& host);
-  // The host is found down. That needs a silence of `timeout`.
+  // Checks that a host marked down has missed heartbeats for at least
+  // `timeout`.
   void OnDown(const jobs::Host& host, Instant now, Duration timeout);
 
-  // Says how the processes differ from the tasks of the allocations that have
-  // not finished; empty when they do not.
+  // Returns how the running processes differ from the tasks of unfinished
+  // allocations, or an empty string if they match.
   std::string Mismatch() const;
   uint64_t starts() const { return starts_; }
 
  private:
   struct Process {
-    std::string name;  // of its allocation
+    std::string name;  // Name of the allocation.
     std::string host_id;
     bool leased = false;
-    bool is_work = false;  // its end with 0 is final
+    // Exit code 0 means that the task must not run again.
+    bool is_work = false;
   };
   struct Heartbeats {
     Instant last_sent;
@@ -71,7 +77,8 @@ class ProcessRules {
   std::map<Task, Process> running_;
   std::set<Task> done_;
   std::set<std::string> excused_;
-  std::set<std::string> uninformed_;  // hosts
+  // Hosts whose new agent has not polled yet.
+  std::set<std::string> uninformed_;
   std::map<std::string, Heartbeats> heartbeats_;
   uint64_t starts_ = 0;
 };

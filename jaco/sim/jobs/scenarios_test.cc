@@ -1,14 +1,15 @@
-// Moments in the life of a job that seeds hit seldom or never, on real servers
-// and agents.
+// Tests job situations that random seeds rarely or never reach, using real
+// servers and agents.
 
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/testing/job_rig.h"
-#include "jaco/server/jobs/jobs.h"
-#include "jaco/server/rights.h"
+#include "jaco/server/permissions.h"
 #include "jaco/sim/jobs/agent_host.h"
 #include "jaco/sim/jobs/testing/site.h"
 
@@ -25,7 +26,7 @@ jobs::Job Work() {
   return job;
 }
 
-// The last round is the first in which both tasks run before the crash.
+// The loop ends at the first round in which both tasks run before the crash.
 TEST(JobScenariosTest, TheLeaderDiesAfterEachEventOfAJobsStart) {
   for (int events = 0;; events += 2) {
     SCOPED_TRACE(events);
@@ -90,7 +91,7 @@ TEST(JobScenariosTest, AClusterWithoutAQuorumKillsNothing) {
 }
 
 TEST(JobScenariosTest, ARestoredSnapshotEndsOnlyWhatItDoesNotKnow) {
-  // Snapshots are sealed, and only the servers of a walk have a keyring.
+  // Snapshots are encrypted, and servers only have a keyring if `walk` is set.
   Site site({.servers = 1, .voter_policy = true, .walk = true, .hosts = 2});
   site.Submit(JobOf("web", 2));
   site.Run(Seconds(1));
@@ -203,7 +204,7 @@ TEST(JobScenariosTest, ALeaderThatMayBeDeposedTellsNoAgentItsWork) {
   const NodeNumber leader = site.world.Leader();
   server::Jobs& jobs = site.Leader().Get<server::Jobs>();
   jobs::AgentCall call;
-  call.set_host_id(jobs::UuidOf(1, 1));
+  call.set_host_id(UuidOf(1, 1));
   call.set_secret(call.host_id());
   *call.mutable_poll()->mutable_facts() =
       site.tables().hosts().begin()->second.facts();

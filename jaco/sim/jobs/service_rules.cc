@@ -4,13 +4,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "jaco/jobs/facts.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/sim/jobs/drawn_jobs.h"
 
 namespace jaco::sim {
 namespace {
 
-// A drawn group has one check and one template at most, both of its first task.
+// A generated group has at most one check and one template, both on its first
+// task.
 const jobs::Check* CheckOf(const jobs::Group& group) {
   if (group.services().empty() || group.services(0).checks().empty())
     return nullptr;
@@ -36,7 +37,7 @@ void ServiceRules::OnAllocation(const jobs::Allocation& allocation,
   if (allocation.healthy() && CheckOf(tables_.GroupOf(allocation)) != nullptr &&
       !has_passed_.contains(allocation.id())) {
     Fail("task_health", allocation.id(),
-         "is healthy, and no check of it has passed");
+         "is healthy, but none of its checks has passed");
   }
 }
 
@@ -49,19 +50,20 @@ void ServiceRules::OnStart(const env::ProcessId& id,
   const auto before = outdated_.extract(task);
   if (!before.empty() && before.mapped() == spec.files.front().bytes) {
     Fail("task_config", id.allocation,
-         "was restarted with the text that it had");
+         "was restarted although its template output did not change");
   }
 }
 
 bool ServiceRules::OnStop(const env::ProcessId& id, Instant now) {
   const auto process = running_.find({id.allocation, id.task});
-  if (process == running_.end() || !processes_.IsUnprovoked(id)) return false;
+  if (process == running_.end() || !processes_.IsStopUnexpected(id))
+    return false;
   const jobs::Allocation& allocation = *tables_.FindAllocation(id.allocation);
   const jobs::Group& group = tables_.GroupOf(allocation);
   if (process->second.file.has_value() &&
       TemplateOf(group)->change_mode() == jobs::CHANGE_MODE_RESTART) {
     outdated_[process->first] = process->second.file->bytes;
-    if (group.tasks_size() > 1) processes_.Excuse(id.allocation);
+    if (group.tasks_size() > 1) processes_.AllowStops(id.allocation);
     return true;
   }
   if (!jobs::IsLive(allocation) && !jobs::IsFinished(allocation) &&
@@ -77,7 +79,7 @@ void ServiceRules::OnAnswer(const env::ProcessId& id, bool passed) {
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
   if (!passed && allocation != nullptr &&
       CheckOf(tables_.GroupOf(*allocation))->restart_limit() > 0) {
-    processes_.Excuse(id.allocation);
+    processes_.AllowStops(id.allocation);
   }
 }
 
@@ -91,7 +93,7 @@ bool ServiceRules::NeedsConfig() const {
                      });
 }
 
-// At rest every live allocation is healthy.
+// Once the cluster has settled, every live allocation is healthy.
 std::string ServiceRules::Mismatch(const std::string& config) const {
   std::set<std::string> serving;
   for (const auto& [id, one] : tables_.allocations()) {
@@ -113,7 +115,7 @@ std::string ServiceRules::Mismatch(const std::string& config) const {
         tables_.GroupOf(*tables_.FindAllocation(task.first));
     if (!process.has_read_it &&
         TemplateOf(group)->change_mode() != jobs::CHANGE_MODE_NOOP) {
-      return absl::StrCat(task.first, " was not told of its new ",
+      return absl::StrCat(task.first, " was not notified of its new ",
                           process.file->path);
     }
   }

@@ -1,5 +1,5 @@
-// The invariants of checks, services and templates, by the world's own
-// knowledge of the processes.
+// Checks the invariants of health checks, services and templates against the
+// processes that actually run in the simulation.
 
 #ifndef JACO_SIM_JOBS_SERVICE_RULES_H_
 #define JACO_SIM_JOBS_SERVICE_RULES_H_
@@ -19,25 +19,27 @@ namespace jaco::sim {
 
 class ServiceRules {
  public:
-  // The facts of a process that runs.
+  // The state of a running process.
   struct Process {
     std::string program;
     Instant since;
-    std::optional<env::TaskFile> file;  // of its template
-    bool has_read_it = true;            // at its start, or by a signal since
+    std::optional<env::TaskFile> file;  // The rendered template.
+    // True if the process was started or signaled since the file was written.
+    bool has_read_it = true;
   };
 
-  // All three outlive this.
+  // All arguments must outlive this object.
   ServiceRules(const jobs::JobTables& tables, ProcessRules& processes,
                Findings& findings)
       : tables_(tables), processes_(processes), findings_(findings) {}
 
-  // The row is committed.
+  // Checks a committed allocation row.
   void OnAllocation(const jobs::Allocation& allocation, Instant now);
 
   void OnStart(const env::ProcessId& id, const env::ProcessSpec& spec,
                Instant now);
-  // The result is true when a template is the reason, which is judged here.
+  // Returns true if a template caused the stop. This class then checks the
+  // stop, and the caller need not.
   bool OnStop(const env::ProcessId& id, Instant now);
   void OnEnd(const env::ProcessId& id) {
     running_.erase({id.allocation, id.task});
@@ -47,10 +49,11 @@ class ServiceRules {
     return running_.at({id.allocation, id.task});
   }
 
-  // Whether a live allocation has a template that reads the key.
+  // Returns true if a live allocation has a template that reads kConfigKey.
   bool NeedsConfig() const;
-  // Says which process has not read what its template stands for now; empty
-  // when all have. `config` is the key's value.
+  // Describes a process that has not read the current output of its template,
+  // or returns an empty string if all have. `config` is the value of
+  // kConfigKey.
   std::string Mismatch(const std::string& config) const;
 
  private:
@@ -61,9 +64,11 @@ class ServiceRules {
   ProcessRules& processes_;
   Findings& findings_;
   std::map<ProcessRules::Task, Process> running_;
-  std::set<std::string> has_passed_;          // allocations
-  std::map<std::string, Instant> withdrawn_;  // from the catalog, by allocation
-  // The texts that tasks were restarted from. The key never has a value twice.
+  std::set<std::string> has_passed_;  // Allocations with a passed check.
+  // When each allocation left the service catalog.
+  std::map<std::string, Instant> withdrawn_;
+  // The template output that each task had before its restart. The key never
+  // has the same value twice.
   std::map<ProcessRules::Task, std::string> outdated_;
 };
 

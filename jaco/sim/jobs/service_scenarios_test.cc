@@ -1,4 +1,4 @@
-// Templates, restarts and checks, on real servers and agents.
+// Tests templates, restarts and health checks, using real servers and agents.
 
 #include <memory>
 #include <string>
@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/testing/job_rig.h"
-#include "jaco/server/rights.h"
+#include "jaco/server/permissions.h"
 #include "jaco/sim/jobs/testing/site.h"
 
 namespace jaco::sim {
@@ -25,8 +25,8 @@ TEST(ServiceScenariosTest, ATemplateReadsKeysOnlyForThoseWhoMayReadAll) {
   one.set_text("{{ key `x` }}");
   for (const char* role : {"shop", "root"}) {
     site.Submit(job, {.identity = "alice",
-                      .rights = std::make_shared<server::Rights>(
-                          server::Rights{.key_roles = {role}})});
+                      .rights = std::make_shared<server::Permissions>(
+                          server::Permissions{.key_roles = {role}})});
     site.Run(Seconds(1));
     EXPECT_EQ(site.acknowledged, role == std::string("root"));
   }
@@ -67,7 +67,8 @@ TEST(ServiceScenariosTest, ARestartThatWasAskedForOutlastsItsAgent) {
   EXPECT_EQ(site.starts, 2);
 }
 
-// The copies wait three seconds out of the catalog, and restart for a number.
+// Returns a job with a three-second shutdown delay and a template that restarts
+// its tasks.
 jobs::Job Configured(uint32_t count) {
   jobs::Job job =
       JobOf("web", count,

@@ -29,7 +29,7 @@ void Supervisors::Start(const env::ProcessId& id,
                         const env::ProcessSpec& spec) {
   const auto [it, added] = processes_.try_emplace(id);
   if (!added) return;
-  const Conduct conduct = witness_.OnStart(id, spec);
+  const ProgramBehavior conduct = witness_.OnStart(id, spec);
   if (!conduct.starts) {
     it->second.end = {.kind = Kind::kNoStart, .message = "no such program"};
     return;
@@ -178,7 +178,7 @@ void SimProcesses::Write(const env::ProcessId& id,
   });
 }
 
-// The answer is on its way for a while, and the process may end meanwhile.
+// The result is delivered after a delay, during which the process may exit.
 void SimProcesses::Ask(const env::ProcessId& id, env::Probe probe,
                        absl::AnyInvocable<void(env::ProbeResult)> done) {
   const bool passes = supervisors_.FindRunning(id) != nullptr &&

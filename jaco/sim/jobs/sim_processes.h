@@ -1,4 +1,4 @@
-// The simulated twin of a host's processes and their supervisors.
+// A simulation of a host's processes and their supervisors.
 
 #ifndef JACO_SIM_JOBS_SIM_PROCESSES_H_
 #define JACO_SIM_JOBS_SIM_PROCESSES_H_
@@ -12,58 +12,58 @@
 #include "absl/functional/any_invocable.h"
 #include "jaco/base/prng.h"
 #include "jaco/env/processes.h"
-#include "jaco/sim/event_queue.h"
+#include "jaco/sim/env/event_queue.h"
 
 namespace jaco::sim {
 
-// The course of one process, unless somebody ends it.
-struct Conduct {
+// How a process behaves if nothing stops it.
+struct ProgramBehavior {
   bool starts = true;
-  std::optional<Duration> exits_after;  // nullopt: it runs for ever
+  std::optional<Duration> exits_after;  // nullopt means that it runs forever.
   int exit_code = 0;
-  // From the signal that asks it to stop to its end, with 0.
+  // The time from the stop signal until the process exits with code 0.
   Duration obeys_after;
 };
 
-// The world's eye on all processes, which also decides what programs do.
-class ProcessWitness {
+// Observes all simulated processes and decides how programs behave.
+class ProcessObserver {
  public:
-  virtual ~ProcessWitness() = default;
+  virtual ~ProcessObserver() = default;
 
-  virtual Conduct OnStart(const env::ProcessId& id,
-                          const env::ProcessSpec& spec) = 0;
+  virtual ProgramBehavior OnStart(const env::ProcessId& id,
+                                  const env::ProcessSpec& spec) = 0;
   virtual void OnStop(const env::ProcessId& id) = 0;
-  // This is not said of one that did not start.
+  // Called when a process exits. Not called for a process that failed to start.
   virtual void OnEnd(const env::ProcessId& id, const env::ProcessEnd& end) = 0;
 
-  // These three are about a process that runs. The first says whether a check
-  // of it passes.
+  // The next three functions are called for running processes only. OnProbe
+  // returns true if a health check of the process passes.
   virtual bool OnProbe(const env::ProcessId& /*id*/) { return true; }
   virtual void OnWrite(const env::ProcessId& /*id*/,
                        const env::TaskFile& /*file*/) {}
   virtual void OnSignal(const env::ProcessId& /*id*/) {}
 };
 
-// The supervisors of one host: they outlive agents, and their files outlive
-// the host's power. The host's clock is the world's.
+// The supervisors of one host. They survive agent restarts, and their files
+// survive power loss. The host uses the simulation's true clock.
 class Supervisors {
  public:
-  // Both outlive this.
-  Supervisors(EventQueue& queue, ProcessWitness& witness)
+  // Both arguments must outlive this object.
+  Supervisors(EventQueue& queue, ProcessObserver& witness)
       : queue_(queue), witness_(witness), owner_(queue.NewOwner()) {}
   ~Supervisors() { queue_.CancelAll(owner_); }
   Supervisors(const Supervisors&) = delete;
   Supervisors& operator=(const Supervisors&) = delete;
 
-  // All processes vanish.
+  // Kills all processes, as a power failure does.
   void LosePower();
-  // All files are lost; no process runs.
+  // Deletes all files. No process is left running.
   void Wipe();
-  // One process that runs, if there is any, is killed: alone, or with its
-  // supervisor.
+  // Kills one random running process, if there is any. Also kills its
+  // supervisor if `with_supervisor` is set.
   void KillOne(Prng& prng, bool with_supervisor);
 
-  // The line that each process writes to its standard output.
+  // Returns the line that the process writes to its standard output.
   static std::string LineOf(const env::ProcessId& id);
 
  private:
@@ -72,7 +72,7 @@ class Supervisors {
   struct Process {
     std::optional<env::ProcessEnd> end;
     Duration obeys_after;
-    env::StopPolicy policy;  // for the end of the lease
+    env::StopPolicy policy;  // Used when the lease expires.
     std::optional<env::ProcessEnd::Kind> stopping;
     EventId exit = 0;
     EventId lease = 0;
@@ -87,17 +87,18 @@ class Supervisors {
   Process* FindRunning(const env::ProcessId& id);
 
   EventQueue& queue_;
-  ProcessWitness& witness_;
+  ProcessObserver& witness_;
   const EventOwner owner_;
   std::map<env::ProcessId, Process> processes_;
-  // The agent's ear for ends; null while there is no agent.
+  // Notifies the agent that a process has exited. Null while no agent runs.
   absl::AnyInvocable<void(const env::ProcessId&)> on_end_;
 };
 
-// The access of one agent's life. Orders take some time, and die with it.
+// The env::Processes implementation for one run of an agent. Requests take some
+// time, and pending requests are lost when the agent dies.
 class SimProcesses final : public env::Processes {
  public:
-  // `supervisors` and `loop` outlive this.
+  // `supervisors` and `loop` must outlive this object.
   SimProcesses(Supervisors& supervisors, env::EventLoop& loop, Prng prng);
   ~SimProcesses() override { supervisors_.on_end_ = nullptr; }
 
@@ -119,7 +120,7 @@ class SimProcesses final : public env::Processes {
               absl::AnyInvocable<void()> done) override;
 
  private:
-  // Runs `task` soon, after all that was ordered before.
+  // Runs `task` after a short delay, and after all earlier requests.
   void Order(env::Task task);
   void Tell(const env::ProcessId& id);
 

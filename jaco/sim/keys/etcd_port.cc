@@ -5,16 +5,16 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "jaco/auth/role/role_service.h"
 #include "jaco/base/check.h"
-#include "jaco/etcd/methods.h"
-#include "jaco/resources/role/role_service.h"
-#include "jaco/server/keys/raft_keys.h"
-#include "jaco/server/security/password.h"
+#include "jaco/kv/proto/methods.h"
+#include "jaco/kv/service/replicated_kv.h"
+#include "jaco/server/crypto/password.h"
 
 namespace jaco::sim {
 namespace {
 
-// Nobody has a password here.
+// Simulated clients have no passwords, so use the cheapest hashing cost.
 constexpr server::PasswordCost kCheap = {.passes = 1, .memory_kib = 8};
 
 }  // namespace
@@ -40,7 +40,7 @@ EtcdCall::~EtcdCall() {
 
 void EtcdCall::Send(google::protobuf::Message&& request) {
   if (port_ == nullptr) return;
-  // The answer may be the end of this object.
+  // The response callback may destroy this object.
   const std::shared_ptr<server::Call> call = call_;
   call->Receive(std::move(request));
 }

@@ -1,5 +1,5 @@
-// The etcd API of one simulated server: the objects that answer at production's
-// port, and the calls that clients have open there.
+// The etcd API of one simulated server: the same objects that serve the etcd
+// port in production, and the calls that clients have open on them.
 
 #ifndef JACO_SIM_KEYS_ETCD_PORT_H_
 #define JACO_SIM_KEYS_ETCD_PORT_H_
@@ -12,38 +12,38 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "google/protobuf/message.h"
+#include "jaco/app/server.h"
+#include "jaco/app/server_cluster.h"
+#include "jaco/auth/user/password_hasher.h"
 #include "jaco/base/time.h"
 #include "jaco/env/environment.h"
-#include "jaco/server/etcd/call.h"
-#include "jaco/server/etcd/etcd_access.h"
-#include "jaco/server/etcd/etcd_service.h"
-#include "jaco/server/etcd/key_storage.h"
-#include "jaco/server/etcd/server_cluster.h"
-#include "jaco/server/security/password_lane.h"
-#include "jaco/server/server.h"
+#include "jaco/kv/etcd/call.h"
+#include "jaco/kv/etcd/etcd_access.h"
+#include "jaco/kv/etcd/etcd_service.h"
+#include "jaco/kv/etcd/key_storage.h"
 
 namespace jaco::sim {
 
 class EtcdPort;
 
-// One call of a client, which is cancelled when the object goes. It may go
+// One client call. Destroying the object cancels the call, and is allowed from
 // within its own callbacks.
 class EtcdCall final : private server::Responder {
  public:
   using OnMessage =
       absl::AnyInvocable<void(const google::protobuf::Message& message)>;
-  // Runs once, unless the object goes before: with kUnavailable when the server
-  // goes down.
+  // Runs once when the call ends, unless the object is destroyed first. The
+  // status is kUnavailable if the server goes down.
   using OnEnd = absl::AnyInvocable<void(const absl::Status& status)>;
 
-  // `method` is a path of gRPC, "/etcdserverpb.KV/Range".
+  // `method` is a gRPC path such as "/etcdserverpb.KV/Range".
   EtcdCall(EtcdPort* port, absl::string_view method, OnMessage on_message,
            OnEnd on_end);
   ~EtcdCall() override;
 
-  // `request` has the type that the method takes.
+  // Sends `request`, which must have the method's request type.
   void Send(google::protobuf::Message&& request);
-  // A client that reads slowly has none at times.
+  // Sets whether the client accepts more messages, to simulate a slow reader.
   void SetRoom(bool has_room);
 
  private:
@@ -52,10 +52,10 @@ class EtcdCall final : private server::Responder {
   bool HasRoom() const override { return has_room_; }
   void Send(const google::protobuf::Message& message) override;
   void End(const absl::Status& status) override;
-  // The server is about to go.
+  // Ends the call with kUnavailable because the server is going down.
   void Break();
 
-  EtcdPort* port_;  // nullptr: the call has ended
+  EtcdPort* port_;  // nullptr once the call has ended.
   std::list<EtcdCall*>::iterator place_;
   OnMessage on_message_;
   OnEnd on_end_;
@@ -65,11 +65,10 @@ class EtcdCall final : private server::Responder {
 
 class EtcdPort {
  public:
-  // Both outlive it.
+  // `server` and the objects in `environment` must outlive the port.
   EtcdPort(const env::Environment& environment, server::Server* server,
            Duration election_timeout);
-  // Ends all calls. The server must be unable to do anything by then, as one
-  // that has crashed.
+  // Ends all calls. The server must already be stopped, as after a crash.
   ~EtcdPort();
   EtcdPort(const EtcdPort&) = delete;
   EtcdPort& operator=(const EtcdPort&) = delete;
@@ -77,7 +76,7 @@ class EtcdPort {
  private:
   friend class EtcdCall;
 
-  // Without a limit, and never exported.
+  // A KeyStorage that has no quota and does not support export.
   class Storage final : public server::KeyStorage {
    public:
     int64_t size_bytes() const override { return 0; }
@@ -89,7 +88,7 @@ class EtcdPort {
 
   Storage storage_;
   server::ServerCluster cluster_;
-  server::PasswordLane passwords_;
+  server::PasswordHasher passwords_;
   server::EtcdAccess access_;
   server::EtcdService service_;
   std::list<EtcdCall*> calls_;

@@ -5,19 +5,20 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/sim/stream.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/sim/env/stream.h"
 
 namespace jaco::sim {
 namespace {
 
-// After so long, on average, it goes to another server, which may know more.
+// The average time before the auditor moves to another server, which may be
+// more up to date.
 constexpr Duration kStay = Seconds(2);
-// The same once clients finish. A server that was removed and cannot hear of it
-// is silent, as is one that is cut off.
-constexpr Duration kStayAtEnd = Milliseconds(250);
-// Until it calls again when a call has ended.
-constexpr Duration kRetryPause = Milliseconds(20);
+// Replaces kStay at the end of the run. A server that is partitioned, or was
+// removed without learning of it, never sends an event.
+constexpr Duration kAuditStayAtEnd = Milliseconds(250);
+// The delay before reconnecting after a call has ended.
+constexpr Duration kAuditRetryPause = Milliseconds(20);
 
 }  // namespace
 
@@ -26,14 +27,14 @@ KeyAuditor::KeyAuditor(World& world, KeyHistory& history, uint64_t seed)
       history_(history),
       owner_(world.queue().NewOwner()),
       prng_(MakeStream(seed, Stream::kKeys, 2)) {
-  MoveOn(kRetryPause);
+  MoveOn(kAuditRetryPause);
 }
 
 KeyAuditor::~KeyAuditor() { world_.queue().CancelAll(owner_); }
 
 void KeyAuditor::Finish() {
   finishing_ = true;
-  MoveOn(kRetryPause);
+  MoveOn(kAuditRetryPause);
 }
 
 void KeyAuditor::MoveOn(Duration pause) {
@@ -49,7 +50,7 @@ void KeyAuditor::Connect(NodeNumber server) {
   call_ = nullptr;
   EtcdPort* port = world_.node(server).etcd();
   if (port == nullptr || world_.queue().IsPaused(server)) {
-    return MoveOn(kRetryPause);
+    return MoveOn(kAuditRetryPause);
   }
   etcdserverpb::WatchRequest request;
   etcdserverpb::WatchCreateRequest& all = *request.mutable_create_request();
@@ -60,15 +61,15 @@ void KeyAuditor::Connect(NodeNumber server) {
   call_ = std::make_unique<EtcdCall>(
       port, "/etcdserverpb.Watch/Watch",
       [this](const google::protobuf::Message& message) { OnAnswer(message); },
-      [this](const absl::Status&) { MoveOn(kRetryPause); });
-  MoveOn(finishing_ ? kStayAtEnd : kStay);
+      [this](const absl::Status&) { MoveOn(kAuditRetryPause); });
+  MoveOn(finishing_ ? kAuditStayAtEnd : kStay);
   call_->Send(std::move(request));
 }
 
 void KeyAuditor::OnAnswer(const google::protobuf::Message& message) {
   const auto& response =
       static_cast<const etcdserverpb::WatchResponse&>(message);
-  if (response.canceled()) return MoveOn(kRetryPause);
+  if (response.canceled()) return MoveOn(kAuditRetryPause);
   std::map<int64_t, KeyChanges> revisions;
   for (const mvccpb::Event& event : response.events()) {
     revisions[event.kv().mod_revision()][event.kv().key()] = event;

@@ -1,5 +1,5 @@
-// Watches all keys from the first revision on, at one server after the other,
-// and tells the history what each revision changed.
+// Watches all keys from the first revision, moving from server to server, and
+// reports the changes of each revision to the KeyHistory.
 
 #ifndef JACO_SIM_KEYS_KEY_AUDITOR_H_
 #define JACO_SIM_KEYS_KEY_AUDITOR_H_
@@ -9,8 +9,8 @@
 
 #include "google/protobuf/message.h"
 #include "jaco/base/prng.h"
-#include "jaco/sim/checkers/key_history.h"
-#include "jaco/sim/event_queue.h"
+#include "jaco/sim/checkers/history/key_history.h"
+#include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/world.h"
 
@@ -18,13 +18,14 @@ namespace jaco::sim {
 
 class KeyAuditor {
  public:
-  // Both outlive the auditor.
+  // `world` and `history` must outlive the auditor.
   KeyAuditor(World& world, KeyHistory& history, uint64_t seed);
   ~KeyAuditor();
   KeyAuditor(const KeyAuditor&) = delete;
   KeyAuditor& operator=(const KeyAuditor&) = delete;
 
-  // From now on it asks the leader: others may have been removed.
+  // Makes the auditor use the leader from now on, because other servers may
+  // have been removed from the cluster.
   void Finish();
 
  private:

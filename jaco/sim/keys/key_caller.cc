@@ -21,7 +21,7 @@ void KeyCaller::Sleep(Duration pause, env::Task task) {
                           std::move(task));
 }
 
-void KeyCaller::Await(Agenda& agenda, uint32_t client,
+void KeyCaller::Await(OperationQueue& agenda, uint32_t client,
                       absl::AnyInvocable<void(const Operation&)> begin) {
   const Operation* next = agenda.Next(client, world_.now());
   if (next == nullptr) return;
@@ -32,7 +32,8 @@ void KeyCaller::Await(Agenda& agenda, uint32_t client,
         });
 }
 
-// An event of the server's: a paused one does not take calls.
+// The call is scheduled as an event of the server, so that a paused server does
+// not receive it.
 void KeyCaller::Call(std::string method, std::unique_ptr<Message> request,
                      Duration patience, Done done) {
   JACO_CHECK(!busy());

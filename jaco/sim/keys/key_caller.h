@@ -1,5 +1,5 @@
-// One client's way to the servers: a call at a time, at the server that
-// answered last, and at another one after a failure.
+// One client's connection to the cluster. It makes one call at a time, and
+// stays with the same server until a call fails.
 
 #ifndef JACO_SIM_KEYS_KEY_CALLER_H_
 #define JACO_SIM_KEYS_KEY_CALLER_H_
@@ -14,26 +14,27 @@
 #include "google/protobuf/message.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
-#include "jaco/sim/event_queue.h"
+#include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/keys/etcd_port.h"
-#include "jaco/sim/operations.h"
+#include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 
 class KeyCaller {
  public:
-  // `message` is the first answer; nullptr with the error.
+  // Receives the first response, or nullptr and an error.
   using Done = absl::AnyInvocable<void(const google::protobuf::Message* message,
                                        const absl::Status& status)>;
 
-  // `world` outlives it. `number` is for the trace.
+  // `world` must outlive the caller. `number` identifies the client in the
+  // trace.
   KeyCaller(World& world, uint32_t number);
   ~KeyCaller() { world_.queue().CancelAll(owner_); }
   KeyCaller(const KeyCaller&) = delete;
   KeyCaller& operator=(const KeyCaller&) = delete;
 
-  // Calls, and waits no longer than `patience`. Not while busy.
+  // Starts a call that times out after `patience`. Requires !busy().
   void Call(std::string method,
             std::unique_ptr<google::protobuf::Message> request,
             Duration patience, Done done);
@@ -44,21 +45,22 @@ class KeyCaller {
     copy->CopyFrom(request);
     Call(std::move(method), std::move(copy), patience, std::move(done));
   }
-  // Runs the task once so much time has passed, on average.
+  // Runs `task` after a random delay whose mean is `pause`.
   void Rest(Duration pause, env::Task task);
-  // The same, after exactly so much time.
+  // Runs `task` after exactly `pause`.
   void Sleep(Duration pause, env::Task task);
-  // Begins with the next operation that `agenda` has for `client`, if any.
-  void Await(Agenda& agenda, uint32_t client,
+  // Calls `begin` when the next operation for `client` in `agenda` is due. Does
+  // nothing if no operation remains.
+  void Await(OperationQueue& agenda, uint32_t client,
              absl::AnyInvocable<void(const Operation&)> begin);
 
-  // Whether somebody waits for an answer.
+  // Returns true if a call is in progress.
   bool busy() const { return done_ != nullptr; }
-  // Each operation brings its own.
+  // Replaces the random number generator. Each operation has its own.
   void SetPrng(Prng prng) { prng_ = prng; }
   Prng& prng() { return prng_; }
   NodeNumber server() const { return server_; }
-  // The next call goes to this server.
+  // Directs the next call to `server`.
   void TurnTo(NodeNumber server) { server_ = server; }
 
  private:

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <memory>
 
-#include "jaco/etcd/error.h"
-#include "jaco/sim/cluster_trades.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/sim/workload/cluster_client_kinds.h"
 
 namespace jaco::sim {
 namespace {
 
-// The last read tries so many servers by chance, and then the leader.
+// The final read tries this many random servers before it goes to the leader.
 constexpr int kReadsAnywhere = 2;
 
 using etcdserverpb::RequestOp;
@@ -17,13 +17,14 @@ using etcdserverpb::TxnRequest;
 using etcdserverpb::TxnResponse;
 using google::protobuf::Message;
 
-// Until a client that has to read all keys tries again: most servers may have
-// been removed.
-constexpr Duration kRetryPause = Milliseconds(40);
-// Revisions that a compaction may leave.
+// The delay before the final read is retried. It is short because most servers
+// may have been removed from the cluster.
+constexpr Duration kKeyRetryPause = Milliseconds(40);
+// An upper bound on the number of revisions that a compaction keeps.
 constexpr uint64_t kKeptMax = 64;
 
-// The method for a transaction of one operation, and its request.
+// Returns the method and the request to send for `request`. A transaction with
+// a single unconditional operation is sent as that operation.
 std::pair<std::string, std::unique_ptr<Message>> CallOf(
     const TxnRequest& request) {
   const auto make = [](const auto& op) {
@@ -81,8 +82,8 @@ KeyClients::KeyClients(World& world, KeyHistory& history,
                        const std::vector<Operation>& operations)
     : world_(world),
       history_(history),
-      agenda_(operations, ClusterTrades(world.options()).keys) {
-  // The first one reads all keys in the end.
+      agenda_(operations, ClusterClientKinds(world.options()).keys) {
+  // There is always at least one client, which does the final read of all keys.
   for (uint32_t i = 0; i < std::max(agenda_.clients(), 1u); ++i) {
     Rest(clients_.emplace_back(world, i));
   }
@@ -97,7 +98,8 @@ bool KeyClients::Idle() const {
 
 void KeyClients::Rest(Client& client) {
   if (reads_all_ && client.number == 0) {
-    return client.caller.Rest(kRetryPause, [this, &client] { Read(client); });
+    return client.caller.Rest(kKeyRetryPause,
+                              [this, &client] { Read(client); });
   }
   client.caller.Await(agenda_, client.number,
                       [this, &client](const Operation& operation) {
@@ -124,7 +126,7 @@ void KeyClients::Read(Client& client) {
       *request.add_success()->mutable_request_range();
   all.set_key("k");
   all.set_range_end("l");
-  // Most nodes may be no members, and each lets the client wait in vain.
+  // Most nodes may be non-members, and a call to each of them would time out.
   if (world_.Leader() != kWorld && ++reads_of_all_ > kReadsAnywhere) {
     client.caller.TurnTo(world_.Leader());
   }
@@ -142,7 +144,7 @@ void KeyClients::Send(Client& client, TxnRequest request) {
       });
 }
 
-// Everything up to there has been told by a watch.
+// Compacts only revisions that a watch has already reported to the history.
 void KeyClients::Compact(Client& client) {
   const auto kept = static_cast<int64_t>(client.caller.prng().Below(kKeptMax));
   etcdserverpb::CompactionRequest request;

@@ -1,6 +1,6 @@
-// Clients that read and write keys, one call after the other, and tell the
-// history what they saw. A call that fails is not made again: the next one has
-// another value.
+// Clients that read and write keys, one call at a time, and report the results
+// to the KeyHistory. A failed call is not retried; the next write uses a new
+// value.
 
 #ifndef JACO_SIM_KEYS_KEY_CLIENTS_H_
 #define JACO_SIM_KEYS_KEY_CLIENTS_H_
@@ -12,36 +12,37 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/message.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/sim/checkers/key_history.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/sim/checkers/history/key_history.h"
 #include "jaco/sim/keys/key_caller.h"
 #include "jaco/sim/keys/key_requests.h"
-#include "jaco/sim/operations.h"
+#include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 
-// The answer of any method of KV but Compact, as that of a transaction.
+// Converts the response of any KV method except Compact to a TxnResponse.
 etcdserverpb::TxnResponse AsTxn(const google::protobuf::Message& message);
-// Whether the error says that there was, and will be, no effect.
+// Returns true if `status` guarantees that the call had no effect and never
+// will.
 bool IsRefusal(const absl::Status& status);
 
 class KeyClients {
  public:
-  // Both outlive the clients.
+  // `world` and `history` must outlive the clients.
   KeyClients(World& world, KeyHistory& history,
              const std::vector<Operation>& operations);
 
-  // They begin nothing new.
+  // Stops starting new operations.
   void Finish() { finishing_ = true; }
-  // Nobody waits for an answer.
+  // Returns true if no client is waiting for a response.
   bool Idle() const;
-  // One client reads all keys, again and again until it gets an answer.
+  // Makes one client read all keys, retrying until it gets a response.
   void ReadAll();
 
-  // The highest revision that somebody asked to compact.
+  // Returns the highest revision that any client has asked to compact.
   int64_t compacted() const { return compacted_; }
-  // Calls that were answered.
+  // Returns the number of calls that got a response.
   uint64_t answered() const { return answered_; }
 
  private:
@@ -67,7 +68,7 @@ class KeyClients {
 
   World& world_;
   KeyHistory& history_;
-  Agenda agenda_;
+  OperationQueue agenda_;
   std::deque<Client> clients_;
   int64_t compacted_ = 1;
   int reads_of_all_ = 0;

@@ -4,17 +4,17 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/etcd/proto/lock.pb.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/sim/cluster_trades.h"
+#include "jaco/kv/proto/lock.pb.h"
+#include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/sim/keys/key_clients.h"
+#include "jaco/sim/workload/cluster_client_kinds.h"
 
 namespace jaco::sim {
 namespace {
 
 using google::protobuf::Message;
 
-// A client waits for its turn no longer.
+// How long a client waits for the lock.
 constexpr Duration kPatience = Seconds(8);
 constexpr uint64_t kWritesMax = 4;
 constexpr char kFenced[] = "fenced";
@@ -26,7 +26,7 @@ KeyLockers::KeyLockers(World& world, KeyHistory& history, LeaseHistory& leases,
     : world_(world),
       history_(history),
       leases_(leases),
-      agenda_(operations, ClusterTrades(world.options()).lockers) {
+      agenda_(operations, ClusterClientKinds(world.options()).lockers) {
   for (uint32_t i = 0; i < agenda_.clients(); ++i) {
     Rest(lockers_.emplace_back(world, leases, i));
   }
@@ -70,8 +70,8 @@ void KeyLockers::Lock(Locker& locker) {
       });
 }
 
-// The server has renewed the lease while the client waited, for how long it has
-// to ask.
+// The server renewed the lease while the client waited for the lock, so the
+// client sends a keep-alive to learn the lease's remaining time.
 void KeyLockers::Work(Locker& locker) {
   if (finishing_) return;
   if (locker.work-- == 0) return Unlock(locker);

@@ -1,5 +1,5 @@
-// Clients that want one lock, by the Lock service. The one that has it renews
-// its lease and writes on the condition that it has the lock still.
+// Clients that compete for one lock through the Lock service. The holder renews
+// its lease and makes writes that are conditional on still holding the lock.
 
 #ifndef JACO_SIM_KEYS_KEY_LOCKERS_H_
 #define JACO_SIM_KEYS_KEY_LOCKERS_H_
@@ -12,26 +12,26 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/message.h"
-#include "jaco/sim/checkers/key_history.h"
-#include "jaco/sim/checkers/lease_history.h"
-#include "jaco/sim/checkers/lock_history.h"
+#include "jaco/sim/checkers/history/key_history.h"
+#include "jaco/sim/checkers/history/lease_history.h"
+#include "jaco/sim/checkers/history/lock_history.h"
 #include "jaco/sim/keys/key_caller.h"
 #include "jaco/sim/keys/key_sessions.h"
-#include "jaco/sim/operations.h"
+#include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 
 class KeyLockers {
  public:
-  // All outlive the lockers.
+  // `world`, `history` and `leases` must outlive the lockers.
   KeyLockers(World& world, KeyHistory& history, LeaseHistory& leases,
              const std::vector<Operation>& operations);
 
-  // They begin nothing new.
+  // Stops starting new operations.
   void Finish() { finishing_ = true; }
   bool Idle() const;
-  // How often somebody got the lock.
+  // Returns the number of times that the lock was acquired.
   uint64_t acquired() const { return acquired_; }
 
  private:
@@ -45,10 +45,10 @@ class KeyLockers {
     const uint32_t number;
     KeyCaller caller;
     LeaseHolder lease;
-    std::string key;  // shows that it has the lock
+    std::string key;  // This key exists while the client holds the lock.
     LockHistory::Tenure tenure = 0;
     uint64_t puts = 0;
-    uint64_t work = 0;  // writes to come
+    uint64_t work = 0;  // Remaining writes before unlocking.
   };
   static constexpr uint32_t kFirstNumber = 200;
 
@@ -66,7 +66,7 @@ class KeyLockers {
   KeyHistory& history_;
   LeaseHistory& leases_;
   LockHistory locks_;
-  Agenda agenda_;
+  OperationQueue agenda_;
   std::deque<Locker> lockers_;
   bool finishing_ = false;
   uint64_t acquired_ = 0;

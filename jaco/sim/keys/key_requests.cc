@@ -69,7 +69,7 @@ etcdserverpb::DeleteRangeRequest KeyRequests::DrawDeletion() {
   return deletion;
 }
 
-// Compare and set; where it fails the client reads why.
+// Returns a compare-and-swap that reads the key if the comparison fails.
 TxnRequest KeyRequests::DrawSwap() {
   TxnRequest request;
   const std::string key = DrawKey();

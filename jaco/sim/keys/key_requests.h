@@ -1,4 +1,4 @@
-// Draws the requests of one client of the keys.
+// Generates random key store requests for one client.
 
 #ifndef JACO_SIM_KEYS_KEY_REQUESTS_H_
 #define JACO_SIM_KEYS_KEY_REQUESTS_H_
@@ -9,26 +9,27 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/prng.h"
-#include "jaco/etcd/proto/kv.pb.h"
-#include "jaco/etcd/proto/rpc.pb.h"
+#include "jaco/kv/proto/kv.pb.h"
+#include "jaco/kv/proto/rpc.pb.h"
 
 namespace jaco::sim {
 
 class KeyRequests {
  public:
-  // All clients use the same keys, so few that they meet.
+  // The number of keys. All clients share them, and there are few enough to
+  // cause conflicts.
   static constexpr uint64_t kKeys = 8;
 
-  // No other writer may have `name`: it is in each value.
+  // `name` is part of every value written and must be unique among writers.
   explicit KeyRequests(std::string name) : name_(std::move(name)) {}
 
-  // A transaction, or one operation as the only one of a transaction: `what` is
-  // "put", "get", "delete", "swap" or "transaction". Reads of old revisions are
-  // between `compacted` and `newest`.
+  // Returns a random request of the kind `what`: "put", "get", "delete", "swap"
+  // or "transaction". A single operation is wrapped in a transaction. Reads of
+  // old revisions are between `compacted` and `newest`.
   etcdserverpb::TxnRequest Draw(absl::string_view what, Prng prng,
                                 int64_t compacted, int64_t newest);
 
-  // An answer that the client may base comparisons on.
+  // Remembers the keys in `response`, for use in later comparisons.
   void Learn(const etcdserverpb::TxnResponse& response);
 
  private:
@@ -42,9 +43,9 @@ class KeyRequests {
   void DrawCompare(etcdserverpb::Compare* compare);
 
   const std::string name_;
-  Prng prng_{0};  // of the present request
+  Prng prng_{0};  // The generator for the current request.
   uint64_t puts_ = 0;
-  uint64_t next_key_ = 0;  // no key twice in a transaction
+  uint64_t next_key_ = 0;  // Avoids writing a key twice in a transaction.
   std::map<std::string, mvccpb::KeyValue> known_;
 };
 

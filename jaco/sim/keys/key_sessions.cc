@@ -3,17 +3,17 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/etcd/error.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/sim/cluster_trades.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/sim/keys/key_clients.h"
+#include "jaco/sim/workload/cluster_client_kinds.h"
 
 namespace jaco::sim {
 namespace {
 
 using google::protobuf::Message;
 
-// Seconds; the least that the key store grants is 2.
+// TTLs in seconds. The key store's minimum TTL is 2.
 constexpr uint64_t kTtlMin = 2;
 constexpr uint64_t kTtlMax = 5;
 constexpr uint64_t kRenewalsMax = 6;
@@ -37,7 +37,7 @@ void LeaseHolder::Grant(absl::AnyInvocable<void(bool)> done) {
         const auto& answer =
             static_cast<const etcdserverpb::LeaseGrantResponse&>(*message);
         ttl_ = Seconds(answer.ttl());
-        leases_.OnTold(id_, ttl_, called);
+        leases_.OnTtlReported(id_, ttl_, called);
         done(true);
       });
 }
@@ -57,7 +57,7 @@ void LeaseHolder::Renew(absl::AnyInvocable<void(bool)> done) {
           OnEnded("a keep-alive");
           return done(false);
         }
-        leases_.OnTold(id_, Seconds(answer.ttl()), called);
+        leases_.OnTtlReported(id_, Seconds(answer.ttl()), called);
         done(true);
       });
 }
@@ -74,7 +74,7 @@ KeySessions::KeySessions(World& world, KeyHistory& history,
     : world_(world),
       history_(history),
       leases_(leases),
-      agenda_(operations, ClusterTrades(world.options()).sessions) {
+      agenda_(operations, ClusterClientKinds(world.options()).sessions) {
   for (uint32_t i = 0; i < agenda_.clients(); ++i) {
     Rest(sessions_.emplace_back(world, leases, i));
   }
@@ -131,7 +131,8 @@ void KeySessions::OnPut(Session& session, KeyHistory::CallNumber call,
   Hold(session);
 }
 
-// Now and then it writes again, and a lease that lapses is waited for.
+// Renews the lease, and sometimes writes the key again. After the last renewal,
+// revokes the lease or waits for it to expire.
 void KeySessions::Hold(Session& session) {
   if (session.renewals == 0) {
     if (session.caller.prng().Chance(1, 3)) return Revoke(session);

@@ -1,6 +1,6 @@
-// Clients that hold leases: each has a key with one, renews it for a while, and
-// then gives it back or lets it lapse. They tell the history for how long they
-// were told that it lives.
+// Clients that hold leases. Each attaches a key to a lease, renews the lease
+// for a while, and then revokes it or lets it expire. They report every TTL
+// that they receive to the LeaseHistory.
 
 #ifndef JACO_SIM_KEYS_KEY_SESSIONS_H_
 #define JACO_SIM_KEYS_KEY_SESSIONS_H_
@@ -15,29 +15,30 @@
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/message.h"
 #include "jaco/base/time.h"
-#include "jaco/sim/checkers/key_history.h"
-#include "jaco/sim/checkers/lease_history.h"
+#include "jaco/sim/checkers/history/key_history.h"
+#include "jaco/sim/checkers/history/lease_history.h"
 #include "jaco/sim/keys/key_caller.h"
-#include "jaco/sim/operations.h"
+#include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 
-// One lease of a client after the other.
+// Manages the leases of one client, one lease at a time.
 class LeaseHolder {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   LeaseHolder(World& world, LeaseHistory& leases, KeyCaller& caller)
       : world_(world), leases_(leases), caller_(caller) {}
 
-  // Takes a new lease. `done` runs with whether there is one.
+  // Requests a new lease. `done` receives true if the lease was granted.
   void Grant(absl::AnyInvocable<void(bool granted)> done);
-  // Renews it. `done` runs with whether it may live on: also without an answer.
+  // Renews the lease. `done` receives false only if the server reports that the
+  // lease is gone, so it receives true after a failed call.
   void Renew(absl::AnyInvocable<void(bool lives)> done);
 
   int64_t id() const { return id_; }
   Duration ttl() const { return ttl_; }
-  // An answer says that it has ended.
+  // Reports that a response, described by `witness`, showed the lease is gone.
   void OnEnded(absl::string_view witness);
 
  private:
@@ -50,11 +51,11 @@ class LeaseHolder {
 
 class KeySessions {
  public:
-  // All outlive the sessions.
+  // `world`, `history` and `leases` must outlive the sessions.
   KeySessions(World& world, KeyHistory& history, LeaseHistory& leases,
               const std::vector<Operation>& operations);
 
-  // They begin nothing new.
+  // Stops starting new operations.
   void Finish() { finishing_ = true; }
   bool Idle() const;
 
@@ -70,7 +71,7 @@ class KeySessions {
     KeyCaller caller;
     LeaseHolder lease;
     uint64_t puts = 0;
-    uint64_t renewals = 0;  // to come
+    uint64_t renewals = 0;  // Remaining renewals.
   };
   static constexpr uint32_t kFirstNumber = 100;
 
@@ -86,7 +87,7 @@ class KeySessions {
   World& world_;
   KeyHistory& history_;
   LeaseHistory& leases_;
-  Agenda agenda_;
+  OperationQueue agenda_;
   std::deque<Session> sessions_;
   bool finishing_ = false;
 };

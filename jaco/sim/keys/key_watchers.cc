@@ -6,20 +6,20 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/sim/cluster_trades.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/sim/env/stream.h"
 #include "jaco/sim/keys/key_requests.h"
-#include "jaco/sim/stream.h"
+#include "jaco/sim/workload/cluster_client_kinds.h"
 
 namespace jaco::sim {
 namespace {
 
-// On average: until a client calls again, and how long a slow one does not
-// read.
-constexpr Duration kRetryPause = Milliseconds(40);
+// The average delay before a client reconnects, and the average time for which
+// a slow client stops reading.
+constexpr Duration kWatchRetryPause = Milliseconds(40);
 constexpr Duration kNap = Milliseconds(500);
-// How long it stays once clients finish: a server that was removed and cannot
-// hear of it is silent, as is one that is cut off.
+// How long a watcher stays on one server at the end of the run. A server that
+// is partitioned, or was removed without learning of it, never sends an event.
 constexpr Duration kStayAtEnd = Milliseconds(250);
 
 }  // namespace
@@ -31,7 +31,7 @@ KeyWatchers::KeyWatchers(World& world, const KeyHistory& history,
       history_(history),
       clients_(clients),
       owner_(world.queue().NewOwner()),
-      agenda_(operations, ClusterTrades(world.options()).watchers) {
+      agenda_(operations, ClusterClientKinds(world.options()).watchers) {
   for (uint32_t i = 0; i < agenda_.clients(); ++i) {
     Add(MakeStream(seed, Stream::kKeys, 5, i), i);
   }
@@ -77,12 +77,13 @@ void KeyWatchers::MoveOn(Watcher& watcher, Duration pause) {
       [this, &watcher, server] { Connect(watcher, server); });
 }
 
-// One that has seen nothing yet begins with now, or with an old revision.
+// A watcher that has not started yet randomly watches from either the current
+// revision or an old one.
 void KeyWatchers::Connect(Watcher& watcher, NodeNumber server) {
   watcher.call = nullptr;
   EtcdPort* port = world_.node(server).etcd();
   if (port == nullptr || world_.queue().IsPaused(server)) {
-    return MoveOn(watcher, kRetryPause);
+    return MoveOn(watcher, kWatchRetryPause);
   }
   if (!watcher.begun && watcher.prng.Chance(1, 2)) {
     const int64_t first = clients_.compacted() + 1;
@@ -102,7 +103,9 @@ void KeyWatchers::Connect(Watcher& watcher, NodeNumber server) {
       [this, &watcher](const google::protobuf::Message& message) {
         OnAnswer(watcher, message);
       },
-      [this, &watcher](const absl::Status&) { MoveOn(watcher, kRetryPause); });
+      [this, &watcher](const absl::Status&) {
+        MoveOn(watcher, kWatchRetryPause);
+      });
   if (finishing_) MoveOn(watcher, kStayAtEnd);
   watcher.call->Send(std::move(request));
 }
@@ -112,10 +115,10 @@ void KeyWatchers::OnAnswer(Watcher& watcher,
   const auto& response =
       static_cast<const etcdserverpb::WatchResponse&>(message);
   if (response.canceled()) {
-    // The changes up to there are lost to whoever has not seen them.
+    // Changes up to the compacted revision can no longer be delivered.
     watcher.seen.OnStart(
         std::max(watcher.seen.next(), response.compact_revision() + 1));
-    return MoveOn(watcher, kRetryPause);
+    return MoveOn(watcher, kWatchRetryPause);
   }
   if (response.created() && !std::exchange(watcher.begun, true)) {
     watcher.seen.OnStart(response.header().revision() + 1);
@@ -135,7 +138,7 @@ void KeyWatchers::Finish() {
   finishing_ = true;
   for (Watcher& watcher : watchers_) {
     Read(watcher, true);
-    MoveOn(watcher, kRetryPause);
+    MoveOn(watcher, kWatchRetryPause);
   }
 }
 

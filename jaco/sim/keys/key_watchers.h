@@ -1,5 +1,5 @@
-// Clients that watch some keys, from now or from an old revision on. They go
-// from server to server and resume; some read slowly.
+// Clients that watch keys from the current or an old revision. They move
+// between servers and resume their watches, and some of them read slowly.
 
 #ifndef JACO_SIM_KEYS_KEY_WATCHERS_H_
 #define JACO_SIM_KEYS_KEY_WATCHERS_H_
@@ -12,19 +12,19 @@
 
 #include "google/protobuf/message.h"
 #include "jaco/base/prng.h"
-#include "jaco/sim/checkers/key_history.h"
-#include "jaco/sim/checkers/watch_history.h"
-#include "jaco/sim/event_queue.h"
+#include "jaco/sim/checkers/history/key_history.h"
+#include "jaco/sim/checkers/history/watch_history.h"
+#include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/keys/key_clients.h"
-#include "jaco/sim/operations.h"
+#include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 
 class KeyWatchers {
  public:
-  // All outlive the watchers.
+  // `world`, `history` and `clients` must outlive the watchers.
   KeyWatchers(World& world, const KeyHistory& history,
               const KeyClients& clients, uint64_t seed,
               const std::vector<Operation>& operations);
@@ -32,10 +32,11 @@ class KeyWatchers {
   KeyWatchers(const KeyWatchers&) = delete;
   KeyWatchers& operator=(const KeyWatchers&) = delete;
 
-  // Nobody reads slowly any more, and all go to the leader: other servers may
-  // have been removed.
+  // Makes all watchers read at full speed and move to the leader, because other
+  // servers may have been removed from the cluster.
   void Finish();
-  // Whether everybody has seen all changes that `history` was told.
+  // Returns true if every watcher has seen all of its changes in the
+  // KeyHistory.
   bool HaveAll();
 
  private:
@@ -63,7 +64,7 @@ class KeyWatchers {
   const KeyHistory& history_;
   const KeyClients& clients_;
   const EventOwner owner_;
-  Agenda agenda_;
+  OperationQueue agenda_;
   std::deque<Watcher> watchers_;
   bool finishing_ = false;
 };

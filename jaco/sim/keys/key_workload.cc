@@ -5,14 +5,14 @@
 #include "absl/status/statusor.h"
 #include "jaco/base/check.h"
 #include "jaco/fsm/keys_command.h"
-#include "jaco/kv/command.pb.h"
-#include "jaco/server/keys/raft_keys.h"
-#include "jaco/sim/stream.h"
+#include "jaco/kv/proto/command.pb.h"
+#include "jaco/kv/service/replicated_kv.h"
+#include "jaco/sim/env/stream.h"
 
 namespace jaco::sim {
 namespace {
 
-// Between two looks at the keys of a member, on average.
+// The average interval between digest checks of a random member.
 constexpr Duration kDigestPause = Milliseconds(500);
 
 }  // namespace
@@ -53,7 +53,8 @@ void KeyWorkload::AfterEvent() {
   }
 }
 
-// A lease ends with the command that says so, if it is of the entry's own term.
+// Reports expired leases. A LeasesExpired command takes effect only if its term
+// matches the term of its log entry.
 void KeyWorkload::OnCommitted(const raft::Entry& entry) {
   if (entry.kind != raft::EntryKind::kCommand) return;
   const auto payload = fsm::KeysPayload(entry.data);
@@ -85,7 +86,7 @@ void KeyWorkload::AskDigest(NodeNumber node) {
   if (server == nullptr) return;
   server->keys().Digest(
       [this,
-       node](const absl::StatusOr<server::RaftKeys::StateDigest>& digest) {
+       node](const absl::StatusOr<server::ReplicatedKv::StateDigest>& digest) {
         if (comparing_ > 0) --comparing_;
         if (!digest.ok() || !digest->hash.has_value()) return;
         digests_.Check(node, digest->applied, *digest->hash, world_.findings());

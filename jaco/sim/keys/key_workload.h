@@ -1,4 +1,4 @@
-// All that clients do with the keys of a world, and the checkers of it.
+// Owns all simulated key store clients of a `World`, and their checkers.
 
 #ifndef JACO_SIM_KEYS_KEY_WORKLOAD_H_
 #define JACO_SIM_KEYS_KEY_WORKLOAD_H_
@@ -8,10 +8,10 @@
 
 #include "jaco/base/prng.h"
 #include "jaco/raft/types.h"
-#include "jaco/sim/checkers/key_digests.h"
-#include "jaco/sim/checkers/key_history.h"
-#include "jaco/sim/checkers/lease_history.h"
-#include "jaco/sim/event_queue.h"
+#include "jaco/sim/checkers/history/key_digests.h"
+#include "jaco/sim/checkers/history/key_history.h"
+#include "jaco/sim/checkers/history/lease_history.h"
+#include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/keys/key_auditor.h"
 #include "jaco/sim/keys/key_clients.h"
 #include "jaco/sim/keys/key_lockers.h"
@@ -23,34 +23,38 @@ namespace jaco::sim {
 
 class KeyWorkload {
  public:
-  // `world` outlives it, and has options().keys.
+  // `world` must outlive this object and must have options().keys set.
   KeyWorkload(World& world, uint64_t seed,
               const std::vector<Operation>& operations);
   ~KeyWorkload() { world_.queue().CancelAll(owner_); }
   KeyWorkload(const KeyWorkload&) = delete;
   KeyWorkload& operator=(const KeyWorkload&) = delete;
 
-  // Looks at what was committed; after each event.
+  // Processes newly committed entries. Must be called after each event.
   void AfterEvent();
 
-  // Clients finish what they are at and begin nothing new.
+  // Lets clients finish their current operations, and starts no new ones.
   void Finish();
   bool Idle() const;
-  // One client reads all keys; done when Idle.
+  // Makes one client read all keys. The read has finished when Idle() is true.
   void ReadAll() { clients_.ReadAll(); }
-  // Whether watches have told everybody all that was seen.
+  // Returns true if the auditor and all watchers have received every revision
+  // that any client has seen.
   bool AllTold() {
     return history_.told() >= history_.seen() && watchers_.HaveAll();
   }
-  // Compares the keys of all members that are up; done when Compared.
+  // Compares the keys of all running members. The comparison has finished when
+  // Compared() is true.
   void Compare();
+  // Stops the comparisons at random times. `Compare` still works.
+  void StopSampling() { world_.queue().CancelAll(owner_); }
   bool Compared() const { return comparing_ == 0; }
 
-  // Compares what everybody saw, once AllTold.
+  // Checks the complete client history. Call this once AllTold() is true.
   void CheckFinal() const { history_.Check(world_.findings()); }
 
-  // Calls that were answered, the revision that the keys are at, and how often
-  // somebody got the lock.
+  // Statistics: the number of calls that got a response, the latest revision,
+  // and the number of lock acquisitions.
   uint64_t answered() const { return clients_.answered(); }
   uint64_t revisions() const { return static_cast<uint64_t>(history_.told()); }
   uint64_t locks() const { return lockers_.acquired(); }
@@ -71,8 +75,8 @@ class KeyWorkload {
   KeyWatchers watchers_;
   KeySessions sessions_;
   KeyLockers lockers_;
-  raft::LogIndex looked_at_;  // of the committed log
-  uint32_t comparing_ = 0;    // members that have not answered
+  raft::LogIndex looked_at_;  // The last committed index that was processed.
+  uint32_t comparing_ = 0;    // Members that have not responded yet.
 };
 
 }  // namespace jaco::sim

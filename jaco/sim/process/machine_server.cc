@@ -17,7 +17,8 @@ absl::Status StartingError() {
   return MakeError(ErrorCode::kNoLeader, "this server is starting");
 }
 
-// The same on every server: it counts as replicated.
+// Returns the bootstrap log. It is identical on every server, so it counts as
+// replicated.
 server::FoundingWrite FoundingOf(env::PeerId servers) {
   raft::Configuration configuration;
   for (env::PeerId i = 1; i <= servers; ++i) {
@@ -89,7 +90,9 @@ absl::Status MachineServer::Resume(server::DataDir dir) {
     absl::Status restored = machine_->RestoreSnapshot(dir.snapshot->state);
     if (!restored.ok()) return restored;
     if (machine_->applied() != dir.snapshot->last.index) {
-      return absl::InternalError("a restored snapshot has another index");
+      return absl::InternalError(
+          "the applied index after a restore differs from the snapshot's "
+          "index");
     }
   }
   server::Replica::Parts parts{.snapshots =
@@ -115,7 +118,8 @@ absl::Status MachineServer::Resume(server::DataDir dir) {
   parts.may_go_on = [] { return absl::OkStatus(); };
   parts.applied = [] {};
   parts.serve = [](const std::string&, server::ProposeDone done) {
-    done(absl::UnimplementedError("this server answers no calls"));
+    done(
+        absl::UnimplementedError("this server does not serve forwarded calls"));
   };
   parts.removed = [](raft::NodeId) { return std::nullopt; };
   replica_ = std::make_unique<server::Replica>(context_.env, std::move(parts));

@@ -1,5 +1,5 @@
-// A server that replicates a state machine of anybody's, by the objects that
-// jacod runs: consensus, log, snapshots and what finds them after a restart.
+// A server that replicates a user-supplied state machine. It uses the same
+// consensus, log, snapshot and recovery code as jacod.
 
 #ifndef JACO_SIM_PROCESS_MACHINE_SERVER_H_
 #define JACO_SIM_PROCESS_MACHINE_SERVER_H_
@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "jaco/fsm/state_machine.h"
-#include "jaco/server/lifecycle/data_dir.h"
+#include "jaco/server/node/data_dir.h"
 #include "jaco/server/replica/replica.h"
 #include "jaco/sim/process/process.h"
 
@@ -17,16 +17,16 @@ namespace jaco::sim {
 
 class MachineServer final : public Process {
  public:
-  // `machine` is as it begins.
+  // `machine` must be in its initial state.
   MachineServer(const ProcessContext& context,
                 std::unique_ptr<fsm::StateMachine> machine);
 
-  // See server::Replica. no_leader while the server starts.
+  // See server::Replica. Both fail with no_leader while the server is starting.
   void Propose(std::string command, server::ProposeDone done);
   void Read(server::Replica::ReadDone done);
 
   const fsm::StateMachine& machine() const { return *machine_; }
-  // nullptr while the server starts.
+  // Returns the Raft node, or nullptr while the server is starting.
   const raft::Raft* raft() const {
     return replica_ == nullptr ? nullptr : &replica_->raft();
   }

@@ -40,7 +40,7 @@ class MachineRun final : public Trial {
   ProcessWorld& world_;
   const std::unique_ptr<MachineTrial> trial_;
   std::array<raft::LogIndex, kNodesMax + 1> checked_ = {};
-  // By index: the digest after that entry, where some server was seen there.
+  // The digest after each log index, if some server was observed at that index.
   std::vector<std::optional<fsm::Digest>> digests_;
 };
 
@@ -55,7 +55,8 @@ void MachineRun::Handle(const Call& call, Process& process, Done done) {
                  });
 }
 
-// An error is of the way to the machine; a refusal is an answer of its own.
+// An error means that the command may not have reached the state machine, so
+// the client retries. A rejection by the state machine is a normal response.
 void MachineRun::OnVerdict(const Call& call,
                            const absl::StatusOr<server::Applied>& applied,
                            Done done) {
@@ -85,16 +86,16 @@ void MachineRun::Check(NodeNumber node, Process& process) {
   const fsm::Digest digest = machine.digest();
   if (known.has_value() && *known != digest) {
     world_.findings().Report(
-        "state_digest", absl::StrCat("node ", node,
-                                     " has another state than others after "
-                                     "entry ",
-                                     applied.value()));
+        "state_digest",
+        absl::StrCat("node ", node,
+                     " has a different state from other nodes after entry ",
+                     applied.value()));
   }
   known = digest;
   trial_->Check(machine, world_.findings());
 }
 
-// All follow one leader, and have applied all of one log.
+// Returns true if all servers follow one leader and have applied its whole log.
 bool MachineRun::IsSettled() {
   if (world_.Leader() == kWorld) return false;
   const Standing& leader = world_.standing(world_.Leader());

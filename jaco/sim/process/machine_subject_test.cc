@@ -10,7 +10,8 @@
 namespace jaco::sim {
 namespace {
 
-// Adds up. One with a secret does so in a way that others do not know.
+// A state machine that computes a sum. A nonzero `secret` makes it diverge from
+// the other servers.
 class Sum final : public fsm::PlainMachine {
  public:
   explicit Sum(uint64_t secret) : secret_(secret) {}

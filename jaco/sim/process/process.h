@@ -1,5 +1,5 @@
-// A server of your own for the simulator: what it is started with, and what the
-// simulator asks of it.
+// The interface for running your own server in the simulator: what the server
+// receives at startup and what it must implement.
 
 #ifndef JACO_SIM_PROCESS_PROCESS_H_
 #define JACO_SIM_PROCESS_PROCESS_H_
@@ -15,33 +15,35 @@
 
 namespace jaco::sim {
 
-// Outlives the process.
+// The startup parameters of a process. The context outlives the process.
 struct ProcessContext {
-  // Clock, loop, network, disk, entropy and logger of this start.
+  // The clock, event loop, network, disk, entropy and logger for this start.
   env::Environment env;
-  // Servers are numbered from 1 to `servers`; the network takes the number for
-  // a PeerId and needs no address.
+  // Servers are numbered from 1 to `servers`. The network uses this number as
+  // the PeerId and needs no address.
   env::PeerId self = 0;
   env::PeerId servers = 0;
-  // An absolute path. The directory exists, and is durable.
+  // The absolute path of a directory that exists and is durable.
   std::string data_dir;
-  // As drawn from the seed: election timeout, heartbeat interval, ...
+  // Options generated from the seed, such as the election timeout.
   const SwarmOptions& options;
-  // The process cannot go on, as if it called exit(1): it is destroyed after
-  // the present event and started again. That is a violation unless the disk
-  // had a fault: hand on the error of the file system as it is.
+  // Call this if the process cannot continue, as it would call exit(1). The
+  // process is destroyed after the current event and then restarted. This is a
+  // violation unless a disk fault caused it, so pass file system errors on
+  // unchanged.
   std::function<void(const absl::Status&)> fail;
 };
 
-// A server between a start and a crash. Destroyed at any moment, between two
-// events: what it needs to know after a restart is on its disk.
+// A server from its start until it crashes. It may be destroyed between any two
+// events, so anything that it needs after a restart must be on disk.
 class Process {
  public:
   virtual ~Process() = default;
 
-  // Where the server stands, for traces and reports. Called after each event:
-  // keep it cheap. Fill in what your protocol has; the role "leader" with the
-  // highest term is where faults for "the leader" strike.
+  // Returns the server's protocol state for traces and reports. Called after
+  // each event, so keep it cheap. Fill in the fields that your protocol has.
+  // Faults aimed at the leader hit the server with the role "leader" and the
+  // highest term.
   virtual Standing standing() const { return {}; }
 };
 

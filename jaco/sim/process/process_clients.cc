@@ -8,9 +8,9 @@
 namespace jaco::sim {
 namespace {
 
-// From a client to a server; clients' links are sound.
+// The latency from a client to a server. Client links have no faults.
 constexpr Duration kCallDelay = Microseconds(100);
-// Between attempts, on average.
+// The mean pause between attempts.
 constexpr Duration kRetryPause = Milliseconds(40);
 
 }  // namespace
@@ -20,11 +20,11 @@ ProcessClients::ProcessClients(ProcessWorld& world,
                                const std::vector<Operation>& operations)
     : world_(world), owner_(world.queue().NewOwner()), trades_(trades) {
   JACO_CHECK_MSG(!trades.empty() && !trades[0].shares.empty(),
-                 "Plan::trades says nothing that clients do");
+                 "Plan::trades defines no client operations");
   world.SetDownObserver([this](NodeNumber server) { OnDown(server); });
   for (size_t trade = 0; trade < trades_.size(); ++trade) {
     agendas_.emplace_back(operations, trades_[trade]);
-    // The first one has to be there for DoOneMore.
+    // The first client must always exist, because DoOneMore uses it.
     const uint32_t count =
         std::max(agendas_[trade].clients(), trade == 0 ? 1u : 0u);
     for (uint32_t i = 0; i < count; ++i) {
@@ -79,7 +79,7 @@ void ProcessClients::Attempt(size_t index) {
   ++client.call.attempt;
   client.attempt = ++calls_;
   const auto label = static_cast<uint32_t>(index);
-  // An event of the server's: a paused one does not take calls.
+  // The event belongs to the server, so a paused server does not take the call.
   world_.queue().Schedule(
       world_.now() + kCallDelay, owner_,
       {EventKind::kClient, client.server, kWorld, label},
@@ -98,7 +98,7 @@ void ProcessClients::Arrive(size_t index, uint64_t attempt) {
   world_.trace().Note(
       {EventKind::kCall, client.server, kWorld, static_cast<uint32_t>(attempt)},
       client.call.what);
-  // Its own copy: the client may be at something else before this returns.
+  // Copy the call, because the client may move on before `Handle` returns.
   const Call call = client.call;
   const NodeNumber asked = client.server;
   world_.trial().Handle(

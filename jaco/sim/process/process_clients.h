@@ -1,5 +1,5 @@
-// Clients of processes: each does one operation after another, and tries again
-// until it has an answer.
+// The clients of simulated processes. Each client runs one operation at a time
+// and retries until it gets a response.
 
 #ifndef JACO_SIM_PROCESS_PROCESS_CLIENTS_H_
 #define JACO_SIM_PROCESS_PROCESS_CLIENTS_H_
@@ -10,43 +10,43 @@
 
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
-#include "jaco/sim/event_queue.h"
-#include "jaco/sim/operations.h"
+#include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/process/process_world.h"
 #include "jaco/sim/process/trial.h"
+#include "jaco/sim/workload/operations.h"
 
 namespace jaco::sim {
 
 class ProcessClients {
  public:
-  // `world` outlives the clients, who do what `operations` say.
+  // The clients perform `operations`. `world` must outlive this object.
   ProcessClients(ProcessWorld& world, const std::vector<Trade>& trades,
                  const std::vector<Operation>& operations);
   ~ProcessClients();
   ProcessClients(const ProcessClients&) = delete;
   ProcessClients& operator=(const ProcessClients&) = delete;
 
-  // Clients finish what they are at and begin nothing new.
+  // Lets clients finish their current operations and start no new ones.
   void Finish() { finishing_ = true; }
   bool Idle() const;
-  // The first client does one more of the operations of its trade.
+  // Makes the first client perform one more operation.
   void DoOneMore();
 
   uint64_t calls() const { return calls_; }
-  // Operations that ended with an answer.
+  // Returns the number of operations that got a response.
   uint64_t completed() const { return completed_; }
-  // For a message about what is still under way.
+  // Describes the operations still in progress, for error messages.
   std::string Unfinished() const;
 
  private:
   struct Client {
     size_t trade = 0;
-    uint32_t number = 0;  // within the trade
-    Prng prng{0};         // another for each operation
+    uint32_t number = 0;  // Index among the clients of its kind.
+    Prng prng{0};         // Reseeded for each operation.
     NodeNumber server = 1;
     bool busy = false;
     Call call;
-    uint64_t attempt = 0;  // the present one, of all attempts; 0: none
+    uint64_t attempt = 0;  // Unique number of the current attempt, or 0.
     EventId timeout = 0;
   };
 
@@ -54,7 +54,7 @@ class ProcessClients {
   void Begin(size_t index, const std::string& what, uint64_t draw);
   void Attempt(size_t index);
   void Arrive(size_t index, uint64_t attempt);
-  // Whether the client waited for it.
+  // Returns true if the client was still waiting for this attempt.
   bool OnAnswer(size_t index, uint64_t attempt, bool over);
   void Retry(size_t index);
   void OnDown(NodeNumber server);
@@ -62,7 +62,7 @@ class ProcessClients {
   ProcessWorld& world_;
   const EventOwner owner_;
   const std::vector<Trade> trades_;
-  std::vector<Agenda> agendas_;  // of each trade
+  std::vector<OperationQueue> agendas_;  // One for each kind of client.
   std::vector<Client> clients_;
   uint64_t operations_ = 0;
   uint64_t calls_ = 0;

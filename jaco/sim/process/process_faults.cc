@@ -7,9 +7,9 @@
 namespace jaco::sim {
 namespace {
 
-// Faults within a job strike at one of so many operations to come.
+// A fault during a disk job hits one of this many upcoming file operations.
 constexpr uint64_t kOperationsMax = 24;
-// A tight disk has room for fewer than so many bytes more.
+// A nearly full disk has fewer than this many free bytes.
 constexpr uint64_t kRoomMax = 16384;
 
 bool LastsUntilUndone(FaultKind kind) {

@@ -1,31 +1,31 @@
-// Does to a world of processes what a schedule says.
+// Injects a schedule of faults into a ProcessWorld.
 
 #ifndef JACO_SIM_PROCESS_PROCESS_FAULTS_H_
 #define JACO_SIM_PROCESS_PROCESS_FAULTS_H_
 
 #include <vector>
 
-#include "jaco/sim/event_queue.h"
-#include "jaco/sim/link_faults.h"
+#include "jaco/sim/env/event_queue.h"
+#include "jaco/sim/faults/link_faults.h"
+#include "jaco/sim/faults/schedule.h"
 #include "jaco/sim/process/process_world.h"
-#include "jaco/sim/schedule.h"
 
 namespace jaco::sim {
 
 class ProcessFaults {
  public:
-  // `world` outlives this.
+  // `world` must outlive this object.
   ProcessFaults(ProcessWorld& world, std::vector<Fault> schedule);
   ~ProcessFaults() { Stop(); }
   ProcessFaults(const ProcessFaults&) = delete;
   ProcessFaults& operator=(const ProcessFaults&) = delete;
 
-  // Whether such a fault can strike here: others are of jaco's own servers, or
-  // of their files.
+  // Returns true if faults of this kind are supported. The other kinds are
+  // specific to jaco's own servers or their files.
   static bool Includes(FaultKind kind);
 
-  // Forgets all faults that are still to come and their undoing:
-  // ProcessWorld::HealAll undoes what there is.
+  // Cancels all pending faults and the events that would undo active faults.
+  // Call ProcessWorld::HealAll to undo the active faults.
   void Stop() { world_.queue().CancelAll(owner_); }
 
  private:

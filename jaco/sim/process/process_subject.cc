@@ -4,15 +4,15 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/sim/faults/schedule.h"
 #include "jaco/sim/process/process_clients.h"
 #include "jaco/sim/process/process_faults.h"
 #include "jaco/sim/process/process_world.h"
-#include "jaco/sim/schedule.h"
 
 namespace jaco::sim {
 namespace {
 
-// A run that does more has lost its way.
+// A run with more events than this is assumed to be stuck.
 constexpr uint64_t kEventsMax = 100'000'000;
 
 class ProcessRun {
@@ -24,7 +24,7 @@ class ProcessRun {
         world_(scenario.seed, scenario.options, plan, trace_),
         clients_(world_, plan.trades(scenario.options), scenario.operations),
         faults_(world_, scenario.faults) {}
-  // Servers may answer clients as they end.
+  // Stops the servers first, because they may respond to clients as they stop.
   ~ProcessRun() { world_.StopAll(); }
   ProcessRun(const ProcessRun&) = delete;
   ProcessRun& operator=(const ProcessRun&) = delete;
@@ -32,8 +32,9 @@ class ProcessRun {
   RunResult Result();
 
  private:
-  // Steps until `done`. False, with a finding, when something is violated or
-  // that is not so by `deadline`; an empty `wish` is no finding.
+  // Runs events until `done` returns true. Returns false and reports a
+  // violation if an invariant fails or `deadline` passes first. If `wish` is
+  // empty, reaching the deadline is not a violation.
   bool RunUntil(Instant deadline, absl::string_view wish,
                 absl::FunctionRef<bool()> done);
   void LetTimePassUntil(Instant end);
@@ -53,7 +54,7 @@ RunResult ProcessRun::Result() {
   const bool well = RunUntil(end, "", [] { return false; }) && GetWell();
   if (well) world_.trial().CheckFinal();
   const bool whole = well && !world_.findings().first().has_value();
-  // Servers that end with their world have not crashed.
+  // Detach the observer so that it does not see the final shutdown as crashes.
   trace_.SetObserver(nullptr);
   uint64_t committed = 0;
   for (NodeNumber i = 1; i <= world_.servers(); ++i) {
@@ -89,7 +90,8 @@ bool ProcessRun::RunUntil(Instant deadline, absl::string_view wish,
   return true;
 }
 
-// Servers that wait for nothing would let none pass.
+// Schedules an empty event at `end`. Without it, time would not advance if no
+// server had a timer.
 void ProcessRun::LetTimePassUntil(Instant end) {
   world_.queue().Schedule(end, kWorldOwner, {EventKind::kPhase}, [] {});
 }
@@ -143,13 +145,13 @@ Scenario ProcessSubject::Draw(uint64_t seed,
 absl::Status ProcessSubject::Check(const Scenario& scenario) const {
   if (scenario.options.spares > 0) {
     return absl::InvalidArgumentError(
-        "spares: only jaco's own clusters have servers that wait");
+        "spares is only supported for jaco's own clusters");
   }
   for (const Fault& fault : scenario.faults) {
     if (ProcessFaults::Includes(fault.kind)) continue;
     return absl::InvalidArgumentError(
         absl::StrCat("\"", FaultKindName(fault.kind),
-                     "\" is a fault of jaco's own clusters only"));
+                     "\" is only supported for jaco's own clusters"));
   }
   return CheckOperations(scenario.operations, plan_.trades(scenario.options));
 }

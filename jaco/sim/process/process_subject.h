@@ -1,4 +1,4 @@
-// Runs of servers of your own: all that jaco's clusters get.
+// Simulates your own servers with the same tools that jaco's clusters use.
 //
 //   std::unique_ptr<jaco::sim::Subject> jaco::sim::MakeSubject() {
 //     return std::make_unique<ProcessSubject>(MyPlan());
@@ -17,9 +17,9 @@
 
 namespace jaco::sim {
 
-// Faults for `options.fault_time`. Then everything heals, and within
-// `options.liveness_time` every operation must have ended, a new one, too, and
-// Trial::IsSettled be true.
+// A run injects faults for `options.fault_time` and then heals them all. Within
+// `options.liveness_time`, all pending operations and one new operation must
+// finish, and Trial::IsSettled must return true.
 class ProcessSubject final : public Subject {
  public:
   explicit ProcessSubject(Plan plan) : plan_(std::move(plan)) {}

@@ -12,10 +12,10 @@
 namespace jaco::sim {
 namespace {
 
-// A mistake of the servers of a test.
+// The bug that a test injects into its servers.
 enum class Mistake { kNone, kFails, kIsWrong, kNeverAnswers, kNeverSettles };
 
-// Counts what clients ask of it, on its disk.
+// A server that counts client requests on its disk.
 class Counter final : public Process {
  public:
   Counter(const ProcessContext& context, Mistake mistake)

@@ -4,14 +4,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
-#include "jaco/sim/stream.h"
+#include "jaco/sim/env/stream.h"
 #include "jaco/sim/text_trace.h"
 
 namespace jaco::sim {
 namespace {
 
 constexpr char kDataDirectory[] = "/data";
-// Until a server that stopped by itself is started again.
+// The delay before restarting a server that stopped by itself.
 constexpr Duration kRestartDelay = Milliseconds(100);
 
 bool IsSame(const Standing& a, const Standing& b) {
@@ -77,9 +77,11 @@ void ProcessWorld::OnFailed(Node& node, const absl::Status& status) {
   const NodeNumber number = node.computer.number();
   trace_.Note({EventKind::kFailed, number, kWorld,
                static_cast<uint32_t>(status.code())});
-  // A process may fail in its constructor, which is in no event of its own.
+  // A process may fail in its constructor, outside any event of its own. Post
+  // an event so that the failure is handled.
   node.computer.hardware().loop.Post([] {});
-  if (node.computer.IsDisksFault(status, /*waits_for_room=*/false)) return;
+  if (node.computer.IsExplainedByDiskFault(status, /*waits_for_room=*/false))
+    return;
   findings_.Report("server_failed",
                    absl::StrCat("node ", number, ": ", status.ToString()));
 }
@@ -111,7 +113,7 @@ bool ProcessWorld::Step() {
   if (!queue_.Pop(&event)) return false;
   Begin(event);
   event.task();
-  // Gone before its server may go down.
+  // Destroy the task before its server can go down.
   event.task = nullptr;
   if (event.label.node != kWorld) AfterEvent(node(event.label.node));
   return true;

@@ -1,5 +1,6 @@
-// Computers that run processes of anybody's: links, one queue, one clock. After
-// each event the trial looks at the server that the event touched.
+// Simulated computers that run user-supplied processes, connected by a network
+// and sharing one event queue and clock. After each event, the `Trial` checks
+// the server on which the event ran.
 
 #ifndef JACO_SIM_PROCESS_PROCESS_WORLD_H_
 #define JACO_SIM_PROCESS_PROCESS_WORLD_H_
@@ -13,11 +14,11 @@
 #include "absl/status/status.h"
 #include "jaco/base/time.h"
 #include "jaco/sim/checkers/findings.h"
-#include "jaco/sim/event_queue.h"
+#include "jaco/sim/env/event_queue.h"
+#include "jaco/sim/env/sim_computer.h"
+#include "jaco/sim/env/sim_network.h"
 #include "jaco/sim/process/process.h"
 #include "jaco/sim/process/trial.h"
-#include "jaco/sim/sim_computer.h"
-#include "jaco/sim/sim_network.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
 
@@ -25,19 +26,20 @@ namespace jaco::sim {
 
 class ProcessWorld {
  public:
-  // `trace` outlives the world.
+  // `trace` must outlive the world.
   ProcessWorld(uint64_t seed, const SwarmOptions& options, const Plan& plan,
                Trace& trace);
   ~ProcessWorld();
   ProcessWorld(const ProcessWorld&) = delete;
   ProcessWorld& operator=(const ProcessWorld&) = delete;
 
-  // Runs the next event. False when there is none.
+  // Runs the next event. Returns false if there is none.
   bool Step();
 
-  // For trials. Servers are numbered from 1 to servers().
+  // Returns the number of servers, which are numbered from 1. This and the
+  // following accessors are meant for `Trial` implementations.
   NodeNumber servers() const { return static_cast<NodeNumber>(nodes_.size()); }
-  // nullptr while it is down.
+  // Returns the server's process, or nullptr while the server is down.
   Process* process(NodeNumber number) {
     return nodes_[number - 1]->process.get();
   }
@@ -45,31 +47,33 @@ class ProcessWorld {
   const SwarmOptions& options() const { return options_; }
   uint64_t seed() const { return seed_; }
   Instant now() const { return queue_.now(); }
-  // Orders what happens in a run, for histories: the number of events so far.
+  // Returns the number of events so far, for use as a timestamp in histories.
   uint64_t moment() const { return trace_.events(); }
 
-  // The leader of the highest term, by Process::standing(); kWorld: nobody.
+  // Returns the leader with the highest term according to Process::standing(),
+  // or kWorld if there is no leader.
   NodeNumber Leader() const;
-  // As it was after the server's last event.
+  // Returns the server's state after its last event.
   const Standing& standing(NodeNumber number) const {
     return nodes_[number - 1]->standing;
   }
 
-  // A server that is up goes down, and comes up again after `down_for`.
+  // Crashes a running server and restarts it after `down_for`.
   void Crash(NodeNumber number, StopKind kind, Duration down_for);
-  // The same at its `operations`-th file operation from now on.
+  // Like `Crash`, but at the server's `operations`-th file operation from now.
   void CrashInJob(NodeNumber number, uint64_t operations, StopKind kind,
                   Duration down_for);
   void Pause(NodeNumber number);
   void Resume(NodeNumber number);
-  // Whatever is down comes up, whatever is paused goes on, links and disks are
-  // sound.
+  // Restarts all crashed servers, resumes paused servers, and heals all links
+  // and disks.
   void HealAll();
-  // Only the delay of links remains.
+  // Removes all network faults except the normal link delay.
   void CalmNetwork() { fabric_.Calm(); }
-  // All servers go down for good.
+  // Stops all servers permanently.
   void StopAll();
-  // Called after a server went down: its callbacks will not run.
+  // Sets a function to call after a server goes down. That server's pending
+  // callbacks will never run.
   void SetDownObserver(absl::AnyInvocable<void(NodeNumber)> observer) {
     down_observer_ = std::move(observer);
   }
@@ -82,7 +86,7 @@ class ProcessWorld {
     return nodes_[number - 1]->computer;
   }
   uint64_t crashes() const { return crashes_; }
-  // A line for each server.
+  // Returns a description with one line for each server.
   std::string DescribeNodes() const;
 
  private:
@@ -91,13 +95,13 @@ class ProcessWorld {
         : computer(site, number) {}
 
     SimComputer computer;
-    // In this order: the process ends before what it runs on.
+    // This order ensures that the process is destroyed before its environment.
     std::unique_ptr<SimNetwork> network;
     std::unique_ptr<ProcessContext> context;
     std::unique_ptr<Process> process;
     Standing standing;
     bool failed = false;
-    Duration down_for;  // of the next crash that comes by itself
+    Duration down_for;  // Downtime after the crash armed by CrashInJob.
     EventId restart = 0;
   };
 

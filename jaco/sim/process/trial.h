@@ -1,5 +1,5 @@
-// One run of servers of your own: how they are started, what clients do, and
-// what must hold.
+// Describes a run of your own servers: how to start them, what clients do, and
+// which invariants must hold.
 
 #ifndef JACO_SIM_PROCESS_TRIAL_H_
 #define JACO_SIM_PROCESS_TRIAL_H_
@@ -11,67 +11,69 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "jaco/sim/operations.h"
 #include "jaco/sim/process/process.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
+#include "jaco/sim/workload/operations.h"
 
 namespace jaco::sim {
 
 class ProcessWorld;
 
-// One attempt of a client at one server.
+// One attempt by a client to perform an operation on one server.
 struct Call {
-  // Names the operation: the same in each of its attempts.
+  // Identifies the operation. It is the same in every attempt.
   uint64_t operation = 0;
-  std::string what;  // as the trade has it
+  std::string what;  // The operation's name in its `Trade`.
   uint32_t client = 0;
-  uint64_t draw = 0;  // decides the details; the same in each attempt
+  uint64_t draw = 0;  // Seeds the details. It is the same in every attempt.
   int attempt = 1;
 };
 
-// Destroyed before the world, after all processes.
+// The state of one run. It is destroyed after all processes and before the
+// world.
 class Trial {
  public:
-  // True: the operation is over. False: the client tries again, mostly at
-  // another server. It also does so when it hears nothing for
-  // SwarmOptions::client_timeout, or when the server goes down. Returns whether
-  // the client still waited: it does not hear the answer of an attempt that it
-  // has given up.
+  // Responds to a call. Pass true if the operation is complete, or false to
+  // make the client retry, usually on another server. The client also retries
+  // after SwarmOptions::client_timeout or when the server goes down. Returns
+  // true if the client was still waiting; a client ignores the response to an
+  // attempt that it has abandoned.
   using Done = absl::AnyInvocable<bool(bool over)>;
 
   virtual ~Trial() = default;
 
-  // Starts a server, as its program's main() does.
+  // Starts a server, as the main() of the real program would.
   virtual std::unique_ptr<Process> Start(const ProcessContext& context) = 0;
 
-  // A client calls `server`, which Start has made. `done` runs at once, later
-  // or never.
+  // Handles a client call to `server`, which `Start` created. `done` may be
+  // called immediately, later or never.
   virtual void Handle(const Call& call, Process& server, Done done) = 0;
 
-  // Runs after each event of a server. Says what is wrong to
+  // Checks invariants after each event of a server. Report violations to
   // ProcessWorld::findings().
   virtual void Check(NodeNumber /*node*/, Process& /*server*/) {}
 
-  // Faults are over, all servers are up and every client has its answer:
-  // whether all is well. This has to come true within
-  // SwarmOptions::liveness_time.
+  // Returns true if the system has recovered. Called once the faults have
+  // stopped, all servers are up and every client has its response. It must
+  // return true within SwarmOptions::liveness_time.
   virtual bool IsSettled() { return true; }
 
-  // Runs once, at the end of a run in which nothing was wrong.
+  // Runs final checks once, at the end of a run that had no violation.
   virtual void CheckFinal() {}
 };
 
-// All that the simulator has to know of servers of your own.
+// Everything that the simulator needs to know about your servers.
 struct Plan {
-  std::string name;  // as "bank accounts"
-  // Clients and what they do. Appended to only: seeds keep their meaning.
+  std::string name;  // For example "bank accounts".
+  // Returns the kinds of clients and their operations. Only append to the list,
+  // so that existing seeds keep their meaning.
   std::function<std::vector<Trade>(const SwarmOptions&)> trades;
-  // Begins a run; the world outlives the trial.
+  // Creates the `Trial` for a run. The world outlives the trial.
   std::function<std::unique_ptr<Trial>(ProcessWorld&)> begin;
-  // Changes what was drawn for a seed; null: nothing.
+  // Adjusts the options generated for a seed. May be null.
   std::function<void(SwarmOptions&)> adjust;
-  // Says what is in a frame between servers, for people; null: nothing.
+  // Returns a human-readable description of a frame. May be null.
   Trace::FrameText frame_text = nullptr;
 };
 

@@ -1,4 +1,4 @@
-// The invariants that checkers watch over, in words for a reader of reports.
+// Plain descriptions of the checkers' invariants, shown in reports.
 
 #ifndef JACO_SIM_REPORT_INVARIANTS_H_
 #define JACO_SIM_REPORT_INVARIANTS_H_
@@ -7,8 +7,9 @@
 
 namespace jaco::sim {
 
-// "At most one node leads in a term." for "election_safety". Empty: `invariant`
-// is not known, as one of somebody else's checkers.
+// Returns a sentence that describes `invariant`, such as "At most one node
+// leads in a term." for "election_safety". Returns an empty string for an
+// unknown invariant, such as one from a user's checker.
 absl::string_view InvariantSentence(absl::string_view invariant);
 
 }  // namespace jaco::sim

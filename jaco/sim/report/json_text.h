@@ -1,4 +1,4 @@
-// JSON that may stand within HTML.
+// JSON output that is safe to embed in HTML.
 
 #ifndef JACO_SIM_REPORT_JSON_TEXT_H_
 #define JACO_SIM_REPORT_JSON_TEXT_H_
@@ -9,9 +9,9 @@
 
 namespace jaco::sim {
 
-// Appends `text` as a JSON string. Whatever is in it, the result has no "<",
-// "&" or control character, so that it cannot end the element that it is in.
-// Bytes that are not UTF-8 stay: browsers show U+FFFD for them.
+// Appends `text` as a JSON string. The result never contains "<", "&" or a
+// control character, so it cannot close the enclosing HTML element. Invalid
+// UTF-8 is copied unchanged, and browsers show it as U+FFFD.
 void AppendJsonString(std::string& json, absl::string_view text);
 
 }  // namespace jaco::sim

@@ -9,7 +9,7 @@
 namespace jaco::sim {
 namespace {
 
-// Landmarks explain later moments: who was there, and what was done to them.
+// Returns true for events that explain later ones: starts, stops and faults.
 bool IsLandmark(const EventLabel& label) {
   switch (label.kind) {
     case EventKind::kStrike:
@@ -42,7 +42,8 @@ void Recorder::OnStanding(NodeNumber node, const Standing& now) {
   if (repairing_.contains(node)) standing_->role = "in repair";
 }
 
-// Servers say it in their logs; to the protocol they are followers.
+// Tracks which servers are under repair. Only their log messages show this,
+// because Raft sees them as followers.
 void Recorder::NoteRepair(const TraceLine& line) {
   const NodeNumber node = line.label.node;
   if (line.label.kind == EventKind::kStart) repairing_.erase(node);
@@ -90,7 +91,7 @@ void Recorder::Leave(RecordedLine line) {
   if (IsLandmark(line.label)) AddLandmark(std::move(line));
 }
 
-// The last one is kept by all means: it holds at the beginning of the window.
+// Always keeps a node's latest state, which holds at the start of the window.
 void Recorder::LeaveStanding(RecordedLine line) {
   const auto [place, first] = stood_.try_emplace(line.label.node, line);
   if (first || ShowsChange(*place->second.standing, *line.standing)) {

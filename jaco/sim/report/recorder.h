@@ -1,5 +1,6 @@
-// Keeps what an observer is told, for a report: the last part of a run line by
-// line, and from before that only what explains it.
+// Records a run for a report. The last part of the run is kept line by line.
+// From earlier parts only landmarks are kept, which are the events that explain
+// later ones.
 
 #ifndef JACO_SIM_REPORT_RECORDER_H_
 #define JACO_SIM_REPORT_RECORDER_H_
@@ -14,40 +15,41 @@
 #include <vector>
 
 #include "jaco/base/time.h"
-#include "jaco/sim/event.h"
+#include "jaco/sim/env/event.h"
 #include "jaco/sim/observer.h"
 
 namespace jaco::sim {
 
 struct RecordLimits {
-  // Landmarks apart, lines outside this time are left out.
+  // Lines outside this time range are dropped, except for landmarks.
   Instant from;
   Instant until = Instant::Never();
-  // The number of events at the end of that time that are kept whole.
+  // The number of events at the end of the time range that are kept in full.
   uint64_t events_max = 50'000;
-  // Limits what events with very many lines take.
+  // Bounds the memory used by events that have very many lines.
   size_t lines_max = 1'000'000;
-  // Crashes, faults, new leaders and the like from before; the oldest go first.
+  // The maximum number of earlier landmarks, such as crashes, faults and new
+  // leaders. The oldest are dropped first.
   size_t landmarks_max = 20'000;
-  size_t text_bytes_max = 1'000;  // of a line
+  size_t text_bytes_max = 1'000;  // Per line.
 };
 
 struct RecordedLine {
-  uint64_t number = 0;  // of the line in the run
+  uint64_t number = 0;  // Position of the line in the run.
   uint64_t event = 0;
   Instant at;
   EventLabel label;
   uint64_t frame = 0;
-  std::string text;                  // left empty where there is a standing
-  std::optional<Standing> standing;  // of a kState line
+  std::string text;                  // Empty if `standing` is set.
+  std::optional<Standing> standing;  // Set for kState lines.
 };
 
 struct RunRecord {
-  std::vector<RecordedLine> lines;  // in order
-  // All lines from this event on are there; before it, landmarks only.
+  std::vector<RecordedLine> lines;  // In trace order.
+  // All lines from this event on are present. Earlier lines are landmarks.
   uint64_t first_event = 0;
-  Instant since;  // the time of that event
-  // Whether lines are missing before or after that part.
+  Instant since;  // The time of first_event.
+  // True if lines were dropped before or after the fully recorded part.
   bool cut_before = false;
   bool cut_after = false;
 };
@@ -59,7 +61,7 @@ class Recorder final : public Observer {
   void OnLine(const TraceLine& line) override;
   void OnStanding(NodeNumber node, const Standing& now) override;
 
-  // The recorder is empty afterwards.
+  // Returns the record and leaves the recorder empty.
   RunRecord Take();
 
  private:
@@ -71,11 +73,11 @@ class Recorder final : public Observer {
 
   const RecordLimits limits_;
   uint64_t lines_ = 0;
-  std::optional<Standing> standing_;  // of the kState line to come
+  std::optional<Standing> standing_;  // For the next kState line.
   std::set<NodeNumber> repairing_;
   std::deque<RecordedLine> window_;
   std::deque<RecordedLine> landmarks_;
-  // Each node's last line of its kind that has left the window.
+  // Each node's last kState line that has left the window.
   std::map<NodeNumber, RecordedLine> stood_;
   bool cut_before_ = false;
   bool cut_after_ = false;

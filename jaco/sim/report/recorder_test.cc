@@ -63,7 +63,7 @@ TEST(RecorderTest, KnowsWhereNodesStoodBeforeTheWindow) {
   Stand(recorder, 3, "leader", 2);
   Stand(recorder, 4, "leader", 3);
   recorder.OnLine(Line(5, EventKind::kTimer));
-  // Changes of the role, and the last one before the window.
+  // Role changes are kept, as is the last state before the window.
   EXPECT_THAT(Events(recorder.Take()), ElementsAre(1, 2, 4, 5));
 }
 

@@ -14,7 +14,7 @@ struct PageFile {
   absl::string_view text;
 };
 
-// Scripts in the order in which they need each other.
+// The files of the page. Scripts are listed in dependency order.
 constexpr PageFile kPageFiles[] = {
 #include "jaco/sim/report/page_files.inc"
 };
@@ -27,7 +27,7 @@ std::string FilesThatEndWith(absl::string_view suffix) {
   return text;
 }
 
-// Replaces the one place that says so.
+// Replaces the single occurrence of `mark` in `page` with `text`.
 void Fill(std::string& page, absl::string_view mark, absl::string_view text) {
   const size_t place = page.find(mark.data(), 0, mark.size());
   JACO_CHECK(place != std::string::npos);

@@ -1,4 +1,4 @@
-// The page of a report: one file that needs no other and asks nobody.
+// The HTML page of a report: a single file that makes no network requests.
 
 #ifndef JACO_SIM_REPORT_REPORT_PAGE_H_
 #define JACO_SIM_REPORT_REPORT_PAGE_H_
@@ -9,7 +9,7 @@
 
 namespace jaco::sim {
 
-// The page with the data of RunJson in it.
+// Returns the page with the output of RunJson embedded.
 std::string ReportPage(absl::string_view run_json);
 
 }  // namespace jaco::sim

@@ -14,7 +14,7 @@
 namespace jaco::sim {
 namespace {
 
-// Appends `"name":` to an object that is not closed yet.
+// Appends `"name":` to an open JSON object.
 void AppendName(std::string& json, absl::string_view name) {
   if (json.back() != '{') json += ',';
   AppendJsonString(json, name);
@@ -51,7 +51,7 @@ class Column {
     if (!numbers_.empty()) numbers_ += ',';
     absl::StrAppend(&numbers_, value);
   }
-  // For values that mostly grow by little.
+  // Adds the difference from the previous value, for slowly growing values.
   void AddDifference(uint64_t value) {
     if (!numbers_.empty()) numbers_ += ',';
     absl::StrAppend(&numbers_, static_cast<int64_t>(value - last_));
@@ -81,10 +81,10 @@ class LineColumns {
   size_t AddText(absl::string_view text);
 
   Column event_, micros_, kind_, node_, peer_, amount_, frame_, text_;
-  Column numbers_;    // of all texts, one after the other
-  Column standings_;  // seven numbers each
+  Column numbers_;    // The numbers of all texts, concatenated.
+  Column standings_;  // Seven numbers for each `Standing`.
   TextTable texts_;
-  std::set<uint64_t> sent_;  // frames whose text is there
+  std::set<uint64_t> sent_;  // Frames whose text is already stored.
 };
 
 void LineColumns::Add(const RecordedLine& line) {
@@ -95,7 +95,7 @@ void LineColumns::Add(const RecordedLine& line) {
   peer_.Add(line.label.peer);
   amount_.Add(line.label.amount);
   frame_.Add(line.frame);
-  // A frame that arrives has the text with which it was sent.
+  // Store a frame's text only once, because it is the same on arrival.
   const bool known = line.frame != 0 && !sent_.insert(line.frame).second;
   text_.Add(AddText(known ? "" : line.text));
   if (line.standing.has_value()) AddStanding(line);

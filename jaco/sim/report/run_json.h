@@ -1,4 +1,4 @@
-// A recorded run as the data of a report's page.
+// Encodes a recorded run as the JSON data of a report page.
 
 #ifndef JACO_SIM_REPORT_RUN_JSON_H_
 #define JACO_SIM_REPORT_RUN_JSON_H_
@@ -12,13 +12,13 @@
 namespace jaco::sim {
 
 struct RunHeading {
-  std::string name;     // "seed 7" or a file
-  std::string version;  // of the program
-  std::string command;  // runs it again
+  std::string name;     // For example "seed 7", or a file name.
+  std::string version;  // Version of the program.
+  std::string command;  // The command that reproduces the run.
 };
 
-// One object. page/data.js says what it has; columns of numbers hold the lines,
-// most of them as differences from the line before.
+// Returns one JSON object, described in page/data.js. Trace lines are stored as
+// columns of numbers, mostly as differences from the previous line.
 std::string RunJson(const RunHeading& heading, const Scenario& scenario,
                     const RunResult& result, const RunRecord& record);
 

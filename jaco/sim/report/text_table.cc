@@ -11,7 +11,7 @@ bool IsDigit(char c) {
   return absl::ascii_isdigit(static_cast<unsigned char>(c));
 }
 
-// The digits that `text` begins with.
+// Returns the digits at the start of `text`.
 absl::string_view LeadingDigits(absl::string_view text) {
   size_t size = 0;
   while (size < text.size() && IsDigit(text[size])) ++size;

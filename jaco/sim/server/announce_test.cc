@@ -9,9 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/token/token_state.h"
 #include "jaco/base/error.h"
 #include "jaco/base/prng.h"
-#include "jaco/resources/token/token_state.h"
 #include "jaco/server/operator_api.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 

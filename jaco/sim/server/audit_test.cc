@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/server/audit_api.h"
+#include "jaco/ops/audit/audit_api.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
 namespace jaco::server {

@@ -1,5 +1,5 @@
-// The leader keeps the voters right (server/autopilot.h). Names sort as numbers
-// do.
+// The leader keeps the voters right (cluster/membership/autopilot.h). Names
+// sort as numbers do.
 
 #include <string>
 #include <vector>
@@ -8,8 +8,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/voter_policy.h"
 #include "jaco/fsm/command.pb.h"
-#include "jaco/server/membership/voter_policy.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
 namespace jaco::server {

@@ -12,9 +12,10 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/app/state_resources.h"
+#include "jaco/auth/token/token_state.h"
 #include "jaco/base/error.h"
-#include "jaco/resources/backup/backup_format.h"
-#include "jaco/resources/token/token_state.h"
+#include "jaco/ops/backup/backup_format.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
 namespace jaco::server {
@@ -114,7 +115,7 @@ class BackupTest : public TokenJoinTest {
   }
 
   fsm::ClusterState StateOf(const std::string& archive) {
-    fsm::ClusterState state;
+    fsm::ClusterState state = fsm::NewClusterState();
     const auto content = DecodeBackup(archive);
     EXPECT_TRUE(content.ok()) << content.status();
     EXPECT_TRUE(state.RestoreSnapshot(content->state).ok());
@@ -411,7 +412,7 @@ TEST_F(BackupTest, AStaleSnapshotNeedsNoLeader) {
     }
     const auto content = DecodeBackup(save(Caller::Local(), /*stale=*/true));
     ASSERT_TRUE(content.ok()) << content.status();
-    fsm::ClusterState state;
+    fsm::ClusterState state = fsm::NewClusterState();
     ASSERT_TRUE(state.RestoreSnapshot(content->state).ok());
     EXPECT_EQ(state.Get<fsm::TokenState>().tokens().count("kept"), 1u);
   }

@@ -1,7 +1,7 @@
 // A cluster by way of Redis' bootstrap API: founded with a password, joined by
 // it, brought back from a file, and all of that cut off anywhere.
 
-#include "jaco/server/redis/bootstrap_api.h"
+#include "jaco/ops/redis/bootstrap_api.h"
 
 #include <functional>
 #include <map>
@@ -13,13 +13,13 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/role/role_service.h"
+#include "jaco/auth/role/role_state.pb.h"
+#include "jaco/auth/user/password_join.pb.h"
+#include "jaco/auth/user/user_api.h"
+#include "jaco/auth/user/user_state.h"
 #include "jaco/base/error.h"
-#include "jaco/resources/role/role_service.h"
-#include "jaco/resources/role/role_state.pb.h"
-#include "jaco/resources/user/user_state.h"
-#include "jaco/server/security/password_join.pb.h"
-#include "jaco/server/security/sealed_file.h"
-#include "jaco/server/user_api.h"
+#include "jaco/server/crypto/sealed_file.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
 namespace jaco::server {

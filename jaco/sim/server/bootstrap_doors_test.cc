@@ -9,9 +9,9 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/server/formation/bootstrap_record.h"
+#include "jaco/cluster/formation/bootstrap_record.h"
+#include "jaco/ops/redis/bootstrap_api.h"
 #include "jaco/server/operator_api.h"
-#include "jaco/server/redis/bootstrap_api.h"
 #include "jaco/sim/server/testing/bootstrap_cluster.h"
 
 namespace jaco::server {
@@ -133,7 +133,7 @@ TEST_F(BootstrapDoorsTest, WhoHasAcceptedAFounderRestoresNothing) {
   Run(Seconds(2));
   const BootstrapStatus status = StatusOf(2);
   EXPECT_EQ(status.state, BootstrapState::kError);
-  EXPECT_THAT(status.error_message, HasSubstr("agreed that n1 founds"));
+  EXPECT_THAT(status.error_message, HasSubstr("agreed that n1 bootstraps"));
   ExpectNoCluster(2);
 }
 

@@ -12,9 +12,9 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/server/formation/bootstrap_record.h"
-#include "jaco/server/formation/founding_parts.h"
-#include "jaco/server/security/keyring.h"
+#include "jaco/cluster/formation/bootstrap_record.h"
+#include "jaco/cluster/formation/initial_members.h"
+#include "jaco/server/crypto/keyring.h"
 #include "jaco/sim/server/testing/bootstrap_cluster.h"
 
 namespace jaco::server {
@@ -222,7 +222,7 @@ TEST_F(BootstrapTest, OlderServersGetInToo) {
   }
 }
 
-class FoundingMembers : public testing::Test {
+class FoundingMembers : public ::testing::Test {
  protected:
   static HelloResponse Accepted(int number) {
     HelloResponse answer;
@@ -236,7 +236,7 @@ class FoundingMembers : public testing::Test {
   // The numbers of those that vote with server 1.
   static std::string Chosen(const std::vector<HelloResponse>& accepted) {
     std::string chosen;
-    for (const FoundingMember& member : ChooseFoundingMembers(
+    for (const InitialMember& member : ChooseInitialMembers(
              {raft::NodeId(1), "n1", "10.0.0.1:7001"}, accepted)) {
       absl::StrAppend(&chosen, member.id.value());
     }
@@ -380,7 +380,7 @@ TEST_F(BootstrapTest, TwoServersAtOneAddress) {
   EXPECT_EQ(ClusterIds().size(), 0u) << AllProgress();
   for (const NodeNumber node : {1, 2, 3}) {
     EXPECT_THAT(Progress(node),
-                HasSubstr("both say that peers reach them at 10.0.2.15:7001"));
+                HasSubstr("both advertise the address 10.0.2.15:7001"));
   }
 }
 
@@ -503,7 +503,8 @@ TEST_F(BootstrapTest, WhoWasAcceptedFounds) {
   EXPECT_EQ(ClusterIds().size(), 0u);
   int waiting = 0;
   for (const auto& [node, process] : processes_) {
-    if (!absl::StrContains(Progress(node), "which was to found")) continue;
+    if (!absl::StrContains(Progress(node), "which was chosen to bootstrap"))
+      continue;
     ++waiting;
     EXPECT_EQ(Init(node), "conflict");
   }
@@ -564,8 +565,8 @@ TEST_F(BootstrapTest, ATokenThatIsKeptIsSealed) {
   Start(2);
   Run(Seconds(1));
   EXPECT_THAT(Progress(2),
-              HasSubstr("/data/bootstrap: the join token is sealed; "
-                        "seal_key_file must name the key"));
+              HasSubstr("/data/bootstrap: the join token is encrypted; "
+                        "set seal_key_file to the key file"));
   EXPECT_EQ(Init(2), "validation_failed");
 
   seal_key_ = seal_key;
@@ -644,7 +645,7 @@ TEST_F(BootstrapTest, ADamagedRecordTakesNoPart) {
   for (NodeNumber node = 1; node <= 3; ++node) Start(node);
   Run(Seconds(5));
   EXPECT_EQ(ClusterIds().size(), 0u);
-  EXPECT_THAT(Progress(1), HasSubstr("/data/bootstrap: the file is damaged"));
+  EXPECT_THAT(Progress(1), HasSubstr("/data/bootstrap: the file is corrupt"));
   // Not by hand either: it may have agreed on somebody.
   EXPECT_EQ(Init(1), "data_loss");
   EXPECT_EQ(At(1).lifecycle(), Lifecycle::kUninitialized);

@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/app/server.h"
 #include "jaco/base/error.h"
+#include "jaco/server/crypto/secrets.h"
 #include "jaco/server/operator_api.h"
-#include "jaco/server/security/secrets.h"
-#include "jaco/server/server.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
 namespace jaco::server {
@@ -49,7 +49,7 @@ class CertificatesTest : public JoiningClusterTest {
     const NodeNumber leader = Leader();
     ASSERT_NE(leader, 0);
     Issue(1);
-    EXPECT_THAT(acknowledged_, testing::Contains(absl::StrCat("t", issued_)));
+    EXPECT_THAT(acknowledged_, ::testing::Contains(absl::StrCat("t", issued_)));
     Run(Seconds(2));
     for (const auto& [node, process] : processes_) {
       EXPECT_EQ(At(node).raft()->leader(), At(leader).raft()->id())
@@ -261,7 +261,7 @@ TEST_F(CertificatesTest, ACertificateOfTheFutureIsSoonReplaced) {
   for (const NodeNumber node : {NodeNumber{1}, NodeNumber{2}}) {
     Jump(node, -3600);
   }
-  EXPECT_THAT(At(2).Status().certificate, HasSubstr("is good from"));
+  EXPECT_THAT(At(2).Status().certificate, HasSubstr("is valid from"));
   Run(Seconds(12));
   EXPECT_EQ(At(2).Status().certificate, "");
 }
@@ -339,11 +339,11 @@ TEST_F(CertificatesTest, WhoCannotRenewAloneIsLetIn) {
   Start(4);
   Run(Seconds(5));
   EXPECT_THAT(At(4).Status().certificate,
-              AllOf(HasSubstr("is good from 2023-11-14 to 2024-11-13 only"),
+              AllOf(HasSubstr("is valid from 2023-11-14 to 2024-11-13 only"),
                     HasSubstr("jaco node remove")));
   EXPECT_THAT(
       processes_.at(4)->logger.errors,
-      testing::Contains(HasSubstr("the certificate of this server is")));
+      ::testing::Contains(HasSubstr("the certificate of this server is")));
   fabric_.HealAll();
   Run(Seconds(10));
   ExpectWell();
@@ -362,7 +362,7 @@ TEST_F(CertificatesTest, AMemberWithoutItsSecretsSaysSo) {
   const auto problem =
       AllOf(HasSubstr("/data/node/secrets is missing"),
             HasSubstr("Put the file back"), HasSubstr("`jaco node remove`"));
-  EXPECT_THAT(processes_.at(3)->logger.errors, testing::Contains(problem));
+  EXPECT_THAT(processes_.at(3)->logger.errors, ::testing::Contains(problem));
   Run(Seconds(10));
   EXPECT_THAT(At(3).Status().certificate, problem);
   EXPECT_EQ(At(1).Status().certificate, "");

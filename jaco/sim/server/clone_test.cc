@@ -1,6 +1,6 @@
-// A data directory is cloned, and both servers run: two processes with one id,
-// of which one may count. What is acknowledged is on a majority of the servers
-// that there really are.
+// Tests a cloned data directory where both servers run. The two processes have
+// the same ID, and only one of them may count. Every acknowledged entry must be
+// on a majority of the real servers.
 //
 //   JACO_SEEDS=1..5000 bazel run //jaco/sim/server:clone_test
 
@@ -29,13 +29,14 @@ constexpr NodeNumber kClone = kNodes;
 
 class CloneTest : public ClusterTest {
  protected:
-  // The disk as it is this moment, in another machine.
+  // Starts another machine from a copy of the node's current disk.
   void Clone(NodeNumber node) {
     files_[kClone] = files_[node]->Clone();
     Start(kClone);
   }
 
-  // The number of servers that hold the entry durably, the clone aside.
+  // Returns the number of servers that have persisted the entry, excluding the
+  // clone.
   int Copies(raft::LogIndex index) {
     int copies = 0;
     for (NodeNumber node = 1; node <= servers_; ++node) {
@@ -53,7 +54,7 @@ class CloneTest : public ClusterTest {
     durable_[node] = Durable(node);
     PowerLoss(node);
   }
-  // Through whoever leads, be it the clone.
+  // Writes through the current leader, even if that is the clone.
   void Write() {
     const NodeNumber leader = Leader();
     if (leader == 0) return;
@@ -69,7 +70,7 @@ class CloneTest : public ClusterTest {
   }
 
   int servers_ = 3;
-  std::map<NodeNumber, raft::LogIndex> durable_;  // of those that are down
+  std::map<NodeNumber, raft::LogIndex> durable_;  // For servers that are down.
 };
 
 TEST_F(CloneTest, TheCloneIsRefusedAndEverybodySaysSo) {
@@ -79,9 +80,10 @@ TEST_F(CloneTest, TheCloneIsRefusedAndEverybodySaysSo) {
   for (const NodeNumber node : {1, 2}) {
     const StatusResponse status = At(node).Status();
     ASSERT_EQ(status.conflicts.size(), 1u) << int{node};
-    EXPECT_THAT(status.conflicts[0],
-                HasSubstr("two servers run as n3: the one at node 3 counts, "
-                          "the one at node 9 is refused"));
+    EXPECT_THAT(
+        status.conflicts[0],
+        HasSubstr("two servers run as n3: the one at node 3 is accepted, "
+                  "the one at node 9 is refused"));
   }
   EXPECT_TRUE(At(3).Status().conflicts.empty());
   ASSERT_EQ(At(kClone).Status().conflicts.size(), 1u);
@@ -97,13 +99,13 @@ TEST_F(CloneTest, TheCloneIsRefusedAndEverybodySaysSo) {
     EXPECT_EQ(server.healthy, server.id != 3);
     EXPECT_EQ(server.conflict.empty(), server.id != 3);
   }
-  // The clone is gone.
+  // Stop the clone.
   PowerLoss(kClone);
   Run(Seconds(31));
   EXPECT_TRUE(At(1).Status().conflicts.empty());
 }
 
-// Which needs nobody to lead, and to commit.
+// A sole voter needs no other server to become leader and commit.
 TEST_F(CloneTest, TheCloneOfTheOnlyVoterAcknowledgesNothing) {
   policy_ = true;
   Found(1);
@@ -143,7 +145,8 @@ TEST_F(CloneTest, AServerThatRestartsIsNoClone) {
   }
 }
 
-// With one of three gone, the other two are the majority: not one and a clone.
+// With one of three servers down, a majority needs both of the others. One
+// server and its clone are not enough.
 TEST_F(CloneTest, ACloneMakesNoMajority) {
   Found(3);
   Clone(3);
@@ -176,8 +179,8 @@ class CloneSwarmTest : public CloneTest {
       Start(cloned);
     }
     Clone(cloned);
-    // A server that dies before it was heard beside its clone is replaced by
-    // it.
+    // Spare the cloned server at first. If it crashed before its peers saw both
+    // it and the clone, the clone would replace it.
     for (int i = 0; i < 30; ++i) Strike(cloned);
     Run(Seconds(2));
     for (int i = 0; i < 60; ++i) Strike(0);
@@ -193,7 +196,7 @@ class CloneSwarmTest : public CloneTest {
     Run(prng_.Between(Milliseconds(1), Milliseconds(150)));
     if (!prng_.Chance(1, 3) || node == spared) return;
     if (!processes_.contains(node)) return Start(node);
-    // A majority stays up.
+    // Keep a majority running.
     if (2 * (Down() + 1) < servers_) Crash(node);
   }
   int Down() const {

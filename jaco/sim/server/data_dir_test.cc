@@ -1,4 +1,4 @@
-#include "jaco/server/lifecycle/data_dir.h"
+#include "jaco/server/node/data_dir.h"
 
 #include <cstdint>
 #include <memory>
@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
 #include "jaco/raft/types.h"
-#include "jaco/sim/sim_file_system.h"
+#include "jaco/sim/env/sim_file_system.h"
 #include "jaco/storage/identity.h"
 #include "jaco/storage/raft_log.h"
 

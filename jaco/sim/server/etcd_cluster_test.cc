@@ -1,4 +1,4 @@
-// The view that etcd's clients have of real servers.
+// Tests how etcd clients see a cluster of real servers.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,12 +10,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "jaco/app/server_cluster.h"
+#include "jaco/auth/role/role_service.h"
+#include "jaco/auth/role/role_state.h"
 #include "jaco/env/seeded_entropy.h"
-#include "jaco/etcd/error.h"
-#include "jaco/etcd/proto/admin.pb.h"
-#include "jaco/resources/role/role_service.h"
-#include "jaco/resources/role/role_state.h"
-#include "jaco/server/etcd/server_cluster.h"
+#include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/proto/error.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
 namespace jaco::server {
@@ -29,7 +29,7 @@ class EtcdClusterTest : public ClusterTest {
   EtcdClusterTest() {
     policy_ = true;
     Found(3);
-    // The third one does not say where it is.
+    // The third server advertises no URLs.
     for (NodeNumber node = 1; node <= 2; ++node) {
       const std::string host = absl::StrCat("http://10.0.0.", int{node});
       At(node).SetEtcdUrls({.clients = {"http://0.0.0.0:2379", host + ":4001"},
@@ -92,7 +92,7 @@ TEST_F(EtcdClusterTest, NamesMembersAndTheirUrls) {
                           absl::StrCat("http://10.0.0.", other, ":4001")));
 }
 
-// Member 2 comes as a server that was announced by MemberAdd.
+// Member 2 joins after it was announced with MemberAdd.
 TEST_F(EtcdClusterTest, AServerTakesThePlaceThatWasHeldForIt) {
   ServerCluster cluster = ClusterOf(leader_);
   etcdserverpb::Member member;

@@ -12,9 +12,9 @@
 #include "jaco/base/error.h"
 #include "jaco/base/logger.h"
 #include "jaco/base/prng.h"
-#include "jaco/sim/event_queue.h"
-#include "jaco/sim/sim_clock.h"
-#include "jaco/sim/sim_event_loop.h"
+#include "jaco/sim/env/event_queue.h"
+#include "jaco/sim/env/sim_clock.h"
+#include "jaco/sim/env/sim_event_loop.h"
 
 namespace jaco::server {
 namespace {

@@ -16,10 +16,10 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/server/membership/voter_policy.h"
+#include "jaco/cluster/membership/voter_policy.h"
+#include "jaco/sim/env/sim_join_peer.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 #include "jaco/sim/server/testing/seeds.h"
-#include "jaco/sim/sim_join_peer.h"
 
 namespace jaco::server {
 namespace {

@@ -8,9 +8,9 @@
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/server/membership/join_peer.h"
+#include "jaco/server/crypto/secrets.h"
+#include "jaco/server/join_peer.h"
 #include "jaco/server/operator_api.h"
-#include "jaco/server/security/secrets.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
 namespace jaco::server {

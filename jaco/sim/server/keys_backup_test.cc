@@ -1,5 +1,5 @@
-// A cluster's keys leave in an archive while they change, and come back into a
-// new cluster.
+// Tests backing up keys while they change, and restoring them into a new
+// cluster.
 
 #include <map>
 #include <memory>
@@ -11,9 +11,9 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/resources/backup/backup_format.h"
-#include "jaco/server/keys/raft_keys.h"
-#include "jaco/server/security/parted_archive.h"
+#include "jaco/kv/service/replicated_kv.h"
+#include "jaco/ops/backup/backup_format.h"
+#include "jaco/server/crypto/parted_archive.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
 namespace jaco::server {
@@ -39,7 +39,7 @@ class KeysBackupTest : public TokenJoinTest {
               "ok");
   }
 
-  // The answer, which comes within some seconds.
+  // Waits a few seconds at most for the response to `call`, and returns it.
   template <typename Response, typename Call>
   absl::StatusOr<Response> Await(Call call) {
     auto answer = std::make_shared<std::optional<absl::StatusOr<Response>>>();
@@ -98,7 +98,7 @@ class KeysBackupTest : public TokenJoinTest {
     for (const auto& kv : range.kvs()) values[kv.key()] = kv.value();
     return values;
   }
-  // Covers the keys with their values, versions and revisions.
+  // Returns a hash of the keys with their values, versions and revisions.
   uint32_t Hash(NodeNumber node) {
     const auto hash = Await<etcdserverpb::HashKVResponse>(
         [&](auto done) { At(node).keys().Hash(0, std::move(done)); });
@@ -106,7 +106,7 @@ class KeysBackupTest : public TokenJoinTest {
     return hash.ok() ? hash->hash() : 0;
   }
 
-  // `between` runs before each piece is taken.
+  // Reads the whole archive, calling `between` before each chunk.
   template <typename Between>
   std::string Take(ByteSource& parts, Between between) {
     std::string archive;
@@ -129,7 +129,8 @@ class KeysBackupTest : public TokenJoinTest {
     return Take(*BeginBackup(node).parts, [] {});
   }
 
-  // In pieces of `step` bytes; "ok" or the code.
+  // Restores `archive` in chunks of `step` bytes. Returns "ok" or the error
+  // code.
   std::string Restore(NodeNumber node, absl::string_view archive, size_t step) {
     for (size_t at = 0; at < archive.size(); at += step) {
       const auto response = Await<RestoreResponse>([&](auto done) {
@@ -147,7 +148,7 @@ class KeysBackupTest : public TokenJoinTest {
     return "ok";
   }
 
-  Values written_;  // what was acknowledged last
+  Values written_;  // The last acknowledged value of each key.
 };
 
 TEST_F(KeysBackupTest, ComeBackWithRevisionsVersionsAndLeases) {
@@ -173,9 +174,9 @@ TEST_F(KeysBackupTest, ComeBackWithRevisionsVersionsAndLeases) {
               before.kvs(i).SerializeAsString());
   }
   EXPECT_EQ(after.header().revision(),
-            before.header().revision() + RowsIntake::kSkippedRevisions);
+            before.header().revision() + KvRestorer::kSkippedRevisions);
   EXPECT_GT(TimeToLive(4, 7), 20);
-  // The cluster goes on, starts again, and grows.
+  // The restored cluster accepts writes, restarts and adds members.
   PutSoon(4, "new", "1");
   Run(Seconds(1));
   PowerLoss(4);
@@ -193,8 +194,8 @@ TEST_F(KeysBackupTest, ComeBackWithRevisionsVersionsAndLeases) {
   EXPECT_EQ(TimeToLive(4, 7), -1);
 }
 
-// Keys change all the time, and servers crash: the archive has at least what
-// was acknowledged before, and one moment of all keys.
+// Keys change continuously and servers crash. The archive must be a consistent
+// snapshot that includes every write acknowledged before the backup.
 TEST_F(KeysBackupTest, AreOfOneMomentUnderWritesAndCrashes) {
   for (uint64_t seed = 1; seed <= 3; ++seed) {
     SCOPED_TRACE(seed);
@@ -203,7 +204,7 @@ TEST_F(KeysBackupTest, AreOfOneMomentUnderWritesAndCrashes) {
     written_.clear();
     FoundWithKeys(3);
     int count = 0;
-    // All keys get the same number, one after the other.
+    // Writes increasing numbers to the keys in turn.
     const auto write = [&] {
       for (int i = 0; i < 4; ++i, ++count) {
         PutSoon(Leader(), absl::StrCat("k", 100 + count % 30),
@@ -241,7 +242,7 @@ TEST_F(KeysBackupTest, AreOfOneMomentUnderWritesAndCrashes) {
       least = std::min(least, value);
       most = std::max(most, value);
     }
-    // No number is missing in between.
+    // The values must be consecutive.
     EXPECT_EQ(std::stoi(most.substr(0, 7)) - std::stoi(least.substr(0, 7)), 29);
     Add(5, 4);
     Run(Seconds(5));
@@ -270,7 +271,7 @@ TEST_F(KeysBackupTest, WhatIsDamagedChangesNothing) {
     EXPECT_EQ(Restore(4, archive.substr(0, at), 10'000), "data_loss") << at;
     nothing();
   }
-  // Nobody goes on with it.
+  // Start a restore and abandon it.
   const auto begun = Await<RestoreResponse>([&](auto done) {
     At(4).Restore(
         Caller::Local(),
@@ -284,8 +285,8 @@ TEST_F(KeysBackupTest, WhatIsDamagedChangesNothing) {
   EXPECT_EQ(Restore(4, archive, 50'000), "ok");
 }
 
-// The power fails at any moment of a restore: there is a cluster with its keys,
-// or none.
+// Cuts the power at each point of a restore. Afterwards there is either a
+// cluster with all its keys or no cluster.
 TEST_F(KeysBackupTest, ARestoreThatIsCutOffIsWholeOrNothing) {
   FoundWithKeys(1);
   PutSoon(1, "k", std::string(100'000, 'v'));

@@ -1,5 +1,5 @@
-// History of keys that ends by itself: never sooner than promised, whoever
-// leads, and not much later.
+// Tests automatic compaction. History must never be compacted earlier than
+// configured, whichever server leads, and not much later.
 
 #include <algorithm>
 #include <cstdint>
@@ -11,11 +11,11 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "jaco/etcd/proto/admin.pb.h"
+#include "jaco/kv/alarm/alarm_service.h"
+#include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/service/auto_compaction.h"
+#include "jaco/kv/service/retention.h"
 #include "jaco/kv/watch/testing.h"
-#include "jaco/resources/alarm/alarm_service.h"
-#include "jaco/server/keys/auto_compaction.h"
-#include "jaco/server/keys/retention.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
 
 namespace jaco::server {
@@ -23,7 +23,7 @@ namespace {
 
 constexpr Duration kStep = Milliseconds(100);
 constexpr Duration kKept = Seconds(60);
-// Two looks, and the time to write and to apply.
+// Two check intervals, plus the time to write and apply the compaction.
 constexpr Duration kLate = Seconds(60 / 10 * 2 + 2);
 
 class CompactionTest : public DiskKeysTest {
@@ -41,7 +41,7 @@ class CompactionTest : public DiskKeysTest {
     At(node).keys().SetRetention(retention_);
   }
 
-  // Notes when the store reached which revision.
+  // Runs for `time` and records when the store reaches each revision.
   void Pass(Duration time) {
     for (const Instant end = queue_.now() + time; queue_.now() < end;) {
       Run(kStep);
@@ -51,7 +51,7 @@ class CompactionTest : public DiskKeysTest {
       revisions_[queue_.now()] = latest_;
     }
   }
-  // Writes once a second, through any server.
+  // Writes once a second through an arbitrary server.
   void WriteFor(Duration time) {
     for (const Instant end = queue_.now() + time; queue_.now() < end;) {
       const auto writer =
@@ -61,7 +61,7 @@ class CompactionTest : public DiskKeysTest {
       Pass(Seconds(1));
     }
   }
-  // The one that the store had so long ago.
+  // Returns the revision that the store had `time` ago.
   kv::Revision RevisionAgo(Duration time) const {
     auto seen = revisions_.upper_bound(queue_.now() - time);
     return seen == revisions_.begin() ? kv::kFirstRevision
@@ -109,7 +109,7 @@ TEST_F(CompactionTest, HistoryIsKeptForItsTime) {
   ExpectSameEverywhere();
 }
 
-// Followers look on, too.
+// Followers also track the age of revisions.
 TEST_F(CompactionTest, ANewLeaderKnowsHowOldHistoryIs) {
   FoundWithRetention(3, {.time = kKept});
   WriteFor(kKept * 2);
@@ -161,7 +161,7 @@ TEST_F(CompactionTest, ACountOfRevisionsMayBeKeptInstead) {
   EXPECT_GE(Compacted(1), revision - 20 - 40);
 }
 
-// Nothing but a later compaction would free what the last revision deleted.
+// Keys deleted by the last revision can only be freed by a later compaction.
 TEST_F(CompactionTest, AQuietStoreGivesItsSpaceBack) {
   FoundWithRetention(3, {.time = kKept});
   for (int i = 0; i < 100; ++i) {
@@ -174,7 +174,7 @@ TEST_F(CompactionTest, AQuietStoreGivesItsSpaceBack) {
   expected_.clear();
   Run(kKept + kLate + Seconds(100));
   EXPECT_GT(At(1).keys().space().bytes(), 250'000u);
-  Run(AutoCompaction::kTidyUpAfter);
+  Run(AutoCompaction::kDefragmentAfter);
   for (const auto& [node, process] : processes_) {
     EXPECT_LT(At(node).keys().space().bytes(), 20'000u) << int{node};
     EXPECT_EQ(Compacted(node), At(node).keys().header().revision());
@@ -199,7 +199,7 @@ TEST_F(CompactionTest, WatchesGoOn) {
   watch("quiet", 0);
   WriteFor(kKept * 3);
   ASSERT_GT(Compacted(2), 0);
-  // History that was promised can still be watched.
+  // History within the retention time can still be watched.
   const kv::Revision from = RevisionAgo(kKept - Seconds(2));
   sink.Take();
   watch("counter", from);
@@ -215,7 +215,7 @@ TEST_F(CompactionTest, WatchesGoOn) {
   At(2).keys().CloseWatches(stream);
 }
 
-// An operator wants to see what happened.
+// The data is kept so that an operator can investigate.
 TEST_F(CompactionTest, DamagedKeysAreLeftAsTheyAre) {
   FoundWithRetention(1, {.time = kKept});
   Put(1, "k", "v");

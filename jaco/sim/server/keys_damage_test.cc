@@ -1,5 +1,5 @@
-// The key store of a cluster in which a disk loses bits: a member takes a copy
-// from the others, and an only server keeps what it has.
+// Tests disk corruption in the key-value store. A member fetches a snapshot
+// from its peers, and a single server keeps its files.
 
 #include <cstdint>
 #include <string>
@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
-#include "jaco/sim/disk_damage.h"
+#include "jaco/sim/faults/disk_damage.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
 
 namespace jaco::server {
@@ -30,7 +30,8 @@ class DamagedKeysTest : public DiskKeysTest {
     command.mutable_delete_range()->set_range_end(end);
     return command;
   }
-  // Puts a key if all of a range are older than a revision.
+  // Returns a command that puts `key` if every key in a range is older than
+  // `revision`.
   static kv::Command ComparisonOf(int64_t revision, const std::string& key) {
     kv::Command command;
     etcdserverpb::Compare& compare = *command.mutable_txn()->add_compare();
@@ -93,7 +94,7 @@ TEST_F(DamagedKeysTest, ItTakesACopyAndGoesOn) {
   EXPECT_GT(begun_anew, 5);
 }
 
-// Nobody but the one that lags reads those rows.
+// The corrupt rows are read only to make a snapshot for the lagging member.
 TEST_F(DamagedKeysTest, ALeaderFindsItWhenOthersTakeACopy) {
   FoundWithKeys(3);
   WriteSome(200);
@@ -111,11 +112,12 @@ TEST_F(DamagedKeysTest, ALeaderFindsItWhenOthersTakeACopy) {
   ExpectAllSound();
 }
 
-// Nobody could take over from it, and the others have what it lacks.
+// No other server can take over as leader, but the non-voters have the lost
+// data.
 TEST_F(DamagedKeysTest, AnOnlyVoterTakesThemFromThoseThatDoNotVote) {
   FoundWithKeys(3);
   WriteSome(200);
-  Run(Seconds(20));  // The log goes on without what is durable.
+  Run(Seconds(20));  // Let the log be compacted.
   const NodeNumber leader = Leader();
   raft::Configuration alone = At(leader).raft()->configuration();
   std::erase(alone.voters, raft::NodeId(leader));
@@ -130,26 +132,26 @@ TEST_F(DamagedKeysTest, AnOnlyVoterTakesThemFromThoseThatDoNotVote) {
   ExpectAllSound();
 }
 
-// Nobody is there to take them from, so they may never come.
+// No server is available to send the keys, so they may never arrive.
 TEST_F(DamagedKeysTest, WhoAsksForKeysThatAreLostIsAnswered) {
   FoundWithKeys(3);
   WriteSome(200);
-  Run(Seconds(20));  // The log goes on without what is durable.
+  Run(Seconds(20));  // Let the log be compacted.
   const auto victim = static_cast<NodeNumber>(1 + Leader() % 3);
   for (NodeNumber node = 1; node <= 3; ++node) PowerLoss(node);
   Rot(victim, 60);
   Start(victim);
   Run(Seconds(1));
   absl::Status answer;
-  auto& keys = static_cast<RaftKeys&>(At(victim).keys());
+  auto& keys = static_cast<ReplicatedKv&>(At(victim).keys());
   keys.Archive("head", [&answer](const auto& all) { answer = all.status(); });
-  Run(RaftKeys::kCopyPatience - Seconds(2));
+  Run(ReplicatedKv::kSnapshotWaitTimeout - Seconds(2));
   EXPECT_TRUE(answer.ok());
   Run(Seconds(4));
   EXPECT_TRUE(absl::IsUnavailable(answer)) << answer;
 }
 
-// Its files are all that is left of the keys.
+// The server's files are the only remaining copy of the keys.
 TEST_F(DamagedKeysTest, AnOnlyServerStopsAndKeepsThem) {
   FoundWithKeys(1);
   for (int i = 0; i < 100; ++i) {

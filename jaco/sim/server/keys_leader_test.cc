@@ -1,18 +1,19 @@
-// Clients of the key store while a cluster gets a leader.
+// Tests key-value clients during a leader election.
 
 #include <memory>
 #include <set>
 
 #include "absl/status/statusor.h"
 #include "gtest/gtest.h"
-#include "jaco/etcd/error.h"
+#include "jaco/kv/proto/error.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
 
 namespace jaco::server {
 namespace {
 
-// A leader's state lacks the end of its log until its first entry is committed.
-// Clients take "not capable" for final, so it must not judge by that state.
+// A new leader's state lacks the end of its log until its first entry is
+// committed. Clients treat "not capable" as final, so the leader must not
+// return that error based on such a state.
 TEST_F(KeysTest, ANewLeaderDoesNotDenyTheKeyStore) {
   FoundWithKeys(3);
   for (const NodeNumber node : {1, 2, 3}) PowerLoss(node);

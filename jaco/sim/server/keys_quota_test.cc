@@ -1,5 +1,5 @@
-// A key store that is full: nothing is added, everything else goes on, and it
-// can be used again.
+// Tests a full key-value store: it rejects new data, serves everything else,
+// and can be recovered.
 
 #include <optional>
 #include <string>
@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "jaco/etcd/error.h"
-#include "jaco/resources/alarm/alarm_service.h"
-#include "jaco/resources/alarm/alarm_state.h"
-#include "jaco/server/keys/raft_keys.h"
+#include "jaco/kv/alarm/alarm_service.h"
+#include "jaco/kv/alarm/alarm_state.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
 
 namespace jaco::server {
@@ -25,7 +25,7 @@ class QuotaTest : public KeysTest {
       At(process.first).keys().SetQuota(bytes);
     }
   }
-  // The count of puts that were taken before one was refused.
+  // Writes until a put is rejected, and returns the number of successful puts.
   int Fill(NodeNumber node) {
     for (int i = 0; i < 100; ++i) {
       const std::string key = absl::StrCat("k", i);
@@ -75,12 +75,12 @@ TEST_F(QuotaTest, AFullStoreOnlyShrinks) {
   EXPECT_EQ(before.size(), static_cast<size_t>(taken));
   for (const NodeNumber node : {1, 2, 3}) {
     EXPECT_EQ(Alarms(node), 1u);
-    // Small ones are refused, too, until somebody has cleared the alarm.
+    // Small puts are rejected too, until the alarm is cleared.
     EXPECT_EQ(etcd::ErrorOf(Write(node, PutOf("a", "v")).status()),
               etcd::Error::kNoSpace);
   }
   EXPECT_EQ(All(1), before);
-  // The last change keeps what was before it.
+  // The last change retains the previous value, so make a second change.
   EXPECT_TRUE(Delete(2, "k1").ok());
   EXPECT_TRUE(Delete(2, "k").ok());
   EXPECT_TRUE(Compact(3).ok());
@@ -109,7 +109,7 @@ class DiskQuotaTest : public QuotaTest {
   }
 };
 
-// Deleted rows stay in files until these are rewritten.
+// Deleted rows stay in the files until those are rewritten.
 TEST_F(DiskQuotaTest, TidyingUpFreesSpace) {
   FoundWithKeys(1);
   SetQuotas(100'000);
@@ -117,7 +117,7 @@ TEST_F(DiskQuotaTest, TidyingUpFreesSpace) {
   EXPECT_TRUE(Delete(1, "k").ok());
   EXPECT_TRUE(Compact(1).ok());
   std::optional<absl::Status> tidied;
-  At(1).keys().TidyUp([&](const absl::Status& status) { tidied = status; });
+  At(1).keys().Defragment([&](const absl::Status& status) { tidied = status; });
   Run(Seconds(2));
   ASSERT_TRUE(tidied.has_value());
   EXPECT_TRUE(tidied->ok()) << *tidied;
@@ -126,7 +126,7 @@ TEST_F(DiskQuotaTest, TidyingUpFreesSpace) {
   EXPECT_GT(Fill(1), 10);
 }
 
-// While there is room for deletions.
+// The alarm is raised while there is still disk space for deletes.
 TEST_F(DiskQuotaTest, ADiskThatIsNearlyFullRaisesTheAlarm) {
   FoundWithKeys(3);
   Put(1, "k", "v");
@@ -150,7 +150,7 @@ class FullRowsTest : public DiskQuotaTest {
   }
 };
 
-// An operator may repeat it, and the server may do the same by itself.
+// An operator may retry the compaction, and the server may retry automatically.
 TEST_F(FullRowsTest, ACompactionIsRefusedWhereNothingCanBeWritten) {
   FoundWithKeys(1);
   Put(1, "k", "v");
@@ -166,7 +166,7 @@ TEST_F(FullRowsTest, ACompactionIsRefusedWhereNothingCanBeWritten) {
   Put(1, "k", "later");
 }
 
-// The compaction that would free the rest waits for these very rows.
+// The compaction that would free more space is itself waiting for this flush.
 TEST_F(FullRowsTest, RowsMakeDoWithTheRoomThatThereIs) {
   FoundWithKeys(1);
   Put(1, "k", "v");
@@ -177,8 +177,9 @@ TEST_F(FullRowsTest, RowsMakeDoWithTheRoomThatThereIs) {
   Run(Seconds(20));
   EXPECT_EQ(At(1).keys().durable(), before);
   EXPECT_THAT(processes_[1]->logger.errors,
-              testing::Contains(testing::HasSubstr("keys wait in memory")));
-  // A server that has it opens the rows with room for two flushes.
+              ::testing::Contains(::testing::HasSubstr("keys wait in memory")));
+  // Reopening the store reserves space for two flushes if possible. Give it
+  // less.
   files_[1]->SetCapacity(files_[1]->used_bytes() + 19'000);
   Run(Seconds(60));
   EXPECT_GT(At(1).keys().durable(), before);

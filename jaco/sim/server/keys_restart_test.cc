@@ -1,5 +1,5 @@
-// Servers that restart with a key store whose rows are older than the rest of
-// what they have.
+// Tests servers that restart with a key-value store that is older than the rest
+// of their state.
 
 #include <cstdint>
 #include <optional>
@@ -19,7 +19,7 @@ namespace {
 
 using ::testing::ElementsAre;
 
-// Its state is as new as those of others: no entry comes that tells it to look.
+// The follower's Raft state is current, so no new entry prompts it to catch up.
 TEST_F(DiskKeysTest, ARestartedFollowerReadsWhatWasWrittenBefore) {
   tune_ = [](ServerOptions& options) { options.store.flush_entries = 1; };
   FoundWithKeys(3);
@@ -32,7 +32,8 @@ TEST_F(DiskKeysTest, ARestartedFollowerReadsWhatWasWrittenBefore) {
   EXPECT_EQ(All(follower), expected_);
 }
 
-// Only with the other one can it commit, which has to have the keys before.
+// The leader needs the other server to commit, and that server needs the keys
+// first.
 TEST_F(DiskKeysTest, ARestartedLeaderGivesACopyBeforeItCommits) {
   tune_ = [](ServerOptions& options) { options.store.flush_entries = 1; };
   FoundWithKeys(3);
@@ -51,7 +52,7 @@ TEST_F(DiskKeysTest, ARestartedLeaderGivesACopyBeforeItCommits) {
   EXPECT_EQ(All(behind), expected_);
 }
 
-// Nothing in its log says that there were keys before.
+// Nothing in the follower's log shows that there were keys before.
 TEST_F(KeysTest, AFollowerWithoutItsRowsAnswersOnceItHasThem) {
   FoundWithKeys(3);
   for (int i = 0; i < 40; ++i) Put(1, absl::StrCat("k", i), "v");
@@ -64,7 +65,7 @@ TEST_F(KeysTest, AFollowerWithoutItsRowsAnswersOnceItHasThem) {
   sim::SimFileSystem& files = *files_[follower];
   ASSERT_TRUE(files.Remove("/data/keys/rows").ok());
   ASSERT_TRUE(files.SyncDirectory("/data/keys").ok());
-  files.SetCapacity(0);  // there is no room for a copy
+  files.SetCapacity(0);  // No space for a snapshot.
   Start(follower);
   Run(Seconds(1));
   ASSERT_GT(At(follower).raft()->log().start().index,
@@ -84,14 +85,14 @@ TEST_F(KeysTest, AFollowerWithoutItsRowsAnswersOnceItHasThem) {
   EXPECT_EQ((*answer)->kvs_size(), 40);
 }
 
-// The server has begun to look for a copy when it becomes the leader.
+// The server is already fetching a snapshot when it becomes the leader.
 TEST_F(KeysTest, ALeaderWithoutItsRowsHandsOver) {
   FoundWithKeys(3);
   for (int i = 0; i < 60; ++i) Put(1, absl::StrCat("k", i), "v");
   RunPastFlush();
   PowerLoss(2);
   Run(Seconds(2));
-  Put(1, "k", "later");  // so that nobody votes for the second
+  Put(1, "k", "later");  // Keeps server 2 from being elected.
   PowerLoss(1);
   PowerLoss(3);
   ASSERT_TRUE(files_[1]->Remove("/data/keys/rows").ok());
@@ -107,7 +108,7 @@ TEST_F(KeysTest, ALeaderWithoutItsRowsHandsOver) {
   EXPECT_EQ(Leader(), 2);
 }
 
-// The only one that may take over waits for the keys, too.
+// The only server that could take over is also waiting for the keys.
 TEST_F(KeysTest, ALeaderWithoutItsRowsCopiesThemDuringAChange) {
   FoundWithKeys(3);
   const NodeNumber first = Leader();
@@ -206,12 +207,12 @@ TEST_F(RestartedWatchTest, OldChangesAreNoNews) {
   EXPECT_THAT(Heard(), ElementsAre("at 2", "new"));
 }
 
-// No entry comes that would tell the follower to look.
+// No new entry arrives to prompt the follower to catch up.
 TEST_F(RestartedWatchTest, AQuietClusterBeginsIt) {
   tune_ = [](ServerOptions& options) { options.store.flush_entries = 1; };
   FoundWithKeys(3);
   Put(1, "k", "old");
-  Run(RaftKeys::kFlushAfter + Seconds(1));
+  Run(ReplicatedKv::kFlushAfter + Seconds(1));
   const auto follower = static_cast<NodeNumber>(1 + Leader() % 3);
   PowerLoss(follower);
   Start(follower);

@@ -1,5 +1,5 @@
-// The key store of a whole cluster: what was acknowledged is there, everywhere,
-// whoever crashed, lagged or came later.
+// Tests the replicated key-value store. Every acknowledged write must reach
+// every member, including those that crashed, lagged or joined later.
 
 #include <algorithm>
 #include <cstdint>
@@ -13,7 +13,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/etcd/error.h"
+#include "jaco/kv/proto/error.h"
 #include "jaco/kv/watch/testing.h"
 #include "jaco/server/api.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
@@ -40,7 +40,7 @@ TEST_F(KeysTest, EveryMemberTakesWritesAndReads) {
   EXPECT_EQ(etcd::ErrorOf(refused.status()), etcd::Error::kLeaseNotFound);
 }
 
-// Programs write, and then read or watch at the same server.
+// Clients expect to read or watch their own writes on the same server.
 TEST_F(KeysTest, AServerHasWhatItHasAcknowledged) {
   FoundWithKeys(3);
   for (int i = 0; i < 60; ++i) {
@@ -80,7 +80,7 @@ TEST_F(KeysTest, ARestartFindsWhatWasAcknowledged) {
       ASSERT_EQ(All(1), expected_) << i;
     }
   }
-  // The log was cut, so the rows were durable before.
+  // The log was compacted, so the store must have been flushed first.
   EXPECT_GT(At(1).raft()->log().start().index.value(), 30u);
   EXPECT_GE(At(1).keys().durable(), At(1).raft()->log().start().index);
 }
@@ -116,7 +116,7 @@ TEST_F(KeysTest, CrashesAndPartitionsLoseNothing) {
   }
 }
 
-// The log begins behind most keys by then.
+// By the time the member returns, most writes are compacted out of the log.
 TEST_F(KeysTest, WhoLagsTooFarTakesACopy) {
   FoundWithKeys(3);
   Put(1, "first", "v");
@@ -155,8 +155,8 @@ TEST_F(KeysTest, ANewMemberTakesACopy) {
   ExpectSameEverywhere();
 }
 
-// The state that it has says that it was removed, until it has a snapshot and
-// the rows.
+// The member's state says that it was removed until it has received both the
+// Raft snapshot and the keys.
 TEST_F(KeysTest, AMemberThatIsTakenBackTakesACopy) {
   FoundWithKeys(3);
   Put(1, "first", "v");
@@ -205,7 +205,7 @@ TEST_F(KeysTest, AMemberThatWasRemovedMeanwhileHearsOfIt) {
   EXPECT_EQ(At(out).lifecycle(), Lifecycle::kRemoved);
 }
 
-// Its Raft log is whole, and says that there were keys.
+// The member's Raft log is intact and shows that there were keys.
 TEST_F(KeysTest, RowsThatAreLostComeFromOthers) {
   FoundWithKeys(3);
   for (int i = 0; i < 60; ++i) Put(1, absl::StrCat("k", i), "v");
@@ -239,7 +239,7 @@ TEST_F(KeysTest, LeasesLiveAsLongAsTheyAreRenewed) {
   ExpectSameEverywhere();
 }
 
-// A new leader gives it its whole time again.
+// A new leader resets the lease to its full TTL.
 TEST_F(KeysTest, LeasesSurviveTheirLeader) {
   FoundWithKeys(3);
   EXPECT_EQ(Grant(1, 5, /*ttl=*/6), 6);
@@ -256,7 +256,7 @@ TEST_F(KeysTest, LeasesSurviveTheirLeader) {
   ExpectSameEverywhere();
 }
 
-// Ends that do not get into the log are tried again, but not at once.
+// Lease expirations that cannot be committed are retried after a delay.
 TEST_F(KeysTest, ALeaderThatLostItsQuorumDoesNotSpin) {
   FoundWithKeys(3);
   const NodeNumber leader = Leader();
@@ -354,7 +354,7 @@ TEST_F(KeysTest, WatchersHearEveryChangeOnce) {
   At(3).keys().CloseWatches(stream);
 }
 
-// Somebody removed all but the keys.
+// Everything in the data directory except the keys was deleted.
 TEST_F(KeysTest, KeysOfAClusterThatIsGoneDoNotComeBack) {
   FoundWithKeys(1);
   for (int i = 0; i < 60; ++i) Put(1, absl::StrCat("k", i), "v");
@@ -427,7 +427,8 @@ TEST_F(DiskKeysTest, NoLogIsKeptForAServerWithoutRoomForACopy) {
   ExpectSameEverywhere();
 }
 
-// The log goes on as long as it has room; then the rows become durable.
+// The log keeps growing while it has space. The store is flushed once space is
+// available again.
 TEST_F(KeysTest, RowsWithoutRoomWaitForIt) {
   FoundWithKeys(1);
   for (int i = 0; i < 5; ++i) Put(1, absl::StrCat("k", i), "v");
@@ -447,13 +448,13 @@ TEST_F(KeysTest, RowsWithoutRoomWaitForIt) {
   EXPECT_GT(At(1).keys().durable().value(), 60u);
 }
 
-// They repeat what the log grants.
+// Reopening the store replays the lease grants in the log.
 TEST_F(KeysTest, RowsThatAreOpenedAnewRenewNoLease) {
   FoundWithKeys(1);
   Grant(1, 5, /*ttl=*/1000);
   files_[1]->SetCapacity(files_[1]->used_bytes());
   for (int i = 0; i < 40; ++i) PutSoon(1, "k", absl::StrCat(i));
-  Run(Seconds(100));  // a flush fails
+  Run(Seconds(100));  // A flush fails.
   files_[1]->SetCapacity(uint64_t{1} << 40);
   Run(Seconds(200));
   etcdserverpb::LeaseTimeToLiveRequest request;
@@ -465,7 +466,7 @@ TEST_F(KeysTest, RowsThatAreOpenedAnewRenewNoLease) {
   EXPECT_GT(left->ttl(), 690);
 }
 
-// RocksDB lets nobody else have them meanwhile.
+// RocksDB cannot be reopened while the snapshot still holds it open.
 TEST_F(DiskKeysTest, RowsAreOpenedAnewWhileSomebodyTakesACopy) {
   FoundWithKeys(1);
   Put(1, "k", "v");
@@ -487,9 +488,9 @@ TEST_F(DiskKeysTest, RowsAreOpenedAnewWhileSomebodyTakesACopy) {
   EXPECT_EQ(All(1).size(), 1u);
 }
 
-// ---- Rights.
+// ---- Permissions.
 
-// A command says as of which entry its caller's rights were judged.
+// A command records the log index at which its caller was authorized.
 TEST_F(KeysTest, RightsThatChangedSinceAreAskedForAgain) {
   FoundWithKeys(3);
   const auto put_judged_at = [this](raft::LogIndex index) {
@@ -505,7 +506,7 @@ TEST_F(KeysTest, RightsThatChangedSinceAreAskedForAgain) {
   EXPECT_EQ(etcd::ErrorOf(put_judged_at(before)),
             etcd::Error::kAuthRevisionOld);
   EXPECT_TRUE(put_judged_at(At(2).state().applied()).ok());
-  // The next leader looks at its own log.
+  // The next leader decides from its own log.
   const auto victim = static_cast<NodeNumber>(Leader());
   PowerLoss(victim);
   Run(Seconds(5));

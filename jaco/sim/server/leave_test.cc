@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/token/token_state.h"
 #include "jaco/base/error.h"
-#include "jaco/resources/token/token_state.h"
-#include "jaco/server/keys/raft_keys.h"
-#include "jaco/server/membership/voter_policy.h"
+#include "jaco/cluster/membership/voter_policy.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/server/operator_api.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 

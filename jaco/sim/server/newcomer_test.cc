@@ -10,9 +10,9 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/resources/backup/backup_format.h"
-#include "jaco/server/security/keyring.h"
-#include "jaco/server/security/secrets.h"
+#include "jaco/ops/backup/backup_format.h"
+#include "jaco/server/crypto/keyring.h"
+#include "jaco/server/crypto/secrets.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
 namespace jaco::server {
@@ -92,7 +92,7 @@ class NewcomerTest : public JoiningClusterTest {
 
 TEST_F(NewcomerTest, AWrongAddressIsToldAndMended) {
   JoinFromNowhere(2);
-  EXPECT_THAT(Joining(2), HasSubstr("at 10.9.9.2:7001. If that stays so"));
+  EXPECT_THAT(Joining(2), HasSubstr("at 10.9.9.2:7001. If this persists"));
   EXPECT_THAT(Joining(2), HasSubstr("correct cluster_addr"));
   // The setting is put right; that is all.
   says_.clear();
@@ -236,7 +236,7 @@ TEST_F(NewcomerTest, AMemberThatIsGoneIsNamed) {
   PowerLoss(3);
   Run(Seconds(8));
   EXPECT_THAT(Joining(2), HasSubstr("asking 3 again: peer_unreachable"));
-  EXPECT_THAT(Joining(2), HasSubstr("another one as --peer"));
+  EXPECT_THAT(Joining(2), HasSubstr("another member as --peer"));
   // The one that it used has no hold on it.
   says_.clear();
   Restart(2);

@@ -1,5 +1,5 @@
 // A cluster loses its quorum for good, and comes back by raft/peers.json
-// (server/peers_file.h).
+// (server/node/peers_file.h).
 
 #include <map>
 #include <string>
@@ -298,7 +298,7 @@ TEST_F(RecoveryTest, ABadFileStopsTheStartAndChangesNothing) {
        std::vector<std::tuple<std::string, ErrorCode, std::string>>{
            {"[", ErrorCode::kParseFailed, "invalid JSON"},
            {"[]", ErrorCode::kValidationFailed, "no voter"},
-           {PeersJson({3, 3}), ErrorCode::kValidationFailed, "comes twice"},
+           {PeersJson({3, 3}), ErrorCode::kValidationFailed, "appears twice"},
            {PeersJson({1}), ErrorCode::kValidationFailed,
             "this server, id 3, is not among the members"},
            {"[\"10.9.9.9:1\"]", ErrorCode::kValidationFailed,

@@ -78,7 +78,7 @@ TEST_F(ReplicaTest, ANoticeOfRemovalOfAnotherVersionIsRefusedByName) {
   Start(/*trailing=*/100);
   replica_->OnFrame(2, "R\2");
   EXPECT_EQ(logger_.last,
-            "a bad frame from server 2: removal notice: unknown version 2; "
+            "invalid frame from server 2: removal notice: unknown version 2; "
             "this build knows 1");
   EXPECT_TRUE(replica_->CheckMembership().ok());
 }

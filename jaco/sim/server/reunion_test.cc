@@ -1,5 +1,5 @@
-// All servers come back at other addresses, and none of them knows where the
-// others are: those of retry_join tell them.
+// All servers restart at new addresses, so none can reach the others. They find
+// each other through the retry_join addresses.
 
 #include <map>
 #include <string>
@@ -21,7 +21,7 @@ class ReunionTest : public BootstrapCluster {
     ASSERT_EQ(Members(), size_t(servers)) << AllProgress();
     ExpectAllFound();
   }
-  // The power fails, and all have the addresses of `moved` when it is back.
+  // Cuts the power, and restarts all servers at the addresses in `moved`.
   void Move(std::map<NodeNumber, std::string> moved) {
     const auto servers = static_cast<NodeNumber>(processes_.size());
     for (NodeNumber node = 1; node <= servers; ++node) PowerLoss(node);
@@ -29,7 +29,7 @@ class ReunionTest : public BootstrapCluster {
     for (NodeNumber node = 1; node <= servers; ++node) Start(node);
     Run(Seconds(30));
   }
-  // There is a leader, and everybody has everybody where it is.
+  // Expects a leader, and that every server knows every current address.
   void ExpectAllFound() {
     ASSERT_NE(Leader(), 0);
     std::map<uint64_t, std::string> present;
@@ -61,7 +61,7 @@ TEST_F(ReunionTest, AllAddressesAreNew) {
   }
 }
 
-// The only one that all can find cannot lead.
+// The only server that all others can reach is a non-voter.
 TEST_F(ReunionTest, TheyMeetThroughAMemberThatDoesNotVote) {
   Form(4);
   const auto& members = At(1).raft()->configuration();

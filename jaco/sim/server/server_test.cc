@@ -1,7 +1,7 @@
 // One server over the simulator's disk, from nothing to a member that survives
 // crashes at every file operation. Clusters are the simulator's business.
 
-#include "jaco/server/server.h"
+#include "jaco/app/server.h"
 
 #include <memory>
 #include <optional>
@@ -16,15 +16,15 @@
 #include "jaco/base/error.h"
 #include "jaco/base/logger.h"
 #include "jaco/base/prng.h"
+#include "jaco/server/crypto/secrets.h"
 #include "jaco/server/operator_api.h"
-#include "jaco/server/security/secrets.h"
-#include "jaco/sim/event_queue.h"
-#include "jaco/sim/sim_clock.h"
-#include "jaco/sim/sim_disk.h"
-#include "jaco/sim/sim_entropy.h"
-#include "jaco/sim/sim_event_loop.h"
-#include "jaco/sim/sim_file_system.h"
-#include "jaco/sim/sim_pki.h"
+#include "jaco/sim/env/event_queue.h"
+#include "jaco/sim/env/sim_clock.h"
+#include "jaco/sim/env/sim_disk.h"
+#include "jaco/sim/env/sim_entropy.h"
+#include "jaco/sim/env/sim_event_loop.h"
+#include "jaco/sim/env/sim_file_system.h"
+#include "jaco/sim/env/sim_pki.h"
 
 namespace jaco::server {
 namespace {
@@ -51,11 +51,11 @@ struct Process {
         loop(queue, clock, 1, Duration(), Prng(number)),
         disk(queue, loop, files, {}, Prng(number)),
         entropy(number),
-        server({.node_name = node_name,
-                .data_dir = "/data",
-                .peer_address = "10.0.0.5:7001",
-                .use_rocksdb = use_rocksdb,
-                .log_segment_bytes = kSegmentBytes},
+        server({{.node_name = node_name,
+                 .data_dir = "/data",
+                 .peer_address = "10.0.0.5:7001",
+                 .use_rocksdb = use_rocksdb,
+                 .log_segment_bytes = kSegmentBytes}},
                {&clock, &loop, &network, &disk, &entropy, &logger, &pki}) {
     server.WatchCredentials(
         [this](const Credentials& now) { credentials.push_back(now); });

@@ -15,7 +15,7 @@ void EraseRange(std::vector<Item>& items, size_t first, size_t last) {
               items.begin() + static_cast<ptrdiff_t>(last));
 }
 
-// The values of `key` that items have, each once, in order.
+// Returns the distinct values of `key` among `items`, sorted.
 template <typename Item, typename Key>
 auto KeysOf(const std::vector<Item>& items, Key key) {
   std::set<std::decay_t<decltype(key(items.front()))>> keys;
@@ -23,7 +23,7 @@ auto KeysOf(const std::vector<Item>& items, Key key) {
   return std::vector(keys.begin(), keys.end());
 }
 
-// Erases the items that have one of the keys `first` to before `last`.
+// Erases the items whose key is in [first, last) of the sorted distinct keys.
 template <typename Item, typename Key>
 void EraseKeys(std::vector<Item>& items, Key key, size_t first, size_t last) {
   const auto keys = KeysOf(items, key);
@@ -63,7 +63,8 @@ bool RemoveNodes(Scenario& scenario, size_t first, size_t last) {
   return true;
 }
 
-// Every client above the first free number moves down: there is one such part.
+// Returns 1 if the client numbers have gaps, and 0 otherwise. All gaps are
+// closed at once, so they count as one part.
 size_t CountFreeNumbers(const Scenario& scenario) {
   const auto clients = KeysOf(scenario.operations, ClientOf);
   return clients.empty() || clients.back() + 1 == clients.size() ? 0 : 1;
@@ -83,7 +84,7 @@ Duration WholeMilliseconds(Duration time) {
   return Milliseconds(time.milliseconds());
 }
 
-// Calls `visit` for each time that there is.
+// Calls `visit` for every time and duration in the scenario.
 void VisitTimes(Scenario& scenario, absl::FunctionRef<void(Duration&)> visit) {
   const auto visit_instant = [&visit](Instant& at) {
     Duration since = at - Instant();
@@ -106,7 +107,7 @@ size_t CountFractions(const Scenario& scenario) {
   return count;
 }
 
-// Rounding keeps the order of times.
+// Rounds the selected times down to milliseconds and keeps the events sorted.
 bool RemoveFractions(Scenario& scenario, size_t first, size_t last) {
   size_t number = 0;
   VisitTimes(scenario, [&](Duration& time) {

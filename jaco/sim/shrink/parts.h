@@ -1,4 +1,4 @@
-// Parts that a scenario may do without.
+// The parts of a scenario that the shrinker can try to remove.
 
 #ifndef JACO_SIM_SHRINK_PARTS_H_
 #define JACO_SIM_SHRINK_PARTS_H_
@@ -11,27 +11,28 @@
 
 namespace jaco::sim {
 
-// Parts of one sort, numbered from 0.
+// The parts of one kind, numbered from 0.
 struct Parts {
   size_t (*count)(const Scenario& scenario);
-  // Takes out, or makes plain, those from `first` to before `last`. False: a
-  // scenario cannot be without them.
+  // Removes or simplifies the parts in [first, last). Returns false if the
+  // scenario would be invalid without them.
   bool (*remove)(Scenario& scenario, size_t first, size_t last);
 };
 
 extern const Parts kFaultParts;
 extern const Parts kOperationParts;
-extern const Parts kFaultKindParts;      // all faults of a kind
-extern const Parts kOperationKindParts;  // all operations of a kind
-extern const Parts kClientParts;         // all operations of a client
-extern const Parts kSettingParts;        // become calm
-// The nodes behind them take over their numbers, and others their faults.
+extern const Parts kFaultKindParts;      // All faults of one kind.
+extern const Parts kOperationKindParts;  // All operations of one kind.
+extern const Parts kClientParts;         // All operations of one client.
+extern const Parts kSettingParts;  // Settings, which are reset to calm values.
+// Removing a node renumbers the later nodes and moves its faults to other
+// nodes.
 extern const Parts kNodeParts;
-extern const Parts kClientNumberParts;  // that nobody has
-extern const Parts kFractionParts;      // of milliseconds, in times
-extern const Parts kDrawParts;          // become 0
+extern const Parts kClientNumberParts;  // Unused client numbers.
+extern const Parts kFractionParts;      // Fractions of milliseconds in times.
+extern const Parts kDrawParts;          // `draw` values, which are set to 0.
 
-// Each kind that there is once, in order.
+// These functions return the distinct kinds in the scenario, sorted.
 std::vector<FaultKind> FaultKindsOf(const Scenario& scenario);
 std::vector<std::string> OperationKindsOf(const Scenario& scenario);
 

@@ -6,7 +6,7 @@
 namespace jaco::sim {
 namespace {
 
-using testing::ElementsAre;
+using ::testing::ElementsAre;
 
 Instant At(int64_t us) { return Instant() + Microseconds(us); }
 
@@ -46,7 +46,7 @@ TEST(PartsTest, ClientsGoAndTheOthersMoveUp) {
 
 TEST(PartsTest, NodesBehindThoseThatGoMoveUp) {
   Scenario scenario = Example();
-  ASSERT_TRUE(kNodeParts.remove(scenario, 2, 4));  // nodes 3 and 4
+  ASSERT_TRUE(kNodeParts.remove(scenario, 2, 4));  // Nodes 3 and 4.
   EXPECT_EQ(scenario.options.servers, 2);
   EXPECT_EQ(scenario.options.spares, 1);
   EXPECT_EQ(scenario.faults[0].node, 3);

@@ -12,8 +12,8 @@
 namespace jaco::sim {
 namespace {
 
-// A variant shows the mistake about as soon as the best does, or is not worth
-// waiting for.
+// The extra events allowed for a variant. A variant that does not fail about as
+// early as the best scenario is not worth waiting for.
 constexpr uint64_t kEventsMore = 1500;
 
 std::optional<Scenario> Without(const Scenario& scenario, const Parts& parts,
@@ -46,8 +46,9 @@ bool Search::Begin(Scenario scenario) {
   return !cause().empty() && IsNamed(cause(), best_.violates);
 }
 
-// A quarter more than the best needed for as much time. That a cluster does not
-// get well shows at the end only.
+// Returns the event limit for `variant`: 25% more than the best scenario needed
+// for the same simulated time. Liveness failures have no limit, because they
+// show only at the end of a run.
 uint64_t Search::LastEventOf(const Scenario& variant) const {
   const Duration time = verdict_.simulated;
   if (time > best_.options.fault_time) return Subject::kNoEvent;
@@ -86,8 +87,8 @@ std::optional<size_t> Search::Adopt(size_t count, Variants variants) {
   return verdicts.size() - 1;
 }
 
-std::optional<size_t> Search::AdoptWithLuck(size_t count, size_t luck,
-                                            Variants variants) {
+std::optional<size_t> Search::AdoptWithSeeds(size_t count, size_t luck,
+                                             Variants variants) {
   const auto hit = Adopt(count * luck, [&](size_t number) {
     std::optional<Scenario> variant = variants(number / luck);
     const uint64_t other = number % luck;
@@ -104,7 +105,7 @@ bool Search::Clear(const Parts& parts, size_t luck) {
   while (chunk > 0 && !stopped_) {
     const bool went = ClearChunks(parts, chunk, luck);
     any = any || went;
-    // One that had to stay may go now that others did.
+    // Repeat after a removal, because another part may have become removable.
     if (chunk == 1 && !went) break;
     chunk = (chunk + 1) / 2;
   }
@@ -113,12 +114,12 @@ bool Search::Clear(const Parts& parts, size_t luck) {
 
 bool Search::ClearChunks(const Parts& parts, size_t chunk, size_t luck) {
   bool any = false;
-  size_t needed = 0;  // so many at the front
+  size_t needed = 0;  // Leading parts known to be required.
   for (;;) {
     const size_t count = parts.count(best_);
     if (needed >= count) return any;
     const size_t chunks = (count - needed + chunk - 1) / chunk;
-    const auto hit = AdoptWithLuck(chunks, luck, [&](size_t number) {
+    const auto hit = AdoptWithSeeds(chunks, luck, [&](size_t number) {
       const size_t first = needed + number * chunk;
       return Without(best_, parts, first, std::min(first + chunk, count));
     });

@@ -1,4 +1,4 @@
-// The simplest scenario so far that shows a certain mistake.
+// Tracks the simplest scenario found so far that reproduces a given failure.
 
 #ifndef JACO_SIM_SHRINK_SEARCH_H_
 #define JACO_SIM_SHRINK_SEARCH_H_
@@ -17,51 +17,54 @@
 
 namespace jaco::sim {
 
-// Makes variant `number` of the best scenario. nullopt: there is none.
+// Returns variant `number` of the best scenario, or nullopt if there is none.
 using Variants = absl::FunctionRef<std::optional<Scenario>(size_t number)>;
 
-// Whether a run with this cause shows the mistake that a file names by its
-// whole cause or by its check. A file without a name means any.
+// Returns true if `cause` matches `name`, which is a scenario file's `violates`
+// value. `name` may be a whole cause or only the name of a check. An empty
+// `name` matches any cause.
 bool IsNamed(absl::string_view cause, absl::string_view name);
 
 class Search {
  public:
-  // `trials` outlives the search, which calls `on_progress` after trials;
-  // `better` says whether best() is another one now.
+  // `trials` must outlive the search. `on_progress` is called after trials have
+  // run, with `better` set if best() has changed.
   using OnProgress = std::function<void(const Search& search, bool better)>;
   Search(Trials& trials, OnProgress on_progress)
       : trials_(trials), on_progress_(std::move(on_progress)) {}
 
-  // Runs `scenario`, whose cause is looked for from now on. False: it passes,
-  // shows another mistake than it names, or the search is to end.
+  // Runs `scenario` and makes its failure cause the target of the search.
+  // Returns false if the scenario passes, fails differently than it declares,
+  // or the search is stopped.
   bool Begin(Scenario scenario);
 
-  // Takes the first of the variants that shows the cause for the best.
-  // nullopt: none does.
+  // Makes the first variant that reproduces the cause the new best scenario.
+  // Returns its number, or nullopt if no variant reproduces the cause.
   std::optional<size_t> Adopt(size_t count, Variants variants);
-  // The same for `count` variants with `luck` seeds each: the present one
-  // first.
-  std::optional<size_t> AdoptWithLuck(size_t count, size_t luck,
-                                      Variants variants);
+  // Like `Adopt`, but tries `luck` seeds for each variant, starting with the
+  // current seed.
+  std::optional<size_t> AdoptWithSeeds(size_t count, size_t luck,
+                                       Variants variants);
 
-  // Takes out parts, many at a time and then fewer, until none of them can go
-  // by itself. Returns whether one went.
+  // Removes parts in ever smaller chunks until no single part can be removed.
+  // Returns true if any part was removed.
   bool Clear(const Parts& parts, size_t luck = 1);
 
-  // Says for each part how the best scenario fails without it; empty: it
-  // passes. nullopt: one could still go, and went; or the search is to end.
+  // Returns, for each part, the failure cause of the best scenario without that
+  // part, or an empty string if it then passes. Returns nullopt if a part
+  // turned out to be removable and was removed, or if the search is stopped.
   std::optional<std::vector<std::string>> CausesWithout(const Parts& parts);
 
   const Scenario& best() const { return best_; }
-  const Verdict& verdict() const { return verdict_; }  // on the best
+  const Verdict& verdict() const { return verdict_; }  // The result of best().
   const std::string& cause() const { return verdict_.cause; }
   uint64_t trials() const { return count_; }
-  // All events of all trials: their cost, and the same on every machine.
+  // Returns the total events of all trials, a machine-independent cost measure.
   uint64_t events() const { return events_; }
   bool stopped() const { return stopped_; }
 
  private:
-  // Without `patience` trials end soon.
+  // Runs variants. Unless `patience` is set, each trial has an event limit.
   std::vector<Verdict> Run(size_t count, Variants variants, bool patience);
   bool ClearChunks(const Parts& parts, size_t chunk, size_t luck);
   uint64_t LastEventOf(const Scenario& variant) const;
@@ -70,7 +73,8 @@ class Search {
   const OnProgress on_progress_;
   Scenario best_;
   Verdict verdict_;
-  bool fair_ = true;  // as IsFair; the others have to be, too
+  // IsFair of the original scenario. If true, variants must be fair too.
+  bool fair_ = true;
   uint64_t count_ = 0;
   uint64_t events_ = 0;
   bool stopped_ = false;

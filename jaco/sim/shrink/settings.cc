@@ -8,13 +8,15 @@
 namespace jaco::sim {
 namespace {
 
-// The least ratio that seeds draw: a follower must not miss a leader that is
-// there.
+// The lowest ratio of election timeout to heartbeat interval that seeds
+// generate. With a lower ratio, followers could time out on a healthy leader.
 constexpr int64_t kHeartbeatsInTimeout = 4;
-// Where hosts move, a server that is silent for long must stay a member.
+// If hosts change their addresses, a server that is unreachable for a long time
+// must not be removed from the cluster.
 constexpr Duration kNeverRemoved = Seconds(1000);
 
-// The first of each row names the setting.
+// Returns the groups of options that change together. The first option of each
+// group gives the setting its name.
 const std::vector<std::vector<absl::string_view>>& Together() {
   static const auto& rows = *new std::vector<std::vector<absl::string_view>>{
       {"election_timeout_us", "heartbeat_interval_us"},

@@ -1,4 +1,4 @@
-// The options of a world that make it harder than a calm one.
+// The options that make a simulation harsher than a calm, fault-free one.
 
 #ifndef JACO_SIM_SHRINK_SETTINGS_H_
 #define JACO_SIM_SHRINK_SETTINGS_H_
@@ -12,24 +12,24 @@
 
 namespace jaco::sim {
 
-// Options that only make sense together, or how often a kind of fault is drawn,
-// by which servers go, too.
+// Either a group of options that must change together, or the rate of one kind
+// of fault. Rates matter because they also affect how servers are configured.
 struct Setting {
-  std::string name;  // as "loss_ppm" or "rate readdress"
+  std::string name;  // For example "loss_ppm" or "rate readdress".
   std::vector<const OptionField*> fields;
-  FaultKind rate = FaultKind::kCrash;  // where there are no fields
+  FaultKind rate = FaultKind::kCrash;  // Used if `fields` is empty.
 
   void Calm(SwarmOptions& options) const;
 };
 
-// The settings that are not calm. The number of servers, the time for faults
-// and the time within which a cluster has to get well are none: the first two
-// are reduced otherwise, the last must stay.
+// Returns the settings that differ from their calm values. The number of
+// servers and the fault time are excluded because they are reduced separately.
+// The liveness time is excluded because it must not change.
 std::vector<Setting> SettingsOf(const SwarmOptions& options);
 
-// Whether a sound cluster gets well in such a world, as far as options and
-// faults decide it. A seed draws nothing else, and a simpler scenario must not
-// be anything else: it would blame the servers for what was asked of them.
+// Returns true if the options and faults allow a correct cluster to recover.
+// Seeds generate only fair scenarios. Shrinking must keep a scenario fair, or
+// it would blame the servers for an impossible situation.
 bool IsFair(const Scenario& scenario);
 
 }  // namespace jaco::sim

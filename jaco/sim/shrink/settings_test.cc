@@ -57,7 +57,7 @@ TEST(SettingsTest, AllThatSeedsDrawIsFair) {
   const ClusterSubject subject;
   for (uint64_t seed = 1; seed <= 500; ++seed) {
     SwarmOptions options = subject.DrawOptions(seed);
-    // Faults and operations are many, and there are enough within a second.
+    // One second already generates enough faults and operations.
     options.fault_time = Seconds(1);
     EXPECT_TRUE(IsFair(subject.Draw(seed, options))) << seed;
     subject.MakeWalk(seed, options);

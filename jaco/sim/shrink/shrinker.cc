@@ -13,16 +13,18 @@
 namespace jaco::sim {
 namespace {
 
-// Whether a simpler run fails may be a matter of luck. So many seeds are tried
-// where nothing goes with fewer.
+// Whether a simpler scenario fails may depend on the seed. These are the
+// numbers of seeds to try, each used when the previous number removes nothing.
 constexpr std::array<size_t, 3> kLucks = {1, 8, 40};
 constexpr size_t kLuckForLastEvents = 24;
-// For heads of scenarios, and for times, which have many variants each.
+// The number of seeds for cutting the start and shortening times, both of which
+// have many variants.
 constexpr size_t kSomeLuck = 8;
-// Trials cost at most so many events before only the present seed is tried.
+// Once all trials have run this many events, only the current seed is tried.
 constexpr uint64_t kLuckyEventsMax = 30'000'000;
 
-// Takes out parts of one sort after the other; with luck, until one went.
+// Tries to remove each kind of part in turn, and returns true if any was
+// removed. With several seeds, stops after the first kind that succeeds.
 bool ClearAll(Search& search, size_t luck) {
   bool any = false;
   for (const Parts* parts :
@@ -42,8 +44,8 @@ bool SaveTime(Search& search, size_t luck) {
   return closed || shortened;
 }
 
-// Tries what is cheap as long as that helps, and the rest when it does not.
-void ClearWithLuck(Search& search) {
+// Repeats cheap reductions while they help, and tries costlier ones otherwise.
+void ClearWithSeeds(Search& search) {
   for (size_t i = 0; i < kLucks.size() && !search.stopped();) {
     bool any = ClearAll(search, kLucks[i]);
     if (i == 0) any |= SaveTime(search, 1);
@@ -54,15 +56,16 @@ void ClearWithLuck(Search& search) {
   }
 }
 
-// Nothing gets less by it, but easier to read.
+// Makes the scenario easier to read without making it smaller.
 void Polish(Search& search) {
   search.Clear(kClientNumberParts, kSomeLuck);
   search.Clear(kDrawParts);
   search.Clear(kFractionParts);
 }
 
-// The proof that nothing can go; what still could goes.
-Shrunk Prove(Search& search) {
+// Verifies that no single fault or operation can be removed. Removes any that
+// still can.
+ShrinkResult Prove(Search& search) {
   while (!search.stopped()) {
     auto faults = search.CausesWithout(kFaultParts);
     if (!faults.has_value()) continue;
@@ -76,11 +79,11 @@ Shrunk Prove(Search& search) {
 
 }  // namespace
 
-Shrunk Shrink(Search& search) {
+ShrinkResult Shrink(Search& search) {
   CutTail(search);
   KeepLastEvents(search, kLuckForLastEvents);
   while (CutHead(search, kSomeLuck)) CutTail(search);
-  ClearWithLuck(search);
+  ClearWithSeeds(search);
   while (search.events() < kLuckyEventsMax && SaveTime(search, kSomeLuck)) {
   }
   Polish(search);
@@ -100,7 +103,8 @@ void ShrinkKinds(Search& search) {
   }
 }
 
-std::string AnnotatedText(const Scenario& scenario, const Shrunk& shrunk) {
+std::string AnnotatedText(const Scenario& scenario,
+                          const ShrinkResult& shrunk) {
   std::string text;
   size_t number = 0;
   const std::string plain = ScenarioText(scenario);

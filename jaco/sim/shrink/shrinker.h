@@ -1,4 +1,4 @@
-// Makes a failing run simple: delta debugging of a scenario.
+// Minimizes a failing scenario by delta debugging.
 
 #ifndef JACO_SIM_SHRINK_SHRINKER_H_
 #define JACO_SIM_SHRINK_SHRINKER_H_
@@ -10,24 +10,24 @@
 
 namespace jaco::sim {
 
-struct Shrunk {
-  // For each fault, then for each operation of the search's best: the cause of
-  // the run without it; empty: that passes. None is the search's cause. Empty
-  // as a whole when the search ended early.
+struct ShrinkResult {
+  // For each fault and then each operation of the best scenario, the failure
+  // cause of the run without it, or an empty string if that run passes. None
+  // equals the search's cause. The vector is empty if the search stopped early.
   std::vector<std::string> without;
   bool minimal = false;
 };
 
-// Takes out of a search that has begun all that its cause does not need:
-// faults, operations, options, nodes, clients, time.
-Shrunk Shrink(Search& search);
+// Removes all faults, operations, options, nodes, clients and time that the
+// failure does not need. Search::Begin must have succeeded.
+ShrinkResult Shrink(Search& search);
 
-// Takes out whole kinds of faults and of operations, and options: what is left
-// are those that the cause needs.
+// Removes whole kinds of faults and operations, and resets options, leaving
+// only those that the failure needs.
 void ShrinkKinds(Search& search);
 
-// As ScenarioText, with a comment behind each fault and operation.
-std::string AnnotatedText(const Scenario& scenario, const Shrunk& shrunk);
+// Like ScenarioText, but adds a comment after each fault and operation.
+std::string AnnotatedText(const Scenario& scenario, const ShrinkResult& shrunk);
 
 }  // namespace jaco::sim
 

@@ -12,10 +12,10 @@
 namespace jaco::sim {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 
-// Judges scenarios by a function, one after the other.
+// Decides each trial's result with a function, sequentially.
 class FakeTrials final : public Trials {
  public:
   using Judge = std::function<std::string(const Scenario&)>;
@@ -44,7 +44,7 @@ class FakeTrials final : public Trials {
 
 Instant At(int64_t ms) { return Instant() + Milliseconds(ms); }
 
-// 300 faults of three kinds and 900 operations of three clients.
+// Returns 300 faults of three kinds and 900 operations of three clients.
 Scenario Large() {
   Scenario scenario;
   scenario.seed = 77;
@@ -82,7 +82,7 @@ bool HasOperation(const Scenario& scenario, uint64_t draw) {
 
 struct Outcome {
   Scenario scenario;
-  Shrunk shrunk;
+  ShrinkResult shrunk;
   uint64_t trials;
 };
 
@@ -90,7 +90,7 @@ Outcome ShrinkLarge(const FakeTrials::Judge& judge) {
   FakeTrials trials(judge);
   Search search(trials, [](const Search&, bool) {});
   EXPECT_TRUE(search.Begin(Large()));
-  const Shrunk shrunk = Shrink(search);
+  const ShrinkResult shrunk = Shrink(search);
   EXPECT_EQ(judge(search.best()), search.cause());
   EXPECT_EQ(shrunk.without.size(),
             search.best().faults.size() + search.best().operations.size());
@@ -147,7 +147,7 @@ TEST(ShrinkerTest, OrderStays) {
 
 TEST(ShrinkerTest, NodesAreRenumbered) {
   const Outcome outcome = ShrinkLarge([](const Scenario& scenario) {
-    // The last of two nodes at least.
+    // The failure needs at least two nodes and a fault on the last one.
     const auto last = static_cast<NodeNumber>(scenario.options.servers);
     const bool struck =
         std::any_of(scenario.faults.begin(), scenario.faults.end(),
@@ -205,7 +205,7 @@ TEST(ShrinkerTest, WhenStoppedTheBestSoFarIsThere) {
   Search search(trials, [](const Search&, bool) {});
   ASSERT_TRUE(search.Begin(Large()));
   trials.StopAfter(700);
-  const Shrunk shrunk = Shrink(search);
+  const ShrinkResult shrunk = Shrink(search);
   EXPECT_FALSE(shrunk.minimal);
   EXPECT_TRUE(search.stopped());
   EXPECT_TRUE(HasFault(search.best(), 123));
@@ -248,7 +248,7 @@ TEST(ShrinkerTest, TheTextSaysWhyEachEventIsThere) {
   EXPECT_EQ(read->operations, scenario.operations);
 }
 
-// The failure is at event 10,000, after three of thirty seconds.
+// Fails at event 10,000, three seconds into a thirty-second run.
 class EarlyFailure final : public Trials {
  public:
   std::vector<Verdict> Run(size_t, Maker make, absl::string_view) override {

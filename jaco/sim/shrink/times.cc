@@ -12,21 +12,22 @@ namespace jaco::sim {
 namespace {
 
 constexpr Duration kLeast = Milliseconds(1);
-// A time is divided by these, in this order.
+// The divisors that are tried on each time, in order.
 constexpr std::array<int64_t, 4> kDivisors = {0, 8, 4, 2};
 
-// Divisor 0 stands for the least there is. Whole milliseconds are easy to read.
+// Returns `time` / `divisor` in whole milliseconds, which are easy to read, but
+// at least `least`. A divisor of 0 returns `least`.
 Duration Part(Duration time, int64_t divisor, Duration least) {
   if (divisor == 0) return least;
   return std::max(Milliseconds((time / divisor).milliseconds()), least);
 }
 
-// The last part of a scenario is tried by itself: one in so many.
+// CutHead tries keeping the last 1/n of a scenario for each of these n.
 constexpr std::array<int64_t, 4> kTails = {16, 8, 4, 2};
-// A cluster forms within so many election timeouts, mostly.
+// A cluster usually forms within this many election timeouts.
 constexpr int64_t kTimeoutsToForm = 4;
 
-// The numbers of events that are kept, and the longest gaps between them.
+// The numbers of events to keep, and the maximum gaps between them.
 constexpr std::array<size_t, 7> kKept = {1, 2, 3, 4, 6, 9, 14};
 constexpr std::array<Duration, 3> kGaps = {Milliseconds(1), Milliseconds(20),
                                            Seconds(1'000'000)};
@@ -54,7 +55,8 @@ std::optional<Scenario> TailOf(const Scenario& scenario, int64_t one_in) {
   return tail;
 }
 
-// When something is asked for, and the end of the faults.
+// Returns the times of all faults and operations, and the end of the fault
+// phase.
 std::vector<Instant> MomentsOf(const Scenario& scenario) {
   std::set<Instant> moments = {Instant() + scenario.options.fault_time};
   for (const Fault& fault : scenario.faults) moments.insert(fault.at);
@@ -89,7 +91,7 @@ std::optional<Scenario> LastEvents(const Scenario& scenario, size_t keep,
   return last;
 }
 
-// Has everything from `begin` on happen earlier.
+// Moves everything at or after `begin` earlier by `by`.
 void MoveUp(Scenario& scenario, Instant begin, Duration by) {
   for (Fault& fault : scenario.faults) {
     if (fault.at >= begin) fault.at = fault.at - by;
@@ -100,14 +102,14 @@ void MoveUp(Scenario& scenario, Instant begin, Duration by) {
   scenario.options.fault_time = scenario.options.fault_time - by;
 }
 
-// Shortens each of `count` times, as often as that works. `shorten` says
-// whether a time became shorter.
+// Shortens each of `count` times for as long as the failure persists. `shorten`
+// returns true if it made a time shorter.
 bool ShortenEach(Search& search, size_t luck, size_t count,
                  absl::FunctionRef<bool(Scenario&, size_t, int64_t)> shorten) {
   bool any = false;
   size_t done = 0;
   while (done < count) {
-    const auto hit = search.AdoptWithLuck(
+    const auto hit = search.AdoptWithSeeds(
         (count - done) * kDivisors.size(), luck,
         [&](size_t number) -> std::optional<Scenario> {
           Scenario shorter = search.best();
@@ -126,7 +128,7 @@ bool ShortenEach(Search& search, size_t luck, size_t count,
 }  // namespace
 
 void CutTail(Search& search) {
-  // Files have whole microseconds.
+  // Scenario files store whole microseconds.
   const Duration end =
       Microseconds(search.verdict().simulated.microseconds() + 1);
   if (end >= search.best().options.fault_time) return;
@@ -144,21 +146,21 @@ void CutTail(Search& search) {
 
 bool CutHead(Search& search, size_t luck) {
   return search
-      .AdoptWithLuck(kTails.size(), luck,
-                     [&search](size_t number) {
-                       return TailOf(search.best(), kTails[number]);
-                     })
+      .AdoptWithSeeds(kTails.size(), luck,
+                      [&search](size_t number) {
+                        return TailOf(search.best(), kTails[number]);
+                      })
       .has_value();
 }
 
 bool KeepLastEvents(Search& search, size_t luck) {
   return search
-      .AdoptWithLuck(kKept.size() * kGaps.size(), luck,
-                     [&search](size_t number) {
-                       return LastEvents(search.best(),
-                                         kKept[number / kGaps.size()],
-                                         kGaps[number % kGaps.size()]);
-                     })
+      .AdoptWithSeeds(kKept.size() * kGaps.size(), luck,
+                      [&search](size_t number) {
+                        return LastEvents(search.best(),
+                                          kKept[number / kGaps.size()],
+                                          kGaps[number % kGaps.size()]);
+                      })
       .has_value();
 }
 

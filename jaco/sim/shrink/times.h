@@ -1,4 +1,5 @@
-// Less time in a scenario.
+// Reductions that shorten a scenario in time. Those that return bool return
+// true if they changed the best scenario.
 
 #ifndef JACO_SIM_SHRINK_TIMES_H_
 #define JACO_SIM_SHRINK_TIMES_H_
@@ -7,15 +8,15 @@
 
 namespace jaco::sim {
 
-// Drops everything behind the violation.
+// Drops everything after the violation.
 void CutTail(Search& search);
-// Begins later, with some time in which a cluster can form.
+// Drops the start of the scenario, leaving time for the cluster to form.
 bool CutHead(Search& search, size_t luck);
-// Keeps the last few events, as far apart as they are or in quick succession.
+// Keeps only the last few events, with their original gaps or with short gaps.
 bool KeepLastEvents(Search& search, size_t luck);
-// Moves events nearer together, and the end of the faults to the last event.
+// Moves events closer together, and ends the fault phase at the last event.
 bool CloseGaps(Search& search, size_t luck);
-// Has faults last for less.
+// Reduces the durations of faults.
 bool ShortenFaults(Search& search, size_t luck);
 
 }  // namespace jaco::sim

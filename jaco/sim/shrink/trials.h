@@ -1,4 +1,5 @@
-// Runs of many variants of a scenario, for tools that look for a simpler one.
+// The interface for running many variants of a scenario, used by tools that
+// look for a simpler one.
 
 #ifndef JACO_SIM_SHRINK_TRIALS_H_
 #define JACO_SIM_SHRINK_TRIALS_H_
@@ -17,28 +18,29 @@
 namespace jaco::sim {
 
 struct Verdict {
-  std::string cause;  // equal for runs that show the same mistake; empty: none
+  // Equal for runs that fail the same way. Empty if the run passed.
+  std::string cause;
   uint64_t events = 0;
-  Duration simulated;  // until the violation or the end
+  Duration simulated;  // Time until the violation or the end of the run.
 };
 
 struct Trial {
   Scenario scenario;
-  uint64_t last_event;  // see Subject::Run
+  uint64_t last_event;  // See Subject::Run.
 };
 
 class Trials {
  public:
   virtual ~Trials() = default;
 
-  // Makes trial `number`. nullopt: there is none, which counts as a run that
+  // Returns trial `number`. nullopt skips the trial, which then counts as
   // passed.
   using Maker = absl::FunctionRef<std::optional<Trial>(size_t number)>;
 
-  // Runs the trials 0 to `count` - 1. Returns their verdicts up to the first
-  // with the cause `wanted`, or all. The answer does not depend on which run
-  // ends first. Without such a cause and with fewer verdicts than trials:
-  // somebody wants the tool to end.
+  // Runs trials 0 to `count` - 1. Returns their verdicts up to the first with
+  // the cause `wanted`, or all verdicts if none has it. The result does not
+  // depend on which run finishes first. A short result without that cause means
+  // that the user has stopped the tool.
   virtual std::vector<Verdict> Run(size_t count, Maker make,
                                    absl::string_view wanted) = 0;
 };

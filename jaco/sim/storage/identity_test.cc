@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "jaco/base/crc32c.h"
 #include "jaco/base/endian.h"
-#include "jaco/sim/sim_file_system.h"
+#include "jaco/sim/env/sim_file_system.h"
 
 namespace jaco::storage {
 namespace {

@@ -16,7 +16,7 @@
 #include "jaco/base/endian.h"
 #include "jaco/base/prng.h"
 #include "jaco/raft/codec.h"
-#include "jaco/sim/sim_file_system.h"
+#include "jaco/sim/env/sim_file_system.h"
 #include "jaco/storage/log_format.h"
 #include "jaco/storage/log_inspection.h"
 #include "jaco/storage/raft_log.h"

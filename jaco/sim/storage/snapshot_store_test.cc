@@ -10,7 +10,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
-#include "jaco/sim/sim_file_system.h"
+#include "jaco/sim/env/sim_file_system.h"
 #include "jaco/storage/damage.h"
 
 namespace jaco::storage {

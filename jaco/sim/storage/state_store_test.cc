@@ -17,7 +17,7 @@
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
 #include "jaco/raft/types.h"
-#include "jaco/sim/sim_file_system.h"
+#include "jaco/sim/env/sim_file_system.h"
 
 namespace jaco::storage {
 namespace {

@@ -30,9 +30,10 @@ void VariableHistory::OnWritten(const std::string& path, uint64_t index,
   const std::map<uint64_t, bool>& versions = versions_[path];
   const auto it = versions.find(index);
   if (it == versions.end()) {
-    return findings_.Report("variable_history",
-                            absl::StrCat(path, " was said to be written at ",
-                                         index, ", and was not"));
+    return findings_.Report(
+        "variable_history",
+        absl::StrCat(path, " was reported as written at index ", index,
+                     ", but the log has no such write"));
   }
   const uint64_t before = it == versions.begin() || !std::prev(it)->second
                               ? 0
@@ -40,8 +41,9 @@ void VariableHistory::OnWritten(const std::string& path, uint64_t index,
   if (if_index.value_or(before) != before) {
     findings_.Report(
         "variable_history",
-        absl::StrCat(path, " was written at ", index, " if it was of ",
-                     if_index.value_or(0), ", and was of ", before));
+        absl::StrCat(path, " was written at ", index,
+                     " on the condition that its index was ",
+                     if_index.value_or(0), ", but its index was ", before));
   }
   floors_[path] = std::max(floors_[path], index);
 }
@@ -83,7 +85,7 @@ void VariableHistory::CheckLock(const std::string& id) {
   findings_.Report("variable_lock",
                    absl::StrCat("lock ", id, " ended ",
                                 (lock.until - lock.ended).milliseconds(),
-                                " ms before its holder's time was over"));
+                                " ms before the time promised to its holder"));
 }
 
 void VariableHistory::OnEvents(uint64_t after, uint64_t until,
@@ -93,10 +95,11 @@ void VariableHistory::OnEvents(uint64_t after, uint64_t until,
                  indexes.begin(), indexes.end())) {
     return;
   }
-  findings_.Report("event_history",
-                   absl::StrCat("a server has ", indexes.size(),
-                                " changes of variables from ", after + 1,
-                                " to ", until, ", and the log has others"));
+  findings_.Report(
+      "event_history",
+      absl::StrCat("a server has ", indexes.size(),
+                   " changes of variables from ", after + 1, " to ", until,
+                   ", which differ from those in the log"));
 }
 
 }  // namespace jaco::sim

@@ -1,5 +1,5 @@
-// The checker of variables: it compares what clients were told with the changes
-// that were committed.
+// Checks variables by comparing the responses that clients received with the
+// committed changes.
 
 #ifndef JACO_SIM_VARIABLES_VARIABLE_HISTORY_H_
 #define JACO_SIM_VARIABLES_VARIABLE_HISTORY_H_
@@ -16,37 +16,38 @@
 
 namespace jaco::sim {
 
-// Each commit is told before any answer that follows from it.
+// Each commit must be recorded before any response that depends on it.
 class VariableHistory {
  public:
-  // `findings` outlive this.
+  // `findings` must outlive this object.
   explicit VariableHistory(Findings& findings) : findings_(findings) {}
 
   // ---- Commits.
 
-  // The variable has another modify_index from `index` on, or is gone.
+  // Records that the variable was modified or deleted at `index`.
   void OnVersion(const std::string& path, uint64_t index, bool exists);
-  // An empty id stands for no lock.
+  // Records a change of lock ID. An empty ID means no lock.
   void OnLock(const std::string& before, const std::string& after, Instant now);
 
-  // ---- Answers.
+  // ---- Responses.
 
-  // Every later read has to see the path as of this index at least.
+  // Returns the lowest index of `path` that a later read may see.
   uint64_t Floor(const std::string& path) const;
   void OnWritten(const std::string& path, uint64_t index,
                  std::optional<uint64_t> if_index);
-  // `index` is 0 where there was no variable. `floor` is as of the call.
+  // Checks a read. `index` is 0 if the variable did not exist. `floor` is the
+  // result of `Floor` when the call was made.
   void OnRead(const std::string& path, uint64_t floor, uint64_t index);
-  // Somebody has written or read this value at this modify_index.
+  // Records that a client wrote or read `value` at the modify_index `index`.
   void OnValue(uint64_t index, const std::string& value);
-  // The holder may count on the lock until then, by true time.
+  // Records that the holder may rely on the lock until `until`, in real time.
   void OnHeld(const std::string& lock_id, Instant until);
-  // The holder is about to give it up.
+  // Records that the holder is about to release the lock.
   void OnReleasing(const std::string& lock_id) {
     locks_[lock_id].released = true;
   }
-  // A server has these indexes for streams, and says that no other one in
-  // (after, until] has changed a variable.
+  // Checks a server's event stream, which claims that `indexes` are the only
+  // variable changes in (after, until].
   void OnEvents(uint64_t after, uint64_t until,
                 const std::set<uint64_t>& indexes);
 
@@ -61,8 +62,8 @@ class VariableHistory {
 
   Findings& findings_;
   std::map<std::string, std::map<uint64_t, bool>>
-      versions_;                // whether it exists
-  std::set<uint64_t> indexes_;  // of all versions
+      versions_;  // By path and index: true if the variable exists.
+  std::set<uint64_t> indexes_;  // The indexes of all versions.
   std::map<std::string, uint64_t> floors_;
   std::map<uint64_t, std::string> values_;
   std::map<std::string, Lock> locks_;

@@ -5,34 +5,35 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/resources/event/events.h"
-#include "jaco/sim/cluster_trades.h"
+#include "jaco/ops/events/events.h"
+#include "jaco/sim/workload/cluster_client_kinds.h"
 
 namespace jaco::sim {
 namespace {
 
 using server::VariableChange;
+using server::VariableRequest;
 using server::Variables;
-using server::VariableWish;
-using Verb = VariableWish::Verb;
+using Verb = VariableRequest::Verb;
 
-// Every value begins with this, and no entry of the log may have it.
+// The prefix of every value. It must never appear in plain text in the log.
 constexpr absl::string_view kSecret = "the secret number ";
 constexpr absl::string_view kVariableRows =
     fsm::RowTraits<fsm::Variable>::kPrefix;
 
 template <typename Row>
-Row RowIn(const fsm::SharedRow& row) {
+Row ParsedRow(const fsm::SharedRow& row) {
   Row parsed;
   if (row != nullptr) parsed.ParseFromString(row->second);
   return parsed;
 }
 
-// Another key makes no other version.
+// Returns true if `change` creates a new version of a variable. Re-encrypting
+// with another key does not.
 bool IsVersion(const fsm::RowChange& change) {
   return absl::StartsWith(change.key(), kVariableRows) &&
-         RowIn<fsm::Variable>(change.before).modify_index() !=
-             RowIn<fsm::Variable>(change.after).modify_index();
+         ParsedRow<fsm::Variable>(change.before).modify_index() !=
+             ParsedRow<fsm::Variable>(change.after).modify_index();
 }
 
 }  // namespace
@@ -46,7 +47,7 @@ VariableWorkload::VariableWorkload(World& world,
                                  absl::Span<const fsm::RowChange> changes) {
     OnChanges(index.value(), changes);
   });
-  const Trade trade = ClusterTrades(world.options()).variables;
+  const Trade trade = ClusterClientKinds(world.options()).variables;
   for (const Operation& operation : operations) {
     if (!trade.Includes(operation.what)) continue;
     world.queue().Schedule(operation.at, owner_, {EventKind::kClient, kWorld},
@@ -62,8 +63,8 @@ void VariableWorkload::OnChanges(uint64_t index,
                          change.after != nullptr);
     } else if (absl::StartsWith(change.key(),
                                 fsm::RowTraits<fsm::VariableLock>::kPrefix)) {
-      history_.OnLock(RowIn<fsm::VariableLock>(change.before).id(),
-                      RowIn<fsm::VariableLock>(change.after).id(),
+      history_.OnLock(ParsedRow<fsm::VariableLock>(change.before).id(),
+                      ParsedRow<fsm::VariableLock>(change.after).id(),
                       world_.now());
     }
   }
@@ -74,9 +75,9 @@ void VariableWorkload::AfterEvent() {
   while (state_.applied() < log.last()) {
     const raft::Entry& entry = *log.At(state_.applied().Next()).entry;
     if (absl::StrContains(entry.data, kSecret)) {
-      world_.findings().Report(
-          "variable_sealed",
-          absl::StrCat("entry ", entry.id.index.value(), " shows a value"));
+      world_.findings().Report("variable_sealed",
+                               absl::StrCat("entry ", entry.id.index.value(),
+                                            " contains an unencrypted value"));
     }
     if (entry.kind != raft::EntryKind::kCommand ||
         !state_.Apply(entry.id.index, entry.data).ok()) {
@@ -126,7 +127,7 @@ void VariableWorkload::Do(const Operation& operation) {
      });
 }
 
-void VariableWorkload::Change(server::Server& server, VariableWish wish,
+void VariableWorkload::Change(server::Server& server, VariableRequest wish,
                               Changed done) {
   server.Get<Variables>().Change(
       server::Caller::Local(), std::move(wish),
@@ -178,10 +179,10 @@ void VariableWorkload::Get(server::Server& server, const std::string& path,
       });
 }
 
-// Clocks run fast by less than a fifth.
+// Issues a blocking query. Assumes that clocks run less than 20% fast.
 void VariableWorkload::Watch(server::Server& server, const std::string& path) {
   constexpr Duration kLimit = Seconds(1);
-  // The limit is that long by true time, on the fastest clock.
+  // The real time that kLimit takes on the fastest clock.
   const Duration least =
       Milliseconds(kLimit.milliseconds() * 1'000'000 /
                        (1'000'000 + world_.options().drift_ppm_max) -
@@ -196,15 +197,15 @@ void VariableWorkload::Watch(server::Server& server, const std::string& path) {
           return;
         world_.findings().Report(
             "variable_query",
-            absl::StrCat("a wait for ", path, " after ", after,
-                         " has ended with ", *index, " after ",
+            absl::StrCat("a wait for ", path, " after ", after, " returned ",
+                         *index, " after ",
                          (world_.now() - since).milliseconds(), " ms"));
       });
 }
 
-// The holder renews at any server, in time or too late, or gives the lock up,
-// or just goes away.
-void VariableWorkload::Hold(server::Server& server, VariableWish wish,
+// Acquires, renews or releases a lock. The holder then renews on a random
+// server, in time or too late, or releases the lock, or abandons it.
+void VariableWorkload::Hold(server::Server& server, VariableRequest wish,
                             Prng prng) {
   const Instant until = world_.now() + wish.ttl + wish.delay;
   if (wish.verb == Verb::kRelease) history_.OnReleasing(wish.lock_id);

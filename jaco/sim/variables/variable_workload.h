@@ -1,4 +1,5 @@
-// Clients of variables and of their locks, and an operator who rotates the key.
+// Simulated clients of variables and their locks, and an operator who rotates
+// the encryption key.
 
 #ifndef JACO_SIM_VARIABLES_VARIABLE_WORKLOAD_H_
 #define JACO_SIM_VARIABLES_VARIABLE_WORKLOAD_H_
@@ -10,35 +11,36 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/types/span.h"
+#include "jaco/app/state_resources.h"
 #include "jaco/base/prng.h"
 #include "jaco/fsm/cluster_state.h"
-#include "jaco/resources/variable/variables.h"
-#include "jaco/sim/operations.h"
 #include "jaco/sim/variables/variable_history.h"
+#include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
+#include "jaco/variables/variables.h"
 
 namespace jaco::sim {
 
-// No client waits for an answer, or tries again.
+// Clients neither wait for responses nor retry.
 class VariableWorkload {
  public:
-  // `world` outlives it.
+  // `world` must outlive this object.
   VariableWorkload(World& world, const std::vector<Operation>& operations);
   ~VariableWorkload() { Finish(); }
   VariableWorkload(const VariableWorkload&) = delete;
   VariableWorkload& operator=(const VariableWorkload&) = delete;
 
-  // Looks at what was committed, and then at the answers; after each event.
+  // Checks new commits and then new responses. Must be called after each event.
   void AfterEvent();
-  // Clients begin nothing new.
+  // Stops clients from starting new operations.
   void Finish() {
     finished_ = true;
     world_.queue().CancelAll(owner_);
   }
-  // Whether all locks have lapsed, and all rotations are through.
+  // Returns true if all locks have expired and all key rotations have finished.
   bool IsAtRest() const;
 
-  // The changes that clients were told of.
+  // Returns the number of changes acknowledged to clients.
   uint64_t changes() const { return changes_; }
 
  private:
@@ -47,22 +49,25 @@ class VariableWorkload {
 
   void OnChanges(uint64_t index, absl::Span<const fsm::RowChange> changes);
   void Do(const Operation& operation);
-  // Has a drawn server make the call after `delay`, if it is up then.
+  // Runs `call` on a random server after `delay`, if that server is up then.
   void At(Prng& prng, Duration delay, Call call);
-  // `done` hears of a change that was carried out.
-  void Change(server::Server& server, server::VariableWish wish, Changed done);
+  // Requests a change, and calls `done` only if the change was applied.
+  void Change(server::Server& server, server::VariableRequest wish,
+              Changed done);
   void Put(server::Server& server, const std::string& path,
            std::optional<uint64_t> if_index);
   void Get(server::Server& server, const std::string& path, bool then_put);
   void Watch(server::Server& server, const std::string& path);
-  void Hold(server::Server& server, server::VariableWish wish, Prng prng);
+  void Hold(server::Server& server, server::VariableRequest wish, Prng prng);
   void LookAtEvents(server::Server& server);
 
   World& world_;
   const EventOwner owner_;
-  fsm::ClusterState state_;  // of the committed log
+  fsm::ClusterState state_ =
+      fsm::NewClusterState();  // Reflects all committed entries.
   VariableHistory history_;
-  std::vector<absl::AnyInvocable<void()>> answers_;  // of this event
+  // Responses received during the current event.
+  std::vector<absl::AnyInvocable<void()>> answers_;
   uint64_t values_ = 0;
   uint64_t changes_ = 0;
   bool finished_ = false;

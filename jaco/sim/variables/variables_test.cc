@@ -9,7 +9,8 @@
 namespace jaco::sim {
 namespace {
 
-// "a" was written at 5 and 7, and removed at 9.
+// Returns the violation that `answers` cause in a history in which "a" was
+// written at indexes 5 and 7 and deleted at 9.
 std::string FindingOf(const std::function<void(VariableHistory&)>& answers) {
   Findings findings;
   VariableHistory history(findings);

@@ -21,7 +21,8 @@ namespace {
 namespace asio = boost::asio;
 using Tcp = asio::ip::tcp;
 
-// A ring is written once beforehand, so that no sync changes more than data.
+// A circular log file. The file is filled in advance, so a sync only has to
+// write data and no metadata.
 class Ring {
  public:
   static constexpr size_t kBytes = size_t{16} << 20;
@@ -51,7 +52,8 @@ class Ring {
   size_t at_ = 0;
 };
 
-// A follower says how many bytes it has, first when it is ready.
+// Runs a follower, which reports the number of durable bytes after each append.
+// The first report tells the leader that the follower is ready.
 void Follow(Tcp::socket leader, const std::string& path) {
   Ring ring(path);
   std::string bytes(Ring::kBytes / 4, '\0');

@@ -1,11 +1,11 @@
-// Prints how many commits a second three servers make without an API.
-// tools/bench/side-by-side runs it.
+// Prints the commits per second of three servers without an API.
+// tools/bench/side-by-side runs this program.
 
 #include <filesystem>
 #include <iostream>
 #include <system_error>
 
-#include "jaco/cmd/command_parser.h"
+#include "jaco/cli/command_parser.h"
 #include "tools/bench/commits/trial.h"
 #include "tools/bench/etcd/program.h"
 
@@ -13,18 +13,23 @@ int main(int argc, char** argv) {
   namespace bench = jaco::bench;
   bench::Trial trial;
   bool bare = false;
-  jaco::cmd::CommandParser parser("Counts durable commits", "commits");
-  parser.Add("--directory", &trial.directory, "Is made, and removed in the end")
+  jaco::cmd::CommandParser parser("Measure durable commits per second",
+                                  "commits");
+  parser
+      .Add("--directory", &trial.directory,
+           "Create this directory for the logs, and delete it afterwards")
       .Required();
-  parser.Add("--clients", &trial.clients, "Commands that wait at a time")
+  parser.Add("--clients", &trial.clients, "Keep this many commands in flight")
       .Between(uint64_t{1}, uint64_t{10'000});
-  parser.Add("--time-ms", &trial.time_ms, "For so long").Positive();
-  parser.AddFlag("--bare", &bare, "Measure the physical limit");
+  parser.Add("--time-ms", &trial.time_ms, "Measure for this long").Positive();
+  parser.AddFlag("--bare", &bare, "Measure the hardware limit with a bare log");
   if (const auto code = bench::ReadOptions(parser, argc, argv)) return *code;
   std::error_code error;
   if (!std::filesystem::create_directory(trial.directory, error)) {
     std::cerr << trial.directory << ": "
-              << (error ? error.message() : "is there already") << "\n";
+              << (error ? error.message()
+                        : "already exists; choose a new directory")
+              << "\n";
     return 1;
   }
   std::cout << (bare ? bench::CommitByBareLog(trial)

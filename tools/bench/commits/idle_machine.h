@@ -15,8 +15,8 @@ namespace jaco::bench {
 // A state machine that does nothing, so that replication alone is measured.
 class IdleMachine final : public fsm::PlainMachine {
  public:
-  // Gives what a replica of this machine needs, with a new log below
-  // `directory`. The first voter comes to lead.
+  // Returns the dependencies for a replica of this state machine, with a new
+  // log in `directory`. The first voter becomes the leader.
   server::Replica::Parts PartsOf(raft::NodeId id,
                                  const raft::Configuration& members,
                                  env::FileSystem& files,

@@ -13,7 +13,7 @@
 #include "jaco/env/posix/posix_disk.h"
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/env/posix/posix_file_system.h"
-#include "jaco/net/peer_transport.h"
+#include "jaco/net/peer/peer_transport.h"
 #include "jaco/server/replica/replica.h"
 #include "jaco/storage/raft_log.h"
 #include "tools/bench/commits/idle_machine.h"
@@ -53,7 +53,7 @@ class Member {
     loop_.Run();
   }
 
-  // A client asks again and again, until the loop stops.
+  // Acts as one client, which proposes commands until the loop stops.
   void Ask() {
     replica_->Propose(std::string(kCommandBytes, 'x'),
                       [this](const auto& applied) {

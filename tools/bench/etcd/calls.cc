@@ -8,7 +8,7 @@
 namespace jaco::bench {
 namespace {
 
-// RFC 9113 has these numbers.
+// HTTP/2 constants from RFC 9113.
 enum FrameType : uint8_t {
   kData = 0,
   kHeaders = 1,
@@ -24,7 +24,7 @@ constexpr uint8_t kEndHeaders = 4;
 constexpr uint32_t kInitialWindowSize = 4;
 constexpr int64_t kFrameBytesMax = 16'384;
 constexpr size_t kFrameHead = 9;
-constexpr uint32_t kRoomGiven = 1u << 30;  // for all answers together
+constexpr uint32_t kRoomGiven = 1u << 30;  // connection receive window
 
 std::string BigEndian(uint32_t value) {
   std::string bytes;
@@ -42,7 +42,8 @@ uint32_t ReadBigEndian(absl::string_view bytes, size_t size) {
   return value;
 }
 
-// A text of less than 127 bytes, as it is, by RFC 7541.
+// Returns `text` as an HPACK string literal (RFC 7541) without Huffman coding.
+// `text` must be shorter than 127 bytes.
 std::string Literal(absl::string_view text) {
   return absl::StrCat(std::string(1, static_cast<char>(text.size())), text);
 }
@@ -53,7 +54,7 @@ Calls::Calls(uint16_t port, bool tls)
     : link_(port, tls),
       authority_(absl::StrCat("127.0.0.1:", port)),
       out_("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n") {
-  // SETTINGS_INITIAL_WINDOW_SIZE: a call has room for any answer.
+  // Set SETTINGS_INITIAL_WINDOW_SIZE large enough for any response.
   AppendFrame(kSettings, 0, 0,
               absl::StrCat(std::string("\0\x04", 2), BigEndian(kRoomGiven)));
   AppendFrame(kWindowUpdate, 0, 0, BigEndian(kRoomGiven));
@@ -68,8 +69,9 @@ void Calls::AppendFrame(uint8_t type, uint8_t flags, uint32_t stream,
   absl::StrAppend(&out_, payload);
 }
 
-// By the tables of RFC 7541: the first call puts what never changes into the
-// server's dynamic table, where the others name it by a number.
+// Appends HPACK-encoded headers (RFC 7541). The first call adds the constant
+// headers to the server's dynamic table, and later calls refer to them by
+// index.
 void Calls::AppendHeaders(absl::string_view path, uint32_t stream) {
   std::string block = "\x83\x86\x04";  // POST, http, and the path
   block += Literal(path);

@@ -1,6 +1,6 @@
-// A connection to a gRPC server on this host that costs its caller about a
-// microsecond a call: what a generator of load takes on a small machine, the
-// server lacks. So it knows of HTTP/2 only what such calls need.
+// A gRPC client connection to a local server that costs about a microsecond per
+// call. On a small machine, the load generator competes with the server for
+// CPU, so this class implements only the parts of HTTP/2 that it needs.
 
 #ifndef JACO_TOOLS_BENCH_ETCD_CALLS_H_
 #define JACO_TOOLS_BENCH_ETCD_CALLS_H_
@@ -19,32 +19,32 @@ namespace jaco::bench {
 
 class Calls {
  public:
-  // An answered call. `good`: there was a message, not only an error.
+  // A finished call. `good` is true if the response contained a message.
   struct End {
     uint64_t tag;
     bool good;
   };
 
-  // Nobody need serve the port: see alive().
+  // Connects to `port`. Check alive() to see whether the connection succeeded.
   Calls(uint16_t port, bool tls);
 
   int socket() const { return link_.socket(); }
-  // False: the connection is over, and no call that is open will be answered.
+  // Returns false if the connection is closed, so open calls will not finish.
   bool alive() const { return link_.alive(); }
   size_t open() const { return calls_.size(); }
-  // Whether Send has left something for when the socket takes more.
+  // Returns true if Send() left data that waits for the socket to be writable.
   bool is_full() const { return is_full_; }
 
-  // Begins a call with one message, which leaves as the server gives room.
+  // Starts a call with one message, which is sent as flow control allows.
   void Begin(absl::string_view path, absl::string_view message, uint64_t tag);
   void Send();
-  // Reads what there is, and appends the calls that ended.
+  // Reads the available data and appends the finished calls to `ends`.
   void Receive(std::vector<End>* ends);
 
  private:
   struct Call {
     uint64_t tag = 0;
-    int64_t room = 0;  // beyond call_room_
+    int64_t room = 0;  // stream send window, relative to call_room_
     bool answered = false;
   };
   struct Unsent {
@@ -59,7 +59,7 @@ class Calls {
     absl::string_view payload;
   };
 
-  // Gives how many there was room for.
+  // Queues as much of `bytes` as flow control allows. Returns that length.
   size_t AppendData(uint32_t stream, absl::string_view bytes);
   void OnSettings(absl::string_view settings);
   void AppendFrame(uint8_t type, uint8_t flags, uint32_t stream,
@@ -76,11 +76,11 @@ class Calls {
   size_t sent_ = 0;
   std::string in_;
   uint32_t next_stream_ = 1;
-  bool has_headers_ = false;    // the server remembers those that never change
-  int64_t room_ = 65'535;       // bytes that the server takes now
-  uint64_t received_ = 0;       // bytes that it was not told of
-  int64_t call_room_ = 65'535;  // the same for a call that begins
-  absl::flat_hash_map<uint32_t, Call> calls_;  // the open ones
+  bool has_headers_ = false;    // the constant headers have been sent
+  int64_t room_ = 65'535;       // connection send window, in bytes
+  uint64_t received_ = 0;       // bytes since the last WINDOW_UPDATE
+  int64_t call_room_ = 65'535;  // initial send window of a stream
+  absl::flat_hash_map<uint32_t, Call> calls_;  // open calls, by stream ID
   std::list<Unsent> unsent_;
 };
 

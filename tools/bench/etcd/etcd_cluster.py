@@ -1,4 +1,4 @@
-"""Clusters that answer etcd's clients, on this host, and what they use."""
+"""Runs local etcd-compatible clusters and measures their resource usage."""
 
 import ctypes
 import dataclasses
@@ -13,38 +13,38 @@ import typing
 
 LIMIT_SECONDS = 60
 FIRST_PORT = 24_000
-# A server may need more ports than it is told.
+# A server may use more ports than those given on its command line.
 PORTS_EACH = 4
-# A sample with more failed calls than this is none.
+# A sample is invalid if more than this fraction of its calls failed.
 FAILED_SHARE_MAX = 0.01
 
 
 class Failure(Exception):
-  """A cluster did not do what a measurement needs."""
+  """Raised when a cluster misbehaves during a measurement."""
 
 
 @dataclasses.dataclass(frozen=True)
 class System:
-  """A program that takes etcd's flags."""
+  """A server program that accepts etcd's flags."""
   name: str
   program: str
 
 
 @dataclasses.dataclass(frozen=True)
 class Setup:
-  """How the servers of a cluster are started."""
+  """Options for starting the servers of a cluster."""
   servers: int = 3
   disk_delay_us: int = 0
   tls: bool = False
 
   def url(self, number: int, of_peers: bool = False) -> str:
-    """Where server `number`, from 1 on, listens."""
+    """Returns the URL of server `number`, counting from 1."""
     return '%s://127.0.0.1:%d' % ('https' if self.tls else 'http',
                                   FIRST_PORT + PORTS_EACH * number + of_peers)
 
 
 class Member:
-  """One server: its process, ports and directory."""
+  """One server with its process, ports and data directory."""
 
   def __init__(self, system: System, number: int, directory: pathlib.Path,
                setup: Setup) -> None:
@@ -75,29 +75,28 @@ class Member:
     self._process: typing.Optional[subprocess.Popen[bytes]] = None
 
   def start(self) -> None:
-    """Starts the server, on what it has."""
+    """Starts the server, keeping any existing data."""
     self.directory.parent.mkdir(parents=True, exist_ok=True)
     with open('%s.log' % self.directory, 'ab') as log:
       self._process = subprocess.Popen(
           self._command, stdout=log, stderr=log, cwd=self.directory.parent)
 
   def add_setting(self, line: str) -> None:
-    """From its next start on a jacod has this line in its settings, for which
-    etcd has no flag."""
+    """Adds a jacod setting that has no etcd flag, from the next start on."""
     settings = self.directory / 'jacod.yaml'
     with open(settings, 'a', encoding='utf-8') as file:
-      # jaco-etcd, which is left out now, starts no agent either.
+      # This bypasses jaco-etcd, so disable the agent as jaco-etcd does.
       file.write('agent: false\n' + line + '\n')
     self._command = [str(pathlib.Path(self._command[0]).with_name('jacod')),
                      '--config', str(settings)]
 
   @property
   def running(self) -> bool:
-    """Whether it was started and has not ended."""
+    """Returns whether the server has been started and has not exited."""
     return self._process is not None and self._process.poll() is None
 
   def pid(self) -> int:
-    """Of the server itself, not of who delays its disk."""
+    """Returns the PID of the server, not of the disk delay wrapper."""
     assert self._process is not None
     pid = self._process.pid
     end = time.monotonic() + 5
@@ -110,7 +109,7 @@ class Member:
     return pid
 
   def stop(self, number: signal.Signals = signal.SIGTERM) -> None:
-    """Sends the signal, and waits for the end."""
+    """Sends the signal and waits for the server to exit."""
     if self._process is None:
       return
     if self.running:
@@ -123,26 +122,26 @@ class Member:
     self._process = None
 
   def cpu_seconds(self) -> float:
-    """Of all its threads, so far."""
+    """Returns the CPU time that all threads have used so far."""
     clock = ctypes.c_int()
     ctypes.CDLL(None).clock_getcpuclockid(self.pid(), ctypes.byref(clock))
     return time.clock_gettime(clock.value)
 
   def resident_mb(self) -> float:
-    """Memory that it has now."""
+    """Returns the current resident memory."""
     text = pathlib.Path('/proc/%d/status' % self.pid()).read_text(
         encoding='ascii')
     line = next(line for line in text.splitlines() if line.startswith('VmRSS'))
     return int(line.split()[1]) / 1024
 
   def disk_mb(self) -> float:
-    """Room that its files take."""
+    """Returns the disk space that the server's files use."""
     return sum(path.stat().st_blocks * 512 for path in
                self.directory.rglob('*') if path.is_file()) / 1e6
 
 
 class Cluster:
-  """Servers of one system; those that this starts are ended with it."""
+  """A cluster of one system. Owns the server processes that it starts."""
 
   def __init__(self, system: System, directory: pathlib.Path, load: str,
                setup: Setup = Setup()) -> None:
@@ -162,7 +161,7 @@ class Cluster:
     shutil.rmtree(self._directory, ignore_errors=True)
 
   def start(self) -> float:
-    """Returns the seconds until the first write went through."""
+    """Starts all servers. Returns the seconds until a write succeeds."""
     begun = time.monotonic()
     for member in self.members:
       member.start()
@@ -174,7 +173,7 @@ class Cluster:
     return took
 
   def grow(self, members: int, voters: int) -> None:
-    """Starts servers that join by themselves, as those of jaco do."""
+    """Starts more servers, which must join automatically as jaco's do."""
     while len(self.members) < members:
       self.members.append(Member(self.system, len(self.members) + 1,
                                  self._directory, self._setup))
@@ -183,7 +182,7 @@ class Cluster:
     self._wait_for_members(voters)
 
   def stop(self, number: signal.Signals = signal.SIGTERM) -> None:
-    """Stops all that run, at once."""
+    """Stops all running servers at the same time."""
     for member in self.members:
       if member.running:
         os.kill(member.pid(), number)
@@ -199,7 +198,7 @@ class Cluster:
         return True
     return False
 
-  # A write that one server decides alone is no replicated write.
+  # Waits for enough voters, so that the measured writes are replicated.
   def _wait_for_members(self, voters_min: int) -> None:
     end = time.monotonic() + LIMIT_SECONDS
     while time.monotonic() < end:
@@ -225,7 +224,7 @@ class Cluster:
     return json.loads(done.stdout)
 
   def leader(self) -> Member:
-    """Who leads now, or after the election that is under way."""
+    """Returns the leader, waiting for an election if necessary."""
     end = time.monotonic() + LIMIT_SECONDS
     while time.monotonic() < end:
       for answer in self._ask(self.members, 'endpoint', 'status') or []:
@@ -237,7 +236,7 @@ class Cluster:
     raise Failure('%s: nobody leads' % self.system.name)
 
   def revision(self, member: Member) -> int:
-    """The writes that this server knows of; 0 while it does not answer."""
+    """Returns the server's revision, or 0 if it does not respond."""
     try:
       answer, = self._ask([member], 'endpoint', 'status')
     except (ValueError, TypeError):
@@ -246,8 +245,10 @@ class Cluster:
 
   def begin_load(self, members: typing.Sequence[Member], program: str = '',
                  **options: typing.Any) -> 'subprocess.Popen[str]':
-    """Starts etcd_load, or `program`, with options as time_ms=500; a flag is
-    True."""
+    """Starts etcd_load or `program` with options such as time_ms=500.
+
+    Pass True for a flag without a value.
+    """
     command = [program or self._load, '--port',
                ','.join(str(member.port) for member in members)]
     for name, value in dict(options, tls=self._setup.tls).items():
@@ -260,7 +261,7 @@ class Cluster:
 
   def load(self, may_refuse: bool = False,
            **options: typing.Any) -> typing.Dict[str, float]:
-    """Loads the leader, and adds what the servers used meanwhile, a call."""
+    """Loads the leader. Returns the results and the CPU time per call."""
     leader = self.leader()
     running = [member for member in self.members if member.running]
     before = {member.name: member.cpu_seconds() for member in running}
@@ -268,7 +269,7 @@ class Cluster:
     used = {member.name: member.cpu_seconds() - before[member.name]
             for member in running}
     calls = max(1, result['all_calls'])
-    # Times and rates are of the calls that succeeded.
+    # Latency and throughput count only successful calls.
     if not may_refuse and result.get('errors', 0) > calls * FAILED_SHARE_MAX:
       raise Failure('%s: %d calls failed, %d did not' %
                     (self.system.name, result['errors'], calls))
@@ -278,13 +279,13 @@ class Cluster:
     return result
 
   def fill(self, keys: int) -> typing.Dict[str, float]:
-    """Puts so many keys."""
+    """Writes `keys` keys and returns the results of that load."""
     return self.load(what='put', clients=256, calls=keys, keys=keys,
                      in_order=True, warm_up_ms=0, time_ms=3_600_000)
 
 
 def end_load(load: 'subprocess.Popen[str]') -> typing.Dict[str, float]:
-  """Waits for the figures of Cluster.begin_load."""
+  """Waits for a load from Cluster.begin_load and returns its results."""
   answer, complaint = load.communicate()
   if load.returncode != 0:
     raise Failure(complaint.strip())

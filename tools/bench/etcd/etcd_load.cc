@@ -1,6 +1,5 @@
-// Loads a server that answers etcd's clients, and says in one line of JSON how
-// long its answers took. Ports are of this host. tools/bench/side-by-side runs
-// it.
+// Generates load on local etcd-compatible servers and prints the throughput and
+// latency as one line of JSON. tools/bench/side-by-side runs this program.
 
 #include <sys/epoll.h>
 #include <unistd.h>
@@ -18,8 +17,8 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/base/prng.h"
-#include "jaco/cmd/command_parser.h"
-#include "jaco/etcd/proto/rpc.pb.h"
+#include "jaco/cli/command_parser.h"
+#include "jaco/kv/proto/rpc.pb.h"
 #include "tools/bench/etcd/calls.h"
 #include "tools/bench/etcd/histogram.h"
 #include "tools/bench/etcd/program.h"
@@ -42,7 +41,7 @@ struct Options {
   bool tls = false;
 };
 
-// The next request, and the method that it is for.
+// Generates each request together with the gRPC method to call.
 class Requests {
  public:
   explicit Requests(const Options& options)
@@ -66,7 +65,7 @@ class Requests {
   }
 
  private:
-  // Values are drawn from so many random bytes: no block of them compresses.
+  // Values are slices of this many random bytes, so they do not compress.
   static constexpr size_t kNoiseBytes = size_t{256} << 10;
 
   absl::string_view Get(std::string* message) {
@@ -75,7 +74,7 @@ class Requests {
     get_.SerializeToString(message);
     return "/etcdserverpb.KV/Range";
   }
-  // A lock or a counter does this: it writes if nobody was faster.
+  // Builds a compare-and-swap transaction, as a lock or counter would.
   absl::string_view Compare(std::string* message) {
     etcdserverpb::Compare& compare = txn_.compare_size() == 0
                                          ? *txn_.add_compare()
@@ -91,7 +90,7 @@ class Requests {
     txn_.SerializeToString(message);
     return "/etcdserverpb.KV/Txn";
   }
-  // Leases are numbered from 1 on.
+  // Builds a lease grant. Lease IDs start at 1.
   absl::string_view Grant(std::string* message) {
     etcdserverpb::LeaseGrantRequest grant;
     grant.set_id(static_cast<int64_t>(Number()) + 1);
@@ -141,8 +140,8 @@ class Load {
 
  private:
   bool IsOver(uint64_t now) const;
-  // A call is to begin on some connection. Its time counts from `due`, whenever
-  // the server lets it.
+  // Starts a call on `connection`. Its latency is measured from `due`, even if
+  // the server delays the sending.
   void Begin(size_t connection, uint64_t due);
   void BeginByRate(uint64_t now);
   void Wait(int milliseconds);
@@ -161,8 +160,8 @@ class Load {
   uint64_t begun_ = 0;
   uint64_t counts_from_ = 0;
   uint64_t ended_ = 0;
-  uint64_t issued_ = 0;  // by the rate
-  uint64_t good_ = 0;    // the warm-up included
+  uint64_t issued_ = 0;  // calls started by BeginByRate
+  uint64_t good_ = 0;    // successful calls, including the warm-up
   uint64_t bad_ = 0;
   Histogram times_;
   uint64_t last_good_ = 0;
@@ -220,7 +219,8 @@ void Load::Begin(size_t connection, uint64_t due) {
   connections_[connection]->Begin(path, message_, due);
 }
 
-// Whatever the server does: who waits for it waits longer.
+// Starts calls on schedule even if the server is slow, so that stalls show up
+// in the latency.
 void Load::BeginByRate(uint64_t now) {
   for (; issued_ <= (now - begun_) * options_.rate / kSecond; ++issued_) {
     size_t connection = issued_ % connections_.size();
@@ -283,35 +283,39 @@ void Load::Print() const {
 }
 
 cmd::CommandParser ParserFor(Options* options) {
-  cmd::CommandParser parser("Loads servers that answer etcd's clients",
+  cmd::CommandParser parser("Generate load on etcd-compatible servers",
                             "etcd_load");
   parser
-      .Add("--port", &options->ports, "Where they answer; several with commas")
+      .Add("--port", &options->ports,
+           "Connect to these comma-separated local ports")
       .Required()
       .OneWordWithCommas();
-  parser.Add("--what", &options->what, "What clients do")
+  parser.Add("--what", &options->what, "Send this kind of request")
       .OneOf(
           {"put", "get", "stale-get", "mixed", "txn", "grant", "keep-alive"});
-  parser.Add("--clients", &options->clients, "Calls that are open at a time")
+  parser.Add("--clients", &options->clients, "Keep this many calls in flight")
       .Between(uint64_t{1}, uint64_t{100'000});
   parser
-      .Add("--connections", &options->connections, "By the clients, 16 at most")
+      .Add("--connections", &options->connections,
+           "Open this many connections (default: up to 16)")
       .Between(uint64_t{1}, uint64_t{20'000});
-  parser.Add("--keys", &options->keys, "So many are used, or leases")
+  parser.Add("--keys", &options->keys, "Use this many keys or leases")
       .Positive();
-  parser.Add("--value", &options->value, "Bytes")
+  parser.Add("--value", &options->value, "Write values of this many bytes")
       .Between(uint64_t{0}, uint64_t{1} << 20);
   parser.Add("--rate", &options->rate,
-             "Calls a second, whatever the server does, not by --clients");
-  parser.Add("--calls", &options->calls, "Stop after so many");
-  parser.Add("--warm-up-ms", &options->warm_up_ms, "Not counted");
-  parser.Add("--time-ms", &options->time_ms, "After the warm-up");
-  parser.AddFlag("--in-order", &options->in_order, "One key after the other");
-  parser.AddFlag("--tls", &options->tls, "The ports speak TLS");
+             "Start this many calls per second instead of using --clients");
+  parser.Add("--calls", &options->calls, "Stop after this many calls");
+  parser.Add("--warm-up-ms", &options->warm_up_ms,
+             "Warm up for this long before measuring");
+  parser.Add("--time-ms", &options->time_ms,
+             "Measure for this long after the warm-up");
+  parser.AddFlag("--in-order", &options->in_order, "Use the keys in order");
+  parser.AddFlag("--tls", &options->tls, "Connect with TLS");
   return parser;
 }
 
-// As many as programs have that use etcd so much.
+// Returns a typical number of connections for this many concurrent calls.
 uint64_t ConnectionsFor(uint64_t clients) {
   if (clients < 4) return clients;
   return clients < 64 ? 4 : clients < 256 ? 8 : 16;

@@ -1,5 +1,6 @@
-// Watches a key of a server that answers etcd's clients, changes it, and says
-// in one line of JSON how long the news took. tools/bench/side-by-side runs it.
+// Watches and updates one key on an etcd-compatible server, and prints the
+// event latency as one line of JSON. tools/bench/side-by-side runs this
+// program.
 
 #include <poll.h>
 
@@ -12,9 +13,9 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/endian.h"
-#include "jaco/cmd/command_parser.h"
-#include "jaco/etcd/proto/rpc.pb.h"
-#include "jaco/net/sansio/grpc/grpc_client_session.h"
+#include "jaco/cli/command_parser.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/net/grpc/grpc_client_session.h"
 #include "tools/bench/etcd/histogram.h"
 #include "tools/bench/etcd/link.h"
 #include "tools/bench/etcd/program.h"
@@ -24,7 +25,7 @@ namespace {
 
 constexpr char kKey[] = "watched";
 constexpr size_t kValueBytes = 256;
-// All watches have to be there by then, and all events after the last put.
+// Timeout for creating all watches, and for receiving the final events.
 constexpr uint64_t kPatience = 60 * kSecond;
 
 struct Options {
@@ -69,7 +70,7 @@ class Watching {
     }
   }
 
-  // False: the server does not answer as it should.
+  // Runs the benchmark. Returns false if the server misbehaves.
   bool Run();
   void Print() const;
 
@@ -81,12 +82,12 @@ class Watching {
   void OnResponse(const std::string& message, uint64_t now);
 
   const Options& options_;
-  std::vector<std::unique_ptr<Connection>> connections_;  // the writer's first
+  std::vector<std::unique_ptr<Connection>> connections_;  // writer first
   uint64_t created_ = 0;
   uint64_t begun_ = 0;
   uint64_t counts_from_ = 0;
   uint64_t puts_ = 0;
-  uint64_t events_ = 0;  // the warm-up included
+  uint64_t events_ = 0;  // includes the warm-up
   Histogram times_;
 };
 
@@ -105,7 +106,8 @@ void Watching::BeginWatches() {
   }
 }
 
-// Puts do not wait for each other. The value says when it was due.
+// Starts due puts without waiting for earlier ones. Each value holds the time
+// when its put was due.
 void Watching::PutWhatIsDue(uint64_t now) {
   for (; puts_ <= (now - begun_) * options_.rate / kSecond; ++puts_) {
     etcdserverpb::PutRequest put;
@@ -160,7 +162,7 @@ bool Watching::Run() {
     PutWhatIsDue(now);
     if (!Turn()) return false;
   }
-  // Events that are still on their way are the slowest.
+  // Wait for the remaining events, because they have the highest latency.
   while (events_ < puts_ * options_.watchers) {
     if (!Turn() || Now() > end + kPatience) return false;
   }
@@ -180,17 +182,27 @@ void Watching::Print() const {
 
 int Main(int argc, char** argv) {
   Options options;
-  cmd::CommandParser parser("Watches a key while it changes", "etcd_watch");
-  parser.Add("--port", &options.port, "Where the server answers")
+  cmd::CommandParser parser("Measure the latency of watch events",
+                            "etcd_watch");
+  parser.Add("--port", &options.port, "Connect to this local port")
       .Required()
       .Between(uint64_t{1}, uint64_t{65'535});
-  parser.Add("--watchers", &options.watchers, "Each gets every change")
+  parser
+      .Add("--watchers", &options.watchers, "Open this many watches on the key")
       .Between(uint64_t{1}, uint64_t{1'000'000});
-  parser.Add("--connections", &options.connections, "Of the watchers")
+  parser
+      .Add("--connections", &options.connections,
+           "Spread the watches over this many connections")
       .Between(uint64_t{1}, uint64_t{1000});
-  parser.Add("--rate", &options.rate, "Changes a second").Positive();
-  parser.Add("--warm-up-ms", &options.warm_up_ms, "Not counted");
-  parser.Add("--time-ms", &options.time_ms, "After the warm-up").Positive();
+  parser
+      .Add("--rate", &options.rate, "Write the key this many times per second")
+      .Positive();
+  parser.Add("--warm-up-ms", &options.warm_up_ms,
+             "Warm up for this long before measuring");
+  parser
+      .Add("--time-ms", &options.time_ms,
+           "Measure for this long after the warm-up")
+      .Positive();
   if (const auto code = ReadOptions(parser, argc, argv)) return *code;
   Watching watching(options);
   if (!watching.Run()) {

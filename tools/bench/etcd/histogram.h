@@ -1,4 +1,4 @@
-// How long many things took, in a fixed amount of memory.
+// A latency histogram that uses a fixed amount of memory.
 
 #ifndef JACO_TOOLS_BENCH_ETCD_HISTOGRAM_H_
 #define JACO_TOOLS_BENCH_ETCD_HISTOGRAM_H_
@@ -11,7 +11,7 @@
 
 namespace jaco::bench {
 
-// Values are kept to within a sixty-fourth.
+// Records values with a relative error of at most 1/64.
 class Histogram {
  public:
   void Add(uint64_t value) {
@@ -22,7 +22,7 @@ class Histogram {
 
   uint64_t count() const { return count_; }
   uint64_t greatest() const { return greatest_; }
-  // A value that `part` of them do not exceed; `part` is from 0 to 1.
+  // Returns the quantile for `part`, which is between 0 and 1.
   uint64_t Quantile(double part) const {
     const auto wanted = std::max<uint64_t>(
         1, static_cast<uint64_t>(part * static_cast<double>(count_) + 0.5));
@@ -35,7 +35,7 @@ class Histogram {
   }
 
  private:
-  // Every doubling has so many places.
+  // Each power of two is divided into 2^kBits buckets.
   static constexpr int kBits = 6;
   static constexpr size_t kParts = size_t{1} << kBits;
 

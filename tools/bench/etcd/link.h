@@ -10,10 +10,11 @@
 
 namespace jaco::bench {
 
-// A connection to a port of this host. No call but the constructor waits.
+// A connection to a local port. Only the constructor blocks.
 class Link {
  public:
-  // Nobody need serve the port: see alive(). Any certificate is taken.
+  // Connects to `port` without verifying the certificate. Check alive() to see
+  // whether the connection succeeded.
   Link(uint16_t port, bool tls);
   ~Link();
   Link(const Link&) = delete;
@@ -23,9 +24,10 @@ class Link {
   bool alive() const { return alive_; }
   void End() { alive_ = false; }
 
-  // Gives how many were taken. The next call has to begin with the rest.
+  // Returns the number of bytes written. The next call must start with the
+  // remaining bytes.
   size_t Write(absl::string_view bytes);
-  // The bytes last until the next Read of any link.
+  // Returns the available bytes, valid until the next Read() on any `Link`.
   absl::string_view Read();
 
  private:

@@ -1,4 +1,4 @@
-"""The daily work of three servers, and what they do when one fails."""
+"""Benchmarks of three servers in normal operation and during failures."""
 
 import os
 import signal
@@ -11,7 +11,7 @@ from results import Figure, Results
 
 KEYS = 100_000
 WARM_UP_MS = 500
-# Goals say how often better than etcd a figure should be, by clients.
+# Maps a number of clients to the target ratio between jaco and etcd.
 Goals = typing.Mapping[int, float]
 PUTS: Goals = {1: 2, 16: 4, 64: 5, 256: 5, 1000: 5}
 P99_OF_PUTS: Goals = {1: 2, 64: 5, 1000: 5}
@@ -20,7 +20,7 @@ SLOW_PUTS: Goals = {1: 1.2, 64: 2.5, 1000: 5}
 GETS: Goals = {1: 1.5, 64: 2, 1000: 2}
 GETS_BY_LEASE: Goals = {1: 2, 64: 2.5, 1000: 2.5}
 NO_GOAL: Goals = {64: 0}
-WITH_TLS = 0.8  # of each
+WITH_TLS = 0.8  # factor applied to each goal
 
 
 def _load(plan: Plan, results: Results, cluster: Cluster, what: str, name: str,
@@ -41,7 +41,8 @@ def _load(plan: Plan, results: Results, cluster: Cluster, what: str, name: str,
       results.add(figure, cluster.system.name, value)
 
 
-# Some read more slowly after many writes, until they are started again.
+# Fills and restarts the cluster, because some systems read more slowly after
+# many writes until they are restarted.
 def _start_with_keys(cluster: Cluster, setting: str = '') -> None:
   cluster.start()
   cluster.fill(KEYS)
@@ -52,7 +53,7 @@ def _start_with_keys(cluster: Cluster, setting: str = '') -> None:
 
 
 def calls(plan: Plan, results: Results) -> None:
-  """Reads and writes at the leader."""
+  """Measure read and write throughput and latency on the leader."""
   for cluster in plan.turns():
     _start_with_keys(cluster)
     for what, name, goals in (
@@ -63,7 +64,7 @@ def calls(plan: Plan, results: Results) -> None:
 
 
 def tls(plan: Plan, results: Results) -> None:
-  """The same where clients and peers speak TLS; those of jaco always do."""
+  """Measure reads and writes with TLS for clients and peers."""
   for cluster in plan.turns(Setup(tls=True)):
     _start_with_keys(cluster)
     _load(plan, results, cluster, 'get', 'gets, TLS', GETS, WITH_TLS)
@@ -71,7 +72,7 @@ def tls(plan: Plan, results: Results) -> None:
 
 
 def lease_reads(plan: Plan, results: Results) -> None:
-  """Linearizable reads with `lease_reads`, beside etcd's ordinary ones."""
+  """Compare `lease_reads` with etcd's ordinary linearizable reads."""
   for cluster in plan.turns():
     is_ours = cluster.system == plan.systems[0]
     _start_with_keys(cluster, 'lease_reads: true' if is_ours else '')
@@ -79,15 +80,17 @@ def lease_reads(plan: Plan, results: Results) -> None:
 
 
 def slow_disk(plan: Plan, results: Results) -> None:
-  """Writes where each sync takes a millisecond more."""
+  """Measure writes with 1 ms added to each disk sync."""
   for cluster in plan.turns(Setup(disk_delay_us=1000)):
     cluster.start()
     _load(plan, results, cluster, 'put', 'puts, slow disk', SLOW_PUTS)
 
 
 def failover(plan: Plan, results: Results) -> None:
-  """The longest time without a write when the leader gets a signal. Only after
-  SIGSTOP its connections stay open, as they do when its host fails."""
+  """Measure the write outage after the leader is killed, stopped or paused.
+
+  SIGSTOP leaves the connections open, as a machine failure does.
+  """
   for number in (signal.SIGKILL, signal.SIGTERM, signal.SIGSTOP):
     of = '%s to the leader' % number.name
     for cluster in plan.turns():
@@ -106,7 +109,7 @@ def failover(plan: Plan, results: Results) -> None:
 
 
 def idle(plan: Plan, results: Results) -> None:
-  """A cluster that nobody uses."""
+  """Measure the startup time, and the CPU and memory use when idle."""
   for cluster in plan.turns():
     name = cluster.system.name
     results.add(Figure('start to the first write', 's'), name, cluster.start())
@@ -144,8 +147,7 @@ def _catch_up(plan: Plan, results: Results, cluster: Cluster) -> None:
 
 
 def filled(plan: Plan, results: Results) -> None:
-  """What many keys take, how long a server needs that has none of them, and how
-  long a start with them."""
+  """Measure memory, disk usage, catch-up and restart time with many keys."""
   of = 'after ' + counted(plan.keys, 'put')
   for cluster in plan.turns():
     name = cluster.system.name
@@ -166,7 +168,7 @@ def filled(plan: Plan, results: Results) -> None:
 
 
 def watches(plan: Plan, results: Results) -> None:
-  """How soon and at what cost watchers hear of a change."""
+  """Measure the latency and CPU cost of watch events."""
   for cluster in plan.turns():
     cluster.start()
     for watchers, rate in ((1, 1000), (100, 500), (10_000, 5), (100_000, 2)):
@@ -182,7 +184,7 @@ def watches(plan: Plan, results: Results) -> None:
 
 
 def leases(plan: Plan, results: Results) -> None:
-  """Clients that say that they are still there."""
+  """Measure the throughput of lease renewals."""
   for cluster in plan.turns():
     cluster.start()
     cluster.load(what='grant', clients=64, calls=10_000, keys=10_000,

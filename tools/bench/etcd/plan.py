@@ -1,5 +1,8 @@
-"""Each part of a measurement runs every system once in every round, so that a
-busy moment of the machine hits all of them alike."""
+"""Schedules the benchmarks.
+
+Each round runs every system once, so that noise from the machine affects all
+systems alike.
+"""
 
 import dataclasses
 import pathlib
@@ -11,21 +14,21 @@ from results import Results
 
 @dataclasses.dataclass(frozen=True)
 class Plan:
-  """All parts have to know this."""
+  """The settings that all benchmarks share."""
   systems: typing.Sequence[System]  # jaco first
-  programs: pathlib.Path  # what was built of tools/bench
+  programs: pathlib.Path  # build output of tools/bench
   directory: pathlib.Path
   rounds: int
   time_ms: int
   clients: typing.Sequence[int]
-  keys: int  # of the parts that fill the servers
+  keys: int  # for the benchmarks that fill the store
 
   def alone(self) -> 'Plan':
-    """The same for jaco only."""
+    """Returns a copy of this plan that measures only jaco."""
     return dataclasses.replace(self, systems=self.systems[:1])
 
   def turns(self, setup: Setup = Setup()) -> typing.Iterator[Cluster]:
-    """A new cluster of each system, each time another one first."""
+    """Yields a new cluster per system and round, rotating their order."""
     load = str(self.programs / 'etcd/etcd_load')
     for number in range(self.rounds):
       place = number % len(self.systems)
@@ -38,5 +41,5 @@ Part = typing.Callable[[Plan, Results], None]
 
 
 def counted(number: int, thing: str) -> str:
-  """As in "1 client" and "1,000 clients"."""
+  """Returns text such as "1 client" or "1,000 clients"."""
   return '{:,} {}{}'.format(number, thing, 's'[:number != 1])

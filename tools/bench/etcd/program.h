@@ -1,4 +1,4 @@
-// Programs that measure share their clocks, and how they read options.
+// Clocks and option parsing for the benchmark programs.
 
 #ifndef JACO_TOOLS_BENCH_ETCD_PROGRAM_H_
 #define JACO_TOOLS_BENCH_ETCD_PROGRAM_H_
@@ -9,13 +9,13 @@
 #include <iostream>
 #include <optional>
 
-#include "jaco/cmd/command_parser.h"
+#include "jaco/cli/command_parser.h"
 
 namespace jaco::bench {
 
 inline constexpr uint64_t kSecond = 1'000'000'000;
 
-// Times are nanoseconds.
+// Returns the current time in nanoseconds.
 inline uint64_t Now() {
   return static_cast<uint64_t>(
       std::chrono::steady_clock::now().time_since_epoch().count());
@@ -27,8 +27,8 @@ inline double CpuSeconds() {
   return static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
 }
 
-// Gives the exit code if the program is to end: it has printed help, or what is
-// wrong.
+// Parses the command line. Returns an exit code if the program should exit
+// because help or an error was printed.
 inline std::optional<int> ReadOptions(cmd::CommandParser& parser, int argc,
                                       char** argv) {
   const auto answer = parser.Parse(argc, argv);

@@ -1,4 +1,4 @@
-"""Figures of several systems side by side: as a table, a picture and JSON."""
+"""Formats the results of several systems as a table, a chart or JSON."""
 
 import collections
 import dataclasses
@@ -11,16 +11,18 @@ import typing
 
 @dataclasses.dataclass(frozen=True)
 class Figure:
-  """What is measured."""
+  """A measured quantity."""
   name: str
   unit: str = ''
   more_is_better: bool = False
-  goal: float = 0  # of the ratio; 0: there is none
+  goal: float = 0  # target ratio, or 0 for none
 
 
 class Results:
-  """Samples by figure and system. The first system is compared with the best
-  of the others in the same run."""
+  """Samples by figure and system.
+
+  The first system is compared with the best of the others in the same run.
+  """
 
   def __init__(self, systems: typing.Sequence[str]) -> None:
     self._systems = list(systems)
@@ -35,8 +37,10 @@ class Results:
     self._samples[figure][system].append(value)
 
   def ratio(self, figure: Figure) -> typing.Optional[float]:
-    """How often better than the best of the others; None: there are none,
-    or a figure is 0."""
+    """Returns how many times better the first system is than the best other.
+
+    Returns None if there is no other system or a median is 0.
+    """
     medians = {system: statistics.median(values)
                for system, values in self._samples[figure].items()}
     ours = medians.pop(self._systems[0], None)
@@ -49,7 +53,7 @@ class Results:
     return min(medians.values()) / ours
 
   def table(self) -> str:
-    """Markdown: medians, from the least to the greatest sample."""
+    """Returns a Markdown table of the medians and ranges."""
     lines = ['| | %s | better by | goal |' % ' | '.join(self._systems),
              '|---' * (len(self._systems) + 3) + '|']
     for figure, by_system in self._samples.items():
@@ -62,15 +66,17 @@ class Results:
     return '\n'.join(lines)
 
   def as_json(self) -> str:
-    """All samples."""
+    """Returns all samples as JSON."""
     return json.dumps(
         [dict(dataclasses.asdict(figure), ratio=self.ratio(figure),
               samples=dict(by_system))
          for figure, by_system in self._samples.items()], indent=1)
 
   def picture(self) -> str:
-    """An SVG with a bar a figure, as long as the logarithm of its ratio, and a
-    stroke at its goal. Where any have goals, it is of those alone."""
+    """Returns an SVG chart of the ratios and goals on a logarithmic scale.
+
+    If any figure has a goal, the chart omits the figures without one.
+    """
     bars = [(figure, ratio) for figure in self._samples
             for ratio in [self.ratio(figure)] if ratio]
     bars = [bar for bar in bars if bar[0].goal] or bars
@@ -118,7 +124,7 @@ def _cell(values: typing.Sequence[float]) -> str:
 
 
 def _text(value: float) -> str:
-  """Three digits that count."""
+  """Formats `value` with three significant digits."""
   if value >= 100:
     return '{:,.0f}'.format(float('%.3g' % value))
   return '%.3g' % value

@@ -1,5 +1,4 @@
-"""How costs grow with members, values and connections, and what becomes of
-more work than servers can do."""
+"""Benchmarks of scaling (members, values, connections) and of overload."""
 
 import os
 import signal
@@ -12,7 +11,7 @@ from plan import Part, Plan, counted
 from results import Figure, Results
 
 VOTERS_MAX = 7
-# A jacod refuses writes while so many wait for its keys.
+# jacod rejects writes while this many are waiting for the key-value store.
 WAITING_MAX = 8192
 
 
@@ -36,7 +35,7 @@ def _put(plan: Plan, results: Results, cluster: Cluster, of: str,
 
 
 def voters(plan: Plan, results: Results) -> None:
-  """Writes of 256 clients to more and more voters."""
+  """Measure writes by 256 clients with 3, 5 and 7 voters."""
   for servers in (3, 5, VOTERS_MAX):
     for cluster in plan.turns(Setup(servers=servers)):
       cluster.start()
@@ -44,18 +43,20 @@ def voters(plan: Plan, results: Results) -> None:
 
 
 def nonvoters(plan: Plan, results: Results) -> None:
-  """A steady load on seven voters and more and more others. etcd has one
-  member at most that does not vote."""
+  """Measure a steady load with seven voters and up to 60 nonvoters.
+
+  etcd is left out because it allows only one nonvoter.
+  """
   for cluster in plan.alone().turns(Setup(servers=VOTERS_MAX)):
     cluster.start()
     for others in (0, 4, 15, 60):
       cluster.grow(VOTERS_MAX + others, VOTERS_MAX)
-      time.sleep(3)  # after a change of members the leader serves all itself
+      time.sleep(3)  # relays resume only some time after a membership change
       _put(plan, results, cluster, counted(others, 'nonvoter'), rate=200)
 
 
 def values(plan: Plan, results: Results) -> None:
-  """Writes of 16 clients, from small values to the largest."""
+  """Measure writes by 16 clients with values from 64 bytes to 1 MiB."""
   for size in (64, 4096, 65_536, 1 << 20):
     for cluster in plan.turns():
       cluster.start()
@@ -64,7 +65,7 @@ def values(plan: Plan, results: Results) -> None:
 
 
 def connections(plan: Plan, results: Results) -> None:
-  """Clients that have a connection each."""
+  """Measure writes with one connection per client."""
   for cluster in plan.turns():
     cluster.start()
     for count in (100, 1000, 10_000):
@@ -75,7 +76,7 @@ def connections(plan: Plan, results: Results) -> None:
 
 
 def pressure(plan: Plan, results: Results) -> None:
-  """A follower that hangs, and far too many clients for a slow disk."""
+  """Measure writes with a hung follower, and with an overloaded slow disk."""
   for of, setup, clients in (
       ('a follower hangs, 256 clients', Setup(), 256),
       ('syncs of 50 ms, 40,000 clients', Setup(disk_delay_us=50_000), 40_000)):
@@ -96,7 +97,7 @@ def pressure(plan: Plan, results: Results) -> None:
 
 
 def library(plan: Plan, results: Results) -> None:
-  """Replicas without an API, beside a log that does nothing but write."""
+  """Compare replication without an API with a bare log."""
   for number in range(plan.rounds):
     for clients in plan.clients or (1, 64, 1000):
       figure = Figure('commits of the library, ' + counted(clients, 'client'),

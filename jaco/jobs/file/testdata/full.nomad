@@ -1,5 +1,5 @@
-// The keys of a plain service. full.json is what Nomad's command line sends
-// for this file (nomad job run -output), and full.yaml says the same again.
+// Uses the keys of a plain service. full.json is what Nomad's CLI sends for
+// this file (nomad job run -output), and full.yaml is the same job in YAML.
 
 variable "copies" {
   type    = number

@@ -1,5 +1,5 @@
-// The keys of placing, deployments, services and templates. served.json is what
-// Nomad's command line sends for this file (nomad job run -output).
+// Uses the keys for placement, deployments, services and templates. served.json
+// is what Nomad's CLI sends for this file (nomad job run -output).
 
 job "shop" {
   meta {

@@ -1,4 +1,4 @@
-// Short ways for tests to read jobs.
+// Test helpers for reading job files.
 
 #ifndef JACO_JOBS_FILE_TESTING_READING_H_
 #define JACO_JOBS_FILE_TESTING_READING_H_
@@ -24,19 +24,20 @@ inline std::string BytesOf(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// A file of jaco/jobs/file/testdata.
+// Returns the contents of a file in jaco/jobs/file/testdata.
 inline std::string Sample(const std::string& name) {
   return BytesOf("jaco/jobs/file/testdata/" + name);
 }
 
-// The job of a file that has to be good.
+// Parses a file that is expected to be valid and returns its job.
 inline Job JobOf(absl::string_view bytes, const JobVariables& variables = {}) {
   const auto read = ReadJobFile("f", bytes, variables);
   EXPECT_TRUE(read.ok()) << read.status();
   return read.ok() ? read->job : Job();
 }
 
-// The job of such a file, on one line. It has to come back from JSON, too.
+// Like JobOf, but returns the job as one line of text. Also checks that the job
+// survives a round trip through JSON.
 inline std::string Read(absl::string_view bytes) {
   const Job job = JobOf(bytes);
   const auto again = JobFromJson(JobToJson(job));
@@ -53,13 +54,14 @@ inline std::vector<std::string> WarningsOf(absl::string_view bytes) {
   return read.ok() ? read->warnings : std::vector<std::string>();
 }
 
-// The message for a file named "f"; empty for a good one.
+// Parses `bytes` as a file named "f". Returns the error message, or an empty
+// string on success.
 inline std::string ErrorOf(absl::string_view bytes,
                            const JobVariables& variables = {}) {
   return std::string(ReadJobFile("f", bytes, variables).status().message());
 }
 
-// These are files of HCL with `text` from line 2 on.
+// These return an HCL file in which `text` starts on line 2.
 inline std::string InJob(absl::string_view text) {
   return absl::StrCat("job \"j\" {\n", text, "\n}\n");
 }

@@ -9,8 +9,8 @@
 #include "jaco/base/endian.h"
 #include "jaco/base/prng.h"
 #include "jaco/raft/codec.h"
+#include "jaco/sim/env/sim_file_system.h"
 #include "jaco/sim/formats/testing/format.h"
-#include "jaco/sim/sim_file_system.h"
 #include "jaco/storage/log_format.h"
 #include "jaco/storage/promise.h"
 #include "jaco/storage/raft_log.h"
@@ -38,14 +38,14 @@ std::string PathOf(uint64_t segment) {
   return absl::StrCat(kDirectory, "/", storage::SegmentName(segment));
 }
 
-std::unique_ptr<sim::SimFileSystem> NewFileSystem() {
+std::unique_ptr<sim::SimFileSystem> NewLogFileSystem() {
   auto fs = std::make_unique<sim::SimFileSystem>(Prng(1));
   JACO_CHECK(fs->CreateDirectory("data").ok());
   JACO_CHECK(fs->CreateDirectory(kDirectory).ok());
   return fs;
 }
 
-raft::Configuration Members(std::vector<NodeId> voters) {
+raft::Configuration LogMembers(std::vector<NodeId> voters) {
   raft::Configuration members;
   for (const NodeId id : voters) {
     members.addresses.emplace_back(id, absl::StrCat("n", id.value(), ":1"));
@@ -54,7 +54,7 @@ raft::Configuration Members(std::vector<NodeId> voters) {
   return members;
 }
 
-raft::Configuration Two() { return Members({NodeId(1), NodeId(2)}); }
+raft::Configuration Two() { return LogMembers({NodeId(1), NodeId(2)}); }
 
 void Write(storage::RaftLog& log, raft::HardState state,
            const std::vector<Entry>& entries) {
@@ -71,7 +71,7 @@ void Write(storage::RaftLog& log, raft::HardState state,
 // change of members by hand, an end. Compacted, the second begins the log, and
 // there is a third.
 std::unique_ptr<sim::SimFileSystem> MakeLog(bool compacted) {
-  auto fs = NewFileSystem();
+  auto fs = NewLogFileSystem();
   storage::RecoveredLog recovered;
   auto log =
       storage::RaftLog::Open(*fs, {kDirectory, kSegmentBytes}, &recovered)
@@ -81,12 +81,12 @@ std::unique_ptr<sim::SimFileSystem> MakeLog(bool compacted) {
         {{1, 1, EntryKind::kConfiguration, raft::EncodeConfiguration(Two())},
          {1, 2, EntryKind::kCommand, "lost"}});
   Write(*log, {Term(2), NodeId(2)}, {{2, 2, EntryKind::kNoop, ""}});
-  JACO_CHECK(log->ReplaceConfiguration(Members({NodeId(1)})).ok());
+  JACO_CHECK(log->ReplaceConfiguration(LogMembers({NodeId(1)})).ok());
   Write(*log, {Term(kTerm), NodeId(1)},
         {{kTerm, 3, EntryKind::kCommand, std::string(300, 'x')}});
   if (compacted) {
     JACO_CHECK(
-        log->CompactTo({{Term(2), LogIndex(2)}, Members({NodeId(1)})}).ok());
+        log->CompactTo({{Term(2), LogIndex(2)}, LogMembers({NodeId(1)})}).ok());
   }
   Write(*log, {Term(kTerm + 1), NodeId(1)},
         {{kTerm + 1, 4, EntryKind::kCommand, "y"}});
@@ -106,10 +106,10 @@ absl::Status ReadLog(bool compacted, uint64_t segment,
   const bool start =
       compacted
           ? found.log_start == raft::EntryId{Term(2), LogIndex(2)} &&
-                found.configuration == Members({NodeId(1)})
+                found.configuration == LogMembers({NodeId(1)})
           : found.log_start == raft::EntryId{} && found.entries.size() == 4 &&
                 found.entries[0]->data ==
-                    raft::EncodeConfiguration(Members({NodeId(1)})) &&
+                    raft::EncodeConfiguration(LogMembers({NodeId(1)})) &&
                 found.entries[1]->id.term == Term(2);
   const std::vector<raft::EntryPtr>& entries = found.entries;
   return CheckEqual(
@@ -133,14 +133,14 @@ Format PromiseFormat() {
                                  .sole_voter = NodeId(3),
                                  .damaged_segment = 4,
                                  .damaged_offset = 640};
-  const auto fs = NewFileSystem();
+  const auto fs = NewLogFileSystem();
   JACO_CHECK(storage::PromiseFile(kDirectory).Store(*fs, promise).ok());
   const std::string path = storage::PromiseFile(kDirectory).path();
   return {.name = "promise",
           .bytes = fs->Contents(path),
           .read =
               [=](absl::string_view bytes) {
-                auto fs = NewFileSystem();
+                auto fs = NewLogFileSystem();
                 auto file = fs->Open(path, env::OpenMode::kCreate).value();
                 JACO_CHECK(file->WriteAt(0, bytes).ok());
                 const auto read = storage::PromiseFile(kDirectory).Load(*fs);

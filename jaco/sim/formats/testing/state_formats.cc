@@ -5,6 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "jaco/app/state_resources.h"
+#include "jaco/auth/token/token_state.h"
+#include "jaco/auth/user/user_state.h"
 #include "jaco/base/check.h"
 #include "jaco/fsm/audit_table.h"
 #include "jaco/fsm/cluster_state.h"
@@ -15,8 +18,6 @@
 #include "jaco/fsm/state_machine.h"
 #include "jaco/fsm/table.h"
 #include "jaco/raft/types.h"
-#include "jaco/resources/token/token_state.h"
-#include "jaco/resources/user/user_state.h"
 #include "jaco/sim/formats/testing/format.h"
 #include "jaco/storage/applied_row.h"
 
@@ -46,57 +47,57 @@ Format StateFormat() {
 }
 
 template <typename Row>
-void Put(fsm::RowSet& rows, const std::string& text) {
+void PutTextRow(fsm::RowSet& rows, const std::string& text) {
   Row row;
   JACO_CHECK(google::protobuf::TextFormat::ParseFromString(text, &row));
   rows.Put(fsm::RowKey(row), row.SerializeAsString());
 }
 
 void PutMembers(fsm::RowSet& rows) {
-  Put<fsm::Cluster>(rows, R"(
+  PutTextRow<fsm::Cluster>(rows, R"(
       id: "cluster" name: "demo" created_at_unix_ms: 1700000000001
       create_index: 1
       authorities {
         certificate: "ca" sealed_key: "sealed" cross_certificate: "cross"
       }
       modify_index: 2 feature_level: 3)");
-  Put<fsm::Node>(rows, R"(
+  PutTextRow<fsm::Node>(rows, R"(
       id: 0xabcdef name: "node-7" address: "10.0.0.7:7001"
       status: NODE_STATUS_READY joined_at_unix_ms: 1700000000002
       create_index: 4 modify_index: 5 certificate_fingerprint: "fe"
       leaving: NODE_LEAVING_YES version: "1.2.3" feature_level: 3
       authority_fingerprint: "af" announce_index: 6)");
-  Put<fsm::RemovedNode>(rows, R"(
+  PutTextRow<fsm::RemovedNode>(rows, R"(
       id: 8 name: "node-8" address: "10.0.0.8:7001"
       removed_at_unix_ms: 1700000000003 create_index: 9)");
-  Put<fsm::AutopilotConfig>(rows, R"(
+  PutTextRow<fsm::AutopilotConfig>(rows, R"(
       cleanup_dead_servers: true last_contact_threshold_ns: 200000000
       max_trailing_logs: 250 server_stabilization_time_ns: 10000000000
       min_quorum: 3 create_index: 10 modify_index: 11)");
 }
 
 void PutOperators(fsm::RowSet& rows) {
-  Put<fsm::Token>(rows, R"(
+  PutTextRow<fsm::Token>(rows, R"(
       identity: "alice" hash: "a1" allow_privileged: true
       issued_at_unix_ms: 1700000000004 revoked_at_unix_ms: 1700000000005
       create_index: 12 modify_index: 13)");
-  Put<fsm::JoinToken>(rows, R"(
+  PutTextRow<fsm::JoinToken>(rows, R"(
       hash: "b2" issued_at_unix_ms: 1700000000006
       expires_at_unix_ms: 1700000000007 node_name: "node-7"
       consumed_by: 0xabcdef create_index: 14 modify_index: 15)");
-  Put<fsm::User>(rows, R"(
+  PutTextRow<fsm::User>(rows, R"(
       name: "bob" salt: "salt" passes: 3 memory_kib: 65536
       stored_key: "stored" server_key: "server"
       create_index: 16 modify_index: 17)");
-  Put<fsm::RestorePiece>(rows, R"(
+  PutTextRow<fsm::RestorePiece>(rows, R"(
       restore_id: "restore" offset: 16 total: 32 data: "piece")");
-  Put<fsm::AuditEvent>(rows, R"(
+  PutTextRow<fsm::AuditEvent>(rows, R"(
       index: 18 type: AUDIT_TYPE_TOKEN_ISSUE time_unix_ms: 1700000000008
       identity: "local" details { key: "identity" value: "alice" })");
 }
 
 // A row of every table, with every field that it may have.
-Format RowsFormat() {
+Format BackendFactory() {
   fsm::RowSet rows;
   PutMembers(rows);
   PutOperators(rows);
@@ -104,7 +105,7 @@ Format RowsFormat() {
           .bytes = fsm::EncodeSnapshot(LogIndex(41), rows.Capture()),
           .read =
               [digest = rows.digest()](absl::string_view bytes) {
-                fsm::ClusterState state;
+                fsm::ClusterState state = fsm::NewClusterState();
                 absl::Status status = state.RestoreSnapshot(bytes);
                 if (!status.ok()) return status;
                 return CheckEqual(state.applied() == LogIndex(41) &&
@@ -128,7 +129,7 @@ Format AppliedRowFormat() {
 }  // namespace
 
 std::vector<Format> StateFormats() {
-  return {StateFormat(), RowsFormat(), AppliedRowFormat()};
+  return {StateFormat(), BackendFactory(), AppliedRowFormat()};
 }
 
 }  // namespace jaco::formats

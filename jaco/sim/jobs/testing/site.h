@@ -1,4 +1,4 @@
-// Real servers and agents, for tests that say what happens to them.
+// Real servers and agents, for tests that script the events.
 
 #ifndef JACO_SIM_JOBS_TESTING_SITE_H_
 #define JACO_SIM_JOBS_TESTING_SITE_H_
@@ -10,18 +10,18 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/state/catalog.h"
-#include "jaco/server/jobs/jobs.h"
-#include "jaco/server/keys/raft_keys.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/jobs/agent_host.h"
 #include "jaco/sim/jobs/drawn_jobs.h"
 #include "jaco/sim/jobs/job_times.h"
 
 namespace jaco::sim {
 
-// Three servers and two hosts without faults. A program runs for ever, but for
-// "work", which takes a second.
-class Site : public ProcessWitness, public PollWitness {
+// Three servers and two hosts, without faults. Every program runs forever,
+// except "work", which takes one second.
+class Site : public ProcessObserver, public PollObserver {
  public:
   explicit Site(const SwarmOptions& options = {.hosts = 2})
       : world(1, options, trace) {
@@ -48,7 +48,7 @@ class Site : public ProcessWitness, public PollWitness {
   const jobs::JobTables& tables() {
     return Leader().Get<server::Jobs>().tables();
   }
-  // `acknowledged` is set when the job is.
+  // Submits `job`, and sets `acknowledged` once the server acknowledges it.
   void Submit(const jobs::Job& job,
               const server::Caller& caller = server::Caller::Local()) {
     jobs::Command command;
@@ -83,14 +83,14 @@ class Site : public ProcessWitness, public PollWitness {
     const server::JobOptions times = JobOptionsOf(world.options());
     return times.heartbeat_ttl + times.heartbeat_grace;
   }
-  // The number of the host of the job's first allocation, from 0.
+  // Returns the zero-based index of the host of the job's first allocation.
   size_t HostOf(const std::string& job) {
     return tables().AllocationsOf(job)[0]->host_id() == hosts[0]->host_id() ? 0
                                                                             : 1;
   }
 
-  Conduct OnStart(const env::ProcessId&,
-                  const env::ProcessSpec& spec) override {
+  ProgramBehavior OnStart(const env::ProcessId&,
+                          const env::ProcessSpec& spec) override {
     ++starts;
     most_running = std::max(most_running, ++running);
     if (spec.command != "work") return {.obeys_after = Seconds(1)};

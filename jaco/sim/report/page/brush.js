@@ -1,4 +1,4 @@
-// Colours of the style sheet, and shapes that several drawings share.
+// Style sheet colours, and shapes shared by several drawings.
 
 const COLOURS = /** @type {const} */ ([
   'paper',        'soft',       'line',      'ink',           'dim',
@@ -24,7 +24,7 @@ class Brush {
   }
 
   /**
-   * Takes the size and the colours that the page has now.
+   * Starts a drawing with the page's current size and colours.
    * @returns {[number, number]} width and height
    */
   begin() {
@@ -85,7 +85,7 @@ class Brush {
   }
 
   /**
-   * Text with its middle at `y`.
+   * Draws text that is vertically centred on `y`.
    * @param {string} colour @param {string} text @param {number} x
    * @param {number} y
    */
@@ -96,7 +96,7 @@ class Brush {
   }
 
   /**
-   * Slanted lines, for what is not as it should be.
+   * Draws diagonal hatching, which marks an abnormal state.
    * @param {string} colour @param {number} x @param {number} y
    * @param {number} width @param {number} height
    */

@@ -1,21 +1,21 @@
-// The report as its reader changes it: by mouse, keys and buttons.
+// Interactive state of the report, changed by mouse, keyboard and buttons.
 
 const KEYS = [
-  ['\u2190 \u2192', 'one event back or on'],
-  ['f  F', 'next fault, fault before'],
-  ['e  E', 'next election, election before'],
-  ['v', 'the violation'],
-  ['+ \u2212', 'zoom; also the mouse wheel'],
-  ['a d', 'move left or right; also Shift and the wheel, or drag'],
-  ['0', 'the whole run'],
-  ['/', 'search: an event number, or a text to show alone'],
-  ['1 \u2026 9', 'only this node, with its messages; also a click on its name'],
+  ['\u2190 \u2192', 'previous or next event'],
+  ['f  F', 'next or previous fault'],
+  ['e  E', 'next election, previous election'],
+  ['v', 'go to the violation'],
+  ['+ \u2212', 'zoom in or out (or use the mouse wheel)'],
+  ['a d', 'scroll left or right (or drag, or use Shift and the wheel)'],
+  ['0', 'show the whole run'],
+  ['/', 'go to an event number, or filter by text'],
+  ['1 \u2026 9', 'show only this node and its messages (or click its name)'],
   ['h', 'hide or show heartbeats'],
-  ['Esc', 'end all filters'],
-  ['?', 'these keys'],
+  ['Esc', 'clear all filters'],
+  ['?', 'show this help'],
 ];
 
-/** A report that somebody looks at. */
+/** A report and its current view. */
 class Report {
   /** @param {Run} run */
   constructor(run) {
@@ -42,7 +42,8 @@ class Report {
   }
 
   /**
-   * Shows what an address asks for: "#event=7&from=1.5&until=2", in seconds.
+   * Shows the view given in a URL fragment such as "#event=7&from=1.5&until=2".
+   * Times are in seconds.
    * @param {string} hash
    */
   followLink(hash) {
@@ -55,7 +56,9 @@ class Report {
     this.redraw();
   }
 
-  /** Draws soon, however often this is called until then. */
+  /**
+   * Schedules a redraw. Repeated calls before the next frame draw only once.
+   */
   redraw() {
     if (this.drawing !== 0) return;
     this.drawing = requestAnimationFrame(() => this.draw());
@@ -142,7 +145,7 @@ class Report {
   }
 
   /**
-   * Goes to an event, or shows only what has a text.
+   * Jumps to an event number, or filters the view by text.
    * @param {string} text
    */
   search(text) {
@@ -169,7 +172,8 @@ class Report {
 }
 
 /**
- * The part that tells the story of a violation, or all that is shown whole.
+ * Returns the time range to show first: the moments leading to the violation,
+ * or else the whole part that was recorded in full.
  * @param {Run} run @param {Moment[]} story @returns {[number, number]}
  */
 function firstSpan(run, story) {

@@ -1,8 +1,9 @@
-// The data of the page, and the lines of the run that it stands for.
+// The data embedded in the page, and its decoding into trace lines.
 
 /**
- * Columns have a number for each line; `event` and `micros` the difference to
- * the line before. A pattern is a text with \u0001 for each of its numbers.
+ * Each column has one number for each line. `event` and `micros` hold the
+ * difference from the previous line. A pattern is a text with \u0001 in place
+ * of each number.
  * @typedef {{
  *   name: string, version: string, command: string, nodes: number,
  *   options: string, events: number, endMicros: number,
@@ -17,7 +18,7 @@
  */
 
 /**
- * Where a server stands in its protocol.
+ * The protocol state of a server.
  * @typedef {{
  *   role: string, term: number, last: number, durable: number,
  *   commit: number, applied: number, members: string,
@@ -25,7 +26,8 @@
  */
 
 /**
- * An event, or something that happened within it. Times are in microseconds.
+ * An event, or something that happened during an event. Times are in
+ * microseconds.
  * @typedef {{
  *   index: number, event: number, at: number, kind: string, node: number,
  *   peer: number, amount: number, frame: number, text: string,
@@ -40,7 +42,7 @@ function describeStanding(now) {
       (now.members === '' ? '' : ` members=${now.members}`);
 }
 
-/** Puts the numbers of texts back into their patterns, one after the other. */
+/** Rebuilds texts in order by inserting their numbers into their patterns. */
 class TextReader {
   /** @param {RunData} data */
   constructor(data) {

@@ -1,4 +1,4 @@
-// The chart and the overview, put together.
+// Draws the complete chart and the overview.
 
 const TICK_ROOM = 84;
 const TICKS_MAX = 9;
@@ -37,7 +37,7 @@ function drawAxis(brush, layout) {
 }
 
 /**
- * Shades what the report leaves out.
+ * Shades the time ranges that the report omits.
  * @param {Brush} brush @param {Run} run @param {Layout} layout
  */
 function drawMissing(brush, run, layout) {
@@ -67,7 +67,7 @@ function drawChosen(brush, run, layout, view) {
 }
 
 /**
- * Breaks a text into lines that fit, the last with dots if there is more.
+ * Wraps text into at most `count` lines, with an ellipsis if it is cut short.
  * @param {Brush} brush @param {string} text @param {number} room
  * @param {number} count @returns {string[]}
  */
@@ -90,7 +90,7 @@ function wrapText(brush, text, room, count) {
 }
 
 /**
- * The text of the violation beside its mark, where there is most room.
+ * Draws the violation's text next to its marker, on the side with more space.
  * @param {Brush} brush @param {Layout} layout @param {string} text
  * @param {number} x @param {number} y
  */
@@ -117,7 +117,7 @@ function drawViolation(brush, run, layout) {
   brush.line('bad', x, AXIS - 6, x, layout.height, 2);
   const node = accusedNodes(run)[0] ?? 0;
   const lane = layout.lanes[Math.max(node, 1)];
-  // Above all nodes where it names none.
+  // If the violation names no node, draw the marker above all nodes.
   const y = node === 0 ? AXIS + 6 : (lane.role + lane.members) / 2;
   brush.context.beginPath();
   brush.context.arc(x, y, 10, 0, 2 * Math.PI);

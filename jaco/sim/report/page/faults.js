@@ -1,4 +1,4 @@
-// Faults as spans of time, with the links that they cut.
+// Converts faults to time spans, with the links that they cut.
 
 /** @param {string} text "cuts 1>2 2>1" @returns {[number, number][]} */
 function readCuts(text) {
@@ -7,7 +7,7 @@ function readCuts(text) {
 }
 
 /**
- * The nodes that reach each other, directly or not.
+ * Returns the groups of nodes that can reach each other, even indirectly.
  * @param {number} nodes @param {[number, number][]} cuts
  * @returns {number[][]}
  */
@@ -35,7 +35,7 @@ function groupsOf(nodes, cuts) {
 
 const LINK_FAULTS = ['clog', 'slow-link', 'narrow', 'reset'];
 
-/** Faults whose names say too little to who does not know the simulator. */
+/** Descriptions of the faults whose names are not self-explanatory. */
 const FAULT_WORDS = new Map([
   ['one-way-cut', 'cut one way'],
   ['bridge', 'two halves and a bridge'],
@@ -48,13 +48,13 @@ const FAULT_WORDS = new Map([
   ['swizzle', 'links clog in turn'],
   ['crash-in-job', 'crash in a disk job'],
   ['disk-stall', 'disk stalls'],
-  ['disk-full', 'one write finds no room'],
+  ['disk-full', 'one write fails with disk full'],
   ['no-room', 'disk full'],
   ['tight-disk', 'disk nearly full'],
   ['wall-jump', 'wall clock jumps'],
   ['unreadable', 'unreadable sectors'],
-  ['reconfigure', 'members change'],
-  ['transfer', 'leader hands over'],
+  ['reconfigure', 'membership change'],
+  ['transfer', 'leadership transfer'],
   ['leave', 'a node leaves'],
   ['wipe', 'disk lost'],
   ['readdress', 'new address'],
@@ -75,7 +75,7 @@ function faultLabel(fault, nodes) {
   return fault.name === 'reconfigure' ? name : `${name} n${fault.node}`;
 }
 
-/** Matches what ends a fault with its beginning. */
+/** Pairs the end of each fault with its start. */
 class FaultReader {
   /** @param {RunData} data */
   constructor(data) {
@@ -111,7 +111,7 @@ class FaultReader {
             fault.name === name && (swizzle || fault.node === line.peer));
     if (place < 0) return;
     this.open[place].until = line.at;
-    // Its links are released one by one.
+    // A swizzle stays open because its links are released one at a time.
     if (!swizzle) this.open.splice(place, 1);
   }
 }

@@ -1,4 +1,4 @@
-// The card of each node: its role over time, its members, its log and its disk.
+// Draws each node's card: its role over time, configuration, log and disk.
 
 /** @type {Record<string, [string, string]>} colours of a role and its text */
 const ROLE_COLOURS = {
@@ -20,7 +20,7 @@ function periodTexts({role, term, why}) {
 }
 
 /**
- * Writes the longest of `texts` that fits.
+ * Draws the longest of `texts` that fits.
  * @param {Brush} brush @param {string} colour @param {string[]} texts
  * @param {number} x @param {number} y @param {number} room
  */
@@ -53,7 +53,7 @@ function drawPeriod(brush, layout, lane, period) {
 }
 
 /**
- * A server that is down has neither log nor disk to show.
+ * Covers the log and disk rows for a time when the server is down.
  * @param {Brush} brush @param {Lane} lane @param {number} x
  * @param {number} width
  */
@@ -78,7 +78,8 @@ function drawPauses(brush, run, layout) {
 }
 
 /**
- * The indices that are visible, so that small steps are, too.
+ * Returns the range of log indexes in view. Scaling to that range keeps small
+ * changes visible.
  * @param {Run} run @param {Layout} layout @returns {[number, number]}
  */
 function indexRange(run, layout) {
@@ -132,7 +133,7 @@ function drawLog(brush, run, layout, node, range) {
     const x = Math.max(xOf(layout, own[i].at), left);
     const next = i + 1 < own.length ? own[i + 1].at : run.end;
     const width = Math.min(xOf(layout, next), layout.right) - x;
-    // Narrow steps are covered by the next one that is drawn.
+    // Skip narrow steps. The next step that is drawn covers them.
     if (x + width < drawn + 0.5 && i + 1 < own.length) continue;
     drawLogStep(brush, lane, range, now, drawn, x + width - drawn);
     drawn = x + width;
@@ -142,7 +143,7 @@ function drawLog(brush, run, layout, node, range) {
 }
 
 /**
- * Writes the commit index where it changes and there is room.
+ * Labels the commit index where it changes, if there is space.
  * @param {Brush} brush @param {Layout} layout @param {Lane} lane
  * @param {Line[]} own standings of the node @param {number} first
  * @param {number} end of the run, in pixels
@@ -174,7 +175,7 @@ function drawJobs(brush, run, layout) {
     const lane = layout.lanes[node];
     const x = Math.max(xOf(layout, asked), layout.left);
     const until = Math.min(xOf(layout, end), layout.right);
-    // Jobs that are nearer than a pixel look like one.
+    // Skip disk jobs less than a pixel apart, which would look like one.
     if (until < drawn[node] + 0.5) continue;
     drawn[node] = until;
     const middle = Math.min(xOf(layout, Math.min(effect, run.end)), until);

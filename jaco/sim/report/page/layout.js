@@ -1,8 +1,8 @@
-// Where things are on the chart, in pixels.
+// Positions of the parts of the chart, in pixels.
 
 /**
- * Where each part of a node's card begins: its role, its members, its log and
- * its disk. Messages run between the cards.
+ * The vertical position of each part of a node's card: role, configuration, log
+ * and disk. Messages are drawn between the cards.
  * @typedef {{
  *   top: number, bottom: number, role: number, members: number, log: number,
  *   disk: number, end: number,
@@ -33,8 +33,8 @@ function cardHeights(height) {
 }
 
 /**
- * The first card is at the top and the last one at the bottom. Some servers say
- * nothing of members.
+ * Returns the position of a node's card. Cards are spread from top to bottom.
+ * Some kinds of servers report no configuration.
  * @param {Run} run @param {number} top @param {number} height of all
  * @param {number} node @returns {Lane}
  */

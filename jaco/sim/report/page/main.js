@@ -1,4 +1,4 @@
-// Connects the page to its report.
+// Connects the page's controls to the report.
 
 /** @param {Report} report */
 function connectButtons(report) {
@@ -24,7 +24,7 @@ function connectButtons(report) {
   field.addEventListener('keydown', (event) => {
     if (event.key !== 'Enter') return;
     report.search(field.value.trim());
-    // Keys are for steps again.
+    // Move the focus back so that keys step through events again.
     element('chart').focus({preventScroll: true});
   });
 }
@@ -105,7 +105,8 @@ function connectWheel(report) {
 }
 
 /**
- * The nearest line of the node that was clicked on, or of any.
+ * Returns the nearest trace line of the clicked node, or of any node if the
+ * click was not on one.
  * @param {Report} report @param {number} x @param {number} y
  * @returns {number}
  */
@@ -129,7 +130,7 @@ function lineAt({run, layout, view}, x, y) {
 }
 
 /**
- * Drags the chart, or chooses what is clicked on.
+ * Installs the mouse handlers that drag the chart and select by clicking.
  * @param {Report} report
  */
 function connectMouse(report) {

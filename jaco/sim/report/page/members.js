@@ -1,8 +1,9 @@
-// The members as each node knows them: a band in its lane.
+// Draws each node's view of the cluster configuration as a band in its lane.
 
 /**
- * A time in which a node has one configuration; `place` numbers those of the
- * run as they come up, so that nodes with the same one have the same colour.
+ * A period in which a node has one configuration. `place` numbers the
+ * configurations in order of appearance, so nodes with the same configuration
+ * get the same colour.
  * @typedef {{
  *   node: number, from: number, until: number, members: string, place: number,
  * }} MemberSpan
@@ -11,7 +12,7 @@
 const MEMBER_COLOURS =
     /** @type {const} */ (['members-0', 'members-1', 'members-2']);
 
-/** Follows the configuration of each node. */
+/** Tracks the configuration of each node. */
 class MemberReader {
   /** @param {number} nodes @param {number} end */
   constructor(nodes, end) {
@@ -47,7 +48,7 @@ class MemberReader {
 function readMembers(lines, nodes, end) {
   const reader = new MemberReader(nodes, end);
   for (const line of lines) {
-    // One that is down or starts knows of nobody.
+    // A node that is down or starting has no configuration.
     if (line.node >= 1 && line.node <= nodes && roleAfter(line) !== null) {
       reader.take(line);
     }
@@ -71,7 +72,7 @@ function drawMembers(brush, run, layout, node) {
     if (width <= 0) continue;
     const colour = MEMBER_COLOURS[place % MEMBER_COLOURS.length];
     brush.box(colour, x, lane.members, width, height);
-    // From one configuration to another, by the rules of both.
+    // Hatch a joint configuration.
     if (members.includes(' from ')) {
       brush.hatch('dim', x, lane.members, width, height);
     }

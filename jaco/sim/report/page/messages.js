@@ -1,6 +1,9 @@
-// Messages as arrows from the card of one node to that of another.
+// Draws messages as arrows between the cards of two nodes.
 
-/** Arrows of one kind between two nodes that are nearer look like one. */
+/**
+ * The minimum gap in pixels between arrows of one kind on one link. Closer
+ * arrows would look like one.
+ */
 const GAPS = new Map([
   ['heartbeat', 9],
   ['append', 2.5],
@@ -27,7 +30,7 @@ function shortText(text) {
 }
 
 /**
- * Where an arrow begins and ends.
+ * The start and end points of an arrow.
  * @typedef {{
  *   message: Message, x1: number, y1: number, x2: number, y2: number,
  * }} Arrow
@@ -43,7 +46,8 @@ function arrowOf(layout, message) {
   const x1 = xOf(layout, message.sent);
   let x2 = xOf(layout, message.arrived);
   const onItsWay = message.end < 0;
-  // Lost where it was sent, or not there yet when the run ended.
+  // Draw a stub for a message that was dropped at the sender or was still in
+  // flight when the run ended.
   if (onItsWay || (message.lost && message.arrived === message.sent)) {
     y2 = y1 + Math.sign(y2 - y1) * Math.min(18, Math.abs(y2 - y1) / 2);
     x2 = Math.min(x2, x1 + (onItsWay ? 8 : 0));
@@ -52,7 +56,7 @@ function arrowOf(layout, message) {
 }
 
 /**
- * The arrows to draw: those that are visible, without what looks the same.
+ * Returns the visible arrows, omitting those that would overlap.
  * @param {Run} run @param {Layout} layout @param {View} view
  * @returns {Arrow[]}
  */
@@ -102,7 +106,7 @@ function drawArrow(brush, arrow, heads) {
 }
 
 /**
- * Writes on arrows as long as there is room.
+ * Labels as many arrows as there is space for.
  * @param {Brush} brush @param {Layout} layout @param {Arrow[]} arrows
  * @param {number} end of the run, in pixels
  */
@@ -116,7 +120,7 @@ function labelArrows(brush, layout, arrows, end) {
     const width = brush.width(text);
     const x = (x1 + x2) / 2 + 5;
     const next = layout.lanes[message.from + (y2 > y1 ? 1 : -1)];
-    // Between the first two cards, where no other covers it.
+    // Put the label in the gap next to the sender, where no card covers it.
     const across = y2 > y1 ? (y1 + next.role) / 2 : (y1 + next.end) / 2;
     const middle =
         Math.abs(y2 - y1) <= 18 ? y2 + Math.sign(y2 - y1) * 11 : across;
@@ -159,7 +163,7 @@ function drawMessages(brush, run, layout, view) {
 }
 
 /**
- * The messages that the chosen event sent or received, on top of all.
+ * Draws the messages that the selected event sent or received, on top.
  * @param {Brush} brush @param {Run} run @param {Layout} layout
  * @param {number} event
  */

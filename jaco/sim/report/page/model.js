@@ -1,8 +1,8 @@
-// The parts of a run: messages, the roles of nodes, faults, calls of
-// clients and jobs of disks, made from its lines.
+// Builds the model of a run from its trace lines: messages, node roles, faults,
+// client calls and disk jobs.
 
 /**
- * A frame from its sending to its arrival, or to where it was lost.
+ * A frame, from when it is sent until it arrives or is lost.
  * @typedef {{
  *   from: number, to: number, sent: number, arrived: number, lost: boolean,
  *   family: string, text: string, line: number, end: number,
@@ -10,7 +10,7 @@
  */
 
 /**
- * A time in which a node has one role and term; `role` is also "down",
+ * A period in which a node has one role and term. `role` can also be "down",
  * "starting" or "waiting".
  * @typedef {{
  *   node: number, from: number, until: number, role: string, term: number,
@@ -33,7 +33,8 @@
  */
 
 /**
- * Asked for, taking effect, done.
+ * A disk job, with the times at which it was requested, took effect and
+ * completed.
  * @typedef {{
  *   node: number, lane: number, asked: number, effect: number, done: number,
  * }} Job
@@ -56,7 +57,7 @@ const FAMILIES = /** @type {const} */ ([
   ['heartbeat', 'Heartbeats'],
 ]);
 
-/** Tells heartbeats from what carries entries, or says that they came. */
+/** Distinguishes heartbeats from messages that carry or acknowledge entries. */
 class Families {
   constructor() {
     /** @type {Map<number, string>} */
@@ -153,7 +154,7 @@ function readPeriods(lines, nodes, end) {
     const [role, why] = after;
     const term = line.standing?.term ?? 0;
     const last = own[own.length - 1];
-    // A crash that follows is how a server that failed is taken away.
+    // A failed server is removed by a crash, which starts no new period.
     if (last?.role === role && (last.term === term || role === 'down')) {
       continue;
     }
@@ -184,7 +185,7 @@ function readPauses(lines, end) {
 }
 
 /**
- * Nobody answers any more when the server is gone.
+ * Ends the open calls of a crashed server, which will never respond.
  * @param {Map<string, Call[]>} open @param {Line} crash
  */
 function endCalls(open, crash) {
@@ -230,7 +231,7 @@ function readCalls(lines, end) {
 const DISK_LANES = 16;
 
 /**
- * Jobs end with the server that asked for them.
+ * Returns the disk jobs. A server's pending jobs end when it goes down.
  * @param {Line[]} lines @returns {Job[]}
  */
 function readJobs(lines) {

@@ -1,5 +1,5 @@
-// The text of the page: heading, moments, and the chosen event. Nothing of the
-// run is ever markup: all of it becomes text nodes.
+// The text of the page: the heading, key moments and selected event. Data from
+// the run is always inserted as text nodes, never as markup.
 
 /** @param {string} id @returns {HTMLElement} */
 function element(id) {
@@ -62,7 +62,7 @@ function showHeading(data) {
   }
   const command = make('span', '');
   command.append(make('code', data.command));
-  command.title = `Runs it again. Options: ${data.options}`;
+  command.title = `Reproduces this run. Options: ${data.options}`;
   element('facts').replaceChildren(...facts, command);
 }
 
@@ -102,7 +102,7 @@ const LEGEND = /** @type {const} */ ([
   ['not committed', 'heartbeat'],
   ['not on disk yet', 'pending'],
   ['Disk', ''],
-  ['job asked for', 'heartbeat'],
+  ['job requested', 'heartbeat'],
   ['took effect', 'dim'],
 ]);
 
@@ -120,8 +120,9 @@ function showLegend() {
  * @param {(line: number) => void} choose
  */
 function showStory(run, story, choose) {
-  element('story-title').textContent =
-      run.data.violation === undefined ? 'Moments' : 'How it came to this';
+  element('story-title').textContent = run.data.violation === undefined ?
+      'Moments' :
+      'Events leading to the violation';
   const items = story.slice(-MOMENTS_MAX).map((moment) => {
     const button = make('button', '');
     const time = make('time', `${(moment.at / 1e6).toFixed(3)} s`);
@@ -178,7 +179,7 @@ function nodeRow(run, line, node) {
 const MEMBER_ROWS_MAX = 2;
 
 /**
- * The members as each node knows them, once if all agree.
+ * Returns rows that show each node's configuration, or one row if all agree.
  * @param {Run} run @param {Line} line @returns {HTMLElement[]}
  */
 function memberRows(run, line) {

@@ -1,4 +1,4 @@
-// Faults and calls of clients: rows of labelled boxes above the nodes.
+// Draws faults and client calls as rows of labelled boxes above the nodes.
 
 /**
  * @typedef {{
@@ -7,18 +7,18 @@
  */
 
 /**
- * A span on the chart; `room` is what is free from its beginning on.
+ * A span placed on the chart. `room` is the free width from its start.
  * @typedef {{
  *   span: Span, x: number, width: number, row: number, room: number,
  * }} Box
  */
 
-/** Marks alone say more than the labels of a few among so many in a row. */
+/** With more boxes than this in a row, labels are omitted as clutter. */
 const LABELLED_MAX = 40;
 
 /**
- * Each goes to the row that is free for longest. Where none is, it covers a
- * part of another, so that all can be seen.
+ * Assigns each span to the row that has been free the longest. If no row is
+ * free, the span partly overlaps another so that both stay visible.
  * @param {Layout} layout @param {Span[]} spans @param {number} count of rows
  * @returns {Box[]}
  */
@@ -40,7 +40,7 @@ function placeSpans(layout, spans, count) {
 }
 
 /**
- * Boxes in rows, with labels where there is room.
+ * Draws spans as rows of boxes, with labels where there is space.
  * @param {Brush} brush @param {Layout} layout @param {Span[]} spans
  * @param {number} top @param {number} count of rows
  */
@@ -111,7 +111,7 @@ function drawCalls(brush, run, layout, view) {
 const CUT_MARGIN = 7;
 
 /**
- * Shades the lanes of nodes that a fault has cut off from the larger part.
+ * Shades the lanes of nodes that a fault has cut off from the largest group.
  * @param {Brush} brush @param {Run} run @param {Layout} layout
  * @param {boolean} cards only these, without a margin
  */

@@ -1,4 +1,4 @@
-// From one event to another: the next one, a fault, an election, a text.
+// Navigation to the next event, fault, election or matching text.
 
 /**
  * @param {Run} run @param {View} view @param {number} direction 1 or -1

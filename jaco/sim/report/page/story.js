@@ -1,4 +1,4 @@
-// The moments of a run that explain the others, in words.
+// Finds and describes the key moments of a run.
 
 /**
  * @typedef {{
@@ -6,11 +6,11 @@
  * }} Moment
  */
 
-/** Names of status codes, which started and failed servers report. */
+/** Names of the status codes that servers report when they start or fail. */
 const STATUS = new Map([
   [4, 'deadline exceeded'],
   [5, 'not found'],
-  [8, 'no room left'],
+  [8, 'no space left'],
   [9, 'failed precondition'],
   [10, 'aborted'],
   [11, 'out of range'],
@@ -42,7 +42,7 @@ function serverText(line) {
     case 'pause':
       return `${node} is paused`;
     case 'resume':
-      return `${node} goes on`;
+      return `${node} resumes`;
     case 'phase':
       return line.text === 'liveness' ? 'The faults are over' : '';
     default:
@@ -57,7 +57,7 @@ function serverMoments(run) {
   let failed = -1;
   for (const line of run.lines) {
     const text = serverText(line);
-    // A server that has failed is taken away in the same event.
+    // Skip the crash that removes a failed server in the same event.
     if (text === '' || (line.kind === 'crash' && line.event === failed)) {
       continue;
     }
@@ -89,7 +89,7 @@ function lengthText(micros) {
 
 /** @param {Run} run @returns {Moment[]} */
 function faultMoments(run) {
-  // Servers tell of these themselves.
+  // Pauses and crashes are already covered by the servers' own moments.
   const others =
       run.faults.filter(({name}) => name !== 'pause' && name !== 'crash');
   return others.map((fault) => {
@@ -112,7 +112,8 @@ function entriesText(first, last) {
 }
 
 /**
- * Servers that came back with less than they had on their disk.
+ * Returns the moments when a server restarted with fewer entries than it had
+ * persisted.
  * @param {Run} run @returns {Moment[]}
  */
 function lossMoments(run) {
@@ -141,7 +142,7 @@ function lossMoments(run) {
 }
 
 /**
- * Answers to clients tell the story of a run that has few of them.
+ * Returns the responses to clients as moments, if the run has only a few.
  * @param {Run} run @returns {Moment[]}
  */
 function clientMoments(run) {
@@ -174,7 +175,7 @@ function readMoments(run) {
 function accusedNodes(run) {
   const detail = run.data.violation?.detail ?? '';
   if (run.data.violation?.invariant === 'crash') {
-    // The program was at an event of that node.
+    // Blame the node whose event was running when the program crashed.
     const node = run.lines[run.lines.length - 1]?.node ?? 0;
     return node === 0 ? [] : [node];
   }
@@ -188,14 +189,14 @@ const STORY_MAX = 7;
 const STORY_OF_SERVERS_MAX = 4;
 
 /**
- * The last moments before the violation that have to do with it: what became of
- * the nodes that it names, then faults and elections.
+ * Returns the last relevant moments before the violation: first those of the
+ * nodes that it names, then faults and elections.
  * @param {Run} run @param {Moment[]} moments @returns {Moment[]}
  */
 function storyOf(run, moments) {
   const {violation} = run.data;
   if (violation === undefined) {
-    // Faults are on the chart, too; the list would be too long with them.
+    // Omit faults if the list would be too long. The chart still shows them.
     return moments.length <= MOMENTS_MAX ?
         moments :
         moments.filter(({text}) => text.startsWith('Node '));

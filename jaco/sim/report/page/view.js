@@ -1,7 +1,7 @@
-// Which part of the run is shown, and how: everything that a reader changes.
+// The view state: which part of the run is shown, and how.
 
 /**
- * Times are in microseconds. `line` is the chosen one.
+ * Times are in microseconds. `line` is the selected trace line.
  * @typedef {{
  *   from: number, until: number, line: number, hidden: Set<string>,
  *   nodes: Set<number>, text: string,
@@ -33,7 +33,7 @@ function showSpan(run, view, from, span) {
 }
 
 /**
- * Zooms so that `at` stays where it is.
+ * Zooms while keeping the time `at` in place.
  * @param {Run} run @param {View} view @param {number} factor @param {number} at
  */
 function zoom(run, view, factor, at) {
@@ -44,7 +44,7 @@ function zoom(run, view, factor, at) {
 }
 
 /**
- * Moves as little as is needed to show `at`.
+ * Scrolls just enough to show the time `at`.
  * @param {Run} run @param {View} view @param {number} at
  */
 function reveal(run, view, at) {
@@ -78,7 +78,8 @@ function wantsMessage(view, message) {
 }
 
 /**
- * The first place in `items`, which are by time, that is not before `at`.
+ * Returns the index of the first item at or after `at`. `items` must be sorted
+ * by time.
  * @template T @param {T[]} items @param {(item: T) => number} timeOf
  * @param {number} at @returns {number}
  */

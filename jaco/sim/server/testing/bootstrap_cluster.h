@@ -15,10 +15,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
-#include "jaco/server/formation/bootstrap_peer.h"
-#include "jaco/server/formation/bootstrap_record.h"
-#include "jaco/server/membership/join_peer.h"
-#include "jaco/server/security/keyring.h"
+#include "jaco/cluster/formation/bootstrap_peer.h"
+#include "jaco/cluster/formation/bootstrap_record.h"
+#include "jaco/server/crypto/keyring.h"
+#include "jaco/server/join_peer.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
 namespace jaco::server {

@@ -11,10 +11,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/user/password_join.pb.h"
+#include "jaco/auth/user/user_api.h"
 #include "jaco/base/error.h"
-#include "jaco/server/membership/join_peer.h"
-#include "jaco/server/security/password_join.pb.h"
-#include "jaco/server/user_api.h"
+#include "jaco/server/join_peer.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
 namespace jaco::server {

@@ -1,5 +1,4 @@
-// A few servers with a key store, for tests that say themselves what happens
-// when.
+// A few servers with a key-value store, for tests that script the events.
 
 #ifndef JACO_SIM_SERVER_TESTING_KEYS_CLUSTER_H_
 #define JACO_SIM_SERVER_TESTING_KEYS_CLUSTER_H_
@@ -17,21 +16,22 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "jaco/server/keys/raft_keys.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
 namespace jaco::server {
 
 class KeysTest : public ClusterTest {
  protected:
-  // Founds a cluster whose members have told what they can do.
+  // Bootstraps a cluster and waits until its members have announced their
+  // features.
   void FoundWithKeys(int servers) {
     Found(servers);
     Run(Seconds(3));
     ASSERT_TRUE(At(1).state().Has(fsm::Feature::kKeys));
   }
 
-  // The answer, or the error after some seconds.
+  // Returns the response to `call`, or an error after a few seconds.
   template <typename Response, typename Call>
   absl::StatusOr<Response> Await(Call call) {
     auto answer = std::make_shared<std::optional<absl::StatusOr<Response>>>();
@@ -68,7 +68,7 @@ class KeysTest : public ClusterTest {
     EXPECT_NE(put.header().cluster_id(), 0u);
     expected_[key] = value;
   }
-  // Does not wait for the answer.
+  // Starts a put without waiting for the response.
   void PutSoon(NodeNumber node, const std::string& key,
                const std::string& value) {
     At(node).keys().Write(PutOf(key, value),
@@ -91,7 +91,8 @@ class KeysTest : public ClusterTest {
     for (const auto& kv : response->kvs()) all[kv.key()] = kv.value();
     return all;
   }
-  // Everybody has what was acknowledged, and the same.
+  // Expects that all servers have the same keys, including every acknowledged
+  // write.
   void ExpectSameEverywhere() {
     std::set<std::pair<uint64_t, uint64_t>> digests;
     for (const auto& process : processes_) {
@@ -103,7 +104,7 @@ class KeysTest : public ClusterTest {
         ASSERT_NE(found, all.end()) << key;
         EXPECT_TRUE(overwritten_ || found->second == value) << key;
       }
-      const auto digest = Await<RaftKeys::StateDigest>(
+      const auto digest = Await<ReplicatedKv::StateDigest>(
           [&](auto done) { At(node).keys().Digest(std::move(done)); });
       ASSERT_TRUE(digest.ok()) << digest.status();
       ASSERT_TRUE(digest->hash.has_value());
@@ -112,8 +113,8 @@ class KeysTest : public ClusterTest {
     EXPECT_EQ(digests.size(), 1u);
   }
 
-  // The rows become durable, and the log can be cut.
-  void RunPastFlush() { Run(RaftKeys::kFlushEvery + Seconds(2)); }
+  // Runs until the store is flushed and the log can be compacted.
+  void RunPastFlush() { Run(ReplicatedKv::kFlushEvery + Seconds(2)); }
 
   int64_t Grant(NodeNumber node, int64_t id, int64_t ttl) {
     kv::Command command;
@@ -133,16 +134,17 @@ class KeysTest : public ClusterTest {
   }
 
   std::map<std::string, std::string> expected_;
-  bool overwritten_ = false;  // a write of an unknown fate may have come later
+  // A write with an unknown outcome may have overwritten a key.
+  bool overwritten_ = false;
 };
 
-// Rows are on the disk, as those of real servers, and few fill a file.
+// Stores keys in RocksDB, as real servers do, but with very small files.
 inline void KeepRowsInSmallFiles(ServerOptions* options) {
   options->use_rocksdb = true;
   options->keys = {.flush_bytes = 10'000, .db = {.cache_bytes = 16 << 10}};
 }
 
-// As servers with a disk have them.
+// Like KeysTest, but with the keys stored on disk.
 class DiskKeysTest : public KeysTest {
  protected:
   void Adjust(NodeNumber /*node*/, ServerOptions* options) override {

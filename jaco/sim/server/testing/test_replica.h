@@ -22,10 +22,10 @@
 #include "jaco/base/prng.h"
 #include "jaco/raft/codec.h"
 #include "jaco/server/replica/replica.h"
-#include "jaco/sim/event_queue.h"
-#include "jaco/sim/sim_clock.h"
-#include "jaco/sim/sim_event_loop.h"
-#include "jaco/sim/sim_file_system.h"
+#include "jaco/sim/env/event_queue.h"
+#include "jaco/sim/env/sim_clock.h"
+#include "jaco/sim/env/sim_event_loop.h"
+#include "jaco/sim/env/sim_file_system.h"
 
 namespace jaco::server {
 

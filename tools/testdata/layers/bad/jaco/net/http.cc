@@ -1,2 +1,2 @@
-#include "jaco/raft/raft.h"
+#include "jaco/kv/mvcc/machine.h"
 #include "jaco/sim/world.h"

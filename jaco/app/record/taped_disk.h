@@ -1,0 +1,37 @@
+#ifndef JACO_APP_RECORD_TAPED_DISK_H_
+#define JACO_APP_RECORD_TAPED_DISK_H_
+
+#include <memory>
+
+#include "jaco/app/record/input_log.h"
+#include "jaco/env/disk.h"
+
+namespace jaco::record {
+
+// A disk that records or replays jobs. A replay runs each job again on a copy
+// of the files, at the point where it originally finished. Only the errors of
+// its file operations are recorded.
+class TapedDisk final : public env::Disk {
+ public:
+  // No argument is owned. `real` is null in a replay; otherwise it operates on
+  // `files`. Jobs keep `owner` alive, which must own this object and everything
+  // that they use.
+  TapedDisk(InputLog* tape, env::Disk* real, env::FileSystem* files,
+            std::weak_ptr<void> owner);
+  ~TapedDisk() override;
+
+  void Submit(env::Lane lane, Job job, Done done) override;
+
+ private:
+  struct Work;
+  void Run(Work& work);
+
+  InputLog* const tape_;
+  env::Disk* const real_;
+  const std::unique_ptr<env::FileSystem> files_;
+  const std::weak_ptr<void> owner_;
+};
+
+}  // namespace jaco::record
+
+#endif  // JACO_APP_RECORD_TAPED_DISK_H_

@@ -1,0 +1,101 @@
+// Wrappers that pass a server's network traffic through a `InputLog`. None owns
+// the tape or the real objects, which are null in a replay.
+
+#ifndef JACO_APP_RECORD_TAPED_NETWORK_H_
+#define JACO_APP_RECORD_TAPED_NETWORK_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "jaco/app/record/input_log.h"
+#include "jaco/cluster/formation/bootstrap_peer.h"
+#include "jaco/env/network.h"
+#include "jaco/server/join_peer.h"
+
+namespace jaco::record {
+
+class TapedNetwork final : public env::Network, private env::FrameReceiver {
+ public:
+  TapedNetwork(InputLog* tape, env::Network* real);
+
+  void Send(const env::PeerAddress& to, env::FramePtr frame) override;
+  void Bind(env::FrameReceiver* receiver) override;
+  void Probe(const env::PeerAddress& at,
+             absl::AnyInvocable<void(bool)> done) override;
+
+ private:
+  enum class News : uint8_t {
+    kAccepts,
+    kStart,
+    kStartEnded,
+    kRefused,
+    kStranger,
+    kDown
+  };
+
+  bool AcceptsFramesFrom(env::PeerId from) override;
+  bool IsMember(env::PeerId peer) override { return receiver_->IsMember(peer); }
+  std::string NameOf(env::PeerId peer) override {
+    return receiver_->NameOf(peer);
+  }
+  absl::Status CheckStart(const env::PeerStart& from) override;
+  void OnStartEnded(const env::PeerStart& from) override {
+    Tell(News::kStartEnded, from);
+  }
+  void OnRefused(env::PeerId peer, absl::string_view why) override {
+    Tell(News::kRefused, {peer}, why);
+  }
+  void OnStranger(env::PeerId peer) override { Tell(News::kStranger, {peer}); }
+  void OnPeerDown(env::PeerId peer) override { Tell(News::kDown, {peer}); }
+  void OnFrame(env::PeerId from, absl::string_view frame) override {
+    tape_->Enter(Input::kFrame, from, frame);
+  }
+
+  void Tell(News news, const env::PeerStart& peer,
+            absl::string_view words = "") {
+    tape_->Enter(Input::kPeer, news, peer, words);
+  }
+  void Hear(Unpacker& arguments);
+
+  InputLog* const tape_;
+  env::Network* const real_;
+  env::FrameReceiver* receiver_ = nullptr;
+  bool accepts_ = false;  // the receiver's most recent results
+  absl::Status start_;
+};
+
+// Wraps the join and bootstrap requests of a server that is not a member yet.
+class TapedPeers final : public server::JoinPeer, public server::BootstrapPeer {
+ public:
+  // Conversations keep `owner` alive, which must own everything that they use.
+  TapedPeers(InputLog* tape, server::JoinPeer* join,
+             server::BootstrapPeer* bootstrap, std::weak_ptr<void> owner)
+      : tape_(tape),
+        join_(join),
+        bootstrap_(bootstrap),
+        owner_(std::move(owner)) {}
+
+  void Admit(const std::string& peer, const std::string& authority_fingerprint,
+             const std::string& join_token, server::AdmitRequest request,
+             server::Reply<server::AdmitResponse> reply) override;
+  void Converse(const std::string& peer,
+                std::shared_ptr<server::PasswordConversation> conversation,
+                absl::AnyInvocable<void(absl::Status)> done) override;
+  void Hello(const std::string& address, server::HelloRequest request,
+             server::Reply<server::HelloResponse> reply) override;
+  void LookUp(const std::string& address,
+              server::Reply<std::vector<std::string>> reply) override;
+
+ private:
+  InputLog* const tape_;
+  server::JoinPeer* const join_;
+  server::BootstrapPeer* const bootstrap_;
+  const std::weak_ptr<void> owner_;
+};
+
+}  // namespace jaco::record
+
+#endif  // JACO_APP_RECORD_TAPED_NETWORK_H_

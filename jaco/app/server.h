@@ -1,0 +1,169 @@
+// One jaco server: the object that jacod runs on a real disk and the simulator
+// runs by the dozen.
+
+#ifndef JACO_APP_SERVER_H_
+#define JACO_APP_SERVER_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "jaco/base/metrics.h"
+#include "jaco/env/environment.h"
+#include "jaco/fsm/cluster_state.h"
+#include "jaco/kv/rocksdb/rocksdb_store.h"
+#include "jaco/ops/integrity/integrity_options.h"
+#include "jaco/raft/raft.h"
+#include "jaco/server/api.h"
+#include "jaco/server/options.h"
+
+namespace jaco::server {
+
+class ReplicatedKv;
+
+// The options that all features share, and those of single features.
+struct ServerOptions : NodeOptions {
+  kv::RocksDbStoreOptions keys;  // Used if use_rocksdb is set.
+  IntegrityOptions integrity;
+};
+
+class Server final : public Api {
+ public:
+  Server(ServerOptions options, env::Environment environment);
+  // At any instant; nothing is flushed, no callback runs any more.
+  ~Server() override;
+
+  // Opens what is on disk and resumes. `started` runs once, with data_loss,
+  // disk_full, ... when the server cannot run; it then stays kFailed.
+  // `failed` runs once, later, when the server has to stop: a write or sync
+  // failed, or a command cannot be understood. The caller ends the process.
+  void Start(absl::AnyInvocable<void(absl::Status)> started,
+             absl::AnyInvocable<void(absl::Status)> failed);
+
+  // Founds a cluster of several servers at once: each member is called with the
+  // same founding. cluster_already_initialized when there is Raft state.
+  void Found(raft::NodeId self, Founding founding,
+             absl::AnyInvocable<void(absl::Status)> done);
+
+  // Makes an uninitialized server wait for a leader that has added `self` to
+  // its configuration. cluster_already_initialized when there is Raft state.
+  void Join(raft::NodeId self, absl::AnyInvocable<void(absl::Status)> done);
+
+  // See raft::Raft::ProposeConfiguration and TransferLeadership. `done` runs
+  // when the first configuration entry of the change is committed.
+  void ChangeConfiguration(raft::Configuration target,
+                           absl::AnyInvocable<void(absl::Status)> done);
+  absl::Status TransferLeadership(raft::NodeId target);
+  // Has another voter take over; raft()->leader() tells when it has. False:
+  // this server does not lead, or nobody else could.
+  bool HandOver();
+  // See Replica::SendSnapshot.
+  void SendSnapshot(raft::NodeId follower);
+
+  // See Autopilot.
+  void AddNonvoter(raft::NodeId id, std::string address,
+                   absl::AnyInvocable<void(absl::Status)> done);
+
+  void Init(const Caller& caller, InitRequest request,
+            Reply<InitResponse> reply) override;
+  StatusResponse Status() override;
+  void IssueToken(const Caller& caller, IssueTokenRequest request,
+                  Reply<IssueTokenResponse> reply) override;
+  void RevokeToken(const Caller& caller, RevokeTokenRequest request,
+                   Reply<RevokeTokenResponse> reply) override;
+  void ListTokens(const Caller& caller,
+                  Reply<ListTokensResponse> reply) override;
+  void IssueJoinToken(const Caller& caller, IssueJoinTokenRequest request,
+                      Reply<IssueJoinTokenResponse> reply) override;
+  void Admit(const Caller& caller, AdmitRequest request,
+             Reply<AdmitResponse> reply) override;
+  void Join(const Caller& caller, JoinRequest request,
+            Reply<JoinResponse> reply) override;
+  void Backup(const Caller& caller, Reply<ArchiveResponse> reply) override;
+  void SaveSnapshot(const Caller& caller, bool stale,
+                    Reply<ArchiveResponse> reply) override;
+  void Restore(const Caller& caller, RestoreRequest request,
+               Reply<RestoreResponse> reply) override;
+  void RestoreSnapshot(const Caller& caller, RestoreRequest request,
+                       Reply<RestoreSnapshotResponse> reply) override;
+  absl::StatusOr<Caller> Reauthenticate(const Caller& caller) override;
+  bool IsOpenForBootstrap() override;
+  OperatorApi& operators() override;
+  BootstrapApi& bootstrap() override;
+  UserApi& users() override;
+  AuditApi& audit() override;
+  void RemoveNode(const Caller& caller, RemoveNodeRequest request,
+                  Reply<RemoveNodeResponse> reply) override;
+  void Hello(const Caller& caller, HelloRequest request,
+             Reply<HelloResponse> reply) override;
+  void JoinServers(const Caller& caller, JoinServersRequest request,
+                   Reply<JoinServersResponse> reply) override;
+
+  // Who bears `token`, or who has the name and password of "Basic ..." as in
+  // HTTP's Authorization header: token_invalid, token_revoked, as of all that
+  // was acknowledged anywhere before this call; else the errors of a read. With
+  // `stale`, for requests that are answered from what this server knows, a
+  // token or user that it knows is judged by that when the read fails, after
+  // two election timeouts at most: the caller is then `unconfirmed`. An empty
+  // one is answered at once: cluster_uninitialized where there is none.
+  void Authenticate(absl::string_view token, bool stale, Reply<Caller> reply);
+
+  // Whether a token or password is good as far as this server knows, at once
+  // and cheaply: false for a password that it has not checked before.
+  bool Recognizes(absl::string_view token);
+
+  // Proposes a node with this id, which the leader then takes in: for servers
+  // that Join by their id. node_already_member.
+  void AddNode(raft::NodeId id, std::string name, std::string address,
+               absl::AnyInvocable<void(absl::Status)> done);
+  // Removes this server from its cluster, as RemoveNode does.
+  void Leave(Reply<RemoveNodeResponse> reply);
+
+  // `changed` runs with the credentials that are in force, if there are any,
+  // and with all later ones.
+  void WatchCredentials(absl::AnyInvocable<void(const Credentials&)> changed);
+  // Reads them from disk again.
+  void ReloadCredentials(absl::AnyInvocable<void(absl::Status)> done);
+
+  // Gives an archive of the keys alone, for `jaco kv import`: of all that was
+  // acknowledged, or without a leader of what this server has.
+  void CopyKeys(Reply<std::shared_ptr<ByteSource>> reply);
+  // The key store (kv/service/replicated_kv.h).
+  ReplicatedKv& keys();
+
+  // These call the same of every Service.
+  void EndWaits();
+  void Collect(Metrics* metrics);
+
+  // As others dial it now; once it has started.
+  std::string peer_address() const;
+  // Tells the cluster the URLs of this server. A host of 0.0.0.0 or :: is that
+  // of the peer_address.
+  void SetEtcdUrls(EtcdUrls urls);
+  // With the host that they have now.
+  EtcdUrls etcd_urls() const;
+
+  Lifecycle lifecycle() const override;
+  absl::Status failure() const override;
+  // nullptr unless the server is a member.
+  const raft::Raft* raft() const;
+  const fsm::ClusterState& state() const;
+  // Whether its state has what its log had at the start, and its own admission.
+  bool HasCaughtUp() const;
+  // See Replica::open_requests; 0 unless the server is a member.
+  size_t open_requests() const;
+
+ private:
+  struct Impl;
+  Service* FindService(absl::string_view name) override;
+
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_APP_SERVER_H_

@@ -1,0 +1,87 @@
+#include "jaco/app/server_app.h"
+
+#include <utility>
+
+#include "jaco/app/server_routes.h"
+#include "jaco/auth/role/role_service.h"
+#include "jaco/kv/service/replicated_kv.h"
+
+namespace jaco::front {
+
+ServerApp::ServerApp(const Settings& settings,
+                     const env::Environment& environment,
+                     ProgramContext surroundings)
+    : surroundings_(std::move(surroundings)),
+      server_(settings.server, environment),
+      cluster_(&server_, environment.entropy,
+               {.election_timeout = settings.server.raft.election_timeout}),
+      storage_(&server_),
+      passwords_(environment.disk, environment.loop, server::PasswordCost()),
+      access_(&server_.Get<server::RoleService>(), &server_.keys(),
+              environment.clock),
+      parts_{.loop = environment.loop,
+             .clock = environment.clock,
+             .entropy = environment.entropy,
+             .keys = &server_.keys(),
+             .cluster = &cluster_,
+             .storage = &storage_,
+             .access = &access_,
+             .accounts = &server_.Get<server::RoleService>(),
+             .passwords = &passwords_},
+      etcd_(parts_),
+      operator_calls_(parts_),
+      router_(&net::ServerRoutes(), &server_, surroundings_.log, this,
+              &operator_calls_) {
+  if (settings.keys_quota_bytes)
+    server_.keys().SetQuota(*settings.keys_quota_bytes);
+  server_.keys().SetRetention(settings.keys_history);
+}
+
+void ServerApp::Start(Hooks hooks) {
+  server_.WatchCredentials(std::move(hooks.credentials));
+  server_.Start(std::move(hooks.started), std::move(hooks.failed));
+}
+
+void ServerApp::Handle(const net::HttpRequest& request,
+                       const server::Caller& caller, net::HttpReply reply) {
+  router_.Handle(request, caller, std::move(reply));
+}
+
+void ServerApp::Authenticate(absl::string_view token, bool stale,
+                             server::Reply<server::Caller> reply) {
+  server_.Authenticate(token, stale, std::move(reply));
+}
+
+std::shared_ptr<server::Call> ServerApp::Begin(const etcd::Method& method,
+                                               server::CallMetadata metadata,
+                                               server::Responder* responder) {
+  return etcd_.Begin(method, std::move(metadata), responder);
+}
+
+void ServerApp::AskHealth(absl::string_view path,
+                          const server::HealthQuestion& question,
+                          server::PageDone done) {
+  server::AskHealth(parts_, path, question, std::move(done));
+}
+
+void ServerApp::SetEtcdUrls(server::EtcdUrls urls) {
+  server_.SetEtcdUrls(std::move(urls));
+}
+
+void ServerApp::ReloadCredentials(Done done) {
+  server_.ReloadCredentials(std::move(done));
+}
+
+void ServerApp::Leave(Done done) {
+  server_.Leave([done = std::move(done)](const auto& left) mutable {
+    done(left.status());
+  });
+}
+
+void ServerApp::Collect(Metrics* metrics) {
+  server_.Collect(metrics);
+  etcd_.Collect(metrics);
+  if (surroundings_.collect != nullptr) surroundings_.collect(metrics);
+}
+
+}  // namespace jaco::front

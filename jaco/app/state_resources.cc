@@ -1,0 +1,40 @@
+#include "jaco/app/state_resources.h"
+
+#include <memory>
+
+#include "jaco/auth/acl/acl_state.h"
+#include "jaco/auth/role/role_state.h"
+#include "jaco/auth/token/token_state.h"
+#include "jaco/auth/user/user_state.h"
+#include "jaco/jobs/state/job_state.h"
+#include "jaco/kv/alarm/alarm_state.h"
+#include "jaco/variables/variable_state.h"
+
+namespace jaco::fsm {
+namespace {
+
+template <typename State>
+NamedResource NamedState() {
+  return {State::kName,
+          [](Tables* tables,
+             const StateLimits& limits) -> std::unique_ptr<Resource> {
+            return std::make_unique<State>(tables, limits);
+          }};
+}
+
+}  // namespace
+
+ResourceList StateResources() {
+  return {
+      NamedState<TokenState>(),    NamedState<UserState>(),
+      NamedState<RoleState>(),     NamedState<AlarmState>(),
+      NamedState<JobState>(),      NamedState<AclState>(),
+      NamedState<VariableState>(),
+  };
+}
+
+ClusterState NewClusterState(StateLimits limits) {
+  return ClusterState(limits, StateResources());
+}
+
+}  // namespace jaco::fsm

@@ -1,0 +1,233 @@
+#include "jaco/auth/acl/acl_routes.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/auth/acl/acl_json.h"
+#include "jaco/base/error.h"
+#include "jaco/net/api/nomad_calls.h"
+#include "jaco/net/api/nomad_pages.h"
+#include "jaco/server/permissions.h"
+
+namespace jaco::net {
+namespace {
+
+using server::Acl;
+using server::Caller;
+
+// Returns the ACL service. If the server has none, fails `call` and returns
+// null.
+Acl* AclOf(RouteCall& call) {
+  Acl* const acl = call.api().Find<Acl>();
+  if (acl == nullptr) call.answer.Fail(NoService());
+  return acl;
+}
+
+// Serves a read. `show` builds the response from the service and the caller.
+template <typename Show>
+void Read(RouteCall call, Acl::Topic topic, Show show) {
+  Acl* const acl = AclOf(call);
+  if (acl == nullptr) return;
+  const auto wait = WaitOf(call);
+  if (!wait.ok()) return call.answer.Fail(wait.status());
+  acl->Await(topic, *wait,
+             AfterWait(std::move(call),
+                       [acl, show = std::move(show)](const Caller& caller) {
+                         return show(*acl, caller);
+                       }));
+}
+
+server::Reply<uint64_t> AnswerWithIndex(Answer answer) {
+  return std::move(answer).Then<uint64_t>(
+      [](uint64_t index) { return Changed(index, ""); });
+}
+
+// ---- Tokens.
+
+server::Reply<server::SavedToken> AnswerWithToken(Answer answer) {
+  return std::move(answer).Then<server::SavedToken>(
+      [](const server::SavedToken& saved) {
+        return Changed(saved.token.modify_index(),
+                       EncodeAclToken(saved.token, saved.secret));
+      });
+}
+
+void Bootstrap(RouteCall call) {
+  Acl* const acl = AclOf(call);
+  if (acl == nullptr) return;
+  auto secret = DecodeBootstrapSecret(call.body);
+  if (!secret.ok()) return call.answer.Fail(secret.status());
+  acl->Bootstrap(call.caller, *std::move(secret),
+                 AnswerWithToken(std::move(call.answer)));
+}
+
+void SaveToken(RouteCall call) {
+  Acl* const acl = AclOf(call);
+  if (acl == nullptr) return;
+  auto wish = DecodeAclTokenRequest(call.body);
+  if (!wish.ok()) return call.answer.Fail(wish.status());
+  if (!call.argument.empty() && call.argument != wish->accessor) {
+    return call.answer.Fail(
+        MakeError(ErrorCode::kValidationFailed,
+                  "ACL token accessor does not match request path"));
+  }
+  acl->SaveToken(call.caller, *std::move(wish),
+                 AnswerWithToken(std::move(call.answer)));
+}
+
+void DeleteToken(RouteCall call) {
+  Acl* const acl = AclOf(call);
+  if (acl == nullptr) return;
+  acl->DeleteToken(call.caller, call.argument,
+                   AnswerWithIndex(std::move(call.answer)));
+}
+
+void ListTokens(RouteCall call) {
+  const auto page = PageOf(call);
+  if (!page.ok()) return call.answer.Fail(page.status());
+  Read(std::move(call), Acl::Topic::kTokens,
+       [page = *page](const Acl& acl, const Caller&) -> Shown {
+         return ListPage(acl.tokens().by_accessor(), page,
+                         [](const fsm::Token* token) {
+                           return EncodeAclToken(*token, "");
+                         });
+       });
+}
+
+void ShowToken(RouteCall call) {
+  const std::string accessor = call.argument;
+  Read(
+      std::move(call), Acl::Topic::kTokens,
+      [accessor](const Acl& acl, const Caller& caller) -> Shown {
+        const auto& tokens = acl.tokens().by_accessor();
+        const auto it = tokens.find(accessor);
+        if (caller.rights != nullptr &&
+            (it == tokens.end() || it->second->identity() != caller.identity)) {
+          return MakeError(ErrorCode::kPermissionDenied,
+                           "this token may not read other tokens");
+        }
+        if (it == tokens.end()) return NotFound("ACL token not found");
+        return HttpResponse{.body = EncodeAclToken(*it->second, "")};
+      });
+}
+
+// Users and callers on the unix socket have no token, so they are shown a
+// management token.
+void ShowOwnToken(RouteCall call) {
+  Read(std::move(call), Acl::Topic::kTokens,
+       [](const Acl& acl, const Caller& caller) -> Shown {
+         fsm::Token none;
+         none.set_identity(caller.identity);
+         const fsm::Token* token = acl.tokens().FindByHash(caller.token_hash);
+         return HttpResponse{
+             .body = EncodeAclToken(token == nullptr ? none : *token, "")};
+       });
+}
+
+// ---- Policies.
+
+bool MaySee(const Caller& caller, const std::string& policy) {
+  return caller.rights == nullptr ||
+         std::ranges::count(caller.rights->policies, policy) > 0;
+}
+
+template <bool kOwn>
+void ListPolicies(RouteCall call) {
+  const auto page = PageOf(call);
+  if (!page.ok()) return call.answer.Fail(page.status());
+  Read(std::move(call), Acl::Topic::kPolicies,
+       [page = *page](const Acl& acl, const Caller& caller) -> Shown {
+         if (kOwn && caller.rights == nullptr)
+           return HttpResponse{.body = "[]"};
+         return ListPage(acl.policies().policies(), page,
+                         [&caller](const fsm::Policy& policy) {
+                           return MaySee(caller, policy.name())
+                                      ? EncodePolicy(policy,
+                                                     /*with_rules=*/false)
+                                      : "";
+                         });
+       });
+}
+
+void ShowPolicy(RouteCall call) {
+  const std::string name = call.argument;
+  Read(std::move(call), Acl::Topic::kPolicies,
+       [name](const Acl& acl, const Caller& caller) -> Shown {
+         if (!MaySee(caller, name)) {
+           return MakeError(ErrorCode::kPermissionDenied,
+                            "the token does not have this policy");
+         }
+         const auto it = acl.policies().policies().find(name);
+         if (it == acl.policies().policies().end())
+           return NotFound("ACL policy not found");
+         return HttpResponse{.body =
+                                 EncodePolicy(it->second, /*with_rules=*/true)};
+       });
+}
+
+void ChangePolicy(RouteCall call, const fsm::PolicyChange& change) {
+  Acl* const acl = AclOf(call);
+  if (acl == nullptr) return;
+  acl->ChangePolicy(call.caller, change,
+                    AnswerWithIndex(std::move(call.answer)));
+}
+
+void PutPolicy(RouteCall call) {
+  auto policy = DecodePolicy(call.argument, call.body);
+  if (!policy.ok()) return call.answer.Fail(policy.status());
+  fsm::PolicyChange change;
+  *change.mutable_put() = *std::move(policy);
+  ChangePolicy(std::move(call), change);
+}
+
+void DeletePolicy(RouteCall call) {
+  const absl::Status status = fsm::CheckPolicyName(call.argument);
+  if (!status.ok()) return call.answer.Fail(status);
+  fsm::PolicyChange change;
+  change.set_remove(call.argument);
+  ChangePolicy(std::move(call), change);
+}
+
+void ListNoRoles(RouteCall call) {
+  Read(std::move(call), Acl::Topic::kPolicies,
+       [](const Acl&, const Caller&) -> Shown {
+         return HttpResponse{.body = "[]"};
+       });
+}
+
+void RefuseRole(RouteCall call) {
+  call.answer.Fail(NotSupportedYet("grouping policies into ACL roles"),
+                   /*http_status=*/501);
+}
+
+constexpr Route kRoutes[] = {
+    PutRoute("/v1/acl/bootstrap", Bootstrap, Access::kAnybody),
+    ReadRoute("/v1/acl/tokens", ListTokens, Access::kOperator),
+    PutRoute("/v1/acl/token", SaveToken, Access::kOperator),
+    ReadRoute("/v1/acl/token/self", ShowOwnToken, Access::kAnyToken),
+    ReadRoute("/v1/acl/token/{accessor}", ShowToken, Access::kByPermissions),
+    PutRoute("/v1/acl/token/{accessor}", SaveToken, Access::kOperator),
+    {"DELETE", "/v1/acl/token/{accessor}", Access::kOperator,
+     ReadFrom::kNothing, DeleteToken},
+    ReadRoute("/v1/acl/policies", ListPolicies<false>, Access::kByPermissions),
+    ReadRoute("/v1/acl/policy/self", ListPolicies<true>, Access::kAnyToken),
+    ReadRoute("/v1/acl/policy/{name}", ShowPolicy, Access::kByPermissions),
+    PutRoute("/v1/acl/policy/{name}", PutPolicy, Access::kOperator),
+    {"DELETE", "/v1/acl/policy/{name}", Access::kOperator, ReadFrom::kNothing,
+     DeletePolicy},
+    ReadRoute("/v1/acl/roles", ListNoRoles, Access::kAnyToken),
+    PutRoute("/v1/acl/role", RefuseRole, Access::kAnyToken),
+};
+
+}  // namespace
+
+RouteList AclRoutes() {
+  static const absl::Span<const Route> kAll = WithPosts({kRoutes});
+  return {&kJobPaths, kAll};
+}
+
+}  // namespace jaco::net

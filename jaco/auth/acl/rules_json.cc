@@ -1,0 +1,255 @@
+#include "jaco/auth/acl/rules_json.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
+#include "absl/types/span.h"
+#include "jaco/hcl/data_tree.h"
+#include "jaco/hcl/hcl_tree.h"
+#include "jaco/server/permissions.h"
+
+namespace jaco::net {
+namespace {
+
+using jobs::file::Source;
+using jobs::file::Value;
+using server::TokenPermission;
+
+struct Word {
+  absl::string_view text;
+  uint32_t bits = 0;
+};
+
+constexpr uint32_t kDenial = 1U << 31;
+constexpr uint32_t kJobReader =
+    server::kListJobs | server::kParseJobs | server::kReadJobs;
+constexpr uint32_t kJobWriter =
+    kJobReader | server::kSubmitJobs | server::kReadLogs | server::kSteerTasks;
+
+constexpr Word kNamespacePolicies[] = {
+    {"read", kJobReader},
+    {"write", kJobWriter},
+    {"scale", server::kScaleJobs | server::kReadScaling},
+    {"deny", kDenial}};
+constexpr Word kNamespaceCapabilities[] = {
+    {"deny", kDenial},
+    {"list-jobs", server::kListJobs},
+    {"parse-job", server::kParseJobs},
+    {"read-job", server::kReadJobs},
+    {"submit-job", server::kSubmitJobs | server::kParseJobs},
+    {"read-logs", server::kReadLogs},
+    {"read-fs", server::kReadLogs},
+    {"alloc-lifecycle", server::kSteerTasks},
+    {"alloc-exec"},
+    {"register-job", server::kRegisterJobs},
+    {"revert-job", server::kRevertJobs},
+    {"deregister-job", server::kStopJobs},
+    {"purge-job", server::kPurgeJobs | server::kStopJobs},
+    {"plan-job", server::kPlanJobs},
+    {"evaluate-job", server::kEvaluateJobs},
+    {"stable-job", server::kMarkJobs},
+    {"tag-job-version"},
+    {"force-periodic-job", server::kLaunchJobs},
+    {"fail-deployment", server::kFailDeployments},
+    {"pause-deployment", server::kPauseDeployments},
+    {"promote-deployment", server::kPromoteDeployments},
+    {"unblock-deployment"},
+    {"cancel-deployment"},
+    {"set-alloc-health-deployment", server::kJudgeAllocations},
+    {"gc-allocation"},
+    {"pause-allocation"},
+    {"delete-service-registration"},
+    {"alloc-node-exec"},
+    {"dispatch-job", server::kDispatchJobs},
+    {"scale-job", server::kScaleJobs},
+    {"read-job-scaling", server::kReadScaling},
+    {"list-scaling-policies"},
+    {"read-scaling-policy"},
+    {"csi-register-plugin"},
+    {"csi-write-volume"},
+    {"csi-read-volume"},
+    {"csi-list-volume"},
+    {"csi-mount-volume"},
+    {"host-volume-create"},
+    {"host-volume-register"},
+    {"host-volume-read"},
+    {"host-volume-write"},
+    {"host-volume-delete"},
+    {"sentinel-override"},
+    {"submit-recommendation"}};
+constexpr Word kOperatorCapabilities[] = {
+    {"deny", kDenial}, {"snapshot-save"},  {"license-read"},
+    {"keyring-read"},  {"keyring-rotate"}, {"keyring-delete"}};
+constexpr Word kVariableCapabilities[] = {
+    {"list", server::kListVariable},
+    {"read", server::kReadVariable | server::kListVariable},
+    {"write", server::kWriteVariable},
+    {"destroy", server::kDestroyVariable},
+    {"deny", server::kDenyVariable}};
+
+// A kind of block that has no label.
+struct Area {
+  absl::string_view name;
+  TokenPermission read;
+  TokenPermission write;
+};
+constexpr Area kAreas[] = {
+    {"node", server::kReadHosts, server::kWriteHosts},
+    {"agent", server::kReadServer, server::kWriteServer},
+    {"operator", server::kReadCluster, server::kWriteCluster}};
+constexpr absl::string_view kIdleBlocks[] = {"quota", "plugin", "host_volume",
+                                             "node_pool", "sentinel"};
+
+class RuleReader {
+ public:
+  // `source` and `policy` must outlive the reader.
+  RuleReader(Source* source, fsm::Policy* policy)
+      : source_(*source), policy_(*policy) {}
+
+  void Read(const Value& body) {
+    if (body.items.empty()) source_.Fail(0, "the policy has no rules");
+    for (const Value& block : body.items) {
+      const auto* area = std::ranges::find(kAreas, block.name, &Area::name);
+      if (area != std::end(kAreas)) {
+        ReadArea(*area, block);
+      } else if (block.name == "namespace") {
+        for (const auto& [name, one] : Labelled(block))
+          ReadNamespace(name, *one);
+      } else if (std::ranges::count(kIdleBlocks, block.name) == 0) {
+        Refuse(block, {"namespace", "node", "agent", "operator"});
+      }
+    }
+  }
+
+ private:
+  // Returns the blocks with their labels. In JSON, the labels are member names.
+  static std::vector<std::pair<std::string, const Value*>> Labelled(
+      const Value& value) {
+    if (value.block) return {{value.label.value_or("default"), &value}};
+    std::vector<std::pair<std::string, const Value*>> all;
+    for (const Value& item : value.items) all.emplace_back(item.name, &item);
+    return all;
+  }
+
+  const std::vector<Value>& MembersOf(const Value& value) {
+    if (value.kind != Value::kObject) {
+      source_.Fail(value.line, Quoted(value.name), " must be a block");
+    }
+    return value.items;
+  }
+
+  void Refuse(const Value& value, const std::vector<std::string>& known) {
+    source_.Fail(value.line, Quoted(value.name), " is not known here",
+                 jobs::file::DidYouMean(value.name, known));
+  }
+
+  uint32_t BitsOf(const Value& value, absl::Span<const Word> words) {
+    std::vector<std::string> known;
+    for (const Word& word : words) {
+      if (value.IsScalar() && word.text == value.text) return word.bits;
+      known.emplace_back(word.text);
+    }
+    source_.Fail(value.line, jobs::file::Shown(value), " is not known here",
+                 jobs::file::DidYouMean(value.text, known));
+    return 0;
+  }
+
+  uint32_t BitsOfAll(const Value& list, absl::Span<const Word> words) {
+    if (list.kind != Value::kList)
+      source_.Fail(list.line, "capabilities must be a list");
+    uint32_t bits = 0;
+    for (const Value& item : list.items) bits |= BitsOf(item, words);
+    return bits;
+  }
+
+  void ReadArea(const Area& area, const Value& block) {
+    const uint32_t both = area.read | area.write;
+    const Word words[] = {
+        {"read", area.read}, {"write", both}, {"deny", kDenial}};
+    for (const Value& member : MembersOf(block)) {
+      const bool is_list =
+          member.name == "capabilities" && area.name == "operator";
+      if (member.name != "policy" && !is_list)
+        return Refuse(member, {"policy"});
+      const uint32_t bits = is_list ? BitsOfAll(member, kOperatorCapabilities)
+                                    : BitsOf(member, words);
+      fsm::PolicyRule& rule = *policy_.add_rules();
+      bits == kDenial ? rule.set_denied(both) : rule.set_granted(bits);
+    }
+  }
+
+  void ReadNamespace(const std::string& name, const Value& block) {
+    fsm::PolicyRule rule;
+    uint32_t bits = 0;
+    for (const Value& member : MembersOf(block)) {
+      if (member.name == "policy") {
+        bits |= BitsOf(member, kNamespacePolicies);
+      } else if (member.name == "capabilities") {
+        bits |= BitsOfAll(member, kNamespaceCapabilities);
+      } else if (member.name == "variables") {
+        ReadVariables(member, rule);
+      } else {
+        Refuse(member, {"policy", "capabilities", "variables"});
+      }
+    }
+    const int distance = server::GlobDistance(name, "default");
+    if (distance < 0) return;
+    rule.set_of_namespace(true);
+    rule.set_distance(static_cast<uint32_t>(distance));
+    (bits & kDenial) != 0 ? rule.set_denied(kJobWriter)
+                          : rule.set_granted(bits);
+    *policy_.add_rules() = std::move(rule);
+  }
+
+  void ReadVariables(const Value& block, fsm::PolicyRule& rule) {
+    for (const Value& paths : MembersOf(block)) {
+      if (paths.name != "path") return Refuse(paths, {"path"});
+      if (paths.block && !paths.label)
+        source_.Fail(paths.line, "path needs a label");
+      for (const auto& [glob, one] : Labelled(paths)) {
+        if (glob.starts_with('/')) {
+          source_.Fail(one->line, "a variable path cannot begin with \"/\"");
+        }
+        fsm::PathRule& path = *rule.add_variables();
+        path.set_glob(glob);
+        for (const Value& member : MembersOf(*one)) {
+          if (member.name != "capabilities")
+            return Refuse(member, {"capabilities"});
+          path.set_uses(BitsOfAll(member, kVariableCapabilities));
+        }
+      }
+    }
+  }
+
+  static std::string Quoted(absl::string_view text) {
+    return jobs::file::Quoted(text);
+  }
+
+  Source& source_;
+  fsm::Policy& policy_;
+};
+
+}  // namespace
+
+absl::Status ReadPolicyRules(fsm::Policy* policy) {
+  const std::string text =
+      absl::StrReplaceAll(absl::StripPrefix(policy->source(), "\xef\xbb\xbf"),
+                          {{"\r\n", "\n"}, {"\r", "\n"}});
+  Source source("rules", text);
+  const Value body =
+      absl::StartsWith(absl::StripLeadingAsciiWhitespace(text), "{")
+          ? jobs::file::ReadJson(source)
+          : jobs::file::ReadHcl(source);
+  policy->clear_rules();
+  if (source.ok()) RuleReader(&source, policy).Read(body);
+  return source.status();
+}
+
+}  // namespace jaco::net

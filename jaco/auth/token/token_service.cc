@@ -1,0 +1,312 @@
+#include "jaco/auth/token/token_service.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/auth/token/token_service_rights.h"
+#include "jaco/auth/token/token_state.h"
+#include "jaco/auth/user/user_state.h"
+#include "jaco/base/error.h"
+#include "jaco/fsm/feature.h"
+#include "jaco/fsm/validate.h"
+#include "jaco/server/crypto/token.h"
+
+namespace jaco::server {
+
+void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
+                         Reply<IssueTokenResponse> reply) {
+  absl::Status status = fsm::ValidateIdentity(request.identity);
+  status.Update(NormalizeRoles(&request));
+  if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
+  const bool has_scope = !request.roles.empty() || !request.policies.empty();
+  // It could do what its issuer may not.
+  if (request.allow_privileged && !caller.privileged) {
+    return node_->Refuse(MakeError(ErrorCode::kPermissionDenied,
+                                   "issuing a privileged token requires a "
+                                   "privileged token or the unix socket"),
+                         std::move(reply));
+  }
+  if (request.agent &&
+      (request.allow_privileged || request.read_only || has_scope)) {
+    return node_->Refuse(
+        MakeError(ErrorCode::kValidationFailed,
+                  "an agent token cannot have other permissions"),
+        std::move(reply));
+  }
+  if (request.expires_at <= node_->env().clock->WallNow()) {
+    return node_->Refuse(
+        MakeError(ErrorCode::kValidationFailed,
+                  "the expiry time of the token is in the past"),
+        std::move(reply));
+  }
+  std::string secret = NewToken(*node_->env().entropy);
+  fsm::Command command;
+  fsm::TokenIssue& issue = *command.mutable_token_issue();
+  issue.set_identity(std::move(request.identity));
+  issue.set_token_hash(HashToken(secret));
+  issue.set_allow_privileged(request.allow_privileged);
+  issue.set_read_only(request.read_only);
+  issue.set_replaces(request.replaces);
+  if (request.expires_at != absl::InfiniteFuture()) {
+    issue.set_expires_at_unix_ms(absl::ToUnixMillis(request.expires_at));
+  }
+  if (request.read_only || request.replaces != 0 ||
+      issue.expires_at_unix_ms() != 0) {
+    command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kTokenLimits));
+  }
+  if (request.agent) {
+    issue.set_agent(true);
+    command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kJobs));
+  }
+  if (has_scope) {
+    fsm::TokenScope& scope = *issue.mutable_scope();
+    scope.mutable_roles()->Add(request.roles.begin(), request.roles.end());
+    scope.mutable_policies()->Add(request.policies.begin(),
+                                  request.policies.end());
+    command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kRights));
+  }
+  Propose(caller, std::move(command), std::move(secret), std::move(reply));
+}
+
+void TokenService::Rotate(const Caller& caller, RotateTokenRequest request,
+                          Reply<IssueTokenResponse> reply) {
+  node_->Read([this, caller, request = std::move(request),
+               reply = std::move(reply)](const absl::Status& read) mutable {
+    if (!read.ok()) return reply(read);
+    auto rotate = RotationOf(caller, request);
+    if (!rotate.ok()) return reply(rotate.status());
+    std::string secret = NewToken(*node_->env().entropy);
+    rotate->set_token_hash(HashToken(secret));
+    fsm::Command command;
+    command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kRights));
+    *command.mutable_token_rotate() = *std::move(rotate);
+    Propose(caller, std::move(command), std::move(secret), std::move(reply));
+  });
+}
+
+absl::StatusOr<fsm::TokenRotate> TokenService::RotationOf(
+    const Caller& caller, const RotateTokenRequest& request) const {
+  if (absl::Status status = fsm::ValidateName("identity", request.identity);
+      !status.ok()) {
+    return status;
+  }
+  fsm::TokenRotate rotate;
+  rotate.set_identity(request.identity);
+  rotate.set_grace_ms(absl::ToInt64Milliseconds(request.grace));
+  const auto& tokens = node_->state().Get<fsm::TokenState>().tokens();
+  const auto known = tokens.find(request.identity);
+  if (known == tokens.end()) return rotate;  // The machine says so.
+  const fsm::Token& token = known->second;
+  if (token.allow_privileged() && !caller.privileged) {
+    return MakeError(ErrorCode::kPermissionDenied,
+                     "rotating a privileged token requires a privileged token "
+                     "or the unix socket");
+  }
+  const absl::Time now = node_->env().clock->WallNow();
+  const absl::Time end = request.expires_at.value_or(
+      token.expires_at_unix_ms() == 0
+          ? absl::InfiniteFuture()
+          : now + absl::Milliseconds(token.expires_at_unix_ms() -
+                                     token.issued_at_unix_ms()));
+  if (end <= now) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "the expiry time of the token is in the past");
+  }
+  if (end != absl::InfiniteFuture()) {
+    rotate.set_expires_at_unix_ms(absl::ToUnixMillis(end));
+  }
+  rotate.set_modify_index(token.modify_index());
+  return rotate;
+}
+
+void TokenService::Propose(const Caller& caller, fsm::Command command,
+                           std::string secret,
+                           Reply<IssueTokenResponse> reply) {
+  node_->Propose(
+      caller, std::move(command),
+      [secret = std::move(secret), reply = std::move(reply)](
+          absl::StatusOr<std::string> result, raft::LogIndex index) mutable {
+        if (!result.ok()) {
+          reply(result.status());
+          return;
+        }
+        fsm::Token token;
+        if (!token.ParseFromString(*result)) {
+          reply(absl::InternalError(
+              "the state machine's response does not contain a token"));
+          return;
+        }
+        reply(IssueTokenResponse{
+            .identity = token.identity(),
+            .token = std::move(secret),
+            .issued_at = absl::FromUnixMillis(token.issued_at_unix_ms()),
+            .index = index.value()});
+      });
+}
+
+void TokenService::Revoke(const Caller& caller, RevokeTokenRequest request,
+                          Reply<RevokeTokenResponse> reply) {
+  if (absl::Status status = fsm::ValidateName("identity", request.identity);
+      !status.ok()) {
+    return node_->Refuse(std::move(status), std::move(reply));
+  }
+  // The caller was identified from a state that has all acknowledged tokens.
+  const auto& tokens = node_->state().Get<fsm::TokenState>().tokens();
+  const auto known = tokens.find(request.identity);
+  if (!caller.privileged && known != tokens.end() &&
+      known->second.allow_privileged()) {
+    return node_->Refuse(MakeError(ErrorCode::kPermissionDenied,
+                                   "revoking a privileged token requires a "
+                                   "privileged token or the unix socket"),
+                         std::move(reply));
+  }
+  fsm::Command command;
+  command.mutable_token_revoke()->set_identity(std::move(request.identity));
+  node_->Propose(caller, std::move(command),
+                 [reply = std::move(reply)](absl::StatusOr<std::string> result,
+                                            raft::LogIndex index) mutable {
+                   if (!result.ok()) {
+                     reply(result.status());
+                     return;
+                   }
+                   reply(RevokeTokenResponse{.index = index.value()});
+                 });
+}
+
+void TokenService::List(const Caller& /*caller*/,
+                        Reply<ListTokensResponse> reply) {
+  node_->Read([this, reply = std::move(reply)](absl::Status status) mutable {
+    if (!status.ok()) {
+      reply(std::move(status));
+      return;
+    }
+    reply(All());
+  });
+}
+
+ListTokensResponse TokenService::All() const {
+  ListTokensResponse response;
+  response.index = node_->state().applied().value();
+  for (const auto& [identity, token] :
+       node_->state().Get<fsm::TokenState>().tokens()) {
+    response.tokens.push_back(
+        {.identity = identity,
+         .issued_at = absl::FromUnixMillis(token.issued_at_unix_ms()),
+         .revoked_at = token.revoked_at_unix_ms() == 0
+                           ? absl::InfiniteFuture()
+                           : absl::FromUnixMillis(token.revoked_at_unix_ms()),
+         .allow_privileged = token.allow_privileged(),
+         .create_index = token.create_index(),
+         .modify_index = token.modify_index(),
+         .expires_at = token.expires_at_unix_ms() == 0
+                           ? absl::InfiniteFuture()
+                           : absl::FromUnixMillis(token.expires_at_unix_ms()),
+         .read_only = token.read_only(),
+         .agent = token.agent(),
+         .roles = {token.scope().roles().begin(), token.scope().roles().end()},
+         .policies = {token.scope().policies().begin(),
+                      token.scope().policies().end()}});
+  }
+  return response;
+}
+
+// A member may not have applied yet that a token was revoked, and whoever
+// revoked it was told that it is good for nothing any more.
+void TokenService::Authenticate(absl::string_view token, bool stale,
+                                Reply<Caller> reply) {
+  if (token.empty()) return reply(NoToken());
+  auto judge = [this, hash = HashToken(token), stale,
+                reply = std::move(reply)](absl::Status read) mutable {
+    if (read.ok()) return reply(BearerOf(hash, node_->state()));
+    if (!stale || !node_->MayDoWithout(read)) return reply(std::move(read));
+    if (auto bearer = BearerOf(hash, node_->KnownState()); bearer.ok()) {
+      bearer->unconfirmed = true;
+      return reply(std::move(bearer));
+    }
+    // The end of the log may yet be taken back, and a token that this server
+    // has not heard of may be new. So only what was committed is said.
+    absl::Status committed = BearerOf(hash, node_->state()).status();
+    const bool revoked =
+        !committed.ok() && CodeOf(committed) == ErrorCode::kTokenRevoked;
+    reply(revoked ? std::move(committed) : std::move(read));
+  };
+  stale ? node_->ReadSoon(std::move(judge)) : node_->Read(std::move(judge));
+}
+
+bool TokenService::Recognizes(absl::string_view token) const {
+  const auto bearer = BearerOf(HashToken(token), node_->KnownState());
+  return bearer.ok() && bearer->join_token_hash.empty();
+}
+
+absl::StatusOr<Caller> TokenService::Reauthorize(const Caller& caller) const {
+  const fsm::ClusterState& state = node_->KnownState();
+  if (!caller.token_hash.empty()) return BearerOf(caller.token_hash, state);
+  const auto& users = state.Get<fsm::UserState>().users();
+  const bool is_gone =
+      caller.identity.starts_with(fsm::UserIdentity("")) &&
+      std::none_of(users.begin(), users.end(), [&caller](const auto& user) {
+        return fsm::UserIdentity(user.first) == caller.identity;
+      });
+  if (!is_gone) return caller;
+  return MakeError(ErrorCode::kTokenInvalid, "the user was removed");
+}
+
+// Everybody may know that there is no cluster, and so no token to come with.
+absl::Status TokenService::NoToken() const {
+  absl::Status member = node_->CheckServing();
+  if (!member.ok() && CodeOf(member) == ErrorCode::kClusterUninitialized) {
+    return member;
+  }
+  return MakeError(ErrorCode::kTokenInvalid,
+                   "an `Authorization: Bearer` header is required");
+}
+
+absl::StatusOr<Caller> TokenService::BearerOf(
+    const std::string& hash, const fsm::ClusterState& state) const {
+  // A server that was just admitted knows none: that is no fault of the token.
+  if (!state.cluster().has_value()) {
+    return MakeError(ErrorCode::kNoLeader,
+                     "this server does not know the cluster's tokens yet");
+  }
+  // The lookup's time depends on the hash only, which nobody can steer.
+  const fsm::Token* known = state.Get<fsm::TokenState>().FindByHash(hash);
+  if (known == nullptr && state.join_tokens().contains(hash)) {
+    return Caller{absl::StrCat("join_token:", hash.substr(0, 8)), hash};
+  }
+  if (known == nullptr && find_agent_ != nullptr) {
+    if (std::optional<Caller> agent = find_agent_(state, hash)) return *agent;
+  }
+  if (known == nullptr) {
+    return MakeError(ErrorCode::kTokenInvalid, "the token is not known");
+  }
+  if (!EqualInConstantTime(known->hash(), hash) &&
+      node_->env().clock->WallNow() >=
+          absl::FromUnixMillis(known->former_until_unix_ms())) {
+    return MakeError(ErrorCode::kTokenInvalid,
+                     absl::StrCat("the token of ", known->identity(),
+                                  " was rotated; use its new secret"));
+  }
+  if (known->revoked_at_unix_ms() != 0) {
+    return MakeError(
+        ErrorCode::kTokenRevoked,
+        absl::StrCat("the token of ", known->identity(), " was revoked"));
+  }
+  if (known->expires_at_unix_ms() != 0 &&
+      node_->env().clock->WallNow() >=
+          absl::FromUnixMillis(known->expires_at_unix_ms())) {
+    return MakeError(
+        ErrorCode::kTokenInvalid,
+        absl::StrCat("the token of ", known->identity(), " has expired"));
+  }
+  return Caller{
+      .identity = known->identity(),
+      .privileged = known->allow_privileged(),
+      .read_only = known->read_only(),
+      .agent = known->agent() ? Caller::Agent::kToken : Caller::Agent::kNo,
+      .rights = PermissionsOf(*known, state),
+      .token_hash = hash};
+}
+
+}  // namespace jaco::server

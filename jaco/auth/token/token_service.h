@@ -1,0 +1,56 @@
+// Operator tokens: `jaco token issue|rotate|revoke|list`.
+
+#ifndef JACO_AUTH_TOKEN_TOKEN_SERVICE_H_
+#define JACO_AUTH_TOKEN_TOKEN_SERVICE_H_
+
+#include <optional>
+
+#include "jaco/auth/token/tokens.h"
+#include "jaco/server/api.h"
+#include "jaco/server/node/node.h"
+
+namespace jaco::server {
+
+class TokenService final : public Tokens {
+ public:
+  explicit TokenService(Node* node) : node_(node) {}
+
+  // Returns the agent whose secret has this hash, if there is one.
+  using AgentLookup = std::optional<Caller> (*)(const fsm::ClusterState& state,
+                                                const std::string& hash);
+  // Accepts the secrets of agents as tokens.
+  void SetAgentLookup(AgentLookup lookup) { find_agent_ = lookup; }
+
+  // See Api.
+  void Issue(const Caller& caller, IssueTokenRequest request,
+             Reply<IssueTokenResponse> reply);
+  void Revoke(const Caller& caller, RevokeTokenRequest request,
+              Reply<RevokeTokenResponse> reply);
+  void List(const Caller& caller, Reply<ListTokensResponse> reply);
+
+  void Rotate(const Caller& caller, RotateTokenRequest request,
+              Reply<IssueTokenResponse> reply) override;
+  absl::StatusOr<Caller> Reauthorize(const Caller& caller) const override;
+
+  // See Server.
+  void Authenticate(absl::string_view token, bool stale, Reply<Caller> reply);
+  // Whether it is an operator's and good, as far as this server knows.
+  bool Recognizes(absl::string_view token) const;
+
+ private:
+  void Propose(const Caller& caller, fsm::Command command, std::string secret,
+               Reply<IssueTokenResponse> reply);
+  absl::StatusOr<fsm::TokenRotate> RotationOf(
+      const Caller& caller, const RotateTokenRequest& request) const;
+  ListTokensResponse All() const;
+  absl::Status NoToken() const;
+  absl::StatusOr<Caller> BearerOf(const std::string& hash,
+                                  const fsm::ClusterState& state) const;
+
+  Node* const node_;
+  AgentLookup find_agent_ = nullptr;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_AUTH_TOKEN_TOKEN_SERVICE_H_

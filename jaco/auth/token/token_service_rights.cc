@@ -1,0 +1,110 @@
+#include "jaco/auth/token/token_service_rights.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/auth/acl/acl_state.h"
+#include "jaco/base/error.h"
+#include "jaco/base/unicode.h"
+#include "jaco/fsm/validate.h"
+#include "jaco/server/permissions.h"
+
+namespace jaco::server {
+namespace {
+
+void SortNames(std::vector<std::string>& names) {
+  std::sort(names.begin(), names.end());
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+}
+
+absl::Status CheckRole(const std::string& role) {
+  Permissions unused;
+  if (role.size() <= fsm::kNameBytesMax && IsUtf8(role) &&
+      AddRole(role, &unused)) {
+    return absl::OkStatus();
+  }
+  return MakeError(
+      ErrorCode::kValidationFailed,
+      absl::StrCat("unknown role \"", absl::CHexEscape(role.substr(0, 64)),
+                   "\"; valid roles are read-only, metrics, jobs, variables, "
+                   "keys:ROLE, agent, operator and privileged"));
+}
+
+// Of the namespace rules, only those whose label matches most closely apply.
+// For variables all rules apply, each weighted by its distance.
+void AddRules(std::vector<const fsm::PolicyRule*> rules, Permissions* rights) {
+  uint32_t closest = UINT32_MAX;
+  for (const fsm::PolicyRule* rule : rules) {
+    if (rule->of_namespace()) closest = std::min(closest, rule->distance());
+    for (const fsm::PathRule& path : rule->variables()) {
+      rights->variables.push_back({path.glob(), path.uses(), rule->distance()});
+    }
+  }
+  std::erase_if(rules, [closest](const fsm::PolicyRule* rule) {
+    return rule->of_namespace() && rule->distance() != closest;
+  });
+  uint32_t denied = 0;
+  bool denies_namespace = false;
+  for (const fsm::PolicyRule* rule : rules) {
+    rights->granted |= rule->granted();
+    denied |= rule->denied();
+    denies_namespace |= rule->of_namespace() && rule->denied() != 0;
+  }
+  if (denies_namespace) denied |= kPartsOfSubmitting | kReadScaling;
+  rights->granted &= ~denied;
+  if (denies_namespace) rights->variables.clear();
+  rights->all_variables &= !denies_namespace;
+}
+
+}  // namespace
+
+absl::Status NormalizeRoles(IssueTokenRequest* request) {
+  std::vector<std::string>& roles = request->roles;
+  request->read_only |= std::erase(roles, "read-only") > 0;
+  request->allow_privileged |= std::erase(roles, "privileged") > 0;
+  request->agent |= std::erase(roles, "agent") > 0;
+  const bool is_operator = std::erase(roles, "operator") > 0;
+  SortNames(roles);
+  SortNames(request->policies);
+  absl::Status status;
+  for (const std::string& role : roles) status.Update(CheckRole(role));
+  for (const std::string& name : request->policies) {
+    status.Update(fsm::CheckPolicyName(name));
+  }
+  if ((is_operator || request->allow_privileged) &&
+      !(roles.empty() && request->policies.empty())) {
+    status.Update(
+        MakeError(ErrorCode::kValidationFailed,
+                  "an operator token already has every permission of roles and "
+                  "policies: specify either operator or the others"));
+  }
+  if (is_operator && (request->read_only || request->agent)) {
+    status.Update(MakeError(ErrorCode::kValidationFailed,
+                            "an operator token cannot also be read-only or an "
+                            "agent token: specify only one of them"));
+  }
+  return status;
+}
+
+std::shared_ptr<const Permissions> PermissionsOf(
+    const fsm::Token& token, const fsm::ClusterState& state) {
+  if (!token.has_scope()) return nullptr;
+  const auto rights = std::make_shared<Permissions>();
+  for (const std::string& role : token.scope().roles()) AddRole(role, &*rights);
+  std::vector<const fsm::PolicyRule*> rules;
+  const auto& policies = state.Get<fsm::AclState>().policies();
+  for (const std::string& name : token.scope().policies()) {
+    rights->policies.push_back(name);
+    const auto policy = policies.find(name);
+    if (policy == policies.end()) continue;
+    for (const auto& rule : policy->second.rules()) rules.push_back(&rule);
+  }
+  AddRules(std::move(rules), &*rights);
+  return rights;
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,172 @@
+#include "jaco/cli/api_client.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/error.h"
+#include "jaco/base/host_port.h"
+#include "jaco/cli/io/host_address.h"
+#include "jaco/cli/io/input_file.h"
+#include "jaco/cli/io/secret_text.h"
+
+namespace jaco::cmd {
+namespace {
+
+absl::Status Invalid(absl::string_view message) {
+  return MakeError(ErrorCode::kValidationFailed, message);
+}
+
+// For a server that may be down, when there are others.
+constexpr absl::Duration kChoiceTimeout = absl::Seconds(3);
+
+absl::Status ParseServer(absl::string_view server, net::HttpRemote* remote) {
+  absl::string_view rest = server;
+  remote->tls = !absl::ConsumePrefix(&rest, "http://");
+  if (!remote->tls) absl::ConsumeSuffix(&rest, "/");
+  const auto address = ApiAddress(rest);
+  if (!address.ok()) {
+    return Invalid(absl::StrCat("--server: ", address.status().message()));
+  }
+  const auto target = ParseHostPort(*address);
+  remote->host = target->host;
+  remote->port = target->port;
+  if (!remote->tls && !IsLoopbackAddress(remote->host)) {
+    return Invalid(
+        "--server: plain http is allowed only for 127.0.0.1 and [::1], because "
+        "the token would be sent unencrypted; use https");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> FindToken(const ApiClientOptions& options) {
+  std::optional<std::string> token = options.token_variable;
+  if (!options.token_file.empty()) {
+    auto text =
+        ReadInput(options.token_file, kSecretBytesMax, options.standard_input);
+    if (!text.ok()) return text.status();
+    token = *std::move(text);
+  }
+  if (!token && !options.token_needed) return "";
+  if (!token) {
+    return Invalid(
+        "--token-file or JACO_TOKEN env is required when --server is set");
+  }
+  const auto cleaned = CleanSecret(*token);
+  if (!cleaned.ok()) {
+    return Invalid(absl::StrCat("the token: ", cleaned.status().message()));
+  }
+  const std::string& stripped = *cleaned;
+  const std::string& from =
+      options.token_file.empty() ? "JACO_TOKEN" : options.token_file;
+  if (stripped.empty()) return Invalid(absl::StrCat(from, " holds no token"));
+  // It becomes part of a header.
+  const bool fits = std::all_of(stripped.begin(), stripped.end(),
+                                [](char c) { return c > ' ' && c < 127; });
+  if (fits) return stripped;
+  return Invalid(absl::StrCat(
+      from,
+      " must contain only a token, which is one line of printable ASCII"));
+}
+
+absl::StatusOr<std::string> FindAuthorities(const ApiClientOptions& options) {
+  std::string path = options.ca_cert;
+  if (path.empty()) path = options.ca_cert_variable.value_or("");
+  if (path.empty()) path = options.default_ca_cert;
+  auto text = ReadInput(path, kSecretBytesMax, nullptr);
+  if (absl::IsNotFound(text.status())) {
+    return MakeError(ErrorCode::kNotFound,
+                     absl::StrCat("ca cert not found at ", path,
+                                  " — pass --ca-cert or set JACO_CA_CERT"));
+  }
+  if (!text.ok()) return text;
+  auto certificate = ReadText(*text);
+  if (certificate.ok()) return certificate;
+  return Invalid(absl::StrCat(path, ": ", certificate.status().message()));
+}
+
+}  // namespace
+
+absl::StatusOr<ApiClient> ApiClient::Create(const ApiClientOptions& options) {
+  ApiClient client;
+  const bool local = !options.socket_flag.empty();
+  client.name_ = local ? options.socket_flag : options.socket;
+  std::string servers = options.server;
+  if (servers.empty() && !local) {
+    servers = options.server_variable.value_or("");
+  }
+  if (servers.empty()) return client;
+  for (const absl::string_view server :
+       absl::StrSplit(servers, absl::ByAnyChar(", "), absl::SkipEmpty())) {
+    const absl::Status parsed =
+        ParseServer(server, &client.remotes_.emplace_back());
+    if (!parsed.ok()) return parsed;
+  }
+  if (client.remotes_.empty()) return Invalid("--server names no server");
+  const auto token = FindToken(options);
+  if (!token.ok()) return token.status();
+  const bool tls = std::any_of(client.remotes_.begin(), client.remotes_.end(),
+                               [](const auto& remote) { return remote.tls; });
+  const absl::StatusOr<std::string> authorities =
+      tls ? FindAuthorities(options) : "";
+  if (!authorities.ok()) return authorities.status();
+  for (net::HttpRemote& remote : client.remotes_) {
+    remote.token = *token;
+    if (remote.tls) remote.authorities = *authorities;
+  }
+  client.name_ = servers;
+  return client;
+}
+
+void ApiClient::KeepConnection() {
+  if (remotes_.empty()) return;
+  Choose();
+  kept_ = std::make_unique<net::HttpConversation>(remotes_[remote_]);
+}
+
+absl::StatusOr<net::HttpAnswer> ApiClient::Call(absl::string_view method,
+                                                absl::string_view target,
+                                                absl::string_view body,
+                                                absl::Duration timeout,
+                                                const net::TakePiece& take) {
+  if (kept_ != nullptr && take == nullptr) {
+    return kept_->Call(method, target, body, timeout);
+  }
+  if (remotes_.empty()) {
+    return net::CallUnixSocket(name_, method, target, body, timeout, take);
+  }
+  Choose();
+  auto answer =
+      net::CallRemote(remotes_[remote_], method, target, body, timeout, take);
+  // The next call may find another one.
+  if (!answer.ok()) chosen_ = false;
+  return answer;
+}
+
+// Asks before the call, which may be a write: one that got lost midway must not
+// be sent to another server.
+void ApiClient::Choose() {
+  if (chosen_ || remotes_.size() < 2) return;
+  for (size_t i = 0; i < remotes_.size() && !chosen_; ++i) {
+    const size_t candidate = (remote_ + i) % remotes_.size();
+    chosen_ = net::CallRemote(remotes_[candidate], "GET", "/v1/health", "",
+                              kChoiceTimeout)
+                  .ok();
+    if (chosen_) remote_ = candidate;
+  }
+}
+
+void ApiClient::TryNext() {
+  if (remotes_.size() < 2 || kept_ != nullptr) return;
+  remote_ = (remote_ + 1) % remotes_.size();
+  chosen_ = false;
+}
+
+std::string ApiClient::remote_address() const {
+  if (remotes_.empty()) return "";
+  return JoinHostPort(remotes_[remote_].host, remotes_[remote_].port);
+}
+
+}  // namespace jaco::cmd

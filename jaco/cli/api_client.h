@@ -1,0 +1,74 @@
+// The way from `jaco` to a jacod: the local socket, or TLS with a token.
+
+#ifndef JACO_CLI_API_CLIENT_H_
+#define JACO_CLI_API_CLIENT_H_
+
+#include <cstddef>
+#include <istream>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "jaco/net/http/http_client.h"
+
+namespace jaco::cmd {
+
+// What the command line and the environment say of it.
+struct ApiClientOptions {
+  std::string socket;                           // unless there is a flag
+  std::string socket_flag;                      // --socket; goes before
+  std::string server;                           // --server; empty: the socket
+  std::optional<std::string> server_variable;   // $JACO_SERVER; after flags
+  std::string token_file;                       // --token-file; "-" is stdin
+  std::istream* standard_input = nullptr;       // null: there is none
+  std::string ca_cert;                          // --ca-cert
+  std::optional<std::string> token_variable;    // $JACO_TOKEN
+  std::optional<std::string> ca_cert_variable;  // $JACO_CA_CERT
+  std::string default_ca_cert;                  // of a member on this host
+  bool token_needed = true;                     // with --server
+};
+
+class ApiClient {
+ public:
+  // validation_failed or not_found, saying which option to give. Of several
+  // servers, separated by commas, the first that answers is used.
+  static absl::StatusOr<ApiClient> Create(const ApiClientOptions& options);
+
+  // From here on, calls to a remote server go over one connection for as long
+  // as that lasts: that it shows another certificate does not matter then.
+  void KeepConnection();
+
+  // As net::CallUnixSocket and net::CallRemote.
+  absl::StatusOr<net::HttpAnswer> Call(absl::string_view method,
+                                       absl::string_view target,
+                                       absl::string_view body,
+                                       absl::Duration timeout,
+                                       const net::TakePiece& take = nullptr);
+
+  // From here on, calls go to the next of several servers that answers.
+  void TryNext();
+
+  // For messages.
+  const std::string& name() const { return name_; }
+  // host:port of the API that --server names; empty: it is the local socket.
+  std::string remote_address() const;
+
+ private:
+  ApiClient() = default;
+  // Makes sure that `remote_` answers, if another one might instead.
+  void Choose();
+
+  std::string name_;
+  std::vector<net::HttpRemote> remotes_;  // empty: the socket `name_`
+  size_t remote_ = 0;                     // the one in use
+  bool chosen_ = false;
+  std::unique_ptr<net::HttpConversation> kept_;
+};
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_CLI_API_CLIENT_H_

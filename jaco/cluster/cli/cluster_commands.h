@@ -1,0 +1,13 @@
+#ifndef JACO_CLUSTER_CLI_CLUSTER_COMMANDS_H_
+#define JACO_CLUSTER_CLI_CLUSTER_COMMANDS_H_
+
+#include "jaco/cli/command_line.h"
+
+namespace jaco::cmd {
+
+// Adds `jaco cluster init`, `status`, `rotate-ca` and `retire-ca`.
+void AddClusterCommands(CommandLine& line);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_CLUSTER_CLI_CLUSTER_COMMANDS_H_

@@ -1,0 +1,153 @@
+#include "jaco/cluster/cluster_service.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "jaco/fsm/validate.h"
+#include "jaco/server/crypto/token.h"
+
+namespace jaco::server {
+namespace {
+
+// By the rules of the machine: a founding that it refuses would be durable
+// already.
+absl::Status Validate(const InitRequest& request, const Node& node) {
+  absl::Status status;
+  if (!request.cluster_name.empty()) {
+    status = fsm::ValidateName("cluster name", request.cluster_name);
+  }
+  if (status.ok()) {
+    status = fsm::ValidateName("node name", node.options().node_name);
+  }
+  if (status.ok()) status = fsm::ValidateAddress(node.address());
+  return status;
+}
+
+}  // namespace
+
+// "NODE_STATUS_READY" is shown as "READY".
+std::string ShownStatus(const fsm::Node& node) {
+  constexpr absl::string_view kPrefix = "NODE_STATUS_";
+  if (node.leaving() != fsm::NODE_LEAVING_NO) return "LEAVING";
+  return fsm::NodeStatus_Name(node.status()).substr(kPrefix.size());
+}
+
+void ClusterService::Init(InitRequest request, std::optional<fsm::User> user,
+                          Reply<InitResponse> reply) {
+  Found(std::move(request), std::move(user),
+        raft::NodeId(NewNodeId(*node_->env().entropy)), {},
+        [this, reply = std::move(reply)](
+            absl::StatusOr<InitResponse> response) mutable {
+          if (!response.ok()) return reply(std::move(response));
+          node_->WhenFounded([response = std::move(response),
+                              reply = std::move(reply)]() mutable {
+            reply(std::move(response));
+          });
+        });
+}
+
+InitialMember ClusterService::Ourselves(raft::NodeId self) const {
+  const NodeOptions& options = node_->options();
+  return {self, options.node_name, node_->address(), options.version,
+          node_->ToldLevel()};
+}
+
+void ClusterService::Found(InitRequest request, std::optional<fsm::User> user,
+                           raft::NodeId self, std::vector<InitialMember> others,
+                           Reply<InitResponse> reply) {
+  absl::Status status = CheckInit(request);
+  if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
+  env::Entropy& entropy = *node_->env().entropy;
+  InitResponse response;
+  response.cluster_id = NewUuid(entropy);
+  response.operator_token = NewToken(entropy);
+
+  Founding founding;
+  founding.cluster_id = response.cluster_id;
+  founding.cluster_name = request.cluster_name.empty()
+                              ? response.cluster_id
+                              : std::move(request.cluster_name);
+  founding.token_hash = HashToken(response.operator_token);
+  founding.user = std::move(user);
+  founding.time_unix_ms = absl::ToUnixMillis(node_->env().clock->WallNow());
+  founding.members = std::move(others);
+  founding.members.insert(founding.members.begin(), Ourselves(self));
+  std::optional<Secrets> secrets;
+  if (node_->env().pki != nullptr) {
+    auto created = certificates_->Create(response.cluster_id, self);
+    if (!created.ok()) {
+      return node_->Refuse(created.status(), std::move(reply));
+    }
+    founding.members[0].authority_fingerprint =
+        node_->env()
+            .pki->Fingerprint(created->authority.certificate())
+            .value_or("");
+    founding.authorities.push_back(std::move(created->authority));
+    founding.secrets = certificates_->Encode(created->secrets);
+    secrets = std::move(created->secrets);
+  }
+  node_->Found(
+      self, std::move(founding),
+      [this, response = std::move(response), secrets = std::move(secrets),
+       reply = std::move(reply)](absl::Status status) mutable {
+        if (!status.ok()) {
+          reply(std::move(status));
+          return;
+        }
+        if (secrets) certificates_->Adopt(*std::move(secrets));
+        reply(std::move(response));
+      });
+}
+
+absl::Status ClusterService::CheckInit(const InitRequest& request) const {
+  return Validate(request, *node_);
+}
+
+std::string ClusterService::SuffrageOf(raft::NodeId id) const {
+  const raft::Raft* raft = node_->raft();
+  if (raft->role() != raft::Role::kLeader) return "?";
+  const raft::Configuration& configuration = raft->configuration();
+  if (configuration.IsVoter(id)) return "VOTER";
+  return configuration.Contains(id) ? "NONVOTER" : "?";
+}
+
+StatusResponse ClusterService::Status() const {
+  StatusResponse response;
+  response.lifecycle = node_->lifecycle();
+  response.node_name = node_->name();
+  const raft::Raft* raft = node_->raft();
+  if (raft == nullptr) return response;
+  response.initialized = true;
+  response.leader = node_->LeaderName();
+  response.raft_index = raft->last().index.value();
+  response.raft_term = raft->term().value();
+  response.repair = node_->Repair();
+  const fsm::ClusterState& known = node_->KnownState();
+  if (node_->KnowsFromLogOnly()) {
+    response.as_of_index = known.applied().value();
+  }
+  response.feature_level = known.feature_level();
+  if (const auto& cluster = known.cluster()) {
+    response.cluster_id = cluster->id();
+    response.cluster_name = cluster->name();
+    response.created_at = absl::FromUnixMillis(cluster->created_at_unix_ms());
+  }
+  for (const auto& [id, node] : known.nodes()) {
+    response.nodes.push_back({.hostname = node.name(),
+                              .address = node.address(),
+                              .status = ShownStatus(node),
+                              .suffrage = SuffrageOf(raft::NodeId(id)),
+                              .version = node.version(),
+                              .feature_level = node.feature_level(),
+                              .id = id,
+                              .create_index = node.create_index()});
+  }
+  std::sort(response.nodes.begin(), response.nodes.end(),
+            [](const NodeStatus& a, const NodeStatus& b) {
+              return a.hostname < b.hostname;
+            });
+  return response;
+}
+
+}  // namespace jaco::server

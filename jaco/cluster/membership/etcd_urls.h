@@ -1,0 +1,28 @@
+// The URLs that this server advertises to etcd clients.
+
+#ifndef JACO_CLUSTER_MEMBERSHIP_ETCD_URLS_H_
+#define JACO_CLUSTER_MEMBERSHIP_ETCD_URLS_H_
+
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "jaco/server/node/node.h"
+#include "jaco/server/options.h"
+
+namespace jaco::server {
+
+// Returns `url` with a wildcard host, as in http://0.0.0.0:2379, replaced by
+// the host of `address`. Other URLs are returned unchanged.
+std::string UrlAt(absl::string_view url, absl::string_view address);
+
+// Returns Node::etcd_urls with wildcard hosts replaced by the node's current
+// address.
+EtcdUrls EtcdUrlsOf(const Node& node);
+
+// Returns true if `node` is a placeholder, created by etcd's MemberAdd, for the
+// server with `urls`, which then joined as a different node.
+bool IsPlaceholder(const fsm::Node& node, const EtcdUrls& urls);
+
+}  // namespace jaco::server
+
+#endif  // JACO_CLUSTER_MEMBERSHIP_ETCD_URLS_H_

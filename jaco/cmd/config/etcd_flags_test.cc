@@ -1,0 +1,174 @@
+#include "jaco/cmd/config/etcd_flags.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/time.h"
+#include "jaco/cmd/config/config.h"
+
+namespace jaco::cmd {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+absl::StatusOr<EtcdFlags> Parse(
+    const std::vector<std::string>& arguments,
+    const std::map<std::string, std::string>& environment = {}) {
+  return ParseEtcdFlags(arguments,
+                        [&](const char* name) -> std::optional<std::string> {
+                          const auto value = environment.find(name);
+                          if (value == environment.end()) return std::nullopt;
+                          return value->second;
+                        });
+}
+
+Config ConfigOf(const std::vector<std::string>& arguments) {
+  const auto flags = Parse(arguments);
+  EXPECT_TRUE(flags.ok()) << flags.status();
+  const auto settings = SettingsOf(
+      *flags,
+      {.data_dir = "/d/jaco", .socket = "/d/jaco.sock", .raft_port = 2381});
+  EXPECT_TRUE(settings.ok()) << settings.status();
+  auto config = ParseConfig(*settings, "jacod.yaml");
+  EXPECT_TRUE(config.ok()) << config.status() << "\n" << *settings;
+  return config.value_or(Config());
+}
+
+TEST(EtcdFlagsTest, FlagsAreReadAsGoReadsThem) {
+  const auto flags =
+      Parse({"--name", "a", "-data-dir=/d", "--strict-reconfig-check",
+             "--snapshot-count", "100"},
+            {{"ETCD_NAME", "b"}, {"ETCD_ELECTION_TIMEOUT", "500"}});
+  ASSERT_TRUE(flags.ok()) << flags.status();
+  EXPECT_EQ(flags->Get("name"), "a");
+  EXPECT_EQ(flags->Get("data-dir"), "/d");
+  EXPECT_EQ(flags->Get("election-timeout"), "500");
+  EXPECT_EQ(flags->Get("initial-cluster"), "a=http://localhost:2380");
+  EXPECT_THAT(flags->ignored,
+              ElementsAre("--snapshot-count", "--strict-reconfig-check"));
+}
+
+TEST(EtcdFlagsTest, UnknownFlagsAreNamed) {
+  EXPECT_THAT(Parse({"--discovery", "x"}).status().message(),
+              HasSubstr("unknown flag --discovery"));
+  EXPECT_THAT(Parse({"--name"}).status().message(),
+              HasSubstr("--name: a value is required"));
+  EXPECT_THAT(Parse({"start"}).status().message(), HasSubstr("start"));
+}
+
+// Returns the first Raft port for the member with the given client and peer
+// ports.
+uint16_t RaftPort(int client, int peer, const std::string& members) {
+  const std::string own = absl::StrCat("http://127.0.0.1:", peer);
+  const auto flags = Parse(
+      {absl::StrCat("--listen-client-urls=http://127.0.0.1:", client),
+       "--listen-peer-urls=" + own, "--initial-advertise-peer-urls=" + own,
+       "--initial-cluster=" + members});
+  return FirstRaftPortOf(flags.value()).value();
+}
+
+TEST(EtcdFlagsTest, RaftKeepsClearOfThePortsOfItsHost) {
+  EXPECT_EQ(
+      RaftPort(2379, 2380, "a=http://127.0.0.1:2380,b=http://127.0.0.2:2381"),
+      2381);
+  EXPECT_EQ(RaftPort(2381, 2380, "a=http://127.0.0.1:2380"), 2401);
+  const std::string in_a_row =
+      "a=http://127.0.0.1:2380,b=http://localhost:2382,c=http://127.0.0.1:2384";
+  EXPECT_EQ(RaftPort(2379, 2380, in_a_row), 2404);
+  EXPECT_EQ(RaftPort(2381, 2382, in_a_row), 2405);
+  EXPECT_EQ(RaftPort(2383, 2384, in_a_row), 2385);
+}
+
+TEST(EtcdFlagsTest, OneServerFoundsAlone) {
+  const Config config = ConfigOf({});
+  EXPECT_EQ(config.node_name, "default");
+  EXPECT_EQ(config.data_dir, "/d/jaco");
+  EXPECT_EQ(config.bootstrap_expect, 1U);
+  EXPECT_EQ(config.listen_addr, "127.0.0.1:2380");
+  EXPECT_EQ(config.cluster_addr, "127.0.0.1:2381");
+  ASSERT_EQ(config.etcd.listeners.size(), 1U);
+  EXPECT_EQ(config.etcd.listeners[0].host_port, "127.0.0.1:2379");
+  EXPECT_FALSE(config.etcd.listeners[0].tls);
+}
+
+TEST(EtcdFlagsTest, ServersOfOneHostKnowEachOther) {
+  const std::vector<std::string> flags = {
+      "--name=a", "--initial-cluster-token=t",
+      "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2"};
+  const Config config = ConfigOf(flags);
+  EXPECT_EQ(config.bootstrap_expect, 2U);
+  EXPECT_THAT(config.retry_join, ElementsAre("127.0.0.1:2"));
+  EXPECT_NE(config.bootstrap_key, "");
+  // A server that joins later may have a different cluster token, so the key
+  // must not depend on it.
+  EXPECT_EQ(config.bootstrap_key, ConfigOf({}).bootstrap_key);
+}
+
+TEST(EtcdFlagsTest, NobodyElseReachesServersWithoutASecret) {
+  const Config config = ConfigOf({"--listen-peer-urls=http://0.0.0.0:2380"});
+  EXPECT_EQ(config.listen_addr, "127.0.0.1:2380");
+  EXPECT_EQ(config.cluster_addr, "127.0.0.1:2381");
+}
+
+TEST(EtcdFlagsTest, AnAuthorityMeansThatClientsHaveCertificates) {
+  const Config config = ConfigOf({"--trusted-ca-file=/ca", "--cert-file=/c",
+                                  "--key-file=/k", "--client-cert-auth=false"});
+  EXPECT_TRUE(config.etcd.client_cert_auth);
+}
+
+TEST(EtcdFlagsTest, TheQuotaMeansWhatEtcdSays) {
+  EXPECT_EQ(ConfigOf({"--quota-backend-bytes=4000"}).keys_quota_bytes, 4000U);
+  EXPECT_EQ(ConfigOf({"--quota-backend-bytes=-1"}).keys_quota_bytes, 0U);
+  EXPECT_EQ(ConfigOf({"--quota-backend-bytes=0"}).keys_quota_bytes,
+            std::nullopt);
+}
+
+TEST(EtcdFlagsTest, HistoryIsKeptAsEtcdKeepsIt) {
+  const auto expect = [](const std::vector<std::string>& flags, Duration time,
+                         int64_t revisions) {
+    const Config config = ConfigOf(flags);
+    EXPECT_EQ(config.keys_history, time) << testing::PrintToString(flags);
+    EXPECT_EQ(config.keys_history_revisions, revisions);
+  };
+  expect({}, Duration(), 0);
+  expect({"--auto-compaction-mode=revision"}, Duration(), 0);
+  expect({"--auto-compaction-retention=2"}, Seconds(7200), 0);
+  expect({"--auto-compaction-retention=1h30m"}, Seconds(5400), 0);
+  expect({"--auto-compaction-retention=10ms"}, Seconds(1), 0);
+  expect({"--auto-compaction-mode=revision", "--auto-compaction-retention=99"},
+         Duration(), 99);
+}
+
+TEST(EtcdFlagsTest, HistoryWithoutAMeasureIsRefused) {
+  const auto message_for = [](const std::vector<std::string>& arguments) {
+    const auto flags = Parse(arguments);
+    return std::string(SettingsOf(*flags, {}).status().message());
+  };
+  EXPECT_THAT(message_for({"--auto-compaction-mode=daily"}),
+              HasSubstr("must be periodic or revision"));
+  EXPECT_THAT(message_for({"--auto-compaction-retention=-1"}),
+              HasSubstr("\"-1\" is not a duration such as 12h"));
+  EXPECT_THAT(message_for({"--auto-compaction-mode=revision",
+                           "--auto-compaction-retention=2h"}),
+              HasSubstr("\"2h\" is not a number"));
+}
+
+TEST(EtcdFlagsTest, ServersOfSeveralHostsNeedAKeyOfTheirOwn) {
+  const Config config = ConfigOf(
+      {"--name=a", "--initial-cluster=a=http://10.0.0.1:1,b=http://10.0.0.2:1",
+       "--initial-cluster-state=existing"});
+  EXPECT_EQ(config.bootstrap_expect, 0U);
+  EXPECT_EQ(config.bootstrap_key, "");
+}
+
+}  // namespace
+}  // namespace jaco::cmd

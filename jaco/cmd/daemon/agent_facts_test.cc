@@ -1,0 +1,84 @@
+#include "jaco/cmd/daemon/agent_facts.h"
+
+#include <optional>
+#include <string>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/model/facts.h"
+
+namespace jaco::cmd {
+namespace {
+
+Machine Small() {
+  return {.facts = {.cores = 4,
+                    .memory_bytes = 8ull << 30,
+                    .addresses = {{"10.0.0.5", "eth0", false, true}},
+                    .storage_bytes = 50ull << 30},
+          .architecture = "x86_64",
+          .os_release = "VERSION_ID=\"12\"\nID=debian\n",
+          .cpu_info = "model name\t: Fast\xff\ncpu MHz\t\t: 2399.987\n"};
+}
+
+jobs::HostFacts FactsWith(absl::string_view settings,
+                          const Machine& machine = Small()) {
+  return FactsOf(*ParseConfig(settings, "test"), machine);
+}
+
+std::string Attribute(const jobs::HostFacts& facts, absl::string_view key) {
+  const std::string* const value = jobs::FindValue(facts.attributes(), key);
+  return value == nullptr ? "none" : *value;
+}
+
+TEST(AgentFactsTest, MeasuresWhatTheSettingsLeaveOpen) {
+  const jobs::HostFacts facts =
+      FactsWith("agent_memory_mb: 100\nnode_meta: [rack=r=1]");
+  EXPECT_EQ(facts.capacity().cpu_mhz(), 9600);
+  EXPECT_EQ(facts.capacity().memory_mb(), 100);
+  EXPECT_EQ(facts.capacity().disk_mb(), 50 << 10);
+  EXPECT_EQ(Attribute(facts, "os.name"), "debian");
+  EXPECT_EQ(Attribute(facts, "os.version"), "12");
+  EXPECT_EQ(Attribute(facts, "cpu.arch"), "amd64");
+  EXPECT_EQ(Attribute(facts, "cpu.modelname"), "Fast");
+  EXPECT_EQ(Attribute(facts, "driver.raw_exec"), "1");
+  EXPECT_EQ(*jobs::FindValue(facts.meta(), "rack"), "r=1");
+  EXPECT_EQ(Attribute(FactsWith("agent_raw_exec: no"), "driver.raw_exec"),
+            "none");
+}
+
+TEST(AgentFactsTest, AHostThatCannotIsolateSaysWhy) {
+  EXPECT_EQ(Attribute(FactsWith(""), "driver.exec"), "1");
+  EXPECT_EQ(Attribute(FactsWith(""), jobs::kIsolationUnavailable), "none");
+  const jobs::HostFacts facts =
+      FactsWith("", {.isolation = absl::NotFoundError("no runc")});
+  EXPECT_EQ(Attribute(facts, "driver.exec"), "0");
+  EXPECT_EQ(Attribute(facts, jobs::kIsolationUnavailable), "no runc");
+}
+
+TEST(AgentFactsTest, TheHighestClockRateGoesBeforeThePresentOne) {
+  Machine machine = Small();
+  machine.cpu_khz_max = "3000000\n";
+  EXPECT_EQ(FactsWith("", machine).capacity().cpu_mhz(), 12'000);
+  EXPECT_EQ(FactsWith("", {}).capacity().cpu_mhz(), 1000);
+}
+
+TEST(AgentFactsTest, TheAddressIsTheOneThatOthersAreTold) {
+  EXPECT_EQ(FactsWith("").address(), "10.0.0.5");
+  EXPECT_EQ(FactsWith("advertise: a.example.net").address(), "10.0.0.5");
+  EXPECT_EQ(FactsWith("advertise: 192.0.2.1").address(), "192.0.2.1");
+  EXPECT_EQ(FactsWith("listen_addr: 127.0.0.2:1").address(), "127.0.0.2");
+  EXPECT_EQ(
+      FactsWith("listen_addr: 127.0.0.1:1\ncluster_addr: 10.1.1.1:2").address(),
+      "10.1.1.1");
+  EXPECT_EQ(FactsWith("", {}).address(), "127.0.0.1");
+}
+
+TEST(AgentFactsTest, TasksGetFewVariables) {
+  const auto all = [](const char*) { return std::optional<std::string>("x"); };
+  EXPECT_THAT(TaskVariables(all, /*is_root=*/true),
+              testing::ElementsAre("PATH=x", "LANG=x", "TZ=x"));
+  EXPECT_THAT(TaskVariables(all, false), testing::Contains("HOME=x"));
+}
+
+}  // namespace
+}  // namespace jaco::cmd

@@ -1,0 +1,248 @@
+#include "jaco/cmd/daemon/agent_program.h"
+
+#include <google/protobuf/stubs/logging.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/asio/signal_set.hpp>
+#include <csignal>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/base/version.h"
+#include "jaco/cli/io/input_file.h"
+#include "jaco/cli/io/secret_text.h"
+#include "jaco/cmd/config/settings_jobs.h"
+#include "jaco/cmd/daemon/agent_dir.h"
+#include "jaco/cmd/daemon/agent_facts.h"
+#include "jaco/cmd/daemon/agent_launcher.h"
+#include "jaco/env/posix/posix_clock.h"
+#include "jaco/env/posix/posix_disk.h"
+#include "jaco/env/posix/posix_entropy.h"
+#include "jaco/env/posix/posix_event_loop.h"
+#include "jaco/env/posix/posix_file_system.h"
+#include "jaco/env/posix/posix_host.h"
+#include "jaco/env/posix/socket_path.h"
+#include "jaco/env/posix/spdlog_logger.h"
+#include "jaco/jobs/agent/agent.h"
+#include "jaco/jobs/isolation/host_view.h"
+#include "jaco/jobs/runtime/agent_link.h"
+#include "jaco/jobs/runtime/isolation_trial.h"
+#include "jaco/jobs/runtime/posix_processes.h"
+#include "jaco/net/pki/openssl_handles.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr Duration kWatchdogInterval = Milliseconds(250);
+// An idle agent whose jacod has exited shuts down when no server has responded
+// for this long.
+constexpr Duration kOrphanIdleTimeout = Seconds(3);
+
+absl::Status BadSetting(absl::string_view key, absl::string_view reason) {
+  return MakeError(ErrorCode::kValidationFailed,
+                   absl::StrCat(key, ": ", reason));
+}
+
+absl::StatusOr<std::string> TokenOf(const AgentConfig& agent) {
+  absl::StatusOr<std::string> token = agent.token;
+  if (!agent.token_file.empty()) {
+    token = ReadInput(agent.token_file, kSecretBytesMax, nullptr);
+  }
+  if (token.ok()) token = CleanSecret(*token);
+  const char* const key =
+      agent.token_file.empty() ? "agent_token" : "agent_token_file";
+  if (!token.ok()) return BadSetting(key, token.status().message());
+  if (!std::all_of(token->begin(), token->end(), absl::ascii_isgraph)) {
+    return BadSetting(key, "must contain only the token");
+  }
+  return token;
+}
+
+// Sets the addresses, token and CA certificate for reaching servers on other
+// hosts.
+absl::Status ReadServers(const AgentConfig& agent,
+                         agent::AgentOptions* options) {
+  options->of_server = agent.servers.empty();
+  options->servers = agent.servers;
+  if (options->of_server) return absl::OkStatus();
+  auto token = TokenOf(agent);
+  if (!token.ok()) return token.status();
+  options->token = *std::move(token);
+  auto text = ReadInput(agent.ca_file, kSecretBytesMax, nullptr);
+  const absl::Status valid =
+      text.ok() ? net::ParseCertificates(*text).status() : text.status();
+  if (!valid.ok()) return BadSetting("agent_ca_file", valid.message());
+  options->authorities = *std::move(text);
+  return absl::OkStatus();
+}
+
+// Runs one agent with the real clock, disk, network and processes.
+class AgentProgram {
+ public:
+  AgentProgram(Config config, EnvironmentReader environment)
+      : config_(std::move(config)),
+        directory_(AgentDirectoryOf(config_)),
+        dev_(environment(kAgentDevVariable).has_value()),
+        logger_(config_.log_level) {
+    if (!absl::SimpleAtoi(environment(kAgentParentVariable).value_or(""),
+                          &parent_)) {
+      parent_ = 0;
+    }
+    options_.directory = directory_ + "/state";
+    options_.task_env = TaskVariables(environment, geteuid() == 0);
+  }
+
+  absl::Status Run() {
+    for (const std::string& warning : config_.warnings) {
+      logger_.Write(LogLevel::kWarning, "agent", warning);
+    }
+    if (!config_.agent.enabled) {
+      Log("not started: the setting `agent` is false");
+      return absl::OkStatus();
+    }
+    absl::Status status = Open();
+    if (!status.ok()) return status;
+    signals_.async_wait(
+        [this](boost::system::error_code, int) { End("received a signal"); });
+    agent_->Start([this](const absl::Status& started) { OnStarted(started); });
+    RunWatchdog();
+    loop_.Run();
+    return result_;
+  }
+
+ private:
+  absl::Status Open() {
+    absl::Status status = ReadServers(config_.agent, &options_);
+    if (status.ok()) status = MakeAgentDirectory(config_);
+    if (!status.ok()) return status;
+    auto lock = AgentLock::Take(directory_);
+    if (!lock.ok()) return lock.status();
+    lock_.emplace(*std::move(lock));
+    Machine machine = MeasureMachine(host_, directory_);
+    const env::PosixProcessesOptions tasks = {
+        directory_, config_.agent.task_user, IsolationOf(config_, machine)};
+    auto processes = env::OpenPosixProcesses(tasks, &loop_, &disk_, &logger_);
+    if (!processes.ok()) return processes.status();
+    processes_ = *std::move(processes);
+    machine.isolation = TryIsolation(tasks);
+    options_.facts = FactsOf(config_, machine);
+    agent_.emplace(options_, agent::AgentDeps{.clock = &clock_,
+                                              .loop = &loop_,
+                                              .disk = &disk_,
+                                              .entropy = &entropy_,
+                                              .logger = &logger_,
+                                              .processes = processes_.get(),
+                                              .servers = &link_});
+    return absl::OkStatus();
+  }
+
+  absl::Status TryIsolation(const env::PosixProcessesOptions& tasks) {
+    absl::Status status =
+        config_.agent.exec
+            ? env::TryIsolation(tasks, &logger_)
+            : absl::FailedPreconditionError("the setting agent_exec is false");
+    if (!status.ok()) {
+      Log(absl::StrCat("task isolation is unavailable: ", status.message()));
+      return status;
+    }
+    for (const std::string& file : PrivateFilesOf(config_)) {
+      if (env::HiddenPathsFor(file).lasts) continue;
+      logger_.Write(
+          LogLevel::kWarning, "agent",
+          absl::StrCat("isolated tasks will be able to read ", file,
+                       " if the file is replaced: move it to /etc/jaco"));
+    }
+    return status;
+  }
+
+  void OnStarted(const absl::Status& status) {
+    result_ = status;
+    if (!status.ok()) return loop_.Stop();
+    has_started_ = true;
+    Log(absl::StrCat("jacod ", kVersion, " is the agent of node ",
+                     config_.node_name, " (", agent_->host_id(), ") at ",
+                     options_.facts.address(), ", files in ", directory_));
+  }
+
+  void RunWatchdog() {
+    loop_.After(kWatchdogInterval, [this] { RunWatchdog(); });
+    if (lock_->IsGone()) return End("the agent directory was deleted or moved");
+    if (parent_ == 0) return;
+    if (IsFullAgentLog(STDERR_FILENO)) {
+      dup2(OpenAgentLog(directory_).get(), STDERR_FILENO);
+    }
+    if (getppid() != parent_) OnOrphaned();
+  }
+
+  void OnOrphaned() {
+    lock_->MarkOrphan();
+    if (dev_) {
+      env::StopAllTasks(directory_, {.timeout = kDevStopTimeout});
+      return End("the parent jacod exited");
+    }
+    if (has_started_ && agent_->IsIdle() &&
+        clock_.Now() - agent_->last_answer() >= kOrphanIdleTimeout) {
+      End("the parent jacod exited, no server responds, and no task is "
+          "running");
+    }
+  }
+
+  void End(absl::string_view reason) {
+    Log(absl::StrCat("exiting: ", reason));
+    loop_.Stop();
+  }
+
+  void Log(absl::string_view message) {
+    logger_.Write(LogLevel::kInfo, "agent", message);
+  }
+
+  const Config config_;
+  const std::string directory_;
+  const bool dev_;
+  pid_t parent_ = 0;  // The jacod that started this agent, or 0.
+  agent::AgentOptions options_;
+  absl::Status result_;
+  bool has_started_ = false;
+
+  env::SpdlogLogger logger_;
+  env::PosixClock clock_;
+  env::PosixEntropy entropy_;
+  env::PosixFileSystem files_;
+  env::PosixHost host_;
+  std::optional<AgentLock> lock_;
+  env::PosixEventLoop loop_;
+  boost::asio::signal_set signals_{loop_.io_context(), SIGINT, SIGTERM};
+  env::PosixDisk disk_{&loop_, &files_};
+  std::unique_ptr<env::Processes> processes_;
+  net::AgentLink link_{config_.unix_socket, &env::CheckSocketPath, &loop_};
+  std::optional<agent::Agent> agent_;
+};
+
+}  // namespace
+
+absl::Status CheckAgentFiles(const Config& config) {
+  agent::AgentOptions options;
+  return ReadServers(config.agent, &options);
+}
+
+absl::Status RunAgent(Config config, EnvironmentReader environment) {
+  prctl(PR_SET_NAME, kAgentName);
+  ::signal(SIGPIPE, SIG_IGN);
+  ::signal(SIGHUP, SIG_IGN);
+  google::protobuf::SetLogHandler(nullptr);
+  // systemd passes the StateDirectory of a unit in this variable.
+  if (config.agent.directory.empty()) {
+    config.agent.directory = environment("STATE_DIRECTORY").value_or("");
+  }
+  return std::make_unique<AgentProgram>(std::move(config), environment)->Run();
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,21 @@
+#ifndef JACO_CMD_DAEMON_AGENT_PROGRAM_H_
+#define JACO_CMD_DAEMON_AGENT_PROGRAM_H_
+
+#include "absl/status/status.h"
+#include "jaco/cmd/config/config.h"
+
+namespace jaco::cmd {
+
+// Checks the token and the CA certificate that the settings name, without
+// changing anything. Returns validation_failed with the name of the setting, or
+// a file system error.
+absl::Status CheckAgentFiles(const Config& config);
+
+// Runs `jacod --agent`. Returns OK after SIGTERM or SIGINT, or the error that
+// stopped the agent. Tasks keep running in both cases. Returns immediately if
+// the settings have `agent: false`. Call at most once per process.
+absl::Status RunAgent(Config config, EnvironmentReader environment);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_CMD_DAEMON_AGENT_PROGRAM_H_

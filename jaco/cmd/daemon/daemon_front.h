@@ -1,0 +1,33 @@
+// Creates the server of a jacod, with or without input recording, and
+// initializes the cluster for `--dev`.
+
+#ifndef JACO_CMD_DAEMON_DAEMON_FRONT_H_
+#define JACO_CMD_DAEMON_DAEMON_FRONT_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "jaco/app/server_app.h"
+#include "jaco/cmd/config/config.h"
+#include "jaco/cmd/daemon/daemon.h"
+#include "jaco/env/file_system.h"
+
+namespace jaco::cmd {
+
+// Creates the server, which records its inputs if record_dir is set. `files`
+// must be the file system of the environment's disk. Returns the errors of
+// record::Recorder::Open and of loading the recording key.
+absl::StatusOr<std::unique_ptr<front::App>> OpenApp(
+    const Config& config, DaemonMode mode, const front::Settings& settings,
+    const env::Environment& environment, env::FileSystem& files,
+    front::ProgramContext surroundings);
+
+// Bootstraps a cluster, then prints `address` and a privileged token.
+void InitialiseDev(front::App* front, const std::string& address,
+                   const std::function<void(const absl::Status&)>& fail);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_CMD_DAEMON_DAEMON_FRONT_H_

@@ -1,0 +1,71 @@
+// Connects the etcd-compatible API to a server, as jacod's settings specify.
+
+#ifndef JACO_CMD_DAEMON_ETCD_API_H_
+#define JACO_CMD_DAEMON_ETCD_API_H_
+
+#include <boost/asio/io_context.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "jaco/app/app.h"
+#include "jaco/base/logger.h"
+#include "jaco/cmd/config/config.h"
+#include "jaco/env/environment.h"
+#include "jaco/kv/etcd/transport/etcd_listener.h"
+#include "jaco/server/crypto/secrets.h"
+
+namespace jaco::cmd {
+
+// Must be used on the event loop thread.
+class EtcdApi {
+ public:
+  static constexpr Duration kReloadInterval = Seconds(1);
+
+  // `context` must be the event loop of `environment`. The arguments must
+  // outlive this object.
+  EtcdApi(const Config& config, boost::asio::io_context& context,
+          const env::Environment& environment, front::App* front);
+  ~EtcdApi() { loop_->Cancel(timer_); }
+
+  // Listens on the configured addresses. Returns file system errors and the
+  // errors of net::Listen.
+  absl::Status Listen();
+  // Listens on loopback at etcd's default port, or at any free port if that one
+  // is in use.
+  absl::Status ListenForDev();
+
+  // Reloads the certificate files, if the settings name any. After an error the
+  // old certificate stays in use. Changed files are also reloaded automatically
+  // within kReloadInterval.
+  absl::Status ReloadCertificates();
+  // Presents the server's own certificate to clients, unless the settings name
+  // another one.
+  absl::Status UseCredentials(const server::Credentials& credentials);
+
+  void Finish(absl::AnyInvocable<void()> done) {
+    listener_.Finish(std::move(done));
+  }
+
+ private:
+  absl::Status ListenOn(const ApiListener& listener);
+  void AdvertiseUrls();
+  void ReloadChangedFiles();
+
+  const EtcdConfig config_;
+  const std::string api_url_;
+  Logger* const logger_;
+  env::EventLoop* const loop_;
+  env::TimerId timer_ = 0;
+  // The StampOf value of the files when they were last read.
+  std::string files_stamp_;
+  front::App* const front_;
+  std::vector<std::string> listening_;  // URLs
+  net::EtcdListener listener_;
+};
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_CMD_DAEMON_ETCD_API_H_

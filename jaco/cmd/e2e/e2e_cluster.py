@@ -1,0 +1,98 @@
+"""Clusters for tests that call the API with tokens, as remote clients do."""
+
+import http.client
+import json
+import os
+import sys
+import unittest
+from typing import Any, Dict, List, NamedTuple, Optional
+
+from e2e_host import TASK_USER, Host, free_port, wait
+
+JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
+
+
+class Answer(NamedTuple):
+  status: int
+  body: Any  # Parsed if it is JSON.
+  headers: http.client.HTTPMessage
+
+
+class Server(Host):
+  """A host that also serves the API over plain HTTP."""
+
+  def __init__(self, name: str, **settings: Any):
+    self.port = free_port()
+    super().__init__(JACOD, JACO, node_name=name, agent_task_user=TASK_USER,
+                     api_listeners=f'[http://127.0.0.1:{self.port}]',
+                     **settings)
+
+  def send(self, token: Optional[str], method: str, target: str,
+           body: Any = None) -> http.client.HTTPResponse:
+    """Sends a request; returns the response with its body unread."""
+    connection = http.client.HTTPConnection('127.0.0.1', self.port, timeout=60)
+    headers = {'Connection': 'close'}
+    if token:
+      headers['X-Nomad-Token'] = token
+    connection.request(method, target,
+                       None if body is None else json.dumps(body), headers)
+    return connection.getresponse()
+
+  def ask(self, token: Optional[str], method: str, target: str,
+          body: Any = None) -> Answer:
+    with self.send(token, method, target, body) as response:
+      text = response.read().decode()
+    is_json = response.headers.get_content_type() == 'application/json'
+    return Answer(response.status, json.loads(text) if is_json else text,
+                  response.headers)
+
+  def token(self, name: str, *flags: str) -> str:
+    issued = self.command('token', 'issue', '--name', name, '-o', 'json',
+                          *flags)
+    return str(json.loads(issued)['token'])
+
+
+def job(name: str, script: str, **resources: int) -> Dict[str, Any]:
+  """Returns the PUT /v1/jobs body for a service job with one task."""
+  task = {'Name': 't', 'Driver': 'raw_exec',
+          'Config': {'command': '/bin/sh', 'args': ['-c', script]},
+          'Resources': {'CPU': 20, 'MemoryMB': 20, **resources}}
+  return {'Job': {'ID': name, 'Datacenters': ['dc1'],
+                  'TaskGroups': [{'Name': 'g', 'Tasks': [task]}]}}
+
+
+class ClusterTest(unittest.TestCase):
+  """Base class; `operator` is the operator token of the latest cluster."""
+
+  operator = ''
+
+  def server(self, name: str, **settings: Any) -> Server:
+    server = Server(name, **settings)
+    self.addCleanup(server.close)
+    return server
+
+  def form(self, servers: List[Server]) -> List[Server]:
+    """Forms a cluster of `servers` and waits until all are voters."""
+    for server in servers:
+      server.start()
+    first = servers[0]
+    self.operator = first.init()
+    first.command('operator', 'autopilot', 'set-config',
+                  '--server-stabilization-time=0s')
+    for server in servers[1:]:
+      server.join(first)
+    target = '/v1/operator/raft/configuration?stale'
+    wait('all vote', lambda: all(
+        [one['Voter'] for one in server.call('GET', target)[1]['Servers']] ==
+        [True] * len(servers) for server in servers))
+    return servers
+
+  def cluster(self, size: int, **settings: Any) -> List[Server]:
+    return self.form([self.server(f'node-{number}', **settings)
+                      for number in range(1, size + 1)])
+
+
+def main() -> None:
+  """Runs the tests. Arguments that are not paths select tests by name."""
+  chosen = [word for word in sys.argv[3:] if '/' not in word]
+  unittest.main(argv=sys.argv[:1] + chosen, verbosity=2)

@@ -1,0 +1,132 @@
+"""Job files and clusters with agents, for tests that run `jaco job`."""
+
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import urllib.request
+from typing import Any, Dict, List
+
+from e2e_cluster import JACO, ClusterTest, Server
+from e2e_host import wait
+
+# A script that writes $VERSION to local/version and serves local/ over HTTP.
+HTTPD = ('echo "$VERSION" >local/version; '
+         'exec busybox httpd -f -p 127.0.0.1:$NOMAD_PORT_http -h local')
+QUICK = 'min_healthy_time = "100ms"\n'
+
+
+def task(script: str, more: str = '', memory: int = 16) -> str:
+  """Returns the HCL of a task named "t"."""
+  return f'''
+    task "t" {{
+      driver      = "raw_exec"
+      kill_signal = "SIGTERM"
+      config {{
+        command = "/bin/sh"
+        args    = ["-c", {json.dumps(script)}]
+      }}
+      resources {{
+        cpu    = 10
+        memory = {memory}
+      }}
+      {more}
+    }}'''
+
+
+def job(name: str, group: str, more: str = '') -> str:
+  """Returns the HCL of a job with one group named "g"."""
+  return f'job "{name}" {{\n{more}\ngroup "g" {{\n{group}\n}}\n}}\n'
+
+
+def check(kind: str, more: str = '', interval: str = '200ms') -> str:
+  return (f'check {{\nname = "alive"\ntype = "{kind}"\ntimeout = "5s"\n'
+          f'interval = "{interval}"\n{more}\n}}')
+
+
+def served(name: str, more: str) -> str:
+  """Returns the HCL of a port "http" and a service on that port."""
+  return (f'network {{\nport "http" {{}}\n}}\nservice {{\nname = "{name}"\n'
+          f'port = "http"\nprovider = "nomad"\n{more}\n}}\n')
+
+
+def web(version: str, update: str = '', count: int = 2,
+        path: str = '/version') -> str:
+  """Returns the HCL of the job "web", whose health check requests `path`."""
+  return job('web', f'count = {count}\nupdate {{\n{QUICK}{update}\n}}\n' +
+             served('web', 'tags = ["live"]\ncanary_tags = ["canary"]\n' +
+                    check('http', f'path = "{path}"')) +
+             task(HTTPD, f'env {{ VERSION = "{version}" }}'))
+
+
+def fetch(entry: Dict[str, Any], path: str = '/version') -> str:
+  """Returns the text that a service instance serves at `path`."""
+  opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+  with opener.open(f'http://{entry["Address"]}:{entry["Port"]}{path}',
+                   timeout=20) as answer:
+    return str(answer.read().decode().strip())
+
+
+class JobsTest(ClusterTest):
+  """Base class that sends commands to `node`, the first server."""
+
+  node: Server
+
+  def with_agent(self, name: str, **settings: Any) -> Server:
+    server = self.server(name, **settings)
+    server.has_agent = True
+    self.addCleanup(self.end_tasks, server)
+    return server
+
+  def end_tasks(self, server: Server) -> None:
+    """Prints the agent's log and kills the server's remaining tasks."""
+    with contextlib.suppress(OSError):
+      print(pathlib.Path(server.agent_dir, 'agent.log').read_text('utf-8'),
+            file=sys.stderr)
+    if server.process and server.process.poll() is None:
+      server.kill()
+    server.kill_agent()
+    for process in pathlib.Path('/proc').glob('[0-9]*'):
+      with contextlib.suppress(OSError):
+        if os.readlink(process / 'cwd').startswith(server.root + '/'):
+          os.kill(int(process.name), signal.SIGKILL)
+
+  def begin(self, size: int = 1, **settings: Any) -> List[Server]:
+    servers = self.form([self.with_agent(f'node-{number}', **settings)
+                         for number in range(1, size + 1)])
+    self.node = servers[0]
+    wait('all agents', lambda: len(self.get('/v1/nodes')) == size)
+    return servers
+
+  def get(self, target: str) -> Any:
+    status, answer = self.node.call('GET', target)
+    self.assertEqual(status, 200, answer)
+    return answer
+
+  def jaco(self, *arguments: str, given: str = '', code: int = 0) -> str:
+    """Runs a command that must exit with `code`; returns its output."""
+    done = subprocess.run(
+        [JACO, *arguments, '--socket', self.node.socket], input=given,
+        text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        timeout=120, check=False)
+    print('$ jaco', *arguments, '\n' + done.stdout, file=sys.stderr)
+    self.assertEqual(done.returncode, code, done.stdout)
+    return done.stdout
+
+  def run_job(self, text: str, *flags: str, code: int = 0) -> str:
+    return self.jaco('job', 'run', '-', *flags, given=text, code=code)
+
+  def running(self, name: str) -> List[Dict[str, Any]]:
+    return [one for one in self.get(f'/v1/job/{name}/allocations')
+            if one['ClientStatus'] == 'running']
+
+  def passing(self, service: str) -> Any:
+    return self.get(f'/v1/service/{service}?passing=true')
+
+  def log_of(self, name: str) -> List[str]:
+    """Returns the log lines of the job's current allocations."""
+    return [line.split('] ', 1)[1] for line in
+            self.node.jaco('job', 'logs', name).stdout.splitlines()]

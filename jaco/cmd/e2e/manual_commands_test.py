@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""Tests command extraction, and the manual's links and command names.
+
+    manual_commands_test.py JACO PAGE...
+"""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from manual_commands import ManualPage, PageError, commands_of, mentions_of
+
+JACO = os.path.abspath(sys.argv[1])
+PAGES = sys.argv[2:]
+
+TEXT = """
+Run `jaco cluster
+status` or `ls`.
+
+```sh
+jaco token list          # all of them
+# nothing
+tee x <<'END'
+  # kept
+END
+jaco backup \\
+  --output x
+```
+
+```yaml
+a: b
+```
+
+1. Indented:
+
+   ```console
+   $ jaco version
+   0.1.0
+   node-2$ jaco node join
+   ```
+"""
+
+
+class CommandsTest(unittest.TestCase):
+
+    def test_what_is_a_command(self) -> None:
+        self.assertEqual(commands_of(TEXT), [
+            'jaco token list', "tee x <<'END'\n  # kept\nEND",
+            'jaco backup \\\n  --output x', 'jaco version', 'jaco node join'
+        ])
+        self.assertEqual(mentions_of(TEXT), ['jaco cluster status'])
+
+    def test_a_page_is_walked_to_its_end(self) -> None:
+        with tempfile.NamedTemporaryFile('w', encoding='utf-8') as file:
+            file.write('```sh\necho one\nfalse\necho two\n```\n')
+            file.flush()
+            page = ManualPage(file.name)
+            self.assertEqual(page.run('echo one', {}, {'one': '1'}), '1\n')
+            self.assertRaises(PageError, page.run, 'echo', {})
+            self.assertRaises(PageError, page.run, 'false', {})
+            page.run('false', {}, fails=True)
+            self.assertRaisesRegex(PageError, 'echo two', page.check_all_run)
+            page.do('echo two', lambda: None)
+            page.check_all_run()
+
+
+def anchors_of(text: str) -> set[str]:
+    """Returns the explicit anchors and GitHub's anchors for the headings."""
+    headings = re.findall(r'^#+ (.*)$', text, re.MULTILINE)
+    return set(re.findall(r'<a id="([^"]+)">', text)) | {
+        re.sub(r'[^\w -]', '', heading.lower()).replace(' ', '-')
+        for heading in headings}
+
+
+class LinksTest(unittest.TestCase):
+
+    def test_every_link_to_a_page_leads_somewhere(self) -> None:
+        pages = {os.path.realpath(path): ManualPage(path).text
+                 for path in PAGES}
+        for path, text in pages.items():
+            for page, anchor in re.findall(r'\]\(([^)#\s]*)#?([^)\s]*)\)',
+                                           text):
+                target = os.path.normpath(os.path.join(
+                    os.path.dirname(path), page)) if page else path
+                with self.subTest(path=path, page=page, anchor=anchor):
+                    if target in pages:
+                        self.assertIn(anchor, anchors_of(pages[target]) | {''})
+                    else:
+                        self.assertTrue(page.startswith(('../', 'https://')))
+
+
+class MentionsTest(unittest.TestCase):
+
+    def test_every_command_that_is_named_exists(self) -> None:
+        for path in PAGES:
+            for mention in mentions_of(ManualPage(path).text):
+                with self.subTest(path=path, mention=mention):
+                    self.check(mention)
+
+    def check(self, mention: str) -> None:
+        """Checks that the mentioned subcommand and its options exist."""
+        words = []
+        for word in mention.split()[1:]:
+            if re.fullmatch('[a-z][a-z-]*', word) is None:
+                break
+            words.append(word)
+        done = subprocess.run([JACO, *words, '--help'], capture_output=True,
+                              text=True, timeout=60, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        for option in mention.split()[1:]:
+            if option.startswith('--') and option.strip('-'):
+                self.assertIn(option.split('=')[0], done.stdout)
+
+
+if __name__ == '__main__':
+    unittest.main(argv=sys.argv[:1])

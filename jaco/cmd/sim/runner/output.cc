@@ -1,0 +1,135 @@
+#include "jaco/cmd/sim/runner/output.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/cmd/sim/runner/words.h"
+
+namespace jaco::sim {
+namespace {
+
+constexpr size_t kSeedsShown = 10;
+
+std::string FailureJson(const SeedReport& report, const Reproduction& again) {
+  return absl::StrCat("{\"seed\":", report.seed,
+                      ",\"outcome\":", JsonString(OutcomeName(report.outcome)),
+                      ",\"invariant\":", JsonString(report.invariant),
+                      ",\"event\":", report.events, ",\"simulated_seconds\":",
+                      SecondsText(report.simulated_ns),
+                      ",\"detail\":", JsonString(report.detail),
+                      ",\"reproduce\":", JsonString(again(report.seed)), "}");
+}
+
+long long PerSecond(uint64_t count, int64_t ns) {
+  const auto wall = static_cast<__int128>(ns > 0 ? ns : 1);
+  return static_cast<long long>(static_cast<__int128>(count) * 1'000'000'000 /
+                                wall);
+}
+
+}  // namespace
+
+std::string SecondsText(int64_t ns) {
+  const int64_t ms = ns / 1'000'000;
+  char text[32];
+  std::snprintf(text, sizeof(text), "%lld.%03lld",
+                static_cast<long long>(ms / 1000),
+                static_cast<long long>(ms % 1000));
+  return text;
+}
+
+std::string ResultJson(const HuntResult& result, const Reproduction& again) {
+  std::string failures;
+  for (const SeedReport& report : result.failures) {
+    absl::StrAppend(&failures, failures.empty() ? "" : ",",
+                    FailureJson(report, again));
+  }
+  std::string causes;
+  for (const Cause& cause : GroupByCause(result.failures)) {
+    absl::StrAppend(&causes, causes.empty() ? "" : ",",
+                    "{\"cause\":", JsonString(cause.name),
+                    ",\"failures\":", cause.failures.size(),
+                    ",\"first\":", cause.failures.front().seed, "}");
+  }
+  return absl::StrCat(
+      "{\"seeds\":", result.seeds, ",\"events\":", result.events,
+      ",\"simulated_seconds\":", SecondsText(result.simulated_ns),
+      ",\"wall_seconds\":", SecondsText(result.wall_ns), ",\"failures\":[",
+      failures, "],\"causes\":[", causes,
+      "],\"finished\":", result.interrupted ? "false" : "true",
+      ",\"next\":", result.next, ",\"states\":", result.states, ",\"hash\":\"",
+      absl::Hex(result.hash, absl::kZeroPad16), "\"}");
+}
+
+void PrintFailure(const SeedReport& report, const std::string& again,
+                  std::FILE* out, const std::string& name) {
+  const std::string seed = "seed " + std::to_string(report.seed);
+  std::fprintf(out, "FAILED %s: %s: %s at event %llu, %s s\n  %s\n",
+               (name.empty() ? seed : name).c_str(),
+               std::string(OutcomeName(report.outcome)).c_str(),
+               report.invariant.c_str(),
+               static_cast<unsigned long long>(report.events),
+               SecondsText(report.simulated_ns).c_str(), report.detail.c_str());
+  if (!again.empty()) std::fprintf(out, "  %s\n", again.c_str());
+  std::fflush(out);
+}
+
+std::vector<Cause> GroupByCause(const std::vector<SeedReport>& failures) {
+  std::vector<Cause> causes;
+  for (const SeedReport& failure : failures) {
+    const std::string name = CauseOf(failure);
+    auto cause = std::find_if(
+        causes.begin(), causes.end(),
+        [&name](const Cause& known) { return known.name == name; });
+    if (cause == causes.end()) cause = causes.insert(causes.end(), {name, {}});
+    cause->failures.push_back(failure);
+  }
+  std::stable_sort(causes.begin(), causes.end(),
+                   [](const Cause& a, const Cause& b) {
+                     return a.failures.size() > b.failures.size();
+                   });
+  return causes;
+}
+
+void PrintCauses(const std::vector<Cause>& causes) {
+  for (const Cause& cause : causes) {
+    std::string seeds;
+    for (size_t i = 0; i < std::min(cause.failures.size(), kSeedsShown); ++i) {
+      absl::StrAppend(&seeds, " ", cause.failures[i].seed);
+    }
+    std::printf("%6zu x %s\n         seeds%s%s\n", cause.failures.size(),
+                cause.name.c_str(), seeds.c_str(),
+                cause.failures.size() > kSeedsShown ? " ..." : "");
+  }
+}
+
+std::string RatesText(const HuntResult& result) {
+  return absl::StrCat(
+      result.seeds, " seeds, ", PerSecond(result.seeds, result.wall_ns), "/s, ",
+      result.states == 0 ? "" : absl::StrCat(result.states, " states, "),
+      result.failures.size(), " failed");
+}
+
+void PrintRates(const HuntResult& result, std::FILE* out) {
+  std::fprintf(
+      out,
+      "%llu seeds in %s s: %lld seeds/s, %lld events/s, "
+      "simulated:wall %lld:1, %llu operations, %llu crashes, %llu snapshots, "
+      "%llu repairs, %s%zu failed\n",
+      static_cast<unsigned long long>(result.seeds),
+      SecondsText(result.wall_ns).c_str(),
+      PerSecond(result.seeds, result.wall_ns),
+      PerSecond(result.events, result.wall_ns),
+      static_cast<long long>(result.simulated_ns /
+                             (result.wall_ns > 0 ? result.wall_ns : 1)),
+      static_cast<unsigned long long>(result.operations),
+      static_cast<unsigned long long>(result.crashes),
+      static_cast<unsigned long long>(result.installs),
+      static_cast<unsigned long long>(result.repairs),
+      result.steps == 0 ? ""
+                        : absl::StrCat(result.steps, " steps, ", result.walks,
+                                       " whole walks, ")
+                              .c_str(),
+      result.failures.size());
+}
+
+}  // namespace jaco::sim

@@ -1,0 +1,193 @@
+#include <yaml-cpp/eventhandler.h>
+#include <yaml-cpp/exceptions.h>
+#include <yaml-cpp/mark.h>
+#include <yaml-cpp/parser.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "jaco/hcl/data_tree.h"
+
+namespace jaco::jobs::file {
+namespace {
+
+// Builds values from parser events, because yaml-cpp's node API would hide
+// cycles and the expanded size of aliases. Events after an error are ignored.
+class YamlEvents : public YAML::EventHandler {
+ public:
+  explicit YamlEvents(Source& source) : source_(source) {}
+
+  Value TakeRoot() { return std::move(root_); }
+  int last_line() const { return last_line_; }
+
+  void OnDocumentStart(const YAML::Mark&) override {}
+  void OnDocumentEnd() override {}
+
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    Add({.line = mark.line + 1}, anchor);
+  }
+
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    const auto found = anchored_.find(anchor);
+    if (found == anchored_.end()) {
+      return source_.Fail(mark.line + 1, "the alias is within its own anchor");
+    }
+    if (!source_.ok()) return;
+    Value copy = source_.Copy(found->second, mark.line + 1,
+                              static_cast<int>(open_.size()));
+    Add(std::move(copy), YAML::NullAnchor);
+  }
+
+  void OnScalar(const YAML::Mark& mark, const std::string& tag,
+                YAML::anchor_t anchor, const std::string& text) override {
+    Value value{.kind = Value::kText, .line = mark.line + 1, .text = text};
+    if (tag != "tag:yaml.org,2002:str") CheckTag(tag, value.line);
+    if (tag == "?") ReadPlain(value);
+    Add(std::move(value), anchor);
+  }
+
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& tag,
+                       YAML::anchor_t anchor,
+                       YAML::EmitterStyle::value) override {
+    Begin(Value::kList, mark.line + 1, tag, anchor);
+  }
+  void OnSequenceEnd() override { End(); }
+
+  void OnMapStart(const YAML::Mark& mark, const std::string& tag,
+                  YAML::anchor_t anchor, YAML::EmitterStyle::value) override {
+    Begin(Value::kObject, mark.line + 1, tag, anchor);
+  }
+  void OnMapEnd() override { End(); }
+
+ private:
+  struct Open {
+    Value value;
+    YAML::anchor_t anchor;
+    std::optional<Value> key;  // A key whose value has not been read yet.
+    std::set<std::string> names;
+    std::vector<Value> merged;  // The maps given for the << key.
+  };
+
+  void CheckTag(const std::string& tag, int line) {
+    if (tag.empty() || tag == "?" || tag == "!") return;
+    source_.Fail(line, "the tag ", Quoted(tag), " is not supported");
+  }
+
+  void ReadPlain(Value& value) {
+    if (absl::EqualsIgnoreCase(value.text, "true") ||
+        absl::EqualsIgnoreCase(value.text, "false")) {
+      value.kind = Value::kBool;
+    } else if (PlainNumber(value.text).has_value()) {
+      value.kind = Value::kNumber;
+    }
+    // Reject a leading typographic quote or no-break space, which YAML would
+    // silently treat as part of the string.
+    for (const char* sign : {"\u201c", "\u201e", "\u2018", "\u00a0"}) {
+      if (!absl::StartsWith(value.text, sign)) continue;
+      source_.Fail(value.line, "unexpected start of ", Quoted(value.text));
+    }
+  }
+
+  void Begin(Value::Kind kind, int line, const std::string& tag,
+             YAML::anchor_t anchor) {
+    CheckTag(tag, line);
+    if (!source_.Allows(line, static_cast<int>(open_.size()))) return;
+    open_.push_back({.value = {.kind = kind, .line = line}, .anchor = anchor});
+  }
+
+  void End() {
+    if (!source_.ok()) return;
+    Open done = std::move(open_.back());
+    open_.pop_back();
+    for (Value& map : done.merged) {
+      if (map.kind != Value::kObject) {
+        source_.Fail(map.line, "<< takes maps, not ", Shown(map));
+      }
+      for (Value& item : map.items) {
+        if (!done.names.insert(item.name).second) continue;
+        done.value.items.push_back(std::move(item));
+      }
+    }
+    Add(std::move(done.value), done.anchor);
+  }
+
+  void Add(Value value, YAML::anchor_t anchor) {
+    if (!source_.Spend(value.line, kValueBytes + value.text.size())) return;
+    last_line_ = std::max(last_line_, value.line);
+    if (anchor != YAML::NullAnchor) anchored_[anchor] = source_.Copy(value, 0);
+    if (open_.empty()) return SetRoot(std::move(value));
+    Open& parent = open_.back();
+    if (parent.value.kind == Value::kList) {
+      parent.value.items.push_back(std::move(value));
+    } else if (parent.key.has_value()) {
+      AddMember(parent, std::move(value));
+    } else if (value.IsScalar()) {
+      parent.key = std::move(value);
+    } else {
+      source_.Fail(value.line, "expected a key, found ", Shown(value));
+    }
+  }
+
+  void AddMember(Open& map, Value value) {
+    value.name = map.key->text;
+    value.line = map.key->line;
+    map.key.reset();
+    if (!map.names.insert(value.name).second) {
+      source_.Fail(value.line, Quoted(value.name), " is set twice");
+    } else if (value.name != "<<") {
+      map.value.items.push_back(std::move(value));
+    } else if (value.kind == Value::kList) {
+      map.merged = std::move(value.items);
+    } else {
+      map.merged.push_back(std::move(value));
+    }
+  }
+
+  void SetRoot(Value value) {
+    if (value.kind == Value::kNull) return;
+    if (root_.kind != Value::kNull) {
+      source_.Fail(value.line, "a file can have only one YAML document");
+    }
+    root_ = std::move(value);
+  }
+
+  Source& source_;
+  std::vector<Open> open_;
+  std::map<YAML::anchor_t, Value> anchored_;
+  Value root_{.line = 1};
+  int last_line_ = 1;
+};
+
+}  // namespace
+
+Value ReadYaml(Source& source) {
+  // yaml-cpp reads a stray comma as an endless series of empty documents.
+  constexpr int kDocumentsMax = 4;
+  // Append an end-of-document marker. Without it, yaml-cpp lets an unclosed
+  // quote swallow all remaining lines.
+  std::istringstream stream(absl::StrCat(
+      source.text(), absl::EndsWith(source.text(), "\n") ? "...\n" : ""));
+  YamlEvents events(source);
+  try {
+    YAML::Parser parser(stream);
+    for (int i = 1; source.ok() && parser.HandleNextDocument(events); ++i) {
+      if (i == kDocumentsMax) source.Fail(0, "unexpected text after the job");
+    }
+  } catch (const YAML::Exception& error) {
+    if (error.msg == YAML::ErrorMsg::DOC_IN_SCALAR ||
+        error.msg == YAML::ErrorMsg::EOF_IN_SCALAR) {
+      source.Fail(events.last_line(), "a quote here or below is not closed");
+    }
+    source.Fail(error.mark.line + 1, "invalid YAML: ", Quoted(error.msg));
+  }
+  return events.TakeRoot();
+}
+
+}  // namespace jaco::jobs::file

@@ -1,0 +1,299 @@
+#include "jaco/jobs/agent/agent.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/base/uuid.h"
+#include "jaco/env/draw_seed.h"
+#include "jaco/jobs/agent/agent_request_runner.h"
+#include "jaco/jobs/agent/alloc_table.h"
+#include "jaco/jobs/agent/input_fetcher.h"
+#include "jaco/jobs/agent/server_selector.h"
+#include "jaco/jobs/model/facts.h"
+
+namespace jaco::agent {
+namespace {
+
+// Changes within this interval are batched into one report.
+constexpr Duration kReportPause = Milliseconds(20);
+// The delay before the next poll, per listed allocation. Long lists are costly
+// for the leader, so agents with many allocations let changes accumulate.
+constexpr Duration kPauseByAllocation = Milliseconds(2);
+// Bounds on how much longer than the requested wait a poll may take before it
+// times out.
+constexpr Duration kPollGraceMin = Milliseconds(500);
+constexpr Duration kPollGraceMax = Seconds(3);
+constexpr Duration kRetryPauseMax = Seconds(2);
+// One poll in this many requests the full allocation list. The list reveals
+// reports that the servers lost by restoring a backup.
+constexpr uint64_t kPollsPerList = 12;
+constexpr int kLookupsPerPoll = 5;
+
+void MakeNewHost(env::Entropy& entropy, Identity& identity) {
+  const uint64_t high = env::DrawSeed(entropy);
+  identity.set_host_id(UuidOf(high, env::DrawSeed(entropy)));
+  identity.clear_secret();
+  for (int i = 0; i < 4; ++i) {
+    absl::StrAppend(identity.mutable_secret(),
+                    absl::Hex(env::DrawSeed(entropy), absl::kZeroPad16));
+  }
+}
+
+}  // namespace
+
+// Only one poll is in flight at a time, and its response reflects everything
+// committed before the poll was sent. Responses therefore never go back in
+// time, even if they come from different servers.
+class Agent::Impl {
+ public:
+  Impl(AgentOptions options, const AgentDeps& outside)
+      : options_(std::move(options)),
+        outside_(outside),
+        files_(outside.disk, options_.directory),
+        prng_(env::DrawSeed(*outside.entropy)),
+        nonce_(env::DrawSeed(*outside.entropy)),
+        started_at_(outside.clock->Now()),
+        alloc_table_(context_, [this] { ReportSoon(kReportPause); }) {}
+  ~Impl() {
+    outside_.loop->Cancel(poll_timer_);
+    outside_.loop->Cancel(report_timer_);
+  }
+
+  void Start(absl::AnyInvocable<void(absl::Status)> started) {
+    files_.Load([this, started = std::move(started)](
+                    absl::StatusOr<AgentFiles::Content> content) mutable {
+      if (!content.ok()) return started(content.status());
+      identity_ = std::move(content->identity);
+      for (const std::string& id : content->damaged) GiveUp(id);
+      if (identity_.host_id().empty()) {
+        MakeNewHost(*outside_.entropy, identity_);
+      }
+      identity_.set_start_count(identity_.start_count() + 1);
+      files_.Save(identity_, [this, records = std::move(content->records),
+                              started = std::move(started)](
+                                 const absl::Status& saved) mutable {
+        if (saved.ok()) Begin(std::move(records));
+        started(saved);
+      });
+    });
+  }
+
+  const std::string& host_id() const { return identity_.host_id(); }
+  bool IsIdle() const { return alloc_table_.IsEmpty(); }
+  Instant last_answer() const {
+    return server_selector_.has_value() ? server_selector_->last_answer()
+                                        : started_at_;
+  }
+
+ private:
+  void Begin(std::vector<AllocationRecord> records) {
+    server_selector_.emplace(context_);
+    errands_.emplace(context_, &alloc_table_, &*server_selector_);
+    fetcher_.emplace(context_, &inputs_, &alloc_table_, &*server_selector_);
+    alloc_table_.Restore(std::move(records));
+    Poll();
+  }
+
+  // Removes an allocation whose record is corrupt. Removing its files stops its
+  // tasks, and the allocation is later reported as lost.
+  void GiveUp(const std::string& id) {
+    Log(LogLevel::kError,
+        absl::StrCat("the record of allocation ", id,
+                     " is corrupt; stopping its tasks and deleting its files"));
+    outside_.processes->Remove(id, [this, id] {
+      if (alloc_table_.Find(id) == nullptr) files_.Remove(id);
+    });
+  }
+
+  void Log(LogLevel level, absl::string_view message) {
+    outside_.logger->Write(level, "agent", message);
+  }
+
+  // ---- Polls.
+
+  // Returns how long a poll may wait. Responses renew leases, so the wait must
+  // be much shorter than the shortest lease.
+  Duration Wait() const {
+    const std::optional<Duration> lease = alloc_table_.ShortestLease();
+    return lease.has_value() ? std::min(wait_, *lease / 5) : wait_;
+  }
+  Duration Patience() const {
+    return std::clamp(Wait(), kPollGraceMin, kPollGraceMax);
+  }
+  Duration PauseAfter(int failures) {
+    return server_selector_->PauseAfter(failures,
+                                        std::min(kRetryPauseMax, Wait() / 2));
+  }
+
+  // Sends the next poll. After a failure the poll does not wait, in order to
+  // find a working server quickly.
+  void Poll() {
+    jobs::AgentCall call;
+    jobs::Poll& poll = *call.mutable_poll();
+    *poll.mutable_facts() = options_.facts;
+    poll.set_start_count(identity_.start_count());
+    poll.set_start_nonce(nonce_);
+    poll.set_of_server(options_.of_server);
+    poll.set_down_index(down_index_);
+    alloc_table_.Describe(&poll);
+    // No assignment has the mark 0, so this forces the server to send the full
+    // list.
+    if (++polls_ % kPollsPerList == 0 && !poll.marks().empty()) {
+      poll.add_marks(0);
+    }
+    Duration wait = in_touch_ ? Wait() : Duration();
+    if (alloc_table_.HasUnlistedTasks()) wait = wait / 8;
+    poll.set_wait_ns(wait.nanoseconds());
+    server_selector_->Call(
+        std::move(call), wait + Patience(),
+        [this, asked = outside_.clock->Now()](absl::StatusOr<jobs::Work> work) {
+          work.ok() ? OnWork(*work, asked) : OnNoWork(work.status());
+        });
+  }
+
+  void OnWork(jobs::Work& work, Instant asked) {
+    in_touch_ = true;
+    poll_failures_ = 0;
+    wait_ = std::max(Nanoseconds(work.wait_ns()), kReportPause);
+    if (work.down_index() != 0 && down_index_ == 0) {
+      Log(LogLevel::kWarning,
+          "the servers have marked this node as down; it will accept new "
+          "allocations once its old tasks have exited");
+    }
+    down_index_ = work.down_index();
+    Learn(work);
+    alloc_table_.Take(work, asked);
+    fetcher_->OnWork(wait_ / kLookupsPerPoll);
+    for (jobs::Errand& errand : *work.mutable_errands()) {
+      errands_->Add(std::move(errand));
+    }
+    if (!std::exchange(registered_, true)) ReportSoon(Duration());
+    if (work.unchanged()) return Poll();
+    poll_timer_ = outside_.loop->After(
+        std::min(kPauseByAllocation * work.listed_size(), Wait() / 4),
+        [this] { Poll(); });
+  }
+
+  void Learn(const jobs::Work& work) {
+    if (work.authorities() == identity_.authorities() &&
+        std::equal(work.servers().begin(), work.servers().end(),
+                   identity_.servers().begin(), identity_.servers().end())) {
+      return;
+    }
+    *identity_.mutable_servers() = work.servers();
+    identity_.set_authorities(work.authorities());
+    server_selector_->OnIdentityChanged();
+    files_.Save(identity_, [this](const absl::Status& saved) {
+      if (!saved.ok()) Log(LogLevel::kError, saved.message());
+    });
+  }
+
+  void OnNoWork(const absl::Status& error) {
+    in_touch_ = false;
+    const bool is_ours = server_selector_->IsAboutThisHost(error);
+    const bool displaced = is_ours && CodeOf(error) == ErrorCode::kConflict;
+    if (displaced || (is_ours && CodeOf(error) == ErrorCode::kNotFound)) {
+      registered_ = false;
+      alloc_table_.AbandonAll();
+    }
+    if (displaced && alloc_table_.IsEmpty()) return BecomeAnotherHost();
+    PollLater();
+  }
+
+  void PollLater() {
+    poll_timer_ =
+        outside_.loop->After(PauseAfter(poll_failures_++), [this] { Poll(); });
+  }
+
+  // Generates a new node identity. A clone of this node's disk has started
+  // elsewhere and taken over its identity and allocations.
+  void BecomeAnotherHost() {
+    Log(LogLevel::kWarning,
+        "another agent has started with a clone of this agent's directory; "
+        "rejoining as a new node");
+    Identity next = identity_;
+    MakeNewHost(*outside_.entropy, next);
+    files_.Save(next, [this, next](const absl::Status& saved) {
+      if (saved.ok()) identity_ = next;
+      PollLater();
+    });
+  }
+
+  // ---- Reports.
+
+  void ReportSoon(Duration pause) {
+    if (reporting_) return;
+    reporting_ = true;
+    report_timer_ = outside_.loop->After(pause, [this] { Report(); });
+  }
+
+  // Sends pending reports. The servers only accept them once this start of the
+  // agent is registered.
+  void Report() {
+    jobs::AgentCall call;
+    if (registered_) *call.mutable_reports() = alloc_table_.NextReports();
+    reporting_ = !call.reports().reports().empty();
+    if (!reporting_) return;
+    jobs::Reports reports = call.reports();
+    server_selector_->Call(
+        std::move(call), Patience() * 2,
+        [this, reports = std::move(reports)](
+            const absl::StatusOr<jobs::Work>& answer) {
+          reporting_ = false;
+          if (!answer.ok()) {
+            return ReportSoon(PauseAfter(report_failures_++));
+          }
+          report_failures_ = 0;
+          alloc_table_.OnReported(reports);
+          ReportSoon(kReportPause);
+        });
+  }
+
+  const AgentOptions options_;
+  const AgentDeps outside_;
+  AgentFiles files_;
+  Identity identity_;
+  Prng prng_;
+  const uint64_t nonce_;
+  const Instant started_at_;
+  jobs::Inputs inputs_;
+  const RunnerContext context_{options_,  outside_, files_,
+                               identity_, prng_,    inputs_};
+  AllocTable alloc_table_;
+  std::optional<ServerSelector> server_selector_;
+  std::optional<AgentRequestRunner> errands_;
+  std::optional<InputFetcher> fetcher_;
+
+  Duration wait_ = Seconds(5);  // Used until a server sends its own value.
+  uint64_t down_index_ = 0;
+  uint64_t polls_ = 0;
+  bool in_touch_ = false;  // True if the last poll succeeded.
+  // True if the servers know this start of the agent.
+  bool registered_ = false;
+  bool reporting_ = false;  // True if a report is scheduled or in flight.
+  int poll_failures_ = 0;
+  int report_failures_ = 0;
+  env::TimerId poll_timer_ = 0;
+  env::TimerId report_timer_ = 0;
+};
+
+Agent::Agent(AgentOptions options, const AgentDeps& outside)
+    : impl_(std::make_unique<Impl>(std::move(options), outside)) {}
+
+Agent::~Agent() = default;
+
+void Agent::Start(absl::AnyInvocable<void(absl::Status)> started) {
+  impl_->Start(std::move(started));
+}
+
+const std::string& Agent::host_id() const { return impl_->host_id(); }
+
+bool Agent::IsIdle() const { return impl_->IsIdle(); }
+
+Instant Agent::last_answer() const { return impl_->last_answer(); }
+
+}  // namespace jaco::agent

@@ -1,0 +1,48 @@
+// The agent, which runs the tasks of one node. Real and simulated nodes use the
+// same class.
+
+#ifndef JACO_JOBS_AGENT_AGENT_H_
+#define JACO_JOBS_AGENT_AGENT_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "jaco/base/time.h"
+#include "jaco/jobs/agent/agent_options.h"
+#include "jaco/jobs/agent/servers.h"
+
+namespace jaco::agent {
+
+// Must be used on the event loop thread.
+class Agent {
+ public:
+  Agent(AgentOptions options, const AgentDeps& outside);
+  // The agent may be destroyed at any time, together with its event loop.
+  // Running tasks are not affected.
+  ~Agent();
+  Agent(const Agent&) = delete;
+  Agent& operator=(const Agent&) = delete;
+
+  // Loads the agent's files, reattaches to the tasks of a previous agent, and
+  // starts polling for work. Calls `started` once. If that reports an error,
+  // the agent does nothing further.
+  void Start(absl::AnyInvocable<void(absl::Status)> started);
+
+  // Returns the node ID, which is empty until the agent has started.
+  const std::string& host_id() const;
+  // Returns true if no task is running or waiting to start.
+  bool IsIdle() const;
+  // Returns when a server last responded, even with an error. Before the first
+  // response, returns the agent's start time.
+  Instant last_answer() const;
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace jaco::agent
+
+#endif  // JACO_JOBS_AGENT_AGENT_H_

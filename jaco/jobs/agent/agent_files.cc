@@ -1,0 +1,153 @@
+#include "jaco/jobs/agent/agent_files.h"
+
+#include <cstdint>
+#include <memory>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/crc32c.h"
+#include "jaco/base/endian.h"
+#include "jaco/base/error.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/storage/atomic_file.h"
+
+namespace jaco::agent {
+namespace {
+
+constexpr absl::string_view kIdentityName = "identity";
+constexpr absl::string_view kRecordSuffix = ".allocation";
+
+std::string Sealed(const google::protobuf::Message& message) {
+  const std::string bytes = message.SerializeAsString();
+  std::string file;
+  AppendLittleEndian(Crc32c(bytes), &file);
+  return file + bytes;
+}
+
+bool IsWhole(const Identity& /*identity*/) { return true; }
+
+bool IsWhole(const AllocationRecord& record) {
+  const jobs::Job& job = record.assignment().job();
+  return job.groups_size() == 1 &&
+         job.groups(0).tasks_size() == record.tasks_size();
+}
+
+template <typename Message>
+absl::Status Read(env::FileSystem& fs, const std::string& directory,
+                  const std::string& name, Message* message) {
+  const std::string path = absl::StrCat(directory, "/", name);
+  const absl::StatusOr<std::string> file = storage::ReadFile(fs, path);
+  if (!file.ok()) return file.status();
+  if (file->size() >= sizeof(uint32_t)) {
+    const std::string bytes = file->substr(sizeof(uint32_t));
+    if (LoadLittleEndian<uint32_t>(file->data()) == Crc32c(bytes) &&
+        message->ParseFromString(bytes) && IsWhole(*message)) {
+      return absl::OkStatus();
+    }
+  }
+  return MakeError(
+      ErrorCode::kDataLoss,
+      absl::StrCat(path,
+                   " is corrupt; delete the agent's whole directory, which "
+                   "stops its tasks and makes it join as a new node"));
+}
+
+absl::Status ReadRecord(env::FileSystem& fs, const std::string& directory,
+                        const std::string& name, AgentFiles::Content* content) {
+  AllocationRecord record;
+  absl::Status status = Read(fs, directory, name, &record);
+  if (status.ok()) content->records.push_back(std::move(record));
+  if (!absl::IsDataLoss(status)) return status;
+  const std::string id(absl::StripSuffix(name, kRecordSuffix));
+  if (IsUuid(id)) content->damaged.push_back(id);
+  return absl::OkStatus();
+}
+
+// Writes the identity file. If that fails, deletes a reserve file to free disk
+// space and retries. The reserve is recreated when there is space.
+absl::Status ReplaceIdentity(env::FileSystem& fs, const std::string& directory,
+                             const std::string& bytes) {
+  constexpr size_t kReserveBytes = 64 << 10;
+  const std::string reserve = absl::StrCat(directory, "/reserve");
+  absl::Status status =
+      storage::ReplaceFile(fs, directory, kIdentityName, bytes);
+  if (!status.ok() && fs.Remove(reserve).ok()) {
+    status = storage::ReplaceFile(fs, directory, kIdentityName, bytes);
+  }
+  if (fs.FileSize(reserve).value_or(0) >= kReserveBytes) return status;
+  if (auto file = fs.Open(reserve, env::OpenMode::kCreateTruncate); file.ok()) {
+    // If the full size does not fit, a smaller reserve may.
+    for (size_t size = kReserveBytes; size > 0; size /= 2) {
+      if ((*file)->Preallocate(size).ok()) break;
+    }
+  }
+  return status;
+}
+
+// Syncs the directory first, because the previous agent may have exited before
+// its last rename was durable.
+absl::Status ReadAll(env::FileSystem& fs, const std::string& directory,
+                     AgentFiles::Content* content) {
+  if (absl::Status status = fs.SyncDirectory(directory); !status.ok()) {
+    return status;
+  }
+  const auto names = fs.List(directory);
+  if (!names.ok()) return names.status();
+  absl::Status status;
+  for (const std::string& name : *names) {
+    if (name == kIdentityName) {
+      status.Update(Read(fs, directory, name, &content->identity));
+    } else if (absl::EndsWith(name, kRecordSuffix)) {
+      status.Update(ReadRecord(fs, directory, name, content));
+    }
+  }
+  return status;
+}
+
+}  // namespace
+
+void AgentFiles::Load(absl::AnyInvocable<void(absl::StatusOr<Content>)> done) {
+  auto content = std::make_shared<Content>();
+  disk_->Submit(
+      env::Lane::kApply,
+      [directory = directory_, content](env::FileSystem& fs) {
+        return ReadAll(fs, directory, content.get());
+      },
+      [content, done = std::move(done)](const absl::Status& status) mutable {
+        status.ok() ? done(std::move(*content)) : done(status);
+      });
+}
+
+void AgentFiles::Save(const Identity& identity, env::Disk::Done done) {
+  disk_->Submit(
+      env::Lane::kApply,
+      [directory = directory_, bytes = Sealed(identity)](env::FileSystem& fs) {
+        return ReplaceIdentity(fs, directory, bytes);
+      },
+      std::move(done));
+}
+
+void AgentFiles::Save(const AllocationRecord& record, env::Disk::Done done) {
+  disk_->Submit(
+      env::Lane::kApply,
+      [directory = directory_,
+       name = absl::StrCat(record.assignment().id(), kRecordSuffix),
+       bytes = Sealed(record)](env::FileSystem& fs) {
+        return storage::ReplaceFile(fs, directory, name, bytes);
+      },
+      std::move(done));
+}
+
+// Errors are ignored, because a leftover record is removed after the next
+// start.
+void AgentFiles::Remove(const std::string& allocation_id) {
+  disk_->Submit(
+      env::Lane::kApply,
+      [path = absl::StrCat(directory_, "/", allocation_id, kRecordSuffix)](
+          env::FileSystem& fs) { return fs.Remove(path); },
+      [](const absl::Status& /*removed*/) {});
+}
+
+}  // namespace jaco::agent

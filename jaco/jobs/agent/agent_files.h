@@ -1,0 +1,47 @@
+// The files in which an agent stores its identity and its allocations.
+
+#ifndef JACO_JOBS_AGENT_AGENT_FILES_H_
+#define JACO_JOBS_AGENT_AGENT_FILES_H_
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "jaco/env/disk.h"
+#include "jaco/jobs/agent/record.pb.h"
+
+namespace jaco::agent {
+
+// Operations take effect in the order in which they are called. A write is
+// durable once its callback runs.
+class AgentFiles {
+ public:
+  struct Content {
+    Identity identity;  // Empty on the first start.
+    std::vector<AllocationRecord> records;
+    // The IDs of allocations whose record is corrupt.
+    std::vector<std::string> damaged;
+  };
+
+  // `disk` must outlive this object.
+  AgentFiles(env::Disk* disk, std::string directory)
+      : disk_(disk), directory_(std::move(directory)) {}
+
+  // Loads all files. Fails with data_loss if the identity file is corrupt.
+  void Load(absl::AnyInvocable<void(absl::StatusOr<Content>)> done);
+  // Saving the identity works even on a full disk. Otherwise the agent could
+  // not start, and so could not stop its tasks.
+  void Save(const Identity& identity, env::Disk::Done done);
+  void Save(const AllocationRecord& record, env::Disk::Done done);
+  void Remove(const std::string& allocation_id);
+
+ private:
+  env::Disk* const disk_;
+  const std::string directory_;
+};
+
+}  // namespace jaco::agent
+
+#endif  // JACO_JOBS_AGENT_AGENT_FILES_H_

@@ -1,0 +1,55 @@
+#ifndef JACO_JOBS_AGENT_AGENT_OPTIONS_H_
+#define JACO_JOBS_AGENT_AGENT_OPTIONS_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "jaco/base/logger.h"
+#include "jaco/env/clock.h"
+#include "jaco/env/disk.h"
+#include "jaco/env/entropy.h"
+#include "jaco/env/event_loop.h"
+#include "jaco/env/processes.h"
+#include "jaco/jobs/model/rows.pb.h"
+
+namespace jaco::agent {
+
+class Servers;
+
+struct AgentOptions {
+  // The directory for the agent's own files. It must exist, be locked by the
+  // caller, and be unreadable for tasks.
+  std::string directory;
+  jobs::HostFacts facts;
+  // True if the agent belongs to a server on this machine. The agent then tries
+  // that server first.
+  bool of_server = false;
+  // Additional servers, as host:port. The agent learns the remaining servers
+  // from any of them.
+  std::vector<std::string> servers;
+  std::string token;  // The secret token for joining through those servers.
+  // The PEM CA certificates for those servers, used until the agent learns
+  // others.
+  std::string authorities;
+  // Environment variables for every task, as NAME=VALUE.
+  std::vector<std::string> task_env;
+  // The number of most recently finished allocations whose files are kept.
+  size_t ended_kept = 50;
+};
+
+// The agent's dependencies, all of which must outlive it. The agent submits its
+// disk operations to Lane::kApply.
+struct AgentDeps {
+  env::Clock* clock = nullptr;
+  env::EventLoop* loop = nullptr;
+  env::Disk* disk = nullptr;
+  env::Entropy* entropy = nullptr;
+  Logger* logger = nullptr;
+  env::Processes* processes = nullptr;
+  Servers* servers = nullptr;
+};
+
+}  // namespace jaco::agent
+
+#endif  // JACO_JOBS_AGENT_AGENT_OPTIONS_H_

@@ -1,0 +1,41 @@
+// Handles client requests that are forwarded to the agent: log reads, restarts
+// and signals.
+
+#ifndef JACO_JOBS_AGENT_AGENT_REQUEST_RUNNER_H_
+#define JACO_JOBS_AGENT_AGENT_REQUEST_RUNNER_H_
+
+#include <deque>
+
+#include "absl/status/status.h"
+#include "jaco/jobs/agent/alloc_table.h"
+#include "jaco/jobs/agent/server_selector.h"
+
+namespace jaco::agent {
+
+// Each request is tried only once, because its client times out after a few
+// seconds. Must be used on the event loop thread.
+class AgentRequestRunner {
+ public:
+  // All arguments must outlive this object.
+  AgentRequestRunner(const RunnerContext& workshop, AllocTable* roster,
+                     ServerSelector* uplink)
+      : context_(workshop), alloc_table_(*roster), server_selector_(*uplink) {}
+
+  void Add(jobs::Errand errand);
+
+ private:
+  void RunNext();
+  void Run(const jobs::Errand& errand);
+  void ReadLog(const jobs::Errand& errand, const AllocRunner& runner);
+  void Answer(jobs::ErrandResult result, const absl::Status& status);
+
+  const RunnerContext& context_;
+  AllocTable& alloc_table_;
+  ServerSelector& server_selector_;
+  std::deque<jobs::Errand> waiting_;
+  int under_way_ = 0;
+};
+
+}  // namespace jaco::agent
+
+#endif  // JACO_JOBS_AGENT_AGENT_REQUEST_RUNNER_H_

@@ -1,0 +1,217 @@
+// Runs the tasks of one allocation on this node.
+
+#ifndef JACO_JOBS_AGENT_ALLOC_RUNNER_H_
+#define JACO_JOBS_AGENT_ALLOC_RUNNER_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "jaco/base/prng.h"
+#include "jaco/jobs/agent/agent_files.h"
+#include "jaco/jobs/agent/agent_options.h"
+#include "jaco/jobs/agent/record.pb.h"
+#include "jaco/jobs/agent/task_spec.h"
+#include "jaco/jobs/agent/task_state_tracker.h"
+
+namespace jaco::agent {
+
+// The state that all runners of an agent share.
+struct RunnerContext {
+  const AgentOptions& options;
+  const AgentDeps& outside;
+  AgentFiles& files;
+  const Identity& identity;
+  Prng& prng;
+  const jobs::Inputs& inputs;  // The values that the servers last sent.
+};
+
+// A process is started only after its attempt has been written to disk, and
+// after a server has confirmed to this agent process that the allocation should
+// run. Must be used on the event loop thread.
+class AllocRunner {
+ public:
+  // `changed` is called whenever the result of MakeReport changes. It must not
+  // call back into this object.
+  AllocRunner(const RunnerContext& workshop, absl::AnyInvocable<void()> changed)
+      : context_(workshop), changed_(std::move(changed)) {}
+  // Destroy a runner only when it no longer monitors any process, or when the
+  // agent shuts down.
+  ~AllocRunner() { context_.outside.loop->Cancel(timer_); }
+  AllocRunner(const AllocRunner&) = delete;
+  AllocRunner& operator=(const AllocRunner&) = delete;
+
+  // One of these two must be called first. An assignment must have exactly one
+  // group.
+  void Restore(AllocationRecord record);
+  void Assign(jobs::Assignment assignment);
+
+  // Records that the response to a poll sent at `asked` listed this allocation.
+  void Confirm(Instant asked);
+  // Stops the allocation because the servers no longer assign it to this node.
+  void Abandon();
+
+  // Returns the inputs that the templates read, or none if the allocation is
+  // stopping.
+  jobs::InputNames WantedInputs() const;
+  // Notifies the runner that the shared inputs have changed.
+  void OnInputs();
+
+  // Retries writing the record if the last write failed.
+  void SaveAgain();
+
+  // These act on one task, or on all running tasks if `task` is empty. They
+  // return not_found for an unknown task, and conflict if no such task is
+  // running.
+  absl::Status Restart(const std::string& task);
+  absl::Status Signal(const std::string& task, const std::string& signal);
+
+  const jobs::Assignment& assignment() const { return record_.assignment(); }
+  // Returns a status report. The caller sets its revision.
+  jobs::Report MakeReport() const;
+  // Returns the state of a task, or null if there is no such task.
+  const jobs::TaskState* FindTask(const std::string& name) const;
+  // IsOver returns true if all tasks are dead. ended_unix_ms returns when the
+  // last task finished.
+  bool IsOver() const;
+  int64_t ended_unix_ms() const;
+  bool is_confirmed() const { return confirmed_; }
+  bool is_saving() const { return saving_; }
+  // Returns true if the last attempt to write the record failed.
+  bool is_unsaved() const { return unsaved_; }
+  // Returns the group's stop_on_client_after, or 0 if it is not set.
+  Duration stop_after() const;
+
+ private:
+  // The in-memory part of a task's state.
+  struct Live {
+    Instant due;            // When the next attempt starts.
+    Instant running_since;  // When the current attempt started running.
+    uint64_t save = 0;      // The number of the save that records this attempt.
+    bool followed = false;
+    bool stop_sent = false;
+    // The process to start once the attempt has been saved.
+    std::optional<env::ProcessSpec> spec = {};
+    bool restarts = false;   // True if the task is being stopped for a restart.
+    bool unhealthy = false;  // True if a failing check caused that restart.
+    // When to send the stop signal for the restart.
+    std::optional<Instant> restart_at = {};
+    jobs::InputNames inputs = {};
+    bool outdated = true;  // True if the templates must be rendered again.
+    // After a template has changed and its splay has been chosen, when to
+    // rewrite the files and when to restart the task.
+    std::optional<Instant> renew_at = {};
+    std::optional<Instant> recycle_at = {};
+    bool writing = false;
+  };
+  // The in-memory part of a check's state.
+  struct Watch {
+    int service = 0;
+    int check = 0;
+    int task = -1;  // The index of the checked task, or -1 for all tasks.
+    Instant due = {};
+    Instant passing_since = {};
+    // The time of the last failure that counted toward a restart.
+    Instant counted_at = {};
+    uint32_t failures = 0;
+    uint64_t round = 0;  // Incremented when a checked task exits.
+    bool asking = false;
+    bool has_passed = false;  // True if the check has passed in this round.
+  };
+
+  const jobs::Group& group() const { return assignment().job().groups(0); }
+  Instant Now() const { return context_.outside.clock->Now(); }
+  int64_t WallMs() const;
+  TaskStateTracker TrackerFor(int task);
+  env::ProcessId IdOf(int task) const;
+  env::Processes::Observer Follow(int task);
+  void Begin(jobs::Assignment assignment);
+  void TakeAssignment();
+  // Calls `use` with the allocation's `AllocContext` and returns the result.
+  template <typename Use>
+  auto WithAllocContext(Use use) const {
+    const std::string directory =
+        context_.outside.processes->DirectoryOf(assignment().id());
+    return use(AllocContext{assignment(), context_.options,
+                            context_.identity.host_id(), directory});
+  }
+  bool IsRunning(int task) const;
+  // Restarts a task. Unless the task is unhealthy, it is first removed from the
+  // service catalog for its shutdown_delay.
+  void StopForRestart(int task, absl::string_view why);
+  void ScheduleRestart(int task);
+  Duration DelayOf(int task) const;
+
+  // Does all work that is due and sets the timer for the next step.
+  void Step();
+  bool MustStop() const;
+  Instant StepTask(int task);
+  Instant StopTask(int task);
+  Instant StepHealth();
+  bool HasLease() const;
+  void OnEnded(int task, const env::ProcessEnd& end);
+  void Change();
+  void Save();
+  void OnSaved(uint64_t save, const absl::Status& status);
+  absl::StatusOr<std::vector<int>> Running(const std::string& task) const;
+
+  // Defined in alloc_runner_checks.cc.
+  void ListChecks();
+  const jobs::Check& CheckOf(const Watch& watch) const;
+  // Returns the time since which all checked tasks have been running, or
+  // Instant::Never() if one is not running.
+  Instant RunningSince(const Watch& watch) const;
+  Instant StepChecks();
+  void Ask(size_t position);
+  void OnAnswer(size_t position, const env::ProbeResult& result);
+  void CountFailure(Watch& watch);
+  void ResetChecks(int task);
+  Instant PassingSince() const;
+
+  // Defined in alloc_runner_templates.cc. `Render` returns nullopt if inputs
+  // have not been fetched yet or rendering fails. With `starts`, it also
+  // requires everything that a new process needs.
+  std::optional<env::ProcessSpec> Render(int task, bool starts);
+  void RecordTemplateError(int task, const absl::Status& error);
+  void ClearTemplateError(int task);
+  void NoteRendered(int task, const std::vector<env::TaskFile>& files);
+  Instant StepTemplates(int task);
+  void FollowChanges(int task, bool renews, bool recycles);
+  Duration WaitForWave() const;
+  void Renew(int task, const std::vector<env::TaskFile>& files,
+             const std::vector<int>& changed);
+
+  const RunnerContext& context_;
+  absl::AnyInvocable<void()> changed_;
+  AllocationRecord record_;
+  std::vector<Live> tasks_;
+  bool confirmed_ = false;
+  bool abandoned_ = false;
+  bool healthy_ = false;
+  std::vector<Watch> watches_;  // In the same order as the record's checks.
+  // The job version, when the runner received it, and whether the allocation
+  // has missed its healthy deadline since.
+  uint64_t version_ = 0;
+  Instant version_since_;
+  bool overdue_ = false;
+  // Guards the callbacks of checks and writes, which may run after the runner
+  // has been destroyed.
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Instant lease_;
+  Instant stopping_since_;
+  // The sequence numbers of the latest requested save and the latest completed
+  // save.
+  uint64_t wanted_save_ = 0;
+  uint64_t done_save_ = 0;
+  bool saving_ = false;
+  bool unsaved_ = false;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace jaco::agent
+
+#endif  // JACO_JOBS_AGENT_ALLOC_RUNNER_H_

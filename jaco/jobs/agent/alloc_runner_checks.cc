@@ -1,0 +1,182 @@
+// Runs an allocation's health checks. Their states are saved in the record, so
+// that restarting the agent does not take services out of the catalog.
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/agent/alloc_runner.h"
+
+namespace jaco::agent {
+namespace {
+
+// A starting task is checked at least this often, so that it enters service
+// quickly.
+constexpr Duration kStartingInterval = Milliseconds(250);
+// Script checks are more expensive, so they run less often.
+constexpr Duration kStartingScriptInterval = Seconds(1);
+// How long a task counts as starting.
+constexpr Duration kStartingTime = Seconds(60);
+
+int PositionOf(const jobs::Group& group, const std::string& task) {
+  for (int i = 0; i < group.tasks_size(); ++i) {
+    if (group.tasks(i).name() == task) return i;
+  }
+  return -1;
+}
+
+}  // namespace
+
+// Rebuilds the list of checks. An in-place update preserves the checks and
+// their order, but may change the indexes of their services.
+void AllocRunner::ListChecks() {
+  size_t count = 0;
+  for (int i = 0; i < group().services_size(); ++i) {
+    const jobs::Service& service = group().services(i);
+    for (int j = 0; j < service.checks_size(); ++j, ++count) {
+      if (count == watches_.size())
+        watches_.push_back({.due = Now(), .passing_since = Now()});
+      if (record_.checks_size() <= static_cast<int>(count))
+        record_.add_checks();
+      const std::string& task = service.checks(j).task();
+      Watch& watch = watches_[count];
+      watch.service = i;
+      watch.check = j;
+      watch.task = PositionOf(group(), task.empty() ? service.task() : task);
+    }
+  }
+  watches_.resize(count);
+}
+
+const jobs::Check& AllocRunner::CheckOf(const Watch& watch) const {
+  return group().services(watch.service).checks(watch.check);
+}
+
+Instant AllocRunner::RunningSince(const Watch& watch) const {
+  std::optional<Instant> since;
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    if (watch.task >= 0 && watch.task != i) continue;
+    if (!IsRunning(i) || !tasks_[i].followed || tasks_[i].restarts)
+      return Instant::Never();
+    since = std::max(since.value_or(tasks_[i].running_since),
+                     tasks_[i].running_since);
+  }
+  return since.value_or(Instant::Never());
+}
+
+Instant AllocRunner::StepChecks() {
+  Instant next = Instant::Never();
+  for (size_t i = 0; i < watches_.size(); ++i) {
+    const Watch& watch = watches_[i];
+    if (watch.asking || RunningSince(watch) == Instant::Never()) continue;
+    if (watch.due <= Now()) {
+      Ask(i);
+    } else {
+      next = std::min(next, watch.due);
+    }
+  }
+  return next;
+}
+
+void AllocRunner::Ask(size_t position) {
+  Watch& watch = watches_[position];
+  watch.asking = true;
+  const int task = std::max(watch.task, 0);
+  context_.outside.processes->Ask(
+      IdOf(task), WithAllocContext([&](const AllocContext& site) {
+        return ProbeOf(site, group().tasks(task),
+                       group().services(watch.service), CheckOf(watch));
+      }),
+      [this, alive = std::weak_ptr(alive_), position,
+       round = watch.round](const env::ProbeResult& result) {
+        if (alive.expired() || position >= watches_.size()) return;
+        watches_[position].asking = false;
+        if (watches_[position].round == round && !record_.stopping()) {
+          OnAnswer(position, result);
+        }
+        Step();
+      });
+}
+
+void AllocRunner::OnAnswer(size_t position, const env::ProbeResult& result) {
+  Watch& watch = watches_[position];
+  const Instant since = RunningSince(watch);
+  if (since == Instant::Never()) return;
+  const jobs::Check& check = CheckOf(watch);
+  watch.has_passed |= result.passed;
+  Duration pause = Nanoseconds(check.interval_ns());
+  if (!watch.has_passed && Now() - since < kStartingTime) {
+    pause = std::min(pause, check.type() == jobs::CHECK_TYPE_SCRIPT
+                                ? kStartingScriptInterval
+                                : kStartingInterval);
+  }
+  watch.due = Now() + pause;
+  jobs::CheckState& state = *record_.mutable_checks(static_cast<int>(position));
+  const auto status =
+      result.passed ? jobs::CHECK_STATUS_PASSING : jobs::CHECK_STATUS_FAILING;
+  // A check's output may contain a timestamp, so changes in output alone are
+  // reported only occasionally.
+  const std::string output = EventText(result.output);
+  const bool says_more =
+      !result.passed && output != state.output() &&
+      WallMs() - state.unix_ms() >
+          std::min(Now() - since, kStartingTime).milliseconds() / 2;
+  if (state.status() != status || says_more) {
+    state.set_status(status);
+    state.set_output(output);
+    state.set_unix_ms(WallMs());
+    watch.passing_since = Now();
+    Change();
+  }
+  if (result.passed) {
+    watch.failures = 0;
+  } else if (Now() - since >= Nanoseconds(check.restart_grace_ns())) {
+    CountFailure(watch);
+  }
+}
+
+// Counts at most one failure per check interval, even though a starting task is
+// checked more often.
+void AllocRunner::CountFailure(Watch& watch) {
+  const jobs::Check& check = CheckOf(watch);
+  if (check.restart_limit() == 0) return;
+  if (watch.failures > 0 &&
+      Now() - watch.counted_at < Nanoseconds(check.interval_ns()))
+    return;
+  watch.counted_at = Now();
+  if (++watch.failures < check.restart_limit()) return;
+  for (int i = 0; i < record_.tasks_size(); ++i) {
+    if (watch.task >= 0 && watch.task != i) continue;
+    tasks_[i].unhealthy = true;
+    StopForRestart(
+        i, absl::StrCat("healthcheck: check \"", check.name(), "\" unhealthy"));
+  }
+}
+
+void AllocRunner::ResetChecks(int task) {
+  for (size_t i = 0; i < watches_.size(); ++i) {
+    Watch& watch = watches_[i];
+    if (watch.task >= 0 && watch.task != task) continue;
+    ++watch.round;
+    watch.due = Now();
+    watch.failures = 0;
+    watch.has_passed = false;
+    // Keep a failing state visible, because it may explain why the task exited.
+    jobs::CheckState& state = *record_.mutable_checks(static_cast<int>(i));
+    if (state.status() == jobs::CHECK_STATUS_PASSING) state.Clear();
+  }
+}
+
+Instant AllocRunner::PassingSince() const {
+  Instant since = tasks_.front().running_since;
+  for (size_t i = 0; i < watches_.size(); ++i) {
+    if (record_.checks(static_cast<int>(i)).status() !=
+        jobs::CHECK_STATUS_PASSING) {
+      return Instant::Never();
+    }
+    since = std::max(since, watches_[i].passing_since);
+  }
+  return since;
+}
+
+}  // namespace jaco::agent

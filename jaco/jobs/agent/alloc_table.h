@@ -1,0 +1,77 @@
+// Tracks all allocations on one node and what has been reported about them.
+
+#ifndef JACO_JOBS_AGENT_ALLOC_TABLE_H_
+#define JACO_JOBS_AGENT_ALLOC_TABLE_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "jaco/jobs/agent/alloc_runner.h"
+
+namespace jaco::agent {
+
+// Must be used on the event loop thread.
+class AllocTable {
+ public:
+  // `workshop` must outlive this object. `has_news` is called when there is
+  // something to report, and must not call back into this object.
+  AllocTable(const RunnerContext& workshop, absl::AnyInvocable<void()> has_news)
+      : context_(workshop), has_news_(std::move(has_news)) {}
+
+  void Restore(std::vector<AllocationRecord> records);
+
+  // Fills in the poll's marks and whether the node is empty. While a record
+  // cannot be written to disk, also disables the drivers in the poll's facts.
+  void Describe(jobs::Poll* poll) const;
+  // Applies the response to the poll last passed to `Describe`. `asked` is when
+  // that poll was sent.
+  void Take(jobs::Work& work, Instant asked);
+  void AbandonAll();
+
+  // Returns as many pending reports as fit in one call. The result is empty if
+  // the servers are up to date.
+  jobs::Reports NextReports() const;
+  void OnReported(const jobs::Reports& reports);
+
+  // WantedInputs returns the inputs that any allocation needs. OnInputs
+  // notifies the allocations that use one of the `changed` inputs.
+  jobs::InputNames WantedInputs() const;
+  void OnInputs(const jobs::InputNames& changed);
+
+  // Returns the allocation's runner, or null if it is not on this node.
+  AllocRunner* Find(const std::string& id);
+  bool IsEmpty() const;
+  // Returns true if tasks are running that the last response did not list, for
+  // example after the servers restored a backup. No new allocation starts until
+  // those tasks have exited and another response has arrived.
+  bool HasUnlistedTasks() const;
+  // Returns the shortest stop_on_client_after among the unfinished allocations.
+  std::optional<Duration> ShortestLease() const;
+
+ private:
+  struct Entry {
+    std::unique_ptr<AllocRunner> runner;
+    uint64_t revision = 0;
+    bool listed = false;  // True if the last response listed the allocation.
+    bool unreported = false;
+  };
+
+  Entry& Add(const std::string& id);
+  uint64_t NextRevision();
+  void TakeList(jobs::Work& work);
+  void ForgetOldest();
+
+  const RunnerContext& context_;
+  absl::AnyInvocable<void()> has_news_;
+  std::map<std::string, Entry> entries_;  // Keyed by allocation ID.
+  uint32_t revisions_ = 0;
+};
+
+}  // namespace jaco::agent
+
+#endif  // JACO_JOBS_AGENT_ALLOC_TABLE_H_

@@ -1,0 +1,60 @@
+// Tracks the state of one task: records its events, and decides what happens
+// when its process exits. This code does not access processes or clocks.
+
+#ifndef JACO_JOBS_AGENT_TASK_STATE_TRACKER_H_
+#define JACO_JOBS_AGENT_TASK_STATE_TRACKER_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "jaco/base/prng.h"
+#include "jaco/base/time.h"
+#include "jaco/env/processes.h"
+#include "jaco/jobs/agent/record.pb.h"
+
+namespace jaco::agent {
+
+// Returns `text` as valid UTF-8, truncated to the size limit for events.
+std::string EventText(absl::string_view text);
+// Formats a duration, such as "15.8s" or "30m0s".
+std::string DurationText(Duration duration);
+
+class TaskStateTracker {
+ public:
+  // `record` must outlive this object.
+  TaskStateTracker(TaskRecord* record, int64_t now_unix_ms)
+      : record_(*record), now_ms_(now_unix_ms) {}
+
+  jobs::TaskEvent& Note(absl::string_view type, absl::string_view message);
+  void OnRunning();
+  // Marks the task as dead, so that it is not started again.
+  void Die();
+  void Fail(absl::string_view type, absl::string_view message);
+
+  struct Circumstances {
+    bool is_batch = false;
+    bool stopping = false;  // True if the allocation is stopping.
+    // True if the task was stopped because a check failed.
+    bool unhealthy = false;
+  };
+  // Records that the process has exited. Returns the delay until the next
+  // attempt, or nullopt if the task is dead.
+  std::optional<Duration> OnEnd(const env::ProcessEnd& end,
+                                const jobs::RestartPolicy& policy,
+                                Circumstances circumstances, Prng& prng);
+
+ private:
+  void NoteEnd(const env::ProcessEnd& end);
+  std::optional<Duration> ByPolicy(const jobs::RestartPolicy& policy,
+                                   Prng& prng);
+  Duration RestartIn(Duration delay);
+
+  TaskRecord& record_;
+  const int64_t now_ms_;
+};
+
+}  // namespace jaco::agent
+
+#endif  // JACO_JOBS_AGENT_TASK_STATE_TRACKER_H_

@@ -1,0 +1,101 @@
+#include "jaco/jobs/cli/alloc_commands.h"
+
+#include <memory>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/cli/output/command_monitor.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr char kIdHelp[] = "Allocation ID or ID prefix";
+constexpr char kTaskHelp[] = "Select one task (default: all running tasks)";
+
+struct AllocOptions {
+  std::string id;
+  std::string task;
+  std::string signal;
+  bool detach = false;
+};
+
+int StopAllocation(CliSession& session, const AllocOptions& options) {
+  JobClient client(&session);
+  const auto one = client.FindAllocation(options.id);
+  if (!one) return 1;
+  const std::string job = (*one)["JobID"].Text();
+  const auto before = client.Get(PathOf("job", job, "/allocations"));
+  if (!before) return 1;
+  const auto answer =
+      client.Put(PathOf("allocation", (*one)["ID"].Text(), "/stop"), "");
+  if (!answer) return 1;
+  const std::string evaluation = (*answer)["EvalID"].Text();
+  if (options.detach || evaluation.empty()) {
+    return client.Say(Line("Stopping ", AllocationLabel(*one)));
+  }
+  return FollowEvaluation(client, job, evaluation, *before,
+                          WaitScope::kNewAllocations);
+}
+
+// Sends the request without retries, because a retry could restart or signal
+// the task twice.
+int SendErrand(CliSession& session, const AllocOptions& options,
+               absl::string_view errand, const std::string& body,
+               absl::string_view done) {
+  JobClient client(&session);
+  const auto one = client.FindAllocation(options.id);
+  if (!one) return 1;
+  const auto outcome = session.CallLeader(
+      {"PUT", PathOf("client/allocation", (*one)["ID"].Text(), errand), body});
+  if (!client.Read(outcome)) return 1;
+  return client.Say(Line(
+      done, options.task.empty() ? "" : "task \"" + options.task + "\" of ",
+      AllocationLabel(*one)));
+}
+
+int RestartAllocation(CliSession& session, const AllocOptions& options) {
+  return SendErrand(
+      session, options, "/restart",
+      absl::StrCat(R"({"TaskName":)", JsonString(options.task), "}"),
+      "Restarting ");
+}
+
+int SignalAllocation(CliSession& session, const AllocOptions& options) {
+  std::string signal = absl::AsciiStrToUpper(options.signal);
+  if (!absl::StartsWith(signal, "SIG")) signal.insert(0, "SIG");
+  return SendErrand(session, options, "/signal",
+                    absl::StrCat(R"({"Task":)", JsonString(options.task),
+                                 R"(,"Signal":)", JsonString(signal), "}"),
+                    absl::StrCat("Sent ", signal, " to "));
+}
+
+}  // namespace
+
+void AddAllocCommands(CommandLine& line) {
+  const auto options = std::make_shared<AllocOptions>();
+  const auto with = [options](int (*run)(CliSession&, const AllocOptions&)) {
+    return
+        [options, run](CliSession& session) { return run(session, *options); };
+  };
+  line.Add("alloc stop", "Stop an allocation so that the scheduler replaces it",
+           "alloc stop 90fc1dfe", with(StopAllocation))
+      .Required("id", &options->id, kIdHelp)
+      .Flag("--detach", &options->detach, "Do not wait for the replacement");
+  line.Add("alloc restart", "Restart the tasks of an allocation in place",
+           "alloc restart 90fc1dfe", with(RestartAllocation))
+      .Required("id", &options->id, kIdHelp)
+      .Option("task", &options->task, kTaskHelp);
+  line.Add("alloc signal", "Send a signal to the tasks of an allocation",
+           "alloc signal 90fc1dfe --signal SIGHUP", with(SignalAllocation))
+      .Required("id", &options->id, kIdHelp)
+      .Option("task", &options->task, kTaskHelp)
+      .Required("-s,--signal", &options->signal,
+                "Signal to send, such as SIGHUP or HUP");
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,276 @@
+#include "jaco/jobs/cli/compose_commands.h"
+
+#include <boost/json/serialize.hpp>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/cli/io/input_file.h"
+#include "jaco/jobs/cli/output/command_monitor.h"
+#include "jaco/jobs/cli/output/command_plan.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/compose/compose.h"
+#include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr char kUsualOverlay[] = "jaco.yaml";
+
+struct ComposeOptions {
+  std::string overlay;
+  std::string overlay_by_flag;
+  std::string compose;
+  std::string deployment;
+  bool dry_run = false;
+  bool wait = false;
+};
+
+// Reads the compose file and overlay, and prints any warnings.
+std::optional<jobs::ComposedJob> LoadCompose(JobClient& client,
+                                             const std::string& overlay,
+                                             const std::string& compose) {
+  auto composed = jobs::ReadCompose(
+      {overlay, compose, [&](const std::string& path) {
+         return ReadInput(path, jobs::kSubmissionBytesMax, client.world().in);
+       }});
+  if (!composed.ok()) {
+    client.Fail(CodeOf(composed.status()), composed.status().message());
+    return std::nullopt;
+  }
+  for (const std::string& warning : composed->warnings)
+    client.session().Tell(Line("Warning: ", warning));
+  return *std::move(composed);
+}
+
+std::string JobMember(const jobs::Job& job) {
+  return R"("Job":)" + boost::json::serialize(jobs::JobToJson(job));
+}
+
+// Checks that every name belongs to a node. Returns false after printing an
+// error.
+bool KnowsHosts(JobClient& client, std::set<std::string> names) {
+  const auto hosts = names.empty() ? Json() : client.Hosts();
+  if (!hosts) return false;
+  for (const Json& host : hosts->Items()) names.erase(host["Name"].Text());
+  if (names.empty()) return true;
+  client.Fail(ErrorCode::kNodeNotFound,
+              absl::StrCat("the overlay lists the host \"", *names.begin(),
+                           "\", but no node with an agent has that name; `jaco "
+                           "node status` lists them"));
+  return false;
+}
+
+int ShowPlan(JobClient& client, const jobs::Job& job) {
+  const std::string body =
+      absl::StrCat(R"({"Diff":true,)", JobMember(job), "}");
+  const auto plan = client.Put(PathOf("job", job.id(), "/plan"), body);
+  if (!plan) return 1;
+  if (!ChangesAnything(*plan)) return client.Say("No changes\n");
+  const Json unplaced = (*plan)["FailedTGAllocs"];
+  const auto hosts = unplaced.Members().empty() ? Json() : client.Hosts();
+  if (!hosts) return 1;
+  return client.Say(absl::StrCat(
+      FormatDiff((*plan)["Diff"]), "\n", FormatDryRunResult(*plan),
+      WhyUnplaced(unplaced, Json::Parse(body).value_or(Json())["Job"],
+                  *hosts)));
+}
+
+// With --wait, follows the evaluation in `answer`. `before` are the allocations
+// from before the change.
+int Follow(JobClient& client, const ComposeOptions& options,
+           const std::string& id, const Json& answer, const Json& before) {
+  const std::string evaluation = answer["EvalID"].Text();
+  if (!options.wait || evaluation.empty()) return 0;
+  return FollowEvaluation(client, id, evaluation, before, WaitScope::kOutcome);
+}
+
+std::optional<Json> AllocationsBefore(JobClient& client,
+                                      const ComposeOptions& options,
+                                      const std::string& id) {
+  return options.wait ? client.GetIfAny(PathOf("job", id, "/allocations"))
+                      : Json();
+}
+
+int RegisterCompose(JobClient& client, const ComposeOptions& options,
+                    const jobs::Job& job, const Json& was) {
+  const auto before = AllocationsBefore(client, options, job.id());
+  if (!before) return 1;
+  const auto answer =
+      client.Put("/v1/jobs", absl::StrCat("{", JobMember(job), "}"));
+  const auto is = answer ? client.Get(PathOf("job", job.id())) : std::nullopt;
+  if (!is) return 1;
+  const bool same = !was.IsNull() && was["JobModifyIndex"].Number() ==
+                                         (*is)["JobModifyIndex"].Number();
+  if (client.Say(
+          same ? Line("No changes")
+               : Line("Applied revision: ", RevisionOf((*is)["Version"]))) != 0)
+    return 1;
+  return Follow(client, options, job.id(), *answer, *before);
+}
+
+int Apply(JobClient& client, const ComposeOptions& options) {
+  if (options.dry_run && options.wait) {
+    return client.Fail(ErrorCode::kValidationFailed,
+                       "give either --dry-run or --wait");
+  }
+  const auto composed = LoadCompose(
+      client, options.overlay.empty() ? kUsualOverlay : options.overlay,
+      options.compose);
+  if (!composed) return 1;
+  const jobs::Job& job = composed->job;
+  const auto was = client.GetIfAny(PathOf("job", job.id()));
+  if (!was || !KnowsHosts(client, composed->hosts)) return 1;
+  if (!was->IsNull() && !IsComposed(*was)) {
+    return client.Fail(ErrorCode::kConflict,
+                       absl::StrCat("there is a job \"", job.id(),
+                                    "\" that was not created from a compose "
+                                    "file; give the deployment another name"));
+  }
+  if (!was->IsNull() && (*was)["Type"].Text() != jobs::TypeName(job.type())) {
+    return client.Fail(ErrorCode::kConflict,
+                       absl::StrCat("a deployment cannot switch between global "
+                                    "and replicated; run `jaco delete ",
+                                    job.id(), "` first"));
+  }
+  return options.dry_run ? ShowPlan(client, job)
+                         : RegisterCompose(client, options, job, *was);
+}
+
+int Validate(JobClient& client, const ComposeOptions& options) {
+  if (!options.overlay.empty() && !options.overlay_by_flag.empty()) {
+    return client.Fail(
+        ErrorCode::kValidationFailed,
+        "give the overlay either as an argument or with --jaco, not both");
+  }
+  const std::string overlay = options.overlay + options.overlay_by_flag;
+  const bool unnamed = overlay.empty() && options.compose.empty();
+  const auto composed =
+      LoadCompose(client, unnamed ? kUsualOverlay : overlay, options.compose);
+  if (!composed) return 1;
+  if (!client.wants_table())
+    return client.session().PrintBody(
+        absl::StrCat("{", JobMember(composed->job), "}"));
+  return client.Say(
+      Line("Valid: ", Counted(composed->job.groups_size(), "service")));
+}
+
+// Returns the version to roll back to: the newest stable version that differs
+// from the current one, or else the newest that differs. `versions` starts with
+// the current version.
+std::optional<Json> RollbackTarget(const std::vector<Json>& versions) {
+  std::optional<Json> newest;
+  for (const Json& one : versions) {
+    // Stopping a job also creates a version, but it is not a rollback target.
+    if (one["Stop"].IsTrue() || !IsComposed(one)) continue;
+    if (!versions[0]["Stop"].IsTrue() &&
+        one["TaskGroups"].Serialize() == versions[0]["TaskGroups"].Serialize())
+      continue;
+    if (one["Stable"].IsTrue()) return one;
+    if (!newest) newest = one;
+  }
+  return newest;
+}
+
+int RollBack(JobClient& client, const ComposeOptions& options) {
+  const std::string& id = options.deployment;
+  const auto history = FindComposed(client, id)
+                           ? client.Get(PathOf("job", id, "/versions"))
+                           : std::nullopt;
+  const auto before =
+      history ? AllocationsBefore(client, options, id) : std::nullopt;
+  if (!before) return 1;
+  const std::vector<Json> versions = (*history)["Versions"].Items();
+  const std::optional<Json> previous = RollbackTarget(versions);
+  if (!previous) {
+    return client.Fail(
+        ErrorCode::kConflict,
+        absl::StrCat("deployment \"", id, "\" has no previous revision"));
+  }
+  const Json version = (*previous)["Version"];
+  // Versions of a global deployment are never marked stable, so do not warn.
+  if (!(*previous)["Stable"].IsTrue() && !IsOnEveryHost(*previous)) {
+    client.session().Tell(Line("Warning: revision ", RevisionOf(version),
+                               " was never healthy, but there is no healthy "
+                               "revision to roll back to"));
+  }
+  const auto answer = client.PutOnce(
+      PathOf("job", id, "/revert"),
+      absl::StrCat(R"({"JobID":)", JsonString(id), R"(,"JobVersion":)",
+                   version.Number(), R"(,"EnforcePriorVersion":)",
+                   versions[0]["Version"].Number(), "}"));
+  if (!answer ||
+      client.Say(Line("Rolled back to revision: ", RevisionOf(version))) != 0)
+    return 1;
+  return Follow(client, options, id, *answer, *before);
+}
+
+int Delete(JobClient& client, const ComposeOptions& options) {
+  const std::string& id = options.deployment;
+  const auto remove = [&](absl::string_view query) {
+    return client.Read(client.Repeat({"DELETE", PathOf("job", id, query)}));
+  };
+  if (!FindComposed(client, id)) return 1;
+  if (options.wait && (!remove("") || FollowStop(client, id) != 0)) return 1;
+  return remove("?purge=true") ? client.Say(Line("Deleted deployment: ", id))
+                               : 1;
+}
+
+}  // namespace
+
+bool IsComposed(const Json& job) {
+  return !job["Meta"][jobs::kComposeMeta].IsNull();
+}
+
+std::optional<Json> FindComposed(JobClient& client, const std::string& name) {
+  auto job = name.empty() ? Json() : client.GetIfAny(PathOf("job", name));
+  if (!job || IsComposed(*job)) return job;
+  client.Fail(ErrorCode::kNotFound,
+              absl::StrCat("there is no deployment \"", name, "\"; ",
+                           job->IsNull()
+                               ? "`jaco status` lists them"
+                               : "the job with that name was not created from "
+                                 "a compose file; manage it with `jaco job`"));
+  return std::nullopt;
+}
+
+void AddComposeCommands(CommandLine& line) {
+  const auto options = std::make_shared<ComposeOptions>();
+  const char* const compose_help =
+      "Path of the compose file (default: compose.yml next to the overlay)";
+  const char* const wait_help = "Wait until the replicas are healthy";
+  line.Add("apply", "Deploy a compose file, or update its deployment",
+           "apply jaco.yaml", WithClient(options, Apply))
+      .Option("overlay", &options->overlay,
+              "Path of the overlay (default: jaco.yaml)")
+      .Option("--compose", &options->compose, compose_help)
+      .Flag("--dry-run", &options->dry_run, "Only show what would change")
+      .Flag("--wait", &options->wait, wait_help);
+  line.Add("validate", "Check a compose file and its overlay, without a server",
+           "validate jaco.yaml", WithClient(options, Validate))
+      .Option(
+          "overlay", &options->overlay,
+          "Path of the overlay (default: jaco.yaml, unless --compose is given)")
+      .Option("--jaco", &options->overlay_by_flag,
+              "Give the overlay as an option instead of an argument")
+      .Option("--compose", &options->compose, compose_help)
+      .Output()
+      .ThisHost();
+  AddComposeViewCommands(line);
+  line.Add("rollback",
+           "Roll a compose deployment back to its last healthy revision",
+           "rollback shop", WithClient(options, RollBack))
+      .Required("deployment", &options->deployment, "Deployment name")
+      .Flag("--wait", &options->wait, wait_help);
+  line.Add("delete", "Stop and delete a compose deployment", "delete shop",
+           WithClient(options, Delete))
+      .Required("deployment", &options->deployment, "Deployment name")
+      .Flag("--wait", &options->wait, "Wait until the replicas have stopped");
+}
+
+}  // namespace jaco::cmd

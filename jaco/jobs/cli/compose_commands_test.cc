@@ -1,0 +1,167 @@
+#include <fstream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "jaco/cmd/client/testing/command_testing.h"
+
+namespace jaco::cmd {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::StartsWith;
+
+class ComposeCommandsTest : public JobCliTest {
+ protected:
+  static constexpr char kJob[] = "GET /v1/job/web";
+  static constexpr char kMissing[] = "!not_found job not found";
+
+  ComposeCommandsTest() {
+    std::ofstream(overlay_) << "deployment: web";
+    std::ofstream(root_ + "/compose.yaml") << "services: {g: {image: i}}";
+    On(kJob, {Composed(1)});
+    On("PUT /v1/jobs", {"{'EvalID':'e'}"});
+  }
+
+  static std::string Composed(int version, absl::string_view more = "") {
+    return absl::StrCat(
+        "{'ID':'web','Type':'service','Meta':{'jaco.compose':'true'},"
+        "'TaskGroups':[{'Name':'g'},{'Name':'h'}],'JobModifyIndex':",
+        10 + version, ",'Version':", version, more, "}");
+  }
+  static std::string Replica(absl::string_view id, int slot,
+                             absl::string_view status) {
+    return Alloc(id, slot, slot + 1, status,
+                 "'JobVersion':1,'TaskStates':{'g':{'Restarts':2}}");
+  }
+  void OnLog(absl::string_view id, absl::string_view stream,
+             absl::string_view data) {
+    On(absl::StrCat("GET /v1/client/fs/logs/", id, "?task=g&type=", stream,
+                    "&origin=start&offset=0"),
+       {absl::StrCat("{'Offset':", data.size(), ",'Data':'",
+                     absl::Base64Escape(data), "'}")});
+  }
+
+  const std::string overlay_ = root_ + "/jaco.yaml";
+};
+
+TEST_F(ComposeCommandsTest, ApplySaysTheRevision) {
+  On(kJob, {kMissing, Composed(0)});
+  EXPECT_EQ(Run({"apply", overlay_}), 0) << err_.str();
+  EXPECT_EQ(out_.str(), "Applied revision: 1\n");
+  EXPECT_THAT(Sent("PUT /v1/jobs"), ElementsAre(HasSubstr(R"("image":"i")")));
+  EXPECT_EQ(Run({"apply", overlay_}), 0);
+  EXPECT_EQ(out_.str(), "No changes\n");
+}
+
+TEST_F(ComposeCommandsTest, OtherJobsAreLeftAlone) {
+  On(kJob, {kWeb});
+  EXPECT_EQ(Run({"apply", overlay_}), 1);
+  EXPECT_THAT(err_.str(), StartsWith("Error: conflict: there is a job"));
+  for (const char* command : {"delete", "rollback", "status", "logs"}) {
+    EXPECT_EQ(Run({command, "web"}), 1);
+    EXPECT_THAT(err_.str(), HasSubstr("was not created from a compose file"));
+  }
+  EXPECT_THAT(Sent("PUT /v1/jobs"), IsEmpty());
+}
+
+TEST_F(ComposeCommandsTest, AnUnknownHostChangesNothing) {
+  std::ofstream(overlay_) << "deployment: web\nservices: [{name: g, placement: "
+                             "hosts, hosts: [node-1, node-9]}]";
+  On(kHosts, {List({Host(1)})});
+  EXPECT_EQ(Run({"apply", overlay_}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("lists the host \"node-9\", but no node"));
+  EXPECT_THAT(Sent("PUT /v1/jobs"), IsEmpty());
+}
+
+TEST_F(ComposeCommandsTest, ValidateNeedsNoOverlay) {
+  EXPECT_EQ(Run({"validate", "--compose", root_ + "/compose.yaml"}), 0);
+  EXPECT_EQ(out_.str(), "Valid: 1 service\n");
+  EXPECT_EQ(Run({"validate", "--compose", overlay_}), 1);
+  EXPECT_THAT(err_.str(),
+              HasSubstr("jaco.yaml:1: a compose file needs the key services"));
+}
+
+TEST_F(ComposeCommandsTest, ValidateTakesTheOverlayAsApplyDoes) {
+  EXPECT_EQ(Run({"validate", overlay_}), 0) << err_.str();
+  EXPECT_EQ(Run({"validate", "--jaco", overlay_}), 0) << err_.str();
+  EXPECT_EQ(Run({"validate", overlay_, "--jaco", overlay_}), 1);
+}
+
+TEST_F(ComposeCommandsTest, RollbackSeeksAnotherRevisionThatWasHealthy) {
+  const auto roll_back = [&](const std::vector<std::string>& all) {
+    On("GET /v1/job/web/versions",
+       {absl::StrCat("{'Versions':", List(all), "}")});
+    return Run({"rollback", "web"});
+  };
+  const std::string other = ",'TaskGroups':[]", stable = ",'Stable':true";
+  On("PUT /v1/job/web/revert", {"{}"});
+  EXPECT_EQ(roll_back({Composed(4), Composed(3, other), Composed(2, stable),
+                       Composed(1, other + stable + ",'Stop':true"),
+                       Composed(0, other + stable)}),
+            0);
+  EXPECT_EQ(out_.str(), "Rolled back to revision: 1\n");
+  EXPECT_EQ(err_.str(), "");
+  EXPECT_EQ(roll_back({Composed(0)}), 1);
+  EXPECT_THAT(err_.str(), HasSubstr("has no previous revision"));
+  EXPECT_THAT(
+      Sent("PUT /v1/job/web/revert"),
+      ElementsAre(R"({"JobID":"web","JobVersion":0,"EnforcePriorVersion":4})"));
+  EXPECT_EQ(roll_back({Composed(2), Composed(1, other), Composed(0, other)}),
+            0);
+  EXPECT_THAT(err_.str(), HasSubstr("revision 2 was never healthy"));
+}
+
+TEST_F(ComposeCommandsTest, StatusHasTheCheckThatFails) {
+  On("GET /v1/jobs?meta=true&prefix=", {List({Composed(1)})});
+  On(kJob,
+     {Composed(1,
+               ",'TaskGroups':[{'Services':[{'Name':'g','Checks':[{}]}]}]")});
+  On(kAllocs, {List({Replica("a1", 0, "running")})});
+  On(kEvals, {"[]"});
+  On("GET /v1/service/g", {"[{'AllocID':'a1','Checks':[{'Check':'c','Status':'"
+                           "failure','Output':'no'}]}]"});
+  EXPECT_EQ(Run({"status"}), 0) << err_.str();
+  EXPECT_THAT(out_.str(), HasSubstr("node-1: check \"c\" fails: no\n"));
+}
+
+TEST_F(ComposeCommandsTest, AWatchShowsEachChangeOnce) {
+  const std::string jobs = List({Composed(1), "{'ID':'other'}"});
+  On("GET /v1/jobs?meta=true&prefix=",
+     {jobs, jobs, "[]", "!permission_denied no more"});
+  On(kAllocs, {List({Replica("a1", 0, "running")})});
+  On(kEvals, {"[]"});
+  EXPECT_EQ(Run({"status", "-w"}), 1);
+  EXPECT_EQ(out_.str(), R"(Deployments
+DEPLOYMENT  REVISION  STATUS
+web         2         active
+
+Replicas
+REPLICA  ALLOCATION  HOST    REVISION  STATE    HEALTH  RESTARTS
+web-g-0  a1          node-1  2         running  -       2
+---
+No deployments
+)");
+}
+
+TEST_F(ComposeCommandsTest, LogsHaveBothStreamsOfTheService) {
+  On(kAllocs,
+     {List({Replica("a1", 0, "running"), Replica("a2", 1, "running")})});
+  OnLog("a1", "stdout", "one\ntwo");
+  OnLog("a1", "stderr", "oops\n");
+  EXPECT_EQ(Run({"logs", "web/g"}), 1);
+  EXPECT_EQ(
+      out_.str(),
+      "[web-g-0@node-1] one\n[web-g-0@node-1] two\n[web-g-0@node-1] oops\n");
+  EXPECT_THAT(err_.str(), StartsWith("Warning: no log of web.g[1]"));
+  EXPECT_EQ(Run({"logs", "web/h"}), 0);
+  EXPECT_EQ(out_.str(), "");
+  EXPECT_EQ(Run({"logs", "web/x"}), 1);
+  EXPECT_THAT(err_.str(),
+              HasSubstr("there is no service \"x\"; the services are: g, h"));
+}
+
+}  // namespace
+}  // namespace jaco::cmd

@@ -1,0 +1,303 @@
+// Implements `jaco status` and `jaco logs`.
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "absl/time/clock.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/cli/io/interruption.h"
+#include "jaco/jobs/cli/compose_commands.h"
+#include "jaco/jobs/cli/output/command_log.h"
+#include "jaco/jobs/cli/output/command_tables.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/net/api/query.h"
+
+namespace jaco::cmd {
+namespace {
+
+struct ViewOptions {
+  std::string target;  // DEPLOYMENT or DEPLOYMENT/SERVICE.
+  bool follow = false;
+  std::optional<uint64_t> tail;
+
+  std::string deployment() const { return target.substr(0, target.find('/')); }
+  std::string service() const {
+    return std::string(
+        absl::StripPrefix(target.substr(deployment().size()), "/"));
+  }
+  bool Covers(const Json& allocation) const {
+    return service().empty() || allocation["TaskGroup"].Text() == service();
+  }
+};
+
+std::optional<Json> FindTarget(JobClient& client, const ViewOptions& options) {
+  auto job = FindComposed(client, options.deployment());
+  if (!job || options.service().empty() ||
+      !GroupOf(*job, options.service()).IsNull())
+    return job;
+  std::vector<std::string> names;
+  for (const Json& group : (*job)["TaskGroups"].Items())
+    names.push_back(group["Name"].Text());
+  client.Fail(
+      ErrorCode::kNotFound,
+      absl::StrCat("there is no service \"", options.service(),
+                   "\"; the services are: ", absl::StrJoin(names, ", ")));
+  return std::nullopt;
+}
+
+// Returns a name such as "shop-web-0". A global service uses the node's name
+// instead of the number.
+std::string ReplicaName(const Json& job, const Json& allocation) {
+  const std::string name = allocation["Name"].Text();
+  const std::string slot = name.substr(name.rfind('[') + 1);
+  return absl::StrCat(job["ID"].Text(), "-", allocation["TaskGroup"].Text(),
+                      "-",
+                      IsOnEveryHost(job) ? allocation["NodeName"].Text()
+                                         : slot.substr(0, slot.find(']')));
+}
+
+// Returns the newest allocation of each replica, except those that were told to
+// stop and have finished.
+std::vector<Json> ReplicasOf(const Json& allocations,
+                             const ViewOptions& options) {
+  std::vector<Json> replicas = NewestOfEachName(allocations);
+  std::erase_if(replicas, [&](const Json& one) {
+    return !options.Covers(one) || (HasEnded(one) && !IsWanted(one));
+  });
+  return replicas;
+}
+
+std::optional<std::vector<JobStatusView>> PicturesOf(
+    JobClient& client, const ViewOptions& options) {
+  const auto stubs = client.Get("/v1/jobs?meta=true&prefix=" +
+                                net::PercentEncode(options.deployment()));
+  if (!stubs) return std::nullopt;
+  std::vector<JobStatusView> pictures;
+  for (const Json& stub : stubs->Items()) {
+    const std::string id = stub["ID"].Text();
+    if (!IsComposed(stub) ||
+        (!options.target.empty() && id != options.deployment()))
+      continue;
+    const auto job = client.GetIfAny(PathOf("job", id));
+    if (job && job->IsNull()) continue;
+    const auto picture = job ? FetchJobStatusView(client, *job) : std::nullopt;
+    if (!picture) return std::nullopt;
+    pictures.push_back(*picture);
+  }
+  return pictures;
+}
+
+std::string StateOf(const JobStatusView& picture) {
+  const std::string update = picture.deployment["Status"].Text();
+  if (picture.job["Stop"].IsTrue()) return "stopped";
+  if (HasFailedDeployment(picture)) return "failed";
+  if (update == "paused") return update;
+  if (!UnplacedOf(picture.evaluations).Members().empty()) return "pending";
+  if (update == "running") return "updating";
+  return FailingOf(picture.job, picture.allocations).empty() ? "active"
+                                                             : "degraded";
+}
+
+std::string FormatTables(const std::vector<JobStatusView>& pictures,
+                         const ViewOptions& options) {
+  if (pictures.empty()) return "No deployments\n";
+  Rows deployments = {{"DEPLOYMENT", "REVISION", "STATUS"}};
+  Rows replicas = {{"REPLICA", "ALLOCATION", "HOST", "REVISION", "STATE",
+                    "HEALTH", "RESTARTS"}};
+  for (const JobStatusView& picture : pictures) {
+    deployments.push_back({picture.job["ID"].Text(),
+                           absl::StrCat(RevisionOf(picture.job["Version"])),
+                           StateOf(picture)});
+    for (const Json& one : ReplicasOf(picture.allocations, options)) {
+      replicas.push_back(
+          {ReplicaName(picture.job, one), ShortId(one["ID"]),
+           one["NodeName"].Text(), absl::StrCat(RevisionOf(one["JobVersion"])),
+           IsWanted(one) ? one["ClientStatus"].Text() : "stopping",
+           HealthOf(one),
+           absl::StrCat(one["TaskStates"][one["TaskGroup"].Text()]["Restarts"]
+                            .Number())});
+    }
+  }
+  return absl::StrCat(
+      "Deployments\n", Columns(deployments),
+      Section("Replicas", replicas.size() == 1 ? "" : Columns(replicas)));
+}
+
+// Returns the problems of each job, or nullopt after an error.
+std::optional<std::string> FormatTroubles(
+    JobClient& client, const std::vector<JobStatusView>& pictures) {
+  std::string text;
+  for (const JobStatusView& picture : pictures) {
+    const auto checks = FailingChecksOf(client, picture);
+    if (!checks) return std::nullopt;
+    text += Section("Problems of " + picture.job["ID"].Text(),
+                    *checks + DescribeProblemsOf(picture, absl::Now()));
+  }
+  return text;
+}
+
+std::string JsonOfPictures(const std::vector<JobStatusView>& pictures,
+                           const ViewOptions& options) {
+  std::vector<std::string> items;
+  for (const JobStatusView& picture : pictures) {
+    std::vector<std::string> replicas;
+    for (const Json& one : ReplicasOf(picture.allocations, options))
+      replicas.push_back(one.Serialize());
+    items.push_back(absl::StrCat(
+        R"({"Name":)", picture.job["ID"].Serialize(), R"(,"Revision":)",
+        RevisionOf(picture.job["Version"]), R"(,"Status":)",
+        JsonString(StateOf(picture)), R"(,"Allocations":[)",
+        absl::StrJoin(replicas, ","), "]}"));
+  }
+  return absl::StrCat("[", absl::StrJoin(items, ","), "]");
+}
+
+int ShowStatus(JobClient& client, const ViewOptions& options) {
+  if (!options.target.empty() && !FindTarget(client, options)) return 1;
+  if (options.follow) EndWellWhenInterrupted();
+  for (std::string shown;; absl::SleepFor(client.world().follow_every)) {
+    const auto pictures = PicturesOf(client, options);
+    if (!pictures) return 1;
+    const std::string tables = FormatTables(*pictures, options);
+    if (tables == shown) continue;
+    const bool first = std::exchange(shown, tables).empty();
+    const auto troubles = FormatTroubles(client, *pictures);
+    if (!troubles) return 1;
+    const int code =
+        client.wants_table()
+            ? client.Say(absl::StrCat(first ? "" : "---\n", tables, *troubles))
+            : client.session().PrintBody(JsonOfPictures(*pictures, options));
+    if (code != 0 || !options.follow) return code;
+  }
+}
+
+// Prints stdout and stderr of every replica as replicas start and stop.
+class ReplicaLogs {
+ public:
+  ReplicaLogs(JobClient* client, const ViewOptions* options)
+      : client_(client), options_(options) {}
+
+  // Prints new output from all logs.
+  void Round(const Json& job, const Json& allocations) {
+    if (!std::exchange(begun_, true)) {
+      for (const Json& one : ReplicasOf(allocations, *options_))
+        Open(job, one, options_->tail);
+      for (const Json& one : allocations.Items()) {
+        if (HasEnded(one)) seen_.insert(one["ID"].Text());
+      }
+    }
+    for (const Json& one : InOrder(allocations)) {
+      Open(job, one, std::nullopt);
+      const auto logs = open_.find(one["ID"].Text());
+      if (logs == open_.end()) continue;
+      const bool last = !options_->follow || HasEnded(one);
+      Print(one, last, logs->second);
+      if (last) open_.erase(logs);
+    }
+  }
+
+  bool found() const { return found_; }
+  bool failed() const { return failed_; }
+
+ private:
+  void Open(const Json& job, const Json& one, std::optional<uint64_t> tail) {
+    const std::string id = one["ID"].Text();
+    const std::string task = one["TaskGroup"].Text();
+    if (!options_->Covers(one) || one["TaskStates"][task].IsNull() ||
+        !seen_.insert(id).second)
+      return;
+    const std::string label = ShowBytes(absl::StrCat(
+        "[", ReplicaName(job, one), "@", one["NodeName"].Text(), "] "));
+    for (const bool is_stderr : {false, true})
+      open_[id].emplace_back(id, task, TaskLog::Options{is_stderr, tail},
+                             label);
+    found_ = true;
+  }
+
+  void Print(const Json& one, bool last, std::vector<TaskLog>& logs) {
+    // Skip an unresponsive node for a while, because each request to it takes
+    // seconds to time out.
+    absl::Time& silent_until =
+        silences_.try_emplace(one["NodeID"].Text(), absl::InfinitePast())
+            .first->second;
+    for (TaskLog& log : logs) {
+      const bool asked = absl::Now() >= silent_until;
+      const auto outcome = asked ? log.Print(*client_) : CliSession::Outcome();
+      if (last) log.Finish(*client_);
+      if (asked && !outcome.error) continue;
+      if (HasCode(outcome, ErrorCode::kPeerUnreachable))
+        silent_until = absl::Now() + client_->world().retry_for;
+      failed_ = failed_ || last;
+      if (!told_.insert(one["ID"].Text()).second) continue;
+      client_->session().Tell(
+          Line("Warning: no log of ", AllocationLabel(one), ": ",
+               asked ? outcome.error->message : "its node is not responding",
+               last ? "" : ", retrying"));
+    }
+  }
+
+  JobClient* const client_;
+  const ViewOptions* const options_;
+  std::map<std::string, std::vector<TaskLog>> open_;  // Keyed by allocation ID.
+  std::set<std::string> seen_, told_;
+  std::map<std::string, absl::Time> silences_;  // Keyed by node ID.
+  bool begun_ = false;
+  bool found_ = false;
+  bool failed_ = false;
+};
+
+int PrintLogs(JobClient& client, const ViewOptions& options) {
+  const auto job = FindTarget(client, options);
+  if (!job) return 1;
+  if (options.follow) EndWellWhenInterrupted();
+  const std::string id = options.deployment();
+  ReplicaLogs logs(&client, &options);
+  for (;; absl::SleepFor(client.world().follow_every / 2)) {
+    const auto allocations = client.GetIfAny(PathOf("job", id, "/allocations"));
+    if (!allocations) return 1;
+    logs.Round(*job, *allocations);
+    if (!options.follow || !client.world().out->good()) break;
+    if (!std::ranges::all_of(allocations->Items(), HasEnded)) continue;
+    const auto still = client.GetIfAny(PathOf("job", id));
+    if (!still) return 1;
+    if (still->IsNull()) break;
+  }
+  if (!logs.found()) {
+    client.session().Tell(
+        Line("No replica has started; `jaco status ", id, "` says why."));
+  }
+  return logs.failed() ? 1 : 0;
+}
+
+}  // namespace
+
+void AddComposeViewCommands(CommandLine& line) {
+  const auto options = std::make_shared<ViewOptions>();
+  line.Add("status", "Show the status of compose deployments",
+           "status shop/web", WithClient(options, ShowStatus))
+      .Option("deployment", &options->target,
+              "Show only this DEPLOYMENT or DEPLOYMENT/SERVICE")
+      .Flag("-w,--watch", &options->follow,
+            "Print the status again after each change")
+      .Output();
+  line.Add("logs", "Print the logs of a compose service",
+           "logs shop/web --follow", WithClient(options, PrintLogs))
+      .Required("service", &options->target,
+                "DEPLOYMENT/SERVICE, or DEPLOYMENT for all of its services")
+      .Flag("-f,--follow", &options->follow,
+            "Follow the logs until the deployment is deleted")
+      .Option("-n,--tail", &options->tail,
+              "Start with this many lines from the end of each log");
+}
+
+}  // namespace jaco::cmd

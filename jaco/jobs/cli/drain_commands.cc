@@ -1,0 +1,291 @@
+#include "jaco/jobs/cli/drain_commands.h"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/cli/io/time_argument.h"
+#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr char kNodeHelp[] = "Node name or ID prefix";
+// The maximum number of jobs whose problems a drain reports.
+constexpr size_t kDrainedJobsMax = 20;
+
+struct HostOptions {
+  std::string node;
+  bool enable = false;
+  bool disable = false;
+  std::optional<std::string> deadline;
+  bool no_deadline = false;
+  bool force = false;
+  bool ignore_system = false;
+  bool detach = false;
+};
+
+// Returns the deadline in nanoseconds. As in the API, 0 means no deadline and
+// -1 means immediately.
+absl::StatusOr<int64_t> DeadlineOf(const HostOptions& options) {
+  const int given = options.deadline.has_value() + options.no_deadline +
+                    options.force + options.disable;
+  if (given > 1 || (options.enable && options.disable)) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "give only one of --deadline, --no-deadline, --force and "
+                     "--disable, and do not combine --disable with --enable");
+  }
+  if (options.ignore_system && options.disable) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "give either --ignore-system or --disable");
+  }
+  if (options.no_deadline) return 0;
+  if (options.force) return -1;
+  const std::string text = options.deadline.value_or("1h");
+  absl::Duration time;
+  if (!absl::ParseDuration(TimeForServer(text), &time) ||
+      time < absl::Nanoseconds(1) || time == absl::InfiniteDuration()) {
+    return MakeError(
+        ErrorCode::kValidationFailed,
+        absl::StrCat("--deadline \"", text,
+                     "\" is not a positive duration such as 10m or 1h"));
+  }
+  return absl::ToInt64Nanoseconds(time);
+}
+
+// Returns lines about a service's allocations that keep others of their group
+// from leaving the node. A permanently failed allocation does not block the
+// drain.
+std::string HoldUpsOf(const JobStatusView& picture,
+                      const std::string& host_id) {
+  if (IsBatch(picture.job) || IsOnEveryHost(picture.job)) return "";
+  const std::vector<Json> all = NewestOfEachName(picture.allocations);
+  const auto stays = [&](const Json& one) {
+    return one["NodeID"].Text() == host_id && IsWanted(one) && !HasEnded(one);
+  };
+  std::set<std::string> groups;
+  for (const Json& one : all) {
+    if (stays(one)) groups.insert(one["TaskGroup"].Text());
+  }
+  std::vector<std::string> lines;
+  for (const Json& one : all) {
+    if (!groups.contains(one["TaskGroup"].Text()) || stays(one) ||
+        !IsWanted(one) || IsHealthy(one) ||
+        (HasEnded(one) && one["FollowupEvalID"].Text().empty())) {
+      continue;
+    }
+    const std::string why = WhyItFails(one);
+    lines.push_back(Line("The drain waits for ", AllocationLabel(one),
+                         HasEnded(one)
+                             ? ", which has failed and is yet to be replaced"
+                             : ", which is not healthy yet",
+                         why.empty() ? "" : ": ", why));
+  }
+  return FirstLines(lines);
+}
+
+// Prints the progress of a drain without repeating messages.
+class DrainReport {
+ public:
+  DrainReport(JobClient* client, std::string host_id)
+      : client_(client), host_id_(std::move(host_id)) {}
+
+  // Prints status changes. Returns true if any allocation that must leave has
+  // not finished.
+  bool Tell(const Json& allocations, bool ignore_system) {
+    bool busy = false;
+    for (const Json& one : InOrder(allocations)) {
+      const std::string id = one["ID"].Text();
+      if (HasEnded(one) && !told_.contains(id)) continue;
+      if (ignore_system && IsOnEveryHost(one["Job"]) && IsWanted(one)) continue;
+      busy = busy || !HasEnded(one);
+      if (jobs_.size() < kDrainedJobsMax) jobs_.insert(one["JobID"].Text());
+      TellOnce(id, Line(AllocationLabel(one), NewsOf(one)));
+    }
+    return busy;
+  }
+
+  void TellDeadline(const Json& drain) {
+    if (drain["Deadline"].Nanoseconds() < 0) return;
+    TellOnce("deadline",
+             drain["Deadline"].Nanoseconds() == 0
+                 ? Line("There is no deadline: allocations that cannot move "
+                        "will stay.")
+                 : Line("The deadline is ", Moment(drain["ForceDeadline"]),
+                        ": any remaining allocations will be stopped then."));
+  }
+
+  // Prints what delays the drain. At the `end`, repeats unplaced replacements,
+  // because their jobs are then short of allocations. Returns false after
+  // printing an error.
+  bool TellHoldUps(bool end) {
+    for (const std::string& id : jobs_) {
+      const auto job = client_->GetIfAny(PathOf("job", id));
+      if (!job) return false;
+      if (job->IsNull()) continue;
+      const auto picture = FetchJobStatusView(*client_, *job);
+      if (!picture) return false;
+      const std::string why =
+          WhyUnplaced(UnplacedOf(picture->evaluations), *job, picture->hosts) +
+          HoldUpsOf(*picture, host_id_);
+      if (end) told_.erase("job " + id);
+      if (!why.empty()) TellOnce("job " + id, Line("Job \"", id, "\":") + why);
+    }
+    return true;
+  }
+
+ private:
+  static absl::string_view NewsOf(const Json& one) {
+    if (HasEnded(one)) return " has stopped";
+    if (!IsWanted(one)) return " is stopping";
+    if (IsOnEveryHost(one["Job"])) return " stays until the others have gone";
+    return IsBatch(one["Job"]) ? " may finish its work until the deadline"
+                               : " waits for its turn to move";
+  }
+
+  void TellOnce(const std::string& about, const std::string& text) {
+    if (std::exchange(told_[about], text) != text) client_->Say(text);
+  }
+
+  JobClient* const client_;
+  const std::string host_id_;
+  std::map<std::string, std::string> told_;
+  std::set<std::string> jobs_;
+};
+
+int FollowDrain(JobClient& client, const std::string& id,
+                const std::string& name, bool ignore_system) {
+  DrainReport report(&client, id);
+  absl::Duration next_look = client.world().follow_every;
+  for (PollBackoff pace(client.world());; pace.Pause()) {
+    const auto host = client.Get(PathOf("node", id));
+    if (!host) return 1;
+    const auto all = client.Get(PathOf("node", id, "/allocations"));
+    if (!all) return 1;
+    const bool draining = !(*host)["DrainStrategy"].IsNull();
+    if (!draining && (*host)["LastDrain"]["Status"].Text() == "canceled") {
+      return client.Fail(ErrorCode::kConflict,
+                         absl::StrCat("the drain of ", name, " was canceled"));
+    }
+    const bool busy = report.Tell(*all, ignore_system);
+    if (busy && draining) report.TellDeadline((*host)["DrainStrategy"]);
+    const bool done = !busy && !draining;
+    if (done || pace.waited() > next_look) {
+      if (!report.TellHoldUps(done)) return 1;
+      next_look = pace.waited() + client.world().retry_for;
+    }
+    if (!done) continue;
+    return client.Say(Line("Drained node ", name, ". `jaco node eligibility ",
+                           name, " --enable` makes it eligible again."));
+  }
+}
+
+int Drain(CliSession& session, const HostOptions& options) {
+  JobClient client(&session);
+  const auto deadline = DeadlineOf(options);
+  if (!deadline.ok()) {
+    return client.Fail(CodeOf(deadline.status()), deadline.status().message());
+  }
+  const auto host = client.FindHost(options.node);
+  if (!host) return 1;
+  const std::string id = (*host)["ID"].Text(), name = (*host)["Name"].Text();
+  const std::string body =
+      options.disable
+          ? R"({"DrainSpec":null,"MarkEligible":true})"
+          : absl::StrCat(
+                R"({"DrainSpec":{"Deadline":)", *deadline,
+                options.ignore_system ? R"(,"IgnoreSystemJobs":true)" : "",
+                "}}");
+  if (!client.Put(PathOf("node", id, "/drain"), body)) return 1;
+  if (options.disable) {
+    return client.Say(
+        Line("Node ", name,
+             " is not draining and is eligible for new allocations."));
+  }
+  client.Say(Line("Draining node ", name));
+  return options.detach ? 0
+                        : FollowDrain(client, id, name, options.ignore_system);
+}
+
+int SetEligibility(CliSession& session, const HostOptions& options) {
+  JobClient client(&session);
+  if (options.enable == options.disable) {
+    return client.Fail(ErrorCode::kValidationFailed,
+                       "give either --enable or --disable");
+  }
+  const auto host = client.FindHost(options.node);
+  if (!host) return 1;
+  const std::string name = (*host)["Name"].Text();
+  auto outcome = client.Repeat(
+      {"PUT", PathOf("node", (*host)["ID"].Text(), "/eligibility"),
+       options.enable ? R"({"Eligibility":"eligible"})"
+                      : R"({"Eligibility":"ineligible"})"});
+  if (HasCode(outcome, ErrorCode::kConflict)) {
+    absl::StrAppend(&outcome.error->message, "; `jaco node drain ", name,
+                    " --disable` cancels the drain");
+  }
+  if (!client.Read(outcome)) return 1;
+  return client.Say(Line("Node ", name,
+                         options.enable ? " takes new allocations."
+                                        : " takes no new allocations; its "
+                                          "current allocations keep running."));
+}
+
+int Purge(CliSession& session, const HostOptions& options) {
+  JobClient client(&session);
+  const auto host = client.FindHost(options.node, /*rather_down=*/true);
+  if (!host) return 1;
+  const auto outcome =
+      client.Repeat({"PUT", PathOf("node", (*host)["ID"].Text(), "/purge")});
+  const bool gone = client.repeated() && HasCode(outcome, ErrorCode::kNotFound);
+  if (!gone && !client.Read(outcome)) return 1;
+  return client.Say(Line("Purged node ", (*host)["Name"].Text()));
+}
+
+}  // namespace
+
+void AddDrainCommands(CommandLine& line) {
+  const auto options = std::make_shared<HostOptions>();
+  const auto with = [options](int (*run)(CliSession&, const HostOptions&)) {
+    return
+        [options, run](CliSession& session) { return run(session, *options); };
+  };
+  line.Add("node drain",
+           "Move all allocations off a node and wait until it is empty",
+           "node drain node-2 --deadline 10m", with(Drain))
+      .Required("node", &options->node, kNodeHelp)
+      .Flag("--enable", &options->enable, "Start the drain (default)")
+      .Flag("--disable", &options->disable,
+            "Cancel the drain and make the node eligible again")
+      .Option("--deadline", &options->deadline,
+              "Stop any remaining allocations after this time (default: 1h)")
+      .Flag("--no-deadline", &options->no_deadline, "Drain without a deadline")
+      .Flag("--force", &options->force, "Stop all allocations immediately")
+      .Flag("--ignore-system", &options->ignore_system,
+            "Leave system jobs running")
+      .Flag("--detach", &options->detach,
+            "Do not wait for the drain to complete");
+  line.Add("node eligibility",
+           "Set whether a node is eligible for new allocations",
+           "node eligibility node-2 --disable", with(SetEligibility))
+      .Required("node", &options->node, kNodeHelp)
+      .Flag("--enable", &options->enable, "Allow new allocations on the node")
+      .Flag("--disable", &options->disable,
+            "Keep the node's current allocations but place no new ones");
+  line.Add("node purge",
+           "Remove a node and mark its allocations as lost. A running agent "
+           "can rejoin only if it has a valid token or its server is a member",
+           "node purge node-2", with(Purge))
+      .Required("node", &options->node, kNodeHelp);
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,168 @@
+#include "jaco/jobs/cli/host_commands.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/cli/output/command_tables.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+namespace jaco::cmd {
+namespace {
+
+std::string EligibilityOf(const Json& host) {
+  return host["Drain"].IsTrue() ? "draining"
+                                : host["SchedulingEligibility"].Text();
+}
+
+// Returns the resources in use on each node, keyed by node ID.
+std::map<std::string, Load> LoadsOf(const Json& allocations) {
+  std::map<std::string, Load> loads;
+  for (const Json& one : allocations.Items()) {
+    if (!HasEnded(one)) loads[one["NodeID"].Text()].Add(one);
+  }
+  return loads;
+}
+
+// Returns the used and total CPU, memory and disk, such as "500/8000 MHz".
+std::vector<std::string> SharesOf(const Load& load, const Json& host) {
+  const Json all = host["NodeResources"];
+  return {
+      absl::StrCat(load.cpu_mhz, "/", all["Cpu"]["CpuShares"].Number(), " MHz"),
+      absl::StrCat(load.memory_mb, "/", all["Memory"]["MemoryMB"].Number(),
+                   " MB"),
+      absl::StrCat(load.disk_mb, "/", all["Disk"]["DiskMB"].Number(), " MB")};
+}
+
+// Returns one line for each driver that cannot run tasks.
+std::string FormatLacks(const Json& hosts) {
+  std::vector<std::string> lines;
+  for (const Json& host : hosts.Items()) {
+    for (const auto& [name, driver] : host["Drivers"].Members()) {
+      if (driver["Healthy"].IsTrue()) continue;
+      lines.push_back(Line(host["Name"].Text(), " gets no ", name,
+                           " tasks: ", driver["HealthDescription"].Text()));
+    }
+  }
+  std::ranges::sort(lines);
+  return lines.empty() ? "" : "\n" + FirstLines(lines);
+}
+
+int ListHosts(JobClient& client) {
+  const auto hosts = client.Hosts();
+  if (!hosts) return 1;
+  if (!client.wants_table())
+    return client.session().PrintBody(hosts->Serialize());
+  if (hosts->Items().empty()) {
+    return client.Say(
+        "No node has an agent. `jaco node list` shows the servers.\n");
+  }
+  const auto all =
+      client.Get("/v1/allocations?resources=true&task_states=false");
+  if (!all) return 1;
+  std::map<std::string, Load> loads = LoadsOf(*all);
+  Rows rows = {{"NAME", "ID", "DATACENTER", "STATUS", "ELIGIBILITY",
+                "ALLOCATIONS", "CPU", "MEMORY"}};
+  for (const Json& host : hosts->Items()) {
+    const Load& load = loads[host["ID"].Text()];
+    const std::vector<std::string> shares = SharesOf(load, host);
+    rows.push_back({host["Name"].Text(), ShortId(host["ID"]),
+                    host["Datacenter"].Text(), host["Status"].Text(),
+                    EligibilityOf(host), absl::StrCat(load.allocations),
+                    shares[0], shares[1]});
+  }
+  std::sort(rows.begin() + 1, rows.end());
+  return client.Say(Columns(rows) + FormatLacks(*hosts));
+}
+
+std::string FormatHostHead(const Json& host, const Load& load) {
+  const std::vector<std::string> shares = SharesOf(load, host);
+  Rows rows = {
+      {"Name:", host["Name"].Text()},
+      {"ID:", host["ID"].Text()},
+      {"Address:", host["Attributes"]["unique.network.ip-address"].Text()},
+      {"Datacenter:", host["Datacenter"].Text()},
+      {"Class:", host["NodeClass"].Text()},
+      {"Status:", host["Status"].Text()},
+      {"Eligibility:", EligibilityOf(host)}};
+  if (const Json drain = host["DrainStrategy"]; !drain.IsNull()) {
+    const bool endless = drain["Deadline"].Number() == 0;
+    rows.push_back(
+        {"Deadline:", endless ? "none" : Moment(drain["ForceDeadline"])});
+  }
+  for (const auto& [name, driver] : host["Drivers"].Members()) {
+    rows.push_back({absl::StrCat("Driver ", name, ":"),
+                    driver["Healthy"].IsTrue()
+                        ? "healthy"
+                        : driver["HealthDescription"].Text()});
+  }
+  rows.insert(
+      rows.end(),
+      {{"CPU:", shares[0]}, {"Memory:", shares[1]}, {"Disk:", shares[2]}});
+  return Columns(rows);
+}
+
+// Formats the attributes under the names that constraints use.
+std::string FormatAttributes(const Json& host) {
+  Rows rows;
+  for (const auto& [name, value] : host["Attributes"].Members()) {
+    rows.push_back({absl::StrCat("${attr.", name, "}"), value.Text()});
+  }
+  for (const auto& [name, value] : host["Meta"].Members()) {
+    rows.push_back({absl::StrCat("${meta.", name, "}"), value.Text()});
+  }
+  return Columns(rows);
+}
+
+std::string FormatHostEvents(const Json& host) {
+  Rows rows;
+  for (const Json& event : host["Events"].Items()) {
+    rows.push_back({Moment(event["Timestamp"]), event["Message"].Text()});
+  }
+  return Columns(rows);
+}
+
+int ShowHost(JobClient& client, const std::string& name) {
+  const auto found = client.FindHost(name);
+  if (!found) return 1;
+  const std::string id = (*found)["ID"].Text();
+  const auto host = client.Get(PathOf("node", id));
+  if (!host) return 1;
+  const auto all = client.Get(PathOf("node", id, "/allocations"));
+  if (!all) return 1;
+  if (!client.wants_table()) {
+    return client.session().PrintBody(
+        JsonObject({{"Node", *host}, {"Allocations", *all}}));
+  }
+  return client.Say(
+      absl::StrCat(FormatHostHead(*host, LoadsOf(*all)[id]),
+                   Section("Allocations", FormatAllocations(*all, absl::Now())),
+                   Section("Events", FormatHostEvents(*host)),
+                   Section("Attributes", FormatAttributes(*host))));
+}
+
+}  // namespace
+
+void AddHostCommands(CommandLine& line) {
+  const auto name = std::make_shared<std::optional<std::string>>();
+  line.Add("node status",
+           "List the nodes that run tasks with their resource usage, or show "
+           "one node",
+           "node status node-2",
+           [name](CliSession& session) {
+             JobClient client(&session);
+             return *name ? ShowHost(client, **name) : ListHosts(client);
+           })
+      .Option("node", name.get(), "Node name or ID prefix")
+      .Output();
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,54 @@
+#include "jaco/jobs/cli/job_commands.h"
+
+#include "jaco/jobs/cli/alloc_commands.h"
+#include "jaco/jobs/cli/catalog_commands.h"
+#include "jaco/jobs/cli/child_commands.h"
+#include "jaco/jobs/cli/compose_commands.h"
+#include "jaco/jobs/cli/deployment_commands.h"
+#include "jaco/jobs/cli/drain_commands.h"
+#include "jaco/jobs/cli/host_commands.h"
+#include "jaco/jobs/cli/log_commands.h"
+#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/cli/run_commands.h"
+#include "jaco/jobs/cli/scheduler_commands.h"
+#include "jaco/jobs/cli/status_commands.h"
+#include "jaco/jobs/cli/version_commands.h"
+
+namespace jaco::cmd {
+namespace {
+
+int CollectGarbage(CliSession& session) {
+  JobClient client(&session);
+  if (!client.Put("/v1/system/gc", "")) return 1;
+  return client.Say(
+      "The servers are garbage-collecting finished jobs and allocations, and "
+      "nodes that are down.\n");
+}
+
+}  // namespace
+
+void AddJobCommands(CommandLine& line) {
+  line.Group("job", "Run services and batch jobs");
+  line.Group("alloc",
+             "Manage allocations, the instances of a job that run on nodes");
+  line.Group("node", "Manage the cluster's nodes");
+  line.Group("system", "Run maintenance such as garbage collection of jobs");
+  AddRunCommands(line);
+  AddStatusCommands(line);
+  AddLogCommands(line);
+  AddVersionCommands(line);
+  AddDeploymentCommands(line);
+  AddChildCommands(line);
+  AddCatalogCommands(line);
+  AddSchedulerCommands(line);
+  AddAllocCommands(line);
+  AddHostCommands(line);
+  AddDrainCommands(line);
+  line.Add("system gc",
+           "Garbage-collect finished jobs and allocations, their logs, and "
+           "nodes that are down",
+           "system gc", CollectGarbage);
+  AddComposeCommands(line);
+}
+
+}  // namespace jaco::cmd

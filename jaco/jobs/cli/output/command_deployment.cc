@@ -1,0 +1,146 @@
+#include "jaco/jobs/cli/output/command_deployment.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/cli/command_words.h"
+
+namespace jaco::cmd {
+namespace {
+
+bool AwaitsPromotion(const Json& group) {
+  return group["DesiredCanaries"].Number() > 0 && !group["Promoted"].IsTrue();
+}
+
+// Returns the number of healthy allocations that the group needs for its next
+// step.
+int64_t GoalOf(const Json& group) {
+  return group[AwaitsPromotion(group) ? "DesiredCanaries" : "DesiredTotal"]
+      .Number();
+}
+
+bool NeedsProgress(const Json& group) {
+  return group["HealthyAllocs"].Number() < GoalOf(group);
+}
+
+std::string CanariesOf(const Json& group) {
+  const int64_t wanted = group["DesiredCanaries"].Number();
+  if (wanted == 0) return "";
+  return absl::StrCat(wanted, group["Promoted"].IsTrue() ? ", promoted" : "");
+}
+
+std::string StatusOfCheck(const Json& check) {
+  const std::string status = check["Status"].Text();
+  if (status == "success") return "passing";
+  return status == "failure" ? "failing" : status;
+}
+
+std::string OutputOf(const Json& check) {
+  return std::string(absl::StripAsciiWhitespace(check["Output"].Text()));
+}
+
+}  // namespace
+
+bool IsActive(const Json& deployment) {
+  const std::string status = deployment["Status"].Text();
+  return status == "running" || status == "paused";
+}
+
+bool AwaitsOperator(const Json& deployment) {
+  bool by_hand = false;
+  for (const auto& [name, group] : deployment["TaskGroups"].Members()) {
+    if (NeedsProgress(group)) return false;
+    by_hand |= AwaitsPromotion(group) && !group["AutoPromote"].IsTrue();
+  }
+  return by_hand && deployment["Status"].Text() == "running";
+}
+
+absl::Time DeadlineOfProgress(const Json& deployment) {
+  absl::Time first = absl::InfiniteFuture();
+  if (deployment["Status"].Text() != "running") return first;
+  for (const auto& [name, group] : deployment["TaskGroups"].Members()) {
+    const absl::Time due = TimeOf(group["RequireProgressBy"]);
+    if (NeedsProgress(group) && due != absl::InfinitePast()) {
+      first = std::min(first, due);
+    }
+  }
+  return first;
+}
+
+std::string TitleOf(const Json& deployment) {
+  return absl::StrCat("Deployment ", ShortId(deployment["ID"]), " of version ",
+                      deployment["JobVersion"].Number());
+}
+
+std::string ProgressOf(const std::string& name, const Json& group) {
+  const int64_t unhealthy = group["UnhealthyAllocs"].Number();
+  return Line(
+      "Group \"", name, "\": ", group["HealthyAllocs"].Number(), " of ",
+      GoalOf(group), AwaitsPromotion(group) ? " canaries" : "", " healthy",
+      unhealthy == 0 ? "" : absl::StrCat(", ", unhealthy, " unhealthy"));
+}
+
+std::string DescribeDeploymentStatus(const Json& deployment) {
+  const std::string title = TitleOf(deployment), id = ShortId(deployment["ID"]);
+  const std::string status = deployment["Status"].Text();
+  const std::string why = deployment["StatusDescription"].Text();
+  if (AwaitsOperator(deployment)) {
+    return Line(title, " has healthy canaries and is waiting for promotion.") +
+           Line("Next: `jaco job promote ", deployment["JobID"].Text(),
+                "` updates the rest; `jaco deployment fail ", id,
+                "` aborts it");
+  }
+  if (status == "paused") {
+    return Line(title, " is paused; `jaco deployment resume ", id,
+                "` resumes it.");
+  }
+  if (status == "failed") return Line(title, " has failed: ", why);
+  if (status == "cancelled") return Line(title, " has ended: ", why);
+  return Line(title, " is ", status, ".");
+}
+
+std::string FormatProgress(const Json& deployment) {
+  Rows rows = {{"GROUP", "DESIRED", "CANARIES", "PLACED", "HEALTHY",
+                "UNHEALTHY", "AUTO REVERT", "PROGRESS DEADLINE"}};
+  const bool runs = deployment["Status"].Text() == "running";
+  for (const auto& [name, group] : deployment["TaskGroups"].Members()) {
+    rows.push_back(
+        {name, absl::StrCat(group["DesiredTotal"].Number()), CanariesOf(group),
+         absl::StrCat(group["PlacedAllocs"].Number()),
+         absl::StrCat(group["HealthyAllocs"].Number()),
+         absl::StrCat(group["UnhealthyAllocs"].Number()),
+         group["AutoRevert"].IsTrue() ? "yes" : "no",
+         runs && NeedsProgress(group) ? Moment(group["RequireProgressBy"])
+                                      : ""});
+  }
+  return Columns(rows);
+}
+
+std::vector<Json> EachCheck(const Json& checks) {
+  std::vector<Json> each = checks.Items();
+  for (const auto& [id, check] : checks.Members()) each.push_back(check);
+  return each;
+}
+
+std::string WhyChecksFail(const Json& checks) {
+  for (const Json& check : EachCheck(checks)) {
+    if (StatusOfCheck(check) != "failing") continue;
+    const std::string output = OutputOf(check);
+    return absl::StrCat("check \"", check["Check"].Text(), "\" fails: ",
+                        output.substr(0, output.find_first_of("\r\n")));
+  }
+  return "";
+}
+
+std::string FormatChecks(const Json& checks) {
+  Rows rows = {{"SERVICE", "CHECK", "STATUS", "OUTPUT"}};
+  for (const Json& check : EachCheck(checks)) {
+    rows.push_back({check["Service"].Text(), check["Check"].Text(),
+                    StatusOfCheck(check), OutputOf(check)});
+  }
+  return rows.size() == 1 ? "" : Columns(rows);
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,118 @@
+#include "jaco/jobs/cli/output/command_file.h"
+
+#include <unistd.h>
+
+#include <boost/json/serialize.hpp>
+#include <map>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/base/unicode.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/cli/io/input_file.h"
+#include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/validate.h"
+
+namespace jaco::cmd {
+namespace {
+
+// ReadJobFile enforces a lower limit and reports it in its error.
+constexpr size_t kJobFileBytesMax = 8 << 20;
+// The limit for the JSON-encoded source. It leaves space for the job in the
+// same request.
+constexpr size_t kSentSourceBytesMax = jobs::kSubmissionBytesMax / 2;
+constexpr absl::string_view kVariablePrefix = "NOMAD_VAR_";
+
+std::map<std::string, std::string> EnvironmentVariables(const CliWorld& world) {
+  std::map<std::string, std::string> variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const absl::string_view text = *entry;
+    if (!absl::StartsWith(text, kVariablePrefix)) continue;
+    const std::string name(text.substr(0, text.find('=')));
+    variables[name.substr(kVariablePrefix.size())] =
+        world.environment(name.c_str()).value_or("");
+  }
+  return variables;
+}
+
+absl::StatusOr<jobs::JobVariables> VariablesOf(const JobFileOptions& options,
+                                               const CliWorld& world) {
+  jobs::JobVariables variables;
+  variables.from_environment = EnvironmentVariables(world);
+  for (const std::string& path : options.variable_files) {
+    auto bytes = ReadInput(path, kJobFileBytesMax, world.in);
+    if (!bytes.ok()) return bytes.status();
+    variables.files.push_back({path, *std::move(bytes)});
+  }
+  for (const std::string& flag : options.variables) {
+    const size_t equals = flag.find('=');
+    const auto text = DecodeText(flag);
+    if (equals == 0 || equals == flag.npos || !text.ok()) {
+      return MakeError(
+          ErrorCode::kValidationFailed,
+          absl::StrCat("--var \"", flag, "\" is not NAME=VALUE in UTF-8"));
+    }
+    variables.flags[flag.substr(0, equals)] = flag.substr(equals + 1);
+  }
+  return variables;
+}
+
+std::string SubmissionOf(const std::string& bytes, const std::string& format,
+                         const jobs::JobVariables& variables) {
+  std::string files;
+  for (const auto& file : variables.files) {
+    absl::StrAppend(&files, DecodeText(file.bytes).value_or(""), "\n");
+  }
+  std::vector<std::string> flags;
+  for (const auto& [name, value] : variables.flags) {
+    flags.push_back(absl::StrCat(JsonString(name), ":", JsonString(value)));
+  }
+  std::string json =
+      absl::StrCat(R"({"Source":)", JsonString(DecodeText(bytes).value_or("")),
+                   R"(,"Format":)", JsonString(format), R"(,"Variables":)",
+                   JsonString(files), R"(,"VariableFlags":{)",
+                   absl::StrJoin(flags, ","), "}}");
+  if (json.size() > kSentSourceBytesMax) return "null";
+  return json;
+}
+
+absl::StatusOr<LoadedJob> ReadAndCheck(CliSession& session,
+                                       const JobFileOptions& options) {
+  const auto bytes =
+      ReadInput(options.path, kJobFileBytesMax, session.world().in);
+  if (!bytes.ok()) return bytes.status();
+  const auto variables = VariablesOf(options, session.world());
+  if (!variables.ok()) return variables.status();
+  const std::string name = options.path == "-" ? "<stdin>" : options.path;
+  const auto read = jobs::ReadJobFile(name, *bytes, *variables);
+  if (!read.ok()) return read.status();
+  for (const std::string& warning : read->warnings) {
+    session.Tell(Line("Warning: ", warning));
+  }
+  const std::vector<std::string> problems = jobs::ValidationErrorsOf(read->job);
+  if (!problems.empty()) {
+    const char* const gap = problems.size() == 1 ? " " : "\n  ";
+    return MakeError(
+        ErrorCode::kValidationFailed,
+        absl::StrCat(name, ":", gap, absl::StrJoin(problems, gap)));
+  }
+  return LoadedJob{read->job.id(),
+                   boost::json::serialize(jobs::JobToJson(read->job)),
+                   SubmissionOf(*bytes, read->format, *variables)};
+}
+
+}  // namespace
+
+std::optional<LoadedJob> LoadJob(JobClient& client,
+                                 const JobFileOptions& options) {
+  auto job = ReadAndCheck(client.session(), options);
+  if (job.ok()) return *std::move(job);
+  client.Fail(CodeOf(job.status()), job.status().message());
+  return std::nullopt;
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,35 @@
+// Loads the job file that is passed to a command.
+
+#ifndef JACO_JOBS_CLI_OUTPUT_COMMAND_FILE_H_
+#define JACO_JOBS_CLI_OUTPUT_COMMAND_FILE_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "jaco/jobs/cli/output/command_client.h"
+
+namespace jaco::cmd {
+
+struct JobFileOptions {
+  std::string path;                         // "-" means standard input.
+  std::vector<std::string> variables;       // Each is NAME=VALUE.
+  std::vector<std::string> variable_files;  // File paths.
+};
+
+// A validated job, encoded for use in a request.
+struct LoadedJob {
+  std::string id;
+  std::string job;  // JSON.
+  // JSON. It is `null` if the source is too large to store.
+  std::string submission;
+};
+
+// Reads and validates the job, and prints any warnings. Returns nullopt after
+// printing errors.
+std::optional<LoadedJob> LoadJob(JobClient& client,
+                                 const JobFileOptions& options);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_FILE_H_

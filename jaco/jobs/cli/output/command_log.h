@@ -1,0 +1,54 @@
+// Reads one log of one task incrementally. Each read continues at the offset
+// where the last one ended, so no output is lost or duplicated if a server
+// fails.
+
+#ifndef JACO_JOBS_CLI_OUTPUT_COMMAND_LOG_H_
+#define JACO_JOBS_CLI_OUTPUT_COMMAND_LOG_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/string_view.h"
+#include "jaco/jobs/cli/output/command_client.h"
+
+namespace jaco::cmd {
+
+class TaskLog {
+ public:
+  struct Options {
+    bool is_stderr = false;
+    // If set, the first read returns only this many lines.
+    std::optional<uint64_t> tail;
+  };
+
+  // If `label` is not empty, output is buffered by line and each line is
+  // prefixed with the label.
+  TaskLog(const std::string& allocation_id, const std::string& task,
+          const Options& options, std::string label = "");
+
+  // Prints the output that is new since the last call. Errors are returned but
+  // not printed, and the call may be retried.
+  CliSession::Outcome Print(JobClient& client);
+  // Prints the buffered last line if it did not end with a newline.
+  void Finish(JobClient& client);
+
+ private:
+  // Passes `take` the data from `offset_` onward, or the last `window` bytes if
+  // `window` is set.
+  CliSession::Outcome Read(JobClient& client, std::optional<uint64_t> window,
+                           absl::FunctionRef<bool(absl::string_view)> take);
+  CliSession::Outcome PrintTail(JobClient& client);
+  bool Write(JobClient& client, absl::string_view data);
+
+  const std::string target_;
+  const std::string label_;
+  std::optional<uint64_t> tail_;
+  uint64_t offset_ = 0;
+  std::string line_;  // The incomplete current line.
+};
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_LOG_H_

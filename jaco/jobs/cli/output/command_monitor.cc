@@ -1,0 +1,422 @@
+#include "jaco/jobs/cli/output/command_monitor.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_rollout.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+namespace jaco::cmd {
+namespace {
+
+// These timeouts are multiples of the time that a command waits for a leader,
+// which is normally 10 seconds.
+absl::Duration EvaluationWait(const CliWorld& w) { return 6 * w.retry_for; }
+absl::Duration FirstHostWait(const CliWorld& w) { return w.retry_for / 2; }
+absl::Duration StartWait(const CliWorld& w) { return w.retry_for; }
+// Long enough for a task that fails immediately to be reported.
+absl::Duration SecondLook(const CliWorld& w) { return w.follow_every / 2; }
+
+// Waits until the evaluation is no longer pending and returns it.
+std::optional<Json> AwaitEvaluation(JobClient& client, const std::string& id) {
+  for (PollBackoff pace(client.world());; pace.Pause()) {
+    const auto evaluation = client.Get(PathOf("evaluation", id));
+    if (!evaluation) return std::nullopt;
+    if ((*evaluation)["Status"].Text() != "pending") return evaluation;
+    if (pace.waited() < EvaluationWait(client.world())) continue;
+    client.Fail(
+        ErrorCode::kTimeout,
+        absl::StrCat("evaluation ", id.substr(0, 8),
+                     " is still pending; the servers will keep processing it, "
+                     "and `jaco job status` shows the outcome"));
+    return std::nullopt;
+  }
+}
+
+bool AnyIsDue(const Json& evaluations) {
+  return std::ranges::any_of(evaluations.Items(), [](const Json& evaluation) {
+    return evaluation["Status"].Text() == "pending" &&
+           TimeOf(evaluation["WaitUntil"]) == absl::InfinitePast();
+  });
+}
+
+// Waits briefly for a node, because the first agent of a new cluster takes a
+// moment to register. Returns what is still unplaced.
+std::optional<Json> AwaitFirstHost(JobClient& client, const std::string& job_id,
+                                   Json unplaced) {
+  const auto hosts = client.Hosts();
+  if (!hosts) return std::nullopt;
+  const bool awaited = hosts->Items().empty();
+  for (PollBackoff pace(client.world());
+       LacksHosts(unplaced) && pace.waited() < FirstHostWait(client.world());
+       pace.Pause()) {
+    const auto all = client.Get(PathOf("job", job_id, "/evaluations"));
+    if (!all) return std::nullopt;
+    if (AnyIsDue(*all)) continue;
+    unplaced = UnplacedOf(*all);
+    // Even if a node already exists, it may have just registered. Give it a
+    // moment to unblock the evaluation.
+    if (!awaited && pace.waited() > SecondLook(client.world())) break;
+  }
+  return unplaced;
+}
+
+// Returns true if a failing task has run at least once. A task that never
+// started has no log.
+bool HasLogOfFailure(const Json& allocation) {
+  for (const auto& [name, task] : allocation["TaskStates"].Members()) {
+    if (!task["Failed"].IsTrue() && task["State"].Text() != "pending") continue;
+    for (const Json& event : task["Events"].Items()) {
+      if (event["Type"].Text() == "Terminated") return true;
+    }
+  }
+  return false;
+}
+
+std::string NextAfterFailure(const std::string& job_id, bool has_log) {
+  return has_log ? Line("Next: `jaco job logs ", job_id,
+                        " --stderr` and `jaco job status ", job_id,
+                        "` show details")
+                 : Line("Next: `jaco job status ", job_id, "` shows details");
+}
+
+std::string PreemptionOf(const Json& allocation) {
+  const auto victims =
+      static_cast<int64_t>(allocation["PreemptedAllocations"].Items().size());
+  if (victims == 0 || !IsWanted(allocation)) return "";
+  return ", which preempts " + Counted(victims, "allocation");
+}
+
+// Prints what has happened to a job's allocations since a change.
+class Starts {
+ public:
+  Starts(JobClient* client, Json job, const Json& before, WaitScope concern)
+      : client_(client),
+        job_(std::move(job)),
+        outcome_follows_(concern == WaitScope::kOutcome && IsBatch(job_)) {
+    for (const Json& one : before.Items()) before_[one["ID"].Text()] = one;
+  }
+
+  // Fetches the job's allocations. Returns false after printing an error.
+  bool Look() {
+    const auto all = client_->Get(PathOf("job", id(), "/allocations"));
+    if (all) all_ = *all;
+    return all.has_value();
+  }
+
+  void TellPlaces() {
+    std::vector<std::string> old_ones, new_ones;
+    for (const Json& one : InOrder(all_)) {
+      const absl::string_view change = ChangeOf(one);
+      if (change.empty()) continue;
+      const bool placed = change == "Placed";
+      (placed ? new_ones : old_ones)
+          .push_back(Line(change, placed && IsCanary(one) ? " canary " : " ",
+                          AllocationLabel(one), PreemptionOf(one)));
+      if (placed) told_[one["ID"].Text()] = "";
+      changed_ = true;
+    }
+    client_->Say(FirstLines(old_ones) + FirstLines(new_ones));
+  }
+
+  // Prints status changes of new allocations. Returns true once all of them are
+  // running or have finished.
+  bool TellStarts() {
+    bool all_known = true;
+    for (const Json& one : InOrder(all_)) {
+      const auto told = told_.find(one["ID"].Text());
+      if (told == told_.end() || failing_.contains(told->first)) continue;
+      const std::string news = NewsOf(one);
+      all_known = all_known && !news.empty();
+      if (news.empty() || std::exchange(told->second, news) == news) continue;
+      if (IsLeftToOutcome(one)) continue;
+      if (told_.size() <= kLinesShown ||
+          (failing_.contains(told->first) && failing_.size() <= kLinesShown)) {
+        client_->Say(Line(AllocationLabel(one), news));
+      }
+    }
+    return all_known;
+  }
+
+  // Records failures that the change did not cause, and prints them unless
+  // `silently` is true.
+  void TellOtherFailures(bool silently) {
+    std::vector<std::string> lines;
+    for (const Json& one : FailingOf(job_, all_)) {
+      if (failing_.contains(one["ID"].Text()) || IsLeftToOutcome(one)) continue;
+      lines.push_back(Line(AllocationLabel(one), NewsOf(one)));
+    }
+    if (!silently) client_->Say(FirstLines(lines));
+  }
+
+  bool AnyRuns() const {
+    return std::ranges::any_of(
+        told_, [](const auto& told) { return told.second == kRuns; });
+  }
+  bool changed() const { return changed_; }
+  bool failed() const { return !failing_.empty(); }
+
+  // Prints the final summary.
+  void TellRest() {
+    int64_t running = 0;
+    std::vector<std::string> waiting;
+    for (const Json& one : InOrder(all_)) {
+      if (!IsWanted(one) || HasEnded(one)) continue;
+      running += one["ClientStatus"].Text() == "running";
+      const auto told = told_.find(one["ID"].Text());
+      if (told == told_.end() || !told->second.empty()) continue;
+      const Json all = waiting.size() < kLinesShown ? all_ : Json();
+      waiting.push_back(Line(AllocationLabel(one), " ", WhyItWaits(one, all)));
+    }
+    std::string text = FirstLines(waiting);
+    if (told_.size() > kLinesShown) text += Line("Running: ", running);
+    if (changed_) text += UpdateOf(job_, all_);
+    if (failed() && !outcome_follows_) text += NextAfterFailure(id(), has_log_);
+    client_->Say(text);
+  }
+
+  // Prints the summary for a job that is fully placed and whose allocations did
+  // not change.
+  void TellUnchanged(const JobStatusView& picture) {
+    all_ = picture.allocations;
+    const bool ended =
+        !all_.Items().empty() && std::ranges::all_of(all_.Items(), HasEnded);
+    const bool told_later = std::ranges::any_of(
+        FailingOf(job_, all_),
+        [this](const Json& one) { return IsLeftToOutcome(one); });
+    client_->Say(Line("No allocation changes.") +
+                 (told_later ? "" : DescribeProblemsOf(picture, absl::Now())));
+    if (all_.Items().empty() && IsOnEveryHost(job_)) {
+      client_->Say(Line(
+          "No eligible node meets the job's datacenters and constraints."));
+    }
+    if (ended && IsBatch(job_)) {
+      client_->Say(Line("The job has run already. After `jaco job stop ", id(),
+                        "` it can run again."));
+    }
+  }
+
+ private:
+  static constexpr absl::string_view kRuns = " is running";
+
+  std::string id() const { return job_["ID"].Text(); }
+
+  bool IsLeftToOutcome(const Json& one) const {
+    return outcome_follows_ && one["ClientStatus"].Text() == "failed";
+  }
+
+  absl::string_view ChangeOf(const Json& now) const {
+    const auto before = before_.find(now["ID"].Text());
+    if (before == before_.end()) return "Placed";
+    const Json& then = before->second;
+    if (!IsWanted(then) || HasEnded(then)) return "";
+    if (!IsWanted(now)) return "Stopping";
+    const bool updated =
+        now["JobVersion"].Number() != then["JobVersion"].Number();
+    return updated ? "Updated in place" : "";
+  }
+
+  // Returns the rest of a status line for the allocation, or an empty string if
+  // it has not started.
+  std::string NewsOf(const Json& one) {
+    const std::string status = one["ClientStatus"].Text();
+    const std::string why = WhyItFails(one);
+    if (!why.empty() || status == "failed" || status == "lost") {
+      failing_.insert(one["ID"].Text());
+      has_log_ = has_log_ || HasLogOfFailure(one);
+      return why.empty() ? " is " + status : ": " + why;
+    }
+    if (status == "pending") return "";
+    if (status == "running") return std::string(kRuns);
+    return IsWanted(one) ? " is complete" : " was stopped";
+  }
+
+  JobClient* const client_;
+  const Json job_;
+  // True if AwaitOutcome runs afterwards, even after a failure, and reports it.
+  const bool outcome_follows_;
+  std::map<std::string, Json> before_;
+  Json all_;
+  bool changed_ = false;
+  // The last status printed for each new allocation, keyed by ID.
+  std::map<std::string, std::string> told_;
+  std::set<std::string> failing_;
+  bool has_log_ = false;  // True if a failed task has a log.
+};
+
+// Waits a limited time for new allocations to start. Returns false after
+// printing an error.
+bool AwaitStarts(JobClient& client, Starts& starts) {
+  for (PollBackoff pace(client.world());
+       !starts.TellStarts() && pace.waited() < StartWait(client.world());) {
+    pace.Pause();
+    if (!starts.Look()) return false;
+  }
+  if (!starts.AnyRuns()) return true;
+  absl::SleepFor(SecondLook(client.world()));
+  if (!starts.Look()) return false;
+  starts.TellStarts();
+  return true;
+}
+
+// Returns true if a batch job has finished, or if a service has all its
+// allocations, each healthy and on the current version.
+bool IsThrough(const JobStatusView& picture) {
+  if (IsBatch(picture.job)) return picture.job["Status"].Text() == "dead";
+  if (AnyIsDue(picture.evaluations)) return false;
+  int64_t missing = 0;
+  for (const Json& group : picture.job["TaskGroups"].Items()) {
+    missing += IsOnEveryHost(picture.job) ? 0 : group["Count"].Number();
+  }
+  for (const Json& one : picture.allocations.Items()) {
+    if (HasEnded(one)) continue;
+    if (!IsWanted(one) || !IsHealthy(one) ||
+        one["JobVersion"].Number() != picture.job["Version"].Number()) {
+      return false;
+    }
+    --missing;
+  }
+  return missing <= 0;
+}
+
+// Prints the outcome and returns the exit code, or nullopt if it is not known
+// yet. A batch job has not failed while its tasks are restarting, or while it
+// waits for capacity that its own allocations will free.
+std::optional<int> TellOutcome(JobClient& client,
+                               const JobStatusView& picture) {
+  const std::string id = picture.job["ID"].Text();
+  const bool batch = IsBatch(picture.job);
+  std::vector<Json> failing = FailingOf(picture.job, picture.allocations);
+  if (batch) std::erase_if(failing, std::not_fn(HasEnded));
+  if (!failing.empty()) {
+    client.Say(
+        DescribeProblemsOf(picture, absl::Now()) +
+        NextAfterFailure(id, std::ranges::any_of(failing, HasLogOfFailure)));
+    return 1;
+  }
+  if (!batch && !UnplacedOf(picture.evaluations).IsNull()) {
+    client.Say(DescribeProblemsOf(picture, absl::Now()));
+    return kExitUnplaced;
+  }
+  if (!IsThrough(picture)) return std::nullopt;
+  return client.Say(
+      Line("Job \"", id, batch ? "\" is complete." : "\" is healthy."));
+}
+
+// Explains why allocations cannot be placed. Returns false after printing an
+// error.
+bool TellNoRoom(JobClient& client, const Json& job, const Json& unplaced,
+                const Json& before) {
+  const auto hosts = client.Hosts();
+  if (!hosts) return false;
+  const std::string id = job["ID"].Text();
+  const bool is_update =
+      job["Version"].Number() > 0 &&
+      std::ranges::any_of(before.Items(), [](const Json& one) {
+        return IsWanted(one) && !HasEnded(one);
+      });
+  client.Say(
+      WhyUnplaced(unplaced, job, *hosts) +
+      Line("The job stays registered and will be placed when there is "
+           "capacity; ",
+           is_update ? absl::StrCat("`jaco job revert ", id,
+                                    " VERSION` undoes the change.")
+                     : absl::StrCat("`jaco job stop ", id, "` withdraws it.")));
+  return true;
+}
+
+}  // namespace
+
+int AwaitOutcome(JobClient& client, const Json& submitted) {
+  const std::string id = submitted["ID"].Text();
+  for (PollBackoff pace(client.world());; pace.Pause()) {
+    const auto job = client.Get(PathOf("job", id));
+    if (!job) return 1;
+    if ((*job)["Stop"].IsTrue() || (*job)["JobModifyIndex"].Number() !=
+                                       submitted["JobModifyIndex"].Number()) {
+      return client.Fail(
+          ErrorCode::kConflict,
+          absl::StrCat(
+              "job \"", id,
+              "\" was changed or stopped while waiting; `jaco job status ", id,
+              "` shows it"));
+    }
+    const auto picture = FetchJobStatusView(client, *job);
+    if (!picture) return 1;
+    if (const auto code = TellOutcome(client, *picture)) return *code;
+  }
+}
+
+int FollowEvaluation(JobClient& client, const std::string& job_id,
+                     const std::string& evaluation_id, const Json& before,
+                     WaitScope concern) {
+  const auto evaluation = AwaitEvaluation(client, evaluation_id);
+  if (!evaluation) return 1;
+  std::optional<Json> unplaced = (*evaluation)["FailedTGAllocs"];
+  if (LacksHosts(*unplaced)) {
+    unplaced = AwaitFirstHost(client, job_id, *unplaced);
+  }
+  const auto job = unplaced ? client.Get(PathOf("job", job_id)) : std::nullopt;
+  if (!job) return 1;
+  Starts starts(&client, *job, before, concern);
+  if (!starts.Look()) return 1;
+  starts.TellPlaces();
+  const bool placed = unplaced->Members().empty();
+  const std::string deployment = (*evaluation)["DeploymentID"].Text();
+  if (placed && !deployment.empty() && concern != WaitScope::kNewAllocations) {
+    return FollowDeployment(client, deployment);
+  }
+  if (!AwaitStarts(client, starts)) return 1;
+  const bool unchanged = placed && !starts.changed();
+  if (unchanged) {
+    const auto picture = FetchJobStatusView(client, *job);
+    if (!picture) return 1;
+    starts.TellUnchanged(*picture);
+    if (concern != WaitScope::kNewAllocations && HasFailedDeployment(*picture))
+      return 1;
+  }
+  if (concern != WaitScope::kNewAllocations)
+    starts.TellOtherFailures(unchanged);
+  starts.TellRest();
+  if (!placed && !TellNoRoom(client, *job, *unplaced, before)) return 1;
+  const int code = !placed ? kExitUnplaced : starts.failed() ? 1 : 0;
+  const bool waits =
+      concern == WaitScope::kOutcome && (code == 0 || IsBatch(*job));
+  return waits ? AwaitOutcome(client, *job) : code;
+}
+
+int FollowStop(JobClient& client, const std::string& job_id) {
+  std::optional<std::set<std::string>> awaited;
+  bool told = false;
+  for (PollBackoff pace(client.world());; pace.Pause()) {
+    const auto all = client.GetIfAny(PathOf("job", job_id, "/allocations"));
+    if (!all) return 1;
+    // Ignore allocations that appear later. They belong to a new run of the
+    // job.
+    std::set<std::string> left;
+    std::vector<std::string> lines;
+    for (const Json& one : InOrder(*all)) {
+      const std::string id = one["ID"].Text();
+      if (HasEnded(one) || (awaited && !awaited->contains(id))) continue;
+      left.insert(id);
+      lines.push_back(
+          Line("Waiting for the tasks to exit in ", AllocationLabel(one)));
+    }
+    if (left.empty()) return 0;
+    awaited = std::move(left);
+    if (pace.waited() > client.world().follow_every &&
+        !std::exchange(told, true)) {
+      client.Say(FirstLines(lines));
+    }
+  }
+}
+
+}  // namespace jaco::cmd

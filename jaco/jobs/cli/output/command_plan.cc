@@ -1,0 +1,139 @@
+#include "jaco/jobs/cli/output/command_plan.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr std::pair<absl::string_view, absl::string_view> kFates[] = {
+    {"Place", "to place"},
+    {"DestructiveUpdate", "to replace"},
+    {"InPlaceUpdate", "to update in place"},
+    {"Migrate", "to move"},
+    {"Stop", "to stop"},
+    {"Ignore", "unchanged"}};
+
+// Returns the +, - or ~ prefix, or an empty string for an unchanged part.
+absl::string_view MarkOf(const Json& part) {
+  const std::string type = part["Type"].Text();
+  if (type == "Added") return "+ ";
+  if (type == "Deleted") return "- ";
+  return type == "Edited" ? "~ " : "";
+}
+
+std::string NotesOf(const Json& part) {
+  std::string notes;
+  for (const Json& note : part["Annotations"].Items()) {
+    absl::StrAppend(&notes, " (", note.Text(), ")");
+  }
+  return notes;
+}
+
+// The API reports these fields in nanoseconds.
+constexpr absl::string_view kDurationFields[] = {
+    "Delay",         "Grace",    "HealthyDeadline", "Interval",
+    "KillTimeout",   "MaxDelay", "MinHealthyTime",  "ProgressDeadline",
+    "ShutdownDelay", "Splay",    "Stagger",         "StopOnClientAfter",
+    "Timeout"};
+
+std::string QuotedSide(const Json& field, absl::string_view side) {
+  std::string text = field[side].Text();
+  int64_t nanoseconds = 0;
+  if (std::ranges::count(kDurationFields, field["Name"].Text()) > 0 &&
+      absl::SimpleAtoi(text, &nanoseconds)) {
+    text = absl::FormatDuration(absl::Nanoseconds(nanoseconds));
+  }
+  return absl::StrCat("\"", text, "\"");
+}
+
+std::string FormatField(const Json& field, const std::string& indent) {
+  const absl::string_view mark = MarkOf(field);
+  if (mark.empty()) return "";
+  std::vector<std::string> values;
+  if (mark != "+ ") values.push_back(QuotedSide(field, "Old"));
+  if (mark != "- ") values.push_back(QuotedSide(field, "New"));
+  return Line(indent, mark, field["Name"].Text(), ": ",
+              absl::StrJoin(values, " => "), NotesOf(field));
+}
+
+// `kind` is empty for blocks that do not have a user-chosen name.
+std::string FormatBlock(const Json& block, absl::string_view kind,
+                        const std::string& indent) {
+  const absl::string_view mark = MarkOf(block);
+  if (mark.empty()) return "";
+  const std::string name = block[kind == "Job" ? "ID" : "Name"].Text();
+  std::string text = kind.empty() ? Line(indent, mark, name, NotesOf(block))
+                                  : Line(indent, mark, kind, " \"", name, "\"",
+                                         NotesOf(block));
+  const std::string deeper = indent + "  ";
+  if (kind.empty() || mark == "~ ") {
+    for (const Json& field : block["Fields"].Items()) {
+      text += FormatField(field, deeper);
+    }
+    for (const Json& object : block["Objects"].Items()) {
+      text += FormatBlock(object, "", deeper);
+    }
+  }
+  for (const Json& group : block["TaskGroups"].Items()) {
+    text += FormatBlock(group, "Group", deeper);
+  }
+  for (const Json& task : block["Tasks"].Items()) {
+    text += FormatBlock(task, "Task", deeper);
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string FormatDiff(const Json& diff) {
+  if (!MarkOf(diff).empty()) return FormatBlock(diff, "Job", "");
+  return Line("Job \"", diff["ID"].Text(), "\" is unchanged.");
+}
+
+std::string FormatDryRunResult(const Json& plan) {
+  std::string text;
+  for (const auto& [group, counts] :
+       plan["Annotations"]["DesiredTGUpdates"].Members()) {
+    std::vector<std::string> parts;
+    for (const auto& [member, words] : kFates) {
+      const int64_t count = counts[member].Number();
+      if (count > 0) parts.push_back(absl::StrCat(count, " ", words));
+    }
+    if (parts.empty()) continue;
+    const int64_t canaries = counts["Canary"].Number();
+    if (canaries > 0) {
+      parts.back() += absl::StrCat(
+          "; ", canaries, canaries == 1 ? " canary comes" : " canaries come",
+          " first");
+    }
+    text += Line("Group \"", group, "\": ", absl::StrJoin(parts, ", "), ".");
+  }
+  std::vector<std::string> victims;
+  for (const Json& one : InOrder(plan["Annotations"]["PreemptedAllocs"])) {
+    victims.push_back(Line("It preempts ", AllocationLabel(one), "."));
+  }
+  return text + FirstLines(victims);
+}
+
+bool ChangesAnything(const Json& plan) {
+  for (const auto& [group, counts] :
+       plan["Annotations"]["DesiredTGUpdates"].Members()) {
+    for (const auto& [member, words] : kFates) {
+      if (member != "Ignore" && counts[member].Number() > 0) return true;
+    }
+  }
+  return !MarkOf(plan["Diff"]).empty() ||
+         !plan["FailedTGAllocs"].Members().empty();
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,220 @@
+#include "jaco/jobs/cli/output/command_rollout.h"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_deployment.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+namespace jaco::cmd {
+namespace {
+
+// Limits the allocations examined, because each needs a request for its checks.
+constexpr size_t kExaminedMax = 5;
+
+// How long to wait before reporting failing checks. It is normal for checks to
+// fail briefly while a task starts.
+absl::Duration Patience(const CliWorld& w) { return 5 * w.follow_every; }
+
+// Returns the version that the job reverted to. Nomad's API only has this
+// number in the description.
+std::optional<int64_t> RevertedTo(const Json& deployment) {
+  const std::string description = deployment["StatusDescription"].Text();
+  const std::pair<std::string, std::string> parts =
+      absl::StrSplit(description, " - rolling back to job version ");
+  int64_t version = 0;
+  if (!absl::SimpleAtoi(parts.second, &version)) return std::nullopt;
+  return version;
+}
+
+// Prints the progress of one deployment without repeating messages.
+class Rollout {
+ public:
+  Rollout(JobClient* client, std::string id)
+      : client_(client), id_(std::move(id)) {}
+
+  // Returns the deployment once it has finished or needs an operator, or
+  // nullopt after an error.
+  std::optional<Json> Follow() {
+    absl::Time next_look = absl::Now();
+    for (PollBackoff pace(client_->world());; pace.Pause()) {
+      const auto deployment = client_->Get(PathOf("deployment", id_));
+      if (!deployment) return std::nullopt;
+      deployment_ = *deployment;
+      const bool over = !IsActive(deployment_) || AwaitsOperator(deployment_);
+      if (!over) TellOnce("stand", DescribeDeploymentStatus(deployment_));
+      TellProgress();
+      if (over) return Conclude() ? deployment : std::nullopt;
+      if (absl::Now() < next_look) continue;
+      if (!Examine() || !TellHoldUps()) return std::nullopt;
+      next_look = absl::Now() + client_->world().follow_every;
+    }
+  }
+
+ private:
+  struct AllocationProblem {
+    std::string line;
+    bool is_certain = false;  // True if the problem is more than a slow start.
+  };
+
+  bool TellOnce(const std::string& about, const std::string& text) {
+    if (std::exchange(told_[about], text) == text) return false;
+    client_->Say(text);
+    return true;
+  }
+
+  void TellProgress() {
+    for (const auto& [name, group] : deployment_["TaskGroups"].Members()) {
+      if (TellOnce("group " + name, ProgressOf(name, group))) {
+        progressed_ = absl::Now();
+      }
+    }
+  }
+
+  // Returns what is wrong with an allocation, or an empty string if it only
+  // needs more time.
+  std::optional<std::string> Diagnose(const Json& one) {
+    const std::string why = WhyItFails(one);
+    if (!why.empty()) return why;
+    const auto checks = client_->GetIfAny(
+        PathOf("client/allocation", one["ID"].Text(), "/checks"));
+    if (!checks) return std::nullopt;
+    const std::string failing = WhyChecksFail(*checks);
+    return failing.empty() ? WhyItIsDelayed(one) : failing;
+  }
+
+  // Records the problems of unhealthy allocations. This must happen while they
+  // run, because a revert stops them. Returns false after printing an error.
+  bool Examine() {
+    const auto all = client_->Get(PathOf("deployment/allocations", id_));
+    if (!all) return false;
+    std::map<std::string, AllocationProblem> found;
+    size_t examined = 0;
+    for (const Json& one : NewestOfEachName(*all)) {
+      if (one["DeploymentStatus"]["Healthy"].IsTrue()) continue;
+      if (++examined > kExaminedMax) break;
+      const auto why = Diagnose(one);
+      if (!why) return false;
+      const std::string seat = PlacementKeyOf(one);
+      const bool certain = IsUnhealthy(one) || !WhyItFails(one).empty();
+      if (!why->empty()) {
+        found[seat] = {Line(AllocationLabel(one), ": ", *why), certain};
+      } else if (ailments_.contains(seat) &&
+                 (certain || one["ClientStatus"].Text() != "running" ||
+                  !IsActive(deployment_))) {
+        found[seat] = ailments_[seat];
+      } else if (certain) {
+        found[seat] = {Line(AllocationLabel(one), " is unhealthy"), true};
+      }
+    }
+    ailments_ = std::move(found);
+    return true;
+  }
+
+  // Prints what delays the deployment. Returns false after printing an error.
+  bool TellHoldUps() {
+    const bool stalled = absl::Now() - progressed_ > Patience(client_->world());
+    bool any = false;
+    for (const auto& [seat, ailment] : ailments_) {
+      if (stalled || ailment.is_certain) any |= TellOnce(seat, ailment.line);
+    }
+    if (stalled || !told_.contains("waits")) {
+      const auto waits = WhatItWaitsFor();
+      if (!waits) return false;
+      any |= TellOnce("waits", *waits) && !waits->empty();
+    }
+    const absl::Duration left = DeadlineOfProgress(deployment_) - absl::Now();
+    const bool is_far =
+        left > Patience(client_->world()) && left != absl::InfiniteDuration();
+    if (any && is_far && !std::exchange(warned_, true)) {
+      client_->Say(Line("Without progress the deployment fails in ",
+                        Roughly(left), "; `jaco deployment fail ",
+                        id_.substr(0, 8), "` fails it now."));
+    }
+    return true;
+  }
+
+  // Returns lines about missing capacity and pending manual health decisions.
+  std::optional<std::string> WhatItWaitsFor() {
+    const std::string job_id = deployment_["JobID"].Text();
+    const auto job = client_->Get(PathOf("job", job_id));
+    if (!job) return std::nullopt;
+    const auto all = client_->Get(PathOf("job", job_id, "/evaluations"));
+    if (!all) return std::nullopt;
+    const Json unplaced = UnplacedOf(*all);
+    const auto hosts = unplaced.IsNull() ? Json() : client_->Hosts();
+    if (!hosts) return std::nullopt;
+    std::string text = WhyUnplaced(unplaced, *job, *hosts);
+    for (const Json& group : (*job)["TaskGroups"].Items()) {
+      if (group["Update"]["HealthCheck"].Text() != "manual") continue;
+      text += Line("Group \"", group["Name"].Text(),
+                   "\" uses manual health checks: `jaco deployment health ",
+                   id_.substr(0, 8), " --healthy ALLOCATION`.");
+    }
+    return text;
+  }
+
+  // Prints the final status. Returns false after printing an error.
+  bool Conclude() {
+    std::string text = DescribeDeploymentStatus(deployment_);
+    if (deployment_["Status"].Text() == "failed") {
+      if (!Examine()) return false;
+      for (const auto& [seat, ailment] : ailments_) text += "  " + ailment.line;
+    }
+    client_->Say(text);
+    return true;
+  }
+
+  JobClient* const client_;
+  const std::string id_;
+  Json deployment_;
+  std::map<std::string, std::string> told_;
+  std::map<std::string, AllocationProblem>
+      ailments_;  // Keyed by the result of PlacementKeyOf.
+  absl::Time progressed_ = absl::Now();
+  bool warned_ = false;  // True once the deadline warning has been printed.
+};
+
+bool IsWell(const Json& deployment) {
+  return IsActive(deployment) || deployment["Status"].Text() == "successful";
+}
+
+}  // namespace
+
+int FollowRevert(JobClient& client, const Json& failed) {
+  const std::string job_id = failed["JobID"].Text();
+  const auto version = RevertedTo(failed);
+  if (!version) {
+    return client.Say(Line("Nothing was reverted. `jaco job history ", job_id,
+                           "` lists the versions, and `jaco job revert ",
+                           job_id, " VERSION` reverts to one."));
+  }
+  const auto latest = client.Get(PathOf("job", job_id, "/deployment"));
+  if (!latest) return 1;
+  if ((*latest)["JobVersion"].Number() == failed["JobVersion"].Number() + 1) {
+    const auto end = Rollout(&client, (*latest)["ID"].Text()).Follow();
+    if (!end || !IsWell(*end)) return 1;
+  }
+  return client.Say(
+      Line("Job \"", job_id, "\" was reverted to version ", *version, "."));
+}
+
+int FollowDeployment(JobClient& client, const std::string& id) {
+  const auto end = Rollout(&client, id).Follow();
+  if (!end) return 1;
+  const std::string status = (*end)["Status"].Text();
+  if (status == "successful") {
+    return client.Say(Line("Job \"", (*end)["JobID"].Text(), "\" is healthy."));
+  }
+  if (status == "failed") FollowRevert(client, *end);
+  return IsWell(*end) ? 0 : 1;
+}
+
+}  // namespace jaco::cmd

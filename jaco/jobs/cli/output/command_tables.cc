@@ -1,0 +1,60 @@
+#include "jaco/jobs/cli/output/command_tables.h"
+
+#include "absl/strings/str_cat.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+namespace jaco::cmd {
+
+void Load::Add(const Json& allocation) {
+  const Json resources = allocation["AllocatedResources"];
+  ++allocations;
+  disk_mb += resources["Shared"]["DiskMB"].Number();
+  for (const auto& [name, task] : resources["Tasks"].Members()) {
+    cpu_mhz += task["Cpu"]["CpuShares"].Number();
+    memory_mb += task["Memory"]["MemoryMB"].Number();
+  }
+}
+
+std::string HealthOf(const Json& allocation) {
+  const std::string verdict = IsUnhealthy(allocation) ? "unhealthy"
+                              : IsHealthy(allocation) ? "healthy"
+                                                      : "";
+  if (!IsCanary(allocation)) return verdict;
+  return verdict.empty() ? "canary" : "canary, " + verdict;
+}
+
+std::string FormatAllocations(const Json& allocations, absl::Time now) {
+  Rows rows = {{"ID", "NAME", "NODE", "VERSION", "DESIRED", "STATUS", "HEALTH",
+                "RESTARTS", "CREATED"}};
+  for (const Json& one : InOrder(allocations)) {
+    const Json version =
+        one["JobVersion"].IsNull() ? one["Job"]["Version"] : one["JobVersion"];
+    int64_t restarts = 0;
+    for (const auto& [name, task] : one["TaskStates"].Members()) {
+      restarts += task["Restarts"].Number();
+    }
+    rows.push_back({ShortId(one["ID"]), one["Name"].Text(),
+                    one["NodeName"].Text(), absl::StrCat(version.Number()),
+                    one["DesiredStatus"].Text(), one["ClientStatus"].Text(),
+                    HealthOf(one), absl::StrCat(restarts),
+                    Ago(one["CreateTime"], now)});
+  }
+  return rows.size() == 1 ? "" : Columns(rows);
+}
+
+std::string Section(absl::string_view title, const std::string& table) {
+  return table.empty() ? "" : absl::StrCat("\n", Line(title), table);
+}
+
+std::string JsonObject(
+    const std::vector<std::pair<absl::string_view, Json>>& members) {
+  std::string text;
+  for (const auto& [name, value] : members) {
+    absl::StrAppend(&text, text.empty() ? "" : ",", JsonString(name), ":",
+                    value.Serialize());
+  }
+  return absl::StrCat("{", text, "}");
+}
+
+}  // namespace jaco::cmd

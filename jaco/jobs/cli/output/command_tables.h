@@ -1,0 +1,43 @@
+// Formatting of allocations and their resources, shared by several commands.
+
+#ifndef JACO_JOBS_CLI_OUTPUT_COMMAND_TABLES_H_
+#define JACO_JOBS_CLI_OUTPUT_COMMAND_TABLES_H_
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "jaco/cli/command_answer.h"
+
+namespace jaco::cmd {
+
+// The total resources of a set of allocations.
+struct Load {
+  int64_t allocations = 0;
+  int64_t cpu_mhz = 0;
+  int64_t memory_mb = 0;
+  int64_t disk_mb = 0;
+
+  void Add(const Json& allocation);
+};
+
+// Returns, for example, "healthy" or "canary, unhealthy", or an empty string if
+// nothing is known.
+std::string HealthOf(const Json& allocation);
+
+// Returns a table with a header and one row per allocation.
+std::string FormatAllocations(const Json& allocations, absl::Time now);
+
+// Returns `table` under a title, or an empty string if `table` is empty.
+std::string Section(absl::string_view title, const std::string& table);
+
+// Returns a JSON object with these members, for -o json.
+std::string JsonObject(
+    const std::vector<std::pair<absl::string_view, Json>>& members);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_TABLES_H_

@@ -1,0 +1,371 @@
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_deployment.h"
+
+namespace jaco::cmd {
+namespace {
+
+bool IsFailure(const Json& event) {
+  const std::string type = event["Type"].Text();
+  if (type == "Template") return event["FailsTask"].IsTrue();
+  return type == "Terminated" || absl::StrContains(type, "Fail");
+}
+
+// Describes the latest event that explains why the task is not running,
+// followed by what happens next.
+std::string StoryOf(const Json& task) {
+  std::string cause, sequel;
+  for (const Json& event : task["Events"].Items()) {
+    const std::string type = event["Type"].Text();
+    const std::string message = event["DisplayMessage"].Text();
+    if (IsFailure(event)) {
+      cause = absl::StrCat(type == "Terminated" ? "ended" : "did not start",
+                           ": ", message);
+    }
+    if (type == "Restart Signaled") cause.clear();
+    const bool waits = type == "Template" && !IsFailure(event);
+    sequel =
+        waits || absl::EndsWith(type, "Restarting") ? " (" + message + ")" : "";
+  }
+  if (cause.empty()) return task["Failed"].IsTrue() ? "has failed" : "";
+  return cause + sequel;
+}
+
+// Says what happens next to a failed or lost allocation that has not been
+// replaced.
+std::string SequelOf(const JobStatusView& picture, absl::Time now) {
+  absl::Time next = absl::InfiniteFuture();
+  for (const Json& evaluation : picture.evaluations.Items()) {
+    const std::string status = evaluation["Status"].Text();
+    const absl::Time due = TimeOf(evaluation["WaitUntil"]);
+    if (status == "pending") next = std::min(next, due);
+  }
+  if (!UnplacedOf(picture.evaluations).IsNull()) {
+    return "Its replacement is waiting for capacity.";
+  }
+  if (next == absl::InfiniteFuture()) {
+    return "The job's reschedule policy does not replace it.";
+  }
+  return absl::StrCat("The next reschedule is due in ", Roughly(next - now),
+                      ".");
+}
+
+// Returns the allocation's current template error, or an empty string.
+std::string WhyTemplatesLag(const Json& allocation) {
+  for (const auto& [name, task] : allocation["TaskStates"].Members()) {
+    std::string message;
+    for (const Json& event : task["Events"].Items()) {
+      if (event["Type"].Text() != "Template") continue;
+      message = event["DisplayMessage"].Text();
+    }
+    if (absl::StartsWith(message, "Missing") ||
+        absl::StartsWith(message, "Template failed")) {
+      return absl::StrCat("task \"", name, "\": ", message);
+    }
+  }
+  return "";
+}
+
+std::string TroubleOf(const Json& allocation, const Json& all,
+                      const std::string& sequel) {
+  const std::string status = allocation["ClientStatus"].Text();
+  const std::string which = AllocationLabel(allocation);
+  const std::string why = WhyItFails(allocation);
+  if (status == "lost") return Line(which, " was lost with its node.");
+  if (const Json by = allocation["PreemptedByAllocation"]; !by.Text().empty()) {
+    return Line(which, " was preempted by allocation ", ShortId(by), ".");
+  }
+  if (!IsWanted(allocation)) return "";
+  if (status == "failed") {
+    return Line(which, " has failed", why.empty() ? "" : ": ", why) +
+           Line("  ", sequel);
+  }
+  if (!why.empty()) return Line(which, ": ", why);
+  if (status == "pending") return Line(which, " ", WhyItWaits(allocation, all));
+  const std::string lag =
+      HasEnded(allocation) ? "" : WhyTemplatesLag(allocation);
+  return lag.empty() ? "" : Line(which, ": ", lag);
+}
+
+bool Fails(const Json& allocation) {
+  return allocation["ClientStatus"].Text() == "failed" ||
+         (!HasEnded(allocation) && !WhyItFails(allocation).empty());
+}
+
+bool IsCurrent(const Json& job, const Json& allocation) {
+  return allocation["JobVersion"].Number() >= job["Version"].Number();
+}
+
+bool HasDeployments(const Json& job) {
+  return job["Type"].Text() == "service" &&
+         std::ranges::any_of(job["TaskGroups"].Items(), [](const Json& group) {
+           return group["Update"]["HealthyDeadline"].Nanoseconds() > 0;
+         });
+}
+
+std::string RolloutOf(const JobStatusView& picture) {
+  if (IsActive(picture.deployment))
+    return DescribeDeploymentStatus(picture.deployment);
+  if (!HasFailedDeployment(picture))
+    return UpdateOf(picture.job, picture.allocations);
+  return DescribeDeploymentStatus(picture.deployment) +
+         Line(
+             "Next: `jaco job run` with a corrected file, or `jaco job revert ",
+             picture.job["ID"].Text(), " VERSION`");
+}
+
+// Counts, for each group, the slots that have failed on the current version and
+// have not been healthy since.
+std::map<std::string, int64_t> SetbacksOf(const Json& job,
+                                          const Json& allocations) {
+  std::set<std::string> failed;
+  for (const Json& one : allocations.Items()) {
+    if (IsCurrent(job, one) && Fails(one)) failed.insert(PlacementKeyOf(one));
+  }
+  std::map<std::string, int64_t> setbacks;
+  for (const Json& one : NewestOfEachName(allocations)) {
+    setbacks[one["TaskGroup"].Text()] +=
+        failed.contains(PlacementKeyOf(one)) && (Fails(one) || !IsHealthy(one));
+  }
+  return setbacks;
+}
+
+}  // namespace
+
+bool IsBatch(const Json& job) {
+  return absl::EndsWith(job["Type"].Text(), "batch");
+}
+
+bool IsOnEveryHost(const Json& job) {
+  return absl::StartsWith(job["Type"].Text(), "sys");
+}
+
+Json GroupOf(const Json& job, const std::string& name) {
+  for (const Json& group : job["TaskGroups"].Items()) {
+    if (group["Name"].Text() == name) return group;
+  }
+  return {};
+}
+
+bool HasEnded(const Json& allocation) {
+  const std::string status = allocation["ClientStatus"].Text();
+  return status != "pending" && status != "running";
+}
+
+bool IsWanted(const Json& allocation) {
+  return allocation["DesiredStatus"].Text() == "run";
+}
+
+bool IsHealthy(const Json& allocation) {
+  return !HasEnded(allocation) &&
+         allocation["DeploymentStatus"]["Healthy"].IsTrue();
+}
+
+bool IsUnhealthy(const Json& allocation) {
+  const Json verdict = allocation["DeploymentStatus"]["Healthy"];
+  return !verdict.IsNull() && !verdict.IsTrue();
+}
+
+bool IsCanary(const Json& allocation) {
+  return allocation["DeploymentStatus"]["Canary"].IsTrue();
+}
+
+std::string AllocationLabel(const Json& allocation) {
+  const std::string host = allocation["NodeName"].Text();
+  return absl::StrCat(allocation["Name"].Text(), " (",
+                      ShortId(allocation["ID"]), ") on ",
+                      host.empty() ? ShortId(allocation["NodeID"]) : host);
+}
+
+std::vector<Json> InOrder(const Json& allocations) {
+  using Key =
+      std::tuple<std::string, std::string, size_t, std::string, uint64_t>;
+  std::multimap<Key, Json> sorted;
+  for (const Json& one : allocations.Items()) {
+    const std::string name = one["Name"].Text();
+    sorted.emplace(
+        Key(one["JobID"].Text(), one["TaskGroup"].Text(), name.size(), name,
+            ~static_cast<uint64_t>(one["CreateIndex"].Number())),
+        one);
+  }
+  std::vector<Json> result;
+  for (auto& [key, one] : sorted) result.push_back(std::move(one));
+  return result;
+}
+
+std::string PlacementKeyOf(const Json& allocation) {
+  const std::string name = allocation["Name"].Text();
+  if (absl::StartsWith(allocation["JobType"].Text(), "sys") ||
+      IsOnEveryHost(allocation["Job"])) {
+    return absl::StrCat(name, "@", allocation["NodeID"].Text());
+  }
+  return name + (IsCanary(allocation) ? "+" : "");
+}
+
+std::vector<Json> NewestOfEachName(const Json& allocations) {
+  std::vector<Json> newest;
+  std::set<std::string> seats;
+  for (const Json& one : InOrder(allocations)) {
+    if (seats.insert(PlacementKeyOf(one)).second) newest.push_back(one);
+  }
+  return newest;
+}
+
+std::string WhyItFails(const Json& allocation) {
+  for (const auto& [name, task] : allocation["TaskStates"].Members()) {
+    if (!task["Failed"].IsTrue() && task["State"].Text() != "pending") continue;
+    const std::string story = StoryOf(task);
+    if (!story.empty()) return absl::StrCat("task \"", name, "\" ", story);
+  }
+  return "";
+}
+
+std::vector<Json> FailingOf(const Json& job, const Json& allocations) {
+  std::vector<Json> failing = NewestOfEachName(allocations);
+  std::erase_if(failing, [&](const Json& one) {
+    return !IsWanted(one) || !IsCurrent(job, one) || !Fails(one);
+  });
+  return failing;
+}
+
+std::string WhyItIsDelayed(const Json& allocation) {
+  if (std::string lag = WhyTemplatesLag(allocation); !lag.empty()) return lag;
+  for (const auto& [name, task] : allocation["TaskStates"].Members()) {
+    const std::vector<Json> events = task["Events"].Items();
+    const Json last = events.empty() ? Json() : events.back();
+    if (last["Type"].Text() != "Alloc Unhealthy") continue;
+    return absl::StrCat("task \"", name, "\": ", last["DisplayMessage"].Text());
+  }
+  return "";
+}
+
+std::string WhyItWaits(const Json& allocation, const Json& all) {
+  if (const std::string why = WhyItIsDelayed(allocation); !why.empty()) {
+    return "waits for " + why;
+  }
+  for (const Json& other : all.Items()) {
+    if (PlacementKeyOf(other) == PlacementKeyOf(allocation) &&
+        other["ID"].Text() != allocation["ID"].Text() && !HasEnded(other)) {
+      return absl::StrCat("waits until the previous allocation, ",
+                          ShortId(other["ID"]), " on ",
+                          other["NodeName"].Text(), ", has finished.");
+    }
+  }
+  // The servers may also be waiting for the tasks of a lost allocation to stop
+  // on their own.
+  return absl::StartsWith(allocation["ClientDescription"].Text(), "Waiting")
+             ? "waits until the previous allocation has finished."
+             : "has not started yet.";
+}
+
+std::string UpdateOf(const Json& job, const Json& allocations) {
+  int64_t older = 0;
+  std::set<std::string> groups;
+  for (const Json& one : allocations.Items()) {
+    if (!IsWanted(one) || HasEnded(one) || IsCurrent(job, one)) continue;
+    ++older;
+    groups.insert(one["TaskGroup"].Text());
+  }
+  if (older == 0) return "";
+  std::map<std::string, int64_t> setbacks = SetbacksOf(job, allocations);
+  const bool stuck = std::ranges::any_of(groups, [&](const std::string& name) {
+    const int64_t at_once =
+        GroupOf(job, name)["Update"]["MaxParallel"].Number();
+    return setbacks[name] >= std::max<int64_t>(at_once, 1);
+  });
+  return Line(
+      "Still running an earlier version: ", Counted(older, "allocation"),
+      stuck ? ". The update is stuck because the new version fails. To roll "
+              "back, submit the previous job file."
+            : ". The update continues as the new allocations become healthy.");
+}
+
+std::optional<JobStatusView> FetchJobStatusView(JobClient& client,
+                                                const Json& job) {
+  const std::string id = job["ID"].Text();
+  const auto allocations = client.Get(PathOf("job", id, "/allocations"));
+  if (!allocations) return std::nullopt;
+  const auto evaluations = client.Get(PathOf("job", id, "/evaluations"));
+  if (!evaluations) return std::nullopt;
+  const auto hosts =
+      UnplacedOf(*evaluations).IsNull() ? Json() : client.Hosts();
+  if (!hosts) return std::nullopt;
+  const auto deployment = HasDeployments(job)
+                              ? client.Get(PathOf("job", id, "/deployment"))
+                              : Json();
+  if (!deployment) return std::nullopt;
+  return JobStatusView{job, *allocations, *evaluations, *hosts, *deployment};
+}
+
+std::set<std::string> CheckedServicesOf(const Json& job) {
+  std::set<std::string> names;
+  for (const Json& group : job["TaskGroups"].Items()) {
+    std::vector<Json> owners = group["Tasks"].Items();
+    owners.push_back(group);
+    for (const Json& owner : owners) {
+      for (const Json& service : owner["Services"].Items()) {
+        if (!service["Checks"].Items().empty())
+          names.insert(service["Name"].Text());
+      }
+    }
+  }
+  return names;
+}
+
+std::optional<std::string> FailingChecksOf(JobClient& client,
+                                           const JobStatusView& picture) {
+  std::map<std::string, std::string> reasons;  // Keyed by allocation ID.
+  for (const std::string& name : CheckedServicesOf(picture.job)) {
+    const auto entries = client.Get(PathOf("service", name));
+    if (!entries) return std::nullopt;
+    for (const Json& entry : entries->Items()) {
+      const std::string why = WhyChecksFail(entry["Checks"]);
+      if (!why.empty()) reasons.emplace(entry["AllocID"].Text(), why);
+    }
+  }
+  std::vector<std::string> lines;
+  for (const Json& one : InOrder(picture.allocations)) {
+    const auto why = reasons.find(one["ID"].Text());
+    if (why != reasons.end())
+      lines.push_back(Line(AllocationLabel(one), ": ", why->second));
+  }
+  return FirstLines(lines);
+}
+
+bool HasFailedDeployment(const JobStatusView& picture) {
+  return IsCurrent(picture.job, picture.deployment) &&
+         picture.deployment["Status"].Text() == "failed";
+}
+
+std::string DescribeProblemsOf(const JobStatusView& picture, absl::Time now) {
+  if (picture.job["Stop"].IsTrue()) return "";
+  const std::string sequel = SequelOf(picture, now);
+  std::vector<std::string> lines;
+  for (const Json& allocation : NewestOfEachName(picture.allocations)) {
+    // Explaining a wait scans all allocations, so only do it for lines that are
+    // shown.
+    const Json all = lines.size() < kLinesShown ? picture.allocations : Json();
+    const bool given_up =
+        HasFailedDeployment(picture) && IsCurrent(picture.job, allocation);
+    std::string trouble = TroubleOf(
+        allocation, all,
+        given_up ? "It is not replaced, because its deployment has failed."
+                 : sequel);
+    if (!trouble.empty()) lines.push_back(std::move(trouble));
+  }
+  return WhyUnplaced(UnplacedOf(picture.evaluations), picture.job,
+                     picture.hosts) +
+         FirstLines(lines) + RolloutOf(picture);
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,159 @@
+// The part of command_trouble.h that explains placement failures.
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+namespace jaco::cmd {
+namespace {
+
+int64_t SumOverTasks(const Json& group, absl::string_view resource) {
+  int64_t sum = 0;
+  for (const Json& task : group["Tasks"].Items()) {
+    sum += task["Resources"][resource].Number();
+  }
+  return sum;
+}
+
+std::string WhyNoHosts(const Json& hosts) {
+  const auto all = static_cast<int64_t>(hosts.Items().size());
+  if (all == 0) {
+    return Line("  There are no nodes: no agent has registered.") +
+           Line(
+               "  Each server runs an agent unless its settings say `agent: "
+               "false`; check agent.log in its agent_dir or the log of the "
+               "unit jaco-agent.");
+  }
+  int64_t down = 0, ineligible = 0;
+  for (const Json& host : hosts.Items()) {
+    if (host["Status"].Text() != "ready") {
+      ++down;
+    } else if (host["SchedulingEligibility"].Text() != "eligible") {
+      ++ineligible;
+    }
+  }
+  return Line("  No node is eligible: of ", Counted(all, "node"), ", ", down,
+              " down and ", ineligible, " ineligible or draining.") +
+         Line("  `jaco node status` shows them",
+              ineligible > 0 ? "; `jaco node eligibility NODE --enable` makes "
+                               "a node eligible again."
+                             : ".");
+}
+
+std::string WhyNoDatacenter(const Json& metric, const Json& job,
+                            const Json& hosts) {
+  std::vector<std::string> wanted;
+  for (const Json& name : job["Datacenters"].Items()) {
+    wanted.push_back(absl::StrCat("\"", name.Text(), "\""));
+  }
+  std::set<std::string> present;
+  for (const Json& host : hosts.Items()) {
+    if (host["Status"].Text() == "ready" &&
+        host["SchedulingEligibility"].Text() == "eligible") {
+      present.insert(absl::StrCat("\"", host["Datacenter"].Text(), "\""));
+    }
+  }
+  return Line("  No eligible node is in datacenter ",
+              absl::StrJoin(wanted, " or "), "; there ",
+              metric["NodesInPool"].Number() == 1 ? "is " : "are ",
+              Counted(metric["NodesInPool"].Number(), "node"), " in ",
+              absl::StrJoin(present, ", "), ".");
+}
+
+// A resource's name in the scheduler, its unit, and its JSON path in the node
+// list.
+struct Dimension {
+  absl::string_view name, unit, kind, amount;
+};
+constexpr Dimension kDimensions[] = {{"memory", "MB", "Memory", "MemoryMB"},
+                                     {"cpu", "MHz", "Cpu", "CpuShares"},
+                                     {"disk", "MB", "Disk", "DiskMB"}};
+
+int64_t NeedOf(const Json& group, const Dimension& dimension) {
+  if (dimension.name == "disk")
+    return group["EphemeralDisk"]["SizeMB"].Number();
+  return SumOverTasks(group, dimension.name == "cpu" ? "CPU" : "MemoryMB");
+}
+
+std::string WhyExhausted(const std::string& name, const std::string& where,
+                         const Json& group, const Json& hosts) {
+  for (const Dimension& dimension : kDimensions) {
+    if (dimension.name != name) continue;
+    int64_t largest = 0;
+    for (const Json& host : hosts.Items()) {
+      largest = std::max(
+          largest,
+          host["NodeResources"][dimension.kind][dimension.amount].Number());
+    }
+    return Line("  Not enough free ", name, " on ", where,
+                ": an allocation needs ", NeedOf(group, dimension), " ",
+                dimension.unit, ", and the largest node has ", largest, " ",
+                dimension.unit, " in total.");
+  }
+  return Line("  No capacity on ", where, ": ", name, ".");
+}
+
+std::string ReasonsOf(const Json& metric, const Json& job, const Json& group,
+                      const Json& hosts) {
+  const int64_t evaluated = metric["NodesEvaluated"].Number();
+  if (evaluated == 0) {
+    return metric["NodesInPool"].Number() == 0
+               ? WhyNoHosts(hosts)
+               : WhyNoDatacenter(metric, job, hosts);
+  }
+  const auto where = [&](const Json& count) {
+    return absl::StrCat(count.Number(), " of ", Counted(evaluated, "node"));
+  };
+  std::string text;
+  for (const auto& [name, count] : metric["ConstraintFiltered"].Members()) {
+    text +=
+        Line("  The constraint \"", name, "\" rules out ", where(count), ".");
+  }
+  for (const auto& [name, count] : metric["DimensionExhausted"].Members()) {
+    text += WhyExhausted(name, where(count), group, hosts);
+  }
+  for (const auto& [name, count] : metric["NodesAvailable"].Members()) {
+    if (count.Number() > 0) continue;
+    text += Line("  No eligible node is in datacenter \"", name, "\".");
+  }
+  return text;
+}
+
+}  // namespace
+
+Json UnplacedOf(const Json& evaluations) {
+  for (const Json& evaluation : evaluations.Items()) {
+    if (evaluation["Status"].Text() == "blocked") {
+      return evaluation["FailedTGAllocs"];
+    }
+  }
+  return {};
+}
+
+bool LacksHosts(const Json& unplaced) {
+  const auto groups = unplaced.Members();
+  return !groups.empty() && groups[0].second["NodesInPool"].Number() == 0 &&
+         groups[0].second["NodesEvaluated"].Number() == 0;
+}
+
+std::string WhyUnplaced(const Json& unplaced, const Json& job,
+                        const Json& hosts) {
+  std::string text;
+  for (const auto& [name, metric] : unplaced.Members()) {
+    text += Line(
+        "Group \"", name,
+        "\": ", Counted(metric["CoalescedFailures"].Number() + 1, "allocation"),
+        " cannot be placed.");
+    text += ReasonsOf(metric, job, GroupOf(job, name), hosts);
+  }
+  return text;
+}
+
+}  // namespace jaco::cmd

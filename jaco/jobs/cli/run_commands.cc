@@ -1,0 +1,235 @@
+#include "jaco/jobs/cli/run_commands.h"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/cli/output/command_file.h"
+#include "jaco/jobs/cli/output/command_monitor.h"
+#include "jaco/jobs/cli/output/command_parent.h"
+#include "jaco/jobs/cli/output/command_plan.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+namespace jaco::cmd {
+namespace {
+
+// `job plan` uses the same exit codes as Nomad.
+constexpr int kPlanChanges = 1;
+constexpr int kPlanFails = 255;
+
+struct RunOptions {
+  JobFileOptions file;
+  bool detach = false;
+  bool wait = false;
+  std::optional<uint64_t> check_index;
+};
+
+struct StopOptions {
+  std::string job;
+  bool purge = false;
+  bool detach = false;
+};
+
+std::optional<Json> AskForPlan(JobClient& client, const LoadedJob& job) {
+  return client.Put(PathOf("job", job.id, "/plan"),
+                    absl::StrCat(R"({"Diff":true,"Job":)", job.job, "}"));
+}
+
+CliSession::Outcome SendJob(JobClient& client, const LoadedJob& job,
+                            std::optional<uint64_t> index) {
+  return client.Repeat(
+      {"PUT", "/v1/jobs",
+       absl::StrCat(R"({"Job":)", job.job, R"(,"Submission":)", job.submission,
+                    R"(,"EnforceIndex":)", index ? "true" : "false",
+                    R"(,"JobModifyIndex":)", index.value_or(0), "}")});
+}
+
+std::optional<Json> Register(JobClient& client, const LoadedJob& job,
+                             std::optional<uint64_t> index) {
+  auto outcome = SendJob(client, job, index);
+  if (HasCode(outcome, ErrorCode::kConflict) && client.repeated()) {
+    // An earlier attempt whose response was lost may have changed the index.
+    const auto plan = AskForPlan(client, job);
+    if (!plan) return std::nullopt;
+    if ((*plan)["Diff"]["Type"].Text() == "None") {
+      outcome = SendJob(client, job, (*plan)["JobModifyIndex"].Number());
+    }
+  }
+  if (HasCode(outcome, ErrorCode::kConflict) && index) {
+    outcome.error->message +=
+        "\nThe job was not updated; `jaco job plan` shows its current index";
+  }
+  return client.Read(outcome);
+}
+
+int RunJob(CliSession& session, const RunOptions& options) {
+  JobClient client(&session);
+  if (options.detach && options.wait) {
+    return client.Fail(ErrorCode::kValidationFailed,
+                       "give either --detach or --wait");
+  }
+  const auto job = LoadJob(client, options.file);
+  if (!job) return 1;
+  const auto before = client.GetIfAny(PathOf("job", job->id, "/allocations"));
+  if (!before) return 1;
+  const auto answer = Register(client, *job, options.check_index);
+  if (!answer) return 1;
+  const Json evaluation = (*answer)["EvalID"];
+  // After a retry, "Unchanged" may only mean that the first attempt succeeded.
+  const bool same = (*answer)["Unchanged"].IsTrue() && !client.repeated();
+  const std::string done = absl::StrCat("Registered job \"", job->id,
+                                        same ? "\" (unchanged)" : "\"");
+  if (evaluation.Text().empty()) {
+    client.Say(Line(done));
+    const auto parent = client.Get(PathOf("job", job->id));
+    return parent ? client.Say(NextChildOf(*parent, absl::Now())) : 1;
+  }
+  client.Say(Line(done, ", evaluation ", ShortId(evaluation)));
+  if (options.detach) return 0;
+  return FollowEvaluation(
+      client, job->id, evaluation.Text(), *before,
+      options.wait ? WaitScope::kOutcome : WaitScope::kWholeJob);
+}
+
+std::optional<std::string> DescribePlan(JobClient& client, const LoadedJob& job,
+                                        const Json& plan) {
+  const Json unplaced = plan["FailedTGAllocs"];
+  const auto hosts = unplaced.Members().empty() ? Json() : client.Hosts();
+  if (!hosts) return std::nullopt;
+  const std::string launch = Coming(plan["NextPeriodicLaunch"], absl::Now());
+  const std::string forecast =
+      (launch.empty() ? ""
+                      : Line("The next launch would be at ", launch, ".")) +
+      FormatDryRunResult(plan) +
+      WhyUnplaced(unplaced, Json::Parse(job.job).value_or(Json()), *hosts);
+  return absl::StrCat(
+      FormatDiff(plan["Diff"]), forecast.empty() ? "" : "\n", forecast, "\n",
+      ChangesAnything(plan)
+          ? Line("`jaco job run --check-index ",
+                 plan["JobModifyIndex"].Number(),
+                 " FILE` does this, unless the job has changed by then.")
+          : Line("Nothing would change."));
+}
+
+int PlanJob(CliSession& session, const JobFileOptions& options) {
+  JobClient client(&session);
+  const auto job = LoadJob(client, options);
+  const auto plan = job ? AskForPlan(client, *job) : std::nullopt;
+  if (!plan) return kPlanFails;
+  if (client.wants_table()) {
+    const auto text = DescribePlan(client, *job, *plan);
+    if (!text || client.Say(*text) != 0) return kPlanFails;
+  } else if (session.PrintBody(plan->Serialize()) != 0) {
+    return kPlanFails;
+  }
+  return ChangesAnything(*plan) ? kPlanChanges : 0;
+}
+
+int ValidateJob(CliSession& session, const JobFileOptions& options) {
+  JobClient client(&session);
+  const auto job = LoadJob(client, options);
+  if (!job) return 1;
+  if (!client.wants_table()) {
+    return session.PrintBody(absl::StrCat(R"({"Job":)", job->job, "}"));
+  }
+  return client.Say(Line("Job \"", job->id, "\" is valid."));
+}
+
+// Lists the job's children that are still running. Returns false after printing
+// an error.
+bool TellOfChildren(JobClient& client, const std::string& id) {
+  const auto children = ChildrenOf(client, id);
+  if (!children) return false;
+  std::vector<std::string> lines;
+  for (const Json& child : *children) {
+    if (child["Status"].Text() == "dead") continue;
+    lines.push_back(Line("  ", child["ID"].Text()));
+  }
+  if (lines.empty()) return true;
+  client.Say(
+      Line("These child jobs keep running; `jaco job stop CHILD` stops one:") +
+      FirstLines(lines));
+  return true;
+}
+
+// Without --detach, a purge first waits for the job's allocations to finish.
+int EndJob(JobClient& client, const StopOptions& options) {
+  const auto remove = [&](absl::string_view query) {
+    return client.Read(
+        client.Repeat({"DELETE", PathOf("job", options.job, query)}));
+  };
+  if (!options.detach || !options.purge) {
+    if (!remove("")) return 1;
+    if (options.detach) {
+      return client.Say(Line("Stopping job \"", options.job, "\""));
+    }
+    if (FollowStop(client, options.job) != 0) return 1;
+    client.Say(Line("Stopped job \"", options.job, "\""));
+  }
+  if (!options.purge) return 0;
+  if (!remove("?purge=true")) return 1;
+  return client.Say(Line("Purged job \"", options.job, "\""));
+}
+
+int StopJob(JobClient& client, const StopOptions& options) {
+  const auto job = client.FindJob(options.job, /*by_prefix=*/false);
+  if (!job || EndJob(client, options) != 0) return 1;
+  return !IsParent(*job) || TellOfChildren(client, options.job) ? 0 : 1;
+}
+
+Command AddFileCommand(CommandLine& line, const std::string& name,
+                       const std::string& help, const std::string& example,
+                       JobFileOptions* options, RunCommand run) {
+  Command command = line.Add("job " + name, help, example, std::move(run));
+  command
+      .Required("file", &options->path,
+                "Job file in HCL, JSON or YAML, or - for standard input")
+      .Each("--var", &options->variables,
+            "Set an HCL variable, as NAME=VALUE (or set $NOMAD_VAR_NAME)")
+      .Each("--var-file", &options->variable_files,
+            "Read HCL variables from this file");
+  return command;
+}
+
+}  // namespace
+
+void AddRunCommands(CommandLine& line) {
+  const auto run = std::make_shared<RunOptions>();
+  AddFileCommand(line, "run",
+                 "Start or update a job, and follow its deployment or startup",
+                 "job run web.nomad", &run->file,
+                 [run](CliSession& session) { return RunJob(session, *run); })
+      .Flag("--detach", &run->detach, "Return as soon as the job is registered")
+      .Flag("--wait", &run->wait,
+            "Wait until a batch job has finished or any other job is healthy")
+      .Option("--check-index", &run->check_index,
+              "Register only if the job has this index, which `jaco job plan` "
+              "prints; 0 means only if the job is new");
+  AddFileCommand(
+      line, "plan", "Show what running a job would change (dry run)",
+      "job plan web.nomad", &run->file,
+      [run](CliSession& session) { return PlanJob(session, run->file); })
+      .Output();
+  AddFileCommand(
+      line, "validate", "Check a job file, without a server",
+      "job validate web.nomad", &run->file,
+      [run](CliSession& session) { return ValidateJob(session, run->file); })
+      .Output()
+      .ThisHost();
+  const auto stop = std::make_shared<StopOptions>();
+  line.Add("job stop", "Stop a job and wait until its tasks have exited",
+           "job stop web", WithClient(stop, StopJob))
+      .Required("job", &stop->job, "Exact job ID")
+      .Flag("--purge", &stop->purge,
+            "Also remove the job and its versions from the cluster")
+      .Flag("--detach", &stop->detach, "Do not wait for the tasks");
+}
+
+}  // namespace jaco::cmd

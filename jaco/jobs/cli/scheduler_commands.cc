@@ -1,0 +1,110 @@
+#include "jaco/jobs/cli/scheduler_commands.h"
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_client.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr char kPath[] = "/v1/operator/scheduler/configuration";
+
+// A job type and its member in "PreemptionConfig".
+struct Preemptor {
+  const char* type;
+  const char* member;
+};
+constexpr std::array<Preemptor, 4> kPreemptors = {
+    {{"system", "SystemSchedulerEnabled"},
+     {"sysbatch", "SysBatchSchedulerEnabled"},
+     {"service", "ServiceSchedulerEnabled"},
+     {"batch", "BatchSchedulerEnabled"}}};
+
+// Settings that are not given keep their values.
+struct SchedulerOptions {
+  std::string algorithm;
+  std::array<std::optional<bool>, kPreemptors.size()> preempts;
+};
+
+int ShowConfig(CliSession& session) {
+  JobClient client(&session);
+  const auto answer = client.Get(kPath);
+  if (!answer) return 1;
+  if (!client.wants_table()) return session.PrintBody(answer->Serialize());
+  const Json config = (*answer)["SchedulerConfig"];
+  Rows rows = {{"Algorithm:", config["SchedulerAlgorithm"].Text()}};
+  for (const auto& [type, member] : kPreemptors) {
+    rows.push_back(
+        {absl::StrCat("Preemption by ", type, " jobs:"),
+         config["PreemptionConfig"][member].IsTrue() ? "true" : "false"});
+  }
+  return client.Say(Columns(rows));
+}
+
+std::string Merged(const Json& config, const SchedulerOptions& options) {
+  std::vector<std::string> members;
+  for (size_t i = 0; i < kPreemptors.size(); ++i) {
+    const char* const member = kPreemptors[i].member;
+    const bool on = options.preempts[i].value_or(
+        config["PreemptionConfig"][member].IsTrue());
+    members.push_back(JsonString(member) + (on ? ":true" : ":false"));
+  }
+  return absl::StrCat(
+      R"({"SchedulerAlgorithm":)",
+      JsonString(options.algorithm.empty() ? config["SchedulerAlgorithm"].Text()
+                                           : options.algorithm),
+      R"(,"PreemptionConfig":{)", absl::StrJoin(members, ","), "}}");
+}
+
+int SetConfig(JobClient& client, const SchedulerOptions& options) {
+  if (options.algorithm.empty() &&
+      options.preempts == SchedulerOptions().preempts) {
+    return client.Fail(ErrorCode::kValidationFailed,
+                       "give a setting to change; --help lists them");
+  }
+  const auto before = client.Get(kPath);
+  if (!before) return 1;
+  const Json config = (*before)["SchedulerConfig"];
+  const auto answer = client.PutOnce(
+      absl::StrCat(kPath, "?cas=", config["ModifyIndex"].Number()),
+      Merged(config, options));
+  if (!answer) return 1;
+  if ((*answer)["Updated"].IsTrue()) return ShowConfig(client.session());
+  return client.Fail(ErrorCode::kConflict,
+                     "another client changed the settings at the same time, so "
+                     "nothing was written; try again");
+}
+
+}  // namespace
+
+void AddSchedulerCommands(CommandLine& line) {
+  const auto options = std::make_shared<SchedulerOptions>();
+  line.Group("operator", "Administer the cluster");
+  line.Group("operator scheduler", "Configure how the scheduler places jobs");
+  line.Add("operator scheduler get-config", "Show the scheduler settings",
+           "operator scheduler get-config", ShowConfig)
+      .Output();
+  Command set =
+      line.Add("operator scheduler set-config",
+               "Change scheduler settings; omitted settings keep their values",
+               "operator scheduler set-config --preempt-service=true",
+               WithClient(options, SetConfig));
+  set.Choice("--algorithm", &options->algorithm, {"spread", "binpack"},
+             "Place allocations on the emptiest node (spread) or the fullest "
+             "that fits (binpack)");
+  for (size_t i = 0; i < kPreemptors.size(); ++i) {
+    set.Option(absl::StrCat("--preempt-", kPreemptors[i].type),
+               &options->preempts[i],
+               "Let jobs of this type preempt jobs with a much lower priority: "
+               "true or false");
+  }
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,273 @@
+#include "jaco/jobs/cli/status_commands.h"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "jaco/base/host_port.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/cli/output/command_deployment.h"
+#include "jaco/jobs/cli/output/command_parent.h"
+#include "jaco/jobs/cli/output/command_tables.h"
+#include "jaco/jobs/cli/output/command_trouble.h"
+
+namespace jaco::cmd {
+namespace {
+
+// The members of a group's entry in the job summary.
+constexpr absl::string_view kCounts[] = {"Queued",   "Starting", "Running",
+                                         "Complete", "Failed",   "Lost"};
+
+std::string StatusOfJob(const Json& job) {
+  return job["Status"].Text() + (job["Stop"].IsTrue() ? " (stopped)" : "");
+}
+
+std::string SumOverGroups(const Json& summary, absl::string_view count) {
+  int64_t sum = 0;
+  for (const auto& [name, group] : summary["Summary"].Members()) {
+    sum += group[count].Number();
+  }
+  return absl::StrCat(sum);
+}
+
+std::string FormatJobs(const std::vector<Json>& jobs) {
+  Rows rows = {{"ID", "TYPE", "STATUS", "RUNNING", "UNPLACED", "COMPLETE",
+                "FAILED", "SUBMITTED"}};
+  for (const Json& job : jobs) {
+    rows.push_back({job["ID"].Text(), KindOf(job), StatusOfJob(job)});
+    for (const char* count : {"Running", "Queued", "Complete", "Failed"}) {
+      rows.back().push_back(
+          IsParent(job) ? "" : SumOverGroups(job["JobSummary"], count));
+    }
+    rows.back().push_back(Ago(job["SubmitTime"], absl::Now()));
+  }
+  return Columns(rows);
+}
+
+int ListJobs(JobClient& client) {
+  const auto jobs = client.Get("/v1/jobs");
+  if (!jobs) return 1;
+  if (!client.wants_table())
+    return client.session().PrintBody(jobs->Serialize());
+  std::vector<Json> shown = jobs->Items();
+  if (shown.empty())
+    return client.Say("No jobs. `jaco job run FILE` starts one.\n");
+  std::set<std::string> ids;
+  for (const Json& job : shown) ids.insert(job["ID"].Text());
+  const size_t ended = std::erase_if(shown, [&](const Json& job) {
+    return job["Status"].Text() == "dead" &&
+           ids.contains(job["ParentID"].Text());
+  });
+  return client.Say(FormatJobs(shown) +
+                    (ended == 0
+                         ? ""
+                         : Line("Finished child jobs: ", ended,
+                                ". `jaco job status PARENT` lists them.")));
+}
+
+std::string FormatJobHead(const Json& job, absl::Time now) {
+  Rows rows = {{"ID:", job["ID"].Text()},
+               {"Type:", KindOf(job)},
+               {"Status:", StatusOfJob(job)},
+               {"Version:", absl::StrCat(job["Version"].Number())},
+               {"Priority:", absl::StrCat(job["Priority"].Number())},
+               {"Datacenters:", Joined(job["Datacenters"])},
+               {"Submitted:", Moment(job["SubmitTime"])}};
+  std::ranges::move(FamilyOf(job, now), std::back_inserter(rows));
+  return Columns(rows);
+}
+
+std::string FormatGroups(const Json& job, const Json& summary) {
+  Rows rows = {{"GROUP", "COUNT", "UNPLACED", "STARTING", "RUNNING", "COMPLETE",
+                "FAILED", "LOST"}};
+  for (const Json& group : job["TaskGroups"].Items()) {
+    const std::string name = group["Name"].Text();
+    rows.push_back({name, absl::StrCat(group["Count"].Number(),
+                                       IsOnEveryHost(job) ? " per node" : "")});
+    for (const absl::string_view count : kCounts) {
+      rows.back().push_back(
+          absl::StrCat(summary["Summary"][name][count].Number()));
+    }
+  }
+  return Columns(rows);
+}
+
+int ShowParent(JobClient& client, const Json& job) {
+  auto children = ChildrenOf(client, job["ID"].Text());
+  if (!children) return 1;
+  if (!client.wants_table()) {
+    const auto list =
+        absl::StrJoin(*children, ",", [](std::string* to, const Json& child) {
+          to->append(child.Serialize());
+        });
+    return client.session().PrintBody(absl::StrCat(
+        R"({"Job":)", job.Serialize(), R"(,"Children":[)", list, "]}"));
+  }
+  const absl::Time now = absl::Now();
+  return client.Say(FormatJobHead(job, now) +
+                    (!children->empty()
+                         ? Section("Children", FormatJobs(*children))
+                     : job["Stop"].IsTrue()
+                         ? ""
+                         : "\nIt has no children.\n" + NextChildOf(job, now)));
+}
+
+std::string FormatLatest(const Json& deployment) {
+  if (deployment.IsNull()) return "";
+  return Section(
+      absl::StrCat(TitleOf(deployment), ": ", deployment["Status"].Text()),
+      FormatProgress(deployment));
+}
+
+int ShowJob(JobClient& client, const std::string& id) {
+  const auto job = client.FindJob(id);
+  if (job && IsParent(*job)) return ShowParent(client, *job);
+  const auto picture = job ? FetchJobStatusView(client, *job) : std::nullopt;
+  if (!picture) return 1;
+  const auto summary =
+      client.Get(PathOf("job", (*job)["ID"].Text(), "/summary"));
+  if (!summary) return 1;
+  if (!client.wants_table()) {
+    return client.session().PrintBody(
+        JsonObject({{"Job", *job},
+                    {"Summary", *summary},
+                    {"Allocations", picture->allocations},
+                    {"Evaluations", picture->evaluations},
+                    {"LatestDeployment", picture->deployment}}));
+  }
+  const absl::Time now = absl::Now();
+  const auto checks = FailingChecksOf(client, *picture);
+  if (!checks) return 1;
+  const std::string troubles = *checks + DescribeProblemsOf(*picture, now);
+  return client.Say(absl::StrCat(
+      troubles, troubles.empty() ? "" : "\n", FormatJobHead(*job, now),
+      Section("Groups", FormatGroups(*job, *summary)),
+      FormatLatest(picture->deployment),
+      Section("Allocations", FormatAllocations(picture->allocations, now))));
+}
+
+int ListAllocations(JobClient& client) {
+  const auto all = client.Get("/v1/allocations");
+  if (!all) return 1;
+  if (!client.wants_table())
+    return client.session().PrintBody(all->Serialize());
+  const std::string table = FormatAllocations(*all, absl::Now());
+  return client.Say(table.empty() ? "No allocations.\n" : table);
+}
+
+std::string Described(const Json& status, const Json& description) {
+  if (description.Text().empty()) return status.Text();
+  return absl::StrCat(status.Text(), " (", description.Text(), ")");
+}
+
+std::string FormatAllocationHead(const Json& one) {
+  Load load;
+  load.Add(one);
+  Rows rows = {
+      {"ID:", one["ID"].Text()},
+      {"Name:", one["Name"].Text()},
+      {"Job:", absl::StrCat(one["JobID"].Text(), ", version ",
+                            one["Job"]["Version"].Number())},
+      {"Node:",
+       absl::StrCat(one["NodeName"].Text(), " (", ShortId(one["NodeID"]), ")")},
+      {"Desired:", Described(one["DesiredStatus"], one["DesiredDescription"])},
+      {"Status:", Described(one["ClientStatus"], one["ClientDescription"])},
+      {"Resources:", absl::StrCat(load.cpu_mhz, " MHz, ", load.memory_mb,
+                                  " MB memory, ", load.disk_mb, " MB disk")},
+      {"Created:", Moment(one["CreateTime"])}};
+  const auto add = [&rows](const char* name, const std::string& value) {
+    if (!value.empty()) rows.push_back({name, value});
+  };
+  add("Deployment:", ShortId(one["DeploymentID"]));
+  add("Judged:", HealthOf(one));
+  add("Replaces:", ShortId(one["PreviousAllocation"]));
+  add("Replaced by:", ShortId(one["NextAllocation"]));
+  for (const Json& victim : one["PreemptedAllocations"].Items()) {
+    add("Preempts:", ShortId(victim));
+  }
+  add("Preempted by:", ShortId(one["PreemptedByAllocation"]));
+  return Columns(rows);
+}
+
+std::string FormatPorts(const Json& allocation) {
+  Rows rows = {{"LABEL", "ADDRESS"}};
+  for (const Json& port :
+       allocation["AllocatedResources"]["Shared"]["Ports"].Items()) {
+    const auto number = static_cast<uint16_t>(port["Value"].Number());
+    rows.push_back(
+        {port["Label"].Text(), JoinHostPort(port["HostIP"].Text(), number)});
+  }
+  return rows.size() == 1 ? "" : Columns(rows);
+}
+
+std::string FormatTask(const std::string& name, const Json& task) {
+  Rows rows = {{"TIME", "EVENT", "MESSAGE"}};
+  bool outgrew = false;
+  for (const Json& event : task["Events"].Items()) {
+    outgrew = outgrew || event["Details"]["oom_killed"].Text() == "true";
+    rows.push_back({Moment(event["Time"]), event["Type"].Text(),
+                    event["DisplayMessage"].Text()});
+  }
+  return Section(
+      absl::StrCat("Task \"", name, "\": ", task["State"].Text(),
+                   task["Failed"].IsTrue() ? ", failed, " : ", ",
+                   Counted(task["Restarts"].Number(), "restart")),
+      Columns(rows) + (outgrew ? Line("It was killed for using more memory "
+                                      "than its `resources` allow.")
+                               : ""));
+}
+
+int ShowAllocation(JobClient& client, const std::string& prefix) {
+  const auto one = client.FindAllocation(prefix);
+  if (!one) return 1;
+  if (!client.wants_table())
+    return client.session().PrintBody(one->Serialize());
+  const auto checks =
+      CheckedServicesOf((*one)["Job"]).empty()
+          ? Json()
+          : client.GetIfAny(
+                PathOf("client/allocation", (*one)["ID"].Text(), "/checks"));
+  if (!checks) return 1;
+  std::string text = FormatAllocationHead(*one) +
+                     Section("Ports", FormatPorts(*one)) +
+                     Section("Checks", FormatChecks(*checks));
+  for (const auto& [name, task] : (*one)["TaskStates"].Members()) {
+    text += FormatTask(name, task);
+  }
+  return client.Say(text);
+}
+
+}  // namespace
+
+void AddStatusCommands(CommandLine& line) {
+  const auto id = std::make_shared<std::optional<std::string>>();
+  line.Add("job status",
+           "List jobs, or show the status and problems of one job",
+           "job status web",
+           [id](CliSession& session) {
+             JobClient client(&session);
+             return *id ? ShowJob(client, **id) : ListJobs(client);
+           })
+      .Option("job", id.get(), "Job ID or ID prefix")
+      .Output();
+  line.Add("alloc status",
+           "List the allocations, or show the tasks, checks and events of one",
+           "alloc status 90fc1dfe",
+           [id](CliSession& session) {
+             JobClient client(&session);
+             return *id ? ShowAllocation(client, **id)
+                        : ListAllocations(client);
+           })
+      .Option("id", id.get(), "Allocation ID or ID prefix")
+      .Output();
+}
+
+}  // namespace jaco::cmd

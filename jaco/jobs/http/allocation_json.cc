@@ -1,0 +1,326 @@
+#include "jaco/jobs/http/allocation_json.h"
+
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/http/values_json.h"
+
+namespace jaco::net {
+namespace {
+
+namespace json = boost::json;
+
+const char* ClientStatusName(jobs::ClientStatus status) {
+  switch (status) {
+    case jobs::CLIENT_STATUS_RUNNING:
+      return "running";
+    case jobs::CLIENT_STATUS_COMPLETE:
+      return "complete";
+    case jobs::CLIENT_STATUS_FAILED:
+      return "failed";
+    case jobs::CLIENT_STATUS_LOST:
+      return "lost";
+    default:
+      return "pending";
+  }
+}
+
+const char* ClientDescription(const jobs::Allocation& allocation) {
+  switch (allocation.status()) {
+    case jobs::CLIENT_STATUS_RUNNING:
+      return "Tasks are running";
+    case jobs::CLIENT_STATUS_COMPLETE:
+      return "All tasks have completed";
+    case jobs::CLIENT_STATUS_FAILED:
+      return "Failed tasks";
+    case jobs::CLIENT_STATUS_LOST:
+      return "The node is down";
+    default:
+      return allocation.held() ? "Waiting for the previous allocation to finish"
+                               : "No tasks have started";
+  }
+}
+
+const char* DesiredStatusName(jobs::StopReason reason) {
+  if (reason == jobs::STOP_REASON_NONE) return "run";
+  return reason == jobs::STOP_REASON_PREEMPTED ? "evict" : "stop";
+}
+
+std::string DesiredDescription(const jobs::Allocation& allocation) {
+  switch (allocation.stop()) {
+    case jobs::STOP_REASON_NOT_NEEDED:
+      return "the job does not need it any more";
+    case jobs::STOP_REASON_UPDATE:
+      return "a new version of the job replaces it";
+    case jobs::STOP_REASON_MIGRATION:
+      return "its node is being drained";
+    case jobs::STOP_REASON_LOST:
+      return "its node is down";
+    case jobs::STOP_REASON_RESCHEDULED:
+      return "it has failed and was rescheduled";
+    case jobs::STOP_REASON_OPERATOR:
+      return "an operator has stopped it";
+    case jobs::STOP_REASON_PREEMPTED:
+      return "Preempted by alloc ID " + allocation.preempted_by();
+    case jobs::STOP_REASON_REBALANCED:
+      return !allocation.reschedules().empty() &&
+                     allocation.reschedules().rbegin()->previous_id() ==
+                         allocation.id()
+                 ? "it has not become healthy on the node that it was moved to"
+                 : "it is being moved to a better node";
+    default:
+      return "";
+  }
+}
+
+json::object EventValue(const jobs::TaskEvent& event) {
+  json::object details;
+  if (event.type() == "Terminated") {
+    details["exit_code"] = absl::StrCat(event.exit_code());
+    details["signal"] = absl::StrCat(event.signal());
+    details["oom_killed"] = event.oom_killed() ? "true" : "false";
+  }
+  if (event.fails_task()) details["fails_task"] = "true";
+  return {{"Type", event.type()},
+          {"Time", UnixNanos(event.unix_ms())},
+          {"DisplayMessage", event.message()},
+          {"Message", event.message()},
+          {"Details", std::move(details)},
+          {"ExitCode", event.exit_code()},
+          {"Signal", event.signal()},
+          {"FailsTask", event.fails_task()}};
+}
+
+json::object TaskStatesValue(const jobs::Allocation& allocation) {
+  json::object states;
+  for (const jobs::TaskState& task : allocation.tasks()) {
+    json::array events;
+    for (const jobs::TaskEvent& event : task.events()) {
+      events.push_back(EventValue(event));
+    }
+    const char* const state = task.phase() == jobs::TASK_PHASE_DEAD ? "dead"
+                              : task.phase() == jobs::TASK_PHASE_RUNNING
+                                  ? "running"
+                                  : "pending";
+    states[task.name()] =
+        json::object{{"State", state},
+                     {"Failed", task.failed()},
+                     {"Restarts", task.restarts()},
+                     {"LastRestart", TimeOrNull(task.last_restart_unix_ms())},
+                     {"StartedAt", TimeOrNull(task.start_unix_ms())},
+                     {"FinishedAt", TimeOrNull(task.finish_unix_ms())},
+                     {"Events", std::move(events)}};
+  }
+  return states;
+}
+
+json::value HealthValue(const jobs::Allocation& allocation) {
+  const std::optional<bool> healthy = HealthOf(allocation);
+  if (!healthy && !allocation.canary()) return nullptr;
+  const int64_t unix_ms = allocation.deployment_id().empty()
+                              ? allocation.modify_unix_ms()
+                              : allocation.verdict_unix_ms();
+  json::object health{{"Healthy", nullptr},
+                      {"Timestamp", TimeOrNull(unix_ms)},
+                      {"Canary", allocation.canary()},
+                      {"ModifyIndex", allocation.modify_index()}};
+  if (healthy) health["Healthy"] = *healthy;
+  return health;
+}
+
+json::value TrackerValue(const jobs::Allocation& allocation) {
+  json::array events;
+  for (const jobs::Reschedule& event : allocation.reschedules()) {
+    if (event.of_move()) continue;
+    events.push_back(
+        json::object{{"RescheduleTime", UnixNanos(event.unix_ms())},
+                     {"PrevAllocID", event.previous_id()},
+                     {"PrevNodeID", event.previous_host_id()},
+                     {"Delay", event.delay_ns()}});
+  }
+  if (events.empty()) return nullptr;
+  json::object tracker;
+  tracker["Events"] = std::move(events);
+  return tracker;
+}
+
+// Returns the ID of the delayed evaluation that will replace a failed
+// allocation, or an empty string.
+std::string FollowupOf(const jobs::JobTables& tables,
+                       const jobs::Allocation& allocation) {
+  if (allocation.status() != jobs::CLIENT_STATUS_FAILED ||
+      allocation.stop() != jobs::STOP_REASON_NONE ||
+      !allocation.next_id().empty()) {
+    return "";
+  }
+  for (const auto& [key, open] : tables.IndexOfJob(allocation.job_id()).open) {
+    if (open->wait_until_unix_ms() != 0) return open->id();
+  }
+  return "";
+}
+
+std::string AddressOf(const jobs::JobTables& tables,
+                      const jobs::Allocation& allocation) {
+  const jobs::Host* const host = tables.FindHost(allocation.host_id());
+  return host == nullptr ? "" : host->facts().address();
+}
+
+bool IsStatic(const jobs::Group& group, const std::string& label) {
+  for (const jobs::Port& port : group.ports()) {
+    if (port.label() == label) return port.number() != 0;
+  }
+  return false;
+}
+
+json::array NetworksValue(const jobs::JobTables& tables,
+                          const jobs::Allocation& allocation) {
+  json::array networks;
+  if (allocation.ports().empty()) return networks;
+  const jobs::Group& group = tables.GroupOf(allocation);
+  json::array reserved;
+  json::array dynamic;
+  for (const jobs::Port& port : allocation.ports()) {
+    (IsStatic(group, port.label()) ? reserved : dynamic)
+        .push_back(json::object{{"Label", port.label()},
+                                {"Value", port.number()},
+                                {"To", 0},
+                                {"HostNetwork", "default"}});
+  }
+  networks.push_back(json::object{{"Mode", "host"},
+                                  {"IP", AddressOf(tables, allocation)},
+                                  {"MBits", 0},
+                                  {"ReservedPorts", std::move(reserved)},
+                                  {"DynamicPorts", std::move(dynamic)}});
+  return networks;
+}
+
+json::object AllocatedValue(const jobs::JobTables& tables,
+                            const jobs::Allocation& allocation) {
+  json::object tasks;
+  for (const jobs::Task& task : tables.GroupOf(allocation).tasks()) {
+    json::object& of_task = tasks[task.name()].emplace_object();
+    of_task["Cpu"].emplace_object()["CpuShares"] = task.cpu_mhz();
+    of_task["Memory"] =
+        json::object{{"MemoryMB", task.memory_mb()}, {"MemoryMaxMB", 0}};
+    of_task["Networks"] = nullptr;
+  }
+  json::array ports;
+  for (const jobs::Port& port : allocation.ports()) {
+    ports.push_back(json::object{{"Label", port.label()},
+                                 {"Value", port.number()},
+                                 {"To", 0},
+                                 {"HostIP", AddressOf(tables, allocation)}});
+  }
+  return {
+      {"Tasks", std::move(tasks)},
+      {"Shared", json::object{{"DiskMB", allocation.resources().disk_mb()},
+                              {"Networks", NetworksValue(tables, allocation)},
+                              {"Ports", std::move(ports)}}}};
+}
+
+// Returns resources in the legacy format, which Nomad's CLI still prints.
+json::object SumValue(uint64_t cpu_mhz, uint64_t memory_mb, uint64_t disk_mb) {
+  return {{"CPU", cpu_mhz},   {"Cores", 0},        {"MemoryMB", memory_mb},
+          {"MemoryMaxMB", 0}, {"DiskMB", disk_mb}, {"Networks", nullptr}};
+}
+
+// Returns the members that an allocation and its list entry have in common.
+json::object CommonValue(const jobs::JobTables& tables,
+                         const jobs::Allocation& allocation) {
+  const jobs::Host* const host = tables.FindHost(allocation.host_id());
+  const jobs::StopReason stop = allocation.stop();
+  json::object transition{{"Migrate", nullptr},
+                          {"Reschedule", nullptr},
+                          {"ForceReschedule", nullptr}};
+  if (stop == jobs::STOP_REASON_MIGRATION ||
+      stop == jobs::STOP_REASON_OPERATOR ||
+      stop == jobs::STOP_REASON_REBALANCED) {
+    transition["Migrate"] = true;
+  }
+  return {{"ID", allocation.id()},
+          {"EvalID", allocation.evaluation_id()},
+          {"Name", jobs::NameOf(allocation)},
+          {"Namespace", "default"},
+          {"NodeID", allocation.host_id()},
+          {"NodeName", host == nullptr ? "" : host->facts().name()},
+          {"JobID", allocation.job_id()},
+          {"TaskGroup", allocation.group()},
+          {"DesiredStatus", DesiredStatusName(stop)},
+          {"DesiredDescription", DesiredDescription(allocation)},
+          {"DesiredTransition", std::move(transition)},
+          {"ClientStatus", ClientStatusName(allocation.status())},
+          {"ClientDescription", ClientDescription(allocation)},
+          {"DeploymentID", allocation.deployment_id()},
+          {"DeploymentStatus", HealthValue(allocation)},
+          {"FollowupEvalID", FollowupOf(tables, allocation)},
+          {"NextAllocation", allocation.next_id()},
+          {"RescheduleTracker", TrackerValue(allocation)},
+          {"PreemptedAllocations", TextsOrNull(allocation.victims())},
+          {"PreemptedByAllocation", allocation.preempted_by()},
+          {"CreateIndex", allocation.create_index()},
+          {"ModifyIndex", allocation.modify_index()},
+          {"CreateTime", UnixNanos(allocation.create_unix_ms())},
+          {"ModifyTime", UnixNanos(allocation.modify_unix_ms())}};
+}
+
+}  // namespace
+
+std::string EncodeAllocation(const jobs::JobTables& tables,
+                             const jobs::Allocation& allocation) {
+  json::object object = CommonValue(tables, allocation);
+  object["Job"] = JobValue(tables, tables.VersionOf(allocation));
+  object["TaskStates"] = TaskStatesValue(allocation);
+  object["AllocatedResources"] = AllocatedValue(tables, allocation);
+  const jobs::Resources& sum = allocation.resources();
+  json::object resources =
+      SumValue(sum.cpu_mhz(), sum.memory_mb(), sum.disk_mb());
+  resources["Networks"] = NetworksValue(tables, allocation);
+  object["Resources"] = std::move(resources);
+  json::object& tasks = object["TaskResources"].emplace_object();
+  for (const jobs::Task& task : tables.GroupOf(allocation).tasks()) {
+    tasks[task.name()] = SumValue(task.cpu_mhz(), task.memory_mb(), 0);
+  }
+  // The scheduler does not record which nodes it evaluated, so report only the
+  // chosen node.
+  jobs::Unplaced placed;
+  placed.set_hosts(1);
+  placed.set_evaluated(1);
+  object["Metrics"] = MetricValue(placed);
+  object["PreviousAllocation"] = allocation.previous_id();
+  object["AllocModifyIndex"] = allocation.order_index();
+  return json::serialize(object);
+}
+
+json::object StubValue(const jobs::JobTables& tables,
+                       const jobs::Allocation& allocation, StubParts parts) {
+  json::object stub = CommonValue(tables, allocation);
+  stub["TaskStates"] = nullptr;
+  if (parts.task_states) stub["TaskStates"] = TaskStatesValue(allocation);
+  const jobs::JobVersion* version =
+      tables.FindVersion(allocation.version_index());
+  if (version == nullptr) return stub;
+  stub["JobType"] = jobs::TypeName(version->job().type());
+  stub["JobVersion"] = version->number();
+  if (parts.resources) {
+    stub["AllocatedResources"] = AllocatedValue(tables, allocation);
+  }
+  return stub;
+}
+
+std::string EncodeAllocationStub(const jobs::JobTables& tables,
+                                 const jobs::Allocation& allocation,
+                                 StubParts parts) {
+  return json::serialize(StubValue(tables, allocation, parts));
+}
+
+std::string EncodeLogFrame(absl::string_view file, uint64_t offset,
+                           absl::string_view data, absl::string_view event) {
+  json::object frame{{"File", Text(file)},
+                     {"Offset", offset},
+                     {"Data", absl::Base64Escape(data)}};
+  if (!event.empty()) frame["FileEvent"] = Text(event);
+  return json::serialize(frame);
+}
+
+}  // namespace jaco::net

@@ -1,0 +1,114 @@
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/http/allocation_json.h"
+#include "jaco/jobs/http/catalog_json.h"
+#include "jaco/jobs/http/requests_json.h"
+#include "jaco/jobs/http/route_calls.h"
+#include "jaco/jobs/http/route_lists.h"
+#include "jaco/jobs/http/route_parts.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/state/catalog.h"
+
+namespace jaco::net {
+namespace {
+
+constexpr absl::string_view kNoAllocation = "alloc not found";
+
+void ListAllocations(RouteCall call) {
+  absl::Status status;
+  ShowRow stubs = AllocationStubs(call, &status);
+  if (!status.ok()) return call.answer.Fail(status);
+  AnswerList(std::move(call), {Topic::kAllocation},
+             WholeTable(&jobs::JobTables::allocations), std::move(stubs));
+}
+
+template <std::string (*kEncode)(const jobs::JobTables&,
+                                 const jobs::Allocation&)>
+void ShowOfAllocation(RouteCall call) {
+  const std::string id = call.argument;
+  AnswerRead(std::move(call), {Topic::kAllocation, id},
+             [id](server::Jobs& jobs) -> Shown {
+               const jobs::Allocation* const row =
+                   jobs.tables().FindAllocation(id);
+               if (row == nullptr) return NotFound(kNoAllocation);
+               return HttpResponse{.body = kEncode(jobs.tables(), *row)};
+             });
+}
+
+std::string EncodeInstances(const jobs::JobTables& tables,
+                            const jobs::Allocation& allocation) {
+  std::vector<std::string> rows;
+  for (const jobs::Instance& one : jobs::InstancesOf(tables, allocation)) {
+    rows.push_back(EncodeInstance(tables, allocation, one));
+  }
+  return absl::StrCat("[", absl::StrJoin(rows, ","), "]");
+}
+
+// Returns empty statistics, because agents do not measure resource usage.
+std::string EncodeUsage(const jobs::JobTables& /*tables*/,
+                        const jobs::Allocation& /*allocation*/) {
+  return R"({"ResourceUsage":{"CpuStats":{"Measured":[]},)"
+         R"("MemoryStats":{"Measured":[]}},"Tasks":{},"Timestamp":0})";
+}
+
+void StopAllocation(RouteCall call) {
+  absl::Status status = RefuseFlag(call, "no_shutdown_delay");
+  if (!IsUuid(call.argument)) status.Update(NotFound(kNoAllocation));
+  if (!status.ok()) return call.answer.Fail(status);
+  jobs::Command command;
+  command.mutable_allocation_stop()->set_id(call.argument);
+  ChangeJob(std::move(call), std::move(command));
+}
+
+void SendErrand(RouteCall call, absl::StatusOr<jobs::Errand> errand) {
+  server::Jobs* const jobs = JobsOf(call);
+  if (jobs == nullptr) return;
+  if (!errand.ok()) return call.answer.Fail(errand.status());
+  if (!IsUuid(call.argument)) {
+    return call.answer.Fail(NotFound(kNoAllocation));
+  }
+  errand->set_allocation_id(call.argument);
+  jobs->Send(*std::move(errand),
+             std::move(call.answer)
+                 .Then<jobs::ErrandResult>([](const jobs::ErrandResult&) {
+                   return HttpResponse{.body = "{}"};
+                 }));
+}
+
+void RestartTasks(RouteCall call) {
+  auto errand = DecodeRestartRequest(call.body);
+  SendErrand(std::move(call), std::move(errand));
+}
+
+void SignalTasks(RouteCall call) {
+  auto errand = DecodeSignalRequest(call.body);
+  SendErrand(std::move(call), std::move(errand));
+}
+
+constexpr Route kAllocationRoutes[] = {
+    ReadRoute("/v1/allocations", ListAllocations),
+    ReadRoute("/v1/allocation/{id}", ShowOfAllocation<EncodeAllocation>),
+    PutRoute("/v1/allocation/{id}/stop", StopAllocation, Access::kSteerTasks),
+    ReadRoute("/v1/allocation/{id}/checks", ShowOfAllocation<EncodeChecks>),
+    ReadRoute("/v1/allocation/{id}/services",
+              ShowOfAllocation<EncodeInstances>),
+    ReadRoute("/v1/client/allocation/{id}/checks",
+              ShowOfAllocation<EncodeChecks>),
+    ReadRoute("/v1/client/allocation/{id}/stats",
+              ShowOfAllocation<EncodeUsage>),
+    PutRoute("/v1/client/allocation/{id}/restart", RestartTasks,
+             Access::kSteerTasks),
+    PutRoute("/v1/client/allocation/{id}/signal", SignalTasks,
+             Access::kSteerTasks),
+};
+
+}  // namespace
+
+absl::Span<const Route> RoutesOfAllocations() { return kAllocationRoutes; }
+
+}  // namespace jaco::net

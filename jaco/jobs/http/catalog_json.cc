@@ -1,0 +1,187 @@
+#include "jaco/jobs/http/catalog_json.h"
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/http/values_json.h"
+
+namespace jaco::net {
+namespace {
+
+namespace json = boost::json;
+
+const char* CheckStatusName(jobs::CheckStatus status) {
+  if (status == jobs::CHECK_STATUS_PASSING) return "success";
+  return status == jobs::CHECK_STATUS_FAILING ? "failure" : "pending";
+}
+
+// Returns the checks of the service at index `position` in the allocation's
+// group.
+json::array ChecksValue(const jobs::JobTables& tables,
+                        const jobs::Allocation& allocation, int position) {
+  json::array checks;
+  if (tables.FindVersion(allocation.version_index()) == nullptr ||
+      tables.FindHost(allocation.host_id()) == nullptr) {
+    return checks;
+  }
+  const jobs::Group& group = tables.GroupOf(allocation);
+  const jobs::Service& service = group.services(position);
+  for (int i = 0; i < service.checks_size(); ++i) {
+    const jobs::CheckState& state = StateOf(allocation, group, position, i);
+    checks.push_back(json::object{
+        {"ID", absl::StrCat(allocation.id(), "-", position, "-", i)},
+        {"Check", service.checks(i).name()},
+        {"Group", jobs::NameOf(allocation)},
+        {"Task", service.task()},
+        {"Service", service.name()},
+        {"Mode", "healthiness"},
+        {"Status", CheckStatusName(state.status())},
+        {"Output", state.output()},
+        {"Timestamp", state.unix_ms() / 1000}});
+  }
+  return checks;
+}
+
+// Returns the tags of each service that has instances, keyed by service name.
+std::map<std::string, std::set<std::string>> TagsOf(
+    const jobs::JobTables& tables, const std::string& prefix,
+    const std::string& datacenter) {
+  std::map<std::string, std::set<std::string>> tags;
+  const auto& all = tables.index().services;
+  for (auto it = all.lower_bound(prefix);
+       it != all.end() && it->first.starts_with(prefix); ++it) {
+    for (const jobs::Instance& one : jobs::InstancesOf(tables, it->first)) {
+      if (!datacenter.empty() && one.datacenter() != datacenter) continue;
+      tags[it->first].insert(one.tags().begin(), one.tags().end());
+    }
+  }
+  return tags;
+}
+
+json::object ConsulsCheck(const jobs::Instance& instance, json::string_view id,
+                          json::string_view name, bool passes,
+                          json::string_view output) {
+  return {{"Node", instance.host_name()},
+          {"CheckID", id},
+          {"Name", name},
+          {"Status", passes ? "passing" : "critical"},
+          {"Output", output},
+          {"ServiceID", instance.id()},
+          {"ServiceName", instance.name()},
+          {"ServiceTags", TextsValue(instance.tags())}};
+}
+
+// Consul's clients decide health from checks alone, so the first check reports
+// the instance's overall health.
+json::array ConsulsChecks(const jobs::JobTables& tables,
+                          const jobs::Allocation& allocation,
+                          const jobs::Instance& instance) {
+  json::array checks;
+  checks.push_back(ConsulsCheck(instance, "service:" + instance.id(),
+                                "Tasks run and checks pass", instance.healthy(),
+                                ""));
+  for (const json::value& check :
+       ChecksValue(tables, allocation, static_cast<int>(instance.position()))) {
+    checks.push_back(ConsulsCheck(
+        instance, check.at("ID").as_string(), check.at("Check").as_string(),
+        check.at("Status") == "success", check.at("Output").as_string()));
+  }
+  return checks;
+}
+
+}  // namespace
+
+std::string EncodeServices(const jobs::JobTables& tables,
+                           const std::string& prefix) {
+  json::array services;
+  for (const auto& [name, tags] : TagsOf(tables, prefix, "")) {
+    services.push_back(
+        json::object{{"ServiceName", name}, {"Tags", TextsValue(tags)}});
+  }
+  if (services.empty()) return "[]";
+  json::array namespaces;
+  namespaces.push_back(json::object{{"Namespace", "default"},
+                                    {"Services", std::move(services)}});
+  return json::serialize(namespaces);
+}
+
+std::string EncodeInstance(const jobs::JobTables& tables,
+                           const jobs::Allocation& allocation,
+                           const jobs::Instance& instance) {
+  return json::serialize(json::object{
+      {"ID", instance.id()},
+      {"ServiceName", instance.name()},
+      {"Namespace", "default"},
+      {"NodeID", instance.host_id()},
+      {"Datacenter", instance.datacenter()},
+      {"JobID", instance.job_id()},
+      {"AllocID", instance.allocation_id()},
+      {"Tags", TextsValue(instance.tags())},
+      {"Address", instance.address()},
+      {"Port", instance.port()},
+      {"CreateIndex", allocation.create_index()},
+      {"ModifyIndex", allocation.modify_index()},
+      {"Healthy", instance.healthy()},
+      {"Checks", ChecksValue(tables, allocation,
+                             static_cast<int>(instance.position()))}});
+}
+
+std::string EncodeChecks(const jobs::JobTables& tables,
+                         const jobs::Allocation& allocation) {
+  if (jobs::IsFinished(allocation)) return "{}";
+  json::object checks;
+  for (int i = 0; i < tables.GroupOf(allocation).services_size(); ++i) {
+    for (const json::value& check : ChecksValue(tables, allocation, i)) {
+      checks[check.at("ID").as_string()] = check;
+    }
+  }
+  return json::serialize(checks);
+}
+
+std::string EncodeCatalog(const jobs::JobTables& tables,
+                          const std::string& datacenter) {
+  json::object services;
+  for (const auto& [name, tags] : TagsOf(tables, "", datacenter)) {
+    services[name] = TextsValue(tags);
+  }
+  return json::serialize(services);
+}
+
+std::string EncodeHealth(const jobs::JobTables& tables,
+                         const jobs::Allocation& allocation,
+                         const jobs::Instance& instance) {
+  const jobs::Host& host = *tables.FindHost(instance.host_id());
+  return json::serialize(json::object{
+      {"Node", json::object{{"ID", host.id()},
+                            {"Node", instance.host_name()},
+                            {"Address", host.facts().address()},
+                            {"Datacenter", instance.datacenter()},
+                            {"Meta", json::object()}}},
+      {"Service",
+       json::object{{"ID", instance.id()},
+                    {"Service", instance.name()},
+                    {"Tags", TextsValue(instance.tags())},
+                    {"Address", instance.address()},
+                    {"Port", instance.port()},
+                    {"Meta", json::object()},
+                    {"Weights", json::object{{"Passing", 1}, {"Warning", 1}}},
+                    {"CreateIndex", allocation.create_index()},
+                    {"ModifyIndex", allocation.modify_index()}}},
+      {"Checks", ConsulsChecks(tables, allocation, instance)}});
+}
+
+std::string EncodeHealthChecks(const jobs::JobTables& tables,
+                               const jobs::Allocation& allocation,
+                               const jobs::Instance& instance,
+                               const std::string& state) {
+  std::string rows;
+  for (const json::value& check : ConsulsChecks(tables, allocation, instance)) {
+    if (state != "any" && check.at("Status") != state.c_str()) continue;
+    absl::StrAppend(&rows, rows.empty() ? "" : ",", json::serialize(check));
+  }
+  return rows;
+}
+
+}  // namespace jaco::net

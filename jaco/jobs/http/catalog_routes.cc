@@ -1,0 +1,247 @@
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/error.h"
+#include "jaco/base/hash.h"
+#include "jaco/jobs/http/catalog_json.h"
+#include "jaco/jobs/http/requests_json.h"
+#include "jaco/jobs/http/route_calls.h"
+#include "jaco/jobs/http/route_lists.h"
+#include "jaco/jobs/http/route_parts.h"
+#include "jaco/jobs/state/catalog.h"
+
+namespace jaco::net {
+namespace {
+
+// A filter for service instances. Empty fields match everything.
+struct Wanted {
+  bool Has(const jobs::Instance& instance) const {
+    const auto is_tagged = [&instance](const std::string& tag) {
+      return std::ranges::count(instance.tags(), tag) > 0;
+    };
+    return (name.empty() || instance.name() == name) &&
+           (!passing || instance.healthy()) &&
+           (datacenter.empty() || instance.datacenter() == datacenter) &&
+           std::ranges::all_of(tags, is_tagged);
+  }
+
+  std::string name = {};
+  bool passing = false;
+  std::string datacenter = {};
+  std::vector<std::string> tags = {};
+};
+
+// Returns the tags that the query requires. The only supported filter
+// expression is the one that Traefik sends: Tags contains "TAG".
+std::vector<std::string> WantedTags(const RouteCall& call,
+                                    absl::Status* status) {
+  std::vector<std::string> tags = call.query.All("tag");
+  const std::string filter = call.query.First("filter").value_or("");
+  absl::string_view tag = filter;
+  if (absl::ConsumePrefix(&tag, "Tags contains \"") &&
+      absl::ConsumeSuffix(&tag, "\"") &&
+      tag.find_first_of("\"\\") == tag.npos) {
+    tags.emplace_back(tag);
+  } else if (!filter.empty()) {
+    status->Update(NotSupportedYet(
+        absl::StrCat("the `filter` ", QuotedForMessage(filter))));
+  }
+  return tags;
+}
+
+Wanted WantedOf(const RouteCall& call, absl::Status* status) {
+  return {.name = call.argument,
+          .passing = FlagOf(call, "passing", status),
+          .datacenter = call.query.First("dc").value_or(""),
+          .tags = WantedTags(call, status)};
+}
+
+// Encodes an instance, or returns an empty string to omit it.
+using ShowInstance = std::function<decltype(EncodeInstance)>;
+
+// Each row of these lists is an allocation, which expands to all its matching
+// instances.
+ShowRow InstanceRows(Wanted wanted, ShowInstance encode) {
+  return [wanted = std::move(wanted), encode = std::move(encode)](
+             const jobs::JobTables& tables,
+             const std::string& id) -> std::optional<std::string> {
+    const jobs::Allocation* const allocation = tables.FindAllocation(id);
+    if (allocation == nullptr) return std::nullopt;
+    std::vector<std::string> rows;
+    for (const jobs::Instance& one : jobs::InstancesOf(tables, *allocation)) {
+      if (wanted.Has(one)) rows.push_back(encode(tables, *allocation, one));
+    }
+    std::erase(rows, "");
+    if (rows.empty()) return std::nullopt;
+    return absl::StrJoin(rows, ",");
+  };
+}
+
+struct Choice {
+  size_t count = 0;
+  std::string key;
+};
+
+// Parses ?choose=COUNT|KEY. Stores the first error in `status`.
+std::optional<Choice> ChoiceOf(const RouteCall& call, absl::Status* status) {
+  const std::string text = call.query.First("choose").value_or("");
+  if (text.empty()) return std::nullopt;
+  const std::pair<std::string, std::string> parts =
+      absl::StrSplit(text, absl::MaxSplits('|', 1));
+  Choice choice{.key = parts.second};
+  if (!absl::SimpleAtoi(parts.first, &choice.count) || choice.key.empty()) {
+    status->Update(
+        MakeError(ErrorCode::kValidationFailed,
+                  "Parameter for choose must be in form '<number>|<key>'"));
+  }
+  return choice;
+}
+
+// Uses rendezvous hashing, so that a key keeps its instances while other
+// instances come and go.
+void Choose(const Choice& choice, std::vector<std::string>& ids) {
+  const Hash128 seed = Murmur3(choice.key);
+  std::ranges::sort(ids, {}, [&seed](const std::string& id) {
+    return Murmur3(id, seed).high;
+  });
+  ids.resize(std::min(ids.size(), choice.count));
+}
+
+void ListInstances(RouteCall call, decltype(&EncodeInstance) encode) {
+  absl::Status status;
+  const Wanted wanted = WantedOf(call, &status);
+  const std::optional<Choice> choice = ChoiceOf(call, &status);
+  if (!status.ok()) return call.answer.Fail(status);
+  const auto open = [wanted, choice](const jobs::JobTables& tables,
+                                     ListRange range) {
+    std::vector<std::string> ids;
+    for (const jobs::Instance& one : jobs::InstancesOf(tables, wanted.name)) {
+      if (wanted.Has(one)) ids.push_back(one.allocation_id());
+    }
+    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    if (choice) Choose(*choice, ids);
+    range.prefix.clear();  // Nomad's CLI sends the service name as the prefix.
+    return CursorOver(std::move(ids), range);
+  };
+  AnswerList(std::move(call), {Topic::kService, wanted.name}, open,
+             InstanceRows(wanted, encode));
+}
+
+// ---- Nomad's routes.
+
+void ListServices(RouteCall call) {
+  const std::string prefix = call.query.First("prefix").value_or("");
+  AnswerRead(std::move(call), {Topic::kService}, [prefix](server::Jobs& jobs) {
+    return HttpResponse{.body = EncodeServices(jobs.tables(), prefix)};
+  });
+}
+
+void ShowService(RouteCall call) {
+  ListInstances(std::move(call), EncodeInstance);
+}
+
+void ListServicesOfJob(RouteCall call) {
+  const std::string id = call.argument;
+  AnswerList(
+      std::move(call), {Topic::kJob, id},
+      [id](const jobs::JobTables& tables,
+           const ListRange& range) -> absl::StatusOr<IdCursor> {
+        if (tables.FindJob(id) == nullptr) return NotFound("job not found");
+        std::vector<std::string> ids;
+        for (const jobs::Allocation* allocation : tables.AllocationsOf(id)) {
+          if (!allocation->services().empty()) ids.push_back(allocation->id());
+        }
+        return CursorOver(std::move(ids), range);
+      },
+      InstanceRows({}, EncodeInstance));
+}
+
+// ---- Consul's routes, for load balancers.
+
+// Renames the X-Nomad-* response headers to X-Consul-*. Their values are the
+// same.
+Answer WithConsulsHeaders(Answer answer) {
+  const ClientTraits asker = answer.asker();
+  return {[answer = std::move(answer)](HttpResponse response) mutable {
+            for (auto& [name, value] : response.headers) {
+              absl::string_view rest = name;
+              if (!absl::ConsumePrefix(&rest, "X-Nomad-")) continue;
+              name = absl::StrCat("X-Consul-", rest);
+            }
+            answer.Send(std::move(response));
+          },
+          &kJobPaths, asker};
+}
+
+template <Handler kHandler>
+void AsConsul(RouteCall call) {
+  for (const char* name : {"near", "node-meta", "ns", "partition", "peer"}) {
+    if (call.query.First(name).value_or("").empty()) continue;
+    return call.answer.Fail(NotSupportedYet(absl::StrCat("`", name, "`")));
+  }
+  call.answer = WithConsulsHeaders(std::move(call.answer));
+  kHandler(std::move(call));
+}
+
+void ListCatalog(RouteCall call) {
+  const std::string datacenter = call.query.First("dc").value_or("");
+  AnswerRead(
+      std::move(call), {Topic::kService}, [datacenter](server::Jobs& jobs) {
+        return HttpResponse{.body = EncodeCatalog(jobs.tables(), datacenter)};
+      });
+}
+
+void ShowHealth(RouteCall call) {
+  ListInstances(std::move(call), EncodeHealth);
+}
+
+// Watchers compare successive responses. Every instance has a check that
+// contains its ID, so replacing an instance always changes the response.
+void ListChecks(RouteCall call) {
+  const std::string state = call.argument;
+  if (state != "any" && state != "passing" && state != "warning" &&
+      state != "critical") {
+    return call.answer.Fail(
+        MakeError(ErrorCode::kValidationFailed,
+                  "the check state must be any, passing, warning or critical"));
+  }
+  const auto open = [](const jobs::JobTables& tables, const ListRange& range) {
+    std::set<std::string> ids;
+    for (const auto& [name, service] : tables.index().services) {
+      for (const auto& [serial, one] : service.live) ids.insert(one->id());
+    }
+    return CursorOver({ids.begin(), ids.end()}, range);
+  };
+  ShowRow show =
+      InstanceRows({.datacenter = call.query.First("dc").value_or("")},
+                   [state](const auto&... about) {
+                     return EncodeHealthChecks(about..., state);
+                   });
+  AnswerList(std::move(call), {Topic::kService}, open, std::move(show));
+}
+
+constexpr Route kCatalogRoutes[] = {
+    ReadRoute("/v1/services", ListServices),
+    ReadRoute("/v1/service/{name}", ShowService),
+    ReadRoute("/v1/job/{id...}/services", ListServicesOfJob),
+    ReadRoute("/v1/catalog/services", AsConsul<ListCatalog>),
+    ReadRoute("/v1/health/service/{name}", AsConsul<ShowHealth>),
+    ReadRoute("/v1/health/state/{state}", AsConsul<ListChecks>),
+};
+
+}  // namespace
+
+absl::Span<const Route> RoutesOfCatalog() { return kCatalogRoutes; }
+
+}  // namespace jaco::net

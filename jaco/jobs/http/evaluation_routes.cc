@@ -1,0 +1,104 @@
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "jaco/jobs/http/evaluation_json.h"
+#include "jaco/jobs/http/route_calls.h"
+#include "jaco/jobs/http/route_lists.h"
+#include "jaco/jobs/http/route_parts.h"
+
+namespace jaco::net {
+namespace {
+
+std::optional<std::string> EvaluationRow(const jobs::JobTables& tables,
+                                         const std::string& id) {
+  const jobs::Evaluation* const evaluation = tables.FindEvaluation(id);
+  if (evaluation == nullptr) return std::nullopt;
+  return EncodeEvaluation(tables, *evaluation, /*with_related=*/false);
+}
+
+// Lists a job's evaluations, oldest first.
+OpenList EvaluationsOfJob(const std::string& job_id) {
+  return [job_id](const jobs::JobTables& tables, const ListRange& range) {
+    std::vector<std::string> ids;
+    for (const auto& [key, evaluation] :
+         tables.IndexOfJob(job_id).evaluations) {
+      ids.push_back(evaluation->id());
+    }
+    return CursorOver(std::move(ids), range);
+  };
+}
+
+void ListEvaluations(RouteCall call) {
+  const std::string job_id = call.query.First("job").value_or("");
+  const std::string status = call.query.First("status").value_or("");
+  AnswerList(std::move(call), {Topic::kEvaluation},
+             job_id.empty() ? WholeTable(&jobs::JobTables::evaluations)
+                            : EvaluationsOfJob(job_id),
+             EvaluationRow,
+             [status](const jobs::JobTables& tables, const std::string& id) {
+               if (status.empty()) return true;
+               const jobs::Evaluation* const row = tables.FindEvaluation(id);
+               return row != nullptr &&
+                      EvaluationStatusName(row->status()) == status;
+             });
+}
+
+void ListEvaluationsOfJob(RouteCall call) {
+  const std::string id = call.argument;
+  AnswerList(std::move(call), {Topic::kJob, id}, EvaluationsOfJob(id),
+             EvaluationRow);
+}
+
+void ShowEvaluation(RouteCall call) {
+  absl::Status status;
+  const bool related = FlagOf(call, "related", &status);
+  if (!status.ok()) return call.answer.Fail(status);
+  const std::string id = call.argument;
+  AnswerRead(std::move(call), {Topic::kEvaluation, id},
+             [id, related](server::Jobs& jobs) -> absl::StatusOr<HttpResponse> {
+               const jobs::Evaluation* const row =
+                   jobs.tables().FindEvaluation(id);
+               if (row == nullptr) return NotFound("eval not found");
+               return HttpResponse{
+                   .body = EncodeEvaluation(jobs.tables(), *row, related)};
+             });
+}
+
+std::vector<std::string> PlacedBy(const jobs::JobTables& tables,
+                                  const std::string& id) {
+  std::vector<std::string> ids;
+  const jobs::Evaluation* const evaluation = tables.FindEvaluation(id);
+  if (evaluation == nullptr) return ids;
+  for (const jobs::Allocation* allocation :
+       tables.AllocationsOf(evaluation->job_id())) {
+    if (allocation->evaluation_id() == id) ids.push_back(allocation->id());
+  }
+  return ids;
+}
+
+void ListAllocationsOfEvaluation(RouteCall call) {
+  absl::Status status;
+  ShowRow stubs = AllocationStubs(call, &status);
+  if (!status.ok()) return call.answer.Fail(status);
+  const std::string id = call.argument;
+  AnswerList(
+      std::move(call), {Topic::kEvaluation, id},
+      [id](const jobs::JobTables& tables, const ListRange& range) {
+        return CursorOver(PlacedBy(tables, id), range);
+      },
+      std::move(stubs));
+}
+
+constexpr Route kEvaluationRoutes[] = {
+    ReadRoute("/v1/evaluations", ListEvaluations),
+    ReadRoute("/v1/evaluation/{id}", ShowEvaluation),
+    ReadRoute("/v1/evaluation/{id}/allocations", ListAllocationsOfEvaluation),
+    ReadRoute("/v1/job/{id...}/evaluations", ListEvaluationsOfJob),
+};
+
+}  // namespace
+
+absl::Span<const Route> RoutesOfEvaluations() { return kEvaluationRoutes; }
+
+}  // namespace jaco::net

@@ -1,0 +1,169 @@
+#include "jaco/jobs/http/host_json.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/strip.h"
+#include "jaco/jobs/http/server_host.h"
+#include "jaco/jobs/http/values_json.h"
+#include "jaco/jobs/model/limits.h"
+
+namespace jaco::net {
+namespace {
+
+namespace json = boost::json;
+
+std::string AttributeOf(const jobs::Host& host, absl::string_view name) {
+  const std::string* value = jobs::FindValue(host.facts().attributes(), name);
+  return value == nullptr ? "" : *value;
+}
+
+// `trouble` is empty if the driver is healthy.
+json::object DriverValue(const jobs::Host& host, const std::string& trouble) {
+  return {{"Detected", true},
+          {"Healthy", trouble.empty()},
+          {"HealthDescription", trouble.empty() ? "Healthy" : trouble},
+          {"UpdateTime", TimeOrNull(host.status_unix_ms())},
+          {"Attributes", json::object()}};
+}
+
+json::object DriversValue(const jobs::Host& host) {
+  json::object drivers;
+  if (const std::string why = AttributeOf(host, jobs::kIsolationUnavailable);
+      !why.empty()) {
+    drivers["exec"] = DriverValue(host, "ISOLATION_UNAVAILABLE: " + why);
+  }
+  for (const jobs::Pair& attribute : host.facts().attributes()) {
+    absl::string_view name = attribute.key();
+    if (!absl::ConsumePrefix(&name, "driver.")) continue;
+    if (absl::StrContains(name, '.') || attribute.value() != "1") continue;
+    drivers[Json(name)] = DriverValue(host, "");
+  }
+  return drivers;
+}
+
+json::value DrainValue(const jobs::Host& host) {
+  if (!host.has_drain()) return nullptr;
+  const jobs::Drain& drain = host.drain();
+  const int64_t end_unix_ms =
+      drain.deadline_ns() > 0
+          ? drain.start_unix_ms() +
+                Nanoseconds(drain.deadline_ns()).milliseconds()
+          : 0;
+  return json::object{{"Deadline", drain.deadline_ns()},
+                      {"IgnoreSystemJobs", drain.ignore_system_jobs()},
+                      {"ForceDeadline", TimeOrNull(end_unix_ms)},
+                      {"StartedAt", TimeOrNull(drain.start_unix_ms())}};
+}
+
+json::value LastDrainValue(const jobs::Host& host) {
+  if (!host.has_last_drain()) return nullptr;
+  const jobs::LastDrain& drain = host.last_drain();
+  return json::object{{"StartedAt", TimeOrNull(drain.start_unix_ms())},
+                      {"UpdatedAt", TimeOrNull(drain.update_unix_ms())},
+                      {"Status", drain.status()},
+                      {"AccessorID", ""},
+                      {"Meta", PairsValue(drain.meta())}};
+}
+
+json::object CapacityValue(const jobs::Resources& resources) {
+  json::object object;
+  object["Cpu"].emplace_object()["CpuShares"] = resources.cpu_mhz();
+  object["Memory"].emplace_object()["MemoryMB"] = resources.memory_mb();
+  object["Disk"].emplace_object()["DiskMB"] = resources.disk_mb();
+  return object;
+}
+
+void AddResources(const jobs::HostFacts& facts, json::object& node) {
+  json::object all = CapacityValue(facts.capacity());
+  all["Cpu"].get_object()["TotalCpuCores"] = facts.cores();
+  all["Networks"].emplace_array().push_back(
+      json::object{{"Mode", "host"}, {"IP", facts.address()}, {"MBits", 0}});
+  all["MinDynamicPort"] = jobs::kDynamicPortMin;
+  all["MaxDynamicPort"] = jobs::kDynamicPortMax;
+  node["NodeResources"] = std::move(all);
+  json::object reserved = CapacityValue({});
+  reserved["Networks"].emplace_object()["ReservedHostPorts"] = "";
+  node["ReservedResources"] = std::move(reserved);
+  // Older clients require these two members.
+  const auto former = [](const jobs::Resources& resources) {
+    return json::object{{"CPU", resources.cpu_mhz()},
+                        {"MemoryMB", resources.memory_mb()},
+                        {"DiskMB", resources.disk_mb()}};
+  };
+  node["Resources"] = former(facts.capacity());
+  node["Reserved"] = former({});
+}
+
+// Returns the members that a node and its list entry have in common.
+json::object NodeValue(const jobs::Host& host) {
+  return {
+      {"ID", host.id()},
+      {"Name", host.facts().name()},
+      {"Datacenter", host.facts().datacenter()},
+      {"NodePool", "default"},
+      {"NodeClass", host.facts().node_class()},
+      {"Status", jobs::IsReady(host) ? "ready" : "down"},
+      {"StatusDescription", ""},
+      {"SchedulingEligibility", host.ineligible() ? "ineligible" : "eligible"},
+      {"Drain", host.has_drain()},
+      {"LastDrain", LastDrainValue(host)},
+      {"Drivers", DriversValue(host)},
+      {"CreateIndex", host.create_index()},
+      {"ModifyIndex", host.modify_index()}};
+}
+
+json::object NodeStubValue(const jobs::Host& host, HostParts parts) {
+  json::object stub = NodeValue(host);
+  stub["Address"] = host.facts().address();
+  stub["Version"] = AttributeOf(host, "nomad.version");
+  if (parts.resources) AddResources(host.facts(), stub);
+  if (parts.os) {
+    stub["Attributes"].emplace_object()["os.name"] =
+        AttributeOf(host, "os.name");
+  }
+  return stub;
+}
+
+}  // namespace
+
+std::string EncodeHost(const jobs::Host& host) {
+  json::object node = NodeValue(host);
+  // Agents do not listen on a port. With an empty address, clients go through
+  // the server.
+  node["HTTPAddr"] = "";
+  node["TLSEnabled"] = false;
+  node["Attributes"] = PairsValue(host.facts().attributes());
+  node["Meta"] = PairsValue(host.facts().meta());
+  node["StatusUpdatedAt"] = host.status_unix_ms() / 1000;
+  node["DrainStrategy"] = DrainValue(host);
+  node["HostVolumes"] = json::object();
+  json::array& events = node["Events"].emplace_array();
+  for (const jobs::HostEvent& event : host.events()) {
+    events.push_back(json::object{{"Message", event.message()},
+                                  {"Subsystem", event.subsystem()},
+                                  {"Details", nullptr},
+                                  {"Timestamp", TimeOrNull(event.unix_ms())},
+                                  {"CreateIndex", event.index()}});
+  }
+  AddResources(host.facts(), node);
+  return json::serialize(node);
+}
+
+std::string EncodeHostStub(const jobs::Host& host, HostParts parts) {
+  return json::serialize(NodeStubValue(host, parts));
+}
+
+std::string EncodeHostOutcome(const jobs::Outcome& outcome) {
+  json::array ids;
+  for (const std::string& id : outcome.evaluation_ids()) {
+    ids.push_back(Text(id));
+  }
+  const uint64_t evaluated = ids.empty() ? 0 : outcome.index();
+  return json::serialize(json::object{{"NodeModifyIndex", outcome.index()},
+                                      {"EvalIDs", std::move(ids)},
+                                      {"EvalCreateIndex", evaluated},
+                                      {"Index", outcome.index()}});
+}
+
+}  // namespace jaco::net

@@ -1,0 +1,28 @@
+// Encodes nodes for Nomad's API.
+
+#ifndef JACO_JOBS_HTTP_HOST_JSON_H_
+#define JACO_JOBS_HTTP_HOST_JSON_H_
+
+#include <string>
+
+#include "jaco/jobs/service/jobs.h"
+#include "jaco/jobs/state/job_tables.h"
+#include "jaco/server/api.h"
+
+namespace jaco::net {
+
+std::string EncodeHost(const jobs::Host& host);
+
+// Selects the optional members of an entry in the node list.
+struct HostParts {
+  bool resources = false;
+  bool os = false;
+};
+std::string EncodeHostStub(const jobs::Host& host, HostParts parts);
+
+// Encodes the response to any change of a node.
+std::string EncodeHostOutcome(const jobs::Outcome& outcome);
+
+}  // namespace jaco::net
+
+#endif  // JACO_JOBS_HTTP_HOST_JSON_H_

@@ -1,0 +1,355 @@
+#include "jaco/jobs/http/job_json.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/http/values_json.h"
+#include "jaco/jobs/model/validate.h"
+
+namespace jaco::net {
+namespace {
+
+namespace json = boost::json;
+
+const char* JobStatusName(jobs::JobStatus status) {
+  if (status == jobs::JobStatus::kRunning) return "running";
+  return status == jobs::JobStatus::kPending ? "pending" : "dead";
+}
+
+// These members must be present, because Go clients dereference them without
+// checking for nil.
+void AddServersMembers(json::object& job) {
+  job["Stable"] = false;
+  job["Stop"] = false;
+  job["Status"] = "";
+  job["StatusDescription"] = "";
+  for (const char* name :
+       {"Version", "CreateIndex", "ModifyIndex", "JobModifyIndex"}) {
+    job[name] = 0;
+  }
+}
+
+std::string WarningsText(const std::vector<std::string>& warnings) {
+  if (warnings.empty()) return "";
+  std::string text = absl::StrCat(
+      warnings.size(), warnings.size() == 1 ? " warning:\n" : " warnings:\n");
+  for (const std::string& warning : warnings) {
+    absl::StrAppend(&text, "\n* ", warning);
+  }
+  return text;
+}
+
+// Returns a group's allocation counts by status, excluding earlier jobs with
+// the same ID.
+auto CountsOf(const jobs::JobIndex& index, const jobs::JobRecord& job,
+              const std::string& group) {
+  decltype(jobs::GroupIndex::by_status) counts = {};
+  const auto found = index.groups.find(group);
+  if (found == index.groups.end()) return counts;
+  // An evaluation is kept as long as the allocations that it placed, so without
+  // an old evaluation there are no old allocations.
+  const bool had_earlier =
+      !index.evaluations.empty() &&
+      index.evaluations.begin()->first.first < job.create_index();
+  if (!had_earlier) return found->second.by_status;
+  for (const auto& [slot, entry] : found->second.slots) {
+    if (entry.allocation->version_index() < job.create_index()) continue;
+    ++counts[entry.allocation->status()];
+  }
+  return counts;
+}
+
+uint32_t QueuedOf(const jobs::JobIndex& index, const std::string& group) {
+  uint32_t queued = 0;
+  for (const auto& [key, evaluation] : index.open) {
+    for (const jobs::Unplaced& unplaced : evaluation->unplaced()) {
+      if (unplaced.group() == group) queued = unplaced.count();
+    }
+  }
+  return queued;
+}
+
+json::object ChildrenValue(const jobs::JobTables& tables,
+                           const jobs::JobRecord& job) {
+  std::map<jobs::JobStatus, uint64_t> counts;
+  for (const std::string& id : tables.ChildrenOf(job.id())) {
+    ++counts[tables.StatusOf(id)];
+  }
+  return {{"Pending", counts[jobs::JobStatus::kPending]},
+          {"Running", counts[jobs::JobStatus::kRunning]},
+          {"Dead", counts[jobs::JobStatus::kDead]}};
+}
+
+json::object SummaryValue(const jobs::JobTables& tables,
+                          const jobs::JobRecord& job) {
+  const jobs::JobIndex& index = tables.IndexOfJob(job.id());
+  const jobs::JobVersion& current = *tables.FindCurrent(job.id());
+  json::object groups;
+  for (const jobs::Group& group : current.job().groups()) {
+    const auto counts = CountsOf(index, job, group.name());
+    groups[group.name()] = json::object{
+        {"Queued", current.stop() ? 0 : QueuedOf(index, group.name())},
+        {"Complete", counts[jobs::CLIENT_STATUS_COMPLETE]},
+        {"Failed", counts[jobs::CLIENT_STATUS_FAILED]},
+        {"Running", counts[jobs::CLIENT_STATUS_RUNNING]},
+        {"Starting", counts[jobs::CLIENT_STATUS_PENDING]},
+        {"Lost", counts[jobs::CLIENT_STATUS_LOST]},
+        {"Unknown", 0}};
+  }
+  return {{"JobID", job.id()},
+          {"Namespace", "default"},
+          {"Summary", std::move(groups)},
+          {"Children", ChildrenValue(tables, job)},
+          {"CreateIndex", job.create_index()},
+          {"ModifyIndex", std::max(job.modify_index(), index.changed)}};
+}
+
+// `before` is null for a new job.
+json::object DiffValue(const jobs::JobVersion* before, const jobs::Job& after,
+                       bool stop_after) {
+  json::object diff =
+      jobs::JobDiff(before == nullptr ? nullptr : &before->job(), &after);
+  if (before == nullptr || before->stop() == stop_after) return diff;
+  diff["Type"] = "Edited";
+  json::value& fields = diff["Fields"];
+  if (!fields.is_array()) fields.emplace_array();
+  fields.get_array().push_back(
+      json::object{{"Type", "Edited"},
+                   {"Name", "Stop"},
+                   {"Old", stop_after ? "false" : "true"},
+                   {"New", stop_after ? "true" : "false"},
+                   {"Annotations", nullptr}});
+  return diff;
+}
+
+json::object UpdatesValue(const jobs::GroupDryRunResult& group) {
+  const std::pair<const char*, uint32_t> counts[] = {
+      {"canary", group.canary},
+      {"create", group.place},
+      {"create/destroy update", group.destructive},
+      {"destroy", group.stop},
+      {"ignore", group.ignore},
+      {"in-place update", group.in_place},
+      {"migrate", group.migrate}};
+  json::object updates;
+  for (const auto& [name, count] : counts) {
+    if (count > 0) updates[name] = count;
+  }
+  return updates;
+}
+
+void AddUpdates(const jobs::DryRunResult& forecast, json::object& diff) {
+  json::array* const groups = diff["TaskGroups"].if_array();
+  if (groups == nullptr) return;
+  for (json::value& value : *groups) {
+    json::object& group = value.as_object();
+    const auto found =
+        forecast.groups.find(std::string(View(group["Name"].as_string())));
+    if (found == forecast.groups.end()) continue;
+    group["Updates"] = UpdatesValue(found->second);
+  }
+}
+
+json::object AnnotationsValue(const jobs::JobTables& tables,
+                              const jobs::DryRunResult& forecast) {
+  json::object groups;
+  for (const auto& [name, group] : forecast.groups) {
+    groups[name] = json::object{{"Ignore", group.ignore},
+                                {"Place", group.place},
+                                {"Migrate", group.migrate},
+                                {"Stop", group.stop},
+                                {"InPlaceUpdate", group.in_place},
+                                {"DestructiveUpdate", group.destructive},
+                                {"Canary", group.canary},
+                                {"Preemptions", group.preemptions}};
+  }
+  json::array victims;
+  for (const std::string& id : forecast.victims) {
+    const jobs::Allocation* const victim = tables.FindAllocation(id);
+    if (victim == nullptr) continue;
+    victims.push_back(StubValue(tables, *victim, {.task_states = false}));
+  }
+  json::object annotations{{"DesiredTGUpdates", std::move(groups)},
+                           {"PreemptedAllocs", nullptr}};
+  if (!victims.empty()) annotations["PreemptedAllocs"] = std::move(victims);
+  return annotations;
+}
+
+json::value NextLaunchValue(const server::Jobs& jobs, const jobs::Job& job) {
+  return TimeOrNull(jobs::IsLaunched(job) ? jobs.NextLaunch(job) : 0);
+}
+
+}  // namespace
+
+json::object JobValue(const jobs::JobTables& tables,
+                      const jobs::JobVersion& version) {
+  const jobs::JobRecord* const record = tables.FindJob(version.job().id());
+  const bool exists =
+      record != nullptr && record->create_index() == version.job_create_index();
+  const bool current =
+      exists && tables.FindCurrent(record->id())->index() == version.index();
+  json::object job = jobs::JobToJson(version.job());
+  AddServersMembers(job);
+  job["Stable"] = version.stable();
+  job["Stop"] = version.stop();
+  job["Status"] = JobStatusName(exists ? tables.StatusOf(record->id())
+                                       : jobs::JobStatus::kDead);
+  job["Version"] = version.number();
+  job["SubmitTime"] = UnixNanos(version.submit_unix_ms());
+  job["CreateIndex"] = version.job_create_index();
+  job["ModifyIndex"] = current ? record->modify_index() : version.index();
+  job["JobModifyIndex"] = version.index();
+  return job;
+}
+
+std::string EncodeJob(const jobs::JobTables& tables,
+                      const jobs::JobVersion& version) {
+  return json::serialize(JobValue(tables, version));
+}
+
+std::string EncodeCurrentJob(const server::Jobs& jobs,
+                             const jobs::JobRecord& job) {
+  const jobs::JobVersion& version = *jobs.tables().FindCurrent(job.id());
+  json::object object = JobValue(jobs.tables(), version);
+  if (version.job().has_periodic()) {
+    object["NextLaunch"] =
+        version.stop() ? nullptr : NextLaunchValue(jobs, version.job());
+    object["LastSkippedLaunch"] = TimeOrNull(job.skipped_unix_ms());
+  }
+  return json::serialize(object);
+}
+
+std::string EncodeJobStub(const jobs::JobTables& tables,
+                          const jobs::JobRecord& job, bool with_meta) {
+  const jobs::JobVersion& version = *tables.FindCurrent(job.id());
+  json::object stub{{"ID", job.id()},
+                    {"ParentID", version.job().parent_id()},
+                    {"Name", version.job().name()},
+                    {"Namespace", "default"},
+                    {"Datacenters", TextsValue(version.job().datacenters())},
+                    {"NodePool", "default"},
+                    {"Type", jobs::TypeName(version.job().type())},
+                    {"Priority", version.job().priority()},
+                    {"Periodic", version.job().has_periodic()},
+                    {"ParameterizedJob", version.job().has_parameterized()},
+                    {"Stop", version.stop()},
+                    {"Status", JobStatusName(tables.StatusOf(job.id()))},
+                    {"StatusDescription", ""},
+                    {"JobSummary", SummaryValue(tables, job)},
+                    {"CreateIndex", job.create_index()},
+                    {"ModifyIndex", job.modify_index()},
+                    {"JobModifyIndex", version.index()},
+                    {"SubmitTime", UnixNanos(version.submit_unix_ms())}};
+  if (with_meta) stub["Meta"] = PairsValue(version.job().meta());
+  return json::serialize(stub);
+}
+
+std::string EncodeJobSummary(const jobs::JobTables& tables,
+                             const jobs::JobRecord& job) {
+  return json::serialize(SummaryValue(tables, job));
+}
+
+std::string EncodeJobVersions(const jobs::JobTables& tables,
+                              const jobs::JobRecord& job, bool with_diffs) {
+  json::array versions;
+  json::array diffs;
+  for (int i = job.versions_size() - 1; i >= 0; --i) {
+    const jobs::JobVersion& version = *tables.FindVersion(job.versions(i));
+    versions.push_back(JobValue(tables, version));
+    if (!with_diffs || i == 0) continue;
+    diffs.push_back(DiffValue(tables.FindVersion(job.versions(i - 1)),
+                              version.job(), version.stop()));
+  }
+  json::object answer{{"Versions", std::move(versions)}, {"Diffs", nullptr}};
+  if (!diffs.empty()) answer["Diffs"] = std::move(diffs);
+  return json::serialize(answer);
+}
+
+std::string EncodeSubmission(const jobs::JobVersion& version) {
+  const jobs::Submission& submission = version.submission();
+  return json::serialize(
+      json::object{{"Source", submission.source()},
+                   {"Format", submission.format()},
+                   {"Variables", submission.variables()},
+                   {"VariableFlags", PairsValue(submission.variable_flags())},
+                   {"Namespace", "default"},
+                   {"JobID", version.job().id()},
+                   {"Version", version.number()},
+                   {"JobModifyIndex", version.index()}});
+}
+
+std::string EncodeParsedJob(const jobs::Job& job) {
+  json::object object = jobs::JobToJson(job);
+  AddServersMembers(object);
+  return json::serialize(object);
+}
+
+std::string EncodeValidation(const std::vector<std::string>& problems,
+                             const std::vector<std::string>& warnings) {
+  return json::serialize(json::object{
+      {"DriverConfigValidated", true},
+      {"ValidationErrors", TextsValue(problems)},
+      {"Error", problems.empty() ? "" : jobs::DescribeProblems(problems)},
+      {"Warnings", WarningsText(warnings)}});
+}
+
+std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
+                       const jobs::DryRunResult& forecast, bool with_diff,
+                       const std::vector<std::string>& warnings) {
+  const jobs::JobVersion* const current = jobs.tables().FindCurrent(job.id());
+  json::object plan{
+      {"Annotations", AnnotationsValue(jobs.tables(), forecast)},
+      {"FailedTGAllocs", nullptr},
+      {"JobModifyIndex", current == nullptr ? 0 : current->index()},
+      {"CreatedEvals", nullptr},
+      {"Diff", nullptr},
+      {"NextPeriodicLaunch", NextLaunchValue(jobs, job)},
+      {"Warnings", WarningsText(warnings)}};
+  if (!forecast.unplaced.empty()) {
+    json::object& failed = plan["FailedTGAllocs"].emplace_object();
+    for (const jobs::Unplaced& unplaced : forecast.unplaced) {
+      failed[unplaced.group()] = MetricValue(unplaced);
+    }
+  }
+  if (with_diff) {
+    json::object diff = DiffValue(current, job, /*stop_after=*/false);
+    AddUpdates(forecast, diff);
+    plan["Diff"] = std::move(diff);
+  }
+  return json::serialize(plan);
+}
+
+std::string EncodeJobOutcome(const jobs::Outcome& outcome,
+                             const std::vector<std::string>& warnings) {
+  const bool evaluated = !outcome.evaluation_ids().empty();
+  json::object answer{{"EvalID", evaluated ? outcome.evaluation_ids(0) : ""},
+                      {"EvalCreateIndex", evaluated ? outcome.index() : 0},
+                      {"JobModifyIndex", outcome.version_index()},
+                      {"Warnings", WarningsText(warnings)},
+                      {"Index", outcome.index()},
+                      {"LastContact", 0},
+                      {"KnownLeader", false},
+                      {"NextToken", ""},
+                      {"Unchanged", outcome.unchanged()}};
+  if (!outcome.child_id().empty()) {
+    answer["DispatchedJobID"] = outcome.child_id();
+    answer["JobCreateIndex"] = outcome.version_index();
+  }
+  return json::serialize(answer);
+}
+
+std::string EncodeSearch(const std::vector<SearchMatches>& matches) {
+  json::object ids;
+  json::object truncations;
+  for (const SearchMatches& context : matches) {
+    ids[context.context] = TextsValue(context.ids);
+    truncations[context.context] = context.truncated;
+  }
+  return json::serialize(json::object{{"Matches", std::move(ids)},
+                                      {"Truncations", std::move(truncations)}});
+}
+
+}  // namespace jaco::net

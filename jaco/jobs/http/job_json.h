@@ -1,0 +1,53 @@
+// Encodes jobs for Nomad's API. All rows must come from `tables`.
+
+#ifndef JACO_JOBS_HTTP_JOB_JSON_H_
+#define JACO_JOBS_HTTP_JOB_JSON_H_
+
+#include <string>
+#include <vector>
+
+#include "jaco/jobs/model/dry_run_result.h"
+#include "jaco/jobs/service/jobs.h"
+#include "jaco/jobs/state/job_tables.h"
+
+namespace jaco::net {
+
+std::string EncodeJob(const jobs::JobTables& tables,
+                      const jobs::JobVersion& version);
+// Encodes the current version. For a periodic job, includes the next launch and
+// the last skipped launch.
+std::string EncodeCurrentJob(const server::Jobs& jobs,
+                             const jobs::JobRecord& job);
+// Encodes an entry of the job list.
+std::string EncodeJobStub(const jobs::JobTables& tables,
+                          const jobs::JobRecord& job, bool with_meta);
+std::string EncodeJobSummary(const jobs::JobTables& tables,
+                             const jobs::JobRecord& job);
+// Encodes the versions, newest first. Each diff compares a version with the
+// next older one.
+std::string EncodeJobVersions(const jobs::JobTables& tables,
+                              const jobs::JobRecord& job, bool with_diffs);
+std::string EncodeSubmission(const jobs::JobVersion& version);
+
+// Encodes a job that is not registered.
+std::string EncodeParsedJob(const jobs::Job& job);
+std::string EncodeValidation(const std::vector<std::string>& problems,
+                             const std::vector<std::string>& warnings);
+std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
+                       const jobs::DryRunResult& forecast, bool with_diff,
+                       const std::vector<std::string>& warnings);
+
+// Encodes the response to any change of a job or an allocation.
+std::string EncodeJobOutcome(const jobs::Outcome& outcome,
+                             const std::vector<std::string>& warnings);
+
+struct SearchMatches {
+  std::string context;  // For example, "allocs".
+  std::vector<std::string> ids;
+  bool truncated = false;
+};
+std::string EncodeSearch(const std::vector<SearchMatches>& matches);
+
+}  // namespace jaco::net
+
+#endif  // JACO_JOBS_HTTP_JOB_JSON_H_

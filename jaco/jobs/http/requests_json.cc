@@ -1,0 +1,168 @@
+#include "jaco/jobs/http/requests_json.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/http/members_json.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/net/api/nomad_calls.h"
+
+namespace jaco::net {
+namespace {
+
+using job_body::Decode;
+using job_body::Invalid;
+using job_body::Members;
+
+// If the source is too large, drops it with a warning instead of rejecting the
+// job.
+void ReadSubmission(const Members& members, JobRequest* request) {
+  if (!members.exists()) return;
+  jobs::Submission submission;
+  submission.set_source(members.String("Source"));
+  submission.set_format(members.String("Format"));
+  submission.set_variables(members.String("Variables"));
+  members.ReadPairs("VariableFlags", submission.mutable_variable_flags());
+  if (submission.ByteSizeLong() > jobs::kSubmissionBytesMax) {
+    request->warnings.push_back(
+        absl::StrCat("the source of the job has more than ",
+                     jobs::kSubmissionBytesMax, " bytes, and is not kept"));
+    return;
+  }
+  *request->registration.mutable_submission() = std::move(submission);
+}
+
+absl::StatusOr<JobRequest> ReadJobRequest(const Members& members) {
+  const Members job = members.Object("Job");
+  if (!job.exists()) return Invalid("Job must be specified");
+  JobRequest request;
+  auto read = jobs::JobFromJson(*members.Find("Job"));
+  if (read.ok()) {
+    *request.registration.mutable_job() = std::move(read->job);
+    request.warnings = std::move(read->warnings);
+  }
+  request.unreadable = read.status();
+  if (job.Find("ID") == nullptr) {
+    request.unreadable = Invalid("Job ID hasn't been provided");
+  }
+  request.diff = members.Bool("Diff");
+  jobs::JobRegister& registration = request.registration;
+  registration.set_enforce_index(members.Bool("EnforceIndex"));
+  registration.set_version_index(
+      static_cast<uint64_t>(members.Integer("JobModifyIndex")));
+  registration.set_preserve_counts(members.Bool("PreserveCounts"));
+  if (members.Bool("PreserveResources")) {
+    return Invalid("PreserveResources is not supported yet");
+  }
+  if (members.Integer("EvalPriority") != 0) {
+    request.warnings.push_back(
+        "EvalPriority has no effect: evaluations have the job's priority");
+  }
+  ReadSubmission(members.Object("Submission"), &request);
+  return request;
+}
+
+absl::StatusOr<jobs::Job> ReadParseRequest(const Members& members) {
+  const std::string source = members.String("JobHCL");
+  if (source.empty()) return Invalid("Job spec is empty");
+  jobs::JobVariables variables;
+  if (std::string text = members.String("Variables"); !text.empty()) {
+    variables.files.push_back({"variables.hcl", std::move(text)});
+  }
+  auto read = jobs::ReadJobFile("input.hcl", source, variables);
+  if (read.ok()) return std::move(read->job);
+  return MakeError(
+      CodeOf(read.status()),
+      absl::StrCat("Failed to parse job: ", read.status().message()));
+}
+
+absl::StatusOr<jobs::HostDrain> ReadDrainRequest(const Members& members) {
+  jobs::HostDrain drain;
+  const Members spec = members.Object("DrainSpec");
+  drain.set_enable(spec.exists());
+  drain.set_deadline_ns(spec.Integer("Deadline"));
+  if (drain.deadline_ns() > jobs::kDurationMax.nanoseconds()) {
+    return Invalid("the Deadline of a drain must be at most ten years");
+  }
+  drain.set_ignore_system_jobs(spec.Bool("IgnoreSystemJobs"));
+  drain.set_mark_eligible(members.Bool("MarkEligible"));
+  members.ReadPairs("Meta", drain.mutable_meta());
+  return drain;
+}
+
+absl::StatusOr<jobs::HostEligibility> ReadEligibilityRequest(
+    const Members& members) {
+  const std::string word = members.String("Eligibility");
+  if (word != "eligible" && word != "ineligible") {
+    return Invalid(absl::StrCat("invalid scheduling eligibility ",
+                                QuotedForMessage(word)));
+  }
+  jobs::HostEligibility eligibility;
+  eligibility.set_eligible(word == "eligible");
+  return eligibility;
+}
+
+absl::StatusOr<jobs::Errand> ReadSignalRequest(const Members& members) {
+  jobs::Errand errand;
+  errand.set_task(members.String("Task"));
+  const std::string name = absl::AsciiStrToUpper(members.String("Signal"));
+  errand.set_signal(name.empty() ? "SIGKILL" : name);
+  if (jobs::IsSignal(errand.signal())) return errand;
+  return Invalid(absl::StrCat("the signal ", QuotedForMessage(name),
+                              " is not one of ", jobs::kSignals));
+}
+
+}  // namespace
+
+absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body) {
+  return Decode<JobRequest>(body, ReadJobRequest);
+}
+
+absl::StatusOr<jobs::Job> DecodeParseRequest(absl::string_view body) {
+  return Decode<jobs::Job>(body, ReadParseRequest);
+}
+
+absl::StatusOr<jobs::JobEvaluate> DecodeEvaluateRequest(
+    absl::string_view body) {
+  return Decode<jobs::JobEvaluate>(body, [](const Members& members) {
+    jobs::JobEvaluate evaluate;
+    evaluate.set_force_reschedule(
+        members.Object("EvalOptions").Bool("ForceReschedule"));
+    return evaluate;
+  });
+}
+
+absl::StatusOr<jobs::HostDrain> DecodeDrainRequest(absl::string_view body) {
+  return Decode<jobs::HostDrain>(body, ReadDrainRequest);
+}
+
+absl::StatusOr<jobs::HostEligibility> DecodeEligibilityRequest(
+    absl::string_view body) {
+  return Decode<jobs::HostEligibility>(body, ReadEligibilityRequest);
+}
+
+absl::StatusOr<jobs::Errand> DecodeRestartRequest(absl::string_view body) {
+  return Decode<jobs::Errand>(body, [](const Members& members) {
+    jobs::Errand errand;
+    errand.set_task(members.String("TaskName"));
+    errand.set_restart(true);
+    return errand;
+  });
+}
+
+absl::StatusOr<jobs::Errand> DecodeSignalRequest(absl::string_view body) {
+  return Decode<jobs::Errand>(body, ReadSignalRequest);
+}
+
+absl::StatusOr<SearchRequest> DecodeSearchRequest(absl::string_view body) {
+  return Decode<SearchRequest>(body, [](const Members& members) {
+    return SearchRequest{members.String("Prefix"), members.String("Context")};
+  });
+}
+
+}  // namespace jaco::net

@@ -1,0 +1,48 @@
+// Decodes the request bodies that Nomad's clients send about jobs and nodes. As
+// in Go, names are case-insensitive, null is the same as absent, and unknown
+// members are ignored. The functions fail with parse_failed or
+// validation_failed.
+
+#ifndef JACO_JOBS_HTTP_REQUESTS_JSON_H_
+#define JACO_JOBS_HTTP_REQUESTS_JSON_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/jobs/service/jobs.h"
+
+namespace jaco::net {
+
+// The body of a register, plan or validate request.
+struct JobRequest {
+  jobs::JobRegister registration;
+  std::vector<std::string> warnings;
+  bool diff = false;
+  // The error if the job itself could not be parsed. `registration` then has no
+  // job.
+  absl::Status unreadable;
+};
+absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body);
+
+// Parses the job file in the body of /v1/jobs/parse.
+absl::StatusOr<jobs::Job> DecodeParseRequest(absl::string_view body);
+
+// The caller must set the job, node or allocation ID in these results.
+absl::StatusOr<jobs::JobEvaluate> DecodeEvaluateRequest(absl::string_view body);
+absl::StatusOr<jobs::HostDrain> DecodeDrainRequest(absl::string_view body);
+absl::StatusOr<jobs::HostEligibility> DecodeEligibilityRequest(
+    absl::string_view body);
+absl::StatusOr<jobs::Errand> DecodeRestartRequest(absl::string_view body);
+absl::StatusOr<jobs::Errand> DecodeSignalRequest(absl::string_view body);
+
+struct SearchRequest {
+  std::string prefix;
+  std::string context;
+};
+absl::StatusOr<SearchRequest> DecodeSearchRequest(absl::string_view body);
+
+}  // namespace jaco::net
+
+#endif  // JACO_JOBS_HTTP_REQUESTS_JSON_H_

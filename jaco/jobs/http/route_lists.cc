@@ -1,0 +1,143 @@
+#include "jaco/jobs/http/route_lists.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/http/allocation_json.h"
+#include "jaco/net/api/body_stream.h"
+
+namespace jaco::net {
+namespace {
+
+class ListStream final : public BodyStream {
+ public:
+  // `jobs` must outlive this object.
+  ListStream(server::Jobs* jobs, IdCursor ids, ShowRow show, KeepRow keep)
+      : jobs_(jobs),
+        ids_(std::move(ids)),
+        show_(std::move(show)),
+        keep_(std::move(keep)) {
+    Fill();
+  }
+
+  // Returns true if the next chunk is the last one.
+  bool ended() const { return ended_; }
+
+  std::optional<std::string> Next(Ready /*ready*/) override {
+    if (piece_.empty() && ended_) return std::nullopt;
+    if (piece_.empty()) Fill();
+    return std::exchange(piece_, "");
+  }
+
+ private:
+  void Fill() {
+    const jobs::JobTables& tables = jobs_->tables();
+    for (size_t rows = 0;
+         rows < kListPieceRows && piece_.size() < kListPieceBytes; ++rows) {
+      const std::optional<std::string> id = ids_(tables);
+      if (!id) {
+        ended_ = true;
+        piece_ += ']';
+        return;
+      }
+      if (keep_ && !keep_(tables, *id)) continue;
+      if (const auto row = show_(tables, *id)) {
+        absl::StrAppend(&piece_, std::exchange(separator_, ","), *row);
+      }
+    }
+    // Send whitespace, because an empty chunk tells the caller to wait.
+    if (piece_.empty()) piece_ = " ";
+  }
+
+  server::Jobs* const jobs_;
+  IdCursor ids_;
+  ShowRow show_;
+  KeepRow keep_;
+  std::string piece_ = "[";
+  absl::string_view separator_;
+  bool ended_ = false;
+};
+
+// Limits `ids` to one page. Returns the first ID of the next page, if any.
+std::optional<std::string> CutPage(const jobs::JobTables& tables, uint64_t rows,
+                                   KeepRow& keep, IdCursor& ids) {
+  std::vector<std::string> page;
+  std::optional<std::string> id = ids(tables);
+  for (size_t looks = 0; id && looks < kListPageLooksMax;
+       ++looks, id = ids(tables)) {
+    if (keep && !keep(tables, *id)) continue;
+    if (page.size() == rows) break;
+    page.push_back(*std::move(id));
+  }
+  ids = CursorOver(std::move(page), {});
+  return id;
+}
+
+HttpResponse ListResponse(server::Jobs& jobs, IdCursor ids, ShowRow show,
+                          KeepRow keep, uint64_t per_page) {
+  HttpResponse response;
+  if (per_page > 0) {
+    if (const auto next = CutPage(jobs.tables(), per_page, keep, ids)) {
+      // An ID may contain bytes that are not allowed in a header.
+      response.headers.emplace_back("X-Nomad-NextToken", PercentEncode(*next));
+    }
+  }
+  auto stream = std::make_unique<ListStream>(&jobs, std::move(ids),
+                                             std::move(show), std::move(keep));
+  if (stream->ended()) {
+    response.body = stream->Next(nullptr).value_or("");
+  } else {
+    response.stream = std::move(stream);
+  }
+  return response;
+}
+
+}  // namespace
+
+void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
+                ShowRow show, KeepRow keep) {
+  auto page = PageOf(call);
+  if (!page.ok()) return call.answer.Fail(page.status());
+  AnswerRead(
+      std::move(call), std::move(topic),
+      [open = std::move(open), show = std::move(show), keep = std::move(keep),
+       range = std::move(page->range), per_page = page->rows](
+          server::Jobs& jobs) mutable -> absl::StatusOr<HttpResponse> {
+        auto ids = open(jobs.tables(), std::move(range));
+        if (!ids.ok()) return ids.status();
+        return ListResponse(jobs, *std::move(ids), std::move(show),
+                            std::move(keep), per_page);
+      });
+}
+
+IdCursor CursorOver(std::vector<std::string> ids, const ListRange& range) {
+  std::erase_if(ids, [&range](const std::string& id) {
+    return !id.starts_with(range.prefix);
+  });
+  if (range.reverse) std::reverse(ids.begin(), ids.end());
+  // If the row that next_token names was deleted, start over. Rows are then
+  // repeated, but none is skipped.
+  const auto from = std::find(ids.begin(), ids.end(), range.from);
+  const auto first = static_cast<size_t>(
+      from == ids.end() ? 0 : std::distance(ids.begin(), from));
+  return [ids = std::move(ids), next = first](
+             const jobs::JobTables&) mutable -> std::optional<std::string> {
+    if (next == ids.size()) return std::nullopt;
+    return std::move(ids[next++]);
+  };
+}
+
+ShowRow AllocationStubs(const RouteCall& call, absl::Status* status) {
+  const StubParts parts{.resources = FlagOf(call, "resources", status),
+                        .task_states = !call.query.First("task_states") ||
+                                       FlagOf(call, "task_states", status)};
+  return [parts](const jobs::JobTables& tables,
+                 const std::string& id) -> std::optional<std::string> {
+    const jobs::Allocation* const allocation = tables.FindAllocation(id);
+    if (allocation == nullptr) return std::nullopt;
+    return EncodeAllocationStub(tables, *allocation, parts);
+  };
+}
+
+}  // namespace jaco::net

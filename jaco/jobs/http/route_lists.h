@@ -1,0 +1,70 @@
+// Sends lists of any length as pages or streamed chunks, so that no list blocks
+// the event loop.
+
+#ifndef JACO_JOBS_HTTP_ROUTE_LISTS_H_
+#define JACO_JOBS_HTTP_ROUTE_LISTS_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "jaco/jobs/http/route_calls.h"
+#include "jaco/net/api/nomad_pages.h"
+
+namespace jaco::net {
+
+// A list that exceeds either limit is streamed in chunks of at most that size.
+// Each row is shown as it is when its chunk is built.
+inline constexpr size_t kListPieceBytes = 128 << 10;
+inline constexpr size_t kListPieceRows = 10'000;
+// A page ends early once this many rows have been examined.
+inline constexpr size_t kListPageLooksMax = 20'000;
+
+// Returns the next ID on each call, and nullopt at the end. Rows may be added
+// and removed between calls.
+using IdCursor =
+    absl::AnyInvocable<std::optional<std::string>(const jobs::JobTables&)>;
+// Creates a cursor over the current tables.
+using OpenList = absl::AnyInvocable<absl::StatusOr<IdCursor>(
+    const jobs::JobTables& tables, ListRange range)>;
+// Returns the JSON of a row, or nullopt if the row no longer exists.
+using ShowRow = absl::AnyInvocable<std::optional<std::string>(
+    const jobs::JobTables& tables, const std::string& id)>;
+
+// Returns true if a row belongs in the list.
+using KeepRow = absl::AnyInvocable<bool(const jobs::JobTables& tables,
+                                        const std::string& id)>;
+
+// Like AnswerRead, but responds with an array. Supports ?prefix, ?reverse,
+// ?per_page and ?next_token. If `keep` is null, all rows are included.
+void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
+                ShowRow show, KeepRow keep = nullptr);
+
+// Returns a cursor over the `ids` that are in `range`, in the given order.
+IdCursor CursorOver(std::vector<std::string> ids, const ListRange& range);
+
+// Lists a whole table in ID order, for example
+// WholeTable(&jobs::JobTables::hosts).
+template <typename Row>
+OpenList WholeTable(
+    const std::map<std::string, Row>& (jobs::JobTables::*table)() const) {
+  return [table](const jobs::JobTables&, ListRange range) -> IdCursor {
+    return [table, range = std::move(range),
+            begun = false](const jobs::JobTables& tables) mutable {
+      return NextId((tables.*table)(), range, begun);
+    };
+  };
+}
+
+// Returns an encoder for allocation list entries that follows ?resources and
+// ?task_states. Stores the first error in `status`.
+ShowRow AllocationStubs(const RouteCall& call, absl::Status* status);
+
+}  // namespace jaco::net
+
+#endif  // JACO_JOBS_HTTP_ROUTE_LISTS_H_

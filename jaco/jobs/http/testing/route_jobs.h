@@ -1,0 +1,148 @@
+// A fake `Jobs` service for route tests and the fuzzer. Tests fill its tables
+// directly, and it records all calls.
+
+#ifndef JACO_JOBS_HTTP_TESTING_ROUTE_JOBS_H_
+#define JACO_JOBS_HTTP_TESTING_ROUTE_JOBS_H_
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/service/jobs.h"
+
+namespace jaco::net {
+
+// Initially holds the job "web" with one evaluation and one allocation, which
+// runs on the node of the server "n1".
+class RouteJobs final : public server::Jobs {
+ public:
+  static constexpr char kHost[] = "11111111-1111-4111-8111-111111111111";
+  static constexpr char kEvaluation[] = "22222222-2222-4222-8222-222222222222";
+  static constexpr char kAllocation[] = "33333333-3333-4333-8333-333333333333";
+  static constexpr uint64_t kIndex = 77;
+
+  RouteJobs() {
+    jobs::Host host;
+    host.set_id(kHost);
+    host.set_secret_hash("hash of the secret");
+    host.set_server_address("10.0.0.1:7000");
+    host.mutable_facts()->set_name("n1");
+    host.mutable_facts()->set_address("10.0.0.1");
+    rows.Put(std::move(host));
+    AddJob("web", 10);
+    jobs::Evaluation evaluation;
+    evaluation.set_id(kEvaluation);
+    evaluation.set_job_id("web");
+    evaluation.set_status(jobs::EVALUATION_STATUS_COMPLETE);
+    evaluation.set_create_index(10);
+    rows.Put(std::move(evaluation));
+    AddAllocation(kAllocation);
+    outcome.add_evaluation_ids(kEvaluation);
+    outcome.set_index(kIndex);
+  }
+
+  void AddJob(const std::string& id, uint64_t index) {
+    jobs::JobVersion version;
+    version.set_index(index);
+    version.set_job_create_index(index);
+    version.mutable_job()->set_id(id);
+    jobs::Group& group = *version.mutable_job()->add_groups();
+    group.set_name("g");
+    group.add_tasks()->set_name("t");
+    rows.Put(std::move(version));
+    jobs::JobRecord record;
+    record.set_id(id);
+    record.add_versions(index);
+    record.set_create_index(index);
+    rows.Put(std::move(record));
+  }
+
+  void AddAllocation(const std::string& id) {
+    jobs::Allocation allocation;
+    allocation.set_id(id);
+    allocation.set_serial(rows.allocations().size() + 1);
+    allocation.set_evaluation_id(kEvaluation);
+    allocation.set_job_id("web");
+    allocation.set_version_index(10);
+    allocation.set_group("g");
+    allocation.set_host_id(kHost);
+    allocation.set_status(jobs::CLIENT_STATUS_RUNNING);
+    rows.Put(std::move(allocation));
+  }
+
+  const jobs::JobTables& tables() const override { return rows; }
+  void Change(const server::Caller&, jobs::Command command,
+              server::Reply<jobs::Outcome> reply) override {
+    commands.push_back(std::move(command));
+    if (!failure.ok()) return reply(failure);
+    reply(outcome);
+  }
+  void Await(server::JobTopic topic, uint64_t after, Duration wait, bool stale,
+             server::Reply<uint64_t> reply) override {
+    waits.push_back({std::move(topic), after, wait, stale});
+    reply(kIndex);
+  }
+  void DryRun(jobs::Job job, server::Reply<jobs::DryRunResult> reply) override {
+    for (const jobs::Group& group : job.groups()) {
+      forecast.groups[group.name()].place = group.count();
+    }
+    reply(forecast);
+  }
+  int64_t NextLaunch(const jobs::Job& /*job*/) const override {
+    return next_launch_unix_ms;
+  }
+  // If `results` is empty, replies with an empty, finished log.
+  void Send(jobs::Errand errand,
+            server::Reply<jobs::ErrandResult> reply) override {
+    errands.push_back(std::move(errand));
+    if (results.empty()) results.emplace_back(Piece(0, "", 0, true));
+    auto result = std::move(results.front());
+    results.pop_front();
+    reply(std::move(result));
+  }
+  void CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) override {
+    done(failure);
+  }
+  void Serve(const server::Caller&, jobs::AgentCall call,
+             server::Reply<jobs::Work> reply) override {
+    jobs::Work work;
+    work.add_listed()->set_id(call.host_id());
+    reply(std::move(work));
+  }
+  void EndWaits() override {}
+
+  static jobs::ErrandResult Piece(uint64_t offset, const std::string& data,
+                                  uint64_t end, bool finished = false) {
+    jobs::ErrandResult result;
+    result.set_offset(offset);
+    result.set_data(data);
+    result.set_end(end);
+    result.set_finished(finished);
+    return result;
+  }
+
+  struct Wait {
+    server::JobTopic topic;
+    uint64_t after;
+    Duration wait;
+    bool stale;
+  };
+
+  fsm::Tables all_tables;
+  jobs::JobTables rows{&all_tables};
+  absl::Status failure;         // If not OK, changes fail with this error.
+  jobs::Outcome outcome;        // The reply to successful changes.
+  jobs::DryRunResult forecast;  // DryRun overwrites its `place` counts.
+  int64_t next_launch_unix_ms = 0;
+  std::deque<absl::StatusOr<jobs::ErrandResult>> results;
+  std::vector<jobs::Command> commands;
+  std::vector<Wait> waits;
+  std::vector<jobs::Errand> errands;
+};
+
+}  // namespace jaco::net
+
+#endif  // JACO_JOBS_HTTP_TESTING_ROUTE_JOBS_H_

@@ -1,0 +1,26 @@
+// Access to the files of an unpacked image. Symlinks and ".." are resolved as
+// the task would resolve them, so they never escape `root`.
+
+#ifndef JACO_JOBS_ISOLATION_IMAGE_ROOT_H_
+#define JACO_JOBS_ISOLATION_IMAGE_ROOT_H_
+
+#include <sys/types.h>
+
+#include <cstddef>
+#include <string>
+
+namespace jaco::env {
+
+// Returns the first `bytes_max` bytes of a regular file, or an empty string if
+// `path` is anything else.
+std::string ReadInRoot(const std::string& root, const std::string& path,
+                       size_t bytes_max);
+
+// Creates the missing directories of `path`, owned by `uid` and `gid`. Errors
+// are ignored.
+void MakeDirectoriesInRoot(const std::string& root, const std::string& path,
+                           uid_t uid, gid_t gid);
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_ISOLATION_IMAGE_ROOT_H_

@@ -1,0 +1,23 @@
+// Image names come from jobs, and image contents are untrusted.
+
+#include <cstddef>
+#include <cstdint>
+#include <tuple>
+
+#include "absl/strings/match.h"
+#include "jaco/base/check.h"
+#include "jaco/jobs/isolation/image_text.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  namespace env = jaco::env;
+  const absl::string_view text(reinterpret_cast<const char*>(data), size);
+  if (const auto name = env::ParseImageName(text); name.ok()) {
+    JACO_CHECK(name->path.empty() == (name->transport == "docker"));
+    JACO_CHECK(!absl::StrContains(name->path, ':'));
+  }
+  std::ignore = env::ParseImageConfig(text);
+  const auto account =
+      env::FindAccount(text.substr(0, text.find('\n')), text, text);
+  JACO_CHECK(!account.ok() || account->uid <= INT32_MAX);
+  return 0;
+}

@@ -1,0 +1,28 @@
+#ifndef JACO_JOBS_ISOLATION_ISOLATION_OPTIONS_H_
+#define JACO_JOBS_ISOLATION_ISOLATION_OPTIONS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace jaco::env {
+
+// Host-wide settings for isolated tasks.
+struct IsolationOptions {
+  // The speed of one core. If set, each task is capped at its requested MHz. If
+  // 0, a task may also use idle CPU.
+  uint32_t core_mhz = 0;
+  // Files and directories hidden from all tasks, even within kHostPrograms.
+  std::vector<std::string> hidden;
+  // The only directory from which image archives and layouts may be read.
+  std::string image_dir;
+  uint64_t image_cache_bytes = uint64_t{10} << 30;
+  // HOST[:PORT] of registries that may use plain HTTP or unverified
+  // certificates.
+  std::vector<std::string> insecure_registries;
+  std::string registry_auth_file;  // If empty, no credentials are sent.
+};
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_ISOLATION_ISOLATION_OPTIONS_H_

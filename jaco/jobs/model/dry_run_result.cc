@@ -1,0 +1,70 @@
+#include "jaco/jobs/model/dry_run_result.h"
+
+#include "jaco/jobs/model/facts.h"
+
+namespace jaco::jobs {
+namespace {
+
+// Returns the serialized settings of a group that cannot change while its tasks
+// are running.
+std::string FixedAtStart(const Job& job, const std::string& name) {
+  const Group& group = *FindGroup(job, name);
+  Job fixed;
+  *fixed.mutable_meta() = job.meta();
+  Group& kept = *fixed.add_groups();
+  *kept.mutable_meta() = group.meta();
+  *kept.mutable_ports() = group.ports();
+  *kept.mutable_tasks() = group.tasks();
+  kept.set_disk_mb(group.disk_mb());
+  kept.set_stop_on_client_after_ns(group.stop_on_client_after_ns());
+  // Changing a check replaces the allocations gradually, so that a wrong check
+  // cannot take all of them out of service at once.
+  for (const Service& service : group.services()) {
+    if (service.checks().empty()) continue;
+    Service& checked = *kept.add_services();
+    checked.set_task(service.task());
+    checked.set_port(service.port());
+    *checked.mutable_checks() = service.checks();
+  }
+  for (Task& task : *kept.mutable_tasks()) {
+    task.clear_constraints();
+    task.clear_affinities();
+    task.clear_restart();
+    task.clear_shutdown_delay_ns();
+    task.clear_leader();
+    // With stop_on_client_after, the supervisor receives the kill settings at
+    // start, because it may have to stop the task without the agent.
+    if (group.stop_on_client_after_ns() > 0) continue;
+    task.clear_kill_signal();
+    task.clear_kill_timeout_ns();
+  }
+  return fixed.SerializeAsString();
+}
+
+// Returns the serialized settings that restrict which nodes a group may use.
+std::string Demands(const Job& job, const std::string& name) {
+  const Group& group = *FindGroup(job, name);
+  Job demands;
+  *demands.mutable_datacenters() = job.datacenters();
+  *demands.mutable_constraints() = job.constraints();
+  demands.mutable_constraints()->MergeFrom(group.constraints());
+  for (const Task& task : group.tasks()) {
+    demands.mutable_constraints()->MergeFrom(task.constraints());
+  }
+  return demands.SerializeAsString();
+}
+
+}  // namespace
+
+bool MayNeedReplacing(const Job& before, const Job& after,
+                      const std::string& group) {
+  return NeedsReplacing(before, after, group) ||
+         Demands(before, group) != Demands(after, group);
+}
+
+bool NeedsReplacing(const Job& before, const Job& after,
+                    const std::string& group) {
+  return FixedAtStart(before, group) != FixedAtStart(after, group);
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,46 @@
+// Fuzzes the small languages inside a job: templates, environment files, cron
+// patterns and version ranges.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "jaco/base/check.h"
+#include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/cron.h"
+#include "jaco/jobs/model/template.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  using namespace jaco::jobs;  // NOLINT(google-build-using-namespace)
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  Task task;
+  task.add_templates()->set_text(text);
+  Inputs inputs;
+  for (const InputName& name : InputsOf(task)) {
+    inputs[name].set_value("a,b");
+    inputs[name].add_instances()->add_tags("a");
+  }
+  const HostFacts facts;
+  const Group group;
+  const Variables variables({"", facts, "", 0, group.ports()}, Job(), group,
+                            &task);
+  JACO_CHECK(!Render(text, inputs, variables).ok() ||
+             ValidateTemplate(text).empty());
+  ReadEnvironment(text).IgnoreError();
+
+  Periodic periodic;
+  periodic.add_crons(text.substr(0, 128));
+  constexpr int64_t kNow = 4'000'000'000'000;
+  const int64_t next = NextMatch(
+      periodic, kNow, [](absl::string_view, absl::Time) { return 0; });
+  JACO_CHECK(next == 0 || next > kNow);
+
+  Constraint constraint;
+  constraint.set_left(text.substr(0, size / 2));
+  constraint.set_right(text.substr(size / 2));
+  for (const char* operand : {"version", "semver"}) {
+    constraint.set_operand(operand);
+    Holds(constraint, Host());
+  }
+  return 0;
+}

@@ -1,0 +1,212 @@
+#include "jaco/jobs/model/template.h"
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/model/validate.h"
+#include "jaco/jobs/testing/job_rig.h"
+
+namespace jaco::jobs {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Pair;
+using testing::Parsed;
+
+// Returns the rendered text, or the error message.
+std::string Rendered(const std::string& text) {
+  Inputs inputs;
+  inputs[{Input::KIND_KEY, "a"}].set_value(" One\n");
+  inputs[{Input::KIND_KEY, "none"}];
+  inputs[{Input::KIND_KEY, "huge"}].set_too_large(true);
+  inputs[{Input::KIND_PREFIX, "app/"}] = Parsed<Input>(
+      "entries { key: 'x' value: '1' } entries { key: 'deep/y' value: '2' }");
+  inputs[{Input::KIND_SERVICE, "db"}] = Parsed<Input>(
+      "instances { address: 'h1' port: 1 tags: ['main', 'v2'] healthy: true } "
+      "instances { address: 'h2' port: 2 healthy: true } instances { port: 9 "
+      "}");
+  inputs[{Input::KIND_SERVICE, "gone"}];
+  const Job job = testing::JobOf("web", 1);
+  const HostFacts facts = Parsed<HostFacts>("name: 'h'");
+  const auto result =
+      Render(text, inputs,
+             Variables({"id", facts, "id", 3, job.groups(0).ports()}, job,
+                       job.groups(0), nullptr));
+  return result.ok() ? *result : std::string(result.status().message());
+}
+
+TEST(TemplateTest, ReadsKeysAndVariables) {
+  EXPECT_EQ(
+      Rendered(
+          R"({{ key "a" | trimSpace | toUpper }}{{ keyOrDefault `none` "\t" }})"),
+      "ONE\t");
+  EXPECT_EQ(
+      Rendered(
+          R"({{env "NOMAD_ALLOC_INDEX"}} {{ env "node.unique.name" }}{{ env "X" }})"),
+      "3 h");
+  EXPECT_EQ(
+      Rendered(
+          R"({{ range ls "app" }}{{ .Key }}={{ .Value }};{{ end }}{{ len (tree "app/") }})"),
+      "x=1;2");
+}
+
+TEST(TemplateTest, AKeyIsMissingOnlyWhereItIsReached) {
+  EXPECT_EQ(Rendered(R"({{ key "none" }})"), "key none");
+  EXPECT_EQ(
+      Rendered(
+          R"({{ if keyExists "none" }}{{ key "none" }}{{ else }}no{{ end }})"),
+      "no");
+  EXPECT_THAT(Rendered(R"({{ key "huge" }})"), HasSubstr("more than"));
+}
+
+TEST(TemplateTest, ListsServices) {
+  EXPECT_EQ(Rendered(R"({{ range $i, $s := nomadService "db" -}}
+      {{ if ne $i 0 }},{{ end }}{{ $s.Address }}:{{ .Port }}
+      {{- end }})"),
+            "h1:1,h2:2");
+  EXPECT_EQ(
+      Rendered(
+          R"({{ range service "main.db" }}{{ .Tags | join "+" }}{{ end }})"),
+      "main+v2");
+  EXPECT_EQ(Rendered(R"({{ range service "gone" }}x{{ else }}down{{ end }})"),
+            "down");
+}
+
+TEST(TemplateTest, HasBranchesVariablesAndComments) {
+  EXPECT_EQ(Rendered("{{ $n := 0 }}{{ range service `db` }}{{ $n = add $n "
+                     ".Port }}{{ end }}"
+                     "{{- /* }} */ -}} {{ if lt $n 3 }}a{{ else if eq $n 2 3 "
+                     "}}b{{ else }}c{{ end }}"
+                     "{{ with or `` $n }}{{ . }}{{ end }}"),
+            "b3");
+}
+
+TEST(TemplateTest, FlawsHaveTheirLines) {
+  EXPECT_EQ(ValidateTemplate("\n{{ secret `x` }}"),
+            "line 2: the function \"secret\" is not supported");
+  EXPECT_THAT(ValidateTemplate("{{ key (env `X`) }}"),
+              HasSubstr("quoted name"));
+  EXPECT_THAT(ValidateTemplate("{{ if 1 }}\n"),
+              HasSubstr("block that starts on line 1 has no end"));
+  EXPECT_THAT(ValidateTemplate("{{ end }}"), HasSubstr("has no matching"));
+  EXPECT_THAT(ValidateTemplate("{{ if 1 }}{{ $a := 1 }}{{ end }}{{ $a }}"),
+              HasSubstr("$a is not"));
+  EXPECT_THAT(ValidateTemplate("{{ " + std::string(1000, '(')),
+              HasSubstr("too deep"));
+  EXPECT_EQ(Rendered("{{ range service `db` }}{{ .Key }}{{ end }}"),
+            "line 1: unknown field .Key");
+}
+
+TEST(TemplateTest, AWrongValueIsAnErrorAndNoText) {
+  EXPECT_EQ(Rendered("{{ `a*` | base64Decode }}"),
+            "line 1: base64Decode: the string is not valid base64");
+  for (const char* wrong : {"parseInt `10k`", "add `10` 1", "gt `10` 9",
+                            "index (service `db`) 2"}) {
+    EXPECT_THAT(Rendered(absl::StrCat("{{ ", wrong, " }}")),
+                HasSubstr("line 1: "));
+  }
+  EXPECT_THAT(ValidateTemplate("{{ service `db@dc1` }}"),
+              HasSubstr("TAG.NAME"));
+  EXPECT_THAT(ValidateTemplate("{{ .NodeAddress }}"),
+              HasSubstr("unknown field"));
+}
+
+TEST(TemplateTest, MeansWhatItDoesUnderNomad) {
+  EXPECT_EQ(Rendered("{{ and (keyExists `none`) (key `none`) }}"), "false");
+  EXPECT_EQ(
+      Rendered("{{ ` ` | split `,` | len }} {{ service `db|any` | len }}"),
+      "0 3");
+  EXPECT_THAT(*ReadEnvironment("A=b # c\nB=\"#\" # c"),
+              ElementsAre(Pair("A", "b"), Pair("B", "#")));
+}
+
+TEST(TemplateTest, NoTemplateRestartsItsOwnServiceWithoutEnd) {
+  Job job = testing::JobOf("web", 1, "services { name: 'peer' }");
+  Template& one = *job.mutable_groups(0)->mutable_tasks(0)->add_templates();
+  one.set_destination("local/peers");
+  one.set_text("{{ service `peer` }}");
+  EXPECT_THAT(ValidationErrorsOf(job), ElementsAre(HasSubstr("peer|any")));
+  one.set_text("{{ service `peer|any` }}");
+  EXPECT_THAT(ValidationErrorsOf(job), ElementsAre());
+}
+
+TEST(TemplateTest, GroupsMayNotRestartEachOtherInACircle) {
+  Job job = testing::JobOf("a", 1);
+  const Group plain = job.groups(0);
+  job.clear_groups();
+  for (int i = 0; i < 3; ++i) {
+    Group& group = *job.add_groups() = plain;
+    group.set_name(absl::StrCat("g", i));
+    group.add_services()->set_name(absl::StrCat("s", i));
+    Template& one = *group.mutable_tasks(0)->add_templates();
+    one.set_destination("local/x");
+    one.set_text(
+        absl::StrCat("{{ service `s", i + 1, "` }}{{ service `s3` }}"));
+  }
+  EXPECT_THAT(ValidationErrorsOf(job), ElementsAre());
+  job.mutable_groups(2)->mutable_tasks(0)->mutable_templates(0)->set_text(
+      "{{ service `s0` }}");
+  EXPECT_THAT(ValidationErrorsOf(job), ElementsAre(HasSubstr("s0|any")));
+  job.mutable_groups(2)->mutable_tasks(0)->mutable_templates(0)->set_text(
+      "{{ service `first.s0` }}");
+  EXPECT_THAT(ValidationErrorsOf(job), ElementsAre());
+  job.mutable_groups(0)->mutable_services(0)->add_tags("first");
+  EXPECT_THAT(ValidationErrorsOf(job), ElementsAre(HasSubstr("first.s0|any")));
+}
+
+TEST(TemplateTest, AVariableNamesAServiceThatCanExist) {
+  Job job = testing::JobOf("a", 1);
+  job.mutable_groups(0)->mutable_tasks(0)->add_args(
+      "${service.v_1.db|any} ${service.my_db}");
+  EXPECT_THAT(ValidationErrorsOf(job),
+              ElementsAre(HasSubstr("${service.my_db}")));
+}
+
+TEST(TemplateTest, AComposeJobLeavesItsEnvironmentToTheShell) {
+  Job job = testing::JobOf("web", 1);
+  SetValue("jaco.compose", "1", job.mutable_meta());
+  const HostFacts facts;
+  Variables variables({"id", facts, "id", 3, job.groups(0).ports()}, job,
+                      job.groups(0), nullptr, {{"PW", "x"}});
+  EXPECT_EQ(variables.Replace("${PW} ${NOMAD_ALLOC_INDEX}"), "${PW} 3");
+}
+
+TEST(TemplateTest, NoTemplateRunsForLong) {
+  std::string text = "{{ $l := split `` `0123456789` }}";
+  for (int i = 0; i < 12; ++i) text += "{{ range $l }}";
+  for (int i = 0; i < 12; ++i) text += "{{ end }}";
+  EXPECT_THAT(Rendered(text), HasSubstr("too many steps"));
+}
+
+TEST(TemplateTest, ReadsAnEnvironmentAsPeopleWriteIt) {
+  EXPECT_THAT(
+      *ReadEnvironment(
+          "\xef\xbb\xbf# x\r\nexport A = \"a\\nb\"\r\n\nB='c\\n'\nC=d=e"),
+      ElementsAre(Pair("A", "a\nb"), Pair("B", "c\\n"), Pair("C", "d=e")));
+  EXPECT_EQ(ReadEnvironment("A=1\nsecret").status().message(),
+            "line 2 of the rendered template is not NAME=VALUE");
+}
+
+TEST(TemplateTest, OnlyKeysNeedAPowerAndFilesStayInTheTask) {
+  Job job = testing::JobOf("web", 1);
+  Template& one = *job.mutable_groups(0)->mutable_tasks(0)->add_templates();
+  one.set_text("{{ service `db` }}");
+  EXPECT_FALSE(RequiredCapabilities(job).reads_keys());
+  one.set_text("{{ if false }}{{ `a` | ls }}{{ end }}");
+  EXPECT_TRUE(RequiredCapabilities(job).reads_keys());
+  for (const char* path :
+       {"", "/etc/x", "local/../../x", "${HOME}/x", "local/"}) {
+    one.set_destination(path);
+    EXPECT_THAT(ValidationErrorsOf(job),
+                ElementsAre(HasSubstr("inside the task")))
+        << path;
+  }
+  one.set_destination("${NOMAD_SECRETS_DIR}/.env");
+  EXPECT_THAT(ValidationErrorsOf(job), ElementsAre());
+}
+
+}  // namespace
+}  // namespace jaco::jobs

@@ -1,0 +1,245 @@
+#include "jaco/jobs/model/validate.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/model/validation_context.h"
+
+namespace jaco::jobs {
+namespace {
+
+constexpr uint32_t kPriorityMax = 100;
+constexpr uint32_t kPortMax = 65'535;
+constexpr uint32_t kMemoryMinMb = 10;
+constexpr uint32_t kDiskMinMb = 10;
+constexpr uint32_t kLogFilesMax = 1'000;
+constexpr uint32_t kRescheduleAttemptsMax = 100;
+constexpr size_t kDatacentersMax = 64;
+
+class JobValidator : ValidationContext {
+ public:
+  std::vector<std::string> Of(const Job& job) && {
+    CheckJob(job);
+    return std::move(problems);
+  }
+
+ private:
+  void CheckJob(const Job& job) {
+    Want(job.ByteSizeLong() <= kJobBytesMax, "Job is larger than ",
+         kJobBytesMax, " bytes");
+    if (!problems.empty()) return;
+    Want(!job.id().empty(), "Missing job ID");
+    Want(!absl::StrContains(job.id(), ' '), "Job ID contains a space");
+    CheckName("Job ID", job.id());
+    Want(!job.name().empty() || job.id().empty(), "Missing job name");
+    CheckName("Job name", job.name());
+    Want(job.priority() >= 1 && job.priority() <= kPriorityMax,
+         "Job priority must be between [1, 100]");
+    CheckDatacenters(job);
+    CheckPlacement(job, *this);
+    CheckKind(job, *this);
+    CheckPairs("Job meta", job.meta());
+    Want(!job.groups().empty(), "Missing job task groups");
+    Want(job.groups_size() <= kGroupsMax, "More than ", kGroupsMax, " groups");
+    std::set<absl::string_view> names;
+    uint64_t count = 0;
+    for (const Group& group : job.groups()) {
+      Want(names.insert(group.name()).second, "Job task group redefines '",
+           group.name(), "'");
+      count += group.count();
+      place = absl::StrCat("Task group ", group.name(), " validation failed: ");
+      CheckGroup(job, group);
+      place.clear();
+    }
+    if (problems.empty()) CheckFeedback(job, *this);
+    Want(count <= kCountMax, "Total count ", count, " is greater than ",
+         kCountMax);
+  }
+
+  void CheckDatacenters(const Job& job) {
+    Want(!job.datacenters().empty(), "Missing job datacenters");
+    Want(static_cast<size_t>(job.datacenters_size()) <= kDatacentersMax,
+         "More than ", kDatacentersMax, " datacenters");
+    for (const std::string& name : job.datacenters()) {
+      Want(!name.empty(), "Job datacenter must be non-empty string");
+      CheckName("Job datacenter", name);
+    }
+  }
+
+  void CheckGroup(const Job& job, const Group& group) {
+    Want(!group.name().empty(), "Missing task group name");
+    CheckName("Task group name", group.name());
+    CheckPlacement(job, group, *this);
+    CheckKind(job, group, *this);
+    CheckServices(group, *this);
+    CheckPairs("Group meta", group.meta());
+    CheckPorts(group);
+    CheckReschedule(group.reschedule());
+    Want(group.disk_mb() >= kDiskMinMb, "minimum DiskMB value is 10; got ",
+         group.disk_mb());
+    CheckTime("min_healthy_time", group.update().min_healthy_time_ns());
+    CheckTime("min_healthy_time", group.migrate().min_healthy_time_ns());
+    CheckTime("shutdown_delay", group.shutdown_delay_ns());
+    const int64_t after = group.stop_on_client_after_ns();
+    CheckTime("stop_on_client_after", after);
+    Want(after <= 0 || after >= Seconds(1).nanoseconds(),
+         "stop_on_client_after is shorter than 1s");
+    CheckTasks(job, group);
+  }
+
+  void CheckPorts(const Group& group) {
+    Want(group.ports_size() <= kPortsMax, "More than ", kPortsMax, " ports");
+    std::set<absl::string_view> labels;
+    std::set<uint32_t> numbers;
+    for (const Port& port : group.ports()) {
+      Want(!port.label().empty(), "Missing port label");
+      CheckName("Port label", port.label());
+      Want(labels.insert(port.label()).second, "Port label ", port.label(),
+           " already in use by taskgroup network");
+      Want(port.number() <= kPortMax, "Port ", port.label(), " (",
+           port.number(), ") cannot be greater than 65535");
+      Want(port.number() == 0 || numbers.insert(port.number()).second,
+           "Static port ", port.number(),
+           " already reserved by taskgroup network");
+    }
+  }
+
+  void CheckReschedule(const ReschedulePolicy& policy) {
+    CheckTime("Reschedule interval", policy.interval_ns());
+    CheckTime("Reschedule delay", policy.delay_ns());
+    CheckTime("Reschedule max_delay", policy.max_delay_ns());
+    if (!policy.unlimited() && policy.attempts() == 0) return;
+    Want(!policy.unlimited() || policy.attempts() == 0,
+         "Reschedule policy is ambiguous: it has attempts and is unlimited; "
+         "set unlimited = false");
+    Want(policy.attempts() <= kRescheduleAttemptsMax, "More than ",
+         kRescheduleAttemptsMax, " reschedule attempts: make them unlimited");
+    Want(policy.delay_ns() >= Seconds(1).nanoseconds(),
+         "Reschedule delay cannot be less than 1s");
+    Want(policy.unlimited() || policy.interval_ns() > 0,
+         "Reschedule policy has attempts and no interval");
+    Want(policy.delay_function() == DELAY_FUNCTION_CONSTANT ||
+             policy.max_delay_ns() >= policy.delay_ns(),
+         "Reschedule max_delay cannot be less than delay");
+  }
+
+  void CheckTasks(const Job& job, const Group& group) {
+    Want(!group.tasks().empty(), "Missing tasks for task group");
+    Want(group.tasks_size() <= kTasksMax, "More than ", kTasksMax, " tasks");
+    const std::string outer = place;
+    std::set<absl::string_view> names;
+    int leaders = 0;
+    for (const Task& task : group.tasks()) {
+      Want(names.insert(task.name()).second, "Task redefines '", task.name(),
+           "'");
+      leaders += task.leader() ? 1 : 0;
+      absl::StrAppend(&place, "Task ", task.name(), " validation failed: ");
+      CheckTask(task);
+      CheckPlacement(job, task, *this);
+      CheckLogs(task, group.disk_mb());
+      place = outer;
+    }
+    Want(leaders <= 1, "Only one task may be marked as leader");
+  }
+
+  void CheckTask(const Task& task) {
+    const std::string& name = task.name();
+    Want(!name.empty(), "Missing task name");
+    CheckName("Task name", name);
+    Want(name != "alloc" && name != "." && name != "..",
+         "Task cannot be named \"", name, "\"");
+    Want(name.find_first_of("/\\") == name.npos,
+         "Task name cannot include slashes");
+    CheckDriver(task);
+    CheckText("command", task.command());
+    for (const std::string& arg : task.args()) CheckText("args", arg);
+    CheckText("work_dir", task.work_dir());
+    CheckName("user", task.user());
+    CheckPairs("env", task.env());
+    CheckPairs("Task meta", task.meta());
+    CheckFiles(task, *this);
+    Want(task.cpu_mhz() >= 1, "minimum CPU value is 1; got 0");
+    Want(task.memory_mb() >= kMemoryMinMb, "minimum MemoryMB value is 10; got ",
+         task.memory_mb());
+    Want(task.kill_signal().empty() || IsSignal(task.kill_signal()),
+         "kill_signal \"", task.kill_signal(), "\" is not one of ", kSignals);
+    CheckTime("kill_timeout", task.kill_timeout_ns(), kKillTimeoutMax);
+    CheckTime("shutdown_delay", task.shutdown_delay_ns());
+    CheckRestart(task.restart());
+  }
+
+  void CheckDriver(const Task& task) {
+    const std::string& driver = task.driver();
+    Want(!driver.empty(), "Missing task driver");
+    Want(driver.empty() || driver == "raw_exec" || driver == "exec",
+         "Driver \"", driver, "\" is not supported; use exec or raw_exec");
+    Want(task.image().empty() || driver == "exec",
+         "An image needs the driver exec");
+    Want(!HasControl(task.image()), "image contains a control character");
+    Want(!task.command().empty() || !task.image().empty(),
+         "Missing command in config");
+  }
+
+  void CheckLogs(const Task& task, uint32_t disk_mb) {
+    if (task.logs_disabled()) return;
+    Want(task.log_files() >= 1 && task.log_files() <= kLogFilesMax,
+         "logs max_files must be between [1, ", kLogFilesMax, "]");
+    Want(task.log_file_mb() >= 1, "minimum log file size is 1MB");
+    const uint64_t logs_mb = uint64_t{task.log_files()} * task.log_file_mb();
+    Want(logs_mb < disk_mb, "log storage (", logs_mb,
+         " MB) must be less than requested disk capacity (", disk_mb, " MB)");
+  }
+
+  void CheckRestart(const RestartPolicy& policy) {
+    CheckTime("Restart interval", policy.interval_ns());
+    CheckTime("Restart delay", policy.delay_ns());
+    Want(!policy.waits() || policy.attempts() > 0,
+         "Restart policy \"delay\" with 0 attempts is ambiguous");
+    Want(policy.attempts() == 0 ||
+             policy.interval_ns() >= Seconds(1).nanoseconds(),
+         "Restart interval can not be less than 1s");
+    Want(policy.attempts() == 0 ||
+             policy.delay_ns() <= policy.interval_ns() / policy.attempts(),
+         "Restart interval is shorter than ", policy.attempts(),
+         " attempts with their delay");
+  }
+};
+
+}  // namespace
+
+std::vector<std::string> ValidationErrorsOf(const Job& job) {
+  return JobValidator().Of(job);
+}
+
+Powers RequiredCapabilities(const Job& job) {
+  Powers powers;
+  for (const Group& group : job.groups()) {
+    for (const Task& task : group.tasks()) {
+      if (!task.user().empty()) powers.set_names_users(true);
+    }
+    for (const auto& [kind, name] : InputsOf(group)) {
+      if (kind != Input::KIND_SERVICE) powers.set_reads_keys(true);
+    }
+  }
+  return powers;
+}
+
+std::string DescribeProblems(const std::vector<std::string>& problems) {
+  std::string text =
+      absl::StrCat(problems.size(), problems.size() == 1 ? " error" : " errors",
+                   " occurred:\n");
+  for (const std::string& problem : problems) {
+    absl::StrAppend(&text, "\t* ", problem, "\n");
+  }
+  return text + "\n";
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,85 @@
+// Validates the rules that depend on the job type: parents, updates and counts.
+
+#include <algorithm>
+
+#include "jaco/jobs/model/cron.h"
+#include "jaco/jobs/model/validation_context.h"
+
+namespace jaco::jobs {
+namespace {
+
+constexpr int kCronsMax = 32;
+
+void CheckPeriodic(const Periodic& periodic, ValidationContext& in) {
+  in.CheckName("time_zone", periodic.time_zone());
+  in.Want(periodic.crons_size() <= kCronsMax, "More than ", kCronsMax,
+          " crons");
+  if (periodic.disabled()) return;
+  in.Want(!periodic.crons().empty(), "Must specify a spec");
+  for (const std::string& pattern : periodic.crons()) {
+    in.CheckName("cron", pattern);
+    const std::string flaw = ValidateCron(pattern);
+    in.Want(flaw.empty(), "Invalid cron spec \"",
+            pattern.substr(0, kNameBytesMax), "\": ", flaw);
+  }
+}
+
+void CheckParameters(const Parameterized& parameters, ValidationContext& in) {
+  const auto& required = parameters.meta_required();
+  const auto& optional = parameters.meta_optional();
+  in.Want(std::is_sorted(required.begin(), required.end()) &&
+              std::is_sorted(optional.begin(), optional.end()),
+          "The meta keys of parameterized are not sorted");
+  for (const std::string& key : optional) {
+    in.Want(!std::binary_search(required.begin(), required.end(), key),
+            "Required and optional meta keys should be disjoint: ", key);
+  }
+}
+
+void CheckUpdate(const Rolling& update, ValidationContext& in) {
+  in.CheckTime("healthy_deadline", update.healthy_deadline_ns());
+  in.CheckTime("progress_deadline", update.progress_deadline_ns());
+  in.Want(update.canaries() <= kCountMax, "More than ", kCountMax, " canaries");
+  in.Want(!update.auto_promote() || update.canaries() > 0,
+          "Auto Promote requires a Canary count greater than zero");
+  const int64_t deadline = update.healthy_deadline_ns();
+  if (deadline == 0 || update.max_parallel() == 0) {
+    return in.Want(update.canaries() == 0 && !update.auto_revert() &&
+                       update.health_check() != HEALTH_CHECK_MANUAL,
+                   "canary, auto_revert and manual health need a service with "
+                   "max_parallel and healthy_deadline above 0");
+  }
+  in.Want(update.min_healthy_time_ns() < deadline,
+          "Minimum healthy time must be less than healthy deadline");
+  in.Want(update.progress_deadline_ns() == 0 ||
+              deadline < update.progress_deadline_ns(),
+          "Healthy deadline must be less than progress deadline");
+}
+
+}  // namespace
+
+void CheckKind(const Job& job, ValidationContext& inspection) {
+  inspection.Want(JobType_IsValid(job.type()), "Invalid job type");
+  inspection.Want(!IsParent(job) || IsBatch(job.type()),
+                  job.has_periodic() ? "Periodic" : "Parameterized job",
+                  " can only be used with \"batch\" or \"sysbatch\" scheduler");
+  if (job.has_periodic()) CheckPeriodic(job.periodic(), inspection);
+  CheckParameters(job.parameterized(), inspection);
+}
+
+void CheckKind(const Job& job, const Group& group,
+               ValidationContext& inspection) {
+  CheckUpdate(group.update(), inspection);
+  const bool is_service = job.type() == JOB_TYPE_SERVICE;
+  inspection.Want(is_service || group.update().healthy_deadline_ns() == 0,
+                  "Only a service has deployments");
+  inspection.Want(is_service || !group.rebalance(),
+                  "Only a service is rebalanced");
+  inspection.Want(job.type() != JOB_TYPE_SYSTEM || group.count() <= 1,
+                  "Count cannot exceed 1 with system scheduler");
+  inspection.Want(
+      job.type() != JOB_TYPE_SYSBATCH || group.count() <= kHostAllocationsMax,
+      "Count cannot exceed ", kHostAllocationsMax, " with sysbatch scheduler");
+}
+
+}  // namespace jaco::jobs

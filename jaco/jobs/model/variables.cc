@@ -1,0 +1,151 @@
+#include "jaco/jobs/model/variables.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/host_port.h"
+#include "jaco/jobs/model/constraint.h"
+
+namespace jaco::jobs {
+namespace {
+
+// Substitution stops after this many bytes. No program could be started with a
+// larger command line or environment.
+constexpr size_t kReplacedBytesMax = 4 << 20;
+constexpr size_t kShortIdBytes = 8;
+
+std::string VariableName(absl::string_view prefix, absl::string_view key) {
+  std::string name = absl::StrCat(prefix, key);
+  for (char& c : name) {
+    if (!absl::ascii_isalnum(static_cast<unsigned char>(c))) c = '_';
+  }
+  return name;
+}
+
+}  // namespace
+
+Variables::Variables(const Place& place, const Job& job, const Group& group,
+                     const Task* task, Values given)
+    : facts_(place.facts),
+      host_id_(place.host_id),
+      values_(std::move(given)),
+      is_compose_(FindValue(job.meta(), kComposeMeta) != nullptr) {
+  AddNames(place, job, group, task);
+  AddPorts(place);
+  AddMeta(job.meta());
+  AddMeta(group.meta());
+  if (task != nullptr) AddMeta(task->meta());
+}
+
+void Variables::AddNames(const Place& place, const Job& job, const Group& group,
+                         const Task* task) {
+  const auto set = [this](const char* name, const auto& value) {
+    values_[name] = absl::StrCat(value);
+  };
+  set("NOMAD_ALLOC_ID", place.allocation_id);
+  set("NOMAD_SHORT_ALLOC_ID", place.allocation_id.substr(0, kShortIdBytes));
+  set("NOMAD_ALLOC_NAME", NameOf(job.id(), group.name(), place.slot));
+  set("NOMAD_ALLOC_INDEX", place.slot);
+  set("NOMAD_GROUP_NAME", group.name());
+  set("NOMAD_JOB_ID", job.id());
+  set("NOMAD_JOB_NAME", job.name());
+  if (!job.parent_id().empty()) set("NOMAD_JOB_PARENT_ID", job.parent_id());
+  set("NOMAD_NAMESPACE", "default");
+  set("NOMAD_REGION", "global");
+  set("NOMAD_DC", facts_.datacenter());
+  if (task == nullptr) return;
+  set("NOMAD_TASK_NAME", task->name());
+  set("NOMAD_CPU_LIMIT", task->cpu_mhz());
+  set("NOMAD_MEMORY_LIMIT", task->memory_mb());
+}
+
+void Variables::AddPorts(const Place& place) {
+  const std::string& ip = facts_.address();
+  for (const Port& port : place.ports) {
+    const auto set = [&](absl::string_view prefix, const auto& value) {
+      values_[VariableName(prefix, port.label())] = absl::StrCat(value);
+    };
+    for (const absl::string_view side : {"NOMAD_", "NOMAD_HOST_"}) {
+      set(absl::StrCat(side, "PORT_"), port.number());
+      set(absl::StrCat(side, "IP_"), ip);
+      set(absl::StrCat(side, "ADDR_"),
+          JoinHostPort(ip, static_cast<uint16_t>(port.number())));
+    }
+    set("NOMAD_ALLOC_PORT_", port.number());
+  }
+}
+
+void Variables::AddMeta(const Pairs& meta) {
+  Values added;
+  for (const Pair& pair : meta) {
+    const std::string name = VariableName("NOMAD_META_", pair.key());
+    added[name] = added[absl::AsciiStrToUpper(name)] = Replace(pair.value());
+  }
+  Add(std::move(added));
+}
+
+void Variables::Add(const Pairs& pairs) {
+  Values added;
+  for (const Pair& pair : pairs) added[pair.key()] = Replace(pair.value());
+  Add(std::move(added));
+}
+
+void Variables::Add(Values values) {
+  values.merge(values_);
+  values_ = std::move(values);
+}
+
+std::optional<absl::string_view> Variables::Find(absl::string_view name) const {
+  name = absl::StripAsciiWhitespace(name);
+  if (absl::EndsWith(name, "\"]") && absl::ConsumePrefix(&name, "env[\"")) {
+    name = absl::StripSuffix(name, "\"]");
+  }
+  for (const Values* values : {&values_, &hidden_}) {
+    const auto variable = values->find(std::string(name));
+    if (variable != values->end()) return variable->second;
+  }
+  // Accept port labels and meta keys as the job spells them, before special
+  // characters were replaced with underscores.
+  const auto cleaned = values_.find(VariableName("", name));
+  if (absl::StartsWith(name, "NOMAD_") && cleaned != values_.end()) {
+    return cleaned->second;
+  }
+  return HostValue(name, host_id_, facts_);
+}
+
+std::string Variables::Replace(absl::string_view text) {
+  std::string result;
+  for (;;) {
+    const size_t close = text.find('}', text.find("${"));
+    if (close == text.npos) return absl::StrCat(result, text);
+    // In a shell expression like ${A:-${B}}, only the inner reference is
+    // replaced.
+    const size_t open = text.rfind("${", close);
+    const absl::string_view name = text.substr(open + 2, close - open - 2);
+    const bool is_the_shells = is_compose_ &&
+                               !absl::StartsWith(name, "NOMAD_") &&
+                               values_.contains(std::string(name));
+    const auto value = is_the_shells ? std::nullopt : Find(name);
+    replaced_bytes_ += value.value_or("").size();
+    if (value.has_value() && replaced_bytes_ <= kReplacedBytesMax) {
+      absl::StrAppend(&result, text.substr(0, open), *value);
+    } else {
+      absl::StrAppend(&result, text.substr(0, close + 1));
+    }
+    text.remove_prefix(close + 1);
+  }
+}
+
+std::vector<std::string> Variables::All() const {
+  std::vector<std::string> all;
+  all.reserve(values_.size());
+  for (const auto& [name, value] : values_) {
+    all.push_back(absl::StrCat(name, "=", value));
+  }
+  return all;
+}
+
+}  // namespace jaco::jobs

@@ -1,0 +1,72 @@
+// Builds a task's variables and substitutes them into strings.
+
+#ifndef JACO_JOBS_MODEL_VARIABLES_H_
+#define JACO_JOBS_MODEL_VARIABLES_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "jaco/jobs/model/facts.h"
+
+namespace jaco::jobs {
+
+class Variables {
+ public:
+  using Values = std::map<std::string, std::string>;
+
+  // Describes one allocation on its node. `host_id` and `facts` must outlive
+  // the `Variables`.
+  struct Place {
+    absl::string_view host_id;
+    const HostFacts& facts;
+    absl::string_view allocation_id;
+    uint32_t slot = 0;
+    const google::protobuf::RepeatedPtrField<Port>& ports;
+  };
+
+  // Starts with `given`, then adds the NOMAD_* variables and those from meta.
+  // Pass a null `task` for the variables of a group.
+  Variables(const Place& place, const Job& job, const Group& group,
+            const Task* task, Values given = {});
+
+  // Adds variables. The pairs cannot refer to each other, because they are
+  // unordered.
+  void Add(const Pairs& pairs);
+  void Add(Values values);
+  // Adds a variable that can be substituted but is not part of the environment.
+  void AddHidden(const std::string& name, std::string value) {
+    hidden_[name] = std::move(value);
+  }
+
+  // Returns the value of `name`, which is a variable, env["NAME"], node.*,
+  // attr.* or meta.*.
+  std::optional<absl::string_view> Find(absl::string_view name) const;
+  // Replaces each ${NAME} in `text`. Unknown names are left for a shell to
+  // expand. In a job generated from a compose file, so are all environment
+  // variables other than NOMAD_*.
+  std::string Replace(absl::string_view text);
+  // Returns the environment as NAME=VALUE strings.
+  std::vector<std::string> All() const;
+
+ private:
+  void AddNames(const Place& place, const Job& job, const Group& group,
+                const Task* task);
+  void AddPorts(const Place& place);
+  void AddMeta(const Pairs& meta);
+
+  const HostFacts& facts_;
+  const absl::string_view host_id_;
+  Values values_;
+  const bool is_compose_;
+  Values hidden_;
+  size_t replaced_bytes_ = 0;
+};
+
+}  // namespace jaco::jobs
+
+#endif  // JACO_JOBS_MODEL_VARIABLES_H_

@@ -1,0 +1,41 @@
+#ifndef JACO_JOBS_RUNTIME_RUNC_CONFIG_H_
+#define JACO_JOBS_RUNTIME_RUNC_CONFIG_H_
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "jaco/env/processes.h"
+#include "jaco/jobs/isolation/image_text.h"
+
+namespace jaco::env {
+
+// The settings that differ between task containers.
+struct Container {
+  struct Bind {
+    std::string source;
+    std::string target;
+    bool is_writable = false;
+  };
+
+  std::vector<std::string> command;
+  std::vector<std::string> env;
+  std::string work_dir;
+  Account account;
+  std::vector<Bind> binds;
+  std::vector<std::string> hidden;
+  Isolation isolation;
+  uint32_t core_mhz = 0;  // See IsolationOptions.
+  std::string cgroup;     // Name of the cgroup.
+  pid_t keeper = 0;       // The init process of the PID namespace.
+};
+
+// Returns the config.json (OCI runtime specification) for a bundle that has a
+// rootfs/ directory, adapted to this host's cgroup version.
+std::string RuncConfigOf(const Container& container);
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_RUNTIME_RUNC_CONFIG_H_

@@ -1,0 +1,134 @@
+#include "jaco/jobs/runtime/sandbox.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/isolation/host_tool.h"
+#include "jaco/jobs/runtime/task_bundle.h"
+#include "jaco/jobs/runtime/task_remains.h"
+#include "jaco/jobs/runtime/task_script.h"
+
+namespace jaco::env {
+namespace {
+
+constexpr size_t kMemoryEventsBytesMax = 1024;
+constexpr int kSweepsMax = 100;
+constexpr useconds_t kSweepPauseMicroseconds = 2000;
+
+// Runs the keeper. The task can neither inspect it, because it is not dumpable,
+// nor signal it, because it is the init process of the namespace.
+[[noreturn]] void Keep(int supervisor) {
+  prctl(PR_SET_DUMPABLE, 0);
+  signal(SIGCHLD, SIG_IGN);
+  KeepOnly({supervisor});
+  pollfd end = {supervisor, POLLIN};
+  while (poll(&end, 1, -1) <= 0) continue;
+  _exit(0);
+}
+
+// Hides from the host the mount that runc makes of its own binary. Otherwise
+// systemd would log a line to the journal for every script check.
+void KeepMountsFromHost() {
+  if (unshare(CLONE_NEWNS) == 0) {
+    mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr);
+  }
+}
+
+}  // namespace
+
+absl::Status Sandbox::Begin() {
+  if (geteuid() != 0) {
+    return absl::PermissionDeniedError("the agent does not run as root");
+  }
+  if (brand_ == 0) {
+    return absl::FailedPreconditionError(
+        "the agent has a hard limit of file locks");
+  }
+  const Descriptor self(static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0)));
+  if (self.ok()) {
+    keeper_ = static_cast<pid_t>(
+        syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, 0, 0, 0, 0));
+    if (keeper_ == 0) Keep(self.get());
+  }
+  if (keeper_ > 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot create a PID namespace: ", ErrnoText(errno)));
+}
+
+// This process is a subreaper. It holds on to a task that exits immediately
+// until the supervisor knows the task's pid and can attribute the exit.
+void Sandbox::Build(const TaskLaunch& launch) const {
+  TakeBrand(brand_);
+  setpgid(0, 0);
+  umask(022);
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != launch.supervisor) _exit(1);
+  KeepOnly({launch.out, launch.err, launch.report});
+  const absl::Status made = MakeBundle(order_, brand_, keeper_);
+  const absl::StatusOr<pid_t> task =
+      made.ok()
+          ? RunDetached(BundlePath(order_), "run", {}, launch.out, launch.err)
+          : made;
+  if (task.ok()) {
+    SendTaskMessage(launch.report, kTaskWord, absl::StrCat(*task));
+  } else {
+    SendTaskMessage(launch.report,
+                    absl::IsUnavailable(made) ? kNoImageWord : kEndWord,
+                    task.status().message());
+  }
+  _exit(0);
+}
+
+void Sandbox::OnRunning() {
+  cgroups_ = CgroupsOf(brand_);
+  for (const std::string& cgroup : cgroups_) {
+    for (const char* name : {"/memory.events", "/memory.oom_control"}) {
+      const std::string path = cgroup + name;
+      if (access(path.c_str(), F_OK) == 0) memory_events_ = path;
+    }
+  }
+}
+
+bool Sandbox::HasRunOutOfMemory() const {
+  const std::string events =
+      ReadAt(AT_FDCWD, memory_events_, kMemoryEventsBytesMax).value_or("");
+  return absl::StrContains(events, "\noom_kill ") &&
+         !absl::StrContains(events, "\noom_kill 0");
+}
+
+// A script's orphans are reparented to the keeper, so the script gets its own
+// brand to identify them.
+void Sandbox::ForkScriptWithin(int channel) const {
+  const uint64_t brand = NewBrand();
+  const auto start = [&](const ProcessSpec& script, int out) {
+    TakeBrand(brand);
+    KeepMountsFromHost();
+    return RunDetached(BundlePath(order_), "exec",
+                       CommandWithin(order_, script), out, out);
+  };
+  const auto sweep = [&] {
+    for (int i = 0; i < kSweepsMax && !cgroups_.empty() &&
+                    KillBrandedIn(cgroups_.front(), brand);
+         ++i) {
+      usleep(kSweepPauseMicroseconds);
+    }
+  };
+  ForkScript(channel, {start, sweep});
+}
+
+void Sandbox::End() const { RemoveCgroups(brand_); }
+
+}  // namespace jaco::env

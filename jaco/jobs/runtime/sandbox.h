@@ -1,0 +1,58 @@
+// The sandbox of an isolated task, as managed by its supervisor.
+//
+// The init process of the task's PID namespace is the keeper, a child of the
+// supervisor that only reaps orphans. Signals therefore work for the task as
+// for any ordinary process. The keeper exits with the supervisor, and the
+// kernel then kills everything in the namespace. runc sets up the rest of the
+// sandbox and exits, and the task becomes a child of the supervisor.
+
+#ifndef JACO_JOBS_RUNTIME_SANDBOX_H_
+#define JACO_JOBS_RUNTIME_SANDBOX_H_
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "jaco/jobs/runtime/task_launch.h"
+#include "jaco/jobs/runtime/task_protocol.h"
+
+namespace jaco::env {
+
+class Sandbox {
+ public:
+  // `order` must specify an isolation and must outlive this object.
+  Sandbox(const LaunchSpec& order, uint64_t brand)
+      : order_(order), brand_(brand) {}
+
+  // Starts the keeper. The calling process must be single-threaded.
+  absl::Status Begin();
+
+  // Called in a forked child. Pulls the image and starts the task with runc.
+  // Exits after sending kTaskWord, kNoImageWord or kEndWord on
+  // TaskLaunch::report.
+  [[noreturn]] void Build(const TaskLaunch& launch) const;
+
+  // Looks up the task's cgroups. Call this once the task is running.
+  void OnRunning();
+  // Returns true if the OOM killer has killed one of the task's processes.
+  bool HasRunOutOfMemory() const;
+  // Like ForkScript, but runs the script inside the sandbox.
+  void ForkScriptWithin(int channel) const;
+
+  // Removes the cgroups. Call this after all processes have exited.
+  void End() const;
+
+ private:
+  const LaunchSpec& order_;
+  const uint64_t brand_;
+  pid_t keeper_ = 0;
+  std::vector<std::string> cgroups_;
+  std::string memory_events_;  // The file that counts OOM kills.
+};
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_RUNTIME_SANDBOX_H_

@@ -1,0 +1,385 @@
+#include "jaco/jobs/runtime/supervisor.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/errno_status.h"
+#include "jaco/env/posix/posix_clock.h"
+#include "jaco/jobs/runtime/log_pump.h"
+#include "jaco/jobs/runtime/sandbox.h"
+#include "jaco/jobs/runtime/task_inputs.h"
+#include "jaco/jobs/runtime/task_launch.h"
+#include "jaco/jobs/runtime/task_protocol.h"
+#include "jaco/jobs/runtime/task_remains.h"
+#include "jaco/jobs/runtime/task_script.h"
+
+namespace jaco::env {
+namespace {
+
+using Kind = ProcessEnd::Kind;
+
+constexpr size_t kOrderBytesMax = 32 << 20;
+constexpr size_t kAgentsMax = 4;  // Connections; the oldest is dropped.
+// The time that a task has to exit after its directory is deleted.
+constexpr Duration kDirectoryDeletedTimeout = Milliseconds(500);
+constexpr Duration kMemoryLook = Seconds(1);
+constexpr Duration kStopTimeoutMax = Seconds(86'400);
+// The pause between rounds of SIGKILL doubles from the minimum to the maximum.
+constexpr Duration kKillAgainMin = Milliseconds(10);
+constexpr Duration kKillAgainMax = Seconds(2);
+// Returns the number of a signal, or 0 for an unknown name.
+int SignalNumber(absl::string_view name) {
+  for (int number = 1; number < NSIG; ++number) {
+    const char* const known = sigabbrev_np(number);
+    if (known != nullptr && name == absl::StrCat("SIG", known)) return number;
+  }
+  return 0;
+}
+
+class Supervisor {
+ public:
+  explicit Supervisor(LaunchSpec order)
+      : order_(std::move(order)), lease_(order_.spec.lease) {}
+
+  void Run() {
+    if (const absl::Status started = Start(); !started.ok()) {
+      end_ = {.kind = Kind::kNoStart,
+              .message = std::string(started.message())};
+    }
+    while (task_ != 0) Step();
+    EndDescendants();
+    if (sandbox_) sandbox_->End();
+    pump_.reset();
+    end_.time = clock_.WallNow();
+    if (record_.ok()) EndRecord(record_.get(), end_);
+    Accept();
+    Tell(kEndWord, EncodeEnd(end_));
+  }
+
+ private:
+  absl::Status Start() {
+    auto record = BeginRecord(kControlFd, order_.id.attempt, brand_);
+    if (!record.ok()) return record.status();
+    record_ = *std::move(record);
+    if (order_.spec.isolation) sandbox_.emplace(order_, brand_);
+    absl::Status status = MakeHome();
+    if (status.ok()) status = HearSignals();
+    if (status.ok() && sandbox_) status = sandbox_->Begin();
+    if (!status.ok()) return status;
+    // Do not start the task if its agent has already stopped it.
+    HearAgents();
+    CheckTimes();
+    return stopping_ ? absl::OkStatus() : Fork();
+  }
+
+  // Creates the task's directories. The user of an isolated task is unknown
+  // until its image is unpacked, so its files are written later.
+  absl::Status MakeHome() {
+    const auto user = FindTaskUser(sandbox_ ? "" : order_.spec.user);
+    if (!user.ok()) return user.status();
+    user_ = *user;
+    absl::Status status = MakeTaskDirectories(order_, user_);
+    if (!status.ok() || sandbox_) return status;
+    return WriteTaskFiles(AllocationPath(order_.root, order_.id.allocation),
+                          order_.id.task, order_.spec.files);
+  }
+
+  absl::Status HearSignals() {
+    sigset_t signals;
+    sigfillset(&signals);
+    sigprocmask(SIG_SETMASK, &signals, nullptr);
+    signals_ = Descriptor(signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
+    timer_ = Descriptor(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC));
+    if (signals_.ok() && timer_.ok() && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0) {
+      return absl::OkStatus();
+    }
+    return ErrnoStatus("set up", "its supervisor", errno);
+  }
+
+  absl::Status Fork() {
+    int out[2], err[2], report[2];
+    if (pipe2(out, O_CLOEXEC) != 0 || pipe2(err, O_CLOEXEC) != 0 ||
+        socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, report) != 0) {
+      return ErrnoStatus("make", "its pipes", errno);
+    }
+    const Descriptor theirs[] = {Descriptor(out[1]), Descriptor(err[1]),
+                                 Descriptor(report[1])};
+    for (const int fd : {out[0], err[0]}) {
+      fcntl(fd, F_SETFL, O_NONBLOCK);
+      // Only the owner of a pipe can open it as /dev/stdout.
+      std::ignore = fchown(fd, user_.uid, user_.gid);
+    }
+    const TaskLaunch launch = {getpid(), brand_, out[1], err[1], report[1]};
+    const pid_t pid = fork();
+    if (pid < 0) return ErrnoStatus("fork", "the task", errno);
+    if (pid == 0 && sandbox_) sandbox_->Build(launch);
+    if (pid == 0) BecomeTask(order_, user_, launch);
+    task_ = pid;
+    building_ = sandbox_.has_value();
+    order_.spec.files.clear();
+    report_ = Descriptor(report[0]);
+    pump_.emplace(order_, std::array{Descriptor(out[0]), Descriptor(err[0])});
+    return absl::OkStatus();
+  }
+
+  void Step() {
+    Wait(std::min({kill_at_, lease_, memory_look_}));
+    HearAgents();
+    HearLaunch();
+    TakeSignals();
+    Reap();
+    CheckTimes();
+  }
+
+  void Wait(Instant until) {
+    constexpr int64_t kSecond = Seconds(1).nanoseconds();
+    itimerspec time = {};
+    if (until != Instant::Never()) {
+      const int64_t at = std::max<int64_t>(1, until.nanoseconds());
+      time.it_value = {.tv_sec = at / kSecond, .tv_nsec = at % kSecond};
+    }
+    timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &time, nullptr);
+    std::vector<pollfd> entries = {{timer_.get(), POLLIN},
+                                   {signals_.get(), POLLIN},
+                                   {report_.get(), POLLIN},
+                                   {kListenerFd, POLLIN}};
+    for (const Descriptor& agent : agents_) {
+      entries.push_back({agent.get(), POLLIN});
+    }
+    poll(entries.data(), entries.size(), -1);
+  }
+
+  void Accept() {
+    while (true) {
+      Descriptor agent(accept4(kListenerFd, nullptr, nullptr, SOCK_CLOEXEC));
+      if (!agent.ok()) return;
+      if (running_) SendTaskMessage(agent.get(), kRunningWord, "");
+      if (agents_.size() == kAgentsMax) agents_.erase(agents_.begin());
+      agents_.push_back(std::move(agent));
+    }
+  }
+
+  void Tell(absl::string_view word, absl::string_view rest) {
+    for (const Descriptor& agent : agents_) {
+      SendTaskMessage(agent.get(), word, rest);
+    }
+  }
+
+  void HearAgents() {
+    Accept();
+    std::erase_if(agents_, [this](const Descriptor& agent) {
+      while (const auto message = ReceiveTaskMessage(agent.get())) {
+        if (message->closed) return true;
+        Obey(*message);
+      }
+      return false;
+    });
+  }
+
+  void Obey(const TaskMessage& message) {
+    const std::pair<std::string, std::string> rest =
+        absl::StrSplit(message.rest, ' ');
+    int64_t number = 0;
+    if (message.word == kSignalWord) {
+      Signal(SignalNumber(rest.first));
+    } else if (message.word == kScriptWord && running_ && task_ != 0) {
+      StartScript(message.file.get());
+    } else if (message.word == kLeaseWord &&
+               absl::SimpleAtoi(rest.first, &number)) {
+      lease_ = Instant::FromNanoseconds(number);
+    } else if (message.word == kStopWord && !told_to_stop_ &&
+               absl::SimpleAtoi(rest.second, &number)) {
+      told_to_stop_ = true;
+      Stop({.kind = Kind::kStopped}, {rest.first, Nanoseconds(number)});
+    }
+  }
+
+  void StartScript(int channel) {
+    if (sandbox_) return sandbox_->ForkScriptWithin(channel);
+    ForkScript(channel, {[this](const ProcessSpec& script, int out) {
+                           return StartLikeTask(order_, user_, brand_, script,
+                                                out);
+                         },
+                         [] {}});
+  }
+
+  void HearLaunch() {
+    while (report_.ok()) {
+      const auto message = ReceiveTaskMessage(report_.get());
+      if (!message) return;
+      if (message->closed) return OnLaunched();
+      if (message->word == kNoteWord) Tell(kNoteWord, message->rest);
+      if (message->word == kEndWord) {
+        end_ = {.kind = Kind::kNoStart, .message = message->rest};
+      } else if (message->word == kNoImageWord && !stopping_) {
+        end_ = {.kind = Kind::kNoImage, .message = message->rest};
+      } else if (message->word == kTaskWord && !stopping_) {
+        building_ = !absl::SimpleAtoi(message->rest, &task_);
+      }
+    }
+  }
+
+  void OnLaunched() {
+    report_ = Descriptor();
+    running_ = end_.kind != Kind::kNoStart && !building_;
+    if (!running_) return;
+    Tell(kRunningWord, "");
+    if (!sandbox_) return;
+    sandbox_->OnRunning();
+    memory_look_ = clock_.Now();
+  }
+
+  void TakeSignals() {
+    signalfd_siginfo info = {};
+    while (read(signals_.get(), &info, sizeof(info)) == sizeof(info)) {
+      if (task_ == 0) continue;
+      if (info.ssi_signo == SIGTERM) {
+        Stop({.kind = Kind::kVanished,
+              .message = "its supervisor was told to end"},
+             order_.spec.stop);
+      } else if (info.ssi_signo == kDirectoryDeletedSignal &&
+                 static_cast<pid_t>(info.ssi_pid) == getpid()) {
+        Stop({.kind = Kind::kVanished, .message = "its directory was deleted"},
+             {order_.spec.stop.signal, kDirectoryDeletedTimeout});
+      }
+    }
+  }
+
+  void Signal(int number) const {
+    if (task_ != 0 && number != 0 && !building_) kill(task_, number);
+  }
+
+  // Starts stopping the task. If called repeatedly, the first reason and the
+  // earliest kill deadline apply.
+  void Stop(ProcessEnd reason, const StopPolicy& policy) {
+    kill_at_ = std::min(
+        kill_at_, clock_.Now() + std::min(policy.timeout, kStopTimeoutMax));
+    if (std::exchange(stopping_, true)) return;
+    if (end_.kind != Kind::kNoStart) end_ = std::move(reason);
+    if (building_ && task_ != 0) kill(task_, SIGKILL);
+    Signal(SignalNumber(policy.signal));
+    Signal(SIGCONT);
+  }
+
+  void CheckTimes() {
+    if (const Instant now = clock_.Now(); now >= lease_) {
+      // The stop timeout runs from the lease's expiry, even if the host was
+      // suspended.
+      StopPolicy policy = order_.spec.stop;
+      policy.timeout = policy.timeout - (now - lease_);
+      lease_ = Instant::Never();
+      Stop({.kind = Kind::kLeaseOver}, policy);
+    }
+    if (clock_.Now() >= kill_at_) {
+      kill_at_ = Instant::Never();
+      Signal(SIGKILL);
+    }
+    // The OOM killer kills only one process, so kill the rest of the task too.
+    if (clock_.Now() >= memory_look_) {
+      memory_look_ = clock_.Now() + kMemoryLook;
+      if (sandbox_->HasRunOutOfMemory()) Signal(SIGKILL);
+    }
+  }
+
+  // Reaps exited children. Returns false if no child is left.
+  bool Reap() {
+    while (true) {
+      siginfo_t child = {};
+      if (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) != 0) {
+        return false;
+      }
+      if (child.si_pid == 0) return true;
+      HearLaunch();
+      if (child.si_pid == task_) OnExit(child);
+      waitpid(child.si_pid, nullptr, 0);
+    }
+  }
+
+  // Handles the task's exit. The task is still a zombie, so its process group
+  // ID cannot have been reused.
+  void OnExit(const siginfo_t& child) {
+    kill(-task_, SIGKILL);
+    task_ = 0;
+    if (building_ && end_.kind == Kind::kExited) {
+      end_ = {.kind = Kind::kNoStart, .message = "its launch was killed"};
+    }
+    if (end_.kind == Kind::kNoStart || building_) return;
+    end_.signal = child.si_code == CLD_EXITED ? 0 : child.si_status;
+    end_.exit_code = end_.signal == 0 ? child.si_status : 128 + end_.signal;
+    end_.oom_killed =
+        end_.exit_code != 0 && sandbox_ && sandbox_->HasRunOutOfMemory();
+  }
+
+  // Kills all descendants. Orphans are reparented to this process one
+  // generation at a time, so this takes several rounds.
+  void EndDescendants() {
+    for (Duration pause = kKillAgainMin; Reap();
+         pause = std::min(pause * 2, kKillAgainMax)) {
+      KillBranded(brand_);
+      KillChildren();
+      Wait(clock_.Now() + pause);
+      TakeSignals();
+      HearAgents();
+    }
+  }
+
+  LaunchSpec order_;
+  TaskUser user_;
+  const PosixClock clock_;
+  const uint64_t brand_ = NewBrand();
+  Descriptor record_, signals_, timer_;
+  Descriptor report_;  // See TaskLaunch.
+  std::vector<Descriptor> agents_;
+  std::optional<Sandbox> sandbox_;
+  std::optional<LogPump> pump_;
+  pid_t task_ = 0;         // 0 if the task is not running.
+  bool building_ = false;  // task_ is the process that runs Sandbox::Build.
+  bool running_ = false;
+  bool stopping_ = false;
+  bool told_to_stop_ = false;
+  Instant lease_;
+  Instant kill_at_ = Instant::Never();
+  Instant memory_look_ = Instant::Never();
+  ProcessEnd end_;
+};
+
+}  // namespace
+
+void SuperviseIfAsked(int argc, char** argv) {
+  if (argc < 2 || argv[1] != kSupervisorArgument) return;
+  prctl(PR_SET_NAME, kSupervisorName);
+  umask(0);
+  auto order = DecodeLaunchSpec(ReadRest(STDIN_FILENO, kOrderBytesMax));
+  // Standard output is /dev/null. Make it the task's standard input too.
+  if (!order || dup2(STDOUT_FILENO, STDIN_FILENO) < 0 ||
+      fcntl(kControlFd, F_SETFD, FD_CLOEXEC) != 0 ||
+      fcntl(kListenerFd, F_SETFD, FD_CLOEXEC) != 0) {
+    _exit(1);
+  }
+  Supervisor(*std::move(order)).Run();
+  _exit(0);
+}
+
+}  // namespace jaco::env

@@ -1,0 +1,38 @@
+// The OCI bundle from which runc starts an isolated task. It is stored in
+// bundle/ in the task's control directory:
+//
+//   rootfs/        the image, kept across task restarts, or just mount points
+//   image.json     the image's configuration
+//   boot           ID of the boot that unpacked the image, which is not synced
+//   passwd, group  copies from /etc, with the allocation's user added
+//   config.json    runc's configuration
+//   runc/          runc's state
+
+#ifndef JACO_JOBS_RUNTIME_TASK_BUNDLE_H_
+#define JACO_JOBS_RUNTIME_TASK_BUNDLE_H_
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "jaco/jobs/runtime/task_protocol.h"
+
+namespace jaco::env {
+
+std::string BundlePath(const LaunchSpec& order);
+
+// Creates the bundle and the task's directories and files. Returns the errors
+// of UnpackImage. Blocks.
+absl::Status MakeBundle(const LaunchSpec& order, uint64_t brand, pid_t keeper);
+
+// Returns the command and arguments of `spec`, with paths as seen inside the
+// task of `order`.
+std::vector<std::string> CommandWithin(const LaunchSpec& order,
+                                       const ProcessSpec& spec);
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_RUNTIME_TASK_BUNDLE_H_

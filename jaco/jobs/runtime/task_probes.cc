@@ -1,0 +1,251 @@
+#include "jaco/jobs/runtime/task_probes.h"
+
+#include <netdb.h>
+#include <sys/socket.h>
+
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <cerrno>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/host_port.h"
+#include "jaco/env/posix/posix_clock.h"
+#include "jaco/env/posix/posix_event_loop.h"
+#include "jaco/jobs/isolation/http_verdict.h"
+#include "jaco/jobs/runtime/task_protocol.h"
+
+namespace jaco::env {
+namespace {
+
+constexpr size_t kOutputBytesMax = 512;
+// Read up to this much of a response, so that the task does not get a
+// connection reset while it is still sending.
+constexpr size_t kAnswerBytesMax = 64 << 10;
+
+std::string TargetOf(absl::string_view path) {
+  std::string target = absl::StartsWith(path, "/") ? "" : "/";
+  for (const char c : path) {
+    if (absl::ascii_isgraph(c)) {
+      target += c;
+    } else {
+      absl::StrAppend(&target, "%", absl::Hex(c, absl::kZeroPad2));
+    }
+  }
+  return target;
+}
+
+// Returns the HTTP request, or nullopt if its request line or a header contains
+// a line break.
+std::optional<std::string> RequestOf(const Probe& probe) {
+  std::string head;
+  bool is_fit = true;
+  const auto add = [&](const std::string& line) {
+    is_fit &= line.find_first_of("\r\n") == std::string::npos;
+    absl::StrAppend(&head, line, "\r\n");
+  };
+  const auto add_default = [&](absl::string_view name,
+                               const absl::AlphaNum& value) {
+    for (const auto& header : probe.headers) {
+      if (absl::EqualsIgnoreCase(header.first, name)) return;
+    }
+    add(absl::StrCat(name, ": ", value));
+  };
+  const std::string method = probe.method.empty() ? "GET" : probe.method;
+  add(absl::StrCat(method, " ", TargetOf(probe.path), " HTTP/1.1"));
+  add_default("Host", JoinHostPort(probe.address, probe.port));
+  add_default("User-Agent", "jaco-check");
+  add_default("Connection", "close");
+  if (!probe.body.empty() || (method != "GET" && method != "HEAD")) {
+    add_default("Content-Length", probe.body.size());
+  }
+  for (const auto& [name, value] : probe.headers) {
+    add(absl::StrCat(name, ": ", value));
+  }
+  if (!is_fit) return std::nullopt;
+  return absl::StrCat(head, "\r\n", probe.body);
+}
+
+// Starts a non-blocking connect. Sets errno on failure.
+Descriptor Dial(const Probe& probe) {
+  const addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
+                          .ai_socktype = SOCK_STREAM};
+  addrinfo* found = nullptr;
+  if (getaddrinfo(probe.address.c_str(), absl::StrCat(probe.port).c_str(),
+                  &hints, &found) != 0) {
+    errno = EINVAL;
+    return {};
+  }
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found,
+                                                             freeaddrinfo);
+  Descriptor connection(
+      socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (!connection.ok() ||
+      (connect(connection.get(), found->ai_addr, found->ai_addrlen) != 0 &&
+       errno != EINPROGRESS)) {
+    return {};
+  }
+  return connection;
+}
+
+}  // namespace
+
+class Probes::Question : public std::enable_shared_from_this<Question> {
+ public:
+  Question(Probes* all, uint64_t number, Duration timeout, Done done)
+      : all_(*all),
+        number_(number),
+        done_(std::move(done)),
+        socket_(all_.loop_->io_context()),
+        timer_(all_.loop_->After(timeout, [this, timeout] {
+          End({false, absl::StrCat("no response within ",
+                                   timeout.milliseconds(), " ms")});
+        })) {}
+  ~Question() { all_.loop_->Cancel(timer_); }
+
+  void Connect(const Probe& probe) {
+    peer_ = JoinHostPort(probe.address, probe.port);
+    if (probe.kind == Probe::Kind::kHttp) {
+      request_ = RequestOf(probe).value_or("");
+      if (request_.empty()) return FailSoon("its request has a line break");
+    }
+    Descriptor connection = Dial(probe);
+    if (!connection.ok()) return FailSoon(NoConnection(errno));
+    Take(std::move(connection), Socket::wait_write, &Question::OnConnected);
+  }
+
+  Descriptor OrderScript(const Probe& probe) {
+    const std::string order = EncodeLaunchSpec(
+        {.spec = {.command = probe.command,
+                  .args = probe.args,
+                  .lease = PosixClock().Now() + probe.timeout}});
+    int ends[2] = {-1, -1};
+    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends);
+    Descriptor own(ends[0]), theirs(ends[1]);
+    if (!own.ok() || send(own.get(), order.data(), order.size(), 0) < 0) {
+      FailSoon(absl::StrCat("cannot send the script to the supervisor: ",
+                            ErrnoText(errno)));
+      return {};
+    }
+    Take(std::move(own), Socket::wait_read, &Question::HearScript);
+    return theirs;
+  }
+
+ private:
+  using Socket = boost::asio::posix::stream_descriptor;
+  using Step = void (Question::*)();
+
+  void Take(Descriptor file, Socket::wait_type event, Step step) {
+    boost::system::error_code error;
+    socket_.assign(file.get(), error);
+    if (error) return FailSoon(error.message());
+    file.Release();
+    Await(event, step);
+  }
+
+  void Await(Socket::wait_type event, Step step) {
+    socket_.async_wait(
+        event, [weak = weak_from_this(), step](boost::system::error_code) {
+          if (const auto self = weak.lock()) ((*self).*step)();
+        });
+  }
+
+  std::string NoConnection(int error) const {
+    return absl::StrCat("cannot connect to ", peer_, ": ", ErrnoText(error));
+  }
+
+  void OnConnected() {
+    int error = 0;
+    socklen_t size = sizeof(error);
+    getsockopt(socket_.native_handle(), SOL_SOCKET, SO_ERROR, &error, &size);
+    if (error != 0) return End({false, NoConnection(error)});
+    if (request_.empty()) return End({true, "connected to " + peer_});
+    Send();
+  }
+
+  // Sends the request. After a send error, still reads the response, because
+  // the task may have responded without reading the whole request.
+  void Send() {
+    const ssize_t size = send(socket_.native_handle(), request_.data(),
+                              request_.size(), MSG_NOSIGNAL);
+    if (size < 0 && errno != EAGAIN) request_.clear();
+    if (size > 0) request_.erase(0, static_cast<size_t>(size));
+    if (request_.empty()) return Receive();
+    Await(Socket::wait_write, &Question::Send);
+  }
+
+  void Receive() {
+    errno = 0;
+    answer_ +=
+        ReadRest(socket_.native_handle(), kAnswerBytesMax - answer_.size());
+    const bool goes_on = errno == EAGAIN;
+    if (done_) {
+      if (auto verdict = HttpProbeResult(answer_)) Tell(*std::move(verdict));
+    }
+    if (goes_on) return Await(Socket::wait_read, &Question::Receive);
+    End({false, absl::StrCat("no complete HTTP response from ", peer_)});
+  }
+
+  void HearScript() {
+    const auto message = ReceiveTaskMessage(socket_.native_handle());
+    if (!message) return Await(Socket::wait_read, &Question::HearScript);
+    End({message->word == kPassedWord,
+         message->closed ? "the task is not running" : message->rest});
+  }
+
+  void FailSoon(std::string output) {
+    all_.loop_->Cancel(timer_);
+    timer_ = all_.loop_->After(Duration(), [this, output = std::move(output)] {
+      End({false, output});
+    });
+  }
+
+  // Reports the first result and ignores later ones. The callback may destroy
+  // `all_`, so it runs in a separate loop task.
+  void Tell(ProbeResult result) {
+    if (!done_) return;
+    result.output = result.output.substr(0, kOutputBytesMax);
+    all_.loop_->Post([alive = std::weak_ptr(all_.alive_),
+                      done = std::exchange(done_, nullptr),
+                      result = std::move(result)]() mutable {
+      if (!alive.expired()) done(std::move(result));
+    });
+  }
+
+  void End(ProbeResult result) {
+    Tell(std::move(result));
+    all_.questions_.erase(uint64_t{number_});
+  }
+
+  Probes& all_;
+  const uint64_t number_;
+  Done done_;
+  Socket socket_;
+  TimerId timer_;
+  std::string peer_;
+  std::string request_;  // The part not yet sent.
+  std::string answer_;
+};
+
+Probes::Probes(PosixEventLoop* loop) : loop_(loop) {}
+Probes::~Probes() = default;
+
+void Probes::Connect(const Probe& probe, Done done) {
+  Add(probe, std::move(done)).Connect(probe);
+}
+
+Descriptor Probes::OrderScript(const Probe& probe, Done done) {
+  return Add(probe, std::move(done)).OrderScript(probe);
+}
+
+Probes::Question& Probes::Add(const Probe& probe, Done done) {
+  auto& question = questions_[++last_number_];
+  question = std::make_shared<Question>(this, last_number_, probe.timeout,
+                                        std::move(done));
+  return *question;
+}
+
+}  // namespace jaco::env

@@ -1,0 +1,46 @@
+// The agent's side of task health checks.
+
+#ifndef JACO_JOBS_RUNTIME_TASK_PROBES_H_
+#define JACO_JOBS_RUNTIME_TASK_PROBES_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "absl/functional/any_invocable.h"
+#include "jaco/env/posix/descriptor.h"
+#include "jaco/env/processes.h"
+
+namespace jaco::env {
+
+class PosixEventLoop;
+
+// The probes in progress; see Processes::Ask. Destroying this object cancels
+// them without calling their callbacks. Must be used on the loop thread.
+class Probes {
+ public:
+  using Done = absl::AnyInvocable<void(ProbeResult)>;
+
+  explicit Probes(PosixEventLoop* loop);
+  ~Probes();
+
+  // Starts a kTcp or kHttp probe.
+  void Connect(const Probe& probe, Done done);
+  // Starts a script probe. Returns a socket to send to the task's supervisor
+  // with kScriptWord. The probe fails if the socket is closed instead.
+  Descriptor OrderScript(const Probe& probe, Done done);
+
+ private:
+  class Question;
+
+  Question& Add(const Probe& probe, Done done);
+
+  PosixEventLoop* const loop_;
+  std::map<uint64_t, std::shared_ptr<Question>> questions_;
+  uint64_t last_number_ = 0;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_RUNTIME_TASK_PROBES_H_

@@ -1,0 +1,160 @@
+// Tests the input files and health checks of tasks.
+
+#include <arpa/inet.h>
+#include <sys/socket.h>
+
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/runtime/posix_processes_test.h"
+
+namespace jaco::env {
+namespace {
+
+using ::testing::HasSubstr;
+
+class TaskProbesTest : public PosixProcessesTest {
+ protected:
+  TaskProbesTest() {
+    sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+    auto* const plain = reinterpret_cast<sockaddr*>(&address);
+    socklen_t size = sizeof(address);
+    EXPECT_EQ(bind(listener_.get(), plain, size), 0);
+    getsockname(listener_.get(), plain, &size);
+    probe_.port = ntohs(address.sin_port);
+  }
+
+  // Probes a server that sends `answer` and keeps the connection open until the
+  // probe has its result.
+  ProbeResult AskServerThatSays(absl::string_view answer) {
+    listen(listener_.get(), 1);
+    Descriptor connection;
+    std::thread server([&] {
+      connection = Descriptor(accept(listener_.get(), nullptr, nullptr));
+      request_.clear();
+      while (!absl::EndsWith(request_, "\r\n\r\n" + probe_.body)) {
+        request_ += ReadRest(connection.get(), 1);
+      }
+      send(connection.get(), answer.data(), answer.size(), MSG_NOSIGNAL);
+    });
+    probe_.kind = Probe::Kind::kHttp;
+    ProbeResult result = Ask(probe_);
+    server.join();
+    return result;
+  }
+
+  const Descriptor listener_{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  Probe probe_ = {.address = "127.0.0.1"};
+  std::string request_;
+};
+
+TEST_F(TaskProbesTest, FilesAreThereAtTheStartAndBelongToTheTask) {
+  ProcessSpec spec = Shell(
+      "cat secrets/a/b; stat -c %a secrets secrets/a secrets/a/b;"
+      "find . ! -user $(id -u)");
+  spec.files = {{"secrets/a/b", "text\n", 04640}};
+  Run(spec);
+  EXPECT_EQ(Output(), "text\n700\n755\n640\n");
+  spec.files = {{"local/../../x"}};
+  EXPECT_THAT(Run(spec).message, HasSubstr("within the task's directory"));
+}
+
+TEST_F(TaskProbesTest, AWriteComesAfterTheFilesOfTheStart) {
+  ProcessSpec spec = Shell("until grep new local/f; do sleep 0.01; done");
+  spec.files = {{"local/f", "old"}};
+  processes_->Start(id_, spec, Observe());
+  EXPECT_TRUE(Write({{"local/f", "new"}}).ok());
+  EXPECT_EQ(AwaitEnd().exit_code, 0);
+}
+
+TEST_F(TaskProbesTest, NoLinkOfATaskIsFollowed) {
+  Begin(Shell(absl::StrCat("ln -s ", root_, " local/dir; ln -s ", root_,
+                           "/x local/x; echo up; exec sleep 99")));
+  EXPECT_THAT(std::string(Write({{"local/dir/x", "a"}}).message()),
+              HasSubstr("dir is a link"));
+  EXPECT_TRUE(Write({{"local/x", "b"}}).ok());
+  EXPECT_EQ(Ask(Script("cat local/x")).output, "b");
+  EXPECT_NE(access((root_ + "/x").c_str(), F_OK), 0);
+}
+
+TEST_F(TaskProbesTest, TcpPassesWhenSomebodyListens) {
+  EXPECT_THAT(Ask(probe_).output, HasSubstr("refused"));
+  listen(listener_.get(), 1);
+  EXPECT_TRUE(Ask(probe_).passed);
+  probe_.address = "no address";
+  EXPECT_FALSE(Ask(probe_).passed);
+}
+
+TEST_F(TaskProbesTest, HttpPassesWithAStatusOf2xx) {
+  probe_.method = "POST";
+  probe_.path = "a b";
+  probe_.headers = {{"host", "web"}};
+  probe_.body = "hi";
+  EXPECT_TRUE(AskServerThatSays("HTTP/1.1 100 Go\r\n\r\nHTTP/1.0 204 x\r\n\r\n")
+                  .passed);
+  EXPECT_EQ(request_,
+            "POST /a%20b HTTP/1.1\r\nUser-Agent: jaco-check\r\nConnection: "
+            "close\r\nContent-Length: 2\r\nhost: web\r\n\r\nhi");
+  const ProbeResult moved =
+      AskServerThatSays("HTTP/1.1 302 Found\r\nLocation: /\r\n\r\naway");
+  EXPECT_FALSE(moved.passed);
+  EXPECT_EQ(moved.output, "HTTP/1.1 302 Found: away");
+  EXPECT_EQ(AskServerThatSays("SSH-2.0-other\r\n\r\n").output,
+            "not HTTP: SSH-2.0-other");
+  EXPECT_THAT(
+      AskServerThatSays("HTTP/1.1 100 Go\r\nA: " + std::string(70'000, 'a'))
+          .passed,
+      false);
+  probe_.timeout = Milliseconds(50);
+  EXPECT_EQ(Ask(probe_).output, "no response within 50 ms");
+  probe_.headers = {{"a", "b\r\nc: d"}};
+  EXPECT_THAT(Ask(probe_).output, HasSubstr("line break"));
+}
+
+TEST_F(TaskProbesTest, HttpNeedsOnlyTheStatusLine) {
+  for (const char* answer :
+       {"HTTP/1.1 200\r\n\r\n", "HTTP/1.0 200 OK\nA: b\n\n",
+        "HTTP/1.1 200 OK\r\nContent-Length: 1\r\nTransfer-Encoding: "
+        "chunked\r\n"}) {
+    EXPECT_TRUE(AskServerThatSays(answer).passed) << answer;
+  }
+  EXPECT_EQ(AskServerThatSays("HTTP/1.1 503\n\nbusy").output,
+            "HTTP/1.1 503: busy");
+  EXPECT_FALSE(AskServerThatSays("HTTP/1.1 2000\r\n\r\n").passed);
+}
+
+TEST_F(TaskProbesTest, AScriptRunsAsItsTaskAlsoForALaterProgram) {
+  EXPECT_EQ(Ask(Script("true")).output, "the task is not running");
+  constexpr absl::string_view kSelf = "echo $(id) $PWD $A $(ls /proc/self/fd)";
+  ProcessSpec spec = Shell(absl::StrCat(kSelf, "; exec sleep 99"));
+  spec.env.emplace_back("A=b");
+  const std::string of_task = Begin(spec);
+  Reopen();
+  processes_->Attach(id_, Observe());
+  const ProbeResult result = Ask(Script(kSelf));
+  EXPECT_TRUE(result.passed);
+  EXPECT_EQ(result.output + "\n", of_task);
+  EXPECT_EQ(Ask(Script("echo no >&2; exit 2")).output, "exit code 2: no");
+  EXPECT_LE(Ask(Script("seq 100000")).output.size(), 512);
+  EXPECT_THAT(Ask({.kind = Probe::Kind::kScript, .command = "absent"}).output,
+              HasSubstr("no command \"absent\""));
+}
+
+TEST_F(TaskProbesTest, NothingOfAScriptIsLeft) {
+  Begin(Shell("echo up; exec sleep 99"));
+  EXPECT_FALSE(Lives(std::stoi(Ask(Script(kRunaway)).output)));
+  const Probe slow = Script("echo $$ >pid; exec sleep 99", Seconds(1));
+  EXPECT_FALSE(Ask(slow).passed);
+  const int pid = std::stoi(Ask(Script("cat pid")).output);
+  EXPECT_TRUE(Until([pid] { return !Lives(pid); }));
+  EXPECT_FALSE(end_.has_value());
+}
+
+}  // namespace
+}  // namespace jaco::env

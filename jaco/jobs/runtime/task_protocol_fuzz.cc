@@ -1,0 +1,21 @@
+// A task that runs as the agent's user can write to supervisors' records.
+
+#include <cstddef>
+#include <cstdint>
+
+#include "jaco/base/check.h"
+#include "jaco/jobs/runtime/task_protocol.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  namespace env = jaco::env;
+  const absl::string_view text(reinterpret_cast<const char*>(data), size);
+  if (const auto end = env::DecodeEnd(text)) {
+    const auto again = env::DecodeEnd(env::EncodeEnd(*end));
+    JACO_CHECK(again && again->kind == end->kind && again->time == end->time);
+  }
+  if (const auto order = env::DecodeLaunchSpec(text)) {
+    const auto again = env::DecodeLaunchSpec(env::EncodeLaunchSpec(*order));
+    JACO_CHECK(again && again->spec.args == order->spec.args);
+  }
+  return 0;
+}

@@ -1,0 +1,241 @@
+#include "jaco/jobs/runtime/task_remains.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/random.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/process_table.h"
+#include "jaco/jobs/runtime/task_protocol.h"
+
+namespace jaco::env {
+namespace {
+
+// Brands lie in a range that no administrator would choose as a limit.
+constexpr uint64_t kBrandMin = uint64_t{1} << 40;
+constexpr uint64_t kBrandMax = uint64_t{1} << 62;
+constexpr size_t kProcFileBytesMax = 4096;
+constexpr size_t kPidListBytesMax = 1 << 20;
+constexpr absl::string_view kCgroupPrefix = "jaco.task.";
+// Deeper directories are moved to the top, to limit open descriptors.
+constexpr int kRemoveDepthMax = 32;
+// A supervisor stops its task within two seconds of losing its directory.
+constexpr useconds_t kEndPauseMicroseconds = 50'000;
+constexpr int kEndPausesMax = 60;
+
+// Returns true if the process is alive. A live process whose main thread has
+// exited also appears as a zombie.
+bool IsAlive(int process) {
+  const std::vector<std::string> fields = StatFields(process);
+  const std::string& state = fields[kStateField];
+  return !state.empty() && state != "X" &&
+         (state != "Z" || fields[kThreadsField] != "1");
+}
+
+uint64_t BrandOf(int process) {
+  constexpr absl::string_view kLabel = "Max file locks";
+  const std::string text =
+      ReadAt(process, "limits", kProcFileBytesMax).value_or("");
+  const size_t at = text.find(kLabel.data());
+  if (at == std::string::npos) return 0;
+  return strtoull(text.c_str() + at + kLabel.size(), nullptr, 10);
+}
+
+// Kills the processes in `pids` that `is_meant` selects. Uses each process's
+// open /proc directory, which stays valid even if the pid is reused.
+bool KillThose(const std::vector<std::string>& pids,
+               absl::FunctionRef<bool(int process)> is_meant) {
+  bool found = false;
+  const Descriptor all = OpenDirectoryAt(AT_FDCWD, "/proc");
+  for (const std::string& name : pids) {
+    pid_t pid = 0;
+    if (!absl::SimpleAtoi(name, &pid) || pid <= 0) continue;
+    const Descriptor process = OpenDirectoryAt(all.get(), name);
+    if (!process.ok() || !is_meant(process.get())) continue;
+    found |= syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr,
+                     0) == 0 ||
+             (errno != ESRCH && kill(pid, SIGKILL) == 0);
+  }
+  return found;
+}
+
+std::vector<std::string> AllPids() {
+  return NamesIn(OpenDirectoryAt(AT_FDCWD, "/proc").get());
+}
+
+bool KillBrandedAmong(const std::vector<std::string>& pids, uint64_t brand) {
+  return brand >= kBrandMin && KillThose(pids, [brand](int process) {
+           return BrandOf(process) == brand && IsAlive(process);
+         });
+}
+
+void FindCgroups(const std::string& path, const std::string& wanted,
+                 std::vector<std::string>* found) {
+  DIR* const stream = opendir(path.c_str());
+  if (stream == nullptr) return;
+  while (const dirent* entry = readdir(stream)) {
+    const absl::string_view name = entry->d_name;
+    if (entry->d_type != DT_DIR || name == "." || name == "..") continue;
+    if (name == wanted) {
+      found->push_back(absl::StrCat(path, "/", name));
+    } else if (!absl::StartsWith(name, kCgroupPrefix)) {
+      FindCgroups(absl::StrCat(path, "/", name), wanted, found);
+    }
+  }
+  closedir(stream);
+}
+
+class TreeRemover {
+ public:
+  explicit TreeRemover(int top) : top_(top) {}
+
+  void EmptyTop() {
+    uint64_t before = 0;
+    do {
+      before = moved_;
+      Empty(top_, 0);
+    } while (moved_ != before);
+  }
+
+ private:
+  void Empty(int directory, int depth) {
+    for (const std::string& name : NamesIn(directory)) {
+      if (unlinkat(directory, name.c_str(), 0) == 0 || errno != EISDIR)
+        continue;
+      // Removing a mount point fails with EBUSY, so it is skipped.
+      if (unlinkat(directory, name.c_str(), AT_REMOVEDIR) == 0 ||
+          (errno != ENOTEMPTY && errno != EEXIST)) {
+        continue;
+      }
+      RemoveFull(directory, name, depth + 1);
+    }
+  }
+
+  void RemoveFull(int parent, const std::string& name, int depth) {
+    // Root needs no permissions and must not chmod by name, which could follow
+    // a symlink. If chmod fails, opening the directory fails below.
+    if (geteuid() != 0) std::ignore = fchmodat(parent, name.c_str(), 0700, 0);
+    if (depth > kRemoveDepthMax) {
+      const std::string moved = absl::StrCat(".", NewBrand(), ".", moved_);
+      if (renameat(parent, name.c_str(), top_, moved.c_str()) == 0) ++moved_;
+      return;
+    }
+    const Descriptor directory = OpenDirectoryAt(parent, name);
+    if (directory.ok()) Empty(directory.get(), depth);
+    unlinkat(parent, name.c_str(), AT_REMOVEDIR);
+  }
+
+  const int top_;
+  uint64_t moved_ = 0;
+};
+
+}  // namespace
+
+uint64_t NewBrand() {
+  rlimit limit = {};
+  uint64_t bits = 0;
+  if (getrlimit(RLIMIT_LOCKS, &limit) != 0 || limit.rlim_max < kBrandMax ||
+      getrandom(&bits, sizeof(bits), 0) != sizeof(bits)) {
+    return 0;
+  }
+  return kBrandMin + bits % (kBrandMax - kBrandMin);
+}
+
+void TakeBrand(uint64_t brand) {
+  rlimit limit = {};
+  if (brand == 0 || getrlimit(RLIMIT_LOCKS, &limit) != 0) return;
+  limit.rlim_cur = brand;
+  setrlimit(RLIMIT_LOCKS, &limit);
+}
+
+bool KillBranded(uint64_t brand) { return KillBrandedAmong(AllPids(), brand); }
+
+bool KillBrandedIn(const std::string& cgroup, uint64_t brand) {
+  const std::string pids =
+      ReadAt(AT_FDCWD, cgroup + "/cgroup.procs", kPidListBytesMax).value_or("");
+  return KillBrandedAmong(absl::StrSplit(pids, '\n'), brand);
+}
+
+std::string CgroupName(uint64_t brand) {
+  return absl::StrCat(kCgroupPrefix, brand);
+}
+
+std::vector<std::string> CgroupsOf(uint64_t brand) {
+  std::vector<std::string> found;
+  FindCgroups("/sys/fs/cgroup", CgroupName(brand), &found);
+  return found;
+}
+
+bool RemoveCgroups(uint64_t brand) {
+  bool are_empty = true;
+  for (const std::string& cgroup : CgroupsOf(brand)) {
+    are_empty &= rmdir(cgroup.c_str()) == 0 || errno != EBUSY;
+  }
+  return are_empty;
+}
+
+bool CleanUpLeftovers(uint64_t brand) {
+  return !KillBranded(brand) && RemoveCgroups(brand);
+}
+
+void KillChildren() {
+  const std::string self = absl::StrCat(getpid());
+  KillThose(AllPids(), [&self](int process) {
+    return StatFields(process)[kParentField] == self;
+  });
+}
+
+void RemoveRecordsAndTasks(const std::string& records) {
+  // The control directory and brand of each task that has not ended.
+  std::vector<std::pair<Descriptor, uint64_t>> unended;
+  const Descriptor all = OpenDirectoryAt(AT_FDCWD, records);
+  for (const std::string& task : NamesIn(all.get())) {
+    Descriptor control = OpenDirectoryAt(all.get(), task);
+    if (!control.ok()) continue;
+    const auto last = ReadLastRecord(control.get());
+    const bool is_known = last.ok() && last->has_value();
+    if (is_known && (*last)->end) continue;
+    unended.emplace_back(std::move(control), is_known ? (*last)->brand : 0);
+  }
+  RemoveTree(records);
+  int pauses = 0;
+  for (const auto& [control, brand] : unended) {
+    // A live supervisor holds the lock. The processes of a dead one have its
+    // brand.
+    while ((flock(control.get(), LOCK_EX | LOCK_NB) != 0 ||
+            !CleanUpLeftovers(brand)) &&
+           ++pauses <= kEndPausesMax) {
+      usleep(kEndPauseMicroseconds);
+      RemoveTree(records);
+    }
+    if (pauses > kEndPausesMax) KillBranded(brand);
+  }
+  // Delete again, because an image may have been unpacked here in the meantime.
+  RemoveTree(records);
+}
+
+bool RemoveTree(const std::string& path) {
+  const Descriptor top = OpenDirectoryAt(AT_FDCWD, path);
+  if (top.ok()) TreeRemover(top.get()).EmptyTop();
+  return remove(path.c_str()) == 0 || errno == ENOENT;
+}
+
+}  // namespace jaco::env

@@ -1,0 +1,31 @@
+// The supervisor's side of script health checks.
+
+#ifndef JACO_JOBS_RUNTIME_TASK_SCRIPT_H_
+#define JACO_JOBS_RUNTIME_TASK_SCRIPT_H_
+
+#include <sys/types.h>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "jaco/env/processes.h"
+
+namespace jaco::env {
+
+// Callbacks that run a script in the same environment as its task.
+struct ScriptRunner {
+  // Starts the command of `script` as a child of the caller, with stdout and
+  // stderr redirected to `out`. Returns its pid.
+  absl::FunctionRef<absl::StatusOr<pid_t>(const ProcessSpec& script, int out)>
+      start;
+  // Kills leftover script processes that are not descendants of the caller.
+  absl::FunctionRef<void()> sweep;
+};
+
+// Forks a process that reads a request from `channel` (see kScriptWord), runs
+// the script, kills everything that the script started, and replies. The
+// process exits early if the other end of `channel` is closed.
+void ForkScript(int channel, const ScriptRunner& way);
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_RUNTIME_TASK_SCRIPT_H_

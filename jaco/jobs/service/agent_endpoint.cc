@@ -1,0 +1,325 @@
+#include "jaco/jobs/service/agent_endpoint.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/env/draw_seed.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/service/host_work.h"
+#include "jaco/jobs/service/job_log.h"
+#include "jaco/jobs/state/machine.h"
+
+namespace jaco::server {
+namespace {
+
+constexpr Duration kPollWaitMax = Seconds(5);
+// A down node's polls wait less, so that it can report soon that it is empty.
+constexpr int kDownWaitsShorterBy = 8;
+// Effort is measured in allocations examined.
+constexpr size_t kEffortPerTurn = 500;
+constexpr size_t kEffortOfHost = 10;
+
+Applied Answer(std::string bytes) {
+  Applied applied;
+  applied.result.reply = std::move(bytes);
+  return applied;
+}
+
+absl::Status NotLeading() {
+  return MakeError(ErrorCode::kNoLeader, "the leader has changed");
+}
+
+absl::Status UnknownHost(const std::string& id) {
+  return MakeError(
+      ErrorCode::kNotFound,
+      absl::StrCat("node ", id,
+                   " is not known; it needs an agent token to join again"));
+}
+
+jobs::HostRegister WishOf(const jobs::LeaderCall& call,
+                          const jobs::Host* known) {
+  const jobs::Poll& poll = call.agent().poll();
+  jobs::HostRegister wish;
+  wish.set_host_id(call.agent().host_id());
+  wish.set_secret_hash(call.agent().secret());
+  *wish.mutable_facts() = poll.facts();
+  wish.set_server_address(call.server_address());
+  // A server's agent calls other servers while its own is down. Keep the
+  // address.
+  if (poll.of_server() && call.server_address().empty() && known != nullptr) {
+    wish.set_server_address(known->server_address());
+  }
+  wish.set_start_count(poll.start_count());
+  wish.set_start_nonce(poll.start_nonce());
+  wish.set_empty(poll.empty());
+  wish.set_down_index(poll.down_index());
+  return wish;
+}
+
+// Returns true if a server with this name was removed and none is a member now.
+// The node of such a server receives no new tasks, but its current tasks keep
+// running.
+bool WasRemoved(const fsm::ClusterState& state, const std::string& name) {
+  const auto has_name = [&name](const auto& node) {
+    return node.second.name() == name;
+  };
+  return std::none_of(state.nodes().begin(), state.nodes().end(), has_name) &&
+         std::any_of(state.removed().begin(), state.removed().end(), has_name);
+}
+
+}  // namespace
+
+AgentEndpoint::~AgentEndpoint() {
+  env::EventLoop& loop = *node_->env().loop;
+  for (const auto& [id, waiting] : polls_) loop.Cancel(waiting.timer);
+  for (const auto& [id, errand] : errands_) loop.Cancel(errand.timer);
+  loop.Cancel(look_);
+}
+
+// Returns the longest time to hold a poll. The leader must respond before the
+// follower that forwarded the poll times out.
+Duration AgentEndpoint::LongestWait() const {
+  const NodeOptions& options = node_->options();
+  return std::min({kPollWaitMax, options.jobs.heartbeat_ttl / 2,
+                   options.limits.propose_timeout / 2});
+}
+
+// The linearizable read prevents a deposed leader, or one that has not applied
+// its log yet, from telling an agent that its allocations are gone.
+void AgentEndpoint::Serve(const std::string& bytes, ProposeDone done) {
+  jobs::LeaderCall call;
+  if (!call.ParseFromString(bytes)) {
+    return done(MakeError(ErrorCode::kValidationFailed,
+                          "the leader does not support this request"));
+  }
+  node_->Read([this, call = std::move(call),
+               done = std::move(done)](const absl::Status& read) mutable {
+    if (!read.ok()) return done(read);
+    calls_.push_back({std::move(call), std::move(done)});
+    LookSoon();
+  });
+}
+
+void AgentEndpoint::LookSoon() {
+  if (look_ != 0 || (calls_.empty() && changed_.empty())) return;
+  look_ = node_->env().loop->After(Duration(), [this] { Look(); });
+}
+
+// Processes a limited batch of calls and changed nodes, then yields to the
+// event loop. One read may confirm thousands of polls, and one command may
+// affect hundreds of nodes.
+void AgentEndpoint::Look() {
+  look_ = 0;
+  size_t effort = 0;
+  while (effort < kEffortPerTurn && !(calls_.empty() && changed_.empty())) {
+    if (!calls_.empty()) {
+      ConfirmedCall next = std::move(calls_.front());
+      calls_.pop_front();
+      effort += EffortFor(next.call.agent().host_id());
+      ServeNow(std::move(next.call), std::move(next.done));
+    }
+    if (changed_.empty()) continue;
+    const std::string host_id =
+        std::move(changed_.extract(changed_.begin()).value());
+    effort += EffortFor(host_id);
+    const auto waiting = polls_.find(host_id);
+    if (waiting != polls_.end() && HasNews(host_id, waiting->second.poll)) {
+      AnswerPoll(host_id);
+    }
+  }
+  LookSoon();
+}
+
+size_t AgentEndpoint::EffortFor(const std::string& host_id) const {
+  return kEffortOfHost +
+         JobTablesOf(*node_).IndexOfHost(host_id).unfinished.size();
+}
+
+void AgentEndpoint::ServeNow(jobs::LeaderCall call, ProposeDone done) {
+  if (!leader_->IsLeader()) return done(NotLeading());
+  if (call.agent().has_poll())
+    return TakePoll(std::move(call), std::move(done));
+  if (call.agent().has_result()) {
+    return TakeResult(call.agent(), std::move(done));
+  }
+  if (call.has_errand()) {
+    return TakeErrand(std::move(*call.mutable_errand()), std::move(done));
+  }
+  if (!call.collect()) {
+    return done(MakeError(ErrorCode::kValidationFailed,
+                          "the leader does not support this request"));
+  }
+  leader_->CollectNow();
+  done(Answer(""));
+}
+
+// ---- Polls.
+
+void AgentEndpoint::TakePoll(jobs::LeaderCall call, ProposeDone done) {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  std::string host_id = call.agent().host_id();
+  const jobs::Host* known = tables.FindHost(host_id);
+  if (known == nullptr && !call.may_join()) return done(UnknownHost(host_id));
+  jobs::Command command;
+  *command.mutable_host_register() = WishOf(call, known);
+  jobs::HostFacts* facts = command.mutable_host_register()->mutable_facts();
+  if (call.agent().poll().of_server() &&
+      WasRemoved(node_->state(), facts->name())) {
+    jobs::WithdrawDrivers(facts);
+  }
+  const absl::Status good =
+      jobs::CheckRegister(tables, command.host_register());
+  if (!good.ok()) return done(good);
+  leader_->OnHeartbeat(host_id);
+  jobs::Poll poll = std::move(*call.mutable_agent()->mutable_poll());
+  poll.clear_facts();
+  std::sort(poll.mutable_marks()->begin(), poll.mutable_marks()->end());
+  if (!jobs::WouldChangeHost(tables, command.host_register())) {
+    return Hold(host_id, std::move(poll), std::move(done));
+  }
+  ProposeJobs(*node_, {.identity = "system"}, std::move(command),
+              [this, host_id = std::move(host_id), poll = std::move(poll),
+               done = std::move(done)](
+                  const absl::StatusOr<jobs::Outcome>& outcome) mutable {
+                if (!outcome.ok()) return done(outcome.status());
+                Hold(host_id, std::move(poll), std::move(done));
+              });
+}
+
+void AgentEndpoint::Hold(const std::string& host_id, jobs::Poll poll,
+                         ProposeDone done) {
+  // An agent only waits for its latest poll. Fail the earlier one, so that no
+  // client request is delivered through it and lost.
+  if (auto earlier = polls_.extract(host_id)) {
+    node_->env().loop->Cancel(earlier.mapped().timer);
+    earlier.mapped().done(
+        MakeError(ErrorCode::kTimeout,
+                  "a newer poll from this node has replaced this one"));
+  }
+  Duration wait = std::min(Nanoseconds(poll.wait_ns()), LongestWait());
+  if (poll.down_index() != 0) wait = wait / kDownWaitsShorterBy;
+  const bool at_once = wait <= Duration() || HasNews(host_id, poll);
+  WaitingPoll& waiting = polls_[host_id];
+  waiting = {std::move(poll), std::move(done)};
+  if (at_once) return AnswerPoll(host_id);
+  waiting.timer =
+      node_->env().loop->After(wait, [this, host_id] { AnswerPoll(host_id); });
+}
+
+bool AgentEndpoint::HasNews(const std::string& host_id,
+                            const jobs::Poll& poll) const {
+  const jobs::HostIndex& host = JobTablesOf(*node_).IndexOfHost(host_id);
+  return !leader_->IsLeader() || host.host == nullptr ||
+         host.host->down_index() != poll.down_index() ||
+         unsent_.contains(host_id) || !HasCurrentAssignments(host, poll);
+}
+
+void AgentEndpoint::AnswerPoll(const std::string& host_id) {
+  WaitingPoll waiting = std::move(polls_.extract(host_id).mapped());
+  node_->env().loop->Cancel(waiting.timer);
+  if (!leader_->IsLeader()) return waiting.done(NotLeading());
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const jobs::HostIndex& host = tables.IndexOfHost(host_id);
+  if (host.host == nullptr) return waiting.done(UnknownHost(host_id));
+  jobs::Work work;
+  FillWork(tables, host, waiting.poll, &work);
+  TellServers(&work);
+  work.set_down_index(host.host->down_index());
+  work.set_wait_ns(LongestWait().nanoseconds());
+  if (auto unsent = unsent_.extract(host_id)) {
+    for (auto& [id, errand] : unsent.mapped()) {
+      *work.add_errands() = std::move(errand);
+    }
+  }
+  waiting.done(Answer(work.SerializeAsString()));
+}
+
+void AgentEndpoint::TellServers(jobs::Work* work) const {
+  constexpr size_t kServersMax = 16;
+  const jobs::Index& index = JobTablesOf(*node_).index();
+  std::set<std::string> servers = {node_->api_address()};
+  for (const std::string& server : index.servers) {
+    if (servers.size() == kServersMax) break;
+    servers.insert(server);
+  }
+  servers.erase("");
+  work->mutable_servers()->Add(servers.begin(), servers.end());
+  for (const fsm::Authority& one : node_->state().cluster()->authorities()) {
+    work->mutable_authorities()->append(one.certificate());
+  }
+}
+
+void AgentEndpoint::OnHostChanged(const std::string& host_id) {
+  if (polls_.contains(host_id)) changed_.insert(host_id);
+}
+
+void AgentEndpoint::OnStateMoved() {
+  if (!leader_->IsLeader()) {
+    for (const auto& [host_id, waiting] : polls_) changed_.insert(host_id);
+  }
+  LookSoon();
+}
+
+// ---- Client requests.
+
+void AgentEndpoint::TakeErrand(jobs::Errand errand, ProposeDone done) {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const jobs::Allocation* allocation =
+      tables.FindAllocation(errand.allocation_id());
+  if (allocation == nullptr) {
+    return done(MakeError(
+        ErrorCode::kNotFound,
+        absl::StrCat("Unknown allocation \"", errand.allocation_id(), "\"")));
+  }
+  if (errands_.size() >= kErrandsMax) {
+    return done(
+        MakeError(ErrorCode::kRateLimited,
+                  "too many requests are waiting for agents; try again later"));
+  }
+  const std::string host_id = allocation->host_id();
+  const jobs::Host* host = tables.FindHost(host_id);
+  absl::Status silent =
+      MakeError(ErrorCode::kPeerUnreachable,
+                absl::StrCat("No path to node: the agent of ",
+                             host == nullptr ? host_id : host->facts().name(),
+                             " is not responding"));
+  if (host == nullptr || (!jobs::IsReady(*host) && !polls_.contains(host_id))) {
+    return done(std::move(silent));
+  }
+  const uint64_t id = env::DrawSeed(*node_->env().entropy);
+  errand.set_id(id);
+  unsent_[host_id][id] = std::move(errand);
+  const Duration patience =
+      std::min(kPollWaitMax, node_->options().limits.propose_timeout / 2);
+  errands_[id] = {host_id, std::move(done),
+                  node_->env().loop->After(
+                      patience, [this, id, silent = std::move(silent)] {
+                        EndErrand(id, silent);
+                      })};
+  if (polls_.contains(host_id)) AnswerPoll(host_id);
+}
+
+void AgentEndpoint::TakeResult(const jobs::AgentCall& call, ProposeDone done) {
+  const jobs::Host* host = JobTablesOf(*node_).FindHostBySecret(call.secret());
+  const auto errand = errands_.find(call.result().id());
+  if (host != nullptr && errand != errands_.end() &&
+      errand->second.host_id == host->id()) {
+    EndErrand(errand->first, Answer(call.result().SerializeAsString()));
+  }
+  done(Answer(""));
+}
+
+void AgentEndpoint::EndErrand(uint64_t id, absl::StatusOr<Applied> result) {
+  OpenErrand errand = std::move(errands_.extract(id).mapped());
+  node_->env().loop->Cancel(errand.timer);
+  if (const auto unsent = unsent_.find(errand.host_id);
+      unsent != unsent_.end()) {
+    unsent->second.erase(id);
+    if (unsent->second.empty()) unsent_.erase(unsent);
+  }
+  errand.done(std::move(result));
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,88 @@
+// The leader's endpoint for agents. It holds their long polls, and the client
+// requests that are waiting to be delivered to them.
+
+#ifndef JACO_JOBS_SERVICE_AGENT_ENDPOINT_H_
+#define JACO_JOBS_SERVICE_AGENT_ENDPOINT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "jaco/jobs/model/agent.pb.h"
+#include "jaco/jobs/service/job_leader.h"
+#include "jaco/server/node/node.h"
+
+namespace jaco::server {
+
+// Must be used on the event loop thread.
+class AgentEndpoint {
+ public:
+  static constexpr size_t kErrandsMax = 1'024;
+
+  // Both arguments must outlive this object.
+  AgentEndpoint(Node* node, JobLeader* leader) : node_(node), leader_(leader) {}
+  ~AgentEndpoint();
+  AgentEndpoint(const AgentEndpoint&) = delete;
+  AgentEndpoint& operator=(const AgentEndpoint&) = delete;
+
+  // Handles a serialized jobs::LeaderCall.
+  void Serve(const std::string& bytes, ProposeDone done);
+
+  bool has_polls() const { return !polls_.empty(); }
+  // Call this when a node's row or one of its allocations has changed. Neither
+  // this method nor OnStateMoved runs callbacks synchronously.
+  void OnHostChanged(const std::string& host_id);
+  void OnStateMoved();
+
+ private:
+  struct ConfirmedCall {
+    jobs::LeaderCall call;
+    ProposeDone done;
+  };
+  struct WaitingPoll {
+    jobs::Poll poll;
+    ProposeDone done;
+    env::TimerId timer = 0;
+  };
+  struct OpenErrand {
+    std::string host_id;
+    ProposeDone done;
+    env::TimerId timer = 0;
+  };
+
+  void LookSoon();
+  void Look();
+  size_t EffortFor(const std::string& host_id) const;
+  // Handles a call. The state must include everything committed before the call
+  // arrived.
+  void ServeNow(jobs::LeaderCall call, ProposeDone done);
+  void TakePoll(jobs::LeaderCall call, ProposeDone done);
+  void Hold(const std::string& host_id, jobs::Poll poll, ProposeDone done);
+  bool HasNews(const std::string& host_id, const jobs::Poll& poll) const;
+  void AnswerPoll(const std::string& host_id);
+  void TellServers(jobs::Work* work) const;
+  void TakeErrand(jobs::Errand errand, ProposeDone done);
+  void TakeResult(const jobs::AgentCall& call, ProposeDone done);
+  void EndErrand(uint64_t id, absl::StatusOr<Applied> result);
+  Duration LongestWait() const;
+
+  Node* const node_;
+  JobLeader* const leader_;
+  std::map<std::string, WaitingPoll> polls_;  // Keyed by node ID.
+  std::set<std::string> changed_;  // Changed nodes that have a waiting poll.
+  // Calls whose linearizable read has completed.
+  std::deque<ConfirmedCall> calls_;
+  env::TimerId look_ = 0;
+  std::map<uint64_t, OpenErrand> errands_;
+  // The requests not yet delivered to an agent, keyed by node ID and request
+  // ID.
+  std::map<std::string, std::map<uint64_t, jobs::Errand>> unsent_;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_JOBS_SERVICE_AGENT_ENDPOINT_H_

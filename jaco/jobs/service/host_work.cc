@@ -1,0 +1,98 @@
+#include "jaco/jobs/service/host_work.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "jaco/base/hash.h"
+#include "jaco/jobs/model/facts.h"
+
+namespace jaco::server {
+namespace {
+
+// A response stops adding assignments once it reaches this size.
+constexpr size_t kAssignmentBytesMax = 256 << 10;
+
+uint64_t MarkOf(const jobs::Allocation& allocation) {
+  return Murmur3(allocation.id(), {allocation.order_index(), 0}).low;
+}
+
+bool Knows(const jobs::Poll& poll, const jobs::Allocation& allocation) {
+  return std::binary_search(poll.marks().begin(), poll.marks().end(),
+                            MarkOf(allocation));
+}
+
+void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
+            jobs::Assignment* assignment) {
+  const jobs::Job& job = tables.VersionOf(allocation).job();
+  const jobs::Group& group = tables.GroupOf(allocation);
+  assignment->set_id(allocation.id());
+  assignment->set_mark(MarkOf(allocation));
+  jobs::Job& part = *assignment->mutable_job();
+  part.set_id(job.id());
+  part.set_name(job.name());
+  part.set_type(job.type());
+  part.set_parent_id(job.parent_id());
+  part.set_payload(job.payload());
+  *part.mutable_meta() = job.meta();
+  *part.add_groups() = group;
+  assignment->set_slot(allocation.slot());
+  *assignment->mutable_ports() = allocation.ports();
+  assignment->set_stop(allocation.stop() != jobs::STOP_REASON_NONE);
+  const bool on_trial = !allocation.deployment_id().empty() &&
+                        allocation.verdict() == jobs::VERDICT_NONE;
+  const bool moved = allocation.cause() == jobs::CAUSE_MIGRATION ||
+                     allocation.cause() == jobs::CAUSE_REBALANCE;
+  const jobs::Rolling& rolling =
+      moved && !on_trial ? group.migrate() : group.update();
+  assignment->set_min_healthy_time_ns(rolling.min_healthy_time_ns());
+  assignment->set_ignores_checks(rolling.health_check() ==
+                                 jobs::HEALTH_CHECK_TASK_STATES);
+  assignment->set_version_index(allocation.version_index());
+  const bool rebalanced = allocation.cause() == jobs::CAUSE_REBALANCE &&
+                          allocation.deployment_id().empty();
+  const int64_t deadline_ns = group.update().healthy_deadline_ns();
+  if (on_trial) {
+    assignment->set_healthy_deadline_ns(deadline_ns);
+  } else if (rebalanced && deadline_ns != 0) {
+    assignment->set_healthy_deadline_ns(deadline_ns +
+                                        rolling.min_healthy_time_ns());
+  }
+  assignment->set_has_run(std::any_of(
+      allocation.tasks().begin(), allocation.tasks().end(),
+      [](const jobs::TaskState& task) { return task.start_unix_ms() != 0; }));
+}
+
+}  // namespace
+
+// Checks the newest allocations first, because they change most often.
+bool HasCurrentAssignments(const jobs::HostIndex& host,
+                           const jobs::Poll& poll) {
+  int known = 0;
+  for (auto it = host.unfinished.rbegin(); it != host.unfinished.rend(); ++it) {
+    const jobs::Allocation* allocation = it->second;
+    if (allocation->held()) continue;
+    if (!Knows(poll, *allocation)) return false;
+    ++known;
+  }
+  return known == poll.marks_size();
+}
+
+void FillWork(const jobs::JobTables& tables, const jobs::HostIndex& host,
+              const jobs::Poll& poll, jobs::Work* work) {
+  work->set_unchanged(HasCurrentAssignments(host, poll));
+  if (work->unchanged()) return;
+  size_t bytes = 0;
+  for (const auto& [serial, allocation] : host.unfinished) {
+    if (allocation->held()) continue;
+    jobs::Listed& listed = *work->add_listed();
+    listed.set_id(allocation->id());
+    listed.set_report_revision(allocation->report_revision());
+    if (bytes >= kAssignmentBytesMax || Knows(poll, *allocation)) continue;
+    jobs::Assignment* assignment = work->add_assignments();
+    Assign(tables, *allocation, assignment);
+    bytes += assignment->ByteSizeLong();
+  }
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,118 @@
+#include "jaco/jobs/service/job_leader.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/env/draw_seed.h"
+#include "jaco/jobs/service/job_log.h"
+
+namespace jaco::server {
+
+JobLeader::JobLeader(Node* node)
+    : node_(node), task_(node, JobTimers::TickOf(node->options().jobs), [this] {
+        return Look();
+      }) {}
+
+JobLeader::LeaderState& JobLeader::CurrentLeaderState() {
+  if (task_.TakeNewLeadership() || !leader_state_.has_value()) {
+    leader_state_.emplace(node_->options().jobs, node_->env());
+    has_news_ = true;
+  }
+  return *leader_state_;
+}
+
+bool JobLeader::HasRows() const {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  return !tables.hosts().empty() || !tables.jobs().empty() ||
+         !tables.index().jobs.empty();
+}
+
+void JobLeader::OnStateMoved() {
+  if (!IsLeader()) return leader_state_.reset();
+  CurrentLeaderState();
+  if (std::exchange(has_news_, false) && HasRows()) task_.Wake();
+}
+
+void JobLeader::OnHeartbeat(const std::string& host_id) {
+  CurrentLeaderState().timers.OnHeartbeat(host_id, node_->env().clock->Now());
+}
+
+void JobLeader::CollectNow() {
+  CurrentLeaderState().collector.Force();
+  task_.Wake();
+}
+
+// Proposes the next pending command, if any. Returns true to run again after
+// one tick.
+bool JobLeader::Look() {
+  LeaderState& reign = CurrentLeaderState();
+  if (!task_.IsSettled()) {
+    has_news_ = true;
+    return true;
+  }
+  if (std::optional<jobs::Command> command = NextCommand(reign)) {
+    has_news_ = true;
+    task_.Propose(ForLog(*node_, *std::move(command)));
+    return true;
+  }
+  if (!reign.planner.IsBusy() && !reign.collector.IsBusy()) return HasRows();
+  task_.Wake();
+  return false;
+}
+
+std::optional<jobs::Command> JobLeader::NextCommand(LeaderState& reign) {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const Instant now = node_->env().clock->Now();
+  const int64_t wall_ms = WallMs(*node_);
+  jobs::Command command;
+  JobTimers::Due due = reign.timers.TakeDue(tables, now, wall_ms);
+  for (const std::string& id : due.evaluations)
+    reign.planner.OnEvaluationDue(id);
+  if (due.expiries.ByteSizeLong() > 0) {
+    Log(due.expiries);
+    *command.mutable_expiries() = std::move(due.expiries);
+    return command;
+  }
+  // Alternate between launches and plans, so that neither starves the other.
+  if (!std::exchange(reign.has_launched, false)) {
+    if (auto launch = NextLaunch(reign)) return launch;
+  }
+  *command.mutable_plans() = reign.planner.Next(
+      tables, {now, wall_ms, env::DrawSeed(*node_->env().entropy)});
+  if (!command.plans().plans().empty()) return command;
+  if (auto launch = NextLaunch(reign)) return launch;
+  *command.mutable_garbage() = reign.collector.Next(tables, now, wall_ms);
+  if (command.garbage().ByteSizeLong() > 0) return command;
+  return std::nullopt;
+}
+
+std::optional<jobs::Command> JobLeader::NextLaunch(LeaderState& reign) {
+  std::optional<jobs::Launch> launch =
+      reign.launcher.Next(JobTablesOf(*node_), WallMs(*node_));
+  if (!launch.has_value()) return std::nullopt;
+  reign.has_launched = true;
+  jobs::Command command;
+  *command.mutable_launch() = *std::move(launch);
+  return command;
+}
+
+void JobLeader::Log(const jobs::Expiries& expiries) const {
+  for (const std::string& id : expiries.silent_hosts()) {
+    node_->env().logger->Write(
+        LogLevel::kWarning, "jobs",
+        absl::StrCat("the agent of ",
+                     JobTablesOf(*node_).FindHost(id)->facts().name(),
+                     " missed its heartbeats: marking the node as down and "
+                     "replacing its allocations"));
+  }
+  for (const jobs::Stall& stall : expiries.stalls()) {
+    node_->env().logger->Write(
+        LogLevel::kWarning, "jobs",
+        absl::StrCat(
+            "the deployment of ",
+            JobTablesOf(*node_).FindDeployment(stall.deployment_id())->job_id(),
+            " is failing: group ", stall.group(), " has not become healthy"));
+  }
+}
+
+}  // namespace jaco::server

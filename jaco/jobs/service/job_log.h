@@ -1,0 +1,32 @@
+// Helpers for proposing job commands and reading the job tables.
+
+#ifndef JACO_JOBS_SERVICE_JOB_LOG_H_
+#define JACO_JOBS_SERVICE_JOB_LOG_H_
+
+#include <cstdint>
+
+#include "jaco/fsm/command.pb.h"
+#include "jaco/jobs/model/command.pb.h"
+#include "jaco/jobs/state/job_tables.h"
+#include "jaco/server/node/node.h"
+
+namespace jaco::server {
+
+const jobs::JobTables& JobTablesOf(const Node& node);
+
+int64_t WallMs(const Node& node);
+
+// Returns the feature that all servers must support before `command` may be
+// proposed.
+fsm::Feature FeatureOf(const jobs::Command& command);
+
+// Wraps `command` for the Raft log and gives it a new random seed.
+fsm::Command ForLog(const Node& node, jobs::Command command);
+
+// Proposes `command`. The errors are those of Node::Propose.
+void ProposeJobs(Node& node, const Caller& caller, jobs::Command command,
+                 Reply<jobs::Outcome> reply);
+
+}  // namespace jaco::server
+
+#endif  // JACO_JOBS_SERVICE_JOB_LOG_H_

@@ -1,0 +1,359 @@
+#include "jaco/jobs/service/job_service.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/base/uuid.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/scheduler/scheduler.h"
+#include "jaco/jobs/service/job_log.h"
+#include "jaco/jobs/service/job_metrics.h"
+#include "jaco/jobs/service/launcher.h"
+#include "jaco/jobs/state/machine.h"
+#include "jaco/server/crypto/token.h"
+#include "jaco/server/leader_call.pb.h"
+#include "jaco/server/permissions.h"
+
+namespace jaco::server {
+namespace {
+
+// An agent may also have marks of allocations that have finished without its
+// knowledge, so allow more than the per-node limit.
+constexpr int kMarksMax = 4 * jobs::kHostAllocationsMax;
+constexpr size_t kSecretBytesMin = 32;
+
+absl::Status Invalid(absl::string_view why) {
+  return MakeError(ErrorCode::kValidationFailed, why);
+}
+
+absl::Status Stopping() {
+  return MakeError(ErrorCode::kNoLeader, "this server is stopping");
+}
+
+// Returns the caller's capabilities. They are restricted because a task's user
+// may be root and a template may read any key.
+jobs::Powers CapabilitiesOf(const Caller& caller) {
+  jobs::Powers powers;
+  powers.set_names_users(caller.privileged);
+  powers.set_reads_keys(caller.rights == nullptr ||
+                        std::count(caller.rights->key_roles.begin(),
+                                   caller.rights->key_roles.end(), "root") > 0);
+  return powers;
+}
+
+bool IsForOperators(jobs::Command::ChangeCase change) {
+  return (change >= jobs::Command::kJobRegister &&
+          change <= jobs::Command::kHostPurge) ||
+         (change >= jobs::Command::kJobRevert &&
+          change <= jobs::Command::kSchedulerChange);
+}
+
+absl::Status CheckChange(const Caller& caller, const jobs::Command& command) {
+  if (!IsForOperators(command.change_case())) {
+    return Invalid("operators cannot ask for this change");
+  }
+  if (command.ByteSizeLong() > jobs::kJobBytesMax + jobs::kSubmissionBytesMax) {
+    return MakeError(ErrorCode::kTooLarge,
+                     absl::StrCat("a job can be at most ", jobs::kJobBytesMax,
+                                  " bytes, and its source at most ",
+                                  jobs::kSubmissionBytesMax));
+  }
+  return jobs::CheckCapabilities(command.job_register().job(),
+                                 CapabilitiesOf(caller));
+}
+
+// Marking a version stable needs the same capabilities as submitting it,
+// because a failed deployment reverts to it no matter who submitted that
+// deployment.
+absl::Status CheckStable(const jobs::JobTables& tables, const Caller& caller,
+                         const jobs::JobStable& wish) {
+  const jobs::JobRecord* job = tables.FindJob(wish.job_id());
+  const jobs::JobVersion* version =
+      job == nullptr || !wish.stable()
+          ? nullptr
+          : tables.FindVersion(*job, wish.number());
+  return version == nullptr
+             ? absl::OkStatus()
+             : jobs::CheckCapabilities(version->job(), CapabilitiesOf(caller));
+}
+
+absl::Status CheckErrand(const jobs::Errand& errand) {
+  if (errand.errand_case() == jobs::Errand::ERRAND_NOT_SET) {
+    return Invalid("the request for the agent is empty");
+  }
+  if (errand.has_signal() && !jobs::IsSignal(errand.signal())) {
+    return Invalid(absl::StrCat("the signal is not one of ", jobs::kSignals));
+  }
+  if (errand.has_log() && errand.task().empty()) {
+    return Invalid("must provide task name");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckCall(const jobs::AgentCall& call) {
+  if (call.call_case() == jobs::AgentCall::CALL_NOT_SET) {
+    return Invalid("this server does not support the agent's request");
+  }
+  if (!IsUuid(call.host_id()) || call.secret().size() < kSecretBytesMin) {
+    return Invalid("the agent's request lacks a valid node ID or secret");
+  }
+  const auto& reports = call.reports().reports();
+  const bool within_limits =
+      call.poll().marks_size() <= kMarksMax &&
+      call.lookup().known_size() <= jobs::kLookupInputsMax &&
+      reports.size() <= jobs::kChangesPerCommand / 2 &&
+      std::all_of(reports.begin(), reports.end(), jobs::IsWellFormed) &&
+      call.result().data().size() <= jobs::kLogReadBytesMax &&
+      call.result().error().size() <= jobs::kEventBytesMax;
+  return within_limits ? absl::OkStatus()
+                       : Invalid("the agent's request exceeds the size limits");
+}
+
+}  // namespace
+
+JobService::JobService(Node* node)
+    : node_(node),
+      leader_(node),
+      desk_(node, &leader_),
+      reports_(node),
+      lookups_(node),
+      hold_(node),
+      waiters_(node) {
+  node->serve_jobs() = [this](const std::string& call, ProposeDone done) {
+    desk_.Serve(call, std::move(done));
+  };
+  node->WatchRows(
+      std::string(jobs::kRowPrefix),
+      [this](raft::LogIndex index, absl::Span<const fsm::RowChange> changes) {
+        OnRows(index, changes);
+      });
+  node->WatchState([this] {
+    leader_.OnStateMoved();
+    desk_.OnStateMoved();
+  });
+}
+
+const jobs::JobTables& JobService::tables() const {
+  return JobTablesOf(*node_);
+}
+
+void JobService::OnRows(raft::LogIndex index,
+                        absl::Span<const fsm::RowChange> changes) {
+  leader_.OnRowsChanged();
+  for (const fsm::RowChange& change : changes) {
+    waiters_.OnChange(index, change);
+    if (waiters_.size() == 0 && !desk_.has_polls()) continue;
+    const ChangedRow row = Describe(tables(), change);
+    if (waiters_.size() > 0) waiters_.WakeAllOf(row);
+    desk_.OnHostChanged(row.host_id);
+  }
+}
+
+// Checks that the cluster supports `feature`. A server that has not caught up
+// cannot know the cluster's feature level.
+absl::Status JobService::CheckKnows(fsm::Feature feature) const {
+  if (absl::Status serving = node_->CheckServing(); !serving.ok()) {
+    return serving;
+  }
+  if (node_->state().Has(feature)) return absl::OkStatus();
+  if (!node_->state().cluster().has_value()) {
+    return MakeError(ErrorCode::kNoLeader,
+                     "this server has not heard from a leader yet");
+  }
+  return MakeError(
+      ErrorCode::kConfigMismatch,
+      absl::StrCat("jobs need feature level ", static_cast<uint32_t>(feature),
+                   ", the cluster is at ", node_->state().feature_level(),
+                   ": upgrade all servers"));
+}
+
+absl::Status JobService::CheckZone(const jobs::Job& job) const {
+  const std::string& zone = job.periodic().time_zone();
+  const env::Clock& clock = *node_->env().clock;
+  if (zone.empty() || clock.ZoneOffset(zone, clock.WallNow()).has_value()) {
+    return absl::OkStatus();
+  }
+  return Invalid(absl::StrCat(
+      "Invalid time zone \"", zone,
+      "\": use a name such as \"Europe/Berlin\", and make sure that the "
+      "package tzdata is installed before the servers start"));
+}
+
+int64_t JobService::NextLaunch(const jobs::Job& job) const {
+  return LaunchAfter(job, WallMs(*node_), *node_->env().clock);
+}
+
+void JobService::Change(const Caller& caller, jobs::Command command,
+                        Reply<jobs::Outcome> reply) {
+  if (command.has_job_revert()) {
+    *command.mutable_job_revert()->mutable_powers() = CapabilitiesOf(caller);
+  }
+  hold_.Run<jobs::Outcome>(
+      [this, caller, command = std::move(command)](Reply<jobs::Outcome> done) {
+        absl::Status status = CheckKnows(FeatureOf(command));
+        status.Update(CheckChange(caller, command));
+        status.Update(CheckStable(tables(), caller, command.job_stable()));
+        status.Update(CheckZone(command.job_register().job()));
+        if (!status.ok()) return node_->Refuse(status, std::move(done));
+        ProposeJobs(*node_, caller, command, std::move(done));
+      },
+      std::move(reply));
+}
+
+void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
+                       bool stale, Reply<uint64_t> reply) {
+  waiters_.Await(std::move(topic), {after, std::min(wait, kWaitMax), stale},
+                 std::move(reply));
+}
+
+void JobService::DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) {
+  jobs::JobRegister wish;
+  *wish.mutable_job() = std::move(job);
+  hold_.Read([this, wish = std::move(wish),
+              reply = std::move(reply)](absl::Status status) mutable {
+    if (status.ok()) status = jobs::CheckRegister(tables(), wish);
+    if (status.ok()) status = CheckZone(wish.job());
+    if (!status.ok()) return reply(std::move(status));
+    reply(jobs::DryRun(tables(), wish.job(), WallMs(*node_)));
+  });
+}
+
+template <typename Answer>
+void JobService::AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply) {
+  if (absl::Status status = CheckKnows(fsm::Feature::kJobs); !status.ok()) {
+    return node_->Refuse(std::move(status), std::move(reply));
+  }
+  LeaderCall wrapped;
+  wrapped.set_jobs(call.SerializeAsString());
+  node_->AskLeader(
+      wrapped.SerializeAsString(),
+      [reply = std::move(reply)](const absl::StatusOr<std::string>& bytes,
+                                 raft::LogIndex /*index*/) mutable {
+        if (!bytes.ok()) return reply(bytes.status());
+        Answer answer;
+        if (answer.ParseFromString(*bytes)) return reply(std::move(answer));
+        reply(absl::InternalError("cannot parse the leader's response"));
+      });
+}
+
+template <typename Answer>
+void JobService::AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply) {
+  hold_.Run<Answer>(
+      [this, call = std::move(call)](Reply<Answer> done) {
+        const bool may_repeat = call.collect() || call.errand().has_log();
+        AskLeader<Answer>(call, [may_repeat, done = std::move(done)](
+                                    absl::StatusOr<Answer> answer) mutable {
+          if (may_repeat && !answer.ok() &&
+              CodeOf(answer.status()) == ErrorCode::kTimeout) {
+            answer =
+                MakeError(ErrorCode::kNoLeader, "the leader is not responding");
+          }
+          done(std::move(answer));
+        });
+      },
+      std::move(reply));
+}
+
+void JobService::Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) {
+  if (absl::Status status = CheckErrand(errand); !status.ok()) {
+    return node_->Refuse(std::move(status), std::move(reply));
+  }
+  jobs::LeaderCall call;
+  *call.mutable_errand() = std::move(errand);
+  AskAnyLeader<jobs::ErrandResult>(
+      std::move(call), [reply = std::move(reply)](
+                           absl::StatusOr<jobs::ErrandResult> result) mutable {
+        if (!result.ok() || result->error_code().empty()) {
+          return reply(std::move(result));
+        }
+        const auto code = ErrorCodeFromName(result->error_code());
+        reply(MakeError(code.value_or(ErrorCode::kInternal), result->error()));
+      });
+}
+
+void JobService::CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) {
+  jobs::LeaderCall call;
+  call.set_collect(true);
+  AskAnyLeader<jobs::Work>(
+      std::move(call), [done = std::move(done)](
+                           const absl::StatusOr<jobs::Work>& begun) mutable {
+        done(begun.status());
+      });
+}
+
+void JobService::Serve(const Caller& caller, jobs::AgentCall call,
+                       Reply<jobs::Work> reply) {
+  // Unknown fields from a newer agent must not reach the Raft log.
+  call.DiscardUnknownFields();
+  absl::Status status = ending_ ? Stopping() : CheckCall(call);
+  if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
+  call.set_secret(HashToken(call.secret()));
+  if (call.has_reports()) return Report(std::move(call), std::move(reply));
+  if (call.has_lookup())
+    return lookups_.Serve(std::move(call), std::move(reply));
+  jobs::LeaderCall asked;
+  asked.set_may_join(caller.agent != Caller::Agent::kHost);
+  if (call.poll().of_server() && caller.identity == Caller().identity) {
+    asked.set_server_address(node_->api_address());
+  }
+  *asked.mutable_agent() = std::move(call);
+  if (asked.agent().has_poll()) return Poll(asked, std::move(reply));
+  AskLeader(asked, std::move(reply));
+}
+
+// On a follower, polls may use only part of the forwarding capacity, so that
+// writes can still reach the leader.
+void JobService::Poll(const jobs::LeaderCall& call, Reply<jobs::Work> reply) {
+  const size_t polls_max = leader_.IsLeader()
+                               ? 2 * jobs::kHostsMax
+                               : node_->options().limits.forwards * 3 / 4;
+  if (polls_.size() >= polls_max) {
+    return node_->Refuse(
+        MakeError(ErrorCode::kRateLimited,
+                  "too many agent polls are waiting at this server"),
+        std::move(reply));
+  }
+  const uint64_t number = ++poll_numbers_;
+  polls_[number] = std::move(reply);
+  AskLeader<jobs::Work>(call, [this, number](absl::StatusOr<jobs::Work> work) {
+    if (auto poll = polls_.extract(number)) poll.mapped()(std::move(work));
+  });
+}
+
+// A lagging server may not know a new node yet. It rejects the report, and the
+// agent retries.
+void JobService::Report(jobs::AgentCall call, Reply<jobs::Work> reply) {
+  const jobs::Host* host = tables().FindHostBySecret(call.secret());
+  if (host == nullptr || host->id() != call.host_id()) {
+    return node_->Refuse(
+        MakeError(ErrorCode::kPermissionDenied,
+                  "this server does not know a node with this ID and secret"),
+        std::move(reply));
+  }
+  for (jobs::Report& report : *call.mutable_reports()->mutable_reports()) {
+    report.set_host_id(call.host_id());
+  }
+  reports_.Add(std::move(*call.mutable_reports()),
+               [reply = std::move(reply)](absl::Status status) mutable {
+                 status.ok() ? reply(jobs::Work()) : reply(std::move(status));
+               });
+}
+
+// As in Nomad, only the leader exports these metrics, so that summing over
+// servers gives correct totals.
+void JobService::Collect(Metrics* metrics) {
+  if (leader_.IsLeader()) CollectJobMetrics(tables(), metrics);
+}
+
+void JobService::EndWaits() {
+  ending_ = true;
+  hold_.End();
+  waiters_.End();
+  for (auto& [number, reply] : std::exchange(polls_, {})) reply(Stopping());
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,69 @@
+// Implements the `Jobs` service on one server.
+
+#ifndef JACO_JOBS_SERVICE_JOB_SERVICE_H_
+#define JACO_JOBS_SERVICE_JOB_SERVICE_H_
+
+#include <cstdint>
+#include <map>
+
+#include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "jaco/jobs/service/agent_endpoint.h"
+#include "jaco/jobs/service/job_leader.h"
+#include "jaco/jobs/service/job_waiters.h"
+#include "jaco/jobs/service/jobs.h"
+#include "jaco/jobs/service/lookups.h"
+#include "jaco/jobs/service/report_queue.h"
+#include "jaco/server/no_leader_retry.h"
+#include "jaco/server/node/node.h"
+
+namespace jaco::server {
+
+class JobService final : public Jobs {
+ public:
+  explicit JobService(Node* node);
+
+  void UseKeys(KvService* keys) override { lookups_.UseKeys(keys); }
+  const jobs::JobTables& tables() const override;
+  void Change(const Caller& caller, jobs::Command command,
+              Reply<jobs::Outcome> reply) override;
+  void Await(JobTopic topic, uint64_t after, Duration wait, bool stale,
+             Reply<uint64_t> reply) override;
+  void DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) override;
+  int64_t NextLaunch(const jobs::Job& job) const override;
+  void Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) override;
+  void CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) override;
+  void Serve(const Caller& caller, jobs::AgentCall call,
+             Reply<jobs::Work> reply) override;
+  void EndWaits() override;
+  void Collect(Metrics* metrics) override;
+
+ private:
+  void OnRows(raft::LogIndex index, absl::Span<const fsm::RowChange> changes);
+  absl::Status CheckKnows(fsm::Feature feature) const;
+  absl::Status CheckZone(const jobs::Job& job) const;
+  // Sends `call` to the leader and parses the response as an `Answer`.
+  template <typename Answer>
+  void AskLeader(const jobs::LeaderCall& call, Reply<Answer> reply);
+  // Like AskLeader, but waits a few seconds for a leader to be elected.
+  template <typename Answer>
+  void AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply);
+  void Poll(const jobs::LeaderCall& call, Reply<jobs::Work> reply);
+  void Report(jobs::AgentCall call, Reply<jobs::Work> reply);
+
+  Node* const node_;
+  JobLeader leader_;
+  AgentEndpoint desk_;
+  ReportQueue reports_;
+  Lookups lookups_;
+  NoLeaderRetry hold_;
+  JobWaiters waiters_;
+  // Polls waiting for the leader's response.
+  std::map<uint64_t, Reply<jobs::Work>> polls_;
+  uint64_t poll_numbers_ = 0;
+  bool ending_ = false;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_JOBS_SERVICE_JOB_SERVICE_H_

@@ -1,0 +1,157 @@
+#include "jaco/jobs/service/job_waiters.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "jaco/jobs/service/job_log.h"
+
+namespace jaco::server {
+namespace {
+
+using Kind = JobTopic::Kind;
+
+template <typename Row>
+bool IsRowOf(absl::string_view key) {
+  return absl::StartsWith(key, fsm::RowTraits<Row>::kPrefix);
+}
+
+// Versions and the scheduler configuration count as changes to jobs.
+Kind KindOf(absl::string_view key) {
+  if (IsRowOf<jobs::Allocation>(key)) return Kind::kAllocation;
+  if (IsRowOf<jobs::Evaluation>(key)) return Kind::kEvaluation;
+  if (IsRowOf<jobs::Deployment>(key)) return Kind::kDeployment;
+  return IsRowOf<jobs::Host>(key) ? Kind::kHost : Kind::kJob;
+}
+
+// Returns `found`. If the row has been deleted, parses its last value into
+// `gone` and returns that.
+template <typename Row>
+const Row& RowOf(const Row* found, const fsm::RowChange& change,
+                 std::optional<Row>& gone) {
+  if (found != nullptr) return *found;
+  gone.emplace().ParseFromString(
+      (change.before != nullptr ? change.before : change.after)->second);
+  return *gone;
+}
+
+}  // namespace
+
+ChangedRow Describe(const jobs::JobTables& tables,
+                    const fsm::RowChange& change) {
+  const std::string& key = change.key();
+  ChangedRow row{
+      .topic = {KindOf(key),
+                key.substr(fsm::RowTraits<jobs::Host>::kPrefix.size())}};
+  const std::string& id = row.topic.id;
+  if (row.topic.kind == Kind::kHost) {
+    row.host_id = id;
+  } else if (row.topic.kind == Kind::kEvaluation) {
+    std::optional<jobs::Evaluation> gone;
+    row.job_id = RowOf(tables.FindEvaluation(id), change, gone).job_id();
+  } else if (row.topic.kind == Kind::kDeployment) {
+    std::optional<jobs::Deployment> gone;
+    row.job_id = RowOf(tables.FindDeployment(id), change, gone).job_id();
+  } else if (row.topic.kind == Kind::kAllocation) {
+    std::optional<jobs::Allocation> gone;
+    const auto& allocation = RowOf(tables.FindAllocation(id), change, gone);
+    row.job_id = allocation.job_id();
+    row.host_id = allocation.host_id();
+    row.services.assign(allocation.services().begin(),
+                        allocation.services().end());
+    // An in-place update may have removed a service, so include the old names
+    // too.
+    jobs::Allocation before;
+    if (change.before != nullptr && change.after != nullptr &&
+        allocation.order_index() == allocation.modify_index() &&
+        before.ParseFromString(change.before->second)) {
+      row.services.insert(row.services.end(), before.services().begin(),
+                          before.services().end());
+    }
+  }
+  return row;
+}
+
+// If this server has seen no change since it started, uses its applied index at
+// the time of the first query.
+uint64_t JobWaiters::FindOfAll(Kind kind) {
+  uint64_t& changed = changed_[static_cast<size_t>(kind)];
+  const uint64_t applied = node_->state().applied().value();
+  if (changed == 0 || changed > applied) changed = applied;
+  return changed;
+}
+
+uint64_t JobWaiters::Find(const JobTopic& topic) {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const std::string& id = topic.id;
+  if (topic.kind == Kind::kJob) {
+    if (const jobs::JobRecord* job = tables.FindJob(id)) {
+      uint64_t index =
+          std::max(job->modify_index(), tables.IndexOfJob(id).changed);
+      for (const std::string& child : tables.ChildrenOf(id)) {
+        index = std::max(index, tables.IndexOfJob(child).changed);
+      }
+      return index;
+    }
+  } else if (topic.kind == Kind::kEvaluation) {
+    if (const jobs::Evaluation* evaluation = tables.FindEvaluation(id)) {
+      return tables.IndexOfJob(evaluation->job_id()).changed;
+    }
+  } else if (topic.kind == Kind::kDeployment) {
+    if (const jobs::Deployment* deployment = tables.FindDeployment(id)) {
+      return tables.IndexOfJob(deployment->job_id()).changed;
+    }
+  } else if (topic.kind == Kind::kService) {
+    const auto service = tables.index().service_changes.find(id);
+    if (service != tables.index().service_changes.end())
+      return service->second.second;
+  } else if (topic.kind == Kind::kAllocation) {
+    if (const jobs::Allocation* allocation = tables.FindAllocation(id)) {
+      return allocation->modify_index();
+    }
+  } else if (const jobs::Host* host = tables.FindHost(id)) {
+    uint64_t index = host->modify_index();
+    for (const auto& [serial, allocation] : tables.IndexOfHost(id).all) {
+      index = std::max(index, allocation->modify_index());
+    }
+    return index;
+  }
+  return FindOfAll(topic.kind);
+}
+
+// The job list includes summaries of allocations and evaluations, so their
+// changes count as changes to jobs.
+void JobWaiters::OnChange(raft::LogIndex index, const fsm::RowChange& change) {
+  const Kind kind = KindOf(change.key());
+  changed_[static_cast<size_t>(kind)] = index.value();
+  if (kind != Kind::kHost) {
+    changed_[static_cast<size_t>(Kind::kJob)] = index.value();
+  }
+  if (kind == Kind::kAllocation) {
+    changed_[static_cast<size_t>(Kind::kService)] = index.value();
+  }
+}
+
+void JobWaiters::WakeAllOf(const ChangedRow& row) {
+  Wake(row.topic);
+  Wake({row.topic.kind});
+  if (!row.host_id.empty()) Wake({Kind::kHost, row.host_id});
+  for (const std::string& name : row.services) Wake({Kind::kService, name});
+  if (!row.services.empty()) Wake({Kind::kService});
+  if (row.job_id.empty()) return;
+  Wake({Kind::kJob, row.job_id});
+  Wake({Kind::kJob});
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  if (const jobs::JobRecord* job = tables.FindJob(row.job_id)) {
+    Wake({Kind::kJob, job->parent_id()});
+  }
+  if (row.topic.kind != Kind::kAllocation) return;
+  if (const auto* allocation = tables.FindAllocation(row.topic.id)) {
+    Wake({Kind::kEvaluation, allocation->evaluation_id()});
+    if (allocation->deployment_id().empty()) return;
+    Wake({Kind::kDeployment, allocation->deployment_id()});
+  }
+}
+
+}  // namespace jaco::server

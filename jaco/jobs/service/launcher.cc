@@ -1,0 +1,72 @@
+#include "jaco/jobs/service/launcher.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/model/cron.h"
+#include "jaco/jobs/model/facts.h"
+
+namespace jaco::server {
+
+int64_t LaunchAfter(const jobs::Job& job, int64_t after_unix_ms,
+                    const env::Clock& clock) {
+  if (!jobs::IsLaunched(job)) return 0;
+  return jobs::NextMatch(job.periodic(), after_unix_ms,
+                         [&clock](absl::string_view zone, absl::Time time) {
+                           return clock.ZoneOffset(zone, time);
+                         });
+}
+
+bool Launcher::IsDue(const jobs::JobTables& tables, const std::string& id,
+                     int64_t wall_ms) {
+  const jobs::JobRecord* record = tables.FindJob(id);
+  if (record == nullptr || !record->launches()) return false;
+  Timer& timer = timers_[id];
+  if (timer.modify_index != record->modify_index()) {
+    const jobs::Job& job = tables.FindCurrent(id)->job();
+    const int64_t last = jobs::HasImplausibleLaunchTime(*record, wall_ms)
+                             ? wall_ms
+                             : record->launched_unix_ms();
+    timer = {record->modify_index(), LaunchAfter(job, last, clock_)};
+    const std::string& zone = job.periodic().time_zone();
+    if (!zone.empty() &&
+        !clock_.ZoneOffset(zone, clock_.WallNow()).has_value()) {
+      logger_.Write(
+          LogLevel::kError, "jobs",
+          absl::StrCat(
+              id,
+              " cannot be launched: this server does not know the time zone ",
+              zone, "; install tzdata and restart the server"));
+    }
+  }
+  return timer.due_ms != 0 && timer.due_ms <= wall_ms;
+}
+
+std::optional<jobs::Launch> Launcher::Next(const jobs::JobTables& tables,
+                                           int64_t wall_ms) {
+  if (due_.empty() && clock_.Now() >= next_look_) {
+    next_look_ = clock_.Now() + tick_ / 2;
+    const auto& launching = tables.index().launching;
+    std::erase_if(timers_, [&](const auto& timer) {
+      return !launching.contains(timer.first);
+    });
+    for (const std::string& id : launching) {
+      if (IsDue(tables, id, wall_ms)) due_.push_back(id);
+    }
+  }
+  while (!due_.empty() && !IsDue(tables, due_.front(), wall_ms))
+    due_.pop_front();
+  if (due_.empty()) return std::nullopt;
+  jobs::Launch launch;
+  launch.set_job_id(std::move(due_.front()));
+  due_.pop_front();
+  const jobs::JobVersion& version = *tables.FindCurrent(launch.job_id());
+  const int64_t due_ms = timers_[launch.job_id()].due_ms;
+  const int64_t next_ms = LaunchAfter(version.job(), due_ms, clock_);
+  const bool catches_up = next_ms != 0 && next_ms <= wall_ms;
+  launch.set_version_index(version.index());
+  launch.set_unix_ms(catches_up ? wall_ms / 1000 * 1000 : due_ms);
+  return launch;
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,186 @@
+#include "jaco/jobs/service/lookups.h"
+
+#include <cstddef>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/base/hash.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/service/job_log.h"
+#include "jaco/jobs/state/catalog.h"
+
+namespace jaco::server {
+namespace {
+
+using jobs::Input;
+
+// A response stops adding inputs once it reaches this size.
+constexpr size_t kAnswerBytesMax = 1 << 20;
+constexpr size_t kGroupsRemembered = 10'000;
+
+// Marks are never 0, because 0 means that the agent does not have the input.
+uint64_t MarkOfService(const jobs::Index& index, const std::string& name) {
+  const auto service = index.services.find(name);
+  return (service == index.services.end() ? 0 : service->second.mark) | 1;
+}
+
+uint64_t MarkOfKeys(const etcdserverpb::RangeResponse& range) {
+  uint64_t mark = 0;
+  for (const auto& one : range.kvs()) {
+    mark = Murmur3(one.key(), {static_cast<uint64_t>(one.mod_revision()), mark})
+               .low;
+  }
+  return mark | 1;
+}
+
+// A prefix always ends with a slash, so incrementing its last byte is safe.
+etcdserverpb::RangeRequest RangeOf(const Input& input, bool with_values) {
+  etcdserverpb::RangeRequest range;
+  range.set_key(input.name());
+  range.set_keys_only(!with_values);
+  if (input.kind() == Input::KIND_PREFIX) {
+    range.set_range_end(input.name());
+    ++range.mutable_range_end()->back();
+    range.set_limit(jobs::kEntriesMax + 1);
+  }
+  return range;
+}
+
+void Fill(const etcdserverpb::RangeResponse& range, Input& input) {
+  input.set_mark(MarkOfKeys(range));
+  for (const auto& one : range.kvs()) {
+    if (input.kind() == Input::KIND_KEY) {
+      input.set_value(one.value());
+      continue;
+    }
+    Input::Entry& entry = *input.add_entries();
+    entry.set_key(one.key().substr(input.name().size()));
+    entry.set_value(one.value());
+  }
+}
+
+}  // namespace
+
+struct Lookups::Question {
+  void Add(Input input) {
+    if (input.ByteSizeLong() > jobs::kInputBytesMax ||
+        input.entries_size() > jobs::kEntriesMax) {
+      input.clear_value();
+      input.clear_entries();
+      input.clear_instances();
+      input.set_too_large(true);
+    }
+    bytes += input.ByteSizeLong();
+    *answer.add_inputs() = std::move(input);
+  }
+  bool IsFull() const { return bytes >= kAnswerBytesMax; }
+
+  Reply<jobs::Work> reply;
+  jobs::Work answer = {};
+  size_t bytes = 0;
+  std::vector<Input> keys = {};  // The requested keys, with the agent's marks.
+  std::set<int> changed = {};    // Indexes into `keys`.
+};
+
+void Lookups::Serve(jobs::AgentCall call, Reply<jobs::Work> reply) {
+  node_->Read([this, call = std::move(call),
+               reply = std::move(reply)](const absl::Status& read) mutable {
+    read.ok() ? Answer(call, std::move(reply)) : reply(read);
+  });
+}
+
+jobs::InputNames Lookups::NamesOn(const jobs::Host& host) {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  if (names_.size() > kGroupsRemembered) names_.clear();
+  jobs::InputNames names;
+  for (const auto& [serial, allocation] :
+       tables.IndexOfHost(host.id()).unfinished) {
+    const jobs::JobVersion& version = tables.VersionOf(*allocation);
+    const auto [known, added] = names_.try_emplace(
+        {version.index(), version.submit_unix_ms(), allocation->group()});
+    if (added) known->second = jobs::InputsOf(tables.GroupOf(*allocation));
+    names.insert(known->second.begin(), known->second.end());
+  }
+  return names;
+}
+
+void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const jobs::Host* host = tables.FindHostBySecret(call.secret());
+  if (host == nullptr) {
+    return reply(
+        MakeError(ErrorCode::kPermissionDenied,
+                  "this server does not know a node with this ID and secret"));
+  }
+  jobs::InputNames allowed = NamesOn(*host);
+  auto question =
+      std::make_unique<Question>(Question{.reply = std::move(reply)});
+  for (const Input& known : call.lookup().known()) {
+    if (allowed.erase({known.kind(), known.name()}) == 0) continue;
+    Input input;
+    input.set_kind(known.kind());
+    input.set_name(known.name());
+    if (known.kind() != Input::KIND_SERVICE) {
+      input.set_mark(known.mark());
+      question->keys.push_back(std::move(input));
+      continue;
+    }
+    input.set_mark(MarkOfService(tables.index(), known.name()));
+    if (input.mark() == known.mark() || question->IsFull()) continue;
+    for (jobs::Instance& instance : jobs::InstancesOf(tables, known.name())) {
+      *input.add_instances() = std::move(instance);
+    }
+    question->Add(std::move(input));
+  }
+  if (question->keys.empty())
+    return question->reply(std::move(question->answer));
+  ReadKeys(std::move(question));
+}
+
+// Reads all keys at one revision, but fetches values only for the keys known to
+// have changed.
+void Lookups::ReadKeys(std::unique_ptr<Question> question) {
+  etcdserverpb::TxnRequest request;
+  for (const Input& input : question->keys) {
+    const bool with_values = question->changed.contains(request.success_size());
+    *request.add_success()->mutable_request_range() =
+        RangeOf(input, with_values);
+  }
+  keys_->Read(
+      std::move(request),
+      [this, question = std::move(question)](
+          const absl::StatusOr<etcdserverpb::TxnResponse>& response) mutable {
+        if (response.ok()) return TakeKeys(std::move(question), *response);
+        if (question->bytes > 0)
+          return question->reply(std::move(question->answer));
+        question->reply(
+            MakeError(ErrorCode::kTimeout,
+                      absl::StrCat("cannot read the keys for templates: ",
+                                   response.status().message())));
+      });
+}
+
+// Reads again if more keys have changed. This terminates, because the set of
+// changed keys grows with every read.
+void Lookups::TakeKeys(std::unique_ptr<Question> question,
+                       const etcdserverpb::TxnResponse& response) {
+  const size_t before = question->changed.size();
+  for (int i = 0; i < response.responses_size(); ++i) {
+    if (MarkOfKeys(response.responses(i).response_range()) !=
+        question->keys[i].mark()) {
+      question->changed.insert(i);
+    }
+  }
+  if (question->changed.size() > before) return ReadKeys(std::move(question));
+  for (const int i : question->changed) {
+    if (question->IsFull()) break;
+    Fill(response.responses(i).response_range(), question->keys[i]);
+    question->Add(std::move(question->keys[i]));
+  }
+  question->reply(std::move(question->answer));
+}
+
+}  // namespace jaco::server

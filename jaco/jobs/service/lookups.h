@@ -1,0 +1,51 @@
+// Serves agents' requests for the keys and services that templates read.
+
+#ifndef JACO_JOBS_SERVICE_LOOKUPS_H_
+#define JACO_JOBS_SERVICE_LOOKUPS_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <tuple>
+
+#include "jaco/jobs/model/agent.pb.h"
+#include "jaco/jobs/model/template.h"
+#include "jaco/kv/service/kv_service.h"
+#include "jaco/server/node/node.h"
+
+namespace jaco::server {
+
+// Runs on every server. Must be used on the event loop thread.
+class Lookups {
+ public:
+  // `node` and the key-value store must outlive this object.
+  explicit Lookups(Node* node) : node_(node) {}
+  void UseKeys(KvService* keys) { keys_ = keys; }
+
+  // Handles a lookup, whose secret must already be hashed. Fails with
+  // permission_denied for an unknown node, or with an error from Node::Read. If
+  // the keys cannot be read, they are omitted. If nothing else has changed
+  // either, the call fails with timeout so that the agent tries another server.
+  void Serve(jobs::AgentCall call, Reply<jobs::Work> reply);
+
+ private:
+  struct Question;
+
+  jobs::InputNames NamesOn(const jobs::Host& host);
+  void Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply);
+  void ReadKeys(std::unique_ptr<Question> question);
+  void TakeKeys(std::unique_ptr<Question> question,
+                const etcdserverpb::TxnResponse& response);
+
+  Node* const node_;
+  KvService* keys_ = nullptr;
+  // Caches the inputs of recently requested groups. The key has both the
+  // version's index and its submit time, because an index alone can be reused
+  // after a backup is restored.
+  std::map<std::tuple<uint64_t, int64_t, std::string>, jobs::InputNames> names_;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_JOBS_SERVICE_LOOKUPS_H_

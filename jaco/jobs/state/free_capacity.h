@@ -1,0 +1,79 @@
+// Decides whether an allocation fits on a node. The scheduler and the state
+// machine share this code, so that the state machine cannot keep rejecting the
+// scheduler's plans.
+
+#ifndef JACO_JOBS_STATE_FREE_CAPACITY_H_
+#define JACO_JOBS_STATE_FREE_CAPACITY_H_
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "jaco/jobs/state/job_tables.h"
+
+namespace jaco::jobs {
+
+bool IsInDatacenters(const Job& job, const Host& host);
+
+inline constexpr char kMissingDrivers[] = "missing drivers";
+inline constexpr char kIsolationMissing[] =
+    "missing drivers: ISOLATION_UNAVAILABLE";
+inline constexpr char kAgentTooOld[] = "a newer agent: upgrade this one";
+
+// Returns the text of the first job, group or task constraint that the node
+// does not meet, or else one of the three reasons above. Returns an empty
+// string if the node qualifies.
+std::string FirstUnmet(const Job& job, const Group& group, const Host& host);
+
+// Returns true if an allocation already on the node may stay there under this
+// job. Missing drivers are ignored, because a node disables its drivers to
+// refuse new tasks while keeping its current ones.
+bool MayKeep(const Job& job, const Group& group, const Host& host);
+
+// Returns true if `job` may preempt the live allocation `victim`.
+bool MayPreempt(const JobTables& tables, const Job& job,
+                const Allocation& victim);
+// Returns true if preemption is enabled for this job type.
+bool Preempts(const SchedulerConfig& config, JobType type);
+
+// The kind of allocations that a drain is still waiting for. System jobs are
+// stopped last, unless the drain ignores them.
+enum class DrainRemainder { kOthers, kSystemJobs, kNothing };
+DrainRemainder RemainderOfDrain(const JobTables& tables, const HostIndex& host);
+
+// Resources of a node that are reserved by plans that have not been applied
+// yet.
+struct Reservation {
+  Usage usage;
+  std::set<uint32_t> ports;
+};
+
+// The free capacity of a node for one new allocation. An allocation keeps its
+// resources until it finishes. Its successor may still count on those
+// resources, because the successor is held until then.
+class FreeCapacity {
+ public:
+  // `predecessors` are the earlier allocations with the same name, on any node,
+  // and any others that the new allocation waits for. `host.host` must not be
+  // null, but `promised` may be. Both must outlive this object.
+  FreeCapacity(const HostIndex& host, const Reservation* promised,
+               absl::Span<const Allocation* const> predecessors);
+
+  // Returns the first of "cpu", "memory", "disk" and "allocations" that is
+  // insufficient, or an empty string if `wanted` fits.
+  absl::string_view Lacks(const Resources& wanted) const;
+  bool IsFree(uint32_t port) const;
+
+ private:
+  const HostIndex& host_;
+  const Reservation* const promised_;
+  Usage used_;
+  std::vector<uint32_t> inherited_ports_;
+};
+
+}  // namespace jaco::jobs
+
+#endif  // JACO_JOBS_STATE_FREE_CAPACITY_H_

@@ -1,0 +1,41 @@
+#include "jaco/kv/alarm/alarm_state.h"
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+
+namespace jaco::fsm {
+
+void AlarmState::AddCommands(Commands* commands) {
+  commands->Handle<KeyAlarmSet>(
+      kCommand, [this](const CommandContext& context, const KeyAlarmSet& set) {
+        return Set(context, set);
+      });
+}
+
+absl::StatusOr<std::string> AlarmState::Set(const CommandContext& context,
+                                            const KeyAlarmSet& set) {
+  if (!context.has_cluster) {
+    return MakeError(ErrorCode::kClusterUninitialized,
+                     "cannot change alarms: the cluster is not initialized");
+  }
+  const std::string key = RowTraits<KeyAlarm>::KeyOf(set.alarm());
+  const bool is_raised = alarms_.Find(key) != nullptr;
+  if (is_raised == set.raised()) return std::string();
+  if (set.raised() && alarms().size() >= kAlarmsMax) {
+    return MakeError(ErrorCode::kConflict,
+                     absl::StrCat("there are ", kAlarmsMax, " alarms already"));
+  }
+  if (set.raised()) {
+    alarms_.Put(set.alarm());
+  } else {
+    alarms_.Remove(key);
+  }
+  context.Audit(AUDIT_TYPE_KEY_ALARM_SET, set.raised() ? "raised" : "cleared",
+                key);
+  return std::string();
+}
+
+}  // namespace jaco::fsm

@@ -1,0 +1,39 @@
+// The interface for authorizing requests of the etcd API.
+
+#ifndef JACO_KV_ETCD_ACCESS_H_
+#define JACO_KV_ETCD_ACCESS_H_
+
+#include <cstdint>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "google/protobuf/message.h"
+#include "jaco/kv/etcd/call.h"
+
+namespace jaco::server {
+
+// Must be used on the event loop thread.
+class Access {
+ public:
+  using Done = absl::AnyInvocable<void(absl::Status)>;
+
+  virtual ~Access() = default;
+
+  // Returns true if every client may do everything, as is the case before auth
+  // is enabled.
+  virtual bool IsOpenToAll() const = 0;
+
+  // Authorizes `request`, whose type identifies the method. Calls `done` with
+  // OK or an etcd error, possibly before returning.
+  virtual void Check(const CallMetadata& caller,
+                     const google::protobuf::Message& request, Done done) = 0;
+
+  // Returns the log index as of which `Check` just authorized a request, for
+  // kv::Command::judged_at. Call it in the same event loop iteration as `done`.
+  // Returns 0 if IsOpenToAll().
+  virtual uint64_t judged_at() const = 0;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_ETCD_ACCESS_H_

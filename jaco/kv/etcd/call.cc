@@ -1,0 +1,133 @@
+#include "jaco/kv/etcd/call.h"
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "google/protobuf/message.h"
+#include "jaco/base/check.h"
+#include "jaco/base/time.h"
+#include "jaco/kv/proto/error.h"
+
+namespace jaco::server {
+
+std::vector<std::string> CallMetadataNames() {
+  return {"authorization", "hasleader", "token"};
+}
+
+CallMetadata MetadataFromHeaders(
+    absl::Span<const std::pair<std::string, std::string>> headers) {
+  CallMetadata metadata;
+  for (const auto& [name, value] : headers) {
+    if (name == "hasleader") metadata.has_leader = value == "true";
+    if (name == "token") metadata.token = value;
+    if (name == "authorization" && metadata.token.empty()) {
+      metadata.token = value;
+    }
+  }
+  return metadata;
+}
+
+Call::~Call() { JACO_CHECK(!IsOpen()); }
+
+void Call::Begin(CallMetadata metadata, Responder* responder, OpenCalls* open,
+                 CallCounts* counts) {
+  JACO_CHECK(responder_ == nullptr && responder != nullptr);
+  metadata_ = std::move(metadata);
+  responder_ = responder;
+  open_ = open;
+  place_ = open->calls.insert(open->calls.end(), this);
+  counts_ = counts;
+  ++counts_->started;
+  if (metadata_.timeout.has_value()) {
+    EndAfter(*metadata_.timeout, etcd::Error::kDeadlineExceeded);
+  }
+}
+
+void Call::EndAfter(Duration patience, etcd::Error error) {
+  const Instant now = open_->clock->Now();
+  // Some clients send timeouts so large that the deadline would overflow.
+  if (patience >= Instant::Never() - now) return;
+  if (now + patience >= deadline_) return;
+  deadline_ = now + patience;
+  deadline_error_ = error;
+}
+
+// Each of these methods holds a reference to the call, because the transport
+// may drop its own when the call finishes.
+
+void Call::Receive(google::protobuf::Message&& request) {
+  const std::shared_ptr<Call> self = shared_from_this();
+  if (!IsOpen()) return;
+  if (!refusal_.ok()) return End(refusal_);
+  if (is_held()) return Keep(request);
+  OnMessage(std::move(request));
+}
+
+void Call::Keep(google::protobuf::Message& request) {
+  const size_t bytes = request.SpaceUsedLong();
+  if (open_->held_bytes + bytes > kHeldBytesMax) {
+    return End(etcd::MakeError(etcd::Error::kTooManyRequests));
+  }
+  open_->held_bytes += bytes;
+  held_->bytes += bytes;
+  const auto& kept = held_->messages.emplace_back(request.New());
+  request.GetReflection()->Swap(&request, kept.get());
+}
+
+Call::Held Call::TakeHeld() {
+  Held held = std::exchange(held_, std::nullopt).value_or(Held());
+  open_->held_bytes -= held.bytes;
+  return held;
+}
+
+void Call::Release() {
+  const Held held = TakeHeld();
+  for (const auto& message : held.messages) Receive(std::move(*message));
+  if (held.is_half_closed) HalfClose();
+}
+
+void Call::HalfClose() {
+  const std::shared_ptr<Call> self = shared_from_this();
+  if (is_held()) {
+    held_->is_half_closed = true;
+  } else if (IsOpen()) {
+    OnHalfClose();
+  }
+}
+
+void Call::Resume() {
+  const std::shared_ptr<Call> self = shared_from_this();
+  if (IsOpen()) OnRoom();
+}
+
+void Call::Cancel() {
+  const std::shared_ptr<Call> self = shared_from_this();
+  if (IsOpen()) Close(absl::StatusCode::kCancelled);
+}
+
+void Call::Send(const google::protobuf::Message& message) {
+  if (IsOpen()) responder_->Send(message);
+}
+
+void Call::End(const absl::Status& status) {
+  const std::shared_ptr<Call> self = shared_from_this();
+  if (!IsOpen()) return;
+  Responder* const responder = responder_;
+  Close(status.code());
+  responder->End(status);
+}
+
+void Call::Close(absl::StatusCode code) {
+  ++counts_->handled.at(static_cast<size_t>(code));
+  responder_ = nullptr;
+  open_->calls.erase(place_);
+  if (is_held()) TakeHeld();
+  OnClose();
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,156 @@
+#include "jaco/kv/etcd/etcd_access.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "google/protobuf/message.h"
+#include "jaco/auth/role/role_state.h"
+#include "jaco/kv/etcd/account.h"
+#include "jaco/kv/etcd/required_permissions.h"
+#include "jaco/kv/etcd/server_error.h"
+#include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/rpc.pb.h"
+
+namespace jaco::server {
+
+using etcd::Error;
+using etcd::MakeError;
+using fsm::RoleState;
+
+// A request that is being authorized.
+struct EtcdAccess::Question {
+  CallMetadata caller;
+  RequiredPermissions needs;
+  Done done;
+  std::string user;
+};
+
+bool EtcdAccess::IsOpenToAll() const {
+  return !always_ && !accounts_->state().Get<RoleState>().enabled();
+}
+
+uint64_t EtcdAccess::judged_at() const {
+  return IsOpenToAll() ? 0 : accounts_->state().applied().value();
+}
+
+absl::StatusOr<std::string> EtcdAccess::Identify(
+    const CallMetadata& caller) const {
+  if (!caller.token.empty()) {
+    std::string name =
+        CheckAuthToken(accounts_->state(), caller.token, clock_->WallNow());
+    if (name.empty()) return MakeError(Error::kInvalidAuthToken);
+    return name;
+  }
+  if (caller.certificate_name.empty()) return MakeError(Error::kUserNameEmpty);
+  return caller.certificate_name;
+}
+
+void EtcdAccess::Check(const CallMetadata& caller,
+                       const google::protobuf::Message& request, Done done) {
+  const auto question = std::make_shared<Question>();
+  question->caller = caller;
+  question->needs = PermissionsFor(request);
+  question->done = std::move(done);
+  if (question->needs.who == RequiredPermissions::Who::kAnybody) {
+    return question->done(absl::OkStatus());
+  }
+  if (question->needs.may_be_stale) return Authorize(question);
+  // Read linearizably, so that a permission revoked through any server is also
+  // revoked here.
+  accounts_->Read([this, question](const absl::Status& read) {
+    if (!read.ok()) return question->done(EtcdErrorOf(read));
+    Authorize(question);
+  });
+}
+
+Account EtcdAccess::AccountOf(const Question& question) const {
+  if (!question.caller.roles)
+    return FindAccount(accounts_->state(), question.user);
+  return {.user = &fsm::User::default_instance(),
+          .roles = *question.caller.roles};
+}
+
+void EtcdAccess::Authorize(const std::shared_ptr<Question>& question) {
+  if (!question->caller.roles) {
+    absl::StatusOr<std::string> user = Identify(question->caller);
+    if (!user.ok()) return question->done(user.status());
+    question->user = *std::move(user);
+  }
+  const Account account = AccountOf(*question);
+  const absl::Status rights = CheckPermissions(account, question->needs);
+  if (!rights.ok() || HasRole(account, RoleState::kRootRole)) {
+    return question->done(rights);
+  }
+  if (!question->needs.reads_all_leases) return AuthorizeLeases(question, 0);
+  keys_->Leases(
+      [this, question](
+          const absl::StatusOr<etcdserverpb::LeaseLeasesResponse>& leases) {
+        if (!leases.ok()) return question->done(leases.status());
+        for (const etcdserverpb::LeaseStatus& lease : leases->leases()) {
+          question->needs.read_leases.push_back(lease.id());
+        }
+        AuthorizeLeases(question, 0);
+      });
+}
+
+absl::Status EtcdAccess::CheckPermissions(
+    const Account& account, const RequiredPermissions& needs) const {
+  const absl::Status denied = MakeError(Error::kPermissionDenied);
+  if (account.user == nullptr) return denied;
+  if (HasRole(account, RoleState::kRootRole)) return absl::OkStatus();
+  if (needs.who == RequiredPermissions::Who::kRoot) {
+    const bool is_own =
+        (!needs.or_user.empty() && needs.or_user == account.user->name()) ||
+        (!needs.or_holder.empty() && HasRole(account, needs.or_holder));
+    return is_own ? absl::OkStatus() : denied;
+  }
+  const auto may = [&](KeyUse use) {
+    return [this, &account, use](const kv::KeyRange& range) {
+      return MayUse(accounts_->state(), account, use, range);
+    };
+  };
+  const bool may_all =
+      std::all_of(needs.reads.begin(), needs.reads.end(), may(KeyUse::kRead)) &&
+      std::all_of(needs.writes.begin(), needs.writes.end(),
+                  may(KeyUse::kWrite));
+  return may_all ? absl::OkStatus() : denied;
+}
+
+void EtcdAccess::AuthorizeLeases(const std::shared_ptr<Question>& question,
+                                 size_t next) {
+  const RequiredPermissions& needs = question->needs;
+  const size_t reads = needs.read_leases.size();
+  if (next == reads + needs.written_leases.size()) {
+    // Check the other permissions again; they may have changed meanwhile.
+    return question->done(CheckPermissions(AccountOf(*question), needs));
+  }
+  const KeyUse use = next < reads ? KeyUse::kRead : KeyUse::kWrite;
+  etcdserverpb::LeaseTimeToLiveRequest request;
+  request.set_id(next < reads ? needs.read_leases[next]
+                              : needs.written_leases[next - reads]);
+  request.set_keys(true);
+  keys_->TimeToLive(
+      std::move(request),
+      [this, question, next, use](
+          const absl::StatusOr<etcdserverpb::LeaseTimeToLiveResponse>& lease) {
+        if (!lease.ok()) return question->done(lease.status());
+        const Account account = AccountOf(*question);
+        const bool may_all =
+            std::all_of(lease->keys().begin(), lease->keys().end(),
+                        [&](const std::string& key) {
+                          return MayUse(accounts_->state(), account, use,
+                                        kv::RangeOf(key, ""));
+                        });
+        if (!may_all) {
+          return question->done(MakeError(Error::kPermissionDenied));
+        }
+        AuthorizeLeases(question, next + 1);
+      });
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,60 @@
+// Authorizes requests against the users and roles in the replicated state.
+
+#ifndef JACO_KV_ETCD_ETCD_ACCESS_H_
+#define JACO_KV_ETCD_ETCD_ACCESS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "google/protobuf/message.h"
+#include "jaco/auth/role/accounts.h"
+#include "jaco/env/clock.h"
+#include "jaco/kv/etcd/access.h"
+#include "jaco/kv/etcd/account.h"
+#include "jaco/kv/etcd/required_permissions.h"
+#include "jaco/kv/service/kv_service.h"
+
+namespace jaco::server {
+
+class EtcdAccess final : public Access {
+ public:
+  // The arguments must outlive this object and the calls that it authorizes. If
+  // `always` is set, requests are checked even while auth is disabled.
+  EtcdAccess(AccountStore* accounts, KvService* keys, const env::Clock* clock,
+             bool always = false)
+      : accounts_(accounts), keys_(keys), clock_(clock), always_(always) {}
+
+  // A server that has not yet applied the enabling of auth still allows all
+  // requests.
+  bool IsOpenToAll() const override;
+  void Check(const CallMetadata& caller,
+             const google::protobuf::Message& request, Done done) override;
+  uint64_t judged_at() const override;
+
+  // Returns the caller's user name. Fails with kInvalidAuthToken for a bad
+  // token and with kUserNameEmpty for an unauthenticated client.
+  absl::StatusOr<std::string> Identify(const CallMetadata& caller) const;
+
+ private:
+  struct Question;
+
+  Account AccountOf(const Question& question) const;
+  void Authorize(const std::shared_ptr<Question>& question);
+  absl::Status CheckPermissions(const Account& account,
+                                const RequiredPermissions& needs) const;
+  // Looks up and checks the keys attached to each lease, one lease at a time.
+  void AuthorizeLeases(const std::shared_ptr<Question>& question, size_t next);
+
+  AccountStore* const accounts_;
+  KvService* const keys_;
+  const env::Clock* const clock_;
+  const bool always_;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_ETCD_ETCD_ACCESS_H_

@@ -1,0 +1,116 @@
+#include "jaco/kv/etcd/etcd_metrics.h"
+
+#include <array>
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "jaco/base/metrics.h"
+#include "jaco/kv/proto/methods.h"
+
+namespace jaco::server {
+namespace {
+
+// The status code names as grpc-go prints them.
+constexpr std::array<absl::string_view, 17> kCodeNames = {"OK",
+                                                          "Canceled",
+                                                          "Unknown",
+                                                          "InvalidArgument",
+                                                          "DeadlineExceeded",
+                                                          "NotFound",
+                                                          "AlreadyExists",
+                                                          "PermissionDenied",
+                                                          "ResourceExhausted",
+                                                          "FailedPrecondition",
+                                                          "Aborted",
+                                                          "OutOfRange",
+                                                          "Unimplemented",
+                                                          "Internal",
+                                                          "Unavailable",
+                                                          "DataLoss",
+                                                          "Unauthenticated"};
+
+using Labels = std::vector<std::pair<std::string, std::string>>;
+
+void AddEtcdMetric(absl::string_view name, absl::string_view help,
+                   Metric::Kind kind, double value, Metrics* metrics,
+                   Labels labels = {}) {
+  metrics->push_back({.name = std::string(name),
+                      .help = std::string(help),
+                      .kind = kind,
+                      .value = value,
+                      .labels = std::move(labels)});
+}
+
+Labels LabelsOf(const etcd::Method& method) {
+  const auto* descriptor = method.descriptor;
+  const absl::string_view type = descriptor->client_streaming() ? "bidi_stream"
+                                 : descriptor->server_streaming()
+                                     ? "server_stream"
+                                     : "unary";
+  return {{"grpc_method", descriptor->name()},
+          {"grpc_service", descriptor->service()->full_name()},
+          {"grpc_type", std::string(type)}};
+}
+
+void AddCalls(const CallCountsList& counts, Metrics* metrics) {
+  for (const etcd::Method& method : etcd::Methods()) {
+    AddEtcdMetric("grpc_server_started_total", "Number of gRPC calls started.",
+                  Metric::Kind::kCounter,
+                  static_cast<double>(counts[method.number].started), metrics,
+                  LabelsOf(method));
+  }
+  for (const etcd::Method& method : etcd::Methods()) {
+    const auto& handled = counts[method.number].handled;
+    for (size_t code = 0; code < handled.size(); ++code) {
+      if (handled[code] == 0) continue;
+      Labels labels = LabelsOf(method);
+      labels.emplace(labels.begin(), "grpc_code", kCodeNames[code]);
+      AddEtcdMetric("grpc_server_handled_total",
+                    "Number of gRPC calls completed.", Metric::Kind::kCounter,
+                    static_cast<double>(handled[code]), metrics,
+                    std::move(labels));
+    }
+  }
+}
+
+}  // namespace
+
+void CollectEtcdMetrics(const EtcdContext& parts, const CallCountsList& counts,
+                        Metrics* metrics) {
+  const auto gauge = [metrics](absl::string_view name, absl::string_view help,
+                               double value) {
+    AddEtcdMetric(name, help, Metric::Kind::kGauge, value, metrics);
+  };
+  const EtcdCluster& cluster = *parts.cluster;
+  const RaftStatus raft = cluster.raft();
+  gauge("etcd_server_has_leader",
+        "1 if this server knows of a leader, otherwise 0.",
+        cluster.leader() != 0 ? 1 : 0);
+  gauge("etcd_server_is_leader", "1 if this server is the leader, otherwise 0.",
+        cluster.leader() != 0 && cluster.leader() == cluster.self() ? 1 : 0);
+  // The term approximates the number of leader changes, because few terms have
+  // no leader.
+  AddEtcdMetric("etcd_server_leader_changes_seen_total",
+                "Number of leader changes seen.", Metric::Kind::kCounter,
+                static_cast<double>(raft.term), metrics);
+  gauge("etcd_server_proposals_committed_total",
+        "Index of the last committed log entry.",
+        static_cast<double>(raft.commit_index));
+  gauge("etcd_server_proposals_applied_total",
+        "Index of the last applied log entry.",
+        static_cast<double>(raft.applied_index));
+  gauge("etcd_server_quota_backend_bytes",
+        "Size quota of the key store in bytes.",
+        static_cast<double>(parts.storage->quota_bytes()));
+  gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the key store in bytes.",
+        static_cast<double>(parts.storage->size_bytes()));
+  gauge("etcd_mvcc_db_total_size_in_use_in_bytes",
+        "Bytes of the key store that are in use.",
+        static_cast<double>(parts.storage->used_bytes()));
+  AddCalls(counts, metrics);
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,68 @@
+// Serves the calls of etcd clients, independently of the transport.
+//
+//   EtcdService service(parts);
+//   std::shared_ptr<Call> call = service.Begin(method, metadata, &responder);
+//   call->Receive(std::move(request));
+//   call->HalfClose();
+
+#ifndef JACO_KV_ETCD_ETCD_SERVICE_H_
+#define JACO_KV_ETCD_ETCD_SERVICE_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "jaco/base/metrics.h"
+#include "jaco/base/time.h"
+#include "jaco/env/event_loop.h"
+#include "jaco/kv/etcd/call.h"
+#include "jaco/kv/etcd/etcd_metrics.h"
+#include "jaco/kv/etcd/method_table.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/methods.h"
+
+namespace jaco::server {
+
+// Must be used on the event loop thread.
+class EtcdService final : public CallSource {
+ public:
+  explicit EtcdService(const EtcdContext& parts);
+  ~EtcdService() override;
+  EtcdService(const EtcdService&) = delete;
+  EtcdService& operator=(const EtcdService&) = delete;
+
+  std::shared_ptr<Call> Begin(const etcd::Method& method, CallMetadata metadata,
+                              Responder* responder) override;
+
+  // Appends the metrics for GET /metrics.
+  void Collect(Metrics* metrics) const {
+    CollectEtcdMetrics(parts_, counts_, metrics);
+  }
+
+ private:
+  // How often open calls are checked, and after how many election timeouts
+  // without a leader the calls that require one fail.
+  static constexpr Duration kReviewInterval = Milliseconds(100);
+  static constexpr int kLeaderlessMax = 3;
+
+  void Admit(const etcd::Method& method, Call& call) const;
+  void Review();
+  // Returns true if this server has left the cluster in which the open calls
+  // began.
+  bool HasLeft();
+  // Returns the error that `call` must fail with now, or nullopt if it may
+  // continue.
+  std::optional<etcd::Error> EndOf(const Call& call, Instant now) const;
+
+  const EtcdContext parts_;
+  MethodTable methods_;
+  CallCountsList counts_;
+  OpenCalls open_;
+  env::TimerId timer_ = 0;  // set while calls are open
+  std::optional<Instant> leaderless_since_;
+  uint64_t self_ = 0;  // this server's member id at the last `Review`
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_ETCD_ETCD_SERVICE_H_

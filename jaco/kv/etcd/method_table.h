@@ -1,0 +1,195 @@
+// The table that maps the methods of the etcd API to their implementations.
+
+#ifndef JACO_KV_ETCD_METHOD_TABLE_H_
+#define JACO_KV_ETCD_METHOD_TABLE_H_
+
+#include <functional>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "google/protobuf/message.h"
+#include "jaco/base/time.h"
+#include "jaco/env/clock.h"
+#include "jaco/env/entropy.h"
+#include "jaco/env/event_loop.h"
+#include "jaco/kv/etcd/access.h"
+#include "jaco/kv/etcd/call.h"
+#include "jaco/kv/etcd/cluster.h"
+#include "jaco/kv/etcd/key_storage.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/methods.h"
+#include "jaco/kv/service/kv_service.h"
+#include "jaco/server/api.h"
+
+namespace jaco::server {
+
+class AccountStore;
+class PasswordHasher;
+
+// The server components that the methods use. None is owned, and each must
+// outlive all calls.
+struct EtcdContext {
+  env::EventLoop* loop = nullptr;
+  const env::Clock* clock = nullptr;
+  env::Entropy* entropy = nullptr;
+  KvService* keys = nullptr;
+  EtcdCluster* cluster = nullptr;
+  KeyStorage* storage = nullptr;
+  Access* access = nullptr;
+  AccountStore* accounts = nullptr;
+  PasswordHasher* passwords = nullptr;
+};
+
+// A call times out after this duration plus two election timeouts. Whether it
+// took effect is then unknown.
+inline constexpr Duration kRequestTimeout = Seconds(5);
+
+class MethodTable {
+ public:
+  using MakeCall = std::function<std::shared_ptr<Call>()>;
+
+  explicit MethodTable(const EtcdContext& parts)
+      : parts_(parts), calls_(etcd::Methods().size()) {}
+
+  const EtcdContext& parts() const { return parts_; }
+
+  // Registers `make` for the method at `path`, such as
+  // "/etcdserverpb.Watch/Watch".
+  void Add(absl::string_view path, MakeCall make);
+
+  // A method with one request and one response. `check` validates the request
+  // and runs before authorization.
+  template <typename Request, typename Response>
+  struct Unary {
+    std::function<absl::Status(const Request&)> check = nullptr;
+    std::function<void(Request, Reply<Response>)> serve = nullptr;
+    // Replaces `serve` for methods that need to know the caller.
+    std::function<void(const CallMetadata&, Request, Reply<Response>)>
+        serve_caller = nullptr;
+    // If set, the kRequestTimeout timeout does not apply.
+    bool is_long = false;
+  };
+  template <typename Request, typename Response>
+  void Add(absl::string_view path, Unary<Request, Response> method);
+
+  // Returns a new call for `method`, or null if the method is not implemented.
+  std::shared_ptr<Call> MakeCallOf(const etcd::Method& method) const {
+    const MakeCall& make = calls_[method.number];
+    return make == nullptr ? nullptr : make();
+  }
+
+ private:
+  const EtcdContext parts_;
+  std::vector<MakeCall> calls_;  // indexed by method number
+};
+
+// A call that takes exactly one request.
+template <typename Request>
+class RequestCall : public Call {
+ public:
+  explicit RequestCall(const EtcdContext& parts) : parts_(parts) {}
+
+ protected:
+  virtual absl::Status CheckForm(const Request& /*request*/) {
+    return absl::OkStatus();
+  }
+  virtual void Serve(Request request) = 0;
+
+  const EtcdContext& parts() const { return parts_; }
+  std::shared_ptr<RequestCall> self() {
+    return std::static_pointer_cast<RequestCall>(shared_from_this());
+  }
+
+  // Authorizes and serves the request again if `status` says that permissions
+  // changed between its authorization and its execution. Returns false for any
+  // other status, or after too many attempts.
+  bool Reauthorize(const absl::Status& status) {
+    constexpr int kJudgementsMax = 8;
+    if (etcd::ErrorOf(status) != etcd::Error::kAuthRevisionOld ||
+        kept_ == nullptr || judgements_ >= kJudgementsMax || !IsOpen()) {
+      return false;
+    }
+    Authorize();
+    return true;
+  }
+
+ private:
+  void OnMessage(google::protobuf::Message&& message) final {
+    if (has_request_) return;
+    has_request_ = true;
+    auto& request = static_cast<Request&>(message);
+    if (absl::Status form = CheckForm(request); !form.ok()) return End(form);
+    if (parts_.access->IsOpenToAll()) return Serve(std::move(request));
+    kept_ = std::make_shared<const Request>(std::move(request));
+    Authorize();
+  }
+
+  void Authorize() {
+    ++judgements_;
+    parts_.access->Check(metadata(), *kept_,
+                         [self = self()](const absl::Status& may) {
+                           if (!may.ok()) return self->End(may);
+                           if (self->IsOpen()) self->Serve(*self->kept_);
+                         });
+  }
+
+  const EtcdContext parts_;
+  bool has_request_ = false;
+  std::shared_ptr<const Request> kept_;  // null if auth is disabled
+  int judgements_ = 0;
+};
+
+// ---- Implementation.
+
+template <typename Request, typename Response>
+class UnaryCall final : public RequestCall<Request> {
+ public:
+  using Method = MethodTable::Unary<Request, Response>;
+
+  UnaryCall(const EtcdContext& parts, std::shared_ptr<const Method> method)
+      : RequestCall<Request>(parts), method_(std::move(method)) {}
+
+ private:
+  absl::Status CheckForm(const Request& request) override {
+    return method_->check == nullptr ? absl::OkStatus()
+                                     : method_->check(request);
+  }
+  void Serve(Request request) override {
+    if (!method_->is_long) {
+      this->EndAfter(
+          kRequestTimeout + this->parts().cluster->election_timeout() * 2,
+          etcd::Error::kTimeout);
+    }
+    Reply<Response> reply =
+        [self = std::static_pointer_cast<UnaryCall>(this->shared_from_this())](
+            const absl::StatusOr<Response>& response) {
+          if (self->Reauthorize(response.status())) return;
+          if (response.ok()) self->Send(*response);
+          self->End(response.status());
+        };
+    if (method_->serve != nullptr) {
+      return method_->serve(std::move(request), std::move(reply));
+    }
+    method_->serve_caller(this->metadata(), std::move(request),
+                          std::move(reply));
+  }
+
+  const std::shared_ptr<const Method> method_;
+};
+
+template <typename Request, typename Response>
+void MethodTable::Add(absl::string_view path, Unary<Request, Response> method) {
+  using Method = Unary<Request, Response>;
+  Add(path, [parts = parts_,
+             method = std::make_shared<const Method>(std::move(method))] {
+    return std::make_shared<UnaryCall<Request, Response>>(parts, method);
+  });
+}
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_ETCD_METHOD_TABLE_H_

@@ -1,0 +1,301 @@
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/auth/role/accounts.h"
+#include "jaco/auth/role/role_state.h"
+#include "jaco/auth/user/password_hasher.h"
+#include "jaco/auth/user/user_state.h"
+#include "jaco/base/error.h"
+#include "jaco/fsm/cluster_state.h"
+#include "jaco/fsm/validate.h"
+#include "jaco/kv/etcd/account.h"
+#include "jaco/kv/etcd/account_change.h"
+#include "jaco/kv/etcd/method_table.h"
+#include "jaco/kv/etcd/methods/methods.h"
+#include "jaco/kv/etcd/server_error.h"
+#include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/proto/auth.pb.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/server/api.h"
+#include "jaco/server/crypto/token.h"
+
+namespace jaco::server {
+namespace {
+
+namespace pb = etcdserverpb;
+
+using etcd::Error;
+using etcd::MakeError;
+using fsm::ClusterState;
+using fsm::KeyAccessChange;
+using fsm::RoleState;
+
+template <typename Response>
+Response Headed(const EtcdContext& parts) {
+  Response response;
+  *response.mutable_header() = parts.keys->header();
+  return response;
+}
+
+// ---- Changes.
+
+// Returns the change that a request asks for, or the reason why it is refused.
+using Plan =
+    std::function<absl::StatusOr<KeyAccessChange>(const ClusterState&)>;
+
+template <typename Response>
+void Change(const EtcdContext& parts, const CallMetadata& caller, Plan plan,
+            Reply<Response> reply) {
+  auto run = [parts, caller, plan = std::move(plan),
+              reply = std::move(reply)](const absl::Status& read) mutable {
+    if (!read.ok()) return reply(EtcdErrorOf(read));
+    const ClusterState& state = parts.accounts->state();
+    absl::StatusOr<KeyAccessChange> change = plan(state);
+    if (!change.ok()) return reply(change.status());
+    parts.accounts->Change(
+        IdentityOf(state, caller, parts.clock->WallNow()), *std::move(change),
+        [parts, reply = std::move(reply)](const absl::Status& done) mutable {
+          if (!done.ok()) return reply(ChangeErrorOf(done));
+          reply(Headed<Response>(parts));
+        });
+  };
+  parts.accounts->Read(std::move(run));
+}
+
+// Registers a method that applies the change which `plan` derives from the
+// request.
+template <typename Request, typename Response>
+void AddChange(absl::string_view path,
+               absl::StatusOr<KeyAccessChange> (*plan)(const ClusterState&,
+                                                       const Request&),
+               MethodTable* table) {
+  table->Add<Request, Response>(
+      path, {.serve_caller = [parts = table->parts(), plan](
+                                 const CallMetadata& caller, Request request,
+                                 Reply<Response> reply) {
+        Change<Response>(
+            parts, caller,
+            [plan, request = std::move(request)](const ClusterState& state) {
+              return plan(state, request);
+            },
+            std::move(reply));
+      }});
+}
+
+// Registers a method that sets a password. Hashing is slow, so it runs
+// asynchronously.
+template <typename Request, typename Response>
+void AddPassword(absl::string_view path,
+                 absl::StatusOr<KeyAccessChange> (*plan)(const ClusterState&,
+                                                         fsm::User),
+                 MethodTable* table) {
+  const auto serve = [parts = table->parts(), plan](const CallMetadata& caller,
+                                                    Request request,
+                                                    Reply<Response> reply) {
+    // A user without a password gets a random one that is never revealed.
+    std::string password = request.password().empty()
+                               ? NewToken(*parts.entropy)
+                               : std::move(*request.mutable_password());
+    parts.passwords->MakeUser(
+        request.name(), std::move(password), *parts.entropy,
+        [parts, caller, plan,
+         reply = std::move(reply)](absl::StatusOr<fsm::User> user) mutable {
+          if (!user.ok()) return reply(EtcdErrorOf(user.status()));
+          Change<Response>(
+              parts, caller,
+              [plan, user = *std::move(user)](const ClusterState& state) {
+                return plan(state, user);
+              },
+              std::move(reply));
+        });
+  };
+  table->Add<Request, Response>(
+      path, {.check =
+                 [](const Request& request) {
+                   return request.name().empty()
+                              ? MakeError(Error::kUserNameEmpty)
+                              : absl::OkStatus();
+                 },
+             .serve_caller = serve});
+}
+
+void AddChanges(MethodTable* table) {
+  AddChange<pb::AuthEnableRequest, pb::AuthEnableResponse>(
+      "/etcdserverpb.Auth/AuthEnable", PlanEnable, table);
+  AddChange<pb::AuthDisableRequest, pb::AuthDisableResponse>(
+      "/etcdserverpb.Auth/AuthDisable", PlanDisable, table);
+  AddPassword<pb::AuthUserAddRequest, pb::AuthUserAddResponse>(
+      "/etcdserverpb.Auth/UserAdd", PlanUserAdd, table);
+  AddPassword<pb::AuthUserChangePasswordRequest,
+              pb::AuthUserChangePasswordResponse>(
+      "/etcdserverpb.Auth/UserChangePassword", PlanPassword, table);
+  AddChange<pb::AuthUserDeleteRequest, pb::AuthUserDeleteResponse>(
+      "/etcdserverpb.Auth/UserDelete", PlanUserDelete, table);
+  AddChange<pb::AuthUserGrantRoleRequest, pb::AuthUserGrantRoleResponse>(
+      "/etcdserverpb.Auth/UserGrantRole", PlanUserGrantRole, table);
+  AddChange<pb::AuthUserRevokeRoleRequest, pb::AuthUserRevokeRoleResponse>(
+      "/etcdserverpb.Auth/UserRevokeRole", PlanUserRevokeRole, table);
+  AddChange<pb::AuthRoleAddRequest, pb::AuthRoleAddResponse>(
+      "/etcdserverpb.Auth/RoleAdd", PlanRoleAdd, table);
+  AddChange<pb::AuthRoleDeleteRequest, pb::AuthRoleDeleteResponse>(
+      "/etcdserverpb.Auth/RoleDelete", PlanRoleDelete, table);
+  AddChange<pb::AuthRoleGrantPermissionRequest,
+            pb::AuthRoleGrantPermissionResponse>(
+      "/etcdserverpb.Auth/RoleGrantPermission", PlanGrantPermission, table);
+  AddChange<pb::AuthRoleRevokePermissionRequest,
+            pb::AuthRoleRevokePermissionResponse>(
+      "/etcdserverpb.Auth/RoleRevokePermission", PlanRevokePermission, table);
+}
+
+// ---- Reads.
+
+// Registers a method whose response `fill` reads from the state.
+template <typename Request, typename Response>
+void AddQuestion(absl::string_view path,
+                 absl::Status (*fill)(const ClusterState&, const Request&,
+                                      Response*),
+                 MethodTable* table) {
+  table->Add<Request, Response>(
+      path, {.serve = [parts = table->parts(), fill](Request request,
+                                                     Reply<Response> reply) {
+        parts.accounts->Read(
+            [parts, fill, request = std::move(request),
+             reply = std::move(reply)](const absl::Status& read) mutable {
+              if (!read.ok()) return reply(EtcdErrorOf(read));
+              auto response = Headed<Response>(parts);
+              const absl::Status status =
+                  fill(parts.accounts->state(), request, &response);
+              if (!status.ok()) return reply(status);
+              reply(std::move(response));
+            });
+      }});
+}
+
+absl::Status FillStatus(const ClusterState& state, const pb::AuthStatusRequest&,
+                        pb::AuthStatusResponse* response) {
+  const auto& roles = state.Get<RoleState>();
+  response->set_enabled(roles.enabled());
+  response->set_authrevision(roles.revision() + 1);
+  return absl::OkStatus();
+}
+
+absl::Status FillUser(const ClusterState& state,
+                      const pb::AuthUserGetRequest& request,
+                      pb::AuthUserGetResponse* response) {
+  const Account account = FindAccount(state, request.name());
+  if (account.user == nullptr) return MakeError(Error::kUserNotFound);
+  for (const std::string& role : account.roles) response->add_roles(role);
+  return absl::OkStatus();
+}
+
+absl::Status FillUsers(const ClusterState& state,
+                       const pb::AuthUserListRequest&,
+                       pb::AuthUserListResponse* response) {
+  std::set<std::string> names;
+  for (const auto& [name, user] : state.Get<fsm::UserState>().users()) {
+    names.insert(name);
+  }
+  for (const auto& [name, user] : state.Get<RoleState>().users()) {
+    names.insert(name);
+  }
+  for (const std::string& name : names) response->add_users(name);
+  return absl::OkStatus();
+}
+
+absl::Status FillRole(const ClusterState& state,
+                      const pb::AuthRoleGetRequest& request,
+                      pb::AuthRoleGetResponse* response) {
+  const auto& roles = state.Get<RoleState>().roles();
+  const auto role = roles.find(request.role());
+  if (role == roles.end()) return MakeError(Error::kRoleNotFound);
+  for (const fsm::KeyPermission& granted : role->second.permissions()) {
+    authpb::Permission& permission = *response->add_perm();
+    permission.set_permtype(
+        static_cast<authpb::Permission::Type>(granted.access()));
+    permission.set_key(granted.key());
+    permission.set_range_end(granted.range_end());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status FillRoles(const ClusterState& state,
+                       const pb::AuthRoleListRequest&,
+                       pb::AuthRoleListResponse* response) {
+  for (const auto& [name, role] : state.Get<RoleState>().roles()) {
+    response->add_roles(name);
+  }
+  return absl::OkStatus();
+}
+
+void AddAuthQueries(MethodTable* table) {
+  AddQuestion("/etcdserverpb.Auth/AuthStatus", FillStatus, table);
+  AddQuestion("/etcdserverpb.Auth/UserGet", FillUser, table);
+  AddQuestion("/etcdserverpb.Auth/UserList", FillUsers, table);
+  AddQuestion("/etcdserverpb.Auth/RoleGet", FillRole, table);
+  AddQuestion("/etcdserverpb.Auth/RoleList", FillRoles, table);
+}
+
+// ---- Passwords.
+
+void CheckPassword(const EtcdContext& parts, pb::AuthenticateRequest request,
+                   Reply<pb::AuthenticateResponse> reply) {
+  const Account account = FindAccount(parts.accounts->state(), request.name());
+  // Hash the password even for an unknown user, so that the response time does
+  // not reveal which users exist.
+  const std::string salt = account.user == nullptr
+                               ? std::string(fsm::kPasswordSaltBytes, 's')
+                               : account.user->salt();
+  const PasswordCost cost =
+      account.user == nullptr
+          ? parts.passwords->cost()
+          : PasswordCost{account.user->passes(), account.user->memory_kib()};
+  parts.passwords->Derive(
+      std::move(*request.mutable_password()), salt, cost,
+      [parts, name = request.name(), reply = std::move(reply)](
+          const absl::StatusOr<PasswordKeys>& keys) mutable {
+        if (!keys.ok()) return reply(EtcdErrorOf(keys.status()));
+        const Account account = FindAccount(parts.accounts->state(), name);
+        if (account.user == nullptr ||
+            !EqualInConstantTime(keys->stored, account.user->stored_key())) {
+          return reply(MakeError(Error::kAuthenticationFailed));
+        }
+        auto response = Headed<pb::AuthenticateResponse>(parts);
+        response.set_token(
+            MakeAuthToken(*account.user, parts.clock->WallNow()));
+        reply(std::move(response));
+      });
+}
+
+void AddAuthenticate(MethodTable* table) {
+  table->Add<pb::AuthenticateRequest, pb::AuthenticateResponse>(
+      "/etcdserverpb.Auth/Authenticate",
+      {.serve = [parts = table->parts()](
+                    pb::AuthenticateRequest request,
+                    Reply<pb::AuthenticateResponse> reply) {
+        parts.accounts->Read(
+            [parts, request = std::move(request),
+             reply = std::move(reply)](const absl::Status& read) mutable {
+              if (!read.ok()) return reply(EtcdErrorOf(read));
+              if (!parts.accounts->state().Get<RoleState>().enabled()) {
+                return reply(MakeError(Error::kAuthNotEnabled));
+              }
+              CheckPassword(parts, std::move(request), std::move(reply));
+            });
+      }});
+}
+
+}  // namespace
+
+void AddAuthMethods(MethodTable* table) {
+  AddChanges(table);
+  AddAuthQueries(table);
+  AddAuthenticate(table);
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,83 @@
+#include <memory>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "jaco/kv/etcd/method_table.h"
+#include "jaco/kv/etcd/methods/contender.h"
+#include "jaco/kv/etcd/methods/methods.h"
+#include "jaco/kv/etcd/methods/write_reply.h"
+#include "jaco/kv/proto/command.pb.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/lock.pb.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/server/api.h"
+
+namespace jaco::server {
+namespace {
+
+using etcdserverpb::DeleteRangeResponse;
+using v3lockpb::LockRequest;
+using v3lockpb::LockResponse;
+using v3lockpb::UnlockRequest;
+using v3lockpb::UnlockResponse;
+
+class LockCall final : public RequestCall<LockRequest> {
+ public:
+  using RequestCall::RequestCall;
+
+ private:
+  void Serve(LockRequest request) override {
+    contender_ = std::make_shared<Contender>(parts());
+    contender_->Start(
+        request.name(), request.lease(), "",
+        [this, self = self()](absl::StatusOr<Contender::Place> place) {
+          if (!place.ok()) return End(place.status());
+          LockResponse response;
+          *response.mutable_header() = std::move(place->header);
+          response.set_key(std::move(place->key));
+          Send(response);
+          End(absl::OkStatus());
+        });
+  }
+  void OnClose() override {
+    if (contender_ != nullptr) contender_->Stop();
+  }
+
+  std::shared_ptr<Contender> contender_;
+};
+
+}  // namespace
+
+void AddLockMethods(MethodTable* table) {
+  const EtcdContext& parts = table->parts();
+  table->Add("/v3lockpb.Lock/Lock",
+             [parts] { return std::make_shared<LockCall>(parts); });
+  table->Add<UnlockRequest, UnlockResponse>(
+      "/v3lockpb.Lock/Unlock",
+      {.check =
+           [](const UnlockRequest& request) {
+             return request.key().empty() ? WrappedError(etcd::MakeError(
+                                                etcd::Error::kKeyNotProvided))
+                                          : absl::OkStatus();
+           },
+       .serve =
+           [parts](const UnlockRequest& request, Reply<UnlockResponse> reply) {
+             kv::Command command;
+             command.mutable_delete_range()->set_key(request.key());
+             parts.keys->Write(
+                 std::move(command),
+                 WriteReply<DeleteRangeResponse>(
+                     [reply = std::move(reply)](
+                         absl::StatusOr<DeleteRangeResponse> done) mutable {
+                       if (!done.ok())
+                         return reply(WrappedError(done.status()));
+                       UnlockResponse response;
+                       *response.mutable_header() =
+                           std::move(*done->mutable_header());
+                       reply(std::move(response));
+                     }));
+           }});
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,183 @@
+#include "jaco/kv/etcd/pages.h"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/kv/etcd/etcd_version.h"
+#include "jaco/kv/etcd/method_table.h"
+#include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/rpc.pb.h"
+
+namespace jaco::server {
+namespace {
+
+using etcdserverpb::AlarmType;
+
+bool Excludes(const HealthQuestion& question, absl::string_view name) {
+  return std::find(question.exclude.begin(), question.exclude.end(), name) !=
+         question.exclude.end();
+}
+
+// Reads an arbitrary key, which need not exist.
+void TryToRead(const EtcdContext& parts, bool serializable,
+               absl::AnyInvocable<void(absl::Status)> done) {
+  const auto once =
+      std::make_shared<absl::AnyInvocable<void(absl::Status)>>(std::move(done));
+  const auto finish = [once](const absl::Status& status) {
+    auto run = std::exchange(*once, nullptr);
+    if (run != nullptr) run(status);
+  };
+  const env::TimerId timer = parts.loop->After(kHealthTimeout, [finish] {
+    finish(etcd::MakeError(etcd::Error::kTimeout));
+  });
+  const auto answer = [finish, timer,
+                       loop = parts.loop](const absl::Status& status) {
+    loop->Cancel(timer);
+    finish(status);
+  };
+  // A server counts as alive even while it waits for a leader, log entries or a
+  // snapshot.
+  if (serializable) return parts.keys->Probe(answer);
+  etcdserverpb::RangeRequest request;
+  request.set_key("health");
+  parts.keys->Range(
+      std::move(request),
+      [answer](const absl::StatusOr<etcdserverpb::RangeResponse>& read) {
+        answer(read.status());
+      });
+}
+
+EtcdPage Health(absl::string_view reason) {
+  return {
+      .http_status = reason.empty() ? 200 : 503,
+      .body = absl::StrCat(R"({"health":")", reason.empty() ? "true" : "false",
+                           R"(","reason":")", reason, "\"}")};
+}
+
+// ---- Endpoints that consist of checks.
+
+struct HealthCheck {
+  std::string name;
+  std::function<void(absl::AnyInvocable<void(absl::Status)>)> run;
+};
+
+struct Checks {
+  std::vector<HealthCheck> checks;
+  bool verbose = false;
+  PageDone done;
+  std::string lines;
+  bool failed = false;
+};
+
+// Runs the checks in order. A failed check does not stop the others.
+void RunChecks(const std::shared_ptr<Checks>& checks, size_t next) {
+  if (next < checks->checks.size()) {
+    const HealthCheck& check = checks->checks[next];
+    return check.run([checks, next](const absl::Status& status) {
+      const std::string& name = checks->checks[next].name;
+      checks->failed = checks->failed || !status.ok();
+      absl::StrAppend(&checks->lines, status.ok() ? "[+]" : "[-]", name,
+                      status.ok() ? " ok" : " failed: ", status.message(),
+                      "\n");
+      RunChecks(checks, next + 1);
+    });
+  }
+  const bool shows_lines = checks->verbose || checks->failed;
+  checks->done({.http_status = checks->failed ? 503 : 200,
+                .content_type = "text/plain; charset=utf-8",
+                .body = absl::StrCat(shows_lines ? checks->lines : "",
+                                     checks->failed ? "" : "ok")});
+}
+
+void RunChecks(std::vector<HealthCheck> all, const HealthQuestion& question,
+               PageDone done) {
+  std::erase_if(all, [&](const HealthCheck& check) {
+    return Excludes(question, check.name);
+  });
+  const auto checks = std::make_shared<Checks>();
+  checks->checks = std::move(all);
+  checks->verbose = question.verbose;
+  checks->done = std::move(done);
+  RunChecks(checks, 0);
+}
+
+HealthCheck ReadCheck(const EtcdContext& parts, bool serializable) {
+  return {.name = serializable ? "serializable_read" : "linearizable_read",
+          .run = [parts,
+                  serializable](absl::AnyInvocable<void(absl::Status)> done) {
+            TryToRead(parts, serializable, std::move(done));
+          }};
+}
+
+HealthCheck CorruptionCheck(const EtcdContext& parts) {
+  return {.name = "data_corruption",
+          .run = [parts](absl::AnyInvocable<void(absl::Status)> done) {
+            const EtcdCluster::Alarms alarms = parts.cluster->alarms();
+            const bool is_corrupt = std::any_of(
+                alarms.begin(), alarms.end(), [](const auto& alarm) {
+                  return alarm.alarm() == AlarmType::CORRUPT;
+                });
+            done(is_corrupt ? etcd::MakeError(etcd::Error::kCorrupt)
+                            : absl::OkStatus());
+          }};
+}
+
+}  // namespace
+
+EtcdPage VersionPage(const EtcdCluster& cluster) {
+  const absl::string_view decided =
+      cluster.raft().commit_index == 0 ? "not_decided" : kEtcdClusterVersion;
+  return {.body = absl::StrCat(R"({"etcdserver":")", kEtcdVersion,
+                               R"(","etcdcluster":")", decided,
+                               R"(","storage":")", kEtcdClusterVersion, "\"}")};
+}
+
+void HealthPage(const EtcdContext& parts, const HealthQuestion& question,
+                PageDone done) {
+  for (const auto& alarm : parts.cluster->alarms()) {
+    const std::string& name = etcdserverpb::AlarmType_Name(alarm.alarm());
+    if (!Excludes(question, name)) {
+      return done(Health(absl::StrCat("ALARM ", name)));
+    }
+  }
+  if (!question.serializable && parts.cluster->leader() == 0) {
+    return done(Health("RAFT NO LEADER"));
+  }
+  TryToRead(
+      parts, question.serializable,
+      [done = std::move(done)](const absl::Status& read) mutable {
+        done(Health(read.ok() ? ""
+                              : absl::StrCat("RANGE ERROR:", read.message())));
+      });
+}
+
+void LivePage(const EtcdContext& parts, const HealthQuestion& question,
+              PageDone done) {
+  RunChecks({ReadCheck(parts, true)}, question, std::move(done));
+}
+
+void ReadyPage(const EtcdContext& parts, const HealthQuestion& question,
+               PageDone done) {
+  RunChecks(
+      {CorruptionCheck(parts), ReadCheck(parts, true), ReadCheck(parts, false)},
+      question, std::move(done));
+}
+
+void AskHealth(const EtcdContext& parts, absl::string_view path,
+               const HealthQuestion& question, PageDone done) {
+  const auto page = path == "/health"  ? HealthPage
+                    : path == "/livez" ? LivePage
+                                       : ReadyPage;
+  page(parts, question, std::move(done));
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,213 @@
+#include "jaco/kv/etcd/transport/etcd_connection.h"
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509.h>
+
+#include <boost/asio/buffer.hpp>
+#include <boost/asio/socket_base.hpp>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/string_view.h"
+#include "jaco/net/grpc/wire_protocol.h"
+#include "jaco/net/pki/openssl_handles.h"
+
+namespace jaco::net {
+namespace {
+
+namespace asio = boost::asio;
+
+// How long a client may keep reading after the last response.
+constexpr Duration kLingerTimeout = Seconds(2);
+// A client is considered gone if it has not read, or has sent nothing at all,
+// for this long.
+constexpr Duration kStuckAfter = Seconds(60);
+// Limit on the bytes received between two writes; see GrpcSession::Feed.
+constexpr size_t kFedBytesMax = 48 << 10;
+// Limit for one write, so that newer responses can overtake the rest of a large
+// one.
+constexpr size_t kWriteBytes = 64 << 10;
+// Larger buffers are freed after use.
+constexpr size_t kKeptBytes = 16 << 10;
+
+// Returns the common name of the client's verified certificate, or an empty
+// string.
+std::string CommonNameOf(SSL* connection) {
+  constexpr int kNameBytesMax = 256;
+  if (connection == nullptr) return "";
+  const CertificatePtr certificate(SSL_get1_peer_certificate(connection));
+  if (certificate == nullptr) return "";
+  std::string name(kNameBytesMax, '\0');
+  const int size =
+      X509_NAME_get_text_by_NID(X509_get_subject_name(certificate.get()),
+                                NID_commonName, name.data(), kNameBytesMax);
+  name.resize(size < 0 ? 0 : static_cast<size_t>(size));
+  return name;
+}
+
+}  // namespace
+
+EtcdConnection::EtcdConnection(HttpSocket socket, SslPtr ssl,
+                               EtcdConnectionOwner* owner)
+    : owner_(owner),
+      stream_(std::move(socket), std::move(ssl)),
+      deadline_(owner->Now() + kStuckAfter) {}
+
+// ---- Input.
+
+void EtcdConnection::Read() {
+  is_reading_ = true;
+  stream_.async_read_some(
+      asio::buffer(in_),
+      [self = shared_from_this()](error_code error, size_t size) {
+        self->is_reading_ = false;
+        if (self->owner_ == nullptr) return;
+        if (error) return self->End();
+        self->OnRead(absl::string_view(self->in_.data(), size));
+      });
+}
+
+void EtcdConnection::OnRead(absl::string_view bytes) {
+  if (is_ending_) return Discard();
+  if (wire_ == nullptr && !FindProtocol(&bytes)) return;
+  fed_ += bytes.size();
+  const absl::Status status = wire_->Feed(bytes);
+  begin_.clear();
+  if (!status.ok()) return End();
+  if (wire_->wants_to_send() || wire_->done()) MarkDirty();
+  // Otherwise `Flush` resumes reading.
+  if (fed_ < kFedBytesMax && wire_->WantsBytes()) return Read();
+  MarkDirty();
+}
+
+// Detects the protocol and prepends the earlier bytes to `bytes`. Returns false
+// if more input is needed or the connection has ended.
+bool EtcdConnection::FindProtocol(absl::string_view* bytes) {
+  begin_.append(bytes->data(), bytes->size());
+  const std::optional<WireProtocol> protocol = DetectProtocol(begin_);
+  if (!protocol.has_value()) {
+    Read();
+    return false;
+  }
+  const auto on_answer = [this] { MarkDirty(); };
+  if (*protocol == WireProtocol::kHttp2) {
+    wire_ =
+        MakeEtcdGrpc(owner_->backend(), CommonNameOf(stream_.ssl()), on_answer);
+  } else if (*protocol == WireProtocol::kHttp1) {
+    wire_ = MakeEtcdGateway(owner_->backend(), on_answer);
+  } else {
+    End();
+    return false;
+  }
+  *bytes = begin_;
+  return true;
+}
+
+// ---- Output.
+
+void EtcdConnection::MarkDirty() {
+  if (owner_ == nullptr || std::exchange(is_dirty_, true)) return;
+  owner_->OnDirty(this);
+}
+
+void EtcdConnection::Flush() {
+  is_dirty_ = false;
+  if (owner_ == nullptr || is_writing_ || is_ending_) return;
+  wire_->Drain(kWriteBytes, &out_);
+  fed_ = 0;
+  if (!is_reading_ && wire_->WantsBytes()) Read();
+  if (out_.empty()) {
+    if (wire_->done()) Linger();
+    return;
+  }
+  is_writing_ = true;
+  written_ = 0;
+  Write();
+}
+
+// Resets the deadline for each partial write, so that a slow client is not
+// disconnected as long as it makes progress.
+void EtcdConnection::Write() {
+  deadline_ = owner_->Now() + kStuckAfter;
+  stream_.async_write_some(
+      asio::buffer(out_) + written_,
+      [self = shared_from_this()](error_code error, size_t size) {
+        if (self->owner_ == nullptr) return;
+        if (error) return self->End();
+        self->written_ += size;
+        if (self->written_ < self->out_.size()) return self->Write();
+        self->is_writing_ = false;
+        self->OnWritten();
+      });
+}
+
+void EtcdConnection::OnWritten() {
+  if (out_.capacity() > kKeptBytes) {
+    std::string().swap(out_);
+  } else {
+    out_.clear();
+  }
+  wire_->OnWritten();
+  // Also flush if reading is paused, because `Flush` resumes it.
+  if (wire_->wants_to_send() || wire_->done() || !is_reading_) MarkDirty();
+}
+
+// ---- Shutdown.
+
+void EtcdConnection::Finish() {
+  if (wire_ == nullptr) return End();
+  wire_->Shutdown();
+  MarkDirty();
+}
+
+// Keeps reading before closing. Closing a socket with unread bytes resets it,
+// and the client could lose the last response.
+void EtcdConnection::Linger() {
+  is_ending_ = true;
+  deadline_ = owner_->Now() + kLingerTimeout;
+  if (!stream_.secure()) return ShutDown();
+  if (is_reading_) return End();
+  // The TLS shutdown tells the client that the response is complete. Further
+  // input is discarded.
+  stream_.async_shutdown([self = shared_from_this()](error_code) {
+    ERR_clear_error();
+    if (self->owner_ != nullptr) self->ShutDown();
+  });
+}
+
+void EtcdConnection::ShutDown() {
+  error_code ignored;
+  stream_->socket().shutdown(asio::socket_base::shutdown_send, ignored);
+  if (!is_reading_) Discard();
+}
+
+void EtcdConnection::Discard() {
+  stream_.async_read_raw(asio::buffer(in_),
+                         [self = shared_from_this()](error_code error, size_t) {
+                           if (self->owner_ == nullptr) return;
+                           error ? self->End() : self->Discard();
+                         });
+}
+
+bool EtcdConnection::IsStuck(Instant now) const {
+  if (now <= deadline_) return false;
+  if (is_writing_ || is_ending_ || wire_ == nullptr) return true;
+  // A dirty connection is not stuck: the client has not been offered the new
+  // response yet.
+  return !is_dirty_ && wire_->HasUnreadAnswers();
+}
+
+void EtcdConnection::End() {
+  EtcdConnectionOwner* const owner = owner_;
+  Close();
+  if (owner != nullptr) owner->OnEnd(this);
+}
+
+void EtcdConnection::Close() {
+  owner_ = nullptr;
+  wire_.reset();
+  stream_->close();
+}
+
+}  // namespace jaco::net

@@ -1,0 +1,49 @@
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "jaco/kv/etcd/grpc_calls.h"
+#include "jaco/kv/etcd/transport/etcd_protocol.h"
+
+namespace jaco::net {
+namespace {
+
+class EtcdGrpc final : public EtcdProtocol {
+ public:
+  EtcdGrpc(const EtcdBackend* backend, std::string certificate_name,
+           std::function<void()> on_answer)
+      : session_(&backend->grpc),
+        calls_(&session_, backend->service, std::move(certificate_name),
+               std::move(on_answer)) {}
+
+  absl::Status Feed(absl::string_view bytes) override {
+    const absl::Status status = session_.Feed(bytes);
+    if (status.ok()) calls_.Serve();
+    return status;
+  }
+  // HTTP/2 flow control already provides backpressure.
+  bool WantsBytes() const override { return true; }
+  void Drain(size_t limit, std::string* out) override {
+    session_.Drain(limit, out);
+  }
+  void OnWritten() override { calls_.OnDrained(); }
+  bool wants_to_send() const override { return session_.wants_to_send(); }
+  bool HasUnreadAnswers() const override { return session_.HasUnreadAnswers(); }
+  bool done() const override { return session_.done(); }
+  void Shutdown() override { session_.Shutdown(); }
+
+ private:
+  GrpcSession session_;
+  server::GrpcCalls calls_;
+};
+
+}  // namespace
+
+std::unique_ptr<EtcdProtocol> MakeEtcdGrpc(const EtcdBackend* backend,
+                                           std::string certificate_name,
+                                           std::function<void()> on_answer) {
+  return std::make_unique<EtcdGrpc>(backend, std::move(certificate_name),
+                                    std::move(on_answer));
+}
+
+}  // namespace jaco::net

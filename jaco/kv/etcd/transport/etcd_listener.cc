@@ -1,0 +1,273 @@
+#include "jaco/kv/etcd/transport/etcd_listener.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <chrono>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/counted_log.h"
+#include "jaco/kv/etcd/transport/etcd_connection.h"
+#include "jaco/net/http/http_stream.h"
+#include "jaco/net/http/tls_handshakes.h"
+#include "jaco/net/pki/openssl_handles.h"
+#include "jaco/net/tcp_listen.h"
+
+namespace jaco::net {
+namespace {
+
+namespace asio = boost::asio;
+using boost::system::error_code;
+
+// The delay after a failed accept, for example when file descriptors have run
+// out.
+constexpr auto kAcceptPause = std::chrono::milliseconds(100);
+// TCP keepalive settings. Nothing is written to an idle watch, so only
+// keepalive probes detect that the client's host is gone. That takes two
+// minutes.
+constexpr int kQuestionAfterSeconds = 60;
+constexpr int kQuestionEverySeconds = 10;
+constexpr int kQuestionsMax = 6;
+constexpr auto kReviewEvery = std::chrono::seconds(1);
+// The grace period for calls that are in progress when the server stops.
+constexpr auto kLastAnswers = std::chrono::milliseconds(500);
+
+size_t ConnectionsMax() {
+  rlimit files = {};
+  if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+    return EtcdListener::kConnectionsMax;
+  const rlim_t left =
+      files.rlim_cur -
+      std::min<rlim_t>(files.rlim_cur, EtcdListener::kFilesForServer);
+  return std::min<rlim_t>(EtcdListener::kConnectionsMax,
+                          std::max(left, files.rlim_cur / 4));
+}
+
+template <int kName>
+using TcpOption = asio::detail::socket_option::integer<IPPROTO_TCP, kName>;
+
+void SetOptions(HttpSocket& socket) {
+  error_code ignored;
+  socket.set_option(asio::ip::tcp::no_delay(true), ignored);
+  socket.set_option(TcpOption<TCP_KEEPIDLE>(kQuestionAfterSeconds), ignored);
+  socket.set_option(TcpOption<TCP_KEEPINTVL>(kQuestionEverySeconds), ignored);
+  socket.set_option(TcpOption<TCP_KEEPCNT>(kQuestionsMax), ignored);
+  socket.set_option(asio::socket_base::keep_alive(true), ignored);
+}
+
+}  // namespace
+
+class EtcdListener::Impl final : public EtcdConnectionOwner,
+                                 public std::enable_shared_from_this<Impl> {
+ public:
+  Impl(asio::io_context& context, Logger* logger, EtcdBackend backend)
+      : context_(context),
+        backend_(std::move(backend)),
+        refusals_(logger, LogLevel::kWarning, "etcd"),
+        timer_(context) {}
+
+  absl::StatusOr<uint16_t> Listen(absl::string_view host_port, bool tls) {
+    auto port = std::make_unique<Port>(context_);
+    const auto number = net::Listen(host_port, port->acceptor);
+    if (!number.ok()) return number;
+    port->tls = tls;
+    if (tls && !secure_) secure_ = std::make_unique<TlsHandshakes>(context_);
+    if (ports_.empty()) AwaitReview();
+    ports_.push_back(std::move(port));
+    Accept(ports_.back().get());
+    return number;
+  }
+
+  void UseTls(std::shared_ptr<asio::ssl::context> tls) {
+    tls_ = std::move(tls);
+  }
+
+  void Finish(absl::AnyInvocable<void()> done) {
+    finished_ = std::move(done);
+    StopListening();
+    for (const auto& connection : Connections()) connection->Finish();
+    timer_.expires_after(kLastAnswers);
+    timer_.async_wait([self = shared_from_this()](error_code) {
+      self->CloseAll();
+      self->TellWhenFinished();
+    });
+    TellWhenFinished();
+  }
+
+  void Close() {
+    finished_ = nullptr;
+    StopListening();
+    CloseAll();
+  }
+
+  const EtcdBackend* backend() const override { return &backend_; }
+  Instant Now() const override { return backend_.clock->Now(); }
+
+  // Batches all responses of one event loop iteration, because a write per
+  // response would cost several times more than producing the responses.
+  void OnDirty(EtcdConnection* connection) override {
+    dirty_.push_back(connection->shared_from_this());
+    if (dirty_.size() > 1) return;
+    asio::post(context_, [self = shared_from_this()] {
+      for (const auto& flushed : std::exchange(self->dirty_, {})) {
+        flushed->Flush();
+      }
+    });
+  }
+
+  void OnEnd(EtcdConnection* connection) override {
+    connections_.erase(connection);
+    TellWhenFinished();
+  }
+
+ private:
+  struct Port {
+    explicit Port(asio::io_context& context)
+        : acceptor(context), timer(context) {}
+    TcpAcceptor acceptor;
+    asio::steady_timer timer;
+    bool tls = false;
+  };
+
+  // ---- Accepting connections.
+
+  void Accept(Port* port) {
+    port->acceptor.async_accept(
+        [self = shared_from_this(), port](error_code error, auto socket) {
+          if (!port->acceptor.is_open()) return;
+          if (error) {
+            self->Refuse(absl::StrCat("cannot accept: ", error.message()));
+            return self->AcceptAfter(port, kAcceptPause);
+          }
+          self->OnAccepted(port, std::move(socket));
+          self->Accept(port);
+        });
+  }
+
+  void AcceptAfter(Port* port, std::chrono::milliseconds pause) {
+    port->timer.expires_after(pause);
+    port->timer.async_wait([self = shared_from_this(), port](error_code) {
+      if (port->acceptor.is_open()) self->Accept(port);
+    });
+  }
+
+  void OnAccepted(Port* port, HttpSocket socket) {
+    if (port->tls && tls_ == nullptr) return Refuse("there is no certificate");
+    if (connections_.size() + handshakes_ >= connections_max_) {
+      return Refuse(
+          connections_max_ == kConnectionsMax
+              ? "all connections are in use"
+              : "all connections that the open file limit allows are in use");
+    }
+    SetOptions(socket);
+    if (!port->tls) return Serve(std::move(socket), nullptr);
+    ++handshakes_;
+    secure_->Begin(
+        std::move(socket), *tls_, [self = shared_from_this()](auto secured) {
+          --self->handshakes_;
+          if (!secured || self->secure_ == nullptr) return;
+          self->Serve(std::move(secured->socket), std::move(secured->ssl));
+        });
+  }
+
+  void Serve(HttpSocket socket, SslPtr ssl) {
+    const auto connection = std::make_shared<EtcdConnection>(
+        std::move(socket), std::move(ssl), this);
+    connections_.emplace(connection.get(), connection);
+    connection->Start();
+  }
+
+  void Refuse(absl::string_view why) {
+    refusals_.Write(Now(), why,
+                    absl::StrCat("closed the connection of a client: ", why));
+  }
+
+  // ---- Closing connections.
+
+  std::vector<std::shared_ptr<EtcdConnection>> Connections() const {
+    std::vector<std::shared_ptr<EtcdConnection>> connections;
+    connections.reserve(connections_.size());
+    for (const auto& [key, connection] : connections_) {
+      connections.push_back(connection);
+    }
+    return connections;
+  }
+
+  // Checks all connections with one timer, which is cheaper than a timer per
+  // write.
+  void AwaitReview() {
+    timer_.expires_after(kReviewEvery);
+    timer_.async_wait([self = shared_from_this()](error_code error) {
+      if (error) return;
+      for (const auto& connection : self->Connections()) {
+        if (!connection->IsStuck(self->Now())) continue;
+        connection->Close();
+        self->OnEnd(connection.get());
+      }
+      self->AwaitReview();
+    });
+  }
+
+  void StopListening() {
+    timer_.cancel();
+    secure_.reset();
+    error_code ignored;
+    for (const auto& port : ports_) {
+      port->acceptor.close(ignored);
+      port->timer.cancel();
+    }
+  }
+
+  void CloseAll() {
+    for (const auto& connection : Connections()) connection->Close();
+    connections_.clear();
+  }
+
+  void TellWhenFinished() {
+    if (finished_ == nullptr || !connections_.empty()) return;
+    std::exchange(finished_, nullptr)();
+  }
+
+  asio::io_context& context_;
+  const EtcdBackend backend_;
+  const size_t connections_max_ = ConnectionsMax();
+  CountedLog refusals_;
+  std::shared_ptr<asio::ssl::context> tls_;
+  std::vector<std::unique_ptr<Port>> ports_;
+  std::unique_ptr<TlsHandshakes> secure_;  // null unless a port uses TLS
+  size_t handshakes_ = 0;                  // in progress
+  std::map<EtcdConnection*, std::shared_ptr<EtcdConnection>> connections_;
+  std::vector<std::shared_ptr<EtcdConnection>> dirty_;
+  asio::steady_timer timer_;  // for the next check or for shutdown
+  absl::AnyInvocable<void()> finished_;
+};
+
+EtcdListener::EtcdListener(asio::io_context& context, Logger* logger,
+                           EtcdBackend backend)
+    : impl_(std::make_shared<Impl>(context, logger, std::move(backend))) {}
+
+EtcdListener::~EtcdListener() { impl_->Close(); }
+
+absl::StatusOr<uint16_t> EtcdListener::Listen(absl::string_view host_port,
+                                              bool tls) {
+  return impl_->Listen(host_port, tls);
+}
+
+void EtcdListener::UseTls(std::shared_ptr<asio::ssl::context> tls) {
+  impl_->UseTls(std::move(tls));
+}
+
+void EtcdListener::Finish(absl::AnyInvocable<void()> done) {
+  impl_->Finish(std::move(done));
+}
+
+}  // namespace jaco::net

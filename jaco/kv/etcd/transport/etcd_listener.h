@@ -1,0 +1,62 @@
+// Serves etcd clients with gRPC and HTTP/1.1 on one port, optionally over TLS.
+
+#ifndef JACO_KV_ETCD_TRANSPORT_ETCD_LISTENER_H_
+#define JACO_KV_ETCD_TRANSPORT_ETCD_LISTENER_H_
+
+#include <boost/asio/ssl/context.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/logger.h"
+#include "jaco/kv/etcd/transport/etcd_protocol.h"
+
+namespace boost::asio {
+class io_context;
+}  // namespace boost::asio
+
+namespace jaco::net {
+
+// Must be used on the event loop thread.
+class EtcdListener {
+ public:
+  // Further connections are closed. Kubernetes opens dozens per server. The
+  // limit is lower if the process has a low open file limit.
+  static constexpr size_t kConnectionsMax = 16'384;
+  // File descriptors reserved for the server, which stops if it cannot open a
+  // log file. With a low open file limit, three quarters are reserved instead.
+  static constexpr size_t kFilesForServer = 2048;
+
+  // `context` and `logger` must outlive the listener. All calls to `backend`
+  // are cancelled before the listener is destroyed.
+  EtcdListener(boost::asio::io_context& context, Logger* logger,
+               EtcdBackend backend);
+  // Closes every connection.
+  ~EtcdListener();
+  EtcdListener(const EtcdListener&) = delete;
+  EtcdListener& operator=(const EtcdListener&) = delete;
+
+  // Listens on `host_port`, with TLS if `tls` is set, and returns the port.
+  // Port 0 picks a free port. Fails with the errors of net::Listen.
+  absl::StatusOr<uint16_t> Listen(absl::string_view host_port, bool tls);
+
+  // Sets the TLS context for new connections. Until it is set, TLS connections
+  // are closed.
+  void UseTls(std::shared_ptr<boost::asio::ssl::context> tls);
+
+  // Stops accepting connections and calls. Calls that are still open shortly
+  // afterwards, such as watches, are cut off so that their clients switch to
+  // another server. Calls `done` when no connection is left. Call it only once.
+  void Finish(absl::AnyInvocable<void()> done);
+
+ private:
+  class Impl;
+  std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace jaco::net
+
+#endif  // JACO_KV_ETCD_TRANSPORT_ETCD_LISTENER_H_

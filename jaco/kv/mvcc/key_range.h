@@ -1,0 +1,28 @@
+// Helpers for the key ranges of etcd requests.
+
+#ifndef JACO_KV_MVCC_KEY_RANGE_H_
+#define JACO_KV_MVCC_KEY_RANGE_H_
+
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "jaco/kv/store/store.h"
+
+namespace jaco::kv {
+
+// Returns the smallest key that is greater than `key`.
+std::string KeyAfter(absl::string_view key);
+
+// Returns the range that a request's `key` and `range_end` describe. An empty
+// `range_end` selects only `key`. A single zero byte selects all keys from
+// `key` onward.
+KeyRange RangeOf(absl::string_view key, absl::string_view range_end);
+
+// Returns true if `range` cannot contain any key.
+bool IsEmpty(const KeyRange& range);
+
+bool Contains(const KeyRange& range, absl::string_view key);
+
+}  // namespace jaco::kv
+
+#endif  // JACO_KV_MVCC_KEY_RANGE_H_

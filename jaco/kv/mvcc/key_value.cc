@@ -1,0 +1,35 @@
+#include "jaco/kv/mvcc/key_value.h"
+
+#include <cstdint>
+
+#include "absl/strings/string_view.h"
+#include "jaco/kv/proto/kv.pb.h"
+#include "jaco/kv/store/store.h"
+
+namespace jaco::kv {
+namespace {
+
+// Allowance for the tags, lengths and four integer fields of one KeyValue.
+constexpr int64_t kFrameBytes = 64;
+
+}  // namespace
+
+void FillWithoutValue(absl::string_view key, const Row& row,
+                      mvccpb::KeyValue* out) {
+  out->set_key(key.data(), key.size());
+  out->set_create_revision(row.create_revision);
+  out->set_mod_revision(row.mod_revision);
+  out->set_version(row.version);
+  out->set_lease(row.lease);
+}
+
+void Fill(absl::string_view key, const Row& row, mvccpb::KeyValue* out) {
+  FillWithoutValue(key, row, out);
+  out->set_value(row.value);
+}
+
+int64_t BytesOf(absl::string_view key, const Row& row) {
+  return static_cast<int64_t>(key.size() + row.value.size()) + kFrameBytes;
+}
+
+}  // namespace jaco::kv

@@ -1,0 +1,134 @@
+#include "jaco/kv/mvcc/lease_table.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/check.h"
+#include "jaco/base/endian.h"
+#include "jaco/base/hash.h"
+#include "jaco/kv/store/store.h"
+
+namespace jaco::kv {
+namespace {
+
+// The name continues with the 8-byte lease ID. The value is the 8-byte TTL in
+// seconds.
+constexpr absl::string_view kLeasePrefix = "lease/";
+// The name continues with the 8-byte lease ID and the key. The value is empty.
+constexpr absl::string_view kKeyPrefix = "lease_key/";
+
+std::string LeaseMetadataName(LeaseId id) {
+  std::string name(kLeasePrefix);
+  AppendLittleEndian(id, &name);
+  return name;
+}
+
+std::string KeyMetadataName(LeaseId id, absl::string_view key) {
+  std::string name(kKeyPrefix);
+  AppendLittleEndian(id, &name);
+  return absl::StrCat(name, key);
+}
+
+Hash128 HashOfLease(LeaseId id, int64_t ttl_seconds) {
+  char numbers[2 * sizeof(int64_t)];
+  StoreLittleEndian(id, numbers);
+  StoreLittleEndian(ttl_seconds, numbers + 8);
+  return Murmur3({numbers, sizeof(numbers)});
+}
+
+absl::Status Damaged(absl::string_view name) {
+  return absl::DataLossError(
+      absl::StrCat("the key store has a note that cannot be: ", name));
+}
+
+}  // namespace
+
+std::optional<std::pair<LeaseId, int64_t>> LeaseOfMetadataName(
+    absl::string_view name, absl::string_view value) {
+  if (!absl::StartsWith(name, kLeasePrefix)) return std::nullopt;
+  ByteReader id(name.substr(kLeasePrefix.size()));
+  ByteReader ttl(value);
+  const std::pair<LeaseId, int64_t> lease = {id.Read<LeaseId>(),
+                                             ttl.Read<int64_t>()};
+  if (!id.AtEnd() || !ttl.AtEnd()) return std::nullopt;
+  return lease;
+}
+
+absl::Status LeaseTable::Load(Store& rows) {
+  leases_.clear();
+  sum_ = {};
+  absl::Status sound;
+  const auto load_lease = [&](absl::string_view name, absl::string_view value) {
+    ByteReader id(name.substr(kLeasePrefix.size()));
+    ByteReader ttl(value);
+    const auto lease = leases_.try_emplace(id.Read<LeaseId>()).first;
+    lease->second.ttl_seconds = ttl.Read<int64_t>();
+    sum_.Add(HashOfLease(lease->first, lease->second.ttl_seconds));
+    if (!id.AtEnd() || !ttl.AtEnd()) sound = Damaged(name);
+    return sound.ok();
+  };
+  const auto load_key = [&](absl::string_view name, absl::string_view) {
+    ByteReader reader(name.substr(kKeyPrefix.size()));
+    const auto lease = leases_.find(reader.Read<LeaseId>());
+    if (!reader.ok() || lease == leases_.end()) {
+      sound = Damaged(name);
+      return false;
+    }
+    lease->second.keys.emplace(reader.ReadBytes(reader.remaining()));
+    return true;
+  };
+  absl::Status read = rows.ScanMetadata(kLeasePrefix, load_lease);
+  if (read.ok() && sound.ok()) read = rows.ScanMetadata(kKeyPrefix, load_key);
+  return read.ok() ? sound : read;
+}
+
+const Lease* LeaseTable::Find(LeaseId id) const {
+  const auto lease = leases_.find(id);
+  return lease == leases_.end() ? nullptr : &lease->second;
+}
+
+void LeaseTable::Grant(LeaseId id, int64_t ttl_seconds,
+                       std::vector<MetadataEdit>* notes) {
+  const bool added = leases_.try_emplace(id, Lease{ttl_seconds, {}}).second;
+  JACO_CHECK_MSG(added, "lease ", id);
+  sum_.Add(HashOfLease(id, ttl_seconds));
+  std::string value;
+  AppendLittleEndian(ttl_seconds, &value);
+  notes->push_back({.name = LeaseMetadataName(id), .value = std::move(value)});
+}
+
+void LeaseTable::End(LeaseId id, std::vector<MetadataEdit>* notes) {
+  const auto lease = leases_.find(id);
+  JACO_CHECK_MSG(lease != leases_.end() && lease->second.keys.empty(), "lease ",
+                 id);
+  sum_.Remove(HashOfLease(id, lease->second.ttl_seconds));
+  leases_.erase(lease);
+  notes->push_back({.name = LeaseMetadataName(id)});
+}
+
+void LeaseTable::Take(const Change& change, std::vector<MetadataEdit>* notes) {
+  const LeaseId before = change.before.has_value() ? change.before->lease : 0;
+  const LeaseId now = change.now.has_value() ? change.now->lease : 0;
+  if (before == now) return;
+  if (before != 0) {
+    const auto lease = leases_.find(before);
+    JACO_CHECK_MSG(lease != leases_.end(), "lease ", before);
+    lease->second.keys.erase(change.key);
+    notes->push_back({.name = KeyMetadataName(before, change.key)});
+  }
+  if (now != 0) {
+    const auto lease = leases_.find(now);
+    JACO_CHECK_MSG(lease != leases_.end(), "lease ", now);
+    lease->second.keys.insert(change.key);
+    notes->push_back({.name = KeyMetadataName(now, change.key), .value = ""});
+  }
+}
+
+}  // namespace jaco::kv

@@ -1,0 +1,69 @@
+// The table of granted leases and the keys attached to each. It does not track
+// expiry times; the leader's `Lessor` does.
+
+#ifndef JACO_KV_MVCC_LEASE_TABLE_H_
+#define JACO_KV_MVCC_LEASE_TABLE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/hash.h"
+#include "jaco/kv/mvcc/hash_sum.h"
+#include "jaco/kv/store/store.h"
+
+namespace jaco::kv {
+
+// Negative IDs are valid. 0 means no lease.
+using LeaseId = int64_t;
+
+struct Lease {
+  int64_t ttl_seconds = 0;
+  absl::btree_set<std::string> keys;
+};
+
+// Parses the metadata record of a lease. Returns the lease ID and its TTL in
+// seconds, or nullopt for any other kind of record.
+std::optional<std::pair<LeaseId, int64_t>> LeaseOfMetadataName(
+    absl::string_view name, absl::string_view value);
+
+// Each mutating method appends the metadata edits that persist the change to
+// `notes`. `Load` reads that metadata back.
+class LeaseTable {
+ public:
+  using Leases = absl::btree_map<LeaseId, Lease>;
+
+  // Rebuilds the table from the metadata in `rows`. Returns kDataLoss for an
+  // invalid record, and propagates errors from `rows`.
+  absl::Status Load(Store& rows);
+
+  const Leases& leases() const { return leases_; }
+  // Returns the lease, or null if it does not exist. The pointer is valid until
+  // the next non-const call.
+  const Lease* Find(LeaseId id) const;
+
+  // Returns a hash of the leases, excluding their keys.
+  Hash128 digest() const { return sum_.value(); }
+
+  // Adds a lease. `id` must not be in use.
+  void Grant(LeaseId id, int64_t ttl_seconds, std::vector<MetadataEdit>* notes);
+  // Removes a lease, which must have no keys attached.
+  void End(LeaseId id, std::vector<MetadataEdit>* notes);
+  // Moves the changed key from its previous lease, if any, to its new lease, if
+  // any. Both leases must exist.
+  void Take(const Change& change, std::vector<MetadataEdit>* notes);
+
+ private:
+  Leases leases_;
+  HashSum sum_;
+};
+
+}  // namespace jaco::kv
+
+#endif  // JACO_KV_MVCC_LEASE_TABLE_H_

@@ -1,0 +1,310 @@
+#include "jaco/kv/mvcc/machine.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/memory/memory.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/check.h"
+#include "jaco/base/endian.h"
+#include "jaco/base/hash.h"
+#include "jaco/kv/mvcc/check.h"
+#include "jaco/kv/mvcc/content_digest.h"
+#include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/mvcc/key_value.h"
+#include "jaco/kv/mvcc/lease_table.h"
+#include "jaco/kv/mvcc/operations.h"
+#include "jaco/kv/mvcc/range_answer.h"
+#include "jaco/kv/mvcc/removal.h"
+#include "jaco/kv/mvcc/txn.h"
+#include "jaco/kv/mvcc/write_txn.h"
+#include "jaco/kv/proto/command.pb.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
+#include "jaco/raft/types.h"
+
+namespace jaco::kv {
+namespace {
+
+using etcd::Error;
+using etcd::MakeError;
+
+template <typename Answer>
+MachineStep Done(SharedEvents events, Answer answer) {
+  return {.events = std::move(events),
+          .verdict = ApplyResult{.response = std::move(answer)}};
+}
+
+// Returns the response to a delete request that made `changes` at `revision`.
+absl::StatusOr<etcdserverpb::DeleteRangeResponse> DeletionAnswer(
+    const std::vector<Change>& changes, bool prev_kv, Revision revision) {
+  etcdserverpb::DeleteRangeResponse response;
+  response.mutable_header()->set_revision(revision);
+  response.set_deleted(static_cast<int64_t>(changes.size()));
+  int64_t bytes = 0;
+  for (const Change& change : changes) {
+    if (!prev_kv) break;
+    bytes += BytesOf(change.key, *change.before);
+    if (bytes > kAnswerBytesMax) return MakeError(Error::kAnswerTooLarge);
+    Fill(change.key, *change.before, response.add_prev_kvs());
+  }
+  return response;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Machine>> Machine::Open(Store& rows) {
+  auto machine = absl::WrapUnique(new Machine(rows));
+  if (absl::Status s = machine->Load(); !s.ok()) return s;
+  return machine;
+}
+
+absl::Status Machine::Load() {
+  bool sound = true;
+  const auto load_content = [&](absl::string_view, absl::string_view value) {
+    const size_t digest_bytes = ContentDigest::kEncodedBytes;
+    const auto content = ContentDigest::Decode(value.substr(0, digest_bytes));
+    sound = content.has_value() && value.size() == digest_bytes + 1;
+    if (!sound) return false;
+    content_ = *content;
+    between_entries_ = value.back() != 0;
+    return true;
+  };
+  const absl::Status read =
+      rows_.ScanMetadata(kContentMetadataName, load_content);
+  if (!read.ok()) return read;
+  if (!sound) return absl::DataLossError("the key store's digest is damaged");
+  return leases_.Load(rows_);
+}
+
+void Machine::Begin(raft::LogIndex index, raft::Term term, Command command) {
+  JACO_CHECK(!command_.has_value());
+  JACO_CHECK_MSG(index > applied(), "entry ", index.value());
+  command_ = std::move(command);
+  index_ = index;
+  term_ = term;
+  found_.clear();
+  next_expired_ = 0;
+}
+
+absl::StatusOr<MachineStep> Machine::Step(int64_t rows_max) {
+  JACO_CHECK(command_.has_value() && rows_max > 0);
+  absl::StatusOr<MachineStep> step = Run(rows_max);
+  if (!step.ok() && etcd::ErrorOf(step.status()).has_value()) {
+    const absl::Status passed = AdvanceTo(index_);
+    if (!passed.ok()) return passed;
+    step = MachineStep{.verdict = ApplyResult{.status = step.status()}};
+  }
+  if (step.ok() && step->verdict.has_value()) command_.reset();
+  return step;
+}
+
+absl::Status Machine::AdvanceTo(raft::LogIndex index) {
+  return rows_.Write({.applied = index, .revision = rows_.revision()});
+}
+
+absl::StatusOr<ApplyResult> Machine::Read(
+    const etcdserverpb::TxnRequest& request) {
+  JACO_CHECK(IsReadOnly(request));
+  WriteTxn draft(rows_);
+  absl::StatusOr<etcdserverpb::TxnResponse> response =
+      RunTxn(request, leases_, rows_, draft);
+  if (response.ok()) return ApplyResult{.response = *std::move(response)};
+  if (!etcd::ErrorOf(response.status()).has_value()) return response.status();
+  return ApplyResult{.status = response.status()};
+}
+
+std::optional<Hash128> Machine::digest() const {
+  if (between_entries_) return std::nullopt;
+  char revision[sizeof(Revision)];
+  StoreLittleEndian(rows_.revision(), revision);
+  Hash128 digest = Murmur3({revision, sizeof(revision)}, content_.value());
+  const Hash128 leases = leases_.digest();
+  digest.high += leases.high;
+  digest.low += leases.low;
+  return digest;
+}
+
+absl::StatusOr<MachineStep> Machine::Run(int64_t rows_max) {
+  if (absl::Status s = Check(*command_); !s.ok()) return s;
+  switch (command_->payload_case()) {
+    case Command::kPut:
+      return Put(command_->put());
+    case Command::kDeleteRange:
+      return DeleteRange(command_->delete_range(), rows_max);
+    case Command::kTxn:
+      return Txn(command_->txn());
+    case Command::kCompact:
+      return Compact(command_->compact());
+    case Command::kLeaseGrant:
+      return Grant(command_->lease_grant());
+    case Command::kLeaseRevoke:
+      return Revoke(command_->lease_revoke().id(), rows_max);
+    case Command::kLeasesExpired:
+      return Expire(command_->leases_expired(), rows_max);
+    case Command::PAYLOAD_NOT_SET:
+      break;
+  }
+  return absl::UnimplementedError(
+      "the log has a command that this version does not know");
+}
+
+absl::StatusOr<MachineStep> Machine::Put(
+    const etcdserverpb::PutRequest& request) {
+  WriteTxn draft(rows_);
+  Operations operations(draft, leases_);
+  absl::Status status = operations.CheckLease(request);
+  if (status.ok()) status = operations.CheckKept(request);
+  if (!status.ok()) return status;
+  auto response = operations.Put(request);
+  if (!response.ok()) return response.status();
+  auto events = WriteChanges(draft.TakeChanges());
+  if (!events.ok()) return events.status();
+  return Done(*std::move(events), *std::move(response));
+}
+
+absl::StatusOr<MachineStep> Machine::DeleteRange(
+    const etcdserverpb::DeleteRangeRequest& request, int64_t rows_max) {
+  const KeyRange range = RangeOf(request.key(), request.range_end());
+  const auto all = FindInRange(rows_, range, rows_max, &found_);
+  if (!all.ok()) return all.status();
+  if (!*all) return MachineStep();
+  const Revision revision = rows_.revision() + (found_.empty() ? 0 : 1);
+  auto response = DeletionAnswer(found_, request.prev_kv(), revision);
+  if (!response.ok()) return response.status();
+  auto events = WriteChanges(std::move(found_));
+  if (!events.ok()) return events.status();
+  return Done(*std::move(events), *std::move(response));
+}
+
+absl::StatusOr<MachineStep> Machine::Txn(
+    const etcdserverpb::TxnRequest& request) {
+  WriteTxn draft(rows_);
+  auto response = RunTxn(request, leases_, rows_, draft);
+  if (!response.ok()) return response.status();
+  auto events = WriteChanges(draft.TakeChanges());
+  if (!events.ok()) return events.status();
+  return Done(*std::move(events), *std::move(response));
+}
+
+absl::StatusOr<MachineStep> Machine::Compact(
+    const etcdserverpb::CompactionRequest& request) {
+  const Revision revision = request.revision();
+  const bool is_first = rows_.compacted() == 0;
+  if (revision < 0 || (revision <= rows_.compacted() && !is_first)) {
+    return MakeError(Error::kCompacted);
+  }
+  if (revision > rows_.revision()) return MakeError(Error::kFutureRevision);
+  const absl::Status compacted =
+      revision == 0 ? AdvanceTo(index_) : rows_.Compact(index_, revision);
+  if (!compacted.ok()) return compacted;
+  etcdserverpb::CompactionResponse response;
+  response.mutable_header()->set_revision(rows_.revision());
+  return Done(nullptr, std::move(response));
+}
+
+absl::StatusOr<MachineStep> Machine::Grant(
+    const etcdserverpb::LeaseGrantRequest& request) {
+  // Services choose the lease ID before they propose the command.
+  if (request.id() == 0) return MakeError(Error::kLeaseNotFound);
+  if (leases_.Find(request.id()) != nullptr) {
+    return MakeError(Error::kLeaseExists);
+  }
+  const int64_t ttl = std::max(request.ttl(), kLeaseTtlSecondsMin);
+  std::vector<MetadataEdit> notes;
+  leases_.Grant(request.id(), ttl, &notes);
+  const auto written = Write({}, std::move(notes), Part::kLast);
+  if (!written.ok()) return written.status();
+  etcdserverpb::LeaseGrantResponse response;
+  response.mutable_header()->set_revision(rows_.revision());
+  response.set_id(request.id());
+  response.set_ttl(ttl);
+  return Done(nullptr, std::move(response));
+}
+
+absl::StatusOr<MachineStep> Machine::Revoke(LeaseId id, int64_t rows_max) {
+  const Lease* lease = leases_.Find(id);
+  if (lease == nullptr) return MakeError(Error::kLeaseNotFound);
+  const auto all = FindKeys(rows_, lease->keys, rows_max, &found_);
+  if (!all.ok()) return all.status();
+  if (!*all) return MachineStep();
+  auto events = EndLease(id, Part::kLast);
+  if (!events.ok()) return events.status();
+  etcdserverpb::LeaseRevokeResponse response;
+  response.mutable_header()->set_revision(rows_.revision());
+  return Done(*std::move(events), std::move(response));
+}
+
+// Removes each lease in its own revision. Skips leases that are already gone,
+// for example because part of this command was applied before a crash.
+absl::StatusOr<MachineStep> Machine::Expire(const LeasesExpired& expired,
+                                            int64_t rows_max) {
+  const bool is_valid = expired.term() == term_.value();
+  while (is_valid && next_expired_ < expired.ids_size()) {
+    const LeaseId id = expired.ids(next_expired_);
+    const Lease* lease = leases_.Find(id);
+    if (lease == nullptr) {
+      ++next_expired_;
+      continue;
+    }
+    const auto all = FindKeys(rows_, lease->keys, rows_max, &found_);
+    if (!all.ok()) return all.status();
+    if (!*all) return MachineStep();
+    auto events = EndLease(id, Part::kOther);
+    if (!events.ok()) return events.status();
+    return MachineStep{.events = *std::move(events)};
+  }
+  const auto written = Write({}, {}, Part::kLast);
+  if (!written.ok()) return written.status();
+  return Done(nullptr, std::monostate());
+}
+
+absl::StatusOr<SharedEvents> Machine::EndLease(LeaseId id, Part part) {
+  std::vector<MetadataEdit> notes;
+  for (const Change& change : found_) leases_.Take(change, &notes);
+  leases_.End(id, &notes);
+  return Write(std::exchange(found_, {}), std::move(notes), part);
+}
+
+absl::StatusOr<SharedEvents> Machine::WriteChanges(
+    std::vector<Change> changes) {
+  std::vector<MetadataEdit> notes;
+  for (const Change& change : changes) leases_.Take(change, &notes);
+  return Write(std::move(changes), std::move(notes), Part::kLast);
+}
+
+absl::StatusOr<SharedEvents> Machine::Write(std::vector<Change> changes,
+                                            std::vector<MetadataEdit> notes,
+                                            Part part) {
+  const bool was_between = std::exchange(between_entries_, part != Part::kLast);
+  if (!changes.empty() || was_between != between_entries_) {
+    for (const Change& change : changes) content_.Take(change);
+    std::string value = content_.Encode();
+    value.push_back(between_entries_ ? 1 : 0);
+    notes.push_back(
+        {.name = std::string(kContentMetadataName), .value = std::move(value)});
+  }
+  Batch batch{.applied = part == Part::kLast ? index_ : rows_.applied(),
+              .revision = rows_.revision() + (changes.empty() ? 0 : 1),
+              .notes = std::move(notes)};
+  SharedEvents events;
+  if (!changes.empty()) {
+    Events made{.revision = batch.revision};
+    if (reports_changes_) made.changes = changes;
+    events = std::make_shared<const Events>(std::move(made));
+  }
+  batch.changes = std::move(changes);
+  if (absl::Status s = rows_.Write(std::move(batch)); !s.ok()) return s;
+  return events;
+}
+
+}  // namespace jaco::kv

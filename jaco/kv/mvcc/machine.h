@@ -1,0 +1,152 @@
+// The key store's state machine. It applies each command in the Raft log and
+// computes its response, with the same result on every server.
+//
+//   machine->Begin(index, term, std::move(command));
+//   do {
+//     step = machine->Step(kRows);  // Reads may run between steps.
+//     if (step->events != nullptr) hub.Publish(*step->events);
+//   } while (!step->verdict.has_value());
+
+#ifndef JACO_KV_MVCC_MACHINE_H_
+#define JACO_KV_MVCC_MACHINE_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "jaco/base/hash.h"
+#include "jaco/kv/mvcc/content_digest.h"
+#include "jaco/kv/mvcc/lease_table.h"
+#include "jaco/kv/proto/command.pb.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
+#include "jaco/raft/types.h"
+
+namespace jaco::kv {
+
+// The minimum TTL of a lease. Shorter requests are rounded up to it.
+inline constexpr int64_t kLeaseTtlSecondsMin = 2;
+
+// All changes of one revision, to be delivered to watchers.
+struct Events {
+  Revision revision = 0;
+  std::vector<Change> changes;
+};
+using SharedEvents = std::shared_ptr<const Events>;
+
+// The response that matches the command's type, or std::monostate for
+// LeasesExpired. Only the revision is set in the header.
+using Response =
+    std::variant<std::monostate, etcdserverpb::PutResponse,
+                 etcdserverpb::DeleteRangeResponse, etcdserverpb::TxnResponse,
+                 etcdserverpb::CompactionResponse,
+                 etcdserverpb::LeaseGrantResponse,
+                 etcdserverpb::LeaseRevokeResponse>;
+
+struct ApplyResult {
+  // If not OK, the etcd error with which the command was rejected. A rejected
+  // command changes nothing.
+  absl::Status status;
+  Response response;  // Set only if `status` is OK.
+};
+
+struct MachineStep {
+  // The changes of the revision that this step created, or null if it created
+  // none.
+  SharedEvents events;
+  // The command's result, or nullopt if the command needs another step.
+  std::optional<ApplyResult> verdict;
+};
+
+// Not thread-safe. Any call may return an error from the store, after which the
+// machine is unusable.
+class Machine {
+ public:
+  // Opens a machine on `rows`, which must outlive it and have no other writer.
+  static absl::StatusOr<std::unique_ptr<Machine>> Open(Store& rows);
+
+  // Starts applying the command of the log entry with this `index` and `term`.
+  // `index` must be greater than applied(), and the previous command must have
+  // finished.
+  void Begin(raft::LogIndex index, raft::Term term, Command command);
+
+  // Continues the current command. A step reads at most about `rows_max` rows,
+  // so that removing a lease with many keys, or many leases, does not block
+  // other work. The deletions of one revision are still written atomically. A
+  // transaction always takes one step, however much it reads.
+  absl::StatusOr<MachineStep> Step(int64_t rows_max);
+
+  // Sets whether `Events` include the changes or only the revision.
+  void SetReportChanges(bool tell) { reports_changes_ = tell; }
+
+  // Advances applied() past a log entry that is not a key store command.
+  absl::Status AdvanceTo(raft::LogIndex index);
+
+  // Executes a transaction for which IsReadOnly is true, and returns its
+  // result.
+  absl::StatusOr<ApplyResult> Read(const etcdserverpb::TxnRequest& request);
+
+  raft::LogIndex applied() const { return rows_.applied(); }
+  const LeaseTable& leases() const { return leases_; }
+
+  // Returns a hash of the keys, leases and revision that does not depend on
+  // compaction. Returns nullopt while a command that expires several leases is
+  // partly applied, even if the machine was reopened in that state.
+  std::optional<Hash128> digest() const;
+  // Returns a hash of the latest keys. ContentReader computes the same hash.
+  const ContentDigest& content() const { return content_; }
+
+ private:
+  explicit Machine(Store& rows) : rows_(rows) {}
+
+  // A log entry counts as applied once its last part is written.
+  enum class Part : uint8_t { kLast, kOther };
+
+  absl::Status Load();
+
+  // Runs the current command, or one step of it. May also return an etcd error,
+  // in which case nothing was written.
+  absl::StatusOr<MachineStep> Run(int64_t rows_max);
+  absl::StatusOr<MachineStep> Put(const etcdserverpb::PutRequest& request);
+  absl::StatusOr<MachineStep> DeleteRange(
+      const etcdserverpb::DeleteRangeRequest& request, int64_t rows_max);
+  absl::StatusOr<MachineStep> Txn(const etcdserverpb::TxnRequest& request);
+  absl::StatusOr<MachineStep> Compact(
+      const etcdserverpb::CompactionRequest& request);
+  absl::StatusOr<MachineStep> Grant(
+      const etcdserverpb::LeaseGrantRequest& request);
+  absl::StatusOr<MachineStep> Revoke(LeaseId id, int64_t rows_max);
+  absl::StatusOr<MachineStep> Expire(const LeasesExpired& expired,
+                                     int64_t rows_max);
+
+  // Removes the lease and deletes its keys, which have been collected in
+  // `found_`.
+  absl::StatusOr<SharedEvents> EndLease(LeaseId id, Part part);
+  absl::StatusOr<SharedEvents> WriteChanges(std::vector<Change> changes);
+  absl::StatusOr<SharedEvents> Write(std::vector<Change> changes,
+                                     std::vector<MetadataEdit> notes,
+                                     Part part);
+
+  Store& rows_;
+  LeaseTable leases_;
+  ContentDigest content_;
+  // True if the store contains part of the effects of the next log entry.
+  bool between_entries_ = false;
+  bool reports_changes_ = true;
+
+  // The command that is being applied.
+  std::optional<Command> command_;
+  raft::LogIndex index_;
+  raft::Term term_;
+  std::vector<Change> found_;  // Deletions for the next revision.
+  int next_expired_ = 0;       // Position in the command's list of lease IDs.
+};
+
+}  // namespace jaco::kv
+
+#endif  // JACO_KV_MVCC_MACHINE_H_

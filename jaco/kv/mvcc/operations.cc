@@ -1,0 +1,134 @@
+#include "jaco/kv/mvcc/operations.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/mvcc/key_value.h"
+#include "jaco/kv/mvcc/range.h"
+#include "jaco/kv/mvcc/range_answer.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
+
+namespace jaco::kv {
+namespace {
+
+using etcd::Error;
+using etcd::MakeError;
+using etcdserverpb::DeleteRangeRequest;
+using etcdserverpb::DeleteRangeResponse;
+using etcdserverpb::PutRequest;
+using etcdserverpb::PutResponse;
+using etcdserverpb::RangeRequest;
+using etcdserverpb::RangeResponse;
+
+// Returns the row that results from applying `request` to `before`.
+Row NextRow(const PutRequest& request, const std::optional<Row>& before,
+            Revision revision) {
+  Row row{.create_revision = revision, .mod_revision = revision, .version = 1};
+  if (before.has_value()) {
+    row.create_revision = before->create_revision;
+    row.version = before->version + 1;
+  }
+  row.value = request.ignore_value() ? before->value : request.value();
+  row.lease = request.ignore_lease() ? before->lease : request.lease();
+  return row;
+}
+
+}  // namespace
+
+absl::Status Operations::CheckKept(const PutRequest& request) {
+  if (!request.ignore_value() && !request.ignore_lease()) {
+    return absl::OkStatus();
+  }
+  const absl::StatusOr<std::optional<Row>> row = write_txn_.Get(request.key());
+  if (!row.ok()) return row.status();
+  return row->has_value() ? absl::OkStatus() : MakeError(Error::kKeyNotFound);
+}
+
+absl::Status Operations::CheckLease(const PutRequest& request) const {
+  if (request.lease() == 0 || leases_.Find(request.lease()) != nullptr) {
+    return absl::OkStatus();
+  }
+  return MakeError(Error::kLeaseNotFound);
+}
+
+absl::Status Operations::Spend(int64_t bytes) {
+  answer_bytes_left_ -= bytes;
+  return answer_bytes_left_ >= 0 ? absl::OkStatus()
+                                 : MakeError(Error::kAnswerTooLarge);
+}
+
+absl::StatusOr<PutResponse> Operations::Put(const PutRequest& request) {
+  absl::StatusOr<std::optional<Row>> before = write_txn_.Get(request.key());
+  if (!before.ok()) return before.status();
+  PutResponse response;
+  if (request.prev_kv() && before->has_value()) {
+    const absl::Status spent = Spend(BytesOf(request.key(), **before));
+    if (!spent.ok()) return spent;
+    Fill(request.key(), **before, response.mutable_prev_kv());
+  }
+  Row now = NextRow(request, *before, write_txn_.next_revision());
+  write_txn_.Add({.key = request.key(),
+                  .now = std::move(now),
+                  .before = *std::move(before)});
+  response.mutable_header()->set_revision(write_txn_.revision());
+  return response;
+}
+
+absl::StatusOr<DeleteRangeResponse> Operations::DeleteRange(
+    const DeleteRangeRequest& request) {
+  const KeyRange range = RangeOf(request.key(), request.range_end());
+  std::vector<Change> changes;
+  if (!IsEmpty(range)) {
+    const absl::Status scanned =
+        write_txn_.Scan(range, [&](absl::string_view key, const Row& row) {
+          changes.push_back({.key = std::string(key), .before = row});
+          return true;
+        });
+    if (!scanned.ok()) return scanned;
+  }
+  DeleteRangeResponse response;
+  response.set_deleted(static_cast<int64_t>(changes.size()));
+  for (Change& change : changes) {
+    if (request.prev_kv()) {
+      const absl::Status spent = Spend(BytesOf(change.key, *change.before));
+      if (!spent.ok()) return spent;
+      Fill(change.key, *change.before, response.add_prev_kvs());
+    }
+    write_txn_.Add(std::move(change));
+  }
+  response.mutable_header()->set_revision(write_txn_.revision());
+  return response;
+}
+
+absl::StatusOr<RangeResponse> Operations::Range(const RangeRequest& request) {
+  const absl::StatusOr<Revision> at =
+      RevisionToRead(write_txn_.rows(), request.revision());
+  if (!at.ok()) return at.status();
+  RangeAnswer answer(request, answer_bytes_left_);
+  const KeyRange range = RangeOf(request.key(), request.range_end());
+  bool fits = true;
+  const auto add = [&](absl::string_view key, const Row& row) {
+    fits = answer.Add(key, row);
+    return fits;
+  };
+  absl::Status scanned;
+  if (!IsEmpty(range)) {
+    scanned = request.revision() > 0 ? write_txn_.ScanAt(range, *at, add)
+                                     : write_txn_.Scan(range, add);
+  }
+  if (!scanned.ok()) return scanned;
+  if (!fits) return MakeError(Error::kAnswerTooLarge);
+  if (absl::Status spent = Spend(answer.bytes()); !spent.ok()) return spent;
+  return answer.Take(write_txn_.revision());
+}
+
+}  // namespace jaco::kv

@@ -1,0 +1,80 @@
+#include "jaco/kv/mvcc/range.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/check.h"
+#include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/mvcc/key_value.h"
+#include "jaco/kv/mvcc/range_answer.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
+
+namespace jaco::kv {
+
+using etcd::Error;
+using etcd::MakeError;
+
+absl::StatusOr<Revision> RevisionToRead(const Store& rows, Revision asked) {
+  if (asked <= 0) return rows.revision();
+  if (asked > rows.revision()) return MakeError(Error::kFutureRevision);
+  if (asked < rows.compacted()) return MakeError(Error::kCompacted);
+  return asked;
+}
+
+RangeReader::RangeReader(etcdserverpb::RangeRequest request, int64_t bytes_max)
+    : request_(std::move(request)), bytes_max_(bytes_max) {}
+
+absl::Status RangeReader::Begin(const Store& rows) {
+  const absl::StatusOr<Revision> at = RevisionToRead(rows, request_.revision());
+  if (!at.ok()) return at.status();
+  at_ = *at;
+  current_ = rows.revision();
+  rest_ = RangeOf(request_.key(), request_.range_end());
+  answer_.emplace(request_, bytes_max_);
+  return absl::OkStatus();
+}
+
+// If compaction removes the revision being read, a read of the latest revision
+// restarts at the current one, which is equally valid. A read of an explicit
+// revision fails.
+absl::StatusOr<bool> RangeReader::Step(Store& rows, int64_t rows_max) {
+  JACO_CHECK(rows_max > 0);
+  if (at_ == 0 || at_ < rows.compacted()) {
+    if (absl::Status begun = Begin(rows); !begun.ok()) return begun;
+  }
+  if (IsEmpty(rest_)) return true;
+  int64_t count = 0;
+  int64_t bytes = 0;
+  bool fits = true;
+  std::optional<std::string> next;
+  const absl::Status scanned =
+      rows.Scan(rest_, at_, [&](absl::string_view key, const Row& row) {
+        if (count == rows_max || bytes >= kSliceBytesMax) {
+          next = std::string(key);
+          return false;
+        }
+        ++count;
+        bytes += BytesOf(key, row);
+        fits = answer_->Add(key, row);
+        return fits;
+      });
+  if (!scanned.ok()) return scanned;
+  if (!fits) return MakeError(Error::kAnswerTooLarge);
+  if (!next.has_value()) return true;
+  rest_.begin = *std::move(next);
+  return false;
+}
+
+etcdserverpb::RangeResponse RangeReader::Take() {
+  JACO_CHECK(answer_.has_value());
+  return answer_->Take(current_);
+}
+
+}  // namespace jaco::kv

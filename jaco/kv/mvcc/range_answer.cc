@@ -1,0 +1,128 @@
+#include "jaco/kv/mvcc/range_answer.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "absl/strings/string_view.h"
+#include "jaco/kv/mvcc/key_value.h"
+#include "jaco/kv/proto/kv.pb.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
+
+namespace jaco::kv {
+namespace {
+
+using etcdserverpb::RangeRequest;
+using mvccpb::KeyValue;
+
+int64_t SortSign(int64_t a, int64_t b) { return a < b ? -1 : (a > b ? 1 : 0); }
+
+// Compares `a` and `b` by `target`, breaking ties by key. Returns a negative
+// number, 0 or a positive number.
+int64_t Compare(RangeRequest::SortTarget target, const KeyValue& a,
+                const KeyValue& b) {
+  int64_t order = 0;
+  switch (target) {
+    case RangeRequest::VERSION:
+      order = SortSign(a.version(), b.version());
+      break;
+    case RangeRequest::CREATE:
+      order = SortSign(a.create_revision(), b.create_revision());
+      break;
+    case RangeRequest::MOD:
+      order = SortSign(a.mod_revision(), b.mod_revision());
+      break;
+    case RangeRequest::VALUE:
+      order = a.value().compare(b.value());
+      break;
+    default:
+      break;
+  }
+  return order != 0 ? order : a.key().compare(b.key());
+}
+
+int64_t BytesOfMessage(const KeyValue& kv) {
+  return static_cast<int64_t>(kv.ByteSizeLong() + sizeof(KeyValue));
+}
+
+}  // namespace
+
+RangeAnswer::RangeAnswer(const RangeRequest& request, int64_t bytes_max)
+    : request_(request),
+      bytes_max_(bytes_max),
+      in_order_(request.sort_target() == RangeRequest::KEY &&
+                request.sort_order() != RangeRequest::DESCEND),
+      needs_value_(!request.keys_only() ||
+                   request.sort_target() == RangeRequest::VALUE) {}
+
+bool RangeAnswer::Add(absl::string_view key, const Row& row) {
+  ++count_;
+  if (request_.count_only() || !Passes(row)) return true;
+  const bool full = request_.limit() > 0 &&
+                    static_cast<int64_t>(held_.size()) >= request_.limit();
+  if (full) more_ = true;
+  if (full && in_order_) return true;
+  KeyValue kv;
+  FillWithoutValue(key, row, &kv);
+  if (needs_value_) kv.set_value(row.value);
+  if (full) {
+    const auto before = [this](const KeyValue& a, const KeyValue& b) {
+      return Before(a, b);
+    };
+    if (!before(kv, held_.front())) return true;
+    std::pop_heap(held_.begin(), held_.end(), before);
+    bytes_ -= BytesOfMessage(held_.back());
+    held_.pop_back();
+  }
+  Hold(std::move(kv));
+  return bytes_ <= bytes_max_;
+}
+
+// Returns true if `row` passes the request's revision filters. A bound of 0 is
+// disabled.
+bool RangeAnswer::Passes(const Row& row) const {
+  const auto within = [](Revision revision, Revision min, Revision max) {
+    return (min == 0 || revision >= min) && (max == 0 || revision <= max);
+  };
+  return within(row.mod_revision, request_.min_mod_revision(),
+                request_.max_mod_revision()) &&
+         within(row.create_revision, request_.min_create_revision(),
+                request_.max_create_revision());
+}
+
+bool RangeAnswer::Before(const KeyValue& a, const KeyValue& b) const {
+  const int64_t order = Compare(request_.sort_target(), a, b);
+  return request_.sort_order() == RangeRequest::DESCEND ? order > 0 : order < 0;
+}
+
+void RangeAnswer::Hold(KeyValue kv) {
+  bytes_ += BytesOfMessage(kv);
+  held_.push_back(std::move(kv));
+  if (in_order_ || request_.limit() <= 0) return;
+  std::push_heap(
+      held_.begin(), held_.end(),
+      [this](const KeyValue& a, const KeyValue& b) { return Before(a, b); });
+}
+
+etcdserverpb::RangeResponse RangeAnswer::Take(Revision revision) {
+  if (!in_order_) {
+    std::sort(
+        held_.begin(), held_.end(),
+        [this](const KeyValue& a, const KeyValue& b) { return Before(a, b); });
+  }
+  etcdserverpb::RangeResponse response;
+  response.mutable_header()->set_revision(revision);
+  response.set_more(more_);
+  response.set_count(count_);
+  response.mutable_kvs()->Reserve(static_cast<int>(held_.size()));
+  for (KeyValue& kv : held_) {
+    if (request_.keys_only()) kv.clear_value();
+    *response.add_kvs() = std::move(kv);
+  }
+  held_.clear();
+  return response;
+}
+
+}  // namespace jaco::kv

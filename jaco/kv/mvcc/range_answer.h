@@ -1,0 +1,58 @@
+// Builds a RangeResponse incrementally from the rows of a scan.
+
+#ifndef JACO_KV_MVCC_RANGE_ANSWER_H_
+#define JACO_KV_MVCC_RANGE_ANSWER_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "jaco/kv/proto/kv.pb.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/store/store.h"
+
+namespace jaco::kv {
+
+// The maximum memory for one response. The limit affects the results of
+// commands in the log, so it must be the same on every server.
+inline constexpr int64_t kAnswerBytesMax = int64_t{512} << 20;
+
+// Never holds more rows than the request's limit, whatever the sort order.
+class RangeAnswer {
+ public:
+  // `request` must outlive this object.
+  explicit RangeAnswer(const etcdserverpb::RangeRequest& request,
+                       int64_t bytes_max = kAnswerBytesMax);
+
+  // Adds the next row. The caller must pass every row of the range, in key
+  // order. Returns false if the response has grown beyond `bytes_max`.
+  bool Add(absl::string_view key, const Row& row);
+
+  int64_t bytes() const { return bytes_; }
+
+  // Returns the response. The object must not be used afterwards.
+  etcdserverpb::RangeResponse Take(Revision revision);
+
+ private:
+  bool Passes(const Row& row) const;
+  // Returns true if `a` sorts before `b` in the response.
+  bool Before(const mvccpb::KeyValue& a, const mvccpb::KeyValue& b) const;
+  void Hold(mvccpb::KeyValue kv);
+
+  const etcdserverpb::RangeRequest& request_;
+  const int64_t bytes_max_;
+  // True if the response is in ascending key order, the order in which rows are
+  // added.
+  const bool in_order_;
+  const bool needs_value_;
+  // The rows collected so far. If the request has a limit and a different sort
+  // order, this is a heap whose top is the row that sorts last.
+  std::vector<mvccpb::KeyValue> held_;
+  int64_t bytes_ = 0;
+  int64_t count_ = 0;
+  bool more_ = false;
+};
+
+}  // namespace jaco::kv
+
+#endif  // JACO_KV_MVCC_RANGE_ANSWER_H_

@@ -1,0 +1,100 @@
+#include "jaco/kv/mvcc/range.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/kv/mvcc/testing.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/rpc.pb.h"
+
+namespace jaco::kv {
+namespace {
+
+using etcd::Error;
+using etcdserverpb::RangeRequest;
+
+RangeRequest All() {
+  RangeRequest request;
+  request.set_key("a");
+  request.set_range_end(std::string(1, '\0'));
+  return request;
+}
+
+std::string KeysOf(const etcdserverpb::RangeResponse& response) {
+  std::string keys;
+  for (const auto& kv : response.kvs()) absl::StrAppend(&keys, kv.key());
+  return keys;
+}
+
+class RangeReaderTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    for (const char key : {'a', 'b', 'c', 'd'}) Put(key);
+  }
+  void Put(char key) {
+    store_.Do(absl::StrCat("put { key: '", std::string(1, key), "' }"));
+  }
+
+  testing::TestKvStore store_;  // At revision 5 after SetUp.
+};
+
+TEST_F(RangeReaderTest, ReadsOneRevisionWhateverIsWritten) {
+  RangeReader reader(All());
+  EXPECT_EQ(*reader.Step(store_.rows(), 2), false);
+  Put('e');
+  store_.Do("delete_range { key: 'c' }");
+  EXPECT_EQ(*reader.Step(store_.rows(), 2), true);
+  const auto response = reader.Take();
+  EXPECT_EQ(KeysOf(response), "abcd");
+  EXPECT_EQ(response.header().revision(), 5);
+}
+
+TEST_F(RangeReaderTest, BeginsAgainWhenThePresentIsCompacted) {
+  RangeReader reader(All());
+  EXPECT_EQ(*reader.Step(store_.rows(), 2), false);
+  store_.Do("delete_range { key: 'a' }");
+  store_.Do("compact { revision: 6 }");
+  while (!*reader.Step(store_.rows(), 2)) {
+  }
+  const auto response = reader.Take();
+  EXPECT_EQ(KeysOf(response), "bcd");
+  EXPECT_EQ(response.count(), 3);
+  EXPECT_EQ(response.header().revision(), 6);
+}
+
+TEST_F(RangeReaderTest, FailsWhenItsOldRevisionIsCompacted) {
+  RangeRequest request = All();
+  request.set_revision(4);
+  RangeReader reader(request);
+  EXPECT_EQ(*reader.Step(store_.rows(), 2), false);
+  store_.Do("compact { revision: 5 }");
+  EXPECT_EQ(etcd::ErrorOf(reader.Step(store_.rows(), 2).status()),
+            Error::kCompacted);
+}
+
+TEST_F(RangeReaderTest, EndsBeforeTheAnswerTakesTooMuchMemory) {
+  RangeReader reader(All(), 200);
+  EXPECT_EQ(etcd::ErrorOf(reader.Step(store_.rows(), 100).status()),
+            Error::kAnswerTooLarge);
+}
+
+// A lock reads only the oldest key under its prefix. That read must not hold
+// all the keys in memory.
+TEST_F(RangeReaderTest, HoldsNoMoreThanTheLimit) {
+  RangeRequest request = All();
+  request.set_limit(1);
+  request.set_sort_target(RangeRequest::CREATE);
+  request.set_sort_order(RangeRequest::DESCEND);
+  RangeReader reader(request, 200);
+  ASSERT_EQ(*reader.Step(store_.rows(), 100), true);
+  const auto response = reader.Take();
+  EXPECT_EQ(KeysOf(response), "d");
+  EXPECT_TRUE(response.more());
+  EXPECT_EQ(response.count(), 4);
+}
+
+}  // namespace
+}  // namespace jaco::kv

@@ -1,0 +1,326 @@
+#include "jaco/kv/rocksdb/rocksdb_store.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/memory/memory.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "jaco/base/check.h"
+#include "jaco/env/file_system.h"
+#include "jaco/kv/rocksdb/metadata_digest.h"
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
+#include "jaco/kv/rocksdb/rocksdb_store_export.h"
+#include "jaco/kv/rocksdb/rocksdb_store_flush.h"
+#include "jaco/kv/rocksdb/rocksdb_store_format.h"
+#include "jaco/kv/rocksdb/rocksdb_store_layer.h"
+#include "jaco/kv/rocksdb/rocksdb_store_scan.h"
+#include "jaco/kv/store/store.h"
+#include "jaco/raft/types.h"
+
+namespace jaco::kv {
+namespace {
+
+bool IsOneKey(const KeyRange& range) {
+  return range.end.has_value() && range.end->size() == range.begin.size() + 1 &&
+         range.end->back() == '\0' && absl::StartsWith(*range.end, range.begin);
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<RocksDbStore>> RocksDbStore::Open(
+    env::FileSystem& fs, const std::string& directory,
+    const RocksDbStoreOptions& options) {
+  auto db = KvDatabase::Open(fs, directory, options.db);
+  if (!db.ok()) return db.status();
+  const absl::StatusOr<Header> header = (*db)->ReadHeader();
+  if (!header.ok()) return header.status();
+  auto notes = (*db)->ReadAllMetadata();
+  if (!notes.ok()) return notes.status();
+  auto rows = absl::WrapUnique(
+      new RocksDbStore(options, *std::move(db), *header, *std::move(notes)));
+  const absl::Status verified = rows->VerifyNotes();
+  if (!verified.ok()) return verified;
+  return rows;
+}
+
+absl::Status RocksDbStore::VerifyNotes() {
+  const auto stored = db_->ReadMeta(kMetadataDigestKey);
+  if (!stored.ok()) return stored.status();
+  if (metadata_digest_.Compare(stored->value_or(""), header_) ==
+      MetadataDigest::Comparison::kDifferent) {
+    return db_->Damage("leases and metadata do not match their digest");
+  }
+  return absl::OkStatus();
+}
+
+RocksDbStore::RocksDbStore(const RocksDbStoreOptions& options,
+                           std::shared_ptr<KvDatabase> db, const Header& header,
+                           std::map<std::string, std::string> notes)
+    : options_(options),
+      db_(std::move(db)),
+      header_(header),
+      stored_(header),
+      metadata_(std::move(notes)) {
+  for (const auto& [name, value] : metadata_) metadata_digest_.Add(name, value);
+}
+
+RocksDbStore::~RocksDbStore() = default;
+
+const std::optional<Row>* RocksDbStore::FindInMemory(
+    const HashedKey& key) const {
+  if (const std::optional<Row>* row = cache_.Find(key)) return row;
+  for (const MemoryLayer* layer : Layers()) {
+    if (layer == nullptr) continue;
+    const MemoryLayer::Entry* entry = layer->Find(key);
+    if (entry != nullptr) return &entry->now;
+  }
+  const auto expected = expected_.find(key.text);
+  return expected == expected_.end() ? nullptr : &expected->second;
+}
+
+absl::StatusOr<std::optional<Row>> RocksDbStore::Get(absl::string_view key) {
+  const std::optional<Row>* row = FindInMemory(HashedKey(key));
+  if (row != nullptr) return *row;
+  absl::StatusOr<std::optional<Row>> read = db_->Get(key);
+  if (read.ok()) cache_.Set(HashedKey(key), *read, /*is_wanted=*/true);
+  cache_.Trim();
+  return read;
+}
+
+// Keeps a prefetched row in memory, because it is about to be read.
+void RocksDbStore::Keep(absl::string_view key, std::optional<Row> row) {
+  cache_.Set(HashedKey(key), row, /*is_wanted=*/true);
+  expected_[key] = std::move(row);
+}
+
+// Prefetches from the cache and the active layer, because a write needs both.
+std::vector<HashedKey> RocksDbStore::Prefetch(
+    absl::Span<const absl::string_view> keys) const {
+  std::vector<HashedKey> hashed(keys.begin(), keys.end());
+  active_->Prefetch(hashed);
+  cache_.Prefetch(hashed);
+  return hashed;
+}
+
+std::vector<absl::string_view> RocksDbStore::FindMissing(
+    std::vector<HashedKey> left) {
+  expected_.clear();
+  cache_.Trim();
+  std::erase_if(left, [this](const HashedKey& key) {
+    return cache_.Find(key) != nullptr;
+  });
+  for (const MemoryLayer* layer : Layers()) {
+    if (layer == nullptr) continue;
+    if (layer != active_.get()) layer->Prefetch(left);
+    std::erase_if(left, [layer](const HashedKey& key) {
+      return layer->Find(key) != nullptr;
+    });
+  }
+  std::vector<absl::string_view> missing;
+  missing.reserve(left.size());
+  for (const HashedKey& key : left) missing.push_back(key.text);
+  return missing;
+}
+
+bool RocksDbStore::HasInMemory(absl::Span<const absl::string_view> keys,
+                               size_t bytes_max) {
+  size_t bytes = 0;
+  const auto fits = [&](const std::optional<Row>& row) {
+    bytes += ValueBytes(row);
+    return bytes <= bytes_max;
+  };
+  for (const absl::string_view key : FindMissing(Prefetch(keys))) {
+    std::optional<Row> row;
+    if (!db_->GetCached(key, &row) || !fits(row)) return false;
+    Keep(key, std::move(row));
+  }
+  bytes = 0;
+  return std::all_of(keys.begin(), keys.end(), [&](absl::string_view key) {
+    return fits(*FindInMemory(HashedKey(key)));
+  });
+}
+
+absl::Status RocksDbStore::Expect(absl::Span<const absl::string_view> keys) {
+  constexpr size_t kKeysAtOnce = 32;
+  constexpr size_t kBytesMax = size_t{16} << 20;
+  std::vector<HashedKey> hashed = Prefetch(keys);
+  // A transaction calls `Expect` again, which must not discard the rows that
+  // were prefetched for its ApplyBatch.
+  if (std::all_of(hashed.begin(), hashed.end(), [this](const HashedKey& key) {
+        return FindInMemory(key) != nullptr;
+      })) {
+    return absl::OkStatus();
+  }
+  std::vector<absl::string_view> missing = FindMissing(std::move(hashed));
+  std::sort(missing.begin(), missing.end());
+  missing.erase(std::unique(missing.begin(), missing.end()), missing.end());
+  size_t bytes = 0;
+  for (size_t at = 0; at < missing.size() && bytes < kBytesMax;
+       at += kKeysAtOnce) {
+    const auto some = absl::MakeConstSpan(missing).subspan(at, kKeysAtOnce);
+    auto rows = db_->GetAll(some);
+    if (!rows.ok()) return rows.status();
+    for (size_t i = 0; i < some.size(); ++i) {
+      bytes += ValueBytes((*rows)[i]);
+      Keep(some[i], std::move((*rows)[i]));
+    }
+  }
+  return absl::OkStatus();
+}
+
+LayeredView RocksDbStore::View() const {
+  LayeredView view{.db = *db_, .stored = stored_.revision};
+  if (frozen_ != nullptr) view.layers.push_back(frozen_.get());
+  view.layers.push_back(active_.get());
+  return view;
+}
+
+absl::Status RocksDbStore::Scan(const KeyRange& range, Revision at,
+                                Visit visit) {
+  JACO_CHECK(at >= compacted() && at <= revision());
+  if (at < revision() || !IsOneKey(range)) {
+    return ScanRows(View(), range, at, visit);
+  }
+  const absl::StatusOr<std::optional<Row>> row = Get(range.begin);
+  if (row.ok() && row->has_value()) visit(range.begin, **row);
+  return row.status();
+}
+
+absl::Status RocksDbStore::Replay(Revision from, VisitChange visit) {
+  JACO_CHECK(from > 0);
+  return ReplayChanges(View(), std::max(from, compacted()), visit);
+}
+
+absl::Status RocksDbStore::ScanMetadata(absl::string_view prefix,
+                                        VisitMetadata visit) {
+  for (auto note = metadata_.lower_bound(std::string(prefix));
+       note != metadata_.end(); ++note) {
+    if (!absl::StartsWith(note->first, prefix)) break;
+    if (!visit(note->first, note->second)) break;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RocksDbStore::Write(Batch batch) {
+  JACO_CHECK(HasRoom() || (batch.changes.empty() && batch.notes.empty()));
+  JACO_CHECK(batch.applied >= applied());
+  JACO_CHECK(batch.changes.empty() ? batch.revision == revision()
+                                   : batch.revision > revision());
+  header_.applied = batch.applied;
+  header_.revision = batch.revision;
+  Place place{batch.revision, 0};
+  for (Change& change : batch.changes) {
+    cache_.Set(HashedKey(change.key), change.now,
+               /*is_wanted=*/change.before.has_value());
+    active_->Add(place, std::move(change));
+    ++place.order;
+  }
+  for (MetadataEdit& edit : batch.notes) {
+    EditNote(edit);
+    active_->AddMetadata(std::move(edit));
+  }
+  return absl::OkStatus();
+}
+
+void RocksDbStore::EditNote(const MetadataEdit& edit) {
+  const auto [note, is_new] = metadata_.try_emplace(edit.name);
+  if (!is_new) metadata_digest_.Remove(note->first, note->second);
+  if (edit.value.has_value()) {
+    note->second = *edit.value;
+    metadata_digest_.Add(note->first, note->second);
+  } else {
+    metadata_.erase(note);
+  }
+}
+
+absl::Status RocksDbStore::Compact(raft::LogIndex applied, Revision revision) {
+  JACO_CHECK(applied > header_.applied);
+  JACO_CHECK(revision > compacted() && revision <= header_.revision);
+  header_.applied = applied;
+  header_.compacted = revision;
+  return absl::OkStatus();
+}
+
+absl::Status RocksDbStore::SkipTo(raft::LogIndex applied, Revision revision) {
+  JACO_CHECK(revision > header_.revision);
+  header_.revision = revision;
+  return Compact(applied, revision);
+}
+
+bool RocksDbStore::HasRoom() const {
+  return active_->bytes() < options_.waiting_bytes_max;
+}
+
+bool RocksDbStore::WantsFlush() const {
+  return !flushing() && active_->bytes() >= options_.flush_bytes;
+}
+
+RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
+  JACO_CHECK(!flushing());
+  frozen_ = std::move(active_);
+  frozen_header_ = header_;
+  active_ = std::make_unique<MemoryLayer>();
+  expected_.clear();
+  cache_.Trim();
+  return [db = db_, layer = frozen_, header = header_, notes = metadata_digest_,
+          old = std::move(flushed_), exports = TakeEndedExports(),
+          oldest = OldestNeededRevision(),
+          tidy = std::exchange(defragment_, false)]() mutable -> absl::Status {
+    old.reset();  // Freeing a layer is slow, so it is done in the job.
+    exports.clear();
+    absl::Status status = WriteLayer(*layer, header, notes, *db);
+    if (status.ok()) status = db->Drop(oldest);
+    return status.ok() && tidy ? db->Defragment() : status;
+  };
+}
+
+uint64_t RocksDbStore::bytes() const {
+  const uint64_t frozen = frozen_ == nullptr ? 0 : frozen_->bytes();
+  return db_->bytes() + active_->bytes() + frozen;
+}
+
+std::shared_ptr<StoreExport> RocksDbStore::BeginExport() {
+  JACO_CHECK(!flushing());
+  exports_.push_back(std::make_shared<StoreExport>(db_, stored_));
+  return exports_.back();
+}
+
+std::vector<std::shared_ptr<StoreExport>> RocksDbStore::TakeEndedExports() {
+  const auto ended = std::partition(
+      exports_.begin(), exports_.end(),
+      [](const auto& exported) { return exported.use_count() > 1; });
+  std::vector<std::shared_ptr<StoreExport>> taken(
+      std::make_move_iterator(ended), std::make_move_iterator(exports_.end()));
+  exports_.erase(ended, exports_.end());
+  return taken;
+}
+
+Revision RocksDbStore::OldestNeededRevision() const {
+  Revision oldest = compacted();
+  for (const auto& exported : exports_) {
+    oldest = std::min(oldest, exported->header().compacted);
+  }
+  return oldest;
+}
+
+absl::Status RocksDbStore::EndFlush(absl::Status status) {
+  JACO_CHECK(flushing());
+  if (!status.ok()) return status;
+  flushed_ = std::move(frozen_);
+  frozen_ = nullptr;
+  stored_ = frozen_header_;
+  return status;
+}
+
+}  // namespace jaco::kv

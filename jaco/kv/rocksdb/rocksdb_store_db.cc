@@ -1,0 +1,477 @@
+// Durability: there is no write-ahead log. A write is durable once the
+// memtables of all column families have been flushed to table files, which
+// `atomic_flush` does atomically. The files that rocksdb_store_writer.cc builds
+// are also ingested atomically.
+
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
+
+#include <rocksdb/compaction_filter.h>
+#include <rocksdb/convenience.h>
+#include <rocksdb/db.h>
+#include <rocksdb/filter_policy.h>
+#include <rocksdb/listener.h>
+#include <rocksdb/metadata.h>
+#include <rocksdb/options.h>
+#include <rocksdb/slice.h>
+#include <rocksdb/status.h>
+#include <rocksdb/table.h>
+#include <rocksdb/utilities/table_properties_collectors.h>
+#include <rocksdb/write_batch.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/memory/memory.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "absl/types/span.h"
+#include "jaco/env/file_system.h"
+#include "jaco/kv/rocksdb/rocksdb_store_format.h"
+#include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
+#include "jaco/kv/rocksdb/rocksdb_store_slice.h"
+#include "jaco/kv/store/store.h"
+#include "jaco/storage/atomic_file.h"
+#include "jaco/storage/damage.h"
+#include "jaco/storage/rocksdb_env.h"
+#include "jaco/storage/rocksdb_options.h"
+#include "jaco/storage/rocksdb_status.h"
+
+namespace jaco::kv {
+namespace {
+
+using storage::RocksDbThreads;
+
+constexpr const char* kNames[kFamilies] = {"default", "latest", "history",
+                                           "index"};
+
+constexpr int kOpenFilesMax = 512;
+constexpr size_t kBlockBytes = size_t{8} << 10;
+constexpr double kBloomBits = 10;
+constexpr uint64_t kFileBytes = uint64_t{32} << 20;
+constexpr uint64_t kLevelBytes = uint64_t{256} << 20;
+// The size of index files. While the index is being pruned, one file is
+// rewritten after each flush.
+constexpr uint64_t kIndexFileBytes = uint64_t{8} << 20;
+// The number of compacted revisions that starts a pruning pass over the index.
+constexpr Revision kThinEvery = 100'000;
+// A file is compacted if half of any this many consecutive rows are deletions.
+constexpr size_t kDeletionWindow = size_t{2} * kManyDeletions;
+// The largest column family that Defragment rewrites, which takes a few
+// seconds.
+constexpr uint64_t kRewriteBytesMax = uint64_t{512} << 20;
+
+// These settings apply when RocksDB runs its own background threads.
+constexpr int kBackgroundJobs = 2;
+// Kept high, because each compaction of level 0 rewrites all of the next level.
+constexpr int kLevel0Files = 8;
+constexpr int kLevel0Slowdown = 20;
+constexpr int kLevel0Stop = 36;
+
+rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads) {
+  rocksdb::Options options = storage::RepeatableOptions(env);
+  options.create_missing_column_families = true;
+  options.atomic_flush = true;
+  options.max_open_files = kOpenFilesMax;
+  options.level_compaction_dynamic_level_bytes = true;
+  options.target_file_size_base = kFileBytes;
+  options.max_bytes_for_level_base = kLevelBytes;
+  if (threads == RocksDbThreads::kSystem) {
+    options.max_background_jobs = kBackgroundJobs;
+    options.level0_file_num_compaction_trigger = kLevel0Files;
+    // GetCached runs on the event loop, so it must not block.
+    options.avoid_unnecessary_blocking_io = true;
+    options.level0_slowdown_writes_trigger = kLevel0Slowdown;
+    options.level0_stop_writes_trigger = kLevel0Stop;
+  }
+  return options;
+}
+
+// Sets the table options. Only Family::kLatest gets a Bloom filter, because
+// only its lookups may be for missing keys.
+void SetTables(rocksdb::BlockBasedTableOptions tables, Family family,
+               rocksdb::ColumnFamilyOptions& options) {
+  tables.block_size = kBlockBytes;
+  // Otherwise the memory of index and filter blocks is unbounded.
+  tables.cache_index_and_filter_blocks = true;
+  if (family == Family::kLatest) {
+    tables.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBits));
+  }
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(tables));
+}
+
+}  // namespace
+
+// Records errors of background flushes and compactions, which no caller would
+// see otherwise, and keeps the size up to date.
+class KvDatabase::Listener final : public rocksdb::EventListener {
+ public:
+  explicit Listener(KvDatabase& db) : db_(db) {}
+  void OnBackgroundError(rocksdb::BackgroundErrorReason,
+                         rocksdb::Status* error) override {
+    db_.background_error_.Leave(db_.Translate(*error));
+  }
+  void OnFlushCompleted(rocksdb::DB* db,
+                        const rocksdb::FlushJobInfo&) override {
+    db_.CountBytes(*db);
+  }
+  void OnCompactionCompleted(rocksdb::DB* db,
+                             const rocksdb::CompactionJobInfo&) override {
+    db_.CountBytes(*db);
+  }
+
+ private:
+  KvDatabase& db_;
+};
+
+// A compaction filter that drops compacted history and index rows, whose keys
+// end with a `Place`. During defragmentation it also drops the previous values
+// that the oldest revision replaced. Otherwise everything that revision deleted
+// would stay on disk until a later revision is compacted.
+class KvDatabase::DropOld final : public rocksdb::CompactionFilter {
+ public:
+  const char* Name() const override { return "JacoDropOld"; }
+
+  bool Filter(int, const rocksdb::Slice& key, const rocksdb::Slice& value,
+              std::string* new_value, bool* changed) const override {
+    constexpr size_t kPlaceBytes = 12;
+    if (key.size() < kPlaceBytes) return false;
+    const std::optional<Place> place =
+        DecodePlace(ViewOf(key).substr(key.size() - kPlaceBytes));
+    const Revision oldest = oldest_.load(std::memory_order_relaxed);
+    if (place->revision == oldest && forgets_values_ && !value.empty()) {
+      const std::optional<Undo> undo = DecodeUndo(ViewOf(value));
+      *changed = undo.has_value();
+      if (*changed) AppendUndo(undo->key, std::nullopt, new_value);
+    }
+    return place->revision < oldest;
+  }
+
+  void SetOldest(Revision revision) { oldest_ = revision; }
+  void ForgetValues(bool forget) { forgets_values_ = forget; }
+
+ private:
+  std::atomic<bool> forgets_values_ = false;
+  std::atomic<Revision> oldest_ = 0;
+};
+
+KvDatabase::KvDatabase(env::FileSystem& fs, std::string directory,
+                       const KvDatabaseOptions& options)
+    : directory_(std::move(directory)),
+      threads_(options.threads),
+      env_(fs, options.threads),
+      drop_old_(std::make_unique<DropOld>()) {}
+
+KvDatabase::~KvDatabase() {
+  if (db_ == nullptr) return;
+  for (rocksdb::ColumnFamilyHandle* handle : handles_) {
+    if (handle != nullptr) {
+      db_->DestroyColumnFamilyHandle(handle).PermitUncheckedError();
+    }
+  }
+}
+
+absl::StatusOr<std::unique_ptr<KvDatabase>> KvDatabase::Open(
+    env::FileSystem& fs, const std::string& directory,
+    const KvDatabaseOptions& options) {
+  absl::Status status = storage::MakeDirectory(fs, directory);
+  if (!status.ok()) return status;
+  auto db = absl::WrapUnique(new KvDatabase(fs, directory, options));
+  status = db->OpenFamilies(options.cache_bytes);
+  if (!status.ok()) return status;
+  return db;
+}
+
+absl::Status KvDatabase::OpenFamilies(size_t cache_bytes) {
+  rocksdb::Options options = MakeOptions(env_.get(), threads_);
+  options.listeners.push_back(std::make_shared<Listener>(*this));
+  const auto tables = storage::RepeatableTableOptions(cache_bytes);
+  std::vector<rocksdb::ColumnFamilyDescriptor> families;
+  for (int i = 0; i < kFamilies; ++i) {
+    const auto family = static_cast<Family>(i);
+    rocksdb::ColumnFamilyOptions of_family(options);
+    SetTables(tables, family, of_family);
+    if (family == Family::kHistory || family == Family::kIndex) {
+      of_family.compaction_filter = drop_old_.get();
+    }
+    if (family == Family::kIndex) {
+      of_family.target_file_size_base = kIndexFileBytes;
+    }
+    if (family == Family::kLatest) {
+      // Compact files with many deletions. Otherwise their space is not
+      // reclaimed until much more has been written.
+      of_family.table_properties_collector_factories.push_back(
+          rocksdb::NewCompactOnDeletionCollectorFactory(kDeletionWindow,
+                                                        kManyDeletions));
+    }
+    families.emplace_back(kNames[i], of_family);
+  }
+  rocksdb::DB* db = nullptr;
+  std::vector<rocksdb::ColumnFamilyHandle*> handles;
+  const rocksdb::Status status =
+      rocksdb::DB::Open(options, directory_, families, &handles, &db);
+  db_.reset(db);
+  std::copy(handles.begin(), handles.end(), handles_.begin());
+  if (status.ok()) CountBytes(*db_);
+  return Finish(status);
+}
+
+absl::StatusOr<std::optional<std::string>> KvDatabase::ReadMeta(
+    const std::string& key) {
+  std::string value;
+  const rocksdb::Status status =
+      db_->Get(rocksdb::ReadOptions(), handle(Family::kMeta), key, &value);
+  if (status.IsNotFound()) return std::nullopt;
+  if (!status.ok()) return Translate(status);
+  return value;
+}
+
+absl::StatusOr<Header> KvDatabase::ReadHeader() {
+  const auto header = ReadMeta(kHeaderKey);
+  if (!header.ok()) return header.status();
+  if (header->has_value()) return DecodeHeader(**header, directory_);
+  const auto import = ReadMeta(kImportKey);
+  if (!import.ok()) return import.status();
+  if (!import->has_value()) return Header();
+  return absl::FailedPreconditionError(
+      absl::StrCat(directory_, ": this import has not come to its end"));
+}
+
+absl::StatusOr<std::map<std::string, std::string>>
+KvDatabase::ReadAllMetadata() {
+  std::map<std::string, std::string> notes;
+  const auto meta = Iterate(Family::kMeta);
+  for (meta->Seek(kMetadataPrefix); meta->Valid(); meta->Next()) {
+    absl::string_view name = meta->key();
+    if (!absl::ConsumePrefix(&name, kMetadataPrefix)) {
+      return Damage("there are rows that are none of ours");
+    }
+    notes.emplace_hint(notes.end(), name, meta->value());
+  }
+  const absl::Status status = StatusOf(*meta);
+  if (!status.ok()) return status;
+  return notes;
+}
+
+absl::StatusOr<std::optional<Row>> KvDatabase::Get(absl::string_view key) {
+  rocksdb::PinnableSlice value;
+  const rocksdb::Status status = db_->Get(
+      rocksdb::ReadOptions(), handle(Family::kLatest), SliceOf(key), &value);
+  return ReadRow(status, value);
+}
+
+bool KvDatabase::GetCached(absl::string_view key, std::optional<Row>* row) {
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kBlockCacheTier;
+  rocksdb::PinnableSlice value;
+  const rocksdb::Status status =
+      db_->Get(options, handle(Family::kLatest), SliceOf(key), &value);
+  if (status.IsNotFound()) return true;
+  // If the key may be in an uncached block, RocksDB can return an empty value,
+  // which does not decode as a row.
+  return status.ok() && DecodeRow(ViewOf(value), &row->emplace());
+}
+
+absl::StatusOr<std::optional<Row>> KvDatabase::ReadRow(
+    const rocksdb::Status& status, const rocksdb::Slice& value) {
+  if (status.IsNotFound()) return std::nullopt;
+  if (!status.ok()) return Translate(status);
+  std::optional<Row> row = Row();
+  if (!DecodeRow(ViewOf(value), &*row)) return Damage("a row cannot be read");
+  return row;
+}
+
+absl::StatusOr<std::vector<std::optional<Row>>> KvDatabase::GetAll(
+    absl::Span<const absl::string_view> keys) {
+  std::vector<rocksdb::Slice> slices;
+  for (const absl::string_view key : keys) slices.push_back(SliceOf(key));
+  std::vector<rocksdb::PinnableSlice> values(keys.size());
+  std::vector<rocksdb::Status> statuses(keys.size());
+  db_->MultiGet(rocksdb::ReadOptions(), handle(Family::kLatest), keys.size(),
+                slices.data(), values.data(), statuses.data());
+  std::vector<std::optional<Row>> rows;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    auto row = ReadRow(statuses[i], values[i]);
+    if (!row.ok()) return row.status();
+    rows.push_back(*std::move(row));
+  }
+  return rows;
+}
+
+absl::StatusOr<std::optional<Row>> KvDatabase::GetBefore(Place place) {
+  std::string key;
+  AppendPlace(place, &key);
+  rocksdb::PinnableSlice value;
+  const rocksdb::Status status =
+      db_->Get(rocksdb::ReadOptions(), handle(Family::kHistory), key, &value);
+  if (!status.ok() && !status.IsNotFound()) return Translate(status);
+  std::optional<Undo> undo;
+  if (status.ok()) undo = DecodeUndo(ViewOf(value));
+  if (!undo.has_value()) {
+    return Damage(absl::StrCat("history lacks revision ", place.revision));
+  }
+  return std::move(undo->before);
+}
+
+std::unique_ptr<FamilyIterator> KvDatabase::Iterate(
+    Family family, std::optional<std::string> end,
+    const rocksdb::Snapshot* snapshot) {
+  return std::make_unique<FamilyIterator>(*db_, handle(family), std::move(end),
+                                          snapshot);
+}
+
+absl::Status KvDatabase::Damage(absl::string_view message) const {
+  return storage::DamageError(
+      absl::StrCat("key store ", directory_, ": ", message));
+}
+
+absl::Status KvDatabase::Translate(const rocksdb::Status& status) const {
+  return storage::FromRocksDb(status, absl::StrCat("key store ", directory_));
+}
+
+absl::Status KvDatabase::StatusOf(const FamilyIterator& iterator) const {
+  return Translate(iterator.status());
+}
+
+absl::Status KvDatabase::Finish(const rocksdb::Status& status) {
+  env_.RunScheduled();
+  absl::Status result = background_error_.Take();
+  result.Update(Translate(status));
+  return result;
+}
+
+absl::Status KvDatabase::Write(rocksdb::WriteBatch& batch) {
+  rocksdb::WriteOptions options;
+  options.disableWAL = true;
+  const rocksdb::Status status = db_->Write(options, &batch);
+  batch.Clear();
+  return Finish(status);
+}
+
+absl::Status KvDatabase::Flush() {
+  rocksdb::FlushOptions options;
+  options.wait = threads_ == RocksDbThreads::kSystem;
+  options.allow_write_stall = true;
+  const std::vector<rocksdb::ColumnFamilyHandle*> families(handles_.begin(),
+                                                           handles_.end());
+  const absl::Status status = Finish(db_->Flush(options, families));
+  if (!status.ok()) return status;
+  for (rocksdb::ColumnFamilyHandle* family : families) {
+    uint64_t memtables = 0;
+    if (!db_->GetIntProperty(family,
+                             rocksdb::DB::Properties::kNumImmutableMemTable,
+                             &memtables) ||
+        memtables != 0) {
+      return absl::InternalError(
+          absl::StrCat("key store ", directory_, ": not flushed"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status KvDatabase::Drop(Revision revision) {
+  drop_old_->SetOldest(revision);
+  std::string end;
+  AppendPlace({revision, 0}, &end);
+  const rocksdb::Slice end_slice(end);
+  const absl::Status status = Finish(rocksdb::DeleteFilesInRange(
+      db_.get(), handle(Family::kHistory), nullptr, &end_slice,
+      /*include_end=*/false));
+  CountBytes(*db_);
+  return status.ok() ? PruneIndex(revision) : status;
+}
+
+void KvDatabase::CountBytes(rocksdb::DB& db) {
+  uint64_t bytes = 0;
+  if (db.GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize,
+                                  &bytes)) {
+    bytes_ = bytes;
+  }
+}
+
+std::vector<std::string> KvDatabase::TableFiles() const {
+  std::vector<rocksdb::LiveFileMetaData> files;
+  db_->GetLiveFilesMetaData(&files);
+  std::vector<std::string> paths;
+  paths.reserve(files.size());
+  for (const rocksdb::LiveFileMetaData& file : files) {
+    paths.push_back(absl::StrCat(directory_, "/", file.relative_filename));
+  }
+  std::sort(paths.begin(), paths.end());
+  return paths;
+}
+
+absl::Status KvDatabase::Defragment() {
+  absl::Status status;
+  drop_old_->ForgetValues(true);
+  for (const Family family :
+       {Family::kLatest, Family::kHistory, Family::kIndex}) {
+    if (status.ok()) status = Rewrite(family);
+  }
+  drop_old_->ForgetValues(false);
+  CountBytes(*db_);
+  return status;
+}
+
+absl::Status KvDatabase::Rewrite(Family family) {
+  rocksdb::ColumnFamilyMetaData files;
+  db_->GetColumnFamilyMetaData(handle(family), &files);
+  if (files.size == 0 || files.size > kRewriteBytesMax) return absl::OkStatus();
+  std::vector<std::string> names;
+  for (const rocksdb::LevelMetaData& level : files.levels) {
+    for (const rocksdb::SstFileMetaData& file : level.files) {
+      names.push_back(file.relative_filename);
+    }
+  }
+  rocksdb::CompactionOptions options;
+  options.compression = rocksdb::kDisableCompressionOption;
+  options.output_file_size_limit =
+      family == Family::kIndex ? kIndexFileBytes : kFileBytes;
+  const rocksdb::Status status = db_->CompactFiles(
+      options, handle(family), names, files.levels.back().level);
+  // Aborted means that another compaction is working on the files.
+  return Finish(status.IsAborted() ? rocksdb::Status::OK() : status);
+}
+
+// Write-triggered compactions never visit keys that are no longer written, so
+// this rewrites one file of the last level per call, in key order.
+absl::Status KvDatabase::PruneIndex(Revision revision) {
+  if (!thin_from_.has_value()) {
+    if (revision - thinned_for_ < kThinEvery) return absl::OkStatus();
+    thinned_for_ = revision;
+    thin_from_ = "";
+  }
+  rocksdb::ColumnFamilyMetaData index;
+  db_->GetColumnFamilyMetaData(handle(Family::kIndex), &index);
+  const rocksdb::LevelMetaData& last = index.levels.back();
+  const rocksdb::SstFileMetaData* next = nullptr;
+  for (const rocksdb::SstFileMetaData& file : last.files) {
+    if (file.smallestkey < *thin_from_ || file.being_compacted) continue;
+    if (next == nullptr || file.smallestkey < next->smallestkey) next = &file;
+  }
+  if (next == nullptr) {
+    thin_from_ = std::nullopt;
+    return absl::OkStatus();
+  }
+  thin_from_ = next->largestkey;
+  rocksdb::CompactionOptions options;
+  options.compression = rocksdb::kDisableCompressionOption;
+  options.output_file_size_limit = kIndexFileBytes;
+  const rocksdb::Status status = db_->CompactFiles(
+      options, handle(Family::kIndex), {next->relative_filename}, last.level);
+  // Another compaction is using the file or has already replaced it.
+  const bool taken = status.IsAborted() || status.IsInvalidArgument();
+  return Finish(taken ? rocksdb::Status::OK() : status);
+}
+
+}  // namespace jaco::kv

@@ -1,0 +1,152 @@
+// The RocksDB part of the key store: its column families, and the header that
+// identifies their state. docs/formats.md specifies the encoding.
+
+#ifndef JACO_KV_ROCKSDB_ROCKSDB_STORE_DB_H_
+#define JACO_KV_ROCKSDB_ROCKSDB_STORE_DB_H_
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "jaco/env/file_system.h"
+#include "jaco/kv/rocksdb/rocksdb_store_format.h"
+#include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
+#include "jaco/kv/store/store.h"
+#include "jaco/storage/error_slot.h"
+#include "jaco/storage/rocksdb_env.h"
+
+// Forward declarations, because RocksDB's headers are slow to compile.
+namespace rocksdb {
+class ColumnFamilyHandle;
+class DB;
+class Slice;
+class Snapshot;
+class Status;
+class WriteBatch;
+}  // namespace rocksdb
+
+namespace jaco::kv {
+
+enum class Family { kMeta, kLatest, kHistory, kIndex };
+inline constexpr int kFamilies = 4;
+
+// The minimum number of deletions that can trigger a RocksDB compaction.
+inline constexpr int kManyDeletions = 512;
+
+struct KvDatabaseOptions {
+  size_t cache_bytes = size_t{512} << 20;
+  storage::RocksDbThreads threads = storage::RocksDbThreads::kCaller;
+};
+
+// One thread at a time may write, while other threads read.
+class KvDatabase {
+ public:
+  // Opens the database, creating `directory` if needed; its parent must exist.
+  // `fs` must outlive the database. Returns kFailedPrecondition if the database
+  // is already open or has an unsupported format version, kDataLoss for
+  // corruption, and errors from `fs`.
+  static absl::StatusOr<std::unique_ptr<KvDatabase>> Open(
+      env::FileSystem& fs, const std::string& directory,
+      const KvDatabaseOptions& options);
+  ~KvDatabase();
+
+  KvDatabase(const KvDatabase&) = delete;
+  KvDatabase& operator=(const KvDatabase&) = delete;
+
+  // Reads. These methods return kDataLoss for corruption, and file system
+  // errors.
+
+  // Returns the header, or kFailedPrecondition if an import is unfinished.
+  absl::StatusOr<Header> ReadHeader();
+  // Returns the value of `key` in Family::kMeta, or nullopt if it is absent.
+  absl::StatusOr<std::optional<std::string>> ReadMeta(const std::string& key);
+  absl::StatusOr<std::map<std::string, std::string>> ReadAllMetadata();
+  absl::StatusOr<std::optional<Row>> Get(absl::string_view key);
+  // Like `Get`, but never reads a file. Returns false if the result is not
+  // cached.
+  bool GetCached(absl::string_view key, std::optional<Row>* row);
+  // Returns the latest rows of `keys`, in the same order.
+  absl::StatusOr<std::vector<std::optional<Row>>> GetAll(
+      absl::Span<const absl::string_view> keys);
+  // Returns the row that the change at `place` replaced, or a corruption error
+  // if there is no such change.
+  absl::StatusOr<std::optional<Row>> GetBefore(Place place);
+  // Returns an iterator over `family` that stops before `end`, if set. It reads
+  // at `snapshot`, or the current state if that is null. This object and the
+  // snapshot must outlive the iterator.
+  std::unique_ptr<FamilyIterator> Iterate(
+      Family family, std::optional<std::string> end = std::nullopt,
+      const rocksdb::Snapshot* snapshot = nullptr);
+  // Returns OK if `iterator` reached the end, or the error that stopped it.
+  // Call this whenever an iterator becomes invalid; otherwise a read error
+  // looks like the end of the data.
+  absl::Status StatusOf(const FamilyIterator& iterator) const;
+  absl::Status Translate(const rocksdb::Status& status) const;
+  absl::Status Damage(absl::string_view message) const;
+
+  // Writes.
+
+  // Applies and clears `batch`. Later reads see it, but it is not durable yet.
+  absl::Status Write(rocksdb::WriteBatch& batch);
+  // Makes all earlier writes durable, atomically.
+  absl::Status Flush();
+  // Reclaims the space of history before `revision`. The durable header must
+  // already show that history as compacted.
+  absl::Status Drop(Revision revision);
+  // Rewrites small column families to drop deleted data. Larger ones drop it
+  // over time through normal compactions.
+  absl::Status Defragment();
+
+  // Returns the total size of the table files. Thread-safe.
+  uint64_t bytes() const { return bytes_; }
+  // Returns the sorted paths of the table files. Thread-safe.
+  std::vector<std::string> TableFiles() const;
+
+  rocksdb::ColumnFamilyHandle* handle(Family family) const {
+    return handles_[static_cast<size_t>(family)];
+  }
+  rocksdb::DB& db() const { return *db_; }
+
+ private:
+  class Listener;
+  class DropOld;
+
+  KvDatabase(env::FileSystem& fs, std::string directory,
+             const KvDatabaseOptions& options);
+  absl::Status OpenFamilies(size_t cache_bytes);
+  absl::StatusOr<std::optional<Row>> ReadRow(const rocksdb::Status& status,
+                                             const rocksdb::Slice& value);
+  // Runs RocksDB's queued background work. Returns any background error, or
+  // else `status`.
+  absl::Status Finish(const rocksdb::Status& status);
+  absl::Status PruneIndex(Revision revision);
+  absl::Status Rewrite(Family family);
+  void CountBytes(rocksdb::DB& db);
+
+  const std::string directory_;
+  const storage::RocksDbThreads threads_;
+  storage::RocksDbEnv env_;  // Must outlive `db_`.
+  storage::ErrorSlot background_error_;
+  std::unique_ptr<DropOld> drop_old_;
+  std::unique_ptr<rocksdb::DB> db_;
+  std::array<rocksdb::ColumnFamilyHandle*, kFamilies> handles_ = {};
+
+  // The key at which PruneIndex resumes, or nullopt if it has finished the pass
+  // for revision `thinned_for_`.
+  std::optional<std::string> thin_from_;
+  Revision thinned_for_ = 0;
+  std::atomic<uint64_t> bytes_ = 0;
+};
+
+}  // namespace jaco::kv
+
+#endif  // JACO_KV_ROCKSDB_ROCKSDB_STORE_DB_H_

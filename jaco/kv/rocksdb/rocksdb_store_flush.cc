@@ -1,0 +1,168 @@
+#include "jaco/kv/rocksdb/rocksdb_store_flush.h"
+
+#include <rocksdb/db.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/kv/rocksdb/metadata_digest.h"
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
+#include "jaco/kv/rocksdb/rocksdb_store_format.h"
+#include "jaco/kv/rocksdb/rocksdb_store_layer.h"
+#include "jaco/kv/rocksdb/rocksdb_store_writer.h"
+
+namespace jaco::kv {
+namespace {
+
+// For a smaller layer, the extra syncs of NewTableWriter outweigh its benefit.
+constexpr size_t kTablesFromBytes = size_t{4} << 20;
+
+using Entry = MemoryLayer::Entry;
+
+// The prefetch distance. A row's bytes are prefetched this many rows before
+// they are written, and the entry that points to them twice as early.
+constexpr size_t kAhead = 6;
+
+void WriteLatest(const MemoryLayer& layer, const Entry& entry,
+                 std::string& value, SortedRowWriter& writer) {
+  if (entry.now.has_value()) {
+    value.clear();
+    AppendRow(*entry.now, &value);
+    writer.Put(Family::kLatest, entry.key, value);
+  } else if (layer.history()[entry.changes.front()].before.has_value()) {
+    writer.Delete(Family::kLatest, entry.key);
+  }  // Otherwise the key was created and deleted within this layer.
+}
+
+void WriteIndex(const MemoryLayer& layer, const Entry& entry,
+                Revision compacted, std::string& key, SortedRowWriter& writer) {
+  for (const uint32_t change : entry.changes) {
+    const Place place = layer.history()[change].place;
+    if (place.revision < compacted) continue;
+    key.clear();
+    AppendTerminatedKey(entry.key, &key);
+    AppendPlace(place, &key);
+    writer.Put(Family::kIndex, key, "");
+  }
+}
+
+void WriteEntries(const MemoryLayer& layer, Revision compacted,
+                  SortedRowWriter& writer) {
+  const std::vector<const Entry*> entries = layer.InOrder();
+  std::string scratch;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    if (i + 2 * kAhead < entries.size()) {
+      PrefetchBytes(entries[i + 2 * kAhead], sizeof(Entry));
+      const Entry& soon = *entries[i + kAhead];
+      PrefetchBytes(soon.key.data(), soon.key.size());
+      PrefetchValue(soon.now);
+      for (const uint32_t change : soon.changes) {
+        PrefetchBytes(&layer.history()[change], sizeof(Place));
+      }
+    }
+    WriteLatest(layer, *entries[i], scratch, writer);
+    WriteIndex(layer, *entries[i], compacted, scratch, writer);
+  }
+}
+
+// Returns true if the compacted revision replaced so much data that its
+// previous values should not be written. Only a watch that starts at exactly
+// that revision could read them, and a full disk cannot hold the values that
+// were deleted to free space.
+bool ForgetsOldest(const MemoryLayer& layer, Revision compacted) {
+  constexpr size_t kBytesMax = size_t{4} << 20;
+  size_t bytes = 0;
+  const auto& history = layer.history();
+  for (size_t i = layer.FindPlace({compacted, 0});
+       i < history.size() && history[i].place.revision == compacted; ++i) {
+    if (history[i].before.has_value()) bytes += history[i].before->value.size();
+  }
+  return bytes > kBytesMax;
+}
+
+void WriteHistory(const MemoryLayer& layer, Revision compacted,
+                  SortedRowWriter& writer) {
+  std::string key;
+  std::string value;
+  const std::optional<Row> nothing;
+  const bool forgets = ForgetsOldest(layer, compacted);
+  const auto& history = layer.history();
+  for (size_t i = layer.FindPlace({compacted, 0}); i < history.size(); ++i) {
+    if (i + 2 * kAhead < history.size()) {
+      PrefetchBytes(history[i + 2 * kAhead].entry, sizeof(std::string));
+      const MemoryLayer::Past& soon = history[i + kAhead];
+      PrefetchBytes(soon.entry->key.data(), soon.entry->key.size());
+      PrefetchValue(soon.before);
+    }
+    const auto& [place, entry, before] = history[i];
+    key.clear();
+    AppendPlace(place, &key);
+    value.clear();
+    const bool is_left_out = forgets && place.revision == compacted;
+    AppendUndo(entry->key, is_left_out ? nothing : before, &value);
+    writer.Put(Family::kHistory, key, value);
+  }
+}
+
+void WriteMetadata(const MemoryLayer& layer, SortedRowWriter& writer) {
+  for (const auto& [name, value] : layer.notes()) {
+    const std::string key = absl::StrCat(kMetadataPrefix, name);
+    if (value.has_value()) {
+      writer.Put(Family::kMeta, key, *value);
+    } else {
+      writer.Delete(Family::kMeta, key);
+    }
+  }
+}
+
+// Writes the rows of each column family in ascending order.
+absl::Status WriteAll(const MemoryLayer& layer, const Header& header,
+                      const MetadataDigest& notes, SortedRowWriter& writer) {
+  WriteEntries(layer, header.compacted, writer);
+  WriteHistory(layer, header.compacted, writer);
+  writer.Put(Family::kMeta, kMetadataDigestKey, notes.Encode(header));
+  writer.Put(Family::kMeta, kHeaderKey, EncodeHeader(header));
+  WriteMetadata(layer, writer);
+  return writer.Commit();
+}
+
+// Returns true if the layer has many deletions. RocksDB counts deletions only
+// in files that it has written itself.
+bool DeletesMuch(const MemoryLayer& layer) {
+  return std::ranges::count_if(layer.history(), [](const auto& past) {
+           return past.before.has_value() && !past.entry->now.has_value();
+         }) >= kManyDeletions;
+}
+
+// Returns true if RocksDB is throttling writes. Only memtable writes wait for
+// lagging compactions; ingested files do not.
+bool CompactionsLag(KvDatabase& db) {
+  using Properties = rocksdb::DB::Properties;
+  uint64_t rate = 0;
+  uint64_t stopped = 0;
+  db.db().GetIntProperty(Properties::kActualDelayedWriteRate, &rate);
+  db.db().GetIntProperty(Properties::kIsWriteStopped, &stopped);
+  return rate != 0 || stopped != 0;
+}
+
+}  // namespace
+
+absl::Status WriteLayer(const MemoryLayer& layer, const Header& header,
+                        const MetadataDigest& notes, KvDatabase& db) {
+  if (layer.bytes() >= kTablesFromBytes) {
+    // Creating the writer removes leftover files, even if it is not used.
+    const auto tables = NewTableWriter(db);
+    if (!DeletesMuch(layer) && !CompactionsLag(db)) {
+      return WriteAll(layer, header, notes, *tables);
+    }
+  }
+  return WriteAll(layer, header, notes, *NewBatchWriter(db));
+}
+
+}  // namespace jaco::kv

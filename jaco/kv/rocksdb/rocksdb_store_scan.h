@@ -1,0 +1,32 @@
+// Scans and replays that merge RocksDB with the in-memory layers above it.
+
+#ifndef JACO_KV_ROCKSDB_ROCKSDB_STORE_SCAN_H_
+#define JACO_KV_ROCKSDB_ROCKSDB_STORE_SCAN_H_
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
+#include "jaco/kv/rocksdb/rocksdb_store_layer.h"
+#include "jaco/kv/store/store.h"
+
+namespace jaco::kv {
+
+// The whole store: the database and its layers. Because another thread may be
+// flushing the oldest layer, the database may already contain some of that
+// layer's rows. The layer takes precedence.
+struct LayeredView {
+  KvDatabase& db;
+  Revision stored;  // The database has all changes up to this revision.
+  std::vector<MemoryLayer*> layers;  // Oldest first.
+};
+
+// These implement Store::Scan and Store::Replay.
+absl::Status ScanRows(const LayeredView& view, const KeyRange& range,
+                      Revision at, Store::Visit visit);
+absl::Status ReplayChanges(const LayeredView& view, Revision from,
+                           Store::VisitChange visit);
+
+}  // namespace jaco::kv
+
+#endif  // JACO_KV_ROCKSDB_ROCKSDB_STORE_SCAN_H_

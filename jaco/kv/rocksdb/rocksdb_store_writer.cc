@@ -1,0 +1,185 @@
+#include "jaco/kv/rocksdb/rocksdb_store_writer.h"
+
+#include <rocksdb/db.h>
+#include <rocksdb/env.h>
+#include <rocksdb/iterator.h>
+#include <rocksdb/options.h>
+#include <rocksdb/snapshot.h>
+#include <rocksdb/sst_file_reader.h>
+#include <rocksdb/sst_file_writer.h>
+#include <rocksdb/status.h>
+#include <rocksdb/write_batch.h>
+
+#include <array>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
+#include "jaco/kv/rocksdb/rocksdb_store_slice.h"
+
+namespace jaco::kv {
+namespace {
+
+// The size of each WriteBatch passed to RocksDB.
+constexpr size_t kBatchBytes = size_t{256} << 10;
+
+class BatchWriter final : public SortedRowWriter {
+ public:
+  explicit BatchWriter(KvDatabase& db) : db_(db) {}
+
+  void Put(Family family, absl::string_view key,
+           absl::string_view value) override {
+    Check(batch_.Put(db_.handle(family), SliceOf(key), SliceOf(value)));
+  }
+  void Delete(Family family, absl::string_view key) override {
+    Check(batch_.Delete(db_.handle(family), SliceOf(key)));
+  }
+  absl::Status Commit() override {
+    if (status_.ok()) status_ = db_.Write(batch_);
+    if (status_.ok()) status_ = db_.Flush();
+    return status_;
+  }
+
+ private:
+  void Check(const rocksdb::Status& status) {
+    if (!status_.ok()) return;
+    status_ = db_.Translate(status);
+    if (status_.ok() && batch_.GetDataSize() >= kBatchBytes) {
+      status_ = db_.Write(batch_);
+    }
+  }
+
+  KvDatabase& db_;
+  rocksdb::WriteBatch batch_;
+  absl::Status status_;
+};
+
+// Reads the first and last key of a table file. RocksDB 7.8 does the same when
+// it ingests a file but ignores read errors: it aborts or records a wrong key
+// range. This function reports such errors, and leaves both blocks in the cache
+// for RocksDB's own read.
+rocksdb::Status ReadEnds(const rocksdb::Options& options,
+                         const std::string& path) {
+  rocksdb::SstFileReader file(options);
+  rocksdb::Status opened = file.Open(path);
+  if (!opened.ok()) return opened;
+  const std::unique_ptr<rocksdb::Iterator> rows(
+      file.NewIterator(rocksdb::ReadOptions()));
+  rows->SeekToFirst();
+  if (rows->status().ok()) rows->SeekToLast();
+  return rows->status();
+}
+
+// Ingests `tables`. A file that overlaps no existing data gets no sequence
+// number, and compactions do not preserve rows for an export whose snapshot has
+// sequence number 0. Holding a snapshot forces a sequence number, but such
+// files are rewritten later, so this is done only for the first ingestion.
+rocksdb::Status Ingest(
+    rocksdb::DB& db,
+    const std::vector<rocksdb::IngestExternalFileArg>& tables) {
+  std::optional<rocksdb::ManagedSnapshot> snapshot;
+  if (db.GetLatestSequenceNumber() == 0) snapshot.emplace(&db);
+  return db.IngestExternalFiles(tables);
+}
+
+class TableWriter final : public SortedRowWriter {
+ public:
+  explicit TableWriter(KvDatabase& db) : db_(db) { RemoveFiles(); }
+  ~TableWriter() override {
+    files_ = {};
+    RemoveFiles();
+  }
+
+  void Put(Family family, absl::string_view key,
+           absl::string_view value) override;
+  void Delete(Family family, absl::string_view key) override;
+  absl::Status Commit() override;
+
+ private:
+  std::string PathOf(size_t family) const;
+  // Returns the file for `family`, creating it if needed, or nullptr after an
+  // error.
+  rocksdb::SstFileWriter* FileOf(Family family);
+  void RemoveFiles();
+
+  KvDatabase& db_;
+  std::array<std::unique_ptr<rocksdb::SstFileWriter>, kFamilies> files_;
+  rocksdb::Status status_;
+};
+
+std::string TableWriter::PathOf(size_t family) const {
+  return absl::StrCat(db_.db().GetName(), "/",
+                      db_.handle(static_cast<Family>(family))->GetName(),
+                      ".new");
+}
+
+void TableWriter::RemoveFiles() {
+  for (size_t family = 0; family < kFamilies; ++family) {
+    db_.db().GetEnv()->DeleteFile(PathOf(family)).PermitUncheckedError();
+  }
+}
+
+rocksdb::SstFileWriter* TableWriter::FileOf(Family family) {
+  const auto number = static_cast<size_t>(family);
+  std::unique_ptr<rocksdb::SstFileWriter>& file = files_[number];
+  if (status_.ok() && file == nullptr) {
+    rocksdb::ColumnFamilyHandle* handle = db_.handle(family);
+    file = std::make_unique<rocksdb::SstFileWriter>(
+        rocksdb::EnvOptions(), db_.db().GetOptions(handle), handle,
+        /*invalidate_page_cache=*/false);
+    status_ = file->Open(PathOf(number));
+  }
+  return status_.ok() ? file.get() : nullptr;
+}
+
+void TableWriter::Put(Family family, absl::string_view key,
+                      absl::string_view value) {
+  if (rocksdb::SstFileWriter* file = FileOf(family)) {
+    status_ = file->Put(SliceOf(key), SliceOf(value));
+  }
+}
+
+void TableWriter::Delete(Family family, absl::string_view key) {
+  if (rocksdb::SstFileWriter* file = FileOf(family)) {
+    status_ = file->Delete(SliceOf(key));
+  }
+}
+
+absl::Status TableWriter::Commit() {
+  std::vector<rocksdb::IngestExternalFileArg> tables;
+  for (size_t family = 0; family < kFamilies && status_.ok(); ++family) {
+    if (files_[family] == nullptr) continue;
+    status_ = files_[family]->Finish();  // Also syncs the file.
+    rocksdb::IngestExternalFileArg& table = tables.emplace_back();
+    table.column_family = db_.handle(static_cast<Family>(family));
+    table.external_files = {PathOf(family)};
+    table.options.move_files = true;
+    table.options.write_global_seqno = false;
+  }
+  for (const rocksdb::IngestExternalFileArg& table : tables) {
+    if (!status_.ok()) break;
+    status_ = ReadEnds(db_.db().GetOptions(table.column_family),
+                       table.external_files.front());
+  }
+  if (status_.ok()) status_ = Ingest(db_.db(), tables);
+  // The flush has nothing to write, but it runs any compactions that are due.
+  return status_.ok() ? db_.Flush() : db_.Translate(status_);
+}
+
+}  // namespace
+
+std::unique_ptr<SortedRowWriter> NewBatchWriter(KvDatabase& db) {
+  return std::make_unique<BatchWriter>(db);
+}
+
+std::unique_ptr<SortedRowWriter> NewTableWriter(KvDatabase& db) {
+  return std::make_unique<TableWriter>(db);
+}
+
+}  // namespace jaco::kv

@@ -1,0 +1,63 @@
+#include "jaco/kv/service/access_fence.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "absl/strings/string_view.h"
+#include "google/protobuf/io/coded_stream.h"
+#include "google/protobuf/wire_format_lite.h"
+#include "jaco/fsm/keys_command.h"
+#include "jaco/kv/proto/command.pb.h"
+#include "jaco/raft/raft.h"
+#include "jaco/raft/types.h"
+
+namespace jaco::server {
+namespace {
+
+using google::protobuf::internal::WireFormatLite;
+
+// Returns `judged_at` of a serialized kv::Command without parsing its keys and
+// values.
+raft::LogIndex JudgedAt(absl::string_view payload) {
+  constexpr uint32_t kTag = WireFormatLite::MakeTag(
+      kv::Command::kJudgedAtFieldNumber, WireFormatLite::WIRETYPE_VARINT);
+  google::protobuf::io::CodedInputStream input(
+      reinterpret_cast<const uint8_t*>(payload.data()),
+      static_cast<int>(payload.size()));
+  uint64_t judged_at = 0;
+  while (const uint32_t tag = input.ReadTag()) {
+    const bool sound = tag == kTag ? input.ReadVarint64(&judged_at)
+                                   : WireFormatLite::SkipField(&input, tag);
+    if (!sound) break;
+  }
+  return raft::LogIndex(judged_at);
+}
+
+}  // namespace
+
+bool AccessFence::Passes(const raft::Raft& raft, absl::string_view payload) {
+  const raft::LogIndex judged_at = JudgedAt(payload);
+  if (judged_at.value() == 0) return true;
+  Look(raft);
+  return judged_at >= changed_;
+}
+
+// Scans new log entries for cluster state commands. Starts over in each term,
+// because other leaders may have replaced the entries scanned earlier.
+void AccessFence::Look(const raft::Raft& raft) {
+  if (term_ != raft.term()) {
+    term_ = raft.term();
+    seen_ = changed_ = raft.applied();
+  }
+  seen_ = std::max(seen_, raft.log().start().index);
+  while (seen_ < raft.last().index) {
+    seen_ = seen_.Next();
+    const raft::Entry& entry = *raft.log().At(seen_);
+    if (entry.kind == raft::EntryKind::kCommand &&
+        !fsm::KeysPayload(entry.data).has_value()) {
+      changed_ = seen_;
+    }
+  }
+}
+
+}  // namespace jaco::server

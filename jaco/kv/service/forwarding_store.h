@@ -1,0 +1,61 @@
+// A stable reference to a Store that may be replaced.
+
+#ifndef JACO_KV_SERVICE_FORWARDING_STORE_H_
+#define JACO_KV_SERVICE_FORWARDING_STORE_H_
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "jaco/kv/store/store.h"
+#include "jaco/raft/types.h"
+
+namespace jaco::server {
+
+// Forwards every call to the store last passed to `Set`. That store must stay
+// alive until the next call to `Set`.
+class ForwardingStore final : public kv::Store {
+ public:
+  void Set(kv::Store* rows) { rows_ = rows; }
+
+  raft::LogIndex applied() const override { return rows_->applied(); }
+  kv::Revision revision() const override { return rows_->revision(); }
+  kv::Revision compacted() const override { return rows_->compacted(); }
+  absl::StatusOr<std::optional<kv::Row>> Get(absl::string_view key) override {
+    return rows_->Get(key);
+  }
+  absl::Status Expect(absl::Span<const absl::string_view> keys) override {
+    return rows_->Expect(keys);
+  }
+  absl::Status Scan(const kv::KeyRange& range, kv::Revision at,
+                    Visit visit) override {
+    return rows_->Scan(range, at, visit);
+  }
+  absl::Status Replay(kv::Revision from, VisitChange visit) override {
+    return rows_->Replay(from, visit);
+  }
+  absl::Status ScanMetadata(absl::string_view prefix,
+                            VisitMetadata visit) override {
+    return rows_->ScanMetadata(prefix, visit);
+  }
+  absl::Status Write(kv::Batch batch) override {
+    return rows_->Write(std::move(batch));
+  }
+  absl::Status Compact(raft::LogIndex applied, kv::Revision revision) override {
+    return rows_->Compact(applied, revision);
+  }
+  absl::Status SkipTo(raft::LogIndex applied, kv::Revision revision) override {
+    return rows_->SkipTo(applied, revision);
+  }
+
+ private:
+  kv::Store* rows_ = nullptr;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_SERVICE_FORWARDING_STORE_H_

@@ -1,0 +1,140 @@
+#include "jaco/kv/service/keys_reply.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/error.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/error_cause.h"
+#include "jaco/kv/proto/rpc.pb.h"
+
+namespace jaco::server {
+namespace {
+
+using etcd::Error;
+
+// A visitor that moves each type of response into its field of KeysReply.
+struct Filler {
+  KeysReply& reply;
+
+  void operator()(std::monostate) const {}
+  void operator()(etcdserverpb::PutResponse&& answer) const {
+    *reply.mutable_put() = std::move(answer);
+  }
+  void operator()(etcdserverpb::DeleteRangeResponse&& answer) const {
+    *reply.mutable_delete_range() = std::move(answer);
+  }
+  void operator()(etcdserverpb::TxnResponse&& answer) const {
+    *reply.mutable_txn() = std::move(answer);
+  }
+  void operator()(etcdserverpb::CompactionResponse&& answer) const {
+    *reply.mutable_compact() = std::move(answer);
+  }
+  void operator()(etcdserverpb::LeaseGrantResponse&& answer) const {
+    *reply.mutable_lease_grant() = std::move(answer);
+  }
+  void operator()(etcdserverpb::LeaseRevokeResponse&& answer) const {
+    *reply.mutable_lease_revoke() = std::move(answer);
+  }
+};
+
+std::optional<Error> FindError(absl::string_view text) {
+  const int last = static_cast<int>(Error::kElectionLeaderMissing);
+  for (int i = 0; i <= last; ++i) {
+    const auto error = static_cast<Error>(i);
+    if (etcd::ErrorText(error) == text) return error;
+  }
+  return std::nullopt;
+}
+
+absl::Status ErrorWithText(absl::string_view text) {
+  const std::optional<Error> error = FindError(text);
+  // A newer server may send errors that this build does not know.
+  return error.has_value() ? etcd::MakeError(*error) : absl::UnknownError(text);
+}
+
+Error ErrorFor(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kNoLeader:
+    case ErrorCode::kQuorumLost:
+      return Error::kNoLeader;
+    case ErrorCode::kTimeout:
+      return Error::kTimeout;
+    case ErrorCode::kRateLimited:
+      return Error::kTooManyRequests;
+    case ErrorCode::kTooLarge:
+      return Error::kRequestTooLarge;
+    case ErrorCode::kConfigMismatch:
+      return Error::kNotCapable;
+    // The write may still take effect once disk space is freed.
+    case ErrorCode::kDiskFull:
+      return Error::kUnhealthyCluster;
+    default:
+      return Error::kStopped;
+  }
+}
+
+}  // namespace
+
+std::string EncodeApplyResult(kv::ApplyResult verdict) {
+  if (!verdict.status.ok()) return EncodeError(verdict.status);
+  KeysReply reply;
+  std::visit(Filler{reply}, std::move(verdict.response));
+  return reply.SerializeAsString();
+}
+
+std::string EncodeError(const absl::Status& error) {
+  KeysReply reply;
+  reply.set_error(std::string(error.message()));
+  return reply.SerializeAsString();
+}
+
+Applied AnswerWith(std::string reply) {
+  Applied applied;
+  applied.result.reply = std::move(reply);
+  return applied;
+}
+
+absl::StatusOr<KeysReply> DecodeReply(absl::string_view bytes) {
+  KeysReply reply;
+  if (!reply.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+    return etcd::MakeError(Error::kCorrupt);
+  }
+  if (!reply.error().empty()) return ErrorWithText(reply.error());
+  return reply;
+}
+
+kv::Response ResponseIn(KeysReply reply) {
+  switch (reply.answer_case()) {
+    case KeysReply::kPut:
+      return std::move(*reply.mutable_put());
+    case KeysReply::kDeleteRange:
+      return std::move(*reply.mutable_delete_range());
+    case KeysReply::kTxn:
+      return std::move(*reply.mutable_txn());
+    case KeysReply::kCompact:
+      return std::move(*reply.mutable_compact());
+    case KeysReply::kLeaseGrant:
+      return std::move(*reply.mutable_lease_grant());
+    case KeysReply::kLeaseRevoke:
+      return std::move(*reply.mutable_lease_revoke());
+    default:
+      return std::monostate();
+  }
+}
+
+absl::Status ToEtcdError(const absl::Status& error) {
+  if (etcd::ErrorOf(error).has_value()) return error;
+  // An error from the leader arrives with etcd's text but with the closest jaco
+  // ErrorCode, so recognize it by its text.
+  const std::optional<Error> meant = FindError(error.message());
+  if (meant.has_value()) return etcd::MakeError(*meant);
+  return etcd::MakeError(ErrorFor(CodeOf(error)), error);
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,37 @@
+// Encodes key store replies for transfer between servers, and converts errors
+// to the ones that etcd clients expect.
+
+#ifndef JACO_KV_SERVICE_KEYS_REPLY_H_
+#define JACO_KV_SERVICE_KEYS_REPLY_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/kv/mvcc/machine.h"
+#include "jaco/kv/service/keys_call.pb.h"
+#include "jaco/server/replica/forwarder.h"
+
+namespace jaco::server {
+
+// Returns `verdict` as a serialized KeysReply.
+std::string EncodeApplyResult(kv::ApplyResult verdict);
+// Returns a serialized KeysReply that carries the etcd error `error`.
+std::string EncodeError(const absl::Status& error);
+
+// Wraps a serialized KeysReply as the result of a proposal or a leader call.
+Applied AnswerWith(std::string reply);
+
+// Parses a KeysReply. Returns the error that the reply carries, if any, or
+// kCorrupt if `bytes` cannot be parsed.
+absl::StatusOr<KeysReply> DecodeReply(absl::string_view bytes);
+kv::Response ResponseIn(KeysReply reply);
+
+// Returns the etcd error to send to a client for `error`. If the write may
+// still take effect, the code is kUnavailable or kDeadlineExceeded.
+absl::Status ToEtcdError(const absl::Status& error);
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_SERVICE_KEYS_REPLY_H_

@@ -1,0 +1,60 @@
+#include "jaco/kv/service/keys_reply.h"
+
+#include <string>
+#include <variant>
+
+#include "absl/status/status.h"
+#include "gtest/gtest.h"
+#include "jaco/base/error.h"
+#include "jaco/kv/mvcc/machine.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/error_cause.h"
+#include "jaco/kv/proto/rpc.pb.h"
+
+namespace jaco::server {
+namespace {
+
+using etcd::Error;
+
+TEST(KeysReplyTest, CarriesAnswersOfEachKind) {
+  const auto back = [](const kv::Response& response) {
+    const auto reply = DecodeReply(EncodeApplyResult({.response = response}));
+    EXPECT_TRUE(reply.ok()) << reply.status();
+    return ResponseIn(*reply).index() == response.index();
+  };
+  EXPECT_TRUE(back(std::monostate()));
+  EXPECT_TRUE(back(etcdserverpb::PutResponse()));
+  EXPECT_TRUE(back(etcdserverpb::DeleteRangeResponse()));
+  EXPECT_TRUE(back(etcdserverpb::TxnResponse()));
+  EXPECT_TRUE(back(etcdserverpb::CompactionResponse()));
+  EXPECT_TRUE(back(etcdserverpb::LeaseGrantResponse()));
+  EXPECT_TRUE(back(etcdserverpb::LeaseRevokeResponse()));
+}
+
+TEST(KeysReplyTest, CarriesEveryErrorOfEtcds) {
+  for (int i = 0; i <= static_cast<int>(Error::kElectionLeaderMissing); ++i) {
+    const auto error = static_cast<Error>(i);
+    const auto reply =
+        DecodeReply(EncodeApplyResult({.status = etcd::MakeError(error)}));
+    EXPECT_EQ(etcd::ErrorOf(reply.status()), error) << reply.status();
+  }
+  EXPECT_FALSE(DecodeReply(EncodeError(absl::UnknownError("newer"))).ok());
+  EXPECT_FALSE(DecodeReply("no reply").ok());
+}
+
+TEST(KeysReplyTest, ErrorsThatLeaveAWriteOpenSaySo) {
+  for (const ErrorCode code : {ErrorCode::kTimeout, ErrorCode::kDiskFull,
+                               ErrorCode::kNoLeader, ErrorCode::kNotAMember}) {
+    const absl::Status error = ToEtcdError(MakeError(code, "why"));
+    EXPECT_TRUE(absl::IsUnavailable(error)) << error;
+    EXPECT_EQ(CodeOf(etcd::CauseOf(error)), code);
+    EXPECT_EQ(etcd::CauseOf(error).message(), "why");
+  }
+  EXPECT_EQ(etcd::ErrorOf(ToEtcdError(MakeError(ErrorCode::kRateLimited, ""))),
+            Error::kTooManyRequests);
+  const absl::Status compacted = etcd::MakeError(Error::kCompacted);
+  EXPECT_EQ(ToEtcdError(compacted), compacted);
+}
+
+}  // namespace
+}  // namespace jaco::server

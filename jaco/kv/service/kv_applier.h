@@ -1,0 +1,219 @@
+// The part of the key store that runs off the event loop: the store, the state
+// machine and the watches. The loop passes it one ApplyBatch at a time, so
+// everything happens in a single order, both in the simulator and in
+// production.
+
+#ifndef JACO_KV_SERVICE_KV_APPLIER_H_
+#define JACO_KV_SERVICE_KV_APPLIER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/env/file_system.h"
+#include "jaco/kv/mvcc/lessor.h"
+#include "jaco/kv/mvcc/machine.h"
+#include "jaco/kv/proto/command.pb.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/service/digest_history.h"
+#include "jaco/kv/service/forwarding_store.h"
+#include "jaco/kv/service/pending_read.h"
+#include "jaco/kv/store/backend.h"
+#include "jaco/kv/store/store_dir.h"
+#include "jaco/kv/watch/watch_hub.h"
+#include "jaco/raft/types.h"
+
+namespace jaco::server {
+
+// The metadata record that holds the store's history ID (see
+// ApplyBatch::history). `Machine` uses other names for its own records.
+inline constexpr absl::string_view kHistoryMetadataName = "history";
+// Returns the history ID for a key store that cluster `cluster_id` first used
+// at log index `since`.
+std::string HistoryOf(absl::string_view cluster_id, raft::LogIndex since);
+
+struct KeyEntry {
+  raft::EntryPtr entry;  // A key store command.
+  bool awaited = false;  // True if this server is waiting for the result.
+  // The parsed command, if the applier has already parsed it.
+  std::optional<kv::Command> command = std::nullopt;
+};
+
+// An operation on a client's watch stream. The event loop assigns the stream
+// IDs.
+struct WatchOp {
+  enum class Kind : uint8_t { kOpen, kAsk, kRoom, kNoRoom, kClose };
+  Kind kind = Kind::kOpen;
+  kv::WatchStreamId stream = 0;
+  etcdserverpb::WatchRequest request = {};  // Set for kAsk.
+};
+
+// One unit of work for KvApplier: the inputs from the event loop, followed by
+// the outputs.
+struct ApplyBatch {
+  enum class Opening : uint8_t {
+    kNo,
+    kOpen,   // Open or reopen the store. The batch has no other work.
+    kAdopt,  // Like kOpen, but install the received snapshot first.
+    kReset,  // Like kOpen, but set the corrupt store aside and start empty.
+  };
+  Opening opening = Opening::kNo;
+  // Used with `opening`. True if the previous store differed from that of the
+  // majority, so watchers may have received wrong events.
+  bool diverged = false;
+  // The history ID, which identifies the cluster and its first use of the key
+  // store. Empty if the cluster has never used it. A store with a different ID
+  // is left over from a cluster that no longer exists.
+  std::string history;
+  std::vector<KeyEntry> entries;  // The next commands in the log.
+  raft::LogIndex upto;  // The log has no other commands up to this index.
+  std::vector<std::unique_ptr<PendingRead>> questions;
+  std::vector<WatchOp> orders;
+  std::optional<absl::Status> flushed;  // The result of the last FlushJob.
+  bool flush = false;                   // Flush even if little has changed.
+  bool defragment = false;              // Make the next flush reclaim space.
+  bool notify_progress = false;  // Send progress notifications to watchers.
+
+  // The applier sets the remaining fields. Reads that it has not completed stay
+  // in `questions`.
+  bool opened = false;    // False if `opening` failed for lack of disk space.
+  bool has_rows = false;  // True if a store is open, possibly the previous one.
+  std::string note;       // A message to log for operators.
+  // The results of awaited commands, as serialized KeysReply messages.
+  std::vector<std::pair<raft::LogIndex, std::string>> verdicts;
+  std::vector<std::unique_ptr<PendingRead>> answered;
+  // Reads that ran into corruption.
+  std::vector<std::unique_ptr<PendingRead>> failed;
+  std::vector<std::pair<kv::WatchStreamId, etcdserverpb::WatchResponse>>
+      responses;
+  // Leases that were granted or removed. A removed lease has a TTL of 0.
+  std::vector<kv::GrantedLease> leases;
+  kv::Backend::FlushJob flush_job;  // If set, the caller must run it.
+  bool defragments = false;         // True if `flush_job` defragments.
+  uint64_t bytes = 0;               // The size of the store.
+  // True if the disk is nearly full. Checked only after a flush.
+  bool lacks_room = false;
+  raft::LogIndex applied;
+  raft::LogIndex durable;
+  kv::Revision revision = 0;
+  kv::Revision compacted = 0;  // History below this revision is gone.
+  size_t watchers = 0;
+  // True if the applier needs another batch even without new input.
+  bool has_more_work = false;
+  // True if nothing can become durable until the store is reopened.
+  bool broken = false;
+  // If not OK, the store is corrupt and the next batch must set `opening`.
+  // Results produced before the corruption was found are valid, but the
+  // progress fields are not set.
+  absl::Status damage;
+};
+
+// Runs one batch at a time, on the key store's disk lane. Brief batches may run
+// on the event loop instead.
+class KvApplier {
+ public:
+  // One step of a command, read or watch reads up to kRowsPerStep rows. A batch
+  // runs up to kStepsPerBatch steps, not counting steps that finish their work.
+  // Writes wait for the current batch, and batches are cheap, so a long read is
+  // spread over many short batches.
+  static constexpr int64_t kRowsPerStep = 1000;
+  static constexpr int kStepsPerBatch = 4;
+  // The limit on responses to one stream in one batch. Before the next batch,
+  // the applier learns whether the client accepts more.
+  static constexpr size_t kStreamBytesPerBatch = size_t{1} << 20;
+  // The limits for a brief batch: the number of keys, the size of their values,
+  // and the number of watch responses. Such a batch takes less than a
+  // millisecond.
+  static constexpr size_t kBriefKeys = 128;
+  static constexpr size_t kBriefBytes = size_t{256} << 10;
+  static constexpr size_t kBriefResponses = 512;
+
+  KvApplier(kv::StoreDir place, kv::BackendFactory format);
+  ~KvApplier();
+
+  // Runs a batch. An error means that the server must stop. Corruption is
+  // reported in ApplyBatch::damage instead, because another server may have an
+  // intact store.
+  absl::Status Run(env::FileSystem& fs, ApplyBatch& turn);
+  // Runs a batch directly on the event loop if it is brief and needs no file
+  // I/O, which saves two thread switches. Otherwise returns nullopt, and the
+  // caller must use `Run`.
+  std::optional<absl::Status> RunIfBrief(ApplyBatch& turn);
+
+ private:
+  // The WatchSink for one stream.
+  class Stream;
+
+  absl::Status Open(env::FileSystem& fs, ApplyBatch& turn);
+  absl::Status OpenRows(env::FileSystem& fs, ApplyBatch& turn);
+  absl::Status OpenPresent(env::FileSystem& fs);
+  absl::StatusOr<std::string> ReadHistory();
+  absl::Status WriteHistoryId(const std::string& history);
+  absl::Status Work(ApplyBatch& turn);
+  absl::Status Apply(ApplyBatch& turn);
+  absl::Status Serve(ApplyBatch& turn);
+  bool IsBrief(const ApplyBatch& turn) const;
+  absl::Status Expect(ApplyBatch& turn);
+  absl::Status BeginNext();
+  void Conclude(kv::ApplyResult verdict, ApplyBatch& turn);
+  void ReportLeaseChanges(raft::LogIndex index, const kv::ApplyResult& verdict,
+                          ApplyBatch& turn) const;
+  void RecordDigest();
+  void Publish(const kv::Events& events);
+  absl::Status Answer(ApplyBatch& turn);
+  bool MayAnswer(const PendingRead& question) const;
+  absl::Status Watch(ApplyBatch& turn);
+  void Follow(const WatchOp& order);
+  void Ask(kv::WatchStreamId in_hub, const etcdserverpb::WatchRequest& request);
+  void Flush(ApplyBatch& turn);
+  absl::Status CheckFreeSpace(env::FileSystem& fs, ApplyBatch& turn);
+  void Report(ApplyBatch& turn);
+  void TakeWatchOps(ApplyBatch& turn);
+  void GiveResponses(ApplyBatch& turn);
+  // Returns true if the store was reopened and has not yet reapplied everything
+  // that it had applied before.
+  bool IsBehind() const { return machine_->applied() < highest_; }
+
+  const kv::StoreDir place_;
+  const kv::BackendFactory format_;
+  // The free space that the next attempt to reopen the store requires.
+  uint64_t free_bytes_to_open_;
+  std::unique_ptr<kv::Backend> backend_;
+  std::unique_ptr<kv::Machine> machine_;
+  std::string history_;  // The history ID in the store.
+  bool broken_ = false;  // True if nothing more can become durable.
+  bool defragment_ = false;
+  // See ApplyBatch::diverged. Stays set until a new store is open.
+  bool diverged_ = false;
+  raft::LogIndex highest_;
+  DigestHistory digests_;
+
+  std::deque<KeyEntry> entries_;
+  raft::LogIndex upto_;
+  std::optional<KeyEntry> current_;  // The command being applied.
+  std::vector<kv::LeaseId> ending_;  // Leases that `current_` may remove.
+  int steps_ = 0;                    // Steps taken in this batch.
+
+  ForwardingStore rows_;
+  std::unique_ptr<kv::WatchHub> hub_;
+  kv::Revision published_ = 0;
+  std::deque<WatchOp> watch_ops_;
+  std::map<kv::WatchStreamId, std::unique_ptr<Stream>> streams_;
+  // Streams that reached kStreamBytesPerBatch.
+  std::vector<kv::WatchStreamId> full_;
+  std::vector<std::pair<kv::WatchStreamId, etcdserverpb::WatchResponse>>
+      responses_;  // Watch responses produced in this batch.
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_SERVICE_KV_APPLIER_H_

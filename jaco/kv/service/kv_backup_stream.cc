@@ -1,0 +1,143 @@
+#include "jaco/kv/service/kv_backup_stream.h"
+
+#include <utility>
+
+#include "jaco/base/error.h"
+#include "jaco/kv/service/kv_applier.h"
+#include "jaco/storage/damage.h"
+
+namespace jaco::server {
+namespace {
+
+// An upper bound on valid indexes and revisions, which no real cluster reaches.
+constexpr uint64_t kSane = uint64_t{1} << 61;
+
+absl::Status Damaged(absl::string_view what) {
+  return MakeError(ErrorCode::kDataLoss,
+                   absl::StrCat("the archive is damaged: ", what));
+}
+
+}  // namespace
+
+struct KvBackupStream::Made {
+  Made(std::string first, std::shared_ptr<kv::KvSnapshot> rows)
+      : head(std::move(first)), copy(std::move(rows)) {}
+
+  absl::Status MakeNext() {
+    if (!head.empty()) {
+      piece = writer.Add(std::exchange(head, ""));
+    } else if (copy != nullptr) {
+      const absl::StatusOr<std::string> chunk = copy->Read(position);
+      if (!chunk.ok()) return chunk.status();
+      piece = writer.Add(*chunk);
+      position = copy->After(*chunk);
+      if (position.empty()) copy = nullptr;
+    } else {
+      piece = std::exchange(ended, true) ? "" : writer.Finish();
+    }
+    return absl::OkStatus();
+  }
+
+  std::string head;
+  std::shared_ptr<kv::KvSnapshot> copy;
+  PartedArchiveWriter writer;
+  std::string position;
+  bool ended = false;
+  std::string piece;
+};
+
+KvBackupStream::KvBackupStream(const env::Environment& environment,
+                               std::string head,
+                               std::shared_ptr<kv::KvSnapshot> copy,
+                               std::function<void()> on_damage)
+    : env_(environment),
+      on_damage_(std::move(on_damage)),
+      made_(std::make_shared<Made>(std::move(head), std::move(copy))) {}
+
+void KvBackupStream::Next(Reply<std::string> reply) {
+  if (made_ == nullptr) {
+    return env_.loop->Post([reply = std::move(reply)]() mutable {
+      reply(MakeError(ErrorCode::kConflict,
+                      "the keys that were being copied are no longer open on "
+                      "this server; begin the copy again"));
+    });
+  }
+  env_.disk->Submit(
+      env::Lane::kSnapshot,
+      [made = made_](env::FileSystem&) { return made->MakeNext(); },
+      [made = made_, on_damage = on_damage_,
+       reply = std::move(reply)](absl::Status status) mutable {
+        if (storage::IsDamage(status)) on_damage();
+        if (!status.ok()) return reply(std::move(status));
+        reply(std::exchange(made->piece, ""));
+      });
+}
+
+// ---- Restore.
+
+absl::Status KvRestorer::Add(env::FileSystem& fs, absl::string_view bytes) {
+  return reader_.Add(
+      bytes, [this, &fs](absl::string_view part) { return Take(fs, part); });
+}
+
+absl::Status KvRestorer::Take(env::FileSystem& fs, absl::string_view part) {
+  if (reader_.parts() == 1) {
+    head_ = std::string(part);
+    absl::Status cleared = place_.ClearReceived(fs);
+    if (!cleared.ok()) return cleared;
+    auto receiver = format_.receive(fs, place_.received());
+    if (!receiver.ok()) return receiver.status();
+    receiver_ = *std::move(receiver);
+    return absl::OkStatus();
+  }
+  if (receiver_->done()) return Damaged("more follows its keys");
+  absl::Status added = receiver_->Add(part);
+  return absl::IsInvalidArgument(added) ? Damaged(added.message()) : added;
+}
+
+absl::Status KvRestorer::Finish() {
+  absl::Status status = reader_.Finish();
+  if (!status.ok()) return status;
+  if (!receiver_->done()) return Damaged("it lacks keys");
+  receiver_ = nullptr;
+  return absl::OkStatus();
+}
+
+absl::Status KvRestorer::Adopt(env::FileSystem& fs, raft::LogIndex applied,
+                               const std::string& history) {
+  auto kept = format_.open(fs, place_.received());
+  if (!kept.ok()) return kept.status();
+  absl::Status status = Renew(**kept, fs, applied, history);
+  kept->reset();
+  if (!status.ok()) return status;
+  adopted_ = true;
+  return place_.Adopt(fs);
+}
+
+// Prepares the store for a new Raft log. No entry of the old log is needed.
+absl::Status KvRestorer::Renew(kv::Backend& kept, env::FileSystem& fs,
+                               raft::LogIndex applied,
+                               const std::string& history) const {
+  kv::Store& rows = kept.rows();
+  if (rows.applied() >= applied || applied.value() > kSane ||
+      rows.revision() > static_cast<kv::Revision>(kSane)) {
+    return Damaged("its keys are not of the time of its state");
+  }
+  absl::Status status =
+      rows.Write({.applied = rows.applied(),
+                  .revision = rows.revision(),
+                  .notes = {{.name = std::string(kHistoryMetadataName),
+                             .value = history}}});
+  if (status.ok()) {
+    status = rows.SkipTo(applied, rows.revision() + kSkippedRevisions);
+  }
+  return status.ok() ? kept.EndFlush(kept.BeginFlush()(fs)) : status;
+}
+
+absl::Status KvRestorer::Clear(env::FileSystem& fs) {
+  receiver_ = nullptr;
+  absl::Status status = place_.ClearReceived(fs);
+  return status.ok() && adopted_ ? place_.ClearRows(fs) : status;
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,136 @@
+#include "jaco/kv/service/kv_snapshot_receiver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/storage/damage.h"
+
+namespace jaco::server {
+
+void KvSnapshotReceiver::Want(raft::LogIndex least) {
+  if (under_way_) return;
+  under_way_ = true;
+  least_ = least;
+  copy_ = 0;
+  env_.logger->Write(LogLevel::kInfo, "keys",
+                     "taking a copy of another member's keys");
+  Open(/*anew=*/false);
+}
+
+void KvSnapshotReceiver::Stop() {
+  ++generation_;
+  under_way_ = lacks_room_ = false;
+  room_retry_ = {};
+  target_ = nullptr;
+  env_.loop->Cancel(std::exchange(timer_, 0));
+}
+
+void KvSnapshotReceiver::Run(Job job) {
+  if (target_ == nullptr) target_ = std::make_shared<Target>();
+  env_.disk->Submit(
+      env::Lane::kKeysFlush,
+      [target = target_, job = std::move(job)](env::FileSystem& fs) mutable {
+        absl::Status status = job(fs, *target);
+        if (!status.ok()) {
+          target->receiver = nullptr;
+          return status;
+        }
+        target->position = target->receiver->position();
+        target->done = target->receiver->done();
+        // Close the receiver, because the applier is about to open its store.
+        if (target->done) target->receiver = nullptr;
+        return status;
+      },
+      [this, life = generation_](const absl::Status& status) {
+        if (life == generation_) OnRun(status);
+      });
+}
+
+void KvSnapshotReceiver::StartOver() {
+  copy_ = 0;
+  Open(/*anew=*/true);
+}
+
+// Opens the receiver. Resumes a partial transfer unless `anew` is true.
+void KvSnapshotReceiver::Open(bool anew) {
+  Run([place = place_, format = format_, anew](env::FileSystem& fs,
+                                               Target& target) {
+    target.receiver = nullptr;
+    const absl::Status cleared =
+        anew ? place.ClearReceived(fs) : absl::OkStatus();
+    if (!cleared.ok()) return cleared;
+    auto receiver = format.receive(fs, place.received());
+    if (!receiver.ok()) return receiver.status();
+    target.receiver = *std::move(receiver);
+    return absl::OkStatus();
+  });
+}
+
+// Starts over after recoverable errors: a full disk may get space later, and
+// the received data may be from another snapshot, incomplete or corrupt.
+void KvSnapshotReceiver::OnRun(const absl::Status& status) {
+  if (absl::IsResourceExhausted(status)) OnOutOfSpace(status);
+  if (absl::IsInvalidArgument(status)) {
+    env_.logger->Write(
+        LogLevel::kWarning, "keys",
+        absl::StrCat("restarting the snapshot transfer: ", status.message()));
+  }
+  if (absl::IsResourceExhausted(status) || absl::IsInvalidArgument(status) ||
+      absl::IsFailedPrecondition(status) || storage::IsDamage(status)) {
+    return RetryLater([this] { StartOver(); });
+  }
+  if (!status.ok()) return hooks_.fail(status);
+  if (lacks_room_) return RetryLater([this] { Ask(); }, room_retry_);
+  if (!target_->done) return Ask();
+  Stop();
+  hooks_.received(applied_);
+}
+
+void KvSnapshotReceiver::OnOutOfSpace(const absl::Status& status) {
+  if (std::exchange(lacks_room_, true)) return;
+  if (room_retry_ == Duration()) {
+    env_.logger->Write(
+        LogLevel::kError, "keys",
+        absl::StrCat(status.message(), "; the copy waits until there is room"));
+  }
+  room_retry_ = std::clamp(room_retry_ * 2, kRetry, kRoomRetryMax);
+}
+
+void KvSnapshotReceiver::Ask() {
+  lacks_room_ = false;
+  FetchCall call;
+  call.set_copy(copy_);
+  call.set_position(target_->position);
+  call.set_least(least_.value());
+  hooks_.ask(std::move(call),
+             [this, life = generation_](absl::StatusOr<FetchReply> reply) {
+               if (life != generation_) return;
+               if (reply.ok()) return Add(*std::move(reply));
+               if (CodeOf(reply.status()) == ErrorCode::kNotFound) {
+                 return RetryLater([this] { StartOver(); });
+               }
+               RetryLater([this] { Ask(); });
+             });
+}
+
+void KvSnapshotReceiver::Add(FetchReply reply) {
+  copy_ = reply.copy();
+  applied_ = raft::LogIndex(reply.applied());
+  Run([chunk = std::move(*reply.mutable_chunk())](env::FileSystem&,
+                                                  Target& target) {
+    return target.receiver->Add(chunk);
+  });
+}
+
+void KvSnapshotReceiver::RetryLater(absl::AnyInvocable<void()> what,
+                                    Duration wait) {
+  env_.loop->Cancel(timer_);
+  timer_ = env_.loop->After(wait, [this, what = std::move(what)]() mutable {
+    timer_ = 0;
+    what();
+  });
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,100 @@
+// Downloads a snapshot of the leader's key store, for a server that cannot
+// catch up from the Raft log. One chunk is in flight at a time. The transfer
+// resumes after a broken connection and, if the backend supports it, after a
+// restart.
+
+#ifndef JACO_KV_SERVICE_KV_SNAPSHOT_RECEIVER_H_
+#define JACO_KV_SERVICE_KV_SNAPSHOT_RECEIVER_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "jaco/base/time.h"
+#include "jaco/env/environment.h"
+#include "jaco/kv/service/keys_call.pb.h"
+#include "jaco/kv/store/backend.h"
+#include "jaco/kv/store/store_dir.h"
+#include "jaco/raft/types.h"
+
+namespace jaco::server {
+
+// Runs on the event loop thread. Chunks are written on the disk lane that
+// flushes the store.
+class KvSnapshotReceiver {
+ public:
+  // The delay before a failed step is retried.
+  static constexpr Duration kRetry = Milliseconds(500);
+  // A transfer that runs out of disk space starts over with a growing delay, up
+  // to this limit.
+  static constexpr Duration kRoomRetryMax = Seconds(10);
+
+  struct Hooks {
+    // Sends a FetchCall to the leader.
+    absl::AnyInvocable<void(
+        FetchCall, absl::AnyInvocable<void(absl::StatusOr<FetchReply>)>)>
+        ask;
+    // Called when the whole snapshot is durable in StoreDir::received().
+    absl::AnyInvocable<void(raft::LogIndex applied)> received;
+    // Called on a disk error.
+    absl::AnyInvocable<void(absl::Status)> fail;
+  };
+
+  KvSnapshotReceiver(const env::Environment& environment, kv::StoreDir place,
+                     kv::BackendFactory format, Hooks hooks)
+      : env_(environment),
+        place_(std::move(place)),
+        format_(std::move(format)),
+        hooks_(std::move(hooks)) {}
+  ~KvSnapshotReceiver() { Stop(); }
+
+  // Starts downloading a snapshot that includes at least log index `least`,
+  // unless a transfer is already in progress.
+  void Want(raft::LogIndex least);
+  void Stop();
+  bool under_way() const { return under_way_; }
+  // Returns true if the last attempt ran out of disk space and the next attempt
+  // has not started.
+  bool lacks_room() const { return lacks_room_; }
+
+ private:
+  // State that jobs on the disk lane use.
+  struct Target {
+    std::unique_ptr<kv::KvSnapshotSink> receiver;
+    std::string position;
+    bool done = false;
+  };
+  using Job = absl::AnyInvocable<absl::Status(env::FileSystem&, Target&)>;
+
+  void Open(bool anew);
+  void Ask();
+  void Add(FetchReply reply);
+  void StartOver();
+  void Run(Job job);
+  void OnRun(const absl::Status& status);
+  void OnOutOfSpace(const absl::Status& status);
+  void RetryLater(absl::AnyInvocable<void()> what, Duration wait = kRetry);
+
+  const env::Environment env_;
+  const kv::StoreDir place_;
+  const kv::BackendFactory format_;
+  Hooks hooks_;
+  bool under_way_ = false;
+  bool lacks_room_ = false;
+  // The current backoff; 0 if the disk has not been full.
+  Duration room_retry_;
+  uint64_t generation_ = 0;  // Replies for earlier generations are ignored.
+  raft::LogIndex least_;
+  uint64_t copy_ = 0;       // The snapshot ID; 0 accepts any snapshot.
+  raft::LogIndex applied_;  // The last log index in that snapshot.
+  std::shared_ptr<Target> target_;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_SERVICE_KV_SNAPSHOT_RECEIVER_H_

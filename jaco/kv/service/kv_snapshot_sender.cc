@@ -1,0 +1,101 @@
+#include "jaco/kv/service/kv_snapshot_sender.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "jaco/base/error.h"
+#include "jaco/env/draw_seed.h"
+
+namespace jaco::server {
+
+void KvSnapshotSender::Clear() {
+  ++generation_;
+  kept_.clear();
+  env_.loop->Cancel(std::exchange(timer_, 0));
+}
+
+void KvSnapshotSender::Serve(FetchCall call, Done done) {
+  if (call.copy() != 0) {
+    const uint64_t id = call.copy();
+    return Read(id, std::move(call), std::move(done));
+  }
+  for (const auto& [id, kept] : kept_) {
+    if (kept.copy->applied().value() < call.least()) continue;
+    return Read(id, std::move(call), std::move(done));
+  }
+  const raft::LogIndex least(call.least());
+  make_(least,
+        [this, call = std::move(call), done = std::move(done)](
+            absl::StatusOr<std::shared_ptr<kv::KvSnapshot>> copy) mutable {
+          if (!copy.ok()) return done(copy.status());
+          const uint64_t id = Add(*std::move(copy));
+          Read(id, std::move(call), std::move(done));
+        });
+}
+
+// Registers `copy` and returns its ID. The ID is random, so that it differs
+// from the IDs that other servers assign.
+uint64_t KvSnapshotSender::Add(std::shared_ptr<kv::KvSnapshot> copy) {
+  if (kept_.size() == kCopiesMax) {
+    kept_.erase(std::min_element(kept_.begin(), kept_.end(),
+                                 [](const auto& a, const auto& b) {
+                                   return a.second.used < b.second.used;
+                                 }));
+  }
+  const uint64_t id = env::DrawSeed(*env_.entropy) | 1;
+  kept_[id] = {std::move(copy), env_.clock->Now()};
+  Arm();
+  return id;
+}
+
+void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
+  const auto kept = kept_.find(id);
+  if (kept == kept_.end()) {
+    return done(MakeError(ErrorCode::kNotFound, "there is no such copy"));
+  }
+  kept->second.used = env_.clock->Now();
+  auto reply = std::make_shared<FetchReply>();
+  reply->set_copy(id);
+  reply->set_applied(kept->second.copy->applied().value());
+  env_.disk->Submit(
+      env::Lane::kSnapshot,
+      [copy = kept->second.copy, call = std::move(call),
+       reply](env::FileSystem&) {
+        absl::StatusOr<std::string> chunk = copy->Read(call.position());
+        if (!chunk.ok()) return chunk.status();
+        reply->set_chunk(*std::move(chunk));
+        return absl::OkStatus();
+      },
+      [this, life = generation_, reply,
+       done = std::move(done)](const absl::Status& status) mutable {
+        // The position may belong to a different snapshot.
+        if (absl::IsInvalidArgument(status)) {
+          done(MakeError(ErrorCode::kNotFound, status.message()));
+        } else if (!status.ok()) {
+          done(status);
+          if (life == generation_) failed_(status);
+        } else {
+          done(std::move(*reply));
+        }
+      });
+}
+
+void KvSnapshotSender::Arm() {
+  if (timer_ != 0 || kept_.empty()) return;
+  timer_ = env_.loop->After(kKeptFor, [this] {
+    timer_ = 0;
+    ForgetUnused();
+  });
+}
+
+void KvSnapshotSender::ForgetUnused() {
+  const Instant now = env_.clock->Now();
+  for (auto it = kept_.begin(); it != kept_.end();) {
+    it = now - it->second.used >= kKeptFor ? kept_.erase(it) : std::next(it);
+  }
+  Arm();
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,78 @@
+#include "jaco/kv/service/space_guard.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "jaco/base/error.h"
+#include "jaco/fsm/feature.h"
+#include "jaco/fsm/resource.h"
+#include "jaco/kv/alarm/alarm_state.h"
+#include "jaco/kv/mvcc/growth.h"
+#include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/proto/command.pb.h"
+#include "jaco/kv/proto/error.h"
+
+namespace jaco::server {
+namespace {
+
+// An upper bound on what a command adds to the store beyond its own size.
+constexpr uint64_t kOverheadMax = 64 << 10;
+
+bool HasAlarmOf(uint32_t type, const fsm::ClusterState& state) {
+  const auto& alarms = state.Get<fsm::AlarmState>().alarms();
+  return std::any_of(alarms.begin(), alarms.end(), [type](const auto& alarm) {
+    return alarm.second.type() == type;
+  });
+}
+
+}  // namespace
+
+bool SpaceGuard::HasAlarm() const {
+  return HasAlarmOf(etcdserverpb::AlarmType::NOSPACE, node_->state());
+}
+
+bool SpaceGuard::IsCorrupt() const {
+  return HasAlarmOf(etcdserverpb::AlarmType::CORRUPT, node_->state());
+}
+
+// Parses the command only if the alarm is active or the quota is almost
+// reached.
+absl::Status SpaceGuard::Admit(absl::string_view payload) {
+  const bool has_alarm = HasAlarm();
+  const bool is_close = quota_bytes_ != 0 &&
+                        bytes_ + payload.size() + kOverheadMax > quota_bytes_;
+  if (!has_alarm && !is_close) return absl::OkStatus();
+  kv::Command command;
+  if (!command.ParseFromArray(payload.data(),
+                              static_cast<int>(payload.size()))) {
+    return absl::OkStatus();
+  }
+  const auto added = static_cast<uint64_t>(kv::BytesToAdd(command));
+  if (added == 0) return absl::OkStatus();
+  if (!has_alarm && bytes_ + added <= quota_bytes_) return absl::OkStatus();
+  if (!has_alarm) RaiseAlarm();
+  return MakeError(ErrorCode::kDiskFull,
+                   etcd::ErrorText(etcd::Error::kNoSpace));
+}
+
+void SpaceGuard::RaiseAlarm() {
+  if (raising_ || HasAlarm() || node_->raft() == nullptr) return;
+  raising_ = true;
+  fsm::KeyAlarmSet set;
+  set.set_raised(true);
+  set.mutable_alarm()->set_node_id(node_->raft()->id().value());
+  set.mutable_alarm()->set_type(etcdserverpb::AlarmType::NOSPACE);
+  fsm::Command command;
+  command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kKeys));
+  // If this proposal fails, the next rejected command retries it.
+  node_->Propose(
+      Caller{.identity = "system"},
+      CommandWith(std::move(command), fsm::AlarmState::kCommand, set),
+      [this](const absl::StatusOr<std::string>&, raft::LogIndex) {
+        raising_ = false;
+      });
+}
+
+}  // namespace jaco::server

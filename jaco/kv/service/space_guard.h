@@ -1,0 +1,60 @@
+// Enforces the key store's quota. Rejects commands that would exceed it, and
+// raises the NOSPACE alarm, which makes every member reject commands that add
+// data until an operator clears it.
+
+#ifndef JACO_KV_SERVICE_SPACE_GUARD_H_
+#define JACO_KV_SERVICE_SPACE_GUARD_H_
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "jaco/server/node/node.h"
+
+namespace jaco::server {
+
+// Runs on the event loop thread.
+class SpaceGuard {
+ public:
+  // The default quota. It is more than etcd recommends, and twice the size of
+  // 10 million keys with 800-byte values.
+  static constexpr uint64_t kQuotaBytes = uint64_t{32} << 30;
+
+  // `node` must outlive this object.
+  explicit SpaceGuard(Node* node) : node_(node) {}
+
+  // Sets the quota; 0 means unlimited. Only the leader's quota is enforced.
+  void SetQuota(uint64_t bytes) { quota_bytes_ = bytes; }
+
+  // Reports the current size of this server's store.
+  void SetSize(uint64_t bytes) { bytes_ = bytes; }
+  uint64_t bytes() const { return bytes_; }
+  uint64_t quota_bytes() const { return quota_bytes_; }
+  bool IsOverQuota() const {
+    return quota_bytes_ != 0 && bytes_ > quota_bytes_;
+  }
+
+  // Checks on the leader whether the command in `payload` may be proposed. If
+  // not, returns kDiskFull with the text of etcd's error. Deletions,
+  // compactions, and lease revocations and expiries are always admitted.
+  absl::Status Admit(absl::string_view payload);
+
+  // Returns true if the CORRUPT alarm is active for any member.
+  bool IsCorrupt() const;
+
+  // Raises the NOSPACE alarm for this server, unless it is already active.
+  void RaiseAlarm();
+
+ private:
+  // Returns true if the NOSPACE alarm is active for any member.
+  bool HasAlarm() const;
+
+  Node* const node_;
+  uint64_t quota_bytes_ = kQuotaBytes;
+  uint64_t bytes_ = 0;
+  bool raising_ = false;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_SERVICE_SPACE_GUARD_H_

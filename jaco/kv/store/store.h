@@ -1,0 +1,131 @@
+// The multi-version storage interface below the key store's state machine. A
+// Store holds the latest rows, the rows at every revision that has not been
+// compacted, and the changes that each revision made.
+
+#ifndef JACO_KV_STORE_STORE_H_
+#define JACO_KV_STORE_STORE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "jaco/raft/types.h"
+
+namespace jaco::kv {
+
+// A store-wide counter that increases with each write. An empty store is at
+// kFirstRevision.
+using Revision = int64_t;
+inline constexpr Revision kFirstRevision = 1;
+
+// One version of a key: its value after a write, and etcd's per-key metadata.
+struct Row {
+  Revision create_revision = 0;
+  Revision mod_revision = 0;
+  int64_t version = 0;  // Number of writes since creation, starting at 1.
+  int64_t lease = 0;    // 0 if the key has no lease.
+  std::string value;
+
+  friend bool operator==(const Row&, const Row&) = default;
+};
+
+// The change that one revision made to one key.
+struct Change {
+  std::string key;
+  std::optional<Row> now;     // nullopt if the key was deleted.
+  std::optional<Row> before;  // nullopt if the key did not exist.
+};
+
+// Sets a metadata record, or removes it if `value` is nullopt. Metadata is
+// state other than keys, such as a lease or an alarm.
+struct MetadataEdit {
+  std::string name;
+  std::optional<std::string> value;
+};
+
+// The keys k with begin <= k < end.
+struct KeyRange {
+  std::string begin;
+  std::optional<std::string> end;  // nullopt means no upper bound.
+};
+
+// An atomic write of at most one revision. A log entry usually produces one
+// batch. An entry that creates several revisions produces several batches.
+struct Batch {
+  // The last log entry that is completely applied once this batch is written.
+  raft::LogIndex applied;
+  // The revision of `changes`, or the store's current revision if `changes` is
+  // empty.
+  Revision revision = 0;
+  std::vector<Change> changes;  // In the order of the operations.
+  std::vector<MetadataEdit> notes;
+};
+
+// Not thread-safe. Any call may block on disk I/O. The same sequence of calls
+// returns the same results on every server. Any call may return kDataLoss for
+// corruption, or a file system error. The store is unusable after an error.
+class Store {
+ public:
+  // Visitors return false to stop the iteration.
+  using Visit = absl::FunctionRef<bool(absl::string_view key, const Row&)>;
+  using VisitChange = absl::FunctionRef<bool(Revision, const Change&)>;
+  using VisitMetadata =
+      absl::FunctionRef<bool(absl::string_view name, absl::string_view value)>;
+
+  virtual ~Store() = default;
+
+  virtual raft::LogIndex applied() const = 0;
+  virtual Revision revision() const = 0;
+  // Returns the revision below which history has been discarded, or 0 if the
+  // store was never compacted.
+  virtual Revision compacted() const = 0;
+
+  // Returns the latest row of `key`, or nullopt if the key does not exist.
+  virtual absl::StatusOr<std::optional<Row>> Get(absl::string_view key) = 0;
+
+  // Hints that `Get` will soon be called for `keys`, so that the store can
+  // prefetch them in one batch.
+  virtual absl::Status Expect(absl::Span<const absl::string_view> keys) = 0;
+
+  // Visits the rows in `range` that are live at revision `at`, in key order.
+  // Requires compacted() <= `at` <= revision().
+  virtual absl::Status Scan(const KeyRange& range, Revision at,
+                            Visit visit) = 0;
+
+  // Visits the changes of revision `from` and later, in order. `from` must be
+  // positive. A change below compacted() may be missing or may lack its
+  // `before` row. The same holds for a change at compacted() if that revision
+  // replaced a lot of data, or once Backend::Defragment has been called.
+  virtual absl::Status Replay(Revision from, VisitChange visit) = 0;
+
+  // Visits the metadata records whose names start with `prefix`, in name order.
+  virtual absl::Status ScanMetadata(absl::string_view prefix,
+                                    VisitMetadata visit) = 0;
+
+  // Applies `batch` atomically; all later calls see it. Batches become durable
+  // later, in order. Never rejects a batch: if the disk is too slow, the caller
+  // waits before it writes (see RocksDbStore::HasRoom).
+  virtual absl::Status Write(Batch batch) = 0;
+
+  // Discards history before `revision`. The newest row of each key at or before
+  // `revision` stays readable, and the changes made at `revision` can still be
+  // replayed. Disk space is reclaimed later. Requires compacted() < `revision`
+  // <= revision().
+  virtual absl::Status Compact(raft::LogIndex applied, Revision revision) = 0;
+
+  // Jumps ahead to `revision`, keeping the latest rows and discarding all
+  // history. This is for a store restored from a snapshot: the original may
+  // have created further revisions that differ from the ones this store will
+  // create. Both arguments must be larger than their current values.
+  virtual absl::Status SkipTo(raft::LogIndex applied, Revision revision) = 0;
+};
+
+}  // namespace jaco::kv
+
+#endif  // JACO_KV_STORE_STORE_H_

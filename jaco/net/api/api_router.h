@@ -1,0 +1,45 @@
+#ifndef JACO_NET_API_API_ROUTER_H_
+#define JACO_NET_API_API_ROUTER_H_
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "jaco/net/api/http_types.h"
+#include "jaco/net/api/log_tail.h"
+#include "jaco/net/api/route.h"
+#include "jaco/net/api/route_table.h"
+#include "jaco/server/api.h"
+
+namespace jaco::net {
+
+// The API's paths: (method, target, body, caller) in, one call on server::Api,
+// (status, JSON) out. Knows no socket and keeps nothing between requests, so
+// that a fuzzer or a simulated client can drive it.
+//
+// The route table says who may call a path, in which states of the
+// server it answers, and how its errors are worded. Loop thread.
+class ApiRouter {
+ public:
+  // All are borrowed and outlive the router; see RouteContext.
+  ApiRouter(const RouteTable* routes, server::Api* api, LogTail* log = nullptr,
+            MetricsSource* metrics = nullptr,
+            server::OperatorCalls* keys = nullptr)
+      : routes_(*routes),
+        context_{.api = api, .log = log, .metrics = metrics, .keys = keys} {}
+
+  // Answers through `reply` when the API does; never, if that never does.
+  void Handle(const HttpRequest& request, const server::Caller& caller,
+              HttpReply reply);
+
+  // Whether a request needs no token now.
+  bool IsOpen(absl::string_view method, absl::string_view target) const;
+
+ private:
+  absl::Status CheckInitialized() const;
+
+  const RouteTable& routes_;
+  const RouteContext context_;
+};
+
+}  // namespace jaco::net
+
+#endif  // JACO_NET_API_API_ROUTER_H_

@@ -1,0 +1,27 @@
+// Encodes metrics in the formats of monitoring systems.
+
+#ifndef JACO_NET_API_METRICS_TEXT_H_
+#define JACO_NET_API_METRICS_TEXT_H_
+
+#include <string>
+
+#include "absl/time/time.h"
+#include "jaco/base/metrics.h"
+#include "jaco/server/operator_api.h"
+
+namespace jaco::net {
+
+// Appends this server's Raft metrics.
+void AppendRaftMetrics(const server::AgentInfo& info, Metrics* metrics);
+
+// Returns `metrics` in the Prometheus text format, version 0.0.4.
+std::string EncodePrometheus(const Metrics& metrics);
+inline constexpr char kPrometheusContentType[] =
+    "text/plain; version=0.0.4; charset=utf-8";
+
+// Returns Nomad's JSON summary: Gauges, Counters and Samples with dotted names.
+std::string EncodeNomadMetrics(const Metrics& metrics, absl::Time now);
+
+}  // namespace jaco::net
+
+#endif  // JACO_NET_API_METRICS_TEXT_H_

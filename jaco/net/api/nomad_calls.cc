@@ -1,0 +1,170 @@
+#include "jaco/net/api/nomad_calls.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/base/go_duration.h"
+#include "jaco/base/unicode.h"
+#include "jaco/net/api/nomad_paths.h"
+#include "jaco/net/api/route_table.h"
+
+namespace jaco::net {
+namespace {
+
+constexpr Duration kWaitDefault = Seconds(300);
+
+// Longer names are cut off in messages.
+constexpr size_t kQuotedBytesMax = 128;
+
+HttpResponse JobError(const absl::Status& status, const ClientTraits& asker) {
+  HttpResponse response = kNomadPaths.error(status, asker);
+  // Nomad's clients take a 404 to mean that the requested object does not
+  // exist.
+  if (CodeOf(status) == ErrorCode::kNotFound &&
+      status.message() != "No path to region") {
+    response.status = 404;
+  }
+  return response;
+}
+
+absl::Status CheckJobQuery(const Query& query) {
+  absl::Status status = kNomadPaths.check(query);
+  status.Update(CheckNamespace(query.First("namespace").value_or("")));
+  return status;
+}
+
+}  // namespace
+
+const PathFamily kJobPaths = {.name = "nomad",
+                              .error = JobError,
+                              .wrong_method = "Invalid method",
+                              .check = CheckJobQuery,
+                              .waits_for_leader = true};
+
+absl::Span<const Route> WithPosts(
+    std::initializer_list<absl::Span<const Route>> parts) {
+  std::vector<Route> all;
+  for (const absl::Span<const Route> part : parts) {
+    for (const Route& route : part) {
+      all.push_back(route);
+      if (route.method == "PUT") all.emplace_back(route).method = "POST";
+    }
+  }
+  // The span is the only pointer to the array, so it must not be in a vector:
+  // LeakSanitizer would report the vector.
+  Route* const kept = new Route[all.size()];
+  std::copy(all.begin(), all.end(), kept);
+  return {kept, all.size()};
+}
+
+absl::Status NotFound(absl::string_view message) {
+  return MakeError(ErrorCode::kNotFound, message);
+}
+
+absl::Status NotSupportedYet(absl::string_view what) {
+  return MakeError(ErrorCode::kValidationFailed,
+                   absl::StrCat(what, " is not supported yet"));
+}
+
+absl::Status RefuseFlag(const RouteCall& call, const std::string& name) {
+  absl::Status status;
+  if (!FlagOf(call, name, &status)) return status;
+  return NotSupportedYet(absl::StrCat("`", name, "`"));
+}
+
+absl::Status CheckText(const std::string& name) {
+  if (IsUtf8(name)) return absl::OkStatus();
+  return MakeError(ErrorCode::kValidationFailed,
+                   absl::StrCat(QuotedForMessage(name), " is not UTF-8"));
+}
+
+void FailAsServer(Answer& answer, const absl::Status& status) {
+  answer.Fail(status, answer.asker().wants_json ? 0 : 500);
+}
+
+bool FlagOf(const RouteCall& call, const std::string& name,
+            absl::Status* status) {
+  const auto flag = call.query.Flag(name);
+  status->Update(flag.status());
+  return flag.value_or(false);
+}
+
+absl::StatusOr<server::Wait> WaitBesideFilter(const RouteCall& call) {
+  const Query& query = call.query;
+  server::Wait wait{.limit = kWaitDefault, .stale = call.stale};
+  const std::string index = query.First("index").value_or("");
+  if (!index.empty() && !absl::SimpleAtoi(index, &wait.after)) {
+    return MakeError(ErrorCode::kValidationFailed, "Invalid index");
+  }
+  const std::string text = query.First("wait").value_or("");
+  if (text.empty()) return wait;
+  const auto limit = ParseGoDuration(text);
+  if (!limit.ok()) {
+    return MakeError(ErrorCode::kValidationFailed, "Invalid wait time");
+  }
+  if (*limit > absl::ZeroDuration()) {
+    wait.limit =
+        std::min(Nanoseconds(absl::ToInt64Nanoseconds(*limit)), kRouteWaitMax);
+  }
+  return wait;
+}
+
+absl::StatusOr<server::Wait> WaitOf(const RouteCall& call) {
+  // The job list parses its own filter.
+  if (call.access != Access::kListJobs &&
+      !call.query.First("filter").value_or("").empty()) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "`filter` is not supported yet; lists take `prefix`, and "
+                     "evaluations `job` and `status`");
+  }
+  return WaitBesideFilter(call);
+}
+
+server::Reply<uint64_t> AfterWait(
+    RouteCall call, absl::AnyInvocable<Shown(const server::Caller&)> show) {
+  return [api = &call.api(), stale = call.stale, caller = call.caller,
+          access = call.access, show = std::move(show),
+          answer = std::move(call.answer)](
+             const absl::StatusOr<uint64_t>& index) mutable {
+    if (!index.ok()) return answer.Fail(index.status());
+    const auto now = api->Reauthenticate(caller);
+    const absl::Status may =
+        now.ok() ? CheckAccess(access, *now) : now.status();
+    if (!may.ok()) return answer.Fail(may);
+    Shown shown = show(*now);
+    HttpResponse response = shown.ok()
+                                ? *std::move(shown)
+                                : JobError(shown.status(), answer.asker());
+    const bool led = !stale || !api->Status().leader.empty();
+    response.headers.emplace_back("X-Nomad-Index", absl::StrCat(*index));
+    response.headers.emplace_back("X-Nomad-KnownLeader",
+                                  led ? "true" : "false");
+    response.headers.emplace_back("X-Nomad-LastContact", "0");
+    answer.Send(std::move(response));
+  };
+}
+
+HttpResponse Changed(uint64_t index, std::string body) {
+  return {.body = std::move(body),
+          .headers = {{"X-Nomad-Index", absl::StrCat(index)}}};
+}
+
+absl::Status CheckNamespace(absl::string_view name) {
+  if (name.empty() || name == "default" || name == "*") return absl::OkStatus();
+  return MakeError(ErrorCode::kValidationFailed,
+                   absl::StrCat("the namespace ", QuotedForMessage(name),
+                                " does not exist: namespaces other than "
+                                "\"default\" are not supported yet"));
+}
+
+std::string QuotedForMessage(absl::string_view text) {
+  return absl::StrCat("\"", absl::CHexEscape(text.substr(0, kQuotedBytesMax)),
+                      "\"");
+}
+
+}  // namespace jaco::net

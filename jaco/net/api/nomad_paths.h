@@ -1,0 +1,23 @@
+// The path families of Nomad's API, which report errors with the texts that
+// Nomad's clients expect.
+
+#ifndef JACO_NET_API_NOMAD_PATHS_H_
+#define JACO_NET_API_NOMAD_PATHS_H_
+
+#include "absl/strings/string_view.h"
+#include "jaco/net/api/route.h"
+
+namespace jaco::net {
+
+// Clients that ask for JSON get jaco's errors instead. A request for a
+// different `?region=` is refused, because jaco cannot forward it.
+extern const PathFamily kNomadPaths;
+// Nomad paths that describe only the queried server and ignore the region.
+extern const PathFamily kNomadAgentPaths;
+
+// Returns a response in the format of Go's http.Error.
+HttpResponse PlainText(int status, absl::string_view text);
+
+}  // namespace jaco::net
+
+#endif  // JACO_NET_API_NOMAD_PATHS_H_

@@ -1,0 +1,19 @@
+// Ends a streaming response when the token that opened it is no longer valid.
+
+#ifndef JACO_NET_API_ROUTE_STREAMS_H_
+#define JACO_NET_API_ROUTE_STREAMS_H_
+
+#include "jaco/net/api/route.h"
+#include "jaco/server/api.h"
+
+namespace jaco::net {
+
+// Returns a wrapper of `reply` that authorizes the caller again before each
+// chunk of a streaming response. `route` may be null. `api` must outlive the
+// stream.
+HttpReply ReauthorizeStreams(server::Api& api, const server::Caller& caller,
+                             const Route* route, HttpReply reply);
+
+}  // namespace jaco::net
+
+#endif  // JACO_NET_API_ROUTE_STREAMS_H_

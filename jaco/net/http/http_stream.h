@@ -1,0 +1,121 @@
+// The bytes of one HTTP connection. Internal to net.
+
+#ifndef JACO_NET_HTTP_HTTP_STREAM_H_
+#define JACO_NET_HTTP_HTTP_STREAM_H_
+
+#include <boost/asio/buffer.hpp>
+#include <boost/asio/generic/stream_protocol.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <boost/beast/core/basic_stream.hpp>
+#include <boost/beast/core/rate_policy.hpp>
+#include <boost/system/error_code.hpp>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/container/inlined_vector.h"
+#include "absl/functional/any_invocable.h"
+#include "absl/strings/string_view.h"
+#include "jaco/net/pki/openssl_handles.h"
+#include "jaco/net/tls/bootstrap_psk.h"
+
+namespace jaco::net {
+
+// Unix and TCP sockets alike.
+using HttpSocket =
+    boost::asio::basic_stream_socket<boost::asio::generic::stream_protocol,
+                                     boost::asio::io_context::executor_type>;
+
+// Plain or TLS; the time limits are those of the plain stream.
+class HttpStream {
+ public:
+  using Plain =
+      boost::beast::basic_stream<boost::asio::generic::stream_protocol,
+                                 boost::asio::io_context::executor_type,
+                                 boost::beast::unlimited_rate_policy>;
+  using executor_type = boost::asio::io_context::executor_type;
+
+  HttpStream(HttpSocket socket,
+             const std::shared_ptr<boost::asio::ssl::context>& tls)
+      : plain_(std::move(socket)) {
+    if (tls != nullptr) ssl_.emplace(plain_, *tls);
+  }
+  // Goes on after a handshake that was made elsewhere; plain text without one.
+  HttpStream(HttpSocket socket, SslPtr secured) : plain_(std::move(socket)) {
+    if (secured != nullptr) ssl_.emplace(plain_, secured.release());
+  }
+
+  Plain* operator->() { return &plain_; }
+  executor_type get_executor() { return plain_.get_executor(); }
+  bool secure() const { return ssl_.has_value(); }
+  // Null without TLS.
+  SSL* ssl() { return ssl_ ? ssl_->native_handle() : nullptr; }
+  // After a handshake that failed: whether the client has not begun one. What
+  // is written from then on is plain text.
+  bool GoesOnWithoutTls(boost::system::error_code error);
+  // RFC 9266: of no other connection. Empty without TLS.
+  std::string channel_binding() {
+    constexpr absl::string_view kLabel = "EXPORTER-Channel-Binding";
+    std::string binding(32, '\0');
+    if (!ssl_ || SSL_export_keying_material(
+                     ssl_->native_handle(),
+                     reinterpret_cast<unsigned char*>(binding.data()),
+                     binding.size(), kLabel.data(), kLabel.size(), nullptr, 0,
+                     /*use_context=*/1) != 1) {
+      return "";
+    }
+    return binding;
+  }
+  // Whether the client has sent anything; true in plain text.
+  bool heard() {
+    return !ssl_ || BIO_number_read(SSL_get_rbio(ssl_->native_handle())) > 0;
+  }
+  // Whether the client has shown the bootstrap key.
+  bool bootstrap_peer() {
+    return ssl_ && BootstrapPsk::IsUsedBy(ssl_->native_handle());
+  }
+
+  // Handlers run on the executor. They are type-erased, so that the templates
+  // of Asio, TLS and Beast are compiled once, in http_stream.cc.
+  using Handler = absl::AnyInvocable<void(boost::system::error_code)>;
+  using TransferHandler =
+      absl::AnyInvocable<void(boost::system::error_code, size_t bytes)>;
+  void async_handshake(Handler handler);
+  void async_shutdown(Handler handler);
+  void async_read_some(boost::asio::mutable_buffer buffer,
+                       TransferHandler handler);
+  // Reads what the client sends without TLS, or the encrypted bytes.
+  void async_read_raw(boost::asio::mutable_buffer buffer,
+                      TransferHandler handler);
+  // `buffers` is any sequence: asio::async_write and http::async_write take
+  // this class for a stream.
+  template <typename Buffers, typename AnyHandler>
+  void async_write_some(const Buffers& buffers, AnyHandler&& handler) {
+    // Writes may be shorter than what is there.
+    constexpr size_t kBuffersMax = 16;
+    WriteBuffers some;
+    for (auto it = boost::asio::buffer_sequence_begin(buffers);
+         it != boost::asio::buffer_sequence_end(buffers) &&
+         some.size() < kBuffersMax;
+         ++it) {
+      const boost::asio::const_buffer buffer(*it);
+      if (buffer.size() > 0) some.push_back(buffer);
+    }
+    WriteSome(some, std::forward<AnyHandler>(handler));
+  }
+
+ private:
+  using WriteBuffers = absl::InlinedVector<boost::asio::const_buffer, 4>;
+
+  void WriteSome(const WriteBuffers& buffers, TransferHandler handler);
+
+  Plain plain_;
+  std::optional<boost::asio::ssl::stream<Plain&>> ssl_;
+};
+
+}  // namespace jaco::net
+
+#endif  // JACO_NET_HTTP_HTTP_STREAM_H_

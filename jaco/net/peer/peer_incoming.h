@@ -1,0 +1,92 @@
+#ifndef JACO_NET_PEER_PEER_INCOMING_H_
+#define JACO_NET_PEER_PEER_INCOMING_H_
+
+#include <boost/asio/steady_timer.hpp>
+#include <boost/system/error_code.hpp>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/time.h"
+#include "jaco/env/network.h"
+#include "jaco/net/peer/frame_reader.h"
+#include "jaco/net/peer/peer_stream.h"
+
+namespace jaco::net {
+
+// A connection that a peer has made to us: frames come in, and nothing goes out
+// but a last word.
+class PeerIncoming : public std::enable_shared_from_this<PeerIncoming> {
+ public:
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    // An error closes the connection.
+    virtual absl::Status OnHello(PeerIncoming* connection,
+                                 const PeerHello& hello) = 0;
+    // May close the connection, or destroy the owner.
+    virtual absl::Status OnFrame(PeerIncoming* connection,
+                                 absl::string_view frame) = 0;
+    // The last call. `evidence`: the peer, not we, ended it.
+    virtual void OnClosed(PeerIncoming* connection, absl::string_view reason,
+                          bool evidence) = 0;
+  };
+
+  // `owner` is borrowed until OnClosed or Close.
+  // `tls` as of PeerStream.
+  PeerIncoming(PeerSocket socket, std::shared_ptr<TlsSetup> tls, Owner* owner);
+
+  void Start(Duration handshake_timeout);
+  // Whether `tls` trusts the peer, whose handshake is done.
+  absl::Status CheckPeer(TlsSetup& tls) { return stream_.CheckPeer(tls); }
+  // See PeerStream.
+  absl::Status CheckTime() { return stream_.CheckTime(); }
+  // Ends the connection of a peer whom `tls` does not trust. Before its hello
+  // the owner has yet to ask.
+  void Recheck(TlsSetup& tls);
+  // Ends the connection without a call of OnClosed.
+  void Close();
+  // The connection ends soon because its peer is refused, who reads `last_word`
+  // then.
+  void Refuse(std::string last_word) {
+    refused_ = true;
+    last_word_ = std::move(last_word);
+  }
+  bool refused() const { return refused_; }
+
+  // 0 before the hello.
+  env::PeerId sender() const { return start_.id; }
+  // All of it unknown before the hello.
+  const env::PeerStart& start() const { return start_; }
+  // Whether the other side has never sent a byte.
+  bool silent() { return !stream_.heard(); }
+  // See PeerStream.
+  const env::NodeNames* peer() const { return stream_.peer(); }
+  const std::string& remote() const { return remote_; }
+
+ private:
+  // How long the last word has to arrive.
+  static constexpr Duration kFarewell = Milliseconds(200);
+
+  void Read();
+  void OnBytes();
+  absl::Status OnHello();
+  void SayLastWord();
+  void End(absl::string_view reason, bool evidence);
+
+  PeerStream stream_;
+  Owner* owner_;  // nullptr once closed
+  std::string remote_;
+  boost::asio::steady_timer handshake_timer_;
+  bool greeted_ = false;
+  bool refused_ = false;
+  env::PeerStart start_;
+  std::string last_word_;
+  FrameReader reader_;
+};
+
+}  // namespace jaco::net
+
+#endif  // JACO_NET_PEER_PEER_INCOMING_H_

@@ -1,0 +1,106 @@
+// What leaves a cluster as one file, and comes back: backups, which make a
+// cluster again from nothing, and snapshots, which bring back an earlier state
+// of the cluster that runs. docs/decisions/0016-backup-and-restore.md.
+
+#ifndef JACO_OPS_BACKUP_BACKUP_SERVICE_H_
+#define JACO_OPS_BACKUP_BACKUP_SERVICE_H_
+
+#include <memory>
+#include <string>
+
+#include "jaco/cluster/ca/certificates.h"
+#include "jaco/cluster/formation/bootstrap_service.h"
+#include "jaco/kv/service/replicated_kv.h"
+#include "jaco/ops/backup/backup_format.h"
+#include "jaco/server/api.h"
+#include "jaco/server/node/node.h"
+
+namespace jaco::server {
+
+// One archive at a time is made or taken in, whoever asks; others get
+// rate_limited: each may be as large as the state, several times.
+//
+// Loop thread; what takes time is done on the snapshot lane.
+class BackupService {
+ public:
+  // By how much a restored cluster is ahead of its backup: no entry of the
+  // cluster that the backup was taken from has a term or an index as high.
+  static constexpr uint64_t kRestoredTerms = 1'000'000'000;
+  static constexpr uint64_t kRestoredIndexes = 1'000'000'000;
+
+  // An archive of which no more comes is forgotten after so long.
+  static constexpr Duration kPatience = Seconds(300);
+
+  BackupService(Node* node, Certificates* certificates,
+                const BootstrapService* bootstrap, ReplicatedKv* keys)
+      : node_(node),
+        certificates_(certificates),
+        bootstrap_(bootstrap),
+        keys_(keys) {}
+  ~BackupService() { node_->env().loop->Cancel(patience_); }
+
+  BackupService(const BackupService&) = delete;
+  BackupService& operator=(const BackupService&) = delete;
+
+  // See Api.
+  void Backup(const Caller& caller, Reply<ArchiveResponse> reply);
+  void SaveSnapshot(const Caller& caller, bool stale,
+                    Reply<ArchiveResponse> reply);
+  void Restore(const Caller& caller, RestoreRequest request,
+               Reply<RestoreResponse> reply);
+  void RestoreSnapshot(const Caller& caller, RestoreRequest request,
+                       Reply<RestoreSnapshotResponse> reply);
+  // See Server.
+  void CopyKeys(Reply<std::shared_ptr<ByteSource>> reply);
+  // An archive is on its way: where there is no cluster, a backup that makes
+  // one.
+  bool busy() const { return busy_; }
+
+ private:
+  struct Restoring;
+  struct Incoming;
+  struct Uploading;
+
+  net::ArchiveMeta MetaOf(const fsm::ClusterState& state) const;
+  // Takes the place of the one archive, which is given back with the answer.
+  template <typename Response>
+  Reply<Response> Occupy(Reply<Response> reply);
+  void TakeArchive(const Caller& caller, fsm::ArchiveKind kind,
+                   Reply<ArchiveResponse> reply);
+  // `read` is the error of the read that a leader would have answered.
+  void TakeStaleSnapshot(const Caller& caller, absl::Status read,
+                         Reply<ArchiveResponse> reply);
+  void Pack(fsm::ArchiveKind kind, const fsm::ClusterState& state,
+            Reply<ArchiveResponse> reply);
+  void AddKeys(std::string head, Reply<ArchiveResponse> reply);
+  absl::Status CheckMayRestore(const Caller& caller) const;
+  // Decodes `archive` and looks at it on the snapshot lane.
+  using Look = absl::AnyInvocable<absl::Status(BackupContent&)>;
+  using Decoded = absl::AnyInvocable<void(absl::StatusOr<BackupContent>)>;
+  void Decode(std::string archive, Look look, Decoded done);
+  void TakePart(RestoreRequest request, Reply<RestoreResponse> reply);
+  void OnPart(RestoreRequest request, absl::Status taken,
+              Reply<RestoreResponse> reply);
+  void Forget(std::shared_ptr<KvRestorer> keys,
+              absl::AnyInvocable<void()> done);
+  void RestoreFrom(std::string archive, std::shared_ptr<KvRestorer> keys,
+                   Reply<RestoreResponse> reply);
+  absl::Status PrepareRestore(BackupContent content, Restoring* restoring);
+  static absl::Status EncodeRestored(env::FileSystem& fs, Restoring& restoring);
+  void FoundRestored(std::shared_ptr<Restoring> restoring,
+                     absl::Status prepared);
+  void UploadNext(std::shared_ptr<Uploading> uploading);
+  void GiveUp(std::shared_ptr<Uploading> uploading, absl::Status why);
+
+  Node* const node_;
+  Certificates* const certificates_;
+  const BootstrapService* const bootstrap_;
+  ReplicatedKv* const keys_;
+  bool busy_ = false;
+  std::shared_ptr<Incoming> incoming_;  // the rest of it is awaited
+  env::TimerId patience_ = 0;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_OPS_BACKUP_BACKUP_SERVICE_H_

@@ -1,0 +1,93 @@
+// Reads and writes backup and snapshot files, which may be encrypted.
+
+#ifndef JACO_OPS_CLI_ARCHIVE_FILE_H_
+#define JACO_OPS_CLI_ARCHIVE_FILE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "jaco/cli/cli_session.h"
+#include "jaco/cli/command_line.h"
+#include "jaco/cli/io/input_file.h"
+#include "jaco/cli/io/output_file.h"
+#include "jaco/ops/backup/backup_format.h"
+#include "jaco/server/crypto/archive.h"
+#include "jaco/server/crypto/sealed_file.h"
+
+namespace jaco::cmd {
+
+// Long enough for a large archive on a slow connection.
+inline constexpr absl::Duration kArchiveTimeout = absl::Minutes(5);
+
+// The source of the secret that encrypts a file.
+struct PassphraseOptions {
+  std::string passphrase_file;
+  bool prompt = false;  // Whether to prompt for the passphrase.
+};
+
+// Adds --passphrase-file and --prompt to `command`. `options` must outlive
+// parsing.
+Command& AddPassphraseFlags(Command& command, PassphraseOptions* options);
+
+// Reads an archive from a file in chunks, decrypting it if necessary. Errors
+// are those of InputFile and server::FileOpener and include the path.
+class ArchiveInput {
+ public:
+  static absl::StatusOr<std::unique_ptr<ArchiveInput>> Open(
+      const std::string& path, const PassphraseOptions& options,
+      const CliWorld& world);
+  ~ArchiveInput();
+
+  // Returns the next chunk, or an empty string at the end of the archive.
+  absl::StatusOr<std::string> Next();
+  // Returns the first part of the archive, which is itself a complete archive
+  // and has been validated. For an archive without keys, this is the whole
+  // archive. `Next` also returns these bytes.
+  const std::string& head() const { return head_; }
+  const server::BackupContent& content() const { return content_; }
+  // Returns true if key-value data follows the first part.
+  bool has_keys() const { return has_keys_; }
+  // Reads the rest of the archive. Returns data_loss if it is corrupt.
+  absl::Status Verify();
+
+  const std::string& path() const { return path_; }
+
+ private:
+  explicit ArchiveInput(std::string path) : path_(std::move(path)) {}
+
+  absl::Status OpenEncrypted(const std::string& begin,
+                             const PassphraseOptions& options,
+                             const CliWorld& world);
+  absl::StatusOr<std::string> ReadNextChunk();
+  absl::Status ReadHead(std::string begin);
+
+  const std::string path_;
+  std::unique_ptr<InputFile> file_;
+  // Null if the file is not encrypted.
+  std::unique_ptr<server::FileOpener> opener_;
+  // Bytes that were read but not yet returned by `Next`.
+  std::string begin_;
+  bool has_keys_ = false;
+  std::string head_;
+  server::BackupContent content_;
+};
+
+// Downloads the archive at `target` to `file`, encrypting it unless `sealer` is
+// null. Sets `size` to the number of bytes written. Prints any error and
+// returns the exit code.
+int FetchArchive(CliSession& session, const std::string& target,
+                 const OutputFile& file, server::FileSealer* sealer,
+                 uint64_t* size);
+
+// Returns `status` with `path` prepended to its message.
+absl::Status WithFilePath(const std::string& path, const absl::Status& status);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_OPS_CLI_ARCHIVE_FILE_H_

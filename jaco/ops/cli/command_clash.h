@@ -1,0 +1,26 @@
+// Finds the keys that exist in both of two clusters.
+
+#ifndef JACO_OPS_CLI_COMMAND_CLASH_H_
+#define JACO_OPS_CLI_COMMAND_CLASH_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "jaco/kv/cli/kv_client.h"
+
+namespace jaco::cmd {
+
+struct KeyOverlap {
+  int64_t keys = 0;
+  std::string first;  // the first such key
+};
+
+// Compares the keys with `prefix` in both clusters without reading their
+// values. If both clusters fail, returns the error of `from`.
+absl::StatusOr<KeyOverlap> FindOverlap(KvClient* from, KvClient* to,
+                                       const std::string& prefix);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_OPS_CLI_COMMAND_CLASH_H_

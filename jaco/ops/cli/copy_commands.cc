@@ -1,0 +1,224 @@
+#include "jaco/ops/cli/copy_commands.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/cli/cli_session.h"
+#include "jaco/cli/command_text.h"
+#include "jaco/cli/io/interruption.h"
+#include "jaco/cli/secret_input.h"
+#include "jaco/kv/cli/kv_client.h"
+#include "jaco/ops/cli/archive_file.h"
+#include "jaco/ops/cli/archive_kv_client.h"
+#include "jaco/ops/cli/command_clash.h"
+#include "jaco/ops/cli/command_copy.h"
+#include "jaco/ops/cli/etcd_client.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr int kInterrupted = 128;  // plus the signal number, as in shells
+
+struct CopyOptions {
+  EtcdAddress etcd;
+  std::string password_file;
+  std::string prefix;
+  std::string resume;
+  bool force = false;
+  PassphraseOptions seal;
+};
+
+// Returns a progress line such as "[#####.....] 50 % 1000 of 2000 keys", which
+// overwrites the previous one.
+std::string Bar(const KeyCopy::Progress& progress) {
+  constexpr int64_t kWidth = 30;
+  const int64_t all = std::max<int64_t>(progress.all, 1);
+  const int64_t done = std::min(progress.copied, all);
+  return absl::StrCat("\r[", std::string(kWidth * done / all, '#'),
+                      std::string(kWidth - kWidth * done / all, '.'), "] ",
+                      100 * done / all, " %  ", progress.copied, " of ",
+                      progress.all, " keys");
+}
+
+class CopyCommand {
+ public:
+  // `session` and `options` must outlive this object. `name` is "import" or
+  // "export".
+  CopyCommand(CliSession* session, const CopyOptions& options, std::string name)
+      : session_(session),
+        options_(options),
+        name_(std::move(name)),
+        ours_(session) {}
+
+  int Run() {
+    if (is_import() && !absl::StrContains(options_.etcd.url, "://")) {
+      return CopyFile();
+    }
+    auto etcd = OpenEtcd();
+    if (!etcd.ok()) return Fail(*session_, etcd.status());
+    return is_import() ? Copy(etcd->get(), &ours_, etcd->get())
+                       : Copy(&ours_, etcd->get(), &ours_);
+  }
+
+ private:
+  absl::StatusOr<std::unique_ptr<EtcdClient>> OpenEtcd() {
+    EtcdAddress address = options_.etcd;
+    if (!address.user.empty()) {
+      auto password = FindSecret(kPassword, options_.password_file,
+                                 absl::StrCat("Password of ", address.user),
+                                 session_->world());
+      if (!password.ok()) return password.status();
+      address.password = *std::move(password);
+    }
+    return EtcdClient::Create(address);
+  }
+
+  // A file can only be read sequentially, so it is opened twice: once to
+  // compare keys and once to copy them.
+  int CopyFile() {
+    const auto open = [this] {
+      return ArchiveKvClient::Open(options_.etcd.url, options_.seal,
+                                   session_->world());
+    };
+    const auto file = open();
+    if (!file.ok()) return Fail(*session_, file.status());
+    const auto same = open();
+    if (!same.ok()) return Fail(*session_, same.status());
+    return Copy(file->get(), &ours_, same->get());
+  }
+
+  // `same` is another reader of the keys of `from`, used to check for existing
+  // keys.
+  int Copy(KvClient* from, KvClient* to, KvClient* same) {
+    CopyPosition begin;
+    if (!options_.resume.empty()) {
+      const auto place = ParsePlace(options_.resume);
+      if (!place.ok()) return session_->Fail(place.status());
+      begin = *place;
+    } else if (absl::Status room = CheckRoom(same, to); !room.ok()) {
+      return Fail(*session_, room);
+    }
+    RememberInterruption();
+    KeyCopy copy(from, to, [this](const KeyCopy::Progress& progress) {
+      if (session_->world().err_is_terminal) session_->Tell(Bar(progress));
+      return Interruption() == 0 ? absl::OkStatus()
+                                 : absl::CancelledError("interrupted");
+    });
+    const absl::Status copied = copy.Run(options_.prefix, std::move(begin));
+    if (session_->world().err_is_terminal && copy.progress().copied > 0) {
+      session_->Tell("\n");
+    }
+    if (!copied.ok()) return Stop(copied, copy);
+    return Report(copy);
+  }
+
+  int Report(const KeyCopy& copy) {
+    std::string said = absl::StrCat(
+        is_import() ? "Imported " : "Exported ", copy.progress().copied,
+        copy.progress().copied == 1 ? " key" : " keys", " as of revision ",
+        copy.reached());
+    if (copy.leases() > 0) {
+      absl::StrAppend(&said, " and ", copy.leases(),
+                      copy.leases() == 1 ? " lease" : " leases",
+                      "; clients must now renew them in the target cluster");
+    }
+    if (copy.source_compacted()) {
+      absl::StrAppend(&said, "\nThe source has compacted revision ",
+                      copy.place().revision,
+                      ", at which the copy began. Keys that were deleted in "
+                      "the source since then may have been copied");
+    }
+    return session_->Say(said + "\n");
+  }
+
+  bool is_import() const { return name_ == "import"; }
+
+  // Refuses to overwrite keys without --force, so that a wrong address cannot
+  // destroy data.
+  absl::Status CheckRoom(KvClient* from, KvClient* to) const {
+    if (options_.force) return absl::OkStatus();
+    const auto clash = FindOverlap(from, to, options_.prefix);
+    if (!clash.ok()) return clash.status();
+    if (clash->keys == 0) return absl::OkStatus();
+    return MakeError(
+        ErrorCode::kConflict,
+        absl::StrCat(clash->keys,
+                     clash->keys == 1 ? " of the keys is" : " of the keys are",
+                     " there already, the first is ", ShowBytes(clash->first),
+                     "; --force replaces them"));
+  }
+
+  // Reports why the copy stopped. The resume position gets its own line,
+  // because it may end in any character.
+  int Stop(const absl::Status& why, const KeyCopy& copy) {
+    const bool interrupted = absl::IsCancelled(why);
+    const int code =
+        interrupted ? kInterrupted + Interruption() : Fail(*session_, why);
+    const bool may_go_on = interrupted || CodeOf(why) != ErrorCode::kConflict;
+    if (may_go_on && copy.place().revision != 0) {
+      session_->Tell(absl::StrCat(
+          copy.progress().copied,
+          " keys were copied. To continue, repeat the command with\n"
+          "  --resume ",
+          ShowPlace(copy.place()), "\n"));
+    }
+    return code;
+  }
+
+  CliSession* const session_;
+  const CopyOptions& options_;
+  const std::string name_;
+  SessionKvClient ours_;
+};
+
+void AddCopy(CommandLine& line, const std::string& name,
+             const std::string& help) {
+  const auto options = std::make_shared<CopyOptions>();
+  Command command =
+      line.Add(absl::StrCat("kv ", name), help,
+               absl::StrCat("kv ", name, " http://10.0.0.9:2379"),
+               [options, name](CliSession& session) {
+                 return CopyCommand(&session, *options, name).Run();
+               });
+  const bool is_import = name == "import";
+  if (is_import) AddPassphraseFlags(command, &options->seal);
+  command
+      .Required("etcd", &options->etcd.url,
+                is_import ? "Client URL of etcd, such as http://HOST:2379; or "
+                            "a file: a jaco backup, or a jaco or etcd snapshot"
+                          : "Client URL of etcd, such as http://HOST:2379")
+      .Option("--prefix", &options->prefix, "Copy only keys with this prefix")
+      .Flag("--force", &options->force, "Overwrite keys that already exist")
+      .Option("--resume", &options->resume,
+              "Resume an interrupted copy at the position that it printed")
+      .Option(
+          "--etcd-ca-cert", &options->etcd.ca_cert,
+          "CA certificate file for verifying etcd (default: the system's CAs)")
+      .Option("--etcd-cert", &options->etcd.cert,
+              "Client certificate file to present to etcd")
+      .Option("--etcd-key", &options->etcd.key,
+              "Private key file for --etcd-cert")
+      .Option("--etcd-user", &options->etcd.user,
+              "User name for logging in to etcd")
+      .Option("--password-file", &options->password_file,
+              "File with the etcd user's password (or $JACO_PASSWORD); - is "
+              "standard input");
+}
+
+}  // namespace
+
+void AddCopyCommands(CommandLine& line) {
+  AddCopy(line, "import",
+          "Import keys from a running etcd or a file into this cluster");
+  AddCopy(line, "export", "Export the keys of this cluster to a running etcd");
+}
+
+}  // namespace jaco::cmd

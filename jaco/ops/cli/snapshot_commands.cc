@@ -1,0 +1,149 @@
+#include "jaco/ops/cli/snapshot_commands.h"
+
+#include <boost/json.hpp>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "jaco/cli/cli_output.h"
+#include "jaco/cli/cli_session.h"
+#include "jaco/cli/io/output_file.h"
+#include "jaco/kv/cli/kv_client.h"
+#include "jaco/ops/backup/archive_meta.h"
+#include "jaco/ops/backup/backup_format.h"
+#include "jaco/ops/cli/archive_file.h"
+#include "jaco/ops/cli/archive_kv_client.h"
+#include "jaco/ops/cli/command_copy.h"
+
+namespace jaco::cmd {
+namespace {
+
+struct SnapshotCommandOptions {
+  std::string file;
+  PassphraseOptions seal;
+};
+
+int Save(CliSession& session, std::string path) {
+  if (path.empty()) {
+    path = absl::StrCat(
+        "jaco-state-",
+        absl::FormatTime("%Y%m%d-%H%M%S", absl::Now(), absl::UTCTimeZone()),
+        ".snap");
+  }
+  const auto file = OutputFile::Find(path, session.world().out);
+  if (!file.ok()) return session.Fail(file.status());
+  uint64_t size = 0;
+  const int code = FetchArchive(session, "/v1/operator/snapshot", *file,
+                                /*sealer=*/nullptr, &size);
+  if (code != 0) return code;
+  const std::string text = absl::StrCat("State file written to ", path, "\n");
+  return file->kind() == OutputFile::Kind::kStandardOutput ? session.Tell(text)
+                                                           : session.Say(text);
+}
+
+// Restores the keys as ordinary writes, so that clients watching the running
+// cluster see the changes.
+absl::Status RestoreKeys(CliSession& session, ArchiveKvClient* from) {
+  SessionKvClient ours(&session);
+  KeyCopy copy(from, &ours,
+               [](const KeyCopy::Progress&) { return absl::OkStatus(); });
+  copy.ReplaceAll();
+  return copy.Run(/*prefix=*/"", CopyPosition());
+}
+
+int RestoreSnapshotFile(CliSession& session,
+                        const SnapshotCommandOptions& options) {
+  const auto archive =
+      ArchiveInput::Open(options.file, options.seal, session.world());
+  if (!archive.ok()) return session.Fail(archive.status());
+  std::unique_ptr<ArchiveKvClient> keys;
+  if ((*archive)->has_keys()) {
+    // Verify the whole file before changing anything.
+    auto file =
+        ArchiveKvClient::Open(options.file, options.seal, session.world());
+    if (!file.ok()) return session.Fail(file.status());
+    keys = *std::move(file);
+  }
+  const auto outcome = session.CallLeader(
+      {"PUT", "/v1/operator/snapshot", (*archive)->head(), kArchiveTimeout});
+  if (outcome.error) return session.Fail(*outcome.error);
+  const absl::Status status =
+      keys == nullptr ? absl::OkStatus() : RestoreKeys(session, keys.get());
+  if (status.ok()) return session.Say("Snapshot Restored\n");
+  session.Tell(
+      "The state was restored, but not all keys: repeat the command\n");
+  return Fail(session, status);
+}
+
+std::string FormatMeta(const net::ArchiveMeta& meta, absl::string_view kind,
+                       bool has_keys) {
+  return absl::StrCat(
+      "ID       ", net::ArchiveIdOf(meta), "\nSize     ", meta.size,
+      "\nIndex    ", meta.index, "\nTerm     ", meta.term,
+      "\nVersion  1\nCreated  ",
+      absl::FormatTime(absl::RFC3339_sec, meta.taken_at, absl::UTCTimeZone()),
+      "\nCluster  ", absl::CHexEscape(meta.cluster_id), " (",
+      absl::CHexEscape(meta.cluster_name), ")\nNode     ",
+      absl::CHexEscape(meta.node_name), "\nKind     ", kind,
+      has_keys ? "\nKeys     yes\n" : "\n");
+}
+
+// Reads only the file and contacts no server.
+int Inspect(CliSession& session, const SnapshotCommandOptions& options) {
+  const auto archive =
+      ArchiveInput::Open(options.file, options.seal, session.world());
+  if (!archive.ok()) return session.Fail(archive.status());
+  const absl::Status sound = (*archive)->Verify();
+  if (!sound.ok()) return session.Fail(sound);
+  const server::BackupContent& content = (*archive)->content();
+  const absl::string_view kind = content.keys_only             ? "keys"
+                                 : content.keyring.has_value() ? "backup"
+                                                               : "snapshot";
+  if (session.output() == "table") {
+    return session.Say(FormatMeta(content.meta, kind, (*archive)->has_keys()));
+  }
+  auto meta = boost::json::parse(net::EncodeArchiveMeta(content.meta));
+  meta.as_object()["kind"] = boost::json::string_view(kind.data(), kind.size());
+  if ((*archive)->has_keys()) meta.as_object()["keys"] = true;
+  return session.PrintBody(boost::json::serialize(meta));
+}
+
+}  // namespace
+
+void AddSnapshotCommands(CommandLine& line) {
+  const auto options = std::make_shared<SnapshotCommandOptions>();
+  line.Group("operator", "Manage Raft, autopilot and snapshots");
+  line.Group("operator snapshot",
+             "Save and restore snapshots of a running cluster");
+  line.Add("operator snapshot save",
+           "Save a snapshot of the replicated state to a file",
+           "operator snapshot save demo.snap",
+           [options](CliSession& session) {
+             return Save(session, options->file);
+           })
+      .Option(
+          "file", &options->file,
+          "Output file (default: jaco-state-TIME.snap); - is standard output");
+  Command restore = line.Add(
+      "operator snapshot restore",
+      "Replace the cluster's state with a saved snapshot",
+      "operator snapshot restore demo.snap", [options](CliSession& session) {
+        return RestoreSnapshotFile(session, *options);
+      });
+  restore.Required("file", &options->file, "Snapshot file");
+  AddPassphraseFlags(restore, &options->seal);
+  Command inspect = line.Add(
+      "operator snapshot inspect",
+      "Verify a snapshot or backup and show its metadata",
+      "operator snapshot inspect demo.snap",
+      [options](CliSession& session) { return Inspect(session, *options); });
+  inspect.Required("file", &options->file, "Snapshot or backup file")
+      .Output()
+      .ThisHost();
+  AddPassphraseFlags(inspect, &options->seal);
+}
+
+}  // namespace jaco::cmd

@@ -1,0 +1,128 @@
+#include "jaco/ops/events/event_routes.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_split.h"
+#include "jaco/auth/token/tokens.h"
+#include "jaco/base/error.h"
+#include "jaco/net/api/body_stream.h"
+#include "jaco/net/api/nomad_calls.h"
+#include "jaco/ops/events/event_json.h"
+
+namespace jaco::net {
+namespace {
+
+constexpr char kNothingNew[] = "{}\n";
+// A response chunk ends with the batch that exceeds either limit, so that no
+// chunk blocks the event loop.
+constexpr size_t kPieceBytes = 128 << 10;
+constexpr size_t kPieceChanges = 1'000;
+constexpr size_t kTopicsMax = 256;
+
+// Buffers nothing for a slow reader. The reader falls behind and is told about
+// the gap.
+class EventStream final : public BodyStream {
+ public:
+  // `api` must outlive the stream. `number` is the result of Events::Open.
+  EventStream(server::Api* api, uint64_t number, server::Caller caller,
+              Subscription wanted, uint64_t from)
+      : events_(api->Get<server::Events>()),
+        tokens_(api->Get<server::Tokens>()),
+        number_(number),
+        caller_(std::move(caller)),
+        wanted_(std::move(wanted)),
+        next_(from) {}
+  ~EventStream() override { events_.Close(number_); }
+
+  std::optional<std::string> Next(Ready ready) override {
+    const auto caller = tokens_.Reauthorize(caller_);
+    if (!caller.ok() || !events_.CheckServing().ok()) return std::nullopt;
+    std::string piece = std::exchange(begun_, true) ? "" : kNothingNew;
+    if (const uint64_t lost = events_.lost_until(); next_ <= lost) {
+      piece += EncodeGap(next_, lost);
+      next_ = lost + 1;
+    }
+    size_t changes = 0;
+    while (const server::ChangeBatch* batch = events_.From(next_)) {
+      if (changes >= kPieceChanges || piece.size() >= kPieceBytes) {
+        return piece.empty() ? kNothingNew : piece;
+      }
+      piece += EncodeEvents(events_.state(), *batch, wanted_, *caller);
+      changes += batch->changes.size();
+      next_ = batch->index + 1;
+    }
+    if (piece.empty()) events_.Notify(number_, std::move(ready));
+    return piece;
+  }
+  // A stream may have to end without any new event, for example when its token
+  // expires.
+  std::string Heartbeat() override {
+    if (!tokens_.Reauthorize(caller_).ok() || !events_.CheckServing().ok())
+      events_.WakeSoon();
+    return kNothingNew;
+  }
+
+ private:
+  server::Events& events_;
+  const server::Tokens& tokens_;
+  const uint64_t number_;
+  const server::Caller caller_;
+  const Subscription wanted_;
+  uint64_t next_;
+  bool begun_ = false;
+};
+
+absl::StatusOr<Subscription> SubscriptionOf(const RouteCall& call) {
+  Subscription wanted;
+  for (const std::string& text : call.query.All("topic")) {
+    const std::pair<std::string, std::string> parts =
+        absl::StrSplit(text, absl::MaxSplits(':', 1));
+    if (absl::Status status = CheckTopic(parts.first, call.caller);
+        !status.ok())
+      return status;
+    wanted.emplace_back(parts.first, parts.second.empty() ? "*" : parts.second);
+  }
+  if (wanted.size() > kTopicsMax) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "a stream has 256 topics at most");
+  }
+  if (wanted.empty()) wanted.emplace_back("*", "*");
+  return wanted;
+}
+
+void Stream(RouteCall call) {
+  auto* const events = call.api().Find<server::Events>();
+  if (events == nullptr) return call.answer.Fail(NoService());
+  auto wanted = SubscriptionOf(call);
+  const auto wait = WaitOf(call);
+  absl::Status status = wanted.status();
+  status.Update(wait.status());
+  status.Update(events->CheckServing());
+  if (!status.ok()) return call.answer.Fail(status);
+  const uint64_t number = events->Open();
+  if (number == 0) {
+    return call.answer.Fail(
+        MakeError(ErrorCode::kRateLimited,
+                  "too many event streams are open on this server"));
+  }
+  const uint64_t from =
+      wait->after != 0 ? wait->after : events->state().applied().value() + 1;
+  call.answer.Send(
+      {.stream = std::make_unique<EventStream>(&call.api(), number, call.caller,
+                                               *std::move(wanted), from)});
+}
+
+constexpr Route kEventRoutes[] = {{"GET", "/v1/event/stream",
+                                   Access::kByPermissions,
+                                   ReadFrom::kLeaderUnlessStale, Stream}};
+
+}  // namespace
+
+RouteList EventRoutes() { return {&kJobPaths, kEventRoutes}; }
+
+}  // namespace jaco::net

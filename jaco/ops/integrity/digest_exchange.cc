@@ -1,0 +1,171 @@
+#include "jaco/ops/integrity/digest_exchange.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "jaco/fsm/cluster_state.h"
+#include "jaco/fsm/feature.h"
+#include "jaco/ops/integrity/digest_vote.h"
+#include "jaco/server/leader_call.pb.h"
+
+namespace jaco::server {
+namespace {
+
+// A member waits up to an election timeout for the entry, in so many steps.
+constexpr int kWaitSteps = 20;
+
+void SetDigest(const std::optional<Hash128>& digest,
+               DigestReply::Digest* field) {
+  if (!digest.has_value()) return;
+  field->set_known(true);
+  field->set_high(digest->high);
+  field->set_low(digest->low);
+}
+
+std::optional<Hash128> DigestIn(const DigestReply::Digest& field) {
+  if (!field.known()) return std::nullopt;
+  return Hash128{.high = field.high(), .low = field.low()};
+}
+
+MemberDigests DigestsIn(const absl::StatusOr<Applied>& answer) {
+  DigestReply reply;
+  if (!answer.ok() || !answer->result.status.ok() ||
+      !reply.ParseFromString(answer->result.reply)) {
+    return {};
+  }
+  return {.state = DigestIn(reply.state()),
+          .keys = DigestIn(reply.keys()),
+          .keys_verified = reply.keys_verified()};
+}
+
+}  // namespace
+
+DigestExchange::DigestExchange(Node* node, ReplicatedKv* keys,
+                               KeysVerified keys_verified)
+    : node_(node), keys_(keys), keys_verified_(std::move(keys_verified)) {
+  node_->WatchRows("", [this](raft::LogIndex, auto) { RecordState(); });
+  node_->serve_digests() = [this](const std::string& call, ProposeDone done) {
+    Serve(call, std::move(done));
+  };
+}
+
+void DigestExchange::RecordState() {
+  const fsm::ClusterState& state = node_->state();
+  if (std::exchange(state_taken_at_, state.taken_at()) != state.taken_at()) {
+    state_digests_.Clear();
+  }
+  const fsm::Digest digest = state.digest();
+  state_digests_.Record(state.applied(), {digest.high, digest.low});
+}
+
+// A member whose log is being repaired cannot help to elect a leader, so other
+// members must not give up their data because of its digest.
+bool DigestExchange::CanAnswer() const {
+  return node_->CheckServing().ok() && !node_->raft()->repairing();
+}
+
+bool DigestExchange::CanCollect() const {
+  return CanAnswer() && node_->HasCaughtUp() &&
+         !node_->raft()->configuration().IsJoint() &&
+         node_->state().Has(fsm::Feature::kDeployments);
+}
+
+void DigestExchange::Collect(
+    Duration verified_within,
+    absl::AnyInvocable<void(const DigestRound&)> done) {
+  // Runs `done` when the last callback that shares it has run.
+  struct Collection {
+    DigestRound round;
+    size_t awaited = 1;
+    absl::AnyInvocable<void(const DigestRound&)> done;
+
+    void OnAnswer() {
+      if (--awaited == 0) done(round);
+    }
+  };
+  const raft::Raft& raft = *node_->raft();
+  // The others are least likely to be far beyond the newest entry.
+  const raft::LogIndex index = raft.last().index;
+  const auto all = std::make_shared<Collection>(
+      Collection{.round = {.index = index}, .done = std::move(done)});
+  for (const raft::NodeId member : PanelOf(raft.configuration())) {
+    all->round.panel[member] = {};
+    if (member == raft.id()) continue;
+    ++all->awaited;
+    Ask(member, index, verified_within, [all, member](MemberDigests digests) {
+      all->round.panel[member] = digests;
+      all->OnAnswer();
+    });
+  }
+  Sample(index, kWaitSteps, [all, self = raft.id()](MemberDigests digests) {
+    all->round.own = digests;
+    if (all->round.panel.contains(self)) all->round.panel[self] = digests;
+    all->OnAnswer();
+  });
+}
+
+void DigestExchange::Ask(raft::NodeId member, raft::LogIndex index,
+                         Duration verified_within, Sampled done) {
+  LeaderCall call;
+  call.mutable_digests()->set_index(index.value());
+  call.mutable_digests()->set_verified_within_ns(verified_within.nanoseconds());
+  ProposeDone on_answer =
+      [done = std::move(done)](const absl::StatusOr<Applied>& answer) mutable {
+        done(DigestsIn(answer));
+      };
+  if (member == node_->raft()->leader()) {
+    node_->replica()->Ask(call.SerializeAsString(), std::move(on_answer));
+  } else {
+    node_->replica()->AskFollower(member, call.SerializeAsString(),
+                                  std::move(on_answer));
+  }
+}
+
+void DigestExchange::Serve(const std::string& bytes, ProposeDone done) {
+  DigestCall call;
+  call.ParseFromString(bytes);
+  Sample(
+      raft::LogIndex(call.index()), kWaitSteps,
+      [this, within = Nanoseconds(call.verified_within_ns()),
+       done = std::move(done)](const MemberDigests& digests) mutable {
+        DigestReply reply;
+        SetDigest(digests.state, reply.mutable_state());
+        SetDigest(digests.keys, reply.mutable_keys());
+        reply.set_keys_verified(within > Duration() && keys_verified_(within));
+        Applied applied;
+        applied.result.reply = reply.SerializeAsString();
+        done(std::move(applied));
+      });
+}
+
+void DigestExchange::Sample(raft::LogIndex index, int waits_left,
+                            Sampled done) {
+  if (!CanAnswer()) return done({});
+  const fsm::ClusterState& state = node_->state();
+  if (state.applied() < index) {
+    if (waits_left == 0) return done({});
+    node_->env().loop->After(
+        node_->options().raft.election_timeout / kWaitSteps,
+        [this, index, waits_left, done = std::move(done)]() mutable {
+          Sample(index, waits_left - 1, std::move(done));
+        });
+    return;
+  }
+  RecordState();  // The state may have been loaded without a change since.
+  MemberDigests digests{.state = state_digests_.At(index)};
+  const raft::LogIndex keys_since = state.keys_since();
+  if (keys_since.value() == 0 || keys_since > index || !keys_->HasRows()) {
+    return done(digests);
+  }
+  keys_->DigestAt(
+      index, [digests, done = std::move(done)](
+                 const absl::StatusOr<std::optional<Hash128>>& keys) mutable {
+        if (keys.ok()) digests.keys = *keys;
+        done(digests);
+      });
+}
+
+}  // namespace jaco::server

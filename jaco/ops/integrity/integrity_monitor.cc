@@ -1,0 +1,279 @@
+#include "jaco/ops/integrity/integrity_monitor.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/string_view.h"
+#include "jaco/kv/alarm/alarm_service.h"
+#include "jaco/kv/alarm/alarm_state.h"
+#include "jaco/kv/proto/admin.pb.h"
+#include "jaco/server/node/diverged_state.h"
+#include "jaco/storage/damage.h"
+
+namespace jaco::server {
+
+IntegrityMonitor::IntegrityMonitor(Node* node, ReplicatedKv* keys,
+                                   const IntegrityOptions& options)
+    : node_(node),
+      keys_(keys),
+      options_(options),
+      exchange_(node, keys,
+                [this](Duration within) { return KeysVerified(within); }) {
+  for (const DataStore store : kDataStores) {
+    scrubbers_[static_cast<size_t>(store)] = std::make_unique<Scrubber>(
+        node_->env(), options_,
+        [this, store] { return NewScrubPass(store, node_, keys_); },
+        [this, store](const absl::Status& result) {
+          OnScrubbed(store, result);
+        });
+  }
+  keys_->OnCorruption([this] {
+    if (scrub(DataStore::kKeys).finding.empty()) {
+      scrubber(DataStore::kKeys).Hurry();
+    }
+  });
+}
+
+void IntegrityMonitor::Start() {
+  for (const auto& scrubber : scrubbers_) scrubber->Start();
+  if (options_.digest_interval == Duration()) return;
+  CompareIn(std::min(options_.initial_delay, options_.digest_interval));
+}
+
+void IntegrityMonitor::Log(LogLevel level, absl::string_view message) const {
+  node_->env().logger->Write(level, kName, message);
+}
+
+// ---- Scrubs.
+
+void IntegrityMonitor::OnScrubbed(DataStore store, const absl::Status& result) {
+  CheckState& state = scrubs_[static_cast<size_t>(store)];
+  if (result.ok()) {
+    ++state.passes;
+    state.last_pass = node_->env().clock->Now();
+    if (store == DataStore::kKeys) pending_rebuild_.reset();
+    if (std::exchange(state.finding, "").empty()) return;
+    return Log(LogLevel::kInfo,
+               absl::StrCat(DirectoryOf(store), "/ is intact again"));
+  }
+  if (!absl::IsDataLoss(result) || node_->lifecycle() != Lifecycle::kMember) {
+    return;
+  }
+  const bool is_new = state.finding.empty();
+  state.finding = absl::StrCat("the scrub of ", DirectoryOf(store),
+                               "/ failed: ", result.message());
+  if (is_new) {
+    ++state.findings;
+    Log(LogLevel::kError, state.finding);
+  }
+  // A disk that fails to read may have the data all the same (decision 0008).
+  if (storage::IsDamage(result)) Repair(store, result);
+}
+
+// Memory has everything but the keys, so only those need another member.
+void IntegrityMonitor::Repair(DataStore store, const absl::Status& damage) {
+  switch (store) {
+    case DataStore::kState:
+      return node_->replica()->RebuildStateStore();
+    case DataStore::kSnapshots:
+      return node_->replica()->TakeSnapshot();
+    case DataStore::kLog:
+      return node_->replica()->CompactLog();
+    case DataStore::kKeys:
+      break;
+  }
+  if (!keys_->HasRows()) return;
+  if (keys_->CanRebuildFromLog()) {
+    return RebuildKeys(damage, /*diverged=*/false);
+  }
+  if (pending_rebuild_.has_value() &&
+      pending_rebuild_->generation == keys_->generation()) {
+    return;
+  }
+  pending_rebuild_ = {damage, keys_->generation(), node_->env().clock->Now()};
+  if (!comparing_) CompareIn(options_.retry);
+}
+
+void IntegrityMonitor::RebuildKeys(const absl::Status& reason, bool diverged) {
+  keys_->Rebuild(reason, diverged);
+  pending_rebuild_.reset();
+  scrubber(DataStore::kKeys).Hurry();
+}
+
+bool IntegrityMonitor::KeysVerified(Duration within) {
+  const CheckState& keys = scrub(DataStore::kKeys);
+  if (!keys.finding.empty()) return false;
+  if (keys.passes > 0 && node_->env().clock->Now() - keys.last_pass <= within) {
+    return true;
+  }
+  scrubber(DataStore::kKeys).Hurry();
+  return false;
+}
+
+// Keys are fetched from the leader, so the copy must be on a member that can
+// lead. Only a single voter fetches from a nonvoter.
+bool IntegrityMonitor::HasIntactCopy(const DigestRound& round) const {
+  const raft::Configuration& members = node_->raft()->configuration();
+  const bool is_only_voter = members.voters == std::vector{node_->raft()->id()};
+  return round.own.keys.has_value() &&
+         std::ranges::any_of(round.panel, [&](const auto& member) {
+           const auto& [id, digests] = member;
+           return digests.keys_verified && digests.keys == round.own.keys &&
+                  (is_only_voter || members.IsVoter(id));
+         });
+}
+
+// ---- Comparisons.
+
+void IntegrityMonitor::CompareIn(Duration delay) {
+  node_->env().loop->Cancel(timer_);
+  timer_ = node_->env().loop->After(delay, [this] {
+    timer_ = 0;
+    Compare();
+  });
+}
+
+void IntegrityMonitor::Compare() {
+  if (!exchange_.CanCollect()) return CompareIn(options_.retry);
+  const uint64_t generation = keys_->generation();
+  if (pending_rebuild_ && pending_rebuild_->generation != generation) {
+    pending_rebuild_.reset();
+  }
+  const Duration verified_within =
+      pending_rebuild_ ? node_->env().clock->Now() - pending_rebuild_->found
+                       : Duration();
+  comparing_ = true;
+  exchange_.Collect(
+      verified_within, [this, generation, replica = node_->replica(),
+                        panel = PanelOf(node_->raft()->configuration())](
+                           const DigestRound& round) {
+        comparing_ = false;
+        if (node_->replica() != replica || !exchange_.CanCollect() ||
+            PanelOf(node_->raft()->configuration()) != panel) {
+          return CompareIn(options_.retry);
+        }
+        OnRound(round, keys_->generation() == generation && keys_->HasRows());
+      });
+}
+
+void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
+  bool is_settled = true;
+  if (options_.digest_interval != Duration()) {
+    const VoteResult state =
+        Judge(round, &MemberDigests::state, "cluster state", state_digest_);
+    if (state == VoteResult::kOutvoted) DiscardState();
+    const VoteResult keys = same_rows ? Judge(round, &MemberDigests::keys,
+                                              "key store", keys_digest_)
+                                      : VoteResult::kInconclusive;
+    if (keys == VoteResult::kOutvoted) {
+      RebuildKeys(
+          storage::DamageError("the key store differs from the majority"),
+          /*diverged=*/true);
+    }
+    UpdateAlarm();
+    is_settled = state == VoteResult::kAgreed &&
+                 (keys == VoteResult::kAgreed ||
+                  node_->state().keys_since().value() == 0);
+  }
+  if (pending_rebuild_ && same_rows && HasIntactCopy(round)) {
+    RebuildKeys(absl::Status(pending_rebuild_->reason), /*diverged=*/false);
+  }
+  if (!is_settled || pending_rebuild_) return CompareIn(options_.retry);
+  if (options_.digest_interval != Duration()) {
+    CompareIn(options_.digest_interval);
+  }
+}
+
+// Counts the votes on one of the digests, and records the result in `state`.
+VoteResult IntegrityMonitor::Judge(
+    const DigestRound& round, std::optional<Hash128> MemberDigests::*digest,
+    absl::string_view name, CheckState& state) {
+  const std::optional<Hash128>& own = round.own.*digest;
+  if (!own.has_value()) return VoteResult::kInconclusive;
+  std::vector<Hash128> votes;
+  std::string listing = absl::StrFormat("this server %016x", own->low);
+  for (const auto& [member, digests] : round.panel) {
+    const std::optional<Hash128>& vote = digests.*digest;
+    if (vote.has_value()) votes.push_back(*vote);
+    if (member == node_->raft()->id()) continue;
+    absl::StrAppend(&listing, ", ", node_->NameOf(member), " ",
+                    vote ? absl::StrFormat("%016x", vote->low) : "unknown");
+  }
+  const VoteResult result = CountVotes(*own, votes, round.panel.size());
+  if (result == VoteResult::kInconclusive) return result;
+  const bool is_tie = result == VoteResult::kNoMajority;
+  state.rounds_without_majority =
+      is_tie ? state.rounds_without_majority + 1 : 0;
+  if (result == VoteResult::kAgreed) {
+    ++state.passes;
+    state.last_pass = node_->env().clock->Now();
+    if (!std::exchange(state.finding, "").empty()) {
+      Log(LogLevel::kInfo,
+          absl::StrCat("the ", name, " matches the majority again"));
+    }
+    return result;
+  }
+  if (state.finding.empty()) ++state.findings;
+  state.finding =
+      absl::StrCat("the ", name, " differs ",
+                   is_tie ? "between members, and no digest has a majority"
+                          : "from that of the majority",
+                   " (at index ", round.index.value(), ": ", listing, ")");
+  if (state.rounds_without_majority <= 1) Log(LogLevel::kError, state.finding);
+  return result;
+}
+
+// A member that is outvoted stops answering at once, and a corrupt block is
+// never returned. Only without a majority can clients still get wrong keys.
+void IntegrityMonitor::UpdateAlarm() {
+  fsm::KeyAlarm alarm;
+  alarm.set_node_id(node_->raft()->id().value());
+  alarm.set_type(etcdserverpb::CORRUPT);
+  const bool is_raised =
+      node_->state().Get<fsm::AlarmState>().alarms().contains(
+          fsm::RowTraits<fsm::KeyAlarm>::KeyOf(alarm));
+  // The next comparison repeats a proposal that has failed.
+  if (keys_digest_.rounds_without_majority >= kRoundsBeforeAlarm) {
+    if (is_raised) return;
+    Log(LogLevel::kError,
+        "raising the CORRUPT alarm: the key store refuses writes until a "
+        "majority of members has the same keys");
+    raised_alarm_ = true;
+    AlarmService(node_).Set(alarm, true, [](const absl::Status&) {});
+  } else if (raised_alarm_ && is_raised && keys_digest_.finding.empty()) {
+    AlarmService(node_).Set(alarm, false, [this](const absl::Status& cleared) {
+      if (cleared.ok()) raised_alarm_ = false;
+    });
+  }
+}
+
+// Every service holds parts of the state, so it is replaced by a restart. The
+// server then does not vote until its log is repaired.
+void IntegrityMonitor::DiscardState() {
+  const raft::Configuration& members = node_->raft()->configuration();
+  const bool is_needed_for_quorum =
+      members.IsVoter(node_->raft()->id()) && members.voters.size() < 3;
+  if (is_needed_for_quorum) return;
+  node_->env().disk->Submit(
+      env::Lane::kApply,
+      [directory = node_->options().data_dir](env::FileSystem& fs) {
+        return MarkStateAsDiverged(fs, directory);
+      },
+      [this, replica = node_->replica()](const absl::Status& marked) {
+        if (!marked.ok()) return Log(LogLevel::kError, marked.message());
+        replica->Fail(absl::DataLossError(
+            "the cluster state of this server differs from that of the "
+            "majority; start the server again, and it fetches the state from "
+            "the leader"));
+      });
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,56 @@
+// What IntegrityMonitor reports to `jaco doctor` and in metrics.
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "jaco/base/metrics.h"
+#include "jaco/ops/integrity/integrity_monitor.h"
+
+namespace jaco::server {
+
+std::vector<std::string> IntegrityMonitor::Findings() const {
+  std::vector<std::string> findings;
+  for (const CheckState& state : scrubs_) findings.push_back(state.finding);
+  findings.push_back(keys_digest_.finding);
+  findings.push_back(state_digest_.finding);
+  std::erase(findings, "");
+  return findings;
+}
+
+uint64_t IntegrityMonitor::Repaired() const {
+  uint64_t findings = keys_digest_.findings + state_digest_.findings;
+  for (const CheckState& state : scrubs_) findings += state.findings;
+  return findings - Findings().size();
+}
+
+void IntegrityMonitor::Collect(Metrics* metrics) {
+  if (node_->raft() == nullptr) return;
+  // Calls `add` with the labels and the state of every check.
+  const auto for_each_check = [this](const auto& add) {
+    for (const DataStore store : kDataStores) {
+      add({{"check", "scrub"}, {"store", std::string(DirectoryOf(store))}},
+          scrub(store));
+    }
+    add({{"check", "digest"}, {"store", "keys"}}, keys_digest_);
+    add({{"check", "digest"}, {"store", "state"}}, state_digest_);
+  };
+  for_each_check([&](Metric::Labels labels, const CheckState& check) {
+    AddGauge("jaco_integrity_failing",
+             "1 while the check has found corruption that is not repaired yet.",
+             !check.finding.empty(), metrics, std::move(labels));
+  });
+  for_each_check([&](Metric::Labels labels, const CheckState& check) {
+    AddCounter("jaco_integrity_findings_total",
+               "Number of times that the check has found corruption.",
+               check.findings, metrics, std::move(labels));
+  });
+  for_each_check([&](Metric::Labels labels, const CheckState& check) {
+    AddCounter("jaco_integrity_passes_total",
+               "Number of times that the check has passed.", check.passes,
+               metrics, std::move(labels));
+  });
+}
+
+}  // namespace jaco::server

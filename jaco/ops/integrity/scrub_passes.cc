@@ -1,0 +1,264 @@
+#include "jaco/ops/integrity/scrub_passes.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/env/disk.h"
+#include "jaco/env/file_system.h"
+#include "jaco/server/api.h"
+#include "jaco/server/node/data_dir.h"
+#include "jaco/storage/damage.h"
+#include "jaco/storage/file_scrub.h"
+#include "jaco/storage/snapshot_store.h"
+
+namespace jaco::server {
+namespace {
+
+using Paths = std::vector<std::string>;
+
+// A pass over the data of the cluster that the server is in when it begins.
+class MemberPass : public ScrubPass {
+ public:
+  void Step(Done done) final {
+    if (!IsCurrent()) return done(Interrupted());
+    Continue([this, done = std::move(done)](
+                 absl::StatusOr<Progress> progress) mutable {
+      if (!IsCurrent()) return done(Interrupted());
+      done(std::move(progress));
+    });
+  }
+
+ protected:
+  explicit MemberPass(Node* node) : node_(node), replica_(node->replica()) {}
+
+  virtual void Continue(Done done) = 0;
+  // Returns false once the files that the pass reads may be other ones.
+  virtual bool IsCurrent() const {
+    return node_->lifecycle() == Lifecycle::kMember &&
+           node_->replica() == replica_;
+  }
+
+  // Runs `job` as a step, which makes `progress` if the job succeeds.
+  void Run(env::Lane lane, env::Disk::Job job, Progress progress, Done done) {
+    node_->env().disk->Submit(
+        lane, std::move(job),
+        [progress, done = std::move(done)](const absl::Status& status) mutable {
+          status.ok() ? done(progress) : done(status);
+        });
+  }
+  // Lists the files of `store` as a step. `lane` is the one that writes them,
+  // so that none is half written.
+  void List(DataStore store, absl::string_view suffix, env::Lane lane,
+            Done done) {
+    paths_ = std::make_shared<Paths>();
+    Run(
+        lane,
+        [paths = paths_, directory = PathOf(store),
+         suffix](env::FileSystem& fs) {
+          auto listed = storage::ListPaths(fs, directory, suffix);
+          if (listed.ok()) *paths = *listed;
+          return listed.status();
+        },
+        {}, std::move(done));
+  }
+  std::string PathOf(DataStore store) const {
+    return absl::StrCat(node_->options().data_dir, "/", DirectoryOf(store));
+  }
+  static absl::Status Interrupted() {
+    return absl::AbortedError("the scrub was interrupted");
+  }
+
+  Node* const node_;
+  std::shared_ptr<Paths> paths_;  // null until the files are listed
+  size_t next_ = 0;               // the next file, or group of files
+
+ private:
+  const Replica* const replica_;
+};
+
+class KeysPass final : public MemberPass {
+ public:
+  KeysPass(Node* node, ReplicatedKv* keys)
+      : MemberPass(node), keys_(keys), generation_(keys->generation()) {}
+
+ private:
+  // The table files are verified in one group for so many bytes of rows.
+  static constexpr uint64_t kGroupBytes = uint64_t{32} << 20;
+
+  bool IsCurrent() const override {
+    return MemberPass::IsCurrent() && keys_->generation() == generation_;
+  }
+
+  void Continue(Done done) override {
+    if (node_->state().keys_since().value() == 0) {
+      return done(Progress{.finished = true});
+    }
+    // An export keeps compacted history on disk, and the operator of a store
+    // that is over its quota is waiting for that space.
+    if (!keys_->HasRows() || keys_->space().IsOverQuota()) {
+      return done(Interrupted());
+    }
+    if (paths_ != nullptr) return VerifyGroup(std::move(done));
+    if (rows_ != nullptr) return ReadRows(std::move(done));
+    keys_->Archive("scrub", [this, done = std::move(done)](auto rows) mutable {
+      if (!rows.ok()) return done(rows.status());
+      rows_ = *std::move(rows);
+      done(Progress());
+    });
+  }
+
+  // The export verifies itself when its last chunk is read.
+  void ReadRows(Done done) {
+    rows_->Next([this, done = std::move(done)](
+                    const absl::StatusOr<std::string>& piece) mutable {
+      if (!piece.ok()) return done(piece.status());
+      if (piece->empty()) return ListTables(std::move(done));
+      row_bytes_ += piece->size();
+      done(Progress{.bytes = piece->size()});
+    });
+  }
+
+  void ListTables(Done done) {
+    rows_ = nullptr;
+    keys_->ListTableFiles(
+        [this, done = std::move(done)](absl::StatusOr<Paths> paths) mutable {
+          if (!paths.ok()) return done(paths.status());
+          paths_ = std::make_shared<Paths>(*std::move(paths));
+          done(Progress());
+        });
+  }
+
+  // The export has skipped filters, overwritten rows and cached blocks.
+  void VerifyGroup(Done done) {
+    const size_t groups = row_bytes_ / kGroupBytes + 1;
+    const size_t group = next_++;
+    Run(
+        env::Lane::kSnapshot,
+        [paths = paths_, group, groups](env::FileSystem& fs) {
+          absl::Status status;
+          for (size_t i = group; i < paths->size() && status.ok();
+               i += groups) {
+            status = storage::ScrubTableFile(fs, (*paths)[i]);
+          }
+          return status;
+        },
+        {.bytes = kGroupBytes, .finished = next_ == groups}, std::move(done));
+  }
+
+  ReplicatedKv* const keys_;
+  const uint64_t generation_;
+  std::shared_ptr<ByteSource> rows_;
+  uint64_t row_bytes_ = 0;
+};
+
+class StatePass final : public MemberPass {
+ public:
+  explicit StatePass(Node* node) : MemberPass(node) {}
+
+ private:
+  void Continue(Done done) override {
+    constexpr uint64_t kTableBytes = uint64_t{4} << 20;
+    if (paths_ == nullptr) {
+      return List(DataStore::kState, ".sst", env::Lane::kApply,
+                  std::move(done));
+    }
+    if (next_ == paths_->size()) return done(Progress{.finished = true});
+    Run(
+        env::Lane::kApply,
+        [path = (*paths_)[next_++]](env::FileSystem& fs) {
+          return storage::ScrubTableFile(fs, path);
+        },
+        {.bytes = kTableBytes}, std::move(done));
+  }
+};
+
+class SnapshotPass final : public MemberPass {
+ public:
+  explicit SnapshotPass(Node* node) : MemberPass(node) {}
+
+ private:
+  void Continue(Done done) override {
+    Run(
+        env::Lane::kSnapshot,
+        [store = SnapshotsIn(node_->options().data_dir),
+         applied = node_->state().applied()](env::FileSystem& fs) {
+          const auto snapshots = store.List(fs);
+          if (!snapshots.ok()) return snapshots.status();
+          for (const raft::EntryId& last : *snapshots) {
+            // A later one has been received, but not installed.
+            if (last.index <= applied) return store.ReadFile(fs, last).status();
+          }
+          return absl::OkStatus();
+        },
+        {.finished = true}, std::move(done));
+  }
+};
+
+// Segments are read on the snapshot lane, where they do not delay appends.
+class LogPass final : public MemberPass {
+ public:
+  explicit LogPass(Node* node) : MemberPass(node) {}
+
+ private:
+  void Continue(Done done) override {
+    if (paths_ == nullptr) {
+      return List(DataStore::kLog, ".log", env::Lane::kLog, std::move(done));
+    }
+    if (!*looks_intact_) return Confirm(std::move(done));
+    if (next_ == paths_->size()) return done(Progress{.finished = true});
+    const std::string& path = (*paths_)[next_++];
+    Run(
+        env::Lane::kSnapshot,
+        [path, is_last = next_ == paths_->size(),
+         looks_intact = looks_intact_](env::FileSystem& fs) {
+          const auto intact = storage::SegmentLooksIntact(fs, path, is_last);
+          *looks_intact = intact.value_or(true);
+          return intact.status();
+        },
+        {.bytes = node_->options().log_segment_bytes}, std::move(done));
+  }
+
+  void Confirm(Done done) {
+    Run(
+        env::Lane::kLog,
+        [directory = PathOf(DataStore::kLog)](env::FileSystem& fs) {
+          return storage::ScrubLog(fs, directory);
+        },
+        {.finished = true}, std::move(done));
+  }
+
+  const std::shared_ptr<bool> looks_intact_ = std::make_shared<bool>(true);
+};
+
+}  // namespace
+
+absl::string_view DirectoryOf(DataStore store) {
+  constexpr const char* kNames[] = {"keys", "state", "snapshots", "raft"};
+  return kNames[static_cast<size_t>(store)];
+}
+
+std::unique_ptr<ScrubPass> NewScrubPass(DataStore store, Node* node,
+                                        ReplicatedKv* keys) {
+  switch (store) {
+    case DataStore::kKeys:
+      return std::make_unique<KeysPass>(node, keys);
+    case DataStore::kState:
+      return std::make_unique<StatePass>(node);
+    case DataStore::kSnapshots:
+      return std::make_unique<SnapshotPass>(node);
+    case DataStore::kLog:
+      break;
+  }
+  return std::make_unique<LogPass>(node);
+}
+
+}  // namespace jaco::server

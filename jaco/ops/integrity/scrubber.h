@@ -1,0 +1,75 @@
+// Runs the passes of a background scrub of one store, at a limited read rate.
+
+#ifndef JACO_OPS_INTEGRITY_SCRUBBER_H_
+#define JACO_OPS_INTEGRITY_SCRUBBER_H_
+
+#include <cstdint>
+#include <memory>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "jaco/base/time.h"
+#include "jaco/env/environment.h"
+#include "jaco/ops/integrity/integrity_options.h"
+
+namespace jaco::server {
+
+// One pass over a store. The number of steps and their sizes must not depend on
+// how RocksDB has laid out its files, which the replay of a recording does not
+// reproduce.
+class ScrubPass {
+ public:
+  struct Progress {
+    uint64_t bytes = 0;  // roughly how many the step has read
+    bool finished = false;
+  };
+  using Done = absl::AnyInvocable<void(absl::StatusOr<Progress>)>;
+
+  virtual ~ScrubPass() = default;
+
+  // Verifies the next part of the store. An error ends the pass: kDataLoss is a
+  // finding, and any other error means that the pass has no result. The pass
+  // lives until `done` has returned, which may be before Step returns.
+  virtual void Step(Done done) = 0;
+};
+
+// Loop thread.
+class Scrubber {
+ public:
+  using MakePass = absl::AnyInvocable<std::unique_ptr<ScrubPass>()>;
+  using Report = absl::AnyInvocable<void(const absl::Status&)>;
+
+  // `report` gets the result of each pass. A pass that does not return OK is
+  // repeated after `options.retry`, and then at doubling intervals.
+  Scrubber(const env::Environment& environment, const IntegrityOptions& options,
+           MakePass make_pass, Report report);
+  ~Scrubber() { env_.loop->Cancel(timer_); }
+  Scrubber(const Scrubber&) = delete;
+  Scrubber& operator=(const Scrubber&) = delete;
+
+  // Schedules the first pass, unless scrubs are turned off.
+  void Start();
+  // Starts a pass within `options.retry`, unless one is running. Does so even
+  // if scrubs are turned off, because repairs depend on it.
+  void Hurry();
+
+ private:
+  void Schedule(Duration delay);
+  void Step();
+  void OnStep(const absl::StatusOr<ScrubPass::Progress>& progress);
+  void Finish(const absl::Status& result);
+
+  const env::Environment env_;
+  const IntegrityOptions options_;
+  MakePass make_pass_;
+  Report report_;
+  std::unique_ptr<ScrubPass> pass_;  // null between passes
+  Duration backoff_;
+  Instant due_ = Instant::Never();
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_OPS_INTEGRITY_SCRUBBER_H_

@@ -1,0 +1,235 @@
+#include "jaco/ops/monitor/agent_routes.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "jaco/base/error.h"
+#include "jaco/base/host_port.h"
+#include "jaco/cluster/http/operator_json.h"
+#include "jaco/jobs/http/server_host.h"
+#include "jaco/net/api/api_json.h"
+#include "jaco/net/api/http_error.h"
+#include "jaco/net/api/json_fields.h"
+#include "jaco/net/api/log_tail.h"
+#include "jaco/net/api/nomad_members.h"
+#include "jaco/net/api/nomad_paths.h"
+#include "jaco/ops/monitor/log_stream.h"
+#include "jaco/server/operator_api.h"
+
+namespace jaco::net {
+namespace {
+
+void Members(RouteCall call) {
+  call.answer.Send(
+      {.body = EncodeAgentMembers(call.api().operators().Agent())});
+}
+
+// Returns the node of this server's own agent, or null if it has none.
+const jobs::Host* OwnHost(server::Api& api, const server::AgentInfo& info) {
+  const auto* const jobs = api.Find<server::Jobs>();
+  if (jobs == nullptr || !info.member) return nullptr;
+  const ServerHosts hosts = HostsOfServers(jobs->tables());
+  const auto found = hosts.find(info.self.name);
+  return found == hosts.end() ? nullptr : found->second;
+}
+
+// `nomad node status -self` finds the node in stats.client.
+void Self(RouteCall call) {
+  const server::AgentInfo info = call.api().operators().Agent();
+  const jobs::Host* const host = OwnHost(call.api(), info);
+  call.answer.Send(
+      {.body = EncodeAgentSelf(info, host == nullptr ? "" : host->id())});
+}
+
+void Regions(RouteCall call) { call.answer.Send({.body = EncodeRegions()}); }
+
+// Returns the health message. With ?type=client it describes this server's own
+// agent.
+absl::string_view HealthOf(server::Api& api, bool client) {
+  if (client && api.Find<server::Jobs>() == nullptr)
+    return "client not enabled";
+  const server::AgentInfo info = api.operators().Agent();
+  if (!client) return info.leader_address.empty() ? "No cluster leader" : "ok";
+  const jobs::Host* const host = OwnHost(api, info);
+  if (host == nullptr) return "client not enabled";
+  return host->down_index() == 0 ? "ok" : "the node is down";
+}
+
+void Health(RouteCall call) {
+  const bool client = call.query.First("type") == "client";
+  const absl::string_view message = HealthOf(call.api(), client);
+  const bool ok = message == "ok";
+  HttpResponse response = {
+      .body = EncodeAgentHealth(client ? "client" : "server", ok, message)};
+  if (!ok) {
+    response.status = 500;
+    response.content_type = "text/plain; charset=utf-8";
+  }
+  call.answer.Send(std::move(response));
+}
+
+// ---- Membership.
+
+// Serves ?address=A&address=B. As in Nomad, the status is 200 even if no server
+// was reached.
+void Join(RouteCall call) {
+  server::JoinServersRequest request;
+  for (const std::string& text : call.query.All("address")) {
+    auto address = ApiAddress(text);
+    if (!address.ok()) {
+      return call.answer.Fail(
+          FieldError("address", address.status().message()));
+    }
+    request.addresses.push_back(*std::move(address));
+  }
+  if (request.addresses.empty()) {
+    return call.answer.Fail(FieldError("address", "missing address to join"));
+  }
+  call.api().JoinServers(
+      call.caller, std::move(request),
+      std::move(call.answer).Json(EncodeJoinServersResponse));
+}
+
+// Nomad's clients expect an empty success response, even for an unknown node.
+void RemoveDead(server::Api& api, const server::Caller& caller,
+                std::string name, Answer answer) {
+  api.RemoveNode(
+      caller, {.node_name = std::move(name)},
+      [answer = std::move(answer)](
+          const absl::StatusOr<server::RemoveNodeResponse>& removed) mutable {
+        const bool gone = removed.ok() ||
+                          CodeOf(removed.status()) == ErrorCode::kNodeNotFound;
+        gone ? answer.Send({}) : answer.Fail(removed.status());
+      });
+}
+
+// Removes a node that does not respond. A live node stays, as in Nomad, where
+// it would rejoin automatically.
+void ForceLeave(RouteCall call) {
+  const std::string asked = call.query.First("node").value_or("");
+  std::string name(absl::StripSuffix(asked, absl::StrCat(".", kRegion)));
+  if (name.empty()) {
+    return call.answer.Fail(FieldError("node", "missing node to force leave"));
+  }
+  if (!call.query.Flag("prune").ok()) {
+    return call.answer.Fail(FieldError("prune", "invalid prune value"));
+  }
+  call.api().operators().Health(
+      call.caller,
+      [api = &call.api(), caller = call.caller, name = std::move(name),
+       answer = std::move(call.answer)](
+          const absl::StatusOr<server::AutopilotHealth>& health) mutable {
+        if (!health.ok()) return answer.Fail(health.status());
+        const bool alive =
+            std::any_of(health->servers.begin(), health->servers.end(),
+                        [&](const server::ServerHealth& server) {
+                          return server.name == name && server.alive;
+                        });
+        if (!alive) {
+          return RemoveDead(*api, caller, std::move(name), std::move(answer));
+        }
+        if (!answer.asker().wants_json) return answer.Send({});
+        answer.Fail(MakeError(
+            ErrorCode::kConflict,
+            absl::StrCat(name, " is alive; `jaco node remove` removes it")));
+      });
+}
+
+// ---- The log.
+
+// Checks that `?node_id=` or `?server_id=`, which select whose log to read,
+// refer to this server.
+absl::Status CheckIsWanted(const RouteCall& call) {
+  const std::string node = call.query.First("node_id").value_or("");
+  const std::string server = call.query.First("server_id").value_or("");
+  if (!node.empty() && !server.empty()) {
+    return FieldError("server_id",
+                      "Cannot target node and server simultaneously");
+  }
+  const std::string wanted = node.empty() ? server : node;
+  if (wanted.empty()) return absl::OkStatus();
+  const server::AgentInfo info = call.api().operators().Agent();
+  const bool leads = info.leader != 0 && info.leader == info.self.id;
+  const absl::string_view name =
+      absl::StripSuffix(wanted, absl::StrCat(".", kRegion));
+  if (name == info.self.name || wanted == absl::StrCat(info.self.id) ||
+      (wanted == "leader" && leads)) {
+    return absl::OkStatus();
+  }
+  return MakeError(ErrorCode::kNotFound,
+                   absl::StrCat("this is ", info.self.name,
+                                ", which has only its own log: send the "
+                                "request to the other server directly"));
+}
+
+// Returns true if the query has the parameters that Nomad's clients send for a
+// stream. All other clients get one page of the log and jaco's errors, for
+// compatibility with the first release.
+bool AsksForStream(const Query& query) {
+  const auto has = [&query](const char* name) {
+    return query.First(name).has_value();
+  };
+  return !has("after") && !has("limit") &&
+         (has("plain") || has("log_json") || has("node_id") ||
+          has("server_id"));
+}
+
+// Returns the newest lines, or the lines after ?after=.
+void ReadLog(RouteCall call) {
+  const auto request = ReadLogRequest(call.query);
+  if (!request.ok()) return call.answer.Send(ErrorResponse(request.status()));
+  call.answer.Send({.body = EncodeLogPage(call.context.log->Read(*request))});
+}
+
+void Monitor(RouteCall call) {
+  if (call.context.log == nullptr) {
+    return call.answer.Fail(
+        MakeError(ErrorCode::kNotFound, "this server keeps no log"));
+  }
+  if (!AsksForStream(call.query)) return ReadLog(std::move(call));
+  const auto request = ReadLogStreamRequest(call.query);
+  absl::Status status = request.status();
+  status.Update(CheckIsWanted(call));
+  if (!status.ok()) return call.answer.Fail(status);
+  HttpResponse response;
+  if (request->plain) response.content_type = "text/plain; charset=utf-8";
+  response.stream = StreamLog(call.context.log, *request);
+  call.answer.Send(std::move(response));
+}
+
+constexpr RouteTraits kAlways = {.before_cluster = true};
+
+constexpr Route kRoutes[] = {
+    {"GET", "/v1/agent/health", Access::kAnybody, ReadFrom::kThisServer, Health,
+     kAlways},
+    {"GET", "/v1/agent/members", Access::kReadHosts, ReadFrom::kThisServer,
+     Members, kAlways},
+    {"GET", "/v1/agent/self", Access::kReadServer, ReadFrom::kThisServer, Self,
+     kAlways},
+    {"GET",
+     "/v1/agent/monitor",
+     Access::kReadServer,
+     ReadFrom::kThisServer,
+     Monitor,
+     {.before_cluster = true, .skips_recording = true}},
+    {"PUT", "/v1/agent/join", Access::kWriteServer, ReadFrom::kNothing, Join,
+     kAlways},
+    {"POST", "/v1/agent/join", Access::kWriteServer, ReadFrom::kNothing, Join,
+     kAlways},
+    {"PUT", "/v1/agent/force-leave", Access::kWriteServer, ReadFrom::kNothing,
+     ForceLeave},
+    {"POST", "/v1/agent/force-leave", Access::kWriteServer, ReadFrom::kNothing,
+     ForceLeave},
+    {"GET", "/v1/regions", Access::kAnyToken, ReadFrom::kThisServer, Regions,
+     kAlways},
+};
+
+}  // namespace
+
+RouteList AgentRoutes() { return {&kNomadAgentPaths, kRoutes}; }
+
+}  // namespace jaco::net

@@ -1,0 +1,93 @@
+#include "jaco/ops/overview/overview_json.h"
+
+#include <boost/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "jaco/net/api/json_fields.h"
+
+namespace jaco::net {
+namespace {
+
+namespace json = boost::json;
+
+template <typename T>
+json::value OrNull(const std::optional<T>& value) {
+  return value ? json::value(*value) : nullptr;
+}
+
+json::value VitalsValue(const std::optional<server::ServerStats>& vitals) {
+  if (!vitals) return nullptr;
+  const bool has_end = vitals->certificate_end != absl::InfiniteFuture();
+  return json::object{
+      {"disk_bytes", vitals->disk_bytes},
+      {"disk_free_bytes", vitals->disk_free_bytes},
+      {"keys_bytes", vitals->keys_bytes},
+      {"clock_ahead_ms", absl::ToInt64Milliseconds(vitals->clock_ahead)},
+      {"round_trip_ms", absl::ToInt64Milliseconds(vitals->round_trip)},
+      {"certificate_end",
+       has_end ? json::value(TimeText(vitals->certificate_end)) : nullptr}};
+}
+
+const char* MemberHealthName(const server::MemberView& member) {
+  if (member.health)
+    return !member.health->alive    ? "down"
+           : member.health->healthy ? "healthy"
+                                    : "behind";
+  return member.vitals ? "answers" : member.node.down_for ? "down" : "unknown";
+}
+
+json::object MemberValue(const server::MemberView& member) {
+  return {{"name", member.node.hostname},
+          {"address", member.node.address},
+          {"status", member.node.status},
+          {"version", member.node.version},
+          {"leader", member.leader},
+          {"voter", member.voter},
+          {"health", MemberHealthName(member)},
+          {"lag", OrNull(member.lag)},
+          {"vitals", VitalsValue(member.vitals)}};
+}
+
+}  // namespace
+
+std::string EncodeOverview(const server::ClusterView& view) {
+  json::array problems, members, elections;
+  for (const server::Problem& problem : ProblemsOf(view)) {
+    problems.push_back(
+        json::object{{"severity", Text(SeverityName(problem.severity))},
+                     {"code", problem.code},
+                     {"what", problem.what},
+                     {"next", problem.next}});
+  }
+  for (const server::MemberView& member : view.members)
+    members.push_back(MemberValue(member));
+  for (const server::ElectionView& election : view.elections) {
+    elections.push_back(json::object{
+        {"term", election.term},
+        {"leader", election.leader},
+        {"time", TimeText(election.time)},
+        {"leaderless_ms", absl::ToInt64Milliseconds(election.leaderless)}});
+  }
+  const server::StatusResponse& status = view.status;
+  return json::serialize(
+      json::object{{"time", TimeText(view.time)},
+                   {"node_name", status.node_name},
+                   {"lifecycle", Text(LifecycleName(status.lifecycle))},
+                   {"cluster_name", status.cluster_name},
+                   {"leader", status.leader},
+                   {"raft_index", status.raft_index},
+                   {"raft_term", status.raft_term},
+                   {"failure_tolerance", OrNull(view.failure_tolerance)},
+                   {"problems", std::move(problems)},
+                   {"members", std::move(members)},
+                   {"elections", std::move(elections)},
+                   {"keys_revision", view.keys_revision},
+                   {"keys_bytes", view.keys_bytes},
+                   {"keys_quota_bytes", view.keys_quota_bytes},
+                   {"variables", view.variables},
+                   {"jobs", view.jobs},
+                   {"hosts", view.hosts}});
+}
+
+}  // namespace jaco::net

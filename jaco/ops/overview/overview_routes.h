@@ -1,0 +1,13 @@
+#ifndef JACO_OPS_OVERVIEW_OVERVIEW_ROUTES_H_
+#define JACO_OPS_OVERVIEW_OVERVIEW_ROUTES_H_
+
+#include "jaco/net/api/route.h"
+
+namespace jaco::net {
+
+// Returns the route for GET /v1/cluster/overview.
+RouteList OverviewRoutes();
+
+}  // namespace jaco::net
+
+#endif  // JACO_OPS_OVERVIEW_OVERVIEW_ROUTES_H_

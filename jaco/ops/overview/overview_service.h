@@ -1,0 +1,57 @@
+#ifndef JACO_OPS_OVERVIEW_OVERVIEW_SERVICE_H_
+#define JACO_OPS_OVERVIEW_OVERVIEW_SERVICE_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "jaco/cluster/ca/certificates.h"
+#include "jaco/cluster/membership/autopilot.h"
+#include "jaco/kv/service/replicated_kv.h"
+#include "jaco/ops/integrity/integrity_monitor.h"
+#include "jaco/ops/overview/overview.h"
+#include "jaco/server/node/node.h"
+
+namespace jaco::server {
+
+// The server components that provide its status. Each must outlive all calls.
+struct OverviewSources {
+  Node* node;
+  Api* api;
+  const ReplicatedKv* keys;
+  const Certificates* certificates;
+  Autopilot* autopilot;
+  const IntegrityMonitor* integrity;
+};
+
+class OverviewService final : public Overview {
+ public:
+  explicit OverviewService(const OverviewSources& parts);
+  ~OverviewService() override { parts_.node->env().loop->Cancel(timer_); }
+
+  // Calls that arrive while the members are being queried share the responses.
+  void Look(Reply<ClusterView> reply) override;
+  // Defined in overview_service_metrics.cc.
+  void Collect(Metrics* metrics) override;
+
+ private:
+  void TellVitals(ProposeDone done);
+  void AskForVitals(raft::NodeId member);
+  void OnAnswer();
+  void Finish();
+  void FillMembers(ClusterView& view) const;
+
+  const OverviewSources parts_;
+  std::vector<Reply<ClusterView>> replies_;
+  uint64_t round_ = 0;  // responses from earlier rounds are ignored
+  int awaited_ = 0;
+  env::TimerId timer_ = 0;
+  std::optional<AutopilotHealth> health_;
+  std::map<uint64_t, ServerStats> vitals_;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_OPS_OVERVIEW_OVERVIEW_SERVICE_H_

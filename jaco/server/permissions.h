@@ -1,0 +1,92 @@
+// Permissions of tokens that are not operator tokens.
+
+#ifndef JACO_SERVER_PERMISSIONS_H_
+#define JACO_SERVER_PERMISSIONS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "jaco/server/api.h"
+
+namespace jaco::server {
+
+// The values are bit flags. They are stored in policy rows and must never
+// change.
+enum TokenPermission : uint32_t {
+  kListJobs = 1U << 0,
+  kParseJobs = 1U << 1,
+  kReadJobs = 1U << 2,
+  kSubmitJobs = 1U << 3,
+  kReadLogs = 1U << 4,
+  kSteerTasks = 1U << 5,
+  kReadHosts = 1U << 6,
+  kWriteHosts = 1U << 7,
+  kReadServer = 1U << 8,
+  kWriteServer = 1U << 9,
+  kReadCluster = 1U << 10,
+  kWriteCluster = 1U << 11,
+  // kSubmitJobs implies each of the following.
+  kRegisterJobs = 1U << 12,
+  kPlanJobs = 1U << 13,
+  kEvaluateJobs = 1U << 14,
+  kStopJobs = 1U << 15,
+  kPurgeJobs = 1U << 16,
+  kRevertJobs = 1U << 17,
+  kMarkJobs = 1U << 18,
+  kScaleJobs = 1U << 19,
+  kDispatchJobs = 1U << 20,
+  kLaunchJobs = 1U << 21,
+  kFailDeployments = 1U << 22,
+  kPauseDeployments = 1U << 23,
+  kPromoteDeployments = 1U << 24,
+  kJudgeAllocations = 1U << 25,
+  // kReadJobs implies this permission.
+  kReadScaling = 1U << 26,
+};
+inline constexpr uint32_t kPartsOfSubmitting = kReadScaling - kRegisterJobs;
+
+// Permissions on variables. Like `TokenPermission`, these are stored bit flags.
+enum VariableUse : uint32_t {
+  kListVariable = 1U << 0,
+  kReadVariable = 1U << 1,
+  kWriteVariable = 1U << 2,
+  kDestroyVariable = 1U << 3,
+  kDenyVariable = 1U << 4,  // overrides all other bits
+};
+
+struct VariableRule {
+  std::string glob;       // matches paths; * matches any text
+  uint32_t uses = 0;      // VariableUse bits
+  uint32_t distance = 0;  // of the rule's namespace; added to GlobDistance
+};
+
+struct Permissions {
+  uint32_t granted = 0;                 // `TokenPermission` bits
+  bool all_variables = false;           // except those that a rule denies
+  std::vector<VariableRule> variables;  // the closest matching glob applies
+  std::vector<std::string> key_roles;   // key store roles, sorted
+  std::vector<std::string> policies;    // names of the token's policies
+};
+
+// The prefix of a token role that refers to a key store role.
+inline constexpr absl::string_view kKeyRolePrefix = "keys:";
+
+// Adds the permissions of `role` to `rights`. Returns false if there is no such
+// role.
+bool AddRole(absl::string_view role, Permissions* rights);
+
+// Returns how closely `glob` matches `text`; lower is closer. The result is 0
+// for a match without stars, -1 for no match, and otherwise 2n + 1, where n is
+// the number of characters that the stars match.
+int GlobDistance(absl::string_view glob, absl::string_view text);
+
+// Returns true if the caller has the permission. Always returns true for
+// operators, even read-only ones. A permission includes those that it implies.
+bool May(const Caller& caller, TokenPermission right);
+bool May(const Caller& caller, VariableUse use, absl::string_view path);
+
+}  // namespace jaco::server
+
+#endif  // JACO_SERVER_PERMISSIONS_H_

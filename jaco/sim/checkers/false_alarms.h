@@ -1,0 +1,43 @@
+// A member's integrity checks report only corruption that the simulator has
+// caused. A false alarm would make the member discard intact data.
+
+#ifndef JACO_SIM_CHECKERS_FALSE_ALARMS_H_
+#define JACO_SIM_CHECKERS_FALSE_ALARMS_H_
+
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/env/event.h"
+
+namespace jaco::sim {
+
+class FalseAlarms {
+ public:
+  // The simulator has corrupted `what` on `node`, such as the directory "keys".
+  void OnCorrupted(NodeNumber node, absl::string_view what) {
+    corrupted_.emplace(node, what);
+  }
+
+  // `finding` is what `node` says about `what`; empty if it has found nothing.
+  void Check(NodeNumber node, absl::string_view what, absl::string_view finding,
+             Findings& findings) const {
+    if (finding.empty() || corrupted_.contains({node, std::string(what)})) {
+      return;
+    }
+    findings.Report(
+        "false_alarm",
+        absl::StrCat("node ", node, " reports ",
+                     "corruption that nothing has caused: ", finding));
+  }
+
+ private:
+  std::set<std::pair<NodeNumber, std::string>> corrupted_;
+};
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_CHECKERS_FALSE_ALARMS_H_

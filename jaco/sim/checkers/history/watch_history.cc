@@ -1,0 +1,79 @@
+#include "jaco/sim/checkers/history/watch_history.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+
+namespace jaco::sim {
+
+void WatchHistory::Report(int64_t revision, const std::string& what,
+                          Findings& findings) const {
+  findings.Report("watch",
+                  absl::StrCat(name_, ", revision ", revision, ": ", what));
+}
+
+void WatchHistory::OnStart(int64_t revision) {
+  if (revision == next_) return;
+  next_ = revision;
+  compared_ = revision - 1;
+  events_.clear();
+}
+
+void WatchHistory::OnResponse(const etcdserverpb::WatchResponse& response,
+                              Findings& findings) {
+  const int64_t first = next_;
+  for (const mvccpb::Event& event : response.events()) {
+    const int64_t revision = event.kv().mod_revision();
+    // The events of one revision must not be split across responses.
+    if (revision < first || revision < next_ - 1) {
+      Report(revision,
+             absl::StrCat("came after ", next_ - 1, ": ",
+                          event.ShortDebugString()),
+             findings);
+    }
+    next_ = std::max(next_, revision + 1);
+    if (!events_[revision].emplace(event.kv().key(), event).second) {
+      Report(revision, absl::StrCat("twice: ", event.ShortDebugString()),
+             findings);
+    }
+  }
+}
+
+bool WatchHistory::Concerns(const std::string& key) const {
+  if (range_end_.empty()) return key == key_;
+  const bool endless = range_end_ == absl::string_view("\0", 1);
+  return key >= key_ && (endless || key < range_end_);
+}
+
+KeyChanges WatchHistory::Expected(const KeyHistory& history,
+                                  int64_t revision) const {
+  KeyChanges expected;
+  for (const auto& [key, event] : history.ChangesOf(revision)) {
+    if (!Concerns(key)) continue;
+    const auto place = expected.emplace(key, event).first;
+    if (!prev_kv_) place->second.clear_prev_kv();
+  }
+  return expected;
+}
+
+// The client must have all relevant revisions up to the last one that it saw.
+bool WatchHistory::HasAll(const KeyHistory& history, Findings& findings) {
+  while (compared_ < history.told()) {
+    const int64_t revision = compared_ + 1;
+    const KeyChanges expected = Expected(history, revision);
+    if (!expected.empty() && revision >= next_) return false;
+    const auto seen = events_.extract(revision);
+    const KeyChanges none;
+    const KeyChanges& changes = seen.empty() ? none : seen.mapped();
+    if (!SameChanges(changes, expected)) {
+      Report(revision,
+             absl::StrCat("saw", TextOf(changes), ", not", TextOf(expected)),
+             findings);
+    }
+    compared_ = revision;
+  }
+  return true;
+}
+
+}  // namespace jaco::sim

@@ -1,0 +1,134 @@
+#include "jaco/sim/keys/integrity_workload.h"
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "jaco/ops/integrity/integrity_monitor.h"
+#include "jaco/sim/env/stream.h"
+#include "jaco/sim/keys/corruption.h"
+
+namespace jaco::sim {
+namespace {
+
+using server::IntegrityMonitor;
+
+// The average time between two flipped bits.
+constexpr Duration kFlipPause = Seconds(3);
+constexpr char kKeysDigest[] = "digest of keys";
+
+std::string DataPath(absl::string_view store) {
+  return absl::StrCat(SimNode::kDataDirectory, "/", store);
+}
+
+}  // namespace
+
+IntegrityWorkload::IntegrityWorkload(World& world)
+    : world_(world),
+      owner_(world.queue().NewOwner()),
+      prng_(MakeStream(world.seed(), Stream::kIntegrity, 1)) {
+  FlipBitLater();
+}
+
+void IntegrityWorkload::FlipBitLater() {
+  world_.queue().Schedule(world_.now() + prng_.Tail(kFlipPause), owner_,
+                          {EventKind::kPhase}, [this] {
+                            FlipBit();
+                            FlipBitLater();
+                          });
+}
+
+void IntegrityWorkload::FlipBit() {
+  const auto number =
+      static_cast<NodeNumber>(prng_.Between(1, world_.servers()));
+  const absl::string_view store = prng_.Chance(2, 3) ? "keys" : "state";
+  // The state store is rebuilt from a snapshot, which has to be intact.
+  const bool can_be_repaired = store == "keys"
+                                   ? world_.MayRotKeys(number)
+                                   : !ever_damaged_.contains(number);
+  SimNode& node = world_.node(number);
+  if (!can_be_repaired || !node.up() || node.doomed()) return;
+  const std::string path = FlipBitInTable(node.disk(), DataPath(store), prng_);
+  if (path.empty()) return;
+  false_alarms_.OnCorrupted(number, store);
+  world_.trace().Show({EventKind::kLog, number},
+                      absl::StrCat("flipped a bit: ", path));
+}
+
+void IntegrityWorkload::AfterEvent() {
+  ever_damaged_.merge(world_.Damaged());
+  // A scrub also reports a read that the disk has failed.
+  const bool disks_fail =
+      world_.options()
+          .faults[static_cast<size_t>(FaultKind::kDiskError)]
+          .interval > Duration();
+  for (NodeNumber number = 1; number <= world_.servers(); ++number) {
+    server::Server* server = world_.node(number).server();
+    if (server == nullptr) continue;
+    const auto& monitor = server->Get<IntegrityMonitor>();
+    const auto check = [&](absl::string_view what, const auto& state) {
+      false_alarms_.Check(number, what, state.finding, world_.findings());
+    };
+    check(kKeysDigest, monitor.keys_digest());
+    check("digest of state", monitor.state_digest());
+    if (disks_fail || ever_damaged_.contains(number)) continue;
+    for (const server::DataStore store : server::kDataStores) {
+      check(server::DirectoryOf(store), monitor.scrub(store));
+    }
+  }
+}
+
+std::vector<NodeNumber> IntegrityWorkload::Members() {
+  std::vector<NodeNumber> members;
+  const NodeNumber leader = world_.Leader();
+  if (leader == kWorld) return members;
+  for (const raft::NodeId id :
+       world_.node(leader).server()->raft()->configuration().Members()) {
+    members.push_back(world_.NumberOf(id));
+  }
+  return members;
+}
+
+bool IntegrityWorkload::DivergeOneMember() {
+  const std::vector<NodeNumber> members = Members();
+  if (members.size() < 3) return false;
+  // Members only compare digests once the cluster's feature level allows it.
+  const server::Server& leader = *world_.node(world_.Leader()).server();
+  if (!leader.state().Has(fsm::Feature::kDeployments)) return false;
+  const NodeNumber number = members[prng_.Below(members.size())];
+  world_.Crash(number, StopKind::kPowerLoss, Milliseconds(100));
+  if (!DivergeKeys(world_.node(number).disk(), DataPath("keys"),
+                   Divergence::kExtraLease, /*id=*/1)) {
+    return true;
+  }
+  diverged_ = number;
+  false_alarms_.OnCorrupted(number, kKeysDigest);
+  world_.trace().Show({EventKind::kLog, number}, "its keys diverge");
+  return true;
+}
+
+std::string IntegrityWorkload::Unrepaired() {
+  const std::vector<NodeNumber> members = Members();
+  if (members.empty()) return "there is no leader";
+  for (const NodeNumber number : members) {
+    SimNode& node = world_.node(number);
+    const auto on_node = [number](absl::string_view what) {
+      return absl::StrCat("node ", number, ": ", what);
+    };
+    if (node.server() == nullptr) return on_node("it is down");
+    const auto& monitor = node.server()->Get<IntegrityMonitor>();
+    if (!monitor.Findings().empty()) return on_node(monitor.Findings().front());
+    if (number == diverged_ && monitor.keys_digest().findings == 0) {
+      return on_node("it has not noticed that its keys differ");
+    }
+    for (const char* store : {"keys", "state"}) {
+      const absl::Status intact = VerifyTables(node.disk(), DataPath(store));
+      if (!intact.ok()) return on_node(absl::StrCat(store, "/ is corrupt"));
+    }
+  }
+  return "";
+}
+
+}  // namespace jaco::sim

@@ -1,0 +1,57 @@
+// Corrupts the stores of running servers in simulations with the option
+// `integrity`, and checks that scrubs and digest comparisons handle it.
+
+#ifndef JACO_SIM_KEYS_INTEGRITY_WORKLOAD_H_
+#define JACO_SIM_KEYS_INTEGRITY_WORKLOAD_H_
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "jaco/base/prng.h"
+#include "jaco/sim/checkers/false_alarms.h"
+#include "jaco/sim/env/event_queue.h"
+#include "jaco/sim/world.h"
+
+namespace jaco::sim {
+
+class IntegrityWorkload {
+ public:
+  // Starts flipping bits. `world` must outlive this object.
+  explicit IntegrityWorkload(World& world);
+  ~IntegrityWorkload() { Finish(); }
+  IntegrityWorkload(const IntegrityWorkload&) = delete;
+  IntegrityWorkload& operator=(const IntegrityWorkload&) = delete;
+
+  // Checks for false alarms. Must be called after each event.
+  void AfterEvent();
+  // Stops flipping bits.
+  void Finish() { world_.queue().CancelAll(owner_); }
+
+  // Restarts a random member of a healthy cluster with a key store that differs
+  // from the others. Returns false if the other members would not be a
+  // majority.
+  bool DivergeOneMember();
+
+  // Returns the corruption that a member still has or reports, or "" if all of
+  // it has been repaired.
+  std::string Unrepaired();
+
+ private:
+  void FlipBitLater();
+  void FlipBit();
+  std::vector<NodeNumber> Members();
+
+  World& world_;
+  const EventOwner owner_;
+  Prng prng_;
+  FalseAlarms false_alarms_;
+  // Nodes whose disks a scheduled fault has corrupted.
+  std::set<NodeNumber> ever_damaged_;
+  NodeNumber diverged_ = kWorld;
+};
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_KEYS_INTEGRITY_WORKLOAD_H_

@@ -1,0 +1,85 @@
+#include "jaco/sim/workload/cluster_client_kinds.h"
+
+namespace jaco::sim {
+namespace {
+
+constexpr int kWatchers = 3;
+constexpr int kSessions = 2;
+constexpr int kLockers = 2;
+// The mean time that a watcher stays connected to one server.
+constexpr Duration kWatch = Seconds(4);
+
+}  // namespace
+
+ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options) {
+  const Duration pause = options.client_pause;
+  const int with_keys = options.keys ? 1 : 0;
+  // Backups are rare because one costs as much as hundreds of other operations.
+  tokens = {"tokens",
+            options.clients,
+            pause,
+            {{"issue", 450}, {"revoke", 300}, {"list", 246}, {"backup", 4}}};
+  bearer = {"bearer", 1, pause, {{"show"}}};
+  keys = {"keys",
+          options.clients * with_keys,
+          pause,
+          {{"put", 1890},
+           {"get", 1890},
+           {"delete", 504},
+           {"swap", 1071},
+           {"transaction", 945},
+           {"compact", 100}}};
+  sessions = {"sessions", kSessions * with_keys, pause, {{"lease"}}};
+  lockers = {"lockers", kLockers * with_keys, pause, {{"lock"}}};
+  watchers = {"watchers", kWatchers * with_keys, kWatch, {{"watch"}}};
+  const int with_jobs = options.hosts > 0 ? 1 : 0;
+  jobs = {"jobs",
+          with_jobs,
+          Milliseconds(350),
+          {{"job-run", 40},
+           {"job-stop", 6},
+           {"job-evaluate", 2},
+           {"job-revert", 3},
+           {"job-scale", 3},
+           {"job-dispatch", 3},
+           {"job-steer", 12},
+           {"job-configure", 2},
+           {"job-key", 5},
+           {"job-collect", 3},
+           {"job-watch", 8},
+           {"task-move", 5},
+           {"task-logs", 8},
+           {"task-restart", 3},
+           {"host-drain", 5},
+           {"host-undrain", 10},
+           {"host-eligibility", 4},
+           {"host-purge", 1}}};
+  mishaps = {"mishaps",
+             with_jobs,
+             Milliseconds(1500),
+             {{"agent-crash", 8},
+              {"host-crash", 4},
+              {"host-wipe", 1},
+              {"host-cut", 6},
+              {"host-disk-full", 1},
+              {"task-kill", 5}}};
+  variables = {"variables",
+               options.variables ? 1 : 0,
+               Milliseconds(50),
+               {{"var-put", 10},
+                {"var-swap", 10},
+                {"var-get", 12},
+                {"var-remove", 3},
+                {"var-watch", 4},
+                {"var-lock", 8},
+                {"var-rotate", 1},
+                {"var-events", 2}}};
+}
+
+std::vector<Operation> DrawClusterOperations(uint64_t seed,
+                                             const SwarmOptions& options) {
+  return DrawOperations(seed, options.fault_time,
+                        ClusterClientKinds(options).All());
+}
+
+}  // namespace jaco::sim

@@ -1,0 +1,39 @@
+// The kinds of clients of a simulated jaco cluster, and their request rates.
+
+#ifndef JACO_SIM_WORKLOAD_CLUSTER_CLIENT_KINDS_H_
+#define JACO_SIM_WORKLOAD_CLUSTER_CLIENT_KINDS_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "jaco/sim/swarm_options.h"
+#include "jaco/sim/workload/operations.h"
+
+namespace jaco::sim {
+
+struct ClusterClientKinds {
+  explicit ClusterClientKinds(const SwarmOptions& options);
+
+  std::vector<Trade> All() const {
+    return {tokens,   bearer, keys,    sessions, lockers,
+            watchers, jobs,   mishaps, variables};
+  }
+
+  Trade tokens;     // Issue, revoke and list tokens, and take backups.
+  Trade bearer;     // Authenticates to servers with tokens.
+  Trade keys;       // Read and write the key-value store.
+  Trade sessions;   // Keep a key alive with a lease.
+  Trade lockers;    // Acquire the lock and write while holding it.
+  Trade watchers;   // Watch keys on one server for a while.
+  Trade jobs;       // Run, update and stop jobs, and drain nodes.
+  Trade mishaps;    // Inject faults into nodes, agents and tasks.
+  Trade variables;  // Write, read and lock variables, and rotate their key.
+};
+
+// Returns all client operations of the cluster simulation for `seed`.
+std::vector<Operation> DrawClusterOperations(uint64_t seed,
+                                             const SwarmOptions& options);
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_WORKLOAD_CLUSTER_CLIENT_KINDS_H_

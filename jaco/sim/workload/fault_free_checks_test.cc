@@ -1,0 +1,69 @@
+#include "jaco/sim/workload/fault_free_checks.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "jaco/sim/swarm_options.h"
+#include "jaco/sim/trace.h"
+
+namespace jaco::sim {
+namespace {
+
+class FaultFreeChecksTest : public ::testing::Test {
+ protected:
+  FaultFreeChecksTest() { RunFor(Seconds(5)); }
+
+  void RunFor(Duration time) {
+    const Instant end = world_.now() + time;
+    while (world_.now() < end && world_.Step()) {
+    }
+  }
+  // Returns the request that missed its deadline, or an empty string.
+  std::string Missed(
+      bool (FaultFreeChecks::*ask)() = &FaultFreeChecks::RequestsComplete) {
+    std::string missed;
+    FaultFreeChecks wishes(world_, [&](Duration time, absl::string_view wish,
+                                       absl::FunctionRef<bool()> done) {
+      const Instant deadline = world_.now() + time;
+      while (!done() && world_.now() < deadline && world_.Step()) {
+      }
+      if (!done()) missed = std::string(wish);
+      return missed.empty();
+    });
+    const bool granted = (wishes.*ask)();
+    EXPECT_EQ(granted, missed.empty());
+    return missed;
+  }
+
+  Trace trace_{nullptr};
+  World world_{/*seed=*/1, SwarmOptions(), trace_};
+};
+
+TEST_F(FaultFreeChecksTest, AreGrantedInACalmCluster) {
+  EXPECT_EQ(Missed(), "");
+}
+
+// The leadership transfer succeeds because the third server can vote. But
+// messages to the old leader are lost, so its removal cannot be confirmed to
+// it.
+TEST_F(FaultFreeChecksTest, TheFirstThatIsNotGrantedIsNamed) {
+  const NodeNumber leader = world_.Leader();
+  for (NodeNumber other = 1; other <= world_.servers(); ++other) {
+    if (other != leader) world_.fabric().Cut(other, leader);
+  }
+  EXPECT_EQ(Missed(), "a voter that is removed knows it");
+}
+
+TEST_F(FaultFreeChecksTest,
+       ALeaderThatFailsIsReplacedUnlessNobodyCanBeElected) {
+  EXPECT_EQ(Missed(&FaultFreeChecks::LeadersAreReplaced), "");
+  for (NodeNumber a = 1; a <= world_.servers(); ++a) {
+    world_.fabric().Cut(a, static_cast<NodeNumber>(a % world_.servers() + 1));
+  }
+  EXPECT_EQ(Missed(&FaultFreeChecks::LeadersAreReplaced),
+            "a leader that failed is replaced");
+}
+
+}  // namespace
+}  // namespace jaco::sim

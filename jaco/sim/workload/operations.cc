@@ -1,0 +1,104 @@
+#include "jaco/sim/workload/operations.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
+#include "jaco/sim/env/stream.h"
+
+namespace jaco::sim {
+namespace {
+
+// The maximum number of operations of one client in a run.
+constexpr int kOperationsMax = 100'000;
+
+const Trade::Share& DrawShare(Prng& prng, const Trade& trade) {
+  uint64_t all = 0;
+  for (const Trade::Share& share : trade.shares) all += share.weight;
+  uint64_t die = prng.Below(all);
+  for (const Trade::Share& share : trade.shares) {
+    if (die < share.weight) return share;
+    die -= share.weight;
+  }
+  JACO_CHECK(false);
+}
+
+void DrawClient(Prng prng, Duration time, const Trade& trade, uint32_t client,
+                std::vector<Operation>* operations) {
+  Instant at;
+  for (int count = 0; count < kOperationsMax; ++count) {
+    // Round to whole microseconds, the resolution of scenario files.
+    at = at + Microseconds(prng.Tail(trade.pause).microseconds());
+    if (at - Instant() >= time) return;
+    const Trade::Share& share = DrawShare(prng, trade);
+    operations->push_back({at, std::string(share.what), client, prng.Next()});
+  }
+}
+
+}  // namespace
+
+bool Trade::Includes(absl::string_view what) const {
+  return std::any_of(shares.begin(), shares.end(),
+                     [what](const Share& share) { return share.what == what; });
+}
+
+std::vector<Operation> DrawOperations(uint64_t seed, Duration time,
+                                      const std::vector<Trade>& trades) {
+  std::vector<Operation> operations;
+  for (size_t i = 0; i < trades.size(); ++i) {
+    for (int client = 0; client < trades[i].clients; ++client) {
+      const auto number = static_cast<uint32_t>(client);
+      DrawClient(MakeStream(seed, Stream::kClientOp, i, number), time,
+                 trades[i], number, &operations);
+    }
+  }
+  std::stable_sort(
+      operations.begin(), operations.end(),
+      [](const Operation& a, const Operation& b) { return a.at < b.at; });
+  return operations;
+}
+
+absl::Status CheckOperations(const std::vector<Operation>& operations,
+                             const std::vector<Trade>& trades) {
+  for (const Operation& operation : operations) {
+    const bool known = std::any_of(trades.begin(), trades.end(),
+                                   [&operation](const Trade& trade) {
+                                     return trade.Includes(operation.what);
+                                   });
+    if (known) continue;
+    std::string names;
+    for (const Trade& trade : trades) {
+      for (const Trade::Share& share : trade.shares) {
+        absl::StrAppend(&names, " ", share.what);
+      }
+    }
+    return absl::InvalidArgumentError(
+        absl::StrCat("operation at ", (operation.at - Instant()).microseconds(),
+                     " us: unknown operation \"", operation.what,
+                     "\"; valid operations:", names));
+  }
+  return absl::OkStatus();
+}
+
+OperationQueue::OperationQueue(const std::vector<Operation>& operations,
+                               const Trade& trade) {
+  for (const Operation& operation : operations) {
+    if (!trade.Includes(operation.what)) continue;
+    if (queues_.size() <= operation.client) {
+      queues_.resize(size_t{operation.client} + 1);
+    }
+    queues_[operation.client].operations.push_back(operation);
+  }
+}
+
+const Operation* OperationQueue::Next(uint32_t client, Instant now) {
+  if (client >= queues_.size()) return nullptr;
+  Queue& queue = queues_[client];
+  while (queue.next < queue.operations.size()) {
+    const Operation& operation = queue.operations[queue.next++];
+    if (operation.at >= now) return &operation;
+  }
+  return nullptr;
+}
+
+}  // namespace jaco::sim

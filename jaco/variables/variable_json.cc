@@ -1,0 +1,141 @@
+#include "jaco/variables/variable_json.h"
+
+#include <boost/json.hpp>
+#include <cstdint>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "jaco/base/go_duration.h"
+#include "jaco/net/api/json_fields.h"
+#include "jaco/net/api/nomad_calls.h"
+#include "jaco/net/api/nomad_fields.h"
+
+namespace jaco::net {
+namespace {
+
+using Verb = server::VariableRequest::Verb;
+
+constexpr Duration kLockDefault = Seconds(15);
+constexpr Duration kTtlMin = Seconds(10);
+constexpr Duration kLockMax = Seconds(int64_t{24} * 3600);
+
+// Refuses the paths under "nomad/" that Nomad reserves, which keeps them
+// available for later use here.
+absl::Status CheckReserved(const std::string& path) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(path, '/');
+  if (parts[0] != "nomad" ||
+      (parts.size() > 1 && (parts[1] == "jobs" || parts[1] == "sentinel")) ||
+      (parts.size() == 3 && parts[1] == "job-templates")) {
+    return absl::OkStatus();
+  }
+  return FieldError("Path",
+                    "only paths at \"nomad/jobs\", \"nomad/job-templates\" or "
+                    "\"nomad/sentinel\" and below are valid under the "
+                    "top-level \"nomad\" directory");
+}
+
+absl::Status ReadItems(const boost::json::object& object,
+                       server::VariableRequest* wish) {
+  for (const auto& item : object) {
+    if (!item.value().is_string()) {
+      return FieldError(
+          "Items", absl::StrCat("the item ", QuotedForMessage(View(item.key())),
+                                " must be a string"));
+    }
+    if (!wish->items) wish->items.emplace();
+    wish->items->emplace(View(item.key()), View(item.value().get_string()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckVerb(server::VariableRequest* wish) {
+  switch (wish->verb) {
+    case Verb::kPut:
+      if (wish->items) return CheckReserved(wish->path);
+      return FieldError("Items", "variable missing required Items object");
+    case Verb::kAcquire:
+      if (wish->ttl == Duration()) wish->ttl = kLockDefault;
+      if (wish->delay == Duration()) wish->delay = kLockDefault;
+      if (wish->ttl >= kTtlMin && wish->ttl <= kLockMax)
+        return CheckReserved(wish->path);
+      return FieldError("Lock", "TTL must be between 10s and 24h");
+    case Verb::kRelease:
+      if (wish->items)
+        return FieldError("Items",
+                          "lock release operation doesn't take variable items");
+      [[fallthrough]];
+    case Verb::kRenew:
+      if (wish->lock_id.empty())
+        return FieldError("Lock", "missing lock information");
+      [[fallthrough]];
+    case Verb::kRemove:
+      wish->items.reset();
+  }
+  return absl::OkStatus();
+}
+
+int64_t Nanos(int64_t unix_ms) {
+  return absl::ToUnixNanos(absl::FromUnixMillis(unix_ms));
+}
+
+}  // namespace
+
+absl::Status DecodeVariableRequest(absl::string_view body,
+                                   server::VariableRequest* wish) {
+  const auto object = ParseObject(absl::StartsWith(body, "null") ? "" : body);
+  if (!object.ok()) return object.status();
+  absl::Status status;
+  const NomadFields fields(*object, &status);
+  status.Update(CheckNamespace(fields.String("Namespace")));
+  if (const auto* items = fields.Object("Items"))
+    status.Update(ReadItems(*items, wish));
+  if (const auto* lock = fields.Object("Lock")) {
+    const NomadFields of_lock(*lock, &status);
+    wish->lock_id = of_lock.String("ID");
+    if (wish->lock_id.size() > 64)
+      status.Update(FieldError("Lock", "invalid lock ID"));
+    wish->ttl = of_lock.Time("TTL");
+    wish->delay = of_lock.Time("LockDelay");
+  }
+  return status.ok() ? CheckVerb(wish) : status;
+}
+
+// Builds the JSON by concatenation, because lists can be long and neither a
+// path nor an id needs escaping.
+std::string EncodeVariable(const fsm::Variable& variable,
+                           const fsm::VariableLock* lock,
+                           const server::Items* items) {
+  std::string text =
+      absl::StrCat(R"({"Namespace":"default","Path":")", variable.path(),
+                   R"(","CreateIndex":)", variable.create_index(),
+                   R"(,"CreateTime":)", Nanos(variable.create_unix_ms()),
+                   R"(,"ModifyIndex":)", variable.modify_index(),
+                   R"(,"ModifyTime":)", Nanos(variable.modify_unix_ms()));
+  if (lock != nullptr) {
+    absl::StrAppend(&text, R"(,"Lock":{"ID":")", lock->id(), R"(","TTL":")",
+                    GoDuration(absl::Nanoseconds(lock->ttl_ns())),
+                    R"(","LockDelay":")",
+                    GoDuration(absl::Nanoseconds(lock->delay_ns())), "\"}");
+  }
+  if (items != nullptr) {
+    boost::json::object object;
+    for (const auto& [name, value] : *items) object[name] = value;
+    absl::StrAppend(&text, R"(,"Items":)", boost::json::serialize(object));
+  }
+  return text + "}";
+}
+
+std::string EncodeVariableKey(const fsm::VariableKey& key, bool is_newest) {
+  return boost::json::serialize(
+      boost::json::object{{"KeyID", key.id()},
+                          {"Algorithm", "xchacha20-poly1305"},
+                          {"CreateTime", Nanos(key.create_unix_ms())},
+                          {"CreateIndex", key.create_index()},
+                          {"ModifyIndex", key.create_index()},
+                          {"State", is_newest ? "active" : "rekeying"},
+                          {"PublishTime", 0}});
+}
+
+}  // namespace jaco::net

@@ -1,0 +1,1 @@
+#include "jaco/cluster/cluster_service.h"

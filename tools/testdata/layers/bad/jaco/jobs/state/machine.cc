@@ -1,0 +1,1 @@
+#include "jaco/jobs/service/jobs.h"

@@ -1,3 +1,0 @@
-#include <chrono>
-
-#include "jaco/sim/world.h"
