@@ -18,6 +18,7 @@
 #include <cstdio>
 #include <ctime>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -48,9 +49,22 @@ double CpuSeconds() {
 struct Machine {
   Machine(const sim::SimComputer::Site& site, sim::Fabric& fabric,
           sim::NodeNumber number)
-      : computer(site, number), network(fabric, number) {
+      : computer(site, number) {
     JACO_CHECK(computer.files().CreateDirectory("/data").ok());
+    Boot(fabric);
+  }
+
+  void Kill() {
+    computer.CutOff(sim::StopKind::kKill);
+    server.reset();
+    network.reset();
+    computer.Stop(sim::StopKind::kKill);
+  }
+
+  void Boot(sim::Fabric& fabric) {
+    const sim::NodeNumber number = computer.number();
     computer.Start();
+    network.emplace(fabric, number);
     server::ServerOptions options;
     options.node_name = sim::MemberOf(number).name;
     options.peer_address = sim::MemberOf(number).address;
@@ -61,14 +75,14 @@ struct Machine {
     server = std::make_unique<server::Server>(
         options, env::Environment{.clock = &hardware.clock,
                                   .loop = &hardware.loop,
-                                  .network = &network,
+                                  .network = &*network,
                                   .disk = &hardware.disk,
                                   .entropy = &hardware.entropy,
                                   .logger = &hardware.logger});
   }
 
   sim::SimComputer computer;
-  sim::SimNetwork network;
+  std::optional<sim::SimNetwork> network;
   std::unique_ptr<server::Server> server;
 };
 
@@ -91,11 +105,15 @@ class LightAgent {
     PollAfter(Microseconds(static_cast<int64_t>(Mix64(number) % 1'000'000)));
   }
 
+  // Stops calling the servers, which may then be destroyed.
+  void Stop() { stopped_ = true; }
+
  private:
   server::Jobs& Server() { return *servers_[turn_ % kServers]; }
 
   void PollAfter(Duration pause) {
     queue_.Schedule(queue_.now() + pause, sim::kWorldOwner, {}, [this] {
+      if (stopped_) return;
       jobs::AgentCall call = call_;
       jobs::Poll& poll = *call.mutable_poll();
       *poll.mutable_facts() = facts_;
@@ -135,6 +153,7 @@ class LightAgent {
   }
 
   void Report(jobs::AgentCall call) {
+    if (stopped_) return;
     Server().Serve(
         server::Caller::Local(), call,
         [this, call](const absl::StatusOr<jobs::Work>& answer) mutable {
@@ -147,6 +166,7 @@ class LightAgent {
   sim::EventQueue& queue_;
   const std::array<server::Jobs*, kServers> servers_;
   uint64_t turn_;
+  bool stopped_ = false;
   jobs::AgentCall call_;
   jobs::HostFacts facts_;
   std::vector<uint64_t> marks_;
@@ -189,6 +209,8 @@ struct Times {
 
   double placed;
   double running;
+  double snapshot_loaded;  // Seconds after a restart.
+  double log_replayed;     // Likewise.
   size_t turns;
   std::array<float, kTurnsMax> turn_ms;
 };
@@ -224,9 +246,38 @@ class Trial {
     const uint64_t all = (tasks_ + kTasksOfJob - 1) / kTasksOfJob;
     RunUntil([&] { return Least(&DeployedIn) == (deploys_ ? all : 0); });
     times_.running = CpuSeconds() - start;
+    RestartFollower();
   }
 
  private:
+  // Times a start from the newest snapshot and the log, without a state store.
+  void RestartFollower() {
+    for (const auto& agent : agents_) agent->Stop();
+    const bool first_leads =
+        machines_[0]->server->raft()->role() == raft::Role::kLeader;
+    Machine& machine = *machines_[first_leads ? 1 : 0];
+    const raft::LogIndex applied = machine.server->state().applied();
+    machine.Kill();
+    machine.Boot(fabric_);
+    const double start = CpuSeconds();
+    machine.server->Start(
+        [this, start](const absl::Status& started) {
+          CheckOk(started);
+          times_.snapshot_loaded = CpuSeconds() - start;
+        },
+        CheckOk);
+    while (machine.server->state().applied() < applied) {
+      sim::Event event;
+      JACO_CHECK(queue_.Pop(&event));
+      event.task();
+    }
+    times_.log_replayed = CpuSeconds() - start;
+  }
+
+  static void CheckOk(const absl::Status& status) {
+    JACO_CHECK_MSG(status.ok(), status.message());
+  }
+
   static uint64_t HostsIn(const jobs::JobTables& tables) {
     return tables.index().by_load.size();
   }
@@ -266,19 +317,16 @@ class Trial {
       founding.members.push_back(sim::MemberOf(i));
       founding.members.back().feature_level = kFeatureLevel;
     }
-    const auto check = [](const absl::Status& status) {
-      JACO_CHECK_MSG(status.ok(), status.message());
-    };
     for (sim::NodeNumber i = 1; i <= kServers; ++i) {
       machines_.push_back(std::make_unique<Machine>(
           sim::SimComputer::Site{queue_, trace_, options_, 1}, fabric_, i));
       server::Server* server = machines_.back()->server.get();
       server->Start(
           [=](const absl::Status& started) {
-            check(started);
-            server->Found(raft::NodeId(i), founding, check);
+            CheckOk(started);
+            server->Found(raft::NodeId(i), founding, CheckOk);
           },
-          check);
+          CheckOk);
     }
   }
 
@@ -357,6 +405,10 @@ const Times& RunOnce(const Load& load) {
       kServers, times.placed,
       times.placed * 1e6 / static_cast<double>(load.tasks), times.running);
   PrintTurns("", times, times);
+  std::printf(
+      "a restarted follower loaded its snapshot after %.1f s and had replayed "
+      "its log after %.1f s\n",
+      times.snapshot_loaded, times.log_replayed);
   return times;
 }
 
