@@ -23,6 +23,7 @@ layers that tools/layers.py lists.
 
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library", "cc_test")
 load("@rules_proto//proto:defs.bzl", "proto_library")
+load("//tools:precompiled.bzl", "precompiled_copts")
 load("//tools:proto.bzl", "proto_sources")
 load("//tools:together.bzl", "together")
 
@@ -47,9 +48,9 @@ INTERNAL = ["//:__subpackages__"]
 # System headers that the compiler parses once for all sources. Labels here are
 # Label()s: packages of other repositories call these macros, too.
 _PRELUDE = [Label("//tools/prelude")]
-_PRELUDE_COPTS = ["-include", "tools/prelude/prelude.h"]
+_PRELUDE_COPTS = precompiled_copts("tools/prelude/prelude.h")
 _TEST_PRELUDE = [Label("//tools/prelude:test_prelude")]
-_TEST_PRELUDE_COPTS = ["-include", "tools/prelude/test_prelude.h"]
+_TEST_PRELUDE_COPTS = precompiled_copts("tools/prelude/test_prelude.h")
 
 def _layers_test():
     package = native.package_name()

@@ -5,8 +5,9 @@ Abseil and protocol buffers. g++ reads them several times faster in its own
 format, which `precompiled_header` produces. Where the format does not fit the
 flags of a source, g++ reads the plain header instead.
 
-clang always reads the plain header. With `--config=separate` the header is
-empty, so that a missing include is found.
+clang has no such fallback, so it reads the plain header except with
+`--config=quick`. With `--config=separate` the header is empty, so that a missing
+include is found.
 """
 
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
@@ -14,6 +15,10 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 
 def _compile(ctx, toolchain, header, output):
     """Compiles `header` with the flags that every source gets."""
+
+    # clang would record the path of the header, which is inside a sandbox that
+    # is gone when the result is used. So it reads the header from stdin.
+    source = "-" if toolchain.compiler == "clang" else header.path
     features = cc_common.configure_features(
         ctx = ctx,
         cc_toolchain = toolchain,
@@ -23,7 +28,7 @@ def _compile(ctx, toolchain, header, output):
     variables = cc_common.create_compile_variables(
         feature_configuration = features,
         cc_toolchain = toolchain,
-        source_file = header.path,
+        source_file = source,
         output_file = output.path,
         # As Bazel compiles what goes into programs.
         use_pic = ctx.var["COMPILATION_MODE"] != "opt" and
@@ -31,14 +36,15 @@ def _compile(ctx, toolchain, header, output):
         user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts +
                              ctx.attr.copts + ["-x", "c++-header"],
     )
-    ctx.actions.run(
+    compiler = cc_common.get_tool_for_action(
+        feature_configuration = features,
+        action_name = "c++-compile",
+    )
+    ctx.actions.run_shell(
         mnemonic = "CppPrecompile",
         progress_message = "Precompiling %s" % header.short_path,
-        executable = cc_common.get_tool_for_action(
-            feature_configuration = features,
-            action_name = "c++-compile",
-        ),
-        arguments = cc_common.get_memory_inefficient_command_line(
+        command = "exec \"${@:2}\" <\"$1\"",
+        arguments = [header.path, compiler] + cc_common.get_memory_inefficient_command_line(
             feature_configuration = features,
             action_name = "c++-compile",
             variables = variables,
@@ -62,7 +68,7 @@ def _precompiled_files_impl(ctx):
         "#include <%s>\n" % include
         for include in ctx.attr.includes
     ]))
-    if toolchain.compiler == "clang":
+    if toolchain.compiler == "clang" and ctx.var.get("jaco_build") != "quick":
         return [DefaultInfo(files = depset([header]))]
     precompiled = ctx.actions.declare_file(header.basename + ".gch")
     _compile(ctx, toolchain, header, precompiled)
@@ -104,3 +110,14 @@ def precompiled_header(name, header, includes, copts = [], testonly = False):
         testonly = testonly,
         textual_hdrs = [":" + name + "_files"],
     )
+
+def precompiled_copts(header):
+    """Returns the flags that make a source use the precompiled `header`.
+
+    Args:
+      header: its path from the root of the repository.
+    """
+    return select({
+        str(Label("//tools:quick")): ["-include-pch", "$(BINDIR)/%s.gch" % header],
+        "//conditions:default": ["-include", header],
+    })

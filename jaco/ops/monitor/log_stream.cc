@@ -92,7 +92,6 @@ class LogStream final : public BodyStream {
 }  // namespace
 
 absl::StatusOr<LogStreamRequest> ReadLogStreamRequest(const Query& query) {
-  LogStreamRequest request;
   const auto level = ReadLogLevel(query);
   const auto plain = query.Flag("plain");
   const auto json = query.Flag("log_json");
