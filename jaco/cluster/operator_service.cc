@@ -52,38 +52,21 @@ OperatorService::OperatorService(Node* node, LeaveService* leaves,
       autopilot_(autopilot),
       lookout_(lookout),
       certificates_(certificates) {
-  node_->ServeCalls([this](std::string call, ProposeDone done) {
-    Serve(call, std::move(done));
-  });
+  node_->leader_calls().Handle(LeaderCall::kHealth,
+                               [this](const LeaderCall&, ProposeDone done) {
+                                 Applied health;
+                                 health.result.reply = HealthBytes();
+                                 done(std::move(health));
+                               });
+  node_->leader_calls().Handle(
+      LeaderCall::kTransfer, [this](const LeaderCall& call, ProposeDone done) {
+        const absl::Status begun =
+            node_->TransferLeadership(raft::NodeId(call.transfer().to()));
+        begun.ok() ? done(Applied{}) : done(begun);
+      });
 }
 
 // ---- The leader's side.
-
-void OperatorService::Serve(const std::string& bytes, ProposeDone done) {
-  LeaderCall call;
-  // Of a newer build, perhaps.
-  if (!call.ParseFromString(bytes) ||
-      call.call_case() == LeaderCall::CALL_NOT_SET) {
-    return done(MakeError(ErrorCode::kValidationFailed,
-                          "the leader does not know this call"));
-  }
-  if (call.has_keys())
-    return node_->second()->Serve(call.keys(), std::move(done));
-  if (call.has_jobs()) return node_->serve_jobs()(call.jobs(), std::move(done));
-  if (call.has_vitals()) return node_->serve_vitals()("", std::move(done));
-  if (call.has_digests()) {
-    return node_->serve_digests()(call.digests().SerializeAsString(),
-                                  std::move(done));
-  }
-  if (call.has_health()) {
-    Applied health;
-    health.result.reply = HealthBytes();
-    return done(std::move(health));
-  }
-  const absl::Status begun =
-      node_->TransferLeadership(raft::NodeId(call.transfer().to()));
-  begun.ok() ? done(Applied{}) : done(begun);
-}
 
 std::string OperatorService::HealthBytes() {
   const env::Clock& clock = *node_->env().clock;

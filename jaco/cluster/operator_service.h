@@ -49,7 +49,6 @@ class OperatorService final : public OperatorApi {
   struct Transfer;
 
   // The leader's side.
-  void Serve(const std::string& call, ProposeDone done);
   std::string HealthBytes();
 
   RaftPeers Peers() const;

@@ -123,9 +123,10 @@ JobService::JobService(Node* node)
       lookups_(node),
       hold_(node),
       waiters_(node) {
-  node->serve_jobs() = [this](const std::string& call, ProposeDone done) {
-    desk_.Serve(call, std::move(done));
-  };
+  node->leader_calls().Handle(LeaderCall::kJobs,
+                              [this](const LeaderCall& call, ProposeDone done) {
+                                desk_.Serve(call.jobs(), std::move(done));
+                              });
   node->WatchRows(
       std::string(jobs::kRowPrefix),
       [this](raft::LogIndex index, absl::Span<const fsm::RowChange> changes) {

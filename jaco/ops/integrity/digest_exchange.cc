@@ -47,9 +47,10 @@ DigestExchange::DigestExchange(Node* node, ReplicatedKv* keys,
                                KeysVerified keys_verified)
     : node_(node), keys_(keys), keys_verified_(std::move(keys_verified)) {
   node_->WatchRows("", [this](raft::LogIndex, auto) { RecordState(); });
-  node_->serve_digests() = [this](const std::string& call, ProposeDone done) {
-    Serve(call, std::move(done));
-  };
+  node_->leader_calls().Handle(
+      LeaderCall::kDigests, [this](const LeaderCall& call, ProposeDone done) {
+        Serve(call.digests(), std::move(done));
+      });
 }
 
 void DigestExchange::RecordState() {
@@ -124,9 +125,7 @@ void DigestExchange::Ask(raft::NodeId member, raft::LogIndex index,
   }
 }
 
-void DigestExchange::Serve(const std::string& bytes, ProposeDone done) {
-  DigestCall call;
-  call.ParseFromString(bytes);
+void DigestExchange::Serve(const DigestCall& call, ProposeDone done) {
   Sample(
       raft::LogIndex(call.index()), kWaitSteps,
       [this, within = Nanoseconds(call.verified_within_ns()),

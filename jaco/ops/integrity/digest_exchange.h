@@ -18,6 +18,7 @@
 #include "jaco/kv/service/digest_history.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/raft/types.h"
+#include "jaco/server/leader_call.pb.h"
 #include "jaco/server/node/node.h"
 
 namespace jaco::server {
@@ -62,7 +63,7 @@ class DigestExchange {
   bool CanAnswer() const;
   void Ask(raft::NodeId member, raft::LogIndex index, Duration verified_within,
            Sampled done);
-  void Serve(const std::string& bytes, ProposeDone done);
+  void Serve(const DigestCall& call, ProposeDone done);
   // Gives this member's digests, once it has applied the entry at `index`.
   void Sample(raft::LogIndex index, int waits_left, Sampled done);
   void RecordState();

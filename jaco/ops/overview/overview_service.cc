@@ -104,9 +104,10 @@ void FillTokens(const fsm::TokenState& tokens, ClusterView& view) {
 }  // namespace
 
 OverviewService::OverviewService(const OverviewSources& parts) : parts_(parts) {
-  parts.node->serve_vitals() = [this](const std::string&, ProposeDone done) {
-    TellVitals(std::move(done));
-  };
+  parts.node->leader_calls().Handle(
+      LeaderCall::kVitals, [this](const LeaderCall&, ProposeDone done) {
+        TellVitals(std::move(done));
+      });
 }
 
 void OverviewService::TellVitals(ProposeDone done) {

@@ -10,6 +10,7 @@
 #include "jaco/env/draw_seed.h"
 #include "jaco/raft/codec.h"
 #include "jaco/raft/describe.h"
+#include "jaco/server/leader_call.pb.h"
 #include "jaco/server/node/data_dir.h"
 #include "jaco/server/node/known_state.h"
 
@@ -174,8 +175,8 @@ absl::Status Node::Resume(Opened& opened) {
     NotifyReconfigured();
     for (auto& watcher : state_watchers_) watcher();
   };
-  parts.serve = [this](std::string call, ProposeDone done) {
-    serve_(std::move(call), std::move(done));
+  parts.serve = [this](const std::string& call, ProposeDone done) {
+    leader_calls_.Dispatch(call, std::move(done));
   };
   parts.removed = [this](raft::NodeId id) { return AddressOfRemoved(id); };
   parts.name_of = [this](raft::NodeId id) { return NameOf(id); };
@@ -647,6 +648,14 @@ void Node::Propose(const Caller& caller, fsm::Command command, Done done) {
   }
   command.set_identity(caller.identity);
   replica_->Propose(command.SerializeAsString(), Explained(std::move(done)));
+}
+
+void Node::Pair(AsyncStateMachine* second) {
+  second_ = second;
+  leader_calls_.Handle(LeaderCall::kKeys,
+                       [second](const LeaderCall& call, ProposeDone done) {
+                         second->Serve(call.keys(), std::move(done));
+                       });
 }
 
 void Node::ProposeToSecond(std::string command, ProposeDone done) {

@@ -19,6 +19,7 @@
 #include "jaco/env/environment.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/server/api.h"
+#include "jaco/server/leader_calls.h"
 #include "jaco/server/node/advertise_address.h"
 #include "jaco/server/node/data_dir.h"
 #include "jaco/server/options.h"
@@ -126,21 +127,11 @@ class Node {
   // How many there were.
   uint64_t proposals() const { return proposals_; }
 
-  // Asks the leader, perhaps this server, what `ServeCalls` has set up there;
+  // Asks the leader, perhaps this server, what `leader_calls` handles there;
   // see Replica::Ask.
   void AskLeader(std::string call, Done done);
-  // `serve` runs while this server leads. Before Start.
-  void ServeCalls(absl::AnyInvocable<void(std::string, ProposeDone)> serve) {
-    serve_ = std::move(serve);
-  }
-
-  // The part of `serve` that is about jobs. Before Start.
-  using Serve = absl::AnyInvocable<void(const std::string&, ProposeDone)>;
-  Serve& serve_jobs() { return serve_jobs_; }
-  // The part that every member answers about itself. Before Start.
-  Serve& serve_vitals() { return serve_vitals_; }
-  // The part that answers a DigestCall. Before Start.
-  Serve& serve_digests() { return serve_digests_; }
+  // Returns the table of RPC handlers, which must be filled before Start.
+  LeaderCalls& leader_calls() { return leader_calls_; }
 
   // The cluster's keyring is what `keyring` gives, null while there is none.
   // Before Start.
@@ -150,8 +141,7 @@ class Node {
   const Keyring* keyring() const { return keyring_ ? keyring_() : nullptr; }
 
   // `second` outlives the node. Before Start.
-  void Pair(AsyncStateMachine* second) { second_ = second; }
-  AsyncStateMachine* second() const { return second_; }
+  void Pair(AsyncStateMachine* second);
 
   // What its cluster calls this server: the name that it became a member with,
   // whatever options().node_name says since. Before, and for a cluster that it
@@ -308,10 +298,7 @@ class Node {
   absl::AnyInvocable<void(absl::Status)> failed_;
   absl::AnyInvocable<void()> founded_;
   absl::AnyInvocable<void()> watcher_;
-  absl::AnyInvocable<void(std::string, ProposeDone)> serve_;
-  Serve serve_jobs_;
-  Serve serve_vitals_;
-  Serve serve_digests_;
+  LeaderCalls leader_calls_;
   std::function<const Keyring*()> keyring_;
   std::deque<Election> elections_;
   uint64_t elections_seen_ = 0;

@@ -20,17 +20,11 @@
 #include "jaco/env/environment.h"
 #include "jaco/fsm/state_machine.h"
 #include "jaco/raft/types.h"
+#include "jaco/server/replica/applied.h"
 #include "jaco/server/replica/forward_codec.h"
 #include "jaco/server/replica/replica_limits.h"
 
 namespace jaco::server {
-
-// A command that was committed and applied.
-struct Applied {
-  raft::LogIndex index;
-  fsm::ApplyResult result;
-};
-using ProposeDone = absl::AnyInvocable<void(absl::StatusOr<Applied>)>;
 
 // The leadership of servers that do not lead: such calls are for them.
 inline constexpr raft::Term kNoLeadership;
