@@ -32,6 +32,7 @@
 #include "jaco/ops/redis/bootstrap_actions.h"
 #include "jaco/server/basic_scheme.h"
 #include "jaco/server/leader_call.pb.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/server/node/node.h"
 #include "jaco/server/service.h"
 

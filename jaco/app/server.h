@@ -19,6 +19,8 @@
 #include "jaco/ops/integrity/integrity_options.h"
 #include "jaco/raft/raft.h"
 #include "jaco/server/api.h"
+#include "jaco/server/crypto/secrets.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/server/options.h"
 
 namespace jaco::server {

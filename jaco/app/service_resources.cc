@@ -9,6 +9,7 @@
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/ops/audit/audit_service.h"
 #include "jaco/ops/events/event_service.h"
+#include "jaco/server/node/node.h"
 #include "jaco/variables/variable_service.h"
 
 namespace jaco::server {

@@ -11,6 +11,7 @@
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/server/api.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/server/node/node.h"
 
 namespace jaco::server {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "jaco/base/error.h"
+#include "jaco/raft/raft.h"
 
 namespace jaco::server {
 

@@ -9,7 +9,7 @@
 #include "jaco/env/event_loop.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/raft/raft.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 
 namespace jaco::server {
 
@@ -19,7 +19,7 @@ class LeaderTask {
  public:
   // `look` runs only while this server is the leader: soon after `Wake`, and
   // one tick after it returned true. `node` must outlive the task.
-  LeaderTask(Node* node, Duration tick, absl::AnyInvocable<bool()> look)
+  LeaderTask(NodeHandle* node, Duration tick, absl::AnyInvocable<bool()> look)
       : node_(node), tick_(tick), look_(std::move(look)) {}
   ~LeaderTask() { node_->env().loop->Cancel(timer_); }
   LeaderTask(const LeaderTask&) = delete;
@@ -49,7 +49,7 @@ class LeaderTask {
   void Arm(Duration delay);
   void Look();
 
-  Node* const node_;
+  NodeHandle* const node_;
   const Duration tick_;
   absl::AnyInvocable<bool()> look_;
   env::TimerId timer_ = 0;

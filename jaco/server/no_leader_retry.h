@@ -12,7 +12,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 
 namespace jaco::server {
 
@@ -28,7 +28,7 @@ class NoLeaderRetry {
   using Attempt = absl::AnyInvocable<void(Reply<Answer>) const>;
 
   // `node` must outlive this object.
-  explicit NoLeaderRetry(Node* node) : node_(node) {}
+  explicit NoLeaderRetry(NodeHandle* node) : node_(node) {}
   ~NoLeaderRetry() { node_->env().loop->Cancel(timer_); }
   NoLeaderRetry(const NoLeaderRetry&) = delete;
   NoLeaderRetry& operator=(const NoLeaderRetry&) = delete;
@@ -41,7 +41,7 @@ class NoLeaderRetry {
                 std::move(reply), Deadline());
   }
 
-  // Calls Node::Read with the same retries as `Run`.
+  // Calls NodeHandle::Read with the same retries as `Run`.
   void Read(absl::AnyInvocable<void(absl::Status)> done);
   // Prepares a stale read without contacting other servers. Fails with
   // no_leader until the state has caught up with what this server knew before
@@ -70,7 +70,7 @@ class NoLeaderRetry {
   void Hold(absl::AnyInvocable<void()> again);
   void TryAll();
 
-  Node* const node_;
+  NodeHandle* const node_;
   std::vector<absl::AnyInvocable<void()>> held_;
   env::TimerId timer_ = 0;
   bool ended_ = false;

@@ -1,4 +1,4 @@
-// Options of a server and of the cluster that it bootstraps.
+// Options of a server.
 
 #ifndef JACO_SERVER_OPTIONS_H_
 #define JACO_SERVER_OPTIONS_H_
@@ -6,26 +6,23 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "jaco/base/time.h"
 #include "jaco/base/version.h"
 #include "jaco/fsm/cluster_state.h"
-#include "jaco/raft/raft.h"
-#include "jaco/server/crypto/keyring.h"
+#include "jaco/raft/options.h"
 #include "jaco/server/crypto/password.h"
-#include "jaco/server/crypto/secrets.h"
-#include "jaco/server/join_peer.h"
 #include "jaco/server/replica/replica_limits.h"
-#include "jaco/server/replica/snapshots.h"
-#include "jaco/server/replica/state_store_writer.h"
+#include "jaco/server/replica/storage_options.h"
 #include "jaco/storage/raft_log.h"
 
 namespace jaco::server {
 
 class BootstrapPeer;
+class JoinPeer;
+class Keyring;
 
 struct AutopilotOptions {
   bool enabled = true;
@@ -119,31 +116,6 @@ struct NodeOptions {
   JoinPeer* join_peer = nullptr;
   BootstrapOptions bootstrap;
   PasswordCost password_cost;
-};
-
-// An initial member of the cluster that Node::Found bootstraps.
-struct InitialMember {
-  raft::NodeId id;
-  std::string name;
-  std::string address;
-  // What the member would announce about itself, if this server knows it.
-  std::string version = {};
-  uint32_t feature_level = 0;
-  std::string authority_fingerprint = {};
-};
-// The initial state of a cluster. Identical on every initial member, except for
-// `secrets`.
-struct Founding {
-  std::string cluster_id;
-  std::string cluster_name;
-  std::string token_hash;  // of the operator `bootstrap`, lower-case hex
-  int64_t time_unix_ms = 0;
-  std::vector<InitialMember> members;
-  std::vector<fsm::Authority> authorities;
-  std::optional<fsm::User> user;
-  // This member's own secrets, which are written before the cluster is
-  // bootstrapped.
-  SecretFiles secrets;
 };
 
 }  // namespace jaco::server

@@ -4,7 +4,8 @@
 
 namespace jaco::server {
 
-RowWaiters::RowWaiters(Node* node, absl::string_view table, IndexOf index_of)
+RowWaiters::RowWaiters(NodeHandle* node, absl::string_view table,
+                       IndexOf index_of)
     : Waiters(node, std::move(index_of)), table_bytes_(table.size()) {
   node->WatchRows(
       std::string(table),

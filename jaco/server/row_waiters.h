@@ -8,7 +8,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/server/waiters.h"
 
 namespace jaco::server {
@@ -26,7 +26,7 @@ struct RowTopic {
 class RowWaiters : public Waiters<RowTopic> {
  public:
   // `node` must outlive this object. `table` is the key prefix of the rows.
-  RowWaiters(Node* node, absl::string_view table, IndexOf index_of);
+  RowWaiters(NodeHandle* node, absl::string_view table, IndexOf index_of);
 
  private:
   void OnChanges(absl::Span<const fsm::RowChange> changes);

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "jaco/server/no_leader_retry.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/server/wait.h"
 
 namespace jaco::server {
@@ -29,7 +29,7 @@ class Waiters {
   using IndexOf = std::function<uint64_t(const Topic&)>;
 
   // `node` must outlive this object.
-  Waiters(Node* node, IndexOf index_of)
+  Waiters(NodeHandle* node, IndexOf index_of)
       : loop_(*node->env().loop), index_of_(std::move(index_of)), hold_(node) {}
   ~Waiters() {
     for (const auto& [key, waiter] : waiters_) loop_.Cancel(waiter.timer);

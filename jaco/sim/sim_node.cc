@@ -7,6 +7,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/server/node/advertise_address.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/sim/checkers/state_limits.h"
 #include "jaco/sim/drawn_limits.h"
 #include "jaco/sim/env/addressed_network.h"

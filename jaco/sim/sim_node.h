@@ -14,6 +14,7 @@
 #include "jaco/app/server.h"
 #include "jaco/base/time.h"
 #include "jaco/raft/checking/invariants.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/env/sim_computer.h"

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/raft/codec.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/sim/env/sim_clock.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/frame_text.h"

@@ -46,7 +46,7 @@ fsm::VariableWrite& WriteOf(Verb verb, fsm::VariableCommand& command) {
 
 }  // namespace
 
-VariableService::VariableService(Node* node)
+VariableService::VariableService(NodeHandle* node)
     : node_(node),
       vault_(node),
       upkeep_(node, &vault_),

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "jaco/server/no_leader_retry.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/server/row_waiters.h"
 #include "jaco/variables/variable_service_upkeep.h"
 #include "jaco/variables/variable_service_vault.h"
@@ -15,7 +15,7 @@ namespace jaco::server {
 
 class VariableService final : public Variables {
  public:
-  explicit VariableService(Node* node);
+  explicit VariableService(NodeHandle* node);
 
   const fsm::VariableState& state() const override {
     return node_->state().Get<fsm::VariableState>();
@@ -48,7 +48,7 @@ class VariableService final : public Variables {
   void Propose(const Caller& caller, const fsm::VariableCommand& command,
                Reply<VariableChange> reply);
 
-  Node* const node_;
+  NodeHandle* const node_;
   const VariableCipher vault_;
   VariableMaintenance upkeep_;
   RowWaiters waiters_;

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "jaco/fsm/feature.h"
+#include "jaco/raft/raft.h"
 
 namespace jaco::server {
 namespace {
@@ -24,7 +25,7 @@ fsm::Command WrapVariables(const fsm::VariableCommand& command) {
   return CommandWith(std::move(wrapped), fsm::VariableState::kCommand, command);
 }
 
-VariableMaintenance::VariableMaintenance(Node* node,
+VariableMaintenance::VariableMaintenance(NodeHandle* node,
                                          const VariableCipher* vault)
     : node_(node),
       vault_(vault),

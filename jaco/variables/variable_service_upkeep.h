@@ -11,7 +11,7 @@
 
 #include "absl/types/span.h"
 #include "jaco/server/leader_task.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/variables/variable_service_vault.h"
 
 namespace jaco::server {
@@ -26,7 +26,7 @@ fsm::Command WrapVariables(const fsm::VariableCommand& command);
 class VariableMaintenance {
  public:
   // `node` and `vault` must outlive this object.
-  VariableMaintenance(Node* node, const VariableCipher* vault);
+  VariableMaintenance(NodeHandle* node, const VariableCipher* vault);
 
  private:
   const fsm::VariableState& state() const {
@@ -40,7 +40,7 @@ class VariableMaintenance {
   void AddLapsed(fsm::VariableUpkeep& upkeep) const;
   void AddResealed(fsm::VariableUpkeep& upkeep) const;
 
-  Node* const node_;
+  NodeHandle* const node_;
   const VariableCipher* const vault_;
   LeaderTask task_;
   raft::Term ticking_;  // the term in which the task runs periodically

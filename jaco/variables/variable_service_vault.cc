@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/server/crypto/keyring.h"
 #include "jaco/server/crypto/token.h"
 
 namespace jaco::server {

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "jaco/server/crypto/keyring.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/variables/variables.h"
 
 namespace jaco::server {
@@ -18,7 +18,7 @@ namespace jaco::server {
 class VariableCipher {
  public:
   // `node` must outlive this object.
-  explicit VariableCipher(Node* node) : node_(node) {}
+  explicit VariableCipher(NodeHandle* node) : node_(node) {}
 
   absl::StatusOr<fsm::VariableKey> NewKey() const;
   // Encrypts `items`. The result can be decrypted only for the same `path`.
@@ -32,7 +32,7 @@ class VariableCipher {
   absl::StatusOr<Keyring> ClusterKeyring() const;
   absl::StatusOr<Keyring> OpenKey(const fsm::VariableKey& key) const;
 
-  Node* const node_;
+  NodeHandle* const node_;
 };
 
 }  // namespace jaco::server

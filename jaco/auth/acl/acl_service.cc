@@ -68,7 +68,7 @@ absl::Status FillRights(const TokenRequest& wish, Command& command) {
 
 // A server that has seen no change reports its applied index at the time of the
 // first query.
-AclService::Watched::Watched(Node* node, absl::string_view table)
+AclService::Watched::Watched(NodeHandle* node, absl::string_view table)
     : waiters(node, table, [this, node](const RowTopic&) {
         const uint64_t applied = node->state().applied().value();
         if (changed == 0 || changed > applied) changed = applied;
@@ -79,7 +79,7 @@ AclService::Watched::Watched(Node* node, absl::string_view table)
   });
 }
 
-AclService::AclService(Node* node)
+AclService::AclService(NodeHandle* node)
     : node_(node),
       watched_{{{node, fsm::RowTraits<fsm::Token>::kPrefix},
                 {node, fsm::RowTraits<fsm::Policy>::kPrefix}}} {}

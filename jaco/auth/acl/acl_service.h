@@ -7,14 +7,14 @@
 
 #include "absl/status/statusor.h"
 #include "jaco/auth/acl/acl.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/server/row_waiters.h"
 
 namespace jaco::server {
 
 class AclService final : public Acl {
  public:
-  explicit AclService(Node* node);
+  explicit AclService(NodeHandle* node);
 
   const fsm::TokenState& tokens() const override {
     return node_->state().Get<fsm::TokenState>();
@@ -37,7 +37,7 @@ class AclService final : public Acl {
   // The blocking queries on one table. Any change of the table wakes all of
   // them.
   struct Watched {
-    Watched(Node* node, absl::string_view table);
+    Watched(NodeHandle* node, absl::string_view table);
 
     uint64_t changed = 0;  // index of the last change; 0 if none since startup
     RowWaiters waiters;
@@ -55,7 +55,7 @@ class AclService final : public Acl {
   void Propose(const Caller& caller, fsm::Command command,
                Reply<uint64_t> reply);
 
-  Node* const node_;
+  NodeHandle* const node_;
   std::array<Watched, 2> watched_;  // indexed by `Topic`
 };
 

@@ -9,7 +9,7 @@
 #include "jaco/auth/role/accounts.h"
 #include "jaco/auth/role/role_state.pb.h"
 #include "jaco/fsm/cluster_state.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/server/service.h"
 
 namespace jaco::server {
@@ -20,7 +20,7 @@ class RoleService final : public Service, public AccountStore {
   // The identity of unauthenticated clients in the audit log.
   static constexpr absl::string_view kNobody = "etcd";
 
-  explicit RoleService(Node* node) : node_(node) {}
+  explicit RoleService(NodeHandle* node) : node_(node) {}
 
   // See AccountStore.
   const fsm::ClusterState& state() const override { return node_->state(); }
@@ -29,7 +29,7 @@ class RoleService final : public Service, public AccountStore {
               Done done) override;
 
  private:
-  Node* const node_;
+  NodeHandle* const node_;
 };
 
 }  // namespace jaco::server

@@ -7,13 +7,13 @@
 
 #include "jaco/auth/token/tokens.h"
 #include "jaco/server/api.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 
 namespace jaco::server {
 
 class TokenService final : public Tokens {
  public:
-  explicit TokenService(Node* node) : node_(node) {}
+  explicit TokenService(NodeHandle* node) : node_(node) {}
 
   // Returns the agent whose secret has this hash, if there is one.
   using AgentLookup = std::optional<Caller> (*)(const fsm::ClusterState& state,
@@ -47,7 +47,7 @@ class TokenService final : public Tokens {
   absl::StatusOr<Caller> BearerOf(const std::string& hash,
                                   const fsm::ClusterState& state) const;
 
-  Node* const node_;
+  NodeHandle* const node_;
   AgentLookup find_agent_ = nullptr;
 };
 

@@ -13,6 +13,7 @@
 #include "jaco/auth/user/user_state.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/validate.h"
+#include "jaco/server/crypto/keyring.h"
 #include "jaco/server/crypto/token.h"
 
 namespace jaco::server {
@@ -38,7 +39,7 @@ absl::Status CheckIsNoKeyUser(const fsm::ClusterState& state,
           name, "` changes the password"));
 }
 
-Node::Done Indexed(Reply<UserResponse> reply) {
+NodeHandle::Done Indexed(Reply<UserResponse> reply) {
   return [reply = std::move(reply)](const absl::StatusOr<std::string>& result,
                                     raft::LogIndex index) mutable {
     if (!result.ok()) return reply(result.status());

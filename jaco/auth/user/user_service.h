@@ -21,7 +21,7 @@
 #include "jaco/base/failure_limiter.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/server/crypto/password.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 
 namespace jaco::server {
 
@@ -41,7 +41,7 @@ class UserService final : public UserApi {
   using IssueJoinToken = std::function<void(
       const Caller&, IssueJoinTokenRequest, Reply<IssueJoinTokenResponse>)>;
 
-  UserService(Node* node, IssueJoinToken issue_join_token)
+  UserService(NodeHandle* node, IssueJoinToken issue_join_token)
       : node_(node),
         issue_join_token_(std::move(issue_join_token)),
         passwords_(node->env().disk, node->env().loop,
@@ -109,7 +109,7 @@ class UserService final : public UserApi {
   void OnProof(const Open& open, const PasswordProof& proof,
                Reply<PasswordVerdict> reply);
 
-  Node* const node_;
+  NodeHandle* const node_;
   const IssueJoinToken issue_join_token_;
   PasswordHasher passwords_;
   std::string known_key_;  // secret, of this run

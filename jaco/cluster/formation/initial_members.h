@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/formation/bootstrap.pb.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/server/node/node.h"
 #include "jaco/server/options.h"
 

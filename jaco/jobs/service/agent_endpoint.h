@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/service/job_leader.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 
 namespace jaco::server {
 
@@ -24,7 +24,8 @@ class AgentEndpoint {
   static constexpr size_t kErrandsMax = 1'024;
 
   // Both arguments must outlive this object.
-  AgentEndpoint(Node* node, JobLeader* leader) : node_(node), leader_(leader) {}
+  AgentEndpoint(NodeHandle* node, JobLeader* leader)
+      : node_(node), leader_(leader) {}
   ~AgentEndpoint();
   AgentEndpoint(const AgentEndpoint&) = delete;
   AgentEndpoint& operator=(const AgentEndpoint&) = delete;
@@ -70,7 +71,7 @@ class AgentEndpoint {
   void EndErrand(uint64_t id, absl::StatusOr<Applied> result);
   Duration LongestWait() const;
 
-  Node* const node_;
+  NodeHandle* const node_;
   JobLeader* const leader_;
   std::map<std::string, WaitingPoll> polls_;  // Keyed by node ID.
   std::set<std::string> changed_;  // Changed nodes that have a waiting poll.

@@ -8,7 +8,7 @@
 
 namespace jaco::server {
 
-JobLeader::JobLeader(Node* node)
+JobLeader::JobLeader(NodeHandle* node)
     : node_(node), task_(node, JobTimers::TickOf(node->options().jobs), [this] {
         return Look();
       }) {}

@@ -12,7 +12,7 @@
 #include "jaco/jobs/service/launcher.h"
 #include "jaco/jobs/service/planner.h"
 #include "jaco/server/leader_task.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 
 namespace jaco::server {
 
@@ -22,7 +22,7 @@ namespace jaco::server {
 class JobLeader {
  public:
   // `node` must outlive this object.
-  explicit JobLeader(Node* node);
+  explicit JobLeader(NodeHandle* node);
 
   bool IsLeader() const { return task_.IsLeader(); }
 
@@ -58,7 +58,7 @@ class JobLeader {
   std::optional<jobs::Command> NextLaunch(LeaderState& reign);
   void Log(const jobs::Expiries& expiries) const;
 
-  Node* const node_;
+  NodeHandle* const node_;
   LeaderTask task_;
   std::optional<LeaderState> leader_state_;
   bool has_news_ = false;

@@ -10,11 +10,11 @@
 
 namespace jaco::server {
 
-const jobs::JobTables& JobTablesOf(const Node& node) {
+const jobs::JobTables& JobTablesOf(const NodeHandle& node) {
   return node.state().Get<fsm::JobState>().tables();
 }
 
-int64_t WallMs(const Node& node) {
+int64_t WallMs(const NodeHandle& node) {
   return absl::ToUnixMillis(node.env().clock->WallNow());
 }
 
@@ -28,7 +28,7 @@ fsm::Feature FeatureOf(const jobs::Command& command) {
   return is_new ? fsm::Feature::kDeployments : fsm::Feature::kJobs;
 }
 
-fsm::Command ForLog(const Node& node, jobs::Command command) {
+fsm::Command ForLog(const NodeHandle& node, jobs::Command command) {
   command.clear_seed();
   AppendLittleEndian(env::DrawSeed(*node.env().entropy),
                      command.mutable_seed());
@@ -37,7 +37,7 @@ fsm::Command ForLog(const Node& node, jobs::Command command) {
   return CommandWith(std::move(entry), fsm::JobState::kCommand, command);
 }
 
-void ProposeJobs(Node& node, const Caller& caller, jobs::Command command,
+void ProposeJobs(NodeHandle& node, const Caller& caller, jobs::Command command,
                  Reply<jobs::Outcome> reply) {
   node.Propose(
       caller, ForLog(node, std::move(command)),

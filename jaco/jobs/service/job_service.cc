@@ -115,7 +115,7 @@ absl::Status CheckCall(const jobs::AgentCall& call) {
 
 }  // namespace
 
-JobService::JobService(Node* node)
+JobService::JobService(NodeHandle* node)
     : node_(node),
       leader_(node),
       desk_(node, &leader_),

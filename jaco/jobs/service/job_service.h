@@ -15,13 +15,13 @@
 #include "jaco/jobs/service/lookups.h"
 #include "jaco/jobs/service/report_queue.h"
 #include "jaco/server/no_leader_retry.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 
 namespace jaco::server {
 
 class JobService final : public Jobs {
  public:
-  explicit JobService(Node* node);
+  explicit JobService(NodeHandle* node);
 
   void UseKeys(KvService* keys) override { lookups_.UseKeys(keys); }
   const jobs::JobTables& tables() const override;
@@ -51,7 +51,7 @@ class JobService final : public Jobs {
   void Poll(const jobs::LeaderCall& call, Reply<jobs::Work> reply);
   void Report(jobs::AgentCall call, Reply<jobs::Work> reply);
 
-  Node* const node_;
+  NodeHandle* const node_;
   JobLeader leader_;
   AgentEndpoint desk_;
   ReportQueue reports_;

@@ -10,7 +10,7 @@
 
 #include "jaco/fsm/row_set.h"
 #include "jaco/jobs/service/jobs.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/server/waiters.h"
 
 namespace jaco::server {
@@ -29,7 +29,7 @@ ChangedRow Describe(const jobs::JobTables& tables,
 class JobWaiters : public Waiters<JobTopic> {
  public:
   // `node` must outlive this object.
-  explicit JobWaiters(Node* node)
+  explicit JobWaiters(NodeHandle* node)
       : Waiters(node, [this](const JobTopic& topic) { return Find(topic); }),
         node_(node) {}
 
@@ -43,7 +43,7 @@ class JobWaiters : public Waiters<JobTopic> {
   uint64_t Find(const JobTopic& topic);
   uint64_t FindOfAll(JobTopic::Kind kind);
 
-  Node* const node_;
+  NodeHandle* const node_;
   // The log index of the last change of each kind that this server has seen, or
   // 0.
   std::array<uint64_t, 6> changed_ = {};

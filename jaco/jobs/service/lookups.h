@@ -12,7 +12,7 @@
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/model/template.h"
 #include "jaco/kv/service/kv_service.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 
 namespace jaco::server {
 
@@ -20,13 +20,14 @@ namespace jaco::server {
 class Lookups {
  public:
   // `node` and the key-value store must outlive this object.
-  explicit Lookups(Node* node) : node_(node) {}
+  explicit Lookups(NodeHandle* node) : node_(node) {}
   void UseKeys(KvService* keys) { keys_ = keys; }
 
   // Handles a lookup, whose secret must already be hashed. Fails with
-  // permission_denied for an unknown node, or with an error from Node::Read. If
-  // the keys cannot be read, they are omitted. If nothing else has changed
-  // either, the call fails with timeout so that the agent tries another server.
+  // permission_denied for an unknown node, or with an error from
+  // NodeHandle::Read. If the keys cannot be read, they are omitted. If nothing
+  // else has changed either, the call fails with timeout so that the agent
+  // tries another server.
   void Serve(jobs::AgentCall call, Reply<jobs::Work> reply);
 
  private:
@@ -38,7 +39,7 @@ class Lookups {
   void TakeKeys(std::unique_ptr<Question> question,
                 const etcdserverpb::TxnResponse& response);
 
-  Node* const node_;
+  NodeHandle* const node_;
   KvService* keys_ = nullptr;
   // Caches the inputs of recently requested groups. The key has both the
   // version's index and its submit time, because an index alone can be reused

@@ -9,7 +9,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "jaco/jobs/model/command.pb.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 
 namespace jaco::server {
 
@@ -22,7 +22,7 @@ class ReportQueue {
   using Done = absl::AnyInvocable<void(absl::Status)>;
 
   // `node` must outlive the queue.
-  explicit ReportQueue(Node* node) : node_(node) {}
+  explicit ReportQueue(NodeHandle* node) : node_(node) {}
 
   // Queues the reports. `done` is called asynchronously with the result of the
   // proposal, or with rate_limited if the queue is full.
@@ -37,7 +37,7 @@ class ReportQueue {
 
   void ProposeNext();
 
-  Node* const node_;
+  NodeHandle* const node_;
   std::deque<Waiting> waiting_;
   size_t waiting_bytes_ = 0;
   bool proposing_ = false;

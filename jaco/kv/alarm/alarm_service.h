@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/kv/alarm/alarm_state.pb.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/server/service.h"
 
 namespace jaco::server {
@@ -16,7 +16,7 @@ class AlarmService final : public Service {
  public:
   static constexpr absl::string_view kName = "alarm";
 
-  explicit AlarmService(Node* node) : node_(node) {}
+  explicit AlarmService(NodeHandle* node) : node_(node) {}
 
   // Raises or clears `alarm`. Fails with the errors of a proposal or of
   // KeyAlarmSet.
@@ -24,7 +24,7 @@ class AlarmService final : public Service {
            absl::AnyInvocable<void(absl::Status)> done);
 
  private:
-  Node* const node_;
+  NodeHandle* const node_;
 };
 
 }  // namespace jaco::server

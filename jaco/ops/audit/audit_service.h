@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "jaco/ops/audit/audit_api.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/server/service.h"
 
 namespace jaco::server {
@@ -15,7 +15,7 @@ class AuditService final : public Service, public AuditApi {
  public:
   static constexpr absl::string_view kName = "audit";
 
-  explicit AuditService(Node* node) : node_(node) {}
+  explicit AuditService(NodeHandle* node) : node_(node) {}
 
   void ListEvents(const Caller& caller, ListAuditRequest request,
                   Reply<ListAuditResponse> reply) override;
@@ -24,7 +24,7 @@ class AuditService final : public Service, public AuditApi {
   // no_leader while nothing of the cluster is known.
   absl::StatusOr<ListAuditResponse> Page(const ListAuditRequest& request) const;
 
-  Node* const node_;
+  NodeHandle* const node_;
 };
 
 }  // namespace jaco::server

@@ -32,7 +32,7 @@ size_t BytesOf(const fsm::SharedRow& row) {
 
 }  // namespace
 
-EventService::EventService(Node* node) : node_(node) {
+EventService::EventService(NodeHandle* node) : node_(node) {
   node->WatchRows("", [this](raft::LogIndex index,
                              absl::Span<const fsm::RowChange> changes) {
     OnChanges(index.value(), changes);

@@ -8,13 +8,13 @@
 
 #include "absl/types/span.h"
 #include "jaco/ops/events/events.h"
-#include "jaco/server/node/node.h"
+#include "jaco/server/node_handle.h"
 
 namespace jaco::server {
 
 class EventService final : public Events {
  public:
-  explicit EventService(Node* node);
+  explicit EventService(NodeHandle* node);
 
   const fsm::ClusterState& state() const override { return node_->state(); }
   absl::Status CheckServing() const override;
@@ -35,7 +35,7 @@ class EventService final : public Events {
 
   void OnChanges(uint64_t index, absl::Span<const fsm::RowChange> changes);
 
-  Node* const node_;
+  NodeHandle* const node_;
   std::deque<Kept> kept_;
   size_t bytes_ = 0;
   uint64_t dropped_ = 0;  // index of the last batch that was dropped

@@ -12,7 +12,9 @@
 #include "jaco/raft/describe.h"
 #include "jaco/server/leader_call.pb.h"
 #include "jaco/server/node/data_dir.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/server/node/known_state.h"
+#include "jaco/server/post_error.h"
 
 namespace jaco::server {
 namespace {

@@ -1,5 +1,5 @@
-// What the services of one server share: its place in the life cycle, the
-// replicated state, and the way to change it.
+// Owns a server's life cycle, its replica and its replicated state. Services
+// that only read and change the state take a NodeHandle instead.
 
 #ifndef JACO_SERVER_NODE_NODE_H_
 #define JACO_SERVER_NODE_NODE_H_
@@ -22,8 +22,9 @@
 #include "jaco/server/leader_calls.h"
 #include "jaco/server/node/advertise_address.h"
 #include "jaco/server/node/data_dir.h"
+#include "jaco/server/node/founding.h"
+#include "jaco/server/node_handle.h"
 #include "jaco/server/options.h"
-#include "jaco/server/post_error.h"
 #include "jaco/server/replica/replica.h"
 
 namespace jaco::server {
@@ -42,7 +43,7 @@ struct Election {
 };
 
 // Loop thread.
-class Node {
+class Node final : public NodeHandle {
  public:
   // An address that is gone may come back at once: leases are renewed, and
   // interfaces restarted. So long a member waits before it names another one.
@@ -57,6 +58,39 @@ class Node {
                      options_.certificate_hosts, environment.host,
                      options_.bootstrap.retry_join),
         state_(options_.state, std::move(resources)) {}
+
+  // See NodeHandle.
+  absl::Status CheckServing() const override;
+  void Propose(const Caller& caller, fsm::Command command, Done done) override;
+  void Read(absl::AnyInvocable<void(absl::Status)> done) override;
+  void ReadSoon(absl::AnyInvocable<void(absl::Status)> done) override;
+  bool MayDoWithout(const absl::Status& read) const override;
+  void WatchState(absl::AnyInvocable<void()> watcher) override {
+    state_watchers_.push_back(std::move(watcher));
+  }
+  void WatchRows(std::string prefix,
+                 fsm::ClusterState::ChangeWatcher watcher) override {
+    state_.OnChange(std::move(prefix), std::move(watcher));
+  }
+  void AskLeader(std::string call, Done done) override;
+  LeaderCalls& leader_calls() override { return leader_calls_; }
+  const fsm::ClusterState& state() const override { return state_; }
+  const fsm::ClusterState& KnownState() const override;
+  const raft::Raft* raft() const override {
+    return replica_ == nullptr ? nullptr : &replica_->raft();
+  }
+  std::optional<Instant> LeaderlessSince() const override;
+  const Keyring* keyring() const override {
+    return keyring_ ? keyring_() : nullptr;
+  }
+  std::string api_address() const override {
+    return whereabouts_.ForClients(address());
+  }
+  Lifecycle lifecycle() const override {
+    return WasRemoved() ? Lifecycle::kRemoved : lifecycle_;
+  }
+  const NodeOptions& options() const override { return options_; }
+  const env::Environment& env() const override { return env_; }
 
   // See Server.
   void Start(absl::AnyInvocable<void(absl::Status)> started,
@@ -100,45 +134,18 @@ class Node {
   void Watch(absl::AnyInvocable<void()> watcher) {
     watcher_ = std::move(watcher);
   }
-  // `watcher`, one of several, runs whenever the state has moved on. It may not
-  // call back.
-  void WatchState(absl::AnyInvocable<void()> watcher) {
-    state_watchers_.push_back(std::move(watcher));
-  }
 
-  // See ClusterState::OnChange.
-  void WatchRows(std::string prefix, fsm::ClusterState::ChangeWatcher watcher) {
-    state_.OnChange(std::move(prefix), std::move(watcher));
-  }
-
-  // OK for a member; cluster_uninitialized, not_a_member, or why the server
-  // does not run.
-  absl::Status CheckServing() const;
-
-  // Proposes `command` on behalf of `caller` (whose name and the time go into
-  // it). `done` gets the machine's reply and its index, or the error: the
-  // machine's refusal, or that of Replica::Propose. Never before returning.
-  using Done =
-      absl::AnyInvocable<void(absl::StatusOr<std::string>, raft::LogIndex)>;
-  void Propose(const Caller& caller, fsm::Command command, Done done);
   // Proposes bytes for the second machine; the errors are those of
   // Replica::Propose.
   void ProposeToSecond(std::string command, ProposeDone done);
-  // How many there were.
+  // Returns the number of calls to Propose.
   uint64_t proposals() const { return proposals_; }
-
-  // Asks the leader, perhaps this server, what `leader_calls` handles there;
-  // see Replica::Ask.
-  void AskLeader(std::string call, Done done);
-  // Returns the table of RPC handlers, which must be filled before Start.
-  LeaderCalls& leader_calls() { return leader_calls_; }
 
   // The cluster's keyring is what `keyring` gives, null while there is none.
   // Before Start.
   void ShowKeyring(std::function<const Keyring*()> keyring) {
     keyring_ = std::move(keyring);
   }
-  const Keyring* keyring() const { return keyring_ ? keyring_() : nullptr; }
 
   // `second` outlives the node. Before Start.
   void Pair(AsyncStateMachine* second);
@@ -150,8 +157,7 @@ class Node {
   // As the other members dial this server: see AdvertiseAddress, or what an
   // operator has said by peers.json since that changed last.
   std::string address() const;
-  // As clients dial it; and what its certificate has to be good for.
-  std::string api_address() const { return whereabouts_.ForClients(address()); }
+  // Returns the hosts for which its certificate must be valid.
   std::vector<std::string> certificate_hosts() const {
     return whereabouts_.ForCertificate({address(), api_address()});
   }
@@ -176,34 +182,9 @@ class Node {
     if (watcher_ != nullptr) watcher_();
   }
 
-  // `done` runs once the state is as new as any write that was acknowledged
-  // before this call.
-  void Read(absl::AnyInvocable<void(absl::Status)> done);
-  // As Read, with an error after two election timeouts at the latest: for what
-  // can be answered without, too, if MayDoWithout this error.
-  void ReadSoon(absl::AnyInvocable<void(absl::Status)> done);
-  // Not when there was only too much to do: whoever sees to that must not get
-  // an older answer by it.
-  bool MayDoWithout(const absl::Status& read) const;
-  // The state to answer from after a read that ended so.
-  const fsm::ClusterState& StateAfter(const absl::Status& read) const {
-    return read.ok() ? state_ : KnownState();
-  }
-
-  // Answers a call with an error, after the call has returned.
-  template <typename Response>
-  void Refuse(absl::Status status, Reply<Response> reply) {
-    PostError(*env_.loop, std::move(status), std::move(reply));
-  }
-
-  const NodeOptions& options() const { return options_; }
   // As Server::SetEtcdUrls.
   void SetEtcdUrls(EtcdUrls urls) { etcd_urls_ = std::move(urls); }
   const EtcdUrls& etcd_urls() const { return etcd_urls_; }
-  const env::Environment& env() const { return env_; }
-  Lifecycle lifecycle() const {
-    return WasRemoved() ? Lifecycle::kRemoved : lifecycle_;
-  }
   // It was admitted to a cluster and has nothing of it yet.
   bool IsNewcomer() const;
   // `member` says that this server was removed.
@@ -212,11 +193,6 @@ class Node {
   }
   // Why it does not run; OK unless it failed.
   const absl::Status& failure() const { return failure_; }
-  const fsm::ClusterState& state() const { return state_; }
-  // The same, or what the log of this server knows of the cluster, until it has
-  // heard since its start what of that is committed: see StateOfLog. Lives
-  // until the state moves on.
-  const fsm::ClusterState& KnownState() const;
   // Whether no leader has been there to say that.
   bool KnowsFromLogOnly() const;
   // Whether the state is as new as what this server knew before its start.
@@ -231,11 +207,6 @@ class Node {
   uint32_t ToldLevel() const;
   void WaitForOlderServers();
   static constexpr Duration kOlderServersJoin = Seconds(60);
-  // Since when there is no leader; nullopt while there is one.
-  std::optional<Instant> LeaderlessSince() const;
-  const raft::Raft* raft() const {
-    return replica_ == nullptr ? nullptr : &replica_->raft();
-  }
   // The newest leaders that this server has heard of since its start, the
   // oldest first, and the number of all.
   const std::deque<Election>& elections() const { return elections_; }

@@ -21,23 +21,11 @@
 #include "jaco/server/replica/snapshot_receiver.h"
 #include "jaco/server/replica/snapshot_rhythm.h"
 #include "jaco/server/replica/snapshot_sender.h"
+#include "jaco/server/replica/storage_options.h"
 #include "jaco/storage/raft_log.h"
 #include "jaco/storage/snapshot_store.h"
 
 namespace jaco::server {
-
-struct SnapshotOptions {
-  // One is taken at every multiple of `entries`, and after so many bytes of
-  // them (SnapshotRhythm). Servers that are to have the same ones have these
-  // the same.
-  uint64_t entries = 8192;
-  uint64_t log_bytes = uint64_t{16} << 20;
-  // The log keeps so many entries before the snapshot, but no more than
-  // log_bytes of them; for followers in touch that need them kTrailingForLive
-  // times as many.
-  uint64_t trailing_entries = 1024;
-  SnapshotSender::Options sending;
-};
 
 class Snapshots {
  public:

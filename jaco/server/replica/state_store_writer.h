@@ -21,19 +21,10 @@
 #include "jaco/env/environment.h"
 #include "jaco/fsm/state_machine.h"
 #include "jaco/raft/types.h"
+#include "jaco/server/replica/storage_options.h"
 #include "jaco/storage/state_store.h"
 
 namespace jaco::server {
-
-struct StoreOptions {
-  // The store is flushed after this many entries, which bounds the log replay
-  // at restart.
-  uint64_t flush_entries = 8192;
-  // The delay before the store is rebuilt after running out of disk space. It
-  // doubles with each attempt, up to retry_max.
-  Duration retry = Seconds(1);
-  Duration retry_max = Seconds(300);
-};
 
 // Operations on the store's location. Both run in jobs of the apply lane.
 struct StoreLocation {

@@ -12,6 +12,7 @@
 #include "jaco/cluster/membership/voter_policy.h"
 #include "jaco/raft/raft.h"
 #include "jaco/raft/types.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/sim/faults/loss.h"
 
 namespace jaco::sim {

@@ -15,6 +15,7 @@
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/cluster/formation/initial_members.h"
 #include "jaco/server/crypto/keyring.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/sim/server/testing/bootstrap_cluster.h"
 
 namespace jaco::server {

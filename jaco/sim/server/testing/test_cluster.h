@@ -22,6 +22,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/raft/log.h"
 #include "jaco/server/node/advertise_address.h"
+#include "jaco/server/node/founding.h"
 #include "jaco/sim/env/addressed_network.h"
 #include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/env/sim_clock.h"

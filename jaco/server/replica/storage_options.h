@@ -1,0 +1,38 @@
+// Options of a replica's snapshots and state store.
+
+#ifndef JACO_SERVER_REPLICA_STORAGE_OPTIONS_H_
+#define JACO_SERVER_REPLICA_STORAGE_OPTIONS_H_
+
+#include <cstdint>
+
+#include "jaco/base/time.h"
+#include "jaco/server/replica/snapshot_sender.h"
+
+namespace jaco::server {
+
+struct SnapshotOptions {
+  // One is taken at every multiple of `entries`, and after so many bytes of
+  // them (SnapshotRhythm). Servers that are to have the same ones have these
+  // the same.
+  uint64_t entries = 8192;
+  uint64_t log_bytes = uint64_t{16} << 20;
+  // The log keeps so many entries before the snapshot, but no more than
+  // log_bytes of them; for followers in touch that need them kTrailingForLive
+  // times as many.
+  uint64_t trailing_entries = 1024;
+  SnapshotSender::Options sending;
+};
+
+struct StoreOptions {
+  // The store is flushed after this many entries, which bounds the log replay
+  // at restart.
+  uint64_t flush_entries = 8192;
+  // The delay before the store is rebuilt after running out of disk space. It
+  // doubles with each attempt, up to retry_max.
+  Duration retry = Seconds(1);
+  Duration retry_max = Seconds(300);
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_SERVER_REPLICA_STORAGE_OPTIONS_H_
