@@ -8,12 +8,20 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "jaco/app/server_routes.h"
+#include "jaco/auth/token/token_json.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/auth/user/password_join.pb.h"
 #include "jaco/auth/user/user_api.h"
 #include "jaco/auth/user/user_json.h"
 #include "jaco/base/check.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/formation/bootstrap.pb.h"
+#include "jaco/cluster/formation/formation_api.h"
+#include "jaco/cluster/http/cluster_json.h"
 #include "jaco/cluster/http/operator_json.h"
+#include "jaco/cluster/membership/join_api.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/jobs/http/testing/route_jobs.h"
 #include "jaco/net/api/api_json.h"
 #include "jaco/net/api/api_router.h"
@@ -21,9 +29,11 @@
 #include "jaco/net/api/query.h"
 #include "jaco/ops/audit/audit_api.h"
 #include "jaco/ops/audit/audit_json.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/redis/bootstrap_api.h"
 #include "jaco/ops/redis/bootstrap_json.h"
-#include "jaco/server/operator_api.h"
+#include "jaco/server/join_messages.h"
+#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -140,31 +150,45 @@ class EchoLog final : public LogTail {
   Watcher Watch(absl::AnyInvocable<void()>) override { return nullptr; }
 };
 
-// Answers at once with what it was asked.
-class EchoApi final : public server::Api {
+class EchoCluster final : public server::ClusterApi {
  public:
-  bool IsOpenForBootstrap() override { return bootstrap().IsOpen(); }
   void Init(const server::Caller&, server::InitRequest request,
             server::Reply<server::InitResponse> reply) override {
     reply(server::InitResponse{request.cluster_name, ""});
   }
   server::StatusResponse Status() override { return {}; }
-  server::Lifecycle lifecycle() const override {
-    return server::Lifecycle::kMember;
-  }
-  absl::Status failure() const override { return absl::OkStatus(); }
-  void IssueToken(const server::Caller&, server::IssueTokenRequest request,
-                  server::Reply<server::IssueTokenResponse> reply) override {
+};
+
+class EchoTokens final : public server::Tokens {
+ public:
+  void Issue(const server::Caller&, server::IssueTokenRequest request,
+             server::Reply<server::IssueTokenResponse> reply) override {
     JACO_CHECK(!request.identity.empty());
     reply(server::IssueTokenResponse{request.identity, "", {}, 1});
   }
-  void RevokeToken(const server::Caller&, server::RevokeTokenRequest request,
-                   server::Reply<server::RevokeTokenResponse> reply) override {
+  void Revoke(const server::Caller&, server::RevokeTokenRequest request,
+              server::Reply<server::RevokeTokenResponse> reply) override {
     JACO_CHECK(*PercentDecode(PercentEncode(request.identity)) ==
                request.identity);
     reply(server::RevokeTokenResponse{1});
   }
-  void IssueJoinToken(
+  void List(const server::Caller&,
+            server::Reply<server::ListTokensResponse> reply) override {
+    reply(server::ListTokensResponse{});
+  }
+  void Rotate(const server::Caller&, server::RotateTokenRequest request,
+              server::Reply<server::IssueTokenResponse> reply) override {
+    reply(server::IssueTokenResponse{request.identity, "", {}, 1});
+  }
+  absl::StatusOr<server::Caller> Reauthorize(
+      const server::Caller& caller) const override {
+    return caller;
+  }
+};
+
+class EchoJoins final : public server::JoinApi {
+ public:
+  void IssueToken(
       const server::Caller&, server::IssueJoinTokenRequest request,
       server::Reply<server::IssueJoinTokenResponse> reply) override {
     reply(server::IssueJoinTokenResponse{request.node_name, {}});
@@ -180,6 +204,31 @@ class EchoApi final : public server::Api {
     JACO_CHECK(!request.peer.empty());
     reply(server::JoinResponse{request.join_token});
   }
+};
+
+class EchoLeaves final : public server::LeaveApi {
+ public:
+  void Remove(const server::Caller&, server::RemoveNodeRequest request,
+              server::Reply<server::RemoveNodeResponse> reply) override {
+    JACO_CHECK(!request.node_name.empty());
+    reply(server::RemoveNodeResponse{1});
+  }
+};
+
+class EchoFormation final : public server::FormationApi {
+ public:
+  void Hello(const server::Caller&, server::HelloRequest,
+             server::Reply<server::HelloResponse> reply) override {
+    reply(server::HelloResponse());
+  }
+  void JoinServers(const server::Caller&, server::JoinServersRequest request,
+                   server::Reply<server::JoinServersResponse> reply) override {
+    reply(server::JoinServersResponse{request.addresses.size(), ""});
+  }
+};
+
+class EchoBackups final : public server::BackupApi {
+ public:
   void Backup(const server::Caller&,
               server::Reply<server::ArchiveResponse> reply) override {
     reply(server::ArchiveResponse{"a", "b"});
@@ -197,38 +246,21 @@ class EchoApi final : public server::Api {
       server::Reply<server::RestoreSnapshotResponse> reply) override {
     reply(server::RestoreSnapshotResponse{request.archive.size()});
   }
-  void RemoveNode(const server::Caller&, server::RemoveNodeRequest request,
-                  server::Reply<server::RemoveNodeResponse> reply) override {
-    JACO_CHECK(!request.node_name.empty());
-    reply(server::RemoveNodeResponse{1});
-  }
-  void Hello(const server::Caller&, server::HelloRequest,
-             server::Reply<server::HelloResponse> reply) override {
-    reply(server::HelloResponse());
-  }
-  void JoinServers(const server::Caller&, server::JoinServersRequest request,
-                   server::Reply<server::JoinServersResponse> reply) override {
-    reply(server::JoinServersResponse{request.addresses.size(), ""});
-  }
-  void ListTokens(const server::Caller&,
-                  server::Reply<server::ListTokensResponse> reply) override {
-    reply(server::ListTokensResponse{});
-  }
-  server::OperatorApi& operators() override { return operators_; }
-  server::BootstrapApi& bootstrap() override { return bootstrap_; }
-  server::UserApi& users() override { return users_; }
-  server::AuditApi& audit() override { return audit_; }
+};
 
- private:
-  server::Service* FindService(absl::string_view name) override {
-    return name == server::Jobs::kName ? &jobs_ : nullptr;
+class EchoGate final : public server::RequestGate {
+ public:
+  server::Lifecycle lifecycle() const override {
+    return server::Lifecycle::kMember;
   }
-
-  RouteJobs jobs_;
-  EchoOperators operators_;
-  EchoBootstrap bootstrap_;
-  EchoUsers users_;
-  EchoAudit audit_;
+  absl::Status failure() const override { return absl::OkStatus(); }
+  bool KnowsLeader() const override { return false; }
+  bool IsLookingForCluster() const override { return false; }
+  bool IsOpenForBootstrap() const override { return true; }
+  absl::StatusOr<server::Caller> Reauthenticate(
+      const server::Caller& caller) const override {
+    return caller;
+  }
 };
 
 absl::string_view Line(absl::string_view& rest) {
@@ -254,7 +286,19 @@ void Run(absl::string_view input) {
   (void)DecodeAudit(input);
   (void)DecodeLogPage(input);
 
-  EchoApi api;
+  server::Services services;
+  services.Add<EchoCluster>();
+  services.Add<EchoTokens>();
+  services.Add<EchoJoins>();
+  services.Add<EchoLeaves>();
+  services.Add<EchoFormation>();
+  services.Add<EchoBackups>();
+  services.Add<EchoGate>();
+  services.Add<EchoOperators>();
+  services.Add<EchoBootstrap>();
+  services.Add<EchoUsers>();
+  services.Add<EchoAudit>();
+  services.Add<RouteJobs>();
   EchoLog log;
   HttpRequest request;
   request.wants_json = true;
@@ -263,7 +307,7 @@ void Run(absl::string_view input) {
   request.body = input;
   request.content_type = "application/json";
   int replies = 0;
-  ApiRouter(&ServerRoutes(), &api, &log)
+  ApiRouter(&ServerRoutes(), &services, &log)
       .Handle(request, {}, [&](HttpResponse response) {
         ++replies;
         if (response.stream != nullptr) {

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/ops/backup/backup_service.h"
 
 namespace jaco::front {
 namespace {
@@ -75,7 +76,7 @@ int64_t EtcdStorage::quota_bytes() const {
 
 void EtcdStorage::Export(
     server::Reply<std::unique_ptr<server::KeyExport>> reply) {
-  server_->CopyKeys(
+  server_->Get<server::BackupService>().CopyKeys(
       [size = size_bytes(), reply = std::move(reply)](
           absl::StatusOr<std::shared_ptr<server::ByteSource>> source) mutable {
         if (!source.ok()) return reply(source.status());

@@ -5,23 +5,20 @@
 #define JACO_APP_SERVER_H_
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "jaco/base/metrics.h"
 #include "jaco/env/environment.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/kv/rocksdb/rocksdb_store.h"
 #include "jaco/ops/integrity/integrity_options.h"
 #include "jaco/raft/raft.h"
 #include "jaco/server/api.h"
-#include "jaco/server/crypto/secrets.h"
 #include "jaco/server/node/founding.h"
 #include "jaco/server/options.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
@@ -33,11 +30,13 @@ struct ServerOptions : NodeOptions {
   IntegrityOptions integrity;
 };
 
-class Server final : public Api {
+// The methods here manage the server as a whole. Requests go to its services,
+// as in `server.Get<Tokens>().List(...)`.
+class Server final : public Services {
  public:
   Server(ServerOptions options, env::Environment environment);
   // At any instant; nothing is flushed, no callback runs any more.
-  ~Server() override;
+  ~Server();
 
   // Opens what is on disk and resumes. `started` runs once, with data_loss,
   // disk_full, ... when the server cannot run; it then stays kFailed.
@@ -66,45 +65,6 @@ class Server final : public Api {
   // See Replica::SendSnapshot.
   void SendSnapshot(raft::NodeId follower);
 
-  // See Autopilot.
-  void AddNonvoter(raft::NodeId id, std::string address,
-                   absl::AnyInvocable<void(absl::Status)> done);
-
-  void Init(const Caller& caller, InitRequest request,
-            Reply<InitResponse> reply) override;
-  StatusResponse Status() override;
-  void IssueToken(const Caller& caller, IssueTokenRequest request,
-                  Reply<IssueTokenResponse> reply) override;
-  void RevokeToken(const Caller& caller, RevokeTokenRequest request,
-                   Reply<RevokeTokenResponse> reply) override;
-  void ListTokens(const Caller& caller,
-                  Reply<ListTokensResponse> reply) override;
-  void IssueJoinToken(const Caller& caller, IssueJoinTokenRequest request,
-                      Reply<IssueJoinTokenResponse> reply) override;
-  void Admit(const Caller& caller, AdmitRequest request,
-             Reply<AdmitResponse> reply) override;
-  void Join(const Caller& caller, JoinRequest request,
-            Reply<JoinResponse> reply) override;
-  void Backup(const Caller& caller, Reply<ArchiveResponse> reply) override;
-  void SaveSnapshot(const Caller& caller, bool stale,
-                    Reply<ArchiveResponse> reply) override;
-  void Restore(const Caller& caller, RestoreRequest request,
-               Reply<RestoreResponse> reply) override;
-  void RestoreSnapshot(const Caller& caller, RestoreRequest request,
-                       Reply<RestoreSnapshotResponse> reply) override;
-  absl::StatusOr<Caller> Reauthenticate(const Caller& caller) override;
-  bool IsOpenForBootstrap() override;
-  OperatorApi& operators() override;
-  BootstrapApi& bootstrap() override;
-  UserApi& users() override;
-  AuditApi& audit() override;
-  void RemoveNode(const Caller& caller, RemoveNodeRequest request,
-                  Reply<RemoveNodeResponse> reply) override;
-  void Hello(const Caller& caller, HelloRequest request,
-             Reply<HelloResponse> reply) override;
-  void JoinServers(const Caller& caller, JoinServersRequest request,
-                   Reply<JoinServersResponse> reply) override;
-
   // Who bears `token`, or who has the name and password of "Basic ..." as in
   // HTTP's Authorization header: token_invalid, token_revoked, as of all that
   // was acknowledged anywhere before this call; else the errors of a read. With
@@ -118,28 +78,8 @@ class Server final : public Api {
   // and cheaply: false for a password that it has not checked before.
   bool Recognizes(absl::string_view token);
 
-  // Proposes a node with this id, which the leader then takes in: for servers
-  // that Join by their id. node_already_member.
-  void AddNode(raft::NodeId id, std::string name, std::string address,
-               absl::AnyInvocable<void(absl::Status)> done);
-  // Removes this server from its cluster, as RemoveNode does.
-  void Leave(Reply<RemoveNodeResponse> reply);
-
-  // `changed` runs with the credentials that are in force, if there are any,
-  // and with all later ones.
-  void WatchCredentials(absl::AnyInvocable<void(const Credentials&)> changed);
-  // Reads them from disk again.
-  void ReloadCredentials(absl::AnyInvocable<void(absl::Status)> done);
-
-  // Gives an archive of the keys alone, for `jaco kv import`: of all that was
-  // acknowledged, or without a leader of what this server has.
-  void CopyKeys(Reply<std::shared_ptr<ByteSource>> reply);
   // The key store (kv/service/replicated_kv.h).
   ReplicatedKv& keys();
-
-  // These call the same of every Service.
-  void EndWaits();
-  void Collect(Metrics* metrics);
 
   // As others dial it now; once it has started.
   std::string peer_address() const;
@@ -149,8 +89,9 @@ class Server final : public Api {
   // With the host that they have now.
   EtcdUrls etcd_urls() const;
 
-  Lifecycle lifecycle() const override;
-  absl::Status failure() const override;
+  Lifecycle lifecycle() const;
+  // Returns why the server has failed, or OK if it has not.
+  absl::Status failure() const;
   // nullptr unless the server is a member.
   const raft::Raft* raft() const;
   const fsm::ClusterState& state() const;
@@ -161,7 +102,6 @@ class Server final : public Api {
 
  private:
   struct Impl;
-  Service* FindService(absl::string_view name) override;
 
   std::unique_ptr<Impl> impl_;
 };

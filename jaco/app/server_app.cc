@@ -4,6 +4,8 @@
 
 #include "jaco/app/server_routes.h"
 #include "jaco/auth/role/role_service.h"
+#include "jaco/cluster/ca/certificates.h"
+#include "jaco/cluster/membership/leave_service.h"
 #include "jaco/kv/service/replicated_kv.h"
 
 namespace jaco::front {
@@ -38,7 +40,7 @@ ServerApp::ServerApp(const Settings& settings,
 }
 
 void ServerApp::Start(Hooks hooks) {
-  server_.WatchCredentials(std::move(hooks.credentials));
+  server_.Get<server::Certificates>().Watch(std::move(hooks.credentials));
   server_.Start(std::move(hooks.started), std::move(hooks.failed));
 }
 
@@ -69,13 +71,14 @@ void ServerApp::SetEtcdUrls(server::EtcdUrls urls) {
 }
 
 void ServerApp::ReloadCredentials(Done done) {
-  server_.ReloadCredentials(std::move(done));
+  server_.Get<server::Certificates>().Load(std::move(done));
 }
 
 void ServerApp::Leave(Done done) {
-  server_.Leave([done = std::move(done)](const auto& left) mutable {
-    done(left.status());
-  });
+  server_.Get<server::LeaveService>().Leave(
+      [done = std::move(done)](const auto& left) mutable {
+        done(left.status());
+      });
 }
 
 void ServerApp::Collect(Metrics* metrics) {

@@ -12,6 +12,8 @@
 #include "jaco/auth/role/role_service.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
+#include "jaco/cluster/membership/leave_service.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
@@ -123,14 +125,14 @@ Member ServerCluster::MemberOf(const RaftPeer& peer) const {
 EtcdCluster::Members ServerCluster::members() const {
   Members members;
   for (const RaftPeer& peer :
-       server_->operators().Agent().configuration.peers) {
+       server_->Get<OperatorApi>().Agent().configuration.peers) {
     members.push_back(MemberOf(peer));
   }
   return members;
 }
 
 void ServerCluster::ReadMembers(Reply<Members> reply) {
-  server_->operators().ListPeers(
+  server_->Get<OperatorApi>().ListPeers(
       Nobody(), /*stale=*/false,
       [this, reply = std::move(reply)](
           const absl::StatusOr<RaftPeers>& peers) mutable {
@@ -155,16 +157,17 @@ void ServerCluster::AddMember(Member member, Reply<Member> reply) {
   }
   const raft::NodeId id(NewNodeId(*entropy_));
   member.set_id(id.value());
-  server_->AddNode(id, absl::StrCat("member-", absl::Hex(id.value())), address,
-                   [member = std::move(member), reply = std::move(reply)](
-                       const absl::Status& added) mutable {
-                     if (!added.ok()) return reply(EtcdErrorOf(added));
-                     reply(std::move(member));
-                   });
+  server_->Get<LeaveService>().Add(
+      id, absl::StrCat("member-", absl::Hex(id.value())), address,
+      [member = std::move(member),
+       reply = std::move(reply)](const absl::Status& added) mutable {
+        if (!added.ok()) return reply(EtcdErrorOf(added));
+        reply(std::move(member));
+      });
 }
 
 void ServerCluster::RemoveMember(uint64_t id, Done done) {
-  server_->operators().RemovePeer(
+  server_->Get<OperatorApi>().RemovePeer(
       Nobody(), {.id = id},
       [done =
            std::move(done)](const absl::StatusOr<RaftPeer>& removed) mutable {
@@ -176,7 +179,7 @@ void ServerCluster::RemoveMember(uint64_t id, Done done) {
 }
 
 void ServerCluster::MoveLeader(uint64_t target, Done done) {
-  server_->operators().TransferLeadership(
+  server_->Get<OperatorApi>().TransferLeadership(
       Nobody(), {.id = target},
       [done = std::move(done)](
           const absl::StatusOr<TransferResponse>& moved) mutable {

@@ -9,10 +9,10 @@
 
 #include "jaco/app/server.h"
 #include "jaco/base/time.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/env/entropy.h"
 #include "jaco/kv/etcd/cluster.h"
 #include "jaco/server/api.h"
-#include "jaco/server/operator_api.h"
 
 namespace jaco::server {
 

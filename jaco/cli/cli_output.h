@@ -1,4 +1,4 @@
-// Every text that `jaco` prints on success. Operators' scripts read these, so
+// The output formats that all commands share. Operators' scripts read these, so
 // they change with the documentation or not at all.
 
 #ifndef JACO_CLI_CLI_OUTPUT_H_
@@ -8,22 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "jaco/server/api.h"
 
 namespace jaco::cmd {
-
-std::string FormatInit(const server::InitResponse& response);
-std::string FormatStatus(const server::StatusResponse& response);
-std::string FormatIssuedToken(const server::IssueTokenResponse& response);
-std::string FormatRevokedToken(absl::string_view identity);
-std::string FormatTokens(const server::ListTokensResponse& response);
-
-std::string FormatJoinToken(absl::string_view peer,
-                            const server::IssueJoinTokenResponse& response);
-std::string FormatNodes(const server::StatusResponse& response);
-// Those of `nomad server join` and `nomad server members`.
-std::string FormatJoinedServers(const server::JoinServersResponse& response);
-std::string FormatServers(const server::StatusResponse& response);
 
 // The daemon's JSON answer, indented by 2 or as YAML. `json` is valid.
 std::string FormatJson(absl::string_view json);

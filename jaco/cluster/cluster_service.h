@@ -8,23 +8,28 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "jaco/cluster/ca/certificates.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/server/api.h"
 #include "jaco/server/node/founding.h"
 #include "jaco/server/node/node.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
 // "READY", ..., and "LEAVING" whatever else it is.
 std::string ShownStatus(const fsm::Node& node);
 
-class ClusterService {
+class ClusterService final : public Service {
  public:
+  static constexpr absl::string_view kName = "cluster_init";
+
   ClusterService(Node* node, Certificates* certificates)
       : node_(node), certificates_(certificates) {}
 
-  // See Api. `user` is there from the beginning.
+  // See ClusterApi. `user` is there from the beginning.
   void Init(InitRequest request, std::optional<fsm::User> user,
             Reply<InitResponse> reply);
   // As Init, as the node `self` and with `others`, who vote from the first

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/cluster/cluster_service.h"
+#include "jaco/cluster/membership/leave_api.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/raft/describe.h"
 #include "jaco/server/leader_call.pb.h"

@@ -12,8 +12,8 @@
 #include "jaco/cluster/membership/autopilot.h"
 #include "jaco/cluster/membership/leave_service.h"
 #include "jaco/cluster/membership/peer_monitor.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/server/node/node.h"
-#include "jaco/server/operator_api.h"
 
 namespace jaco::server {
 

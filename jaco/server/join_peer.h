@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/server/api.h"
+#include "jaco/server/join_messages.h"
 
 namespace jaco::server {
 
@@ -32,8 +33,8 @@ class JoinPeer {
  public:
   virtual ~JoinPeer() = default;
 
-  // Api::Admit of the server whose API is at `peer`, with `join_token` for the
-  // secret. Before that is sent, the peer has shown that it belongs to the
+  // JoinApi::Admit of the server whose API is at `peer`, with `join_token` for
+  // the secret. Before that is sent, the peer has shown that it belongs to the
   // cluster whose authority has this fingerprint (lower-case hex SHA-256): else
   // peer_untrusted. peer_unreachable. Answers on the loop, later.
   virtual void Admit(const std::string& peer,

@@ -1,4 +1,4 @@
-// The base class for the server side of a resource's API.
+// The base class and the registry of a server's services.
 
 #ifndef JACO_SERVER_SERVICE_H_
 #define JACO_SERVER_SERVICE_H_
@@ -9,19 +9,20 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "jaco/base/check.h"
 #include "jaco/base/metrics.h"
 
 namespace jaco::server {
 
-class Node;
-
-// A subclass defines a constant `kName` and is constructed from the server's
-// `Node`, which outlives it. Routes and other services look it up by class:
-// `api.Get<LockService>()`.
+// A subclass defines a unique constant `kName` and takes its dependencies as
+// constructor arguments. An interface and its implementation share one name, so
+// the service can be looked up by either class.
 class Service {
  public:
   virtual ~Service() = default;
 
+  // Starts background work. Called once the server has opened its data.
+  virtual void Start() {}
   // Called before the server stops. Finishes all blocking queries and makes
   // later ones return immediately.
   virtual void EndWaits() {}
@@ -29,45 +30,50 @@ class Service {
   virtual void Collect(Metrics* /*metrics*/) {}
 };
 
-struct NamedService {
-  absl::string_view name;
-  std::unique_ptr<Service> (*make)(Node* node);
-};
-
-// The services of one server.
+// Owns the services of one server. They start in the order in which they were
+// added and are destroyed in reverse, so a service may use all earlier ones.
 class Services {
  public:
-  // Creates the services of `list`, in its order.
-  Services(Node* node, const std::vector<NamedService>& list) {
-    for (const NamedService& service : list) {
-      services_.emplace(service.name, service.make(node));
-    }
+  Services() = default;
+  Services(const Services&) = delete;
+  Services& operator=(const Services&) = delete;
+  ~Services() { DestroyServices(); }
+
+  // Constructs a service and returns it.
+  // REQUIRES: no service with the same name was added.
+  template <typename S, typename... Args>
+  S& Add(Args&&... args) {
+    Insert(S::kName, std::make_unique<S>(std::forward<Args>(args)...));
+    return Get<S>();
   }
-  // Returns the service called `name`, or null if there is none.
-  Service* Find(absl::string_view name) const {
-    const auto it = services_.find(name);
-    return it == services_.end() ? nullptr : it->second.get();
+
+  // Returns the service of class `S`, or null if there is none.
+  template <typename S>
+  S* Find() const {
+    return dynamic_cast<S*>(FindByName(S::kName));
   }
+  // Returns the service of class `S`, which must exist.
   template <typename S>
   S& Get() const {
-    return static_cast<S&>(*Find(S::kName));
+    S* const service = Find<S>();
+    JACO_CHECK(service != nullptr);
+    return *service;
   }
 
-  // Adds a service that cannot be constructed from the `Node` alone.
-  template <typename S>
-  void Add(std::unique_ptr<S> service) {
-    services_.emplace(S::kName, std::move(service));
-  }
+  // These call the same method of every service, in the order of their names.
+  void EndWaits();
+  void Collect(Metrics* metrics);
 
-  void EndWaits() {
-    for (const auto& [name, service] : services_) service->EndWaits();
-  }
-  void Collect(Metrics* metrics) {
-    for (const auto& [name, service] : services_) service->Collect(metrics);
-  }
+ protected:
+  void StartServices();
+  void DestroyServices();
 
  private:
-  std::map<absl::string_view, std::unique_ptr<Service>> services_;
+  void Insert(absl::string_view name, std::unique_ptr<Service> service);
+  Service* FindByName(absl::string_view name) const;
+
+  std::vector<std::unique_ptr<Service>> in_order_;
+  std::map<absl::string_view, Service*> by_name_;
 };
 
 }  // namespace jaco::server

@@ -9,7 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "jaco/auth/token/token_state.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
 #include "jaco/sim/world.h"
@@ -33,7 +35,7 @@ class RepairTest : public ::testing::Test {
   std::string Issue(NodeNumber number, Duration* took = nullptr) {
     auto answer = std::make_shared<std::optional<absl::Status>>();
     const Instant begin = world_.now();
-    server(number).IssueToken(
+    server(number).Get<server::Tokens>().Issue(
         {}, {.identity = absl::StrCat("t", ++tokens_)},
         [answer](auto response) { *answer = response.status(); });
     std::string code = Await(answer);
@@ -42,7 +44,7 @@ class RepairTest : public ::testing::Test {
   }
   std::string List(NodeNumber number) {
     auto answer = std::make_shared<std::optional<absl::Status>>();
-    server(number).ListTokens(
+    server(number).Get<server::Tokens>().List(
         {}, [answer](auto response) { *answer = response.status(); });
     return Await(answer);
   }
@@ -182,8 +184,10 @@ TEST_F(RepairTest, AMajorityElectsNobodyAndSaysWhy) {
   EXPECT_EQ(world_.Leader(), kWorld);
   for (const NodeNumber node : {2, 3}) {
     EXPECT_TRUE(server(node).raft()->repairing());
-    EXPECT_THAT(server(node).Status().repair, HasSubstr("/jaco/raft/0000"));
-    EXPECT_THAT(server(node).Status().repair, HasSubstr("offset"));
+    EXPECT_THAT(server(node).Get<server::ClusterApi>().Status().repair,
+                HasSubstr("/jaco/raft/0000"));
+    EXPECT_THAT(server(node).Get<server::ClusterApi>().Status().repair,
+                HasSubstr("offset"));
     EXPECT_EQ(Issue(node), "data_loss");
     EXPECT_THAT(message_, HasSubstr("/jaco/raft/0000"));
     EXPECT_THAT(message_, HasSubstr("offset"));
@@ -202,7 +206,8 @@ TEST_F(RepairTest, ARestartDoesNotEndARepair) {
   }
   RunFor(Seconds(10));
   EXPECT_EQ(world_.Leader(), kWorld);
-  EXPECT_THAT(server(2).Status().repair, HasSubstr("/jaco/raft/0000"));
+  EXPECT_THAT(server(2).Get<server::ClusterApi>().Status().repair,
+              HasSubstr("/jaco/raft/0000"));
 }
 
 TEST_F(RepairTest, AFullDiskHandsLeadershipOver) {
@@ -275,7 +280,7 @@ TEST_F(RepairTest, AFollowerWithAFullDiskIsNotWaitedFor) {
   const raft::LogIndex durable = server(full).raft()->durable();
   EXPECT_LT(durable, server(world_.Leader()).raft()->commit());
   EXPECT_FALSE(server(full).state().Get<fsm::TokenState>().tokens().empty());
-  EXPECT_TRUE(server(full).Status().initialized);
+  EXPECT_TRUE(server(full).Get<server::ClusterApi>().Status().initialized);
   world_.node(full).MakeRoom();
   RunFor(Seconds(3));
   EXPECT_EQ(server(full).raft()->durable(),

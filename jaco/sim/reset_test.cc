@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/time.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
@@ -33,7 +34,7 @@ class ResetTest : public ::testing::TestWithParam<int> {
   }
   std::string Issue(NodeNumber at) {
     auto answer = std::make_shared<std::optional<absl::Status>>();
-    world_.node(at).server()->IssueToken(
+    world_.node(at).server()->Get<server::Tokens>().Issue(
         {}, {.identity = absl::StrCat("t", ++tokens_)},
         [answer](auto response) { *answer = response.status(); });
     for (int i = 0; i < 100 && !answer->has_value(); ++i) {

@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/ca/certificates.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/server/node/advertise_address.h"
 #include "jaco/server/node/founding.h"
 #include "jaco/sim/checkers/state_limits.h"
@@ -135,9 +137,10 @@ struct SimNode::Incarnation {
         [this](env::PeerId peer) {
           return static_cast<AddressedNetwork&>(*network).IsMember(peer);
         });
-    server.WatchCredentials([this](const server::Credentials& credentials) {
-      side->Show(credentials);
-    });
+    server.Get<server::Certificates>().Watch(
+        [this](const server::Credentials& credentials) {
+          side->Show(credentials);
+        });
   }
 
   void OpenEtcd(Duration election_timeout) {
@@ -229,9 +232,10 @@ void SimNode::Begin(server::Server& server) {
   if (context_.join_peer != nullptr) {
     // Once only: it may have left since, and waits as the others do.
     if (!founder || id_ != raft::kNoNode) return;
-    server.Init({}, {}, [done](const absl::StatusOr<server::InitResponse>& r) {
-      done(r.status());
-    });
+    server.Get<server::ClusterApi>().Init(
+        {}, {}, [done](const absl::StatusOr<server::InitResponse>& r) {
+          done(r.status());
+        });
   } else if (founder) {
     server.Found(raft::NodeId(number_), context_.founding, done);
   } else {

@@ -24,7 +24,7 @@ using Verb = VariableRequest::Verb;
 // Returns the variable service. If the server has none, fails `call` and
 // returns null.
 Variables* VariablesOf(RouteCall& call) {
-  auto* const variables = call.api().Find<Variables>();
+  auto* const variables = call.services().Find<Variables>();
   if (variables == nullptr) call.answer.Fail(NoService());
   return variables;
 }

@@ -13,6 +13,7 @@
 #include "jaco/app/record/input_log.h"
 #include "jaco/cluster/formation/bootstrap_peer.h"
 #include "jaco/env/network.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/server/join_peer.h"
 
 namespace jaco::record {

@@ -14,26 +14,17 @@
 #include "google/protobuf/text_format.h"
 #include "gtest/gtest.h"
 #include "jaco/app/server_routes.h"
-#include "jaco/app/testing/mock_api.h"
+#include "jaco/cluster/testing/mock_services.h"
 #include "jaco/jobs/http/testing/route_jobs.h"
 #include "jaco/net/api/api_router.h"
 #include "jaco/net/api/body_stream.h"
+#include "jaco/server/testing/mock_request_gate.h"
 
 namespace jaco::net {
 
 inline constexpr char kJob[] = R"("Job":{"ID":"a/b","TaskGroups":[{"Name":"g",
     "Count":2,"Tasks":[{"Name":"t","Driver":"raw_exec",
     "Config":{"command":"/bin/true"}}]}]})";
-
-class ApiWithJobs : public testing::NiceMock<MockApi> {
- public:
-  RouteJobs jobs;
-
- private:
-  server::Service* FindService(absl::string_view name) override {
-    return name == server::Jobs::kName ? &jobs : nullptr;
-  }
-};
 
 struct Got {
   // Returns the serialized JSON at `pointer`, or "absent".
@@ -62,7 +53,7 @@ struct Got {
 class JobRoutesTest : public testing::Test {
  protected:
   JobRoutesTest() {
-    ON_CALL(api_, lifecycle)
+    ON_CALL(gate_, lifecycle)
         .WillByDefault(testing::Return(server::Lifecycle::kMember));
   }
 
@@ -110,9 +101,13 @@ class JobRoutesTest : public testing::Test {
                                   : jobs_.commands[0].ShortDebugString();
   }
 
-  ApiWithJobs api_;
-  RouteJobs& jobs_ = api_.jobs;
-  ApiRouter router_{&ServerRoutes(), &api_};
+  server::Services services_;
+  server::MockRequestGate& gate_ =
+      services_.Add<testing::NiceMock<server::MockRequestGate>>();
+  server::MockClusterApi& cluster_ =
+      services_.Add<testing::NiceMock<server::MockClusterApi>>();
+  RouteJobs& jobs_ = services_.Add<RouteJobs>();
+  ApiRouter router_{&ServerRoutes(), &services_};
   server::Caller caller_{"ops"};
   const std::string host_ = absl::StrCat("/v1/node/", RouteJobs::kHost);
   const std::string allocation_ = RouteJobs::kAllocation;

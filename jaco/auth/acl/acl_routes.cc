@@ -22,7 +22,7 @@ using server::Caller;
 // Returns the ACL service. If the server has none, fails `call` and returns
 // null.
 Acl* AclOf(RouteCall& call) {
-  Acl* const acl = call.api().Find<Acl>();
+  Acl* const acl = call.services().Find<Acl>();
   if (acl == nullptr) call.answer.Fail(NoService());
   return acl;
 }

@@ -8,12 +8,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "jaco/auth/cli/token_output.h"
 #include "jaco/auth/token/token_json.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cli/io/time_argument.h"
-#include "jaco/net/api/api_json.h"
 #include "jaco/net/api/query.h"
 
 namespace jaco::cmd {

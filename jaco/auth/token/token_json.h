@@ -1,4 +1,4 @@
-// The body of POST /v1/token/IDENTITY/rotate: {"grace", "expires_at"}.
+// The JSON of the token routes. See net/api/api_json.h for the conventions.
 
 #ifndef JACO_AUTH_TOKEN_TOKEN_JSON_H_
 #define JACO_AUTH_TOKEN_TOKEN_JSON_H_
@@ -15,6 +15,22 @@ namespace jaco::net {
 absl::StatusOr<server::RotateTokenRequest> DecodeRotateTokenRequest(
     absl::string_view body);
 std::string EncodeRotateTokenRequest(const server::RotateTokenRequest& request);
+
+absl::StatusOr<server::IssueTokenRequest> DecodeIssueTokenRequest(
+    absl::string_view body);
+std::string EncodeIssueTokenRequest(const server::IssueTokenRequest& request);
+std::string EncodeIssueTokenResponse(
+    const server::IssueTokenResponse& response);
+std::string EncodeRevokeTokenResponse(
+    const server::RevokeTokenResponse& response);
+// Includes `next_token`, the start of the next page, unless it is empty.
+// `revoked_at` is null for an active token.
+std::string EncodeListTokensResponse(const server::ListTokensResponse& response,
+                                     absl::string_view next_token = "");
+absl::StatusOr<server::IssueTokenResponse> DecodeIssueTokenResponse(
+    absl::string_view body);
+absl::StatusOr<server::ListTokensResponse> DecodeListTokensResponse(
+    absl::string_view body);
 
 }  // namespace jaco::net
 

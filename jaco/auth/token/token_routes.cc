@@ -8,7 +8,6 @@
 
 #include "jaco/auth/token/token_json.h"
 #include "jaco/auth/token/tokens.h"
-#include "jaco/net/api/api_json.h"
 
 namespace jaco::net {
 namespace {
@@ -30,7 +29,7 @@ std::string CutPage(absl::string_view from, uint64_t per_page,
 void List(RouteCall call) {
   const auto per_page = call.query.Number("per_page");
   if (!per_page.ok()) return call.answer.Fail(per_page.status());
-  call.api().ListTokens(
+  call.Get<server::Tokens>().List(
       call.caller,
       std::move(call.answer)
           .Then<server::ListTokensResponse>(
@@ -47,22 +46,22 @@ void List(RouteCall call) {
 void Issue(RouteCall call) {
   auto request = DecodeIssueTokenRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
-  call.api().IssueToken(call.caller, *std::move(request),
-                        std::move(call.answer).Json(EncodeIssueTokenResponse));
+  call.Get<server::Tokens>().Issue(
+      call.caller, *std::move(request),
+      std::move(call.answer).Json(EncodeIssueTokenResponse));
 }
 
 void Rotate(RouteCall call) {
-  auto* const tokens = call.api().Find<server::Tokens>();
-  if (tokens == nullptr) return call.answer.Fail(NoService());
   auto request = DecodeRotateTokenRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
   request->identity = std::move(call.argument);
-  tokens->Rotate(call.caller, *std::move(request),
-                 std::move(call.answer).Json(EncodeIssueTokenResponse));
+  call.Get<server::Tokens>().Rotate(
+      call.caller, *std::move(request),
+      std::move(call.answer).Json(EncodeIssueTokenResponse));
 }
 
 void Revoke(RouteCall call) {
-  call.api().RevokeToken(
+  call.Get<server::Tokens>().Revoke(
       call.caller, {.identity = std::move(call.argument)},
       std::move(call.answer).Json(EncodeRevokeTokenResponse));
 }

@@ -275,7 +275,7 @@ absl::StatusOr<Caller> TokenService::BearerOf(
   if (known == nullptr && state.join_tokens().contains(hash)) {
     return Caller{absl::StrCat("join_token:", hash.substr(0, 8)), hash};
   }
-  if (known == nullptr && find_agent_ != nullptr) {
+  if (known == nullptr) {
     if (std::optional<Caller> agent = find_agent_(state, hash)) return *agent;
   }
   if (known == nullptr) {

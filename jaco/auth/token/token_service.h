@@ -13,20 +13,20 @@ namespace jaco::server {
 
 class TokenService final : public Tokens {
  public:
-  explicit TokenService(NodeHandle* node) : node_(node) {}
-
   // Returns the agent whose secret has this hash, if there is one.
   using AgentLookup = std::optional<Caller> (*)(const fsm::ClusterState& state,
                                                 const std::string& hash);
-  // Accepts the secrets of agents as tokens.
-  void SetAgentLookup(AgentLookup lookup) { find_agent_ = lookup; }
 
-  // See Api.
+  // Also accepts the secrets of the agents that `find_agent` finds.
+  TokenService(NodeHandle* node, AgentLookup find_agent)
+      : node_(node), find_agent_(find_agent) {}
+
+  // See Tokens.
   void Issue(const Caller& caller, IssueTokenRequest request,
-             Reply<IssueTokenResponse> reply);
+             Reply<IssueTokenResponse> reply) override;
   void Revoke(const Caller& caller, RevokeTokenRequest request,
-              Reply<RevokeTokenResponse> reply);
-  void List(const Caller& caller, Reply<ListTokensResponse> reply);
+              Reply<RevokeTokenResponse> reply) override;
+  void List(const Caller& caller, Reply<ListTokensResponse> reply) override;
 
   void Rotate(const Caller& caller, RotateTokenRequest request,
               Reply<IssueTokenResponse> reply) override;
@@ -48,7 +48,7 @@ class TokenService final : public Tokens {
                                   const fsm::ClusterState& state) const;
 
   NodeHandle* const node_;
-  AgentLookup find_agent_ = nullptr;
+  const AgentLookup find_agent_;
 };
 
 }  // namespace jaco::server

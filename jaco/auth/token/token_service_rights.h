@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "absl/status/status.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/server/api.h"
 

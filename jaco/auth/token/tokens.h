@@ -1,10 +1,12 @@
-// The token operations that are not part of server::Api.
+// Issues, rotates, revokes and lists operator tokens.
 
 #ifndef JACO_AUTH_TOKEN_TOKENS_H_
 #define JACO_AUTH_TOKEN_TOKENS_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -13,6 +15,51 @@
 #include "jaco/server/service.h"
 
 namespace jaco::server {
+
+struct IssueTokenRequest {
+  std::string identity;
+  bool allow_privileged = false;
+  bool read_only = false;
+  absl::Time expires_at = absl::InfiniteFuture();  // the future: never
+  // The modify_index of the identity's token, which was revoked or has ended,
+  // and whose place the new one takes; 0: there is none.
+  uint64_t replaces = 0;
+  bool agent = false;  // good for nothing but letting agents join
+  // A token with one of these may do nothing else; permissions.h has the roles.
+  std::vector<std::string> roles = {};
+  std::vector<std::string> policies = {};
+};
+struct IssueTokenResponse {
+  std::string identity;
+  std::string token;  // 64 hex characters; the only time it is seen
+  absl::Time issued_at;
+  uint64_t index = 0;
+};
+
+struct RevokeTokenRequest {
+  std::string identity;
+};
+struct RevokeTokenResponse {
+  uint64_t index = 0;
+};
+
+struct TokenInfo {
+  std::string identity;
+  absl::Time issued_at;
+  absl::Time revoked_at = absl::InfiniteFuture();  // active: the future
+  bool allow_privileged = false;
+  uint64_t create_index = 0;
+  uint64_t modify_index = 0;
+  absl::Time expires_at = absl::InfiniteFuture();  // never: the future
+  bool read_only = false;
+  bool agent = false;
+  std::vector<std::string> roles = {};
+  std::vector<std::string> policies = {};
+};
+struct ListTokensResponse {
+  std::vector<TokenInfo> tokens;  // by identity
+  uint64_t index = 0;             // of the state that was read
+};
 
 struct RotateTokenRequest {
   std::string identity;
@@ -25,6 +72,18 @@ struct RotateTokenRequest {
 class Tokens : public Service {
  public:
   static constexpr absl::string_view kName = "token";
+
+  // Creates a token. Fails with token_exists or validation_failed.
+  virtual void Issue(const Caller& caller, IssueTokenRequest request,
+                     Reply<IssueTokenResponse> reply) = 0;
+
+  // Revokes a token, which may already be revoked. Fails with token_not_found
+  // or validation_failed.
+  virtual void Revoke(const Caller& caller, RevokeTokenRequest request,
+                      Reply<RevokeTokenResponse> reply) = 0;
+
+  // Lists all tokens with a linearizable read.
+  virtual void List(const Caller& caller, Reply<ListTokensResponse> reply) = 0;
 
   // Gives a token a new secret and keeps its name and permissions. Fails with
   // token_not_found, token_revoked or validation_failed, or with

@@ -11,6 +11,7 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/server/api.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
@@ -45,9 +46,9 @@ class PasswordProof;
 class PasswordVerdict;
 
 // Loop thread.
-class UserApi {
+class UserApi : public Service {
  public:
-  virtual ~UserApi() = default;
+  static constexpr absl::string_view kName = "user";
 
   // Adds the user, or changes the password. validation_failed, conflict when
   // there are too many.
@@ -63,7 +64,7 @@ class UserApi {
   // Of anybody over TLS, answered by any member. permission_denied without a
   // channel binding; token_invalid for a wrong proof, an unknown user or a
   // challenge that is not open any more, without saying which;
-  // validation_failed; and what IssueJoinToken says.
+  // validation_failed; and what JoinApi::IssueToken says.
   virtual void Challenge(const Caller& caller, PasswordChallengeRequest request,
                          Reply<PasswordChallenge> reply) = 0;
   virtual void Prove(const Caller& caller, PasswordProof request,

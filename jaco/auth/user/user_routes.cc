@@ -11,20 +11,21 @@ namespace jaco::net {
 namespace {
 
 void ListUsersRoute(RouteCall call) {
-  call.api().users().ListUsers(call.caller,
-                               std::move(call.answer).Json(EncodeUsers));
+  call.Get<server::UserApi>().ListUsers(
+      call.caller, std::move(call.answer).Json(EncodeUsers));
 }
 
 void Set(RouteCall call) {
   auto request = DecodeSetUserRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
   request->name = std::move(call.argument);
-  call.api().users().SetUser(call.caller, *std::move(request),
-                             std::move(call.answer).Json(EncodeUserResponse));
+  call.Get<server::UserApi>().SetUser(
+      call.caller, *std::move(request),
+      std::move(call.answer).Json(EncodeUserResponse));
 }
 
 void Remove(RouteCall call) {
-  call.api().users().RemoveUser(
+  call.Get<server::UserApi>().RemoveUser(
       call.caller, {std::move(call.argument)},
       std::move(call.answer).Json(EncodeUserResponse));
 }
@@ -33,7 +34,7 @@ void Challenge(RouteCall call) {
   server::PasswordChallengeRequest request;
   const absl::Status parsed = ParseMessage(call.body, &request);
   if (!parsed.ok()) return call.answer.Fail(parsed);
-  call.api().users().Challenge(
+  call.Get<server::UserApi>().Challenge(
       call.caller, std::move(request),
       AsMessage<server::PasswordChallenge>(std::move(call.answer)));
 }
@@ -42,7 +43,7 @@ void Prove(RouteCall call) {
   server::PasswordProof request;
   const absl::Status parsed = ParseMessage(call.body, &request);
   if (!parsed.ok()) return call.answer.Fail(parsed);
-  call.api().users().Prove(
+  call.Get<server::UserApi>().Prove(
       call.caller, std::move(request),
       AsMessage<server::PasswordVerdict>(std::move(call.answer)));
 }

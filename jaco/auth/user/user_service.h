@@ -21,6 +21,7 @@
 #include "jaco/base/failure_limiter.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/server/crypto/password.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/server/node_handle.h"
 
 namespace jaco::server {

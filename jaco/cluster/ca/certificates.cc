@@ -8,6 +8,7 @@
 #include "jaco/base/error.h"
 #include "jaco/cluster/ca/authorities.h"
 #include "jaco/cluster/ca/issuer.h"
+#include "jaco/server/join_messages.h"
 
 namespace jaco::server {
 namespace {

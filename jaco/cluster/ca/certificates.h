@@ -13,15 +13,20 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "jaco/server/api.h"
 #include "jaco/server/crypto/secrets.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/server/node/node.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
 // Does nothing in a world without a Pki. Loop thread.
-class Certificates {
+class Certificates final : public Service {
  public:
+  static constexpr absl::string_view kName = "certificates";
+
   using Changed = absl::AnyInvocable<void(const Credentials&)>;
 
   // How often it is looked whether something is to be done. A server that joins
@@ -39,7 +44,7 @@ class Certificates {
   void Load(absl::AnyInvocable<void(absl::Status)> done);
   // Once the server runs: what was loaded is in force if it is a member, and is
   // left over from a founding that did not happen if it is not.
-  void Start();
+  void Start() override;
 
   // This server has other names than before, or may have.
   void ReviewNames();

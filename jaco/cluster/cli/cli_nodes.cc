@@ -3,7 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/cli_output.h"
-#include "jaco/net/api/api_json.h"
+#include "jaco/cluster/cli/cluster_output.h"
+#include "jaco/cluster/http/cluster_json.h"
 
 namespace jaco::cmd {
 namespace {

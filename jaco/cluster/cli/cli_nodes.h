@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "jaco/cli/cli_session.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/server/api.h"
 
 namespace jaco::cmd {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "jaco/server/operator_api.h"
+#include "jaco/cluster/operator_api.h"
 
 namespace jaco::cmd {
 

@@ -6,8 +6,9 @@
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cluster/cli/cli_operator_output.h"
+#include "jaco/cluster/cli/cluster_output.h"
+#include "jaco/cluster/http/cluster_json.h"
 #include "jaco/cluster/http/operator_json.h"
-#include "jaco/net/api/api_json.h"
 
 namespace jaco::cmd {
 namespace {

@@ -5,7 +5,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "jaco/net/api/api_json.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/http/cluster_json.h"
 
 namespace jaco::cmd {
 namespace {

@@ -14,8 +14,9 @@
 #include "jaco/cli/io/input_file.h"
 #include "jaco/cli/io/secret_text.h"
 #include "jaco/cluster/cli/cli_nodes.h"
+#include "jaco/cluster/cli/cluster_output.h"
 #include "jaco/cluster/cli/join_outcome.h"
-#include "jaco/net/api/api_json.h"
+#include "jaco/cluster/http/cluster_json.h"
 
 namespace jaco::cmd {
 namespace {

@@ -8,7 +8,10 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/membership/join_api.h"
 #include "jaco/cmd/client/testing/cli_test.h"
+#include "jaco/server/join_messages.h"
 
 namespace jaco::cmd {
 namespace {
@@ -28,14 +31,14 @@ class CliJoinTest : public CliTest {
 };
 
 TEST_F(CliJoinTest, AJoinIsOverWhenTheServerIsReady) {
-  EXPECT_CALL(api_, Join).WillRepeatedly([](auto&, auto, auto reply) {
+  EXPECT_CALL(joins_, Join).WillRepeatedly([](auto&, auto, auto reply) {
     reply(server::JoinResponse{"id"});
   });
   world_.retry_for = absl::Seconds(1);
   status_.node_name = "n2";
   status_.joining = "waiting for the leader to reach it at 10.9.9.2:7001";
   int asked = 0;
-  EXPECT_CALL(api_, Status).WillRepeatedly([&] {
+  EXPECT_CALL(cluster_, Status).WillRepeatedly([&] {
     server::StatusResponse status = status_;
     if (++asked > 3) {
       status.joining.clear();
@@ -55,7 +58,7 @@ TEST_F(CliJoinTest, AJoinIsOverWhenTheServerIsReady) {
 }
 
 TEST_F(CliJoinTest, ThePeerMayBeAUrl) {
-  EXPECT_CALL(api_, Join(_, IsJoin("10.0.0.5:7000", "t"), _))
+  EXPECT_CALL(joins_, Join(_, IsJoin("10.0.0.5:7000", "t"), _))
       .Times(3)
       .WillRepeatedly(
           [](auto&, auto, auto reply) { reply(server::JoinResponse{"id"}); });
@@ -73,7 +76,7 @@ TEST_F(CliJoinTest, ThePeerMayBeAUrl) {
 }
 
 TEST_F(CliJoinTest, ATokenFromAnywhere) {
-  EXPECT_CALL(api_, Join(_, IsJoin("h:1", "t"), _))
+  EXPECT_CALL(joins_, Join(_, IsJoin("h:1", "t"), _))
       .Times(3)
       .WillRepeatedly(
           [](auto&, auto, auto reply) { reply(server::JoinResponse{"id"}); });
@@ -102,7 +105,7 @@ TEST_F(CliJoinTest, ATokenFromAnywhere) {
 }
 
 TEST_F(CliJoinTest, AJoinIsPatient) {
-  EXPECT_CALL(api_, Join)
+  EXPECT_CALL(joins_, Join)
       .WillOnce([](auto&, auto, auto reply) {
         reply(MakeError(ErrorCode::kNoLeader, ""));
       })
@@ -123,7 +126,7 @@ TEST_F(CliJoinTest, AJoinIsPatient) {
 }
 
 TEST_F(CliJoinTest, ThePrintedCommandNamesTheServer) {
-  EXPECT_CALL(api_, IssueJoinToken)
+  EXPECT_CALL(joins_, IssueToken)
       .WillOnce([](auto&, auto, auto reply) {
         reply(server::IssueJoinTokenResponse{"ab.cd", absl::UnixEpoch(), "",
                                              "10.0.0.5:7000"});
@@ -162,7 +165,7 @@ TEST_F(CliJoinTest, FilesAreOfThisHost) {
 }
 
 TEST_F(CliJoinTest, TheAuthorityIsShownIfAskedFor) {
-  EXPECT_CALL(api_, IssueJoinToken).WillRepeatedly([](auto&, auto, auto reply) {
+  EXPECT_CALL(joins_, IssueToken).WillRepeatedly([](auto&, auto, auto reply) {
     reply(server::IssueJoinTokenResponse{"ab.cd", absl::UnixEpoch(), "PEM\n"});
   });
   Serve();

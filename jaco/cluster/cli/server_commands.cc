@@ -10,7 +10,8 @@
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cluster/cli/cli_nodes.h"
-#include "jaco/net/api/api_json.h"
+#include "jaco/cluster/cli/cluster_output.h"
+#include "jaco/cluster/http/cluster_json.h"
 #include "jaco/net/api/query.h"
 
 namespace jaco::cmd {

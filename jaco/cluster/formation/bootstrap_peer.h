@@ -15,10 +15,10 @@ class BootstrapPeer {
  public:
   virtual ~BootstrapPeer() = default;
 
-  // Api::Hello of the server whose API is at `address`, as one of those that
-  // share our bootstrap key: peer_untrusted when the other side does not have
-  // it (nothing was said to it then), peer_unreachable. Always answers, on the
-  // loop, later, within some seconds; several may be under way.
+  // FormationApi::Hello of the server whose API is at `address`, as one of
+  // those that share our bootstrap key: peer_untrusted when the other side does
+  // not have it (nothing was said to it then), peer_unreachable. Always
+  // answers, on the loop, later, within some seconds; several may be under way.
   virtual void Hello(const std::string& address, HelloRequest request,
                      Reply<HelloResponse> reply) = 0;
 

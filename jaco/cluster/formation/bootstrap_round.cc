@@ -8,9 +8,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/formation/bootstrap_peer.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/cluster/formation/bootstrap_service.h"
+#include "jaco/cluster/membership/join_api.h"
 
 namespace jaco::server {
 

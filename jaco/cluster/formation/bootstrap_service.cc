@@ -9,6 +9,7 @@
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/server/crypto/token.h"
+#include "jaco/server/join_messages.h"
 
 namespace jaco::server {
 namespace {
@@ -302,7 +303,8 @@ void BootstrapService::AnswerAsFresh(const HelloRequest& request,
 
 // ---- `jaco server join`.
 
-void BootstrapService::JoinServers(JoinServersRequest request,
+void BootstrapService::JoinServers(const Caller& /*caller*/,
+                                   JoinServersRequest request,
                                    Reply<JoinServersResponse> reply) {
   absl::Status status;
   if (node_->lifecycle() == Lifecycle::kRemoved) {

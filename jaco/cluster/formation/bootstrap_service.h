@@ -24,6 +24,7 @@
 #include "jaco/cluster/formation/bootstrap.pb.h"
 #include "jaco/cluster/formation/bootstrap_contacts.h"
 #include "jaco/cluster/formation/bootstrap_peer.h"
+#include "jaco/cluster/formation/formation_api.h"
 #include "jaco/cluster/formation/initial_members.h"
 #include "jaco/cluster/membership/join_service.h"
 #include "jaco/server/api.h"
@@ -32,7 +33,7 @@
 namespace jaco::server {
 
 // Loop thread.
-class BootstrapService {
+class BootstrapService final : public FormationApi {
  public:
   // From something new to the round that looks at it.
   static constexpr Duration kSoon = Milliseconds(20);
@@ -48,13 +49,13 @@ class BootstrapService {
                    Certificates* certificates);
 
   // Once the node has started. Does nothing unless the options ask for it.
-  void Start();
+  void Start() override;
 
-  // See Api.
+  // See FormationApi.
   void Hello(const Caller& caller, HelloRequest request,
-             Reply<HelloResponse> reply);
-  void JoinServers(JoinServersRequest request,
-                   Reply<JoinServersResponse> reply);
+             Reply<HelloResponse> reply) override;
+  void JoinServers(const Caller& caller, JoinServersRequest request,
+                   Reply<JoinServersResponse> reply) override;
 
   // conflict once this server has a part in an agreement on who founds,
   // no_leader before it knows whether, data_loss if that cannot be known.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "jaco/cluster/formation/bootstrap.pb.h"
+#include "jaco/cluster/formation/formation_api.h"
 #include "jaco/net/api/protobuf_answer.h"
 
 namespace jaco::net {
@@ -12,8 +13,9 @@ void Hello(RouteCall call) {
   server::HelloRequest request;
   const absl::Status parsed = ParseMessage(call.body, &request);
   if (!parsed.ok()) return call.answer.Fail(parsed);
-  call.api().Hello(call.caller, std::move(request),
-                   AsMessage<server::HelloResponse>(std::move(call.answer)));
+  call.Get<server::FormationApi>().Hello(
+      call.caller, std::move(request),
+      AsMessage<server::HelloResponse>(std::move(call.answer)));
 }
 
 constexpr Route kRoutes[] = {

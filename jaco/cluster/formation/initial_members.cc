@@ -9,6 +9,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/cluster/membership/voter_policy.h"
 #include "jaco/fsm/validate.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/server/node/founding.h"
 
 namespace jaco::server {

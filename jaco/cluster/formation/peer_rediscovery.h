@@ -7,15 +7,19 @@
 
 #include <string>
 
+#include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/cluster/formation/bootstrap.pb.h"
 #include "jaco/server/node/node.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
 // Must be used on the event loop thread.
-class PeerRediscovery {
+class PeerRediscovery final : public Service {
  public:
+  static constexpr absl::string_view kName = "peer_rediscovery";
+
   // Rediscovery starts after this long without a leader and repeats at this
   // interval.
   static constexpr Duration kPatience = Seconds(5);
@@ -25,7 +29,7 @@ class PeerRediscovery {
 
   // Call once the server is running. Does nothing unless the options name
   // servers to ask.
-  void Start();
+  void Start() override;
 
  private:
   const BootstrapOptions& options() const { return node_->options().bootstrap; }

@@ -6,14 +6,14 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/cluster/http/operator_json.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/net/api/nomad_paths.h"
-#include "jaco/server/operator_api.h"
 
 namespace jaco::net {
 namespace {
 
 void Get(RouteCall call) {
-  call.api().operators().GetAutopilot(
+  call.Get<server::OperatorApi>().GetAutopilot(
       call.caller, call.stale, std::move(call.answer).Json(EncodeAutopilot));
 }
 
@@ -39,7 +39,7 @@ absl::StatusOr<server::SetAutopilotRequest> ReadRequest(const RouteCall& call) {
 void Set(RouteCall call) {
   auto request = ReadRequest(call);
   if (!request.ok()) return call.answer.Fail(request.status());
-  call.api().operators().SetAutopilot(
+  call.Get<server::OperatorApi>().SetAutopilot(
       call.caller, *std::move(request),
       [answer = std::move(call.answer)](
           const absl::StatusOr<server::AutopilotSettings>& set) mutable {
@@ -52,7 +52,7 @@ void Set(RouteCall call) {
 }
 
 void ShowAutopilotHealth(RouteCall call) {
-  call.api().operators().Health(
+  call.Get<server::OperatorApi>().Health(
       call.caller, std::move(call.answer)
                        .Then<server::AutopilotHealth>(
                            [](const server::AutopilotHealth& health) {

@@ -3,9 +3,12 @@
 #include <utility>
 
 #include "jaco/base/version.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/http/cluster_json.h"
 #include "jaco/cluster/http/operator_json.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/net/api/api_json.h"
-#include "jaco/server/operator_api.h"
+#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -13,16 +16,19 @@ namespace {
 void Init(RouteCall call) {
   auto request = DecodeInitRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
-  call.api().Init(call.caller, *std::move(request),
-                  std::move(call.answer).Json(EncodeInitResponse));
+  call.Get<server::ClusterApi>().Init(
+      call.caller, *std::move(request),
+      std::move(call.answer).Json(EncodeInitResponse));
 }
 
 void Status(RouteCall call) {
-  call.answer.Send({.body = EncodeStatusResponse(call.api().Status())});
+  call.answer.Send(
+      {.body = EncodeStatusResponse(call.Get<server::ClusterApi>().Status())});
 }
 
 void Health(RouteCall call) {
-  call.answer.Send({.body = EncodeHealth(call.api().lifecycle())});
+  call.answer.Send(
+      {.body = EncodeHealth(call.Get<server::RequestGate>().lifecycle())});
 }
 
 void Version(RouteCall call) {
@@ -30,14 +36,14 @@ void Version(RouteCall call) {
 }
 
 void RotateAuthority(RouteCall call) {
-  call.api().operators().RotateAuthority(
+  call.Get<server::OperatorApi>().RotateAuthority(
       call.caller, std::move(call.answer).Json(EncodeAuthorities));
 }
 
 void RetireAuthorities(RouteCall call) {
   auto request = DecodeRetireAuthorities(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
-  call.api().operators().RetireAuthorities(
+  call.Get<server::OperatorApi>().RetireAuthorities(
       call.caller, *request, std::move(call.answer).Json(EncodeAuthorities));
 }
 

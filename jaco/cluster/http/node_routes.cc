@@ -2,7 +2,9 @@
 
 #include <utility>
 
-#include "jaco/net/api/api_json.h"
+#include "jaco/cluster/http/cluster_json.h"
+#include "jaco/cluster/membership/join_api.h"
+#include "jaco/cluster/membership/leave_api.h"
 
 namespace jaco::net {
 namespace {
@@ -10,7 +12,7 @@ namespace {
 void IssueJoinToken(RouteCall call) {
   auto request = DecodeIssueJoinTokenRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
-  call.api().IssueJoinToken(
+  call.Get<server::JoinApi>().IssueToken(
       call.caller, *std::move(request),
       std::move(call.answer).Json(EncodeIssueJoinTokenResponse));
 }
@@ -18,28 +20,31 @@ void IssueJoinToken(RouteCall call) {
 void Admit(RouteCall call) {
   auto request = DecodeAdmitRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
-  call.api().Admit(call.caller, *std::move(request),
-                   std::move(call.answer).Json(EncodeAdmitResponse));
+  call.Get<server::JoinApi>().Admit(
+      call.caller, *std::move(request),
+      std::move(call.answer).Json(EncodeAdmitResponse));
 }
 
 void Join(RouteCall call) {
   auto request = DecodeJoinRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
-  call.api().Join(call.caller, *std::move(request),
-                  std::move(call.answer).Json(EncodeJoinResponse));
+  call.Get<server::JoinApi>().Join(
+      call.caller, *std::move(request),
+      std::move(call.answer).Json(EncodeJoinResponse));
 }
 
 void Remove(RouteCall call) {
   auto request = DecodeRemoveNodeRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
-  call.api().RemoveNode(call.caller, *std::move(request),
-                        std::move(call.answer).Json(EncodeRemoveNodeResponse));
+  call.Get<server::LeaveApi>().Remove(
+      call.caller, *std::move(request),
+      std::move(call.answer).Json(EncodeRemoveNodeResponse));
 }
 
 void RemoveNamed(RouteCall call) {
   const auto force = call.query.Flag("force");
   if (!force.ok()) return call.answer.Fail(force.status());
-  call.api().RemoveNode(
+  call.Get<server::LeaveApi>().Remove(
       call.caller, {.node_name = std::move(call.argument), .force = *force},
       std::move(call.answer).Json(EncodeRemoveNodeResponse));
 }

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "jaco/server/operator_api.h"
+#include "jaco/cluster/operator_api.h"
 
 namespace jaco::net {
 

@@ -9,8 +9,8 @@
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
 #include "jaco/cluster/http/operator_json.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/net/api/nomad_paths.h"
-#include "jaco/server/operator_api.h"
 
 namespace jaco::net {
 namespace {
@@ -61,7 +61,7 @@ absl::StatusOr<server::PeerSelector> ReadSelector(const Query& query,
 }
 
 void ListPeers(RouteCall call) {
-  call.api().operators().ListPeers(
+  call.Get<server::OperatorApi>().ListPeers(
       call.caller, call.stale,
       std::move(call.answer).Json(EncodeRaftConfiguration));
 }
@@ -70,7 +70,7 @@ void RemovePeer(RouteCall call) {
   auto peer = ReadSelector(call.query, "Must specify the peer's ID to remove",
                            "Must specify only one of ?id or ?address");
   if (!peer.ok()) return call.answer.Fail(peer.status());
-  call.api().operators().RemovePeer(
+  call.Get<server::OperatorApi>().RemovePeer(
       call.caller, *std::move(peer),
       std::move(call.answer)
           .Then<server::RaftPeer>(
@@ -95,12 +95,12 @@ void TransferLeadership(RouteCall call) {
   auto to = ReadSelector(call.query, "must specify id or address",
                          "must specify either id or address");
   if (!to.ok()) return call.answer.Fail(to.status());
-  call.api().operators().TransferLeadership(
+  call.Get<server::OperatorApi>().TransferLeadership(
       call.caller, *std::move(to), Transferred(std::move(call.answer)));
 }
 
 void Leader(RouteCall call) {
-  const server::AgentInfo info = call.api().operators().Agent();
+  const server::AgentInfo info = call.Get<server::OperatorApi>().Agent();
   if (info.leader_address.empty()) {
     return call.answer.Fail(
         MakeError(ErrorCode::kNoLeader, "no leader is known"));
@@ -109,7 +109,8 @@ void Leader(RouteCall call) {
 }
 
 void Peers(RouteCall call) {
-  call.answer.Send({.body = EncodeStatusPeers(call.api().operators().Agent())});
+  call.answer.Send(
+      {.body = EncodeStatusPeers(call.Get<server::OperatorApi>().Agent())});
 }
 
 constexpr RouteTraits kBeforeCluster = {.before_cluster = true};

@@ -5,14 +5,18 @@
 #ifndef JACO_CLUSTER_MEMBERSHIP_ANNOUNCER_H_
 #define JACO_CLUSTER_MEMBERSHIP_ANNOUNCER_H_
 
+#include "absl/strings/string_view.h"
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/server/node/node.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
 // Loop thread.
-class Announcer {
+class Announcer final : public Service {
  public:
+  static constexpr absl::string_view kName = "announcer";
+
   // How often it is looked whether there is something to say.
   static constexpr Duration kReviewEvery = Seconds(1);
   // Said in vain, it is said again at growing intervals, up to this.
@@ -23,7 +27,7 @@ class Announcer {
       : node_(node), certificates_(certificates) {}
 
   // Once the server runs.
-  void Start();
+  void Start() override;
 
  private:
   void Review();

@@ -18,12 +18,14 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/cluster/membership/voter_policy.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/raft/raft.h"
 #include "jaco/server/leader_task.h"
 #include "jaco/server/node/node.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
@@ -44,8 +46,10 @@ struct MemberHealth {
 };
 
 // Loop thread.
-class Autopilot {
+class Autopilot final : public Service {
  public:
+  static constexpr absl::string_view kName = "autopilot";
+
   // Returns a serialized LeaderCall that succeeds only on a member whose key
   // store has all entries up to `upto`.
   using KeyProbe = std::string (*)(raft::LogIndex upto);

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/join_api.h"
 #include "jaco/cluster/membership/join_service.h"
 
 namespace jaco::server {

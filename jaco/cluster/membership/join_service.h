@@ -15,8 +15,10 @@
 #include "jaco/base/time.h"
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
+#include "jaco/cluster/membership/join_api.h"
 #include "jaco/env/event_loop.h"
 #include "jaco/server/api.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/server/node/node.h"
 
 namespace jaco::server {
@@ -41,14 +43,14 @@ struct JoinToken {
   static bool IsOutdated(const absl::Status& refusal);
 };
 
-class JoinService {
+class JoinService final : public JoinApi {
  public:
   static constexpr absl::Duration kTokenLife = absl::Hours(24);
 
   JoinService(Node* node, Certificates* certificates)
       : node_(node), certificates_(certificates) {}
 
-  ~JoinService() { node_->env().loop->Cancel(timer_); }
+  ~JoinService() override { node_->env().loop->Cancel(timer_); }
 
   // How soon a server that was admitted and has heard nothing since asks again,
   // and, after ever longer times, how often.
@@ -56,18 +58,18 @@ class JoinService {
   static constexpr Duration kAskMax = Seconds(60);
 
   // Once the node has started.
-  void Start();
+  void Start() override;
   // For people: what a server waits for that was admitted and has heard from no
   // leader yet. Else empty.
   std::string progress() const;
 
-  // See Api.
+  // See JoinApi.
   void IssueToken(const Caller& caller, IssueJoinTokenRequest request,
-                  Reply<IssueJoinTokenResponse> reply);
+                  Reply<IssueJoinTokenResponse> reply) override;
   void Admit(const Caller& caller, AdmitRequest request,
-             Reply<AdmitResponse> reply);
+             Reply<AdmitResponse> reply) override;
   void Join(const Caller& caller, JoinRequest request,
-            Reply<JoinResponse> reply);
+            Reply<JoinResponse> reply) override;
   // This server is on its way into a cluster.
   bool joining() const { return joining_; }
 

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "jaco/base/time.h"
+#include "jaco/cluster/membership/leave_api.h"
 #include "jaco/env/event_loop.h"
 #include "jaco/server/api.h"
 #include "jaco/server/node/node.h"
@@ -17,24 +18,27 @@
 namespace jaco::server {
 
 // Loop thread.
-class LeaveService {
+class LeaveService final : public LeaveApi {
  public:
   // How long an answer is waited for; the removal goes on without.
   static constexpr Duration kPatience = Seconds(10);
 
   // `node` outlives this.
   explicit LeaveService(Node* node);
-  ~LeaveService();
+  ~LeaveService() override;
   LeaveService(const LeaveService&) = delete;
   LeaveService& operator=(const LeaveService&) = delete;
 
-  // See Api and Server.
+  // See LeaveApi.
   void Remove(const Caller& caller, RemoveNodeRequest request,
-              Reply<RemoveNodeResponse> reply);
+              Reply<RemoveNodeResponse> reply) override;
+  // Removes this server from its cluster.
   void Leave(Reply<RemoveNodeResponse> reply);
   // As Remove, of a member of the configuration.
   void RemoveMember(const Caller& caller, uint64_t id, std::string address,
                     Reply<RemoveNodeResponse> reply);
+  // Proposes a node with this ID, for servers that use Server::Join. Fails with
+  // node_already_member.
   void Add(raft::NodeId id, std::string name, std::string address,
            absl::AnyInvocable<void(absl::Status)> done);
 

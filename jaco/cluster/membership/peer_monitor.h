@@ -13,18 +13,22 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/cluster/membership/autopilot.h"
 #include "jaco/env/event_loop.h"
 #include "jaco/raft/types.h"
 #include "jaco/server/leader_call.pb.h"
 #include "jaco/server/node/node.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
 // Must be used on the event loop thread.
-class PeerMonitor {
+class PeerMonitor final : public Service {
  public:
+  static constexpr absl::string_view kName = "peer_monitor";
+
   static constexpr Duration kEvery = Seconds(1);
   // A member counts as down after this long without contact.
   static constexpr Duration kPatience = Seconds(3);
@@ -39,7 +43,7 @@ class PeerMonitor {
       : node_(node), autopilot_(autopilot) {}
 
   // Call once the server is running.
-  void Start();
+  void Start() override;
 
   // Returns how long `member` has not responded, or nullopt if it responds or
   // its state is not known yet.

@@ -6,8 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
+#include "jaco/cluster/http/cluster_json.h"
 #include "jaco/net/api/api_json.h"
 #include "jaco/net/http/http_client.h"
+#include "jaco/server/join_messages.h"
 
 namespace jaco::net {
 namespace {

@@ -11,6 +11,7 @@
 
 #include "jaco/env/event_loop.h"
 #include "jaco/net/interrupt.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/server/join_peer.h"
 
 namespace jaco::net {

@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
+#include "jaco/server/join_messages.h"
 
 namespace jaco::net {
 namespace {

@@ -14,10 +14,15 @@
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/api_client.h"
 #include "jaco/cli/command_line.h"
 #include "jaco/cli/command_parser.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/formation/formation_api.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/cmd/client/cli_resources.h"
 
 namespace jaco::cmd {
@@ -29,7 +34,7 @@ using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
 TEST_F(CliTest, Init) {
-  EXPECT_CALL(api_,
+  EXPECT_CALL(cluster_,
               Init(_, Field(&server::InitRequest::cluster_name, "demo"), _))
       .WillOnce([](auto&, auto, auto reply) {
         reply(server::InitResponse{"id", "tok"});
@@ -50,7 +55,7 @@ TEST_F(CliTest, Init) {
 }
 
 TEST_F(CliTest, RemoveNode) {
-  EXPECT_CALL(api_, RemoveNode)
+  EXPECT_CALL(leaves_, Remove)
       .Times(4)
       .WillRepeatedly([](auto&, const auto& request, auto reply) {
         if (request.node_name == "n") {
@@ -84,19 +89,19 @@ TEST_F(CliTest, StatusInEveryFormat) {
 
 TEST_F(CliTest, Tokens) {
   EXPECT_CALL(
-      api_,
-      IssueToken(_, Field(&server::IssueTokenRequest::identity, "ci bot"), _))
+      tokens_,
+      Issue(_, Field(&server::IssueTokenRequest::identity, "ci bot"), _))
       .WillOnce([](auto&, auto request, auto reply) {
         EXPECT_TRUE(request.allow_privileged);
         reply(server::IssueTokenResponse{"ci bot", "ff", absl::UnixEpoch(), 1});
       });
   EXPECT_CALL(
-      api_,
-      RevokeToken(_, Field(&server::RevokeTokenRequest::identity, "ci bot"), _))
+      tokens_,
+      Revoke(_, Field(&server::RevokeTokenRequest::identity, "ci bot"), _))
       .WillOnce([](auto&, auto, auto reply) {
         reply(server::RevokeTokenResponse{2});
       });
-  EXPECT_CALL(api_, ListTokens).WillRepeatedly([](auto&, auto reply) {
+  EXPECT_CALL(tokens_, List).WillRepeatedly([](auto&, auto reply) {
     reply(server::ListTokensResponse{{{"a", absl::UnixEpoch()}}, 3});
   });
   Serve();
@@ -221,7 +226,7 @@ TEST_F(CliTest, ATokenIsNoArgument) {
 
 TEST_F(CliTest, ServerJoin) {
   using Request = server::JoinServersRequest;
-  EXPECT_CALL(api_,
+  EXPECT_CALL(formation_,
               JoinServers(_,
                           Field(&Request::addresses,
                                 std::vector<std::string>{"a.lan:7000", "b:1"}),
@@ -241,7 +246,7 @@ TEST_F(CliTest, ServerJoin) {
 }
 
 TEST_F(CliTest, WaitsForALeader) {
-  EXPECT_CALL(api_, RevokeToken).WillRepeatedly([](auto&, auto, auto reply) {
+  EXPECT_CALL(tokens_, Revoke).WillRepeatedly([](auto&, auto, auto reply) {
     reply(MakeError(ErrorCode::kNoLeader, "election"));
   });
   Serve();
@@ -255,7 +260,7 @@ TEST_F(CliTest, WaitsForALeader) {
 
 // An election that takes long looks like a lost quorum.
 TEST_F(CliTest, WaitsForAQuorum) {
-  EXPECT_CALL(api_, RevokeToken)
+  EXPECT_CALL(tokens_, Revoke)
       .WillOnce([](auto&, auto, auto reply) {
         reply(MakeError(ErrorCode::kNoLeader, ""));
       })
@@ -279,7 +284,7 @@ TEST_F(CliTest, WaitsForAQuorum) {
 }
 
 TEST_F(CliTest, SucceedsWhenTheLeaderComes) {
-  EXPECT_CALL(api_, RevokeToken)
+  EXPECT_CALL(tokens_, Revoke)
       .WillOnce([](auto&, auto, auto reply) {
         reply(MakeError(ErrorCode::kNoLeader, ""));
       })
@@ -375,7 +380,7 @@ TEST_F(CliTest, EveryHelpHasAnExampleAndTheWayToAServer) {
 class FullBuffer : public std::streambuf {};
 
 TEST_F(CliTest, OutputThatCannotBeWrittenIsNoSuccess) {
-  EXPECT_CALL(api_, IssueToken).WillOnce([](auto&, auto, auto reply) {
+  EXPECT_CALL(tokens_, Issue).WillOnce([](auto&, auto, auto reply) {
     reply(server::IssueTokenResponse{"ops", "ff", absl::UnixEpoch(), 1});
   });
   Serve();
@@ -389,10 +394,10 @@ TEST_F(CliTest, OutputThatCannotBeWrittenIsNoSuccess) {
 }
 
 TEST_F(CliTest, WhatIsShownOnceAlsoComesAsJson) {
-  EXPECT_CALL(api_, Init).WillOnce([](auto&, auto, auto reply) {
+  EXPECT_CALL(cluster_, Init).WillOnce([](auto&, auto, auto reply) {
     reply(server::InitResponse{"id", "tok"});
   });
-  EXPECT_CALL(api_, IssueToken).WillOnce([](auto&, auto, auto reply) {
+  EXPECT_CALL(tokens_, Issue).WillOnce([](auto&, auto, auto reply) {
     reply(server::IssueTokenResponse{"ops", "ff", absl::UnixEpoch(), 1});
   });
   Serve();

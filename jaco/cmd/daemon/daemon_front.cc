@@ -7,8 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/app/record/recorded_app.h"
 #include "jaco/app/record/recorder.h"
+#include "jaco/auth/token/token_json.h"
 #include "jaco/base/error.h"
-#include "jaco/net/api/api_json.h"
+#include "jaco/cluster/http/cluster_json.h"
 #include "jaco/server/crypto/token.h"
 #include "jaco/storage/atomic_file.h"
 

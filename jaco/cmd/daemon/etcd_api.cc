@@ -10,6 +10,7 @@
 #include "jaco/app/server_app.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/cmd/config/server_options.h"
 #include "jaco/cmd/daemon/etcd_files.h"
 #include "jaco/env/disk.h"
@@ -17,6 +18,7 @@
 #include "jaco/kv/etcd/grpc_calls.h"
 #include "jaco/kv/etcd/transport/etcd_tls.h"
 #include "jaco/net/api/metrics_text.h"
+#include "jaco/ops/monitor/raft_metrics.h"
 
 namespace jaco::cmd {
 namespace {
@@ -49,8 +51,9 @@ net::EtcdBackend BackendOf(const env::Environment& environment,
               },
           .collect =
               [&inside = front->inside()](Metrics* metrics) {
-                net::AppendRaftMetrics(inside.server().operators().Agent(),
-                                       metrics);
+                net::AppendRaftMetrics(
+                    inside.server().Get<server::OperatorApi>().Agent(),
+                    metrics);
                 inside.Collect(metrics);
                 // This port requires no token, so omit the metrics that contain
                 // job names.

@@ -23,6 +23,7 @@
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/env/posix/posix_host.h"
 #include "jaco/net/pki/openssl_pki.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/storage/log_inspection.h"
 #include "jaco/storage/raft_log.h"
 #include "jaco/storage/read_only_file_system.h"
@@ -73,13 +74,14 @@ class Restorer {
       request.more = !next_.ok() || !next_->empty();
     }
     sent_ += request.archive.size();
-    server.Restore(server::Caller::Local(), std::move(request),
-                   [this, &server, &archive, read](auto restored) {
-                     if (!read.ok()) return Stop(read);
-                     const bool more = restored.ok() && restored->received != 0;
-                     if (!more) return Stop(std::move(restored));
-                     Feed(server, archive);
-                   });
+    server.Get<server::BackupApi>().Restore(
+        server::Caller::Local(), std::move(request),
+        [this, &server, &archive, read](auto restored) {
+          if (!read.ok()) return Stop(read);
+          const bool more = restored.ok() && restored->received != 0;
+          if (!more) return Stop(std::move(restored));
+          Feed(server, archive);
+        });
   }
 
   void Stop(absl::StatusOr<server::RestoreResponse> result) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/server/api.h"
 
 namespace jaco::cmd {
@@ -24,7 +25,7 @@ using ArchivePieces = std::function<absl::StatusOr<std::string>()>;
 // whose backup `archive` gives, by the configuration that jacod will run with,
 // and says in `data_dir` which it is. conflict when one runs, or when it has
 // agreed with others on who founds a cluster; config_mismatch when its
-// node_name is not `options.name`; and as of server::Api::Restore.
+// node_name is not `options.name`; and as of server::BackupApi::Restore.
 absl::StatusOr<server::RestoreResponse> RestoreOffline(
     const RestoreOptions& options,
     const std::function<std::optional<std::string>(const char*)>& environment,

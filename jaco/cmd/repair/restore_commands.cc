@@ -9,10 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/cli_session.h"
+#include "jaco/cluster/http/cluster_json.h"
 #include "jaco/cmd/config/config.h"
 #include "jaco/cmd/repair/offline_restore.h"
-#include "jaco/net/api/api_json.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_format.h"
+#include "jaco/ops/backup/backup_json.h"
 #include "jaco/ops/cli/archive_file.h"
 
 namespace jaco::cmd {

@@ -5,6 +5,7 @@
 #include "jaco/app/server_routes.h"
 #include "jaco/app/testing/route_fixture.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
 
 namespace jaco::net {
 namespace {
@@ -236,7 +237,7 @@ TEST_F(JobRoutesTest, TheListOfNodesServesBothKindsOfClient) {
   status.nodes[0].hostname = "n1";
   status.nodes[0].status = "READY";
   status.nodes[1].hostname = "n2";
-  ON_CALL(api_, Status).WillByDefault(Return(status));
+  ON_CALL(cluster_, Status).WillByDefault(Return(status));
   const Got members = Get("/v1/nodes");
   EXPECT_EQ(members.At("/0/status"), R"("active")");
   EXPECT_EQ(members.At("/0/Status"), R"("ready")");

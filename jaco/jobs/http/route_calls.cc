@@ -29,7 +29,7 @@ void FailChange(Answer& answer, const absl::Status& status, int refusals) {
 }  // namespace
 
 server::Jobs* JobsOf(RouteCall& call) {
-  auto* const jobs = call.api().Find<server::Jobs>();
+  auto* const jobs = call.services().Find<server::Jobs>();
   if (jobs == nullptr) call.answer.Fail(NotFound("this server has no jobs"));
   return jobs;
 }

@@ -115,12 +115,12 @@ absl::Status CheckCall(const jobs::AgentCall& call) {
 
 }  // namespace
 
-JobService::JobService(NodeHandle* node)
+JobService::JobService(NodeHandle* node, KvService* keys)
     : node_(node),
       leader_(node),
       desk_(node, &leader_),
       reports_(node),
-      lookups_(node),
+      lookups_(node, keys),
       hold_(node),
       waiters_(node) {
   node->leader_calls().Handle(LeaderCall::kJobs,

@@ -21,9 +21,9 @@ namespace jaco::server {
 
 class JobService final : public Jobs {
  public:
-  explicit JobService(NodeHandle* node);
+  // Templates read from `keys`. Both arguments must outlive this object.
+  JobService(NodeHandle* node, KvService* keys);
 
-  void UseKeys(KvService* keys) override { lookups_.UseKeys(keys); }
   const jobs::JobTables& tables() const override;
   void Change(const Caller& caller, jobs::Command command,
               Reply<jobs::Outcome> reply) override;

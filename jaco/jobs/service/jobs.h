@@ -18,8 +18,6 @@
 
 namespace jaco::server {
 
-class KvService;
-
 // The rows that a blocking query watches.
 struct JobTopic {
   // A job topic includes the job's allocations, evaluations and deployments. A
@@ -48,10 +46,6 @@ class Jobs : public Service {
  public:
   static constexpr absl::string_view kName = "job";
   static constexpr Duration kWaitMax = Seconds(600);
-
-  // Sets the key-value store that templates read. The server calls this once,
-  // before any other method. `keys` must outlive this object.
-  virtual void UseKeys(KvService* /*keys*/) {}
 
   // Returns this server's job tables. Read them inside the callback of `Await`.
   virtual const jobs::JobTables& tables() const = 0;

@@ -20,8 +20,7 @@ namespace jaco::server {
 class Lookups {
  public:
   // `node` and the key-value store must outlive this object.
-  explicit Lookups(NodeHandle* node) : node_(node) {}
-  void UseKeys(KvService* keys) { keys_ = keys; }
+  Lookups(NodeHandle* node, KvService* keys) : node_(node), keys_(keys) {}
 
   // Handles a lookup, whose secret must already be hashed. Fails with
   // permission_denied for an unknown node, or with an error from
@@ -40,7 +39,7 @@ class Lookups {
                 const etcdserverpb::TxnResponse& response);
 
   NodeHandle* const node_;
-  KvService* keys_ = nullptr;
+  KvService* const keys_;
   // Caches the inputs of recently requested groups. The key has both the
   // version's index and its submit time, because an index alone can be reused
   // after a backup is restored.

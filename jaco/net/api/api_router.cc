@@ -8,12 +8,13 @@
 #include "jaco/base/error.h"
 #include "jaco/net/api/query.h"
 #include "jaco/net/api/route_streams.h"
+#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 namespace {
 
-absl::Status FailureOf(const server::Api& api) {
-  const absl::Status why = api.failure();
+absl::Status FailureOf(const server::RequestGate& gate) {
+  const absl::Status why = gate.failure();
   return MakeError(
       why.ok() ? ErrorCode::kInternal : CodeOf(why),
       absl::StrCat("the server has failed and is stopping: ",
@@ -87,7 +88,7 @@ void ApiRouter::Handle(const HttpRequest& request, const server::Caller& caller,
                            .of_nomad = request.of_nomad};
   const RouteMatch match = routes_.Match(request.method, request.target);
   Answer answer(
-      ReauthorizeStreams(*context_.api, caller, match.route, std::move(reply)),
+      ReauthorizeStreams(gate_, caller, match.route, std::move(reply)),
       match.family, asker);
   if (!match.before_cluster) {
     const absl::Status gate = CheckInitialized();
@@ -108,12 +109,11 @@ void ApiRouter::Handle(const HttpRequest& request, const server::Caller& caller,
 
 bool ApiRouter::IsOpen(absl::string_view method,
                        absl::string_view target) const {
-  return routes_.IsForAnybody(method, target,
-                              !context_.api->IsOpenForBootstrap());
+  return routes_.IsForAnybody(method, target, !gate_.IsOpenForBootstrap());
 }
 
 absl::Status ApiRouter::CheckInitialized() const {
-  const server::Lifecycle lifecycle = context_.api->lifecycle();
+  const server::Lifecycle lifecycle = gate_.lifecycle();
   switch (lifecycle) {
     case server::Lifecycle::kMember:
     case server::Lifecycle::kRemoved:  // the services say so
@@ -122,7 +122,7 @@ absl::Status ApiRouter::CheckInitialized() const {
       // Perhaps a member: worth a retry, which no_leader invites.
       return MakeError(ErrorCode::kNoLeader, "the server is starting");
     case server::Lifecycle::kFailed:
-      return FailureOf(*context_.api);
+      return FailureOf(gate_);
     case server::Lifecycle::kUninitialized:
     case server::Lifecycle::kCreating:
     case server::Lifecycle::kJoining:
@@ -131,7 +131,7 @@ absl::Status ApiRouter::CheckInitialized() const {
   }
   // An operator who founds another one meanwhile has two.
   if (lifecycle != server::Lifecycle::kUninitialized ||
-      !context_.api->Status().bootstrap.empty()) {
+      gate_.IsLookingForCluster()) {
     return MakeError(ErrorCode::kClusterUninitialized,
                      "this server is not part of a cluster yet; `jaco cluster "
                      "status` shows its progress");

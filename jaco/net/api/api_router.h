@@ -8,10 +8,11 @@
 #include "jaco/net/api/route.h"
 #include "jaco/net/api/route_table.h"
 #include "jaco/server/api.h"
+#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 
-// The API's paths: (method, target, body, caller) in, one call on server::Api,
+// The API's paths: (method, target, body, caller) in, one call on a service,
 // (status, JSON) out. Knows no socket and keeps nothing between requests, so
 // that a fuzzer or a simulated client can drive it.
 //
@@ -19,12 +20,17 @@ namespace jaco::net {
 // server it answers, and how its errors are worded. Loop thread.
 class ApiRouter {
  public:
-  // All are borrowed and outlive the router; see RouteContext.
-  ApiRouter(const RouteTable* routes, server::Api* api, LogTail* log = nullptr,
-            MetricsSource* metrics = nullptr,
+  // All are borrowed and outlive the router; see RouteContext. `services` must
+  // contain a RequestGate.
+  ApiRouter(const RouteTable* routes, const server::Services* services,
+            LogTail* log = nullptr, MetricsSource* metrics = nullptr,
             server::OperatorCalls* keys = nullptr)
       : routes_(*routes),
-        context_{.api = api, .log = log, .metrics = metrics, .keys = keys} {}
+        gate_(services->Get<server::RequestGate>()),
+        context_{.services = services,
+                 .log = log,
+                 .metrics = metrics,
+                 .keys = keys} {}
 
   // Answers through `reply` when the API does; never, if that never does.
   void Handle(const HttpRequest& request, const server::Caller& caller,
@@ -37,6 +43,7 @@ class ApiRouter {
   absl::Status CheckInitialized() const;
 
   const RouteTable& routes_;
+  const server::RequestGate& gate_;
   const RouteContext context_;
 };
 

@@ -8,10 +8,22 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/app/server_routes.h"
-#include "jaco/app/testing/mock_api.h"
+#include "jaco/auth/testing/mock_services.h"
+#include "jaco/auth/token/token_json.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/formation/formation_api.h"
+#include "jaco/cluster/http/cluster_json.h"
+#include "jaco/cluster/membership/join_api.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/cluster/testing/mock_services.h"
 #include "jaco/net/api/api_json.h"
 #include "jaco/net/api/query.h"
+#include "jaco/ops/backup/backup_api.h"
+#include "jaco/ops/backup/backup_json.h"
+#include "jaco/ops/testing/mock_services.h"
+#include "jaco/server/testing/mock_request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -28,10 +40,10 @@ class ApiRouterTest : public testing::Test {
   ApiRouterTest() { SetLifecycle(server::Lifecycle::kMember); }
 
   void SetLifecycle(server::Lifecycle lifecycle) {
-    ON_CALL(api_, lifecycle).WillByDefault(Return(lifecycle));
+    ON_CALL(gate_, lifecycle).WillByDefault(Return(lifecycle));
     status_.lifecycle = lifecycle;
     status_.initialized = lifecycle == server::Lifecycle::kMember;
-    ON_CALL(api_, Status).WillByDefault(Return(status_));
+    ON_CALL(cluster_, Status).WillByDefault(Return(status_));
   }
   HttpResponse Call(absl::string_view method, absl::string_view target,
                     absl::string_view body = "",
@@ -42,13 +54,26 @@ class ApiRouterTest : public testing::Test {
     return response;
   }
 
-  NiceMock<MockApi> api_;
+  server::Services services_;
+  server::MockRequestGate& gate_ =
+      services_.Add<NiceMock<server::MockRequestGate>>();
+  server::MockClusterApi& cluster_ =
+      services_.Add<NiceMock<server::MockClusterApi>>();
+  server::MockTokens& tokens_ = services_.Add<NiceMock<server::MockTokens>>();
+  server::MockJoinApi& joins_ = services_.Add<NiceMock<server::MockJoinApi>>();
+  server::MockLeaveApi& leaves_ =
+      services_.Add<NiceMock<server::MockLeaveApi>>();
+  server::MockFormationApi& formation_ =
+      services_.Add<NiceMock<server::MockFormationApi>>();
+  server::MockBackupApi& backups_ =
+      services_.Add<NiceMock<server::MockBackupApi>>();
   server::StatusResponse status_;
-  ApiRouter router_{&ServerRoutes(), &api_};
+  ApiRouter router_{&ServerRoutes(), &services_};
 };
 
 TEST_F(ApiRouterTest, Init) {
-  EXPECT_CALL(api_, Init(_, Field(&server::InitRequest::cluster_name, "x"), _))
+  EXPECT_CALL(cluster_,
+              Init(_, Field(&server::InitRequest::cluster_name, "x"), _))
       .WillOnce([](auto&, auto, auto reply) {
         reply(server::InitResponse{"id", "token"});
       });
@@ -58,12 +83,13 @@ TEST_F(ApiRouterTest, Init) {
 }
 
 TEST_F(ApiRouterTest, InitNeedsNoBody) {
-  EXPECT_CALL(api_, Init(_, Field(&server::InitRequest::cluster_name, ""), _));
+  EXPECT_CALL(cluster_,
+              Init(_, Field(&server::InitRequest::cluster_name, ""), _));
   Call("POST", "/v1/cluster/init");
 }
 
 TEST_F(ApiRouterTest, InitIsForTheSocketOnly) {
-  EXPECT_CALL(api_, Init).Times(0);
+  EXPECT_CALL(cluster_, Init).Times(0);
   const auto response = Call("POST", "/v1/cluster/init", "", {"bootstrap"});
   EXPECT_EQ(response.status, 403);
   EXPECT_THAT(response.body, HasSubstr("permission_denied"));
@@ -73,8 +99,8 @@ TEST_F(ApiRouterTest, ArchivesComeWithTheirDigest) {
   const auto give = [](auto&, auto reply) {
     reply(server::ArchiveResponse{"bytes", "abc"});
   };
-  EXPECT_CALL(api_, Backup).WillOnce(give);
-  EXPECT_CALL(api_, SaveSnapshot(_, true, _))
+  EXPECT_CALL(backups_, Backup).WillOnce(give);
+  EXPECT_CALL(backups_, SaveSnapshot(_, true, _))
       .WillOnce([&](auto& caller, bool, auto reply) {
         give(caller, std::move(reply));
       });
@@ -88,8 +114,8 @@ TEST_F(ApiRouterTest, ArchivesComeWithTheirDigest) {
 }
 
 TEST_F(ApiRouterTest, ArchivesAreTaken) {
-  EXPECT_CALL(
-      api_, RestoreSnapshot(_, Field(&server::RestoreRequest::archive, "a"), _))
+  EXPECT_CALL(backups_, RestoreSnapshot(
+                            _, Field(&server::RestoreRequest::archive, "a"), _))
       .Times(2)
       .WillRepeatedly([](auto&, auto, auto reply) {
         reply(server::RestoreSnapshotResponse{7});
@@ -99,7 +125,8 @@ TEST_F(ApiRouterTest, ArchivesAreTaken) {
     EXPECT_EQ(response.status, 200);
     EXPECT_EQ(response.body, "");
   }
-  EXPECT_CALL(api_, Restore(_, Field(&server::RestoreRequest::archive, "b"), _))
+  EXPECT_CALL(backups_,
+              Restore(_, Field(&server::RestoreRequest::archive, "b"), _))
       .WillOnce([](auto&, auto, auto reply) {
         reply(server::RestoreResponse{"c", "n", 1, 2, absl::UnixEpoch()});
       });
@@ -121,7 +148,7 @@ TEST_F(ApiRouterTest, TheBootstrapKeyOpensOneDoor) {
   server::HelloRequest request;
   request.set_node_name("n1");
   EXPECT_CALL(
-      api_,
+      formation_,
       Hello(Field(&server::Caller::bootstrap_peer, true),
             ::testing::Property(&server::HelloRequest::node_name, "n1"), _))
       .WillOnce([](auto&, auto, auto reply) {
@@ -137,8 +164,8 @@ TEST_F(ApiRouterTest, TheBootstrapKeyOpensOneDoor) {
   ASSERT_TRUE(answer.ParseFromString(response.body));
   EXPECT_EQ(answer.join_token(), "t");
   EXPECT_EQ(Call("POST", "/v1/server/hello", "\xff", peer).status, 400);
-  EXPECT_CALL(api_, ListTokens).Times(0);
-  EXPECT_CALL(api_, JoinServers).Times(0);
+  EXPECT_CALL(tokens_, List).Times(0);
+  EXPECT_CALL(formation_, JoinServers).Times(0);
   EXPECT_EQ(Call("GET", "/v1/tokens", "", peer).status, 403);
   EXPECT_EQ(Call("GET", "/v1/cluster/status", "", peer).status, 403);
   EXPECT_EQ(Call("PUT", "/v1/agent/join?address=a", "", peer).status, 403);
@@ -146,7 +173,7 @@ TEST_F(ApiRouterTest, TheBootstrapKeyOpensOneDoor) {
 
 TEST_F(ApiRouterTest, JoinServersAsNomadHasIt) {
   using Request = server::JoinServersRequest;
-  EXPECT_CALL(api_,
+  EXPECT_CALL(formation_,
               JoinServers(_,
                           Field(&Request::addresses,
                                 std::vector<std::string>{"a:7000", "[::1]:1"}),
@@ -196,7 +223,7 @@ TEST_F(ApiRouterTest, Status) {
 }
 
 TEST_F(ApiRouterTest, TokensInPages) {
-  EXPECT_CALL(api_, ListTokens).WillRepeatedly([](auto&, auto reply) {
+  EXPECT_CALL(tokens_, List).WillRepeatedly([](auto&, auto reply) {
     server::ListTokensResponse response;
     for (const char* identity : {"a", "b", "c"}) {
       response.tokens.push_back({.identity = identity});
@@ -241,7 +268,7 @@ TEST_F(ApiRouterTest, Tokens) {
       {"a", absl::FromUnixMillis(1'500), absl::InfiniteFuture(), true, 2, 3},
       {"b", absl::UnixEpoch(), absl::FromUnixSeconds(60), false, 4, 5}};
   listed.index = 9;
-  EXPECT_CALL(api_, ListTokens).WillOnce([&](auto&, auto reply) {
+  EXPECT_CALL(tokens_, List).WillOnce([&](auto&, auto reply) {
     reply(listed);
   });
   const std::string body = Call("GET", "/v1/tokens").body;
@@ -264,11 +291,11 @@ TEST_F(ApiRouterTest, Tokens) {
 
 TEST_F(ApiRouterTest, IssueToken) {
   EXPECT_CALL(
-      api_, IssueToken(Field(&server::Caller::identity, "ops"),
-                       AllOf(Field(&server::IssueTokenRequest::identity, "a"),
-                             Field(&server::IssueTokenRequest::allow_privileged,
-                                   true)),
-                       _))
+      tokens_,
+      Issue(Field(&server::Caller::identity, "ops"),
+            AllOf(Field(&server::IssueTokenRequest::identity, "a"),
+                  Field(&server::IssueTokenRequest::allow_privileged, true)),
+            _))
       .WillOnce([](auto&, auto, auto reply) {
         reply(server::IssueTokenResponse{"a", "ff", absl::UnixEpoch(), 3});
       });
@@ -281,8 +308,8 @@ TEST_F(ApiRouterTest, IssueToken) {
 
 TEST_F(ApiRouterTest, RevokeTokenDecodesThePath) {
   EXPECT_CALL(
-      api_,
-      RevokeToken(_, Field(&server::RevokeTokenRequest::identity, "a b/é"), _))
+      tokens_,
+      Revoke(_, Field(&server::RevokeTokenRequest::identity, "a b/é"), _))
       .WillOnce([](auto&, auto, auto reply) {
         reply(server::RevokeTokenResponse{5});
       });
@@ -292,12 +319,11 @@ TEST_F(ApiRouterTest, RevokeTokenDecodesThePath) {
 
 TEST_F(ApiRouterTest, RemoveNode) {
   const auto expect = [this](const std::string& name, bool force) {
-    EXPECT_CALL(
-        api_,
-        RemoveNode(_,
-                   AllOf(Field(&server::RemoveNodeRequest::node_name, name),
-                         Field(&server::RemoveNodeRequest::force, force)),
-                   _))
+    EXPECT_CALL(leaves_,
+                Remove(_,
+                       AllOf(Field(&server::RemoveNodeRequest::node_name, name),
+                             Field(&server::RemoveNodeRequest::force, force)),
+                       _))
         .WillOnce([](auto&, auto, auto reply) {
           reply(server::RemoveNodeResponse{7});
         });
@@ -315,7 +341,7 @@ TEST_F(ApiRouterTest, RemoveNode) {
   EXPECT_EQ(Call("POST", "/v1/node/remove", R"({"name":"a"})").status, 400);
   // An uninitialized server may still join.
   SetLifecycle(server::Lifecycle::kUninitialized);
-  EXPECT_CALL(api_, Join).WillOnce([](auto&, auto, auto reply) {
+  EXPECT_CALL(joins_, Join).WillOnce([](auto&, auto, auto reply) {
     reply(server::JoinResponse{"c"});
   });
   EXPECT_EQ(Call("POST", "/v1/node/join", R"({"peer":"a:1","join_token":"x"})")
@@ -333,9 +359,9 @@ TEST_F(ApiRouterTest, HealthAndVersion) {
 
 TEST_F(ApiRouterTest, TheGateHoldsBackEverythingElse) {
   SetLifecycle(server::Lifecycle::kUninitialized);
-  EXPECT_CALL(api_, IssueToken).Times(0);
-  EXPECT_CALL(api_, ListTokens).Times(0);
-  EXPECT_CALL(api_, RevokeToken).Times(0);
+  EXPECT_CALL(tokens_, Issue).Times(0);
+  EXPECT_CALL(tokens_, List).Times(0);
+  EXPECT_CALL(tokens_, Revoke).Times(0);
   for (const auto& response :
        {Call("GET", "/v1/tokens"), Call("POST", "/v1/token", "garbage"),
         Call("DELETE", "/v1/token/a"), Call("PATCH", "/v1/tokens"),
@@ -354,7 +380,7 @@ TEST_F(ApiRouterTest, WhileStartingARetryIsWorthIt) {
   EXPECT_THAT(Call("GET", "/v1/tokens").body, HasSubstr("no_leader"));
   SetLifecycle(server::Lifecycle::kFailed);
   EXPECT_EQ(Call("GET", "/v1/tokens").status, 500);
-  EXPECT_CALL(api_, failure)
+  EXPECT_CALL(gate_, failure)
       .WillOnce(Return(absl::ResourceExhaustedError("write /x: no space")));
   const HttpResponse full = Call("GET", "/v1/tokens");
   EXPECT_EQ(full.status, 507);
@@ -375,7 +401,7 @@ TEST_F(ApiRouterTest, UnknownPathsAndMethods) {
 }
 
 TEST_F(ApiRouterTest, BadBodies) {
-  EXPECT_CALL(api_, IssueToken).Times(0);
+  EXPECT_CALL(tokens_, Issue).Times(0);
   const struct {
     std::string body;
     const char* expected;
@@ -425,7 +451,7 @@ TEST_F(ApiRouterTest, ErrorsKeepTheirCode) {
                 {ErrorCode::kPermissionDenied, 403},
                 {ErrorCode::kRateLimited, 429}};
   for (const auto& c : kCases) {
-    EXPECT_CALL(api_, ListTokens).WillOnce([&](auto&, auto reply) {
+    EXPECT_CALL(tokens_, List).WillOnce([&](auto&, auto reply) {
       reply(MakeError(c.code, "why"));
     });
     const auto response = Call("GET", "/v1/tokens");

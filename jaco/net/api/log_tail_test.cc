@@ -6,8 +6,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/app/server_routes.h"
-#include "jaco/app/testing/mock_api.h"
 #include "jaco/net/api/api_router.h"
+#include "jaco/server/testing/mock_request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -29,19 +29,21 @@ class FakeTail : public LogTail {
 class LogTailTest : public testing::Test {
  protected:
   LogTailTest() {
-    ON_CALL(api_, lifecycle)
+    ON_CALL(gate_, lifecycle)
         .WillByDefault(Return(server::Lifecycle::kUninitialized));
   }
   HttpResponse Get(const std::string& query, LogTail* tail,
                    const server::Caller& caller = {}) {
     HttpResponse response{.status = -1};
-    ApiRouter(&ServerRoutes(), &api_, tail)
+    ApiRouter(&ServerRoutes(), &services_, tail)
         .Handle({"GET", "/v1/agent/monitor" + query, "", /*wants_json=*/true},
                 caller, [&](HttpResponse r) { response = std::move(r); });
     return response;
   }
 
-  NiceMock<MockApi> api_;
+  server::Services services_;
+  server::MockRequestGate& gate_ =
+      services_.Add<NiceMock<server::MockRequestGate>>();
   FakeTail tail_;
 };
 

@@ -7,12 +7,8 @@
 
 #include "absl/time/time.h"
 #include "jaco/base/metrics.h"
-#include "jaco/server/operator_api.h"
 
 namespace jaco::net {
-
-// Appends this server's Raft metrics.
-void AppendRaftMetrics(const server::AgentInfo& info, Metrics* metrics);
 
 // Returns `metrics` in the Prometheus text format, version 0.0.4.
 std::string EncodePrometheus(const Metrics& metrics);

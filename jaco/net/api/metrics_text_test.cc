@@ -8,7 +8,6 @@ namespace jaco::net {
 namespace {
 
 using ::testing::HasSubstr;
-using ::testing::Not;
 
 Metrics Some() {
   Metric times = {.name = "jaco_disk_seconds",
@@ -62,24 +61,6 @@ TEST(MetricsTextTest, Nomad) {
   EXPECT_THAT(text, HasSubstr(R"("Points":[],)"));
   EXPECT_THAT(text,
               HasSubstr(R"("Timestamp":"2014-08-29 11:19:49 +0000 UTC")"));
-}
-
-TEST(MetricsTextTest, OnlyALeaderKnowsHowFarTheOthersAre) {
-  server::AgentInfo info = {
-      .member = true, .self = {.id = 1, .name = "n-1"}, .leader = 1, .term = 4};
-  info.configuration.peers = {{1, "n-1"}, {2, "n-2"}};
-  info.configuration.peers[1].lag = 7;
-  Metrics metrics;
-  AppendRaftMetrics(info, &metrics);
-  const std::string text = EncodePrometheus(metrics);
-  EXPECT_THAT(text, HasSubstr("\njaco_raft_leader 1\n"));
-  EXPECT_THAT(text, HasSubstr("\njaco_raft_term 4\n"));
-  EXPECT_THAT(text, HasSubstr("jaco_raft_peer_lag{id=\"2\",node=\"n-2\"} 7\n"));
-  EXPECT_THAT(text, Not(HasSubstr("id=\"1\"")));
-  metrics.clear();
-  AppendRaftMetrics({}, &metrics);
-  EXPECT_THAT(EncodePrometheus(metrics), HasSubstr("\njaco_raft_member 0\n"));
-  EXPECT_EQ(metrics.size(), 1u);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "jaco/base/unicode.h"
 #include "jaco/net/api/nomad_paths.h"
 #include "jaco/net/api/route_table.h"
+#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -127,12 +128,12 @@ absl::StatusOr<server::Wait> WaitOf(const RouteCall& call) {
 
 server::Reply<uint64_t> AfterWait(
     RouteCall call, absl::AnyInvocable<Shown(const server::Caller&)> show) {
-  return [api = &call.api(), stale = call.stale, caller = call.caller,
-          access = call.access, show = std::move(show),
+  return [gate = &call.Get<server::RequestGate>(), stale = call.stale,
+          caller = call.caller, access = call.access, show = std::move(show),
           answer = std::move(call.answer)](
              const absl::StatusOr<uint64_t>& index) mutable {
     if (!index.ok()) return answer.Fail(index.status());
-    const auto now = api->Reauthenticate(caller);
+    const auto now = gate->Reauthenticate(caller);
     const absl::Status may =
         now.ok() ? CheckAccess(access, *now) : now.status();
     if (!may.ok()) return answer.Fail(may);
@@ -140,7 +141,7 @@ server::Reply<uint64_t> AfterWait(
     HttpResponse response = shown.ok()
                                 ? *std::move(shown)
                                 : JobError(shown.status(), answer.asker());
-    const bool led = !stale || !api->Status().leader.empty();
+    const bool led = !stale || gate->KnowsLeader();
     response.headers.emplace_back("X-Nomad-Index", absl::StrCat(*index));
     response.headers.emplace_back("X-Nomad-KnownLeader",
                                   led ? "true" : "false");

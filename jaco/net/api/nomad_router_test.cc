@@ -7,13 +7,15 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/app/server_routes.h"
-#include "jaco/app/testing/mock_api.h"
 #include "jaco/base/error.h"
 #include "jaco/base/go_duration.h"
 #include "jaco/cluster/http/operator_json.h"
+#include "jaco/cluster/operator_api.h"
+#include "jaco/cluster/testing/mock_services.h"
 #include "jaco/net/api/api_router.h"
 #include "jaco/net/api/nomad_members.h"
 #include "jaco/net/api/query.h"
+#include "jaco/server/testing/mock_request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -24,7 +26,6 @@ using ::testing::Field;
 using ::testing::HasSubstr;
 using ::testing::NiceMock;
 using ::testing::Return;
-using ::testing::ReturnRef;
 
 const server::RaftPeer kFirst{7, "node-1", "10.1.0.10:4647", false, true};
 const server::RaftPeer kSecond{8, "", "10.1.0.20:4647", true, false};
@@ -32,8 +33,7 @@ const server::RaftPeer kSecond{8, "", "10.1.0.20:4647", true, false};
 class NomadRouterTest : public testing::Test {
  protected:
   NomadRouterTest() {
-    ON_CALL(api_, operators).WillByDefault(ReturnRef(operators_));
-    ON_CALL(api_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
+    ON_CALL(gate_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
   }
 
   HttpResponse Call(absl::string_view method, absl::string_view target,
@@ -51,9 +51,12 @@ class NomadRouterTest : public testing::Test {
     EXPECT_EQ(response.content_type, "text/plain; charset=utf-8");
   }
 
-  NiceMock<MockApi> api_;
-  NiceMock<MockOperatorApi> operators_;
-  ApiRouter router_{&ServerRoutes(), &api_};
+  server::Services services_;
+  server::MockRequestGate& gate_ =
+      services_.Add<NiceMock<server::MockRequestGate>>();
+  server::MockOperatorApi& operators_ =
+      services_.Add<NiceMock<server::MockOperatorApi>>();
+  ApiRouter router_{&ServerRoutes(), &services_};
 };
 
 TEST_F(NomadRouterTest, RaftConfiguration) {

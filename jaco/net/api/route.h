@@ -16,6 +16,7 @@
 #include "jaco/net/api/http_types.h"
 #include "jaco/net/api/query.h"
 #include "jaco/server/api.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 class OperatorCalls;
@@ -151,7 +152,7 @@ class Answer {
 // The objects that handlers may use. None is owned, and each must outlive every
 // call.
 struct RouteContext {
-  server::Api* api = nullptr;
+  const server::Services* services = nullptr;
   LogTail* log = nullptr;                 // null if there is no log to read
   MetricsSource* metrics = nullptr;       // besides Raft's; may be null
   server::OperatorCalls* keys = nullptr;  // null without a key store
@@ -170,7 +171,12 @@ struct RouteCall {
   Answer answer;
   Access access = Access::kOperator;  // of the route
 
-  server::Api& api() const { return *context.api; }
+  const server::Services& services() const { return *context.services; }
+  // Returns the service of class `S`, which must exist.
+  template <typename S>
+  S& Get() const {
+    return services().Get<S>();
+  }
 };
 
 struct RouteTraits {
@@ -210,7 +216,7 @@ struct RouteList {
   absl::Span<const Route> routes;
 };
 
-// Returns the not_found error for an `Api` that lacks a route's service.
+// Returns the not_found error for a server that lacks a route's service.
 absl::Status NoService();
 
 // Returns OK if `caller` has `access`. Otherwise returns permission_denied,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "jaco/net/api/body_stream.h"
+#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -13,23 +14,23 @@ namespace {
 // Ends a stream before the first chunk that its caller may no longer see.
 class ReauthorizedStream final : public BodyStream {
  public:
-  // `api` must outlive this object.
-  ReauthorizedStream(server::Api* api, server::Caller caller, Access access,
-                     std::unique_ptr<BodyStream> inner)
-      : api_(api),
+  // `gate` must outlive this object.
+  ReauthorizedStream(const server::RequestGate* gate, server::Caller caller,
+                     Access access, std::unique_ptr<BodyStream> inner)
+      : gate_(gate),
         caller_(std::move(caller)),
         access_(access),
         inner_(std::move(inner)) {}
 
   std::optional<std::string> Next(Ready ready) override {
-    const auto now = api_->Reauthenticate(caller_);
+    const auto now = gate_->Reauthenticate(caller_);
     if (!now.ok() || !CheckAccess(access_, *now).ok()) return std::nullopt;
     return inner_->Next(std::move(ready));
   }
   std::string Heartbeat() override { return inner_->Heartbeat(); }
 
  private:
-  server::Api* const api_;
+  const server::RequestGate* const gate_;
   const server::Caller caller_;
   const Access access_;
   const std::unique_ptr<BodyStream> inner_;
@@ -37,14 +38,15 @@ class ReauthorizedStream final : public BodyStream {
 
 }  // namespace
 
-HttpReply ReauthorizeStreams(server::Api& api, const server::Caller& caller,
-                             const Route* route, HttpReply reply) {
+HttpReply ReauthorizeStreams(const server::RequestGate& gate,
+                             const server::Caller& caller, const Route* route,
+                             HttpReply reply) {
   if (route == nullptr || route->from == ReadFrom::kNothing) return reply;
-  return [api = &api, caller, access = route->access,
+  return [gate = &gate, caller, access = route->access,
           reply = std::move(reply)](HttpResponse response) mutable {
     if (response.stream != nullptr) {
       response.stream = std::make_unique<ReauthorizedStream>(
-          api, caller, access, std::move(response.stream));
+          gate, caller, access, std::move(response.stream));
     }
     reply(std::move(response));
   };

@@ -5,14 +5,16 @@
 
 #include "jaco/net/api/route.h"
 #include "jaco/server/api.h"
+#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 
 // Returns a wrapper of `reply` that authorizes the caller again before each
-// chunk of a streaming response. `route` may be null. `api` must outlive the
+// chunk of a streaming response. `route` may be null. `gate` must outlive the
 // stream.
-HttpReply ReauthorizeStreams(server::Api& api, const server::Caller& caller,
-                             const Route* route, HttpReply reply);
+HttpReply ReauthorizeStreams(const server::RequestGate& gate,
+                             const server::Caller& caller, const Route* route,
+                             HttpReply reply);
 
 }  // namespace jaco::net
 

@@ -10,8 +10,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/server/api.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
@@ -50,9 +52,9 @@ struct ListAuditResponse {
 };
 
 // Loop thread.
-class AuditApi {
+class AuditApi : public Service {
  public:
-  virtual ~AuditApi() = default;
+  static constexpr absl::string_view kName = "audit";
 
   // Linearizable, unless it is to be stale. validation_failed for a type that
   // there is not, and a limit that is not 1 to kAuditPageMax; no_leader,

@@ -5,10 +5,11 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/app/server_routes.h"
-#include "jaco/app/testing/mock_api.h"
 #include "jaco/base/error.h"
 #include "jaco/net/api/api_router.h"
 #include "jaco/ops/audit/audit_json.h"
+#include "jaco/ops/testing/mock_services.h"
+#include "jaco/server/testing/mock_request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -18,13 +19,11 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::NiceMock;
 using ::testing::Return;
-using ::testing::ReturnRef;
 
 class AuditRouterTest : public testing::Test {
  protected:
   AuditRouterTest() {
-    ON_CALL(api_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
-    ON_CALL(api_, audit).WillByDefault(ReturnRef(audit_));
+    ON_CALL(gate_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
     ON_CALL(audit_, ListEvents)
         .WillByDefault([this](const auto& caller, auto request, auto reply) {
           asked_ = std::move(request);
@@ -40,9 +39,12 @@ class AuditRouterTest : public testing::Test {
     return response;
   }
 
-  NiceMock<MockApi> api_;
-  NiceMock<MockAuditApi> audit_;
-  ApiRouter router_{&ServerRoutes(), &api_};
+  server::Services services_;
+  server::MockRequestGate& gate_ =
+      services_.Add<NiceMock<server::MockRequestGate>>();
+  server::MockAuditApi& audit_ =
+      services_.Add<NiceMock<server::MockAuditApi>>();
+  ApiRouter router_{&ServerRoutes(), &services_};
   server::ListAuditRequest asked_;
   std::string identity_;
   absl::StatusOr<server::ListAuditResponse> answer_ =
@@ -126,7 +128,7 @@ TEST_F(AuditRouterTest, Errors) {
   EXPECT_EQ(Get("", {.identity = "j", .join_token_hash = "h"}).status, 403);
   EXPECT_EQ(Get("", {.identity = "b", .bootstrap_peer = true}).status, 403);
   EXPECT_EQ(Get("", {.identity = "a", .anonymous = true}).status, 403);
-  EXPECT_CALL(api_, lifecycle)
+  EXPECT_CALL(gate_, lifecycle)
       .WillRepeatedly(Return(server::Lifecycle::kUninitialized));
   EXPECT_THAT(Get("").body, HasSubstr("cluster_uninitialized"));
 }

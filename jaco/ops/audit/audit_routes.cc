@@ -72,8 +72,9 @@ absl::StatusOr<server::ListAuditRequest> ReadRequest(const Query& query) {
 void List(RouteCall call) {
   auto request = ReadRequest(call.query);
   if (!request.ok()) return call.answer.Fail(request.status());
-  call.api().audit().ListEvents(call.caller, *std::move(request),
-                                std::move(call.answer).Json(EncodeAudit));
+  call.Get<server::AuditApi>().ListEvents(
+      call.caller, *std::move(request),
+      std::move(call.answer).Json(EncodeAudit));
 }
 
 // `stale` spares the read, but not the judgement of the token by a leader.

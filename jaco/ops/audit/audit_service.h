@@ -6,15 +6,12 @@
 #include "absl/status/statusor.h"
 #include "jaco/ops/audit/audit_api.h"
 #include "jaco/server/node_handle.h"
-#include "jaco/server/service.h"
 
 namespace jaco::server {
 
 // Loop thread.
-class AuditService final : public Service, public AuditApi {
+class AuditService final : public AuditApi {
  public:
-  static constexpr absl::string_view kName = "audit";
-
   explicit AuditService(NodeHandle* node) : node_(node) {}
 
   void ListEvents(const Caller& caller, ListAuditRequest request,

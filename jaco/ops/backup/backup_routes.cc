@@ -7,8 +7,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/net/api/api_json.h"
 #include "jaco/net/api/nomad_paths.h"
+#include "jaco/ops/backup/backup_api.h"
+#include "jaco/ops/backup/backup_json.h"
 #include "jaco/ops/backup/gathering.h"
 
 namespace jaco::net {
@@ -75,8 +76,9 @@ server::Reply<server::ArchiveResponse> Archived(
 }
 
 void Backup(RouteCall call) {
-  call.api().Backup(call.caller, Archived(std::move(call.answer),
-                                          "application/octet-stream"));
+  call.Get<server::BackupApi>().Backup(
+      call.caller,
+      Archived(std::move(call.answer), "application/octet-stream"));
 }
 
 void Restore(RouteCall call) {
@@ -84,11 +86,12 @@ void Restore(RouteCall call) {
   const auto more = call.query.Flag("more");
   if (!offset.ok()) return call.answer.Fail(offset.status());
   if (!more.ok()) return call.answer.Fail(more.status());
-  call.api().Restore(call.caller,
-                     {.archive = std::string(call.body),
-                      .offset = offset->value_or(0),
-                      .more = *more},
-                     std::move(call.answer).Json(EncodeRestoreResponse));
+  call.Get<server::BackupApi>().Restore(
+      call.caller,
+      {.archive = std::string(call.body),
+       .offset = offset->value_or(0),
+       .more = *more},
+      std::move(call.answer).Json(EncodeRestoreResponse));
 }
 
 // Nomad's clients need the digest before the body. jaco's own clients do not,
@@ -97,12 +100,13 @@ void SaveSnapshot(RouteCall call) {
   const bool wants_digest = !call.answer.asker().wants_json;
   auto reply = Archived(std::move(call.answer), "application/x-gzip");
   if (wants_digest) reply = server::BufferArchive(std::move(reply));
-  call.api().SaveSnapshot(call.caller, call.stale, std::move(reply));
+  call.Get<server::BackupApi>().SaveSnapshot(call.caller, call.stale,
+                                             std::move(reply));
 }
 
 // As in Nomad, the response is empty on success.
 void RestoreSnapshot(RouteCall call) {
-  call.api().RestoreSnapshot(
+  call.Get<server::BackupApi>().RestoreSnapshot(
       call.caller, {.archive = std::string(call.body)},
       std::move(call.answer)
           .Then<server::RestoreSnapshotResponse>(

@@ -10,6 +10,7 @@
 #include "jaco/base/version.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/kv/service/kv_applier.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/server/crypto/archive.h"
 #include "jaco/server/crypto/parted_archive.h"
 #include "jaco/server/crypto/token.h"

@@ -11,6 +11,7 @@
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/formation/bootstrap_service.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_format.h"
 #include "jaco/server/api.h"
 #include "jaco/server/node/node.h"
@@ -21,7 +22,7 @@ namespace jaco::server {
 // rate_limited: each may be as large as the state, several times.
 //
 // Loop thread; what takes time is done on the snapshot lane.
-class BackupService {
+class BackupService final : public BackupApi {
  public:
   // By how much a restored cluster is ahead of its backup: no entry of the
   // cluster that the backup was taken from has a term or an index as high.
@@ -37,20 +38,21 @@ class BackupService {
         certificates_(certificates),
         bootstrap_(bootstrap),
         keys_(keys) {}
-  ~BackupService() { node_->env().loop->Cancel(patience_); }
+  ~BackupService() override { node_->env().loop->Cancel(patience_); }
 
   BackupService(const BackupService&) = delete;
   BackupService& operator=(const BackupService&) = delete;
 
-  // See Api.
-  void Backup(const Caller& caller, Reply<ArchiveResponse> reply);
+  // See BackupApi.
+  void Backup(const Caller& caller, Reply<ArchiveResponse> reply) override;
   void SaveSnapshot(const Caller& caller, bool stale,
-                    Reply<ArchiveResponse> reply);
+                    Reply<ArchiveResponse> reply) override;
   void Restore(const Caller& caller, RestoreRequest request,
-               Reply<RestoreResponse> reply);
+               Reply<RestoreResponse> reply) override;
   void RestoreSnapshot(const Caller& caller, RestoreRequest request,
-                       Reply<RestoreSnapshotResponse> reply);
-  // See Server.
+                       Reply<RestoreSnapshotResponse> reply) override;
+  // Creates an archive of only the keys, for `jaco kv import`. It has all
+  // acknowledged writes or, without a leader, this server's keys.
   void CopyKeys(Reply<std::shared_ptr<ByteSource>> reply);
   // An archive is on its way: where there is no cluster, a backup that makes
   // one.

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/server/crypto/archive.h"
 #include "jaco/server/crypto/sha256.h"
 

@@ -3,6 +3,7 @@
 #ifndef JACO_OPS_BACKUP_GATHERING_H_
 #define JACO_OPS_BACKUP_GATHERING_H_
 
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/server/api.h"
 
 namespace jaco::server {

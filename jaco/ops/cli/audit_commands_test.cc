@@ -8,6 +8,7 @@
 #include "jaco/base/error.h"
 #include "jaco/cmd/client/testing/cli_test.h"
 #include "jaco/ops/audit/audit_api.h"
+#include "jaco/ops/testing/mock_services.h"
 
 namespace jaco::cmd {
 namespace {
@@ -29,10 +30,7 @@ server::AuditEventInfo Event(uint64_t index, const std::string& type) {
 
 class CliAuditTest : public CliTest {
  protected:
-  CliAuditTest() {
-    world_.follow_every = absl::Milliseconds(1);
-    ON_CALL(api_, audit).WillByDefault(testing::ReturnRef(audit_));
-  }
+  CliAuditTest() { world_.follow_every = absl::Milliseconds(1); }
   // Answers with these, one a question; then no more is allowed.
   void Answer(std::vector<absl::StatusOr<Page>> answers) {
     answers.push_back(MakeError(ErrorCode::kPermissionDenied, "enough"));
@@ -50,7 +48,8 @@ class CliAuditTest : public CliTest {
     return afters;
   }
 
-  testing::NiceMock<net::MockAuditApi> audit_;
+  server::MockAuditApi& audit_ =
+      services_.Add<testing::NiceMock<server::MockAuditApi>>();
   std::vector<server::ListAuditRequest> asked_;
 };
 

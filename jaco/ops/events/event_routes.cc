@@ -28,11 +28,11 @@ constexpr size_t kTopicsMax = 256;
 // the gap.
 class EventStream final : public BodyStream {
  public:
-  // `api` must outlive the stream. `number` is the result of Events::Open.
-  EventStream(server::Api* api, uint64_t number, server::Caller caller,
-              Subscription wanted, uint64_t from)
-      : events_(api->Get<server::Events>()),
-        tokens_(api->Get<server::Tokens>()),
+  // `services` must outlive the stream. `number` is the result of Events::Open.
+  EventStream(const server::Services* services, uint64_t number,
+              server::Caller caller, Subscription wanted, uint64_t from)
+      : events_(services->Get<server::Events>()),
+        tokens_(services->Get<server::Tokens>()),
         number_(number),
         caller_(std::move(caller)),
         wanted_(std::move(wanted)),
@@ -96,7 +96,7 @@ absl::StatusOr<Subscription> SubscriptionOf(const RouteCall& call) {
 }
 
 void Stream(RouteCall call) {
-  auto* const events = call.api().Find<server::Events>();
+  auto* const events = call.services().Find<server::Events>();
   if (events == nullptr) return call.answer.Fail(NoService());
   auto wanted = SubscriptionOf(call);
   const auto wait = WaitOf(call);
@@ -113,8 +113,8 @@ void Stream(RouteCall call) {
   const uint64_t from =
       wait->after != 0 ? wait->after : events->state().applied().value() + 1;
   call.answer.Send(
-      {.stream = std::make_unique<EventStream>(&call.api(), number, call.caller,
-                                               *std::move(wanted), from)});
+      {.stream = std::make_unique<EventStream>(
+           &call.services(), number, call.caller, *std::move(wanted), from)});
 }
 
 constexpr Route kEventRoutes[] = {{"GET", "/v1/event/stream",

@@ -52,7 +52,7 @@ class IntegrityMonitor final : public Service {
                    const IntegrityOptions& options);
   ~IntegrityMonitor() override { node_->env().loop->Cancel(timer_); }
 
-  void Start();
+  void Start() override;
 
   const CheckState& scrub(DataStore store) const {
     return scrubs_[static_cast<size_t>(store)];

@@ -9,28 +9,31 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
+#include "jaco/cluster/formation/formation_api.h"
+#include "jaco/cluster/http/cluster_json.h"
 #include "jaco/cluster/http/operator_json.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/jobs/http/server_host.h"
-#include "jaco/net/api/api_json.h"
 #include "jaco/net/api/http_error.h"
 #include "jaco/net/api/json_fields.h"
 #include "jaco/net/api/log_tail.h"
 #include "jaco/net/api/nomad_members.h"
 #include "jaco/net/api/nomad_paths.h"
 #include "jaco/ops/monitor/log_stream.h"
-#include "jaco/server/operator_api.h"
 
 namespace jaco::net {
 namespace {
 
 void Members(RouteCall call) {
   call.answer.Send(
-      {.body = EncodeAgentMembers(call.api().operators().Agent())});
+      {.body = EncodeAgentMembers(call.Get<server::OperatorApi>().Agent())});
 }
 
 // Returns the node of this server's own agent, or null if it has none.
-const jobs::Host* OwnHost(server::Api& api, const server::AgentInfo& info) {
-  const auto* const jobs = api.Find<server::Jobs>();
+const jobs::Host* OwnHost(const server::Services& services,
+                          const server::AgentInfo& info) {
+  const auto* const jobs = services.Find<server::Jobs>();
   if (jobs == nullptr || !info.member) return nullptr;
   const ServerHosts hosts = HostsOfServers(jobs->tables());
   const auto found = hosts.find(info.self.name);
@@ -39,8 +42,8 @@ const jobs::Host* OwnHost(server::Api& api, const server::AgentInfo& info) {
 
 // `nomad node status -self` finds the node in stats.client.
 void Self(RouteCall call) {
-  const server::AgentInfo info = call.api().operators().Agent();
-  const jobs::Host* const host = OwnHost(call.api(), info);
+  const server::AgentInfo info = call.Get<server::OperatorApi>().Agent();
+  const jobs::Host* const host = OwnHost(call.services(), info);
   call.answer.Send(
       {.body = EncodeAgentSelf(info, host == nullptr ? "" : host->id())});
 }
@@ -49,19 +52,19 @@ void Regions(RouteCall call) { call.answer.Send({.body = EncodeRegions()}); }
 
 // Returns the health message. With ?type=client it describes this server's own
 // agent.
-absl::string_view HealthOf(server::Api& api, bool client) {
-  if (client && api.Find<server::Jobs>() == nullptr)
+absl::string_view HealthOf(const server::Services& services, bool client) {
+  if (client && services.Find<server::Jobs>() == nullptr)
     return "client not enabled";
-  const server::AgentInfo info = api.operators().Agent();
+  const server::AgentInfo info = services.Get<server::OperatorApi>().Agent();
   if (!client) return info.leader_address.empty() ? "No cluster leader" : "ok";
-  const jobs::Host* const host = OwnHost(api, info);
+  const jobs::Host* const host = OwnHost(services, info);
   if (host == nullptr) return "client not enabled";
   return host->down_index() == 0 ? "ok" : "the node is down";
 }
 
 void Health(RouteCall call) {
   const bool client = call.query.First("type") == "client";
-  const absl::string_view message = HealthOf(call.api(), client);
+  const absl::string_view message = HealthOf(call.services(), client);
   const bool ok = message == "ok";
   HttpResponse response = {
       .body = EncodeAgentHealth(client ? "client" : "server", ok, message)};
@@ -89,15 +92,15 @@ void Join(RouteCall call) {
   if (request.addresses.empty()) {
     return call.answer.Fail(FieldError("address", "missing address to join"));
   }
-  call.api().JoinServers(
+  call.Get<server::FormationApi>().JoinServers(
       call.caller, std::move(request),
       std::move(call.answer).Json(EncodeJoinServersResponse));
 }
 
 // Nomad's clients expect an empty success response, even for an unknown node.
-void RemoveDead(server::Api& api, const server::Caller& caller,
+void RemoveDead(server::LeaveApi& leaves, const server::Caller& caller,
                 std::string name, Answer answer) {
-  api.RemoveNode(
+  leaves.Remove(
       caller, {.node_name = std::move(name)},
       [answer = std::move(answer)](
           const absl::StatusOr<server::RemoveNodeResponse>& removed) mutable {
@@ -118,10 +121,10 @@ void ForceLeave(RouteCall call) {
   if (!call.query.Flag("prune").ok()) {
     return call.answer.Fail(FieldError("prune", "invalid prune value"));
   }
-  call.api().operators().Health(
+  call.Get<server::OperatorApi>().Health(
       call.caller,
-      [api = &call.api(), caller = call.caller, name = std::move(name),
-       answer = std::move(call.answer)](
+      [leaves = &call.Get<server::LeaveApi>(), caller = call.caller,
+       name = std::move(name), answer = std::move(call.answer)](
           const absl::StatusOr<server::AutopilotHealth>& health) mutable {
         if (!health.ok()) return answer.Fail(health.status());
         const bool alive =
@@ -130,7 +133,8 @@ void ForceLeave(RouteCall call) {
                           return server.name == name && server.alive;
                         });
         if (!alive) {
-          return RemoveDead(*api, caller, std::move(name), std::move(answer));
+          return RemoveDead(*leaves, caller, std::move(name),
+                            std::move(answer));
         }
         if (!answer.asker().wants_json) return answer.Send({});
         answer.Fail(MakeError(
@@ -152,7 +156,7 @@ absl::Status CheckIsWanted(const RouteCall& call) {
   }
   const std::string wanted = node.empty() ? server : node;
   if (wanted.empty()) return absl::OkStatus();
-  const server::AgentInfo info = call.api().operators().Agent();
+  const server::AgentInfo info = call.Get<server::OperatorApi>().Agent();
   const bool leads = info.leader != 0 && info.leader == info.self.id;
   const absl::string_view name =
       absl::StripSuffix(wanted, absl::StrCat(".", kRegion));

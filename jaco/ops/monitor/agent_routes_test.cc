@@ -8,10 +8,13 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/app/server_routes.h"
-#include "jaco/app/testing/mock_api.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/cluster/operator_api.h"
+#include "jaco/cluster/testing/mock_services.h"
 #include "jaco/net/api/api_router.h"
 #include "jaco/net/api/log_tail.h"
+#include "jaco/server/testing/mock_request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -21,7 +24,6 @@ using ::testing::Field;
 using ::testing::HasSubstr;
 using ::testing::NiceMock;
 using ::testing::Return;
-using ::testing::ReturnRef;
 
 class SilentTail final : public LogTail {
  public:
@@ -32,8 +34,7 @@ class SilentTail final : public LogTail {
 class AgentRoutesTest : public testing::Test {
  protected:
   AgentRoutesTest() {
-    ON_CALL(api_, operators).WillByDefault(ReturnRef(operators_));
-    ON_CALL(api_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
+    ON_CALL(gate_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
     ON_CALL(operators_, Agent).WillByDefault([&] { return info_; });
     info_.member = true;
     info_.self = {7, "node-1", "a:1", "READY", "1.0"};
@@ -47,11 +48,18 @@ class AgentRoutesTest : public testing::Test {
     return response;
   }
 
-  NiceMock<MockApi> api_;
-  NiceMock<MockOperatorApi> operators_;
+  server::Services services_;
+  server::MockRequestGate& gate_ =
+      services_.Add<NiceMock<server::MockRequestGate>>();
+  server::MockLeaveApi& leaves_ =
+      services_.Add<NiceMock<server::MockLeaveApi>>();
+  server::MockFormationApi& formation_ =
+      services_.Add<NiceMock<server::MockFormationApi>>();
+  server::MockOperatorApi& operators_ =
+      services_.Add<NiceMock<server::MockOperatorApi>>();
   server::AgentInfo info_;
   SilentTail log_;
-  ApiRouter router_{&ServerRoutes(), &api_, &log_};
+  ApiRouter router_{&ServerRoutes(), &services_, &log_};
 };
 
 TEST_F(AgentRoutesTest, HealthIsForEverybody) {
@@ -83,12 +91,12 @@ TEST_F(AgentRoutesTest, ForceLeaveTakesOutOnlyTheDead) {
     reply(std::move(health));
   });
   using Request = server::RemoveNodeRequest;
-  EXPECT_CALL(api_, RemoveNode(_, Field(&Request::node_name, "down"), _))
+  EXPECT_CALL(leaves_, Remove(_, Field(&Request::node_name, "down"), _))
       .Times(2)
       .WillRepeatedly([](auto&, auto, auto reply) {
         reply(server::RemoveNodeResponse{3});
       });
-  EXPECT_CALL(api_, RemoveNode(_, Field(&Request::node_name, "nobody"), _))
+  EXPECT_CALL(leaves_, Remove(_, Field(&Request::node_name, "nobody"), _))
       .WillOnce([](auto&, auto, auto reply) {
         reply(MakeError(ErrorCode::kNodeNotFound, "no"));
       });
@@ -106,7 +114,7 @@ TEST_F(AgentRoutesTest, ForceLeaveTakesOutOnlyTheDead) {
 }
 
 TEST_F(AgentRoutesTest, JoinNeedsAnAddress) {
-  EXPECT_CALL(api_, JoinServers).Times(0);
+  EXPECT_CALL(formation_, JoinServers).Times(0);
   const HttpResponse response = Call("PUT", "/v1/agent/join");
   EXPECT_EQ(response.status, 400);
   EXPECT_EQ(response.body, "missing address to join");

@@ -1,16 +1,17 @@
 #include "jaco/ops/monitor/metrics_routes.h"
 
 #include "jaco/base/metrics.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/net/api/metrics_text.h"
 #include "jaco/net/api/nomad_paths.h"
-#include "jaco/server/operator_api.h"
+#include "jaco/ops/monitor/raft_metrics.h"
 
 namespace jaco::net {
 namespace {
 
 Metrics Collected(const RouteCall& call) {
   Metrics metrics;
-  AppendRaftMetrics(call.api().operators().Agent(), &metrics);
+  AppendRaftMetrics(call.Get<server::OperatorApi>().Agent(), &metrics);
   if (call.context.metrics != nullptr) call.context.metrics->Collect(&metrics);
   return metrics;
 }

@@ -11,8 +11,9 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/server/api.h"
-#include "jaco/server/operator_api.h"
 #include "jaco/server/service.h"
 
 namespace jaco::server {

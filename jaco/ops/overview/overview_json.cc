@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/net/api/json_fields.h"
 
 namespace jaco::net {

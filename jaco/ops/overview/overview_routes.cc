@@ -8,7 +8,7 @@ namespace jaco::net {
 namespace {
 
 void Look(RouteCall call) {
-  auto* const overview = call.api().Find<server::Overview>();
+  auto* const overview = call.services().Find<server::Overview>();
   if (overview == nullptr) return call.answer.Fail(NoService());
   overview->Look(std::move(call.answer).Json(EncodeOverview));
 }

@@ -150,10 +150,10 @@ void OverviewService::Look(Reply<ClusterView> reply) {
                                   [this] { Finish(); });
   if (!serves) return;
   awaited_ = 1;
-  for (const NodeStatus& member : parts_.api->Status().nodes) {
+  for (const NodeStatus& member : parts_.cluster->Status().nodes) {
     if (!member.down_for) AskForVitals(raft::NodeId(member.id));
   }
-  parts_.api->operators().Health(
+  parts_.operators->Health(
       {}, [this, round = round_](absl::StatusOr<AutopilotHealth> health) {
         if (round != round_) return;
         if (health.ok()) health_ = *std::move(health);
@@ -220,7 +220,7 @@ void OverviewService::Finish() {
   const Node& node = *parts_.node;
   node.env().loop->Cancel(std::exchange(timer_, 0));
   ClusterView view{.time = node.env().clock->WallNow(),
-                   .status = parts_.api->Status()};
+                   .status = parts_.cluster->Status()};
   FillMembers(view);
   for (const Election& election : node.elections()) {
     view.elections.push_back(

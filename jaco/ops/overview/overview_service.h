@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "jaco/cluster/ca/certificates.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/membership/autopilot.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/ops/integrity/integrity_monitor.h"
 #include "jaco/ops/overview/overview.h"
@@ -19,7 +21,8 @@ namespace jaco::server {
 // The server components that provide its status. Each must outlive all calls.
 struct OverviewSources {
   Node* node;
-  Api* api;
+  ClusterApi* cluster;
+  OperatorApi* operators;
   const ReplicatedKv* keys;
   const Certificates* certificates;
   Autopilot* autopilot;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/ops/overview/overview.h"
 
 namespace jaco::server {

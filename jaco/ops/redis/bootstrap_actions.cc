@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/ops/redis/bootstrap_check.h"
 
 namespace jaco::server {

@@ -16,6 +16,7 @@
 #include "jaco/base/time.h"
 #include "jaco/env/host.h"
 #include "jaco/server/api.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
@@ -78,11 +79,11 @@ absl::Status BootstrapError(ErrorCode code, absl::string_view error_code,
                             absl::string_view message);
 
 // Loop thread.
-class BootstrapApi {
+class BootstrapApi : public Service {
  public:
-  using Done = absl::AnyInvocable<void(absl::Status)>;
+  static constexpr absl::string_view kName = "redis_bootstrap";
 
-  virtual ~BootstrapApi() = default;
+  using Done = absl::AnyInvocable<void(absl::Status)>;
 
   // Whether anybody may ask: this server is no member, or is becoming one here.
   virtual bool IsOpen() const = 0;

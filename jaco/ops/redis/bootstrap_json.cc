@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
-#include "jaco/net/api/api_json.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/net/api/json_fields.h"
 
 namespace jaco::net {

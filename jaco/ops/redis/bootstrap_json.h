@@ -8,9 +8,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/ops/redis/bootstrap_api.h"
 #include "jaco/server/api.h"
-#include "jaco/server/operator_api.h"
 
 namespace jaco::net {
 

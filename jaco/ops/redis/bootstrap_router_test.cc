@@ -5,11 +5,14 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/app/server_routes.h"
-#include "jaco/app/testing/mock_api.h"
+#include "jaco/auth/testing/mock_services.h"
 #include "jaco/base/error.h"
-#include "jaco/net/api/api_json.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/testing/mock_services.h"
 #include "jaco/net/api/api_router.h"
 #include "jaco/ops/redis/bootstrap_json.h"
+#include "jaco/ops/testing/mock_services.h"
+#include "jaco/server/testing/mock_request_gate.h"
 
 namespace jaco::net {
 namespace {
@@ -22,7 +25,6 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::NiceMock;
 using ::testing::Return;
-using ::testing::ReturnRef;
 
 // Those of the documents.
 constexpr char kJoin[] = R"({
@@ -46,9 +48,7 @@ constexpr char kJoin[] = R"({
 class BootstrapRouterTest : public testing::Test {
  protected:
   BootstrapRouterTest() {
-    ON_CALL(api_, bootstrap).WillByDefault(ReturnRef(bootstrap_));
-    ON_CALL(api_, users).WillByDefault(ReturnRef(users_));
-    ON_CALL(api_, lifecycle)
+    ON_CALL(gate_, lifecycle)
         .WillByDefault(Return(server::Lifecycle::kUninitialized));
   }
   HttpResponse Call(absl::string_view method, absl::string_view target,
@@ -64,10 +64,16 @@ class BootstrapRouterTest : public testing::Test {
     return response;
   }
 
-  NiceMock<MockApi> api_;
-  NiceMock<MockBootstrapApi> bootstrap_;
-  NiceMock<MockUserApi> users_;
-  ApiRouter router_{&ServerRoutes(), &api_};
+  server::Services services_;
+  server::MockRequestGate& gate_ =
+      services_.Add<NiceMock<server::MockRequestGate>>();
+  server::MockClusterApi& cluster_ =
+      services_.Add<NiceMock<server::MockClusterApi>>();
+  server::MockTokens& tokens_ = services_.Add<NiceMock<server::MockTokens>>();
+  server::MockBootstrapApi& bootstrap_ =
+      services_.Add<NiceMock<server::MockBootstrapApi>>();
+  server::MockUserApi& users_ = services_.Add<NiceMock<server::MockUserApi>>();
+  ApiRouter router_{&ServerRoutes(), &services_};
 };
 
 TEST_F(BootstrapRouterTest, TheStatusIsAsDocumented) {
@@ -260,8 +266,8 @@ TEST_F(BootstrapRouterTest, WhatIsNotThere) {
 
 TEST_F(BootstrapRouterTest, TheAnonymousGetNoFurther) {
   const server::Caller anybody{.identity = "anonymous", .anonymous = true};
-  ON_CALL(api_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
-  EXPECT_CALL(api_, ListTokens).Times(0);
+  ON_CALL(gate_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
+  EXPECT_CALL(tokens_, List).Times(0);
   EXPECT_EQ(Call("GET", "/v1/tokens", "", "", anybody).status, 403);
   EXPECT_EQ(
       Call("GET", "/v1/operator/raft/configuration", "", "", anybody).status,
@@ -274,13 +280,13 @@ TEST_F(BootstrapRouterTest, TheAnonymousGetNoFurther) {
 }
 
 TEST_F(BootstrapRouterTest, Nodes) {
-  ON_CALL(api_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
+  ON_CALL(gate_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
   server::StatusResponse status;
   status.nodes = {
       {"n-1", "10.0.0.5:7001", "READY", "VOTER", "1.0", 2, 77, 3},
       {"n-2", "[::1]:7001", "JOINING", "?", "", 0, 78, 9},
       {"n-3", "a:1", "READY", "VOTER", "", 0, 79, 10, absl::Seconds(40)}};
-  EXPECT_CALL(api_, Status).WillOnce(Return(status));
+  EXPECT_CALL(cluster_, Status).WillOnce(Return(status));
   EXPECT_EQ(Call("GET", "/v1/nodes").body,
             R"([{"uid":3,"addr":"10.0.0.5","status":"active",)"
             R"("software_version":"1.0","node_id":"77","hostname":"n-1",)"
@@ -298,9 +304,9 @@ TEST_F(BootstrapRouterTest, Nodes) {
 }
 
 TEST_F(BootstrapRouterTest, ACheckOfTheCluster) {
-  ON_CALL(api_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
-  NiceMock<MockOperatorApi> operators;
-  ON_CALL(api_, operators).WillByDefault(ReturnRef(operators));
+  ON_CALL(gate_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
+  server::MockOperatorApi& operators =
+      services_.Add<NiceMock<server::MockOperatorApi>>();
   server::StatusResponse status;
   status.cluster_id = "id";
   status.cluster_name = "demo";
@@ -308,7 +314,7 @@ TEST_F(BootstrapRouterTest, ACheckOfTheCluster) {
   status.leader = "n-1";
   status.nodes = {{"n-1", "a:1", "READY", "VOTER", "1.0", 2, 77, 3},
                   {"n-2", "b:1", "READY", "VOTER", "1.0", 2, 78, 9}};
-  ON_CALL(api_, Status).WillByDefault(Return(status));
+  ON_CALL(cluster_, Status).WillByDefault(Return(status));
   EXPECT_CALL(operators, Health).WillOnce([](auto&, auto reply) {
     server::AutopilotHealth health;
     health.servers = {{.id = 77, .name = "n-1", .alive = true, .healthy = true},
@@ -326,7 +332,7 @@ TEST_F(BootstrapRouterTest, ACheckOfTheCluster) {
 }
 
 TEST_F(BootstrapRouterTest, Users) {
-  ON_CALL(api_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
+  ON_CALL(gate_, lifecycle).WillByDefault(Return(server::Lifecycle::kMember));
   EXPECT_CALL(users_, SetUser)
       .WillOnce([](auto&, server::SetUserRequest request, auto reply) {
         EXPECT_EQ(request.name, "a+b");

@@ -7,16 +7,17 @@
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/ops/redis/bootstrap_api.h"
 #include "jaco/ops/redis/bootstrap_json.h"
 #include "jaco/ops/redis/redis_paths.h"
-#include "jaco/server/operator_api.h"
 
 namespace jaco::net {
 namespace {
 
 void Report(RouteCall call) {
-  call.api().bootstrap().Report(
+  call.Get<server::BootstrapApi>().Report(
       std::move(call.answer).Json(EncodeBootstrapReport));
 }
 
@@ -43,7 +44,7 @@ bool IsVerdict(const absl::Status& status) {
 
 void Validate(RouteCall call,
               absl::StatusOr<server::BootstrapRequest> request) {
-  server::BootstrapApi& api = call.api().bootstrap();
+  server::BootstrapApi& api = call.Get<server::BootstrapApi>();
   absl::Status status = request.status();
   if (status.ok()) status = api.CheckMayBegin(call.caller, *request);
   if (!status.ok()) {
@@ -59,7 +60,8 @@ void Validate(RouteCall call,
 void Begin(RouteCall call, absl::StatusOr<server::BootstrapRequest> request) {
   absl::Status status = request.status();
   if (status.ok()) {
-    status = call.api().bootstrap().Begin(call.caller, *std::move(request));
+    status = call.Get<server::BootstrapApi>().Begin(call.caller,
+                                                    *std::move(request));
   }
   status.ok() ? call.answer.Send({}) : call.answer.Fail(status);
 }
@@ -89,18 +91,20 @@ void Act(RouteCall call) {
 }
 
 void ShowCluster(RouteCall call) {
-  call.answer.Send({.body = EncodeCluster(call.api().Status())});
+  call.answer.Send(
+      {.body = EncodeCluster(call.Get<server::ClusterApi>().Status())});
 }
 
 // Reports the cluster's health as the leader sees it.
 void CheckCluster(RouteCall call) {
-  call.api().operators().Health(
+  call.Get<server::OperatorApi>().Health(
       call.caller,
       std::move(call.answer)
           .Then<server::AutopilotHealth>(
-              [api = &call.api()](const server::AutopilotHealth& health) {
+              [cluster = &call.Get<server::ClusterApi>()](
+                  const server::AutopilotHealth& health) {
                 return HttpResponse{
-                    .body = EncodeClusterCheck(health, api->Status())};
+                    .body = EncodeClusterCheck(health, cluster->Status())};
               }));
 }
 

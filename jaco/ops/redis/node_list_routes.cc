@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/jobs/http/host_json.h"
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_parts.h"
@@ -51,8 +52,8 @@ bool IsNomads(const RouteCall& call) {
 }
 
 void ListMembers(RouteCall call) {
-  const server::StatusResponse status = call.api().Status();
-  const auto* const jobs = call.api().Find<server::Jobs>();
+  const server::StatusResponse status = call.Get<server::ClusterApi>().Status();
+  const auto* const jobs = call.services().Find<server::Jobs>();
   call.answer.Send(
       {.body = jobs == nullptr || status.nodes.empty()
                    ? EncodeNodes(status)

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/join_api.h"
 
 namespace jaco::sim {
 namespace {
@@ -58,9 +59,10 @@ void SimJoinPeer::Deliver(NodeNumber to, const std::string& join_token,
       join_token, /*stale=*/false,
       [this, to, server, request, call](absl::StatusOr<server::Caller> caller) {
         if (!caller.ok()) return Return(to, call, caller.status());
-        server->Admit(*caller, request, [this, to, call](Answer answer) {
-          Return(to, call, std::move(answer));
-        });
+        server->Get<server::JoinApi>().Admit(
+            *caller, request, [this, to, call](Answer answer) {
+              Return(to, call, std::move(answer));
+            });
       });
 }
 

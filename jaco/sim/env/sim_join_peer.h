@@ -12,6 +12,7 @@
 #include "jaco/app/server.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/server/join_peer.h"
 #include "jaco/sim/env/event_queue.h"
 

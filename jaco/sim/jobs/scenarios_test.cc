@@ -7,8 +7,10 @@
 
 #include "gtest/gtest.h"
 #include "jaco/base/uuid.h"
+#include "jaco/cluster/membership/leave_api.h"
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/testing/job_rig.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/server/permissions.h"
 #include "jaco/sim/jobs/agent_host.h"
 #include "jaco/sim/jobs/testing/site.h"
@@ -96,13 +98,14 @@ TEST(JobScenariosTest, ARestoredSnapshotEndsOnlyWhatItDoesNotKnow) {
   site.Submit(JobOf("web", 2));
   site.Run(Seconds(1));
   std::string archive;
-  site.Leader().SaveSnapshot(server::Caller::Local(), /*stale=*/false,
-                             [&](auto saved) { archive = saved->archive; });
+  site.Leader().Get<server::BackupApi>().SaveSnapshot(
+      server::Caller::Local(), /*stale=*/false,
+      [&](auto saved) { archive = saved->archive; });
   site.Run(Seconds(1));
   site.Submit(JobOf("later", 1));
   site.Run(Seconds(1));
   ASSERT_EQ(site.running, 3);
-  site.Leader().RestoreSnapshot(
+  site.Leader().Get<server::BackupApi>().RestoreSnapshot(
       server::Caller::Local(), {.archive = archive},
       [](auto restored) { EXPECT_EQ(restored.status(), absl::OkStatus()); });
   site.Run(Seconds(3));
@@ -120,14 +123,15 @@ TEST(JobScenariosTest, WorkOfARestoredStateWaitsForTasksThatItDoesNotKnow) {
   site.Submit(job);
   site.Run(Seconds(1));
   std::string archive;
-  site.Leader().SaveSnapshot(server::Caller::Local(), /*stale=*/false,
-                             [&](auto saved) { archive = saved->archive; });
+  site.Leader().Get<server::BackupApi>().SaveSnapshot(
+      server::Caller::Local(), /*stale=*/false,
+      [&](auto saved) { archive = saved->archive; });
   site.Run(Seconds(1));
   task.add_args("new");
   site.Submit(job);
   site.Run(Seconds(3));
-  site.Leader().RestoreSnapshot(server::Caller::Local(), {.archive = archive},
-                                [](auto) {});
+  site.Leader().Get<server::BackupApi>().RestoreSnapshot(
+      server::Caller::Local(), {.archive = archive}, [](auto) {});
   site.Run(Seconds(4));
   EXPECT_EQ(site.starts, 3);
   EXPECT_EQ(site.most_running, 1);
@@ -248,9 +252,9 @@ TEST(JobScenariosTest, TheHostOfARemovedServerGetsNoNewTasks) {
   const std::string distinct = "constraints { operand: 'distinct_hosts' }";
   site.Submit(JobOf("before", 3, distinct));
   site.Run(Seconds(1));
-  site.Leader().RemoveNode(server::Caller::Local(),
-                           {.node_name = options.facts.name()},
-                           [](auto gone) { EXPECT_TRUE(gone.ok()); });
+  site.Leader().Get<server::LeaveApi>().Remove(
+      server::Caller::Local(), {.node_name = options.facts.name()},
+      [](auto gone) { EXPECT_TRUE(gone.ok()); });
   site.Run(Seconds(5));
   site.Submit(JobOf("after", 3, distinct));
   site.Run(Seconds(1));

@@ -12,7 +12,8 @@
 #include "jaco/auth/token/token_state.h"
 #include "jaco/base/error.h"
 #include "jaco/base/prng.h"
-#include "jaco/server/operator_api.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
 namespace jaco::server {
@@ -63,7 +64,7 @@ class AnnounceTest : public ClusterTest {
     AutopilotSettings settings;
     settings.last_contact_threshold = absl::Milliseconds(200);
     settings.server_stabilization_time = absl::ZeroDuration();
-    At(1).operators().SetAutopilot(
+    At(1).Get<OperatorApi>().SetAutopilot(
         {}, {settings, std::nullopt},
         [&](const auto& answer) { done = answer.status(); });
     Run(Seconds(1));
@@ -276,8 +277,9 @@ TEST_F(AnnounceTest, AGateOpensWithTheLastServer) {
   EXPECT_EQ(AuditedAutopilot(), 1);
   for (NodeNumber node = 1; node <= 3; ++node) {
     EXPECT_EQ(At(node).state().digest(), At(1).state().digest());
-    EXPECT_EQ(At(node).Status().feature_level, kFeatureLevel);
-    EXPECT_EQ(At(node).Status().nodes[0].feature_level, kFeatureLevel);
+    EXPECT_EQ(At(node).Get<ClusterApi>().Status().feature_level, kFeatureLevel);
+    EXPECT_EQ(At(node).Get<ClusterApi>().Status().nodes[0].feature_level,
+              kFeatureLevel);
   }
 }
 
@@ -348,7 +350,7 @@ TEST_F(AnnounceTest, ARemovalRaisesTheLevel) {
   PowerLoss(3);
   Run(Seconds(1));
   std::optional<absl::Status> done;
-  At(1).operators().RemovePeer(
+  At(1).Get<OperatorApi>().RemovePeer(
       {}, {.id = 3}, [&](const auto& answer) { done = answer.status(); });
   Run(Seconds(12));
   ASSERT_TRUE(done.has_value());

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
 #include "jaco/ops/audit/audit_api.h"
 #include "jaco/sim/server/testing/test_cluster.h"
@@ -20,8 +21,8 @@ class AuditTest : public ClusterTest {
                                          ListAuditRequest request = {}) {
     auto answer =
         std::make_shared<std::optional<absl::StatusOr<ListAuditResponse>>>();
-    At(node).audit().ListEvents({}, std::move(request),
-                                [answer](auto page) { *answer = page; });
+    At(node).Get<AuditApi>().ListEvents(
+        {}, std::move(request), [answer](auto page) { *answer = page; });
     EXPECT_FALSE(answer->has_value()) << "answered before the call returned";
     const Instant end = queue_.now() + Seconds(15);
     while (!answer->has_value() && queue_.now() < end) Run(Milliseconds(10));
@@ -38,9 +39,9 @@ class AuditTest : public ClusterTest {
   }
   void Revoke(NodeNumber through, const std::string& identity) {
     bool done = false;
-    At(through).RevokeToken({"carol"}, {identity}, [&](const auto& response) {
-      done = response.ok();
-    });
+    At(through).Get<Tokens>().Revoke(
+        {"carol"}, {identity},
+        [&](const auto& response) { done = response.ok(); });
     Run(Seconds(1));
     EXPECT_TRUE(done);
   }

@@ -8,6 +8,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/cluster/membership/leave_service.h"
 #include "jaco/cluster/membership/voter_policy.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/sim/server/testing/test_cluster.h"
@@ -36,7 +38,7 @@ class AutopilotTest : public ClusterTest {
       EXPECT_TRUE(status.ok()) << status;
     });
     Run(Milliseconds(100));
-    At(Leader()).AddNode(
+    At(Leader()).Get<LeaveService>().Add(
         raft::NodeId(node), absl::StrCat("n", int{node}), AddressOf(node),
         [](const absl::Status& status) { EXPECT_TRUE(status.ok()) << status; });
   }
@@ -53,7 +55,7 @@ class AutopilotTest : public ClusterTest {
   }
   absl::Status Remove(NodeNumber node) {
     absl::Status result = absl::InternalError("no answer");
-    At(Leader()).RemoveNode(
+    At(Leader()).Get<LeaveApi>().Remove(
         {}, {.node_name = absl::StrCat("n", int{node})},
         [&result](const absl::StatusOr<RemoveNodeResponse>& response) {
           result = response.status();
@@ -210,7 +212,7 @@ TEST_F(AutopilotTest, AFormerLeaderForgetsNobody) {
   Found(3);
   Run(Seconds(2));
   const NodeNumber leader = Leader();
-  At(leader).AddNode(
+  At(leader).Get<LeaveService>().Add(
       raft::NodeId(4), "n4", AddressOf(4),
       [](const absl::Status& status) { EXPECT_TRUE(status.ok()); });
   Run(Seconds(3));

@@ -14,7 +14,11 @@
 #include "gtest/gtest.h"
 #include "jaco/app/state_resources.h"
 #include "jaco/auth/token/token_state.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/membership/join_api.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_format.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
@@ -29,11 +33,12 @@ class BackupTest : public TokenJoinTest {
   // A cluster with authorities: server 1, then the others.
   void FoundWithKeys(int servers) {
     Start(1);
-    At(1).Init({}, {}, [this](absl::StatusOr<InitResponse> response) {
-      ASSERT_TRUE(response.ok()) << response.status();
-      cluster_id_ = response->cluster_id;
-      operator_token_ = response->operator_token;
-    });
+    At(1).Get<ClusterApi>().Init(
+        {}, {}, [this](absl::StatusOr<InitResponse> response) {
+          ASSERT_TRUE(response.ok()) << response.status();
+          cluster_id_ = response->cluster_id;
+          operator_token_ = response->operator_token;
+        });
     Run(Seconds(2));
     for (NodeNumber node = 2; node <= servers; ++node) {
       Start(node);
@@ -43,7 +48,7 @@ class BackupTest : public TokenJoinTest {
   }
   void FoundWithKeysElsewhere(NodeNumber node) {
     Start(node);
-    At(node).Init({}, {}, [](const auto& response) {
+    At(node).Get<ClusterApi>().Init({}, {}, [](const auto& response) {
       EXPECT_TRUE(response.ok()) << response.status();
     });
     Run(Seconds(2));
@@ -58,43 +63,46 @@ class BackupTest : public TokenJoinTest {
 
   std::string IssueOne(NodeNumber node, const std::string& identity) {
     std::string token;
-    At(node).IssueToken({}, {.identity = identity}, [&](const auto& response) {
-      ASSERT_TRUE(response.ok()) << response.status();
-      token = response->token;
-    });
+    At(node).Get<Tokens>().Issue(
+        {}, {.identity = identity}, [&](const auto& response) {
+          ASSERT_TRUE(response.ok()) << response.status();
+          token = response->token;
+        });
     Run(Milliseconds(500));
     return token;
   }
   void Revoke(NodeNumber node, const std::string& identity) {
-    At(node).RevokeToken({}, {.identity = identity}, [](const auto& response) {
-      EXPECT_TRUE(response.ok()) << response.status();
-    });
+    At(node).Get<Tokens>().Revoke(
+        {}, {.identity = identity}, [](const auto& response) {
+          EXPECT_TRUE(response.ok()) << response.status();
+        });
     Run(Milliseconds(500));
   }
 
   std::string Backup(NodeNumber node) {
     std::string archive;
-    At(node).Backup(Caller::Local(), [&archive](const auto& response) {
-      ASSERT_TRUE(response.ok()) << response.status();
-      archive = response->archive;
-    });
+    At(node).Get<BackupApi>().Backup(
+        Caller::Local(), [&archive](const auto& response) {
+          ASSERT_TRUE(response.ok()) << response.status();
+          archive = response->archive;
+        });
     Run(Seconds(1));
     return archive;
   }
   std::string Save(NodeNumber node) {
     std::string archive;
-    At(node).SaveSnapshot(Caller::Local(), /*stale=*/false,
-                          [&archive](const auto& response) {
-                            ASSERT_TRUE(response.ok()) << response.status();
-                            archive = response->archive;
-                          });
+    At(node).Get<BackupApi>().SaveSnapshot(
+        Caller::Local(), /*stale=*/false, [&archive](const auto& response) {
+          ASSERT_TRUE(response.ok()) << response.status();
+          archive = response->archive;
+        });
     Run(Seconds(1));
     return archive;
   }
   // "ok", the code, or "none".
   std::string Restore(NodeNumber node, const std::string& archive) {
     auto outcome = std::make_shared<std::string>("none");
-    At(node).Restore(
+    At(node).Get<BackupApi>().Restore(
         Caller::Local(), {archive},
         [outcome, this](const absl::StatusOr<RestoreResponse>& response) {
           *outcome = CodeName(response.status());
@@ -106,10 +114,10 @@ class BackupTest : public TokenJoinTest {
   std::string RestoreSnapshot(NodeNumber node, const std::string& archive,
                               Duration time = Seconds(2)) {
     auto outcome = std::make_shared<std::string>("none");
-    At(node).RestoreSnapshot(Caller::Local(), {archive},
-                             [outcome](const auto& response) {
-                               *outcome = CodeName(response.status());
-                             });
+    At(node).Get<BackupApi>().RestoreSnapshot(
+        Caller::Local(), {archive}, [outcome](const auto& response) {
+          *outcome = CodeName(response.status());
+        });
     Run(time);
     return *outcome;
   }
@@ -150,10 +158,11 @@ TEST_F(BackupTest, IsOfOneMomentUnderLoad) {
   const NodeNumber leader = Leader();
   const auto write = [&] {
     const std::string name = absl::StrCat("t", ++issued_);
-    At(leader).IssueToken({}, {.identity = name},
-                          [this, name](const auto& response) {
-                            if (response.ok()) acknowledged_.insert(name);
-                          });
+    At(leader).Get<Tokens>().Issue({}, {.identity = name},
+                                   [this, name](const auto& response) {
+                                     if (response.ok())
+                                       acknowledged_.insert(name);
+                                   });
   };
   for (const NodeNumber node : {leader, NodeNumber(leader % 3 + 1)}) {
     for (int i = 0; i < 20; ++i) {
@@ -163,10 +172,11 @@ TEST_F(BackupTest, IsOfOneMomentUnderLoad) {
     const std::set<std::string> before = acknowledged_;
     ASSERT_FALSE(before.empty());
     std::string archive;
-    At(node).Backup(Caller::Local(), [&archive](const auto& response) {
-      ASSERT_TRUE(response.ok()) << response.status();
-      archive = response->archive;
-    });
+    At(node).Get<BackupApi>().Backup(
+        Caller::Local(), [&archive](const auto& response) {
+          ASSERT_TRUE(response.ok()) << response.status();
+          archive = response->archive;
+        });
     for (int i = 0; i < 50; ++i) {
       write();
       Run(Milliseconds(3));
@@ -196,23 +206,23 @@ TEST_F(BackupTest, OneArchiveAtATime) {
   const auto tell = [&outcomes](const auto& response) {
     outcomes.push_back(CodeName(response.status()));
   };
-  At(1).Backup(Caller::Local(), tell);
-  At(1).Backup(Caller::Local(), tell);
-  At(1).SaveSnapshot(Caller::Local(), /*stale=*/false, tell);
-  At(1).RestoreSnapshot(Caller::Local(), {archive}, tell);
+  At(1).Get<BackupApi>().Backup(Caller::Local(), tell);
+  At(1).Get<BackupApi>().Backup(Caller::Local(), tell);
+  At(1).Get<BackupApi>().SaveSnapshot(Caller::Local(), /*stale=*/false, tell);
+  At(1).Get<BackupApi>().RestoreSnapshot(Caller::Local(), {archive}, tell);
   Run(Seconds(1));
   EXPECT_THAT(outcomes, ElementsAre("rate_limited", "rate_limited",
                                     "rate_limited", "ok"));
   outcomes.clear();
   // Whatever comes of it, the next one has its turn.
-  At(1).RestoreSnapshot(Caller::Local(), {"x"}, tell);
-  At(1).Backup(Caller::Local(), tell);
+  At(1).Get<BackupApi>().RestoreSnapshot(Caller::Local(), {"x"}, tell);
+  At(1).Get<BackupApi>().Backup(Caller::Local(), tell);
   Run(Seconds(1));
   EXPECT_THAT(outcomes, ElementsAre("rate_limited", "data_loss"));
   EXPECT_EQ(RestoreSnapshot(1, archive), "ok");
   Start(4);
-  At(4).Restore(Caller::Local(), {archive}, tell);
-  At(4).Restore(Caller::Local(), {archive}, tell);
+  At(4).Get<BackupApi>().Restore(Caller::Local(), {archive}, tell);
+  At(4).Get<BackupApi>().Restore(Caller::Local(), {archive}, tell);
   Run(Seconds(1));
   EXPECT_EQ(outcomes.back(), "ok");
   EXPECT_EQ(outcomes[2], "rate_limited");
@@ -285,7 +295,7 @@ TEST_F(BackupTest, ARestoreThatIsCutOffIsWholeOrNothing) {
       EXPECT_NE(first, "ok");
       if (n % 3 == 0) {
         // Or it becomes something else: nothing of the backup is left then.
-        At(2).Init({}, {}, [](const auto& response) {
+        At(2).Get<ClusterApi>().Init({}, {}, [](const auto& response) {
           EXPECT_TRUE(response.ok()) << response.status();
         });
         Run(Seconds(1));
@@ -322,7 +332,8 @@ TEST_F(BackupTest, TheOldAndTheNewDoNotMix) {
   IssueOne(1, "new");
   const std::string join_token = [&] {
     std::string token;
-    At(1).IssueJoinToken({}, {}, [&](const auto& r) { token = r->join_token; });
+    At(1).Get<JoinApi>().IssueToken(
+        {}, {}, [&](const auto& r) { token = r->join_token; });
     Run(Seconds(1));
     return token;
   }();
@@ -358,10 +369,10 @@ TEST_F(BackupTest, WhatIsRefusedChangesNothing) {
     const auto note = [&codes](const auto& response) {
       codes.push_back(CodeName(response.status()));
     };
-    At(1).Backup(caller, note);
-    At(1).SaveSnapshot(caller, /*stale=*/false, note);
-    At(1).Restore(caller, {archive}, note);
-    At(1).RestoreSnapshot(caller, {snapshot}, note);
+    At(1).Get<BackupApi>().Backup(caller, note);
+    At(1).Get<BackupApi>().SaveSnapshot(caller, /*stale=*/false, note);
+    At(1).Get<BackupApi>().Restore(caller, {archive}, note);
+    At(1).Get<BackupApi>().RestoreSnapshot(caller, {snapshot}, note);
     Run(Seconds(1));
     EXPECT_EQ(codes, std::vector<std::string>(4, "permission_denied"));
   }
@@ -394,7 +405,7 @@ TEST_F(BackupTest, AStaleSnapshotNeedsNoLeader) {
   Run(Seconds(5));
   const auto save = [this](const Caller& caller, bool stale) {
     auto outcome = std::make_shared<std::string>("none");
-    At(1).SaveSnapshot(
+    At(1).Get<BackupApi>().SaveSnapshot(
         caller, stale, [outcome](const absl::StatusOr<ArchiveResponse>& saved) {
           *outcome = saved.ok() ? saved->archive : CodeName(saved.status());
         });

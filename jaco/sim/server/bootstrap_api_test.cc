@@ -19,6 +19,9 @@
 #include "jaco/auth/user/user_api.h"
 #include "jaco/auth/user/user_state.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/server/crypto/sealed_file.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
@@ -48,7 +51,7 @@ class BootstrapApiTest : public TokenJoinTest {
 
   BootstrapReport Look(NodeNumber node) {
     auto report = std::make_shared<BootstrapReport>();
-    At(node).bootstrap().Report(
+    At(node).Get<BootstrapApi>().Report(
         [report](absl::StatusOr<BootstrapReport> answer) {
           *report = *std::move(answer);
         });
@@ -65,7 +68,7 @@ class BootstrapApiTest : public TokenJoinTest {
   std::string Begin(NodeNumber node, BootstrapRequest request,
                     const Caller& caller = Caller::Local()) {
     const absl::Status status =
-        At(node).bootstrap().Begin(caller, std::move(request));
+        At(node).Get<BootstrapApi>().Begin(caller, std::move(request));
     return status.ok() ? "ok" : std::string(ErrorCodeName(CodeOf(status)));
   }
   // Where it ends.
@@ -76,7 +79,7 @@ class BootstrapApiTest : public TokenJoinTest {
   }
   std::string Validate(NodeNumber node, BootstrapRequest request) {
     auto said = std::make_shared<std::string>("none");
-    At(node).bootstrap().Validate(
+    At(node).Get<BootstrapApi>().Validate(
         std::move(request), [said](const absl::Status& status) {
           *said = status.ok() ? "ok" : BootstrapErrorCode(status);
         });
@@ -102,7 +105,7 @@ class BootstrapApiTest : public TokenJoinTest {
   std::string SetPassword(NodeNumber node, const std::string& name,
                           const std::string& password) {
     return Answer<UserResponse>([&](auto reply) {
-      At(node).users().SetUser({}, {name, password}, std::move(reply));
+      At(node).Get<UserApi>().SetUser({}, {name, password}, std::move(reply));
     });
   }
   template <typename Response>
@@ -129,7 +132,7 @@ class BootstrapApiTest : public TokenJoinTest {
     auto said = std::make_shared<std::string>();
     auto last = std::make_shared<BootstrapState>(BootstrapState::kIdle);
     for (int i = 0; i < 10'000 && *last != BootstrapState::kCompleted; ++i) {
-      At(node).bootstrap().Report(
+      At(node).Get<BootstrapApi>().Report(
           [said, last](const absl::StatusOr<BootstrapReport>& report) {
             if (std::exchange(*last, report->status.state) == *last) return;
             absl::StrAppend(said.get(), BootstrapStateName(*last), " ");
@@ -141,7 +144,7 @@ class BootstrapApiTest : public TokenJoinTest {
   // Of server 1.
   std::string Archive() {
     std::string archive;
-    At(1).Backup(Caller::Local(), [&](const auto& response) {
+    At(1).Get<BackupApi>().Backup(Caller::Local(), [&](const auto& response) {
       ASSERT_TRUE(response.ok()) << response.status();
       archive = response->archive;
     });
@@ -163,7 +166,7 @@ class BootstrapApiTest : public TokenJoinTest {
 TEST_F(BootstrapApiTest, ThreeServersByAPassword) {
   Start(1);
   EXPECT_EQ(StateOf(1), "idle");
-  EXPECT_TRUE(At(1).bootstrap().IsOpen());
+  EXPECT_TRUE(At(1).Get<BootstrapApi>().IsOpen());
   EXPECT_EQ(Begin(1, Creation()), "ok");
   EXPECT_EQ(At(1).lifecycle(), Lifecycle::kUninitialized);
   EXPECT_EQ(Begin(1, Creation()), "conflict");
@@ -174,7 +177,7 @@ TEST_F(BootstrapApiTest, ThreeServersByAPassword) {
   EXPECT_NE(report.uid, 0u);
   EXPECT_EQ(report.host.cores, 4u);
   EXPECT_EQ(report.data_dir, "/data");
-  EXPECT_FALSE(At(1).bootstrap().IsOpen());
+  EXPECT_FALSE(At(1).Get<BootstrapApi>().IsOpen());
   EXPECT_EQ(At(1).state().cluster()->name(), "my.cluster");
   EXPECT_EQ(Begin(1, Creation()), "cluster_already_initialized");
 
@@ -220,7 +223,7 @@ TEST_F(BootstrapApiTest, WithoutAQuorumNoPasswordIsCalledWrong) {
 
 TEST_F(BootstrapApiTest, MembersByAnotherDoorHaveCompleted) {
   Start(1);
-  At(1).Init({}, {}, [](const auto&) {});
+  At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
   Run(Seconds(2));
   EXPECT_EQ(StateOf(1), "completed");
   EXPECT_TRUE(Look(1).status.started.has_value());
@@ -240,9 +243,10 @@ TEST_F(BootstrapApiTest, WhatOtherDoorsDoIsSeen) {
   const std::string archive = Archive();
   Start(3);
   EXPECT_EQ(StateOf(3), "idle");
-  At(3).Restore(Caller::Local(), {archive}, [](const auto& restored) {
-    EXPECT_TRUE(restored.ok()) << restored.status();
-  });
+  At(3).Get<BackupApi>().Restore(
+      Caller::Local(), {archive}, [](const auto& restored) {
+        EXPECT_TRUE(restored.ok()) << restored.status();
+      });
   EXPECT_EQ(StatesUntilCompleted(3), "recovering_cluster completed ");
 }
 
@@ -331,15 +335,16 @@ TEST_F(BootstrapApiTest, NobodyThereIsTriedAgain) {
   Start(2);
   BootstrapRequest request = Joining("1");
   EXPECT_EQ(Do(2, request), "connect_error");
-  EXPECT_EQ(At(2).Status().lifecycle, Lifecycle::kUninitialized);
+  EXPECT_EQ(At(2).Get<ClusterApi>().Status().lifecycle,
+            Lifecycle::kUninitialized);
   EXPECT_EQ(conversations_, 1);
   request.nodes = {"3", "1"};
   request.retries_max = 20;
   EXPECT_EQ(Begin(2, request), "ok");
   Run(Seconds(3));
   EXPECT_EQ(StateOf(2), "joining_cluster");
-  EXPECT_EQ(At(2).Status().lifecycle, Lifecycle::kJoining);
-  EXPECT_TRUE(At(2).bootstrap().IsOpen());
+  EXPECT_EQ(At(2).Get<ClusterApi>().Status().lifecycle, Lifecycle::kJoining);
+  EXPECT_TRUE(At(2).Get<BootstrapApi>().IsOpen());
   EXPECT_GE(conversations_, 6);
   // A server without a cluster is nobody, too.
   Start(3);
@@ -374,7 +379,7 @@ TEST_F(BootstrapApiTest, PasswordsChangeAndUsersGo) {
   EXPECT_EQ(At(1).state().audit().back().type(), fsm::AUDIT_TYPE_USER_SET);
   const auto remove = [this](const std::string& name) {
     return Answer<UserResponse>([&](auto reply) {
-      At(1).users().RemoveUser({}, {name}, std::move(reply));
+      At(1).Get<UserApi>().RemoveUser({}, {name}, std::move(reply));
     });
   };
   EXPECT_EQ(remove("admin@example.com"), "ok");
@@ -407,7 +412,8 @@ TEST_F(BootstrapApiTest, APasswordIsOfOneCluster) {
   ASSERT_EQ(Do(2, Joining("1", "one")), "completed");
   EXPECT_EQ(Login(2, "one"), "user:admin@example.com");
   EXPECT_EQ(Answer<RemoveNodeResponse>([&](auto reply) {
-              At(1).RemoveNode({}, {.node_name = "n2"}, std::move(reply));
+              At(1).Get<LeaveApi>().Remove({}, {.node_name = "n2"},
+                                           std::move(reply));
             }),
             "ok");
   Run(Seconds(5));
@@ -428,10 +434,10 @@ TEST_F(BootstrapApiTest, ChallengesDoNotTellWhoExists) {
     request.set_user(name);
     request.set_client_nonce(std::string(32, 'n'));
     auto got = std::make_shared<PasswordChallenge>();
-    At(node).users().Challenge({.channel_binding = binding}, request,
-                               [got](const auto& c) {
-                                 if (c.ok()) *got = *c;
-                               });
+    At(node).Get<UserApi>().Challenge({.channel_binding = binding}, request,
+                                      [got](const auto& c) {
+                                        if (c.ok()) *got = *c;
+                                      });
     Run(Seconds(1));
     return *got;
   };
@@ -456,7 +462,7 @@ TEST_F(BootstrapApiTest, AnybodyGetsSoManyChallenges) {
     for (int i = 0; i < times; ++i) {
       PasswordChallengeRequest request;
       request.set_client_nonce(std::string(32, 'n'));
-      At(1).users().Challenge(
+      At(1).Get<UserApi>().Challenge(
           {.channel_binding = absl::StrCat(i), .address = address}, request,
           [&, address](const auto& challenge) {
             granted[address] += challenge.ok();
@@ -483,12 +489,13 @@ TEST_F(BootstrapApiTest, AChallengeSurvivesACrowd) {
     PasswordChallengeRequest request;
     request.set_client_nonce(std::string(32, 'n'));
     auto nonce = std::make_shared<std::string>();
-    At(1).users().Challenge({.channel_binding = binding, .address = address},
-                            request, [nonce](const auto& challenge) {
-                              if (challenge.ok()) {
-                                *nonce = challenge->server_nonce();
-                              }
-                            });
+    At(1).Get<UserApi>().Challenge(
+        {.channel_binding = binding, .address = address}, request,
+        [nonce](const auto& challenge) {
+          if (challenge.ok()) {
+            *nonce = challenge->server_nonce();
+          }
+        });
     return nonce;
   };
   const auto first = ask("10.0.0.5", "first");
@@ -502,8 +509,8 @@ TEST_F(BootstrapApiTest, AChallengeSurvivesACrowd) {
     PasswordProof proof;
     proof.set_server_nonce(nonce);
     return Answer<PasswordVerdict>([&](auto reply) {
-      At(1).users().Prove({.channel_binding = "first"}, proof,
-                          std::move(reply));
+      At(1).Get<UserApi>().Prove({.channel_binding = "first"}, proof,
+                                 std::move(reply));
     });
   };
   EXPECT_EQ(prove("another"), "token_invalid");

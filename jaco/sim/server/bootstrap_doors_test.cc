@@ -9,9 +9,12 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
+#include "jaco/cluster/formation/formation_api.h"
+#include "jaco/cluster/operator_api.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/redis/bootstrap_api.h"
-#include "jaco/server/operator_api.h"
 #include "jaco/sim/server/testing/bootstrap_cluster.h"
 
 namespace jaco::server {
@@ -34,12 +37,12 @@ class BootstrapDoorsTest : public BootstrapCluster {
   std::string OldBackup() {
     expects_[9] = 0;
     Start(9);
-    At(9).Init({}, {}, [](const auto& response) {
+    At(9).Get<ClusterApi>().Init({}, {}, [](const auto& response) {
       EXPECT_TRUE(response.ok()) << response.status();
     });
     Run(Seconds(1));
     std::string archive;
-    At(9).Backup(Caller::Local(), [&](const auto& response) {
+    At(9).Get<BackupApi>().Backup(Caller::Local(), [&](const auto& response) {
       EXPECT_TRUE(response.ok()) << response.status();
       if (response.ok()) archive = response->archive;
     });
@@ -56,14 +59,14 @@ class BootstrapDoorsTest : public BootstrapCluster {
   std::shared_ptr<std::string> BeginRestore(NodeNumber node,
                                             const std::string& archive) {
     auto said = std::make_shared<std::string>("none");
-    At(node).Restore(Caller::Local(), {archive}, [said](const auto& response) {
-      *said = CodeName(response.status());
-    });
+    At(node).Get<BackupApi>().Restore(
+        Caller::Local(), {archive},
+        [said](const auto& response) { *said = CodeName(response.status()); });
     return said;
   }
   std::string Validate(NodeNumber node, BootstrapRequest request) {
     auto said = std::make_shared<std::string>("none");
-    At(node).bootstrap().Validate(
+    At(node).Get<BootstrapApi>().Validate(
         std::move(request),
         [said](const absl::Status& status) { *said = CodeName(status); });
     Run(Seconds(1));
@@ -71,7 +74,7 @@ class BootstrapDoorsTest : public BootstrapCluster {
   }
   BootstrapStatus StatusOf(NodeNumber node) {
     auto status = std::make_shared<BootstrapStatus>();
-    At(node).bootstrap().Report([status](const auto& report) {
+    At(node).Get<BootstrapApi>().Report([status](const auto& report) {
       if (report.ok()) *status = report->status;
     });
     Run(Milliseconds(100));
@@ -107,11 +110,12 @@ class BootstrapDoorsTest : public BootstrapCluster {
     *request.mutable_ballot() = VoteForServer1().accepted();
     *request.mutable_founder() = VoteForServer1().founder();
     auto granted = std::make_shared<bool>(false);
-    At(node).Hello({.bootstrap_peer = true, .address = "10.0.0.1"}, request,
-                   [granted](const auto& response) {
-                     EXPECT_TRUE(response.ok()) << response.status();
-                     *granted = response.ok() && response->granted();
-                   });
+    At(node).Get<FormationApi>().Hello(
+        {.bootstrap_peer = true, .address = "10.0.0.1"}, request,
+        [granted](const auto& response) {
+          EXPECT_TRUE(response.ok()) << response.status();
+          *granted = response.ok() && response->granted();
+        });
     return granted;
   }
   void ExpectNoCluster(NodeNumber node) {
@@ -129,7 +133,8 @@ TEST_F(BootstrapDoorsTest, WhoHasAcceptedAFounderRestoresNothing) {
   Run(Seconds(1));
   EXPECT_EQ(*restored, "conflict");
   EXPECT_EQ(Validate(2, Recovery()), "conflict");
-  EXPECT_TRUE(At(2).bootstrap().Begin(Caller::Local(), Recovery()).ok());
+  EXPECT_TRUE(
+      At(2).Get<BootstrapApi>().Begin(Caller::Local(), Recovery()).ok());
   Run(Seconds(2));
   const BootstrapStatus status = StatusOf(2);
   EXPECT_EQ(status.state, BootstrapState::kError);
@@ -154,12 +159,13 @@ TEST_F(BootstrapDoorsTest, AVoteDuringARecoveryCounts) {
   WriteFile(2, "/backup", archive);
   Start(2);
   EXPECT_EQ(Validate(2, Recovery()), "ok");
-  EXPECT_TRUE(At(2).bootstrap().Begin(Caller::Local(), Recovery()).ok());
+  EXPECT_TRUE(
+      At(2).Get<BootstrapApi>().Begin(Caller::Local(), Recovery()).ok());
   std::shared_ptr<bool> granted;
   for (int i = 0; i < 2000 && granted == nullptr; ++i) {
     Run(Microseconds(10));
     // The file is being read.
-    if (At(2).Status().lifecycle == Lifecycle::kRecovering) {
+    if (At(2).Get<ClusterApi>().Status().lifecycle == Lifecycle::kRecovering) {
       granted = AskToAccept(2);
     }
   }
@@ -183,7 +189,7 @@ TEST_F(BootstrapDoorsTest, WhoWaitsForNobodyRestores) {
 // replaced.
 TEST_F(BootstrapDoorsTest, ATokenOfAnAuthorityThatIsRetiredIsReplaced) {
   Start(1);
-  At(1).Init({}, {}, [](const auto&) {});
+  At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
   Run(Seconds(2));
   BootstrapRecord record;
   record.set_server_id(4);
@@ -196,10 +202,10 @@ TEST_F(BootstrapDoorsTest, ATokenOfAnAuthorityThatIsRetiredIsReplaced) {
   const auto note = [&](const auto& response) {
     outcome = CodeName(response.status());
   };
-  At(1).operators().RotateAuthority({}, note);
+  At(1).Get<OperatorApi>().RotateAuthority({}, note);
   Run(Seconds(5));
   ASSERT_EQ(outcome, "ok");
-  At(1).operators().RetireAuthorities({}, {}, note);
+  At(1).Get<OperatorApi>().RetireAuthorities({}, {}, note);
   Run(Seconds(5));
   ASSERT_EQ(outcome, "ok");
   Start(4);

@@ -12,7 +12,9 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
+#include "jaco/cluster/formation/formation_api.h"
 #include "jaco/cluster/formation/initial_members.h"
 #include "jaco/server/crypto/keyring.h"
 #include "jaco/server/node/founding.h"
@@ -29,7 +31,7 @@ class BootstrapTest : public BootstrapCluster {
   // it when the power of 1 fails.
   void LoseTheMemberBeforeTheJoin() {
     Start(1);
-    At(1).Init({}, {}, [](const auto&) {});
+    At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
     Run(Seconds(1));
     int calls = 0;
     on_call_ = [&](NodeNumber from, NodeNumber to) {
@@ -56,8 +58,8 @@ class BootstrapTest : public BootstrapCluster {
   }
   std::string Init(NodeNumber node) {
     auto said = std::make_shared<std::string>("none");
-    At(node).Init({}, {},
-                  [said](const auto& answer) { *said = CodeOr(answer); });
+    At(node).Get<ClusterApi>().Init(
+        {}, {}, [said](const auto& answer) { *said = CodeOr(answer); });
     Run(Milliseconds(10));
     return *said;
   }
@@ -65,16 +67,15 @@ class BootstrapTest : public BootstrapCluster {
   std::string InitAtOnce(NodeNumber node) {
     auto said = std::make_shared<std::string>();
     for (int i = 1; i < 2000; ++i) {
-      queue_.Schedule(queue_.now() + Microseconds(10 * i), sim::kWorldOwner,
-                      {sim::EventKind::kTask}, [this, node, said] {
-                        if (!said->empty()) return;
-                        if (At(node).lifecycle() != Lifecycle::kUninitialized)
-                          return;
-                        *said = "none";
-                        At(node).Init({}, {}, [said](const auto& answer) {
-                          *said = CodeOr(answer);
-                        });
-                      });
+      queue_.Schedule(
+          queue_.now() + Microseconds(10 * i), sim::kWorldOwner,
+          {sim::EventKind::kTask}, [this, node, said] {
+            if (!said->empty()) return;
+            if (At(node).lifecycle() != Lifecycle::kUninitialized) return;
+            *said = "none";
+            At(node).Get<ClusterApi>().Init(
+                {}, {}, [said](const auto& answer) { *said = CodeOr(answer); });
+          });
     }
     Start(node);
     return *said;
@@ -391,7 +392,7 @@ TEST_F(BootstrapTest, ServersWithoutExpectationFoundNothing) {
   Run(Seconds(5));
   EXPECT_EQ(ClusterIds().size(), 0u);
   EXPECT_THAT(Progress(2), HasSubstr("waiting for a cluster to join"));
-  At(2).Init({}, {}, [](const auto& response) {
+  At(2).Get<ClusterApi>().Init({}, {}, [](const auto& response) {
     EXPECT_TRUE(response.ok()) << response.status();
   });
   Run(Seconds(5));
@@ -405,8 +406,9 @@ TEST_F(BootstrapTest, ServerJoinMakesServersKnown) {
   Run(Seconds(3));
   EXPECT_EQ(ClusterIds().size(), 0u);
   JoinServersResponse two, three;
-  At(2).JoinServers({}, {{ApiOf(1), ApiOf(9)}},
-                    [&](const auto& response) { two = *response; });
+  At(2).Get<FormationApi>().JoinServers(
+      {}, {{ApiOf(1), ApiOf(9)}},
+      [&](const auto& response) { two = *response; });
   // What was said is remembered.
   Run(Seconds(1));
   EXPECT_EQ(two.num_joined, 1u);
@@ -415,20 +417,20 @@ TEST_F(BootstrapTest, ServerJoinMakesServersKnown) {
   PowerLoss(2);
   Start(1);
   Start(2);
-  At(3).JoinServers({}, {{ApiOf(9)}},
-                    [&](const auto& response) { three = *response; });
+  At(3).Get<FormationApi>().JoinServers(
+      {}, {{ApiOf(9)}}, [&](const auto& response) { three = *response; });
   Run(Seconds(1));
   EXPECT_EQ(three.num_joined, 0u);
   EXPECT_THAT(three.error, HasSubstr("failed joining: "));
-  At(3).JoinServers({}, {{ApiOf(1)}}, [](const auto&) {});
+  At(3).Get<FormationApi>().JoinServers({}, {{ApiOf(1)}}, [](const auto&) {});
   Run(Seconds(5));
   ExpectOneClusterOf(3);
   // A member makes itself known to those that know nobody.
   Start(4);
   Run(Seconds(3));
   EXPECT_EQ(Members(), 3u);
-  At(1).JoinServers({}, {{ApiOf(4)}},
-                    [&](const auto& response) { two = *response; });
+  At(1).Get<FormationApi>().JoinServers(
+      {}, {{ApiOf(4)}}, [&](const auto& response) { two = *response; });
   Run(Seconds(5));
   EXPECT_EQ(two.num_joined, 1u);
   ExpectOneClusterOf(4);
@@ -437,7 +439,7 @@ TEST_F(BootstrapTest, ServerJoinMakesServersKnown) {
 // One that asks and asks does not use up the join tokens of all.
 TEST_F(BootstrapTest, JoinTokensAreForEachAddressSoMany) {
   Start(1);
-  At(1).Init({}, {}, [](const auto&) {});
+  At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
   Run(Seconds(2));
   HelloRequest request;
   request.set_server_id(77);
@@ -446,7 +448,7 @@ TEST_F(BootstrapTest, JoinTokensAreForEachAddressSoMany) {
   request.set_ask(HelloRequest::JOIN_TOKEN);
   const auto ask = [&](const std::string& address) {
     std::string outcome = "none";
-    At(1).Hello(
+    At(1).Get<FormationApi>().Hello(
         {.bootstrap_peer = true, .address = address}, request,
         [&](const absl::StatusOr<HelloResponse>& response) {
           outcome = response.ok()
@@ -475,8 +477,9 @@ TEST_F(BootstrapTest, NothingIsSaidWithoutTheKey) {
   for (const Caller& caller :
        {Caller(), Caller{"ops"}, Caller{"join_token:1", "11"}}) {
     std::optional<absl::Status> status;
-    At(1).Hello(caller, request,
-                [&](const auto& response) { status = response.status(); });
+    At(1).Get<FormationApi>().Hello(caller, request, [&](const auto& response) {
+      status = response.status();
+    });
     Run(Milliseconds(10));
     ASSERT_TRUE(status.has_value());
     EXPECT_EQ(CodeOf(*status), ErrorCode::kPermissionDenied);

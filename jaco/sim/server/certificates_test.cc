@@ -10,8 +10,10 @@
 #include "gtest/gtest.h"
 #include "jaco/app/server.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/server/crypto/secrets.h"
-#include "jaco/server/operator_api.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
 namespace jaco::server {
@@ -55,7 +57,8 @@ class CertificatesTest : public JoiningClusterTest {
       EXPECT_EQ(At(node).raft()->leader(), At(leader).raft()->id())
           << int{node};
       EXPECT_EQ(At(node).state().digest(), At(leader).state().digest());
-      EXPECT_EQ(At(node).Status().certificate, "") << int{node};
+      EXPECT_EQ(At(node).Get<ClusterApi>().Status().certificate, "")
+          << int{node};
     }
   }
 
@@ -73,7 +76,7 @@ class CertificatesTest : public JoiningClusterTest {
   }
   std::string Rotate(NodeNumber through) {
     return Ask([&](auto reply) {
-      At(through).operators().RotateAuthority({}, std::move(reply));
+      At(through).Get<OperatorApi>().RotateAuthority({}, std::move(reply));
     });
   }
   size_t Authorities(NodeNumber node) {
@@ -82,7 +85,8 @@ class CertificatesTest : public JoiningClusterTest {
   }
   std::string Retire(NodeNumber through) {
     return Ask([&](auto reply) {
-      At(through).operators().RetireAuthorities({}, {}, std::move(reply));
+      At(through).Get<OperatorApi>().RetireAuthorities({}, {},
+                                                       std::move(reply));
     });
   }
 
@@ -182,11 +186,13 @@ TEST_F(CertificatesTest, ARotationThatIsDoneIsNotToBeRepeated) {
     ASSERT_EQ(Authorities(Leader()), 1u);
     const auto asked = static_cast<NodeNumber>(Leader() % 3 + 1);
     auto outcome = std::make_shared<std::string>("none");
-    At(asked).operators().RotateAuthority({}, [outcome](const auto& response) {
-      *outcome = response.ok()
-                     ? "ok"
-                     : std::string(ErrorCodeName(CodeOf(response.status())));
-    });
+    At(asked).Get<OperatorApi>().RotateAuthority(
+        {}, [outcome](const auto& response) {
+          *outcome =
+              response.ok()
+                  ? "ok"
+                  : std::string(ErrorCodeName(CodeOf(response.status())));
+        });
     for (int i = 0; i < 10'000 && Authorities(asked) == 1; ++i) {
       Run(Microseconds(50));
     }
@@ -261,9 +267,10 @@ TEST_F(CertificatesTest, ACertificateOfTheFutureIsSoonReplaced) {
   for (const NodeNumber node : {NodeNumber{1}, NodeNumber{2}}) {
     Jump(node, -3600);
   }
-  EXPECT_THAT(At(2).Status().certificate, HasSubstr("is valid from"));
+  EXPECT_THAT(At(2).Get<ClusterApi>().Status().certificate,
+              HasSubstr("is valid from"));
   Run(Seconds(12));
-  EXPECT_EQ(At(2).Status().certificate, "");
+  EXPECT_EQ(At(2).Get<ClusterApi>().Status().certificate, "");
 }
 
 // Nobody takes the certificates that there are, and the leader that could be
@@ -308,10 +315,10 @@ TEST_F(CertificatesTest, ARemovedServerHearsOfItAfterYearsToo) {
   Start(3);
   Run(Seconds(5));
   auto removed = std::make_shared<std::string>("none");
-  At(1).RemoveNode({}, {.node_name = "n3", .force = true},
-                   [removed](const auto& response) {
-                     *removed = response.status().ToString();
-                   });
+  At(1).Get<LeaveApi>().Remove({}, {.node_name = "n3", .force = true},
+                               [removed](const auto& response) {
+                                 *removed = response.status().ToString();
+                               });
   Run(Seconds(20));
   ASSERT_EQ(*removed, "OK");
   for (const NodeNumber node : {NodeNumber{1}, NodeNumber{2}}) PowerLoss(node);
@@ -338,7 +345,7 @@ TEST_F(CertificatesTest, WhoCannotRenewAloneIsLetIn) {
   Run(Seconds(100));
   Start(4);
   Run(Seconds(5));
-  EXPECT_THAT(At(4).Status().certificate,
+  EXPECT_THAT(At(4).Get<ClusterApi>().Status().certificate,
               AllOf(HasSubstr("is valid from 2023-11-14 to 2024-11-13 only"),
                     HasSubstr("jaco node remove")));
   EXPECT_THAT(
@@ -364,8 +371,8 @@ TEST_F(CertificatesTest, AMemberWithoutItsSecretsSaysSo) {
             HasSubstr("Put the file back"), HasSubstr("`jaco node remove`"));
   EXPECT_THAT(processes_.at(3)->logger.errors, ::testing::Contains(problem));
   Run(Seconds(10));
-  EXPECT_THAT(At(3).Status().certificate, problem);
-  EXPECT_EQ(At(1).Status().certificate, "");
+  EXPECT_THAT(At(3).Get<ClusterApi>().Status().certificate, problem);
+  EXPECT_EQ(At(1).Get<ClusterApi>().Status().certificate, "");
 }
 
 // As an operator may help a cluster of an older build.
@@ -389,14 +396,14 @@ TEST_F(CertificatesTest, AnAuthorityThatHasExpiredIsReplaced) {
   SkipDays(3700);
   for (NodeNumber node = 1; node <= 3; ++node) Start(node);
   Run(Seconds(5));
-  EXPECT_THAT(At(1).Status().authority_end,
+  EXPECT_THAT(At(1).Get<ClusterApi>().Status().authority_end,
               AllOf(HasSubstr("has expired on 2033-11-11"),
                     HasSubstr("jaco cluster rotate-ca")));
   EXPECT_EQ(Rotate(2), "2");
   Run(Seconds(100));
   ExpectTogether(1);
   EXPECT_EQ(Retire(2), "1");
-  EXPECT_EQ(At(1).Status().authority_end, "");
+  EXPECT_EQ(At(1).Get<ClusterApi>().Status().authority_end, "");
   ExpectWell();
 }
 
@@ -404,12 +411,12 @@ TEST_F(CertificatesTest, AnAuthorityThatHasExpiredIsReplaced) {
 TEST_F(CertificatesTest, AnAuthorityOfTheFutureIsReplaced) {
   Jump(1, -3 * kDay);
   Run(Seconds(100));
-  EXPECT_THAT(At(1).Status().authority_end,
+  EXPECT_THAT(At(1).Get<ClusterApi>().Status().authority_end,
               AllOf(HasSubstr("is not valid before 2023-11-14"),
                     HasSubstr("jaco cluster rotate-ca")));
   EXPECT_EQ(Rotate(1), "2");
   EXPECT_EQ(Retire(1), "1");
-  EXPECT_EQ(At(1).Status().authority_end, "");
+  EXPECT_EQ(At(1).Get<ClusterApi>().Status().authority_end, "");
   EXPECT_TRUE(IsTrusted(1, 1));
 }
 
@@ -423,11 +430,11 @@ TEST_F(CertificatesTest, TheEndOfTheAuthorityIsAnnounced) {
   };
   Jump(1, 3280 * kDay);
   Run(Seconds(200));
-  EXPECT_EQ(At(1).Status().authority_end, "");
+  EXPECT_EQ(At(1).Get<ClusterApi>().Status().authority_end, "");
   EXPECT_EQ(warnings(), 0);
   Jump(1, 10 * kDay);
   Run(Seconds(200));
-  EXPECT_THAT(At(1).Status().authority_end,
+  EXPECT_THAT(At(1).Get<ClusterApi>().Status().authority_end,
               AllOf(HasSubstr("expires on 2033-11-11"),
                     HasSubstr("jaco cluster rotate-ca")));
   EXPECT_EQ(warnings(), 1);
@@ -435,7 +442,7 @@ TEST_F(CertificatesTest, TheEndOfTheAuthorityIsAnnounced) {
   EXPECT_EQ(warnings(), 2);
   EXPECT_EQ(Rotate(1), "2");
   Run(Seconds(kDay));
-  EXPECT_EQ(At(1).Status().authority_end, "");
+  EXPECT_EQ(At(1).Get<ClusterApi>().Status().authority_end, "");
   EXPECT_EQ(warnings(), 2);
 }
 

@@ -14,9 +14,12 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/membership/leave_service.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/raft/checking/invariants.h"
-#include "jaco/server/operator_api.h"
 #include "jaco/sim/server/testing/seeds.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
@@ -59,7 +62,7 @@ class CloneTest : public ClusterTest {
     const NodeNumber leader = Leader();
     if (leader == 0) return;
     const std::string name = absl::StrCat("w", ++issued_);
-    At(leader).IssueToken(
+    At(leader).Get<Tokens>().Issue(
         {}, {.identity = name},
         [this, name](const absl::StatusOr<IssueTokenResponse>& response) {
           if (!response.ok()) return;
@@ -78,20 +81,21 @@ TEST_F(CloneTest, TheCloneIsRefusedAndEverybodySaysSo) {
   Clone(3);
   Run(Seconds(4));
   for (const NodeNumber node : {1, 2}) {
-    const StatusResponse status = At(node).Status();
+    const StatusResponse status = At(node).Get<ClusterApi>().Status();
     ASSERT_EQ(status.conflicts.size(), 1u) << int{node};
     EXPECT_THAT(
         status.conflicts[0],
         HasSubstr("two servers run as n3: the one at node 3 is accepted, "
                   "the one at node 9 is refused"));
   }
-  EXPECT_TRUE(At(3).Status().conflicts.empty());
-  ASSERT_EQ(At(kClone).Status().conflicts.size(), 1u);
+  EXPECT_TRUE(At(3).Get<ClusterApi>().Status().conflicts.empty());
+  ASSERT_EQ(At(kClone).Get<ClusterApi>().Status().conflicts.size(), 1u);
   EXPECT_THAT(
-      At(kClone).Status().conflicts[0],
+      At(kClone).Get<ClusterApi>().Status().conflicts[0],
       HasSubstr("another server runs with the same identity at node 3"));
   std::optional<AutopilotHealth> health;
-  At(1).operators().Health({}, [&](const auto& said) { health = *said; });
+  At(1).Get<OperatorApi>().Health({},
+                                  [&](const auto& said) { health = *said; });
   Run(Seconds(1));
   ASSERT_TRUE(health.has_value());
   EXPECT_FALSE(health->healthy);
@@ -102,7 +106,7 @@ TEST_F(CloneTest, TheCloneIsRefusedAndEverybodySaysSo) {
   // Stop the clone.
   PowerLoss(kClone);
   Run(Seconds(31));
-  EXPECT_TRUE(At(1).Status().conflicts.empty());
+  EXPECT_TRUE(At(1).Get<ClusterApi>().Status().conflicts.empty());
 }
 
 // A sole voter needs no other server to become leader and commit.
@@ -114,21 +118,24 @@ TEST_F(CloneTest, TheCloneOfTheOnlyVoterAcknowledgesNothing) {
     EXPECT_TRUE(status.ok()) << status;
   });
   Run(Milliseconds(100));
-  At(1).AddNode(raft::NodeId(2), "n2", AddressOf(2),
-                [](const absl::Status& s) { EXPECT_TRUE(s.ok()) << s; });
+  At(1).Get<LeaveService>().Add(
+      raft::NodeId(2), "n2", AddressOf(2),
+      [](const absl::Status& s) { EXPECT_TRUE(s.ok()) << s; });
   Run(Seconds(1));
   Clone(1);
   Run(Seconds(4));
   ASSERT_EQ(At(kClone).raft()->role(), raft::Role::kLeader);
   std::string said;
-  At(kClone).IssueToken({}, {.identity = "lost"}, [&](const auto& response) {
-    said = std::string(ErrorCodeName(CodeOf(response.status())));
-  });
+  At(kClone).Get<Tokens>().Issue(
+      {}, {.identity = "lost"}, [&](const auto& response) {
+        said = std::string(ErrorCodeName(CodeOf(response.status())));
+      });
   Run(Seconds(1));
   EXPECT_EQ(said, "conflict");
-  At(1).IssueToken({}, {.identity = "kept"}, [&](const auto& response) {
-    EXPECT_TRUE(response.ok()) << response.status();
-  });
+  At(1).Get<Tokens>().Issue({}, {.identity = "kept"},
+                            [&](const auto& response) {
+                              EXPECT_TRUE(response.ok()) << response.status();
+                            });
   Run(Seconds(1));
   EXPECT_EQ(TokensAt(2).size(), TokensAt(1).size());
 }
@@ -139,8 +146,8 @@ TEST_F(CloneTest, AServerThatRestartsIsNoClone) {
     PowerLoss(3);
     Start(3);
     Run(Seconds(1));
-    EXPECT_TRUE(At(1).Status().conflicts.empty());
-    EXPECT_TRUE(At(3).Status().conflicts.empty());
+    EXPECT_TRUE(At(1).Get<ClusterApi>().Status().conflicts.empty());
+    EXPECT_TRUE(At(3).Get<ClusterApi>().Status().conflicts.empty());
     EXPECT_EQ(At(3).raft()->last(), At(1).raft()->last());
   }
 }

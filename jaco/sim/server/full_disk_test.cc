@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 #include "jaco/storage/state_store.h"
@@ -38,9 +39,9 @@ class FullDiskTest : public ClusterTest {
   std::string IssueAgain() {
     if (Leader() == 0) return "nobody leads";
     auto answer = std::make_shared<std::optional<absl::Status>>();
-    At(Leader()).IssueToken({}, {.identity = "t1"}, [answer](auto response) {
-      *answer = response.status();
-    });
+    At(Leader()).Get<Tokens>().Issue(
+        {}, {.identity = "t1"},
+        [answer](auto response) { *answer = response.status(); });
     for (int i = 0; i < 50 && !answer->has_value(); ++i) Run(Milliseconds(10));
     if (!answer->has_value()) return "no answer";
     return std::string(ErrorCodeName(CodeOf(**answer)));

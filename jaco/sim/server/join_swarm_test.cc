@@ -16,7 +16,10 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/membership/join_api.h"
 #include "jaco/cluster/membership/voter_policy.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/sim/env/sim_join_peer.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 #include "jaco/sim/server/testing/seeds.h"
@@ -31,7 +34,7 @@ class JoinSwarmTest : public TokenJoinTest, sim::SimJoinPeer::Place {
     Clear(seed);
     servers_ = static_cast<NodeNumber>(prng_.Between(2, 6));
     Start(1);
-    At(1).Init({}, {}, [](const auto&) {});
+    At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
     Run(Seconds(2));
     const Instant end = queue_.now() + prng_.Between(Seconds(5), Seconds(20));
     while (queue_.now() < end) {
@@ -182,7 +185,7 @@ class JoinSwarmTest : public TokenJoinTest, sim::SimJoinPeer::Place {
     if (joiner.token.empty()) joiner.token = TakeToken(peer);
     if (joiner.token.empty()) return;
     joiner.outcome = std::make_shared<std::string>("none");
-    At(node).Join(
+    At(node).Get<JoinApi>().Join(
         {}, {absl::StrCat(int{peer}), joiner.token},
         [this, node, again = IsInTable(node), outcome = joiner.outcome](
             const absl::StatusOr<JoinResponse>& response) {
@@ -201,7 +204,7 @@ class JoinSwarmTest : public TokenJoinTest, sim::SimJoinPeer::Place {
       if (prng_.Chance(2, 3)) tokens_.pop_back();
       return token;
     }
-    At(member).IssueJoinToken({}, {}, [this](const auto& response) {
+    At(member).Get<JoinApi>().IssueToken({}, {}, [this](const auto& response) {
       if (response.ok()) tokens_.push_back(response->join_token);
     });
     return "";

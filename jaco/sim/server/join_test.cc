@@ -8,9 +8,12 @@
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/membership/join_api.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/server/crypto/secrets.h"
 #include "jaco/server/join_peer.h"
-#include "jaco/server/operator_api.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
 namespace jaco::server {
@@ -40,15 +43,16 @@ TEST_F(JoinTest, AJoinThatGoesOnIsSeen) {
   const auto outcome = std::make_shared<std::string>("none");
   const std::string token = NewJoinToken();
   BeginJoin(2, 1, token, outcome);
-  EXPECT_EQ(At(2).Status().lifecycle, Lifecycle::kJoining);
+  EXPECT_EQ(At(2).Get<ClusterApi>().Status().lifecycle, Lifecycle::kJoining);
   EXPECT_EQ(At(2).lifecycle(), Lifecycle::kUninitialized);
   Run(Seconds(2));
   EXPECT_EQ(*outcome, "ok");
-  EXPECT_EQ(At(2).Status().lifecycle, Lifecycle::kMember);
+  EXPECT_EQ(At(2).Get<ClusterApi>().Status().lifecycle, Lifecycle::kMember);
   // Nor does a refusal leave it behind.
   Start(3);
   EXPECT_EQ(Join(3, 1, token), "join_token_consumed");
-  EXPECT_EQ(At(3).Status().lifecycle, Lifecycle::kUninitialized);
+  EXPECT_EQ(At(3).Get<ClusterApi>().Status().lifecycle,
+            Lifecycle::kUninitialized);
 }
 
 TEST_F(JoinTest, OfTwoRacersOneWins) {
@@ -80,8 +84,9 @@ TEST_F(JoinTest, BadTokensAreRefused) {
 
 TEST_F(JoinTest, AnOperatorsTokenAdmitsNobody) {
   std::optional<absl::Status> status;
-  At(1).Admit({"ops"}, {.node_id = 5},
-              [&](const auto& response) { status = response.status(); });
+  At(1).Get<JoinApi>().Admit(
+      {"ops"}, {.node_id = 5},
+      [&](const auto& response) { status = response.status(); });
   Run(Milliseconds(10));
   ASSERT_TRUE(status.has_value());
   EXPECT_EQ(CodeOf(*status), ErrorCode::kPermissionDenied);
@@ -96,7 +101,7 @@ TEST_F(JoinTest, AJoinThatWasCutOffCanBeRepeated) {
     SCOPED_TRACE(n);
     NewDisks(n);
     Start(1);
-    At(1).Init({}, {}, [](const auto&) {});
+    At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
     Run(Seconds(2));
     Start(2);
     const std::string token = NewJoinToken();
@@ -168,9 +173,10 @@ TEST_F(JoinTest, TheTokenOfAMemberIsOfNoUse) {
   // The name is the node's until an operator says otherwise.
   EXPECT_EQ(Join(2, 1, NewJoinToken()), "node_already_member");
   std::string removed = "none";
-  At(1).RemoveNode({}, {.node_name = "n2"}, [&removed](const auto& response) {
-    removed = response.ok() ? "ok" : response.status().ToString();
-  });
+  At(1).Get<LeaveApi>().Remove(
+      {}, {.node_name = "n2"}, [&removed](const auto& response) {
+        removed = response.ok() ? "ok" : response.status().ToString();
+      });
   Run(Seconds(8));
   EXPECT_EQ(removed, "ok");
   EXPECT_EQ(Join(2, 1, token), "join_token_consumed");
@@ -217,13 +223,13 @@ TEST_F(JoinTest, AnAuthorityThatIsInUseStays) {
   };
   const auto rotate = [&] {
     return answer([this](auto reply) {
-      At(2).operators().RotateAuthority({}, std::move(reply));
+      At(2).Get<OperatorApi>().RotateAuthority({}, std::move(reply));
     });
   };
   const auto retire = [&](NodeNumber through, bool force) {
     return answer([&](auto reply) {
-      At(through).operators().RetireAuthorities({}, {.force = force},
-                                                std::move(reply));
+      At(through).Get<OperatorApi>().RetireAuthorities({}, {.force = force},
+                                                       std::move(reply));
     });
   };
   const auto trusted = [this](NodeNumber node) {
@@ -243,7 +249,7 @@ TEST_F(JoinTest, AnAuthorityThatIsInUseStays) {
   // Who is not there cannot renew.
   PowerLoss(2);
   EXPECT_EQ(answer([this](auto reply) {
-              At(1).operators().RotateAuthority({}, std::move(reply));
+              At(1).Get<OperatorApi>().RotateAuthority({}, std::move(reply));
             }),
             "2");
   Run(Seconds(5));

@@ -11,7 +11,9 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_format.h"
 #include "jaco/server/crypto/parted_archive.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
@@ -25,9 +27,10 @@ class KeysBackupTest : public TokenJoinTest {
  protected:
   void FoundWithKeys(int servers) {
     Start(1);
-    At(1).Init({}, {}, [](const absl::StatusOr<InitResponse>& response) {
-      ASSERT_TRUE(response.ok()) << response.status();
-    });
+    At(1).Get<ClusterApi>().Init(
+        {}, {}, [](const absl::StatusOr<InitResponse>& response) {
+          ASSERT_TRUE(response.ok()) << response.status();
+        });
     Run(Seconds(2));
     for (NodeNumber node = 2; node <= servers; ++node) Add(node, 1);
     Run(Seconds(4));
@@ -120,8 +123,9 @@ class KeysBackupTest : public TokenJoinTest {
     }
   }
   ArchiveResponse BeginBackup(NodeNumber node) {
-    const auto response = Await<ArchiveResponse>(
-        [&](auto done) { At(node).Backup(Caller::Local(), std::move(done)); });
+    const auto response = Await<ArchiveResponse>([&](auto done) {
+      At(node).Get<BackupApi>().Backup(Caller::Local(), std::move(done));
+    });
     EXPECT_TRUE(response.ok()) << response.status();
     return response.ok() ? *response : ArchiveResponse();
   }
@@ -134,11 +138,12 @@ class KeysBackupTest : public TokenJoinTest {
   std::string Restore(NodeNumber node, absl::string_view archive, size_t step) {
     for (size_t at = 0; at < archive.size(); at += step) {
       const auto response = Await<RestoreResponse>([&](auto done) {
-        At(node).Restore(Caller::Local(),
-                         {.archive = std::string(archive.substr(at, step)),
-                          .offset = at,
-                          .more = at + step < archive.size()},
-                         std::move(done));
+        At(node).Get<BackupApi>().Restore(
+            Caller::Local(),
+            {.archive = std::string(archive.substr(at, step)),
+             .offset = at,
+             .more = at + step < archive.size()},
+            std::move(done));
       });
       if (!response.ok()) {
         return std::string(ErrorCodeName(CodeOf(response.status())));
@@ -273,7 +278,7 @@ TEST_F(KeysBackupTest, WhatIsDamagedChangesNothing) {
   }
   // Start a restore and abandon it.
   const auto begun = Await<RestoreResponse>([&](auto done) {
-    At(4).Restore(
+    At(4).Get<BackupApi>().Restore(
         Caller::Local(),
         {.archive = archive.substr(0, archive.size() - 9), .more = true},
         std::move(done));
@@ -301,7 +306,8 @@ TEST_F(KeysBackupTest, ARestoreThatIsCutOffIsWholeOrNothing) {
     sim::SimFileSystem& files = *files_[4];
     files.FailAt(files.operations() + operation,
                  sim::SimFileSystem::Fault::kCrash);
-    At(4).Restore(Caller::Local(), {.archive = archive}, [](const auto&) {});
+    At(4).Get<BackupApi>().Restore(Caller::Local(), {.archive = archive},
+                                   [](const auto&) {});
     Run(Seconds(2));
     PowerLoss(4);
     Start(4);

@@ -13,8 +13,10 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/leave_service.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/watch/testing.h"
+#include "jaco/ops/backup/backup_service.h"
 #include "jaco/server/api.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
 #include "jaco/storage/atomic_file.h"
@@ -149,8 +151,9 @@ TEST_F(KeysTest, ANewMemberTakesACopy) {
   At(2).Join(raft::NodeId(2),
              [](const absl::Status& s) { EXPECT_TRUE(s.ok()) << s; });
   Run(Seconds(1));
-  At(1).AddNode(raft::NodeId(2), "n2", AddressOf(2),
-                [](const absl::Status& s) { EXPECT_TRUE(s.ok()) << s; });
+  At(1).Get<LeaveService>().Add(
+      raft::NodeId(2), "n2", AddressOf(2),
+      [](const absl::Status& s) { EXPECT_TRUE(s.ok()) << s; });
   Run(Seconds(10));
   ExpectSameEverywhere();
 }
@@ -471,7 +474,7 @@ TEST_F(DiskKeysTest, RowsAreOpenedAnewWhileSomebodyTakesACopy) {
   FoundWithKeys(1);
   Put(1, "k", "v");
   const auto copy = Await<std::shared_ptr<ByteSource>>(
-      [&](auto done) { At(1).CopyKeys(std::move(done)); });
+      [&](auto done) { At(1).Get<BackupService>().CopyKeys(std::move(done)); });
   ASSERT_TRUE(copy.ok()) << copy.status();
   const auto next = [&] {
     return Await<std::string>(

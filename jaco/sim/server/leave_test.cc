@@ -7,10 +7,14 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/auth/token/token_state.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/membership/join_api.h"
+#include "jaco/cluster/membership/leave_api.h"
 #include "jaco/cluster/membership/voter_policy.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/kv/service/replicated_kv.h"
-#include "jaco/server/operator_api.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
 namespace jaco::server {
@@ -35,7 +39,7 @@ class LeaveTest : public JoiningClusterTest {
   void BeginRemove(NodeNumber asked, NodeNumber node,
                    const std::shared_ptr<std::string>& outcome,
                    bool force = false) {
-    At(asked).RemoveNode(
+    At(asked).Get<LeaveApi>().Remove(
         {}, {.node_name = absl::StrCat("n", int{node}), .force = force},
         [outcome](const absl::StatusOr<RemoveNodeResponse>& response) {
           *outcome =
@@ -54,7 +58,7 @@ class LeaveTest : public JoiningClusterTest {
   void Anew() {
     NewDisks(1);
     Start(1);
-    At(1).Init({}, {}, [](const auto&) {});
+    At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
     Run(Seconds(2));
   }
   bool KnowsThatItLeaves(NodeNumber node, NodeNumber other) {
@@ -87,11 +91,12 @@ class LeaveTest : public JoiningClusterTest {
   void ExpectRemoved(NodeNumber node) {
     EXPECT_EQ(At(node).lifecycle(), Lifecycle::kRemoved) << int{node};
     std::string code = "none";
-    At(node).IssueToken({}, {.identity = "late"}, [&](const auto& response) {
-      code = response.ok()
-                 ? "ok"
-                 : std::string(ErrorCodeName(CodeOf(response.status())));
-    });
+    At(node).Get<Tokens>().Issue(
+        {}, {.identity = "late"}, [&](const auto& response) {
+          code = response.ok()
+                     ? "ok"
+                     : std::string(ErrorCodeName(CodeOf(response.status())));
+        });
     Run(Milliseconds(100));
     EXPECT_EQ(code, "not_a_member");
   }
@@ -272,7 +277,7 @@ TEST_F(LeaveTest, PatienceBeginsAnewWithEachAttempt) {
   PowerLoss(other);
   Run(Seconds(1));
   EXPECT_EQ(Remove(leader, leader, /*force=*/true), "timeout");
-  At(leader).operators().RemovePeer({}, {.id = id}, [](const auto&) {});
+  At(leader).Get<OperatorApi>().RemovePeer({}, {.id = id}, [](const auto&) {});
   Run(Seconds(2));
   ExpectGone(absl::StrCat("n", int{other}), 1);
   Start(3);
@@ -291,7 +296,7 @@ TEST_F(LeaveTest, TheNextLeaderGoesOn) {
   const NodeNumber leader = Leader();
   const NodeNumber asked = Follower();
   const auto outcome = std::make_shared<std::string>("none");
-  At(asked).RemoveNode(
+  At(asked).Get<LeaveApi>().Remove(
       {}, {.node_name = absl::StrCat("n", int{leader}), .force = true},
       [](const auto&) {});
   // As soon as it is written down.
@@ -314,7 +319,7 @@ TEST_F(LeaveTest, ARemovedServerJoinsAnew) {
   EXPECT_EQ(Remove(Leader(), gone), "ok");
   ExpectRemoved(gone);
   std::string token;
-  At(Leader()).IssueJoinToken(
+  At(Leader()).Get<JoinApi>().IssueToken(
       {}, {}, [&](const auto& response) { token = response->join_token; });
   Run(Seconds(1));
   EXPECT_EQ(Join(gone, Leader(), token), "ok");
@@ -364,7 +369,7 @@ TEST_F(LeaveTest, AJoinAnewThatWasCutOffCanBeRepeated) {
     SCOPED_TRACE(n);
     NewDisks(n);
     Start(1);
-    At(1).Init({}, {}, [](const auto&) {});
+    At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
     Run(Seconds(2));
     Start(2);
     ASSERT_EQ(Join(2, 1, NewJoinToken()), "ok");
@@ -392,8 +397,9 @@ TEST_F(LeaveTest, AJoinAnewThatWasCutOffCanBeRepeated) {
 TEST_F(LeaveTest, ARevokedTokenIsRefusedByWhoeverIsCutOff) {
   Form(3);
   std::string secret;
-  At(1).IssueToken({}, {.identity = "ops"},
-                   [&](const auto& response) { secret = response->token; });
+  At(1).Get<Tokens>().Issue({}, {.identity = "ops"}, [&](const auto& response) {
+    secret = response->token;
+  });
   Run(Seconds(1));
   const NodeNumber leader = Leader();
   const NodeNumber follower = Follower();
@@ -403,9 +409,9 @@ TEST_F(LeaveTest, ARevokedTokenIsRefusedByWhoeverIsCutOff) {
   EXPECT_EQ(bearer(follower), "ops");
   fabric_.Cut(leader, follower);
   bool revoked = false;
-  At(leader).RevokeToken({}, {.identity = "ops"}, [&](const auto& response) {
-    revoked = response.ok();
-  });
+  At(leader).Get<Tokens>().Revoke(
+      {}, {.identity = "ops"},
+      [&](const auto& response) { revoked = response.ok(); });
   for (int i = 0; i < 100 && !revoked; ++i) Run(Milliseconds(1));
   ASSERT_TRUE(revoked);
   ASSERT_EQ(At(follower)
@@ -427,28 +433,31 @@ TEST_F(LeaveTest, ARevokedTokenIsRefusedByWhoeverIsCutOff) {
 TEST_F(LeaveTest, ARevokedTokenIsRefusedAtOnceByLocalReads) {
   Form(3);
   std::string secret;
-  At(1).IssueToken({}, {.identity = "ops"},
-                   [&](const auto& response) { secret = response->token; });
+  At(1).Get<Tokens>().Issue({}, {.identity = "ops"}, [&](const auto& response) {
+    secret = response->token;
+  });
   Run(Seconds(1));
   const NodeNumber follower = Follower();
   ASSERT_EQ(Bearer(follower, secret, /*stale=*/true), "ops");
   std::string outcome = "none";
   bool too_early = false;
-  At(Leader()).RevokeToken({}, {.identity = "ops"}, [&](const auto& response) {
-    ASSERT_TRUE(response.ok());
-    too_early = At(follower)
-                    .state()
-                    .Get<fsm::TokenState>()
-                    .tokens()
-                    .at("ops")
-                    .revoked_at_unix_ms() == 0;
-    At(follower).Authenticate(
-        secret, /*stale=*/true, [&](const absl::StatusOr<Caller>& caller) {
-          outcome = caller.ok()
-                        ? caller->identity
-                        : std::string(ErrorCodeName(CodeOf(caller.status())));
-        });
-  });
+  At(Leader()).Get<Tokens>().Revoke(
+      {}, {.identity = "ops"}, [&](const auto& response) {
+        ASSERT_TRUE(response.ok());
+        too_early = At(follower)
+                        .state()
+                        .Get<fsm::TokenState>()
+                        .tokens()
+                        .at("ops")
+                        .revoked_at_unix_ms() == 0;
+        At(follower).Authenticate(
+            secret, /*stale=*/true, [&](const absl::StatusOr<Caller>& caller) {
+              outcome =
+                  caller.ok()
+                      ? caller->identity
+                      : std::string(ErrorCodeName(CodeOf(caller.status())));
+            });
+      });
   Run(Seconds(1));
   EXPECT_TRUE(too_early);
   EXPECT_EQ(outcome, "token_revoked");
@@ -459,15 +468,15 @@ TEST_F(LeaveTest, WithoutAQuorumStaleReadsKnowTheirBearers) {
   Form(3);
   std::map<std::string, std::string> secrets;
   for (const char* name : {"good", "bad"}) {
-    At(1).IssueToken({}, {.identity = name},
-                     [&secrets, name](const auto& response) {
-                       secrets[name] = response->token;
-                     });
+    At(1).Get<Tokens>().Issue({}, {.identity = name},
+                              [&secrets, name](const auto& response) {
+                                secrets[name] = response->token;
+                              });
   }
   Run(Seconds(1));
   // So that no snapshot has the revocation.
   while (At(1).state().applied().value() % 16 != 0) Issue(1);
-  At(1).RevokeToken({}, {.identity = "bad"}, [](const auto&) {});
+  At(1).Get<Tokens>().Revoke({}, {.identity = "bad"}, [](const auto&) {});
   Run(Seconds(1));
   const NodeNumber last = Follower();
   for (NodeNumber node = 1; node <= 3; ++node) {
@@ -495,8 +504,9 @@ TEST_F(LeaveTest, WithoutAQuorumStaleReadsKnowTheirBearers) {
 TEST_F(LeaveTest, AServerThatLeftKnowsNoBearers) {
   Form(3);
   std::string secret;
-  At(1).IssueToken({}, {.identity = "ops"},
-                   [&](const auto& response) { secret = response->token; });
+  At(1).Get<Tokens>().Issue({}, {.identity = "ops"}, [&](const auto& response) {
+    secret = response->token;
+  });
   Run(Seconds(1));
   const NodeNumber follower = Follower();
   ASSERT_EQ(Remove(Leader(), follower), "ok");

@@ -10,6 +10,10 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/formation/formation_api.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_format.h"
 #include "jaco/server/crypto/keyring.h"
 #include "jaco/server/crypto/secrets.h"
@@ -43,14 +47,16 @@ class NewcomerTest : public JoiningClusterTest {
     PowerLoss(node);
     Start(node);
   }
-  std::string Joining(NodeNumber node) { return At(node).Status().joining; }
+  std::string Joining(NodeNumber node) {
+    return At(node).Get<ClusterApi>().Status().joining;
+  }
   std::string Remove(NodeNumber node) {
     std::string outcome = "none";
-    At(1).RemoveNode({}, {.node_name = absl::StrCat("n", int{node})},
-                     [&outcome](const auto& response) {
-                       outcome =
-                           response.ok() ? "ok" : response.status().ToString();
-                     });
+    At(1).Get<LeaveApi>().Remove(
+        {}, {.node_name = absl::StrCat("n", int{node})},
+        [&outcome](const auto& response) {
+          outcome = response.ok() ? "ok" : response.status().ToString();
+        });
     Run(Seconds(8));
     return outcome;
   }
@@ -77,11 +83,12 @@ class NewcomerTest : public JoiningClusterTest {
   }
   std::string NameInBackup(NodeNumber node) {
     std::string name;
-    At(node).Backup(Caller::Local(), [&](const auto& response) {
-      ASSERT_TRUE(response.ok()) << response.status();
-      const auto content = DecodeBackup(response->archive);
-      if (content.ok()) name = content->meta.node_name;
-    });
+    At(node).Get<BackupApi>().Backup(
+        Caller::Local(), [&](const auto& response) {
+          ASSERT_TRUE(response.ok()) << response.status();
+          const auto content = DecodeBackup(response->archive);
+          if (content.ok()) name = content->meta.node_name;
+        });
     Run(Seconds(1));
     return name;
   }
@@ -179,9 +186,10 @@ TEST_F(NewcomerTest, OneThatWasRemovedLearnsIt) {
   Run(Seconds(60));
   EXPECT_EQ(At(2).lifecycle(), Lifecycle::kRemoved);
   std::string refusal;
-  At(2).JoinServers({}, {{"10.0.0.1:7000"}}, [&](const auto& answer) {
-    refusal = std::string(ErrorCodeName(CodeOf(answer.status())));
-  });
+  At(2).Get<FormationApi>().JoinServers(
+      {}, {{"10.0.0.1:7000"}}, [&](const auto& answer) {
+        refusal = std::string(ErrorCodeName(CodeOf(answer.status())));
+      });
   Run(Seconds(1));
   EXPECT_EQ(refusal, "not_a_member");
   // Also when it has been down.
@@ -268,7 +276,7 @@ TEST_F(NewcomerTest, ANewNameInTheSettingsMakesItNobodyElse) {
   ExpectIn(2);
   EXPECT_EQ(At(2).raft()->id(), before);
   EXPECT_EQ(At(1).state().nodes().at(before.value()).name(), "n2");
-  EXPECT_EQ(At(2).Status().node_name, "n2");
+  EXPECT_EQ(At(2).Get<ClusterApi>().Status().node_name, "n2");
 }
 
 TEST_F(NewcomerTest, AMemberHasItsNameForGood) {
@@ -278,7 +286,7 @@ TEST_F(NewcomerTest, AMemberHasItsNameForGood) {
   names_[2] = "renamed";
   Restart(2);
   Run(Seconds(3));
-  EXPECT_EQ(At(2).Status().node_name, "n2");
+  EXPECT_EQ(At(2).Get<ClusterApi>().Status().node_name, "n2");
   EXPECT_EQ(NameInBackup(2), "n2");
   EXPECT_EQ(CertifiedName(2), "n2");
   // As a new node it is what the settings say.
@@ -287,10 +295,10 @@ TEST_F(NewcomerTest, AMemberHasItsNameForGood) {
   ExpectIn(2);
   const uint64_t id = At(2).raft()->id().value();
   EXPECT_EQ(At(1).state().nodes().at(id).name(), "renamed");
-  EXPECT_EQ(At(2).Status().node_name, "renamed");
+  EXPECT_EQ(At(2).Get<ClusterApi>().Status().node_name, "renamed");
   EXPECT_EQ(CertifiedName(2), "renamed");
   Restart(2);
-  EXPECT_EQ(At(2).Status().node_name, "renamed");
+  EXPECT_EQ(At(2).Get<ClusterApi>().Status().node_name, "renamed");
 }
 
 // What it had of an earlier cluster is worth more than what it waited with.
@@ -319,7 +327,7 @@ TEST_F(NewcomerTest, AJoinThatWasCutOffCanBeRepeated) {
       SCOPED_TRACE(n);
       NewDisks(n);
       Start(1);
-      At(1).Init({}, {}, [](const auto&) {});
+      At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
       Run(Seconds(2));
       JoinFromNowhere(2);
       PowerLoss(2);

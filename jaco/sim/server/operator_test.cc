@@ -8,7 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
-#include "jaco/server/operator_api.h"
+#include "jaco/cluster/membership/autopilot.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
 namespace jaco::server {
@@ -18,7 +19,9 @@ class OperatorTest : public ClusterTest {
  protected:
   OperatorTest() { policy_ = true; }
 
-  OperatorApi& Operators(NodeNumber node) { return At(node).operators(); }
+  OperatorApi& Operators(NodeNumber node) {
+    return At(node).Get<OperatorApi>();
+  }
 
   // Runs until there is an answer, for `patience` at most.
   template <typename Response, typename Ask>
@@ -161,8 +164,8 @@ TEST_F(OperatorTest, ThroughAnyMemberAMemberIsRemoved) {
     EXPECT_TRUE(status.ok()) << status;
   });
   Run(Milliseconds(100));
-  At(Leader()).AddNonvoter(raft::NodeId(4), AddressOf(4),
-                           [](const absl::Status&) {});
+  At(Leader()).Get<Autopilot>().AddNonvoter(raft::NodeId(4), AddressOf(4),
+                                            [](const absl::Status&) {});
   Run(Seconds(2));
   // A follower.
   const NodeNumber second = Other(1);
@@ -196,8 +199,8 @@ TEST_F(OperatorTest, AnAddressOfTwoNamesNobody) {
   });
   Run(Milliseconds(100));
   const NodeNumber twice = Other();
-  At(Leader()).AddNonvoter(raft::NodeId(4), AddressOf(twice),
-                           [](const absl::Status&) {});
+  At(Leader()).Get<Autopilot>().AddNonvoter(raft::NodeId(4), AddressOf(twice),
+                                            [](const absl::Status&) {});
   Run(Seconds(2));
   const auto members = At(Leader()).raft()->configuration().Members();
   ASSERT_EQ(members.size(), 4u);

@@ -10,7 +10,9 @@
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/autopilot.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 #include "jaco/storage/snapshot_store.h"
 
@@ -119,8 +121,9 @@ TEST_F(RecoveryTest, OneOfThreeGoesOnAlone) {
   Start(4);
   At(4).Join(raft::NodeId(4),
              [](const absl::Status& s) { EXPECT_TRUE(s.ok()) << s; });
-  At(3).AddNonvoter(raft::NodeId(4), AddressOf(4),
-                    [](const absl::Status& s) { EXPECT_TRUE(s.ok()) << s; });
+  At(3).Get<Autopilot>().AddNonvoter(
+      raft::NodeId(4), AddressOf(4),
+      [](const absl::Status& s) { EXPECT_TRUE(s.ok()) << s; });
   Run(Seconds(3));
   ExpectSameLogs(3, 4);
 }
@@ -179,8 +182,8 @@ TEST_F(RecoveryTest, SurvivorsThatDifferAgree) {
       fabric_.Cut(node, lost);
     }
     for (int i = 0; i < 5; ++i) {
-      At(lost).IssueToken({}, {.identity = absl::StrCat("alone-", i)},
-                          [](const auto&) {});
+      At(lost).Get<Tokens>().Issue({}, {.identity = absl::StrCat("alone-", i)},
+                                   [](const auto&) {});
     }
     Run(Milliseconds(100));
     PowerLoss(lost);
@@ -221,8 +224,8 @@ TEST_F(RecoveryTest, WhoHasMoreThanTheElectedIsNotCounted) {
   PowerLoss(leader == 6 ? 7 : 6);
   const raft::LogIndex commit = At(leader).raft()->commit();
   for (int i = 0; i < 100; ++i) {
-    At(leader).IssueToken({}, {.identity = absl::StrCat("burst-", i)},
-                          [](const auto&) {});
+    At(leader).Get<Tokens>().Issue({}, {.identity = absl::StrCat("burst-", i)},
+                                   [](const auto&) {});
     Run(Milliseconds(5));
   }
   Run(Seconds(2));

@@ -13,11 +13,14 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
 #include "jaco/base/logger.h"
 #include "jaco/base/prng.h"
+#include "jaco/cluster/ca/certificates.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/server/crypto/secrets.h"
-#include "jaco/server/operator_api.h"
 #include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/env/sim_clock.h"
 #include "jaco/sim/env/sim_disk.h"
@@ -57,7 +60,7 @@ struct Process {
                  .use_rocksdb = use_rocksdb,
                  .log_segment_bytes = kSegmentBytes}},
                {&clock, &loop, &network, &disk, &entropy, &logger, &pki}) {
-    server.WatchCredentials(
+    server.Get<Certificates>().Watch(
         [this](const Credentials& now) { credentials.push_back(now); });
     server.Start([this](absl::Status status) { started = std::move(status); },
                  [this](absl::Status status) { failed = std::move(status); });
@@ -130,22 +133,25 @@ class ServerTest : public ::testing::TestWithParam<bool> {
   }
   absl::StatusOr<InitResponse> Init(const std::string& name = "") {
     return Ask<InitResponse>([&](Reply<InitResponse> reply) {
-      server().Init({}, {.cluster_name = name}, std::move(reply));
+      server().Get<ClusterApi>().Init({}, {.cluster_name = name},
+                                      std::move(reply));
     });
   }
   absl::StatusOr<IssueTokenResponse> Issue(const std::string& identity) {
     return Ask<IssueTokenResponse>([&](Reply<IssueTokenResponse> reply) {
-      server().IssueToken({}, {.identity = identity}, std::move(reply));
+      server().Get<Tokens>().Issue({}, {.identity = identity},
+                                   std::move(reply));
     });
   }
   absl::StatusOr<RevokeTokenResponse> Revoke(const std::string& identity) {
     return Ask<RevokeTokenResponse>([&](Reply<RevokeTokenResponse> reply) {
-      server().RevokeToken({}, {.identity = identity}, std::move(reply));
+      server().Get<Tokens>().Revoke({}, {.identity = identity},
+                                    std::move(reply));
     });
   }
   absl::StatusOr<ListTokensResponse> List() {
     return Ask<ListTokensResponse>([&](Reply<ListTokensResponse> reply) {
-      server().ListTokens({}, std::move(reply));
+      server().Get<Tokens>().List({}, std::move(reply));
     });
   }
   static std::string CodeNameOf(const absl::Status& status) {
@@ -168,7 +174,7 @@ INSTANTIATE_TEST_SUITE_P(Stores, ServerTest, ::testing::Bool(),
 TEST_P(ServerTest, IsUninitializedAtFirst) {
   StartProcess();
   EXPECT_TRUE(process_->started->ok());
-  const StatusResponse status = server().Status();
+  const StatusResponse status = server().Get<ClusterApi>().Status();
   EXPECT_FALSE(status.initialized);
   EXPECT_EQ(status.lifecycle, Lifecycle::kUninitialized);
   EXPECT_EQ(CodeNameOf(Issue("alice").status()), "cluster_uninitialized");
@@ -181,7 +187,7 @@ TEST_P(ServerTest, InitMakesAMember) {
   const auto init = Init("demo");
   ASSERT_TRUE(init.ok()) << init.status();
   EXPECT_THAT(init->operator_token, SizeIs(64));
-  const StatusResponse status = server().Status();
+  const StatusResponse status = server().Get<ClusterApi>().Status();
   EXPECT_TRUE(status.initialized);
   EXPECT_EQ(status.cluster_id, init->cluster_id);
   EXPECT_EQ(status.cluster_name, "demo");
@@ -196,20 +202,22 @@ TEST_P(ServerTest, InitMakesAMember) {
 TEST_P(ServerTest, SecondInitIsRefusedAndChangesNothing) {
   StartProcess();
   ASSERT_TRUE(Init().ok());
-  const StatusResponse before = server().Status();
+  const StatusResponse before = server().Get<ClusterApi>().Status();
   EXPECT_EQ(CodeNameOf(Init().status()), "cluster_already_initialized");
-  EXPECT_EQ(server().Status().cluster_id, before.cluster_id);
-  EXPECT_EQ(server().Status().raft_index, before.raft_index);
+  EXPECT_EQ(server().Get<ClusterApi>().Status().cluster_id, before.cluster_id);
+  EXPECT_EQ(server().Get<ClusterApi>().Status().raft_index, before.raft_index);
   CrashAndRestart();
   EXPECT_EQ(CodeNameOf(Init().status()), "cluster_already_initialized");
-  EXPECT_EQ(server().Status().cluster_id, before.cluster_id);
+  EXPECT_EQ(server().Get<ClusterApi>().Status().cluster_id, before.cluster_id);
 }
 
 TEST_P(ServerTest, TwoInitsAtOnceMakeOneCluster) {
   StartProcess();
   std::optional<absl::Status> first, second;
-  server().Init({}, {}, [&](auto answer) { first = answer.status(); });
-  server().Init({}, {}, [&](auto answer) { second = answer.status(); });
+  server().Get<ClusterApi>().Init(
+      {}, {}, [&](auto answer) { first = answer.status(); });
+  server().Get<ClusterApi>().Init(
+      {}, {}, [&](auto answer) { second = answer.status(); });
   Settle();
   EXPECT_EQ(CodeNameOf(*first), "ok");
   EXPECT_EQ(CodeNameOf(*second), "cluster_already_initialized");
@@ -221,7 +229,7 @@ TEST_P(ServerTest, BadClusterNamesAreRefused) {
             "validation_failed");
   EXPECT_EQ(CodeNameOf(Init("a b").status()), "validation_failed");
   EXPECT_EQ(CodeNameOf(Init("a\n").status()), "validation_failed");
-  EXPECT_FALSE(server().Status().initialized);
+  EXPECT_FALSE(server().Get<ClusterApi>().Status().initialized);
 }
 
 TEST_P(ServerTest, ABadNodeNameIsRefusedBeforeItIsDurable) {
@@ -243,10 +251,10 @@ TEST_P(ServerTest, TokensAreIssuedListedAndRevoked) {
   EXPECT_THAT(issued->token, SizeIs(64));
   EXPECT_EQ(CodeNameOf(Issue("alice").status()), "token_exists");
   EXPECT_EQ(CodeNameOf(Revoke("bob").status()), "token_not_found");
-  const uint64_t index = server().Status().raft_index;
+  const uint64_t index = server().Get<ClusterApi>().Status().raft_index;
   EXPECT_EQ(CodeNameOf(Revoke(std::string(15 << 10, 'a')).status()),
             "validation_failed");
-  EXPECT_EQ(server().Status().raft_index, index);
+  EXPECT_EQ(server().Get<ClusterApi>().Status().raft_index, index);
   EXPECT_TRUE(Revoke("alice").ok());
   EXPECT_TRUE(Revoke("alice").ok());
   const auto list = List();
@@ -267,7 +275,7 @@ TEST_P(ServerTest, ACrashLosesNothingThatWasAcknowledged) {
   }
   CrashAndRestart();
   ASSERT_TRUE(process_->started->ok()) << *process_->started;
-  EXPECT_EQ(server().Status().cluster_name, "demo");
+  EXPECT_EQ(server().Get<ClusterApi>().Status().cluster_name, "demo");
   EXPECT_THAT(List()->tokens, SizeIs(21));
 }
 
@@ -286,12 +294,12 @@ TEST_P(ServerTest, InitMayBeCutOffAnywhere) {
     NewDisk(i);
     StartProcess();
     FailAfter(n, sim::SimFileSystem::Fault::kCrash);
-    server().Init({}, {}, [](auto) {});
+    server().Get<ClusterApi>().Init({}, {}, [](auto) {});
     Settle();
     PowerLoss();
     StartProcess();
     ASSERT_TRUE(process_->started->ok()) << *process_->started;
-    if (!server().Status().initialized) {
+    if (!server().Get<ClusterApi>().Status().initialized) {
       ASSERT_TRUE(Init().ok());
     }
     ASSERT_TRUE(Issue("alice").ok());
@@ -320,7 +328,7 @@ TEST_P(ServerTest, InitMayLackRoomAnywhere) {
         continue;
       }
       EXPECT_EQ(CodeNameOf(first.status()), "disk_full");
-      EXPECT_FALSE(server().Status().initialized);
+      EXPECT_FALSE(server().Get<ClusterApi>().Status().initialized);
       const auto second = Init();
       ASSERT_TRUE(second.ok()) << second.status();
     }
@@ -336,7 +344,7 @@ TEST_P(ServerTest, InitOnADiskThatIsNearlyFull) {
     files_->SetCapacity(room);
     StartProcess();
     const auto first = Init();
-    EXPECT_EQ(server().Status().initialized, first.ok());
+    EXPECT_EQ(server().Get<ClusterApi>().Status().initialized, first.ok());
     files_->SetCapacity(1 << 30);
     if (!first.ok()) {
       EXPECT_EQ(CodeNameOf(first.status()), "disk_full");
@@ -361,7 +369,7 @@ TEST_P(ServerTest, ADiskThatIsFullStopsWritesOnly) {
   EXPECT_EQ(CodeNameOf(refused), "disk_full");
   EXPECT_THAT(std::string(refused.message()), HasSubstr("may take effect"));
   EXPECT_EQ(CodeNameOf(Issue("alice").status()), "disk_full");
-  EXPECT_EQ(server().Status().leader, "node-1");
+  EXPECT_EQ(server().Get<ClusterApi>().Status().leader, "node-1");
   EXPECT_THAT(List()->tokens, SizeIs(1 + acknowledged.size()));
   files_->SetCapacity(1 << 30);
   Settle();
@@ -391,8 +399,8 @@ TEST_P(ServerTest, TheStateStoreComesBackWhenThereIsRoom) {
       Settle();
       files_->SetCapacity(files_->used_bytes() + 4 * kSegmentBytes);
     }
-    server().IssueToken({}, {.identity = absl::StrCat("token-", i)},
-                        [](auto) {});
+    server().Get<Tokens>().Issue({}, {.identity = absl::StrCat("token-", i)},
+                                 [](auto) {});
   }
   Settle();
   EXPECT_FALSE(process_->failed.has_value());
@@ -443,8 +451,8 @@ TEST_P(ServerTest, ALogThatHasGoneIsNoFreshStart) {
   // Enough for the store to be made durable.
   constexpr int kTokens = 8200;
   for (int i = 0; i < kTokens; ++i) {
-    server().IssueToken({}, {.identity = absl::StrCat("token-", i)},
-                        [](auto) {});
+    server().Get<Tokens>().Issue({}, {.identity = absl::StrCat("token-", i)},
+                                 [](auto) {});
   }
   Settle();
   process_.reset();
@@ -492,7 +500,7 @@ TEST_P(ServerTest, LeftOverSecretsAreNotInForce) {
     const auto secrets = LoadSecrets(*files_, "/data", nullptr);
     if (secrets.ok() && secrets->has_value()) ++left_over;
     std::optional<absl::Status> reloaded;
-    server().ReloadCredentials([&](absl::Status s) { reloaded = s; });
+    server().Get<Certificates>().Load([&](absl::Status s) { reloaded = s; });
     Settle();
     EXPECT_TRUE(reloaded.has_value());
     EXPECT_THAT(process_->credentials, IsEmpty()) << operation;
@@ -528,7 +536,7 @@ TEST_P(ServerTest, TheAuthorityIsRotated) {
   const auto tell = [&](const absl::StatusOr<AuthoritiesResponse>& response) {
     done = response.status();
   };
-  server().operators().RotateAuthority({}, tell);
+  server().Get<OperatorApi>().RotateAuthority({}, tell);
   Settle();
   ASSERT_TRUE(done->ok()) << *done;
   const Credentials second = process_->credentials.back();
@@ -540,7 +548,7 @@ TEST_P(ServerTest, TheAuthorityIsRotated) {
   EXPECT_NE(first.certificates, second.certificates);
   EXPECT_TRUE(trusts(first, second));
   EXPECT_TRUE(trusts(second, first));
-  server().operators().RetireAuthorities({}, {}, tell);
+  server().Get<OperatorApi>().RetireAuthorities({}, {}, tell);
   Settle();
   ASSERT_TRUE(done->ok()) << *done;
   const Credentials third = process_->credentials.back();
@@ -579,7 +587,7 @@ TEST_P(ServerTest, OnlyThePrivilegedMakeOthersSo) {
   ASSERT_TRUE(Init().ok());
   const auto issue = [this](const Caller& caller, const std::string& identity) {
     std::string result = "no answer";
-    server().IssueToken(
+    server().Get<Tokens>().Issue(
         caller, {.identity = identity, .allow_privileged = true},
         [&](const auto& issued) {
           result = issued.ok() ? "ok" : CodeNameOf(issued.status());

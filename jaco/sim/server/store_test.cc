@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 #include "jaco/storage/state_store.h"
 
@@ -22,10 +23,11 @@ class StoreTest : public ClusterTest {
   // All in one go, and then nothing is under way.
   void IssueMany(int count) {
     for (int i = 0; i < count; ++i) {
-      At(1).IssueToken({}, {.identity = absl::StrCat("many-", ++issued_)},
-                       [](const auto& response) {
-                         EXPECT_TRUE(response.ok()) << response.status();
-                       });
+      At(1).Get<Tokens>().Issue(
+          {}, {.identity = absl::StrCat("many-", ++issued_)},
+          [](const auto& response) {
+            EXPECT_TRUE(response.ok()) << response.status();
+          });
     }
     Run(Seconds(5));
   }

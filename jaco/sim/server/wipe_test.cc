@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/leave_api.h"
 #include "jaco/sim/server/testing/joining_cluster.h"
 
 namespace jaco::server {
@@ -45,7 +46,7 @@ class WipeTest : public JoiningClusterTest {
   }
   std::string Remove(NodeNumber asked, NodeNumber node) {
     auto outcome = std::make_shared<std::string>("none");
-    At(asked).RemoveNode(
+    At(asked).Get<LeaveApi>().Remove(
         {}, {.node_name = absl::StrCat("n", int{node}), .force = true},
         [outcome](const absl::StatusOr<RemoveNodeResponse>& response) {
           *outcome =

@@ -8,6 +8,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/leave_api.h"
+#include "jaco/cluster/membership/leave_service.h"
 #include "jaco/server/node/founding.h"
 
 namespace jaco::sim {
@@ -43,7 +45,7 @@ bool Departures::SomebodyLeaves(const fsm::ClusterState& state) {
 void Departures::Add(NodeNumber asked, NodeNumber number) {
   const server::InitialMember member = MemberOf(number);
   OnAddCall(number);
-  world_.node(asked).server()->AddNode(
+  world_.node(asked).server()->Get<server::LeaveService>().Add(
       member.id, member.name, member.address,
       [this, number](const absl::Status& status) { OnAdded(number, status); });
 }
@@ -63,7 +65,7 @@ void Departures::OnAdded(NodeNumber number, const absl::Status& status) {
 
 void Departures::Remove(NodeNumber asked, NodeNumber number, bool force,
                         Done done) {
-  world_.node(asked).server()->RemoveNode(
+  world_.node(asked).server()->Get<server::LeaveApi>().Remove(
       {}, {.node_name = MemberOf(number).name, .force = force},
       [this, number, adds = known_[number].adds, done = std::move(done)](
           const absl::StatusOr<server::RemoveNodeResponse>& response) mutable {

@@ -6,6 +6,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/join_api.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/sim/env/stream.h"
 
 namespace jaco::sim {
@@ -99,7 +101,7 @@ void Joiners::Issue(NodeNumber asked, const std::string& name,
       world_.now(), owner_, {EventKind::kClient, asked},
       [this, asked, name, issue, servers = std::move(servers)] {
         if (!world_.node(asked).up()) return;
-        world_.node(asked).server()->IssueJoinToken(
+        world_.node(asked).server()->Get<server::JoinApi>().IssueToken(
             server::Caller::Local(), {.node_name = name},
             [this, issue, servers](
                 const absl::StatusOr<server::IssueJoinTokenResponse>& made) {
@@ -193,7 +195,7 @@ void Joiners::Try(NodeNumber number, NodeNumber peer) {
   if (!node.up() || spares_[number].incarnation != node.starts()) return;
   world_.trace().Note({EventKind::kCall, number, peer}, "join");
   node.BeginJoin();
-  node.server()->Join(
+  node.server()->Get<server::JoinApi>().Join(
       server::Caller::Local(),
       {.peer = absl::StrCat(int{peer}), .join_token = spares_[number].token},
       [this, number](const absl::StatusOr<server::JoinResponse>& response) {

@@ -8,8 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/app/state_resources.h"
 #include "jaco/auth/token/token_state.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_format.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
 
@@ -175,8 +177,9 @@ void Workload::CallIssue(CallNumber number) {
   history_.OnIssueCall(call.identity);
   world_.node(call.server)
       .server()
-      ->IssueToken({}, {.identity = history_.name(call.identity)},
-                   ReplyTo<server::IssueTokenResponse>(number));
+      ->Get<server::Tokens>()
+      .Issue({}, {.identity = history_.name(call.identity)},
+             ReplyTo<server::IssueTokenResponse>(number));
 }
 
 void Workload::CallRevoke(CallNumber number) {
@@ -184,26 +187,29 @@ void Workload::CallRevoke(CallNumber number) {
   history_.OnRevokeCall(call.identity);
   world_.node(call.server)
       .server()
-      ->RevokeToken({}, {.identity = history_.name(call.identity)},
-                    ReplyTo<server::RevokeTokenResponse>(number));
+      ->Get<server::Tokens>()
+      .Revoke({}, {.identity = history_.name(call.identity)},
+              ReplyTo<server::RevokeTokenResponse>(number));
 }
 
 void Workload::CallList(CallNumber number) {
   world_.node(calls_[number].server)
       .server()
-      ->ListTokens({}, ReplyTo<server::ListTokensResponse>(number));
+      ->Get<server::Tokens>()
+      .List({}, ReplyTo<server::ListTokensResponse>(number));
 }
 
 void Workload::CallBackup(CallNumber number) {
   world_.node(calls_[number].server)
       .server()
-      ->Backup(server::Caller::Local(),
-               [this, number](absl::StatusOr<server::ArchiveResponse> backup) {
-                 if (!backup.ok() || backup->parts == nullptr) {
-                   return OnReply(number, backup);
-                 }
-                 TakeParts(number, *std::move(backup));
-               });
+      ->Get<server::BackupApi>()
+      .Backup(server::Caller::Local(),
+              [this, number](absl::StatusOr<server::ArchiveResponse> backup) {
+                if (!backup.ok() || backup->parts == nullptr) {
+                  return OnReply(number, backup);
+                }
+                TakeParts(number, *std::move(backup));
+              });
 }
 
 void Workload::TakeParts(CallNumber number, server::ArchiveResponse backup) {

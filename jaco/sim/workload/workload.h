@@ -9,8 +9,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
+#include "jaco/ops/backup/backup_api.h"
 #include "jaco/server/api.h"
 #include "jaco/sim/checkers/history/token_history.h"
 #include "jaco/sim/checkers/state_limits.h"

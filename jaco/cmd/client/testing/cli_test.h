@@ -20,10 +20,13 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/app/server_routes.h"
-#include "jaco/app/testing/mock_api.h"
+#include "jaco/auth/testing/mock_services.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/testing/mock_services.h"
 #include "jaco/cmd/client/cli.h"
 #include "jaco/net/api/api_router.h"
 #include "jaco/net/http/http_server.h"
+#include "jaco/server/testing/mock_request_gate.h"
 
 namespace jaco::cmd {
 
@@ -39,9 +42,14 @@ class CliTest : public testing::Test {
     status_.lifecycle = server::Lifecycle::kMember;
     status_.initialized = true;
     status_.leader = "node-1";
-    ON_CALL(api_, Status).WillByDefault([this] { return status_; });
-    ON_CALL(api_, operators).WillByDefault(testing::ReturnRef(operators_));
-    ON_CALL(api_, lifecycle).WillByDefault([this] {
+    ON_CALL(cluster_, Status).WillByDefault([this] { return status_; });
+    ON_CALL(gate_, KnowsLeader).WillByDefault([this] {
+      return !status_.leader.empty();
+    });
+    ON_CALL(gate_, IsLookingForCluster).WillByDefault([this] {
+      return !status_.bootstrap.empty();
+    });
+    ON_CALL(gate_, lifecycle).WillByDefault([this] {
       return status_.lifecycle;
     });
   }
@@ -58,8 +66,8 @@ class CliTest : public testing::Test {
 
   // After the expectations: from here on the loop's thread uses the mock.
   void Serve() {
-    router_ =
-        std::make_unique<net::ApiRouter>(&net::ServerRoutes(), &api_, log_);
+    router_ = std::make_unique<net::ApiRouter>(&net::ServerRoutes(), &services_,
+                                               log_);
     server_ = std::make_unique<net::HttpServer>(
         context_, &logger_,
         [this](const net::HttpRequest& request, const server::Caller& caller,
@@ -81,8 +89,21 @@ class CliTest : public testing::Test {
   std::ostringstream out_, err_;
   CliWorld world_;
   server::StatusResponse status_;
-  testing::NiceMock<net::MockApi> api_;
-  testing::NiceMock<net::MockOperatorApi> operators_;
+  server::Services services_;
+  server::MockRequestGate& gate_ =
+      services_.Add<testing::NiceMock<server::MockRequestGate>>();
+  server::MockClusterApi& cluster_ =
+      services_.Add<testing::NiceMock<server::MockClusterApi>>();
+  server::MockTokens& tokens_ =
+      services_.Add<testing::NiceMock<server::MockTokens>>();
+  server::MockJoinApi& joins_ =
+      services_.Add<testing::NiceMock<server::MockJoinApi>>();
+  server::MockLeaveApi& leaves_ =
+      services_.Add<testing::NiceMock<server::MockLeaveApi>>();
+  server::MockOperatorApi& operators_ =
+      services_.Add<testing::NiceMock<server::MockOperatorApi>>();
+  server::MockFormationApi& formation_ =
+      services_.Add<testing::NiceMock<server::MockFormationApi>>();
   net::LogTail* log_ = nullptr;
   std::unique_ptr<net::ApiRouter> router_;
   boost::asio::io_context context_;

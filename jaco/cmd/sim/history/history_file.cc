@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
 #include "jaco/cmd/sim/history/key_replay.h"
 #include "jaco/fsm/validate.h"

@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/cmd/sim/history/key_operation.h"
 #include "jaco/server/api.h"
 #include "jaco/sim/checkers/findings.h"

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/cmd/sim/history/history_testing.h"
 
 namespace jaco::sim {

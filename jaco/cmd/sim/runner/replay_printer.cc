@@ -6,8 +6,9 @@
 #include "absl/strings/str_format.h"
 #include "jaco/base/log_level.h"
 #include "jaco/base/printable.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/operator_api.h"
 #include "jaco/net/api/json_fields.h"
-#include "jaco/server/operator_api.h"
 #include "jaco/sim/frame_text.h"
 #include "jaco/sim/trace.h"
 
@@ -20,13 +21,13 @@ std::string FormatMoment(absl::Time time) {
 
 boost::json::object StateOf(server::Server* server) {
   if (server == nullptr) return {};
-  const server::AgentInfo info = server->operators().Agent();
+  const server::AgentInfo info = server->Get<server::OperatorApi>().Agent();
   const fsm::Digest digest = server->state().digest();
   return {{"node", info.self.name},
           {"lifecycle", net::Text(LifecycleName(server->lifecycle()))},
           {"failure", net::Text(server->failure().message())},
           {"role", info.role},
-          {"leader", server->Status().leader},
+          {"leader", server->Get<server::ClusterApi>().Status().leader},
           {"term", info.term},
           {"last_index", info.last_index},
           {"commit_index", info.commit_index},

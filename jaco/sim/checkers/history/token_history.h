@@ -26,6 +26,7 @@
 #include <string>
 #include <vector>
 
+#include "jaco/auth/token/tokens.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/server/api.h"
 #include "jaco/sim/checkers/findings.h"

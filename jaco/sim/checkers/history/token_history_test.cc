@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "jaco/app/state_resources.h"
+#include "jaco/auth/token/tokens.h"
 
 namespace jaco::sim {
 namespace {

@@ -15,9 +15,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/formation/bootstrap_peer.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
+#include "jaco/cluster/formation/formation_api.h"
+#include "jaco/cluster/membership/join_api.h"
 #include "jaco/server/crypto/keyring.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/server/join_peer.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
@@ -72,7 +76,9 @@ class BootstrapCluster : public ClusterTest {
     }
     return members;
   }
-  std::string Progress(NodeNumber node) { return At(node).Status().bootstrap; }
+  std::string Progress(NodeNumber node) {
+    return At(node).Get<ClusterApi>().Status().bootstrap;
+  }
   std::string AllProgress() {
     std::string all;
     for (const auto& [node, process] : processes_) {
@@ -117,7 +123,7 @@ class BootstrapCluster : public ClusterTest {
   }
   std::string NewJoinToken(NodeNumber member) {
     std::string token;
-    At(member).IssueJoinToken({}, {}, [&](const auto& response) {
+    At(member).Get<JoinApi>().IssueToken({}, {}, [&](const auto& response) {
       EXPECT_TRUE(response.ok()) << response.status();
       if (response.ok()) token = response->join_token;
     });
@@ -150,8 +156,9 @@ class BootstrapCluster : public ClusterTest {
           [from = absl::StrCat("10.0.0.", int{self}),
            request = std::move(request)](Server& server,
                                          Reply<HelloResponse> answer) {
-            server.Hello({.bootstrap_peer = true, .address = from}, request,
-                         std::move(answer));
+            server.Get<FormationApi>().Hello(
+                {.bootstrap_peer = true, .address = from}, request,
+                std::move(answer));
           });
     }
     // All names are known to all servers.
@@ -182,7 +189,8 @@ class BootstrapCluster : public ClusterTest {
                 [&server, request, answer = std::move(answer)](
                     const absl::StatusOr<Caller>& caller) mutable {
                   if (!caller.ok()) return answer(caller.status());
-                  server.Admit(*caller, request, std::move(answer));
+                  server.Get<JoinApi>().Admit(*caller, request,
+                                              std::move(answer));
                 });
           });
     }

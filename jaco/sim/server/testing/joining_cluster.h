@@ -14,6 +14,9 @@
 #include "jaco/auth/user/password_join.pb.h"
 #include "jaco/auth/user/user_api.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/membership/join_api.h"
+#include "jaco/server/join_messages.h"
 #include "jaco/server/join_peer.h"
 #include "jaco/sim/server/testing/test_cluster.h"
 
@@ -60,7 +63,7 @@ class TokenJoinTest : public ClusterTest, public JoinPeer {
               join_token, /*stale=*/false,
               [this, node, request, answer](absl::StatusOr<Caller> caller) {
                 if (!caller.ok()) return answer(Answer(caller.status()));
-                At(node).Admit(
+                At(node).Get<JoinApi>().Admit(
                     *caller, request,
                     [answer](absl::StatusOr<AdmitResponse> response) {
                       answer(std::move(response));
@@ -92,7 +95,7 @@ class TokenJoinTest : public ClusterTest, public JoinPeer {
         .channel_binding = somebody_in_between_ ? "another" : "connection"};
     PasswordChallengeRequest request;
     EXPECT_TRUE(request.ParseFromString(conversation->Begin("connection")));
-    At(node).users().Challenge(
+    At(node).Get<UserApi>().Challenge(
         caller, request,
         [this, node, caller, conversation,
          done](const absl::StatusOr<PasswordChallenge>& challenge) {
@@ -102,7 +105,7 @@ class TokenJoinTest : public ClusterTest, public JoinPeer {
           if (!answer.ok()) return (*done)(answer.status());
           PasswordProof proof;
           EXPECT_TRUE(proof.ParseFromString(*answer));
-          At(node).users().Prove(
+          At(node).Get<UserApi>().Prove(
               caller, proof,
               [conversation,
                done](const absl::StatusOr<PasswordVerdict>& verdict) {
@@ -116,11 +119,11 @@ class TokenJoinTest : public ClusterTest, public JoinPeer {
   std::string NewJoinToken(const std::string& node_name = "",
                            NodeNumber member = 1) {
     std::string token;
-    At(member).IssueJoinToken({}, {.node_name = node_name},
-                              [&token](const auto& response) {
-                                EXPECT_TRUE(response.ok()) << response.status();
-                                if (response.ok()) token = response->join_token;
-                              });
+    At(member).Get<JoinApi>().IssueToken(
+        {}, {.node_name = node_name}, [&token](const auto& response) {
+          EXPECT_TRUE(response.ok()) << response.status();
+          if (response.ok()) token = response->join_token;
+        });
     Run(Seconds(1));
     return token;
   }
@@ -133,12 +136,14 @@ class TokenJoinTest : public ClusterTest, public JoinPeer {
   }
   void BeginJoin(NodeNumber node, NodeNumber peer, const std::string& token,
                  const std::shared_ptr<std::string>& outcome) {
-    At(node).Join({}, {absl::StrCat(int{peer}), token},
-                  [outcome](const absl::StatusOr<JoinResponse>& response) {
-                    *outcome = response.ok() ? "ok"
-                                             : std::string(ErrorCodeName(
-                                                   CodeOf(response.status())));
-                  });
+    At(node).Get<JoinApi>().Join(
+        {}, {absl::StrCat(int{peer}), token},
+        [outcome](const absl::StatusOr<JoinResponse>& response) {
+          *outcome =
+              response.ok()
+                  ? "ok"
+                  : std::string(ErrorCodeName(CodeOf(response.status())));
+        });
   }
 
   std::string fingerprint_;
@@ -153,9 +158,10 @@ class JoiningClusterTest : public TokenJoinTest {
  protected:
   JoiningClusterTest() {
     Start(1);
-    At(1).Init({}, {}, [this](absl::StatusOr<InitResponse> response) {
-      EXPECT_TRUE(response.ok()) << response.status();
-    });
+    At(1).Get<ClusterApi>().Init(
+        {}, {}, [this](absl::StatusOr<InitResponse> response) {
+          EXPECT_TRUE(response.ok()) << response.status();
+        });
     Run(Seconds(2));
   }
   size_t Voters() { return At(1).raft()->configuration().voters.size(); }

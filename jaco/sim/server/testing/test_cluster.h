@@ -18,8 +18,10 @@
 #include "gtest/gtest.h"
 #include "jaco/app/server.h"
 #include "jaco/auth/token/token_state.h"
+#include "jaco/auth/token/tokens.h"
 #include "jaco/base/logger.h"
 #include "jaco/base/prng.h"
+#include "jaco/cluster/ca/certificates.h"
 #include "jaco/raft/log.h"
 #include "jaco/server/node/advertise_address.h"
 #include "jaco/server/node/founding.h"
@@ -97,7 +99,7 @@ struct Process {
         host(options.peer_address),
         server(options, {&clock, &loop, &network, &disk, &entropy, &logger,
                          &pki, &host}) {
-    server.WatchCredentials(
+    server.Get<Certificates>().Watch(
         [this](const Credentials& credentials) { tls.Show(credentials); });
     server.Start([this](absl::Status status) { started = std::move(status); },
                  [this](absl::Status status) { failed = std::move(status); });
@@ -230,10 +232,11 @@ class ClusterTest : public ::testing::Test {
     ASSERT_NE(leader, 0);
     for (int i = 0; i < count; ++i) {
       const std::string name = absl::StrCat("t", ++issued_);
-      At(leader).IssueToken({}, {.identity = name},
-                            [this, name](const auto& response) {
-                              if (response.ok()) acknowledged_.insert(name);
-                            });
+      At(leader).Get<Tokens>().Issue({}, {.identity = name},
+                                     [this, name](const auto& response) {
+                                       if (response.ok())
+                                         acknowledged_.insert(name);
+                                     });
       Run(Milliseconds(50));
     }
   }

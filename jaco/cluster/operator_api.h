@@ -3,16 +3,18 @@
 // of HTTP. Answered by any member, which passes on to the leader what only that
 // can say or do.
 
-#ifndef JACO_SERVER_OPERATOR_API_H_
-#define JACO_SERVER_OPERATOR_API_H_
+#ifndef JACO_CLUSTER_OPERATOR_API_H_
+#define JACO_CLUSTER_OPERATOR_API_H_
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/server/api.h"
+#include "jaco/server/service.h"
 
 namespace jaco::server {
 
@@ -115,14 +117,14 @@ struct AuthoritiesResponse {
 };
 
 // Errors of all: no_leader, quorum_lost, timeout; not_a_member. Loop thread.
-class OperatorApi {
+class OperatorApi : public Service {
  public:
-  virtual ~OperatorApi() = default;
+  static constexpr absl::string_view kName = "operator";
 
   // `stale`: as this server knows it, also without a leader.
   virtual void ListPeers(const Caller& caller, bool stale,
                          Reply<RaftPeers> reply) = 0;
-  // Takes a member out for good, as Api::RemoveNode does without `force`;
+  // Takes a member out for good, as LeaveApi::Remove does without `force`;
   // answers with who it was. node_not_found for who is no member.
   virtual void RemovePeer(const Caller& caller, PeerSelector peer,
                           Reply<RaftPeer> reply) = 0;
@@ -155,4 +157,4 @@ class OperatorApi {
 
 }  // namespace jaco::server
 
-#endif  // JACO_SERVER_OPERATOR_API_H_
+#endif  // JACO_CLUSTER_OPERATOR_API_H_

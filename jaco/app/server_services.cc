@@ -1,0 +1,106 @@
+#include "jaco/app/server_services.h"
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/app/server_gate.h"
+#include "jaco/auth/acl/acl_service.h"
+#include "jaco/auth/role/role_service.h"
+#include "jaco/auth/token/token_service.h"
+#include "jaco/auth/user/user_service.h"
+#include "jaco/cluster/ca/certificates.h"
+#include "jaco/cluster/cluster_endpoint.h"
+#include "jaco/cluster/cluster_service.h"
+#include "jaco/cluster/formation/bootstrap_service.h"
+#include "jaco/cluster/formation/peer_rediscovery.h"
+#include "jaco/cluster/membership/announcer.h"
+#include "jaco/cluster/membership/autopilot.h"
+#include "jaco/cluster/membership/join_service.h"
+#include "jaco/cluster/membership/leave_service.h"
+#include "jaco/cluster/membership/peer_monitor.h"
+#include "jaco/cluster/operator_service.h"
+#include "jaco/jobs/service/job_service.h"
+#include "jaco/jobs/state/job_state.h"
+#include "jaco/kv/alarm/alarm_service.h"
+#include "jaco/kv/service/keys_call.pb.h"
+#include "jaco/kv/service/replicated_kv.h"
+#include "jaco/ops/audit/audit_service.h"
+#include "jaco/ops/backup/backup_service.h"
+#include "jaco/ops/events/event_service.h"
+#include "jaco/ops/integrity/integrity_monitor.h"
+#include "jaco/ops/overview/overview_service.h"
+#include "jaco/ops/redis/bootstrap_actions.h"
+#include "jaco/server/leader_call.pb.h"
+#include "jaco/server/node/founding.h"
+#include "jaco/server/node/node.h"
+#include "jaco/variables/variable_service.h"
+
+namespace jaco::server {
+
+namespace {
+
+// See Autopilot::KeyProbe. A server that can start a snapshot has the keys.
+std::string KeyStoreProbe(raft::LogIndex upto) {
+  KeysCall fetch;
+  fetch.mutable_fetch()->set_least(upto.value());
+  LeaderCall call;
+  call.set_keys(fetch.SerializeAsString());
+  return call.SerializeAsString();
+}
+
+// See TokenService::AgentLookup.
+std::optional<Caller> AgentWithSecret(const fsm::ClusterState& state,
+                                      const std::string& hash) {
+  const jobs::Host* const host =
+      state.Get<fsm::JobState>().tables().FindHostBySecret(hash);
+  if (host == nullptr) return std::nullopt;
+  return Caller{.identity = absl::StrCat("host:", host->id()),
+                .agent = Caller::Agent::kHost};
+}
+
+}  // namespace
+
+// The order determines the order of watchers and timers, so changing it changes
+// the simulator's traces.
+void AddServerServices(Node* node, ReplicatedKv* keys,
+                       const IntegrityOptions& integrity, Services* services) {
+  services->Add<AuditService>(node);
+  auto& tokens = services->Add<TokenService>(node, AgentWithSecret);
+  services->Add<RoleService>(node);
+  services->Add<AlarmService>(node);
+  services->Add<JobService>(node, keys);
+  services->Add<AclService>(node);
+  services->Add<VariableService>(node);
+  services->Add<EventService>(node);
+
+  auto& certificates = services->Add<Certificates>(node);
+  auto& cluster = services->Add<ClusterService>(node, &certificates);
+  auto& joins = services->Add<JoinService>(node, &certificates);
+  auto& leaves = services->Add<LeaveService>(node);
+  auto& autopilot = services->Add<Autopilot>(node, KeyStoreProbe);
+  auto& bootstrap =
+      services->Add<BootstrapService>(node, &cluster, &joins, &certificates);
+  services->Add<Announcer>(node, &certificates);
+  services->Add<PeerRediscovery>(node);
+  auto& peers = services->Add<PeerMonitor>(node, &autopilot);
+  auto& operators = services->Add<OperatorService>(node, &leaves, &autopilot,
+                                                   &peers, &certificates);
+
+  auto& backups =
+      services->Add<BackupService>(node, &certificates, &bootstrap, keys);
+  auto& users = services->Add<UserService>(
+      node, std::bind_front(&JoinService::IssueToken, &joins));
+  auto& actions = services->Add<BootstrapActions>(
+      node, BootstrapDoors{&cluster, &joins, &backups, &bootstrap, &users});
+  auto& endpoint = services->Add<ClusterEndpoint>(ClusterEndpoint::Dependencies{
+      node, &cluster, &bootstrap, &joins, &certificates, &peers,
+      std::bind_front(&BootstrapActions::UnderWay, &actions)});
+  auto& monitor = services->Add<IntegrityMonitor>(node, keys, integrity);
+  services->Add<OverviewService>(OverviewSources{
+      node, &endpoint, &operators, keys, &certificates, &autopilot, &monitor});
+  services->Add<ServerGate>(node, &tokens, &bootstrap, &actions);
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,78 @@
+// Saves and restores backups and snapshots.
+
+#ifndef JACO_OPS_BACKUP_BACKUP_API_H_
+#define JACO_OPS_BACKUP_BACKUP_API_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "jaco/server/api.h"
+#include "jaco/server/service.h"
+
+namespace jaco::server {
+
+// A backup (all that a cluster needs) or a snapshot (the replicated state): see
+// backup_format.h.
+struct ArchiveResponse {
+  std::string archive;  // a secret if it is a backup
+  std::string sha256;   // of it, 32 bytes
+  // Instead of both, for a cluster that has keys: an archive in parts
+  // (parted_archive.h), which vouches for itself.
+  std::shared_ptr<ByteSource> parts = nullptr;
+};
+
+struct RestoreRequest {
+  std::string archive;
+  // One in parts may come in several requests: this is what came before ...
+  uint64_t offset = 0;
+  bool more = false;  // ... and this says that more will come.
+};
+struct RestoreResponse {
+  std::string cluster_id;
+  std::string cluster_name;
+  uint64_t backup_index = 0;  // of the state in the backup
+  uint64_t index = 0;         // at which the cluster goes on
+  absl::Time taken_at;
+  // Not 0: more has to come, and to begin there; nothing else is said.
+  uint64_t received = 0;
+};
+
+struct RestoreSnapshotResponse {
+  uint64_t index = 0;  // of the write that has put it in force
+};
+
+// Only one call runs at a time; others fail with rate_limited. Callers that are
+// not privileged get permission_denied. Must be used on the event loop thread.
+class BackupApi : public Service {
+ public:
+  static constexpr absl::string_view kName = "backup";
+
+  // Takes a linearizable backup on any member. Fails with too_large.
+  virtual void Backup(const Caller& caller, Reply<ArchiveResponse> reply) = 0;
+
+  // Takes a snapshot. With `stale`, it needs no leader, uses this server's
+  // state and leaves no audit event.
+  virtual void SaveSnapshot(const Caller& caller, bool stale,
+                            Reply<ArchiveResponse> reply) = 0;
+
+  // Makes this uninitialized server the only member of the backup's cluster,
+  // and responds once that is durable. Fails with cluster_already_initialized,
+  // or with conflict if a part is out of order. A bad archive changes nothing
+  // and fails with data_loss or validation_failed.
+  virtual void Restore(const Caller& caller, RestoreRequest request,
+                       Reply<RestoreResponse> reply) = 0;
+
+  // Replaces the state on all servers, except for the CAs, nodes, join tokens
+  // and audit log. Fails with conflict if another restore intervened, with
+  // config_mismatch for a snapshot of another cluster, or with data_loss,
+  // validation_failed or too_large.
+  virtual void RestoreSnapshot(const Caller& caller, RestoreRequest request,
+                               Reply<RestoreSnapshotResponse> reply) = 0;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_OPS_BACKUP_BACKUP_API_H_
