@@ -82,6 +82,25 @@ class TlsClient {
   SSL* ssl_;
 };
 
+// TLS handshakes are expensive, so the crowd and the default connection limits
+// are divided by the same factor.
+constexpr int kScale = 8;
+constexpr int kCrowdSize = 330 / kScale;
+static_assert(kCrowdSize > HttpServerOptions().connections_max / kScale);
+
+HttpServerOptions CrowdOptions() {
+  // The server must make space by evicting connections, not by timeouts.
+  HttpServerOptions options = {.routes = &ServerRoutes(),
+                               .handshake_timeout = Seconds(120),
+                               .header_timeout = Seconds(120),
+                               .request_timeout = Seconds(120),
+                               .linger_timeout = Seconds(120)};
+  options.connections_max /= kScale;
+  options.strangers_max /= kScale;
+  options.strangers_of_one_max /= kScale;
+  return options;
+}
+
 class HttpsCrowdTest : public testing::Test {
  protected:
   HttpsCrowdTest() {
@@ -96,7 +115,7 @@ class HttpsCrowdTest : public testing::Test {
             if (request.target == "/large") body.resize(100 << 10, 'x');
             reply({.body = std::move(body)});
           },
-          HttpServerOptions{.routes = &ServerRoutes()});
+          CrowdOptions());
       server_->OpenTo([](absl::string_view, absl::string_view target) {
         return target == "/open" || target == "/large";
       });
@@ -132,17 +151,17 @@ class HttpsCrowdTest : public testing::Test {
   }
   void ExpectServing() {
     const auto answer =
-        CallRemote(remote_, "POST", "/x", "abc", absl::Seconds(20));
+        CallRemote(remote_, "POST", "/x", "abc", absl::Seconds(60));
     ASSERT_TRUE(answer.ok()) << answer.status();
     EXPECT_EQ(answer->body, "ops 3");
   }
   // More than there may be connections, each of which says `bytes`.
   void Crowd(absl::string_view bytes, uint8_t hosts) {
-    for (int i = 0; i < 330; ++i) {
+    for (int i = 0; i < kCrowdSize; ++i) {
       const auto host = static_cast<uint8_t>(2 + i % hosts);
       crowd_.push_back(std::make_unique<TlsClient>(remote_.port, host));
       crowd_.back()->Send(bytes);
-      if (i % 25 == 24) ExpectServing();
+      if (i % 5 == 4) ExpectServing();
     }
     for (int i = 0; i < 13; ++i) ExpectServing();
   }
@@ -179,10 +198,10 @@ TEST_F(HttpsCrowdTest, OfManyAddressesThatMaySendBodies) {
 }
 
 TEST_F(HttpsCrowdTest, TheSameAddressAsThatOfOthers) {
-  for (int i = 0; i < 330; ++i) {
+  for (int i = 0; i < kCrowdSize; ++i) {
     crowd_.push_back(std::make_unique<TlsClient>(remote_.port));
     crowd_.back()->Send("POST /x HT");
-    if (i % 25 == 24) ExpectServing();
+    if (i % 5 == 4) ExpectServing();
   }
   ExpectServing();
 }
@@ -239,12 +258,12 @@ TEST_F(HttpsCrowdTest, OneQuestionForOneRequest) {
 
 TEST_F(HttpsCrowdTest, NobodyUnverifiedAnswersAtLength) {
   const absl::Status status = TalkToAnybody(
-      remote_, absl::Seconds(10),
+      remote_, absl::Seconds(60),
       [](absl::string_view, Post post) { return post("/large", "").status(); });
   EXPECT_THAT(std::string(status.message()), HasSubstr("body limit exceeded"));
   remote_.token = "good";
   const auto answer =
-      CallRemote(remote_, "POST", "/large", "", absl::Seconds(10));
+      CallRemote(remote_, "POST", "/large", "", absl::Seconds(60));
   ASSERT_TRUE(answer.ok()) << answer.status();
   EXPECT_EQ(answer->body.size(), 100u << 10);
 }

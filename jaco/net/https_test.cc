@@ -26,6 +26,7 @@
 #include "jaco/cluster/transport/https_join_peer.h"
 #include "jaco/net/http/http_client.h"
 #include "jaco/net/http/http_server.h"
+#include "jaco/net/testing/manual_clock.h"
 #include "jaco/net/tls/bootstrap_psk.h"
 #include "jaco/net/tls/testing_authority.h"
 
@@ -101,9 +102,17 @@ class HttpsTest : public testing::Test {
                                                          caller.identity, " ",
                                                          request.body.size())});
         },
-        HttpServerOptions{.routes = &ServerRoutes(),
-                          .connections_max = 20,
-                          .handshake_timeout = Milliseconds(500)});
+        options_);
+  }
+  // Replaces the server with one that has `options_`, on the same port.
+  void Restart() {
+    OnLoop([&] {
+      server_.reset();
+      server_ = NewServer();
+      const auto listening = server_->ListenTls(
+          absl::StrCat("127.0.0.1:", remote_.port), &tls_, Authenticator());
+      EXPECT_TRUE(listening.ok()) << listening.status();
+    });
   }
   HttpServer::Authenticate Authenticator() {
     return [this](absl::string_view token, bool stale,
@@ -138,7 +147,7 @@ class HttpsTest : public testing::Test {
   }
   absl::StatusOr<HttpAnswer> Call(const HttpRemote& remote,
                                   const std::string& body = "") {
-    return CallRemote(remote, "POST", "/x", body, absl::Seconds(10));
+    return CallRemote(remote, "POST", "/x", body, absl::Seconds(60));
   }
   void ExpectServing() {
     const auto answer = Call(remote_);
@@ -146,6 +155,15 @@ class HttpsTest : public testing::Test {
     EXPECT_EQ(answer->body, "/x ops 0");
   }
 
+  ManualClock clock_;
+  // No timeout expires unless a test shortens it.
+  HttpServerOptions options_ = {.routes = &ServerRoutes(),
+                                .rate_limit_clock = &clock_,
+                                .connections_max = 20,
+                                .handshake_timeout = Seconds(120),
+                                .header_timeout = Seconds(120),
+                                .request_timeout = Seconds(120),
+                                .linger_timeout = Seconds(120)};
   TestAuthority authority_{1}, stranger_{2};
   int leaderless_tries_ = 0;
   bool late_ = false;
@@ -182,7 +200,7 @@ TEST_F(HttpsTest, AnybodyMayTalkWhereItIsOpen) {
   std::string bindings[2];
   for (std::string& binding : bindings) {
     const absl::Status status =
-        TalkToAnybody(remote_, absl::Seconds(10),
+        TalkToAnybody(remote_, absl::Seconds(60),
                       [&](absl::string_view ours, Post post) -> absl::Status {
                         binding = std::string(ours);
                         EXPECT_EQ(post("/open", "first")->body, ours);
@@ -197,7 +215,7 @@ TEST_F(HttpsTest, AnybodyMayTalkWhereItIsOpen) {
   // Clients that fail there are not heard for a while. Their tokens are.
   std::vector<int> statuses;
   for (int i = 0; i < 15; ++i) {
-    EXPECT_TRUE(TalkToAnybody(remote_, absl::Seconds(10),
+    EXPECT_TRUE(TalkToAnybody(remote_, absl::Seconds(60),
                               [&](absl::string_view, Post post) {
                                 statuses.push_back(post("/bad", "")->status);
                                 return absl::OkStatus();
@@ -211,7 +229,7 @@ TEST_F(HttpsTest, AnybodyMayTalkWhereItIsOpen) {
 
 TEST_F(HttpsTest, TheRequestSaysWhatItsTokenIsJudgedBy) {
   const auto get = [&](const std::string& target) {
-    EXPECT_EQ(CallRemote(remote_, "GET", target, "", absl::Seconds(10))->status,
+    EXPECT_EQ(CallRemote(remote_, "GET", target, "", absl::Seconds(60))->status,
               200);
     return stale_;
   };
@@ -222,7 +240,7 @@ TEST_F(HttpsTest, TheRequestSaysWhatItsTokenIsJudgedBy) {
 TEST_F(HttpsTest, OnlyRequestsAboutJobsWaitForALeaderToJudgeTheirToken) {
   remote_.token = "elected";
   const auto status_of = [&](const std::string& target) {
-    return CallRemote(remote_, "GET", target, "", absl::Seconds(10))->status;
+    return CallRemote(remote_, "GET", target, "", absl::Seconds(60))->status;
   };
   EXPECT_EQ(status_of("/v1/tokens"), 503);
   EXPECT_EQ(status_of("/v1/jobs"), 200);
@@ -259,7 +277,7 @@ TEST_F(HttpsTest, WhatIsTrustedNeedNotBeARoot) {
 TEST_F(HttpsTest, AConversationOutlivesTheCertificate) {
   HttpConversation conversation(remote_);
   const auto call = [&](absl::string_view method) {
-    return conversation.Call(method, "/x", "abc", absl::Seconds(10));
+    return conversation.Call(method, "/x", "abc", absl::Seconds(60));
   };
   ASSERT_TRUE(call("POST").ok());
   OnLoop([&] { EXPECT_TRUE(tls_.Update(stranger_.For(1)).ok()); });
@@ -274,27 +292,17 @@ TEST_F(HttpsTest, AConversationOutlivesTheCertificate) {
 TEST_F(HttpsTest, AConversationThatWasCutOffGoesOnWithWhoIsTrusted) {
   HttpConversation conversation(remote_);
   const auto call = [&](absl::string_view method) {
-    return conversation.Call(method, "/x", "", absl::Seconds(10)).status();
-  };
-  const auto cut_off = [&] {
-    OnLoop([&] {
-      const uint16_t port = remote_.port;
-      server_.reset();
-      server_ = NewServer();
-      const auto listening = server_->ListenTls(
-          absl::StrCat("127.0.0.1:", port), &tls_, Authenticator());
-      EXPECT_TRUE(listening.ok()) << listening.status();
-    });
+    return conversation.Call(method, "/x", "", absl::Seconds(60)).status();
   };
   EXPECT_TRUE(call("GET").ok());
-  cut_off();
+  Restart();
   // It may have been done.
   EXPECT_TRUE(absl::IsUnavailable(call("POST")));
   EXPECT_TRUE(call("POST").ok());
-  cut_off();
+  Restart();
   EXPECT_TRUE(call("GET").ok());
   OnLoop([&] { EXPECT_TRUE(tls_.Update(stranger_.For(1)).ok()); });
-  cut_off();
+  Restart();
   EXPECT_EQ(CodeOf(call("GET")), ErrorCode::kPeerUntrusted);
 }
 
@@ -307,12 +315,12 @@ TEST_F(HttpsTest, TooManyBadTokensAreNotHeard) {
     refused += status == 401;
     limited += status == 429;
   }
-  EXPECT_GE(refused, 10);
-  EXPECT_GE(limited, 10);
-  EXPECT_EQ(refused + limited, 30);
+  EXPECT_EQ(refused, 10);
+  EXPECT_EQ(limited, 20);
+  clock_.Advance(Milliseconds(999));
   const auto answer = Call(remote_);
   EXPECT_THAT(answer->body, HasSubstr("rate_limited"));
-  std::this_thread::sleep_for(std::chrono::milliseconds(1100));
+  clock_.Advance(Milliseconds(1));
   ExpectServing();
 }
 
@@ -329,10 +337,12 @@ TEST_F(HttpsTest, AGoodTokenIsHeardAmongBadOnes) {
     limited += Call(guessing)->status == 429;
     ExpectServing();
   }
-  EXPECT_GE(limited, 10);
+  EXPECT_EQ(limited, 20);
 }
 
 TEST_F(HttpsTest, StrangersEndOnlyTheirOwnConnections) {
+  options_.handshake_timeout = Milliseconds(500);
+  Restart();
   for (const std::string& bytes :
        {std::string("GET /v1/tokens HTTP/1.1\r\nHost: x\r\n\r\n"),
         std::string("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
@@ -342,7 +352,11 @@ TEST_F(HttpsTest, StrangersEndOnlyTheirOwnConnections) {
     client.Send(bytes);
     client.ReadAll();
   }
-  ExpectServing();
+  // On a slow machine, a valid handshake may miss the short timeout too.
+  auto answer = Call(remote_);
+  for (int i = 0; i < 20 && !answer.ok(); ++i) answer = Call(remote_);
+  ASSERT_TRUE(answer.ok()) << answer.status();
+  EXPECT_EQ(answer->body, "/x ops 0");
 }
 
 // Also by methods that OpenSSL does not know.

@@ -38,11 +38,6 @@ constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 // are closed without a word.
 constexpr size_t kRefusedMax = 64;
 
-Instant SteadyNow() {
-  const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  return Instant::FromNanoseconds(std::chrono::nanoseconds(now).count());
-}
-
 }  // namespace
 
 class HttpServer::Impl final : public HttpSessionOwner,
@@ -207,7 +202,7 @@ class HttpServer::Impl final : public HttpSessionOwner,
                     absl::string_view reason) override {
     if (address.empty()) address = "the unix socket";
     refusals_.Write(
-        SteadyNow(), reason,
+        Now(), reason,
         absl::StrCat("closed the connection from ", address, ": ", reason));
   }
 
@@ -300,9 +295,17 @@ class HttpServer::Impl final : public HttpSessionOwner,
     session->Refuse(std::move(response));
   }
 
-  static int64_t Wait(const FailureLimiter& failures,
-                      const std::string& address) {
-    const Duration wait = failures.Wait(address, SteadyNow());
+  Instant Now() const {
+    if (options_.rate_limit_clock != nullptr) {
+      return options_.rate_limit_clock->Now();
+    }
+    const auto now = std::chrono::steady_clock::now().time_since_epoch();
+    return Instant::FromNanoseconds(std::chrono::nanoseconds(now).count());
+  }
+
+  int64_t Wait(const FailureLimiter& failures,
+               const std::string& address) const {
+    const Duration wait = failures.Wait(address, Now());
     return wait > Duration() ? 1 + wait.milliseconds() / 1000 : 0;
   }
 
@@ -316,7 +319,7 @@ class HttpServer::Impl final : public HttpSessionOwner,
 
   void CountRefusal(FailureLimiter& failures, const std::string& address,
                     absl::string_view why) {
-    const Instant now = SteadyNow();
+    const Instant now = Now();
     failures.OnFailure(address, now);
     refusals_.Write(
         now, why, absl::StrCat("refused a request from ", address, ": ", why));

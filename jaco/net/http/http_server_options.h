@@ -6,6 +6,7 @@
 #include <cstddef>
 
 #include "jaco/base/time.h"
+#include "jaco/env/clock.h"
 
 namespace jaco::net {
 
@@ -15,6 +16,9 @@ struct HttpServerOptions {
   // Tells the limits, permissions and error format of each path. Must outlive
   // the server. If null, all paths have the defaults.
   const RouteTable* routes = nullptr;
+  // The clock of the rate limits on failed authentication and on log messages.
+  // Must outlive the server. If null, the system's monotonic clock is used.
+  const env::Clock* rate_limit_clock = nullptr;
   size_t header_bytes_max = 16 << 10;
   size_t body_bytes_max = 1 << 20;
   // Instead of it, for callers of a route with a value: 1.5 MiB in base64.

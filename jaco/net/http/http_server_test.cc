@@ -28,6 +28,7 @@
 #include "jaco/app/server_routes.h"
 #include "jaco/base/error.h"
 #include "jaco/net/http/http_client.h"
+#include "jaco/net/testing/manual_clock.h"
 #include "jaco/net/unix_socket.h"
 
 namespace jaco::net {
@@ -101,15 +102,19 @@ void Handle(std::vector<HttpReply>& kept, Streams& streams,
                               caller.identity, " ", request.body.size())});
 }
 
-const HttpServerOptions kQuick = {.routes = &ServerRoutes(),
-                                  .connections_max = 4,
-                                  .handshake_timeout = Milliseconds(300),
-                                  .idle_timeout = Seconds(5),
-                                  .header_timeout = Milliseconds(300),
-                                  .request_timeout = Milliseconds(300),
-                                  .reply_timeout = Milliseconds(200),
-                                  .heartbeat_interval = Milliseconds(50),
-                                  .linger_timeout = Seconds(2)};
+// No timeout expires unless a test shortens it, and rate limits never recover.
+constexpr Duration kNever = Seconds(120);
+const ManualClock kStoppedClock;
+const HttpServerOptions kOptions = {.routes = &ServerRoutes(),
+                                    .rate_limit_clock = &kStoppedClock,
+                                    .connections_max = 4,
+                                    .idle_timeout = kNever,
+                                    .header_timeout = kNever,
+                                    .request_timeout = kNever,
+                                    .reply_timeout = kNever,
+                                    .write_timeout = kNever,
+                                    .heartbeat_interval = kNever,
+                                    .linger_timeout = kNever};
 
 // A blocking client that sends what it likes.
 class RawClient {
@@ -174,17 +179,7 @@ class HttpServerTest : public testing::Test {
     std::string name = "/tmp/jaco-http-XXXXXX";
     root_ = mkdtemp(name.data());
     path_ = absl::StrCat(root_, "/a/b/jaco.sock");
-    OnLoop([&] {
-      server_ = std::make_unique<HttpServer>(
-          context_, &logger_,
-          [this](const HttpRequest& request, const server::Caller& caller,
-                 HttpReply reply) {
-            Handle(kept_, streams_, request, caller, std::move(reply));
-          },
-          kQuick);
-      const absl::Status status = server_->ListenUnix(path_);
-      EXPECT_TRUE(status.ok()) << status;
-    });
+    Restart();
   }
   ~HttpServerTest() override {
     OnLoop([&] { server_.reset(); });
@@ -193,6 +188,41 @@ class HttpServerTest : public testing::Test {
     std::filesystem::remove_all(root_);
   }
 
+  // Replaces the server with one that has `options_`.
+  void Restart() {
+    OnLoop([&] {
+      server_.reset();
+      server_ = std::make_unique<HttpServer>(
+          context_, &logger_,
+          [this](const HttpRequest& request, const server::Caller& caller,
+                 HttpReply reply) {
+            Handle(kept_, streams_, request, caller, std::move(reply));
+          },
+          options_);
+      const absl::Status status = server_->ListenUnix(path_);
+      EXPECT_TRUE(status.ok()) << status;
+    });
+  }
+  // Waits until `condition`, which runs on the loop, is true.
+  void WaitUntil(absl::AnyInvocable<bool()> condition) {
+    for (int i = 0; i < 6000; ++i) {
+      bool met = false;
+      OnLoop([&] { met = condition(); });
+      if (met) return;
+      std::this_thread::sleep_for(std::chrono::milliseconds(5));
+    }
+    FAIL() << "the condition was not met in 30 s";
+  }
+  void WaitUntilAllClosed() {
+    WaitUntil([&] { return server_->counts().connections == 0; });
+  }
+  // Returns when the server waits for the four bytes of an archive.
+  static void BeginUpload(RawClient& client) {
+    client.Send(
+        "PUT /v1/operator/snapshot HTTP/1.1\r\nHost: x\r\nConnection: close\r\n"
+        "Expect: 100-continue\r\nContent-Length: 4\r\n\r\n");
+    EXPECT_THAT(client.ReadTo("\r\n\r\n"), StartsWith("HTTP/1.1 100"));
+  }
   void OnLoop(absl::AnyInvocable<void()> task) {
     std::promise<void> done;
     boost::asio::post(context_, [&] {
@@ -203,7 +233,7 @@ class HttpServerTest : public testing::Test {
   }
   absl::StatusOr<HttpAnswer> Call(absl::string_view target,
                                   absl::string_view body = "") {
-    return CallUnixSocket(path_, "POST", target, body, absl::Seconds(5));
+    return CallUnixSocket(path_, "POST", target, body, absl::Seconds(60));
   }
   void ExpectHealthy() {
     const auto answer = Call("/x", "abc");
@@ -216,6 +246,7 @@ class HttpServerTest : public testing::Test {
     OnLoop([&] { EXPECT_THAT(logger_.lines, HasSubstr(text)); });
   }
 
+  HttpServerOptions options_ = kOptions;
   Lines logger_;
   std::string root_, path_;
   boost::asio::io_context context_;
@@ -235,7 +266,7 @@ TEST_F(HttpServerTest, OurClientTakesAStreamPieceByPiece) {
     return taken != "firstsecond";
   };
   const auto answer =
-      CallUnixSocket(path_, "POST", "/stream", "", absl::Seconds(5), take);
+      CallUnixSocket(path_, "POST", "/stream", "", absl::Seconds(60), take);
   ASSERT_TRUE(answer.ok()) << answer.status();
   EXPECT_EQ(answer->status, 200);
   EXPECT_EQ(taken, "firstsecond");
@@ -353,6 +384,8 @@ TEST_F(HttpServerTest, CachesKeepNothing) {
 // ---- Answers that come piece by piece.
 
 TEST_F(HttpServerTest, AStreamIsSentAsItComes) {
+  options_.heartbeat_interval = Milliseconds(50);
+  Restart();
   RawClient client(path_);
   client.Send("GET /stream HTTP/1.1\r\nHost: x\r\n\r\n");
   EXPECT_THAT(client.ReadTo("first\r\n"),
@@ -360,7 +393,8 @@ TEST_F(HttpServerTest, AStreamIsSentAsItComes) {
                     HasSubstr("X-Accel-Buffering: no\r\n"),  // for nginx
                     HasSubstr("\r\n\r\n5\r\nfirst\r\n")));
   // Silence is filled.
-  EXPECT_EQ(client.ReadTo("beat\r\n"), "4\r\nbeat\r\n");
+  EXPECT_THAT(client.ReadTo("beat\r\n"),
+              ::testing::MatchesRegex("(4\r\nbeat\r\n)+"));
   OnLoop([&] { streams_.Write("second"); });
   EXPECT_THAT(client.ReadTo("second\r\n"), HasSubstr("6\r\nsecond\r\n"));
   OnLoop([&] { streams_.End(); });
@@ -387,12 +421,7 @@ TEST_F(HttpServerTest, AStreamEndsWithItsClient) {
     client.ReadTo("first");
     OnLoop([&] { EXPECT_EQ(streams_.open, 1); });
   }
-  bool open = true;
-  for (int i = 0; i < 100 && open; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    OnLoop([&] { open = streams_.open > 0; });
-  }
-  EXPECT_FALSE(open);
+  WaitUntil([&] { return streams_.open == 0; });
   ExpectHealthy();
 }
 
@@ -400,6 +429,7 @@ TEST_F(HttpServerTest, AStreamEndsWithItsClient) {
 TEST_F(HttpServerTest, ASlowClientHoldsItsStreamBack) {
   RawClient client(path_);
   client.Send("GET /flood HTTP/1.1\r\nHost: x\r\n\r\n");
+  WaitUntil([&] { return streams_.pieces > 0; });
   std::this_thread::sleep_for(std::chrono::milliseconds(200));
   int before = 0;
   OnLoop([&] { before = streams_.pieces; });
@@ -497,13 +527,16 @@ TEST_F(HttpServerTest, ArchivesMayBeLarger) {
 }
 
 TEST_F(HttpServerTest, HalfARequestIsNotWaitedForForEver) {
+  options_.header_timeout = Milliseconds(300);
+  options_.request_timeout = Milliseconds(300);
+  Restart();
   RawClient half(path_), slow(path_);
   half.Send("POST /x HTTP/1.1\r\nHost: x\r\nContent-Le");
   EXPECT_EQ(half.ReadAll(), "");
   // One byte now and then does not help.
-  slow.Send("POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n");
+  slow.Send("POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 9999\r\n\r\n");
   bool open = true;
-  for (int i = 0; i < 40 && open; ++i) {
+  for (int i = 0; i < 1500 && open; ++i) {
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
     open = slow.Send("x");
   }
@@ -513,6 +546,8 @@ TEST_F(HttpServerTest, HalfARequestIsNotWaitedForForEver) {
 }
 
 TEST_F(HttpServerTest, ClientsThatLeave) {
+  options_.reply_timeout = Milliseconds(200);
+  Restart();
   for (const char* bytes :
        {"", "G", "GET / HTTP/1.1\r\nHost: x\r\n\r\n",
         "GET /never HTTP/1.1\r\nHost: x\r\n\r\n",
@@ -520,10 +555,13 @@ TEST_F(HttpServerTest, ClientsThatLeave) {
     RawClient(path_).Send(bytes);
   }
   std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  WaitUntilAllClosed();
   ExpectHealthy();
 }
 
 TEST_F(HttpServerTest, AReplyThatNeverComesIsA504AndALateOneIsIgnored) {
+  options_.reply_timeout = Milliseconds(200);
+  Restart();
   RawClient client(path_);
   for (const char* target : {"/never", "/dropped"}) {
     client.Send(absl::StrCat("GET ", target, " HTTP/1.1\r\nHost: x\r\n\r\n"));
@@ -538,8 +576,12 @@ TEST_F(HttpServerTest, AReplyThatNeverComesIsA504AndALateOneIsIgnored) {
 }
 
 TEST_F(HttpServerTest, ABlockingQueryMayTakeLonger) {
+  options_.reply_timeout = Milliseconds(200);
+  options_.heartbeat_interval = Milliseconds(50);
+  Restart();
   RawClient client(path_);
   client.Send("GET /v1/jobs HTTP/1.1\r\nHost: x\r\n\r\n");
+  WaitUntil([&] { return !kept_.empty(); });
   std::this_thread::sleep_for(std::chrono::milliseconds(500));
   OnLoop([&] {
     kept_.at(0)({.body = "late", .headers = {{"X-Nomad-Index", "7"}}});
@@ -549,10 +591,13 @@ TEST_F(HttpServerTest, ABlockingQueryMayTakeLonger) {
 }
 
 TEST_F(HttpServerTest, ABlockingQueryEndsWithItsClient) {
-  for (size_t i = 0; i < kQuick.connections_max; ++i) {
+  options_.heartbeat_interval = Milliseconds(50);
+  Restart();
+  for (size_t i = 0; i < kOptions.connections_max; ++i) {
     RawClient(path_).Send("GET /v1/jobs HTTP/1.1\r\nHost: x\r\n\r\n");
   }
-  std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  WaitUntil([&] { return kept_.size() == kOptions.connections_max; });
+  WaitUntilAllClosed();
   ExpectHealthy();
 }
 
@@ -593,12 +638,15 @@ TEST_F(HttpServerTest, OneTooManyIsToldWhenAllAreBusy) {
     clients.emplace_back(path_);
     clients.back().Send("GET /never HTTP/1.1\r\nHost: x\r\n\r\n");
   }
-  std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  WaitUntil([&] { return kept_.size() == kOptions.connections_max; });
   RawClient fifth(path_);
   EXPECT_THAT(fifth.ReadAll(),
               AllOf(StartsWith("HTTP/1.1 503"), HasSubstr("rate_limited")));
   clients.clear();
-  std::this_thread::sleep_for(std::chrono::milliseconds(250));
+  OnLoop([&] {
+    for (HttpReply& reply : kept_) reply({});
+  });
+  WaitUntilAllClosed();
   ExpectHealthy();
   ExpectLogged("the unix socket: all connections are in use");
 }
@@ -622,11 +670,10 @@ TEST_F(HttpServerTest, TheLongestIdleMakesRoom) {
 
 // Each may be 256 MiB large.
 TEST_F(HttpServerTest, OneArchiveAtATime) {
+  options_.connections_max = 16;  // No connection is evicted.
+  Restart();
   RawClient first(path_), second(path_);
-  first.Send(
-      "PUT /v1/operator/snapshot HTTP/1.1\r\nHost: x\r\n"
-      "Connection: close\r\nContent-Length: 4\r\n\r\n");
-  std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  BeginUpload(first);
   second.Send("GET /v1/cluster/backup HTTP/1.1\r\nHost: x\r\n\r\n");
   const std::string refused = second.ReadAll();
   EXPECT_THAT(refused,
@@ -638,12 +685,10 @@ TEST_F(HttpServerTest, OneArchiveAtATime) {
   EXPECT_EQ(Call("/v1/operator/snapshot", "abc")->status, 200);
   {
     RawClient gone(path_);
-    gone.Send(
-        "PUT /v1/operator/snapshot HTTP/1.1\r\nHost: x\r\n"
-        "Content-Length: 4\r\n\r\n");
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    BeginUpload(gone);
   }
-  std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  // Only `first` and `second` stay connected.
+  WaitUntil([&] { return server_->counts().connections <= 2; });
   EXPECT_EQ(Call("/v1/operator/snapshot", "abc")->status, 200);
 }
 
@@ -657,18 +702,15 @@ TEST_F(HttpServerTest, TwoServersTakeOneArchiveBetweenThem) {
         [](const HttpRequest&, const server::Caller&, HttpReply reply) {
           reply({.status = 200});
         },
-        kQuick);
+        kOptions);
     other->ShareArchivePlace(*server_);
     EXPECT_TRUE(other->ListenUnix(path).ok());
   });
   RawClient first(path_);
-  first.Send(
-      "PUT /v1/operator/snapshot HTTP/1.1\r\nHost: x\r\n"
-      "Connection: close\r\nContent-Length: 4\r\n\r\n");
-  std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  BeginUpload(first);
   const auto back_up = [&] {
-    const auto answer =
-        CallUnixSocket(path, "GET", "/v1/cluster/backup", "", absl::Seconds(5));
+    const auto answer = CallUnixSocket(path, "GET", "/v1/cluster/backup", "",
+                                       absl::Seconds(60));
     return answer.ok() ? answer->status : 0;
   };
   EXPECT_EQ(back_up(), 429);
@@ -812,7 +854,7 @@ TEST_F(HttpServerTest, TheClientBearsWhatEndsAChunkedBody) {
     }
   });
   const auto call = [&] {
-    return CallUnixSocket(path, "GET", "/", "", absl::Seconds(5));
+    return CallUnixSocket(path, "GET", "/", "", absl::Seconds(60));
   };
   const auto slow = call();
   const auto large = call();
@@ -844,7 +886,7 @@ TEST(HttpServerWithoutDescriptorsTest, WaitsForThem) {
           HttpReply reply) {
         Handle(kept, streams, request, caller, std::move(reply));
       },
-      kQuick);
+      kOptions);
   std::vector<RawClient> clients;
   for (int i = 0; i < 2; ++i) {
     const auto port = server.ListenLoopback(
@@ -868,13 +910,18 @@ TEST(HttpServerWithoutDescriptorsTest, WaitsForThem) {
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
   EXPECT_LT(woken, 50u);
   EXPECT_THAT(logger.lines, HasSubstr("cannot accept connections"));
-  context.run_for(std::chrono::milliseconds(500));
+  while (server.counts().answers[1] < clients.size()) {
+    ASSERT_GT(context.run_one_for(std::chrono::seconds(60)), 0u);
+  }
+  context.poll();
   for (RawClient& client : clients) {
     EXPECT_THAT(client.ReadTo("\r\n\r\n"), HasSubstr("200"));
   }
 }
 
 TEST_F(HttpServerTest, FinishesWithTheLastAnswer) {
+  options_.linger_timeout = Milliseconds(200);
+  Restart();
   RawClient asking(path_), idle(path_), silent(path_), reading(path_);
   idle.Send("GET /1 HTTP/1.1\r\nHost: x\r\n\r\n");
   idle.ReadTo("local 0");
@@ -882,18 +929,14 @@ TEST_F(HttpServerTest, FinishesWithTheLastAnswer) {
   reading.ReadTo("first\r\n");
   asking.Send("GET /never HTTP/1.1\r\nHost: x\r\n\r\n");
   std::promise<void> finished;
-  const auto finish = [&] {
+  WaitUntil([&] { return !kept_.empty(); });
+  OnLoop([&] {
     server_->Finish([&] { finished.set_value(); });
     kept_.front()({.body = "at last"});
-  };
-  for (bool asked = false; !asked;) {
-    OnLoop([&] {
-      asked = !kept_.empty();
-      if (asked) finish();
-    });
-  }
+    // Sent from the loop, so that the grace period cannot expire first.
+    idle.Send("GET /2 HTTP/1.1\r\nHost: x\r\n\r\n");
+  });
   EXPECT_FALSE(std::filesystem::exists(path_));
-  idle.Send("GET /2 HTTP/1.1\r\nHost: x\r\n\r\n");
   EXPECT_THAT(idle.ReadAll(), AllOf(HasSubstr("Connection: close\r\n"),
                                     HasSubstr("GET /2 local 0")));
   EXPECT_EQ(silent.ReadAll(), "");
@@ -906,7 +949,7 @@ TEST_F(HttpServerTest, FinishesWithTheLastAnswer) {
 TEST_F(HttpServerTest, DiesWithRequestsInFlight) {
   RawClient waiting(path_), idle(path_);
   waiting.Send("GET /never HTTP/1.1\r\nHost: x\r\n\r\n");
-  std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  WaitUntil([&] { return !kept_.empty(); });
   OnLoop([&] { server_.reset(); });
   OnLoop([&] {
     for (HttpReply& reply : kept_) reply({.body = "nobody is there"});
