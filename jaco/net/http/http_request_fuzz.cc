@@ -1,115 +1,115 @@
-// Input: what a client sends on one connection. It arrives as a whole, and once
-// more in pieces: the requests are the same. Whether the client is known, the
-// length says.
+// Serves the input with an HttpConnection, once as a whole and once in pieces.
+// Both runs must see the same requests and send the same responses to them.
 
-#include <algorithm>
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/error.hpp>
-#include <boost/beast/http/error.hpp>
-#include <boost/system/error_code.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "jaco/app/server_routes.h"
 #include "jaco/base/check.h"
 #include "jaco/net/api/api_json.h"
+#include "jaco/net/api/route_table.h"
+#include "jaco/net/http/http_connection.h"
 #include "jaco/net/http/http_messages.h"
-#include "jaco/net/http/http_request_reader.h"
-#include "jaco/net/http/http_server_options.h"
 
 namespace jaco::net {
 namespace {
 
-using boost::system::error_code;
+using Event = HttpConnection::Event;
 
-// So small that short inputs get there.
-const HttpServerOptions kOptions = {.routes = &ServerRoutes(),
-                                    .header_bytes_max = 512,
-                                    .body_bytes_max = 1024,
-                                    .stranger_body_bytes_max = 256,
-                                    .archive_bytes_max = 2048};
+// The limits are small, so that short inputs reach them.
+constexpr HttpConnection::Limits kLimits = {.header_bytes_max = 512,
+                                            .body_bytes_max = 2048};
 
-// What the session, and who handles its requests, gets to see.
-std::string Describe(const HttpWireRequest& message) {
-  const HttpRequest request = RequestOf(message);
+// Returns everything that a handler learns about the request.
+std::string Describe(const HttpConnection& http) {
+  const HttpRequest request = RequestOf(http);
   JACO_CHECK(!request.method.empty() && !request.target.empty());
-  return absl::StrCat(
-      request.method, "\n", request.target, "\n", request.content_type, "\n",
-      TokenOf(message), "\n", request.wants_json ? "json " : "",
-      ServerRoutes().IsLocalRead(request.method, request.target) ? "local "
-                                                                 : "",
-      AwaitsContinue(message) ? "continue " : "",
-      RefusalOfHeader(message) ? "refused " : "", "\n", request.body);
+  const bool local = ServerRoutes().IsLocalRead(request.method, request.target);
+  return absl::StrCat(request.method, "\n", request.target, "\n",
+                      request.content_type, "\n", TokenOf(http), "\n",
+                      request.wants_json ? "json " : "", local ? "local " : "",
+                      "\n", request.body);
 }
 
-void CheckRefusal(error_code error, uint64_t body_bytes_max) {
-  if (!IsParseError(error)) {
-    JACO_CHECK(error == boost::asio::error::eof);
-    return;
+void Reject(HttpConnection& http) {
+  HttpResponse response = RequestErrorResponse(http.error());
+  JACO_CHECK(response.status == 400 || response.status == 413 ||
+             response.status == 431 || response.status == 501);
+  JACO_CHECK(DecodeError(response.body).ok());
+  SendApiResponse(std::move(response), absl::UnixEpoch(), &http);
+  http.NextRequest();
+  JACO_CHECK(http.closed());
+}
+
+// Responds with the request's body, and returns the output. The length of the
+// target selects between a plain and a streamed response.
+std::string Echo(HttpConnection& http) {
+  const bool is_head = http.method() == "HEAD";
+  if (http.target().size() % 2 == 0) {
+    SendApiResponse({.body = std::string(http.body())}, absl::UnixEpoch(),
+                    &http);
+  } else {
+    http.BeginStream(200, {});
+    http.SendChunk(http.body());
+    http.EndStream();
   }
-  const HttpResponse refusal =
-      ParseErrorResponse(error, kOptions.header_bytes_max, body_bytes_max);
-  JACO_CHECK(refusal.status == 400 || refusal.status == 413 ||
-             refusal.status == 431);
-  JACO_CHECK(DecodeError(refusal.body).ok());
+  JACO_CHECK(http.Poll() == Event::kPaused);
+  http.NextRequest();
+  const HttpOutput output = http.TakeOutput();
+  std::string sent = output.front + output.body;
+  const size_t end = sent.find("\r\n\r\n", sent.find("HTTP/1.1 200 OK"));
+  JACO_CHECK(end != std::string::npos);
+  JACO_CHECK(!is_head || sent.substr(end) == "\r\n\r\n");
+  JACO_CHECK(http.closed() ==
+             absl::StrContains(sent.substr(0, end), "Connection: close"));
+  return sent;
 }
 
-// A session as far as it reads.
-class Connection {
- public:
-  Connection(absl::string_view bytes, size_t piece)
-      : bytes_(bytes), piece_(std::max<size_t>(piece, 1)) {}
-
-  std::vector<std::string> Serve(bool known) {
-    std::vector<std::string> requests;
-    do {
-      reader_.Begin();
-      error_code error = Read(&HttpRequestReader::ParseHeader);
-      if (!error) {
-        if (!reader_.ExpectBody(known)) break;
-        error = Read(&HttpRequestReader::ParseBody);
-      }
-      if (error) {
-        CheckRefusal(error, reader_.body_bytes_max());
+std::vector<std::string> Serve(absl::string_view input, size_t piece) {
+  const uint64_t usual_bytes_max = input.size() % 2 == 0 ? 1024 : 256;
+  uint64_t bytes_max = 0;
+  HttpConnection http(kLimits);
+  std::vector<std::string> transcript;
+  while (true) {
+    switch (http.Poll()) {
+      case Event::kNeedInput:
+        if (input.empty()) return transcript;
+        JACO_CHECK(!http.InputSpace().empty());
+        input.remove_prefix(http.Feed(input.substr(0, piece)));
         break;
-      }
-      JACO_CHECK(reader_.message().body().size() <= reader_.body_bytes_max());
-      requests.push_back(Describe(reader_.message()));
-    } while (reader_.message().keep_alive());
-    reader_.End();
-    return requests;
-  }
-
- private:
-  error_code Read(error_code (HttpRequestReader::*parse)()) {
-    while (true) {
-      const error_code error = (reader_.*parse)();
-      if (error != boost::beast::http::error::need_more) return error;
-      if (bytes_.empty()) return boost::asio::error::eof;
-      const boost::asio::mutable_buffer space = reader_.Space();
-      JACO_CHECK(space.size() > 0);
-      const size_t size = std::min({piece_, bytes_.size(), space.size()});
-      bytes_.copy(static_cast<char*>(space.data()), size);
-      bytes_.remove_prefix(size);
-      reader_.Commit(size);
+      case Event::kHeader:
+        bytes_max = ServerRoutes().Match("", http.target()).archive
+                        ? kLimits.body_bytes_max
+                        : usual_bytes_max;
+        http.AcceptBody(bytes_max);
+        http.SendContinue();
+        break;
+      case Event::kRequest:
+        JACO_CHECK(http.body().size() <= bytes_max);
+        transcript.push_back(Describe(http));
+        transcript.push_back(Echo(http));
+        break;
+      case Event::kError:
+        Reject(http);
+        break;
+      case Event::kPaused:
+        JACO_CHECK(http.closed());
+        return transcript;
     }
   }
-
-  absl::string_view bytes_;
-  const size_t piece_;
-  HttpRequestReader reader_{kOptions};
-};
+}
 
 void Run(absl::string_view input) {
-  const bool known = input.size() % 2 == 0;
-  // Bytes, of a short one; else as many as do not take too long.
+  // Short inputs arrive byte by byte. That would be too slow for long ones.
   const size_t piece = 1 + input.size() / 256;
-  JACO_CHECK(Connection(input, input.size()).Serve(known) ==
-             Connection(input, piece).Serve(known));
+  JACO_CHECK(Serve(input, input.size()) == Serve(input, piece));
 }
 
 }  // namespace

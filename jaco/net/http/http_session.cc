@@ -3,12 +3,12 @@
 #include <openssl/err.h>
 #include <poll.h>
 
+#include <algorithm>
+#include <array>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/write.hpp>
 #include <boost/beast/core/error.hpp>
-#include <boost/beast/http/write.hpp>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -16,25 +16,28 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "absl/types/span.h"
+#include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/net/api/body_stream.h"
 #include "jaco/net/api/http_error.h"
 #include "jaco/net/api/route_table.h"
-#include "jaco/net/api/streamed_body.h"
+#include "jaco/net/http/http_connection.h"
 #include "jaco/net/http/http_messages.h"
-#include "jaco/net/http/http_request_reader.h"
 #include "jaco/net/http/http_stream.h"
 
 namespace jaco::net {
 namespace {
 
 namespace asio = boost::asio;
-namespace http = boost::beast::http;
 using boost::system::error_code;
 
 // When to ask again who was told that there is another archive.
 constexpr int64_t kArchiveRetrySeconds = 5;
 // How old a request may be that a client has sent before it heard of the end.
 constexpr auto kRequestOnItsWay = std::chrono::milliseconds(100);
+
+using DiscardBuffer = std::array<char, 64 << 10>;
 
 std::chrono::nanoseconds Chrono(Duration duration) {
   return std::chrono::nanoseconds(duration.nanoseconds());
@@ -64,7 +67,6 @@ class Session final : public HttpSession,
   }
 
   void Refuse(HttpResponse response) override {
-    keep_alive_ = false;
     refusal_ = std::move(response);
     Handshake([](Session& self) { self.Write(std::move(self.refusal_)); });
   }
@@ -75,11 +77,9 @@ class Session final : public HttpSession,
 
   void Finish() override {
     finishing_ = true;
-    if (body_) return End();
-    if (!AwaitsRequest()) {
-      keep_alive_ = false;
-      return;
-    }
+    if (streaming_) return End();
+    http_.CloseAfterResponse();
+    if (!AwaitsRequest()) return;
     reply_timer_.expires_after(kRequestOnItsWay);
     reply_timer_.async_wait([self = shared_from_this()](error_code error) {
       if (!error && self->owner_ && self->AwaitsRequest()) self->End();
@@ -92,6 +92,7 @@ class Session final : public HttpSession,
     on_end_ = nullptr;
     reply_timer_.cancel();
     body_.reset();
+    streaming_ = false;
     stream_->close();
     archive_place_.reset();
   }
@@ -115,7 +116,6 @@ class Session final : public HttpSession,
     owner_->OnTurnedAway(listener_.address,
                          plain ? "it does not use TLS" : error.message());
     if (!plain) return End();
-    keep_alive_ = false;
     Write(ErrorResponse(MakeError(ErrorCode::kValidationFailed,
                                   "this port speaks HTTPS: use https://")));
   }
@@ -130,80 +130,76 @@ class Session final : public HttpSession,
   }
 
   // After its last answer a connection is idle, too, and not kept.
-  bool AwaitsRequest() const { return idle_ && keep_alive_; }
+  bool AwaitsRequest() const { return idle_ && !http_.closed(); }
 
-  // An idle connection may be long silent; one that has begun a request may
-  // not. Pipelined bytes are in the buffer already.
+  // ---- Requests.
+
+  // Reads once, and passes the result to `next` unless the session is closed.
+  void Receive(void (*next)(Session&, error_code)) {
+    const absl::Span<char> space = http_.InputSpace();
+    stream_.async_read_some(
+        asio::buffer(space.data(), space.size()),
+        [self = shared_from_this(), next](error_code error, size_t size) {
+          if (self->owner_ == nullptr) return;
+          if (!error) self->http_.CommitInput(size);
+          next(*self, error);
+        });
+  }
+
+  // Applies the long idle timeout until the first byte of a request arrives.
   void AwaitRequest() {
-    response_ = {};
-    archive_place_.reset();
-    head_only_ = false;
-    reader_.Begin();
-    if (reader_.buffer().size() > 0) return ReadHeader();
+    if (http_.has_unparsed_input()) return ReadHeader();
     if (finishing_) return End();
     SetIdle(true);
     stream_->expires_after(Chrono(options_.idle_timeout));
-    stream_.async_read_some(
-        reader_.Space(),
-        [self = shared_from_this()](error_code error, size_t size) {
-          if (self->owner_ == nullptr) return;
-          if (error) return self->End();
-          self->SetIdle(false);
-          self->reader_.Commit(size);
-          self->ReadHeader();
-        });
+    Receive([](Session& self, error_code error) {
+      if (error) return self.End();
+      self.SetIdle(false);
+      self.ReadHeader();
+    });
   }
 
   void ReadHeader() {
     stream_->expires_after(Chrono(options_.header_timeout));
-    Read(&HttpRequestReader::ParseHeader, &Session::OnHeader);
+    Read();
   }
 
-  // Reads until `parse` is content, and goes on with `next`.
-  void Read(error_code (HttpRequestReader::*parse)(), void (Session::*next)()) {
-    const error_code parsed = (reader_.*parse)();
-    if (!parsed) return (this->*next)();
-    if (parsed != http::error::need_more) return OnReadError(parsed);
-    stream_.async_read_some(reader_.Space(),
-                            [self = shared_from_this(), parse, next](
-                                error_code error, size_t size) {
-                              if (self->owner_ == nullptr) return;
-                              if (error) return self->OnReadError(error);
-                              self->reader_.Commit(size);
-                              self->Read(parse, next);
-                            });
+  // Reads until the connection has an event, and handles it.
+  void Read() {
+    using Event = HttpConnection::Event;
+    const Event event = http_.Poll();
+    if (event == Event::kHeader) return OnHeader();
+    if (event == Event::kRequest) return Dispatch();
+    if (event == Event::kError) return Reject(http_.error());
+    JACO_CHECK(event == Event::kNeedInput);
+    Receive([](Session& self, error_code error) {
+      error ? self.OnReadError(error) : self.Read();
+    });
   }
 
   void OnHeader() {
-    constexpr unsigned kHttp11 = 11;
-    head_only_ = reader_.message().method() == http::verb::head;
-    http10_ = reader_.message().version() < kHttp11;
-    if (auto refusal = RefusalOfHeader(reader_.message())) {
-      keep_alive_ = false;
-      return Write(*std::move(refusal));
-    }
-    reader_.BodyIsHere() && !reader_.archive() ? OnWelcome() : CheckCaller();
+    const RouteMatch match = routes_.Match("", http_.target());
+    archive_ = match.archive;
+    has_value_ = match.has_value;
+    http_.IsBodyBuffered() && !archive_ ? OnWelcome() : CheckCaller();
   }
 
   // Strangers may not make us read bodies. Who asks is found out again when it
   // has been read: that may take long enough for a token to be revoked.
   void CheckCaller() {
-    keep_alive_ = false;  // the body is unread
     Identify([](Session& self, absl::StatusOr<server::Caller> caller,
                 int64_t wait_seconds) {
       const absl::Status may =
           caller.ok() ? self.MayCall(*caller) : caller.status();
       if (!may.ok()) return self.Deny(may, wait_seconds);
-      if (self.reader_.archive() && !self.TakeArchivePlace()) return;
+      if (self.archive_ && !self.TakeArchivePlace()) return;
       self.StopWaiting();
       self.OnWelcome();
     });
   }
 
   absl::Status MayCall(const server::Caller& caller) const {
-    const HttpRequest request = RequestOf(reader_.message());
-    return reader_.routes().CheckRequest(request.method, request.target,
-                                         caller);
+    return routes_.CheckRequest(http_.method(), http_.target(), caller);
   }
 
   // False: it was refused.
@@ -219,31 +215,25 @@ class Session final : public HttpSession,
 
   // `limit`, unless an archive takes longer.
   std::chrono::nanoseconds TimeLimit(Duration limit) const {
-    return Chrono(reader_.archive() ? options_.archive_timeout : limit);
+    return Chrono(archive_ ? options_.archive_timeout : limit);
+  }
+
+  size_t BodyBytesMax() const {
+    if (archive_) return options_.archive_bytes_max;
+    if (!known_) return options_.stranger_body_bytes_max;
+    return has_value_ ? options_.value_bytes_max : options_.body_bytes_max;
   }
 
   void OnWelcome() {
-    if (!reader_.ExpectBody(known_)) {
-      keep_alive_ = false;
-      return Write(Worded(BodyTooLarge(reader_.body_bytes_max())));
-    }
+    http_.AcceptBody(BodyBytesMax());
     stream_->expires_after(TimeLimit(options_.request_timeout));
-    if (!AwaitsContinue(reader_.message())) return ReadBody();
-    static constexpr absl::string_view kContinue =
-        "HTTP/1.1 100 Continue\r\n\r\n";
-    asio::async_write(stream_, asio::buffer(kContinue.data(), kContinue.size()),
-                      [self = shared_from_this()](error_code error, size_t) {
-                        if (self->owner_ == nullptr) return;
-                        if (error) return self->End();
-                        self->ReadBody();
-                      });
+    http_.SendContinue() ? Flush(&Session::ReadBody) : ReadBody();
   }
 
   // Not at once: whoever calls may be in the midst of telling who asks.
   void ReadBody() {
     asio::post(stream_.get_executor(), [self = shared_from_this()] {
-      if (self->owner_ == nullptr) return;
-      self->Read(&HttpRequestReader::ParseBody, &Session::Dispatch);
+      if (self->owner_ != nullptr) self->Read();
     });
   }
 
@@ -251,17 +241,16 @@ class Session final : public HttpSession,
     if (error == boost::beast::error::timeout) {
       owner_->OnTurnedAway(listener_.address, "its request took too long");
     }
-    if (!IsParseError(error)) return End();  // Gone, or too slow.
-    keep_alive_ = false;
-    if (error == http::error::body_limit) {
-      return Write(Worded(BodyTooLarge(reader_.body_bytes_max())));
-    }
-    Write(ParseErrorResponse(error, options_.header_bytes_max,
-                             reader_.body_bytes_max()));
+    End();
+  }
+
+  // Only an oversized body is reported in the error format of the route.
+  void Reject(const HttpRequestError& error) {
+    Write(error.http_status == 413 ? Worded(error.status)
+                                   : RequestErrorResponse(error));
   }
 
   void Dispatch() {
-    keep_alive_ = reader_.message().keep_alive() && !finishing_;
     Identify([](Session& self, absl::StatusOr<server::Caller> caller,
                 int64_t wait_seconds) {
       caller.ok() ? self.Handle(*caller)
@@ -287,12 +276,12 @@ class Session final : public HttpSession,
                                  .address = listener_.address},
                   0);
     }
-    if (owner_->IsOpen(RequestOf(reader_.message()))) {
+    if (owner_->IsOpen(RequestOf(http_))) {
       return Welcome(next);
     }
     owner_->Identify(
-        *listener_.authenticate, listener_.address, TokenOf(reader_.message()),
-        reader_.IsLocalRead(),
+        *listener_.authenticate, listener_.address, TokenOf(http_),
+        IsLocalRead(),
         [weak = weak_from_this(), request, next, held](
             absl::StatusOr<server::Caller> caller, int64_t wait_seconds) {
           const auto self = weak.lock();
@@ -306,13 +295,16 @@ class Session final : public HttpSession,
         });
   }
 
+  bool IsLocalRead() const {
+    return routes_.IsLocalRead(http_.method(), http_.target());
+  }
+
   // Judging a token takes a leader, too.
   bool Holds(const absl::Status& status, Duration held) const {
     constexpr Duration kHoldMax = Seconds(5);
     if (status.ok() || CodeOf(status) != ErrorCode::kNoLeader) return false;
-    const HttpRequest asked = RequestOf(reader_.message());
     return held < kHoldMax && !finishing_ &&
-           reader_.routes().WaitsForLeader(asked.method, asked.target);
+           routes_.WaitsForLeader(http_.method(), http_.target());
   }
 
   void IdentifyLater(Identified next, Duration held) {
@@ -329,7 +321,7 @@ class Session final : public HttpSession,
   void Welcome(Identified next) {
     SetKnown(false);
     const int64_t wait_seconds =
-        reader_.IsLocalRead() ? 0 : owner_->WaitSeconds(listener_.address);
+        IsLocalRead() ? 0 : owner_->WaitSeconds(listener_.address);
     if (wait_seconds > 0) {
       return next(
           *this,
@@ -380,9 +372,8 @@ class Session final : public HttpSession,
 
   // As the API has it that the path belongs to.
   HttpResponse Worded(const absl::Status& status) const {
-    const HttpRequest request = RequestOf(reader_.message());
-    return reader_.routes().FormatRouteError(
-        request.target, AskerOf(reader_.message()), status, request.method);
+    return routes_.FormatRouteError(http_.target(), AskerOf(http_), status,
+                                    http_.method());
   }
 
   void Deny(const absl::Status& status, int64_t wait_seconds) {
@@ -392,12 +383,11 @@ class Session final : public HttpSession,
   }
 
   void Handle(const server::Caller& caller) {
-    const HttpRequest asked = RequestOf(reader_.message());
-    if (reader_.routes().MayWait(asked.method, asked.target)) {
+    if (routes_.MayWait(http_.method(), http_.target())) {
       AllowWait(requests_, kRouteWaitMax);
     }
     owner_->Handle(
-        this, asked, caller,
+        this, RequestOf(http_), caller,
         [weak = weak_from_this(), request = requests_,
          anonymous = caller.anonymous](HttpResponse response) {
           if (const auto self = weak.lock()) {
@@ -425,98 +415,100 @@ class Session final : public HttpSession,
     reply_timer_.cancel();
   }
 
+  // ---- Responses.
+
   void Write(HttpResponse response) {
     SetIdle(false);
     owner_->OnAnswer(response.status);
-    if (response.stream != nullptr) return WriteStream(std::move(response));
-    response_ = EncodeResponse(std::move(response), Form());
+    body_ = SendApiResponse(std::move(response), absl::Now(), &http_);
+    if (body_ != nullptr && http_.method() == "HEAD") EndBody();
+    if (body_ == nullptr) return Send(&Session::OnResponseSent);
+    streaming_ = true;
+    WatchClient();
+    Send(&Session::SendMore);
+  }
+
+  void Send(void (Session::*next)()) {
+    reply_timer_.cancel();
     stream_->expires_after(TimeLimit(options_.write_timeout));
-    http::async_write(stream_, response_,
-                      [self = shared_from_this()](error_code error, size_t) {
-                        if (self->owner_ == nullptr) return;
-                        if (error) return self->End();
-                        self->keep_alive_ ? self->AwaitRequest()
-                                          : self->Linger();
-                      });
+    Flush(next);
   }
 
-  WireForm Form() const {
-    return {.keep_alive = keep_alive_,
-            .head_only = head_only_,
-            .http10 = http10_,
-            .now = absl::Now()};
+  // Writes the connection's output under the current timeout, then runs `next`.
+  void Flush(void (Session::*next)()) {
+    JACO_CHECK(!sending_.has_value());
+    sending_ = http_.TakeOutput();
+    WriteFrom(0, next);
   }
 
-  // ---- Answers that come piece by piece. The connection ends with them.
-
-  void WriteStream(HttpResponse response) {
-    keep_alive_ = false;
-    body_.emplace(std::move(response.stream), /*chunked=*/!http10_);
-    WireForm form = Form();
-    form.streamed = true;
-    std::string header = HeaderText(EncodeResponse(std::move(response), form));
-    if (head_only_) {
-      body_.reset();
-    } else {
-      WatchClient();
+  void WriteFrom(size_t offset, void (Session::*next)()) {
+    if (offset == sending_->size()) {
+      sending_.reset();
+      return (this->*next)();
     }
-    Send(std::move(header));
-  }
-
-  // A client that goes is noticed by reading; what it sends is kept.
-  void WatchClient() {
-    watching_ = reader_.buffer().size() < reader_.buffer().max_size();
-    if (!watching_) return;
-    stream_->expires_never();
-    stream_.async_read_some(
-        reader_.Space(),
-        [self = shared_from_this()](error_code error, size_t size) {
+    const size_t in_front = std::min(offset, sending_->front.size());
+    stream_.async_write_some(
+        {asio::buffer(sending_->front) + in_front,
+         asio::buffer(sending_->body) + (offset - in_front)},
+        [self = shared_from_this(), offset, next](error_code error,
+                                                  size_t size) {
           if (self->owner_ == nullptr) return;
-          self->watching_ = false;
-          if (!self->body_) return self->Linger();
-          if (error) return self->End();
-          self->reader_.Commit(size);
-          self->WatchClient();
+          error ? self->End() : self->WriteFrom(offset + size, next);
         });
   }
 
-  void Send(std::string piece) {
-    piece_ = std::move(piece);
-    sending_ = true;
-    reply_timer_.cancel();
-    stream_->expires_after(TimeLimit(options_.write_timeout));
-    asio::async_write(stream_, asio::buffer(piece_),
-                      [self = shared_from_this()](error_code error, size_t) {
-                        if (self->owner_ == nullptr) return;
-                        if (error) return self->End();
-                        self->sending_ = false;
-                        self->SendMore(/*beat=*/false);
-                      });
+  void OnResponseSent() {
+    archive_ = false;
+    archive_place_.reset();
+    http_.NextRequest();
+    http_.closed() ? Linger() : AwaitRequest();
   }
 
-  // Sends what there is now, or else waits for more. With `beat` it has waited
-  // long enough to say that it is still there.
-  void SendMore(bool beat) {
-    if (sending_) return;
-    if (!body_ || body_->ended()) return EndStream();
-    std::string bytes = body_->Next([weak = weak_from_this()] {
-      const auto self = weak.lock();
-      if (self && self->owner_ && self->body_) self->SendMore(/*beat=*/false);
+  // ---- Streamed responses. The connection closes after them.
+
+  // Keeps reading in order to notice that the client disconnects.
+  void WatchClient() {
+    watching_ = !http_.InputSpace().empty();
+    if (!watching_) return;
+    stream_->expires_never();
+    Receive([](Session& self, error_code error) {
+      self.watching_ = false;
+      if (!self.streaming_) return self.OnResponseSent();
+      error ? self.End() : self.WatchClient();
     });
-    if (bytes.empty() && beat) bytes = body_->Heartbeat();
-    if (!bytes.empty()) return Send(std::move(bytes));
-    if (body_->ended()) return EndStream();
+  }
+
+  void SendMore() { PullBody(/*heartbeat=*/false); }
+
+  // Sends the next bytes of the body. If there are none yet, sends a heartbeat
+  // if `heartbeat` is set, or else waits.
+  void PullBody(bool heartbeat) {
+    if (body_ == nullptr || sending_.has_value()) return;
+    std::optional<std::string> bytes = body_->Next([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->SendMore();
+    });
+    if (!bytes.has_value()) {
+      EndBody();
+      return Send(&Session::OnStreamSent);
+    }
+    if (bytes->empty() && heartbeat) bytes = body_->Heartbeat();
+    http_.SendChunk(*bytes);
+    if (!bytes->empty()) return Send(&Session::SendMore);
     reply_timer_.expires_after(Chrono(options_.heartbeat_interval));
     reply_timer_.async_wait([self = shared_from_this()](error_code error) {
-      if (!error && self->owner_ && self->body_) self->SendMore(/*beat=*/true);
+      if (!error) self->PullBody(/*heartbeat=*/true);
     });
   }
 
-  void EndStream() {
+  void EndBody() {
     body_.reset();
-    reply_timer_.cancel();
-    // Its handler goes on.
-    watching_ ? stream_->cancel() : Linger();
+    http_.EndStream();
+  }
+
+  void OnStreamSent() {
+    streaming_ = false;
+    // The handler of the cancelled read calls OnResponseSent.
+    watching_ ? stream_->cancel() : OnResponseSent();
   }
 
   // ---- The end.
@@ -525,9 +517,6 @@ class Session final : public HttpSession,
   // the answer that says why.
   void Linger() {
     SetIdle(true);
-    response_ = {};
-    archive_place_.reset();
-    reader_.End();
     stream_->expires_after(Chrono(options_.linger_timeout));
     if (!stream_.secure()) return ShutDown();
     // Says that the answer is whole; then goes on as without TLS, because what
@@ -541,15 +530,13 @@ class Session final : public HttpSession,
   void ShutDown() {
     error_code ignored;
     stream_->socket().shutdown(asio::socket_base::shutdown_send, ignored);
+    discarded_ = std::make_unique_for_overwrite<DiscardBuffer>();
     Drain();
   }
 
   void Drain() {
-    constexpr size_t kDrainBytes = 64 << 10;
-    reader_.buffer().clear();
-    reader_.buffer().max_size(kDrainBytes);
     stream_.async_read_raw(
-        reader_.buffer().prepare(kDrainBytes),
+        asio::buffer(*discarded_),
         [self = shared_from_this()](error_code error, size_t) {
           if (self->owner_ == nullptr) return;
           error ? self->End() : self->Drain();
@@ -568,22 +555,23 @@ class Session final : public HttpSession,
   absl::AnyInvocable<void(HttpSession*)> on_end_;
   HttpStream stream_;
   asio::steady_timer reply_timer_;
-  HttpRequestReader reader_{options_};
-  HttpWireResponse response_;
+  const RouteTable& routes_ = RouteTable::OrEmpty(options_.routes);
+  HttpConnection http_{{.header_bytes_max = options_.header_bytes_max,
+                        .body_bytes_max = options_.archive_bytes_max}};
   HttpResponse refusal_;
-  std::optional<StreamedBody> body_;     // while it is being sent
-  std::string piece_;                    // of it, on its way
+  std::optional<HttpOutput> sending_;  // set during a write
+  std::unique_ptr<BodyStream> body_;   // null after its end
+  std::unique_ptr<DiscardBuffer> discarded_;
   std::shared_ptr<void> archive_place_;  // while an archive takes room here
   uint64_t requests_ = 0;
   bool idle_ = false;
   bool known_;
   bool awaiting_reply_ = false;
-  bool keep_alive_ = true;
   bool finishing_ = false;
-  bool head_only_ = false;
-  bool http10_ = false;
-  bool sending_ = false;   // a piece
-  bool watching_ = false;  // whether the client goes
+  bool archive_ = false;    // see RouteMatch
+  bool has_value_ = false;  // see RouteMatch
+  bool streaming_ = false;  // until the end of a stream is written
+  bool watching_ = false;   // whether the client goes
 };
 
 }  // namespace

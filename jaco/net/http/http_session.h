@@ -1,4 +1,5 @@
-// One HTTP connection. Internal to http_server.
+// Runs an HttpConnection of the API on a socket, and adds TLS, timeouts and
+// authentication. Internal to http_server.
 
 #ifndef JACO_NET_HTTP_HTTP_SESSION_H_
 #define JACO_NET_HTTP_HTTP_SESSION_H_

@@ -42,8 +42,8 @@ void HttpStream::async_read_raw(boost::asio::mutable_buffer buffer,
   plain_.async_read_some(buffer, std::move(handler));
 }
 
-void HttpStream::WriteSome(const WriteBuffers& buffers,
-                           TransferHandler handler) {
+void HttpStream::async_write_some(const WriteBuffers& buffers,
+                                  TransferHandler handler) {
   if (ssl_) {
     ssl_->async_write_some(buffers, std::move(handler));
   } else {

@@ -3,6 +3,7 @@
 #ifndef JACO_NET_HTTP_HTTP_STREAM_H_
 #define JACO_NET_HTTP_HTTP_STREAM_H_
 
+#include <array>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
@@ -16,7 +17,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/container/inlined_vector.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/string_view.h"
 #include "jaco/net/pki/openssl_handles.h"
@@ -90,28 +90,11 @@ class HttpStream {
   // Reads what the client sends without TLS, or the encrypted bytes.
   void async_read_raw(boost::asio::mutable_buffer buffer,
                       TransferHandler handler);
-  // `buffers` is any sequence: asio::async_write and http::async_write take
-  // this class for a stream.
-  template <typename Buffers, typename AnyHandler>
-  void async_write_some(const Buffers& buffers, AnyHandler&& handler) {
-    // Writes may be shorter than what is there.
-    constexpr size_t kBuffersMax = 16;
-    WriteBuffers some;
-    for (auto it = boost::asio::buffer_sequence_begin(buffers);
-         it != boost::asio::buffer_sequence_end(buffers) &&
-         some.size() < kBuffersMax;
-         ++it) {
-      const boost::asio::const_buffer buffer(*it);
-      if (buffer.size() > 0) some.push_back(buffer);
-    }
-    WriteSome(some, std::forward<AnyHandler>(handler));
-  }
+  // Writes a prefix of the concatenated buffers, either of which may be empty.
+  using WriteBuffers = std::array<boost::asio::const_buffer, 2>;
+  void async_write_some(const WriteBuffers& buffers, TransferHandler handler);
 
  private:
-  using WriteBuffers = absl::InlinedVector<boost::asio::const_buffer, 4>;
-
-  void WriteSome(const WriteBuffers& buffers, TransferHandler handler);
-
   Plain plain_;
   std::optional<boost::asio::ssl::stream<Plain&>> ssl_;
 };

@@ -131,7 +131,7 @@ void EtcdConnection::Flush() {
 void EtcdConnection::Write() {
   deadline_ = owner_->Now() + kStuckAfter;
   stream_.async_write_some(
-      asio::buffer(out_) + written_,
+      {asio::buffer(out_) + written_, {}},
       [self = shared_from_this()](error_code error, size_t size) {
         if (self->owner_ == nullptr) return;
         if (error) return self->End();

@@ -1,9 +1,6 @@
-#include <algorithm>
-#include <boost/beast/http/error.hpp>
-#include <boost/beast/http/field.hpp>
-#include <boost/beast/http/status.hpp>
-#include <boost/system/error_code.hpp>
+#include <array>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,17 +21,16 @@
 #include "jaco/kv/proto/methods.h"
 #include "jaco/net/api/metrics_text.h"
 #include "jaco/net/api/query.h"
-#include "jaco/net/http/http_request_reader.h"
+#include "jaco/net/http/http_connection.h"
+#include "jaco/net/http/http_messages.h"
 
 namespace jaco::net {
 namespace {
 
-namespace http = boost::beast::http;
-using boost::system::error_code;
-
 constexpr char kJson[] = "application/json";
 constexpr char kText[] = "text/plain; charset=utf-8";
 
+constexpr size_t kHeaderBytesMax = 16 << 10;
 // Enough for a 1.5 MiB value in base64 plus the surrounding JSON.
 constexpr size_t kBodyBytesMax = 4 << 20;
 // Limit on buffered pipelined requests.
@@ -46,32 +42,27 @@ constexpr size_t kLoopBytesMax = 64 << 10;
 // client.
 constexpr size_t kUnreadBytesMax = 1 << 20;
 
-HttpServerOptions ReaderOptions() {
-  HttpServerOptions options;
-  options.body_bytes_max = kBodyBytesMax;
-  options.archive_bytes_max = kBodyBytesMax;
-  return options;
+// Returns the header fields of a response. Like etcd's, they allow cross-origin
+// requests from any origin.
+std::array<HttpField, 4> GatewayFields(absl::string_view content_type) {
+  return {
+      {{"Content-Type", content_type},
+       {"Access-Control-Allow-Headers", "accept, content-type, authorization"},
+       {"Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE"},
+       {"Access-Control-Allow-Origin", "*"}}};
 }
-
-// Allow cross-origin requests from any origin, as etcd does.
-constexpr absl::string_view kCors =
-    "Access-Control-Allow-Headers: accept, content-type, authorization\r\n"
-    "Access-Control-Allow-Methods: POST, GET, OPTIONS, PUT, DELETE\r\n"
-    "Access-Control-Allow-Origin: *\r\n";
 
 // One HTTP/1.1 connection. Requests are served one at a time.
 class EtcdGateway final : public EtcdProtocol, private server::Responder {
  public:
   EtcdGateway(const EtcdBackend* backend, std::function<void()> on_answer)
-      : backend_(backend), on_answer_(std::move(on_answer)) {
-    reader_.Begin();
-  }
+      : backend_(backend), on_answer_(std::move(on_answer)) {}
   ~EtcdGateway() override {
     if (call_ != nullptr) call_->Cancel();
   }
 
   absl::Status Feed(absl::string_view bytes) override {
-    if (phase_ == Phase::kClosed) return absl::OkStatus();
+    if (http_.closed()) return absl::OkStatus();
     ahead_.append(bytes.data(), bytes.size());
     Go();
     return absl::OkStatus();
@@ -79,10 +70,11 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
   bool WantsBytes() const override { return ahead_.size() < kAheadBytesMax; }
   // Ignores the limit, because HTTP/1.1 cannot interleave responses.
   void Drain(size_t /*limit*/, std::string* out) override {
-    if (out->empty()) {
-      out->swap(out_);
+    HttpOutput output = http_.TakeOutput();
+    if (out->empty() && output.body.empty()) {
+      out->swap(output.front);
     } else {
-      out->append(std::exchange(out_, ""));
+      absl::StrAppend(out, output.front, output.body);
     }
   }
   void OnWritten() override {
@@ -92,19 +84,13 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
       if (call != nullptr) call->Resume();
     }
   }
-  bool wants_to_send() const override { return !out_.empty(); }
-  bool done() const override {
-    return out_.empty() && phase_ == Phase::kClosed;
-  }
+  bool wants_to_send() const override { return http_.output_bytes() > 0; }
+  bool done() const override { return http_.closed() && !wants_to_send(); }
   void Shutdown() override {
-    closing_ = true;
-    const bool is_idle = ahead_.empty() && reader_.buffer().size() == 0;
-    if (phase_ == Phase::kHeader && is_idle) phase_ = Phase::kClosed;
+    ahead_.empty() ? http_.CloseWhenIdle() : http_.CloseAfterResponse();
   }
 
  private:
-  enum class Phase { kHeader, kBody, kAnswer, kClosed };
-
   // ---- Requests.
 
   // Parses all buffered requests. Guards against reentry, because a response
@@ -116,68 +102,45 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
   }
 
   void ReadRequests() {
-    while (phase_ == Phase::kHeader || phase_ == Phase::kBody) {
-      const error_code error = phase_ == Phase::kHeader ? reader_.ParseHeader()
-                                                        : reader_.ParseBody();
-      if (error == http::error::need_more) {
-        if (ahead_.empty()) return;
-        Take();
-      } else if (error) {
-        Refuse(ParseErrorResponse(error, options_.header_bytes_max,
-                                  reader_.body_bytes_max()));
-      } else if (phase_ == Phase::kHeader) {
-        OnHeader();
-      } else {
-        OnRequest();
+    using Event = HttpConnection::Event;
+    while (true) {
+      switch (http_.Poll()) {
+        case Event::kNeedInput:
+          if (ahead_.empty()) return;
+          ahead_.erase(0, http_.Feed(ahead_));
+          break;
+        case Event::kHeader:
+          OnHeader();
+          break;
+        case Event::kRequest:
+          OnRequest();
+          break;
+        case Event::kError:
+          OnError();
+          break;
+        case Event::kPaused:
+          return;
       }
     }
   }
 
-  void Take() {
-    const boost::asio::mutable_buffer space = reader_.Space();
-    const size_t size = std::min(space.size(), ahead_.size());
-    ahead_.copy(static_cast<char*>(space.data()), size);
-    ahead_.erase(0, size);
-    reader_.Commit(size);
-  }
-
   void OnHeader() {
-    constexpr unsigned kHttp11 = 11;
-    const HttpWireRequest& message = reader_.message();
-    is_http10_ = message.version() < kHttp11;
-    is_head_ = message.method() == http::verb::head;
-    if (auto refusal = RefusalOfHeader(message)) {
-      return Refuse(*std::move(refusal));
-    }
-    if (!reader_.ExpectBody(/*known=*/true)) {
-      return Refuse(ParseErrorResponse(http::error::body_limit,
-                                       options_.header_bytes_max,
-                                       reader_.body_bytes_max()));
-    }
-    if (AwaitsContinue(message) && !reader_.BodyIsHere()) {
-      out_ += "HTTP/1.1 100 Continue\r\n\r\n";
-      on_answer_();
-    }
-    phase_ = Phase::kBody;
+    http_.AcceptBody(kBodyBytesMax);
+    if (!http_.IsBodyBuffered() && http_.SendContinue()) on_answer_();
   }
 
-  // Rejects a malformed request and closes the connection, because the end of
-  // the request is unknown.
-  void Refuse(HttpResponse response) {
-    closing_ = true;
-    phase_ = Phase::kAnswer;
-    Answer(response.status, response.content_type, response.body);
+  void OnError() {
+    HttpResponse response = RequestErrorResponse(http_.error());
+    Answer(response.status, response.content_type, std::move(response.body));
   }
 
   void OnRequest() {
-    phase_ = Phase::kAnswer;
-    closing_ = closing_ || !reader_.message().keep_alive();
-    const HttpRequest request = RequestOf(reader_.message());
+    const HttpRequest request = RequestOf(http_);
     const absl::string_view path =
         request.target.substr(0, request.target.find('?'));
     if (request.method == "OPTIONS") return Answer(200, kText, "");
     if (absl::StartsWith(path, "/v3")) return OnCall(request, path);
-    const bool is_read = request.method == "GET" || is_head_;
+    const bool is_read = request.method == "GET" || request.method == "HEAD";
     if (!is_read || !OnPage(request, path)) {
       Answer(404, kText, "404 page not found\n");
     }
@@ -258,14 +221,13 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
   }
 
   server::CallMetadata Metadata() const {
-    const auto token = reader_.message()[http::field::authorization];
-    return {.token = std::string(token.data(), token.size())};
+    return {.token = std::string(http_.field("Authorization"))};
   }
 
   // ---- Responses of calls.
 
   bool HasRoom() const override {
-    const bool has_room = out_.size() < kUnreadBytesMax;
+    const bool has_room = http_.output_bytes() < kUnreadBytesMax;
     if (!has_room) is_full_ = true;
     return has_room;
   }
@@ -305,71 +267,40 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
       ended_ = status;
       return;
     }
-    if (!status.ok() && !is_streaming_) {
+    if (!status.ok() && !http_.streaming()) {
       return Answer(http_status, kJson, etcd::GatewayStreamError(status));
     }
     BeginStream();
     if (!status.ok()) SendChunk(etcd::GatewayStreamError(status));
-    if (!is_http10_) out_ += "0\r\n\r\n";
-    is_streaming_ = false;
+    http_.EndStream();
     OnAnswered();
   }
 
   void AnswerCall(const absl::Status& status) {
-    const std::string body = std::exchange(body_, "");
+    std::string body = std::exchange(body_, "");
     Answer(etcd::GatewayHttpStatus(status.code()), kJson,
-           status.ok() ? body : etcd::GatewayError(status));
+           status.ok() ? std::move(body) : etcd::GatewayError(status));
   }
 
   void BeginStream() {
-    if (std::exchange(is_streaming_, true)) return;
-    // HTTP/1.0 has no chunked encoding, so closing the connection ends the
-    // body.
-    closing_ = closing_ || is_http10_;
-    AppendHeader(200, kJson,
-                 is_http10_ ? "" : "Transfer-Encoding: chunked\r\n");
+    if (!http_.streaming()) http_.BeginStream(200, GatewayFields(kJson));
   }
 
   // Sends each message as its own chunk, because clients parse chunk by chunk.
   void SendChunk(absl::string_view message) {
-    if (is_http10_) {
-      absl::StrAppend(&out_, message);
-    } else {
-      absl::StrAppend(&out_, absl::Hex(message.size()), "\r\n", message,
-                      "\r\n");
-    }
+    http_.SendChunk(message);
     on_answer_();
   }
 
   // ---- HTTP responses.
 
-  void AppendHeader(int status, absl::string_view type,
-                    absl::string_view length) {
-    const auto reason =
-        http::obsolete_reason(static_cast<http::status>(status));
-    absl::StrAppend(&out_, "HTTP/1.1 ", status, " ",
-                    absl::string_view(reason.data(), reason.size()), "\r\n",
-                    "Content-Type: ", type, "\r\n", kCors, length,
-                    closing_     ? "Connection: close\r\n"
-                    : is_http10_ ? "Connection: keep-alive\r\n"
-                                 : "",
-                    "\r\n");
-  }
-
-  void Answer(int status, absl::string_view type, absl::string_view body) {
-    AppendHeader(status, type,
-                 absl::StrCat("Content-Length: ", body.size(), "\r\n"));
-    if (!is_head_) absl::StrAppend(&out_, body);
+  void Answer(int status, absl::string_view type, std::string body) {
+    http_.Respond(status, GatewayFields(type), std::move(body));
     OnAnswered();
   }
 
   void OnAnswered() {
-    phase_ = closing_ ? Phase::kClosed : Phase::kHeader;
-    if (phase_ == Phase::kClosed) {
-      reader_.End();
-    } else {
-      reader_.Begin();
-    }
+    http_.NextRequest();
     on_answer_();
     Go();
   }
@@ -379,22 +310,16 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
   // Guards callbacks that may run after this object is destroyed.
   const std::shared_ptr<EtcdGateway*> self_ =
       std::make_shared<EtcdGateway*>(this);
-  const HttpServerOptions options_ = ReaderOptions();
-  HttpRequestReader reader_{options_};
-  std::string ahead_;  // input not yet passed to the reader
-  std::string out_;
-  Phase phase_ = Phase::kHeader;
+  HttpConnection http_{
+      {.header_bytes_max = kHeaderBytesMax, .body_bytes_max = kBodyBytesMax}};
+  std::string ahead_;  // input not yet passed to http_
   bool is_going_ = false;
-  bool closing_ = false;  // close after this response
-  bool is_http10_ = false;
-  bool is_head_ = false;
 
   const etcd::Method* method_ = nullptr;
   std::shared_ptr<server::Call> call_;  // null unless a call is open
   std::string body_;                    // the response of a unary call
   bool is_encoding_ = false;            // body_ is being encoded off the loop
   std::optional<absl::Status> ended_;   // set if the call ended during that
-  bool is_streaming_ = false;           // the header has been sent
   mutable bool is_full_ = false;
 };
 
