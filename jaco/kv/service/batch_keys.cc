@@ -53,10 +53,10 @@ bool ParseKeysEntry(const raft::Entry& entry, kv::Command* command) {
   return command->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
-BatchKeys KeysOf(ApplyBatch& turn) {
+BatchKeys KeysOf(ApplyBatch& batch) {
   BatchKeys found;
-  found.keys.reserve(turn.entries.size() + turn.questions.size());
-  for (KeyEntry& entry : turn.entries) {
+  found.keys.reserve(batch.entries.size() + batch.reads.size());
+  for (KeyEntry& entry : batch.entries) {
     if (entry.command.has_value() ||
         ParseKeysEntry(*entry.entry, &entry.command.emplace())) {
       AddCommand(*entry.command, found);
@@ -65,11 +65,11 @@ BatchKeys KeysOf(ApplyBatch& turn) {
       found.is_all = false;
     }
   }
-  for (const auto& question : turn.questions) {
-    if (question->only_key.empty() || found.keys.size() >= kQuestionsAheadMax) {
+  for (const auto& read : batch.reads) {
+    if (read->only_key.empty() || found.keys.size() >= kQuestionsAheadMax) {
       found.is_all = false;
     } else {
-      found.keys.push_back(question->only_key);
+      found.keys.push_back(read->only_key);
     }
   }
   return found;

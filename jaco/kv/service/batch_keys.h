@@ -21,9 +21,9 @@ struct BatchKeys {
   bool is_all = true;  // True if the batch reads nothing else.
 };
 
-// Returns the keys that `turn` may read. Stores the parsed commands in `turn`
+// Returns the keys that `batch` may read. Stores the parsed commands in `batch`
 // so that they are not parsed again.
-BatchKeys KeysOf(ApplyBatch& turn);
+BatchKeys KeysOf(ApplyBatch& batch);
 
 }  // namespace jaco::server
 

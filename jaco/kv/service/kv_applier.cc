@@ -45,7 +45,8 @@ std::string HistoryOf(absl::string_view cluster_id, raft::LogIndex since) {
 // events at all.
 class KvApplier::Stream final : public kv::WatchSink {
  public:
-  Stream(kv::WatchStreamId id, KvApplier* lane) : id_(id), lane_(lane) {}
+  Stream(kv::WatchStreamId id, KvApplier* applier)
+      : id_(id), applier_(applier) {}
 
   bool HasRoom() const override {
     return client_has_room && bytes_ < kStreamBytesPerBatch;
@@ -53,51 +54,52 @@ class KvApplier::Stream final : public kv::WatchSink {
   void Send(etcdserverpb::WatchResponse response) override {
     const bool had_room = bytes_ < kStreamBytesPerBatch;
     bytes_ += response.ByteSizeLong();
-    if (had_room && bytes_ >= kStreamBytesPerBatch) lane_->full_.push_back(id_);
-    lane_->responses_.emplace_back(id_, std::move(response));
+    if (had_room && bytes_ >= kStreamBytesPerBatch)
+      applier_->full_.push_back(id_);
+    applier_->responses_.emplace_back(id_, std::move(response));
   }
-  void BeginTurn() { bytes_ = 0; }
+  void BeginBatch() { bytes_ = 0; }
 
   bool client_has_room = true;
   kv::WatchStreamId in_hub = 0;
 
  private:
   const kv::WatchStreamId id_;
-  KvApplier* const lane_;
+  KvApplier* const applier_;
   size_t bytes_ = 0;  // Sent in this batch.
 };
 
-KvApplier::KvApplier(kv::StoreDir place, kv::BackendFactory format)
-    : place_(std::move(place)),
-      format_(std::move(format)),
-      free_bytes_to_open_(format_.free_bytes_to_open) {}
+KvApplier::KvApplier(kv::StoreDir dir, kv::BackendFactory factory)
+    : dir_(std::move(dir)),
+      factory_(std::move(factory)),
+      free_bytes_to_open_(factory_.free_bytes_to_open) {}
 
 KvApplier::~KvApplier() = default;
 
-absl::Status KvApplier::Run(env::FileSystem& fs, ApplyBatch& turn) {
+absl::Status KvApplier::Run(env::FileSystem& fs, ApplyBatch& batch) {
   steps_ = 0;
-  const bool flushed = turn.flushed.has_value();
+  const bool flushed = batch.flushed.has_value();
   absl::Status status =
-      turn.opening == ApplyBatch::Opening::kNo ? Work(turn) : Open(fs, turn);
+      batch.opening == ApplyBatch::Opening::kNo ? Work(batch) : Open(fs, batch);
   if (storage::IsDamage(status)) {
-    turn.damage = std::move(status);
-    TakeWatchOps(turn);
-    GiveResponses(turn);
+    batch.damage = std::move(status);
+    TakeWatchOps(batch);
+    GiveResponses(batch);
     return absl::OkStatus();
   }
-  if (status.ok() && flushed) status = CheckFreeSpace(fs, turn);
-  turn.has_rows = backend_ != nullptr;
-  if (status.ok() && turn.has_rows) Report(turn);
+  if (status.ok() && flushed) status = CheckFreeSpace(fs, batch);
+  batch.has_rows = backend_ != nullptr;
+  if (status.ok() && batch.has_rows) Report(batch);
   return status;
 }
 
-std::optional<absl::Status> KvApplier::RunIfBrief(ApplyBatch& turn) {
-  if (!IsBrief(turn)) return std::nullopt;
-  const BatchKeys needed = KeysOf(turn);
+std::optional<absl::Status> KvApplier::RunIfBrief(ApplyBatch& batch) {
+  if (!IsBrief(batch)) return std::nullopt;
+  const BatchKeys needed = KeysOf(batch);
   // A value may be copied for each watcher and for each use of its key.
-  const size_t copies = turn.entries.empty() ? 1 : 1 + hub_->watchers();
+  const size_t copies = batch.entries.empty() ? 1 : 1 + hub_->watchers();
   size_t written = 0;
-  for (const KeyEntry& entry : turn.entries) {
+  for (const KeyEntry& entry : batch.entries) {
     written = std::max(written, entry.entry->data.size());
   }
   if (!needed.is_all || needed.keys.size() > kBriefKeys ||
@@ -107,28 +109,28 @@ std::optional<absl::Status> KvApplier::RunIfBrief(ApplyBatch& turn) {
     return std::nullopt;
   }
   steps_ = 0;
-  const absl::Status status = Serve(turn);
-  if (status.ok()) Report(turn);
-  turn.has_rows = true;
-  turn.has_more_work |= backend_->WantsFlush();
+  const absl::Status status = Serve(batch);
+  if (status.ok()) Report(batch);
+  batch.has_rows = true;
+  batch.has_more_work |= backend_->WantsFlush();
   return status;
 }
 
 // Returns true if no work remains from earlier batches, and this batch contains
 // only a few commands and reads.
-bool KvApplier::IsBrief(const ApplyBatch& turn) const {
-  const bool is_plain = turn.history.empty() && turn.orders.empty() &&
-                        !turn.flushed.has_value() && !turn.flush &&
-                        !turn.defragment && !turn.notify_progress;
+bool KvApplier::IsBrief(const ApplyBatch& batch) const {
+  const bool is_plain = batch.history.empty() && batch.watch_ops.empty() &&
+                        !batch.flushed.has_value() && !batch.flush &&
+                        !batch.defragment && !batch.notify_progress;
   const bool is_idle = entries_.empty() && !current_.has_value() &&
                        watch_ops_.empty() && full_.empty() &&
                        !hub_->HasWork() && !broken_ && backend_->HasRoom() &&
                        !backend_->WantsFlush();
   size_t bytes = 0;
-  for (const KeyEntry& entry : turn.entries) bytes += entry.entry->data.size();
+  for (const KeyEntry& entry : batch.entries) bytes += entry.entry->data.size();
   return is_plain && is_idle &&
-         turn.entries.size() + turn.questions.size() <= kBriefKeys &&
-         turn.entries.size() * hub_->watchers() <= kBriefResponses &&
+         batch.entries.size() + batch.reads.size() <= kBriefKeys &&
+         batch.entries.size() * hub_->watchers() <= kBriefResponses &&
          bytes <= kBriefBytes;
 }
 
@@ -136,30 +138,30 @@ bool KvApplier::IsBrief(const ApplyBatch& turn) const {
 
 // The store is reopened when it can no longer flush, or when a newer snapshot
 // has been received.
-absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& turn) {
-  diverged_ |= turn.diverged;
-  if (backend_ != nullptr && turn.opening == ApplyBatch::Opening::kOpen) {
+absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
+  diverged_ |= batch.diverged;
+  if (backend_ != nullptr && batch.opening == ApplyBatch::Opening::kOpen) {
     // The current store keeps serving until there is enough space. Each failed
     // check halves the requirement, because only a reopened store can free
     // space.
-    const absl::Status room = place_.CheckRoom(fs, free_bytes_to_open_);
+    const absl::Status room = dir_.CheckRoom(fs, free_bytes_to_open_);
     if (absl::IsResourceExhausted(room)) {
       free_bytes_to_open_ /= 2;
       return absl::OkStatus();
     }
     if (!room.ok()) return room;
   }
-  free_bytes_to_open_ = format_.free_bytes_to_open;
+  free_bytes_to_open_ = factory_.free_bytes_to_open;
   entries_.clear();
   current_.reset();
   machine_ = nullptr;
   backend_ = nullptr;
   absl::Status status;
-  if (turn.opening == ApplyBatch::Opening::kAdopt) status = place_.Adopt(fs);
-  if (turn.opening == ApplyBatch::Opening::kReset) status = place_.SetAside(fs);
-  if (status.ok()) status = OpenRows(fs, turn);
+  if (batch.opening == ApplyBatch::Opening::kAdopt) status = dir_.Adopt(fs);
+  if (batch.opening == ApplyBatch::Opening::kReset) status = dir_.SetAside(fs);
+  if (status.ok()) status = OpenRows(fs, batch);
   if (absl::IsResourceExhausted(status)) {
-    turn.note = std::string(status.message());
+    batch.note = std::string(status.message());
     backend_ = nullptr;
     return absl::OkStatus();
   }
@@ -184,11 +186,11 @@ absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& turn) {
     published_ = rows_.revision();
   }
   diverged_ = false;
-  turn.opened = true;
+  batch.opened = true;
   return absl::OkStatus();
 }
 
-absl::Status KvApplier::OpenRows(env::FileSystem& fs, ApplyBatch& turn) {
+absl::Status KvApplier::OpenRows(env::FileSystem& fs, ApplyBatch& batch) {
   absl::Status status = OpenPresent(fs);
   if (!status.ok()) return status;
   absl::StatusOr<std::string> history = ReadHistory();
@@ -196,12 +198,13 @@ absl::Status KvApplier::OpenRows(env::FileSystem& fs, ApplyBatch& turn) {
   history_ = *std::move(history);
   // A snapshot may have a history that started after the last entry that this
   // server has applied.
-  if (history_ == turn.history || turn.opening == ApplyBatch::Opening::kAdopt) {
+  if (history_ == batch.history ||
+      batch.opening == ApplyBatch::Opening::kAdopt) {
     return absl::OkStatus();
   }
   history_.clear();
   backend_ = nullptr;
-  status = place_.ClearRows(fs);
+  status = dir_.ClearRows(fs);
   return status.ok() ? OpenPresent(fs) : status;
 }
 
@@ -229,91 +232,90 @@ absl::Status KvApplier::WriteHistoryId(const std::string& history) {
 }
 
 absl::Status KvApplier::OpenPresent(env::FileSystem& fs) {
-  const absl::Status status = place_.Settle(fs);
+  const absl::Status status = dir_.Settle(fs);
   if (!status.ok()) return status;
-  auto opened = format_.open(fs, place_.rows());
+  auto opened = factory_.open(fs, dir_.rows());
   if (!opened.ok()) return opened.status();
   backend_ = *std::move(opened);
   return absl::OkStatus();
 }
 
-void KvApplier::Flush(ApplyBatch& turn) {
+void KvApplier::Flush(ApplyBatch& batch) {
   const bool is_asked =
-      turn.flush ||
-      std::any_of(turn.questions.begin(), turn.questions.end(),
-                  [this](const auto& question) {
-                    return question->durable > backend_->durable();
-                  });
-  defragment_ |= turn.defragment;
+      batch.flush || std::any_of(batch.reads.begin(), batch.reads.end(),
+                                 [this](const auto& read) {
+                                   return read->durable > backend_->durable();
+                                 });
+  defragment_ |= batch.defragment;
   if (broken_ || backend_->flushing()) return;
   const bool is_dirty = machine_->applied() > backend_->durable();
   if (!backend_->WantsFlush() && !(is_asked && is_dirty) && !defragment_)
     return;
-  turn.defragments = std::exchange(defragment_, false);
-  if (turn.defragments) backend_->Defragment();
-  turn.flush_job = backend_->BeginFlush();
+  batch.defragments = std::exchange(defragment_, false);
+  if (batch.defragments) backend_->Defragment();
+  batch.flush_job = backend_->BeginFlush();
 }
 
 // Detects a nearly full disk early, because on a completely full disk even
 // deletions would block.
-absl::Status KvApplier::CheckFreeSpace(env::FileSystem& fs, ApplyBatch& turn) {
+absl::Status KvApplier::CheckFreeSpace(env::FileSystem& fs, ApplyBatch& batch) {
   const absl::Status room =
-      place_.CheckRoom(fs, kReserve * format_.free_bytes_to_open);
-  turn.lacks_room = absl::IsResourceExhausted(room);
-  return turn.lacks_room ? absl::OkStatus() : room;
+      dir_.CheckRoom(fs, kReserve * factory_.free_bytes_to_open);
+  batch.lacks_room = absl::IsResourceExhausted(room);
+  return batch.lacks_room ? absl::OkStatus() : room;
 }
 
-void KvApplier::Report(ApplyBatch& turn) {
+void KvApplier::Report(ApplyBatch& batch) {
   highest_ = std::max(highest_, machine_->applied());
-  GiveResponses(turn);
-  turn.applied = machine_->applied();
-  turn.durable = backend_->durable();
-  turn.revision = rows_.revision();
-  turn.compacted = rows_.compacted();
-  turn.bytes = backend_->bytes();
-  turn.watchers = hub_ == nullptr ? 0 : hub_->watchers();
+  GiveResponses(batch);
+  batch.applied = machine_->applied();
+  batch.durable = backend_->durable();
+  batch.revision = rows_.revision();
+  batch.compacted = rows_.compacted();
+  batch.bytes = backend_->bytes();
+  batch.watchers = hub_ == nullptr ? 0 : hub_->watchers();
   const bool applies =
       backend_->HasRoom() && (current_.has_value() || !entries_.empty());
-  const bool answers = std::any_of(
-      turn.questions.begin(), turn.questions.end(),
-      [this](const auto& question) { return MayAnswer(*question); });
+  const bool answers =
+      std::any_of(batch.reads.begin(), batch.reads.end(),
+                  [this](const auto& read) { return MayAnswer(*read); });
   const bool watches =
       !IsBehind() && (!watch_ops_.empty() || !full_.empty() || hub_->HasWork());
-  turn.has_more_work = applies || answers || watches;
-  turn.broken = broken_;
+  batch.has_more_work = applies || answers || watches;
+  batch.broken = broken_;
 }
 
-void KvApplier::GiveResponses(ApplyBatch& turn) {
+void KvApplier::GiveResponses(ApplyBatch& batch) {
   for (const auto& [id, response] : responses_) {
     const auto stream = streams_.find(id);
-    if (stream != streams_.end()) stream->second->BeginTurn();
+    if (stream != streams_.end()) stream->second->BeginBatch();
   }
-  turn.responses = std::exchange(responses_, {});
+  batch.responses = std::exchange(responses_, {});
 }
 
 // ---- Batches.
 
-absl::Status KvApplier::Work(ApplyBatch& turn) {
-  if (turn.flushed.has_value()) {
-    const absl::Status flushed = backend_->EndFlush(*std::move(turn.flushed));
+absl::Status KvApplier::Work(ApplyBatch& batch) {
+  if (batch.flushed.has_value()) {
+    const absl::Status flushed = backend_->EndFlush(*std::move(batch.flushed));
     broken_ = absl::IsResourceExhausted(flushed);
     if (!flushed.ok() && !broken_) return flushed;
   }
-  absl::Status status = WriteHistoryId(turn.history);
-  if (status.ok()) status = Expect(turn);
-  if (status.ok()) status = Serve(turn);
-  if (status.ok()) status = Watch(turn);
-  if (status.ok()) Flush(turn);
+  absl::Status status = WriteHistoryId(batch.history);
+  if (status.ok()) status = Expect(batch);
+  if (status.ok()) status = Serve(batch);
+  if (status.ok()) status = Watch(batch);
+  if (status.ok()) Flush(batch);
   return status;
 }
 
-absl::Status KvApplier::Serve(ApplyBatch& turn) {
-  std::move(turn.entries.begin(), turn.entries.end(),
+absl::Status KvApplier::Serve(ApplyBatch& batch) {
+  std::move(batch.entries.begin(), batch.entries.end(),
             std::back_inserter(entries_));
-  turn.entries.clear();
-  upto_ = std::max(upto_, turn.upto);
-  const absl::Status status = Apply(turn);
-  return status.ok() ? Answer(turn) : status;
+  batch.entries.clear();
+  upto_ = std::max(upto_, batch.upto);
+  const absl::Status status = Apply(batch);
+  return status.ok() ? Answer(batch) : status;
 }
 
 // ---- Commands.
@@ -321,14 +323,14 @@ absl::Status KvApplier::Serve(ApplyBatch& turn) {
 // Prefetches the keys that the batch will read. Skipped while the write buffer
 // is full, so waiting entries stay unparsed; the log holds them in memory
 // anyway.
-absl::Status KvApplier::Expect(ApplyBatch& turn) {
-  if (turn.entries.size() + turn.questions.size() < 2 || !backend_->HasRoom()) {
+absl::Status KvApplier::Expect(ApplyBatch& batch) {
+  if (batch.entries.size() + batch.reads.size() < 2 || !backend_->HasRoom()) {
     return absl::OkStatus();
   }
-  return backend_->rows().Expect(KeysOf(turn).keys);
+  return backend_->rows().Expect(KeysOf(batch).keys);
 }
 
-absl::Status KvApplier::Apply(ApplyBatch& turn) {
+absl::Status KvApplier::Apply(ApplyBatch& batch) {
   machine_->SetReportChanges(hub_->HasWatchers());
   while (current_.has_value() || !entries_.empty()) {
     const bool has_room =
@@ -342,7 +344,7 @@ absl::Status KvApplier::Apply(ApplyBatch& turn) {
     if (!step.ok()) return step.status();
     if (step->events != nullptr) Publish(*step->events);
     if (step->verdict.has_value()) {
-      Conclude(*std::move(step->verdict), turn);
+      Conclude(*std::move(step->verdict), batch);
     } else {
       ++steps_;
     }
@@ -370,13 +372,13 @@ absl::Status KvApplier::BeginNext() {
   return absl::OkStatus();
 }
 
-void KvApplier::Conclude(kv::ApplyResult verdict, ApplyBatch& turn) {
+void KvApplier::Conclude(kv::ApplyResult result, ApplyBatch& batch) {
   const KeyEntry done = *std::exchange(current_, std::nullopt);
   RecordDigest();
-  ReportLeaseChanges(done.entry->id.index, verdict, turn);
+  ReportLeaseChanges(done.entry->id.index, result, batch);
   if (!done.awaited) return;
-  turn.verdicts.emplace_back(done.entry->id.index,
-                             EncodeApplyResult(std::move(verdict)));
+  batch.results.emplace_back(done.entry->id.index,
+                             EncodeApplyResult(std::move(result)));
 }
 
 void KvApplier::RecordDigest() {
@@ -387,15 +389,16 @@ void KvApplier::RecordDigest() {
 // Skips entries that are replayed after the store was reopened. Reporting an
 // old grant again would restart a lease that has since expired.
 void KvApplier::ReportLeaseChanges(raft::LogIndex index,
-                                   const kv::ApplyResult& verdict,
-                                   ApplyBatch& turn) const {
+                                   const kv::ApplyResult& result,
+                                   ApplyBatch& batch) const {
   if (index <= highest_) return;
   if (const auto* granted =
-          std::get_if<etcdserverpb::LeaseGrantResponse>(&verdict.response)) {
-    turn.leases.push_back({.id = granted->id(), .ttl_seconds = granted->ttl()});
+          std::get_if<etcdserverpb::LeaseGrantResponse>(&result.response)) {
+    batch.leases.push_back(
+        {.id = granted->id(), .ttl_seconds = granted->ttl()});
   }
   for (const kv::LeaseId id : ending_) {
-    if (machine_->leases().Find(id) == nullptr) turn.leases.push_back({id, 0});
+    if (machine_->leases().Find(id) == nullptr) batch.leases.push_back({id, 0});
   }
 }
 
@@ -408,49 +411,49 @@ void KvApplier::Publish(const kv::Events& events) {
 
 // ---- Reads.
 
-bool KvApplier::MayAnswer(const PendingRead& question) const {
-  if (IsBehind() || question.applied > machine_->applied()) return false;
-  if (question.durable.value() == 0) return true;
-  return !backend_->flushing() && question.durable <= backend_->durable();
+bool KvApplier::MayAnswer(const PendingRead& read) const {
+  if (IsBehind() || read.applied > machine_->applied()) return false;
+  if (read.durable.value() == 0) return true;
+  return !backend_->flushing() && read.durable <= backend_->durable();
 }
 
 // An unfinished read moves to the back of the queue after its step. A read that
 // hits an error may hold partial results, so it fails instead of resuming.
-absl::Status KvApplier::Answer(ApplyBatch& turn) {
+absl::Status KvApplier::Answer(ApplyBatch& batch) {
   std::vector<std::unique_ptr<PendingRead>> waiting;
   std::vector<std::unique_ptr<PendingRead>> begun;
   int steps = 0;
   absl::Status status;
-  for (std::unique_ptr<PendingRead>& question : turn.questions) {
-    if (!status.ok() || steps == kStepsPerBatch || !MayAnswer(*question)) {
-      waiting.push_back(std::move(question));
+  for (std::unique_ptr<PendingRead>& read : batch.reads) {
+    if (!status.ok() || steps == kStepsPerBatch || !MayAnswer(*read)) {
+      waiting.push_back(std::move(read));
       continue;
     }
     const absl::StatusOr<bool> answered =
-        question->Step({*machine_, *backend_, digests_}, kRowsPerStep);
+        read->Step({*machine_, *backend_, digests_}, kRowsPerStep);
     if (!answered.ok()) {
       status = answered.status();
-      turn.failed.push_back(std::move(question));
+      batch.failed.push_back(std::move(read));
       continue;
     }
     if (!*answered) ++steps;
-    (*answered ? turn.answered : begun).push_back(std::move(question));
+    (*answered ? batch.answered : begun).push_back(std::move(read));
   }
   std::move(begun.begin(), begun.end(), std::back_inserter(waiting));
-  turn.questions = std::move(waiting);
+  batch.reads = std::move(waiting);
   return status;
 }
 
 // ---- Watches.
 
-void KvApplier::TakeWatchOps(ApplyBatch& turn) {
-  std::move(turn.orders.begin(), turn.orders.end(),
+void KvApplier::TakeWatchOps(ApplyBatch& batch) {
+  std::move(batch.watch_ops.begin(), batch.watch_ops.end(),
             std::back_inserter(watch_ops_));
-  turn.orders.clear();
+  batch.watch_ops.clear();
 }
 
-absl::Status KvApplier::Watch(ApplyBatch& turn) {
-  TakeWatchOps(turn);
+absl::Status KvApplier::Watch(ApplyBatch& batch) {
+  TakeWatchOps(batch);
   if (IsBehind()) return absl::OkStatus();
   while (!watch_ops_.empty()) {
     Follow(watch_ops_.front());
@@ -460,26 +463,26 @@ absl::Status KvApplier::Watch(ApplyBatch& turn) {
     const auto stream = streams_.find(id);
     if (stream != streams_.end()) hub_->OnRoom(stream->second->in_hub);
   }
-  if (turn.notify_progress) hub_->NotifyProgress();
+  if (batch.notify_progress) hub_->NotifyProgress();
   for (int step = 0; step < kStepsPerBatch && hub_->HasWork(); ++step) {
     if (absl::Status s = hub_->Step(kRowsPerStep); !s.ok()) return s;
   }
   return absl::OkStatus();
 }
 
-void KvApplier::Follow(const WatchOp& order) {
-  if (order.kind == WatchOp::Kind::kOpen) {
-    auto stream = std::make_unique<Stream>(order.stream, this);
+void KvApplier::Follow(const WatchOp& op) {
+  if (op.kind == WatchOp::Kind::kOpen) {
+    auto stream = std::make_unique<Stream>(op.stream, this);
     stream->in_hub = hub_->Open(stream.get());
-    streams_[order.stream] = std::move(stream);
+    streams_[op.stream] = std::move(stream);
     return;
   }
-  Stream& stream = *streams_.at(order.stream);
-  switch (order.kind) {
+  Stream& stream = *streams_.at(op.stream);
+  switch (op.kind) {
     case WatchOp::Kind::kOpen:
       break;
     case WatchOp::Kind::kAsk:
-      return Ask(stream.in_hub, order.request);
+      return Ask(stream.in_hub, op.request);
     case WatchOp::Kind::kRoom:
       stream.client_has_room = true;
       return hub_->OnRoom(stream.in_hub);
@@ -488,7 +491,7 @@ void KvApplier::Follow(const WatchOp& order) {
       break;
     case WatchOp::Kind::kClose:
       hub_->Close(stream.in_hub);
-      streams_.erase(order.stream);
+      streams_.erase(op.stream);
       break;
   }
 }

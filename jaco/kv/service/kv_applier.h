@@ -76,20 +76,20 @@ struct ApplyBatch {
   std::string history;
   std::vector<KeyEntry> entries;  // The next commands in the log.
   raft::LogIndex upto;  // The log has no other commands up to this index.
-  std::vector<std::unique_ptr<PendingRead>> questions;
-  std::vector<WatchOp> orders;
+  std::vector<std::unique_ptr<PendingRead>> reads;
+  std::vector<WatchOp> watch_ops;
   std::optional<absl::Status> flushed;  // The result of the last FlushJob.
   bool flush = false;                   // Flush even if little has changed.
   bool defragment = false;              // Make the next flush reclaim space.
   bool notify_progress = false;  // Send progress notifications to watchers.
 
   // The applier sets the remaining fields. Reads that it has not completed stay
-  // in `questions`.
+  // in `reads`.
   bool opened = false;    // False if `opening` failed for lack of disk space.
   bool has_rows = false;  // True if a store is open, possibly the previous one.
   std::string note;       // A message to log for operators.
   // The results of awaited commands, as serialized KeysReply messages.
-  std::vector<std::pair<raft::LogIndex, std::string>> verdicts;
+  std::vector<std::pair<raft::LogIndex, std::string>> results;
   std::vector<std::unique_ptr<PendingRead>> answered;
   // Reads that ran into corruption.
   std::vector<std::unique_ptr<PendingRead>> failed;
@@ -137,54 +137,54 @@ class KvApplier {
   static constexpr size_t kBriefBytes = size_t{256} << 10;
   static constexpr size_t kBriefResponses = 512;
 
-  KvApplier(kv::StoreDir place, kv::BackendFactory format);
+  KvApplier(kv::StoreDir dir, kv::BackendFactory factory);
   ~KvApplier();
 
   // Runs a batch. An error means that the server must stop. Corruption is
   // reported in ApplyBatch::damage instead, because another server may have an
   // intact store.
-  absl::Status Run(env::FileSystem& fs, ApplyBatch& turn);
+  absl::Status Run(env::FileSystem& fs, ApplyBatch& batch);
   // Runs a batch directly on the event loop if it is brief and needs no file
   // I/O, which saves two thread switches. Otherwise returns nullopt, and the
   // caller must use `Run`.
-  std::optional<absl::Status> RunIfBrief(ApplyBatch& turn);
+  std::optional<absl::Status> RunIfBrief(ApplyBatch& batch);
 
  private:
   // The WatchSink for one stream.
   class Stream;
 
-  absl::Status Open(env::FileSystem& fs, ApplyBatch& turn);
-  absl::Status OpenRows(env::FileSystem& fs, ApplyBatch& turn);
+  absl::Status Open(env::FileSystem& fs, ApplyBatch& batch);
+  absl::Status OpenRows(env::FileSystem& fs, ApplyBatch& batch);
   absl::Status OpenPresent(env::FileSystem& fs);
   absl::StatusOr<std::string> ReadHistory();
   absl::Status WriteHistoryId(const std::string& history);
-  absl::Status Work(ApplyBatch& turn);
-  absl::Status Apply(ApplyBatch& turn);
-  absl::Status Serve(ApplyBatch& turn);
-  bool IsBrief(const ApplyBatch& turn) const;
-  absl::Status Expect(ApplyBatch& turn);
+  absl::Status Work(ApplyBatch& batch);
+  absl::Status Apply(ApplyBatch& batch);
+  absl::Status Serve(ApplyBatch& batch);
+  bool IsBrief(const ApplyBatch& batch) const;
+  absl::Status Expect(ApplyBatch& batch);
   absl::Status BeginNext();
-  void Conclude(kv::ApplyResult verdict, ApplyBatch& turn);
-  void ReportLeaseChanges(raft::LogIndex index, const kv::ApplyResult& verdict,
-                          ApplyBatch& turn) const;
+  void Conclude(kv::ApplyResult result, ApplyBatch& batch);
+  void ReportLeaseChanges(raft::LogIndex index, const kv::ApplyResult& result,
+                          ApplyBatch& batch) const;
   void RecordDigest();
   void Publish(const kv::Events& events);
-  absl::Status Answer(ApplyBatch& turn);
-  bool MayAnswer(const PendingRead& question) const;
-  absl::Status Watch(ApplyBatch& turn);
-  void Follow(const WatchOp& order);
+  absl::Status Answer(ApplyBatch& batch);
+  bool MayAnswer(const PendingRead& read) const;
+  absl::Status Watch(ApplyBatch& batch);
+  void Follow(const WatchOp& op);
   void Ask(kv::WatchStreamId in_hub, const etcdserverpb::WatchRequest& request);
-  void Flush(ApplyBatch& turn);
-  absl::Status CheckFreeSpace(env::FileSystem& fs, ApplyBatch& turn);
-  void Report(ApplyBatch& turn);
-  void TakeWatchOps(ApplyBatch& turn);
-  void GiveResponses(ApplyBatch& turn);
+  void Flush(ApplyBatch& batch);
+  absl::Status CheckFreeSpace(env::FileSystem& fs, ApplyBatch& batch);
+  void Report(ApplyBatch& batch);
+  void TakeWatchOps(ApplyBatch& batch);
+  void GiveResponses(ApplyBatch& batch);
   // Returns true if the store was reopened and has not yet reapplied everything
   // that it had applied before.
   bool IsBehind() const { return machine_->applied() < highest_; }
 
-  const kv::StoreDir place_;
-  const kv::BackendFactory format_;
+  const kv::StoreDir dir_;
+  const kv::BackendFactory factory_;
   // The free space that the next attempt to reopen the store requires.
   uint64_t free_bytes_to_open_;
   std::unique_ptr<kv::Backend> backend_;

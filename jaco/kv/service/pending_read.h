@@ -25,7 +25,7 @@ namespace jaco::server {
 // The parts of the key store that a read may use during a step.
 struct ReadContext {
   kv::Machine& machine;
-  kv::Backend& kept;
+  kv::Backend& backend;
   const DigestHistory& digests;
 };
 

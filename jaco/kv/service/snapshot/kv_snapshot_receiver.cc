@@ -1,4 +1,4 @@
-#include "jaco/kv/service/kv_snapshot_receiver.h"
+#include "jaco/kv/service/snapshot/kv_snapshot_receiver.h"
 
 #include <algorithm>
 #include <utility>
@@ -43,8 +43,8 @@ void KvSnapshotReceiver::Run(Job job) {
         if (target->done) target->receiver = nullptr;
         return status;
       },
-      [this, life = generation_](const absl::Status& status) {
-        if (life == generation_) OnRun(status);
+      [this, generation = generation_](const absl::Status& status) {
+        if (generation == generation_) OnRun(status);
       });
 }
 
@@ -55,13 +55,13 @@ void KvSnapshotReceiver::StartOver() {
 
 // Opens the receiver. Resumes a partial transfer unless `anew` is true.
 void KvSnapshotReceiver::Open(bool anew) {
-  Run([place = place_, format = format_, anew](env::FileSystem& fs,
-                                               Target& target) {
+  Run([dir = dir_, factory = factory_, anew](env::FileSystem& fs,
+                                             Target& target) {
     target.receiver = nullptr;
     const absl::Status cleared =
-        anew ? place.ClearReceived(fs) : absl::OkStatus();
+        anew ? dir.ClearReceived(fs) : absl::OkStatus();
     if (!cleared.ok()) return cleared;
-    auto receiver = format.receive(fs, place.received());
+    auto receiver = factory.receive(fs, dir.received());
     if (!receiver.ok()) return receiver.status();
     target.receiver = *std::move(receiver);
     return absl::OkStatus();
@@ -104,15 +104,15 @@ void KvSnapshotReceiver::Ask() {
   call.set_copy(copy_);
   call.set_position(target_->position);
   call.set_least(least_.value());
-  hooks_.ask(std::move(call),
-             [this, life = generation_](absl::StatusOr<FetchReply> reply) {
-               if (life != generation_) return;
-               if (reply.ok()) return Add(*std::move(reply));
-               if (CodeOf(reply.status()) == ErrorCode::kNotFound) {
-                 return RetryLater([this] { StartOver(); });
-               }
-               RetryLater([this] { Ask(); });
-             });
+  hooks_.ask(std::move(call), [this, generation = generation_](
+                                  absl::StatusOr<FetchReply> reply) {
+    if (generation != generation_) return;
+    if (reply.ok()) return Add(*std::move(reply));
+    if (CodeOf(reply.status()) == ErrorCode::kNotFound) {
+      return RetryLater([this] { StartOver(); });
+    }
+    RetryLater([this] { Ask(); });
+  });
 }
 
 void KvSnapshotReceiver::Add(FetchReply reply) {

@@ -3,8 +3,8 @@
 // resumes after a broken connection and, if the backend supports it, after a
 // restart.
 
-#ifndef JACO_KV_SERVICE_KV_SNAPSHOT_RECEIVER_H_
-#define JACO_KV_SERVICE_KV_SNAPSHOT_RECEIVER_H_
+#ifndef JACO_KV_SERVICE_SNAPSHOT_KV_SNAPSHOT_RECEIVER_H_
+#define JACO_KV_SERVICE_SNAPSHOT_KV_SNAPSHOT_RECEIVER_H_
 
 #include <cstdint>
 #include <memory>
@@ -44,11 +44,11 @@ class KvSnapshotReceiver {
     absl::AnyInvocable<void(absl::Status)> fail;
   };
 
-  KvSnapshotReceiver(const env::Environment& environment, kv::StoreDir place,
-                     kv::BackendFactory format, Hooks hooks)
+  KvSnapshotReceiver(const env::Environment& environment, kv::StoreDir dir,
+                     kv::BackendFactory factory, Hooks hooks)
       : env_(environment),
-        place_(std::move(place)),
-        format_(std::move(format)),
+        dir_(std::move(dir)),
+        factory_(std::move(factory)),
         hooks_(std::move(hooks)) {}
   ~KvSnapshotReceiver() { Stop(); }
 
@@ -80,8 +80,8 @@ class KvSnapshotReceiver {
   void RetryLater(absl::AnyInvocable<void()> what, Duration wait = kRetry);
 
   const env::Environment env_;
-  const kv::StoreDir place_;
-  const kv::BackendFactory format_;
+  const kv::StoreDir dir_;
+  const kv::BackendFactory factory_;
   Hooks hooks_;
   bool under_way_ = false;
   bool lacks_room_ = false;
@@ -97,4 +97,4 @@ class KvSnapshotReceiver {
 
 }  // namespace jaco::server
 
-#endif  // JACO_KV_SERVICE_KV_SNAPSHOT_RECEIVER_H_
+#endif  // JACO_KV_SERVICE_SNAPSHOT_KV_SNAPSHOT_RECEIVER_H_

@@ -1,7 +1,7 @@
 // Serves snapshots of the key store to other members, one chunk at a time.
 
-#ifndef JACO_KV_SERVICE_KV_SNAPSHOT_SENDER_H_
-#define JACO_KV_SERVICE_KV_SNAPSHOT_SENDER_H_
+#ifndef JACO_KV_SERVICE_SNAPSHOT_KV_SNAPSHOT_SENDER_H_
+#define JACO_KV_SERVICE_SNAPSHOT_KV_SNAPSHOT_SENDER_H_
 
 #include <cstdint>
 #include <map>
@@ -68,4 +68,4 @@ class KvSnapshotSender {
 
 }  // namespace jaco::server
 
-#endif  // JACO_KV_SERVICE_KV_SNAPSHOT_SENDER_H_
+#endif  // JACO_KV_SERVICE_SNAPSHOT_KV_SNAPSHOT_SENDER_H_

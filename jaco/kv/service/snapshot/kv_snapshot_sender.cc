@@ -1,4 +1,4 @@
-#include "jaco/kv/service/kv_snapshot_sender.h"
+#include "jaco/kv/service/snapshot/kv_snapshot_sender.h"
 
 #include <algorithm>
 #include <string>
@@ -68,14 +68,14 @@ void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
         reply->set_chunk(*std::move(chunk));
         return absl::OkStatus();
       },
-      [this, life = generation_, reply,
+      [this, generation = generation_, reply,
        done = std::move(done)](const absl::Status& status) mutable {
         // The position may belong to a different snapshot.
         if (absl::IsInvalidArgument(status)) {
           done(MakeError(ErrorCode::kNotFound, status.message()));
         } else if (!status.ok()) {
           done(status);
-          if (life == generation_) failed_(status);
+          if (generation == generation_) failed_(status);
         } else {
           done(std::move(*reply));
         }

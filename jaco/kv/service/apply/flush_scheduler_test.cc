@@ -1,0 +1,71 @@
+#include "jaco/kv/service/apply/flush_scheduler.h"
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "gtest/gtest.h"
+#include "jaco/base/time.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/service/kv_applier.h"
+#include "jaco/kv/service/testing/inline_disk.h"
+#include "jaco/kv/service/testing/manual_loop.h"
+
+namespace jaco::server {
+namespace {
+
+class FlushSchedulerTest : public ::testing::Test {
+ protected:
+  ApplyBatch NextBatch() {
+    ApplyBatch batch;
+    flushes_.Feed(batch);
+    return batch;
+  }
+  void StartDefragmenting() {
+    flushes_.Defragment(
+        [this](const absl::Status& status) { results_.push_back(status); });
+    ApplyBatch batch = NextBatch();
+    batch.defragments = batch.defragment;
+    batch.flush_job = [](env::FileSystem&) { return absl::OkStatus(); };
+    flushes_.StartJob(batch);
+  }
+
+  testing::ManualLoop loop_;
+  testing::InlineDisk disk_{&loop_};
+  std::vector<absl::Status> results_;
+  FlushScheduler flushes_{{.clock = &loop_, .loop = &loop_, .disk = &disk_},
+                          {.is_open = [] { return true; },
+                           .is_over_quota = [] { return false; },
+                           .schedule = [] {}}};
+};
+
+TEST_F(FlushSchedulerTest, TheEarliestDeadlineWins) {
+  flushes_.FlushEventually();
+  flushes_.FlushSoon();
+  flushes_.FlushEventually();
+  loop_.Advance(FlushScheduler::kFlushEvery - Seconds(1));
+  EXPECT_FALSE(flushes_.HasWork());
+  loop_.Advance(Seconds(1));
+  EXPECT_TRUE(NextBatch().flush);
+  loop_.Advance(FlushScheduler::kFlushAfter);
+  EXPECT_FALSE(flushes_.HasWork());
+}
+
+TEST_F(FlushSchedulerTest, IsBusyUntilABatchReportsTheResult) {
+  StartDefragmenting();
+  loop_.Run();
+  EXPECT_EQ(results_, std::vector{absl::OkStatus()});
+  EXPECT_FALSE(flushes_.IsIdle());
+  EXPECT_TRUE(NextBatch().flushed.has_value());
+  EXPECT_TRUE(flushes_.IsIdle());
+}
+
+TEST_F(FlushSchedulerTest, IgnoresAJobFromBeforeAReset) {
+  StartDefragmenting();
+  flushes_.Reset();
+  loop_.Run();
+  EXPECT_EQ(results_, std::vector{etcd::MakeError(etcd::Error::kStopped)});
+  EXPECT_TRUE(flushes_.IsIdle());
+}
+
+}  // namespace
+}  // namespace jaco::server

@@ -1,0 +1,319 @@
+#include "jaco/kv/service/apply/local_store.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
+#include "jaco/base/hash.h"
+#include "jaco/fsm/cluster_state.h"
+
+namespace jaco::server {
+
+LocalStore::LocalStore(Node* node, kv::BackendFactory factory,
+                       SpaceGuard* space, Hooks hooks)
+    : node_(node),
+      env_(node->env()),
+      dir_{node->options().data_dir},
+      factory_(std::move(factory)),
+      space_(space),
+      hooks_(std::move(hooks)),
+      applier_(std::make_shared<KvApplier>(dir_, factory_)),
+      lifecycle_(env_.loop, [this] { MaybeScheduleBatch(); }),
+      cursor_(node),
+      writes_(env_),
+      reads_(env_, ReadHooks()),
+      watches_(env_.loop, [this] { MaybeScheduleBatch(); }),
+      flushes_(env_, FlushHooks()) {}
+
+ReadQueue::Hooks LocalStore::ReadHooks() {
+  return {
+      .check_serving = [this] { return node_->CheckServing(); },
+      .read_index =
+          [this](ReadQueue::ReadIndexDone done) {
+            node_->Read([this, done = std::move(done)](
+                            const absl::Status& status) mutable {
+              if (!status.ok()) return done(status);
+              cursor_.Scan();
+              done(cursor_.last_command());
+            });
+          },
+      .progress =
+          [this] {
+            return ReadQueue::Progress{cursor_.applied(), durable_,
+                                       batch_running_};
+          },
+      .schedule =
+          [this] {
+            Use();
+            MarkDirty();
+            MaybeScheduleBatch();
+          },
+  };
+}
+
+FlushScheduler::Hooks LocalStore::FlushHooks() {
+  return {
+      .is_open = [this] { return lifecycle_.is_open(); },
+      .is_over_quota = [this] { return space_->IsOverQuota(); },
+      .schedule = [this] { MaybeScheduleBatch(); },
+  };
+}
+
+// ---- Starting batches.
+
+// All work that arrives in one iteration of the event loop shares one batch.
+void LocalStore::MaybeScheduleBatch() {
+  if (!CanStartBatch()) return;
+  // After a restart, the node may already have applied everything, in which
+  // case no state change triggers a scan.
+  cursor_.Scan();
+  if (cursor_.HasReplayed()) watches_.ReleaseHeld();
+  if (lifecycle_.NeedsOpening() && flushes_.IsIdle()) return StartOpening();
+  if (!HasWork() || std::exchange(batch_posted_, true)) return;
+  env_.loop->Post([this] {
+    batch_posted_ = false;
+    if (CanStartBatch() && HasWork()) StartBatch();
+  });
+}
+
+// A removed server also runs batches: it may be added again, and must catch up
+// before its own state shows that.
+bool LocalStore::CanStartBatch() const {
+  const Lifecycle server = node_->lifecycle();
+  const bool has_state =
+      server == Lifecycle::kMember || server == Lifecycle::kRemoved;
+  return !batch_running_ && lifecycle_.is_used() && has_state;
+}
+
+bool LocalStore::HasWork() const {
+  return lifecycle_.is_open() && (dirty_ || cursor_.HasWork() ||
+                                  watches_.HasWork() || flushes_.HasWork());
+}
+
+std::string LocalStore::HistoryId() const {
+  const raft::LogIndex since = node_->state().keys_since();
+  if (since.value() == 0) return "";
+  return HistoryOf(node_->state().cluster()->id(), since);
+}
+
+void LocalStore::StartOpening() {
+  JACO_CHECK(!batch_running_ && flushes_.IsIdle());
+  batch_running_ = true;
+  auto batch = std::make_shared<ApplyBatch>(lifecycle_.BeginOpening());
+  batch->history = HistoryId();
+  hooks_.close_snapshots([this, generation = generation_, batch] {
+    if (generation == generation_) RunOnDiskLane(batch);
+  });
+}
+
+void LocalStore::StartBatch() {
+  JACO_CHECK(!batch_running_ && lifecycle_.is_open());
+  batch_running_ = true;
+  dirty_ = false;
+  ApplyBatch batch;
+  if (!history_sent_) {
+    batch.history = HistoryId();
+    history_sent_ = !batch.history.empty();
+  }
+  cursor_.Feed(writes_, batch);
+  reads_.Feed(batch);
+  watches_.Feed(batch);
+  flushes_.Feed(batch);
+  if (const auto status = applier_->RunIfBrief(batch)) {
+    return OnBatchDone(batch, *status);
+  }
+  RunOnDiskLane(std::make_shared<ApplyBatch>(std::move(batch)));
+}
+
+void LocalStore::RunOnDiskLane(const std::shared_ptr<ApplyBatch>& batch) {
+  env_.disk->Submit(
+      env::Lane::kKeys,
+      [applier = applier_, batch](env::FileSystem& fs) {
+        return applier->Run(fs, *batch);
+      },
+      [this, generation = generation_, batch](const absl::Status& status) {
+        if (generation == generation_) OnBatchDone(*batch, status);
+      });
+}
+
+// ---- Finishing batches.
+
+void LocalStore::OnBatchDone(ApplyBatch& batch, const absl::Status& status) {
+  JACO_CHECK(batch_running_);
+  // Leave `batch_running_` set, because the applier is unusable after an error.
+  if (!status.ok()) return node_->replica()->Fail(status);
+  if (!batch.note.empty()) {
+    env_.logger->Write(LogLevel::kError, "keys", batch.note);
+  }
+  const bool opens = batch.opening != ApplyBatch::Opening::kNo;
+  if (opens) lifecycle_.EndOpening(batch);
+  if (!batch.damage.ok() && !SetAside(batch.damage, /*diverged=*/false)) return;
+  reads_.Requeue(batch);
+  // If the store has been set aside, only the batch's responses are valid.
+  const bool has_applied = !opens && lifecycle_.is_open();
+  if (batch.opened) OnOpened(batch);
+  if (has_applied) OnApplied(batch);
+  Deliver(batch);
+  if (has_applied) hooks_.applied(cursor_.Reached());
+  // Allow the next batch only now. A read's result may be a snapshot, which
+  // must be registered so that it is closed before the store is reopened.
+  batch_running_ = false;
+  MaybeScheduleBatch();
+}
+
+void LocalStore::OnOpened(const ApplyBatch& batch) {
+  // Retry the flush that failed, because there may be disk space now.
+  if (lifecycle_.TakeDiskWasFull()) flushes_.FlushNow();
+  history_sent_ = false;
+  dirty_ = true;
+  cursor_.Seek(batch.applied);
+  durable_ = std::min(durable_, batch.durable);
+  revision_ = std::max(revision_, batch.revision);
+  hooks_.revisions(revision_, batch.compacted);
+  space_->SetSize(batch.bytes);
+  OnDurable(batch.durable);
+  hooks_.opened();
+}
+
+void LocalStore::OnApplied(ApplyBatch& batch) {
+  dirty_ |= batch.has_more_work;
+  cursor_.SetApplied(batch.applied);
+  revision_ = std::max(revision_, batch.revision);
+  compacted_ = batch.compacted;
+  watchers_ = batch.watchers;
+  hooks_.revisions(revision_, compacted_);
+  space_->SetSize(batch.bytes);
+  if (batch.lacks_room) space_->RaiseAlarm();
+  flushes_.StartJob(batch);
+  if (batch.broken) lifecycle_.OnFlushFailed();
+  OnDurable(batch.durable);
+}
+
+void LocalStore::OnDurable(raft::LogIndex durable) {
+  if (cursor_.applied() > std::max(durable, durable_)) {
+    flushes_.FlushEventually();
+  }
+  if (durable <= durable_) return;
+  durable_ = durable;
+  lifecycle_.OnDurable();
+  node_->replica()->OnReleased();
+}
+
+// Reports lease changes first, before the responses that clients act on.
+void LocalStore::Deliver(ApplyBatch& batch) {
+  for (const auto& lease : batch.leases) hooks_.lease_changed(lease);
+  for (auto& [index, reply] : batch.results) {
+    writes_.Complete(index, std::move(reply));
+  }
+  for (auto& [stream, response] : batch.responses) {
+    FillHeader(response.mutable_header());
+    watches_.Deliver(stream, std::move(response));
+  }
+  ReadQueue::Deliver(batch);
+}
+
+void LocalStore::FillHeader(etcdserverpb::ResponseHeader* header) const {
+  if (header->revision() == 0) header->set_revision(revision_);
+  const raft::Raft* raft = node_->raft();
+  if (raft == nullptr) return;
+  header->set_member_id(raft->id().value());
+  header->set_raft_term(raft->term().value());
+  const std::optional<fsm::Cluster>& cluster = node_->state().cluster();
+  if (cluster.has_value()) header->set_cluster_id(Murmur3(cluster->id()).low);
+}
+
+// Log entries are retained until their effects are durable in the store.
+raft::LogIndex LocalStore::Release(raft::LogIndex wanted) {
+  const raft::LogIndex since = node_->state().keys_since();
+  if (since.value() == 0) return wanted;
+  Use();
+  const raft::LogIndex allowed = std::max(durable_, since - 1);
+  if (allowed < wanted) flushes_.FlushSoon();
+  MaybeScheduleBatch();
+  return std::min(wanted, allowed);
+}
+
+// ---- Replacing and closing the store.
+
+void LocalStore::InstallSnapshot(raft::LogIndex applied) {
+  lifecycle_.SetHasSnapshot(applied > cursor_.applied());
+  MaybeScheduleBatch();
+}
+
+bool LocalStore::SetAside(const absl::Status& reason, bool diverged) {
+  if (!cursor_.HasAllCommands() && OtherMembersOf(*node_->raft()).empty()) {
+    node_->replica()->Fail(absl::DataLossError(absl::StrCat(
+        reason.message(), "; there is no other server to take them from")));
+    return false;
+  }
+  env_.logger->Write(LogLevel::kError, "keys",
+                     absl::StrCat(reason.message(), "; begun anew"));
+  lifecycle_.OnCorrupt();
+  flushes_.DiscardResult();
+  cursor_.SetApplied({});
+  durable_ = {};  // Prevents log compaction until the store has been rebuilt.
+  if (diverged) {
+    lifecycle_.OnDiverged();
+    // The correct store may be at a lower revision.
+    revision_ = kv::kFirstRevision;
+  }
+  return true;
+}
+
+void LocalStore::Leave(bool keep, absl::AnyInvocable<void()> closed) {
+  ++generation_;
+  writes_.Reset();
+  reads_.Reset();
+  flushes_.Reset();
+  watches_.Reset();
+  cursor_.Reset();
+  batch_running_ = dirty_ = false;
+  durable_ = {};
+  revision_ = kv::kFirstRevision;
+  const bool was_used = lifecycle_.is_used();
+  lifecycle_.Reset();
+  if (!was_used) return closed();
+  auto applier =
+      std::exchange(applier_, std::make_shared<KvApplier>(dir_, factory_));
+  hooks_.close_snapshots([this, keep, applier = std::move(applier),
+                          closed = std::move(closed)]() mutable {
+    Close(keep, std::move(applier), std::move(closed));
+  });
+}
+
+// Runs after all jobs that were already submitted to the two disk lanes.
+void LocalStore::Close(bool keep, std::shared_ptr<KvApplier> applier,
+                       absl::AnyInvocable<void()> closed) {
+  env_.disk->Submit(
+      env::Lane::kKeysFlush,
+      [dir = dir_](env::FileSystem& fs) { return dir.ClearReceived(fs); },
+      [this, keep, applier = std::move(applier),
+       closed = std::move(closed)](const absl::Status&) mutable {
+        env_.disk->Submit(
+            env::Lane::kKeys,
+            [dir = dir_, keep,
+             applier = std::move(applier)](env::FileSystem& fs) mutable {
+              applier = nullptr;
+              absl::Status status = dir.Settle(fs);
+              if (!status.ok()) return status;
+              return keep ? dir.MoveRows(fs, dir.parent + "/former")
+                          : dir.ClearRows(fs);
+            },
+            [closed = std::move(closed)](const absl::Status&) mutable {
+              closed();
+            });
+      });
+}
+
+std::vector<raft::NodeId> OtherMembersOf(const raft::Raft& raft) {
+  std::vector<raft::NodeId> members = raft.configuration().Members();
+  std::erase(members, raft.id());
+  return members;
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,181 @@
+// The read requests of ReplicatedKv. Each one builds a PendingRead and submits
+// it to the read queue.
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "jaco/base/hash.h"
+#include "jaco/kv/mvcc/content_digest.h"
+#include "jaco/kv/mvcc/range.h"
+#include "jaco/kv/mvcc/txn.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/service/apply/local_store.h"
+#include "jaco/kv/service/kv_service.h"
+#include "jaco/kv/service/pending_read.h"
+#include "jaco/kv/service/replicated_kv.h"
+#include "jaco/raft/types.h"
+
+namespace jaco::server {
+namespace {
+
+// Returns a callback that completes a response's header and then calls `done`.
+template <typename Response>
+KvService::Done<Response> WithHeader(const LocalStore& store,
+                                     KvService::Done<Response> done) {
+  return [&store,
+          done = std::move(done)](absl::StatusOr<Response> response) mutable {
+    if (response.ok()) store.FillHeader(response->mutable_header());
+    done(std::move(response));
+  };
+}
+
+}  // namespace
+
+// After a restart, the store lacks the changes that exist only in the log,
+// possibly all of them, and only a leader can say which of those are committed.
+// Until the server has caught up, even serializable reads are confirmed with
+// the leader.
+void ReplicatedKv::SubmitKeyRead(std::unique_ptr<PendingRead> read,
+                                 bool serializable) {
+  store_.cursor().UpdateReplayTarget();
+  const std::optional<raft::LogIndex> target = store_.cursor().ReplayTarget();
+  if (target.has_value()) read->applied = *target;
+  store_.reads().Submit(std::move(read), serializable && target.has_value());
+}
+
+void ReplicatedKv::Range(etcdserverpb::RangeRequest request,
+                         Done<etcdserverpb::RangeResponse> done) {
+  using Response = etcdserverpb::RangeResponse;
+  const bool serializable = request.serializable();
+  const bool is_one = request.range_end().empty() && request.revision() <= 0;
+  std::string only_key = is_one ? request.key() : "";
+  auto reader = std::make_unique<kv::RangeReader>(std::move(request));
+  auto read = MakePendingRead<Response>(
+      [reader = std::move(reader)](ReadContext store, int64_t rows_max)
+          -> absl::StatusOr<std::optional<Response>> {
+        const auto all = reader->Step(store.backend.rows(), rows_max);
+        if (!all.ok()) return all.status();
+        if (!*all) return std::nullopt;
+        return reader->Take();
+      },
+      WithHeader<Response>(store_, std::move(done)));
+  read->only_key = std::move(only_key);
+  SubmitKeyRead(std::move(read), serializable);
+}
+
+void ReplicatedKv::Read(etcdserverpb::TxnRequest request,
+                        Done<etcdserverpb::TxnResponse> done) {
+  using Response = etcdserverpb::TxnResponse;
+  const bool serializable = kv::IsSerializable(request);
+  SubmitKeyRead(MakePendingRead<Response>(
+                    [request = std::move(request)](ReadContext store, int64_t)
+                        -> absl::StatusOr<std::optional<Response>> {
+                      absl::StatusOr<kv::ApplyResult> result =
+                          store.machine.Read(request);
+                      if (!result.ok()) return result.status();
+                      if (!result->status.ok()) return result->status;
+                      return std::get<Response>(std::move(result->response));
+                    },
+                    WithHeader<Response>(store_, std::move(done))),
+                serializable);
+}
+
+void ReplicatedKv::Hash(kv::Revision revision,
+                        Done<etcdserverpb::HashKVResponse> done) {
+  using Response = etcdserverpb::HashKVResponse;
+  auto reader = std::make_unique<kv::ContentReader>(revision);
+  store_.reads().Submit(
+      MakePendingRead<Response>(
+          [reader = std::move(reader)](ReadContext store, int64_t rows_max)
+              -> absl::StatusOr<std::optional<Response>> {
+            const auto all = reader->Step(store.backend.rows(), rows_max);
+            if (!all.ok()) return all.status();
+            if (!*all) return std::nullopt;
+            Response response;
+            response.set_hash(
+                static_cast<uint32_t>(reader->digest().value().low));
+            response.set_compact_revision(store.backend.rows().compacted());
+            return response;
+          },
+          WithHeader<Response>(store_, std::move(done))),
+      /*serializable=*/true);
+}
+
+void ReplicatedKv::Leases(Done<etcdserverpb::LeaseLeasesResponse> done) {
+  using Response = etcdserverpb::LeaseLeasesResponse;
+  store_.reads().Submit(
+      MakePendingRead<Response>(
+          [](ReadContext store,
+             int64_t) -> absl::StatusOr<std::optional<Response>> {
+            Response response;
+            for (const auto& [id, lease] : store.machine.leases().leases()) {
+              response.add_leases()->set_id(id);
+            }
+            return response;
+          },
+          WithHeader<Response>(store_, std::move(done))),
+      /*serializable=*/false);
+}
+
+void ReplicatedKv::Probe(absl::AnyInvocable<void(absl::Status)> done) {
+  store_.reads().Submit(
+      MakePendingRead<bool>(
+          [](ReadContext store,
+             int64_t) -> absl::StatusOr<std::optional<bool>> {
+            const auto row = store.backend.rows().Get("health");
+            if (!row.ok()) return row.status();
+            return std::optional<bool>(true);
+          },
+          [done = std::move(done)](const absl::StatusOr<bool>& read) mutable {
+            done(read.status());
+          }),
+      /*serializable=*/true);
+}
+
+void ReplicatedKv::Digest(Done<StateDigest> done) {
+  auto read = MakePendingRead<StateDigest>(
+      [](ReadContext store,
+         int64_t) -> absl::StatusOr<std::optional<StateDigest>> {
+        return StateDigest{store.machine.applied(), store.machine.digest()};
+      },
+      std::move(done));
+  read->applied = store_.cursor().last_command();
+  store_.reads().Submit(std::move(read), /*serializable=*/true);
+}
+
+void ReplicatedKv::DigestAt(raft::LogIndex index,
+                            Done<std::optional<Hash128>> done) {
+  using Answer = std::optional<Hash128>;
+  auto read = MakePendingRead<Answer>(
+      [index](ReadContext store,
+              int64_t) -> absl::StatusOr<std::optional<Answer>> {
+        return std::optional<Answer>(std::in_place, store.digests.At(index));
+      },
+      std::move(done));
+  store_.cursor().Scan();
+  read->applied = std::min(index, store_.cursor().last_command());
+  store_.reads().Submit(std::move(read), /*serializable=*/true);
+}
+
+void ReplicatedKv::ListTableFiles(Done<std::vector<std::string>> done) {
+  using Paths = std::vector<std::string>;
+  store_.reads().Submit(
+      MakePendingRead<Paths>(
+          [](ReadContext store,
+             int64_t) -> absl::StatusOr<std::optional<Paths>> {
+            return store.backend.TableFiles();
+          },
+          std::move(done)),
+      /*serializable=*/true);
+}
+
+}  // namespace jaco::server

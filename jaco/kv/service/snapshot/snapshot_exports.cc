@@ -1,0 +1,94 @@
+#include "jaco/kv/service/snapshot/snapshot_exports.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "jaco/kv/rocksdb/export_verifier.h"
+#include "jaco/kv/service/keys_reply.h"
+#include "jaco/kv/service/pending_read.h"
+#include "jaco/kv/store/backend.h"
+#include "jaco/storage/damage.h"
+
+namespace jaco::server {
+
+SnapshotExports::SnapshotExports(Node* node, LocalStore* store)
+    : node_(node),
+      env_(node->env()),
+      store_(store),
+      sender_(
+          env_,
+          [this](raft::LogIndex least, KvSnapshotSender::Made made) {
+            TakeSnapshot(least, std::move(made));
+          },
+          [this](const absl::Status& status) { OnUnreadable(status); }) {}
+
+void SnapshotExports::ServeFetch(FetchCall call, ProposeDone done) {
+  sender_.Serve(std::move(call), [done = std::move(done)](
+                                     absl::StatusOr<FetchReply> chunk) mutable {
+    if (!chunk.ok()) return done(chunk.status());
+    KeysReply reply;
+    *reply.mutable_fetch() = *std::move(chunk);
+    done(AnswerWith(reply.SerializeAsString()));
+  });
+}
+
+void SnapshotExports::Archive(std::string head,
+                              Reply<std::shared_ptr<ByteSource>> reply) {
+  TakeSnapshot(
+      node_->state().applied(),
+      [this, head = std::move(head), reply = std::move(reply)](
+          absl::StatusOr<std::shared_ptr<kv::KvSnapshot>> snapshot) mutable {
+        if (!snapshot.ok()) return reply(snapshot.status());
+        const auto archive = std::make_shared<KvBackupStream>(
+            env_, std::move(head), *std::move(snapshot),
+            [this] { suspect_(); });
+        std::erase_if(archives_,
+                      [](const auto& weak) { return weak.expired(); });
+        archives_.push_back(archive);
+        reply(archive);
+      });
+}
+
+void SnapshotExports::TakeSnapshot(raft::LogIndex least,
+                                   KvSnapshotSender::Made made) {
+  using Snapshot = std::shared_ptr<kv::KvSnapshot>;
+  auto read = MakePendingRead<Snapshot>(
+      [](ReadContext store,
+         int64_t) -> absl::StatusOr<std::optional<Snapshot>> {
+        absl::StatusOr<Snapshot> snapshot = store.backend.Copy();
+        if (!snapshot.ok()) return snapshot.status();
+        return *std::move(snapshot);
+      },
+      std::move(made));
+  read->durable = std::max(least, raft::LogIndex(1));
+  store_->reads().Enqueue(std::move(read));
+}
+
+void SnapshotExports::CloseAll(absl::AnyInvocable<void()> closed) {
+  sender_.Clear();
+  for (const auto& weak : std::exchange(archives_, {})) {
+    if (const auto archive = weak.lock()) archive->Stop();
+  }
+  env_.disk->Submit(
+      env::Lane::kSnapshot, [](env::FileSystem&) { return absl::OkStatus(); },
+      [closed = std::move(closed)](const absl::Status&) mutable { closed(); });
+}
+
+// A snapshot reads all rows, so it may be the first to find corruption.
+void SnapshotExports::OnUnreadable(const absl::Status& status) {
+  if (!storage::IsDamage(status)) return node_->replica()->Fail(status);
+  // Every member may have the same incomplete store, so this store is set aside
+  // only after another member has verified its own.
+  if (kv::IsIncomplete(status)) return suspect_();
+  if (store_->lifecycle().is_open() &&
+      store_->SetAside(status, /*diverged=*/false)) {
+    store_->MaybeScheduleBatch();
+  }
+}
+
+}  // namespace jaco::server

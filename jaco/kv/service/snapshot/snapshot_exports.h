@@ -1,0 +1,56 @@
+// Takes snapshots of the local store for other members and for backups, and
+// closes them before the store's files are replaced.
+
+#ifndef JACO_KV_SERVICE_SNAPSHOT_SNAPSHOT_EXPORTS_H_
+#define JACO_KV_SERVICE_SNAPSHOT_SNAPSHOT_EXPORTS_H_
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "jaco/env/environment.h"
+#include "jaco/kv/service/apply/local_store.h"
+#include "jaco/kv/service/keys_call.pb.h"
+#include "jaco/kv/service/kv_backup_stream.h"
+#include "jaco/kv/service/snapshot/kv_snapshot_sender.h"
+#include "jaco/raft/types.h"
+#include "jaco/server/node/node.h"
+#include "jaco/server/replica/forwarder.h"
+
+namespace jaco::server {
+
+class SnapshotExports {
+ public:
+  // `node` and `store` must outlive this object.
+  SnapshotExports(Node* node, LocalStore* store);
+
+  // Responds to another member's request for a chunk.
+  void ServeFetch(FetchCall call, ProposeDone done);
+  // See ReplicatedKv.
+  void Archive(std::string head, Reply<std::shared_ptr<ByteSource>> reply);
+  void OnCorruption(absl::AnyInvocable<void()> suspect) {
+    suspect_ = std::move(suspect);
+  }
+  // Closes all snapshots. Calls `closed` after any read in progress has
+  // finished.
+  void CloseAll(absl::AnyInvocable<void()> closed);
+
+ private:
+  void TakeSnapshot(raft::LogIndex least, KvSnapshotSender::Made made);
+  void OnUnreadable(const absl::Status& status);
+
+  Node* const node_;
+  const env::Environment env_;
+  LocalStore* const store_;
+  absl::AnyInvocable<void()> suspect_ = [] {};
+  KvSnapshotSender sender_;
+  // Backups that may still be in progress.
+  std::vector<std::weak_ptr<KvBackupStream>> archives_;
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_SERVICE_SNAPSHOT_SNAPSHOT_EXPORTS_H_

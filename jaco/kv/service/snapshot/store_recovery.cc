@@ -1,0 +1,174 @@
+#include "jaco/kv/service/snapshot/store_recovery.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/fsm/cluster_state.h"
+#include "jaco/kv/service/keys_reply.h"
+#include "jaco/raft/raft.h"
+#include "jaco/server/leader_call.pb.h"
+#include "jaco/server/replica/forwarder.h"
+
+namespace jaco::server {
+namespace {
+
+absl::StatusOr<FetchReply> FetchReplyIn(absl::StatusOr<Applied> answer) {
+  if (!answer.ok()) return answer.status();
+  if (!answer->result.status.ok()) return answer->result.status;
+  absl::StatusOr<KeysReply> reply = DecodeReply(answer->result.reply);
+  if (!reply.ok()) return reply.status();
+  return std::move(*reply->mutable_fetch());
+}
+
+// Removes members that are unresponsive or waiting for a snapshot, because a
+// call to them would time out. Keeps at least one member.
+void RemoveUnavailable(const raft::Raft& leader,
+                       std::vector<raft::NodeId>& members) {
+  for (const raft::Progress& peer : *leader.progress()) {
+    const bool follows =
+        !peer.silent && peer.state != raft::Progress::State::kSnapshot;
+    if (!follows && members.size() > 1) std::erase(members, peer.id);
+  }
+}
+
+}  // namespace
+
+StoreRecovery::StoreRecovery(Node* node, LocalStore* store)
+    : node_(node),
+      env_(node->env()),
+      store_(store),
+      receiver_(env_, store->dir(), store->factory(), ReceiverHooks()) {}
+
+void StoreRecovery::Reset() {
+  receiver_.Stop();
+  last_snapshot_.reset();
+  env_.loop->Cancel(std::exchange(transfer_timer_, 0));
+}
+
+KvSnapshotReceiver::Hooks StoreRecovery::ReceiverHooks() {
+  return {
+      .ask =
+          [this](FetchCall fetch,
+                 absl::AnyInvocable<void(absl::StatusOr<FetchReply>)> done) {
+            Fetch(std::move(fetch), std::move(done));
+          },
+      .received =
+          [this](raft::LogIndex applied) { store_->InstallSnapshot(applied); },
+      .fail = [this](const absl::Status& s) { node_->replica()->Fail(s); },
+  };
+}
+
+// Sends the call through the replica, because `Node` forwards calls only for
+// members. A server that was added again learns that it is a member only after
+// it has caught up.
+void StoreRecovery::Fetch(
+    FetchCall fetch,
+    absl::AnyInvocable<void(absl::StatusOr<FetchReply>)> done) {
+  KeysCall call;
+  *call.mutable_fetch() = std::move(fetch);
+  LeaderCall request;
+  request.set_keys(call.SerializeAsString());
+  ProposeDone on_answer =
+      [this, done = std::move(done)](absl::StatusOr<Applied> answer) mutable {
+        absl::StatusOr<FetchReply> reply = FetchReplyIn(std::move(answer));
+        if (!reply.ok()) ++failed_fetches_;
+        done(std::move(reply));
+      };
+  std::vector<raft::NodeId> others = OtherMembersOf(*node_->raft());
+  if (node_->raft()->role() != raft::Role::kLeader || others.empty()) {
+    return node_->replica()->Ask(request.SerializeAsString(),
+                                 std::move(on_answer));
+  }
+  RemoveUnavailable(*node_->raft(), others);
+  node_->replica()->AskFollower(others[failed_fetches_ % others.size()],
+                                request.SerializeAsString(),
+                                std::move(on_answer));
+}
+
+// After a Raft snapshot is installed, the log has no earlier entries, so the
+// store must first be durable up to the snapshot's index. The state in the
+// snapshot shows whether the key store was in use.
+absl::StatusOr<bool> StoreRecovery::CanFollow(
+    const storage::Snapshot& snapshot) {
+  if (!last_snapshot_.has_value() || last_snapshot_->first != snapshot.last) {
+    fsm::ClusterState state = node_->state().MakeEmpty();
+    const bool has_keys = state.RestoreSnapshot(snapshot.state).ok() &&
+                          state.keys_since().value() != 0;
+    last_snapshot_.emplace(snapshot.last,
+                           has_keys ? snapshot.last.index : raft::LogIndex());
+  }
+  const raft::LogIndex needed = last_snapshot_->second;
+  if (needed <= store_->durable()) return true;
+  store_->Use();
+  // Do not start a transfer while a received snapshot awaits installation,
+  // because both use the same directory.
+  if (store_->lifecycle().is_open() && !store_->lifecycle().has_snapshot()) {
+    if (needed <= store_->cursor().applied()) {
+      store_->flushes().FlushNow();
+    } else {
+      receiver_.Want(needed);
+    }
+  }
+  store_->MaybeScheduleBatch();
+  if (!receiver_.lacks_room()) return false;
+  return absl::ResourceExhaustedError("there is no room for the keys");
+}
+
+bool StoreRecovery::IsOnlyVoter() const {
+  const raft::NodeId self = node_->raft()->id();
+  const raft::Configuration& configuration = node_->raft()->configuration();
+  const auto is_self = [self](raft::NodeId voter) { return voter == self; };
+  return configuration.IsVoter(self) &&
+         std::all_of(configuration.voters.begin(), configuration.voters.end(),
+                     is_self) &&
+         std::all_of(configuration.outgoing.begin(),
+                     configuration.outgoing.end(), is_self);
+}
+
+void StoreRecovery::FetchMissing() {
+  if (!store_->NeedsSnapshot() || store_->lifecycle().has_snapshot()) return;
+  const raft::Raft& raft = *node_->raft();
+  const bool has_others = !OtherMembersOf(*node_->raft()).empty();
+  // During a membership change only new voters can take over, and they may be
+  // waiting for a snapshot themselves.
+  const bool may_lack_successor =
+      IsOnlyVoter() || raft.configuration().IsJoint();
+  if (raft.role() != raft::Role::kLeader ||
+      (may_lack_successor && has_others)) {
+    return receiver_.Want(raft.log().start().index);
+  }
+  receiver_.Stop();
+  if (has_others) return TransferLeadership();
+  node_->replica()->Fail(
+      absl::DataLossError(absl::StrCat(store_->dir().rows(),
+                                       " has lost keys, and there is no other "
+                                       "server to take them from")));
+}
+
+// Tries each voter in turn, because the next leader may also have lost its
+// store or may be unable to lead.
+void StoreRecovery::TransferLeadership() {
+  if (transfer_timer_ != 0) return;
+  std::vector<const raft::Progress*> heirs;
+  for (const raft::Progress& peer : *node_->raft()->progress()) {
+    const bool votes = node_->raft()->configuration().IsVoter(peer.id);
+    if (votes && !peer.silent) heirs.push_back(&peer);
+  }
+  std::stable_sort(
+      heirs.begin(), heirs.end(),
+      [](const auto* a, const auto* b) { return a->match > b->match; });
+  if (!heirs.empty()) {
+    const raft::Progress& heir = *heirs[transfer_attempts_++ % heirs.size()];
+    node_->TransferLeadership(heir.id).IgnoreError();
+  }
+  transfer_timer_ =
+      env_.loop->After(node_->options().raft.election_timeout * 2, [this] {
+        transfer_timer_ = 0;
+        FetchMissing();
+      });
+}
+
+}  // namespace jaco::server
