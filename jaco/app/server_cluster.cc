@@ -18,8 +18,8 @@
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/etcd/methods/member_url.h"
-#include "jaco/kv/etcd/server_error.h"
 #include "jaco/kv/proto/error.h"
+#include "jaco/kv/service/etcd_errors.h"
 #include "jaco/raft/raft.h"
 #include "jaco/server/crypto/token.h"
 

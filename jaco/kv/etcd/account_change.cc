@@ -12,11 +12,11 @@
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/kv/etcd/account.h"
-#include "jaco/kv/etcd/server_error.h"
 #include "jaco/kv/mvcc/key_range.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/proto/auth.pb.h"
 #include "jaco/kv/proto/error.h"
+#include "jaco/kv/service/etcd_errors.h"
 
 namespace jaco::server {
 namespace {

@@ -11,10 +11,10 @@
 #include "jaco/auth/role/role_state.h"
 #include "jaco/kv/etcd/account.h"
 #include "jaco/kv/etcd/required_permissions.h"
-#include "jaco/kv/etcd/server_error.h"
 #include "jaco/kv/mvcc/key_range.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/service/etcd_errors.h"
 
 namespace jaco::server {
 

@@ -8,10 +8,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "jaco/base/error.h"
 #include "jaco/kv/proto/error.h"
-#include "jaco/kv/proto/error_cause.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/service/etcd_errors.h"
 
 namespace jaco::server {
 namespace {
@@ -43,40 +42,10 @@ struct Filler {
   }
 };
 
-std::optional<Error> FindError(absl::string_view text) {
-  const int last = static_cast<int>(Error::kElectionLeaderMissing);
-  for (int i = 0; i <= last; ++i) {
-    const auto error = static_cast<Error>(i);
-    if (etcd::ErrorText(error) == text) return error;
-  }
-  return std::nullopt;
-}
-
 absl::Status ErrorWithText(absl::string_view text) {
-  const std::optional<Error> error = FindError(text);
+  const std::optional<Error> error = FindEtcdError(text);
   // A newer server may send errors that this build does not know.
   return error.has_value() ? etcd::MakeError(*error) : absl::UnknownError(text);
-}
-
-Error ErrorFor(ErrorCode code) {
-  switch (code) {
-    case ErrorCode::kNoLeader:
-    case ErrorCode::kQuorumLost:
-      return Error::kNoLeader;
-    case ErrorCode::kTimeout:
-      return Error::kTimeout;
-    case ErrorCode::kRateLimited:
-      return Error::kTooManyRequests;
-    case ErrorCode::kTooLarge:
-      return Error::kRequestTooLarge;
-    case ErrorCode::kConfigMismatch:
-      return Error::kNotCapable;
-    // The write may still take effect once disk space is freed.
-    case ErrorCode::kDiskFull:
-      return Error::kUnhealthyCluster;
-    default:
-      return Error::kStopped;
-  }
 }
 
 }  // namespace
@@ -126,15 +95,6 @@ kv::Response ResponseIn(KeysReply reply) {
     default:
       return std::monostate();
   }
-}
-
-absl::Status ToEtcdError(const absl::Status& error) {
-  if (etcd::ErrorOf(error).has_value()) return error;
-  // An error from the leader arrives with etcd's text but with the closest jaco
-  // ErrorCode, so recognize it by its text.
-  const std::optional<Error> meant = FindError(error.message());
-  if (meant.has_value()) return etcd::MakeError(*meant);
-  return etcd::MakeError(ErrorFor(CodeOf(error)), error);
 }
 
 }  // namespace jaco::server

@@ -1,5 +1,4 @@
-// Encodes key store replies for transfer between servers, and converts errors
-// to the ones that etcd clients expect.
+// Encodes key store replies for transfer between servers.
 
 #ifndef JACO_KV_SERVICE_KEYS_REPLY_H_
 #define JACO_KV_SERVICE_KEYS_REPLY_H_
@@ -27,10 +26,6 @@ Applied AnswerWith(std::string reply);
 // kCorrupt if `bytes` cannot be parsed.
 absl::StatusOr<KeysReply> DecodeReply(absl::string_view bytes);
 kv::Response ResponseIn(KeysReply reply);
-
-// Returns the etcd error to send to a client for `error`. If the write may
-// still take effect, the code is kUnavailable or kDeadlineExceeded.
-absl::Status ToEtcdError(const absl::Status& error);
 
 }  // namespace jaco::server
 

@@ -5,10 +5,8 @@
 
 #include "absl/status/status.h"
 #include "gtest/gtest.h"
-#include "jaco/base/error.h"
 #include "jaco/kv/mvcc/machine.h"
 #include "jaco/kv/proto/error.h"
-#include "jaco/kv/proto/error_cause.h"
 #include "jaco/kv/proto/rpc.pb.h"
 
 namespace jaco::server {
@@ -40,20 +38,6 @@ TEST(KeysReplyTest, CarriesEveryErrorOfEtcds) {
   }
   EXPECT_FALSE(DecodeReply(EncodeError(absl::UnknownError("newer"))).ok());
   EXPECT_FALSE(DecodeReply("no reply").ok());
-}
-
-TEST(KeysReplyTest, ErrorsThatLeaveAWriteOpenSaySo) {
-  for (const ErrorCode code : {ErrorCode::kTimeout, ErrorCode::kDiskFull,
-                               ErrorCode::kNoLeader, ErrorCode::kNotAMember}) {
-    const absl::Status error = ToEtcdError(MakeError(code, "why"));
-    EXPECT_TRUE(absl::IsUnavailable(error)) << error;
-    EXPECT_EQ(CodeOf(etcd::CauseOf(error)), code);
-    EXPECT_EQ(etcd::CauseOf(error).message(), "why");
-  }
-  EXPECT_EQ(etcd::ErrorOf(ToEtcdError(MakeError(ErrorCode::kRateLimited, ""))),
-            Error::kTooManyRequests);
-  const absl::Status compacted = etcd::MakeError(Error::kCompacted);
-  EXPECT_EQ(ToEtcdError(compacted), compacted);
 }
 
 }  // namespace

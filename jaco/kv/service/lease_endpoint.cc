@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "jaco/base/time.h"
+#include "jaco/kv/service/etcd_errors.h"
 #include "jaco/kv/service/keys_reply.h"
 #include "jaco/kv/service/pending_read.h"
 #include "jaco/raft/types.h"
@@ -43,7 +44,7 @@ void LeaseEndpoint::KeepAlive(
   call.set_keep_alive(lease);
   AskLeader(call, [this, done = std::move(done)](
                       absl::StatusOr<KeysReply> reply) mutable {
-    if (!reply.ok()) return done(ToEtcdError(reply.status()));
+    if (!reply.ok()) return done(EtcdErrorOrStopped(reply.status()));
     store_->FillHeader(reply->mutable_keep_alive()->mutable_header());
     done(std::move(*reply->mutable_keep_alive()));
   });
@@ -77,7 +78,7 @@ void LeaseEndpoint::TimeToLive(
   *call.mutable_time_to_live() = std::move(request);
   AskLeader(call, [this, done = std::move(done)](
                       absl::StatusOr<KeysReply> reply) mutable {
-    if (!reply.ok()) return done(ToEtcdError(reply.status()));
+    if (!reply.ok()) return done(EtcdErrorOrStopped(reply.status()));
     store_->FillHeader(reply->mutable_time_to_live()->mutable_header());
     done(std::move(*reply->mutable_time_to_live()));
   });

@@ -15,6 +15,7 @@
 #include "jaco/fsm/keys_command.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/rocksdb/rocksdb_backend.h"
+#include "jaco/kv/service/etcd_errors.h"
 #include "jaco/kv/service/keys_call.pb.h"
 #include "jaco/kv/service/keys_reply.h"
 #include "jaco/kv/store/backend.h"
@@ -215,7 +216,7 @@ void ReplicatedKv::Write(kv::Command command, Done<kv::Response> done) {
   node_->ProposeToSecond(
       std::move(bytes),
       [this, done = std::move(done)](absl::StatusOr<Applied> applied) mutable {
-        if (!applied.ok()) return done(ToEtcdError(applied.status()));
+        if (!applied.ok()) return done(EtcdErrorOrStopped(applied.status()));
         absl::StatusOr<KeysReply> reply = DecodeReply(applied->result.reply);
         if (!reply.ok()) return done(reply.status());
         RespondOnceApplied(applied->index, ResponseIn(*std::move(reply)),
@@ -310,7 +311,7 @@ void ReplicatedKv::Defragment(absl::AnyInvocable<void(absl::Status)> done) {
   const absl::Status admitted = node_->CheckServing();
   if (!admitted.ok() || !store_.lifecycle().is_open()) {
     return env_.loop->Post([done = std::move(done), admitted]() mutable {
-      done(admitted.ok() ? admitted : ToEtcdError(admitted));
+      done(EtcdErrorOrStopped(admitted));
     });
   }
   store_.flushes().Defragment(std::move(done));

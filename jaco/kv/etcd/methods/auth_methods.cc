@@ -18,10 +18,10 @@
 #include "jaco/kv/etcd/account_change.h"
 #include "jaco/kv/etcd/method_table.h"
 #include "jaco/kv/etcd/methods/methods.h"
-#include "jaco/kv/etcd/server_error.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/proto/auth.pb.h"
 #include "jaco/kv/proto/error.h"
+#include "jaco/kv/service/etcd_errors.h"
 #include "jaco/server/api.h"
 #include "jaco/server/crypto/token.h"
 

@@ -12,7 +12,6 @@
 #include "jaco/kv/etcd/methods/downgrade.h"
 #include "jaco/kv/etcd/methods/methods.h"
 #include "jaco/kv/etcd/methods/snapshot_call.h"
-#include "jaco/kv/etcd/server_error.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/server/api.h"
@@ -197,7 +196,7 @@ void AddDefragment(const EtcdContext& parts, MethodTable* table) {
            [parts](const DefragmentRequest&, Reply<DefragmentResponse> reply) {
              parts.keys->Defragment([reply = std::move(reply)](
                                         const absl::Status& status) mutable {
-               if (!status.ok()) return reply(EtcdErrorOf(status));
+               if (!status.ok()) return reply(status);
                reply(DefragmentResponse());
              });
            },

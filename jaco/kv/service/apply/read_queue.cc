@@ -7,7 +7,7 @@
 
 #include "jaco/base/check.h"
 #include "jaco/kv/proto/error.h"
-#include "jaco/kv/service/keys_reply.h"
+#include "jaco/kv/service/etcd_errors.h"
 
 namespace jaco::server {
 
@@ -18,7 +18,7 @@ void ReadQueue::Submit(std::unique_ptr<PendingRead> read, bool serializable) {
   }
   if (!admitted.ok()) {
     return env_.loop->Post([read = std::move(read), admitted] {
-      read->Finish(ToEtcdError(admitted));
+      read->Finish(EtcdErrorOrStopped(admitted));
     });
   }
   if (serializable) return Enqueue(std::move(read));
@@ -35,7 +35,7 @@ void ReadQueue::Confirm() {
     unconfirmed_ -= reads.size();
     for (auto& read : reads) {
       if (!index.ok()) {
-        read->Finish(ToEtcdError(index.status()));
+        read->Finish(EtcdErrorOrStopped(index.status()));
         continue;
       }
       read->applied = *index;
