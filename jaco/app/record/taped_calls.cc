@@ -97,7 +97,7 @@ std::shared_ptr<server::Call> TapedCalls::Begin(const etcd::Method& method,
                                                 server::CallMetadata metadata,
                                                 server::Responder* responder) {
   const auto outer = std::make_shared<Outer>(this, ++numbers_);
-  outer->Begin({}, responder, &open_, &counts_);
+  outer->Begin(method, {}, responder, &open_, &counts_);
   beginning_ = outer;
   tape_->Enter(Input::kEtcd, Step::kBegin, numbers_, method.number, metadata);
   return outer;

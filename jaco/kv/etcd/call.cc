@@ -34,9 +34,10 @@ CallMetadata MetadataFromHeaders(
 
 Call::~Call() { JACO_CHECK(!IsOpen()); }
 
-void Call::Begin(CallMetadata metadata, Responder* responder, OpenCalls* open,
-                 CallCounts* counts) {
+void Call::Begin(const etcd::Method& method, CallMetadata metadata,
+                 Responder* responder, OpenCalls* open, CallCounts* counts) {
   JACO_CHECK(responder_ == nullptr && responder != nullptr);
+  method_ = &method;
   metadata_ = std::move(metadata);
   responder_ = responder;
   open_ = open;

@@ -111,9 +111,9 @@ class Call : public std::enable_shared_from_this<Call> {
 
   // ---- Methods for the service.
 
-  // `open` and `counts` must outlive the call.
-  void Begin(CallMetadata metadata, Responder* responder, OpenCalls* open,
-             CallCounts* counts);
+  // `method`, `open` and `counts` must outlive the call.
+  void Begin(const etcd::Method& method, CallMetadata metadata,
+             Responder* responder, OpenCalls* open, CallCounts* counts);
   // Makes the call fail with `status` when the next message arrives.
   void Refuse(absl::Status status) { refusal_ = std::move(status); }
   // Buffers incoming messages until `Release`. The caller of `Release` must
@@ -127,6 +127,7 @@ class Call : public std::enable_shared_from_this<Call> {
   void Send(const google::protobuf::Message& message);
   void End(const absl::Status& status);
 
+  const etcd::Method& method() const { return *method_; }
   const CallMetadata& metadata() const { return metadata_; }
   // Return the call's deadline and the error that it fails with at the
   // deadline.
@@ -158,6 +159,7 @@ class Call : public std::enable_shared_from_this<Call> {
   Held TakeHeld();
   void Close(absl::StatusCode code);
 
+  const etcd::Method* method_ = nullptr;
   CallMetadata metadata_;
   Responder* responder_ = nullptr;
   OpenCalls* open_ = nullptr;

@@ -60,7 +60,8 @@ std::shared_ptr<Call> EtcdService::Begin(const etcd::Method& method,
   std::shared_ptr<Call> call = methods_.MakeCallOf(method);
   const bool is_known = call != nullptr;
   if (!is_known) call = std::make_shared<UnknownCall>();
-  call->Begin(std::move(metadata), responder, &open_, &counts_[method.number]);
+  call->Begin(method, std::move(metadata), responder, &open_,
+              &counts_[method.number]);
   if (!is_known) {
     call->Refuse(absl::UnimplementedError(absl::StrCat(
         "method ", method.descriptor->name(), " not implemented")));
@@ -139,7 +140,12 @@ std::optional<etcd::Error> EtcdService::EndOf(const Call& call,
       now - *leaderless_since_ >=
           parts_.cluster->election_timeout() * kLeaderlessMax;
   if (call.metadata().has_leader && is_leaderless) {
-    return etcd::Error::kNoLeader;
+    // "No leader" tells the client that nothing was written, but a unary call
+    // that has started may have a command in the log.
+    const bool may_have_written =
+        !call.is_held() && !call.method().descriptor->server_streaming();
+    return may_have_written ? etcd::Error::kTimeoutLeaderFailure
+                            : etcd::Error::kNoLeader;
   }
   return std::nullopt;
 }

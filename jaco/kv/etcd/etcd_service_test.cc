@@ -87,6 +87,17 @@ TEST(CallTest, EndsStreamsThatLoseTheirLeaderForLong) {
   EXPECT_EQ(world.keys().watch_streams(), 1);
 }
 
+TEST(CallTest, AWriteThatLosesItsLeaderHasAnUnknownOutcome) {
+  EtcdWorld world;
+  world.keys().SetSilent(true);
+  const auto put = world.Open("KV/Put", WithLeader());
+  put->Send("key: 'k'");
+  world.cluster().SetLeader(0);
+  world.Advance(Milliseconds(4'100));
+  EXPECT_EQ(world.keys().writes(), 1);
+  EXPECT_EQ(put->status(), etcd::MakeError(etcd::Error::kTimeoutLeaderFailure));
+}
+
 TEST(CallTest, WaitsWhileItsServerStarts) {
   EtcdWorld world;
   world.cluster().SetStarting(true);

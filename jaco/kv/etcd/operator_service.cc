@@ -128,6 +128,13 @@ class EtcdOperatorCalls::Question final : public Responder {
         [this](const auto& question) { return question.get() == this; });
     const auto self = owner_->questions_.extract(place);
     if (status.ok()) return reply_(std::move(answer_));
+    // Without a cause, this error means that the call was interrupted. It must
+    // not become no_leader, after which the CLI would repeat a write.
+    if (status == etcd::MakeError(etcd::Error::kStopped)) {
+      return reply_(MakeError(ErrorCode::kTimeout,
+                              "this server left the cluster during the "
+                              "request; a write may have taken effect"));
+    }
     reply_(ErrorForOperators(status));
   }
 

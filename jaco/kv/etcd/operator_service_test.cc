@@ -72,6 +72,19 @@ TEST_F(OperatorServiceTest, ErrorsOfTheServerStayAsTheyAre) {
   }
 }
 
+TEST_F(OperatorServiceTest, AWriteWhoseServerLeavesHasAnUnknownOutcome) {
+  world_.keys().SetSilent(true);
+  absl::Status status = absl::UnknownError("none");
+  calls_->Ask({}, "/v3/kv/put", R"({"key": "aw=="})",
+              [&status](const absl::StatusOr<std::string>& response) {
+                status = response.status();
+              });
+  world_.cluster().Leave();
+  world_.Advance(Seconds(1));
+  EXPECT_EQ(world_.keys().writes(), 1);
+  EXPECT_EQ(CodeOf(status), ErrorCode::kTimeout);
+}
+
 TEST_F(OperatorServiceTest, ReadersMayHaveTransactionsThatRead) {
   const auto ask = [this](absl::string_view request) {
     absl::Status status = absl::UnknownError("none");
