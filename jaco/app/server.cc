@@ -78,19 +78,9 @@ absl::Status Server::TransferLeadership(raft::NodeId target) {
   return impl_->node.TransferLeadership(target);
 }
 
-// The successor need not count as healthy: under load all lack many entries,
-// and the hand-over waits for them.
 bool Server::HandOver() {
-  if (raft() == nullptr || raft()->progress() == nullptr) return false;
-  const raft::Progress* best = nullptr;
-  for (const raft::Progress& peer : *raft()->progress()) {
-    if (peer.silent || !raft()->configuration().IsVoter(peer.id)) continue;
-    if (best == nullptr || std::pair(peer.match, peer.last_contact) >
-                               std::pair(best->match, best->last_contact)) {
-      best = &peer;
-    }
-  }
-  return best != nullptr && TransferLeadership(best->id).ok();
+  return impl_->node.CheckServing().ok() &&
+         impl_->node.replica()->TransferLeadership(TransferReason::kShutdown);
 }
 
 void Server::Authenticate(absl::string_view token, bool stale,

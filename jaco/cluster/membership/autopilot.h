@@ -11,7 +11,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -85,7 +84,6 @@ class Autopilot final : public Service {
   bool Decide(fsm::Command command);
   bool Resign(bool give_up);
   bool HasKeys(raft::NodeId heir, raft::LogIndex upto);
-  const MemberHealth* Successor(bool untried_only);
   bool IsLeaving(raft::NodeId id) const;
   std::vector<raft::NodeId> VotersWithout(raft::NodeId id) const;
   bool HasMoved(const fsm::Node& node) const;
@@ -104,7 +102,7 @@ class Autopilot final : public Service {
   std::vector<fsm::Command> Burials(
       const std::vector<raft::NodeId>& removed) const;
   static fsm::Command BurialOf(const fsm::Node& node);
-  bool HandOver();
+  bool TransferLeadership(bool untried_only);
   const fsm::AutopilotConfig& config() const;
   // A member that has nothing else to say is heard of once a heartbeat.
   Duration contact_threshold() const;
@@ -121,11 +119,8 @@ class Autopilot final : public Service {
   std::vector<MemberHealth> health_;
   // Since when this leader tries to dispense with them.
   std::map<raft::NodeId, Instant> leaving_since_;
-  // How long the last attempt to hand over may take, and to whom there were
-  // some in this turn, in whichever term: whoever could not take over may not
-  // the next time.
-  Instant handing_over_until_;
-  std::set<raft::NodeId> tried_;
+  // No new leadership transfer starts before this time.
+  Instant transfer_deadline_;
   bool changing_ = false;
   // This member has shown that it has the keys as of that entry.
   std::pair<raft::NodeId, raft::LogIndex> has_keys_;

@@ -38,37 +38,23 @@ void Autopilot::AddNonvoter(raft::NodeId id, std::string address,
   node_->ChangeConfiguration(std::move(target), std::move(done));
 }
 
-// The healthy voter with the longest log, the lowest id of several; first of
-// those that were not tried.
-const MemberHealth* Autopilot::Successor(bool untried_only) {
-  const MemberHealth* best = nullptr;
-  bool best_tried = true;
-  for (const MemberHealth& member : Judge()) {
-    if (!member.voter || !member.healthy) continue;
-    if (member.id == node_->raft()->id() || IsLeaving(member.id)) continue;
-    const bool tried = tried_.contains(member.id);
-    if (tried && untried_only) continue;
-    if (best == nullptr || (best_tried && !tried) ||
-        (best_tried == tried && member.match > best->match)) {
-      best = &member;
-      best_tried = tried;
-    }
-  }
-  return best;
-}
-
-// One that looks healthy need not be able to lead: it may have died this
-// moment, have no room for its vote, or reach nobody but us. So each in turn;
-// what is under way must not begin anew each time that somebody asks.
-bool Autopilot::HandOver() {
+// Returns true if a transfer to a healthy voter is in progress afterwards. With
+// `untried_only`, starts none once every successor has been tried.
+bool Autopilot::TransferLeadership(bool untried_only) {
   const Instant now = node_->env().clock->Now();
-  if (now < handing_over_until_) return true;
-  const MemberHealth* best = Successor(/*untried_only=*/false);
-  if (best == nullptr || !node_->TransferLeadership(best->id).ok()) {
+  if (now < transfer_deadline_) return true;
+  const std::vector<MemberHealth>& members = Judge();
+  const auto is_fit = [&](raft::NodeId id) {
+    const auto member = std::ranges::find(members, id, &MemberHealth::id);
+    return member != members.end() && member->healthy && !IsLeaving(id);
+  };
+  constexpr TransferReason kReason = TransferReason::kLeaving;
+  Replica& replica = *node_->replica();
+  if (untried_only && !replica.HasUntriedSuccessor(kReason, is_fit)) {
     return false;
   }
-  if (!tried_.insert(best->id).second) tried_ = {best->id};  // round again
-  handing_over_until_ = now + node_->options().raft.election_timeout * 2;
+  if (!replica.TransferLeadership(kReason, is_fit)) return false;
+  transfer_deadline_ = now + node_->options().raft.election_timeout * 2;
   return true;
 }
 
@@ -155,10 +141,7 @@ bool Autopilot::TakeOut(const fsm::Node& node) {
 
 // An intent that may be taken back is given up once every successor was tried.
 bool Autopilot::Resign(bool give_up) {
-  const bool try_on = !give_up ||
-                      node_->env().clock->Now() < handing_over_until_ ||
-                      Successor(/*untried_only=*/true) != nullptr;
-  if (try_on && HandOver()) return true;
+  if (TransferLeadership(/*untried_only=*/give_up)) return true;
   // Nobody else votes: whoever is first takes over vote and lead at once. That
   // change tolerates no loss, and whom we took for healthy may have crashed
   // this moment: so only who has acknowledged that we are alone, and are to

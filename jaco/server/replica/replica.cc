@@ -227,7 +227,7 @@ void Replica::OnWritten(Batch& batch, const absl::Status& status) {
   }
   writing_ = false;
   if (std::exchange(disk_full_, false)) {
-    handed_to_.clear();
+    transfer_.Reset(TransferReason::kDiskFull);
     env_.logger->Write(LogLevel::kInfo, kRaftSubsystem,
                        "there is disk space for the Raft log again");
   }
@@ -260,36 +260,11 @@ void Replica::OnDiskFull(Batch& batch, const absl::Status& status) {
     SubmitWrites();
   });
   snapshots_.MakeRoom();
-  if (raft_.role() == raft::Role::kLeader) HandOver();
+  // This server cannot write a vote. If the others cannot elect a leader
+  // without that vote, it remains the leader and serves reads.
+  if (raft_.CanDoWithoutUs()) TransferLeadership(TransferReason::kDiskFull);
   // They wait for room, or for what the next leader makes of them.
   EndProposals(std::exchange(proposals_, {}));
-}
-
-// To the voter that has most of the log and was not asked before: it may have
-// room. Its election needs nothing that we would have to write.
-void Replica::HandOver() {
-  // Where nobody can be elected nobody serves reads.
-  if (!raft_.CanDoWithoutUs()) return;
-  const raft::Configuration& voters = raft_.configuration();
-  const raft::Progress* best = nullptr;
-  bool any = false;
-  for (const raft::Progress& peer : *raft_.progress()) {
-    if (!voters.IsVoter(peer.id) || peer.departing || peer.silent) continue;
-    any = true;
-    if (handed_to_.contains(peer.id)) continue;
-    if (best == nullptr || peer.match > best->match) best = &peer;
-  }
-  if (best == nullptr) {
-    if (any) handed_to_.clear();  // round again
-    return;
-  }
-  const raft::NodeId target = best->id;
-  if (!TransferLeadership(target).ok()) return;
-  handed_to_.insert(target);
-  env_.logger->Write(
-      LogLevel::kWarning, kRaftSubsystem,
-      absl::StrCat("transferring leadership to ", name_of_(target),
-                   ", which may have disk space"));
 }
 
 // ---- The state machine and its mirror.

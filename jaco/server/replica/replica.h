@@ -11,7 +11,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,6 +26,7 @@
 #include "jaco/server/replica/async_state_machine.h"
 #include "jaco/server/replica/clone_detector.h"
 #include "jaco/server/replica/forwarder.h"
+#include "jaco/server/replica/leadership_transfer.h"
 #include "jaco/server/replica/replica_limits.h"
 #include "jaco/server/replica/snapshots.h"
 #include "jaco/server/replica/state_store_writer.h"
@@ -146,6 +146,15 @@ class Replica final : public env::FrameReceiver {
   void ChangeConfiguration(raft::Configuration target, ReadDone done);
   // See Raft::TransferLeadership.
   absl::Status TransferLeadership(raft::NodeId target);
+  // Starts a transfer to the successor that LeadershipTransfer chooses. Returns
+  // false if this server is not the leader or there is no candidate. The caller
+  // repeats the call if no other server takes over.
+  bool TransferLeadership(
+      TransferReason reason,
+      LeadershipTransfer::Filter filter = LeadershipTransfer::AnyVoter);
+  // Returns true if that call would choose a voter that it has not tried yet.
+  bool HasUntriedSuccessor(TransferReason reason,
+                           LeadershipTransfer::Filter filter) const;
   // A leader sends `follower` a snapshot, whether or not it needs one. Has no
   // effect before anything is applied.
   void SendSnapshot(raft::NodeId follower);
@@ -223,7 +232,7 @@ class Replica final : public env::FrameReceiver {
   void SubmitWrites();
   void OnWritten(Batch& batch, const absl::Status& status);
   void OnDiskFull(Batch& batch, const absl::Status& status);
-  void HandOver();
+  std::vector<raft::NodeId> Successors(LeadershipTransfer::Filter filter) const;
   void ApplyCommitted(const std::vector<raft::EntryPtr>& entries);
   bool ApplyEntry(const raft::Entry& entry);
   bool MayGoOn();
@@ -291,7 +300,7 @@ class Replica final : public env::FrameReceiver {
   Batch writes_;  // not yet submitted
   bool writing_ = false;
   bool disk_full_ = false;
-  std::set<raft::NodeId> handed_to_;  // since it is full
+  LeadershipTransfer transfer_;
   env::TimerId retry_timer_ = 0;
 
   std::map<raft::LogIndex, Waiting> proposals_;

@@ -167,6 +167,36 @@ absl::Status Replica::TransferLeadership(raft::NodeId target) {
   return status;
 }
 
+std::vector<raft::NodeId> Replica::Successors(
+    LeadershipTransfer::Filter filter) const {
+  if (raft_.progress() == nullptr) return {};
+  return LeadershipTransfer::Candidates(*raft_.progress(),
+                                        raft_.configuration(), filter);
+}
+
+bool Replica::TransferLeadership(TransferReason reason,
+                                 LeadershipTransfer::Filter filter) {
+  const auto target = transfer_.Next(reason, Successors(filter));
+  if (!target.has_value()) return false;
+  const absl::Status started = TransferLeadership(*target);
+  JACO_CHECK_MSG(started.ok(), started.message());
+  const bool is_planned =
+      reason == TransferReason::kShutdown || reason == TransferReason::kLeaving;
+  env_.logger->Write(
+      is_planned ? LogLevel::kInfo : LogLevel::kWarning, "raft",
+      absl::StrCat("transferring leadership to ", name_of_(*target),
+                   " because ", DescribeTransferReason(reason)));
+  return true;
+}
+
+bool Replica::HasUntriedSuccessor(TransferReason reason,
+                                  LeadershipTransfer::Filter filter) const {
+  for (const raft::NodeId id : Successors(filter)) {
+    if (!transfer_.WasTried(reason, id)) return true;
+  }
+  return false;
+}
+
 // ---- Reads.
 
 void Replica::Read(ReadDone done) {

@@ -148,22 +148,9 @@ void StoreRecovery::FetchMissing() {
                                        "server to take them from")));
 }
 
-// Tries each voter in turn, because the next leader may also have lost its
-// store or may be unable to lead.
 void StoreRecovery::TransferLeadership() {
   if (transfer_timer_ != 0) return;
-  std::vector<const raft::Progress*> heirs;
-  for (const raft::Progress& peer : *node_->raft()->progress()) {
-    const bool votes = node_->raft()->configuration().IsVoter(peer.id);
-    if (votes && !peer.silent) heirs.push_back(&peer);
-  }
-  std::stable_sort(
-      heirs.begin(), heirs.end(),
-      [](const auto* a, const auto* b) { return a->match > b->match; });
-  if (!heirs.empty()) {
-    const raft::Progress& heir = *heirs[transfer_attempts_++ % heirs.size()];
-    node_->TransferLeadership(heir.id).IgnoreError();
-  }
+  node_->replica()->TransferLeadership(TransferReason::kLostKeys);
   transfer_timer_ =
       env_.loop->After(node_->options().raft.election_timeout * 2, [this] {
         transfer_timer_ = 0;

@@ -52,7 +52,6 @@ class StoreRecovery {
   std::optional<std::pair<raft::EntryId, raft::LogIndex>> last_snapshot_;
   // Rotates through the members that a leader asks for a snapshot.
   size_t failed_fetches_ = 0;
-  size_t transfer_attempts_ = 0;
   env::TimerId transfer_timer_ = 0;
 };
 
