@@ -327,7 +327,9 @@ absl::Status KvApplier::Expect(ApplyBatch& batch) {
   if (batch.entries.size() + batch.reads.size() < 2 || !backend_->HasRoom()) {
     return absl::OkStatus();
   }
-  return backend_->rows().Expect(KeysOf(batch).keys);
+  const absl::Status status = backend_->rows().Expect(KeysOf(batch).keys);
+  // The command or read that needs the corrupt block reports it.
+  return storage::IsDamage(status) ? absl::OkStatus() : status;
 }
 
 absl::Status KvApplier::Apply(ApplyBatch& batch) {
@@ -432,7 +434,8 @@ absl::Status KvApplier::Answer(ApplyBatch& batch) {
     const absl::StatusOr<bool> answered =
         read->Step({*machine_, *backend_, digests_}, kRowsPerStep);
     if (!answered.ok()) {
-      status = answered.status();
+      const absl::Status& error = answered.status();
+      (storage::IsDamage(error) ? batch.read_error : status).Update(error);
       batch.failed.push_back(std::move(read));
       continue;
     }

@@ -91,8 +91,10 @@ struct ApplyBatch {
   // The results of awaited commands, as serialized KeysReply messages.
   std::vector<std::pair<raft::LogIndex, std::string>> results;
   std::vector<std::unique_ptr<PendingRead>> answered;
-  // Reads that ran into corruption.
+  // Reads that ran into corruption, and the first of their errors. The store
+  // remains usable, because a read changes nothing.
   std::vector<std::unique_ptr<PendingRead>> failed;
+  absl::Status read_error;
   std::vector<std::pair<kv::WatchStreamId, etcdserverpb::WatchResponse>>
       responses;
   // Leases that were granted or removed. A removed lease has a TTL of 0.

@@ -46,10 +46,10 @@ struct KvBackupStream::Made {
   std::string piece;
 };
 
-KvBackupStream::KvBackupStream(const env::Environment& environment,
-                               std::string head,
-                               std::shared_ptr<kv::KvSnapshot> copy,
-                               std::function<void()> on_damage)
+KvBackupStream::KvBackupStream(
+    const env::Environment& environment, std::string head,
+    std::shared_ptr<kv::KvSnapshot> copy,
+    std::function<void(const absl::Status&)> on_damage)
     : env_(environment),
       on_damage_(std::move(on_damage)),
       made_(std::make_shared<Made>(std::move(head), std::move(copy))) {}
@@ -67,7 +67,7 @@ void KvBackupStream::Next(Reply<std::string> reply) {
       [made = made_](env::FileSystem&) { return made->MakeNext(); },
       [made = made_, on_damage = on_damage_,
        reply = std::move(reply)](absl::Status status) mutable {
-        if (storage::IsDamage(status)) on_damage();
+        if (storage::IsDamage(status)) on_damage(status);
         if (!status.ok()) return reply(std::move(status));
         reply(std::exchange(made->piece, ""));
       });

@@ -28,7 +28,7 @@ class KvBackupStream final : public ByteSource {
   // remaining parts. `on_damage` runs if the store turns out to be corrupt.
   KvBackupStream(const env::Environment& environment, std::string head,
                  std::shared_ptr<kv::KvSnapshot> copy,
-                 std::function<void()> on_damage);
+                 std::function<void(const absl::Status&)> on_damage);
 
   void Next(Reply<std::string> reply) override;
   // Releases the snapshot because the store is about to be closed. Later calls
@@ -39,7 +39,7 @@ class KvBackupStream final : public ByteSource {
   struct Made;
 
   const env::Environment env_;
-  const std::function<void()> on_damage_;
+  const std::function<void(const absl::Status&)> on_damage_;
   std::shared_ptr<Made> made_;  // Used by jobs on the snapshot lane.
 };
 

@@ -55,7 +55,7 @@ ReplicatedKv::ReplicatedKv(Node* node, const kv::RocksDbStoreOptions& disk)
       leases_(env_, node->options().raft.election_timeout, LeaseHooks()),
       lease_endpoint_(node, &store_, &leases_),
       compaction_(env_, CompactionHooks()),
-      exports_(node, &store_),
+      exports_(node, &store_, &on_corruption_),
       recovery_(node, &store_) {
   node_->Pair(this);
   node_->WatchState([this] { OnStateChange(); });
@@ -73,6 +73,10 @@ LocalStore::Hooks ReplicatedKv::StoreHooks() {
       .lease_changed =
           [this](const kv::GrantedLease& lease) { leases_.OnChange(lease); },
       .applied = [this](raft::LogIndex index) { leases_.OnMachine(index); },
+      .unreadable =
+          [this](const absl::Status& damage) {
+            on_corruption_(damage, /*blocks_requests=*/true);
+          },
       .close_snapshots =
           [this](absl::AnyInvocable<void()> closed) {
             exports_.CloseAll(std::move(closed));

@@ -136,10 +136,10 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   // Sets the store aside, and rebuilds it from the log or from another member.
   // If `diverged` is true, also cancels all watches. Requires HasRows().
   void Rebuild(const absl::Status& reason, bool diverged);
-  // Sets the callback that runs when a backup or a snapshot transfer finds
-  // corruption that does not cause a rebuild by itself.
-  void OnCorruption(absl::AnyInvocable<void()> suspect) {
-    exports_.OnCorruption(std::move(suspect));
+  // Sets the callback that runs when a read, a backup or a snapshot transfer
+  // fails because of corruption. The store stays in place until Rebuild.
+  void OnCorruption(CorruptionHandler handler) {
+    on_corruption_ = std::move(handler);
   }
 
   // A hash of the whole state, for tests. It is the same on all servers with
@@ -164,6 +164,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
 
   Node* const node_;
   const env::Environment env_;
+  CorruptionHandler on_corruption_ = [](const absl::Status&, bool) {};
   SpaceGuard space_;
   AccessFence fence_;
   LocalStore store_;

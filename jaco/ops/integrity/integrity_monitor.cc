@@ -15,6 +15,7 @@
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/rocksdb/export_verifier.h"
 #include "jaco/server/node/diverged_state.h"
 #include "jaco/storage/damage.h"
 
@@ -35,10 +36,8 @@ IntegrityMonitor::IntegrityMonitor(Node* node, ReplicatedKv* keys,
           OnScrubbed(store, result);
         });
   }
-  keys_->OnCorruption([this] {
-    if (scrub(DataStore::kKeys).finding.empty()) {
-      scrubber(DataStore::kKeys).Hurry();
-    }
+  keys_->OnCorruption([this](const absl::Status& damage, bool blocks_requests) {
+    OnKeysUnreadable(damage, blocks_requests);
   });
 }
 
@@ -67,15 +66,39 @@ void IntegrityMonitor::OnScrubbed(DataStore store, const absl::Status& result) {
   if (!absl::IsDataLoss(result) || node_->lifecycle() != Lifecycle::kMember) {
     return;
   }
-  const bool is_new = state.finding.empty();
-  state.finding = absl::StrCat("the scrub of ", DirectoryOf(store),
-                               "/ failed: ", result.message());
-  if (is_new) {
-    ++state.findings;
-    Log(LogLevel::kError, state.finding);
-  }
-  // A disk that fails to read may have the data all the same (decision 0008).
+  RecordFinding(store, result);
+  // After a read error the data may still be intact (decision 0008).
   if (storage::IsDamage(result)) Repair(store, result);
+}
+
+void IntegrityMonitor::RecordFinding(DataStore store,
+                                     const absl::Status& error) {
+  CheckState& state = scrubs_[static_cast<size_t>(store)];
+  const bool is_new = state.finding.empty();
+  state.finding = absl::StrCat(DirectoryOf(store),
+                               "/ failed verification: ", error.message());
+  if (!is_new) return;
+  ++state.findings;
+  Log(LogLevel::kError, state.finding);
+}
+
+void IntegrityMonitor::OnKeysUnreadable(const absl::Status& damage,
+                                        bool blocks_requests) {
+  // Only a scrub clears a finding, and it repeats until it passes.
+  if (scrub(DataStore::kKeys).finding.empty()) {
+    scrubber(DataStore::kKeys).Hurry(options_.retry);
+  }
+  if (!blocks_requests || !keys_->HasRows()) return;
+  RecordFinding(DataStore::kKeys, damage);
+  // Old members cannot verify their keys, and a membership change may be
+  // waiting for this server's snapshot. Rebuilding is then the only way
+  // forward, except for missing rows, which all members may lack.
+  const bool can_verify = node_->state().Has(fsm::Feature::kDeployments) &&
+                          !node_->raft()->configuration().IsJoint();
+  if (!can_verify && !kv::IsIncomplete(damage)) {
+    return RebuildKeys(damage, /*diverged=*/false);
+  }
+  Repair(DataStore::kKeys, damage);
 }
 
 // Memory has everything but the keys, so only those need another member.
@@ -99,13 +122,13 @@ void IntegrityMonitor::Repair(DataStore store, const absl::Status& damage) {
     return;
   }
   pending_rebuild_ = {damage, keys_->generation(), node_->env().clock->Now()};
-  if (!comparing_) CompareIn(options_.retry);
+  if (!comparing_) CompareIn(options_.retry / kPollsPerRetry);
 }
 
 void IntegrityMonitor::RebuildKeys(const absl::Status& reason, bool diverged) {
   keys_->Rebuild(reason, diverged);
   pending_rebuild_.reset();
-  scrubber(DataStore::kKeys).Hurry();
+  scrubber(DataStore::kKeys).Hurry(options_.retry);
 }
 
 bool IntegrityMonitor::KeysVerified(Duration within) {
@@ -114,7 +137,7 @@ bool IntegrityMonitor::KeysVerified(Duration within) {
   if (keys.passes > 0 && node_->env().clock->Now() - keys.last_pass <= within) {
     return true;
   }
-  scrubber(DataStore::kKeys).Hurry();
+  scrubber(DataStore::kKeys).Hurry(Duration());
   return false;
 }
 
@@ -186,7 +209,8 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
   if (pending_rebuild_ && same_rows && HasIntactCopy(round)) {
     RebuildKeys(absl::Status(pending_rebuild_->reason), /*diverged=*/false);
   }
-  if (!is_settled || pending_rebuild_) return CompareIn(options_.retry);
+  if (!is_settled) return CompareIn(options_.retry);
+  if (pending_rebuild_) return CompareIn(options_.retry / kPollsPerRetry);
   if (options_.digest_interval != Duration()) {
     CompareIn(options_.digest_interval);
   }

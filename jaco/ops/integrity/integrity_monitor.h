@@ -68,6 +68,10 @@ class IntegrityMonitor final : public Service {
   void Collect(Metrics* metrics) override;
 
  private:
+  // A server with corrupt keys asks for an intact copy this many times per
+  // IntegrityOptions::retry, because reads may be failing.
+  static constexpr int kPollsPerRetry = 10;
+
   // Corruption in the key store that waits for an intact copy elsewhere.
   struct PendingRebuild {
     absl::Status reason;
@@ -79,6 +83,8 @@ class IntegrityMonitor final : public Service {
     return *scrubbers_[static_cast<size_t>(store)];
   }
   void OnScrubbed(DataStore store, const absl::Status& result);
+  void RecordFinding(DataStore store, const absl::Status& error);
+  void OnKeysUnreadable(const absl::Status& damage, bool blocks_requests);
   void Repair(DataStore store, const absl::Status& damage);
   void RebuildKeys(const absl::Status& reason, bool diverged);
   bool KeysVerified(Duration within);

@@ -23,9 +23,9 @@ void Scrubber::Start() {
   Schedule(std::min(options_.initial_delay, options_.scrub_interval));
 }
 
-void Scrubber::Hurry() {
+void Scrubber::Hurry(Duration delay) {
   backoff_ = Duration();
-  if (pass_ == nullptr) Schedule(options_.retry);
+  if (pass_ == nullptr) Schedule(delay);
 }
 
 // Keeps a timer that fires sooner.

@@ -50,9 +50,9 @@ class Scrubber {
 
   // Schedules the first pass, unless scrubs are turned off.
   void Start();
-  // Starts a pass within `options.retry`, unless one is running. Does so even
-  // if scrubs are turned off, because repairs depend on it.
-  void Hurry();
+  // Starts a pass within `delay`, unless one is running. Works even if periodic
+  // scrubs are off.
+  void Hurry(Duration delay);
 
  private:
   void Schedule(Duration delay);

@@ -14,10 +14,12 @@
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_writer.h"
+#include "jaco/kv/store/store_dir.h"
 #include "jaco/ops/integrity/integrity_monitor.h"
 #include "jaco/ops/overview/overview.h"
 #include "jaco/sim/keys/corruption.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
+#include "jaco/storage/atomic_file.h"
 #include "jaco/storage/file_scrub.h"
 #include "jaco/storage/state_store.h"
 
@@ -70,6 +72,29 @@ class IntegrityTest : public KeysTest {
     ASSERT_THAT(paths, Not(IsEmpty()));
     const auto size = [&](const auto& path) { return *files.FileSize(path); };
     files.FlipBit(std::ranges::max(paths, {}, size), 10, 0);
+  }
+  // Flips a bit in a value of every table file, so that ReadAll fails.
+  void CorruptValues(NodeNumber node) {
+    sim::SimFileSystem& files = *files_[node];
+    const auto paths = *storage::ListPaths(files, kKeysPath, ".sst");
+    for (const std::string& path : paths) {
+      const size_t at =
+          storage::ReadFile(files, path)->find(std::string(300, 'v'));
+      if (at != std::string::npos) files.FlipBit(path, at, 0);
+    }
+  }
+  absl::Status ReadAll(NodeNumber node) {
+    etcdserverpb::RangeRequest request;
+    request.set_key("k");
+    request.set_range_end("l");
+    return Await<etcdserverpb::RangeResponse>([&](auto done) {
+             At(node).keys().Range(request, std::move(done));
+           })
+        .status();
+  }
+  void LoseKeys(NodeNumber node) {
+    PowerLoss(node);
+    ASSERT_TRUE(kv::StoreDir{"/data"}.ClearRows(*files_[node]).ok());
   }
   void Diverge(NodeNumber node) {
     PowerLoss(node);
@@ -169,6 +194,45 @@ TEST_F(IntegrityTest, KeysStayWhileNoMemberHasAnIntactCopy) {
       EXPECT_FALSE(processes_[node]->failed.has_value());
     }
     EXPECT_THAT(Problems(1), Contains("corruption"));
+  }
+}
+
+TEST_F(IntegrityTest, FailedReadsDoNotDiscardTheLastCopies) {
+  for (const int servers : {1, 3}) {
+    NewDisks(servers);
+    FoundAndFill(servers);
+    for (NodeNumber node = 1; node <= servers; ++node) CorruptValues(node);
+    for (NodeNumber node = 1; node <= servers; ++node) {
+      EXPECT_TRUE(absl::IsUnavailable(ReadAll(node)));
+    }
+    Run(Seconds(10));
+    for (NodeNumber node = 1; node <= servers; ++node) {
+      EXPECT_FALSE(HasSetKeysAside(node));
+      Put(node, "other", "value");
+    }
+  }
+}
+
+TEST_F(IntegrityTest, AFailedReadStartsTheRepair) {
+  FoundAndFill(3);
+  const NodeNumber victim = Follower();
+  CorruptValues(victim);
+  EXPECT_TRUE(absl::IsUnavailable(ReadAll(victim)));
+  Run(Milliseconds(900));
+  EXPECT_EQ(ReadAll(victim), absl::OkStatus());
+  Run(Seconds(10));
+  ExpectRepaired(victim);
+}
+
+TEST_F(IntegrityTest, AFailedSnapshotTransferDoesNotDiscardTheLastCopies) {
+  FoundAndFill(3);
+  LoseKeys(3);
+  for (const NodeNumber node : {1, 2}) CorruptValues(node);
+  Start(3);
+  Run(Seconds(20));
+  for (const NodeNumber node : {1, 2}) {
+    EXPECT_FALSE(HasSetKeysAside(node));
+    Put(node, "other", "value");
   }
 }
 

@@ -163,6 +163,7 @@ void LocalStore::OnBatchDone(ApplyBatch& batch, const absl::Status& status) {
   // Allow the next batch only now. A read's result may be a snapshot, which
   // must be registered so that it is closed before the store is reopened.
   batch_running_ = false;
+  if (!batch.read_error.ok()) hooks_.unreadable(batch.read_error);
   MaybeScheduleBatch();
 }
 

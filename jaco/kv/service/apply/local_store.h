@@ -42,6 +42,8 @@ class LocalStore {
     absl::AnyInvocable<void(const kv::GrantedLease&)> lease_changed;
     // Reports LogCursor::Reached after a batch's results were delivered.
     absl::AnyInvocable<void(raft::LogIndex)> applied;
+    // Reports corruption that made a read fail.
+    absl::AnyInvocable<void(const absl::Status&)> unreadable;
     // Closes all snapshots of the store, and then runs the callback.
     absl::AnyInvocable<void(absl::AnyInvocable<void()>)> close_snapshots;
   };

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "jaco/kv/rocksdb/export_verifier.h"
 #include "jaco/kv/service/keys_reply.h"
 #include "jaco/kv/service/pending_read.h"
 #include "jaco/kv/store/backend.h"
@@ -16,10 +15,12 @@
 
 namespace jaco::server {
 
-SnapshotExports::SnapshotExports(Node* node, LocalStore* store)
+SnapshotExports::SnapshotExports(Node* node, LocalStore* store,
+                                 CorruptionHandler* on_corruption)
     : node_(node),
       env_(node->env()),
       store_(store),
+      on_corruption_(*on_corruption),
       sender_(
           env_,
           [this](raft::LogIndex least, KvSnapshotSender::Made made) {
@@ -46,7 +47,9 @@ void SnapshotExports::Archive(std::string head,
         if (!snapshot.ok()) return reply(snapshot.status());
         const auto archive = std::make_shared<KvBackupStream>(
             env_, std::move(head), *std::move(snapshot),
-            [this] { suspect_(); });
+            [this](const absl::Status& damage) {
+              on_corruption_(damage, /*blocks_requests=*/false);
+            });
         std::erase_if(archives_,
                       [](const auto& weak) { return weak.expired(); });
         archives_.push_back(archive);
@@ -82,13 +85,7 @@ void SnapshotExports::CloseAll(absl::AnyInvocable<void()> closed) {
 // A snapshot reads all rows, so it may be the first to find corruption.
 void SnapshotExports::OnUnreadable(const absl::Status& status) {
   if (!storage::IsDamage(status)) return node_->replica()->Fail(status);
-  // Every member may have the same incomplete store, so this store is set aside
-  // only after another member has verified its own.
-  if (kv::IsIncomplete(status)) return suspect_();
-  if (store_->lifecycle().is_open() &&
-      store_->SetAside(status, /*diverged=*/false)) {
-    store_->MaybeScheduleBatch();
-  }
+  on_corruption_(status, /*blocks_requests=*/true);
 }
 
 }  // namespace jaco::server

@@ -22,18 +22,21 @@
 
 namespace jaco::server {
 
+// `blocks_requests` is true if a client's read or another member's recovery
+// cannot succeed until the store is repaired.
+using CorruptionHandler =
+    absl::AnyInvocable<void(const absl::Status& damage, bool blocks_requests)>;
+
 class SnapshotExports {
  public:
-  // `node` and `store` must outlive this object.
-  SnapshotExports(Node* node, LocalStore* store);
+  // The arguments must outlive this object.
+  SnapshotExports(Node* node, LocalStore* store,
+                  CorruptionHandler* on_corruption);
 
   // Responds to another member's request for a chunk.
   void ServeFetch(FetchCall call, ProposeDone done);
   // See ReplicatedKv.
   void Archive(std::string head, Reply<std::shared_ptr<ByteSource>> reply);
-  void OnCorruption(absl::AnyInvocable<void()> suspect) {
-    suspect_ = std::move(suspect);
-  }
   // Closes all snapshots. Calls `closed` after any read in progress has
   // finished.
   void CloseAll(absl::AnyInvocable<void()> closed);
@@ -45,7 +48,7 @@ class SnapshotExports {
   Node* const node_;
   const env::Environment env_;
   LocalStore* const store_;
-  absl::AnyInvocable<void()> suspect_ = [] {};
+  CorruptionHandler& on_corruption_;
   KvSnapshotSender sender_;
   // Backups that may still be in progress.
   std::vector<std::weak_ptr<KvBackupStream>> archives_;
