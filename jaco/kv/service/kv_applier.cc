@@ -158,7 +158,9 @@ absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
   backend_ = nullptr;
   absl::Status status;
   if (batch.opening == ApplyBatch::Opening::kAdopt) status = dir_.Adopt(fs);
-  if (batch.opening == ApplyBatch::Opening::kReset) status = dir_.SetAside(fs);
+  if (batch.opening == ApplyBatch::Opening::kReset) {
+    status = dir_.SetAside(fs, diverged_);
+  }
   if (status.ok()) status = OpenRows(fs, batch);
   if (absl::IsResourceExhausted(status)) {
     batch.note = std::string(status.message());

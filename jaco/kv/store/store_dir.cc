@@ -65,11 +65,14 @@ absl::Status StoreDir::Adopt(env::FileSystem& fs) const {
   return status.ok() ? RemoveFlat(fs, DamagedPath(*this)) : status;
 }
 
-absl::Status StoreDir::SetAside(env::FileSystem& fs) const {
+absl::Status StoreDir::SetAside(env::FileSystem& fs, bool diverged) const {
   const absl::StatusOr<bool> any = fs.Exists(rows());
   if (!any.ok() || !*any) return any.status();
-  absl::Status status = RemoveFlat(fs, DamagedPath(*this));
-  if (status.ok()) status = fs.Rename(rows(), DamagedPath(*this));
+  const std::string target =
+      diverged ? absl::StrCat(parent, "/", kDivergedStoreDirectory)
+               : DamagedPath(*this);
+  absl::Status status = RemoveFlat(fs, target);
+  if (status.ok()) status = fs.Rename(rows(), target);
   return status.ok() ? fs.SyncDirectory(parent) : status;
 }
 

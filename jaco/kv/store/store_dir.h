@@ -19,6 +19,8 @@ inline constexpr char kStoreDirectory[] = "keys";
 inline constexpr char kReceivedStoreDirectory[] = "keys.part";
 // Holds a corrupt store until a replacement has been installed.
 inline constexpr char kCorruptStoreDirectory[] = "keys.damaged";
+// Holds a store that the majority outvoted, until an operator deletes it.
+inline constexpr char kDivergedStoreDirectory[] = "keys.diverged";
 
 struct StoreDir {
   std::string parent;  // Must exist.
@@ -32,12 +34,12 @@ struct StoreDir {
   // before opening the store.
   absl::Status Settle(env::FileSystem& fs) const;
   // Durably replaces the store with the received snapshot. After an error or a
-  // crash, either the old or the new store is in place. Also deletes any store
-  // that SetAside moved.
+  // crash, either the old or the new store is in place. Also deletes
+  // kCorruptStoreDirectory.
   absl::Status Adopt(env::FileSystem& fs) const;
-  // Durably moves a corrupt store to kCorruptStoreDirectory, leaving the server
-  // without a store. Deletes the previous contents of that directory.
-  absl::Status SetAside(env::FileSystem& fs) const;
+  // Durably moves the store to kDivergedStoreDirectory if `diverged` is true,
+  // and otherwise to kCorruptStoreDirectory. Replaces that directory.
+  absl::Status SetAside(env::FileSystem& fs, bool diverged) const;
   // Returns kResourceExhausted unless the disk has `bytes` of free space.
   absl::Status CheckRoom(env::FileSystem& fs, uint64_t bytes) const;
   // Moves the store into the existing directory `to`, replacing any store

@@ -196,7 +196,10 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
     const VoteResult keys = same_rows ? Judge(round, &MemberDigests::keys,
                                               "key store", keys_digest_)
                                       : VoteResult::kInconclusive;
-    if (keys == VoteResult::kOutvoted) {
+    // The member that broke a long tie may have copied its keys from one side,
+    // so the operator decides by disarming the alarm.
+    if (keys == VoteResult::kOutvoted && !IsAlarmRaised()) {
+      raised_alarm_ = false;
       RebuildKeys(
           storage::DamageError("the key store differs from the majority"),
           /*diverged=*/true);
@@ -255,21 +258,29 @@ VoteResult IntegrityMonitor::Judge(
   return result;
 }
 
-// A member that is outvoted stops answering at once, and a corrupt block is
-// never returned. Only without a majority can clients still get wrong keys.
-void IntegrityMonitor::UpdateAlarm() {
+fsm::KeyAlarm IntegrityMonitor::OwnAlarm() const {
   fsm::KeyAlarm alarm;
   alarm.set_node_id(node_->raft()->id().value());
   alarm.set_type(etcdserverpb::CORRUPT);
-  const bool is_raised =
-      node_->state().Get<fsm::AlarmState>().alarms().contains(
-          fsm::RowTraits<fsm::KeyAlarm>::KeyOf(alarm));
+  return alarm;
+}
+
+bool IntegrityMonitor::IsAlarmRaised() const {
+  return node_->state().Get<fsm::AlarmState>().alarms().contains(
+      fsm::RowTraits<fsm::KeyAlarm>::KeyOf(OwnAlarm()));
+}
+
+// Only a tie needs the alarm. An outvoted member stops serving its keys, and a
+// block with a wrong checksum is never returned.
+void IntegrityMonitor::UpdateAlarm() {
+  const fsm::KeyAlarm alarm = OwnAlarm();
+  const bool is_raised = IsAlarmRaised();
   // The next comparison repeats a proposal that has failed.
   if (keys_digest_.rounds_without_majority >= kRoundsBeforeAlarm) {
     if (is_raised) return;
     Log(LogLevel::kError,
-        "raising the CORRUPT alarm: the key store refuses writes until a "
-        "majority of members has the same keys");
+        "raising the CORRUPT alarm: the key store refuses writes because "
+        "members have different keys; run `jaco doctor`");
     raised_alarm_ = true;
     AlarmService(node_).Set(alarm, true, [](const absl::Status&) {});
   } else if (raised_alarm_ && is_raised && keys_digest_.finding.empty()) {

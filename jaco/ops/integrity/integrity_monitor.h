@@ -17,6 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/metrics.h"
 #include "jaco/base/time.h"
+#include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/ops/integrity/digest_exchange.h"
 #include "jaco/ops/integrity/digest_vote.h"
@@ -42,8 +43,8 @@ class IntegrityMonitor final : public Service {
     uint64_t findings = 0;
     uint64_t passes = 0;
     Instant last_pass;  // if `passes` is not 0
-    int rounds_without_majority =
-        0;  // of a comparison, since the last majority
+    // Comparisons since the last one that had a majority.
+    int rounds_without_majority = 0;
   };
 
   // `node` and `keys` must outlive this object. Must be created before the node
@@ -96,6 +97,8 @@ class IntegrityMonitor final : public Service {
   VoteResult Judge(const DigestRound& round,
                    std::optional<Hash128> MemberDigests::*digest,
                    absl::string_view name, CheckState& state);
+  fsm::KeyAlarm OwnAlarm() const;
+  bool IsAlarmRaised() const;
   void UpdateAlarm();
   void DiscardState();
   void Log(LogLevel level, absl::string_view message) const;
@@ -109,8 +112,8 @@ class IntegrityMonitor final : public Service {
   std::optional<PendingRebuild> pending_rebuild_;
   CheckState keys_digest_;
   CheckState state_digest_;
-  bool raised_alarm_ =
-      false;  // An alarm that an operator raised is left alone.
+  // False for an alarm that an operator raised, which is never cleared here.
+  bool raised_alarm_ = false;
   bool comparing_ = false;
   env::TimerId timer_ = 0;
 };

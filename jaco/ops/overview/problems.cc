@@ -197,7 +197,8 @@ void AddStores(const ClusterView& view, Problems& problems) {
     problems.push_back(
         {Severity::kBroken, "keys_corrupt",
          "an alarm reports that the key store of a member is corrupt",
-         "`jaco alarm list`; replace that member, then `jaco alarm disarm`"});
+         "copy all data directories, and follow \"If there is no majority\" in "
+         "the manual's integrity page"});
   }
   if (view.keys_full) {
     problems.push_back({Severity::kBroken, "keys_full",

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_writer.h"
@@ -309,7 +310,7 @@ TEST_F(IntegrityTest, WithoutAMajorityTheAlarmIsRaisedAndNothingDestroyed) {
   }
 }
 
-TEST_F(IntegrityTest, TheAlarmEndsWhenAThirdMemberBreaksTheTie) {
+TEST_F(IntegrityTest, DisarmingTheAlarmAcceptsALaterMajority) {
   FoundAndFill(3);
   PowerLoss(3);
   Diverge(2);
@@ -318,9 +319,30 @@ TEST_F(IntegrityTest, TheAlarmEndsWhenAThirdMemberBreaksTheTie) {
   EXPECT_TRUE(All(2).contains("extra2"));
   Start(3);
   Run(Seconds(30));
+  ASSERT_EQ(Alarms(), 1u);
+  EXPECT_TRUE(All(2).contains("extra2"));
+  const auto& alarms = At(1).state().Get<fsm::AlarmState>().alarms();
+  At(1).Get<AlarmService>().Set(alarms.begin()->second, false,
+                                [](const absl::Status&) {});
+  Run(Seconds(10));
   EXPECT_EQ(Alarms(), 0u);
   EXPECT_EQ(All(2), expected_);
   ExpectSameEverywhere();
+  EXPECT_TRUE(*files_[2]->Exists("/data/keys.diverged"));
+}
+
+TEST_F(IntegrityTest, ACopyOfWrongKeysDoesNotOutvoteTheRightOnes) {
+  FoundAndFill(3);
+  LoseKeys(3);
+  Diverge(2);
+  Run(Seconds(60));
+  ASSERT_TRUE(At(Leader()).TransferLeadership(raft::NodeId(2)).ok());
+  Run(Seconds(1));
+  Start(3);
+  Run(Seconds(30));
+  ASSERT_TRUE(All(3).contains("extra2"));
+  EXPECT_EQ(All(1), expected_);
+  EXPECT_EQ(Alarms(), 1u);
 }
 
 TEST_F(IntegrityTest, AnOutvotedStateIsReplacedByARestart) {
