@@ -24,13 +24,6 @@ from e2e_released import (ALL_KEYS, answers_of, ask, data_settings, encode,
 JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
 RELEASES = sorted(os.path.dirname(os.path.abspath(f)) for f in sys.argv[3:]
                   if os.path.basename(f) == 'said.json')
-# The fields of jobs that hold explanations, which later versions may reword.
-PROSE = {'ClientDescription', 'DesiredDescription', 'StatusDescription',
-         'DisplayMessage', 'Message'}
-
-
-def without_prose(fields):
-  return {name: value for name, value in fields.items() if name not in PROSE}
 
 
 def read(release, name):
@@ -63,8 +56,7 @@ class ReleasedTest(unittest.TestCase):
     for release in RELEASES:
       contents = {}
       if os.path.exists(os.path.join(release, 'etcd-snapshot')):
-        contents = json.loads(read(release, 'contents.json'),
-                              object_hook=without_prose)
+        contents = json.loads(read(release, 'contents.json'))
       yield release, json.loads(read(release, 'said.json')), contents
       self.doCleanups()
 
