@@ -263,7 +263,6 @@ OLD_FILES = [
     "jaco/net/http/http_messages.cc",
     "jaco/net/http/http_messages.h",
     "jaco/net/http/http_request_fuzz.cc",
-    "jaco/net/http/http_request_reader.h",
     "jaco/net/http/http_server.cc",
     "jaco/net/http/http_server.h",
     "jaco/net/http/http_server_options.h",
