@@ -59,7 +59,9 @@ absl::Status FromRocksDb(const rocksdb::Status& status,
   // Check the embedded code first: RocksDB also reports corruption when it
   // fails to get the size of a file.
   if (code.has_value()) return absl::Status(*code, message);
-  if (status.IsCorruption()) return DamageError(message);
+  if (status.IsCorruption() || status.IsPathNotFound()) {
+    return DamageError(message);
+  }
   return absl::InternalError(message);
 }
 

@@ -19,8 +19,9 @@ namespace jaco::storage {
 rocksdb::IOStatus ToRocksDb(const absl::Status& status);
 
 // Converts a RocksDB status, prefixing its message with `store`. An error from
-// ToRocksDb gets its original code back. Corruption that RocksDB detected
-// becomes a DamageError (see storage/damage.h). Any other error is kInternal.
+// ToRocksDb gets its original code back. Corruption that RocksDB detected, or a
+// missing file, becomes a DamageError (see storage/damage.h). Any other error
+// is kInternal.
 absl::Status FromRocksDb(const rocksdb::Status& status,
                          absl::string_view store);
 

@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -36,6 +37,7 @@ namespace {
 using sim::SimFileSystem;
 
 constexpr char kDirectory[] = "keys";
+constexpr char kCurrent[] = "keys/CURRENT";
 constexpr uint64_t kStride = 3000;  // Smaller than a block.
 
 RocksDbStoreOptions SmallOptions() { return {.db = {.cache_bytes = 16 << 10}}; }
@@ -104,6 +106,11 @@ class RocksDbStoreDamageTest : public ::testing::Test {
     return paths;
   }
 
+  std::string Manifest() {
+    return absl::StrCat(kDirectory, "/",
+                        absl::StripAsciiWhitespace(fs_.Contents(kCurrent)));
+  }
+
   // Opens the store and compares its results with the model. Returns the first
   // error, if any.
   absl::Status Check() {
@@ -167,6 +174,13 @@ TEST_F(RocksDbStoreDamageTest, RowsThatCannotBeReadAreNeverMissing) {
                 return absl::IsDataLoss(error) && !storage::IsDamage(error);
               });
   EXPECT_GT(errors, 50);
+}
+
+TEST_F(RocksDbStoreDamageTest, AMissingManifestIsDamage) {
+  const std::vector<std::string> tables = Tables();
+  ASSERT_TRUE(fs_.Remove(Manifest()).ok());
+  EXPECT_PRED1(storage::IsDamage, Check());
+  EXPECT_EQ(Tables(), tables);
 }
 
 // Flushes until a flush fails, and returns the error. Writing a table larger

@@ -13,6 +13,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
@@ -178,6 +179,16 @@ TEST_F(StateStoreDamageTest, WritesOfAnOlderVersionAreNoDamage) {
   EXPECT_TRUE(Load(fs_).ok());
   Fill(/*flushes=*/1, /*value_bytes=*/10);
   EXPECT_TRUE(Load(fs_).ok());
+}
+
+TEST_F(StateStoreDamageTest, AMissingManifestIsDamage) {
+  Fill(/*flushes=*/2, /*value_bytes=*/10);
+  const auto names = *fs_.List(kDirectory);
+  for (const std::string& name : names) {
+    if (!absl::StartsWith(name, "MANIFEST-")) continue;
+    ASSERT_TRUE(fs_.Remove(absl::StrCat(kDirectory, "/", name)).ok());
+  }
+  EXPECT_PRED1(IsDamage, Load(fs_));
 }
 
 }  // namespace

@@ -1,0 +1,80 @@
+// Servers notice that files of their data directory are gone, and replace them.
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/ops/integrity/integrity_monitor.h"
+#include "jaco/sim/server/testing/keys_cluster.h"
+#include "jaco/storage/file_scrub.h"
+
+namespace jaco::server {
+namespace {
+
+using ::testing::IsEmpty;
+
+class LostFilesTest : public KeysTest {
+ protected:
+  void Adjust(NodeNumber /*node*/, ServerOptions* options) override {
+    KeepRowsInSmallFiles(options);
+    options->store.flush_entries = 8;
+    options->integrity = {.scrub_interval = Seconds(5),
+                          .scrub_bytes_per_second = uint64_t{1} << 30,
+                          .digest_interval = Seconds(3),
+                          .retry = Seconds(1)};
+  }
+
+  // Returns a follower, or the only server.
+  NodeNumber FoundAndFill(int servers) {
+    FoundWithKeys(servers);
+    for (int i = 0; i < 60; ++i) {
+      Put(Leader(), absl::StrCat("k", i), std::string(300, 'v'));
+    }
+    Issue(10);
+    RunPastFlush();
+    return static_cast<NodeNumber>(1 + Leader() % servers);
+  }
+
+  // Removes the files in `directory` whose names contain `part`.
+  void RemoveFiles(NodeNumber node, const std::string& directory,
+                   absl::string_view part) {
+    const auto paths = *storage::ListPaths(*files_[node], directory, "");
+    int removed = 0;
+    for (const std::string& path : paths) {
+      if (!absl::StrContains(path, part)) continue;
+      ASSERT_TRUE(files_[node]->Remove(path).ok());
+      ++removed;
+    }
+    ASSERT_GT(removed, 0);
+    ASSERT_TRUE(files_[node]->SyncDirectory(directory).ok());
+  }
+
+  IntegrityMonitor& Monitor(NodeNumber node) {
+    return At(node).Get<IntegrityMonitor>();
+  }
+
+  void StartAndExpectAllKeys(NodeNumber node) {
+    Start(node);
+    Run(Seconds(20));
+    ASSERT_EQ(processes_[node]->started, absl::OkStatus());
+    ASSERT_FALSE(processes_[node]->failed.has_value());
+    EXPECT_THAT(Monitor(node).Findings(), IsEmpty());
+    EXPECT_EQ(All(node), expected_);
+  }
+};
+
+TEST_F(LostFilesTest, StartupRepairsStoresWithoutAManifest) {
+  const NodeNumber victim = FoundAndFill(3);
+  PowerLoss(victim);
+  RemoveFiles(victim, "/data/keys", "MANIFEST");
+  RemoveFiles(victim, "/data/state", "MANIFEST");
+  StartAndExpectAllKeys(victim);
+}
+
+}  // namespace
+}  // namespace jaco::server
