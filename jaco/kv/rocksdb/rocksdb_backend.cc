@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_export.h"
 #include "jaco/raft/types.h"
 
@@ -97,6 +98,7 @@ BackendFactory RocksDbBackendFactory(const RocksDbStoreOptions& options) {
     if (!rows.ok()) return rows.status();
     return std::make_unique<DiskReceiver>(*std::move(rows));
   };
+  format.check_before_open = &KvDatabase::CheckBeforeOpen;
   // New files are written before the files that they replace are deleted.
   format.free_bytes_to_open = 2 * uint64_t{options.flush_bytes};
   return format;

@@ -187,13 +187,16 @@ absl::StatusOr<std::unique_ptr<KvDatabase>> KvDatabase::Open(
   absl::Status status = storage::MakeDirectory(fs, directory);
   if (!status.ok()) return status;
   auto db = absl::WrapUnique(new KvDatabase(fs, directory, options));
-  status = db->OpenFamilies(options.cache_bytes);
+  status = db->CheckCurrentFile(fs);
+  if (!status.ok()) return status;
+  status = db->OpenFamilies(options.cache_bytes, /*read_only=*/false);
   if (!status.ok()) return status;
   return db;
 }
 
-absl::Status KvDatabase::OpenFamilies(size_t cache_bytes) {
+absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
   rocksdb::Options options = MakeOptions(env_.get(), threads_);
+  options.create_if_missing = !read_only;
   options.listeners.push_back(std::make_shared<Listener>(*this));
   const auto tables = storage::RepeatableTableOptions(cache_bytes);
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
@@ -219,9 +222,14 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes) {
   rocksdb::DB* db = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   const rocksdb::Status status =
-      rocksdb::DB::Open(options, directory_, families, &handles, &db);
+      read_only
+          ? rocksdb::DB::OpenForReadOnly(options, directory_, families,
+                                         &handles, &db)
+          : rocksdb::DB::Open(options, directory_, families, &handles, &db);
   db_.reset(db);
   std::copy(handles.begin(), handles.end(), handles_.begin());
+  // The manifest ends before it has named all column families.
+  if (read_only && status.IsInvalidArgument()) return Damage(status.ToString());
   if (status.ok()) CountBytes(*db_);
   return Finish(status);
 }

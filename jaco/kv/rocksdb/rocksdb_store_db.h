@@ -21,6 +21,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
 #include "jaco/kv/store/store.h"
+#include "jaco/raft/types.h"
 #include "jaco/storage/error_slot.h"
 #include "jaco/storage/rocksdb_env.h"
 
@@ -57,6 +58,10 @@ class KvDatabase {
   static absl::StatusOr<std::unique_ptr<KvDatabase>> Open(
       env::FileSystem& fs, const std::string& directory,
       const KvDatabaseOptions& options);
+  // Implements BackendFactory::check_before_open.
+  static absl::Status CheckBeforeOpen(env::FileSystem& fs,
+                                      const std::string& directory,
+                                      raft::LogIndex applied_min);
   ~KvDatabase();
 
   KvDatabase(const KvDatabase&) = delete;
@@ -122,7 +127,9 @@ class KvDatabase {
 
   KvDatabase(env::FileSystem& fs, std::string directory,
              const KvDatabaseOptions& options);
-  absl::Status OpenFamilies(size_t cache_bytes);
+  // Returns a corruption error if there are table files but no CURRENT file.
+  absl::Status CheckCurrentFile(env::FileSystem& fs) const;
+  absl::Status OpenFamilies(size_t cache_bytes, bool read_only);
   absl::StatusOr<std::optional<Row>> ReadRow(const rocksdb::Status& status,
                                              const rocksdb::Slice& value);
   // Runs RocksDB's queued background work. Returns any background error, or

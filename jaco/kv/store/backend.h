@@ -112,7 +112,7 @@ class Backend {
   virtual void Defragment() = 0;
 };
 
-// Creates the objects of one storage implementation. Both functions return
+// Creates the objects of one storage implementation. All functions return
 // kDataLoss for corruption, kResourceExhausted for a full disk, and file system
 // errors. The file system must outlive the returned objects.
 struct BackendFactory {
@@ -126,6 +126,14 @@ struct BackendFactory {
   std::function<absl::StatusOr<std::unique_ptr<KvSnapshotSink>>(
       env::FileSystem&, const std::string& directory)>
       receive;
+  // Returns a DamageError if the store in `directory` has table files, but is
+  // too corrupt to open or would open at an index before `applied_min`. In that
+  // case `open` could delete intact files. Changes no file. The store must not
+  // be open. The default suits a backend without table files.
+  std::function<absl::Status(env::FileSystem&, const std::string& directory,
+                             raft::LogIndex applied_min)>
+      check_before_open = [](env::FileSystem&, const std::string&,
+                             raft::LogIndex) { return absl::OkStatus(); };
   // After a flush has failed on a full disk, the store is reopened only when
   // this many bytes are free.
   uint64_t free_bytes_to_open = 0;

@@ -17,6 +17,7 @@
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
 #include "jaco/kv/rocksdb/rocksdb_store.h"
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/store/memory_store.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
@@ -90,6 +91,8 @@ Progress RunScript(env::FileSystem& fs, const Script& script) {
 // Opens the store after a power loss and checks its state.
 void CheckState(SimFileSystem& fs, const Script& script,
                 const Progress& progress) {
+  EXPECT_EQ(KvDatabase::CheckBeforeOpen(fs, kDirectory, progress.durable),
+            absl::OkStatus());
   const auto rows = OpenOrDie(fs);
   EXPECT_GE(rows->applied(), progress.durable);
   ASSERT_TRUE(script.states.contains(rows->applied()));

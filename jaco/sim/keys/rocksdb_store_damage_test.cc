@@ -21,10 +21,14 @@
 #include "absl/strings/string_view.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
+#include "jaco/env/file_system.h"
 #include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/rocksdb/rocksdb_backend.h"
 #include "jaco/kv/rocksdb/rocksdb_store.h"
 #include "jaco/kv/store/memory_store.h"
 #include "jaco/kv/store/store.h"
+#include "jaco/kv/store/store_dir.h"
+#include "jaco/raft/types.h"
 #include "jaco/sim/env/sim_file_system.h"
 #include "jaco/sim/keys/locked_file_system.h"
 #include "jaco/sim/keys/store_script.h"
@@ -76,6 +80,11 @@ absl::StatusOr<std::vector<std::string>> ReadSlices(Store& rows, Revision at) {
     range.begin = KeyAfter(last);
   }
   return lines;
+}
+
+absl::Status CheckBeforeOpen(env::FileSystem& fs, uint64_t applied_min) {
+  return RocksDbBackendFactory({}).check_before_open(
+      fs, kDirectory, raft::LogIndex(applied_min));
 }
 
 class RocksDbStoreDamageTest : public ::testing::Test {
@@ -181,6 +190,71 @@ TEST_F(RocksDbStoreDamageTest, AMissingManifestIsDamage) {
   ASSERT_TRUE(fs_.Remove(Manifest()).ok());
   EXPECT_PRED1(storage::IsDamage, Check());
   EXPECT_EQ(Tables(), tables);
+}
+
+TEST_F(RocksDbStoreDamageTest, TablesSurviveTheLossOfCurrent) {
+  const std::vector<std::string> tables = Tables();
+  ASSERT_TRUE(fs_.Remove(kCurrent).ok());
+  EXPECT_PRED1(storage::IsDamage, CheckBeforeOpen(fs_, 0));
+  for (int start = 0; start < 2; ++start) {
+    EXPECT_PRED1(storage::IsDamage, Check());
+    EXPECT_EQ(Tables(), tables);
+  }
+}
+
+TEST_F(RocksDbStoreDamageTest, TheCheckComparesTheAppliedIndex) {
+  EXPECT_EQ(CheckBeforeOpen(fs_, 2), absl::OkStatus());
+  EXPECT_PRED1(storage::IsDamage, CheckBeforeOpen(fs_, 3));
+}
+
+TEST_F(RocksDbStoreDamageTest, TheCheckFindsAManifestThatLostTables) {
+  const std::string manifest = Manifest();
+  const std::vector<std::string> tables = Tables();
+  for (uint64_t at = 0; at < *fs_.FileSize(manifest); at += 3) {
+    for (const bool truncate : {false, true}) {
+      SCOPED_TRACE(absl::StrCat(truncate ? "truncated at " : "flipped ", at));
+      const auto fs = fs_.Clone();
+      if (truncate) {
+        const auto file = *fs->Open(manifest, env::OpenMode::kCreateTruncate);
+        ASSERT_TRUE(
+            file->WriteAt(0, fs_.Contents(manifest).substr(0, at)).ok());
+      } else {
+        fs->FlipBit(manifest, at, 6);
+      }
+      const absl::Status checked = CheckBeforeOpen(*fs, 2);
+      if (checked.ok()) {
+        ASSERT_TRUE(RocksDbStore::Open(*fs, kDirectory, {}).ok());
+      } else {
+        ASSERT_PRED1(storage::IsDamage, checked);
+      }
+      for (const std::string& path : tables) ASSERT_TRUE(fs->HasFile(path));
+    }
+  }
+}
+
+TEST_F(RocksDbStoreDamageTest, TheCheckDoesNotCallADiskErrorDamage) {
+  for (uint64_t operation = 1;; ++operation) {
+    const uint64_t failing = fs_.operations() + operation;
+    fs_.FailAt(failing, SimFileSystem::Fault::kIoError);
+    const absl::Status checked = CheckBeforeOpen(fs_, 2);
+    EXPECT_FALSE(storage::IsDamage(checked)) << checked;
+    if (fs_.operations() < failing) break;
+  }
+}
+
+// A server sets a corrupt store aside. Any other error would stop it.
+TEST_F(RocksDbStoreDamageTest, AnInterruptedRemovalIsAtWorstDamage) {
+  for (uint64_t seed = 0; seed < 100; ++seed) {
+    const auto fs = fs_.Clone();
+    fs->FailAt(fs->operations() + 1 + seed % 20, SimFileSystem::Fault::kCrash);
+    StoreDir{""}.ClearRows(*fs).IgnoreError();
+    fs->FailAt(0, SimFileSystem::Fault::kCrash);
+    Prng prng(seed);
+    fs->Crash(prng);
+    const absl::Status opened =
+        RocksDbStore::Open(*fs, kDirectory, {}).status();
+    EXPECT_TRUE(opened.ok() || storage::IsDamage(opened)) << opened;
+  }
 }
 
 // Flushes until a flush fails, and returns the error. Writing a table larger
