@@ -17,14 +17,36 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/env/file_system.h"
+#include "jaco/storage/damage.h"
 #include "jaco/storage/log_format.h"
 #include "jaco/storage/log_inspection.h"
+#include "jaco/storage/log_recovery.h"
+#include "jaco/storage/log_replay.h"
 #include "jaco/storage/log_segment.h"
 #include "jaco/storage/rocksdb_env.h"
 #include "jaco/storage/rocksdb_options.h"
 #include "jaco/storage/rocksdb_status.h"
 
 namespace jaco::storage {
+namespace {
+
+// Returns true if the segments that `newest` refers to exist: those from the
+// start of the log, and its successor if it is finished.
+absl::StatusOr<bool> HasNeededSegments(env::FileSystem& fs,
+                                       const SegmentScan& newest) {
+  if (!newest.has_head()) return false;
+  const absl::StatusOr<LogStart> start = LogStartOf(newest);
+  if (!start.ok()) return false;
+  const std::string directory = newest.path.substr(0, newest.path.rfind('/'));
+  const uint64_t last = newest.sequence + (newest.finished ? 1 : 0);
+  for (uint64_t sequence = start->first_segment; sequence <= last; ++sequence) {
+    absl::StatusOr<bool> exists = fs.Exists(SegmentPath(directory, sequence));
+    if (!exists.ok() || !*exists) return exists;
+  }
+  return true;
+}
+
+}  // namespace
 
 absl::StatusOr<std::vector<std::string>> ListPaths(env::FileSystem& fs,
                                                    const std::string& directory,
@@ -62,8 +84,12 @@ absl::StatusOr<bool> SegmentLooksIntact(env::FileSystem& fs,
   const auto scan = ScanSegment(fs, path, *sequence);
   if (absl::IsNotFound(scan.status())) return true;
   if (!scan.ok()) return scan.status();
+  if (is_last) {
+    absl::StatusOr<bool> complete = HasNeededSegments(fs, *scan);
+    if (!complete.ok() || !*complete) return complete;
+  }
   if (scan->finished) return true;
-  if (!is_last || !scan->has_head()) return false;
+  if (!is_last) return false;
   if (!scan->MarkedBeyondEnd()) return true;
   // The scan may have overlapped an append in progress. That append is complete
   // now, because a sync mark follows it.
@@ -75,6 +101,10 @@ absl::StatusOr<bool> SegmentLooksIntact(env::FileSystem& fs,
 
 absl::Status ScrubLog(env::FileSystem& fs, const std::string& directory) {
   const absl::StatusOr<LogInspection> log = InspectLog(fs, directory);
+  if (log.ok() ? log->segments.empty() : absl::IsNotFound(log.status())) {
+    return DamageError(
+        absl::StrCat(directory, ": all log segments are missing"));
+  }
   if (!log.ok()) return log.status();
   return log->damage.empty() ? absl::OkStatus() : log->damage.front();
 }

@@ -28,8 +28,9 @@ absl::Status ScrubTableFile(env::FileSystem& fs, const std::string& path);
 
 // Verifies a segment of the Raft log while the log is being written. `is_last`
 // is true if it was the newest segment when the directory was listed. Returns
-// false if the segment looks corrupt. Only ScrubLog can confirm that, because a
-// full disk can leave an unfinished segment too.
+// false if the segment looks corrupt, or is the last and refers to a missing
+// one. Only ScrubLog can confirm that, because a full disk can leave an
+// unfinished segment too, and compaction removes segments.
 absl::StatusOr<bool> SegmentLooksIntact(env::FileSystem& fs,
                                         const std::string& path, bool is_last);
 

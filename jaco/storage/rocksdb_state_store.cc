@@ -32,6 +32,7 @@
 #include "jaco/storage/applied_row.h"
 #include "jaco/storage/atomic_file.h"
 #include "jaco/storage/damage.h"
+#include "jaco/storage/read_only_file_system.h"
 #include "jaco/storage/rocksdb_env.h"
 #include "jaco/storage/rocksdb_options.h"
 #include "jaco/storage/rocksdb_status.h"
@@ -378,6 +379,14 @@ absl::StatusOr<StoredState> ReadRocksDbState(env::FileSystem& fs,
   const absl::Status opened = store.OpenReadOnly();
   if (!opened.ok()) return opened;
   return store.Load();
+}
+
+absl::Status CheckRocksDbStateFiles(env::FileSystem& fs,
+                                    const std::string& directory) {
+  const auto exists = fs.Exists(absl::StrCat(directory, kCurrentName));
+  if (!exists.ok() || !*exists) return exists.status();
+  ReadOnlyFileSystem files(fs);
+  return RocksDbStateStore(files, directory).OpenReadOnly();
 }
 
 }  // namespace jaco::storage

@@ -85,6 +85,12 @@ absl::StatusOr<std::unique_ptr<StateStore>> BeginRocksDbStateStore(
 absl::StatusOr<StoredState> ReadRocksDbState(env::FileSystem& fs,
                                              const std::string& directory);
 
+// Verifies the manifest of such a store, and that the tables it lists exist.
+// Succeeds if there is no store. Changes nothing. The store may be open, but
+// must not be written during the call.
+absl::Status CheckRocksDbStateFiles(env::FileSystem& fs,
+                                    const std::string& directory);
+
 }  // namespace jaco::storage
 
 #endif  // JACO_STORAGE_STATE_STORE_H_

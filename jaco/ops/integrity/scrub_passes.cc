@@ -1,5 +1,6 @@
 #include "jaco/ops/integrity/scrub_passes.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -14,11 +15,13 @@
 #include "absl/strings/string_view.h"
 #include "jaco/env/disk.h"
 #include "jaco/env/file_system.h"
+#include "jaco/raft/types.h"
 #include "jaco/server/api.h"
 #include "jaco/server/node/data_dir.h"
 #include "jaco/storage/damage.h"
 #include "jaco/storage/file_scrub.h"
 #include "jaco/storage/snapshot_store.h"
+#include "jaco/storage/state_store.h"
 
 namespace jaco::server {
 namespace {
@@ -107,6 +110,7 @@ class KeysPass final : public MemberPass {
     if (!keys_->HasRows() || keys_->space().IsOverQuota()) {
       return done(Interrupted());
     }
+    if (next_ == Groups()) return ConfirmMissing(std::move(done));
     if (paths_ != nullptr) return VerifyGroup(std::move(done));
     if (rows_ != nullptr) return ReadRows(std::move(done));
     keys_->Archive("scrub", [this, done = std::move(done)](auto rows) mutable {
@@ -139,25 +143,43 @@ class KeysPass final : public MemberPass {
 
   // The export has skipped filters, overwritten rows and cached blocks.
   void VerifyGroup(Done done) {
-    const size_t groups = row_bytes_ / kGroupBytes + 1;
     const size_t group = next_++;
     Run(
         env::Lane::kSnapshot,
-        [paths = paths_, group, groups](env::FileSystem& fs) {
-          absl::Status status;
-          for (size_t i = group; i < paths->size() && status.ok();
-               i += groups) {
-            status = storage::ScrubTableFile(fs, (*paths)[i]);
+        [paths = paths_, missing = missing_, group,
+         groups = Groups()](env::FileSystem& fs) {
+          for (size_t i = group; i < paths->size(); i += groups) {
+            const std::string& path = (*paths)[i];
+            absl::Status status = storage::ScrubTableFile(fs, path);
+            if (!status.ok()) return status;
+            const absl::StatusOr<bool> exists = fs.Exists(path);
+            if (!exists.ok()) return exists.status();
+            if (!*exists) missing->push_back(path);
           }
-          return status;
+          return absl::OkStatus();
         },
-        {.bytes = kGroupBytes, .finished = next_ == groups}, std::move(done));
+        {.bytes = next_ == Groups() ? 0 : kGroupBytes}, std::move(done));
   }
+
+  // A compaction deletes a table only after the store has stopped listing it.
+  void ConfirmMissing(Done done) {
+    if (missing_->empty()) return done(Progress{.finished = true});
+    keys_->ListTableFiles([missing = missing_, done = std::move(done)](
+                              const absl::StatusOr<Paths>& live) mutable {
+      if (!live.ok()) return done(live.status());
+      const auto lost = std::ranges::find_first_of(*missing, *live);
+      if (lost == missing->end()) return done(Progress{.finished = true});
+      done(storage::DamageError(absl::StrCat(*lost, " is missing")));
+    });
+  }
+
+  size_t Groups() const { return row_bytes_ / kGroupBytes + 1; }
 
   ReplicatedKv* const keys_;
   const uint64_t generation_;
   std::shared_ptr<ByteSource> rows_;
   uint64_t row_bytes_ = 0;
+  const std::shared_ptr<Paths> missing_ = std::make_shared<Paths>();
 };
 
 class StatePass final : public MemberPass {
@@ -171,13 +193,22 @@ class StatePass final : public MemberPass {
       return List(DataStore::kState, ".sst", env::Lane::kApply,
                   std::move(done));
     }
-    if (next_ == paths_->size()) return done(Progress{.finished = true});
+    if (next_ == paths_->size()) return CheckManifest(std::move(done));
     Run(
         env::Lane::kApply,
         [path = (*paths_)[next_++]](env::FileSystem& fs) {
           return storage::ScrubTableFile(fs, path);
         },
         {.bytes = kTableBytes}, std::move(done));
+  }
+
+  void CheckManifest(Done done) {
+    Run(
+        env::Lane::kApply,
+        [directory = PathOf(DataStore::kState)](env::FileSystem& fs) {
+          return storage::CheckRocksDbStateFiles(fs, directory);
+        },
+        {.finished = true}, std::move(done));
   }
 };
 
@@ -190,9 +221,17 @@ class SnapshotPass final : public MemberPass {
     Run(
         env::Lane::kSnapshot,
         [store = SnapshotsIn(node_->options().data_dir),
+         log_start = node_->raft()->log().start().index,
          applied = node_->state().applied()](env::FileSystem& fs) {
           const auto snapshots = store.List(fs);
           if (!snapshots.ok()) return snapshots.status();
+          const raft::LogIndex newest =
+              snapshots->empty() ? raft::LogIndex() : snapshots->front().index;
+          if (newest < log_start) {
+            return storage::DamageError(
+                absl::StrCat("the snapshot that covers the log up to index ",
+                             log_start.value(), " is missing"));
+          }
           for (const raft::EntryId& last : *snapshots) {
             // A later one has been received, but not installed.
             if (last.index <= applied) return store.ReadFile(fs, last).status();
@@ -213,7 +252,7 @@ class LogPass final : public MemberPass {
     if (paths_ == nullptr) {
       return List(DataStore::kLog, ".log", env::Lane::kLog, std::move(done));
     }
-    if (!*looks_intact_) return Confirm(std::move(done));
+    if (paths_->empty() || !*looks_intact_) return Confirm(std::move(done));
     if (next_ == paths_->size()) return done(Progress{.finished = true});
     const std::string& path = (*paths_)[next_++];
     Run(

@@ -26,11 +26,12 @@ absl::string_view DirectoryOf(DataStore store);
 //
 //   kKeys       all rows against their digests (kv::ExportVerifier), and then
 //               every block of every table file
-//   kState      every block of every table file
+//   kState      every block of every table file, and the manifest
 //   kSnapshots  the newest snapshot
 //   kLog        every record
 //
-// `node` and `keys` must outlive the pass.
+// A missing table, log segment or snapshot is corruption if the store still
+// needs it. `node` and `keys` must outlive the pass.
 std::unique_ptr<ScrubPass> NewScrubPass(DataStore store, Node* node,
                                         ReplicatedKv* keys);
 

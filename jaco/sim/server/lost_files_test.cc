@@ -76,5 +76,34 @@ TEST_F(LostFilesTest, StartupRepairsStoresWithoutAManifest) {
   StartAndExpectAllKeys(victim);
 }
 
+TEST_F(LostFilesTest, AScrubReplacesLostKeyTables) {
+  const NodeNumber victim = FoundAndFill(3);
+  Run(Seconds(10));  // A scrub leaves all tables open, so reads keep working.
+  RemoveFiles(victim, "/data/keys", ".sst");
+  Run(Seconds(20));
+  EXPECT_EQ(Monitor(victim).Repaired(), 1u);
+  PowerLoss(victim);
+  StartAndExpectAllKeys(victim);
+}
+
+TEST_F(LostFilesTest, AnOnlyServerReplacesOtherLostFilesFromMemory) {
+  FoundAndFill(1);
+  RemoveFiles(1, "/data/state", ".sst");
+  RemoveFiles(1, "/data/snapshots", ".snapshot");
+  RemoveFiles(1, "/data/raft", ".log");
+  Run(Seconds(40));
+  // The repair of the log may replace the snapshot before a scrub misses it.
+  EXPECT_GE(Monitor(1).Repaired(), 2u);
+  PowerLoss(1);
+  StartAndExpectAllKeys(1);
+}
+
+TEST_F(LostFilesTest, AScrubReplacesALostSnapshot) {
+  FoundAndFill(1);
+  RemoveFiles(1, "/data/snapshots", ".snapshot");
+  Run(Seconds(20));
+  EXPECT_EQ(Monitor(1).Repaired(), 1u);
+}
+
 }  // namespace
 }  // namespace jaco::server

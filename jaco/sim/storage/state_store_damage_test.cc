@@ -191,5 +191,25 @@ TEST_F(StateStoreDamageTest, AMissingManifestIsDamage) {
   EXPECT_PRED1(IsDamage, Load(fs_));
 }
 
+TEST_F(StateStoreDamageTest, TheFileCheckFindsAMissingTableOfAnOpenStore) {
+  EXPECT_EQ(CheckRocksDbStateFiles(fs_, kDirectory), absl::OkStatus());
+  const std::vector<std::string> tables = FillSeveralTablesOfOneLevel();
+  const auto store = *OpenRocksDbStateStore(fs_, kDirectory);
+  for (const std::string& path : tables) {
+    ASSERT_TRUE(fs_.Rename(path, "state/moved").ok());
+    EXPECT_PRED1(IsDamage, CheckRocksDbStateFiles(fs_, kDirectory));
+    ASSERT_TRUE(fs_.Rename("state/moved", path).ok());
+  }
+}
+
+TEST_F(StateStoreDamageTest, TheFileCheckPassesBetweenCompactions) {
+  const auto store = *OpenRocksDbStateStore(fs_, kDirectory);
+  for (uint64_t i = 1; i < 20; ++i) {
+    ASSERT_TRUE(store->Write({{"key", "value"}}, LogIndex(i)).ok());
+    EXPECT_EQ(CheckRocksDbStateFiles(fs_, kDirectory), absl::OkStatus());
+    ASSERT_TRUE(store->Flush().ok());
+  }
+}
+
 }  // namespace
 }  // namespace jaco::storage
