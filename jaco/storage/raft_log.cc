@@ -117,6 +117,16 @@ class SegmentedLog final : public RaftLog {
     return status.ok() ? DropOld() : status;
   }
 
+  absl::Status RewriteIfEmpty() override {
+    if (!failed_.ok()) return failed_;
+    if (last_.index.value() == 0 || last_ != start_.raft.last) {
+      return absl::OkStatus();
+    }
+    return BeginSegment(
+        {start_.raft, writer_->sequence() + 1, RepairAbove(last_)}, hard_state_,
+        0);
+  }
+
   absl::StatusOr<raft::HardState> ReplaceConfiguration(
       const raft::Configuration& configuration) override {
     if (!failed_.ok()) return failed_;

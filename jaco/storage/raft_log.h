@@ -113,6 +113,10 @@ class RaftLog {
   // of Write; after kResourceExhausted the log says the same as before.
   virtual absl::Status CompactTo(const raft::LogStart& start) = 0;
 
+  // If all entries have been compacted away, replaces the remaining segments
+  // with a new one, which repairs them. Errors are those of CompactTo.
+  virtual absl::Status RewriteIfEmpty() = 0;
+
   // For the recovery of a cluster that has lost its quorum: puts
   // `configuration` into every configuration entry of the log, and where the
   // log begins, and passes over kRecoveryTerms. All other entries, and all ids,

@@ -43,7 +43,9 @@ class LogScrubTest : public ::testing::Test {
     return intact;
   }
   void CompactTo(uint64_t index) {
-    ASSERT_TRUE(log_->CompactTo({MakeEntry(1, index, "")->id, {}}).ok());
+    ASSERT_TRUE(
+        log_->CompactTo(MakeLogStart({raft::Term(1), raft::LogIndex(index)}))
+            .ok());
   }
 
   const std::string directory_ = TestOptions().directory;
@@ -77,6 +79,26 @@ TEST_F(LogScrubTest, CompactedSegmentsAreNotMissing) {
     EXPECT_TRUE(LooksIntact(Segments()));
     EXPECT_EQ(ScrubLog(*fs_, directory_), absl::OkStatus());
   }
+}
+
+TEST_F(LogScrubTest, RewritingRepairsALogWithoutEntries) {
+  CompactTo(kEntries);
+  fs_->FlipBit(Segments().back(), 20, 0);
+  ASSERT_PRED1(IsDamage, ScrubLog(*fs_, directory_));
+  ASSERT_TRUE(log_->RewriteIfEmpty().ok());
+  EXPECT_EQ(ScrubLog(*fs_, directory_), absl::OkStatus());
+  log_ = nullptr;
+  ASSERT_TRUE(RaftLog::Open(*fs_, TestOptions(), &recovered_).ok());
+  EXPECT_EQ(recovered_.log_start.index.value(), kEntries);
+  EXPECT_EQ(recovered_.hard_state,
+            (raft::HardState{raft::Term(1), raft::NodeId(1)}));
+}
+
+TEST_F(LogScrubTest, ALogWithEntriesIsNotRewritten) {
+  CompactTo(kEntries - 1);
+  const std::vector<std::string> before = Segments();
+  ASSERT_TRUE(log_->RewriteIfEmpty().ok());
+  EXPECT_EQ(Segments(), before);
 }
 
 }  // namespace
