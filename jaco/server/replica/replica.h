@@ -164,7 +164,7 @@ class Replica final : public env::FrameReceiver {
   void TakeSnapshot() { snapshots_.TakeNow(); }
   // Drops as much of the log as it can, and takes a snapshot so that the next
   // call can drop the rest.
-  void CompactLog() { snapshots_.MakeRoom(); }
+  void CompactLog() { snapshots_.ReplaceLog(); }
 
   // `done` runs when the state machine contains everything that was committed
   // before this call (§6.4); rate_limited when too many reads wait; no_leader

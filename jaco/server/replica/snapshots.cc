@@ -247,6 +247,19 @@ void Snapshots::MakeRoom() {
   TakeForRoom();
 }
 
+void Snapshots::ReplaceLog() {
+  if (stopped_) return;
+  env_.disk->Submit(
+      env::Lane::kLog,
+      [log = log_](env::FileSystem&) { return log->RewriteIfEmpty(); },
+      [this](const absl::Status& status) {
+        // After a full disk, the next scrub tries again.
+        if (stopped_ || absl::IsResourceExhausted(status)) return;
+        if (!status.ok()) hooks_.fail(status);
+      });
+  MakeRoom();
+}
+
 void Snapshots::TakeNow() {
   const raft::LogIndex applied = raft_->applied();
   if (stopped_ || taking_ || applied.value() == 0) return;

@@ -105,5 +105,17 @@ TEST_F(LostFilesTest, AScrubReplacesALostSnapshot) {
   EXPECT_EQ(Monitor(1).Repaired(), 1u);
 }
 
+TEST_F(LostFilesTest, AScrubReplacesALogWithoutEntries) {
+  FoundAndFill(1);
+  // The first repair compacts all entries away.
+  for (const uint64_t repairs : {1, 2}) {
+    RemoveFiles(1, "/data/raft", ".log");
+    Run(Seconds(40));
+    EXPECT_EQ(Monitor(1).Repaired(), repairs);
+  }
+  PowerLoss(1);
+  StartAndExpectAllKeys(1);
+}
+
 }  // namespace
 }  // namespace jaco::server
