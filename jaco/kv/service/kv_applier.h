@@ -70,6 +70,9 @@ struct ApplyBatch {
   // Used with `opening`. True if the previous store differed from that of the
   // majority, so watchers may have received wrong events.
   bool diverged = false;
+  // Used with kOpen. If not 0, this is the only copy of the keys, and it is
+  // left unchanged unless it has applied this index.
+  raft::LogIndex applied_min;
   // The history ID, which identifies the cluster and its first use of the key
   // store. Empty if the cluster has never used it. A store with a different ID
   // is left over from a cluster that no longer exists.

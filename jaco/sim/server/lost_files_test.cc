@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "jaco/ops/integrity/integrity_monitor.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
+#include "jaco/storage/atomic_file.h"
 #include "jaco/storage/file_scrub.h"
 
 namespace jaco::server {
@@ -74,6 +75,25 @@ TEST_F(LostFilesTest, StartupRepairsStoresWithoutAManifest) {
   RemoveFiles(victim, "/data/keys", "MANIFEST");
   RemoveFiles(victim, "/data/state", "MANIFEST");
   StartAndExpectAllKeys(victim);
+}
+
+TEST_F(LostFilesTest, AnOnlyServerWithATruncatedManifestKeepsItsTables) {
+  FoundAndFill(1);
+  PowerLoss(1);
+  sim::SimFileSystem& files = *files_[1];
+  const auto names = *files.List("/data/keys");
+  for (const std::string& name : names) {
+    if (!name.starts_with("MANIFEST")) continue;
+    const std::string bytes = *storage::ReadFile(files, "/data/keys/" + name);
+    ASSERT_TRUE(
+        storage::ReplaceFile(files, "/data/keys", name, bytes.substr(0, 400))
+            .ok());
+  }
+  Start(1);
+  Run(Seconds(3));
+  ASSERT_TRUE(processes_[1]->failed.has_value());
+  EXPECT_TRUE(absl::IsDataLoss(*processes_[1]->failed));
+  EXPECT_EQ(*files.List("/data/keys"), names);
 }
 
 TEST_F(LostFilesTest, AScrubReplacesLostKeyTables) {

@@ -106,6 +106,7 @@ void LocalStore::StartOpening() {
   batch_running_ = true;
   auto batch = std::make_shared<ApplyBatch>(lifecycle_.BeginOpening());
   batch->history = HistoryId();
+  if (IsOnlyCopy()) batch->applied_min = node_->raft()->log().start().index;
   hooks_.close_snapshots([this, generation = generation_, batch] {
     if (generation == generation_) RunOnDiskLane(batch);
   });
@@ -246,8 +247,12 @@ void LocalStore::InstallSnapshot(raft::LogIndex applied) {
   MaybeScheduleBatch();
 }
 
+bool LocalStore::IsOnlyCopy() const {
+  return !cursor_.HasAllCommands() && OtherMembersOf(*node_->raft()).empty();
+}
+
 bool LocalStore::SetAside(const absl::Status& reason, bool diverged) {
-  if (!cursor_.HasAllCommands() && OtherMembersOf(*node_->raft()).empty()) {
+  if (IsOnlyCopy()) {
     node_->replica()->Fail(absl::DataLossError(absl::StrCat(
         reason.message(), "; there is no other server to take them from")));
     return false;

@@ -100,6 +100,8 @@ class LocalStore {
   FlushScheduler::Hooks FlushHooks();
   bool CanStartBatch() const;
   bool HasWork() const;
+  // Returns true if neither the log nor another member can rebuild the store.
+  bool IsOnlyCopy() const;
   std::string HistoryId() const;
   void StartOpening();
   void StartBatch();
