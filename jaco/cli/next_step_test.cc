@@ -24,7 +24,7 @@ TEST(NextStepTest, EveryCodeOfTheListHasANextStep) {
   // These errors have no single next step that always applies.
   EXPECT_EQ(NextStep("permission_denied", "the bootstrap key is needed"), "");
   EXPECT_EQ(NextStep("no such code", ""), "");
-  EXPECT_THAT(std::string(NextStep("data_loss", "the archive is damaged")),
+  EXPECT_THAT(std::string(NextStep("data_loss", "the archive is corrupt")),
               testing::Not(testing::HasSubstr("SMART")));
 }
 

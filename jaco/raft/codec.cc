@@ -23,7 +23,7 @@ absl::StatusOr<EntryPtr> ReadEntry(ByteReader& reader) {
   const LogIndex index(reader.Read<uint64_t>());
   const auto kind = reader.Read<uint8_t>();
   const absl::string_view data = reader.ReadBytes(reader.Read<uint32_t>());
-  if (!reader.ok()) return absl::InvalidArgumentError("entry is cut short");
+  if (!reader.ok()) return absl::InvalidArgumentError("entry is truncated");
   if (index == LogIndex(0)) {
     return absl::InvalidArgumentError("entry has index 0");
   }
@@ -153,7 +153,7 @@ absl::StatusOr<HardState> DecodeHardState(absl::string_view data) {
   state.term = Term(reader.Read<uint64_t>());
   state.voted_for = NodeId(reader.Read<uint64_t>());
   if (!reader.ok())
-    return absl::InvalidArgumentError("hard state is cut short");
+    return absl::InvalidArgumentError("hard state is truncated");
   if (!reader.AtEnd()) return TrailingBytes("hard state", reader.remaining());
   return state;
 }
@@ -198,7 +198,7 @@ absl::StatusOr<Configuration> DecodeConfiguration(absl::string_view data) {
   configuration.learners = ReadNodes(reader);
   configuration.addresses = ReadAddresses(reader);
   if (!reader.ok()) {
-    return absl::InvalidArgumentError("configuration is cut short");
+    return absl::InvalidArgumentError("configuration is truncated");
   }
   if (!reader.AtEnd()) {
     return TrailingBytes("configuration", reader.remaining());

@@ -345,7 +345,7 @@ absl::StatusOr<Message> DecodeMessage(absl::string_view frame) {
   ByteReader reader(frame);
   const auto version = reader.Read<uint8_t>();
   const auto type = reader.Read<uint8_t>();
-  if (!reader.ok()) return absl::InvalidArgumentError("frame is cut short");
+  if (!reader.ok()) return absl::InvalidArgumentError("frame is truncated");
   if (version != kFrameVersion) {
     return absl::InvalidArgumentError(
         absl::StrCat("frame has unknown version ", version,
@@ -353,7 +353,7 @@ absl::StatusOr<Message> DecodeMessage(absl::string_view frame) {
   }
   absl::StatusOr<Message> message = ReadBody(type, reader);
   if (!message.ok()) return message;
-  if (!reader.ok()) return absl::InvalidArgumentError("frame is cut short");
+  if (!reader.ok()) return absl::InvalidArgumentError("frame is truncated");
   if (!reader.AtEnd()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "frame is followed by ", reader.remaining(), " surplus bytes"));

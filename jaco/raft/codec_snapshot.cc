@@ -60,7 +60,7 @@ absl::Status CheckHead(const SnapshotId& id, uint64_t offset) {
 absl::StatusOr<SnapshotMessage> ReadChunk(ByteReader& reader) {
   auto chunk = ReadHead<SnapshotChunk>(reader);
   const auto checksum = reader.Read<uint32_t>();
-  if (!reader.ok()) return absl::InvalidArgumentError("chunk is cut short");
+  if (!reader.ok()) return absl::InvalidArgumentError("chunk is truncated");
   const absl::string_view data = reader.ReadBytes(reader.remaining());
   if (absl::Status status = CheckHead(chunk.id, chunk.offset); !status.ok()) {
     return status;
@@ -84,14 +84,14 @@ absl::StatusOr<SnapshotMessage> ReadChunkAck(ByteReader& reader) {
   auto ack = ReadHead<SnapshotChunkAck>(reader);
   const auto status = reader.Read<uint8_t>();
   if (!reader.AtEnd()) {
-    return absl::InvalidArgumentError("chunk answer has the wrong size");
+    return absl::InvalidArgumentError("chunk response has the wrong size");
   }
   if (absl::Status head = CheckHead(ack.id, ack.offset); !head.ok()) {
     return head;
   }
   if (status > static_cast<uint8_t>(SnapshotStatus::kRefused)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("chunk answer with unknown status ", status));
+        absl::StrCat("chunk response with unknown status ", status));
   }
   ack.status = static_cast<SnapshotStatus>(status);
   return ack;
@@ -122,7 +122,7 @@ std::string EncodeSnapshotMessage(const SnapshotMessage& message) {
 absl::StatusOr<SnapshotMessage> DecodeSnapshotMessage(absl::string_view frame) {
   ByteReader reader(frame);
   if (reader.Read<uint8_t>() != kSnapshotFrame) {
-    return absl::InvalidArgumentError("not a frame of a snapshot");
+    return absl::InvalidArgumentError("not a snapshot frame");
   }
   const auto version = reader.Read<uint8_t>();
   if (version != kSnapshotFrameVersion) {

@@ -113,13 +113,13 @@ TEST(CodecTest, TruncatedOrExtendedPartsAreRefused) {
   const std::string configuration =
       EncodeConfiguration(SampleConfiguration(prng));
   for (size_t i = 0; i < entry.size(); ++i) {
-    ExpectRefused(DecodeEntry(entry.substr(0, i)), "cut short");
+    ExpectRefused(DecodeEntry(entry.substr(0, i)), "truncated");
   }
   for (size_t i = 0; i < state.size(); ++i) {
-    ExpectRefused(DecodeHardState(state.substr(0, i)), "cut short");
+    ExpectRefused(DecodeHardState(state.substr(0, i)), "truncated");
   }
   for (size_t i = 0; i < configuration.size(); ++i) {
-    ExpectRefused(DecodeConfiguration(configuration.substr(0, i)), "cut short");
+    ExpectRefused(DecodeConfiguration(configuration.substr(0, i)), "truncated");
   }
   ExpectRefused(DecodeEntry(entry + "x"), "1 surplus");
   ExpectRefused(DecodeHardState(state + "x"), "1 surplus");
@@ -282,7 +282,7 @@ TEST(CodecTest, CountsThatTheBytesCannotHold) {
   ExpectRefused(DecodeMessage(frame), "2130706432 entries in 0 bytes");
   std::string configuration = EncodeConfiguration({.voters = {NodeId(1)}});
   configuration[4] = '\x7f';
-  ExpectRefused(DecodeConfiguration(configuration), "cut short");
+  ExpectRefused(DecodeConfiguration(configuration), "truncated");
 }
 
 TEST(CodecTest, EntryOfUnknownKind) {

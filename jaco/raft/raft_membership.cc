@@ -58,7 +58,7 @@ absl::Status Raft::CheckChange(const Configuration& target) const {
     return MakeError(
         ErrorCode::kConflict,
         absl::StrCat("the change of membership at index ",
-                     configurations_.index().value(), " is still under way"));
+                     configurations_.index().value(), " is yet to complete"));
   }
   if (commit_ < leader->first_of_term) {
     // What it would build on may still be replaced (the bug in single-server
@@ -231,7 +231,7 @@ absl::Status Raft::TransferLeadership(Instant now, NodeId target) {
   if (!StaysVoter(target)) {
     return MakeError(ErrorCode::kValidationFailed,
                      absl::StrCat("server ", target.value(),
-                                  " is no voter, or is about to leave"));
+                                  " is not a voter or will soon leave"));
   }
   dirty_ = true;
   // What an earlier target was told is void: see ExpireTransfer.

@@ -11,7 +11,7 @@ namespace jaco::raft {
 namespace {
 
 absl::Status TooManyReadsError() {
-  return MakeError(ErrorCode::kRateLimited, "too many reads wait; try again");
+  return MakeError(ErrorCode::kRateLimited, "too many reads in queue; retry");
 }
 
 }  // namespace
@@ -153,7 +153,7 @@ void Raft::ExpireWaitingReads(Instant now) {
     if (read->from != id()) continue;
     read_results_.push_back(
         {read->id,
-         MakeError(ErrorCode::kNoLeader, "this leader can commit nothing"),
+         MakeError(ErrorCode::kNoLeader, "the leader is unable to commit"),
          {}});
   }
   waiting.erase(waiting.begin(), end);

@@ -245,7 +245,7 @@ bool Simulation::GetWell() {
   const auto idle = [this] { return workload_.Idle(); };
   if (!RunUntil(deadline, "every operation ends", idle)) return false;
   // Before that it would only be refused, again and again.
-  if (!RunUntil(deadline, "somebody leads",
+  if (!RunUntil(deadline, "a leader is elected",
                 [this] { return world_.Leader() != kWorld; })) {
     return false;
   }
@@ -255,7 +255,7 @@ bool Simulation::GetWell() {
   if (!RunUntil(deadline, "all tokens are listed", idle)) return false;
   if (keys_.has_value() && !KeysAreWell(deadline)) return false;
   if (variables_.has_value() &&
-      !RunUntil(deadline, "locks lapse, and one key seals all variables",
+      !RunUntil(deadline, "locks expire, and one key encrypts all variables",
                 [this] { return variables_->IsAtRest(); })) {
     return false;
   }
@@ -265,19 +265,20 @@ bool Simulation::GetWell() {
     return false;
   }
   if (lost_.servers.empty() && world_.options().HostsMove() &&
-      !RunUntil(deadline, "all members know where all are",
+      !RunUntil(deadline, "all members know each other's addresses",
                 [this] { return world_.AllFound(); })) {
     return false;
   }
   // A leader that is alone does nothing, so time has to pass by itself.
   world_.queue().Schedule(deadline, kWorldOwner, {EventKind::kPhase}, [] {});
-  if (!RunUntil(deadline, "one leader stays", [this] { return Steady(); })) {
+  if (!RunUntil(deadline, "leadership is stable",
+                [this] { return Steady(); })) {
     return false;
   }
   if (!lost_.servers.empty()) return true;
   // The lead may be going to a preferred server meanwhile.
   return RunUntil(keys_.has_value() ? deadline + kKeysFlushed * 2 : deadline,
-                  "what servers keep is small again",
+                  "the servers' storage use is back within its limits",
                   [this] { return Small() && Settled(); }) &&
          NothingLeaks() && (!world_.options().wishes || GrantWishes());
 }
@@ -296,7 +297,7 @@ bool Simulation::NothingLeaks() {
     });
   };
   return RunUntil(world_.now() + world_.options().liveness_time,
-                  "no server counts requests that nobody waits for", all_done);
+                  "no server has leaked pending requests", all_done);
 }
 
 // A member that still waits for a copy of the keys hands the lead on at once.
@@ -337,7 +338,7 @@ bool Simulation::GrantWishes() {
   return wishes.RequestsComplete() &&
          (!IsSlow(world_.options()) || wishes.LeadersAreReplaced()) &&
          RunUntil(world_.now() + world_.options().liveness_time,
-                  "all members follow one leader after a wish",
+                  "all members follow one leader after an operator request",
                   [this] { return Settled(); });
 }
 
@@ -358,7 +359,8 @@ bool Simulation::RunJobsUntil(std::string (JobWorkload::*why_not)()) {
     const std::string why = ((*jobs_).*why_not)();
     if (why.empty()) return true;
     if (world_.now() >= deadline) {
-      return RunUntil(deadline, absl::StrCat("jobs come to rest (", why, ")"),
+      return RunUntil(deadline,
+                      absl::StrCat("jobs reach a steady state (", why, ")"),
                       [] { return false; });
     }
     const Instant next = world_.now() + kLookEvery;
@@ -372,12 +374,12 @@ bool Simulation::KeysAreWell(Instant deadline) {
   if (!RunUntil(deadline, "every call for keys ends", idle)) return false;
   keys_->ReadAll();
   if (!RunUntil(deadline, "all keys are read", idle)) return false;
-  if (!RunUntil(deadline, "watches tell all changes of keys",
+  if (!RunUntil(deadline, "watches report all key changes",
                 [this] { return keys_->AllTold(); })) {
     return false;
   }
   keys_->Compare();
-  return RunUntil(deadline, "all members say what keys they have",
+  return RunUntil(deadline, "all members report their key digests",
                   [this] { return keys_->Compared(); });
 }
 

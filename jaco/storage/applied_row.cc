@@ -35,7 +35,7 @@ absl::StatusOr<raft::LogIndex> DecodeAppliedRow(absl::string_view row,
   const raft::LogIndex applied(reader.Read<uint64_t>());
   if (!magic || !reader.AtEnd()) {
     return DamageError(
-        absl::StrCat(directory, ": the row of the applied index is damaged"));
+        absl::StrCat(directory, ": the row of the applied index is corrupt"));
   }
   return applied;
 }

@@ -44,7 +44,7 @@ std::string EncodeIdentity(const Identity& identity) {
 absl::StatusOr<Identity> DecodeIdentity(absl::string_view path,
                                         absl::string_view bytes) {
   const absl::Status damaged =
-      absl::DataLossError(absl::StrCat(path, " is damaged"));
+      absl::DataLossError(absl::StrCat(path, " is corrupt"));
   if (bytes.size() < sizeof(uint32_t)) return damaged;
   const absl::string_view body = bytes.substr(0, bytes.size() - 4);
   if (LoadLittleEndian<uint32_t>(bytes.data() + body.size()) != Crc32c(body)) {

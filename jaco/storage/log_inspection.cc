@@ -103,7 +103,7 @@ void Inspection::DropUnused() {
 void Inspection::ReplayAll() {
   auto newest = segments_.rbegin();
   while (newest != segments_.rend() && !newest->second.has_head()) {
-    Damaged(Corrupt(newest->second.path, 0, "damaged segment head"));
+    Damaged(Corrupt(newest->second.path, 0, "corrupt segment header"));
     ++newest;
   }
   if (newest == segments_.rend()) return;
@@ -136,14 +136,14 @@ bool Inspection::ReplaySegments(LogReplay& replay) {
     if (!scan.has_head()) {
       // That of the last ones was said.
       if (result_.damage.empty()) {
-        Damaged(Corrupt(scan.path, 0, "damaged segment head"));
+        Damaged(Corrupt(scan.path, 0, "corrupt segment header"));
       }
       return false;
     }
     if (Damaged(replay.Replay(scan))) return false;
     if (s < last && !scan.finished) {
       Damaged(Corrupt(scan.path, scan.end,
-                      "invalid record in a segment that others follow"));
+                      "invalid record in a segment other than the last"));
       return false;
     }
   }

@@ -144,7 +144,8 @@ absl::Status Recovery::RemoveUnused() {
 }
 
 absl::Status Recovery::ReplayAll() {
-  if (!last_.has_head()) return Corrupt(last_.path, 0, "damaged segment head");
+  if (!last_.has_head())
+    return Corrupt(last_.path, 0, "corrupt segment header");
   const absl::StatusOr<LogStart> start = LogStartOf(last_);
   if (!start.ok()) return start.status();
   start_ = *start;
@@ -156,7 +157,7 @@ absl::Status Recovery::ReplayAll() {
     if (!scan.ok()) return scan.status();
     if (!scan->finished) {
       return Corrupt(scan->path, scan->end,
-                     "invalid record in a segment that others follow");
+                     "invalid record in a segment other than the last");
     }
     const absl::Status status = ReplaySegment(replay, *scan);
     if (!status.ok()) return status;
@@ -230,18 +231,17 @@ absl::Status Recovery::MakeBeforeLastDurable() {
 }  // namespace
 
 absl::Status CheckTail(const std::string& directory, const SegmentScan& last) {
-  if (!last.has_head()) return Corrupt(last.path, 0, "damaged segment head");
+  if (!last.has_head()) return Corrupt(last.path, 0, "corrupt segment header");
   if (last.finished) {
     return Corrupt(SegmentPath(directory, last.sequence + 1), 0,
                    "segment is missing");
   }
   if (last.IsCutShort()) {
     return Corrupt(last.path, last.bytes.size(),
-                   "segment is shorter than it was made");
+                   "segment is shorter than its preallocated size");
   }
   if (last.MarkedBeyondEnd()) {
-    return Corrupt(last.path, last.end,
-                   "invalid record in front of a sync mark");
+    return Corrupt(last.path, last.end, "invalid record before a sync mark");
   }
   return absl::OkStatus();
 }
@@ -252,7 +252,7 @@ absl::Status CheckReaches(const raft::HardState& promised,
   if (!IsBehind(state, promised)) return absl::OkStatus();
   return Corrupt(path, offset,
                  absl::StrCat("it ends before term ", promised.term.value(),
-                              " and vote, which were durable"));
+                              " and its vote, which were already synced"));
 }
 
 absl::Status RemoveSegmentsBefore(env::FileSystem& fs,

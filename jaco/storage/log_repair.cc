@@ -261,12 +261,13 @@ absl::StatusOr<LogTail> BeginLogRepair(env::FileSystem& fs,
 std::string DescribeDamage(const std::string& directory,
                            const Promise& promise) {
   if (promise.damaged_segment == 0) {
-    return absl::StrCat("what raft log ", directory, " builds on was lost");
+    return absl::StrCat("the snapshot or state that raft log ", directory,
+                        " depends on was lost");
   }
   return absl::StrCat("raft log ",
                       SegmentPath(directory, promise.damaged_segment),
                       " was corrupt at offset ", promise.damaged_offset,
-                      "; what is left of it is kept as *", kSetAsideSuffix);
+                      "; the corrupt files are kept as *", kSetAsideSuffix);
 }
 
 }  // namespace jaco::storage

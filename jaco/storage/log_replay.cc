@@ -79,15 +79,16 @@ absl::Status LogReplay::ReplayRecord(const SegmentScan& segment,
       return ReplayHardState(record, in_head);
     case RecordType::kLogStart:
       return in_head ? ReplayLogStart(record)
-                     : Violation("log start behind the head");
+                     : Violation("log start record after the segment header");
     case RecordType::kConfiguration:
       return ReplayConfiguration(record);
     case RecordType::kSyncMark:
       return absl::OkStatus();
     case RecordType::kSegmentEnd:
       // The scan ends there.
-      return record.end == segment.end ? absl::OkStatus()
-                                       : Violation("records behind the end");
+      return record.end == segment.end
+                 ? absl::OkStatus()
+                 : Violation("records after the end marker");
   }
   return Violation(
       absl::StrCat("unknown record type ", static_cast<int>(record.type)));
@@ -107,7 +108,7 @@ absl::Status LogReplay::ReplayHardState(const Record& record, bool in_head) {
       raft::DecodeHardState(record.payload);
   if (!state.ok()) return state.status();
   if (in_head && !at_first_segment_ && *state != log_->hard_state) {
-    return Violation("hard state is not that of the segment before");
+    return Violation("hard state does not match the previous segment");
   }
   if (state->term < log_->hard_state.term) {
     return Violation(absl::StrCat("hard state goes back from term ",
@@ -179,7 +180,7 @@ absl::Status LogReplay::Finish(const SegmentScan& last) {
                                 start.index.value(), " ", what));
   };
   if (start.term > log_->hard_state.term) {
-    return corrupt("is of a term that was not reached");
+    return corrupt("has a term above the current term");
   }
   if (entries.empty()) return absl::OkStatus();
   if (*begin_ > start.index) return corrupt("is not followed by an entry");
@@ -189,7 +190,7 @@ absl::Status LogReplay::Finish(const SegmentScan& last) {
   const auto begin =
       entries.begin() + static_cast<std::ptrdiff_t>(start.index - *begin_);
   if (begin != entries.begin() && (*std::prev(begin))->id != start) {
-    return corrupt("is not the entry at that index");
+    return corrupt("does not match the entry at that index");
   }
   if (begin != entries.end() && (*begin)->id.term < start.term) {
     return corrupt("is followed by an entry of an earlier term");

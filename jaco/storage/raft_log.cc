@@ -459,9 +459,9 @@ absl::StatusOr<LogTail> SegmentedLog::Repair(const absl::Status& damage,
   }
   // Without it the term could be one in which a vote was given.
   if (!stored_.has_value()) {
-    return absl::DataLossError(
-        absl::StrCat(damage.message(), "; ", promise_file_.path(),
-                     ", which repeats term and vote, is damaged too"));
+    return absl::DataLossError(absl::StrCat(
+        damage.message(), "; ", promise_file_.path(),
+        ", which holds a copy of the term and vote, is corrupt too"));
   }
   auto tail =
       BeginLogRepair(fs_, options_, damage, promise_file_, &promise_, content);

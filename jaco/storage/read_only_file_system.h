@@ -58,7 +58,7 @@ class ReadOnlyFileSystem final : public env::FileSystem {
  private:
   static absl::Status Refuse(absl::string_view path) {
     return absl::PermissionDeniedError(
-        absl::StrCat(path, " is only looked at"));
+        absl::StrCat(path, " is opened read-only"));
   }
 
   env::FileSystem& files_;

@@ -77,7 +77,7 @@ class QueueEnv final : public rocksdb::EnvWrapper {
   }
 
   void StartThread(void (*)(void*), void*) override {
-    JACO_CHECK_MSG(false, "RocksDB wants a thread");
+    JACO_CHECK_MSG(false, "RocksDB tried to start a thread");
   }
   void WaitForJoin() override {}
   unsigned int GetThreadPoolQueueLen(Priority) const override { return 0; }

@@ -268,7 +268,8 @@ class FileSystem final : public rocksdb::FileSystem {
     // RocksDB removes the tables that it was given when it fails to record
     // them. The next opening sees whether the record has lasted, and clears up.
     if (manifest_in_doubt_ && absl::EndsWith(path, ".sst")) {
-      return IOStatus::IOError(path, "the manifest may name it");
+      return IOStatus::IOError(path,
+                               "the manifest may still refer to this file");
     }
     const absl::Status removed = fs_.Remove(path);
     if (!removed.ok() || !IsOfKind(path, kManifest)) return ToRocksDb(removed);

@@ -255,7 +255,7 @@ absl::Status RocksDbStateStore::ReadAll(rocksdb::Iterator& iterator,
       state.rows.push_back({std::string(key.substr(1)), std::string(value)});
     } else {
       return DamageError(
-          absl::StrCat(directory_, ": has rows that are none of ours"));
+          absl::StrCat(directory_, ": contains rows that jaco did not write"));
     }
   }
   return absl::OkStatus();

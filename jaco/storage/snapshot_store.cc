@@ -47,7 +47,7 @@ std::string Encode(const Snapshot& snapshot) {
 absl::StatusOr<Snapshot> Decode(absl::string_view path,
                                 absl::string_view bytes) {
   const auto damaged = [&](absl::string_view what) {
-    return DamageError(absl::StrCat("snapshot ", path, " is damaged: ", what));
+    return DamageError(absl::StrCat("snapshot ", path, " is corrupt: ", what));
   };
   if (!absl::StartsWith(bytes, kSnapshotMagic)) return damaged("bad magic");
   const size_t covered = bytes.size() - std::min(bytes.size(), kChecksumBytes);
@@ -97,8 +97,8 @@ absl::StatusOr<Snapshot> DecodeReceived(
   absl::StatusOr<Snapshot> snapshot = Decode(path, *bytes);
   const bool same = IsOf(*bytes, id);
   if (snapshot.ok() && (!same || snapshot->last != id.last)) {
-    return DamageError(
-        absl::StrCat("snapshot ", path, " is not what its sender has"));
+    return DamageError(absl::StrCat("snapshot ", path,
+                                    " does not match the sender's snapshot"));
   }
   return snapshot;
 }
@@ -207,7 +207,7 @@ absl::StatusOr<Snapshot> SnapshotStore::Read(env::FileSystem& fs,
   absl::StatusOr<Snapshot> snapshot = Decode(path, *bytes);
   if (snapshot.ok() && snapshot->last != last) {
     return DamageError(
-        absl::StrCat("snapshot ", path, " is one of another entry"));
+        absl::StrCat("snapshot ", path, " belongs to a different log entry"));
   }
   return snapshot;
 }

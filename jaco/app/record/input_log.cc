@@ -55,7 +55,7 @@ void InputLog::Run(const Head& head, absl::string_view arguments) {
   } else if (auto expected = expected_.extract(unpacker.Take<uint64_t>())) {
     expected.mapped()(unpacker);
   } else if (replays()) {
-    Diverge(absl::StrCat("the server does not wait for this ",
+    Diverge(absl::StrCat("the server does not expect this input ",
                          InputName(head.input)));
   }
   inside = before;

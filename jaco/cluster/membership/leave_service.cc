@@ -76,7 +76,8 @@ void LeaveService::Propose(const Caller& caller, fsm::NodeLeave leave,
                    if (!result.ok()) return reply(result.status());
                    fsm::Node node;
                    if (!node.ParseFromString(*result)) {
-                     return reply(absl::InternalError("the reply is no node"));
+                     return reply(absl::InternalError(
+                         "the response does not contain a node"));
                    }
                    Await(node, index, std::move(reply));
                  });

@@ -54,7 +54,7 @@ class AccessTest(ClusterTest):
     for line in lines:
       path, method, rest = line.split(maxsplit=2)
       who = rest.split('  ')[0]
-      if who in ('anybody', 'by its rights'):
+      if who in ('anybody', 'per resource'):
         continue
       status = self.status(token, method, re.sub('{.*}', 'x', path))
       self.assertEqual(status == 403, who != 'any token', line)

@@ -40,7 +40,7 @@ absl::StatusOr<Stolen> Steal(const std::string& data_dir) {
   if (!secrets.ok()) return secrets.status();
   const auto& cluster = server->state.cluster();
   if (!cluster.has_value() || !secrets->has_value()) {
-    return absl::NotFoundError("no member of a cluster");
+    return absl::NotFoundError("not a member of a cluster");
   }
   Stolen stolen{.cluster_id = cluster->id()};
   for (const auto& authority : cluster->authorities()) {
@@ -60,7 +60,7 @@ absl::Status Run(char** arguments) {
   if (!absl::SimpleAtoi(arguments[3], &names.node_id) ||
       !absl::SimpleAtoi(arguments[5], &age) ||
       !absl::SimpleAtoi(arguments[6], &life)) {
-    return absl::InvalidArgumentError("a number is none");
+    return absl::InvalidArgumentError("an argument is not a number");
   }
   const auto stolen = Steal(arguments[1]);
   if (!stolen.ok()) return stolen.status();

@@ -143,7 +143,7 @@ class ReportTest(unittest.TestCase):
     self.open('--scenario', path)
     self.assertEqual(self.text('#badge'), 'Violated')
     self.assertIn('Only a corrupt log is repaired', self.text('#title'))
-    self.assertIn('node 2 is in repair', self.text('#detail'))
+    self.assertIn('node 2 is repairing its log', self.text('#detail'))
     self.assertIn('planted bug', self.text('#facts'))
     self.assertIn('Node 2 loses power', self.text('#moments'))
     self.assertEqual(self.count('#nodes .role'), 5)

@@ -147,7 +147,8 @@ class DrainReport {
   static absl::string_view NewsOf(const Json& one) {
     if (HasEnded(one)) return " has stopped";
     if (!IsWanted(one)) return " is stopping";
-    if (IsOnEveryHost(one["Job"])) return " stays until the others have gone";
+    if (IsOnEveryHost(one["Job"]))
+      return " stays until the other allocations have stopped";
     return IsBatch(one["Job"]) ? " may finish its work until the deadline"
                                : " waits for its turn to move";
   }

@@ -119,7 +119,7 @@ absl::Status CannotRun(const std::string& program) {
   const std::string head = ReadRest(file.get(), kFirstLineBytesMax);
   absl::string_view line = absl::string_view(head).substr(0, head.find('\n'));
   std::string cause =
-      "the loader that it names is missing: it was built for another system";
+      "its dynamic loader is missing: it was built for another system";
   if (absl::ConsumePrefix(&line, "#!")) {
     line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
     line = line.substr(0, line.find_first_of(" \t"));
@@ -147,7 +147,7 @@ std::vector<std::string> WayTo(const std::string& path) {
 // groups.
 absl::StatusOr<std::string> FirstClosed(const std::string& path,
                                         const TaskUser& user) {
-  if (seteuid(user.uid) != 0) return Cannot("become the user", user.name);
+  if (seteuid(user.uid) != 0) return Cannot("switch to user", user.name);
   std::string closed;
   for (const std::string& step : WayTo(path)) {
     struct stat info = {};
@@ -155,7 +155,7 @@ absl::StatusOr<std::string> FirstClosed(const std::string& path,
     closed = step;
     break;
   }
-  if (seteuid(0) != 0) return Cannot("become the user", "root");
+  if (seteuid(0) != 0) return Cannot("switch to user", "root");
   return closed;
 }
 
@@ -236,7 +236,7 @@ class Launcher {
   absl::Status Prepare() {
     if (setgroups(user_.groups.size(), user_.groups.data()) != 0 ||
         setgid(user_.gid) != 0) {
-      return Cannot("become the user", user_.name);
+      return Cannot("switch to user", user_.name);
     }
     const auto closed = FirstClosed(allocation_, user_);
     if (!closed.ok() || closed->empty()) return closed.status();
@@ -245,17 +245,18 @@ class Launcher {
     has_way_ = false;
     SendTaskMessage(
         launch_.report, kNoteWord,
-        absl::StrCat("tasks reach their directories by relative paths only: ",
-                     user_.name, " cannot pass ", *closed, ", and jaco ",
-                     opened.message(), "; set agent_dir to a place that ",
-                     user_.name, " can reach"));
+        absl::StrCat(
+            "tasks can access their directories only by relative paths: ",
+            user_.name, " cannot traverse ", *closed, ", and jaco ",
+            opened.message(), "; set agent_dir to a directory that ",
+            user_.name, " can reach"));
     return absl::OkStatus();
   }
 
   absl::Status GiveUpRoot() {
     if (geteuid() != 0) return absl::OkStatus();
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 || setuid(user_.uid) != 0) {
-      return Cannot("become the user", user_.name);
+      return Cannot("switch to user", user_.name);
     }
     return absl::OkStatus();
   }
@@ -348,7 +349,7 @@ absl::StatusOr<TaskUser> FindTaskUser(const std::string& name) {
   TaskUser user = {entry->pw_name, entry->pw_uid, entry->pw_gid, entry->pw_dir};
   if (geteuid() != 0 && user.uid != geteuid()) {
     return absl::PermissionDeniedError(
-        absl::StrCat("the task is to run as \"", name,
+        absl::StrCat("the task is configured to run as \"", name,
                      "\", and only an agent that runs as root can change the "
                      "user"));
   }
@@ -370,21 +371,22 @@ absl::Status MakeTaskDirectories(const LaunchSpec& order,
   }
   const std::string path = AllocationPath(order.root, order.id.allocation);
   const Descriptor top = MakeDirectoryAt(AT_FDCWD, path, 0700);
-  if (!top.ok()) return Cannot("make the directory", path);
+  if (!top.ok()) return Cannot("create the directory", path);
   absl::Status admitted = Admit(user, top.get(), path);
   if (!admitted.ok()) return admitted;
   const Descriptor shared = MakeDirectoryAt(top.get(), "alloc", 01777);
-  if (!shared.ok()) return Cannot("make the directory", path + "/alloc");
+  if (!shared.ok()) return Cannot("create the directory", path + "/alloc");
   const std::pair<const char*, mode_t> directories[] = {
       {"logs", 0755}, {"data", 0777}, {"tmp", 01777}};
   for (const auto& [name, mode] : directories) {
     if (mkdirat(shared.get(), name, mode) != 0 && errno != EEXIST) {
-      return Cannot("make the directory", absl::StrCat(path, "/alloc/", name));
+      return Cannot("create the directory",
+                    absl::StrCat(path, "/alloc/", name));
     }
   }
   const std::string home_path = absl::StrCat(path, "/", order.id.task);
   const Descriptor home = MakeDirectoryAt(top.get(), order.id.task, 0755);
-  if (!home.ok()) return Cannot("make the directory", home_path);
+  if (!home.ok()) return Cannot("create the directory", home_path);
   if (user.uid != geteuid() && fchown(home.get(), user.uid, user.gid) != 0) {
     return Cannot(absl::StrCat("give to the user ", user.name), home_path);
   }

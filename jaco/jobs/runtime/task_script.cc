@@ -67,7 +67,7 @@ ProbeResult RunScript(int channel, const ScriptRunner& way) {
   const ssize_t size = recv(channel, text.data(), text.size(), MSG_DONTWAIT);
   text.resize(size < 0 ? 0 : static_cast<size_t>(size));
   const auto order = DecodeLaunchSpec(text);
-  if (!order) return {false, "the task's supervisor is of another version"};
+  if (!order) return {false, "the task's supervisor runs a different version"};
   const Instant until = order->spec.lease;
   if (PosixClock().Now() >= until) return {false, "the script timed out"};
   int out[2];

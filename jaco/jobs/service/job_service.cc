@@ -54,7 +54,7 @@ bool IsForOperators(jobs::Command::ChangeCase change) {
 
 absl::Status CheckChange(const Caller& caller, const jobs::Command& command) {
   if (!IsForOperators(command.change_case())) {
-    return Invalid("operators cannot ask for this change");
+    return Invalid("operators cannot request this change");
   }
   if (command.ByteSizeLong() > jobs::kJobBytesMax + jobs::kSubmissionBytesMax) {
     return MakeError(ErrorCode::kTooLarge,

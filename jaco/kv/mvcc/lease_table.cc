@@ -45,7 +45,7 @@ Hash128 HashOfLease(LeaseId id, int64_t ttl_seconds) {
 
 absl::Status Damaged(absl::string_view name) {
   return absl::DataLossError(
-      absl::StrCat("the key store has a note that cannot be: ", name));
+      absl::StrCat("the key store has invalid metadata: ", name));
 }
 
 }  // namespace

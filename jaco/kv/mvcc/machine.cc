@@ -82,7 +82,7 @@ absl::Status Machine::Load() {
   const absl::Status read =
       rows_.ScanMetadata(kContentMetadataName, load_content);
   if (!read.ok()) return read;
-  if (!sound) return absl::DataLossError("the key store's digest is damaged");
+  if (!sound) return absl::DataLossError("the key store's digest is corrupt");
   return leases_.Load(rows_);
 }
 

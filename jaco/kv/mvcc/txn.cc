@@ -129,7 +129,7 @@ absl::Status RunOperation(const RequestOp& operation, const Plan* inner,
     case RequestOp::REQUEST_NOT_SET:
       break;
   }
-  return absl::InternalError("an operation without content was not refused");
+  return absl::InternalError("an empty operation passed validation");
 }
 
 absl::Status Run(const Plan& plan, Operations& operations, TxnResponse* out) {

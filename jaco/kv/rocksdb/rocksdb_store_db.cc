@@ -252,7 +252,7 @@ absl::StatusOr<Header> KvDatabase::ReadHeader() {
   if (!import.ok()) return import.status();
   if (!import->has_value()) return Header();
   return absl::FailedPreconditionError(
-      absl::StrCat(directory_, ": this import has not come to its end"));
+      absl::StrCat(directory_, ": the import is incomplete"));
 }
 
 absl::StatusOr<std::map<std::string, std::string>>
@@ -262,7 +262,7 @@ KvDatabase::ReadAllMetadata() {
   for (meta->Seek(kMetadataPrefix); meta->Valid(); meta->Next()) {
     absl::string_view name = meta->key();
     if (!absl::ConsumePrefix(&name, kMetadataPrefix)) {
-      return Damage("there are rows that are none of ours");
+      return Damage("it contains rows that jaco did not write");
     }
     notes.emplace_hint(notes.end(), name, meta->value());
   }

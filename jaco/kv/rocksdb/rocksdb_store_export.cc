@@ -123,7 +123,7 @@ absl::StatusOr<std::string> StoreExport::Scan(
   auto first = static_cast<size_t>(Family::kMeta);
   if (!position.empty()) first = static_cast<uint8_t>(position[0]);
   if (first >= kFamilies) {
-    return absl::InvalidArgumentError("no position of an export");
+    return absl::InvalidArgumentError("invalid export position");
   }
   ChunkBuilder chunk(header_, position);
   for (size_t i = first; i < kFamilies; ++i) {
@@ -194,7 +194,7 @@ absl::Status StoreImport::Add(absl::string_view chunk) {
   std::optional<ChunkReader> reader = ChunkReader::Open(chunk);
   if (!reader.has_value() || done_ || reader->begin() != position_ ||
       (!position_.empty() && reader->header() != header_)) {
-    return absl::InvalidArgumentError("not the next chunk of this import");
+    return absl::InvalidArgumentError("the import chunk is out of order");
   }
   if (!Ascends(*reader)) {
     return absl::InvalidArgumentError("a row of the chunk cannot be read");

@@ -159,7 +159,7 @@ absl::StatusOr<Header> DecodeHeader(absl::string_view bytes,
   if (!magic || !reader.AtEnd() || header.revision < kFirstRevision ||
       header.compacted < 0 || header.compacted > header.revision) {
     return storage::DamageError(
-        absl::StrCat(directory, ": the header of the key store is damaged"));
+        absl::StrCat(directory, ": the header of the key store is corrupt"));
   }
   return header;
 }

@@ -14,7 +14,7 @@ constexpr uint64_t kSane = uint64_t{1} << 61;
 
 absl::Status Damaged(absl::string_view what) {
   return MakeError(ErrorCode::kDataLoss,
-                   absl::StrCat("the archive is damaged: ", what));
+                   absl::StrCat("the archive is corrupt: ", what));
 }
 
 }  // namespace
@@ -58,8 +58,8 @@ void KvBackupStream::Next(Reply<std::string> reply) {
   if (made_ == nullptr) {
     return env_.loop->Post([reply = std::move(reply)]() mutable {
       reply(MakeError(ErrorCode::kConflict,
-                      "the keys that were being copied are no longer open on "
-                      "this server; begin the copy again"));
+                      "this server closed its key store during the backup; run "
+                      "the backup again"));
     });
   }
   env_.disk->Submit(
@@ -90,7 +90,7 @@ absl::Status KvRestorer::Take(env::FileSystem& fs, absl::string_view part) {
     receiver_ = *std::move(receiver);
     return absl::OkStatus();
   }
-  if (receiver_->done()) return Damaged("more follows its keys");
+  if (receiver_->done()) return Damaged("it has data after the keys");
   absl::Status added = receiver_->Add(part);
   return absl::IsInvalidArgument(added) ? Damaged(added.message()) : added;
 }
@@ -98,7 +98,7 @@ absl::Status KvRestorer::Take(env::FileSystem& fs, absl::string_view part) {
 absl::Status KvRestorer::Finish() {
   absl::Status status = reader_.Finish();
   if (!status.ok()) return status;
-  if (!receiver_->done()) return Damaged("it lacks keys");
+  if (!receiver_->done()) return Damaged("its keys are incomplete");
   receiver_ = nullptr;
   return absl::OkStatus();
 }
@@ -121,7 +121,7 @@ absl::Status KvRestorer::Renew(kv::Backend& kept, env::FileSystem& fs,
   kv::Store& rows = kept.rows();
   if (rows.applied() >= applied || applied.value() > kSane ||
       rows.revision() > static_cast<kv::Revision>(kSane)) {
-    return Damaged("its keys are not of the time of its state");
+    return Damaged("its key store does not match its cluster state");
   }
   absl::Status status =
       rows.Write({.applied = rows.applied(),

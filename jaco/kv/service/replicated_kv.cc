@@ -158,7 +158,7 @@ absl::Status ReplicatedKv::Admit(absl::string_view command) {
   }
   if (store_.NeedsSnapshot()) {
     return MakeError(ErrorCode::kNoLeader,
-                     "the leader has lost its keys; another one takes over");
+                     "the leader lost its key store; another one will lead");
   }
   if (!fence_.Passes(*node_->raft(), *payload)) {
     return MakeError(ErrorCode::kConflict,

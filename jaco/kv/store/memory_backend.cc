@@ -69,7 +69,7 @@ class ImageCopy final : public KvSnapshot {
     uint64_t offset = 0;
     if ((!position.empty() && !absl::SimpleAtoi(position, &offset)) ||
         offset >= image_.size()) {
-      return absl::InvalidArgumentError("the copy has no such position");
+      return absl::InvalidArgumentError("invalid snapshot position");
     }
     return EncodeChunk(
         {.size = image_.size(),
@@ -103,12 +103,13 @@ class ImageReceiver final : public KvSnapshotSink {
     const bool fits = chunk.has_value() && chunk->offset == image_.size() &&
                       (image_.empty() || chunk->size == size_) &&
                       chunk->bytes.size() <= chunk->size - chunk->offset;
-    if (!fits) return absl::InvalidArgumentError("this is not the next chunk");
+    if (!fits)
+      return absl::InvalidArgumentError("the snapshot chunk is out of order");
     size_ = chunk->size;
     absl::StrAppend(&image_, chunk->bytes);
     if (image_.size() < size_) return absl::OkStatus();
     if (!DecodeRows(image_).ok()) {
-      return absl::InvalidArgumentError("the copy is damaged");
+      return absl::InvalidArgumentError("the snapshot is corrupt");
     }
     absl::Status status = Replace(fs_, directory_, image_);
     done_ = status.ok();

@@ -149,7 +149,7 @@ absl::StatusOr<std::unique_ptr<MemoryStore>> DecodeRows(
     absl::string_view bytes) {
   constexpr size_t kCrcBytes = sizeof(uint32_t);
   const absl::Status damage =
-      storage::DamageError("the rows of the key store are damaged");
+      storage::DamageError("the rows of the key store are corrupt");
   if (bytes.size() < kCrcBytes) return damage;
   const absl::string_view body = bytes.substr(0, bytes.size() - kCrcBytes);
   RowsImage image;

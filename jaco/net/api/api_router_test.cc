@@ -412,7 +412,7 @@ TEST_F(ApiRouterTest, BadBodies) {
       {R"({"identity":7})", R"(\"identity\" must be a string)"},
       {R"({"identity":"a","allow_privileged":1})", "must be a boolean"},
       {R"({"identity":"a","privileged":true})",
-       R"(unknown field \"privileged\"; known are: identity, )"
+       R"(unknown field \"privileged\"; valid fields: identity, )"
        R"(allow_privileged)"},
       {"[]", "not a JSON object"},
       {"null", "not a JSON object"},

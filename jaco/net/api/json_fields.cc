@@ -56,7 +56,7 @@ absl::Status CheckKeys(const json::object& object,
     return FieldError(
         AbbreviatedKey(key),
         absl::StrCat("unknown field \"", AbbreviatedKey(key),
-                     "\"; known are: ", absl::StrJoin(known, ", ")));
+                     "\"; valid fields: ", absl::StrJoin(known, ", ")));
   }
   return absl::OkStatus();
 }

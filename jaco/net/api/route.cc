@@ -120,7 +120,7 @@ absl::string_view AccessName(Access access) {
     case Access::kAnyToken:
       return "any token";
     case Access::kByPermissions:
-      return "by its rights";
+      return "per resource";
     default:
       return RightOf(access).name;
   }

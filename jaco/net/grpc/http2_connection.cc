@@ -74,7 +74,9 @@ Http2Connection::Http2Connection(Side side, const Callbacks& callbacks,
 Http2Connection::~Http2Connection() { nghttp2_session_del(session_); }
 
 absl::Status Http2Connection::Feed(absl::string_view bytes) {
-  if (failed_) return absl::FailedPreconditionError("HTTP/2 has failed before");
+  if (failed_)
+    return absl::FailedPreconditionError(
+        "the HTTP/2 connection has already failed");
   const ssize_t result = nghttp2_session_mem_recv(
       session_, reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
   if (result >= 0) return absl::OkStatus();

@@ -327,9 +327,10 @@ std::string EncodeClusterCheck(const server::AutopilotHealth& health,
                       {"result", server.healthy}};
     if (!server.healthy) {
       node["error"] = Text(absl::StrCat(
-          server.name, server.alive ? " is behind, or not there for "
-                                      "long enough yet"
-                                    : " does not answer the leader"));
+          server.name,
+          server.alive
+              ? " is lagging, or has not been healthy for long enough yet"
+              : " does not respond to the leader"));
     }
     nodes.push_back(std::move(node));
   }

@@ -324,7 +324,7 @@ TEST_F(BootstrapRouterTest, ACheckOfTheCluster) {
   EXPECT_EQ(Call("GET", "/v1/cluster/check").body,
             R"({"cluster_test_result":false,"nodes":[)"
             R"({"node_uid":"3","result":true},{"node_uid":"9","result":false,)"
-            R"("error":"n-2 does not answer the leader"}]})");
+            R"("error":"n-2 does not respond to the leader"}]})");
   EXPECT_EQ(Call("GET", "/v1/cluster").body,
             R"({"name":"demo","created_time":"2014-08-29T11:19:49Z",)"
             R"("rack_aware":false,"email_alerts":false,"cluster_id":"id",)"

@@ -55,7 +55,7 @@ absl::Status ConfigurationChecker::Check(const Observation& server) {
   if (under_way <= 1) return absl::OkStatus();
   return absl::InternalError(absl::StrCat("server ", server.id.value(), " has ",
                                           under_way,
-                                          " changes of members under way"));
+                                          " membership changes in progress"));
 }
 
 }  // namespace jaco::raft

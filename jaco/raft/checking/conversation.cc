@@ -136,7 +136,7 @@ void Conversation::Timeout(const Words& words) {
 }
 
 void Conversation::Advance(const Words& words) {
-  if (words.size() < 2) return Fail("by how much?");
+  if (words.size() < 2) return Fail("an amount is required");
   const absl::string_view text = absl::StripSuffix(words[1], "ms");
   const Duration time = Milliseconds(static_cast<int64_t>(Number(text)));
   const std::set<std::string> named(words.begin() + 1, words.end());
@@ -159,7 +159,7 @@ std::deque<Message>* Conversation::Queue(const Words& words, Link* link) {
   *link = {Node(ends.first), Node(ends.second)};
   std::deque<Message>& queue = links_[*link];
   if (!queue.empty()) return &queue;
-  Fail("nothing is under way there");
+  Fail("no message is in flight there");
   return nullptr;
 }
 
@@ -264,7 +264,8 @@ void Conversation::Stabilize(const Words& words) {
         quiet = false;
       }
     }
-    if (++events > kStabilizeEventsMax) return Fail("it never comes to rest");
+    if (++events > kStabilizeEventsMax)
+      return Fail("the cluster never becomes idle");
   }
 }
 

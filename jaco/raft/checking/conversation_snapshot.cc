@@ -51,10 +51,10 @@ void Conversation::Snapshot(const Words& words) {
     installed = raft.InstallSnapshot(to->now(), last,
                                      from->raft().ConfigurationAt(index));
   });
-  Line(absl::StrCat(to->id().value(),
-                    installed ? " installs the snapshot of "
-                              : " has no use for the snapshot of ",
-                    Describe(last)));
+  Line(absl::StrCat(
+      to->id().value(),
+      installed ? " installs the snapshot of " : " ignores the snapshot of ",
+      Describe(last)));
   Act(*to, ready);
 }
 

@@ -212,7 +212,7 @@ void ExplorerServers::Step(ExploredServer& server, Duration wait,
   }
   for (Flight& flight : sent) {
     if (flight.to == kNoNode || flight.to.value() > scenario_.servers) {
-      Violate("a message to nobody", outcome);
+      Violate("a message to an unknown server", outcome);
     } else {
       outcome.sent.push_back(Intern(std::move(flight)));
     }

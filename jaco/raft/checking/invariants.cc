@@ -45,10 +45,10 @@ absl::Status CheckState(const Observation& server) {
     return Broken(server, "a candidate without its own vote");
   }
   if (server.repairing && server.role != Role::kFollower) {
-    return Broken(server, "it stands for election while it is repaired");
+    return Broken(server, "it starts an election during a log repair");
   }
   if (server.repairing && server.hard_state.voted_for != kNoNode) {
-    return Broken(server, "it votes while it is repaired");
+    return Broken(server, "it votes during a log repair");
   }
   if (server.role != Role::kLeader && server.leader == server.id) {
     return Broken(server, "it follows itself");
@@ -109,7 +109,7 @@ absl::Status CheckSameLeader(const Observation& before,
   }
   if (before.configuration_index == after.configuration_index &&
       after.match_sum < before.match_sum) {
-    return Broken(after, "progress: a match index fell");
+    return Broken(after, "progress: a match index decreased");
   }
   if (after.commit.index == before.commit.index) return absl::OkStatus();
   if (after.commit.term != after.hard_state.term) {
@@ -144,15 +144,15 @@ absl::Status CheckNewLeader(const Observation& leader) {
       leader.configuration->IsVoter(leader.id)) {
     return absl::OkStatus();
   }
-  return Broken(leader, "a server that is no voter was elected");
+  return Broken(leader, "a non-voter was elected");
 }
 
 absl::Status CheckStep(const Observation& before, const Observation& after) {
   if (after.hard_state.term < before.hard_state.term) {
-    return Broken(after, "the term fell");
+    return Broken(after, "the term decreased");
   }
   if (after.durable_hard_state.term < before.durable_hard_state.term) {
-    return Broken(after, "the durable term fell");
+    return Broken(after, "the durable term decreased");
   }
   if (after.commit.index < before.commit.index) {
     return Broken(after, "commit fell");

@@ -148,11 +148,11 @@ TEST_F(InvariantsTest, AProbeHasNothingInFlight) {
 TEST_F(InvariantsTest, NothingFalls) {
   Observation before = Follower();
   before.hard_state.term = Term(3);
-  ExpectBroken(before, Follower(), "the term fell");
+  ExpectBroken(before, Follower(), "the term decreased");
 
   before = Follower();
   before.durable_hard_state.term = Term(3);
-  ExpectBroken(before, Follower(), "the durable term fell");
+  ExpectBroken(before, Follower(), "the durable term decreased");
 
   before = Follower();
   before.commit.index = LogIndex(4);
@@ -188,7 +188,7 @@ TEST_F(InvariantsTest, ALeaderKeepsItsLogAndItsMatches) {
 
   before = Leader();
   before.match_sum = 7;
-  ExpectBroken(before, Leader(), "a match index fell");
+  ExpectBroken(before, Leader(), "a match index decreased");
 }
 
 TEST_F(InvariantsTest, ALeaderCommitsOnAQuorumInItsOwnTerm) {
@@ -244,7 +244,7 @@ TEST_F(InvariantsTest, OnlyVotersAreElected) {
   before.leader = kNoNode;
   ExpectOk(before, Leader());
   configuration_.voters = {NodeId(2), NodeId(3), NodeId(4)};
-  ExpectBroken(before, Leader(), "a server that is no voter was elected");
+  ExpectBroken(before, Leader(), "a non-voter was elected");
   Observation after = Leader();
   after.configuration_index = LogIndex(4);  // not committed yet
   ExpectOk(before, after);

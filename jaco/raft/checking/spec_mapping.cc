@@ -157,7 +157,7 @@ std::optional<spec::Message> ToSpec(NodeId from, NodeId to,
 
 std::string WhyNotMapped(const Raft& raft, const spec::Server& server) {
   if (ToSpec(raft.configuration()) == spec::InForce(server)) return "";
-  return absl::StrCat("specification: in force is ",
+  return absl::StrCat("specification: the active configuration is ",
                       Describe(raft.configuration()),
                       ", which is not the latest of ", Describe(server));
 }

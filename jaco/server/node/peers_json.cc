@@ -85,7 +85,7 @@ absl::Status ReadField(size_t number, const json::key_value_pair& field,
     return absl::OkStatus();
   }
   return Refuse(number, absl::StrCat("unknown field ", Shown(field.key()),
-                                     "; known are: id, address, non_voter"));
+                                     "; valid fields: id, address, non_voter"));
 }
 
 absl::Status ReadMember(size_t number, const json::value& value,

@@ -47,9 +47,10 @@ void DurableLog::CheckNode(const NodeView& view, Findings& findings) {
 void DurableLog::CheckRepair(const NodeView& view, Findings& findings) {
   bool& before = repairing_[view.node];
   if (view.at.repairing && !before && !view.damaged) {
-    findings.Report("repair", absl::StrCat("node ", view.node,
-                                           " is in repair, but nothing was "
-                                           "damaged"));
+    findings.Report(
+        "repair",
+        absl::StrCat("node ", view.node,
+                     " is repairing its log, but nothing was corrupted"));
   }
   before = view.at.repairing;
 }

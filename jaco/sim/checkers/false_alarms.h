@@ -31,7 +31,7 @@ class FalseAlarms {
     findings.Report(
         "false_alarm",
         absl::StrCat("node ", node, " reports ",
-                     "corruption that nothing has caused: ", finding));
+                     "corruption that no fault has caused: ", finding));
   }
 
  private:

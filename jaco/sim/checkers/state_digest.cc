@@ -30,7 +30,7 @@ void StateDigest::Check(const NodeView& view, Findings& findings) const {
   } else if (view.digest != digests_[index]) {
     findings.Report("state_digest",
                     absl::StrCat("node ", view.node, " is at index ", index,
-                                 " in another state than it should be"));
+                                 " with the wrong state"));
   }
 }
 

@@ -95,7 +95,7 @@ absl::Status CheckAuthority(const env::Authority& authority) {
   const auto lines = ParseAll(authority.certificate);
   const bool fits = !lines.empty() && lines[0].kind == kAuthorityKind &&
                     lines[0].key == PublicOf(authority.key);
-  return fits ? absl::OkStatus() : Refuse("not an authority with its key");
+  return fits ? absl::OkStatus() : Refuse("not a CA with its key");
 }
 
 absl::StatusOr<env::CertificateInfo> Verify(absl::string_view certificates,
@@ -118,7 +118,8 @@ absl::StatusOr<env::CertificateInfo> Verify(absl::string_view certificates,
               shown[i].key == shown[0].issuer && is_trusted(shown[i].issuer);
   }
   if (!vouched) {
-    return MakeError(ErrorCode::kPeerUntrusted, "nobody known vouches for it");
+    return MakeError(ErrorCode::kPeerUntrusted,
+                     "it is not signed by a trusted CA");
   }
   return env::CertificateInfo{shown[0].names, shown[0].from, shown[0].to};
 }

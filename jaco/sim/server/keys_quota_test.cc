@@ -176,8 +176,9 @@ TEST_F(FullRowsTest, RowsMakeDoWithTheRoomThatThereIs) {
   Put(1, "k", std::string(12'000, 'v'));
   Run(Seconds(20));
   EXPECT_EQ(At(1).keys().durable(), before);
-  EXPECT_THAT(processes_[1]->logger.errors,
-              ::testing::Contains(::testing::HasSubstr("keys wait in memory")));
+  EXPECT_THAT(
+      processes_[1]->logger.errors,
+      ::testing::Contains(::testing::HasSubstr("keys are kept in memory")));
   // Reopening the store reserves space for two flushes if possible. Give it
   // less.
   files_[1]->SetCapacity(files_[1]->used_bytes() + 19'000);

@@ -465,7 +465,7 @@ TEST_F(RaftLogTest, RecordsThatBreakTheRulesAreCorruption) {
               }),
               HasSubstr("back from term 5 to term 4"));
   EXPECT_THAT(open_with([](auto& b) { b.AddLogStart({}); }),
-              HasSubstr("log start behind the head"));
+              HasSubstr("log start record after the segment header"));
 }
 
 TEST(RaftLogDeathTest, WritesThatLeaveAGapAreABug) {

@@ -85,8 +85,9 @@ void Departures::CheckFinal(server::Server& leader, Findings& findings) const {
   for (NodeNumber i = 1; i <= world_.servers(); ++i) {
     if (!known_[i].gone) continue;
     if (!is_member[i] && !IsInTable(leader.state(), i)) continue;
-    findings.Report("removal",
-                    absl::StrCat("node ", i, " was removed, and is there"));
+    findings.Report(
+        "removal",
+        absl::StrCat("node ", i, " was removed but is still a member"));
   }
 }
 

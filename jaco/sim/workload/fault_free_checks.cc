@@ -30,7 +30,7 @@ Duration FaultFreeChecks::RequestTimeout() const {
 
 bool FaultFreeChecks::RequestsComplete() {
   const auto somebody_leads = [this] { return world_.Leader() != kWorld; };
-  if (!run_for_(RequestTimeout(), "somebody leads", somebody_leads))
+  if (!run_for_(RequestTimeout(), "a leader is elected", somebody_leads))
     return false;
   if (!CheckLeadershipTransfer()) return false;
   if (world_.options().voter_policy) return true;

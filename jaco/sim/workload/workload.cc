@@ -31,7 +31,8 @@ absl::StatusOr<server::ListTokensResponse> TokensIn(absl::string_view archive) {
   const absl::Status loaded = state.RestoreSnapshot(content->state);
   if (!loaded.ok()) return loaded;
   if (state.applied().value() != content->meta.index) {
-    return absl::DataLossError("meta.json has another index than the state");
+    return absl::DataLossError(
+        "meta.json and the state have different indexes");
   }
   server::ListTokensResponse list;
   list.index = content->meta.index;

@@ -103,7 +103,7 @@ std::string EndText(int status) {
     case SIGPROF:
       return "took more CPU time than a run may";
     case SIGALRM:
-      return "waited for what never came";
+      return "blocked without making progress";
     default:
       return absl::StrCat("killed by ", strsignal(WTERMSIG(status)));
   }

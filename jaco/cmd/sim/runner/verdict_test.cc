@@ -29,7 +29,7 @@ TEST(VerdictTest, InvariantsOfTheCoreAreManyCauses) {
   EXPECT_EQ(cause("server 2: applied is beyond commit (17 > 3)"),
             "core_invariants: server #: applied is beyond commit");
   EXPECT_EQ(cause("voters 1 2 3 differ; 7"), cause("voters 2, 12 differ"));
-  EXPECT_NE(cause("a match index fell"), cause("a vote was changed"));
+  EXPECT_NE(cause("a match index decreased"), cause("a vote was changed"));
 }
 
 TEST(VerdictTest, PayloadsOfAStatusMakeNoCause) {
@@ -74,7 +74,7 @@ TEST(VerdictTest, CallsThatAreNotAnsweredAreOneCause) {
   EXPECT_EQ(cause("not in time: every operation ends; client 3 waits"),
             cause("not in time: a new token is issued; "));
   EXPECT_NE(cause("not in time: every operation ends; client 3 waits"),
-            cause("not in time: one leader stays; "));
+            cause("not in time: leadership is stable; "));
 }
 
 TEST(VerdictTest, AReportGoesThroughAPipe) {

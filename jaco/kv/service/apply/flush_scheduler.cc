@@ -59,7 +59,7 @@ void FlushScheduler::OnJobDone(const absl::Status& status) {
     env_.logger->Write(
         LogLevel::kError, "keys",
         absl::StrCat(status.message(),
-                     "; keys wait in memory until there is room"));
+                     "; keys are kept in memory until there is disk space"));
   }
   if (hooks_.is_open()) result_ = status;
   for (Done& done : std::exchange(defragments_running_, {})) done(status);

@@ -253,12 +253,14 @@ bool LocalStore::IsOnlyCopy() const {
 
 bool LocalStore::SetAside(const absl::Status& reason, bool diverged) {
   if (IsOnlyCopy()) {
-    node_->replica()->Fail(absl::DataLossError(absl::StrCat(
-        reason.message(), "; there is no other server to take them from")));
+    node_->replica()->Fail(absl::DataLossError(
+        absl::StrCat(reason.message(),
+                     "; there is no other server to fetch the keys from")));
     return false;
   }
-  env_.logger->Write(LogLevel::kError, "keys",
-                     absl::StrCat(reason.message(), "; begun anew"));
+  env_.logger->Write(
+      LogLevel::kError, "keys",
+      absl::StrCat(reason.message(), "; the key store was reset"));
   lifecycle_.OnCorrupt();
   flushes_.DiscardResult();
   cursor_.SetApplied({});

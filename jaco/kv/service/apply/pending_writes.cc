@@ -25,7 +25,8 @@ void PendingWrites::Complete(raft::LogIndex index, std::string reply) {
 void PendingWrites::Reset() {
   for (auto& [index, write] : std::exchange(writes_, {})) {
     write.done(MakeError(ErrorCode::kTimeout,
-                         "this server left the cluster before it knew"));
+                         "this server left the cluster before the result of "
+                         "the write was known"));
   }
   timer_.Cancel();
 }

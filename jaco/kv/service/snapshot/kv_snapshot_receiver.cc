@@ -15,7 +15,7 @@ void KvSnapshotReceiver::Want(raft::LogIndex least) {
   least_ = least;
   copy_ = 0;
   env_.logger->Write(LogLevel::kInfo, "keys",
-                     "taking a copy of another member's keys");
+                     "fetching a key store snapshot from another member");
   Open(/*anew=*/false);
 }
 
@@ -93,7 +93,8 @@ void KvSnapshotReceiver::OnOutOfSpace(const absl::Status& status) {
   if (room_retry_ == Duration()) {
     env_.logger->Write(
         LogLevel::kError, "keys",
-        absl::StrCat(status.message(), "; the copy waits until there is room"));
+        absl::StrCat(status.message(),
+                     "; the snapshot transfer is waiting for disk space"));
   }
   room_retry_ = std::clamp(room_retry_ * 2, kRetry, kRoomRetryMax);
 }

@@ -53,7 +53,7 @@ uint64_t KvSnapshotSender::Add(std::shared_ptr<kv::KvSnapshot> copy) {
 void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
   const auto kept = kept_.find(id);
   if (kept == kept_.end()) {
-    return done(MakeError(ErrorCode::kNotFound, "there is no such copy"));
+    return done(MakeError(ErrorCode::kNotFound, "snapshot is not found"));
   }
   kept->second.used = env_.clock->Now();
   auto reply = std::make_shared<FetchReply>();

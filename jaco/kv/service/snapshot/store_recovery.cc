@@ -114,7 +114,8 @@ absl::StatusOr<bool> StoreRecovery::CanFollow(
   }
   store_->MaybeScheduleBatch();
   if (!receiver_.lacks_room()) return false;
-  return absl::ResourceExhaustedError("there is no room for the keys");
+  return absl::ResourceExhaustedError(
+      "there is no disk space for the key store");
 }
 
 bool StoreRecovery::IsOnlyVoter() const {
@@ -142,10 +143,9 @@ void StoreRecovery::FetchMissing() {
   }
   receiver_.Stop();
   if (has_others) return TransferLeadership();
-  node_->replica()->Fail(
-      absl::DataLossError(absl::StrCat(store_->dir().rows(),
-                                       " has lost keys, and there is no other "
-                                       "server to take them from")));
+  node_->replica()->Fail(absl::DataLossError(absl::StrCat(
+      store_->dir().rows(),
+      " has lost keys, and there is no other server to fetch the keys from")));
 }
 
 void StoreRecovery::TransferLeadership() {

@@ -22,10 +22,11 @@ void JoinHistory::OnSpent(NodeNumber server, const std::string& token,
   const auto by = admitted_by_.find(token);
   if (by == admitted_by_.end() || !present_.contains(by->second)) return;
   if (asked_.at(by->second).server != server) return;
-  findings.Report(kInvariant, absl::StrCat("server ", server,
-                                           " is told that its token is "
-                                           "spent, by which it is node ",
-                                           by->second));
+  findings.Report(kInvariant,
+                  absl::StrCat("server ", server,
+                               " is told that its token was already used, "
+                               "although it admitted this server as node ",
+                               by->second));
 }
 
 void JoinHistory::OnWiped(NodeNumber server) {
@@ -62,7 +63,7 @@ void JoinHistory::Admit(uint64_t id, Findings& findings) {
   if (asked == asked_.end()) {
     if (known_.size() == 1) return;
     findings.Report(kInvariant,
-                    absl::StrCat("node ", id, " is there and never joined"));
+                    absl::StrCat("node ", id, " is a member but never joined"));
     return;
   }
   const auto [by, first] = admitted_by_.try_emplace(asked->second.token, id);

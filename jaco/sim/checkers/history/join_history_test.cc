@@ -90,7 +90,7 @@ TEST_F(JoinHistoryTest, OneThatComesBackIsFound) {
 
 TEST_F(JoinHistoryTest, OneThatNeverJoinedIsFound) {
   Table({1, 40});
-  EXPECT_EQ(Found(), "node 40 is there and never joined");
+  EXPECT_EQ(Found(), "node 40 is a member but never joined");
 }
 
 TEST_F(JoinHistoryTest, AMemberThatNoTokenAdmittedIsFound) {
@@ -102,7 +102,8 @@ TEST_F(JoinHistoryTest, ANodeThatIsSentAwayIsFound) {
   Table({1, 20});
   history_.OnSpent(2, "red", findings_);
   EXPECT_EQ(Found(),
-            "server 2 is told that its token is spent, by which it is node 20");
+            "server 2 is told that its token was already used, although it "
+            "admitted this server as node 20");
 }
 
 }  // namespace
