@@ -154,7 +154,7 @@ std::unique_ptr<sim::Subject> Simulate(const Mistakes& mistakes) {
       .name = "small Rafts",
       .trades =
           [](const sim::SwarmOptions& options) {
-            return std::vector<sim::Trade>{
+            return std::vector<sim::ClientKind>{
                 {"clients", options.clients, options.client_pause, {{"add"}}}};
           },
       .begin =

@@ -20,9 +20,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   jaco::net::DecodeBootstrapSecret(bytes).IgnoreError();
   using Verb = jaco::server::VariableRequest::Verb;
   for (const Verb verb : {Verb::kPut, Verb::kAcquire, Verb::kRelease}) {
-    jaco::server::VariableRequest wish{.verb = verb, .path = "a"};
-    const bool is_good = jaco::net::DecodeVariableRequest(bytes, &wish).ok();
-    JACO_CHECK(!is_good || verb != Verb::kPut || wish.items.has_value());
+    jaco::server::VariableRequest request{.verb = verb, .path = "a"};
+    const bool is_good = jaco::net::DecodeVariableRequest(bytes, &request).ok();
+    JACO_CHECK(!is_good || verb != Verb::kPut || request.items.has_value());
   }
   return 0;
 }

@@ -19,7 +19,7 @@
 #include "jaco/server/api.h"
 #include "jaco/server/options.h"
 
-namespace jaco::front {
+namespace jaco::app {
 
 class ServerApp;
 
@@ -47,7 +47,7 @@ class App : public server::CallSource {
   virtual void Authenticate(absl::string_view token, bool stale,
                             server::Reply<server::Caller> reply) = 0;
   virtual void AskHealth(absl::string_view path,
-                         const server::HealthQuestion& question,
+                         const server::HealthRequest& query,
                          server::PageDone done) = 0;
   virtual void SetEtcdUrls(server::EtcdUrls urls) = 0;
   virtual void ReloadCredentials(Done done) = 0;
@@ -59,6 +59,6 @@ class App : public server::CallSource {
   virtual ServerApp& inside() = 0;
 };
 
-}  // namespace jaco::front
+}  // namespace jaco::app
 
 #endif  // JACO_APP_APP_H_

@@ -12,7 +12,7 @@
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/ops/backup/backup_service.h"
 
-namespace jaco::front {
+namespace jaco::app {
 namespace {
 
 // Serves an archive of the keys in chunks of the requested size. It reads
@@ -84,4 +84,4 @@ void EtcdStorage::Export(
       });
 }
 
-}  // namespace jaco::front
+}  // namespace jaco::app

@@ -7,7 +7,7 @@
 #include "jaco/app/server.h"
 #include "jaco/kv/etcd/key_storage.h"
 
-namespace jaco::front {
+namespace jaco::app {
 
 // Implements KeyStorage for this server's key store.
 class EtcdStorage final : public server::KeyStorage {
@@ -24,6 +24,6 @@ class EtcdStorage final : public server::KeyStorage {
   server::Server* const server_;
 };
 
-}  // namespace jaco::front
+}  // namespace jaco::app
 
 #endif  // JACO_APP_ETCD_STORAGE_H_

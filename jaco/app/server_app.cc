@@ -8,7 +8,7 @@
 #include "jaco/cluster/membership/leave_service.h"
 #include "jaco/kv/service/replicated_kv.h"
 
-namespace jaco::front {
+namespace jaco::app {
 
 ServerApp::ServerApp(const Settings& settings,
                      const env::Environment& environment,
@@ -61,9 +61,9 @@ std::shared_ptr<server::Call> ServerApp::Begin(const etcd::Method& method,
 }
 
 void ServerApp::AskHealth(absl::string_view path,
-                          const server::HealthQuestion& question,
+                          const server::HealthRequest& query,
                           server::PageDone done) {
-  server::AskHealth(parts_, path, question, std::move(done));
+  server::AskHealth(parts_, path, query, std::move(done));
 }
 
 void ServerApp::SetEtcdUrls(server::EtcdUrls urls) {
@@ -87,4 +87,4 @@ void ServerApp::Collect(Metrics* metrics) {
   if (surroundings_.collect != nullptr) surroundings_.collect(metrics);
 }
 
-}  // namespace jaco::front
+}  // namespace jaco::app

@@ -18,7 +18,7 @@
 #include "jaco/kv/etcd/operator_service.h"
 #include "jaco/net/api/api_router.h"
 
-namespace jaco::front {
+namespace jaco::app {
 
 // The log and metrics of the enclosing program, which the API exposes. Either
 // may be null.
@@ -40,7 +40,7 @@ class ServerApp final : public App, public MetricsSource {
   std::shared_ptr<server::Call> Begin(const etcd::Method& method,
                                       server::CallMetadata metadata,
                                       server::Responder* responder) override;
-  void AskHealth(absl::string_view path, const server::HealthQuestion& question,
+  void AskHealth(absl::string_view path, const server::HealthRequest& query,
                  server::PageDone done) override;
   void SetEtcdUrls(server::EtcdUrls urls) override;
   void ReloadCredentials(Done done) override;
@@ -70,6 +70,6 @@ class ServerApp final : public App, public MetricsSource {
   net::ApiRouter router_;
 };
 
-}  // namespace jaco::front
+}  // namespace jaco::app
 
 #endif  // JACO_APP_SERVER_APP_H_

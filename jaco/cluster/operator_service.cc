@@ -46,12 +46,12 @@ fsm::AutopilotConfig ConfigOf(const AutopilotSettings& settings) {
 
 OperatorService::OperatorService(Node* node, LeaveService* leaves,
                                  Autopilot* autopilot,
-                                 const PeerMonitor* lookout,
+                                 const PeerMonitor* peer_monitor,
                                  Certificates* certificates)
     : node_(node),
       leaves_(leaves),
       autopilot_(autopilot),
-      lookout_(lookout),
+      peer_monitor_(peer_monitor),
       certificates_(certificates) {
   node_->leader_calls().Handle(LeaderCall::kHealth,
                                [this](const LeaderCall&, ProposeDone done) {
@@ -73,13 +73,14 @@ std::string OperatorService::HealthBytes() {
   const env::Clock& clock = *node_->env().clock;
   const raft::Raft& raft = *node_->raft();
   HealthReply reply;
-  const bool has_conflicts = !lookout_->Conflicts().empty();
+  const bool has_conflicts = !peer_monitor_->Conflicts().empty();
   for (const MemberHealth& member : autopilot_->Judge()) {
     HealthReply::Server& server = *reply.add_servers();
     server.set_id(member.id.value());
     server.set_alive(member.health <= PolicyMember::Health::kLagging);
     server.set_voter(member.voter);
-    if (has_conflicts) server.set_conflict(lookout_->ConflictOf(member.id));
+    if (has_conflicts)
+      server.set_conflict(peer_monitor_->ConflictOf(member.id));
     server.set_healthy(member.healthy && server.conflict().empty());
     server.set_last_contact_ns(member.last_contact.nanoseconds());
     server.set_last_term(
@@ -158,7 +159,7 @@ AgentNode OperatorService::NodeInfo(uint64_t id, const fsm::Node& node) const {
           .address = node.address(),
           .status = ShownStatus(node),
           .version = node.version(),
-          .down = lookout_->DownFor(raft::NodeId(id)).has_value()};
+          .down = peer_monitor_->DownFor(raft::NodeId(id)).has_value()};
 }
 
 AgentInfo OperatorService::Agent() {

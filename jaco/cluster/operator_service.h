@@ -26,7 +26,7 @@ class OperatorService final : public OperatorApi {
 
   // All outlive this.
   OperatorService(Node* node, LeaveService* leaves, Autopilot* autopilot,
-                  const PeerMonitor* lookout, Certificates* certificates);
+                  const PeerMonitor* peer_monitor, Certificates* certificates);
 
   void ListPeers(const Caller& caller, bool stale,
                  Reply<RaftPeers> reply) override;
@@ -68,7 +68,7 @@ class OperatorService final : public OperatorApi {
   Node* const node_;
   LeaveService* const leaves_;
   Autopilot* const autopilot_;
-  const PeerMonitor* const lookout_;
+  const PeerMonitor* const peer_monitor_;
   Certificates* const certificates_;
 };
 

@@ -70,7 +70,7 @@ class FrameReceiver {
 
   // Where `peer` is looked for, a server answers whose certificate is of an
   // authority that this one does not trust.
-  virtual void OnStranger(PeerId /*peer*/) {}
+  virtual void OnUntrustedPeer(PeerId /*peer*/) {}
 
   // A whole frame from `from`. The bytes are whatever the peer sent: hostile
   // until decoded. They live until the call returns.

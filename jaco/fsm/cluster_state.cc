@@ -177,14 +177,14 @@ absl::Status ClusterState::Load(const std::vector<KeyValue>& rows,
 }
 
 StateMachine::Snapshot ClusterState::TakeSnapshot() const {
-  return [applied = applied_, picture = tables_.rows().TakePicture()] {
-    return EncodeSnapshot(applied, picture.Rows());
+  return [applied = applied_, view = tables_.rows().TakeView()] {
+    return EncodeSnapshot(applied, view.Rows());
   };
 }
 
 StateMachine::Rows ClusterState::TakeRows() const {
-  return [picture = tables_.rows().TakePicture()] {
-    const std::vector<SharedRow> rows = picture.Rows();
+  return [view = tables_.rows().TakeView()] {
+    const std::vector<SharedRow> rows = view.Rows();
     std::vector<KeyValue> copies;
     copies.reserve(rows.size());
     for (const SharedRow& row : rows) copies.push_back(*row);

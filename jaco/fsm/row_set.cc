@@ -45,7 +45,7 @@ auto PlaceIn(std::vector<SharedRow>& chunk, absl::string_view key) {
 
 }  // namespace
 
-std::vector<SharedRow> RowSet::Picture::Rows() const {
+std::vector<SharedRow> RowSet::View::Rows() const {
   std::vector<SharedRow> rows;
   for (const auto& chunk : chunks_) {
     rows.insert(rows.end(), chunk->begin(), chunk->end());
@@ -53,23 +53,23 @@ std::vector<SharedRow> RowSet::Picture::Rows() const {
   return rows;
 }
 
-RowSet::Picture RowSet::TakePicture() const {
-  ++pictures_;
-  Picture picture;
-  picture.chunks_.reserve(chunks_.size());
+RowSet::View RowSet::TakeView() const {
+  ++views_;
+  View view;
+  view.chunks_.reserve(chunks_.size());
   for (const auto& [key, holder] : chunks_) {
-    picture.chunks_.push_back(holder.chunk);
+    view.chunks_.push_back(holder.chunk);
   }
-  return picture;
+  return view;
 }
 
 RowSet::Chunks::iterator RowSet::OpenChunk(absl::string_view key) {
-  if (chunks_.empty()) chunks_[""] = {std::make_shared<Chunk>(), pictures_};
+  if (chunks_.empty()) chunks_[""] = {std::make_shared<Chunk>(), views_};
   const auto it = std::prev(chunks_.upper_bound(key));
   Holder& holder = it->second;
-  if (holder.pictures != pictures_) {
+  if (holder.views != views_) {
     holder.chunk = std::make_shared<Chunk>(*holder.chunk);
-    holder.pictures = pictures_;
+    holder.views = views_;
   }
   return it;
 }
@@ -81,7 +81,7 @@ void RowSet::SplitIfFull(Holder& holder, size_t keep) {
   Holder rest{
       std::make_shared<Chunk>(std::make_move_iterator(chunk.begin() + kept),
                               std::make_move_iterator(chunk.end())),
-      pictures_,
+      views_,
       {holder.tags.begin() + kept, holder.tags.end()}};
   chunk.resize(keep);
   holder.tags.resize(keep);

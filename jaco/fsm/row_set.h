@@ -40,7 +40,7 @@ class RowSet {
 
  public:
   // All rows of one moment. Any thread.
-  class Picture {
+  class View {
    public:
     // The result is ascending by key, and costs a reference to each row.
     std::vector<SharedRow> Rows() const;
@@ -71,8 +71,8 @@ class RowSet {
   // The same for a durable store.
   std::vector<RowEdit> TakeEdits();
   // A picture costs a reference to each chunk: a hundredth of Capture.
-  Picture TakePicture() const;
-  std::vector<SharedRow> Capture() const { return TakePicture().Rows(); }
+  View TakeView() const;
+  std::vector<SharedRow> Capture() const { return TakeView().Rows(); }
 
   // Makes `next`, which has no changes of its own, the content; the changes are
   // those that turn the old rows into the new.
@@ -81,7 +81,7 @@ class RowSet {
  private:
   struct Holder {
     std::shared_ptr<Chunk> chunk;
-    uint64_t pictures = 0;  // that were taken before it was made
+    uint64_t views = 0;  // that were taken before it was made
     // Some bits of the hash of each row's key, in the order of the rows. They
     // find a row without a look at others, each of which misses the cache.
     std::vector<uint16_t> tags = {};
@@ -95,7 +95,7 @@ class RowSet {
   void SplitIfFull(Holder& holder, size_t keep);
 
   Chunks chunks_;
-  mutable uint64_t pictures_ = 0;
+  mutable uint64_t views_ = 0;
   // The sum of the hashes of all rows, modulo 2^128: it does not depend on the
   // order of the changes that led to them.
   unsigned __int128 sum_ = 0;

@@ -26,7 +26,7 @@ TEST(RowSetTest, PicturesStayAsTheyWereWhileRowsComeAndGo) {
   Prng prng(1);
   RowSet rows;
   Model model;
-  std::vector<std::pair<RowSet::Picture, Model>> pictures;
+  std::vector<std::pair<RowSet::View, Model>> views;
   for (int step = 0; step < 6'000 || !model.empty(); ++step) {
     const std::string key = absl::StrCat(prng.Below(5'000));
     if (step < 6'000 && prng.Chance(5, 6)) {
@@ -37,12 +37,12 @@ TEST(RowSetTest, PicturesStayAsTheyWereWhileRowsComeAndGo) {
       rows.Remove(gone->first);
       model.erase(gone);
     }
-    if (step % 500 == 0) pictures.emplace_back(rows.TakePicture(), model);
+    if (step % 500 == 0) views.emplace_back(rows.TakeView(), model);
   }
   EXPECT_EQ(rows.digest(), Digest());
   EXPECT_TRUE(rows.ComesNext(""));
-  for (const auto& [picture, then] : pictures) {
-    ExpectRows(picture.Rows(), then);
+  for (const auto& [view, then] : views) {
+    ExpectRows(view.Rows(), then);
     RowSet loaded;
     for (const auto& row : then) loaded.LoadNext(row);
     ExpectRows(loaded.Capture(), then);

@@ -41,7 +41,7 @@ enum TokenPermission : uint32_t {
   kFailDeployments = 1U << 22,
   kPauseDeployments = 1U << 23,
   kPromoteDeployments = 1U << 24,
-  kJudgeAllocations = 1U << 25,
+  kSetAllocationHealth = 1U << 25,
   // kReadJobs implies this permission.
   kReadScaling = 1U << 26,
 };

@@ -11,7 +11,7 @@ Caller With(Permissions rights) {
   return {.rights = std::make_shared<Permissions>(std::move(rights))};
 }
 
-TEST(RightsTest, GlobsMatchWholeTexts) {
+TEST(PermissionsTest, GlobsMatchWholeTexts) {
   EXPECT_EQ(GlobDistance("a/b", "a/b"), 0);
   EXPECT_EQ(GlobDistance("a/b*", "a/b"), 1);
   EXPECT_EQ(GlobDistance("*", "a/b"), 7);
@@ -20,7 +20,7 @@ TEST(RightsTest, GlobsMatchWholeTexts) {
     EXPECT_EQ(GlobDistance(glob, "a/b"), -1) << glob;
 }
 
-TEST(RightsTest, TheClosestRuleCountsAndADenialWins) {
+TEST(PermissionsTest, TheClosestRuleCountsAndADenialWins) {
   const Caller caller = With({.variables = {{"*", kReadVariable},
                                             {"ops/*", kListVariable},
                                             {"ops/*", kWriteVariable},
@@ -34,13 +34,13 @@ TEST(RightsTest, TheClosestRuleCountsAndADenialWins) {
   EXPECT_FALSE(May(caller, kReadVariable, "root/key"));
 }
 
-TEST(RightsTest, StarsCountByWhatTheyStandFor) {
+TEST(PermissionsTest, StarsCountByWhatTheyStandFor) {
   const Caller caller = With(
       {.variables = {{"shop/*", kWriteVariable}, {"*/prod/*", kListVariable}}});
   EXPECT_FALSE(May(caller, kWriteVariable, "shop/prod/db"));
 }
 
-TEST(RightsTest, OnlyADenialTakesFromTheRole) {
+TEST(PermissionsTest, OnlyADenialTakesFromTheRole) {
   const Caller caller = With(
       {.all_variables = true,
        .variables = {{"shop/*", kReadVariable}, {"root/*", kDenyVariable}}});
@@ -48,7 +48,7 @@ TEST(RightsTest, OnlyADenialTakesFromTheRole) {
   EXPECT_FALSE(May(caller, kReadVariable, "root/key"));
 }
 
-TEST(RightsTest, RolesGiveTheirOwnRightsOnly) {
+TEST(PermissionsTest, RolesGiveTheirOwnRightsOnly) {
   Permissions rights;
   EXPECT_FALSE(AddRole("job", &rights));
   EXPECT_TRUE(AddRole("metrics", &rights));

@@ -11,13 +11,13 @@
 #include "jaco/server/node/advertise_address.h"
 #include "jaco/server/node/founding.h"
 #include "jaco/sim/checkers/state_limits.h"
-#include "jaco/sim/drawn_limits.h"
 #include "jaco/sim/env/addressed_network.h"
 #include "jaco/sim/env/sim_host.h"
 #include "jaco/sim/env/sim_pki.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/keys/etcd_port.h"
+#include "jaco/sim/random_limits.h"
 
 namespace jaco::sim {
 namespace {

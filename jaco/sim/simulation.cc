@@ -62,8 +62,8 @@ class Simulation {
 
  private:
   // Steps until `done`. False, with a finding, when something is violated or
-  // that is not so by `deadline`; an empty `wish` is no finding.
-  bool RunUntil(Instant deadline, absl::string_view wish,
+  // that is not so by `deadline`; an empty `goal` is no finding.
+  bool RunUntil(Instant deadline, absl::string_view goal,
                 absl::FunctionRef<bool()> done);
   bool RunFaults();
   bool RunLiveness();
@@ -76,7 +76,7 @@ class Simulation {
   bool RunJobsUntil(std::string (JobWorkload::*why_not)());
   bool NothingLeaks();
   bool AllHaveKeys();
-  bool GrantWishes();
+  bool RunFaultFreeChecks();
   bool Settled();
   bool MemberSettled(NodeNumber number, NodeNumber leader);
   bool SomebodyIsLeaving(NodeNumber leader);
@@ -146,16 +146,16 @@ RunResult Simulation::Run() {
       .variable_changes = variables_.has_value() ? variables_->changes() : 0};
 }
 
-bool Simulation::RunUntil(Instant deadline, absl::string_view wish,
+bool Simulation::RunUntil(Instant deadline, absl::string_view goal,
                           absl::FunctionRef<bool()> done) {
   Findings& findings = world_.findings();
   while (!done()) {
     if (trace_.events() >= last_event_) return false;
     const bool late = world_.now() >= deadline;
-    if (late && wish.empty()) return true;
+    if (late && goal.empty()) return true;
     if (late || trace_.events() >= kEventsMax || !world_.Step()) {
       liveness_ = !findings.first().has_value();
-      findings.Report("liveness", absl::StrCat("not in time: ", wish, "; ",
+      findings.Report("liveness", absl::StrCat("not in time: ", goal, "; ",
                                                workload_.Unfinished()));
       return false;
     }
@@ -280,7 +280,7 @@ bool Simulation::GetWell() {
   return RunUntil(keys_.has_value() ? deadline + kKeysFlushed * 2 : deadline,
                   "the servers' storage use is back within its limits",
                   [this] { return Small() && Settled(); }) &&
-         NothingLeaks() && (!world_.options().wishes || GrantWishes());
+         NothingLeaks() && (!world_.options().wishes || RunFaultFreeChecks());
 }
 
 // Counters say what is there: when nobody asks for anything, that is nothing.
@@ -317,7 +317,7 @@ bool Simulation::AllHaveKeys() {
 
 // A server that started lately does not know yet what it promised, and takes
 // over from nobody.
-bool Simulation::GrantWishes() {
+bool Simulation::RunFaultFreeChecks() {
   if (keys_.has_value() &&
       !RunUntil(world_.now() + world_.options().liveness_time,
                 "all members have the keys",
@@ -329,11 +329,11 @@ bool Simulation::GrantWishes() {
                world_.fabric().LastArrival());
   world_.queue().Schedule(calm, kWorldOwner, {EventKind::kPhase}, [] {});
   if (!RunUntil(calm, "", [] { return false; })) return false;
-  FaultFreeChecks wishes(world_, [this](Duration time, absl::string_view wish,
+  FaultFreeChecks wishes(world_, [this](Duration time, absl::string_view goal,
                                         absl::FunctionRef<bool()> done) {
     const Instant deadline = world_.now() + time;
     world_.queue().Schedule(deadline, kWorldOwner, {EventKind::kPhase}, [] {});
-    return RunUntil(deadline, wish, done);
+    return RunUntil(deadline, goal, done);
   });
   return wishes.RequestsComplete() &&
          (!IsSlow(world_.options()) || wishes.LeadersAreReplaced()) &&

@@ -17,7 +17,7 @@ namespace {
 // Until a server that stopped by itself is started again.
 constexpr Duration kRestartDelay = Milliseconds(100);
 // Until a server that asks to be admitted does not wait any more.
-constexpr Duration kJoinPatience = Seconds(2);
+constexpr Duration kJoinTimeout = Seconds(2);
 // Authorities are good for ten years.
 constexpr Duration kSkippedMax = Seconds(int64_t{9} * 365 * 24 * 3600);
 
@@ -43,7 +43,7 @@ World::World(uint64_t seed, const SwarmOptions& options, Trace& trace)
       options_(options),
       trace_(trace),
       fabric_(queue_, trace, seed, options.link),
-      join_peer_(queue_, *this, MakeStream(seed, Stream::kJoin), kJoinPatience),
+      join_peer_(queue_, *this, MakeStream(seed, Stream::kJoin), kJoinTimeout),
       context_{queue_,
                trace_,
                fabric_,

@@ -102,8 +102,8 @@ absl::Status RemoveFiles(env::FileSystem& fs, const std::string& directory) {
 }
 
 // A file of that size is made and removed again.
-absl::Status CheckRoom(env::FileSystem& fs, const std::string& directory,
-                       uint64_t bytes) {
+absl::Status CheckSpace(env::FileSystem& fs, const std::string& directory,
+                        uint64_t bytes) {
   const std::string path = absl::StrCat(directory, "/room.tmp");
   absl::Status status;
   {
@@ -365,7 +365,7 @@ absl::StatusOr<std::unique_ptr<StateStore>> BeginRocksDbStateStore(
   if (status.ok()) status = MakeDirectory(fs, directory);
   if (status.ok()) {
     status =
-        CheckRoom(fs, directory, kRoomTimesState * bytes + kRoomBesideState);
+        CheckSpace(fs, directory, kRoomTimesState * bytes + kRoomBesideState);
   }
   if (!status.ok()) return status;
   auto store = OpenRocksDbStateStore(fs, directory);

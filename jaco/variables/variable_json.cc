@@ -37,41 +37,41 @@ absl::Status CheckReserved(const std::string& path) {
 }
 
 absl::Status ReadItems(const boost::json::object& object,
-                       server::VariableRequest* wish) {
+                       server::VariableRequest* request) {
   for (const auto& item : object) {
     if (!item.value().is_string()) {
       return FieldError(
           "Items", absl::StrCat("the item ", QuotedForMessage(View(item.key())),
                                 " must be a string"));
     }
-    if (!wish->items) wish->items.emplace();
-    wish->items->emplace(View(item.key()), View(item.value().get_string()));
+    if (!request->items) request->items.emplace();
+    request->items->emplace(View(item.key()), View(item.value().get_string()));
   }
   return absl::OkStatus();
 }
 
-absl::Status CheckVerb(server::VariableRequest* wish) {
-  switch (wish->verb) {
+absl::Status CheckVerb(server::VariableRequest* request) {
+  switch (request->verb) {
     case Verb::kPut:
-      if (wish->items) return CheckReserved(wish->path);
+      if (request->items) return CheckReserved(request->path);
       return FieldError("Items", "variable missing required Items object");
     case Verb::kAcquire:
-      if (wish->ttl == Duration()) wish->ttl = kLockDefault;
-      if (wish->delay == Duration()) wish->delay = kLockDefault;
-      if (wish->ttl >= kTtlMin && wish->ttl <= kLockMax)
-        return CheckReserved(wish->path);
+      if (request->ttl == Duration()) request->ttl = kLockDefault;
+      if (request->delay == Duration()) request->delay = kLockDefault;
+      if (request->ttl >= kTtlMin && request->ttl <= kLockMax)
+        return CheckReserved(request->path);
       return FieldError("Lock", "TTL must be between 10s and 24h");
     case Verb::kRelease:
-      if (wish->items)
+      if (request->items)
         return FieldError("Items",
                           "lock release operation doesn't take variable items");
       [[fallthrough]];
     case Verb::kRenew:
-      if (wish->lock_id.empty())
+      if (request->lock_id.empty())
         return FieldError("Lock", "missing lock information");
       [[fallthrough]];
     case Verb::kRemove:
-      wish->items.reset();
+      request->items.reset();
   }
   return absl::OkStatus();
 }
@@ -83,23 +83,23 @@ int64_t Nanos(int64_t unix_ms) {
 }  // namespace
 
 absl::Status DecodeVariableRequest(absl::string_view body,
-                                   server::VariableRequest* wish) {
+                                   server::VariableRequest* request) {
   const auto object = ParseObject(absl::StartsWith(body, "null") ? "" : body);
   if (!object.ok()) return object.status();
   absl::Status status;
   const NomadFields fields(*object, &status);
   status.Update(CheckNamespace(fields.String("Namespace")));
   if (const auto* items = fields.Object("Items"))
-    status.Update(ReadItems(*items, wish));
+    status.Update(ReadItems(*items, request));
   if (const auto* lock = fields.Object("Lock")) {
     const NomadFields of_lock(*lock, &status);
-    wish->lock_id = of_lock.String("ID");
-    if (wish->lock_id.size() > 64)
+    request->lock_id = of_lock.String("ID");
+    if (request->lock_id.size() > 64)
       status.Update(FieldError("Lock", "invalid lock ID"));
-    wish->ttl = of_lock.Time("TTL");
-    wish->delay = of_lock.Time("LockDelay");
+    request->ttl = of_lock.Time("TTL");
+    request->delay = of_lock.Time("LockDelay");
   }
-  return status.ok() ? CheckVerb(wish) : status;
+  return status.ok() ? CheckVerb(request) : status;
 }
 
 // Builds the JSON by concatenation, because lists can be long and neither a

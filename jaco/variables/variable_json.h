@@ -11,10 +11,10 @@
 
 namespace jaco::net {
 
-// Parses `body` into `wish`, whose verb and path must already be set. Fails
+// Parses `body` into `request`, whose verb and path must already be set. Fails
 // with parse_failed or validation_failed.
 absl::Status DecodeVariableRequest(absl::string_view body,
-                                   server::VariableRequest* wish);
+                                   server::VariableRequest* request);
 
 // Omits `lock` and `items` if they are null.
 std::string EncodeVariable(const fsm::Variable& variable,

@@ -107,49 +107,51 @@ void Get(RouteCall call) {
 
 // ---- Changes.
 
-absl::StatusOr<VariableRequest> WishOf(const RouteCall& call, Verb verb) {
+absl::StatusOr<VariableRequest> MakeRequest(const RouteCall& call, Verb verb) {
   const auto cas = call.query.Number("cas");
   if (!cas.ok()) return cas.status();
-  VariableRequest wish{.verb = verb, .path = call.argument, .if_index = *cas};
+  VariableRequest request{
+      .verb = verb, .path = call.argument, .if_index = *cas};
   const std::pair<const char*, Verb> locking[] = {
       {"lock-acquire", Verb::kAcquire},
       {"lock-renew", Verb::kRenew},
       {"lock-release", Verb::kRelease}};
   for (const auto& [name, other] : locking) {
     if (verb != Verb::kPut || !call.query.First(name)) continue;
-    if (wish.verb != verb) return Invalid("multiple lock operations");
-    if (wish.if_index) return Invalid("CAS can't be used with lock operations");
-    wish.verb = other;
+    if (request.verb != verb) return Invalid("multiple lock operations");
+    if (request.if_index)
+      return Invalid("CAS can't be used with lock operations");
+    request.verb = other;
   }
-  absl::Status status =
-      wish.path.empty() ? Invalid("missing variable path") : absl::OkStatus();
+  absl::Status status = request.path.empty() ? Invalid("missing variable path")
+                                             : absl::OkStatus();
   status.Update(CheckUse(
       call.caller,
       verb == Verb::kRemove ? server::kDestroyVariable : server::kWriteVariable,
-      wish.path));
-  status.Update(DecodeVariableRequest(call.body, &wish));
+      request.path));
+  status.Update(DecodeVariableRequest(call.body, &request));
   if (!status.ok()) return status;
-  return wish;
+  return request;
 }
 
 // The response includes the items only if the caller sent them or may read
 // them, and the lock only if the caller has proved that it holds it.
-HttpResponse ResponseTo(const VariableRequest& wish, bool may_read,
+HttpResponse ResponseTo(const VariableRequest& request, bool may_read,
                         const Variables& variables,
                         const server::VariableChange& change) {
   const fsm::VariableOutcome& outcome = change.outcome;
   const bool done = outcome.verdict() == fsm::VariableOutcome::DONE;
   HttpResponse response = Changed(change.index, "");
-  response.status = !done ? 409 : wish.verb == Verb::kRemove ? 204 : 200;
+  response.status = !done ? 409 : request.verb == Verb::kRemove ? 204 : 200;
   if (response.status == 204) return response;
   fsm::Variable variable;
   if (outcome.verdict() != fsm::VariableOutcome::OTHER_LOCK)
     variable = outcome.variable();
-  variable.set_path(wish.path);
+  variable.set_path(request.path);
   absl::StatusOr<server::Items> items;
-  if (done && wish.items) {
-    items = *wish.items;
-  } else if (may_read && wish.verb != Verb::kRenew) {
+  if (done && request.items) {
+    items = *request.items;
+  } else if (may_read && request.verb != Verb::kRenew) {
     items = variables.Open(variable);
   }
   response.body = EncodeVariable(
@@ -162,16 +164,17 @@ template <Verb kVerb>
 void Change(RouteCall call) {
   Variables* const variables = VariablesOf(call);
   if (variables == nullptr) return;
-  const auto wish = WishOf(call, kVerb);
-  if (!wish.ok()) return call.answer.Fail(wish.status());
+  const auto request = MakeRequest(call, kVerb);
+  if (!request.ok()) return call.answer.Fail(request.status());
   variables->Change(
-      call.caller, *wish,
-      [variables, wish = *wish,
-       may_read = May(call.caller, server::kReadVariable, wish->path),
+      call.caller, *request,
+      [variables, request = *request,
+       may_read = May(call.caller, server::kReadVariable, request->path),
        answer = std::move(call.answer)](
           const absl::StatusOr<server::VariableChange>& change) mutable {
         if (change.ok())
-          return answer.Send(ResponseTo(wish, may_read, *variables, *change));
+          return answer.Send(
+              ResponseTo(request, may_read, *variables, *change));
         answer.Fail(change.status(),
                     CodeOf(change.status()) == ErrorCode::kConflict ? 409 : 0);
       });

@@ -16,14 +16,14 @@ using Verb = VariableRequest::Verb;
 // A write is retried only if the encryption key was rotated during the attempt.
 constexpr int kTriesMax = 8;
 
-absl::Status CheckWish(const VariableRequest& wish) {
+absl::Status ValidateRequest(const VariableRequest& request) {
   size_t bytes = 0;
-  if (wish.items) {
-    for (const auto& [name, value] : *wish.items)
+  if (request.items) {
+    for (const auto& [name, value] : *request.items)
       bytes += name.size() + value.size();
   }
   if (bytes <= Variables::kItemsBytesMax)
-    return fsm::CheckVariablePath(wish.path);
+    return fsm::CheckVariablePath(request.path);
   return MakeError(
       ErrorCode::kValidationFailed,
       absl::StrCat(
@@ -48,8 +48,8 @@ fsm::VariableWrite& WriteOf(Verb verb, fsm::VariableCommand& command) {
 
 VariableService::VariableService(NodeHandle* node)
     : node_(node),
-      vault_(node),
-      upkeep_(node, &vault_),
+      cipher_(node),
+      upkeep_(node, &cipher_),
       waiters_(node, fsm::RowTraits<fsm::Variable>::kPrefix,
                [this](const RowTopic& topic) {
                  return std::max(IndexOf(topic), state().restore_index());
@@ -76,17 +76,17 @@ void VariableService::Await(std::string path, bool is_prefix, const Wait& wait,
   waiters_.Await({is_prefix, std::move(path)}, wait, std::move(reply));
 }
 
-void VariableService::Change(const Caller& caller, VariableRequest wish,
+void VariableService::Change(const Caller& caller, VariableRequest request,
                              Reply<VariableChange> reply) {
-  if (absl::Status status = CheckWish(wish); !status.ok()) {
+  if (absl::Status status = ValidateRequest(request); !status.ok()) {
     return node_->Refuse(std::move(status), std::move(reply));
   }
-  Attempt attempt{caller, std::move(wish), std::move(reply)};
+  Attempt attempt{caller, std::move(request), std::move(reply)};
   // A lagging server may not know the cluster's feature level or its current
   // key yet.
   const bool is_ready =
       node_->state().Has(fsm::Feature::kVariables) &&
-      (!attempt.wish.items || state().newest_key() != nullptr);
+      (!attempt.request.items || state().newest_key() != nullptr);
   is_ready ? Try(std::move(attempt)) : TryAfterRead(std::move(attempt));
 }
 
@@ -100,13 +100,13 @@ void VariableService::TryAfterRead(Attempt attempt) {
                                      "changing during the write; try again"));
     }
     const bool lacks_key =
-        attempt.wish.items && state().newest_key() == nullptr;
+        attempt.request.items && state().newest_key() == nullptr;
     lacks_key ? AddFirstKey(std::move(attempt)) : Try(std::move(attempt));
   });
 }
 
 void VariableService::AddFirstKey(Attempt attempt) {
-  auto key = vault_.NewKey();
+  auto key = cipher_.NewKey();
   if (!key.ok()) return attempt.reply(key.status());
   fsm::VariableCommand command;
   *command.mutable_first_key() = *std::move(key);
@@ -119,7 +119,7 @@ void VariableService::AddFirstKey(Attempt attempt) {
 }
 
 void VariableService::Try(Attempt attempt) {
-  const auto command = CommandOf(attempt.wish);
+  const auto command = CommandOf(attempt.request);
   if (!command.ok())
     return node_->Refuse(command.status(), std::move(attempt.reply));
   const Caller caller = attempt.caller;
@@ -135,20 +135,21 @@ void VariableService::Try(Attempt attempt) {
 }
 
 absl::StatusOr<fsm::VariableCommand> VariableService::CommandOf(
-    const VariableRequest& wish) const {
+    const VariableRequest& request) const {
   fsm::VariableCommand command;
-  fsm::VariableWrite& write = WriteOf(wish.verb, command);
-  write.set_path(wish.path);
-  write.set_lock_id(wish.lock_id);
-  write.set_check_index(wish.if_index.has_value());
-  write.set_modify_index(wish.if_index.value_or(0));
-  if (wish.verb == Verb::kAcquire) {
+  fsm::VariableWrite& write = WriteOf(request.verb, command);
+  write.set_path(request.path);
+  write.set_lock_id(request.lock_id);
+  write.set_check_index(request.if_index.has_value());
+  write.set_modify_index(request.if_index.value_or(0));
+  if (request.verb == Verb::kAcquire) {
     write.mutable_acquire()->set_id(NewUuid(*node_->env().entropy));
-    write.mutable_acquire()->set_ttl_ns(wish.ttl.nanoseconds());
-    write.mutable_acquire()->set_delay_ns(wish.delay.nanoseconds());
+    write.mutable_acquire()->set_ttl_ns(request.ttl.nanoseconds());
+    write.mutable_acquire()->set_delay_ns(request.delay.nanoseconds());
   }
-  if (!wish.items) return command;
-  auto sealed = vault_.Seal(*state().newest_key(), wish.path, *wish.items);
+  if (!request.items) return command;
+  auto sealed =
+      cipher_.Seal(*state().newest_key(), request.path, *request.items);
   if (!sealed.ok()) return sealed.status();
   write.set_key_id(state().newest_key()->id());
   write.set_sealed_items(*std::move(sealed));
@@ -178,7 +179,7 @@ void VariableService::Propose(const Caller& caller,
 
 void VariableService::Rotate(const Caller& caller,
                              Reply<fsm::VariableKey> reply) {
-  auto key = vault_.NewKey();
+  auto key = cipher_.NewKey();
   if (!key.ok()) return node_->Refuse(key.status(), std::move(reply));
   key->set_create_unix_ms(absl::ToUnixMillis(node_->env().clock->WallNow()));
   fsm::VariableCommand command;

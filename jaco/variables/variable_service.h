@@ -7,8 +7,8 @@
 #include "jaco/server/no_leader_retry.h"
 #include "jaco/server/node_handle.h"
 #include "jaco/server/row_waiters.h"
+#include "jaco/variables/variable_cipher.h"
 #include "jaco/variables/variable_service_upkeep.h"
-#include "jaco/variables/variable_service_vault.h"
 #include "jaco/variables/variables.h"
 
 namespace jaco::server {
@@ -21,11 +21,11 @@ class VariableService final : public Variables {
     return node_->state().Get<fsm::VariableState>();
   }
   absl::StatusOr<Items> Open(const fsm::Variable& variable) const override {
-    return vault_.Open(variable);
+    return cipher_.Open(variable);
   }
   void Await(std::string path, bool is_prefix, const Wait& wait,
              Reply<uint64_t> reply) override;
-  void Change(const Caller& caller, VariableRequest wish,
+  void Change(const Caller& caller, VariableRequest request,
               Reply<VariableChange> reply) override;
   void Rotate(const Caller& caller, Reply<fsm::VariableKey> reply) override;
   void EndWaits() override;
@@ -34,7 +34,7 @@ class VariableService final : public Variables {
  private:
   struct Attempt {
     Caller caller;
-    VariableRequest wish;
+    VariableRequest request;
     Reply<VariableChange> reply;
     int tries = 0;
   };
@@ -44,12 +44,12 @@ class VariableService final : public Variables {
   void TryAfterRead(Attempt attempt);
   void AddFirstKey(Attempt attempt);
   absl::StatusOr<fsm::VariableCommand> CommandOf(
-      const VariableRequest& wish) const;
+      const VariableRequest& request) const;
   void Propose(const Caller& caller, const fsm::VariableCommand& command,
                Reply<VariableChange> reply);
 
   NodeHandle* const node_;
-  const VariableCipher vault_;
+  const VariableCipher cipher_;
   VariableMaintenance upkeep_;
   RowWaiters waiters_;
   NoLeaderRetry hold_;

@@ -26,9 +26,9 @@ fsm::Command WrapVariables(const fsm::VariableCommand& command) {
 }
 
 VariableMaintenance::VariableMaintenance(NodeHandle* node,
-                                         const VariableCipher* vault)
+                                         const VariableCipher* cipher)
     : node_(node),
-      vault_(vault),
+      cipher_(cipher),
       task_(node, kUpkeepTick, [this] { return Look(); }) {
   node->WatchState([this] { OnStateMoved(); });
   node->WatchRows(
@@ -109,9 +109,9 @@ void VariableMaintenance::AddResealed(fsm::VariableUpkeep& upkeep) const {
     for (const std::string& path : paths) {
       if (++looks > kPartsMax || bytes > kResealedBytesMax) return;
       fsm::Variable variable = *state().variables().Find(path);
-      const auto items = vault_->Open(variable);
+      const auto items = cipher_->Open(variable);
       if (!items.ok()) continue;
-      auto sealed = vault_->Seal(*newest, path, *items);
+      auto sealed = cipher_->Seal(*newest, path, *items);
       if (!sealed.ok()) return;
       bytes += sealed->size();
       variable.set_key_id(newest->id());

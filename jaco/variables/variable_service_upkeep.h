@@ -12,7 +12,7 @@
 #include "absl/types/span.h"
 #include "jaco/server/leader_task.h"
 #include "jaco/server/node_handle.h"
-#include "jaco/variables/variable_service_vault.h"
+#include "jaco/variables/variable_cipher.h"
 
 namespace jaco::server {
 
@@ -25,8 +25,8 @@ fsm::Command WrapVariables(const fsm::VariableCommand& command);
 // so a lock never expires early. Must be used on the event loop thread.
 class VariableMaintenance {
  public:
-  // `node` and `vault` must outlive this object.
-  VariableMaintenance(NodeHandle* node, const VariableCipher* vault);
+  // `node` and `cipher` must outlive this object.
+  VariableMaintenance(NodeHandle* node, const VariableCipher* cipher);
 
  private:
   const fsm::VariableState& state() const {
@@ -41,7 +41,7 @@ class VariableMaintenance {
   void AddResealed(fsm::VariableUpkeep& upkeep) const;
 
   NodeHandle* const node_;
-  const VariableCipher* const vault_;
+  const VariableCipher* const cipher_;
   LeaderTask task_;
   raft::Term ticking_;  // the term in which the task runs periodically
   // The expiry times of all locks, valid during the task's current leadership.

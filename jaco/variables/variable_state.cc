@@ -138,7 +138,8 @@ absl::StatusOr<VariableOutcome> VariableState::OutcomeAt(
 
 // Checks the lock and the index of `write`. A holder whose lock has expired may
 // not write, even if the lock is free.
-VariableState::Verdict VariableState::Judge(const VariableWrite& write) const {
+VariableState::Verdict VariableState::CheckWrite(
+    const VariableWrite& write) const {
   const VariableLock* lock = locks_.Find(write.path());
   if (lock != nullptr ? lock->id() != write.lock_id()
                       : !write.lock_id().empty() && !write.has_acquire()) {
@@ -155,7 +156,7 @@ VariableState::Verdict VariableState::Judge(const VariableWrite& write) const {
                                                   : VariableOutcome::OLD_KEY;
 }
 
-absl::Status VariableState::CheckRoom(const VariableWrite& write) const {
+absl::Status VariableState::CheckSpace(const VariableWrite& write) const {
   const Variable* known = variables_.Find(write.path());
   const size_t before = known == nullptr ? 0 : known->sealed_items().size();
   if ((known != nullptr || variables_.rows().size() < kVariablesMax) &&
@@ -172,9 +173,10 @@ absl::StatusOr<VariableState::Verdict> VariableState::Write(
     const CommandContext& context, const VariableWrite& write) {
   absl::Status status = CheckVariablePath(write.path());
   if (write.has_acquire()) status.Update(CheckLock(write.acquire()));
-  status.Update(CheckRoom(write));
+  status.Update(CheckSpace(write));
   if (!status.ok()) return status;
-  if (const Verdict verdict = Judge(write); verdict != VariableOutcome::DONE)
+  if (const Verdict verdict = CheckWrite(write);
+      verdict != VariableOutcome::DONE)
     return verdict;
   Variable variable;
   variable.set_path(write.path());
@@ -200,7 +202,8 @@ absl::StatusOr<VariableState::Verdict> VariableState::Write(
 VariableState::Verdict VariableState::Remove(const CommandContext& context,
                                              const VariableWrite& write) {
   if (variables_.Find(write.path()) == nullptr) return VariableOutcome::DONE;
-  if (const Verdict verdict = Judge(write); verdict != VariableOutcome::DONE)
+  if (const Verdict verdict = CheckWrite(write);
+      verdict != VariableOutcome::DONE)
     return verdict;
   if (locks_.Find(write.path()) != nullptr) locks_.Remove(write.path());
   variables_.Remove(write.path());

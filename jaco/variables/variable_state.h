@@ -113,8 +113,8 @@ class VariableState final : public Resource {
                                       const VariableCommand& command);
   absl::StatusOr<VariableOutcome> OutcomeAt(
       const std::string& path, absl::StatusOr<Verdict> verdict) const;
-  Verdict Judge(const VariableWrite& write) const;
-  absl::Status CheckRoom(const VariableWrite& write) const;
+  Verdict CheckWrite(const VariableWrite& write) const;
+  absl::Status CheckSpace(const VariableWrite& write) const;
   absl::StatusOr<Verdict> Write(const CommandContext& context,
                                 const VariableWrite& write);
   Verdict Remove(const CommandContext& context, const VariableWrite& write);

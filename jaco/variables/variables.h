@@ -64,8 +64,8 @@ class Variables : public Service {
   virtual void Await(std::string path, bool is_prefix, const Wait& wait,
                      Reply<uint64_t> reply) = 0;
 
-  // Applies `wish`. variable_state.proto lists the errors.
-  virtual void Change(const Caller& caller, VariableRequest wish,
+  // Applies `request`. variable_state.proto lists the errors.
+  virtual void Change(const Caller& caller, VariableRequest request,
                       Reply<VariableChange> reply) = 0;
 
   // Generates a new encryption key. The leader then re-encrypts all variables

@@ -19,28 +19,28 @@ server::Keyring KeyOf(char digit) {
 }
 
 // A tiny server whose environment calls back into it during a call.
-class TapeTest : public ::testing::Test,
-                 public Sink,
-                 public env::Clock,
-                 public Observer {
+class InputLogTest : public ::testing::Test,
+                     public Sink,
+                     public env::Clock,
+                     public Observer {
  protected:
-  static void Build(InputLog& tape, std::string* said, uint64_t fact) {
-    tape.On(Input::kOrder, [&tape, said, fact](Unpacker& arguments) {
+  static void Build(InputLog& input_log, std::string* said, uint64_t fact) {
+    input_log.On(Input::kOrder, [&input_log, said, fact](Unpacker& arguments) {
       *said += arguments.Take<std::string>() +
-               tape.Ask<std::string>([] { return "asked "; });
-      tape.CallOut([&tape] { tape.Enter(Input::kToken); });
-      *said += std::to_string(tape.Now().nanoseconds()) + " ";
-      tape.Check(fact);
+               input_log.Ask<std::string>([] { return "asked "; });
+      input_log.CallOut([&input_log] { input_log.Enter(Input::kToken); });
+      *said += std::to_string(input_log.Now().nanoseconds()) + " ";
+      input_log.Check(fact);
     });
-    tape.On(Input::kToken, [said](Unpacker&) { *said += "nested "; });
+    input_log.On(Input::kToken, [said](Unpacker&) { *said += "nested "; });
   }
 
-  TapeTest() {
-    InputLog tape(this, this);
-    Build(tape, &recorded_, 1);
-    tape.Enter(Input::kOrder, std::string("first "));
-    tape.Now();  // A read outside any input.
-    tape.Enter(Input::kOrder, std::string("second "));
+  InputLogTest() {
+    InputLog input_log(this, this);
+    Build(input_log, &recorded_, 1);
+    input_log.Enter(Input::kOrder, std::string("first "));
+    input_log.Now();  // A read outside any input.
+    input_log.Enter(Input::kOrder, std::string("second "));
     Flush();
   }
 
@@ -50,12 +50,13 @@ class TapeTest : public ::testing::Test,
     std::istringstream in(file);
     EXPECT_EQ(ReadPreface(in)->key_path, "path");
     RecordReader opener(&in, KeyOf(key));
-    InputLog tape(&opener, this);
+    InputLog input_log(&opener, this);
     std::string said;
-    Build(tape, &said, fact);
-    while (tape.PlayEvent()) {
+    Build(input_log, &said, fact);
+    while (input_log.PlayEvent()) {
     }
-    return said + tape.divergence() + std::string(opener.status().message());
+    return said + input_log.divergence() +
+           std::string(opener.status().message());
   }
 
   void Add(Record::Tag tag, absl::string_view bytes) override {
@@ -75,24 +76,24 @@ class TapeTest : public ::testing::Test,
   std::string recorded_;
 };
 
-TEST_F(TapeTest, AReplayHasTheSameAnswersAtTheSamePlaces) {
+TEST_F(InputLogTest, AReplayHasTheSameAnswersAtTheSamePlaces) {
   EXPECT_EQ(recorded_, "first asked nested 21 second asked nested 49 ");
   EXPECT_EQ(Replay(file_), recorded_);
   EXPECT_EQ(file_.find("first"), std::string::npos);
 }
 
-TEST_F(TapeTest, AServerThatDoesSomethingElseIsNoticed) {
+TEST_F(InputLogTest, AServerThatDoesSomethingElseIsNoticed) {
   EXPECT_EQ(Replay(file_, /*fact=*/2),
             "first asked nested 21 the server's messages, responses or timers "
             "differ from the recording");
 }
 
-TEST_F(TapeTest, TheLastEventRunsThoughItsAnswersWereNeverWritten) {
+TEST_F(InputLogTest, TheLastEventRunsThoughItsAnswersWereNeverWritten) {
   EXPECT_EQ(Replay(file_.substr(0, file_.size() - 1)),
             "first asked nested 21 second asked nested 42 ");
 }
 
-TEST_F(TapeTest, AnotherKeyAndDamageAreNamed) {
+TEST_F(InputLogTest, AnotherKeyAndDamageAreNamed) {
   EXPECT_EQ(Replay(file_, 1, 'b'), "the key does not decrypt this recording");
   file_.back() ^= 1;
   EXPECT_TRUE(

@@ -5,9 +5,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/app/record/taped_disk.h"
-#include "jaco/app/record/taped_loop.h"
-#include "jaco/app/record/taped_network.h"
+#include "jaco/app/record/recorded_disk.h"
+#include "jaco/app/record/recorded_loop.h"
+#include "jaco/app/record/recorded_network.h"
 #include "jaco/app/server_routes.h"
 #include "jaco/server/apply_batch_limit.h"
 #include "jaco/server/permissions.h"
@@ -17,45 +17,46 @@ namespace jaco::record {
 // The server's whole environment. Work on other threads may outlive the
 // `RecordedApp` and keeps this object alive.
 struct RecordedApp::World {
-  template <typename... OfTape>
+  template <typename... InputLogArgs>
   static std::shared_ptr<World> Make(const env::Environment& real,
                                      env::FileSystem* files,
                                      const server::ServerOptions& options,
-                                     OfTape... of_tape) {
-    const auto world = std::make_shared<World>(real, of_tape...);
-    world->disk.emplace(&world->tape, real.disk, files, world);
-    world->peers.emplace(&world->tape, options.join_peer,
+                                     InputLogArgs... input_log_args) {
+    const auto world = std::make_shared<World>(real, input_log_args...);
+    world->disk.emplace(&world->input_log, real.disk, files, world);
+    world->peers.emplace(&world->input_log, options.join_peer,
                          options.bootstrap.peer, world);
     return world;
   }
 
-  template <typename... OfTape>
-  explicit World(const env::Environment& outside, OfTape... of_tape)
-      : real(outside), tape(of_tape...) {}
+  template <typename... InputLogArgs>
+  explicit World(const env::Environment& outside,
+                 InputLogArgs... input_log_args)
+      : real(outside), input_log(input_log_args...) {}
 
   const env::Environment real;
-  InputLog tape;
-  TapedClock clock{&tape, real.clock};
-  TapedLoop loop{&tape, real.loop};
-  TapedNetwork network{&tape, real.network};
-  TapedEntropy entropy{&tape, real.entropy};
-  TapedPki pki{&tape, real.pki};
-  TapedHost host{&tape, real.host};
-  std::optional<TapedDisk> disk;
-  std::optional<TapedPeers> peers;
+  InputLog input_log;
+  RecordedClock clock{&input_log, real.clock};
+  RecordedLoop loop{&input_log, real.loop};
+  RecordedNetwork network{&input_log, real.network};
+  RecordedEntropy entropy{&input_log, real.entropy};
+  RecordedPki pki{&input_log, real.pki};
+  RecordedHost host{&input_log, real.host};
+  std::optional<RecordedDisk> disk;
+  std::optional<RecordedPeers> peers;
 };
 
 RecordedApp::RecordedApp(std::unique_ptr<Sink> sink,
-                         const front::Settings& settings,
+                         const app::Settings& settings,
                          const env::Environment& real, env::FileSystem* files,
-                         front::ProgramContext surroundings)
+                         app::ProgramContext surroundings)
     : sink_(std::move(sink)),
       surroundings_(std::move(surroundings)),
       world_(
           World::Make(real, files, settings.server, sink_.get(), real.clock)) {
   Listen();
-  tape().Enter(Input::kCreate, settings,
-               settings.server.bootstrap.peer != nullptr);
+  input_log().Enter(Input::kCreate, settings,
+                    settings.server.bootstrap.peer != nullptr);
 }
 
 RecordedApp::RecordedApp(Source* source, Observer* observer,
@@ -67,55 +68,56 @@ RecordedApp::RecordedApp(Source* source, Observer* observer,
 // Destroying the server may schedule work that will never run, so recording
 // stops first.
 RecordedApp::~RecordedApp() {
-  tape().StopRecording();
+  input_log().StopRecording();
   streams_.reset();
   calls_.reset();
-  front_.reset();
-  tape().ForgetAll();
+  app_.reset();
+  input_log().ForgetAll();
 }
 
-InputLog& RecordedApp::tape() { return world_->tape; }
+InputLog& RecordedApp::input_log() { return world_->input_log; }
 
 template <typename Answer>
 absl::AnyInvocable<void(Answer)> RecordedApp::Outward(
     absl::AnyInvocable<void(Answer)>& callback) {
   return [this,
           callback = std::exchange(callback, nullptr)](Answer answer) mutable {
-    tape().CallOut([&] { callback(std::forward<Answer>(answer)); });
+    input_log().CallOut([&] { callback(std::forward<Answer>(answer)); });
   };
 }
 
 void RecordedApp::Listen() {
-  streams_.emplace(&tape());
-  tape().On(Input::kCreate,
-            [this](Unpacker& arguments) { OnCreate(arguments); });
-  tape().On(Input::kStart, [this](Unpacker&) { OnStart(); });
-  tape().On(Input::kRequest,
-            [this](Unpacker& arguments) { OnRequest(arguments); });
-  tape().On(Input::kOrder, [this](Unpacker& arguments) { OnOrder(arguments); });
-  tape().On(Input::kToken, [this](Unpacker& arguments) {
+  streams_.emplace(&input_log());
+  input_log().On(Input::kCreate,
+                 [this](Unpacker& arguments) { OnCreate(arguments); });
+  input_log().On(Input::kStart, [this](Unpacker&) { OnStart(); });
+  input_log().On(Input::kRequest,
+                 [this](Unpacker& arguments) { OnRequest(arguments); });
+  input_log().On(Input::kOrder,
+                 [this](Unpacker& arguments) { OnOrder(arguments); });
+  input_log().On(Input::kToken, [this](Unpacker& arguments) {
     const auto token = arguments.Take<absl::string_view>();
-    front_->Authenticate(token, arguments.Take<bool>(), Outward(judged_));
+    app_->Authenticate(token, arguments.Take<bool>(), Outward(judged_));
   });
-  tape().On(Input::kHealth, [this](Unpacker& arguments) {
+  input_log().On(Input::kHealth, [this](Unpacker& arguments) {
     const auto path = arguments.Take<absl::string_view>();
-    front_->AskHealth(path, arguments.Take<server::HealthQuestion>(),
-                      Outward(page_));
+    app_->AskHealth(path, arguments.Take<server::HealthRequest>(),
+                    Outward(page_));
   });
 }
 
 // Creates the server. Sets the pointer options here, because they are not
 // recorded, and disables RocksDB's threads in a replay.
 void RecordedApp::OnCreate(Unpacker& arguments) {
-  auto settings = arguments.Take<front::Settings>();
+  auto settings = arguments.Take<app::Settings>();
   server::ServerOptions& options = settings.server;
   World& world = *world_;
   server::LimitApplyBatch(&options.raft);
   options.join_peer = &*world.peers;
   if (arguments.Take<bool>()) options.bootstrap.peer = &*world.peers;
-  if (tape().replays())
+  if (input_log().replays())
     options.keys.db.threads = storage::RocksDbThreads::kCaller;
-  front_ = std::make_unique<front::ServerApp>(
+  app_ = std::make_unique<app::ServerApp>(
       settings,
       env::Environment{.clock = &world.clock,
                        .loop = &world.loop,
@@ -126,17 +128,17 @@ void RecordedApp::OnCreate(Unpacker& arguments) {
                        .pki = &world.pki,
                        .host = &world.host},
       surroundings_);
-  calls_.emplace(&tape(), &*front_, world.real.clock);
+  calls_.emplace(&input_log(), &*app_, world.real.clock);
 }
 
 void RecordedApp::Start(Hooks hooks) {
   hooks_ = std::move(hooks);
-  tape().Enter(Input::kStart);
+  input_log().Enter(Input::kStart);
 }
 
 void RecordedApp::OnStart() {
-  front_->Start({Outward(hooks_.started), Outward(hooks_.failed),
-                 Outward(hooks_.credentials)});
+  app_->Start({Outward(hooks_.started), Outward(hooks_.failed),
+               Outward(hooks_.credentials)});
 }
 
 void RecordedApp::Handle(const net::HttpRequest& request,
@@ -144,24 +146,24 @@ void RecordedApp::Handle(const net::HttpRequest& request,
   const net::Route* route =
       net::ServerRoutes().Match(request.method, request.target).route;
   if (route != nullptr && route->traits.skips_recording)
-    return front_->Handle(request, caller, std::move(reply));
+    return app_->Handle(request, caller, std::move(reply));
   reply_ = std::move(reply);
-  tape().Enter(Input::kRequest, request, caller);
+  input_log().Enter(Input::kRequest, request, caller);
 }
 
 void RecordedApp::OnRequest(Unpacker& arguments) {
   const auto request = arguments.Take<net::HttpRequest>();
   const auto caller = arguments.Take<server::Caller>();
-  if (Observer* observer = tape().observer()) {
+  if (Observer* observer = input_log().observer()) {
     observer->OnNote(absl::CHexEscape(absl::StrCat(request.method, " ",
                                                    net::PathOf(request.target),
                                                    " by ", caller.identity)));
   }
-  front_->Handle(
+  app_->Handle(
       request, caller,
       [this, reply = Outward(reply_)](net::HttpResponse response) mutable {
-        tape().Check(static_cast<uint64_t>(response.status));
-        if (Observer* observer = tape().observer())
+        input_log().Check(static_cast<uint64_t>(response.status));
+        if (Observer* observer = input_log().observer())
           observer->OnNote(absl::StrCat("answers ", response.status));
         if (response.stream != nullptr)
           response.stream = streams_->Wrap(std::move(response.stream));
@@ -172,7 +174,7 @@ void RecordedApp::OnRequest(Unpacker& arguments) {
 void RecordedApp::Authenticate(absl::string_view token, bool stale,
                                server::Reply<server::Caller> reply) {
   judged_ = std::move(reply);
-  tape().Enter(Input::kToken, token, stale);
+  input_log().Enter(Input::kToken, token, stale);
 }
 
 std::shared_ptr<server::Call> RecordedApp::Begin(const etcd::Method& method,
@@ -182,46 +184,48 @@ std::shared_ptr<server::Call> RecordedApp::Begin(const etcd::Method& method,
 }
 
 void RecordedApp::AskHealth(absl::string_view path,
-                            const server::HealthQuestion& question,
+                            const server::HealthRequest& query,
                             server::PageDone done) {
   page_ = std::move(done);
-  tape().Enter(Input::kHealth, path, question);
+  input_log().Enter(Input::kHealth, path, query);
 }
 
 void RecordedApp::SetEtcdUrls(server::EtcdUrls urls) {
-  tape().Enter(Input::kOrder, Order::kEtcdUrls, urls);
+  input_log().Enter(Input::kOrder, Order::kEtcdUrls, urls);
 }
 
 void RecordedApp::ReloadCredentials(Done done) {
   done_ = std::move(done);
-  tape().Enter(Input::kOrder, Order::kReload);
+  input_log().Enter(Input::kOrder, Order::kReload);
 }
 
 bool RecordedApp::HandOver() {
-  tape().Enter(Input::kOrder, Order::kHandOver);
+  input_log().Enter(Input::kOrder, Order::kHandOver);
   return handed_over_;
 }
 
 void RecordedApp::Leave(Done done) {
   done_ = std::move(done);
-  tape().Enter(Input::kOrder, Order::kLeave);
+  input_log().Enter(Input::kOrder, Order::kLeave);
 }
 
-void RecordedApp::EndWaits() { tape().Enter(Input::kOrder, Order::kEndWaits); }
+void RecordedApp::EndWaits() {
+  input_log().Enter(Input::kOrder, Order::kEndWaits);
+}
 
 void RecordedApp::OnOrder(Unpacker& arguments) {
   switch (arguments.Take<Order>()) {
     case Order::kEtcdUrls:
-      return front_->SetEtcdUrls(arguments.Take<server::EtcdUrls>());
+      return app_->SetEtcdUrls(arguments.Take<server::EtcdUrls>());
     case Order::kReload:
-      return front_->ReloadCredentials(Outward(done_));
+      return app_->ReloadCredentials(Outward(done_));
     case Order::kHandOver:
-      handed_over_ = front_->HandOver();
+      handed_over_ = app_->HandOver();
       return;
     case Order::kLeave:
-      return front_->Leave(Outward(done_));
+      return app_->Leave(Outward(done_));
     case Order::kEndWaits:
-      return front_->EndWaits();
+      return app_->EndWaits();
   }
 }
 

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "jaco/app/record/input_log.h"
-#include "jaco/app/record/taped_calls.h"
+#include "jaco/app/record/recorded_calls.h"
 #include "jaco/app/server_app.h"
 #include "jaco/env/environment.h"
 
@@ -18,21 +18,21 @@ namespace jaco::record {
 // Each method of `App` submits an input to the tape, whose handler calls the
 // server. A replay runs the same handlers. Must be used on the event loop
 // thread.
-class RecordedApp final : public front::App {
+class RecordedApp final : public app::App {
  public:
   // Records into `sink`. `files` is the file system of the environment's disk.
-  RecordedApp(std::unique_ptr<Sink> sink, const front::Settings& settings,
+  RecordedApp(std::unique_ptr<Sink> sink, const app::Settings& settings,
               const env::Environment& real, env::FileSystem* files,
-              front::ProgramContext surroundings);
+              app::ProgramContext surroundings);
   // Replays `source` from its first input. The arguments must outlive this
   // object.
   RecordedApp(Source* source, Observer* observer, env::FileSystem* files,
               Logger* logger);
   ~RecordedApp() override;
 
-  InputLog& tape();
+  InputLog& input_log();
   // Returns the server, or null before the first input of a replay.
-  front::ServerApp* front() { return front_.get(); }
+  app::ServerApp* front() { return app_.get(); }
 
   void Start(Hooks hooks) override;
   void Handle(const net::HttpRequest& request, const server::Caller& caller,
@@ -42,14 +42,14 @@ class RecordedApp final : public front::App {
   std::shared_ptr<server::Call> Begin(const etcd::Method& method,
                                       server::CallMetadata metadata,
                                       server::Responder* responder) override;
-  void AskHealth(absl::string_view path, const server::HealthQuestion& question,
+  void AskHealth(absl::string_view path, const server::HealthRequest& query,
                  server::PageDone done) override;
   void SetEtcdUrls(server::EtcdUrls urls) override;
   void ReloadCredentials(Done done) override;
   bool HandOver() override;
   void Leave(Done done) override;
   void EndWaits() override;
-  front::ServerApp& inside() override { return *front_; }
+  app::ServerApp& inside() override { return *app_; }
 
  private:
   enum class Order : uint8_t {
@@ -73,11 +73,11 @@ class RecordedApp final : public front::App {
       absl::AnyInvocable<void(Answer)>& callback);
 
   const std::unique_ptr<Sink> sink_;
-  const front::ProgramContext surroundings_;
+  const app::ProgramContext surroundings_;
   const std::shared_ptr<World> world_;
-  std::unique_ptr<front::ServerApp> front_;
-  std::optional<TapedCalls> calls_;
-  std::optional<TapedStreams> streams_;
+  std::unique_ptr<app::ServerApp> app_;
+  std::optional<RecordedCalls> calls_;
+  std::optional<RecordedStreams> streams_;
 
   // These hold callbacks for the handler of the input that is being submitted.
   Hooks hooks_;

@@ -21,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     JACO_CHECK(opener.Peek() == nullptr);
   }
   Unpacker(bytes).Take<jaco::record::FilePiece>();
-  Unpacker(bytes).Take<jaco::front::Settings>();
+  Unpacker(bytes).Take<jaco::app::Settings>();
   Unpacker(bytes).Take<absl::StatusOr<jaco::server::Caller>>().IgnoreError();
   return 0;
 }

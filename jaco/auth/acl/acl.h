@@ -57,7 +57,7 @@ class Acl : public Service {
   virtual void Bootstrap(const Caller& caller, std::string secret,
                          Reply<SavedToken> reply) = 0;
   // Creates or updates a token. Fails with validation_failed or not_found.
-  virtual void SaveToken(const Caller& caller, TokenRequest wish,
+  virtual void SaveToken(const Caller& caller, TokenRequest request,
                          Reply<SavedToken> reply) = 0;
   // Revokes a token and replies with the log index. Fails with
   // validation_failed if the token does not exist.

@@ -41,30 +41,30 @@ absl::StatusOr<server::TokenRequest> DecodeAclTokenRequest(
   const NomadFields fields(*object, &status);
   const std::string type = fields.String("Type");
   const std::string end = fields.String("ExpirationTime");
-  server::TokenRequest wish{.accessor = fields.String("AccessorID"),
-                            .name = fields.String("Name"),
-                            .management = type == "management",
-                            .policies = fields.Strings("Policies"),
-                            .global = fields.Bool("Global"),
-                            .ttl = fields.Time("ExpirationTTL")};
+  server::TokenRequest request{.accessor = fields.String("AccessorID"),
+                               .name = fields.String("Name"),
+                               .management = type == "management",
+                               .policies = fields.Strings("Policies"),
+                               .global = fields.Bool("Global"),
+                               .ttl = fields.Time("ExpirationTTL")};
   if (!status.ok()) return status;
-  if (!wish.management && type != "client") {
+  if (!request.management && type != "client") {
     return FieldError("Type", "token type must be client or management");
   }
   if (IsSet(fields.Find("Roles"))) {
     return FieldError("Roles",
                       "ACL roles are not supported; list the policies instead");
   }
-  if (wish.accessor.empty() && IsSet(fields.Find("SecretID"))) {
+  if (request.accessor.empty() && IsSet(fields.Find("SecretID"))) {
     return FieldError("SecretID",
                       "the server generates the secret of a new token");
   }
   if (!end.empty() &&
-      !absl::ParseTime(absl::RFC3339_full, end, &wish.expires_at, nullptr)) {
+      !absl::ParseTime(absl::RFC3339_full, end, &request.expires_at, nullptr)) {
     return FieldError("ExpirationTime",
                       "\"ExpirationTime\" must be an RFC 3339 time");
   }
-  return wish;
+  return request;
 }
 
 absl::StatusOr<std::string> DecodeBootstrapSecret(absl::string_view body) {

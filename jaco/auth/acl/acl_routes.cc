@@ -68,14 +68,14 @@ void Bootstrap(RouteCall call) {
 void SaveToken(RouteCall call) {
   Acl* const acl = AclOf(call);
   if (acl == nullptr) return;
-  auto wish = DecodeAclTokenRequest(call.body);
-  if (!wish.ok()) return call.answer.Fail(wish.status());
-  if (!call.argument.empty() && call.argument != wish->accessor) {
+  auto request = DecodeAclTokenRequest(call.body);
+  if (!request.ok()) return call.answer.Fail(request.status());
+  if (!call.argument.empty() && call.argument != request->accessor) {
     return call.answer.Fail(
         MakeError(ErrorCode::kValidationFailed,
                   "ACL token accessor does not match request path"));
   }
-  acl->SaveToken(call.caller, *std::move(wish),
+  acl->SaveToken(call.caller, *std::move(request),
                  AnswerWithToken(std::move(call.answer)));
 }
 

@@ -43,18 +43,18 @@ std::string IdentityFor(absl::string_view name, env::Entropy& entropy) {
 
 // Sets the roles of `command`, which is a TokenIssue or a TokenUpdate.
 template <typename Command>
-absl::Status FillRights(const TokenRequest& wish, Command& command) {
-  command.mutable_label()->set_name(wish.name);
-  command.mutable_label()->set_global(wish.global);
-  if (wish.management) {
+absl::Status FillPermissions(const TokenRequest& request, Command& command) {
+  command.mutable_label()->set_name(request.name);
+  command.mutable_label()->set_global(request.global);
+  if (request.management) {
     command.clear_scope();
-    if (wish.policies.empty()) return absl::OkStatus();
+    if (request.policies.empty()) return absl::OkStatus();
     return Invalid(
         "management token cannot be associated with policies or roles");
   }
   fsm::TokenScope& scope = *command.mutable_scope();
   absl::Status status;
-  for (const std::string& name : wish.policies) {
+  for (const std::string& name : request.policies) {
     status.Update(fsm::CheckPolicyName(name));
     scope.add_policies(name);
   }
@@ -149,20 +149,21 @@ absl::StatusOr<const fsm::Token*> AclService::TokenToChange(
 }
 
 absl::StatusOr<fsm::Command> AclService::IssueOf(
-    const Caller& caller, const TokenRequest& wish,
+    const Caller& caller, const TokenRequest& request,
     const std::string& secret) const {
   fsm::Command command = NewCommand();
   fsm::TokenIssue& issue = *command.mutable_token_issue();
-  if (absl::Status status = FillRights(wish, issue); !status.ok())
+  if (absl::Status status = FillPermissions(request, issue); !status.ok())
     return status;
-  issue.set_identity(IdentityFor(wish.name, *node_->env().entropy));
+  issue.set_identity(IdentityFor(request.name, *node_->env().entropy));
   issue.set_token_hash(HashToken(secret));
-  issue.set_allow_privileged(wish.management && caller.privileged);
-  issue.mutable_label()->set_ttl_ns(wish.ttl.nanoseconds());
+  issue.set_allow_privileged(request.management && caller.privileged);
+  issue.mutable_label()->set_ttl_ns(request.ttl.nanoseconds());
   const absl::Time now = node_->env().clock->WallNow();
-  const absl::Time end = wish.ttl == Duration()
-                             ? wish.expires_at
-                             : now + absl::Nanoseconds(wish.ttl.nanoseconds());
+  const absl::Time end =
+      request.ttl == Duration()
+          ? request.expires_at
+          : now + absl::Nanoseconds(request.ttl.nanoseconds());
   if (end <= now) return Invalid("the expiry time of the token is in the past");
   if (end != absl::InfiniteFuture()) {
     issue.set_expires_at_unix_ms(absl::ToUnixMillis(end));
@@ -171,8 +172,8 @@ absl::StatusOr<fsm::Command> AclService::IssueOf(
 }
 
 absl::StatusOr<fsm::Command> AclService::UpdateOf(
-    const Caller& caller, const TokenRequest& wish) const {
-  const auto known = TokenToChange(caller, wish.accessor);
+    const Caller& caller, const TokenRequest& request) const {
+  const auto known = TokenToChange(caller, request.accessor);
   if (!known.ok()) return known.status();
   const fsm::Token& token = **known;
   if (token.agent() || (token.read_only() && !token.has_scope())) {
@@ -185,27 +186,29 @@ absl::StatusOr<fsm::Command> AclService::UpdateOf(
   update.set_identity(token.identity());
   update.set_modify_index(token.modify_index());
   update.set_allow_privileged(
-      wish.management &&
+      request.management &&
       (token.has_scope() ? caller.privileged : token.allow_privileged()));
   *update.mutable_scope()->mutable_roles() = token.scope().roles();
   *update.mutable_label() = token.label();
-  if (absl::Status status = FillRights(wish, update); !status.ok())
+  if (absl::Status status = FillPermissions(request, update); !status.ok())
     return status;
   return command;
 }
 
-void AclService::SaveToken(const Caller& caller, TokenRequest wish,
+void AclService::SaveToken(const Caller& caller, TokenRequest request,
                            Reply<SavedToken> reply) {
-  Await(Topic::kTokens, {},
-        [this, caller, wish = std::move(wish), reply = std::move(reply)](
-            const absl::StatusOr<uint64_t>& read) mutable {
-          if (!read.ok()) return reply(read.status());
-          if (!wish.accessor.empty()) {
-            return Save(caller, UpdateOf(caller, wish), "", std::move(reply));
-          }
-          const std::string secret = NewUuid(*node_->env().entropy);
-          Save(caller, IssueOf(caller, wish, secret), secret, std::move(reply));
-        });
+  Await(
+      Topic::kTokens, {},
+      [this, caller, request = std::move(request),
+       reply = std::move(reply)](const absl::StatusOr<uint64_t>& read) mutable {
+        if (!read.ok()) return reply(read.status());
+        if (!request.accessor.empty()) {
+          return Save(caller, UpdateOf(caller, request), "", std::move(reply));
+        }
+        const std::string secret = NewUuid(*node_->env().entropy);
+        Save(caller, IssueOf(caller, request, secret), secret,
+             std::move(reply));
+      });
 }
 
 void AclService::Save(const Caller& caller,

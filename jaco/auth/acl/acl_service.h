@@ -25,7 +25,7 @@ class AclService final : public Acl {
   void Await(Topic topic, const Wait& wait, Reply<uint64_t> reply) override;
   void Bootstrap(const Caller& caller, std::string secret,
                  Reply<SavedToken> reply) override;
-  void SaveToken(const Caller& caller, TokenRequest wish,
+  void SaveToken(const Caller& caller, TokenRequest request,
                  Reply<SavedToken> reply) override;
   void DeleteToken(const Caller& caller, std::string accessor,
                    Reply<uint64_t> reply) override;
@@ -46,10 +46,10 @@ class AclService final : public Acl {
   absl::StatusOr<const fsm::Token*> TokenToChange(
       const Caller& caller, const std::string& accessor) const;
   absl::StatusOr<fsm::Command> IssueOf(const Caller& caller,
-                                       const TokenRequest& wish,
+                                       const TokenRequest& request,
                                        const std::string& secret) const;
   absl::StatusOr<fsm::Command> UpdateOf(const Caller& caller,
-                                        const TokenRequest& wish) const;
+                                        const TokenRequest& request) const;
   void Save(const Caller& caller, absl::StatusOr<fsm::Command> command,
             std::string secret, Reply<SavedToken> reply);
   void Propose(const Caller& caller, fsm::Command command,

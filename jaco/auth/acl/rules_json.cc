@@ -62,7 +62,7 @@ constexpr Word kNamespaceCapabilities[] = {
     {"promote-deployment", server::kPromoteDeployments},
     {"unblock-deployment"},
     {"cancel-deployment"},
-    {"set-alloc-health-deployment", server::kJudgeAllocations},
+    {"set-alloc-health-deployment", server::kSetAllocationHealth},
     {"gc-allocation"},
     {"pause-allocation"},
     {"delete-service-registration"},

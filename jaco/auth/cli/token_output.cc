@@ -24,7 +24,7 @@ std::string TimeOrNever(absl::Time time) {
 }
 
 // As the options of `jaco token issue` have it.
-std::string RightsOf(const server::TokenInfo& token) {
+std::string PermissionsOf(const server::TokenInfo& token) {
   if (token.agent) return "agent";
   std::vector<std::string> words;
   if (token.allow_privileged) words.emplace_back("privileged");
@@ -52,7 +52,7 @@ std::string FormatTokens(const server::ListTokensResponse& response) {
   bool expire = false, differ = false;
   for (const server::TokenInfo& token : response.tokens) {
     expire = expire || token.expires_at != absl::InfiniteFuture();
-    differ = differ || RightsOf(token) != "-";
+    differ = differ || PermissionsOf(token) != "-";
   }
   std::string out;
   const auto line = [&](absl::string_view identity, absl::string_view issued,
@@ -68,7 +68,7 @@ std::string FormatTokens(const server::ListTokensResponse& response) {
   for (const server::TokenInfo& token : response.tokens) {
     line(token.identity, Rfc3339(token.issued_at),
          TimeOrNever(token.revoked_at), TimeOrNever(token.expires_at),
-         RightsOf(token));
+         PermissionsOf(token));
   }
   return out;
 }

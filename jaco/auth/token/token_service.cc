@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/auth/token/token_service_rights.h"
+#include "jaco/auth/token/token_permissions.h"
 #include "jaco/auth/token/token_state.h"
 #include "jaco/auth/user/user_state.h"
 #include "jaco/base/error.h"

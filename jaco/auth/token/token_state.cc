@@ -28,28 +28,28 @@ bool IsOver(const Token& token, int64_t time_unix_ms) {
           token.expires_at_unix_ms() <= time_unix_ms);
 }
 
-// Copies the permissions from `wish`, a TokenIssue or a TokenUpdate, to
+// Copies the permissions from `request`, a TokenIssue or a TokenUpdate, to
 // `token`.
-template <typename Wish>
-absl::Status TakeRights(const Wish& wish, Token* token) {
-  const TokenScope& scope = wish.scope();
+template <typename Request>
+absl::Status CopyPermissions(const Request& request, Token* token) {
+  const TokenScope& scope = request.scope();
   if (std::max(scope.roles_size(), scope.policies_size()) >
           TokenState::kScopeNamesMax ||
-      wish.label().name().size() > TokenState::kLabelBytesMax) {
+      request.label().name().size() > TokenState::kLabelBytesMax) {
     return MakeError(
         ErrorCode::kValidationFailed,
         absl::StrCat("a token has at most ", TokenState::kScopeNamesMax,
                      " roles, as many policies, and a name of ",
                      TokenState::kLabelBytesMax, " bytes"));
   }
-  if (wish.has_scope() && wish.allow_privileged()) {
+  if (request.has_scope() && request.allow_privileged()) {
     return MakeError(ErrorCode::kValidationFailed,
                      "a privileged token cannot have roles or policies");
   }
-  token->set_allow_privileged(wish.allow_privileged());
+  token->set_allow_privileged(request.allow_privileged());
   token->clear_scope();
-  if (wish.has_scope()) *token->mutable_scope() = scope;
-  if (wish.has_label()) *token->mutable_label() = wish.label();
+  if (request.has_scope()) *token->mutable_scope() = scope;
+  if (request.has_label()) *token->mutable_label() = request.label();
   return absl::OkStatus();
 }
 
@@ -164,7 +164,7 @@ absl::StatusOr<std::string> TokenState::Issue(const CommandContext& context,
     return status;
   }
   Token token;
-  if (absl::Status status = TakeRights(issue, &token); !status.ok()) {
+  if (absl::Status status = CopyPermissions(issue, &token); !status.ok()) {
     return status;
   }
   token.set_identity(issue.identity());
@@ -300,7 +300,7 @@ absl::StatusOr<std::string> TokenState::Update(const CommandContext& context,
                                                const TokenUpdate& update) {
   auto token = Unchanged(update.identity(), update.modify_index());
   if (!token.ok()) return token.status();
-  if (absl::Status status = TakeRights(update, &*token); !status.ok()) {
+  if (absl::Status status = CopyPermissions(update, &*token); !status.ok()) {
     return status;
   }
   token->set_modify_index(context.index.value());

@@ -138,7 +138,7 @@ std::string PeerMonitor::Silent() const {
   std::vector<std::string> replaced;
   for (const raft::NodeId member : raft.configuration().Members()) {
     if (!raft.configuration().IsVoter(member) || !DownFor(member)) continue;
-    const bool stranger = node_->replica()->HasStranger(member);
+    const bool stranger = node_->replica()->HasUntrustedPeer(member);
     (stranger ? replaced : silent).push_back(node_->NameOf(member));
   }
   std::string said;

@@ -31,7 +31,7 @@
 #include "jaco/cmd/config/server_options.h"
 #include "jaco/cmd/daemon/agent_launcher.h"
 #include "jaco/cmd/daemon/connection_limit.h"
-#include "jaco/cmd/daemon/daemon_front.h"
+#include "jaco/cmd/daemon/daemon_app.h"
 #include "jaco/cmd/daemon/daemon_metrics.h"
 #include "jaco/cmd/daemon/data_dir.h"
 #include "jaco/cmd/daemon/dns_api.h"
@@ -121,7 +121,7 @@ class Daemon {
     if (!status.ok()) return status;
     AwaitSignals();
     AwaitHangup();
-    front_->Start(
+    app_->Start(
         {.started = [this](const absl::Status& result) { OnStarted(result); },
          .failed = [this](const absl::Status& result) { Fail(result); },
          .credentials =
@@ -248,7 +248,7 @@ class Daemon {
     options->keys.db.threads = storage::RocksDbThreads::kSystem;
     options->join_peer = &join_peer_;
     options->bootstrap = Bootstrap();
-    auto front = OpenApp(
+    auto app = OpenApp(
         config_, mode_,
         {.server = *options,
          .keys_quota_bytes = config_.keys_quota_bytes,
@@ -257,9 +257,9 @@ class Daemon {
         Environment(), files_,
         {.log = &log_,
          .collect = [this](Metrics* metrics) { metrics_->Collect(metrics); }});
-    if (!front.ok()) return front.status();
-    front_ = *std::move(front);
-    server_ = &front_->inside().server();
+    if (!app.ok()) return app.status();
+    app_ = *std::move(app);
+    server_ = &app_->inside().server();
     Log(absl::StrCat("jacod ", kVersion, ", node ", config_.node_name,
                      ", data in ", config_.data_dir));
     Log(DescribeRaft(options->raft));
@@ -310,7 +310,7 @@ class Daemon {
           loop_.io_context(), &log_,
           [this](const net::HttpRequest& request, const server::Caller& caller,
                  net::HttpReply reply) {
-            front_->Handle(request, caller, Timed(request, std::move(reply)));
+            app_->Handle(request, caller, Timed(request, std::move(reply)));
           },
           ApiLimits(!config_.etcd.listeners.empty()));
     }
@@ -323,7 +323,7 @@ class Daemon {
     remote_http_->ShareArchivePlace(*local_http_);
     remote_http_->OpenTo(
         [this](absl::string_view method, absl::string_view target) {
-          return front_->inside().router().IsOpen(method, target);
+          return app_->inside().router().IsOpen(method, target);
         });
     remote_http_->HearAnyway(
         [this](absl::string_view token) { return server_->Recognizes(token); });
@@ -342,7 +342,7 @@ class Daemon {
   absl::Status OpenEtcdApi() {
     const bool given = !config_.etcd.listeners.empty();
     if (!given && mode_ != DaemonMode::kDev) return absl::OkStatus();
-    etcd_.emplace(config_, loop_.io_context(), Environment(), &*front_);
+    etcd_.emplace(config_, loop_.io_context(), Environment(), &*app_);
     UseForEtcd();
     return AsConflict(given ? etcd_->Listen() : etcd_->ListenForDev());
   }
@@ -374,7 +374,7 @@ class Daemon {
   absl::Status ListenOn(const ApiListener& listener) {
     const auto authenticate = [this](absl::string_view token, bool stale,
                                      server::Reply<server::Caller> reply) {
-      front_->Authenticate(token, stale, std::move(reply));
+      app_->Authenticate(token, stale, std::move(reply));
     };
     const auto port =
         listener.tls
@@ -416,7 +416,7 @@ class Daemon {
       const absl::Status status = etcd_->ReloadCertificates();
       if (!status.ok()) return OnReloaded(status, {});
     }
-    front_->ReloadCredentials(
+    app_->ReloadCredentials(
         [this, level = config->log_level](const absl::Status& status) {
           OnReloaded(status, level);
         });
@@ -447,7 +447,7 @@ class Daemon {
     WarnOfLoopback(address);
     SdNotify(NotifySocket(), "READY=1");
     if (mode_ == DaemonMode::kDev) {
-      InitialiseDev(&*front_, dev_address_,
+      InitialiseDev(&*app_, dev_address_,
                     [this](const absl::Status& why) { Fail(why); });
     }
     LaunchAgent();
@@ -487,7 +487,7 @@ class Daemon {
   // Without a leader nobody writes until the others miss it and elect one.
   void Stop() {
     Log("stopping");
-    if (!front_->HandOver()) return FinishAnswers();
+    if (!app_->HandOver()) return FinishAnswers();
     AwaitSuccessor(clock_.Now() + kHandOver);
   }
 
@@ -501,7 +501,7 @@ class Daemon {
 
   // A token is told once, by an answer.
   void FinishAnswers() {
-    front_->EndWaits();
+    app_->EndWaits();
     loop_.After(kLastAnswers, [this] { loop_.Stop(); });
     const auto finished = [this] {
       if (--answering_ == 0) loop_.Stop();
@@ -516,7 +516,7 @@ class Daemon {
   // However that ends, the process does.
   void Leave() {
     if (server_->lifecycle() != server::Lifecycle::kMember) return Stop();
-    front_->Leave([this](const absl::Status& left) {
+    app_->Leave([this](const absl::Status& left) {
       // The second is what the first is called after a while.
       const bool leaderless =
           !left.ok() && (CodeOf(left) == ErrorCode::kNoLeader ||
@@ -570,7 +570,7 @@ class Daemon {
   std::optional<net::BootstrapPsk> bootstrap_psk_;
   std::optional<net::HttpsBootstrapPeer> bootstrap_peer_;
   std::optional<net::PeerTransport> network_;
-  std::unique_ptr<front::App> front_;
+  std::unique_ptr<app::App> app_;
   server::Server* server_ = nullptr;  // of that, for looks
   std::optional<net::HttpServer> local_http_, remote_http_;
   int answering_ = 2;  // of these, when it stops

@@ -38,56 +38,54 @@ std::string StampOf(const EtcdConfig& config) {
   return stamp;
 }
 
-net::EtcdBackend BackendOf(const env::Environment& environment,
-                           front::App* front) {
-  return {.clock = environment.clock,
-          .cluster = &front->inside().cluster(),
-          .service = front,
-          .health =
-              [front](absl::string_view path,
-                      const server::HealthQuestion& question,
-                      server::PageDone done) {
-                front->AskHealth(path, question, std::move(done));
-              },
-          .collect =
-              [&inside = front->inside()](Metrics* metrics) {
-                net::AppendRaftMetrics(
-                    inside.server().Get<server::OperatorApi>().Agent(),
-                    metrics);
-                inside.Collect(metrics);
-                // This port requires no token, so omit the metrics that contain
-                // job names.
-                std::erase_if(*metrics, [](const Metric& metric) {
-                  return metric.name.starts_with("nomad_");
+net::EtcdBackend BackendOf(const env::Environment& environment, app::App* app) {
+  return {
+      .clock = environment.clock,
+      .cluster = &app->inside().cluster(),
+      .service = app,
+      .health =
+          [app](absl::string_view path, const server::HealthRequest& request,
+                server::PageDone done) {
+            app->AskHealth(path, request, std::move(done));
+          },
+      .collect =
+          [&inside = app->inside()](Metrics* metrics) {
+            net::AppendRaftMetrics(
+                inside.server().Get<server::OperatorApi>().Agent(), metrics);
+            inside.Collect(metrics);
+            // This port requires no token, so omit the metrics that contain
+            // job names.
+            std::erase_if(*metrics, [](const Metric& metric) {
+              return metric.name.starts_with("nomad_");
+            });
+          },
+      .grpc = server::EtcdSessionOptions(),
+      .compute =
+          [disk = environment.disk](net::EtcdBackend::Work job,
+                                    net::EtcdBackend::Work done) {
+            disk->Submit(
+                env::Lane::kCompute,
+                [job = std::move(job)](env::FileSystem&) mutable {
+                  job();
+                  return absl::OkStatus();
+                },
+                [done = std::move(done)](const absl::Status&) mutable {
+                  done();
                 });
-              },
-          .grpc = server::EtcdSessionOptions(),
-          .compute =
-              [disk = environment.disk](net::EtcdBackend::Work job,
-                                        net::EtcdBackend::Work done) {
-                disk->Submit(
-                    env::Lane::kCompute,
-                    [job = std::move(job)](env::FileSystem&) mutable {
-                      job();
-                      return absl::OkStatus();
-                    },
-                    [done = std::move(done)](const absl::Status&) mutable {
-                      done();
-                    });
-              }};
+          }};
 }
 
 }  // namespace
 
 EtcdApi::EtcdApi(const Config& config, boost::asio::io_context& context,
-                 const env::Environment& environment, front::App* front)
+                 const env::Environment& environment, app::App* app)
     : config_(config.etcd),
       api_url_(
           absl::StrCat("https://", BootstrapOptionsOf(config).api_address)),
       logger_(environment.logger),
       loop_(environment.loop),
-      front_(front),
-      listener_(context, environment.logger, BackendOf(environment, front)) {}
+      app_(app),
+      listener_(context, environment.logger, BackendOf(environment, app)) {}
 
 absl::Status EtcdApi::Listen() {
   absl::Status status = CheckEtcdFiles(config_);
@@ -113,7 +111,7 @@ absl::Status EtcdApi::ListenForDev() {
 void EtcdApi::AdvertiseUrls() {
   const std::vector<std::string>& clients = config_.advertise_urls;
   const std::vector<std::string>& peers = config_.advertise_peer_urls;
-  front_->SetEtcdUrls(
+  app_->SetEtcdUrls(
       {.clients = clients.empty() ? listening_ : clients,
        .peers = peers.empty() ? std::vector<std::string>{api_url_} : peers});
 }

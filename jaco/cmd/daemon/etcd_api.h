@@ -27,7 +27,7 @@ class EtcdApi {
   // `context` must be the event loop of `environment`. The arguments must
   // outlive this object.
   EtcdApi(const Config& config, boost::asio::io_context& context,
-          const env::Environment& environment, front::App* front);
+          const env::Environment& environment, app::App* app);
   ~EtcdApi() { loop_->Cancel(timer_); }
 
   // Listens on the configured addresses. Returns file system errors and the
@@ -61,7 +61,7 @@ class EtcdApi {
   env::TimerId timer_ = 0;
   // The StampOf value of the files when they were last read.
   std::string files_stamp_;
-  front::App* const front_;
+  app::App* const app_;
   std::vector<std::string> listening_;  // URLs
   net::EtcdListener listener_;
 };

@@ -110,7 +110,7 @@ class WithAgent(unittest.TestCase):
             self.skipTest(reason)
 
 
-class WallsTest(WithAgent):
+class SandboxTest(WithAgent):
 
     def test_a_node_that_cannot_isolate_says_so_and_gets_no_such_task(
             self) -> None:

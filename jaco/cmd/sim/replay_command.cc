@@ -171,12 +171,12 @@ class ReplayCommand final : public Command {
     const CrashReporter last_words(absl::StrCat(
         "jaco-sim replay ", path, key_.empty() ? "" : " --key ", key_));
     record::RecordedApp stage(&records, &story, &files, &story);
-    record::InputLog& tape = stage.tape();
-    while (tape.events() < until_ && tape.PlayEvent()) {
-      if (tape.events() == 1) story.Follow(&stage.front()->server());
+    record::InputLog& input_log = stage.input_log();
+    while (input_log.events() < until_ && input_log.PlayEvent()) {
+      if (input_log.events() == 1) story.Follow(&stage.front()->server());
     }
     const Record* left = records.Peek();
-    ReplayEnd end{.divergence = tape.divergence()};
+    ReplayEnd end{.divergence = input_log.divergence()};
     if (!records.status().ok()) {
       end.why = std::string(records.status().message());
     } else if (left == nullptr) {

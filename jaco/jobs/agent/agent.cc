@@ -92,7 +92,7 @@ class Agent::Impl {
  private:
   void Begin(std::vector<AllocationRecord> records) {
     server_selector_.emplace(context_);
-    errands_.emplace(context_, &alloc_table_, &*server_selector_);
+    agent_requests_.emplace(context_, &alloc_table_, &*server_selector_);
     fetcher_.emplace(context_, &inputs_, &alloc_table_, &*server_selector_);
     alloc_table_.Restore(std::move(records));
     Poll();
@@ -121,7 +121,7 @@ class Agent::Impl {
     const std::optional<Duration> lease = alloc_table_.ShortestLease();
     return lease.has_value() ? std::min(wait_, *lease / 5) : wait_;
   }
-  Duration Patience() const {
+  Duration Timeout() const {
     return std::clamp(Wait(), kPollGraceMin, kPollGraceMax);
   }
   Duration PauseAfter(int failures) {
@@ -149,7 +149,7 @@ class Agent::Impl {
     if (alloc_table_.HasUnlistedTasks()) wait = wait / 8;
     poll.set_wait_ns(wait.nanoseconds());
     server_selector_->Call(
-        std::move(call), wait + Patience(),
+        std::move(call), wait + Timeout(),
         [this, asked = outside_.clock->Now()](absl::StatusOr<jobs::Work> work) {
           work.ok() ? OnWork(*work, asked) : OnNoWork(work.status());
         });
@@ -168,8 +168,8 @@ class Agent::Impl {
     Learn(work);
     alloc_table_.Take(work, asked);
     fetcher_->OnWork(wait_ / kLookupsPerPoll);
-    for (jobs::Errand& errand : *work.mutable_errands()) {
-      errands_->Add(std::move(errand));
+    for (jobs::AgentRequest& agent_request : *work.mutable_agent_requests()) {
+      agent_requests_->Add(std::move(agent_request));
     }
     if (!std::exchange(registered_, true)) ReportSoon(Duration());
     if (work.unchanged()) return Poll();
@@ -240,7 +240,7 @@ class Agent::Impl {
     if (!reporting_) return;
     jobs::Reports reports = call.reports();
     server_selector_->Call(
-        std::move(call), Patience() * 2,
+        std::move(call), Timeout() * 2,
         [this, reports = std::move(reports)](
             const absl::StatusOr<jobs::Work>& answer) {
           reporting_ = false;
@@ -265,7 +265,7 @@ class Agent::Impl {
                                identity_, prng_,    inputs_};
   AllocTable alloc_table_;
   std::optional<ServerSelector> server_selector_;
-  std::optional<AgentRequestRunner> errands_;
+  std::optional<AgentRequestRunner> agent_requests_;
   std::optional<InputFetcher> fetcher_;
 
   Duration wait_ = Seconds(5);  // Used until a server sends its own value.

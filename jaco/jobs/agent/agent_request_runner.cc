@@ -10,71 +10,71 @@
 namespace jaco::agent {
 namespace {
 
-constexpr size_t kErrandsWaitingMax = 1'024;
+constexpr size_t kQueuedRequestsMax = 1'024;
 // Leaves three calls free for a poll, a report and a lookup.
-constexpr int kErrandsUnderWayMax = Servers::kCallsMax - 3;
+constexpr int kRunningRequestsMax = Servers::kCallsMax - 3;
 constexpr Duration kResultTimeout = Seconds(5);
 
-jobs::ErrandResult ResultOf(const jobs::Errand& errand) {
-  jobs::ErrandResult result;
-  result.set_id(errand.id());
+jobs::AgentRequestResult ResultOf(const jobs::AgentRequest& agent_request) {
+  jobs::AgentRequestResult result;
+  result.set_id(agent_request.id());
   return result;
 }
 
 }  // namespace
 
-void AgentRequestRunner::Add(jobs::Errand errand) {
-  if (waiting_.size() == kErrandsWaitingMax) waiting_.pop_front();
-  waiting_.push_back(std::move(errand));
+void AgentRequestRunner::Add(jobs::AgentRequest agent_request) {
+  if (waiting_.size() == kQueuedRequestsMax) waiting_.pop_front();
+  waiting_.push_back(std::move(agent_request));
   RunNext();
 }
 
 void AgentRequestRunner::RunNext() {
-  while (!waiting_.empty() && under_way_ < kErrandsUnderWayMax) {
-    const jobs::Errand errand = std::move(waiting_.front());
+  while (!waiting_.empty() && under_way_ < kRunningRequestsMax) {
+    const jobs::AgentRequest agent_request = std::move(waiting_.front());
     waiting_.pop_front();
     ++under_way_;
-    Run(errand);
+    Run(agent_request);
   }
 }
 
-void AgentRequestRunner::Run(const jobs::Errand& errand) {
-  AllocRunner* runner = alloc_table_.Find(errand.allocation_id());
+void AgentRequestRunner::Run(const jobs::AgentRequest& agent_request) {
+  AllocRunner* runner = alloc_table_.Find(agent_request.allocation_id());
   absl::Status status =
       MakeError(ErrorCode::kValidationFailed,
                 "the agent does not support this request; upgrade the agent");
   if (runner == nullptr) {
     status = MakeError(
         ErrorCode::kNotFound,
-        absl::StrCat("Unknown allocation \"", errand.allocation_id(), "\" on ",
-                     context_.options.facts.name(),
+        absl::StrCat("Unknown allocation \"", agent_request.allocation_id(),
+                     "\" on ", context_.options.facts.name(),
                      ": it has not started, or its files were deleted"));
-  } else if (errand.has_log()) {
-    return ReadLog(errand, *runner);
-  } else if (errand.has_restart()) {
-    status = runner->Restart(errand.task());
-  } else if (errand.has_signal()) {
-    status = runner->Signal(errand.task(), errand.signal());
+  } else if (agent_request.has_log()) {
+    return ReadLog(agent_request, *runner);
+  } else if (agent_request.has_restart()) {
+    status = runner->Restart(agent_request.task());
+  } else if (agent_request.has_signal()) {
+    status = runner->Signal(agent_request.task(), agent_request.signal());
   }
-  Answer(ResultOf(errand), status);
+  Answer(ResultOf(agent_request), status);
 }
 
 // Checks the task's state before reading. If the task was already dead then,
 // the log is complete.
-void AgentRequestRunner::ReadLog(const jobs::Errand& errand,
+void AgentRequestRunner::ReadLog(const jobs::AgentRequest& agent_request,
                                  const AllocRunner& runner) {
-  jobs::ErrandResult result = ResultOf(errand);
-  const jobs::TaskState* task = runner.FindTask(errand.task());
+  jobs::AgentRequestResult result = ResultOf(agent_request);
+  const jobs::TaskState* task = runner.FindTask(agent_request.task());
   if (task == nullptr) {
-    return Answer(
-        std::move(result),
-        MakeError(ErrorCode::kNotFound,
-                  absl::StrCat("unknown task name \"", errand.task(), "\"")));
+    return Answer(std::move(result),
+                  MakeError(ErrorCode::kNotFound,
+                            absl::StrCat("unknown task name \"",
+                                         agent_request.task(), "\"")));
   }
   result.set_finished(task->phase() == jobs::TASK_PHASE_DEAD);
-  const jobs::LogRead& read = errand.log();
+  const jobs::LogRead& read = agent_request.log();
   context_.outside.processes->ReadLog(
-      errand.allocation_id(), errand.task(),
+      agent_request.allocation_id(), agent_request.task(),
       {.is_stderr = read.is_stderr(),
        .offset = read.offset(),
        .from_end = read.from_end(),
@@ -90,7 +90,7 @@ void AgentRequestRunner::ReadLog(const jobs::Errand& errand,
       });
 }
 
-void AgentRequestRunner::Answer(jobs::ErrandResult result,
+void AgentRequestRunner::Answer(jobs::AgentRequestResult result,
                                 const absl::Status& status) {
   if (!status.ok()) {
     result.set_error_code(std::string(ErrorCodeName(CodeOf(status))));

@@ -17,22 +17,25 @@ namespace jaco::agent {
 class AgentRequestRunner {
  public:
   // All arguments must outlive this object.
-  AgentRequestRunner(const RunnerContext& workshop, AllocTable* roster,
+  AgentRequestRunner(const RunnerContext& context, AllocTable* alloc_table,
                      ServerSelector* uplink)
-      : context_(workshop), alloc_table_(*roster), server_selector_(*uplink) {}
+      : context_(context),
+        alloc_table_(*alloc_table),
+        server_selector_(*uplink) {}
 
-  void Add(jobs::Errand errand);
+  void Add(jobs::AgentRequest agent_request);
 
  private:
   void RunNext();
-  void Run(const jobs::Errand& errand);
-  void ReadLog(const jobs::Errand& errand, const AllocRunner& runner);
-  void Answer(jobs::ErrandResult result, const absl::Status& status);
+  void Run(const jobs::AgentRequest& agent_request);
+  void ReadLog(const jobs::AgentRequest& agent_request,
+               const AllocRunner& runner);
+  void Answer(jobs::AgentRequestResult result, const absl::Status& status);
 
   const RunnerContext& context_;
   AllocTable& alloc_table_;
   ServerSelector& server_selector_;
-  std::deque<jobs::Errand> waiting_;
+  std::deque<jobs::AgentRequest> waiting_;
   int under_way_ = 0;
 };
 

@@ -280,21 +280,21 @@ Instant AllocRunner::StepHealth() {
   }
   const bool healthy = since <= Now();
   if (std::exchange(healthy_, healthy) != healthy) changed_();
-  const Duration patience = Nanoseconds(assignment().healthy_deadline_ns());
+  const Duration timeout = Nanoseconds(assignment().healthy_deadline_ns());
   const bool on_trial =
-      patience != Duration() && record_.healthy_version() != version_;
+      timeout != Duration() && record_.healthy_version() != version_;
   if (healthy && on_trial) {
     record_.set_healthy_version(version_);
     ++wanted_save_;
   }
   if (healthy) return Instant::Never();
   if (!on_trial || overdue_ || IsOver()) return since;
-  if (Now() < version_since_ + patience)
-    return std::min(since, version_since_ + patience);
+  if (Now() < version_since_ + timeout)
+    return std::min(since, version_since_ + timeout);
   overdue_ = true;
   TrackerFor(0).Note("Alloc Unhealthy",
                      absl::StrCat("Not healthy within healthy_deadline of ",
-                                  DurationText(patience)));
+                                  DurationText(timeout)));
   return since;
 }
 

@@ -37,8 +37,8 @@ class AllocRunner {
  public:
   // `changed` is called whenever the result of MakeReport changes. It must not
   // call back into this object.
-  AllocRunner(const RunnerContext& workshop, absl::AnyInvocable<void()> changed)
-      : context_(workshop), changed_(std::move(changed)) {}
+  AllocRunner(const RunnerContext& context, absl::AnyInvocable<void()> changed)
+      : context_(context), changed_(std::move(changed)) {}
   // Destroy a runner only when it no longer monitors any process, or when the
   // agent shuts down.
   ~AllocRunner() { context_.outside.loop->Cancel(timer_); }

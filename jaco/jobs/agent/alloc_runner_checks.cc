@@ -83,8 +83,8 @@ void AllocRunner::Ask(size_t position) {
   watch.asking = true;
   const int task = std::max(watch.task, 0);
   context_.outside.processes->Ask(
-      IdOf(task), WithAllocContext([&](const AllocContext& site) {
-        return ProbeOf(site, group().tasks(task),
+      IdOf(task), WithAllocContext([&](const AllocContext& context) {
+        return ProbeOf(context, group().tasks(task),
                        group().services(watch.service), CheckOf(watch));
       }),
       [this, alive = std::weak_ptr(alive_), position,

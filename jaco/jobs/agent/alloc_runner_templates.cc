@@ -55,8 +55,8 @@ std::optional<env::ProcessSpec> AllocRunner::Render(int task, bool starts) {
     if (!context_.inputs.contains(name)) return std::nullopt;
   }
   absl::StatusOr<env::ProcessSpec> spec =
-      WithAllocContext([&](const AllocContext& site) {
-        return SpecOf(site, group().tasks(task), context_.inputs, starts);
+      WithAllocContext([&](const AllocContext& context) {
+        return SpecOf(context, group().tasks(task), context_.inputs, starts);
       });
   if (spec.ok()) return *std::move(spec);
   if (live.followed || absl::IsUnavailable(spec.status())) {

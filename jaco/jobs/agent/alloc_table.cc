@@ -42,7 +42,7 @@ AllocTable::Entry& AllocTable::Add(const std::string& id) {
   entry.runner = std::make_unique<AllocRunner>(context_, [this, &entry] {
     entry.revision = NextRevision();
     entry.unreported = true;
-    has_news_();
+    has_updates_();
   });
   return entry;
 }
@@ -96,7 +96,7 @@ void AllocTable::TakeList(jobs::Work& work) {
     entry->second.listed = true;
     if (listed.report_revision() >= entry->second.revision) continue;
     entry->second.unreported = true;
-    has_news_();
+    has_updates_();
   }
 }
 

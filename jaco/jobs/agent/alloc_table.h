@@ -18,10 +18,11 @@ namespace jaco::agent {
 // Must be used on the event loop thread.
 class AllocTable {
  public:
-  // `workshop` must outlive this object. `has_news` is called when there is
+  // `context` must outlive this object. `has_updates` is called when there is
   // something to report, and must not call back into this object.
-  AllocTable(const RunnerContext& workshop, absl::AnyInvocable<void()> has_news)
-      : context_(workshop), has_news_(std::move(has_news)) {}
+  AllocTable(const RunnerContext& context,
+             absl::AnyInvocable<void()> has_updates)
+      : context_(context), has_updates_(std::move(has_updates)) {}
 
   void Restore(std::vector<AllocationRecord> records);
 
@@ -67,7 +68,7 @@ class AllocTable {
   void ForgetOldest();
 
   const RunnerContext& context_;
-  absl::AnyInvocable<void()> has_news_;
+  absl::AnyInvocable<void()> has_updates_;
   std::map<std::string, Entry> entries_;  // Keyed by allocation ID.
   uint32_t revisions_ = 0;
 };

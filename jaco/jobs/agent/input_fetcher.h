@@ -15,12 +15,12 @@ namespace jaco::agent {
 class InputFetcher {
  public:
   // All arguments must outlive this object. `inputs` must be the inputs that
-  // `workshop` refers to.
-  InputFetcher(const RunnerContext& workshop, jobs::Inputs* inputs,
-               AllocTable* roster, ServerSelector* uplink)
-      : context_(workshop),
+  // `context` refers to.
+  InputFetcher(const RunnerContext& context, jobs::Inputs* inputs,
+               AllocTable* alloc_table, ServerSelector* uplink)
+      : context_(context),
         inputs_(*inputs),
-        alloc_table_(*roster),
+        alloc_table_(*alloc_table),
         server_selector_(*uplink) {}
   ~InputFetcher() { context_.outside.loop->Cancel(timer_); }
   InputFetcher(const InputFetcher&) = delete;

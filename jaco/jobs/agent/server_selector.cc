@@ -19,14 +19,14 @@ constexpr Duration kLogEvery = Seconds(10);
 
 }  // namespace
 
-ServerSelector::ServerSelector(const RunnerContext& workshop)
-    : context_(workshop),
-      shows_token_(workshop.identity.start_count() == 1),
+ServerSelector::ServerSelector(const RunnerContext& context)
+    : context_(context),
+      shows_token_(context.identity.start_count() == 1),
       last_answer_(Now()),
       last_logged_(Now() - kLogEvery) {
   OnIdentityChanged();
-  if (!workshop.options.of_server) {
-    current_ = workshop.prng.Below(addresses_.size());
+  if (!context.options.of_server) {
+    current_ = context.prng.Below(addresses_.size());
   }
 }
 

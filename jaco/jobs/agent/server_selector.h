@@ -18,8 +18,8 @@ namespace jaco::agent {
 // on the event loop thread.
 class ServerSelector {
  public:
-  // `workshop` provides the identity and must outlive this object.
-  explicit ServerSelector(const RunnerContext& workshop);
+  // `context` provides the identity and must outlive this object.
+  explicit ServerSelector(const RunnerContext& context);
 
   // Adds the node's ID and secret to `call` and sends it. Server errors are
   // passed through, except that any error meaning that the cluster does not

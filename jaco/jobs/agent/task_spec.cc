@@ -21,21 +21,21 @@ bool IsIsolated(const jobs::Task& task) { return task.driver() == "exec"; }
 
 // A task with an image does not get the agent's task_env, because the image
 // provides its own PATH and similar variables.
-Variables VariablesOf(const AllocContext& site, const jobs::Task& task) {
+Variables VariablesOf(const AllocContext& context, const jobs::Task& task) {
   Variables::Values given;
-  for (const std::string& variable : site.options.task_env) {
+  for (const std::string& variable : context.options.task_env) {
     if (!task.image().empty()) break;
     given.insert(std::pair<std::string, std::string>(
         absl::StrSplit(variable, absl::MaxSplits('=', 1))));
   }
-  const absl::string_view shared = IsIsolated(task) ? "" : site.directory;
+  const absl::string_view shared = IsIsolated(task) ? "" : context.directory;
   const std::string own =
       IsIsolated(task) ? "" : absl::StrCat(shared, "/", task.name());
   given["NOMAD_ALLOC_DIR"] = absl::StrCat(shared, "/alloc");
   given["NOMAD_TASK_DIR"] = own + "/local";
   given["NOMAD_SECRETS_DIR"] = own + "/secrets";
-  const jobs::Assignment& assignment = site.assignment;
-  return Variables({site.host_id, site.options.facts, assignment.id(),
+  const jobs::Assignment& assignment = context.assignment;
+  return Variables({context.host_id, context.options.facts, assignment.id(),
                     assignment.slot(), assignment.ports()},
                    assignment.job(), assignment.job().groups(0), &task,
                    std::move(given));
@@ -102,19 +102,19 @@ env::StopPolicy StopPolicyOf(const jobs::Task& task) {
   return policy;
 }
 
-absl::StatusOr<env::ProcessSpec> SpecOf(const AllocContext& site,
+absl::StatusOr<env::ProcessSpec> SpecOf(const AllocContext& context,
                                         const jobs::Task& task,
                                         const jobs::Inputs& inputs,
                                         bool starts) {
   env::ProcessSpec spec;
-  Variables variables = VariablesOf(site, task);
+  Variables variables = VariablesOf(context, task);
   absl::Status status = AddServices(task, inputs, starts, variables);
   variables.Add(task.env());
   if (status.ok()) status = AddTemplates(task, inputs, variables, spec);
   if (!status.ok()) return status;
   if (!task.payload_file().empty()) {
     spec.files.push_back(
-        {"local/" + task.payload_file(), site.assignment.job().payload()});
+        {"local/" + task.payload_file(), context.assignment.job().payload()});
   }
   spec.command = variables.Replace(task.command());
   for (const std::string& arg : task.args()) {
@@ -133,9 +133,9 @@ absl::StatusOr<env::ProcessSpec> SpecOf(const AllocContext& site,
   return spec;
 }
 
-env::Probe ProbeOf(const AllocContext& site, const jobs::Task& task,
+env::Probe ProbeOf(const AllocContext& context, const jobs::Task& task,
                    const jobs::Service& service, const jobs::Check& check) {
-  Variables variables = VariablesOf(site, task);
+  Variables variables = VariablesOf(context, task);
   variables.Add(task.env());
   env::Probe probe;
   probe.timeout = Nanoseconds(check.timeout_ns());
@@ -146,10 +146,10 @@ env::Probe ProbeOf(const AllocContext& site, const jobs::Task& task,
       probe.args.push_back(variables.Replace(arg));
     return probe;
   }
-  probe.address = site.options.facts.address();
+  probe.address = context.options.facts.address();
   probe.port = static_cast<uint16_t>(
       jobs::PortOf(check.port().empty() ? service.port() : check.port(),
-                   site.assignment.ports()));
+                   context.assignment.ports()));
   if (check.type() == jobs::CHECK_TYPE_TCP) return probe;
   probe.kind = env::Probe::Kind::kHttp;
   probe.method = check.method().empty() ? "GET" : check.method();

@@ -32,13 +32,13 @@ struct AllocContext {
 // `inputs` must contain every input that the task names. Returns kUnavailable
 // with the name of a missing key or, if `starts` is true, of a service variable
 // without instances. Other errors come from templates.
-absl::StatusOr<env::ProcessSpec> SpecOf(const AllocContext& site,
+absl::StatusOr<env::ProcessSpec> SpecOf(const AllocContext& context,
                                         const jobs::Task& task,
                                         const jobs::Inputs& inputs,
                                         bool starts);
 
 // Returns the probe for a check that runs in `task`.
-env::Probe ProbeOf(const AllocContext& site, const jobs::Task& task,
+env::Probe ProbeOf(const AllocContext& context, const jobs::Task& task,
                    const jobs::Service& service, const jobs::Check& check);
 
 }  // namespace jaco::agent

@@ -39,7 +39,7 @@ TEST(TaskSpecTest, ReplacesWhatItKnowsAndLeavesTheRestToTheShell) {
                                       "NOMAD_SHORT_ALLOC_ID=01234567"}));
 }
 
-class TaskFateTest : public ::testing::Test {
+class TaskStateTrackerTest : public ::testing::Test {
  protected:
   // Returns the restart delay in whole seconds, or -1 if the task is dead.
   int64_t End(int64_t second, const env::ProcessEnd& end,
@@ -58,7 +58,8 @@ class TaskFateTest : public ::testing::Test {
   Prng prng_{1};
 };
 
-TEST_F(TaskFateTest, AServiceFailsWhenItsAttemptsOfOneIntervalAreUsedUp) {
+TEST_F(TaskStateTrackerTest,
+       AServiceFailsWhenItsAttemptsOfOneIntervalAreUsedUp) {
   EXPECT_EQ(End(0, {}), 2);
   EXPECT_EQ(End(90, {}), 2);
   EXPECT_EQ(End(91, {.kind = Kind::kStopped}), 0);
@@ -70,14 +71,14 @@ TEST_F(TaskFateTest, AServiceFailsWhenItsAttemptsOfOneIntervalAreUsedUp) {
   EXPECT_EQ(record_.state().events_size(), jobs::kEventsKept);
 }
 
-TEST_F(TaskFateTest, ModeDelayWaitsForTheEndOfTheInterval) {
+TEST_F(TaskStateTrackerTest, ModeDelayWaitsForTheEndOfTheInterval) {
   policy_.set_waits(true);
   EXPECT_EQ(End(0, {}), 2);
   EXPECT_EQ(End(10, {}), 80);
   EXPECT_EQ(End(90, {}), 2);
 }
 
-TEST_F(TaskFateTest, WorkSucceedsOnlyByItsOwnExit) {
+TEST_F(TaskStateTrackerTest, WorkSucceedsOnlyByItsOwnExit) {
   EXPECT_EQ(End(0, {.kind = Kind::kStopped}, {true, true}), -1);
   EXPECT_FALSE(record_.succeeded());
   EXPECT_EQ(End(0, {}, {true, true}), -1);
@@ -85,7 +86,7 @@ TEST_F(TaskFateTest, WorkSucceedsOnlyByItsOwnExit) {
   EXPECT_FALSE(record_.state().failed());
 }
 
-TEST_F(TaskFateTest, AMissingProgramFailsAtOnceInValidText) {
+TEST_F(TaskStateTrackerTest, AMissingProgramFailsAtOnceInValidText) {
   EXPECT_EQ(End(0, {.kind = Kind::kNoStart, .message = "no \xff"}), -1);
   EXPECT_EQ(record_.state().events(0).message(), "no ?");
   std::string long_text;

@@ -9,7 +9,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 
 namespace jaco::cmd {
 namespace {
@@ -44,14 +44,15 @@ int StopAllocation(CliSession& session, const AllocOptions& options) {
 
 // Sends the request without retries, because a retry could restart or signal
 // the task twice.
-int SendErrand(CliSession& session, const AllocOptions& options,
-               absl::string_view errand, const std::string& body,
-               absl::string_view done) {
+int SendAgentRequest(CliSession& session, const AllocOptions& options,
+                     absl::string_view agent_request, const std::string& body,
+                     absl::string_view done) {
   JobClient client(&session);
   const auto one = client.FindAllocation(options.id);
   if (!one) return 1;
   const auto outcome = session.CallLeader(
-      {"PUT", PathOf("client/allocation", (*one)["ID"].Text(), errand), body});
+      {"PUT", PathOf("client/allocation", (*one)["ID"].Text(), agent_request),
+       body});
   if (!client.Read(outcome)) return 1;
   return client.Say(Line(
       done, options.task.empty() ? "" : "task \"" + options.task + "\" of ",
@@ -59,7 +60,7 @@ int SendErrand(CliSession& session, const AllocOptions& options,
 }
 
 int RestartAllocation(CliSession& session, const AllocOptions& options) {
-  return SendErrand(
+  return SendAgentRequest(
       session, options, "/restart",
       absl::StrCat(R"({"TaskName":)", JsonString(options.task), "}"),
       "Restarting ");
@@ -68,10 +69,11 @@ int RestartAllocation(CliSession& session, const AllocOptions& options) {
 int SignalAllocation(CliSession& session, const AllocOptions& options) {
   std::string signal = absl::AsciiStrToUpper(options.signal);
   if (!absl::StartsWith(signal, "SIG")) signal.insert(0, "SIG");
-  return SendErrand(session, options, "/signal",
-                    absl::StrCat(R"({"Task":)", JsonString(options.task),
-                                 R"(,"Signal":)", JsonString(signal), "}"),
-                    absl::StrCat("Sent ", signal, " to "));
+  return SendAgentRequest(
+      session, options, "/signal",
+      absl::StrCat(R"({"Task":)", JsonString(options.task), R"(,"Signal":)",
+                   JsonString(signal), "}"),
+      absl::StrCat("Sent ", signal, " to "));
 }
 
 }  // namespace

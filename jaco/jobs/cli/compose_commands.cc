@@ -11,7 +11,7 @@
 #include "jaco/cli/io/input_file.h"
 #include "jaco/jobs/cli/output/command_monitor.h"
 #include "jaco/jobs/cli/output/command_plan.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/compose/compose.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/model/facts.h"

@@ -18,8 +18,8 @@
 #include "jaco/cli/io/interruption.h"
 #include "jaco/jobs/cli/compose_commands.h"
 #include "jaco/jobs/cli/output/command_log.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
 #include "jaco/net/api/query.h"
 
 namespace jaco::cmd {
@@ -77,12 +77,12 @@ std::vector<Json> ReplicasOf(const Json& allocations,
   return replicas;
 }
 
-std::optional<std::vector<JobStatusView>> PicturesOf(
+std::optional<std::vector<JobStatusView>> StatusViewsOf(
     JobClient& client, const ViewOptions& options) {
   const auto stubs = client.Get("/v1/jobs?meta=true&prefix=" +
                                 net::PercentEncode(options.deployment()));
   if (!stubs) return std::nullopt;
-  std::vector<JobStatusView> pictures;
+  std::vector<JobStatusView> views;
   for (const Json& stub : stubs->Items()) {
     const std::string id = stub["ID"].Text();
     if (!IsComposed(stub) ||
@@ -90,37 +90,36 @@ std::optional<std::vector<JobStatusView>> PicturesOf(
       continue;
     const auto job = client.GetIfAny(PathOf("job", id));
     if (job && job->IsNull()) continue;
-    const auto picture = job ? FetchJobStatusView(client, *job) : std::nullopt;
-    if (!picture) return std::nullopt;
-    pictures.push_back(*picture);
+    const auto view = job ? FetchJobStatusView(client, *job) : std::nullopt;
+    if (!view) return std::nullopt;
+    views.push_back(*view);
   }
-  return pictures;
+  return views;
 }
 
-std::string StateOf(const JobStatusView& picture) {
-  const std::string update = picture.deployment["Status"].Text();
-  if (picture.job["Stop"].IsTrue()) return "stopped";
-  if (HasFailedDeployment(picture)) return "failed";
+std::string StateOf(const JobStatusView& view) {
+  const std::string update = view.deployment["Status"].Text();
+  if (view.job["Stop"].IsTrue()) return "stopped";
+  if (HasFailedDeployment(view)) return "failed";
   if (update == "paused") return update;
-  if (!UnplacedOf(picture.evaluations).Members().empty()) return "pending";
+  if (!UnplacedOf(view.evaluations).Members().empty()) return "pending";
   if (update == "running") return "updating";
-  return FailingOf(picture.job, picture.allocations).empty() ? "active"
-                                                             : "degraded";
+  return FailingOf(view.job, view.allocations).empty() ? "active" : "degraded";
 }
 
-std::string FormatTables(const std::vector<JobStatusView>& pictures,
+std::string FormatTables(const std::vector<JobStatusView>& views,
                          const ViewOptions& options) {
-  if (pictures.empty()) return "No deployments\n";
+  if (views.empty()) return "No deployments\n";
   Rows deployments = {{"DEPLOYMENT", "REVISION", "STATUS"}};
   Rows replicas = {{"REPLICA", "ALLOCATION", "HOST", "REVISION", "STATE",
                     "HEALTH", "RESTARTS"}};
-  for (const JobStatusView& picture : pictures) {
-    deployments.push_back({picture.job["ID"].Text(),
-                           absl::StrCat(RevisionOf(picture.job["Version"])),
-                           StateOf(picture)});
-    for (const Json& one : ReplicasOf(picture.allocations, options)) {
+  for (const JobStatusView& view : views) {
+    deployments.push_back({view.job["ID"].Text(),
+                           absl::StrCat(RevisionOf(view.job["Version"])),
+                           StateOf(view)});
+    for (const Json& one : ReplicasOf(view.allocations, options)) {
       replicas.push_back(
-          {ReplicaName(picture.job, one), ShortId(one["ID"]),
+          {ReplicaName(view.job, one), ShortId(one["ID"]),
            one["NodeName"].Text(), absl::StrCat(RevisionOf(one["JobVersion"])),
            IsWanted(one) ? one["ClientStatus"].Text() : "stopping",
            HealthOf(one),
@@ -135,28 +134,28 @@ std::string FormatTables(const std::vector<JobStatusView>& pictures,
 
 // Returns the problems of each job, or nullopt after an error.
 std::optional<std::string> FormatTroubles(
-    JobClient& client, const std::vector<JobStatusView>& pictures) {
+    JobClient& client, const std::vector<JobStatusView>& views) {
   std::string text;
-  for (const JobStatusView& picture : pictures) {
-    const auto checks = FailingChecksOf(client, picture);
+  for (const JobStatusView& view : views) {
+    const auto checks = FailingChecksOf(client, view);
     if (!checks) return std::nullopt;
-    text += Section("Problems of " + picture.job["ID"].Text(),
-                    *checks + DescribeProblemsOf(picture, absl::Now()));
+    text += Section("Problems of " + view.job["ID"].Text(),
+                    *checks + DescribeProblemsOf(view, absl::Now()));
   }
   return text;
 }
 
-std::string JsonOfPictures(const std::vector<JobStatusView>& pictures,
-                           const ViewOptions& options) {
+std::string JsonOfStatusViews(const std::vector<JobStatusView>& views,
+                              const ViewOptions& options) {
   std::vector<std::string> items;
-  for (const JobStatusView& picture : pictures) {
+  for (const JobStatusView& view : views) {
     std::vector<std::string> replicas;
-    for (const Json& one : ReplicasOf(picture.allocations, options))
+    for (const Json& one : ReplicasOf(view.allocations, options))
       replicas.push_back(one.Serialize());
     items.push_back(absl::StrCat(
-        R"({"Name":)", picture.job["ID"].Serialize(), R"(,"Revision":)",
-        RevisionOf(picture.job["Version"]), R"(,"Status":)",
-        JsonString(StateOf(picture)), R"(,"Allocations":[)",
+        R"({"Name":)", view.job["ID"].Serialize(), R"(,"Revision":)",
+        RevisionOf(view.job["Version"]), R"(,"Status":)",
+        JsonString(StateOf(view)), R"(,"Allocations":[)",
         absl::StrJoin(replicas, ","), "]}"));
   }
   return absl::StrCat("[", absl::StrJoin(items, ","), "]");
@@ -166,17 +165,17 @@ int ShowStatus(JobClient& client, const ViewOptions& options) {
   if (!options.target.empty() && !FindTarget(client, options)) return 1;
   if (options.follow) EndWellWhenInterrupted();
   for (std::string shown;; absl::SleepFor(client.world().follow_every)) {
-    const auto pictures = PicturesOf(client, options);
-    if (!pictures) return 1;
-    const std::string tables = FormatTables(*pictures, options);
+    const auto views = StatusViewsOf(client, options);
+    if (!views) return 1;
+    const std::string tables = FormatTables(*views, options);
     if (tables == shown) continue;
     const bool first = std::exchange(shown, tables).empty();
-    const auto troubles = FormatTroubles(client, *pictures);
+    const auto troubles = FormatTroubles(client, *views);
     if (!troubles) return 1;
     const int code =
         client.wants_table()
             ? client.Say(absl::StrCat(first ? "" : "---\n", tables, *troubles))
-            : client.session().PrintBody(JsonOfPictures(*pictures, options));
+            : client.session().PrintBody(JsonOfStatusViews(*views, options));
     if (code != 0 || !options.follow) return code;
   }
 }

@@ -172,7 +172,7 @@ std::optional<std::string> IdsOf(JobClient& client,
   return JsonStrings(ids);
 }
 
-int Judge(JobClient& client, const DeploymentOptions& options) {
+int SetHealth(JobClient& client, const DeploymentOptions& options) {
   if (options.healthy.empty() && options.unhealthy.empty()) {
     return client.Fail(
         ErrorCode::kValidationFailed,
@@ -248,7 +248,7 @@ void AddDeploymentCommands(CommandLine& line) {
            "Set the health of allocations manually, for health_check = "
            "\"manual\"",
            "deployment health 3f2a9c1e --healthy 90fc1dfe",
-           WithClient(options, Judge))
+           WithClient(options, SetHealth))
       .Required("id", &options->id, kDeploymentIdHelp)
       .List("--healthy", &options->healthy, "Mark these allocations as healthy")
       .List("--unhealthy", &options->unhealthy,

@@ -163,8 +163,8 @@ TEST_F(DeploymentCommandsTest, PromoteNeedsADeploymentAndFollowsIt) {
 
 TEST_F(DeploymentCommandsTest, PauseResumeFailAndVerdicts) {
   constexpr char kPause[] = "PUT /v1/deployment/pause/d1";
-  constexpr char kJudge[] = "PUT /v1/deployment/allocation-health/d1";
-  for (const char* put : {kPause, kJudge, "PUT /v1/deployment/fail/d1"}) {
+  constexpr char kSetHealth[] = "PUT /v1/deployment/allocation-health/d1";
+  for (const char* put : {kPause, kSetHealth, "PUT /v1/deployment/fail/d1"}) {
     On(put, {"{}"});
   }
   On(kDeployment, {Deployment("running")});
@@ -177,7 +177,7 @@ TEST_F(DeploymentCommandsTest, PauseResumeFailAndVerdicts) {
   EXPECT_EQ(Run({"deployment", "health", "d1"}), 1);
   EXPECT_EQ(Run({"deployment", "health", "d1", "--unhealthy", "a1"}), 0);
   EXPECT_THAT(
-      Sent(kJudge),
+      Sent(kSetHealth),
       ElementsAre(EndsWith(R"(:[],"UnhealthyAllocationIDs":["a12"]})")));
   On(kDeployment, {Deployment("running"), Failed("By hand")});
   EXPECT_EQ(Run({"deployment", "fail", "d1"}), 0);

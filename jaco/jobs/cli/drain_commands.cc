@@ -14,7 +14,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/time_argument.h"
 #include "jaco/jobs/cli/output/command_client.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 
 namespace jaco::cmd {
 namespace {
@@ -65,10 +65,9 @@ absl::StatusOr<int64_t> DeadlineOf(const HostOptions& options) {
 // Returns lines about a service's allocations that keep others of their group
 // from leaving the node. A permanently failed allocation does not block the
 // drain.
-std::string HoldUpsOf(const JobStatusView& picture,
-                      const std::string& host_id) {
-  if (IsBatch(picture.job) || IsOnEveryHost(picture.job)) return "";
-  const std::vector<Json> all = NewestOfEachName(picture.allocations);
+std::string HoldUpsOf(const JobStatusView& view, const std::string& host_id) {
+  if (IsBatch(view.job) || IsOnEveryHost(view.job)) return "";
+  const std::vector<Json> all = NewestOfEachName(view.allocations);
   const auto stays = [&](const Json& one) {
     return one["NodeID"].Text() == host_id && IsWanted(one) && !HasEnded(one);
   };
@@ -109,7 +108,7 @@ class DrainReport {
       if (ignore_system && IsOnEveryHost(one["Job"]) && IsWanted(one)) continue;
       busy = busy || !HasEnded(one);
       if (jobs_.size() < kDrainedJobsMax) jobs_.insert(one["JobID"].Text());
-      TellOnce(id, Line(AllocationLabel(one), NewsOf(one)));
+      TellOnce(id, Line(AllocationLabel(one), StatusTextOf(one)));
     }
     return busy;
   }
@@ -132,11 +131,11 @@ class DrainReport {
       const auto job = client_->GetIfAny(PathOf("job", id));
       if (!job) return false;
       if (job->IsNull()) continue;
-      const auto picture = FetchJobStatusView(*client_, *job);
-      if (!picture) return false;
+      const auto view = FetchJobStatusView(*client_, *job);
+      if (!view) return false;
       const std::string why =
-          WhyUnplaced(UnplacedOf(picture->evaluations), *job, picture->hosts) +
-          HoldUpsOf(*picture, host_id_);
+          WhyUnplaced(UnplacedOf(view->evaluations), *job, view->hosts) +
+          HoldUpsOf(*view, host_id_);
       if (end) told_.erase("job " + id);
       if (!why.empty()) TellOnce("job " + id, Line("Job \"", id, "\":") + why);
     }
@@ -144,7 +143,7 @@ class DrainReport {
   }
 
  private:
-  static absl::string_view NewsOf(const Json& one) {
+  static absl::string_view StatusTextOf(const Json& one) {
     if (HasEnded(one)) return " has stopped";
     if (!IsWanted(one)) return " is stopping";
     if (IsOnEveryHost(one["Job"]))

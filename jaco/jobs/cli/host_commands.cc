@@ -12,8 +12,8 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
 
 namespace jaco::cmd {
 namespace {

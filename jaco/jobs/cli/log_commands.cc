@@ -17,7 +17,7 @@
 #include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_log.h"
 #include "jaco/jobs/cli/output/command_parent.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 
 namespace jaco::cmd {
 namespace {

@@ -15,7 +15,7 @@
 #include "jaco/jobs/cli/output/command_monitor.h"
 #include "jaco/jobs/cli/output/command_parent.h"
 #include "jaco/jobs/cli/output/command_plan.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 
 namespace jaco::cmd {
 namespace {
@@ -104,13 +104,13 @@ std::optional<std::string> DescribePlan(JobClient& client, const LoadedJob& job,
   const auto hosts = unplaced.Members().empty() ? Json() : client.Hosts();
   if (!hosts) return std::nullopt;
   const std::string launch = Coming(plan["NextPeriodicLaunch"], absl::Now());
-  const std::string forecast =
+  const std::string dry_run =
       (launch.empty() ? ""
                       : Line("The next launch would be at ", launch, ".")) +
       FormatDryRunResult(plan) +
       WhyUnplaced(unplaced, Json::Parse(job.job).value_or(Json()), *hosts);
   return absl::StrCat(
-      FormatDiff(plan["Diff"]), forecast.empty() ? "" : "\n", forecast, "\n",
+      FormatDiff(plan["Diff"]), dry_run.empty() ? "" : "\n", dry_run, "\n",
       ChangesAnything(plan)
           ? Line("`jaco job run --check-index ",
                  plan["JobModifyIndex"].Number(),

@@ -16,8 +16,8 @@
 #include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
 #include "jaco/jobs/cli/output/command_parent.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
 
 namespace jaco::cmd {
 namespace {
@@ -130,8 +130,8 @@ std::string FormatLatest(const Json& deployment) {
 int ShowJob(JobClient& client, const std::string& id) {
   const auto job = client.FindJob(id);
   if (job && IsParent(*job)) return ShowParent(client, *job);
-  const auto picture = job ? FetchJobStatusView(client, *job) : std::nullopt;
-  if (!picture) return 1;
+  const auto view = job ? FetchJobStatusView(client, *job) : std::nullopt;
+  if (!view) return 1;
   const auto summary =
       client.Get(PathOf("job", (*job)["ID"].Text(), "/summary"));
   if (!summary) return 1;
@@ -139,19 +139,19 @@ int ShowJob(JobClient& client, const std::string& id) {
     return client.session().PrintBody(
         JsonObject({{"Job", *job},
                     {"Summary", *summary},
-                    {"Allocations", picture->allocations},
-                    {"Evaluations", picture->evaluations},
-                    {"LatestDeployment", picture->deployment}}));
+                    {"Allocations", view->allocations},
+                    {"Evaluations", view->evaluations},
+                    {"LatestDeployment", view->deployment}}));
   }
   const absl::Time now = absl::Now();
-  const auto checks = FailingChecksOf(client, *picture);
+  const auto checks = FailingChecksOf(client, *view);
   if (!checks) return 1;
-  const std::string troubles = *checks + DescribeProblemsOf(*picture, now);
+  const std::string troubles = *checks + DescribeProblemsOf(*view, now);
   return client.Say(absl::StrCat(
       troubles, troubles.empty() ? "" : "\n", FormatJobHead(*job, now),
       Section("Groups", FormatGroups(*job, *summary)),
-      FormatLatest(picture->deployment),
-      Section("Allocations", FormatAllocations(picture->allocations, now))));
+      FormatLatest(view->deployment),
+      Section("Allocations", FormatAllocations(view->allocations, now))));
 }
 
 int ListAllocations(JobClient& client) {

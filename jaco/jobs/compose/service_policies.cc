@@ -85,7 +85,7 @@ const Value* Either(const Value* one, const Value* other) {
 }
 
 // Returns how long a task may need before its health check gives a result.
-int64_t PatienceOf(const Service& service) {
+int64_t HealthCheckDelay(const Service& service) {
   if (service.checks().empty()) return 0;
   const Check& check = service.checks(0);
   return check.restart_grace_ns() +
@@ -193,7 +193,7 @@ void FillUpdate(const Document& document, Keys& deploy, Group& group) {
   document.Choice(keys["order"], {"stop-first"});
   keys.RefuseRest({{"max_failure_ratio", ""}});
   const int64_t needed =
-      update.min_healthy_time_ns() + PatienceOf(group.services(0));
+      update.min_healthy_time_ns() + HealthCheckDelay(group.services(0));
   update.set_healthy_deadline_ns(
       std::max(update.healthy_deadline_ns(), 2 * needed));
   update.set_progress_deadline_ns(2 * update.healthy_deadline_ns());

@@ -80,8 +80,7 @@ void WarnOfUnused(const Assembly& assembly, const Setting& check,
   }
 }
 
-void FillQuestion(const Assembly& assembly, const Setting& given,
-                  Check& check) {
+void FillProbe(const Assembly& assembly, const Setting& given, Check& check) {
   const std::string type = given.Text("type");
   if (type.empty())
     assembly.Refuse(given, "a check needs a type: tcp, http or script");
@@ -127,7 +126,7 @@ void AddChecks(const Assembly& assembly, const Setting& of_service,
       return;
     Check& check = *service.add_checks();
     check.set_name(given->Text("name"));
-    FillQuestion(assembly, *given, check);
+    FillProbe(assembly, *given, check);
     check.set_port(given->Text("port"));
     if (check.port() == service.port()) check.clear_port();
     check.set_task(given->Text("task", usual_task));

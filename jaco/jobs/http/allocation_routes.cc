@@ -65,29 +65,31 @@ void StopAllocation(RouteCall call) {
   ChangeJob(std::move(call), std::move(command));
 }
 
-void SendErrand(RouteCall call, absl::StatusOr<jobs::Errand> errand) {
+void SendAgentRequest(RouteCall call,
+                      absl::StatusOr<jobs::AgentRequest> agent_request) {
   server::Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  if (!errand.ok()) return call.answer.Fail(errand.status());
+  if (!agent_request.ok()) return call.answer.Fail(agent_request.status());
   if (!IsUuid(call.argument)) {
     return call.answer.Fail(NotFound(kNoAllocation));
   }
-  errand->set_allocation_id(call.argument);
-  jobs->Send(*std::move(errand),
-             std::move(call.answer)
-                 .Then<jobs::ErrandResult>([](const jobs::ErrandResult&) {
-                   return HttpResponse{.body = "{}"};
-                 }));
+  agent_request->set_allocation_id(call.argument);
+  jobs->Send(
+      *std::move(agent_request),
+      std::move(call.answer)
+          .Then<jobs::AgentRequestResult>([](const jobs::AgentRequestResult&) {
+            return HttpResponse{.body = "{}"};
+          }));
 }
 
 void RestartTasks(RouteCall call) {
-  auto errand = DecodeRestartRequest(call.body);
-  SendErrand(std::move(call), std::move(errand));
+  auto agent_request = DecodeRestartRequest(call.body);
+  SendAgentRequest(std::move(call), std::move(agent_request));
 }
 
 void SignalTasks(RouteCall call) {
-  auto errand = DecodeSignalRequest(call.body);
-  SendErrand(std::move(call), std::move(errand));
+  auto agent_request = DecodeSignalRequest(call.body);
+  SendAgentRequest(std::move(call), std::move(agent_request));
 }
 
 constexpr Route kAllocationRoutes[] = {

@@ -88,7 +88,7 @@ json::object ScaleValue(const jobs::JobTables& tables,
   uint32_t running = 0;
   uint32_t healthy = 0;
   uint32_t unhealthy = 0;
-  for (const auto& [seat, entry] :
+  for (const auto& [placement, entry] :
        tables.IndexOfGroup(job.id(), group.name()).slots) {
     const jobs::Allocation& allocation = *entry.allocation;
     if (!jobs::IsLive(allocation)) continue;

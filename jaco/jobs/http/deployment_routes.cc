@@ -123,7 +123,7 @@ constexpr Route kRoutes[] = {
     PutRoute("/v1/deployment/promote/{id}", Change<DecodePromote>,
              Access::kPromoteDeployments),
     PutRoute("/v1/deployment/allocation-health/{id}", Change<DecodeVerdicts>,
-             Access::kJudgeAllocations),
+             Access::kSetAllocationHealth),
 };
 
 }  // namespace

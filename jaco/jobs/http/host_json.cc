@@ -18,11 +18,11 @@ std::string AttributeOf(const jobs::Host& host, absl::string_view name) {
   return value == nullptr ? "" : *value;
 }
 
-// `trouble` is empty if the driver is healthy.
-json::object DriverValue(const jobs::Host& host, const std::string& trouble) {
+// `problem` is empty if the driver is healthy.
+json::object DriverValue(const jobs::Host& host, const std::string& problem) {
   return {{"Detected", true},
-          {"Healthy", trouble.empty()},
-          {"HealthDescription", trouble.empty() ? "Healthy" : trouble},
+          {"Healthy", problem.empty()},
+          {"HealthDescription", problem.empty() ? "Healthy" : problem},
           {"UpdateTime", TimeOrNull(host.status_unix_ms())},
           {"Attributes", json::object()}};
 }

@@ -117,8 +117,8 @@ TEST_F(JobChangeRoutesTest, AParentShowsItsChildrenAndLaunches) {
 }
 
 TEST_F(JobChangeRoutesTest, PreemptionsShowInPlansAndAllocations) {
-  jobs_.forecast.groups["g"] = {.canary = 1, .preemptions = 1};
-  jobs_.forecast.victims = {allocation_};
+  jobs_.dry_run.groups["g"] = {.canary = 1, .preemptions = 1};
+  jobs_.dry_run.victims = {allocation_};
   const Got plan = Put("/v1/job/a/b/plan", Body(R"(,"Diff":true)"));
   EXPECT_EQ(plan.At("/Annotations/DesiredTGUpdates/g/Preemptions"), "1");
   EXPECT_EQ(plan.At("/Annotations/PreemptedAllocs/0/JobID"), R"("web")");

@@ -141,22 +141,22 @@ json::object UpdatesValue(const jobs::GroupDryRunResult& group) {
   return updates;
 }
 
-void AddUpdates(const jobs::DryRunResult& forecast, json::object& diff) {
+void AddUpdates(const jobs::DryRunResult& dry_run, json::object& diff) {
   json::array* const groups = diff["TaskGroups"].if_array();
   if (groups == nullptr) return;
   for (json::value& value : *groups) {
     json::object& group = value.as_object();
     const auto found =
-        forecast.groups.find(std::string(View(group["Name"].as_string())));
-    if (found == forecast.groups.end()) continue;
+        dry_run.groups.find(std::string(View(group["Name"].as_string())));
+    if (found == dry_run.groups.end()) continue;
     group["Updates"] = UpdatesValue(found->second);
   }
 }
 
 json::object AnnotationsValue(const jobs::JobTables& tables,
-                              const jobs::DryRunResult& forecast) {
+                              const jobs::DryRunResult& dry_run) {
   json::object groups;
-  for (const auto& [name, group] : forecast.groups) {
+  for (const auto& [name, group] : dry_run.groups) {
     groups[name] = json::object{{"Ignore", group.ignore},
                                 {"Place", group.place},
                                 {"Migrate", group.migrate},
@@ -167,7 +167,7 @@ json::object AnnotationsValue(const jobs::JobTables& tables,
                                 {"Preemptions", group.preemptions}};
   }
   json::array victims;
-  for (const std::string& id : forecast.victims) {
+  for (const std::string& id : dry_run.victims) {
     const jobs::Allocation* const victim = tables.FindAllocation(id);
     if (victim == nullptr) continue;
     victims.push_back(StubValue(tables, *victim, {.task_states = false}));
@@ -297,26 +297,26 @@ std::string EncodeValidation(const std::vector<std::string>& problems,
 }
 
 std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
-                       const jobs::DryRunResult& forecast, bool with_diff,
+                       const jobs::DryRunResult& dry_run, bool with_diff,
                        const std::vector<std::string>& warnings) {
   const jobs::JobVersion* const current = jobs.tables().FindCurrent(job.id());
   json::object plan{
-      {"Annotations", AnnotationsValue(jobs.tables(), forecast)},
+      {"Annotations", AnnotationsValue(jobs.tables(), dry_run)},
       {"FailedTGAllocs", nullptr},
       {"JobModifyIndex", current == nullptr ? 0 : current->index()},
       {"CreatedEvals", nullptr},
       {"Diff", nullptr},
       {"NextPeriodicLaunch", NextLaunchValue(jobs, job)},
       {"Warnings", WarningsText(warnings)}};
-  if (!forecast.unplaced.empty()) {
+  if (!dry_run.unplaced.empty()) {
     json::object& failed = plan["FailedTGAllocs"].emplace_object();
-    for (const jobs::Unplaced& unplaced : forecast.unplaced) {
+    for (const jobs::Unplaced& unplaced : dry_run.unplaced) {
       failed[unplaced.group()] = MetricValue(unplaced);
     }
   }
   if (with_diff) {
     json::object diff = DiffValue(current, job, /*stop_after=*/false);
-    AddUpdates(forecast, diff);
+    AddUpdates(dry_run, diff);
     plan["Diff"] = std::move(diff);
   }
   return json::serialize(plan);

@@ -34,7 +34,7 @@ std::string EncodeParsedJob(const jobs::Job& job);
 std::string EncodeValidation(const std::vector<std::string>& problems,
                              const std::vector<std::string>& warnings);
 std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
-                       const jobs::DryRunResult& forecast, bool with_diff,
+                       const jobs::DryRunResult& dry_run, bool with_diff,
                        const std::vector<std::string>& warnings);
 
 // Encodes the response to any change of a job or an allocation.

@@ -84,13 +84,13 @@ void PlanJob(RouteCall call) {
   jobs->DryRun(
       std::move(job),
       [jobs, request = *std::move(request), answer = std::move(call.answer)](
-          const absl::StatusOr<jobs::DryRunResult>& forecast) mutable {
-        if (!forecast.ok()) return answer.Fail(forecast.status());
+          const absl::StatusOr<jobs::DryRunResult>& dry_run) mutable {
+        if (!dry_run.ok()) return answer.Fail(dry_run.status());
         const jobs::Job& planned = request.registration.job();
         const jobs::JobVersion* const current =
             jobs->tables().FindCurrent(planned.id());
         const uint64_t index = current == nullptr ? 0 : current->index();
-        answer.Send({.body = EncodePlan(*jobs, planned, *forecast, request.diff,
+        answer.Send({.body = EncodePlan(*jobs, planned, *dry_run, request.diff,
                                         request.warnings),
                      .headers = {{"X-Nomad-Index", absl::StrCat(index)}}});
       });

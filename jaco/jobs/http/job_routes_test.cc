@@ -255,8 +255,8 @@ TEST_F(JobRoutesTest, TheListOfNodesServesBothKindsOfClient) {
 TEST_F(JobRoutesTest, SignalsAreChecked) {
   const std::string target = "/v1/client/allocation/" + allocation_ + "/signal";
   EXPECT_EQ(Put(target, R"({"Task":"t","Signal":"sighup"})").Said(), "200 {}");
-  EXPECT_EQ(jobs_.errands.at(0).signal(), "SIGHUP");
-  EXPECT_EQ(jobs_.errands.at(0).task(), "t");
+  EXPECT_EQ(jobs_.agent_requests.at(0).signal(), "SIGHUP");
+  EXPECT_EQ(jobs_.agent_requests.at(0).task(), "t");
   EXPECT_EQ(Put(target, R"({"Signal":"x"})").status, 400);
 }
 
@@ -265,10 +265,10 @@ TEST_F(JobRoutesTest, ALogEndsWhereItEndedWhenItWasAskedFor) {
   EXPECT_EQ(Get(log_ + "&origin=end&offset=4").body,
             R"({"File":"alloc/logs/t.stdout.0","Offset":6,"Data":"YWI="})"
             R"({"File":"alloc/logs/t.stdout.0","Offset":8,"Data":"Y2Q="})");
-  ASSERT_EQ(jobs_.errands.size(), 2u);
-  EXPECT_TRUE(jobs_.errands[0].log().from_end());
-  EXPECT_FALSE(jobs_.errands[1].log().from_end());
-  EXPECT_EQ(jobs_.errands[1].log().offset(), 6u);
+  ASSERT_EQ(jobs_.agent_requests.size(), 2u);
+  EXPECT_TRUE(jobs_.agent_requests[0].log().from_end());
+  EXPECT_FALSE(jobs_.agent_requests[1].log().from_end());
+  EXPECT_EQ(jobs_.agent_requests[1].log().offset(), 6u);
 }
 
 TEST_F(JobRoutesTest, AFollowedLogRidesOutAnElectionAndEndsWithItsTask) {
@@ -277,7 +277,7 @@ TEST_F(JobRoutesTest, AFollowedLogRidesOutAnElectionAndEndsWithItsTask) {
       RouteJobs::Piece(1, "", 1), RouteJobs::Piece(1, "b", 3, true),
       RouteJobs::Piece(2, "c", 3, true)};
   EXPECT_EQ(Get(log_ + "&follow=true&plain=true").body, "abc");
-  EXPECT_EQ(jobs_.errands.size(), 5u);
+  EXPECT_EQ(jobs_.agent_requests.size(), 5u);
   // No pause while more bytes are available.
   EXPECT_EQ(jobs_.waits.size(), 3u);
 }

@@ -25,7 +25,7 @@ constexpr Duration kLogPause = Milliseconds(250);
 constexpr int kLogFailuresMax = 40;
 
 struct TaskLogRequest {
-  jobs::Errand errand;
+  jobs::AgentRequest agent_request;
   bool follow = false;
   bool plain = false;
 };
@@ -54,9 +54,9 @@ absl::StatusOr<TaskLogRequest> LogRequestOf(const RouteCall& call) {
         absl::StrCat("Unknown allocation ", QuotedForMessage(call.argument))));
   }
   if (!status.ok()) return status;
-  request.errand.set_allocation_id(call.argument);
-  request.errand.set_task(task);
-  jobs::LogRead& read = *request.errand.mutable_log();
+  request.agent_request.set_allocation_id(call.argument);
+  request.agent_request.set_task(task);
+  jobs::LogRead& read = *request.agent_request.mutable_log();
   read.set_is_stderr(type == "stderr");
   read.set_offset(offset->value_or(0));
   read.set_from_end(origin == "end");
@@ -72,7 +72,7 @@ class LogFetcher final : public std::enable_shared_from_this<LogFetcher> {
   // `jobs` must outlive this object. `first` is the agent's response to
   // `request`.
   LogFetcher(server::Jobs* jobs, TaskLogRequest request,
-             const jobs::ErrandResult& first)
+             const jobs::AgentRequestResult& first)
       : jobs_(jobs), request_(std::move(request)), end_(first.end()) {
     Take(first);
   }
@@ -102,7 +102,7 @@ class LogFetcher final : public std::enable_shared_from_this<LogFetcher> {
   // the stream.
   void Pause() {
     jobs_->Await(
-        {Topic::kAllocation, request_.errand.allocation_id()},
+        {Topic::kAllocation, request_.agent_request.allocation_id()},
         std::numeric_limits<uint64_t>::max(), kLogPause, /*stale=*/true,
         [weak = weak_from_this()](const absl::StatusOr<uint64_t>& waited) {
           const auto self = weak.lock();
@@ -113,22 +113,24 @@ class LogFetcher final : public std::enable_shared_from_this<LogFetcher> {
   }
 
   void Ask() {
-    jobs_->Send(
-        request_.errand, [weak = weak_from_this()](
-                             const absl::StatusOr<jobs::ErrandResult>& result) {
-          const auto self = weak.lock();
-          if (self == nullptr) return;
-          result.ok() ? self->Take(*result) : self->Miss(result.status());
-          self->busy_ = false;
-          if (auto ready = std::exchange(self->ready_, nullptr)) ready();
-        });
+    jobs_->Send(request_.agent_request,
+                [weak = weak_from_this()](
+                    const absl::StatusOr<jobs::AgentRequestResult>& result) {
+                  const auto self = weak.lock();
+                  if (self == nullptr) return;
+                  result.ok() ? self->Take(*result)
+                              : self->Miss(result.status());
+                  self->busy_ = false;
+                  if (auto ready = std::exchange(self->ready_, nullptr))
+                    ready();
+                });
   }
 
-  void Take(const jobs::ErrandResult& result) {
+  void Take(const jobs::AgentRequestResult& result) {
     failures_ = 0;
     const uint64_t next = result.offset() + result.data().size();
-    request_.errand.mutable_log()->set_from_end(false);
-    request_.errand.mutable_log()->set_offset(next);
+    request_.agent_request.mutable_log()->set_from_end(false);
+    request_.agent_request.mutable_log()->set_offset(next);
     if (!result.data().empty()) {
       piece_ = plain() ? result.data() : Frame(result.data(), "");
     }
@@ -154,9 +156,9 @@ class LogFetcher final : public std::enable_shared_from_this<LogFetcher> {
   }
 
   std::string Frame(absl::string_view data, absl::string_view event) const {
-    const jobs::LogRead& read = request_.errand.log();
+    const jobs::LogRead& read = request_.agent_request.log();
     return EncodeLogFrame(
-        absl::StrCat("alloc/logs/", request_.errand.task(),
+        absl::StrCat("alloc/logs/", request_.agent_request.task(),
                      read.is_stderr() ? ".stderr.0" : ".stdout.0"),
         read.offset(), data, event);
   }
@@ -206,14 +208,14 @@ void ReadTaskLog(RouteCall call) {
   if (jobs == nullptr) return;
   const auto request = LogRequestOf(call);
   if (!request.ok()) return call.answer.Fail(request.status());
-  jobs->Send(
-      request->errand,
-      std::move(call.answer)
-          .Then<jobs::ErrandResult>(
-              [jobs, request = *request](const jobs::ErrandResult& first) {
-                return LogResponse(
-                    std::make_shared<LogFetcher>(jobs, request, first));
-              }));
+  jobs->Send(request->agent_request,
+             std::move(call.answer)
+                 .Then<jobs::AgentRequestResult>(
+                     [jobs, request = *request](
+                         const jobs::AgentRequestResult& first) {
+                       return LogResponse(
+                           std::make_shared<LogFetcher>(jobs, request, first));
+                     }));
 }
 
 constexpr Route kLogRoutes[] = {

@@ -107,12 +107,12 @@ absl::StatusOr<jobs::HostEligibility> ReadEligibilityRequest(
   return eligibility;
 }
 
-absl::StatusOr<jobs::Errand> ReadSignalRequest(const Members& members) {
-  jobs::Errand errand;
-  errand.set_task(members.String("Task"));
+absl::StatusOr<jobs::AgentRequest> ReadSignalRequest(const Members& members) {
+  jobs::AgentRequest agent_request;
+  agent_request.set_task(members.String("Task"));
   const std::string name = absl::AsciiStrToUpper(members.String("Signal"));
-  errand.set_signal(name.empty() ? "SIGKILL" : name);
-  if (jobs::IsSignal(errand.signal())) return errand;
+  agent_request.set_signal(name.empty() ? "SIGKILL" : name);
+  if (jobs::IsSignal(agent_request.signal())) return agent_request;
   return Invalid(absl::StrCat("the signal ", QuotedForMessage(name),
                               " is not one of ", jobs::kSignals));
 }
@@ -146,17 +146,18 @@ absl::StatusOr<jobs::HostEligibility> DecodeEligibilityRequest(
   return Decode<jobs::HostEligibility>(body, ReadEligibilityRequest);
 }
 
-absl::StatusOr<jobs::Errand> DecodeRestartRequest(absl::string_view body) {
-  return Decode<jobs::Errand>(body, [](const Members& members) {
-    jobs::Errand errand;
-    errand.set_task(members.String("TaskName"));
-    errand.set_restart(true);
-    return errand;
+absl::StatusOr<jobs::AgentRequest> DecodeRestartRequest(
+    absl::string_view body) {
+  return Decode<jobs::AgentRequest>(body, [](const Members& members) {
+    jobs::AgentRequest agent_request;
+    agent_request.set_task(members.String("TaskName"));
+    agent_request.set_restart(true);
+    return agent_request;
   });
 }
 
-absl::StatusOr<jobs::Errand> DecodeSignalRequest(absl::string_view body) {
-  return Decode<jobs::Errand>(body, ReadSignalRequest);
+absl::StatusOr<jobs::AgentRequest> DecodeSignalRequest(absl::string_view body) {
+  return Decode<jobs::AgentRequest>(body, ReadSignalRequest);
 }
 
 absl::StatusOr<SearchRequest> DecodeSearchRequest(absl::string_view body) {

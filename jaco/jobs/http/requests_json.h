@@ -34,8 +34,8 @@ absl::StatusOr<jobs::JobEvaluate> DecodeEvaluateRequest(absl::string_view body);
 absl::StatusOr<jobs::HostDrain> DecodeDrainRequest(absl::string_view body);
 absl::StatusOr<jobs::HostEligibility> DecodeEligibilityRequest(
     absl::string_view body);
-absl::StatusOr<jobs::Errand> DecodeRestartRequest(absl::string_view body);
-absl::StatusOr<jobs::Errand> DecodeSignalRequest(absl::string_view body);
+absl::StatusOr<jobs::AgentRequest> DecodeRestartRequest(absl::string_view body);
+absl::StatusOr<jobs::AgentRequest> DecodeSignalRequest(absl::string_view body);
 
 struct SearchRequest {
   std::string prefix;

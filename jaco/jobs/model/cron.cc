@@ -76,7 +76,7 @@ class Cron {
     std::vector<absl::string_view> fields =
         absl::StrSplit(text, absl::ByAnyChar(" \t"), absl::SkipEmpty());
     if (fields.size() < 5 || fields.size() > 7) {
-      flaw_ =
+      error_ =
           "expected 5 to 7 fields, or one of @hourly, @daily, @weekly, "
           "@monthly and @yearly";
       return;
@@ -92,11 +92,11 @@ class Cron {
     years_ = ReadList(kYearField, fields[6]);
   }
 
-  const std::string& flaw() const { return flaw_; }
+  const std::string& error() const { return error_; }
 
   std::optional<absl::CivilSecond> FirstFrom(absl::CivilSecond time) const {
     time = std::max(time, absl::CivilSecond(kFirstYear));
-    while (flaw_.empty() && time.year() <= kLastYear) {
+    while (error_.empty() && time.year() <= kLastYear) {
       if (!years_[time.year() - kFirstYear]) {
         time = absl::CivilYear(time) + 1;
       } else if (!months_[time.month() - 1]) {
@@ -128,8 +128,8 @@ class Cron {
         value <= field.high) {
       return value;
     }
-    if (flaw_.empty()) {
-      flaw_ = absl::StrCat(
+    if (error_.empty()) {
+      error_ = absl::StrCat(
           "the ", field.name, " must be from ", field.low, " to ", field.high,
           field.words.empty() ? ""
                               : ", or an English name, whole or as its first "
@@ -224,7 +224,7 @@ class Cron {
     return MatchesInWeek(day) || (!any_day_ && MatchesInMonth(day));
   }
 
-  std::string flaw_;
+  std::string error_;
   Marks seconds_, minutes_, hours_, days_, months_, weekdays_, years_;
   Marks nth_weekdays_, last_weekdays_;
   std::vector<int> workdays_near_;
@@ -268,7 +268,7 @@ std::optional<int64_t> FirstSecond(const Cron& cron, int64_t from,
 }  // namespace
 
 std::string ValidateCron(absl::string_view pattern) {
-  return Cron(pattern).flaw();
+  return Cron(pattern).error();
 }
 
 int64_t NextMatch(const Periodic& periodic, int64_t after_unix_ms,

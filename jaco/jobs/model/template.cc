@@ -112,13 +112,13 @@ struct Survey {
 
   template <typename... Words>
   void Fail(const Words&... words) {
-    if (flaw.empty()) flaw = absl::StrCat("line ", line, ": ", words...);
+    if (error.empty()) error = absl::StrCat("line ", line, ": ", words...);
   }
 
   InputNames inputs;
   // The services whose health affects the output.
   std::set<std::string> healthy_of;
-  std::string flaw;
+  std::string error;
   std::vector<std::string> variables;
   int line = 0;
 };
@@ -376,7 +376,7 @@ std::string ValidateTemplate(absl::string_view text) {
   if (!pieces.ok()) return std::string(pieces.status().message());
   Survey survey;
   survey.Visit(*pieces);
-  return survey.flaw;
+  return survey.error;
 }
 
 std::string PathInTask(absl::string_view destination) {
@@ -422,7 +422,7 @@ absl::StatusOr<std::string> Render(absl::string_view text, const Inputs& inputs,
   if (!pieces.ok()) return pieces.status();
   Survey survey;
   survey.Visit(*pieces);
-  if (!survey.flaw.empty()) return absl::InvalidArgumentError(survey.flaw);
+  if (!survey.error.empty()) return absl::InvalidArgumentError(survey.error);
   return Rendering(inputs, variables).Of(*pieces);
 }
 

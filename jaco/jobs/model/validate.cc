@@ -219,8 +219,8 @@ std::vector<std::string> ValidationErrorsOf(const Job& job) {
   return JobValidator().Of(job);
 }
 
-Powers RequiredCapabilities(const Job& job) {
-  Powers powers;
+Capabilities RequiredCapabilities(const Job& job) {
+  Capabilities powers;
   for (const Group& group : job.groups()) {
     for (const Task& task : group.tasks()) {
       if (!task.user().empty()) powers.set_names_users(true);

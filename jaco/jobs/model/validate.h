@@ -17,7 +17,7 @@ namespace jaco::jobs {
 std::vector<std::string> ValidationErrorsOf(const Job& job);
 
 // Returns the capabilities that a client needs in order to submit the job.
-Powers RequiredCapabilities(const Job& job);
+Capabilities RequiredCapabilities(const Job& job);
 
 // Formats problems the way Nomad does: "1 error occurred:\n\t* ...\n\n".
 std::string DescribeProblems(const std::vector<std::string>& problems);

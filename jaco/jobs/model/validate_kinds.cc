@@ -18,9 +18,9 @@ void CheckPeriodic(const Periodic& periodic, ValidationContext& in) {
   in.Want(!periodic.crons().empty(), "Must specify a spec");
   for (const std::string& pattern : periodic.crons()) {
     in.CheckName("cron", pattern);
-    const std::string flaw = ValidateCron(pattern);
-    in.Want(flaw.empty(), "Invalid cron spec \"",
-            pattern.substr(0, kNameBytesMax), "\": ", flaw);
+    const std::string error = ValidateCron(pattern);
+    in.Want(error.empty(), "Invalid cron spec \"",
+            pattern.substr(0, kNameBytesMax), "\": ", error);
   }
 }
 

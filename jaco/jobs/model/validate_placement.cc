@@ -14,8 +14,8 @@ constexpr int kSpreadsMax = 8;
 constexpr int kWeightMax = 100;
 constexpr uint32_t kWholePercent = 100;
 
-std::string FlawWithinBudget(const Constraint& constraint,
-                             ValidationContext& in) {
+std::string ValidateWithinBudget(const Constraint& constraint,
+                                 ValidationContext& in) {
   if (constraint.operand() != "regexp" || ++in.patterns <= kPatternsMax)
     return ValidationErrorOf(constraint);
   if (in.patterns > kPatternsMax + 1) return "";
@@ -31,15 +31,15 @@ void CheckConditions(const Job& job, const Owner& owner,
   in.Want(owner.affinities_size() <= kConditionsMax, "More than ",
           kConditionsMax, " affinities");
   for (const Constraint& constraint : owner.constraints()) {
-    const std::string flaw = FlawWithinBudget(constraint, in);
-    in.Want(flaw.empty(), flaw);
+    const std::string error = ValidateWithinBudget(constraint, in);
+    in.Want(error.empty(), error);
     in.Want(
         constraint.operand() != kDistinctProperty || !IsOnEveryHost(job.type()),
         "System jobs may not have distinct_property");
   }
   for (const Affinity& affinity : owner.affinities()) {
-    const std::string flaw = FlawWithinBudget(affinity.condition(), in);
-    in.Want(flaw.empty(), "Affinity: ", flaw);
+    const std::string error = ValidateWithinBudget(affinity.condition(), in);
+    in.Want(error.empty(), "Affinity: ", error);
     in.Want(!absl::StartsWith(affinity.condition().operand(), "distinct_"),
             "An affinity cannot be distinct_hosts or distinct_property");
     in.Want(affinity.weight() != 0, "Affinity weight cannot be zero");

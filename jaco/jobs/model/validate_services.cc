@@ -98,8 +98,8 @@ bool StaysWithin(absl::string_view path) {
 
 void CheckTemplate(const Template& one, ValidationContext& in) {
   const std::string what = absl::StrCat("Template ", one.destination(), ": ");
-  const std::string flaw = ValidateTemplate(one.text());
-  in.Want(flaw.empty(), what, flaw);
+  const std::string error = ValidateTemplate(one.text());
+  in.Want(error.empty(), what, error);
   in.Want(StaysWithin(PathInTask(one.destination())), what,
           "the destination must be a file inside the task's directory, such as "
           "local/app.conf");

@@ -73,10 +73,10 @@ absl::StatusOr<ImageSource> LocalSource(const ImageName& name,
                    info.st_ctim.tv_nsec)};
 }
 
-absl::StatusOr<ImageSource> SourceOf(const LaunchSpec& order) {
-  const auto name = ParseImageName(order.spec.isolation->image);
+absl::StatusOr<ImageSource> SourceOf(const LaunchSpec& launch_spec) {
+  const auto name = ParseImageName(launch_spec.spec.isolation->image);
   if (!name.ok()) return name.status();
-  const IsolationOptions& host = order.host;
+  const IsolationOptions& host = launch_spec.host;
   if (!name->path.empty()) return LocalSource(*name, host.image_dir);
   ImageSource source{{host.registry_auth_file.empty()
                           ? "--no-creds"
@@ -253,13 +253,13 @@ void TrimCache(const std::string& cache, uint64_t bytes_max) {
 
 }  // namespace
 
-absl::StatusOr<std::string> UnpackImage(const LaunchSpec& order,
+absl::StatusOr<std::string> UnpackImage(const LaunchSpec& launch_spec,
                                         bool refresh_latest,
                                         const std::string& rootfs,
                                         const std::string& scratch) {
-  auto source = SourceOf(order);
+  auto source = SourceOf(launch_spec);
   if (!source.ok()) return source.status();
-  const std::string cache = order.root + "/image-cache";
+  const std::string cache = launch_spec.root + "/image-cache";
   mkdir(cache.c_str(), 0700);
   absl::StatusOr<std::string> result;
   {
@@ -267,7 +267,7 @@ absl::StatusOr<std::string> UnpackImage(const LaunchSpec& order,
     const absl::Status got = image.Get(refresh_latest, scratch);
     result = got.ok() ? image.Unpack(rootfs) : got;
   }
-  TrimCache(cache, order.host.image_cache_bytes);
+  TrimCache(cache, launch_spec.host.image_cache_bytes);
   if (!absl::IsUnknown(result.status())) return result;
   return absl::UnavailableError(result.status().message());
 }

@@ -13,12 +13,12 @@
 
 namespace jaco::env {
 
-// Unpacks the image of `order` into `rootfs`, which must not exist, using
+// Unpacks the image of `launch_spec` into `rootfs`, which must not exist, using
 // skopeo and umoci. Returns the image's configuration as JSON. If
 // `refresh_latest` is set and the registry responds, a cached `latest` image is
 // pulled again. `scratch` must be an empty directory. kUnavailable means that a
 // retry may succeed. Blocks.
-absl::StatusOr<std::string> UnpackImage(const LaunchSpec& order,
+absl::StatusOr<std::string> UnpackImage(const LaunchSpec& launch_spec,
                                         bool refresh_latest,
                                         const std::string& rootfs,
                                         const std::string& scratch);

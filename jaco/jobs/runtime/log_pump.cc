@@ -17,10 +17,11 @@ constexpr int kLastReadsMax = 256;
 
 }  // namespace
 
-LogPump::LogPump(const LaunchSpec& order, std::array<Descriptor, 2> pipes)
-    : order_(order),
-      allocation_(AllocationPath(order.root, order.id.allocation)),
-      control_(ControlPath(order.root, order.id.allocation, order.id.task)),
+LogPump::LogPump(const LaunchSpec& launch_spec, std::array<Descriptor, 2> pipes)
+    : launch_spec_(launch_spec),
+      allocation_(AllocationPath(launch_spec.root, launch_spec.id.allocation)),
+      control_(ControlPath(launch_spec.root, launch_spec.id.allocation,
+                           launch_spec.id.task)),
       pipes_(std::move(pipes)),
       finish_(eventfd(0, EFD_CLOEXEC)),
       thread_([this] { Run(); }) {}
@@ -45,11 +46,11 @@ void LogPump::Run() {
 }
 
 void LogPump::OpenWriters() {
-  const ProcessSpec& spec = order_.spec;
+  const ProcessSpec& spec = launch_spec_.spec;
   if (spec.log_files == 0 || spec.log_file_bytes == 0) return;
   for (const size_t stream : {0, 1}) {
     writers_[stream].emplace(
-        LogLocation{allocation_, control_, order_.id.task, stream == 1},
+        LogLocation{allocation_, control_, launch_spec_.id.task, stream == 1},
         spec.log_files, spec.log_file_bytes);
   }
 }

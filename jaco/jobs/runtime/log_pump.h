@@ -21,7 +21,7 @@ inline constexpr int kDirectoryDeletedSignal = SIGUSR1;
 // on its own thread so that a hung disk cannot delay the expiry of a lease.
 class LogPump {
  public:
-  LogPump(const LaunchSpec& order, std::array<Descriptor, 2> pipes);
+  LogPump(const LaunchSpec& launch_spec, std::array<Descriptor, 2> pipes);
 
   // Waits until all output has been written.
   ~LogPump();
@@ -33,7 +33,7 @@ class LogPump {
   bool Carry(size_t stream);
   bool IsDirectoryDeleted() const;
 
-  const LaunchSpec& order_;
+  const LaunchSpec& launch_spec_;
   const std::string allocation_, control_;
   const PosixClock clock_;
   std::array<Descriptor, 2> pipes_;

@@ -113,9 +113,9 @@ class PosixProcesses final : public Processes {
     if (probe.kind != Probe::Kind::kScript) {
       return probes_.Connect(probe, std::move(done));
     }
-    Descriptor order = probes_.OrderScript(probe, std::move(done));
+    Descriptor launch_spec = probes_.OrderScript(probe, std::move(done));
     if (SupervisorClient* follower = Find(id))
-      follower->Script(std::move(order));
+      follower->Script(std::move(launch_spec));
   }
 
   void Remove(absl::string_view allocation,

@@ -77,11 +77,11 @@ void Sandbox::Build(const TaskLaunch& launch) const {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != launch.supervisor) _exit(1);
   KeepOnly({launch.out, launch.err, launch.report});
-  const absl::Status made = MakeBundle(order_, brand_, keeper_);
+  const absl::Status made = MakeBundle(launch_spec_, brand_, keeper_);
   const absl::StatusOr<pid_t> task =
-      made.ok()
-          ? RunDetached(BundlePath(order_), "run", {}, launch.out, launch.err)
-          : made;
+      made.ok() ? RunDetached(BundlePath(launch_spec_), "run", {}, launch.out,
+                              launch.err)
+                : made;
   if (task.ok()) {
     SendTaskMessage(launch.report, kTaskWord, absl::StrCat(*task));
   } else {
@@ -116,8 +116,8 @@ void Sandbox::ForkScriptWithin(int channel) const {
   const auto start = [&](const ProcessSpec& script, int out) {
     TakeBrand(brand);
     KeepMountsFromHost();
-    return RunDetached(BundlePath(order_), "exec",
-                       CommandWithin(order_, script), out, out);
+    return RunDetached(BundlePath(launch_spec_), "exec",
+                       CommandWithin(launch_spec_, script), out, out);
   };
   const auto sweep = [&] {
     for (int i = 0; i < kSweepsMax && !cgroups_.empty() &&

@@ -23,9 +23,9 @@ namespace jaco::env {
 
 class Sandbox {
  public:
-  // `order` must specify an isolation and must outlive this object.
-  Sandbox(const LaunchSpec& order, uint64_t brand)
-      : order_(order), brand_(brand) {}
+  // `launch_spec` must specify an isolation and must outlive this object.
+  Sandbox(const LaunchSpec& launch_spec, uint64_t brand)
+      : launch_spec_(launch_spec), brand_(brand) {}
 
   // Starts the keeper. The calling process must be single-threaded.
   absl::Status Begin();
@@ -46,7 +46,7 @@ class Sandbox {
   void End() const;
 
  private:
-  const LaunchSpec& order_;
+  const LaunchSpec& launch_spec_;
   const uint64_t brand_;
   pid_t keeper_ = 0;
   std::vector<std::string> cgroups_;

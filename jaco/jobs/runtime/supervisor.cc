@@ -60,8 +60,8 @@ int SignalNumber(absl::string_view name) {
 
 class Supervisor {
  public:
-  explicit Supervisor(LaunchSpec order)
-      : order_(std::move(order)), lease_(order_.spec.lease) {}
+  explicit Supervisor(LaunchSpec launch_spec)
+      : launch_spec_(std::move(launch_spec)), lease_(launch_spec_.spec.lease) {}
 
   void Run() {
     if (const absl::Status started = Start(); !started.ok()) {
@@ -80,10 +80,10 @@ class Supervisor {
 
  private:
   absl::Status Start() {
-    auto record = BeginRecord(kControlFd, order_.id.attempt, brand_);
+    auto record = BeginRecord(kControlFd, launch_spec_.id.attempt, brand_);
     if (!record.ok()) return record.status();
     record_ = *std::move(record);
-    if (order_.spec.isolation) sandbox_.emplace(order_, brand_);
+    if (launch_spec_.spec.isolation) sandbox_.emplace(launch_spec_, brand_);
     absl::Status status = MakeHome();
     if (status.ok()) status = HearSignals();
     if (status.ok() && sandbox_) status = sandbox_->Begin();
@@ -97,13 +97,14 @@ class Supervisor {
   // Creates the task's directories. The user of an isolated task is unknown
   // until its image is unpacked, so its files are written later.
   absl::Status MakeHome() {
-    const auto user = FindTaskUser(sandbox_ ? "" : order_.spec.user);
+    const auto user = FindTaskUser(sandbox_ ? "" : launch_spec_.spec.user);
     if (!user.ok()) return user.status();
     user_ = *user;
-    absl::Status status = MakeTaskDirectories(order_, user_);
+    absl::Status status = MakeTaskDirectories(launch_spec_, user_);
     if (!status.ok() || sandbox_) return status;
-    return WriteTaskFiles(AllocationPath(order_.root, order_.id.allocation),
-                          order_.id.task, order_.spec.files);
+    return WriteTaskFiles(
+        AllocationPath(launch_spec_.root, launch_spec_.id.allocation),
+        launch_spec_.id.task, launch_spec_.spec.files);
   }
 
   absl::Status HearSignals() {
@@ -135,12 +136,13 @@ class Supervisor {
     const pid_t pid = fork();
     if (pid < 0) return ErrnoStatus("fork", "the task", errno);
     if (pid == 0 && sandbox_) sandbox_->Build(launch);
-    if (pid == 0) BecomeTask(order_, user_, launch);
+    if (pid == 0) BecomeTask(launch_spec_, user_, launch);
     task_ = pid;
     building_ = sandbox_.has_value();
-    order_.spec.files.clear();
+    launch_spec_.spec.files.clear();
     report_ = Descriptor(report[0]);
-    pump_.emplace(order_, std::array{Descriptor(out[0]), Descriptor(err[0])});
+    pump_.emplace(launch_spec_,
+                  std::array{Descriptor(out[0]), Descriptor(err[0])});
     return absl::OkStatus();
   }
 
@@ -219,8 +221,8 @@ class Supervisor {
   void StartScript(int channel) {
     if (sandbox_) return sandbox_->ForkScriptWithin(channel);
     ForkScript(channel, {[this](const ProcessSpec& script, int out) {
-                           return StartLikeTask(order_, user_, brand_, script,
-                                                out);
+                           return StartLikeTask(launch_spec_, user_, brand_,
+                                                script, out);
                          },
                          [] {}});
   }
@@ -258,11 +260,11 @@ class Supervisor {
       if (info.ssi_signo == SIGTERM) {
         Stop({.kind = Kind::kVanished,
               .message = "its supervisor was told to end"},
-             order_.spec.stop);
+             launch_spec_.spec.stop);
       } else if (info.ssi_signo == kDirectoryDeletedSignal &&
                  static_cast<pid_t>(info.ssi_pid) == getpid()) {
         Stop({.kind = Kind::kVanished, .message = "its directory was deleted"},
-             {order_.spec.stop.signal, kDirectoryDeletedTimeout});
+             {launch_spec_.spec.stop.signal, kDirectoryDeletedTimeout});
       }
     }
   }
@@ -287,7 +289,7 @@ class Supervisor {
     if (const Instant now = clock_.Now(); now >= lease_) {
       // The stop timeout runs from the lease's expiry, even if the host was
       // suspended.
-      StopPolicy policy = order_.spec.stop;
+      StopPolicy policy = launch_spec_.spec.stop;
       policy.timeout = policy.timeout - (now - lease_);
       lease_ = Instant::Never();
       Stop({.kind = Kind::kLeaseOver}, policy);
@@ -345,7 +347,7 @@ class Supervisor {
     }
   }
 
-  LaunchSpec order_;
+  LaunchSpec launch_spec_;
   TaskUser user_;
   const PosixClock clock_;
   const uint64_t brand_ = NewBrand();
@@ -371,14 +373,14 @@ void SuperviseIfAsked(int argc, char** argv) {
   if (argc < 2 || argv[1] != kSupervisorArgument) return;
   prctl(PR_SET_NAME, kSupervisorName);
   umask(0);
-  auto order = DecodeLaunchSpec(ReadRest(STDIN_FILENO, kOrderBytesMax));
+  auto launch_spec = DecodeLaunchSpec(ReadRest(STDIN_FILENO, kOrderBytesMax));
   // Standard output is /dev/null. Make it the task's standard input too.
-  if (!order || dup2(STDOUT_FILENO, STDIN_FILENO) < 0 ||
+  if (!launch_spec || dup2(STDOUT_FILENO, STDIN_FILENO) < 0 ||
       fcntl(kControlFd, F_SETFD, FD_CLOEXEC) != 0 ||
       fcntl(kListenerFd, F_SETFD, FD_CLOEXEC) != 0) {
     _exit(1);
   }
-  Supervisor(*std::move(order)).Run();
+  Supervisor(*std::move(launch_spec)).Run();
   _exit(0);
 }
 

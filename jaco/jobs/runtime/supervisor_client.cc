@@ -64,9 +64,9 @@ void SupervisorClient::Renew(Instant lease) {
   Flush();
 }
 
-void SupervisorClient::Script(Descriptor order) {
-  if (order.ok() && scripts_.size() < kScriptsWaitingMax) {
-    scripts_.push_back(std::move(order));
+void SupervisorClient::Script(Descriptor launch_spec) {
+  if (launch_spec.ok() && scripts_.size() < kScriptsWaitingMax) {
+    scripts_.push_back(std::move(launch_spec));
   }
   Flush();
 }
@@ -153,17 +153,18 @@ absl::Status SupervisorClient::Spawn(int control) {
   if (!connection.ok()) {
     return ErrnoStatus("create a socket in", control_path_, errno);
   }
-  const Descriptor order(memfd_create("order", MFD_CLOEXEC));
-  if (!order.ok() ||
-      !WriteAll(order.get(), EncodeLaunchSpec({outside_.root, id_, *spec_,
-                                               outside_.isolation})) ||
-      lseek(order.get(), 0, SEEK_SET) != 0) {
+  const Descriptor launch_spec(memfd_create("order", MFD_CLOEXEC));
+  if (!launch_spec.ok() ||
+      !WriteAll(launch_spec.get(), EncodeLaunchSpec({outside_.root, id_, *spec_,
+                                                     outside_.isolation})) ||
+      lseek(launch_spec.get(), 0, SEEK_SET) != 0) {
     return ErrnoStatus("write", "the launch spec for its supervisor", errno);
   }
-  const auto pid = SpawnSelf({kSupervisorName, std::string(kSupervisorArgument),
-                              id_.allocation, id_.task},
-                             WithFetchVariables(LoaderVariables()),
-                             {order.get(), -1, -1, control, listener.get()});
+  const auto pid =
+      SpawnSelf({kSupervisorName, std::string(kSupervisorArgument),
+                 id_.allocation, id_.task},
+                WithFetchVariables(LoaderVariables()),
+                {launch_spec.get(), -1, -1, control, listener.get()});
   if (!pid.ok()) return pid.status();
   child_ = *pid;
   Listen(std::move(connection));

@@ -43,7 +43,7 @@ class SupervisorClient : public std::enable_shared_from_this<SupervisorClient> {
   void Stop(const StopPolicy& policy);
   void Signal(absl::string_view signal);
   void Renew(Instant lease);
-  void Script(Descriptor order);
+  void Script(Descriptor launch_spec);
   // Calls `step(true)` once the supervisor has written the task's initial
   // files, or `step(false)` if the process ends without having run.
   void WhenStarted(absl::AnyInvocable<void(bool)> step);

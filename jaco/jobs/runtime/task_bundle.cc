@@ -38,9 +38,10 @@ constexpr size_t kBundleFileBytesMax = 4 << 20;
 constexpr std::pair<const char*, mode_t> kOwnDirectories[] = {
     {"local", 0755}, {"secrets", 0700}, {"tmp", 01777}};
 
-std::string HomeOf(const LaunchSpec& order) {
-  return absl::StrCat(AllocationPath(order.root, order.id.allocation), "/",
-                      order.id.task);
+std::string HomeOf(const LaunchSpec& launch_spec) {
+  return absl::StrCat(
+      AllocationPath(launch_spec.root, launch_spec.id.allocation), "/",
+      launch_spec.id.task);
 }
 
 bool IsInOwnDirectory(absl::string_view path) {
@@ -63,13 +64,13 @@ void AddVariable(const std::string& variable, std::vector<std::string>* env) {
 
 class BundleMaker {
  public:
-  BundleMaker(const LaunchSpec& order, uint64_t brand, pid_t keeper)
-      : order_(order),
-        spec_(order.spec),
-        bundle_(BundlePath(order)),
+  BundleMaker(const LaunchSpec& launch_spec, uint64_t brand, pid_t keeper)
+      : launch_spec_(launch_spec),
+        spec_(launch_spec.spec),
+        bundle_(BundlePath(launch_spec)),
         rootfs_(bundle_ + "/rootfs"),
         container_{.isolation = *spec_.isolation,
-                   .core_mhz = order.host.core_mhz,
+                   .core_mhz = launch_spec.host.core_mhz,
                    .cgroup = CgroupName(brand),
                    .keeper = keeper} {}
 
@@ -113,7 +114,7 @@ class BundleMaker {
 
   void TakeOwnUser() {
     const auto id = static_cast<uint32_t>(
-        kOwnUidMin + Murmur3(order_.id.allocation).low % kOwnUids);
+        kOwnUidMin + Murmur3(launch_spec_.id.allocation).low % kOwnUids);
     container_.account = {kOwnUserName, id, id};
     has_own_user_ = true;
   }
@@ -143,8 +144,8 @@ class BundleMaker {
   }
 
   void HideWithin(const std::string& top) {
-    std::vector<std::string> paths = order_.host.hidden;
-    paths.push_back(order_.root);
+    std::vector<std::string> paths = launch_spec_.host.hidden;
+    paths.push_back(launch_spec_.root);
     for (const std::string& path : paths) {
       const std::string real = RealPath(path);
       if (absl::StartsWith(real, top + "/")) container_.hidden.push_back(real);
@@ -173,8 +174,9 @@ class BundleMaker {
     MakeEmpty(scratch);
     unlink((bundle_ + "/boot").c_str());
     RemoveTree(rootfs_);
-    const auto config = UnpackImage(
-        order_, /*refresh_latest=*/Get("image.json").empty(), rootfs_, scratch);
+    const auto config =
+        UnpackImage(launch_spec_, /*refresh_latest=*/Get("image.json").empty(),
+                    rootfs_, scratch);
     RemoveTree(scratch);
     return config.ok() ? Put("image.json", *config) : config.status();
   }
@@ -218,10 +220,11 @@ class BundleMaker {
       if (access(path, F_OK) == 0) container_.binds.push_back({path, path});
     }
     container_.binds.push_back(
-        {AllocationPath(order_.root, order_.id.allocation) + "/alloc", "/alloc",
-         true});
+        {AllocationPath(launch_spec_.root, launch_spec_.id.allocation) +
+             "/alloc",
+         "/alloc", true});
     for (const auto& [name, mode] : kOwnDirectories) {
-      const std::string path = absl::StrCat(HomeOf(order_), "/", name);
+      const std::string path = absl::StrCat(HomeOf(launch_spec_), "/", name);
       mkdir(path.c_str(), 0700);
       const Descriptor directory = OpenDirectoryAt(AT_FDCWD, path);
       if (!directory.ok() || fchmod(directory.get(), mode) != 0 ||
@@ -241,8 +244,9 @@ class BundleMaker {
           absl::StrCat("an isolated task would not see ", file.path,
                        ": put it into local/ or secrets/"));
     }
-    return WriteTaskFiles(AllocationPath(order_.root, order_.id.allocation),
-                          order_.id.task, spec_.files);
+    return WriteTaskFiles(
+        AllocationPath(launch_spec_.root, launch_spec_.id.allocation),
+        launch_spec_.id.task, spec_.files);
   }
 
   absl::Status ChooseProcess() {
@@ -252,7 +256,7 @@ class BundleMaker {
       command = image_.entrypoint;
       command.insert(command.end(), args.begin(), args.end());
     } else {
-      command = CommandWithin(order_, spec_);
+      command = CommandWithin(launch_spec_, spec_);
     }
     if (command.empty()) {
       return absl::InvalidArgumentError(
@@ -278,7 +282,7 @@ class BundleMaker {
     return absl::OkStatus();
   }
 
-  const LaunchSpec& order_;
+  const LaunchSpec& launch_spec_;
   const ProcessSpec& spec_;
   const std::string bundle_, rootfs_;
   Container container_;
@@ -288,23 +292,25 @@ class BundleMaker {
 
 }  // namespace
 
-std::string BundlePath(const LaunchSpec& order) {
-  return ControlPath(order.root, order.id.allocation, order.id.task) +
+std::string BundlePath(const LaunchSpec& launch_spec) {
+  return ControlPath(launch_spec.root, launch_spec.id.allocation,
+                     launch_spec.id.task) +
          "/bundle";
 }
 
-absl::Status MakeBundle(const LaunchSpec& order, uint64_t brand, pid_t keeper) {
-  return BundleMaker(order, brand, keeper).Make();
+absl::Status MakeBundle(const LaunchSpec& launch_spec, uint64_t brand,
+                        pid_t keeper) {
+  return BundleMaker(launch_spec, brand, keeper).Make();
 }
 
-std::vector<std::string> CommandWithin(const LaunchSpec& order,
+std::vector<std::string> CommandWithin(const LaunchSpec& launch_spec,
                                        const ProcessSpec& spec) {
   std::vector<std::string> command = {spec.command};
   struct stat info = {};
   if (absl::StrContains(spec.command, '/')) {
     if (IsInOwnDirectory(spec.command)) command[0] = "/" + spec.command;
-  } else if (lstat((HomeOf(order) + "/local/" + spec.command).c_str(), &info) ==
-                 0 &&
+  } else if (lstat((HomeOf(launch_spec) + "/local/" + spec.command).c_str(),
+                   &info) == 0 &&
              !S_ISDIR(info.st_mode) && (info.st_mode & S_IXUSR) != 0) {
     command[0] = "/local/" + spec.command;
   }

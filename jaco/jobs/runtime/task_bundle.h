@@ -22,15 +22,16 @@
 
 namespace jaco::env {
 
-std::string BundlePath(const LaunchSpec& order);
+std::string BundlePath(const LaunchSpec& launch_spec);
 
 // Creates the bundle and the task's directories and files. Returns the errors
 // of UnpackImage. Blocks.
-absl::Status MakeBundle(const LaunchSpec& order, uint64_t brand, pid_t keeper);
+absl::Status MakeBundle(const LaunchSpec& launch_spec, uint64_t brand,
+                        pid_t keeper);
 
 // Returns the command and arguments of `spec`, with paths as seen inside the
-// task of `order`.
-std::vector<std::string> CommandWithin(const LaunchSpec& order,
+// task of `launch_spec`.
+std::vector<std::string> CommandWithin(const LaunchSpec& launch_spec,
                                        const ProcessSpec& spec);
 
 }  // namespace jaco::env

@@ -127,16 +127,16 @@ TEST_F(TaskFilesTest, AnAttemptIsBegunOnce) {
 }
 
 TEST(TaskProtocolTest, OrdersArriveWholeOrNotAtAll) {
-  const LaunchSpec order = {
+  const LaunchSpec launch_spec = {
       "/r",
       {"a", "t", 3},
       {.command = "c", .args = {"", "x\ny\\"}, .env = {"A=ä"}}};
-  const std::string text = EncodeLaunchSpec(order);
+  const std::string text = EncodeLaunchSpec(launch_spec);
   const auto decoded = DecodeLaunchSpec(text);
   ASSERT_TRUE(decoded);
-  EXPECT_EQ(decoded->id, order.id);
-  EXPECT_EQ(decoded->spec.args, order.spec.args);
-  EXPECT_EQ(decoded->spec.env, order.spec.env);
+  EXPECT_EQ(decoded->id, launch_spec.id);
+  EXPECT_EQ(decoded->spec.args, launch_spec.spec.args);
+  EXPECT_EQ(decoded->spec.env, launch_spec.spec.env);
   EXPECT_EQ(decoded->spec.lease, Instant::Never());
   for (size_t size = 0; size < text.size(); ++size) {
     EXPECT_FALSE(DecodeLaunchSpec(text.substr(0, size))) << size;

@@ -198,13 +198,14 @@ void ResetSignals() {
 // The steps that the child performs between fork and exec.
 class Launcher {
  public:
-  Launcher(const LaunchSpec& order, const TaskUser& user,
+  Launcher(const LaunchSpec& launch_spec, const TaskUser& user,
            const TaskLaunch& launch)
-      : spec_(order.spec),
+      : spec_(launch_spec.spec),
         user_(user),
         launch_(launch),
-        allocation_(AllocationPath(order.root, order.id.allocation)),
-        home_(absl::StrCat(allocation_, "/", order.id.task)) {}
+        allocation_(
+            AllocationPath(launch_spec.root, launch_spec.id.allocation)),
+        home_(absl::StrCat(allocation_, "/", launch_spec.id.task)) {}
 
   // Executes the task. Returns only on failure.
   absl::Status Run() {
@@ -360,16 +361,18 @@ absl::StatusOr<TaskUser> FindTaskUser(const std::string& name) {
   return user;
 }
 
-absl::Status MakeTaskDirectories(const LaunchSpec& order,
+absl::Status MakeTaskDirectories(const LaunchSpec& launch_spec,
                                  const TaskUser& user) {
   // Serialize the supervisors of one allocation with a lock that tasks cannot
   // take.
-  const std::string records = ControlPath(order.root, order.id.allocation, "");
+  const std::string records =
+      ControlPath(launch_spec.root, launch_spec.id.allocation, "");
   const Descriptor turn = OpenDirectoryAt(AT_FDCWD, records);
   if (!turn.ok() || flock(turn.get(), LOCK_EX) != 0) {
     return Cannot("lock", records);
   }
-  const std::string path = AllocationPath(order.root, order.id.allocation);
+  const std::string path =
+      AllocationPath(launch_spec.root, launch_spec.id.allocation);
   const Descriptor top = MakeDirectoryAt(AT_FDCWD, path, 0700);
   if (!top.ok()) return Cannot("create the directory", path);
   absl::Status admitted = Admit(user, top.get(), path);
@@ -384,8 +387,8 @@ absl::Status MakeTaskDirectories(const LaunchSpec& order,
                     absl::StrCat(path, "/alloc/", name));
     }
   }
-  const std::string home_path = absl::StrCat(path, "/", order.id.task);
-  const Descriptor home = MakeDirectoryAt(top.get(), order.id.task, 0755);
+  const std::string home_path = absl::StrCat(path, "/", launch_spec.id.task);
+  const Descriptor home = MakeDirectoryAt(top.get(), launch_spec.id.task, 0755);
   if (!home.ok()) return Cannot("create the directory", home_path);
   if (user.uid != geteuid() && fchown(home.get(), user.uid, user.gid) != 0) {
     return Cannot(absl::StrCat("give to the user ", user.name), home_path);
@@ -393,18 +396,18 @@ absl::Status MakeTaskDirectories(const LaunchSpec& order,
   return absl::OkStatus();
 }
 
-void BecomeTask(const LaunchSpec& order, const TaskUser& user,
+void BecomeTask(const LaunchSpec& launch_spec, const TaskUser& user,
                 const TaskLaunch& launch) {
-  const absl::Status failure = Launcher(order, user, launch).Run();
+  const absl::Status failure = Launcher(launch_spec, user, launch).Run();
   SendTaskMessage(launch.report, kEndWord, failure.message());
   _exit(kExitNoStart);
 }
 
-absl::StatusOr<pid_t> StartLikeTask(LaunchSpec order, const TaskUser& user,
-                                    uint64_t brand, const ProcessSpec& script,
-                                    int out) {
-  order.spec.command = script.command;
-  order.spec.args = script.args;
+absl::StatusOr<pid_t> StartLikeTask(LaunchSpec launch_spec,
+                                    const TaskUser& user, uint64_t brand,
+                                    const ProcessSpec& script, int out) {
+  launch_spec.spec.command = script.command;
+  launch_spec.spec.args = script.args;
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
     return Cannot("make", "a socket");
@@ -413,7 +416,7 @@ absl::StatusOr<pid_t> StartLikeTask(LaunchSpec order, const TaskUser& user,
   std::ignore = fchown(out, user.uid, user.gid);
   const TaskLaunch launch = {getpid(), brand, out, out, ends[1]};
   const pid_t pid = fork();
-  if (pid == 0) BecomeTask(order, user, launch);
+  if (pid == 0) BecomeTask(launch_spec, user, launch);
   close(ends[1]);
   if (pid < 0) return Cannot("fork", "the script");
   for (pollfd entry = {report.get(), POLLIN};; poll(&entry, 1, -1)) {

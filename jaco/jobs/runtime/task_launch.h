@@ -32,7 +32,8 @@ absl::StatusOr<TaskUser> FindTaskUser(const std::string& name);
 // root and the users of the allocation's tasks. Root owns alloc/ and
 // alloc/logs, so a task cannot replace them. On a file system without ACLs a
 // task can, and a second user is then an error. The umask must be 0.
-absl::Status MakeTaskDirectories(const LaunchSpec& order, const TaskUser& user);
+absl::Status MakeTaskDirectories(const LaunchSpec& launch_spec,
+                                 const TaskUser& user);
 
 // The launcher of an isolated task may also send these on TaskLaunch::report.
 inline constexpr absl::string_view kTaskWord = "task";  // With the pid.
@@ -51,14 +52,14 @@ struct TaskLaunch {
 
 // Executes the task in the forked child of a single-threaded process. A task
 // with a named user also gets HOME and USER, unless its spec sets them.
-[[noreturn]] void BecomeTask(const LaunchSpec& order, const TaskUser& user,
-                             const TaskLaunch& launch);
+[[noreturn]] void BecomeTask(const LaunchSpec& launch_spec,
+                             const TaskUser& user, const TaskLaunch& launch);
 
-// Starts the command of `script` in the same way as the task of `order`, with
-// stdout and stderr redirected to `out`. Returns its pid.
-absl::StatusOr<pid_t> StartLikeTask(LaunchSpec order, const TaskUser& user,
-                                    uint64_t brand, const ProcessSpec& script,
-                                    int out);
+// Starts the command of `script` in the same way as the task of `launch_spec`,
+// with stdout and stderr redirected to `out`. Returns its pid.
+absl::StatusOr<pid_t> StartLikeTask(LaunchSpec launch_spec,
+                                    const TaskUser& user, uint64_t brand,
+                                    const ProcessSpec& script, int out);
 
 }  // namespace jaco::env
 

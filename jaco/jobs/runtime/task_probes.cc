@@ -93,9 +93,9 @@ Descriptor Dial(const Probe& probe) {
 
 }  // namespace
 
-class Probes::Question : public std::enable_shared_from_this<Question> {
+class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
  public:
-  Question(Probes* all, uint64_t number, Duration timeout, Done done)
+  PendingProbe(Probes* all, uint64_t number, Duration timeout, Done done)
       : all_(*all),
         number_(number),
         done_(std::move(done)),
@@ -104,7 +104,7 @@ class Probes::Question : public std::enable_shared_from_this<Question> {
           End({false, absl::StrCat("no response within ",
                                    timeout.milliseconds(), " ms")});
         })) {}
-  ~Question() { all_.loop_->Cancel(timer_); }
+  ~PendingProbe() { all_.loop_->Cancel(timer_); }
 
   void Connect(const Probe& probe) {
     peer_ = JoinHostPort(probe.address, probe.port);
@@ -114,29 +114,30 @@ class Probes::Question : public std::enable_shared_from_this<Question> {
     }
     Descriptor connection = Dial(probe);
     if (!connection.ok()) return FailSoon(NoConnection(errno));
-    Take(std::move(connection), Socket::wait_write, &Question::OnConnected);
+    Take(std::move(connection), Socket::wait_write, &PendingProbe::OnConnected);
   }
 
   Descriptor OrderScript(const Probe& probe) {
-    const std::string order = EncodeLaunchSpec(
+    const std::string launch_spec = EncodeLaunchSpec(
         {.spec = {.command = probe.command,
                   .args = probe.args,
                   .lease = PosixClock().Now() + probe.timeout}});
     int ends[2] = {-1, -1};
     socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends);
     Descriptor own(ends[0]), theirs(ends[1]);
-    if (!own.ok() || send(own.get(), order.data(), order.size(), 0) < 0) {
+    if (!own.ok() ||
+        send(own.get(), launch_spec.data(), launch_spec.size(), 0) < 0) {
       FailSoon(absl::StrCat("cannot send the script to the supervisor: ",
                             ErrnoText(errno)));
       return {};
     }
-    Take(std::move(own), Socket::wait_read, &Question::HearScript);
+    Take(std::move(own), Socket::wait_read, &PendingProbe::HearScript);
     return theirs;
   }
 
  private:
   using Socket = boost::asio::posix::stream_descriptor;
-  using Step = void (Question::*)();
+  using Step = void (PendingProbe::*)();
 
   void Take(Descriptor file, Socket::wait_type event, Step step) {
     boost::system::error_code error;
@@ -174,7 +175,7 @@ class Probes::Question : public std::enable_shared_from_this<Question> {
     if (size < 0 && errno != EAGAIN) request_.clear();
     if (size > 0) request_.erase(0, static_cast<size_t>(size));
     if (request_.empty()) return Receive();
-    Await(Socket::wait_write, &Question::Send);
+    Await(Socket::wait_write, &PendingProbe::Send);
   }
 
   void Receive() {
@@ -185,13 +186,13 @@ class Probes::Question : public std::enable_shared_from_this<Question> {
     if (done_) {
       if (auto verdict = HttpProbeResult(answer_)) Tell(*std::move(verdict));
     }
-    if (goes_on) return Await(Socket::wait_read, &Question::Receive);
+    if (goes_on) return Await(Socket::wait_read, &PendingProbe::Receive);
     End({false, absl::StrCat("no complete HTTP response from ", peer_)});
   }
 
   void HearScript() {
     const auto message = ReceiveTaskMessage(socket_.native_handle());
-    if (!message) return Await(Socket::wait_read, &Question::HearScript);
+    if (!message) return Await(Socket::wait_read, &PendingProbe::HearScript);
     End({message->word == kPassedWord,
          message->closed ? "the task is not running" : message->rest});
   }
@@ -217,7 +218,7 @@ class Probes::Question : public std::enable_shared_from_this<Question> {
 
   void End(ProbeResult result) {
     Tell(std::move(result));
-    all_.questions_.erase(uint64_t{number_});
+    all_.pending_probes_.erase(uint64_t{number_});
   }
 
   Probes& all_;
@@ -241,11 +242,11 @@ Descriptor Probes::OrderScript(const Probe& probe, Done done) {
   return Add(probe, std::move(done)).OrderScript(probe);
 }
 
-Probes::Question& Probes::Add(const Probe& probe, Done done) {
-  auto& question = questions_[++last_number_];
-  question = std::make_shared<Question>(this, last_number_, probe.timeout,
-                                        std::move(done));
-  return *question;
+Probes::PendingProbe& Probes::Add(const Probe& probe, Done done) {
+  auto& pending = pending_probes_[++last_number_];
+  pending = std::make_shared<PendingProbe>(this, last_number_, probe.timeout,
+                                           std::move(done));
+  return *pending;
 }
 
 }  // namespace jaco::env

@@ -31,12 +31,12 @@ class Probes {
   Descriptor OrderScript(const Probe& probe, Done done);
 
  private:
-  class Question;
+  class PendingProbe;
 
-  Question& Add(const Probe& probe, Done done);
+  PendingProbe& Add(const Probe& probe, Done done);
 
   PosixEventLoop* const loop_;
-  std::map<uint64_t, std::shared_ptr<Question>> questions_;
+  std::map<uint64_t, std::shared_ptr<PendingProbe>> pending_probes_;
   uint64_t last_number_ = 0;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };

@@ -96,13 +96,14 @@ absl::string_view PartOf(absl::string_view record, size_t index) {
 // value. A script's order may go to an older supervisor, which ignores extra
 // lines at the end.
 template <typename Order, typename Lines>
-void VisitOrder(Order& order, Lines& lines) {
+void VisitOrder(Order& launch_spec, Lines& lines) {
   const auto values = [&lines](auto&... value) { (lines.Value(value), ...); };
-  auto& spec = order.spec;
-  auto& host = order.host;
-  values(order.root, order.id.allocation, order.id.task, spec.command,
-         spec.user, spec.work_dir, spec.stop.signal, order.id.attempt,
-         spec.log_files, spec.log_file_bytes, spec.lease, spec.stop.timeout);
+  auto& spec = launch_spec.spec;
+  auto& host = launch_spec.host;
+  values(launch_spec.root, launch_spec.id.allocation, launch_spec.id.task,
+         spec.command, spec.user, spec.work_dir, spec.stop.signal,
+         launch_spec.id.attempt, spec.log_files, spec.log_file_bytes,
+         spec.lease, spec.stop.timeout);
   lines.List(spec.args, values);
   lines.List(spec.env, values);
   lines.List(spec.files,
@@ -252,18 +253,18 @@ std::string ControlPath(absl::string_view root, absl::string_view allocation,
   return absl::StrCat(root, "/tasks/", allocation, "/", task);
 }
 
-std::string EncodeLaunchSpec(const LaunchSpec& order) {
+std::string EncodeLaunchSpec(const LaunchSpec& launch_spec) {
   OrderWriter writer;
-  VisitOrder(order, writer);
+  VisitOrder(launch_spec, writer);
   return std::move(writer.text);
 }
 
 std::optional<LaunchSpec> DecodeLaunchSpec(absl::string_view text) {
-  LaunchSpec order;
+  LaunchSpec launch_spec;
   OrderReader reader = {text};
-  VisitOrder(order, reader);
+  VisitOrder(launch_spec, reader);
   if (!reader.ok) return std::nullopt;
-  return order;
+  return launch_spec;
 }
 
 std::string EncodeEnd(const ProcessEnd& end) {

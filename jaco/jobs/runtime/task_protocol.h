@@ -89,7 +89,7 @@ struct LaunchSpec {
   ProcessSpec spec;
   IsolationOptions host = {};
 };
-std::string EncodeLaunchSpec(const LaunchSpec& order);
+std::string EncodeLaunchSpec(const LaunchSpec& launch_spec);
 std::optional<LaunchSpec> DecodeLaunchSpec(absl::string_view text);
 
 // Encodes `end`, truncating a long message so that the result fits in a socket

@@ -13,9 +13,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto again = env::DecodeEnd(env::EncodeEnd(*end));
     JACO_CHECK(again && again->kind == end->kind && again->time == end->time);
   }
-  if (const auto order = env::DecodeLaunchSpec(text)) {
-    const auto again = env::DecodeLaunchSpec(env::EncodeLaunchSpec(*order));
-    JACO_CHECK(again && again->spec.args == order->spec.args);
+  if (const auto launch_spec = env::DecodeLaunchSpec(text)) {
+    const auto again =
+        env::DecodeLaunchSpec(env::EncodeLaunchSpec(*launch_spec));
+    JACO_CHECK(again && again->spec.args == launch_spec->spec.args);
   }
   return 0;
 }

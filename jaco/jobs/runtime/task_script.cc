@@ -66,15 +66,16 @@ ProbeResult RunScript(int channel, const ScriptRunner& way) {
   std::string text(kScriptOrderBytesMax, '\0');
   const ssize_t size = recv(channel, text.data(), text.size(), MSG_DONTWAIT);
   text.resize(size < 0 ? 0 : static_cast<size_t>(size));
-  const auto order = DecodeLaunchSpec(text);
-  if (!order) return {false, "the task's supervisor runs a different version"};
-  const Instant until = order->spec.lease;
+  const auto launch_spec = DecodeLaunchSpec(text);
+  if (!launch_spec)
+    return {false, "the task's supervisor runs a different version"};
+  const Instant until = launch_spec->spec.lease;
   if (PosixClock().Now() >= until) return {false, "the script timed out"};
   int out[2];
   if (pipe2(out, O_CLOEXEC) != 0 || fcntl(out[0], F_SETFL, O_NONBLOCK) != 0) {
     return {false, absl::StrCat("cannot make a pipe: ", ErrnoText(errno))};
   }
-  const auto pid = way.start(order->spec, out[1]);
+  const auto pid = way.start(launch_spec->spec, out[1]);
   if (!pid.ok()) return {false, std::string(pid.status().message())};
   std::string output;
   const bool has_ended = AwaitScript(*pid, out[0], channel, until, &output);

@@ -17,7 +17,7 @@ namespace {
 
 // A `PlacementKey` that needs a new allocation.
 struct Vacancy {
-  PlacementKey seat = 0;
+  PlacementKey key = 0;
   uint32_t slot = 0;
   Cause cause = CAUSE_MISSING;
   // The newest allocation with this `PlacementKey`, if any.
@@ -25,9 +25,7 @@ struct Vacancy {
   const HostIndex* host = nullptr;  // Only set for jobs that run on every node.
   Duration delay = {};
 
-  bool is_canary() const {
-    return seat >= kCanaryKeyBase && seat < kHostKeyBase;
-  }
+  bool is_canary() const { return key >= kCanaryKeyBase && key < kHostKeyBase; }
 };
 
 // Returns true if the allocation is probably serving clients. Only a few such
@@ -46,19 +44,19 @@ bool IsForced(const Host& host) { return host.drain().forced(); }
 // allocations for the vacancies.
 class GroupScheduler {
  public:
-  GroupScheduler(const JobVersion& version, int position, PlanBuilder& draft)
+  GroupScheduler(const JobVersion& version, int position, PlanBuilder& builder)
       : version_(version),
         position_(position),
         group_(version.job().groups(position)),
         type_(version.job().type()),
-        draft_(draft),
-        tables_(draft.round->tables()),
+        builder_(builder),
+        tables_(builder.round->tables()),
         rollout_(tables_, version, group_.name()),
-        placer_(draft.round, version.job(), group_, &draft.use) {}
+        placer_(builder.round, version.job(), group_, &builder.use) {}
 
   GroupDryRunResult Run() {
     if (AdoptCanaries()) return counts_;
-    JudgeSeats();
+    ReconcilePlacements();
     for (const Vacancy& vacancy : urgent_) {
       // A slot that cannot be placed must not block the others forever, unless
       // the slot is vacant because this version failed in it.
@@ -71,13 +69,13 @@ class GroupScheduler {
     if (unplaced_ > 0) {
       Unplaced unplaced = failed_placer_->Reasons();
       unplaced.set_count(unplaced_);
-      draft_.AddUnplaced(std::move(unplaced));
+      builder_.AddUnplaced(std::move(unplaced));
     }
     return counts_;
   }
 
  private:
-  const GroupIndex::Slots& Seats() const {
+  const GroupIndex::Slots& Placements() const {
     return tables_.IndexOfGroup(version_.job().id(), group_.name()).slots;
   }
 
@@ -88,67 +86,67 @@ class GroupScheduler {
   // Moves promoted canaries into their regular slots. Returns true if all other
   // changes must wait for the next plan, which will see the moved canaries.
   bool AdoptCanaries() {
-    if (!rollout_.is_promoted() || !draft_.paced) return false;
-    const int before = draft_.plan.adoptions_size();
-    for (auto it = Seats().lower_bound({kCanaryKeyBase, 0});
-         it != Seats().end(); ++it) {
+    if (!rollout_.is_promoted() || !builder_.paced) return false;
+    const int before = builder_.plan.adoptions_size();
+    for (auto it = Placements().lower_bound({kCanaryKeyBase, 0});
+         it != Placements().end(); ++it) {
       const Allocation& canary = *it->second.allocation;
       if (IsLive(canary) && IsCurrent(canary) &&
           canary.verdict() == VERDICT_HEALTHY &&
           canary.slot() < group_.count() && !canary.held() &&
-          draft_.HasRoom()) {
-        draft_.plan.add_adoptions(canary.id());
-        draft_.round->CountChanges(2);
+          builder_.HasRoom()) {
+        builder_.plan.add_adoptions(canary.id());
+        builder_.round->CountChanges(2);
       }
     }
-    if (draft_.plan.adoptions_size() > before) draft_.plan.set_more(true);
-    return draft_.plan.more();
+    if (builder_.plan.adoptions_size() > before) builder_.plan.set_more(true);
+    return builder_.plan.more();
   }
 
   // ---- Deciding what each slot needs.
 
-  void JudgeSeats() {
+  void ReconcilePlacements() {
     const uint32_t slots = IsOnEveryHost(type_) ? 0 : group_.count();
     uint32_t next = 0;
-    draft_.round->CountEffort(Seats().size());
-    const auto end = Seats().end();
-    for (auto it = Seats().begin(); it != end;) {
-      const PlacementKey seat = it->first.first;
+    builder_.round->CountEffort(Placements().size());
+    const auto end = Placements().end();
+    for (auto it = Placements().begin(); it != end;) {
+      const PlacementKey key = it->first.first;
       GroupIndex::Entry newest;
       bool done = false;
-      for (; it != end && it->first.first == seat; ++it) {
+      for (; it != end && it->first.first == key; ++it) {
         newest = it->second;
         done |= newest.allocation->succeeded() && IsCurrent(*newest.allocation);
       }
-      for (; next < std::min<PlacementKey>(seat, slots); ++next)
+      for (; next < std::min<PlacementKey>(key, slots); ++next)
         Lacks({next, next});
-      if (next == seat) ++next;
-      Judge({seat, newest.allocation->slot(), CAUSE_MISSING, newest}, done);
+      if (next == key) ++next;
+      Reconcile({key, newest.allocation->slot(), CAUSE_MISSING, newest}, done);
     }
     for (; next < slots; ++next) Lacks({next, next});
     for (uint32_t slot = 0; slot < rollout_.canaries(); ++slot) {
       if (IsVacant(kCanaryKeyBase | slot)) Lacks({kCanaryKeyBase | slot, slot});
     }
-    if (IsOnEveryHost(type_)) JudgeHosts();
+    if (IsOnEveryHost(type_)) ReconcileHosts();
   }
 
-  bool IsVacant(PlacementKey seat) const {
-    const auto it = Seats().lower_bound({seat, 0});
-    return it == Seats().end() || it->first.first != seat;
+  bool IsVacant(PlacementKey key) const {
+    const auto it = Placements().lower_bound({key, 0});
+    return it == Placements().end() || it->first.first != key;
   }
 
   // Finds the vacancies of a job that runs on every node. Nodes that fail the
   // job's constraints are reported only if no node meets them.
-  void JudgeHosts() {
+  void ReconcileHosts() {
     bool admitted = false;
     for (const HostRank& rank : tables_.index().by_load) {
       if (!placer_.Admits(*rank.index)) continue;
       admitted = true;
       for (uint32_t slot = 0; slot < group_.count(); ++slot) {
-        const PlacementKey seat =
+        const PlacementKey key =
             HostPlacementKey(rank.index->host->create_index(), slot);
-        if (IsVacant(seat))
-          Lacks({.seat = seat, .slot = slot, .host = rank.index});
+        if (IsVacant(key))
+          Lacks({.key = key, .slot = slot, .host = rank.index});
       }
     }
     if (!admitted && group_.count() > 0 &&
@@ -157,12 +155,12 @@ class GroupScheduler {
     }
   }
 
-  bool IsWanted(const Vacancy& seat) const {
-    const Allocation& newest = *seat.previous.allocation;
-    if (seat.is_canary()) return seat.slot < rollout_.canaries();
-    if (seat.slot >= group_.count()) return false;
+  bool IsWanted(const Vacancy& key) const {
+    const Allocation& newest = *key.previous.allocation;
+    if (key.is_canary()) return key.slot < rollout_.canaries();
+    if (key.slot >= group_.count()) return false;
     if (!IsOnEveryHost(type_)) return newest.host_seat() == 0;
-    const Host* host = seat.previous.host->host;
+    const Host* host = key.previous.host->host;
     return host != nullptr && host->create_index() == newest.host_seat() &&
            MayKeep(version_.job(), group_, *host);
   }
@@ -180,26 +178,26 @@ class GroupScheduler {
                : rollout_.VersionFor(vacancy.slot, vacancy.previous.allocation);
   }
 
-  void Judge(Vacancy seat, bool done) {
-    const Allocation& allocation = *seat.previous.allocation;
-    const bool wanted = !done && IsWanted(seat);
-    if (IsOnEveryHost(type_)) seat.host = seat.previous.host;
+  void Reconcile(Vacancy key, bool done) {
+    const Allocation& allocation = *key.previous.allocation;
+    const bool wanted = !done && IsWanted(key);
+    if (IsOnEveryHost(type_)) key.host = key.previous.host;
     if (IsLive(allocation)) {
       const uint64_t oldest =
-          seat.is_canary() ? version_.index() : version_.job_create_index();
+          key.is_canary() ? version_.index() : version_.job_create_index();
       if (wanted && allocation.version_index() >= oldest)
-        return JudgeLive(seat);
-      draft_.Stop(allocation, STOP_REASON_NOT_NEEDED);
+        return ReconcileLive(key);
+      builder_.Stop(allocation, STOP_REASON_NOT_NEEDED);
       ++counts_.stop;
     }
     if (done) ++counts_.ignore;
-    if (!wanted || (seat.host != nullptr && !IsOpen(*seat.host))) return;
+    if (!wanted || (key.host != nullptr && !IsOpen(*key.host))) return;
     if (allocation.status() == CLIENT_STATUS_FAILED &&
-        allocation.version_index() == VersionFor(seat)->index() &&
+        allocation.version_index() == VersionFor(key)->index() &&
         allocation.stop() == STOP_REASON_NONE) {
-      return JudgeFailed(seat);
+      return ReconcileFailed(key);
     }
-    Lacks(seat);
+    Lacks(key);
   }
 
   void Lacks(const Vacancy& vacancy) {
@@ -233,33 +231,33 @@ class GroupScheduler {
                 allocation.verdict() == VERDICT_UNHEALTHY;
   }
 
-  void JudgeLive(const Vacancy& seat) {
-    const GroupIndex::Entry& entry = seat.previous;
+  void ReconcileLive(const Vacancy& key) {
+    const GroupIndex::Entry& entry = key.previous;
     const Allocation& allocation = *entry.allocation;
     NoteVerdict(allocation);
     if (IsDrained(*entry.host)) {
       ++counts_.migrate;
-      if (seat.host == nullptr) return Replace(seat, CAUSE_MIGRATION);
-      return draft_.Stop(allocation, STOP_REASON_MIGRATION);
+      if (key.host == nullptr) return Replace(key, CAUSE_MIGRATION);
+      return builder_.Stop(allocation, STOP_REASON_MIGRATION);
     }
     if (IsCurrent(allocation)) {
       ++counts_.ignore;
       if (Rebalances() && IsMisplaced(entry))
-        return Replace(seat, CAUSE_REBALANCE);
+        return Replace(key, CAUSE_REBALANCE);
       if (Rebalances()) movable_.push_back(entry);
     } else if (Differs(allocation) || !placer_.MayStay(entry)) {
       ++counts_.destructive;
       const bool stays = rollout_.is_held_back() ||
-                         (seat.host != nullptr && !IsOpen(*seat.host));
-      if (!stays) return Replace(seat, CAUSE_UPDATE);
+                         (key.host != nullptr && !IsOpen(*key.host));
+      if (!stays) return Replace(key, CAUSE_UPDATE);
       // An allocation that a drain has replaced with the fallback version
       // counts against max_parallel until it is healthy, like any other.
-      if (allocation.cause() != CAUSE_MIGRATION || seat.host != nullptr) return;
+      if (allocation.cause() != CAUSE_MIGRATION || key.host != nullptr) return;
     } else {
       ++counts_.in_place;
-      if (draft_.HasRoom()) {
-        draft_.plan.add_updates(allocation.id());
-        draft_.round->CountChanges(1);
+      if (builder_.HasRoom()) {
+        builder_.plan.add_updates(allocation.id());
+        builder_.round->CountChanges(1);
       }
     }
     if (!IsSteady(allocation)) ++unsteady_;
@@ -277,7 +275,8 @@ class GroupScheduler {
 
   void Replace(Vacancy vacancy, Cause cause) {
     const Allocation& allocation = *vacancy.previous.allocation;
-    const bool waits = !IsBatch(type_) && draft_.paced && Serves(allocation) &&
+    const bool waits = !IsBatch(type_) && builder_.paced &&
+                       Serves(allocation) &&
                        !IsForced(*vacancy.previous.host->host);
     // A new allocation that must move again still counts against max_parallel.
     if (waits && IsCurrent(allocation) && !allocation.healthy()) ++unsteady_;
@@ -285,11 +284,11 @@ class GroupScheduler {
     (waits ? paced_ : urgent_).push_back(vacancy);
   }
 
-  void JudgeFailed(Vacancy vacancy) {
+  void ReconcileFailed(Vacancy vacancy) {
     const Allocation& failed = *vacancy.previous.allocation;
     NoteVerdict(failed);
     const std::optional<Duration> delay =
-        draft_.occasion.force_reschedule
+        builder_.occasion.force_reschedule
             ? Duration()
             : RescheduleDelay(tables_.GroupOf(failed).reschedule(), failed);
     if (!delay.has_value()) {
@@ -298,21 +297,21 @@ class GroupScheduler {
       return;
     }
     const int64_t due = failed.finish_unix_ms() + delay->milliseconds();
-    const int64_t left_ms = due - draft_.occasion.now_unix_ms;
+    const int64_t left_ms = due - builder_.occasion.now_unix_ms;
     // Far more time than the delay remains only if the failure was timestamped
     // by a clock that ran ahead. Do not wait in that case.
     constexpr int64_t kUsualSkewMs = 5'000;
     if (left_ms <= 0 || left_ms > 2 * delay->milliseconds() + kUsualSkewMs ||
-        due <= draft_.occasion.waited_until_unix_ms) {
+        due <= builder_.occasion.waited_until_unix_ms) {
       vacancy.cause = CAUSE_RESCHEDULE;
       vacancy.delay = *delay;
       return Lacks(vacancy);
     }
     ++unsteady_;
     ++counts_.ignore;
-    const int64_t earliest = draft_.plan.wait_until_unix_ms();
+    const int64_t earliest = builder_.plan.wait_until_unix_ms();
     if (earliest == 0 || due < earliest)
-      draft_.plan.set_wait_until_unix_ms(due);
+      builder_.plan.set_wait_until_unix_ms(due);
   }
 
   // ---- Filling vacancies.
@@ -335,15 +334,15 @@ class GroupScheduler {
   // plan only has placements from one of them.
   Placer* PlacerFor(const JobVersion& version) {
     if (&version != &version_ && !fallback_placer_.has_value()) {
-      fallback_placer_.emplace(draft_.round, version.job(),
+      fallback_placer_.emplace(builder_.round, version.job(),
                                *FindGroup(version.job(), group_.name()),
-                               &draft_.use);
+                               &builder_.use);
     }
     Placer* placer = &version == &version_ ? &placer_ : &*fallback_placer_;
-    if (used_placer_ != nullptr && used_placer_ != placer && draft_.paced) {
-      draft_.plan.set_more(true);
+    if (used_placer_ != nullptr && used_placer_ != placer && builder_.paced) {
+      builder_.plan.set_more(true);
     }
-    return draft_.HasRoom() ? placer : nullptr;
+    return builder_.HasRoom() ? placer : nullptr;
   }
 
   // Places an allocation for the vacancy and returns true on success. On
@@ -355,16 +354,16 @@ class GroupScheduler {
     const Allocation* previous = vacancy.previous.allocation;
     std::vector<const Allocation*> predecessors;
     if (previous != nullptr) {
-      predecessors = tables_.AllocationsIn(previous->job_id(), group_.name(),
-                                           vacancy.seat);
+      predecessors =
+          tables_.AllocationsIn(previous->job_id(), group_.name(), vacancy.key);
     }
-    Placer::Wish wish{.predecessors = predecessors, .only = vacancy.host};
-    if (vacancy.cause == CAUSE_UPDATE) wish.preferred = vacancy.previous.host;
+    Placer::Hints hints{.predecessors = predecessors, .only = vacancy.host};
+    if (vacancy.cause == CAUSE_UPDATE) hints.preferred = vacancy.previous.host;
     if (vacancy.cause == CAUSE_RESCHEDULE ||
         (previous != nullptr && previous->stop() == STOP_REASON_REBALANCED)) {
-      wish.avoided = vacancy.previous.host;
+      hints.avoided = vacancy.previous.host;
     }
-    if (const std::optional<Placer::Choice> choice = placer->Place(wish)) {
+    if (const std::optional<Placer::Choice> choice = placer->Place(hints)) {
       used_placer_ = placer;
       Add(vacancy, *choice);
       return true;
@@ -373,14 +372,14 @@ class GroupScheduler {
     failed_placer_ = placer;
     if (vacancy.cause == CAUSE_MIGRATION &&
         IsForced(*vacancy.previous.host->host)) {
-      draft_.Stop(*previous, STOP_REASON_MIGRATION);
+      builder_.Stop(*previous, STOP_REASON_MIGRATION);
     }
     return false;
   }
 
   bool Rebalances() const {
-    return group_.rebalance() && draft_.paced && rollout_.active() == nullptr &&
-           !rollout_.is_held_back();
+    return group_.rebalance() && builder_.paced &&
+           rollout_.active() == nullptr && !rollout_.is_held_back();
   }
 
   // Returns true if the allocation violates the job's placement rules. The
@@ -394,7 +393,7 @@ class GroupScheduler {
 
   void Rebalance() {
     constexpr uint32_t kMovesMax = kChangesPerCommand / 2;
-    if (movable_.empty() || !draft_.HasRoom()) return;
+    if (movable_.empty() || !builder_.HasRoom()) return;
     const uint32_t max = group_.migrate().max_parallel();
     for (const auto& [entry, choice] : placer_.Rebalance(
              movable_, max == 0 ? kMovesMax : std::min(max, kMovesMax))) {
@@ -404,8 +403,8 @@ class GroupScheduler {
   }
 
   void Add(const Vacancy& vacancy, const Placer::Choice& choice) {
-    Placement& placement = *draft_.plan.add_placements();
-    placement.set_id(draft_.round->NewId());
+    Placement& placement = *builder_.plan.add_placements();
+    placement.set_id(builder_.round->NewId());
     placement.set_group(static_cast<uint32_t>(position_));
     placement.set_slot(vacancy.slot);
     placement.set_host_id(choice.host->host->id());
@@ -416,17 +415,17 @@ class GroupScheduler {
     placement.set_falls_back(VersionFor(vacancy) != &version_);
     for (const Allocation* victim : choice.victims)
       placement.add_victims(victim->id());
-    draft_.round->CountChanges(1 + 2 * placement.victims_size());
+    builder_.round->CountChanges(1 + 2 * placement.victims_size());
     if (vacancy.previous.allocation == nullptr) return;
     placement.set_previous_id(vacancy.previous.allocation->id());
-    draft_.round->CountChanges(1);
+    builder_.round->CountChanges(1);
   }
 
   const JobVersion& version_;
   const int position_;
   const Group& group_;
   const JobType type_;
-  PlanBuilder& draft_;
+  PlanBuilder& builder_;
   const JobTables& tables_;
   const Rollout rollout_;
   Placer placer_;
@@ -479,8 +478,8 @@ void PlanBuilder::AddUnplaced(Unplaced unplaced) {
 }
 
 GroupDryRunResult ScheduleGroup(const JobVersion& version, int position,
-                                PlanBuilder& draft) {
-  return GroupScheduler(version, position, draft).Run();
+                                PlanBuilder& builder) {
+  return GroupScheduler(version, position, builder).Run();
 }
 
 }  // namespace jaco::jobs

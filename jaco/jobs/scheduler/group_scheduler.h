@@ -26,10 +26,10 @@ struct PlanBuilder {
   size_t unplaced_bytes = 0;
 };
 
-// Adds to `draft` the changes needed by the job's group at index `position`.
+// Adds to `builder` the changes needed by the job's group at index `position`.
 // Returns the number of allocations for each kind of change.
 GroupDryRunResult ScheduleGroup(const JobVersion& version, int position,
-                                PlanBuilder& draft);
+                                PlanBuilder& builder);
 
 }  // namespace jaco::jobs
 

@@ -26,10 +26,11 @@ class KindsTest : public ::testing::Test, public testing::JobRig {
   // Adds nodes. Odd-numbered nodes are in rack 1 and the others in rack 0.
   void AddRacks(int first, int last) {
     for (int i = first; i <= last; ++i) {
-      Command wish = HostWish(i);
-      SetValue("rack", absl::StrCat(i % 2),
-               wish.mutable_host_register()->mutable_facts()->mutable_meta());
-      Do(wish);
+      Command request = RegisterHostCommand(i);
+      SetValue(
+          "rack", absl::StrCat(i % 2),
+          request.mutable_host_register()->mutable_facts()->mutable_meta());
+      Do(request);
     }
   }
   // Rebalances until nothing moves. Returns the number of rounds with a move.
@@ -127,11 +128,11 @@ TEST_F(KindsTest, ADispatchKeepsToItsParentsRulesAndItsToken) {
               StartsWith("Payload is not provided"));
   EXPECT_THAT(Refusal("job_dispatch { job_id: 'p' payload: 'x' }"),
               HasSubstr("required meta keys: [a]"));
-  const std::string wish =
+  const std::string request =
       "job_dispatch { job_id: 'p' payload: 'x' meta { key: 'a' value: '1' } "
       "idempotency_token: 't' }";
-  const std::string child = Do(wish).child_id();
-  EXPECT_EQ(Do(wish).child_id(), child);
+  const std::string child = Do(request).child_id();
+  EXPECT_EQ(Do(request).child_id(), child);
   EXPECT_EQ(tables.FindCurrent(child)->job().meta(0).value(), "1");
   EXPECT_EQ(tables.StatusOf("p"), JobStatus::kRunning);
   EXPECT_EQ(tables.StatusOf(child), JobStatus::kPending);
@@ -265,7 +266,7 @@ TEST_F(KindsTest, ACopyLeavesAHostThatNoLongerMeetsItsConstraints) {
                "rebalance: true constraints { left: '${meta.rack}' operand: "
                "'=' right: '1' }"));
   Obey();
-  Do(HostWish(1));
+  Do(RegisterHostCommand(1));
   Balance();
   EXPECT_EQ(Layout("a"), "h3");
 }

@@ -108,39 +108,40 @@ bool Placer::MayStay(const GroupIndex::Entry& entry) {
   return false;
 }
 
-std::optional<Placer::Choice> Placer::Place(const Wish& wish) {
-  if (wish.only != nullptr) return TryOnly(wish);
+std::optional<Placer::Choice> Placer::Place(const Hints& hints) {
+  if (hints.only != nullptr) return TryOnly(hints);
   const Allocation* previous =
-      wish.predecessors.empty() ? nullptr : wish.predecessors.back();
+      hints.predecessors.empty() ? nullptr : hints.predecessors.back();
   const bool leaves =
       previous != nullptr && IsLive(*previous) && Leave(*previous);
-  std::optional<Choice> choice = Search(wish);
+  std::optional<Choice> choice = Search(hints);
   if (leaves && !choice.has_value()) Return(*previous);
   return choice;
 }
 
-std::optional<Placer::Choice> Placer::Search(const Wish& wish) {
+std::optional<Placer::Choice> Placer::Search(const Hints& hints) {
   std::optional<Choice> choice;
-  if (wish.preferred != nullptr) {
-    choice = TryNamesakesHost(*wish.preferred, wish);
+  if (hints.preferred != nullptr) {
+    choice = TryNamesakesHost(*hints.preferred, hints);
   }
-  if (!choice.has_value()) choice = TryBest(wish.avoided);
-  if (!choice.has_value() && wish.avoided != nullptr) choice = TryBest(nullptr);
+  if (!choice.has_value()) choice = TryBest(hints.avoided);
+  if (!choice.has_value() && hints.avoided != nullptr)
+    choice = TryBest(nullptr);
   // A full node may still fit this allocation, because it can reuse the
   // resources of its predecessor.
-  for (const Allocation* namesake : wish.predecessors) {
+  for (const Allocation* namesake : hints.predecessors) {
     if (choice.has_value() || IsFinished(*namesake)) continue;
     choice = TryNamesakesHost(round_.tables().IndexOfHost(namesake->host_id()),
-                              wish);
+                              hints);
   }
   return choice.has_value() ? std::move(choice) : TryPreemption();
 }
 
-std::optional<Placer::Choice> Placer::TryOnly(const Wish& wish) {
-  const HostIndex& host = *wish.only;
+std::optional<Placer::Choice> Placer::TryOnly(const Hints& hints) {
+  const HostIndex& host = *hints.only;
   Choice choice{.host = &host};
   const std::string lack =
-      Fit(FreeCapacity(host, round_.ReservationOf(host), wish.predecessors),
+      Fit(FreeCapacity(host, round_.ReservationOf(host), hints.predecessors),
           &choice.ports);
   if (lack.empty()) {
     Take(choice);
@@ -148,15 +149,15 @@ std::optional<Placer::Choice> Placer::TryOnly(const Wish& wish) {
   }
   if (Preempts(round_.tables().config(), job_.type())) {
     const auto eviction =
-        EvictionOn(host, job_, group_, wish.predecessors, round_);
-    if (eviction.has_value()) return Evict(host, *eviction, wish.predecessors);
+        EvictionOn(host, job_, group_, hints.predecessors, round_);
+    if (eviction.has_value()) return Evict(host, *eviction, hints.predecessors);
   }
   ++exhausted_[lack];
   return std::nullopt;
 }
 
 std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
-                                                       const Wish& wish) {
+                                                       const Hints& hints) {
   if (!IsSchedulable(*host.host) || !IsInDatacenters(job_, *host.host) ||
       !FirstUnmet(job_, group_, *host.host).empty() ||
       !preferences_.Forbids(preferences_.ProfileOf(*host.host)).empty()) {
@@ -169,15 +170,16 @@ std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
       const bool clashes =
           other->job_id() == job_.id() &&
           (job_is_distinct_ || other->group() == group_.name());
-      if (clashes && std::count(wish.predecessors.begin(),
-                                wish.predecessors.end(), other) == 0) {
+      if (clashes && std::count(hints.predecessors.begin(),
+                                hints.predecessors.end(), other) == 0) {
         return std::nullopt;
       }
     }
   }
   Choice choice{.host = &host};
-  const FreeCapacity room(host, round_.ReservationOf(host), wish.predecessors);
-  if (!Fit(room, &choice.ports).empty()) return std::nullopt;
+  const FreeCapacity capacity(host, round_.ReservationOf(host),
+                              hints.predecessors);
+  if (!Fit(capacity, &choice.ports).empty()) return std::nullopt;
   Take(choice);
   return choice;
 }
@@ -302,13 +304,14 @@ std::optional<Placer::Choice> Placer::Evict(
   return choice;
 }
 
-std::string Placer::Fit(const FreeCapacity& room,
+std::string Placer::Fit(const FreeCapacity& capacity,
                         std::vector<uint32_t>* ports) {
-  if (const absl::string_view lack = room.Lacks(resources_); !lack.empty()) {
+  if (const absl::string_view lack = capacity.Lacks(resources_);
+      !lack.empty()) {
     return std::string(lack);
   }
   for (const Port& port : group_.ports()) {
-    if (port.number() != 0 && !room.IsFree(port.number())) {
+    if (port.number() != 0 && !capacity.IsFree(port.number())) {
       return absl::StrCat("network: reserved port collision ", port.label(),
                           "=", port.number());
     }
@@ -316,7 +319,7 @@ std::string Placer::Fit(const FreeCapacity& room,
   }
   for (uint32_t& port : *ports) {
     if (port != 0) continue;
-    const std::optional<uint32_t> free = FreePort(room, *ports);
+    const std::optional<uint32_t> free = FreePort(capacity, *ports);
     if (!free.has_value()) return "network: dynamic port selection failed";
     port = *free;
   }
@@ -325,13 +328,13 @@ std::string Placer::Fit(const FreeCapacity& room,
 
 // Returns a free dynamic port. The search starts at a random port, so that
 // agents that share a machine rarely get the same one.
-std::optional<uint32_t> Placer::FreePort(const FreeCapacity& room,
+std::optional<uint32_t> Placer::FreePort(const FreeCapacity& capacity,
                                          const std::vector<uint32_t>& taken) {
   constexpr uint32_t kPorts = kDynamicPortMax - kDynamicPortMin + 1;
   const auto start = static_cast<uint32_t>(round_.prng().Below(kPorts));
   for (uint32_t step = 0; step < kPorts; ++step) {
     const uint32_t port = kDynamicPortMin + (start + step) % kPorts;
-    if (room.IsFree(port) &&
+    if (capacity.IsFree(port) &&
         std::count(taken.begin(), taken.end(), port) == 0) {
       return port;
     }

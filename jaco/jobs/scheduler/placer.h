@@ -48,7 +48,7 @@ class Placer {
     // See `victims` in `Placement`.
     std::vector<const Allocation*> victims = {};
   };
-  struct Wish {
+  struct Hints {
     // The earlier allocations with the same name.
     absl::Span<const Allocation* const> predecessors;
     const HostIndex* preferred = nullptr;
@@ -70,7 +70,7 @@ class Placer {
 
   // Chooses a node and reserves resources for one allocation. Returns nullopt
   // if no node fits.
-  std::optional<Choice> Place(const Wish& wish);
+  std::optional<Choice> Place(const Hints& hints);
   // Returns why `Place` failed. The caller sets the count.
   Unplaced Reasons() const;
 
@@ -109,10 +109,10 @@ class Placer {
   bool Leave(const Allocation& allocation);
   void Return(const Allocation& allocation);
 
-  std::optional<Choice> Search(const Wish& wish);
-  std::optional<Choice> TryOnly(const Wish& wish);
+  std::optional<Choice> Search(const Hints& hints);
+  std::optional<Choice> TryOnly(const Hints& hints);
   std::optional<Choice> TryNamesakesHost(const HostIndex& host,
-                                         const Wish& wish);
+                                         const Hints& hints);
   std::optional<Choice> TryBest(const HostIndex* avoided);
   std::optional<Choice> TryPreemption();
   std::optional<Choice> Evict(const HostIndex& host, const Eviction& eviction,
@@ -124,8 +124,8 @@ class Placer {
   bool LookAtNextHost();
   // Returns the resource that the node lacks. If it lacks none, fills in
   // `ports` and returns an empty string.
-  std::string Fit(const FreeCapacity& room, std::vector<uint32_t>* ports);
-  std::optional<uint32_t> FreePort(const FreeCapacity& room,
+  std::string Fit(const FreeCapacity& capacity, std::vector<uint32_t>* ports);
+  std::optional<uint32_t> FreePort(const FreeCapacity& capacity,
                                    const std::vector<uint32_t>& taken);
   void Take(const Choice& choice);
   Choice Take(Pick pick);

@@ -57,12 +57,12 @@ std::optional<Eviction> EvictionOn(
     for (size_t i = 0; i < count; ++i) {
       if (i != spared) gone.push_back(prey[i].allocation);
     }
-    const FreeCapacity room(host, round.ReservationOf(host), gone);
-    return room.Lacks(wanted).empty() &&
+    const FreeCapacity capacity(host, round.ReservationOf(host), gone);
+    return capacity.Lacks(wanted).empty() &&
            std::all_of(group.ports().begin(), group.ports().end(),
                        [&](const Port& port) {
                          return port.number() == 0 ||
-                                room.IsFree(port.number());
+                                capacity.IsFree(port.number());
                        });
   };
   if (!suffice(prey.size())) return std::nullopt;

@@ -12,24 +12,24 @@ namespace {
 
 // Plans all groups of a job. `version` is null if the job has been purged.
 void ScheduleJob(const std::string& job_id, const JobVersion* version,
-                 PlanBuilder& draft, DryRunResult* forecast) {
-  const JobIndex& index = draft.round->tables().IndexOfJob(job_id);
+                 PlanBuilder& builder, DryRunResult* dry_run) {
+  const JobIndex& index = builder.round->tables().IndexOfJob(job_id);
   const bool wanted =
       version != nullptr && !version->stop() && !IsParent(version->job());
   for (const auto& [name, group] : index.groups) {
     if (wanted && FindGroup(version->job(), name) != nullptr) continue;
-    draft.round->CountEffort(group.slots.size());
+    builder.round->CountEffort(group.slots.size());
     for (const auto& [key, entry] : group.slots) {
       if (!IsLive(*entry.allocation)) continue;
-      draft.Stop(*entry.allocation, STOP_REASON_NOT_NEEDED);
-      if (forecast != nullptr) ++forecast->groups[name].stop;
+      builder.Stop(*entry.allocation, STOP_REASON_NOT_NEEDED);
+      if (dry_run != nullptr) ++dry_run->groups[name].stop;
     }
   }
   if (!wanted) return;
   const Job& job = version->job();
-  for (int i = 0; i < job.groups_size() && !draft.plan.more(); ++i) {
-    const GroupDryRunResult counts = ScheduleGroup(*version, i, draft);
-    if (forecast != nullptr) forecast->groups[job.groups(i).name()] = counts;
+  for (int i = 0; i < job.groups_size() && !builder.plan.more(); ++i) {
+    const GroupDryRunResult counts = ScheduleGroup(*version, i, builder);
+    if (dry_run != nullptr) dry_run->groups[job.groups(i).name()] = counts;
   }
 }
 
@@ -38,15 +38,15 @@ void ScheduleJob(const std::string& job_id, const JobVersion* version,
 Plan Schedule(const std::string& job_id, const ScheduleOptions& occasion,
               Round* round) {
   const JobVersion* version = round->tables().FindCurrent(job_id);
-  PlanBuilder draft{.round = round, .occasion = occasion};
-  draft.plan.set_job_id(job_id);
-  draft.plan.set_version_index(version == nullptr ? 0 : version->index());
+  PlanBuilder builder{.round = round, .occasion = occasion};
+  builder.plan.set_job_id(job_id);
+  builder.plan.set_version_index(version == nullptr ? 0 : version->index());
   // A finished sysbatch job is not started again without an evaluation.
   if (version == nullptr || version->job().type() != JOB_TYPE_SYSBATCH ||
       round->tables().StatusOf(job_id) != JobStatus::kDead) {
-    ScheduleJob(job_id, version, draft, nullptr);
+    ScheduleJob(job_id, version, builder, nullptr);
   }
-  return std::move(draft.plan);
+  return std::move(builder.plan);
 }
 
 bool HasChanges(const Plan& plan) {
@@ -67,29 +67,29 @@ DryRunResult DryRun(const JobTables& tables, const Job& job,
   version.set_job_create_index(
       current == nullptr ? kNew : current->job_create_index());
   Round round(tables, /*seed=*/0, std::numeric_limits<int64_t>::max());
-  PlanBuilder draft{.round = &round,
-                    .occasion = {.now_unix_ms = now_unix_ms},
-                    .paced = false};
-  DryRunResult forecast;
-  ScheduleJob(job.id(), &version, draft, &forecast);
+  PlanBuilder builder{.round = &round,
+                      .occasion = {.now_unix_ms = now_unix_ms},
+                      .paced = false};
+  DryRunResult dry_run;
+  ScheduleJob(job.id(), &version, builder, &dry_run);
   std::set<std::string> victims;
-  for (const Placement& placement : draft.plan.placements()) {
+  for (const Placement& placement : builder.plan.placements()) {
     for (const std::string& id : placement.victims()) {
       if (!IsLive(*tables.FindAllocation(id)) || !victims.insert(id).second)
         continue;
-      ++forecast.groups[job.groups(static_cast<int>(placement.group())).name()]
+      ++dry_run.groups[job.groups(static_cast<int>(placement.group())).name()]
             .preemptions;
     }
   }
-  forecast.victims.assign(victims.begin(), victims.end());
+  dry_run.victims.assign(victims.begin(), victims.end());
   for (const Group& group : job.groups()) {
     if (unchanged || IsParent(job)) break;
-    GroupDryRunResult& counts = forecast.groups[group.name()];
+    GroupDryRunResult& counts = dry_run.groups[group.name()];
     counts.canary = counts.destructive > 0 ? group.update().canaries() : 0;
   }
-  forecast.unplaced.assign(draft.plan.unplaced().begin(),
-                           draft.plan.unplaced().end());
-  return forecast;
+  dry_run.unplaced.assign(builder.plan.unplaced().begin(),
+                          builder.plan.unplaced().end());
+  return dry_run;
 }
 
 }  // namespace jaco::jobs

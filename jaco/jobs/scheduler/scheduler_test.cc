@@ -207,9 +207,9 @@ TEST_F(SchedulerTest, AClockThatIsALittleBehindSkipsNoDelay) {
 TEST_F(SchedulerTest, AHostWithoutDriversKeepsCopiesThatChangeInPlace) {
   AddHosts(2);
   Launch(JobOf("a", 2));
-  Command wish = HostWish(1);
-  WithdrawDrivers(wish.mutable_host_register()->mutable_facts());
-  Do(wish);
+  Command request = RegisterHostCommand(1);
+  WithdrawDrivers(request.mutable_host_register()->mutable_facts());
+  Do(request);
   EXPECT_EQ(tables.FindHost(HostId(1))->events().rbegin()->subsystem(),
             "Driver");
   Launch(JobOf("a", 3));
@@ -255,11 +255,11 @@ TEST_F(SchedulerTest, ADryRunCountsTheWholeUpdateAndChangesNothing) {
   Launch(JobOf("a", 2, kOneAtATime));
   Obey();
   const fsm::Digest before = rows.rows().digest();
-  const DryRunResult forecast =
+  const DryRunResult dry_run =
       DryRun(tables, Changed(JobOf("a", 3, kOneAtATime)), now_ms);
-  EXPECT_EQ(forecast.groups.at("g").destructive, 2);
-  EXPECT_EQ(forecast.groups.at("g").place, 1);
-  EXPECT_EQ(forecast.unplaced.at(0).count(), 1);
+  EXPECT_EQ(dry_run.groups.at("g").destructive, 2);
+  EXPECT_EQ(dry_run.groups.at("g").place, 1);
+  EXPECT_EQ(dry_run.unplaced.at(0).count(), 1);
   EXPECT_EQ(DryRun(tables, JobOf("a", 2, kOneAtATime), 0).groups["g"].ignore,
             2);
   EXPECT_EQ(rows.rows().digest(), before);

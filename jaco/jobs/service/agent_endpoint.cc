@@ -38,24 +38,24 @@ absl::Status UnknownHost(const std::string& id) {
                    " is not known; it needs an agent token to join again"));
 }
 
-jobs::HostRegister WishOf(const jobs::LeaderCall& call,
-                          const jobs::Host* known) {
+jobs::HostRegister MakeRequest(const jobs::LeaderCall& call,
+                               const jobs::Host* known) {
   const jobs::Poll& poll = call.agent().poll();
-  jobs::HostRegister wish;
-  wish.set_host_id(call.agent().host_id());
-  wish.set_secret_hash(call.agent().secret());
-  *wish.mutable_facts() = poll.facts();
-  wish.set_server_address(call.server_address());
+  jobs::HostRegister request;
+  request.set_host_id(call.agent().host_id());
+  request.set_secret_hash(call.agent().secret());
+  *request.mutable_facts() = poll.facts();
+  request.set_server_address(call.server_address());
   // A server's agent calls other servers while its own is down. Keep the
   // address.
   if (poll.of_server() && call.server_address().empty() && known != nullptr) {
-    wish.set_server_address(known->server_address());
+    request.set_server_address(known->server_address());
   }
-  wish.set_start_count(poll.start_count());
-  wish.set_start_nonce(poll.start_nonce());
-  wish.set_empty(poll.empty());
-  wish.set_down_index(poll.down_index());
-  return wish;
+  request.set_start_count(poll.start_count());
+  request.set_start_nonce(poll.start_nonce());
+  request.set_empty(poll.empty());
+  request.set_down_index(poll.down_index());
+  return request;
 }
 
 // Returns true if a server with this name was removed and none is a member now.
@@ -74,7 +74,8 @@ bool WasRemoved(const fsm::ClusterState& state, const std::string& name) {
 AgentEndpoint::~AgentEndpoint() {
   env::EventLoop& loop = *node_->env().loop;
   for (const auto& [id, waiting] : polls_) loop.Cancel(waiting.timer);
-  for (const auto& [id, errand] : errands_) loop.Cancel(errand.timer);
+  for (const auto& [id, agent_request] : agent_requests_)
+    loop.Cancel(agent_request.timer);
   loop.Cancel(look_);
 }
 
@@ -125,7 +126,7 @@ void AgentEndpoint::Look() {
         std::move(changed_.extract(changed_.begin()).value());
     effort += EffortFor(host_id);
     const auto waiting = polls_.find(host_id);
-    if (waiting != polls_.end() && HasNews(host_id, waiting->second.poll)) {
+    if (waiting != polls_.end() && HasUpdates(host_id, waiting->second.poll)) {
       AnswerPoll(host_id);
     }
   }
@@ -144,8 +145,9 @@ void AgentEndpoint::ServeNow(jobs::LeaderCall call, ProposeDone done) {
   if (call.agent().has_result()) {
     return TakeResult(call.agent(), std::move(done));
   }
-  if (call.has_errand()) {
-    return TakeErrand(std::move(*call.mutable_errand()), std::move(done));
+  if (call.has_agent_request()) {
+    return AcceptAgentRequest(std::move(*call.mutable_agent_request()),
+                              std::move(done));
   }
   if (!call.collect()) {
     return done(MakeError(ErrorCode::kValidationFailed,
@@ -163,7 +165,7 @@ void AgentEndpoint::TakePoll(jobs::LeaderCall call, ProposeDone done) {
   const jobs::Host* known = tables.FindHost(host_id);
   if (known == nullptr && !call.may_join()) return done(UnknownHost(host_id));
   jobs::Command command;
-  *command.mutable_host_register() = WishOf(call, known);
+  *command.mutable_host_register() = MakeRequest(call, known);
   jobs::HostFacts* facts = command.mutable_host_register()->mutable_facts();
   if (call.agent().poll().of_server() &&
       WasRemoved(node_->state(), facts->name())) {
@@ -200,7 +202,7 @@ void AgentEndpoint::Hold(const std::string& host_id, jobs::Poll poll,
   }
   Duration wait = std::min(Nanoseconds(poll.wait_ns()), LongestWait());
   if (poll.down_index() != 0) wait = wait / kDownWaitsShorterBy;
-  const bool at_once = wait <= Duration() || HasNews(host_id, poll);
+  const bool at_once = wait <= Duration() || HasUpdates(host_id, poll);
   WaitingPoll& waiting = polls_[host_id];
   waiting = {std::move(poll), std::move(done)};
   if (at_once) return AnswerPoll(host_id);
@@ -208,8 +210,8 @@ void AgentEndpoint::Hold(const std::string& host_id, jobs::Poll poll,
       node_->env().loop->After(wait, [this, host_id] { AnswerPoll(host_id); });
 }
 
-bool AgentEndpoint::HasNews(const std::string& host_id,
-                            const jobs::Poll& poll) const {
+bool AgentEndpoint::HasUpdates(const std::string& host_id,
+                               const jobs::Poll& poll) const {
   const jobs::HostIndex& host = JobTablesOf(*node_).IndexOfHost(host_id);
   return !leader_->IsLeader() || host.host == nullptr ||
          host.host->down_index() != poll.down_index() ||
@@ -229,8 +231,8 @@ void AgentEndpoint::AnswerPoll(const std::string& host_id) {
   work.set_down_index(host.host->down_index());
   work.set_wait_ns(LongestWait().nanoseconds());
   if (auto unsent = unsent_.extract(host_id)) {
-    for (auto& [id, errand] : unsent.mapped()) {
-      *work.add_errands() = std::move(errand);
+    for (auto& [id, agent_request] : unsent.mapped()) {
+      *work.add_agent_requests() = std::move(agent_request);
     }
   }
   waiting.done(Answer(work.SerializeAsString()));
@@ -264,16 +266,17 @@ void AgentEndpoint::OnStateMoved() {
 
 // ---- Client requests.
 
-void AgentEndpoint::TakeErrand(jobs::Errand errand, ProposeDone done) {
+void AgentEndpoint::AcceptAgentRequest(jobs::AgentRequest agent_request,
+                                       ProposeDone done) {
   const jobs::JobTables& tables = JobTablesOf(*node_);
   const jobs::Allocation* allocation =
-      tables.FindAllocation(errand.allocation_id());
+      tables.FindAllocation(agent_request.allocation_id());
   if (allocation == nullptr) {
-    return done(MakeError(
-        ErrorCode::kNotFound,
-        absl::StrCat("Unknown allocation \"", errand.allocation_id(), "\"")));
+    return done(MakeError(ErrorCode::kNotFound,
+                          absl::StrCat("Unknown allocation \"",
+                                       agent_request.allocation_id(), "\"")));
   }
-  if (errands_.size() >= kErrandsMax) {
+  if (agent_requests_.size() >= kAgentRequestsMax) {
     return done(
         MakeError(ErrorCode::kRateLimited,
                   "too many requests are waiting for agents; try again later"));
@@ -289,37 +292,40 @@ void AgentEndpoint::TakeErrand(jobs::Errand errand, ProposeDone done) {
     return done(std::move(silent));
   }
   const uint64_t id = env::DrawSeed(*node_->env().entropy);
-  errand.set_id(id);
-  unsent_[host_id][id] = std::move(errand);
-  const Duration patience =
+  agent_request.set_id(id);
+  unsent_[host_id][id] = std::move(agent_request);
+  const Duration timeout =
       std::min(kPollWaitMax, node_->options().limits.propose_timeout / 2);
-  errands_[id] = {host_id, std::move(done),
-                  node_->env().loop->After(
-                      patience, [this, id, silent = std::move(silent)] {
-                        EndErrand(id, silent);
-                      })};
+  agent_requests_[id] = {
+      host_id, std::move(done),
+      node_->env().loop->After(timeout, [this, id, silent = std::move(silent)] {
+        FinishAgentRequest(id, silent);
+      })};
   if (polls_.contains(host_id)) AnswerPoll(host_id);
 }
 
 void AgentEndpoint::TakeResult(const jobs::AgentCall& call, ProposeDone done) {
   const jobs::Host* host = JobTablesOf(*node_).FindHostBySecret(call.secret());
-  const auto errand = errands_.find(call.result().id());
-  if (host != nullptr && errand != errands_.end() &&
-      errand->second.host_id == host->id()) {
-    EndErrand(errand->first, Answer(call.result().SerializeAsString()));
+  const auto agent_request = agent_requests_.find(call.result().id());
+  if (host != nullptr && agent_request != agent_requests_.end() &&
+      agent_request->second.host_id == host->id()) {
+    FinishAgentRequest(agent_request->first,
+                       Answer(call.result().SerializeAsString()));
   }
   done(Answer(""));
 }
 
-void AgentEndpoint::EndErrand(uint64_t id, absl::StatusOr<Applied> result) {
-  OpenErrand errand = std::move(errands_.extract(id).mapped());
-  node_->env().loop->Cancel(errand.timer);
-  if (const auto unsent = unsent_.find(errand.host_id);
+void AgentEndpoint::FinishAgentRequest(uint64_t id,
+                                       absl::StatusOr<Applied> result) {
+  PendingAgentRequest agent_request =
+      std::move(agent_requests_.extract(id).mapped());
+  node_->env().loop->Cancel(agent_request.timer);
+  if (const auto unsent = unsent_.find(agent_request.host_id);
       unsent != unsent_.end()) {
     unsent->second.erase(id);
     if (unsent->second.empty()) unsent_.erase(unsent);
   }
-  errand.done(std::move(result));
+  agent_request.done(std::move(result));
 }
 
 }  // namespace jaco::server

@@ -21,7 +21,7 @@ namespace jaco::server {
 // Must be used on the event loop thread.
 class AgentEndpoint {
  public:
-  static constexpr size_t kErrandsMax = 1'024;
+  static constexpr size_t kAgentRequestsMax = 1'024;
 
   // Both arguments must outlive this object.
   AgentEndpoint(NodeHandle* node, JobLeader* leader)
@@ -49,7 +49,7 @@ class AgentEndpoint {
     ProposeDone done;
     env::TimerId timer = 0;
   };
-  struct OpenErrand {
+  struct PendingAgentRequest {
     std::string host_id;
     ProposeDone done;
     env::TimerId timer = 0;
@@ -63,12 +63,12 @@ class AgentEndpoint {
   void ServeNow(jobs::LeaderCall call, ProposeDone done);
   void TakePoll(jobs::LeaderCall call, ProposeDone done);
   void Hold(const std::string& host_id, jobs::Poll poll, ProposeDone done);
-  bool HasNews(const std::string& host_id, const jobs::Poll& poll) const;
+  bool HasUpdates(const std::string& host_id, const jobs::Poll& poll) const;
   void AnswerPoll(const std::string& host_id);
   void TellServers(jobs::Work* work) const;
-  void TakeErrand(jobs::Errand errand, ProposeDone done);
+  void AcceptAgentRequest(jobs::AgentRequest agent_request, ProposeDone done);
   void TakeResult(const jobs::AgentCall& call, ProposeDone done);
-  void EndErrand(uint64_t id, absl::StatusOr<Applied> result);
+  void FinishAgentRequest(uint64_t id, absl::StatusOr<Applied> result);
   Duration LongestWait() const;
 
   NodeHandle* const node_;
@@ -78,10 +78,10 @@ class AgentEndpoint {
   // Calls whose linearizable read has completed.
   std::deque<ConfirmedCall> calls_;
   env::TimerId look_ = 0;
-  std::map<uint64_t, OpenErrand> errands_;
+  std::map<uint64_t, PendingAgentRequest> agent_requests_;
   // The requests not yet delivered to an agent, keyed by node ID and request
   // ID.
-  std::map<std::string, std::map<uint64_t, jobs::Errand>> unsent_;
+  std::map<std::string, std::map<uint64_t, jobs::AgentRequest>> unsent_;
 };
 
 }  // namespace jaco::server

@@ -16,7 +16,7 @@ JobLeader::JobLeader(NodeHandle* node)
 JobLeader::LeaderState& JobLeader::CurrentLeaderState() {
   if (task_.TakeNewLeadership() || !leader_state_.has_value()) {
     leader_state_.emplace(node_->options().jobs, node_->env());
-    has_news_ = true;
+    has_updates_ = true;
   }
   return *leader_state_;
 }
@@ -30,7 +30,7 @@ bool JobLeader::HasRows() const {
 void JobLeader::OnStateMoved() {
   if (!IsLeader()) return leader_state_.reset();
   CurrentLeaderState();
-  if (std::exchange(has_news_, false) && HasRows()) task_.Wake();
+  if (std::exchange(has_updates_, false) && HasRows()) task_.Wake();
 }
 
 void JobLeader::OnHeartbeat(const std::string& host_id) {
@@ -45,52 +45,54 @@ void JobLeader::CollectNow() {
 // Proposes the next pending command, if any. Returns true to run again after
 // one tick.
 bool JobLeader::Look() {
-  LeaderState& reign = CurrentLeaderState();
+  LeaderState& leader_state = CurrentLeaderState();
   if (!task_.IsSettled()) {
-    has_news_ = true;
+    has_updates_ = true;
     return true;
   }
-  if (std::optional<jobs::Command> command = NextCommand(reign)) {
-    has_news_ = true;
+  if (std::optional<jobs::Command> command = NextCommand(leader_state)) {
+    has_updates_ = true;
     task_.Propose(ForLog(*node_, *std::move(command)));
     return true;
   }
-  if (!reign.planner.IsBusy() && !reign.collector.IsBusy()) return HasRows();
+  if (!leader_state.planner.IsBusy() && !leader_state.collector.IsBusy())
+    return HasRows();
   task_.Wake();
   return false;
 }
 
-std::optional<jobs::Command> JobLeader::NextCommand(LeaderState& reign) {
+std::optional<jobs::Command> JobLeader::NextCommand(LeaderState& leader_state) {
   const jobs::JobTables& tables = JobTablesOf(*node_);
   const Instant now = node_->env().clock->Now();
   const int64_t wall_ms = WallMs(*node_);
   jobs::Command command;
-  JobTimers::Due due = reign.timers.TakeDue(tables, now, wall_ms);
+  JobTimers::Due due = leader_state.timers.TakeDue(tables, now, wall_ms);
   for (const std::string& id : due.evaluations)
-    reign.planner.OnEvaluationDue(id);
+    leader_state.planner.OnEvaluationDue(id);
   if (due.expiries.ByteSizeLong() > 0) {
     Log(due.expiries);
     *command.mutable_expiries() = std::move(due.expiries);
     return command;
   }
   // Alternate between launches and plans, so that neither starves the other.
-  if (!std::exchange(reign.has_launched, false)) {
-    if (auto launch = NextLaunch(reign)) return launch;
+  if (!std::exchange(leader_state.has_launched, false)) {
+    if (auto launch = NextLaunch(leader_state)) return launch;
   }
-  *command.mutable_plans() = reign.planner.Next(
+  *command.mutable_plans() = leader_state.planner.Next(
       tables, {now, wall_ms, env::DrawSeed(*node_->env().entropy)});
   if (!command.plans().plans().empty()) return command;
-  if (auto launch = NextLaunch(reign)) return launch;
-  *command.mutable_garbage() = reign.collector.Next(tables, now, wall_ms);
+  if (auto launch = NextLaunch(leader_state)) return launch;
+  *command.mutable_garbage() =
+      leader_state.collector.Next(tables, now, wall_ms);
   if (command.garbage().ByteSizeLong() > 0) return command;
   return std::nullopt;
 }
 
-std::optional<jobs::Command> JobLeader::NextLaunch(LeaderState& reign) {
+std::optional<jobs::Command> JobLeader::NextLaunch(LeaderState& leader_state) {
   std::optional<jobs::Launch> launch =
-      reign.launcher.Next(JobTablesOf(*node_), WallMs(*node_));
+      leader_state.launcher.Next(JobTablesOf(*node_), WallMs(*node_));
   if (!launch.has_value()) return std::nullopt;
-  reign.has_launched = true;
+  leader_state.has_launched = true;
   jobs::Command command;
   *command.mutable_launch() = *std::move(launch);
   return command;

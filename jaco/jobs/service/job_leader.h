@@ -27,7 +27,7 @@ class JobLeader {
   bool IsLeader() const { return task_.IsLeader(); }
 
   // Neither of these runs callbacks synchronously.
-  void OnRowsChanged() { has_news_ = true; }
+  void OnRowsChanged() { has_updates_ = true; }
   void OnStateMoved();
 
   // Call these two only on the leader.
@@ -54,14 +54,14 @@ class JobLeader {
   LeaderState& CurrentLeaderState();
   bool HasRows() const;
   bool Look();
-  std::optional<jobs::Command> NextCommand(LeaderState& reign);
-  std::optional<jobs::Command> NextLaunch(LeaderState& reign);
+  std::optional<jobs::Command> NextCommand(LeaderState& leader_state);
+  std::optional<jobs::Command> NextLaunch(LeaderState& leader_state);
   void Log(const jobs::Expiries& expiries) const;
 
   NodeHandle* const node_;
   LeaderTask task_;
   std::optional<LeaderState> leader_state_;
-  bool has_news_ = false;
+  bool has_updates_ = false;
 };
 
 }  // namespace jaco::server

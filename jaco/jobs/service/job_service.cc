@@ -36,8 +36,8 @@ absl::Status Stopping() {
 
 // Returns the caller's capabilities. They are restricted because a task's user
 // may be root and a template may read any key.
-jobs::Powers CapabilitiesOf(const Caller& caller) {
-  jobs::Powers powers;
+jobs::Capabilities CapabilitiesOf(const Caller& caller) {
+  jobs::Capabilities powers;
   powers.set_names_users(caller.privileged);
   powers.set_reads_keys(caller.rights == nullptr ||
                         std::count(caller.rights->key_roles.begin(),
@@ -70,25 +70,26 @@ absl::Status CheckChange(const Caller& caller, const jobs::Command& command) {
 // because a failed deployment reverts to it no matter who submitted that
 // deployment.
 absl::Status CheckStable(const jobs::JobTables& tables, const Caller& caller,
-                         const jobs::JobStable& wish) {
-  const jobs::JobRecord* job = tables.FindJob(wish.job_id());
+                         const jobs::JobStable& request) {
+  const jobs::JobRecord* job = tables.FindJob(request.job_id());
   const jobs::JobVersion* version =
-      job == nullptr || !wish.stable()
+      job == nullptr || !request.stable()
           ? nullptr
-          : tables.FindVersion(*job, wish.number());
+          : tables.FindVersion(*job, request.number());
   return version == nullptr
              ? absl::OkStatus()
              : jobs::CheckCapabilities(version->job(), CapabilitiesOf(caller));
 }
 
-absl::Status CheckErrand(const jobs::Errand& errand) {
-  if (errand.errand_case() == jobs::Errand::ERRAND_NOT_SET) {
+absl::Status ValidateAgentRequest(const jobs::AgentRequest& agent_request) {
+  if (agent_request.agent_request_case() ==
+      jobs::AgentRequest::AGENT_REQUEST_NOT_SET) {
     return Invalid("the request for the agent is empty");
   }
-  if (errand.has_signal() && !jobs::IsSignal(errand.signal())) {
+  if (agent_request.has_signal() && !jobs::IsSignal(agent_request.signal())) {
     return Invalid(absl::StrCat("the signal is not one of ", jobs::kSignals));
   }
-  if (errand.has_log() && errand.task().empty()) {
+  if (agent_request.has_log() && agent_request.task().empty()) {
     return Invalid("must provide task name");
   }
   return absl::OkStatus();
@@ -118,15 +119,15 @@ absl::Status CheckCall(const jobs::AgentCall& call) {
 JobService::JobService(NodeHandle* node, KvService* keys)
     : node_(node),
       leader_(node),
-      desk_(node, &leader_),
+      agent_endpoint_(node, &leader_),
       reports_(node),
       lookups_(node, keys),
       hold_(node),
       waiters_(node) {
-  node->leader_calls().Handle(LeaderCall::kJobs,
-                              [this](const LeaderCall& call, ProposeDone done) {
-                                desk_.Serve(call.jobs(), std::move(done));
-                              });
+  node->leader_calls().Handle(
+      LeaderCall::kJobs, [this](const LeaderCall& call, ProposeDone done) {
+        agent_endpoint_.Serve(call.jobs(), std::move(done));
+      });
   node->WatchRows(
       std::string(jobs::kRowPrefix),
       [this](raft::LogIndex index, absl::Span<const fsm::RowChange> changes) {
@@ -134,7 +135,7 @@ JobService::JobService(NodeHandle* node, KvService* keys)
       });
   node->WatchState([this] {
     leader_.OnStateMoved();
-    desk_.OnStateMoved();
+    agent_endpoint_.OnStateMoved();
   });
 }
 
@@ -147,10 +148,10 @@ void JobService::OnRows(raft::LogIndex index,
   leader_.OnRowsChanged();
   for (const fsm::RowChange& change : changes) {
     waiters_.OnChange(index, change);
-    if (waiters_.size() == 0 && !desk_.has_polls()) continue;
+    if (waiters_.size() == 0 && !agent_endpoint_.has_polls()) continue;
     const ChangedRow row = Describe(tables(), change);
     if (waiters_.size() > 0) waiters_.WakeAllOf(row);
-    desk_.OnHostChanged(row.host_id);
+    agent_endpoint_.OnHostChanged(row.host_id);
   }
 }
 
@@ -212,14 +213,14 @@ void JobService::Await(JobTopic topic, uint64_t after, Duration wait,
 }
 
 void JobService::DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) {
-  jobs::JobRegister wish;
-  *wish.mutable_job() = std::move(job);
-  hold_.Read([this, wish = std::move(wish),
+  jobs::JobRegister request;
+  *request.mutable_job() = std::move(job);
+  hold_.Read([this, request = std::move(request),
               reply = std::move(reply)](absl::Status status) mutable {
-    if (status.ok()) status = jobs::CheckRegister(tables(), wish);
-    if (status.ok()) status = CheckZone(wish.job());
+    if (status.ok()) status = jobs::CheckRegister(tables(), request);
+    if (status.ok()) status = CheckZone(request.job());
     if (!status.ok()) return reply(std::move(status));
-    reply(jobs::DryRun(tables(), wish.job(), WallMs(*node_)));
+    reply(jobs::DryRun(tables(), request.job(), WallMs(*node_)));
   });
 }
 
@@ -245,7 +246,8 @@ template <typename Answer>
 void JobService::AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply) {
   hold_.Run<Answer>(
       [this, call = std::move(call)](Reply<Answer> done) {
-        const bool may_repeat = call.collect() || call.errand().has_log();
+        const bool may_repeat =
+            call.collect() || call.agent_request().has_log();
         AskLeader<Answer>(call, [may_repeat, done = std::move(done)](
                                     absl::StatusOr<Answer> answer) mutable {
           if (may_repeat && !answer.ok() &&
@@ -259,15 +261,17 @@ void JobService::AskAnyLeader(jobs::LeaderCall call, Reply<Answer> reply) {
       std::move(reply));
 }
 
-void JobService::Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) {
-  if (absl::Status status = CheckErrand(errand); !status.ok()) {
+void JobService::Send(jobs::AgentRequest agent_request,
+                      Reply<jobs::AgentRequestResult> reply) {
+  if (absl::Status status = ValidateAgentRequest(agent_request); !status.ok()) {
     return node_->Refuse(std::move(status), std::move(reply));
   }
   jobs::LeaderCall call;
-  *call.mutable_errand() = std::move(errand);
-  AskAnyLeader<jobs::ErrandResult>(
-      std::move(call), [reply = std::move(reply)](
-                           absl::StatusOr<jobs::ErrandResult> result) mutable {
+  *call.mutable_agent_request() = std::move(agent_request);
+  AskAnyLeader<jobs::AgentRequestResult>(
+      std::move(call),
+      [reply = std::move(reply)](
+          absl::StatusOr<jobs::AgentRequestResult> result) mutable {
         if (!result.ok() || result->error_code().empty()) {
           return reply(std::move(result));
         }

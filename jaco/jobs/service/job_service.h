@@ -31,7 +31,8 @@ class JobService final : public Jobs {
              Reply<uint64_t> reply) override;
   void DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) override;
   int64_t NextLaunch(const jobs::Job& job) const override;
-  void Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) override;
+  void Send(jobs::AgentRequest agent_request,
+            Reply<jobs::AgentRequestResult> reply) override;
   void CollectGarbage(absl::AnyInvocable<void(absl::Status)> done) override;
   void Serve(const Caller& caller, jobs::AgentCall call,
              Reply<jobs::Work> reply) override;
@@ -53,7 +54,7 @@ class JobService final : public Jobs {
 
   NodeHandle* const node_;
   JobLeader leader_;
-  AgentEndpoint desk_;
+  AgentEndpoint agent_endpoint_;
   ReportQueue reports_;
   Lookups lookups_;
   NoLeaderRetry hold_;

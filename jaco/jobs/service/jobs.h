@@ -79,7 +79,8 @@ class Jobs : public Service {
   // peer_unreachable if the agent does not respond within a few seconds, and
   // with conflict if the task is not running. May also fail with
   // validation_failed or rate_limited.
-  virtual void Send(jobs::Errand errand, Reply<jobs::ErrandResult> reply) = 0;
+  virtual void Send(jobs::AgentRequest agent_request,
+                    Reply<jobs::AgentRequestResult> reply) = 0;
 
   // Asks the leader to collect garbage regardless of its age. Calls `done` once
   // the collection has started.

@@ -64,7 +64,7 @@ void Fill(const etcdserverpb::RangeResponse& range, Input& input) {
 
 }  // namespace
 
-struct Lookups::Question {
+struct Lookups::PendingLookup {
   void Add(Input input) {
     if (input.ByteSizeLong() > jobs::kInputBytesMax ||
         input.entries_size() > jobs::kEntriesMax) {
@@ -116,8 +116,8 @@ void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
                   "this server does not know a node with this ID and secret"));
   }
   jobs::InputNames allowed = NamesOn(*host);
-  auto question =
-      std::make_unique<Question>(Question{.reply = std::move(reply)});
+  auto lookup =
+      std::make_unique<PendingLookup>(PendingLookup{.reply = std::move(reply)});
   for (const Input& known : call.lookup().known()) {
     if (allowed.erase({known.kind(), known.name()}) == 0) continue;
     Input input;
@@ -125,38 +125,36 @@ void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
     input.set_name(known.name());
     if (known.kind() != Input::KIND_SERVICE) {
       input.set_mark(known.mark());
-      question->keys.push_back(std::move(input));
+      lookup->keys.push_back(std::move(input));
       continue;
     }
     input.set_mark(MarkOfService(tables.index(), known.name()));
-    if (input.mark() == known.mark() || question->IsFull()) continue;
+    if (input.mark() == known.mark() || lookup->IsFull()) continue;
     for (jobs::Instance& instance : jobs::InstancesOf(tables, known.name())) {
       *input.add_instances() = std::move(instance);
     }
-    question->Add(std::move(input));
+    lookup->Add(std::move(input));
   }
-  if (question->keys.empty())
-    return question->reply(std::move(question->answer));
-  ReadKeys(std::move(question));
+  if (lookup->keys.empty()) return lookup->reply(std::move(lookup->answer));
+  ReadKeys(std::move(lookup));
 }
 
 // Reads all keys at one revision, but fetches values only for the keys known to
 // have changed.
-void Lookups::ReadKeys(std::unique_ptr<Question> question) {
+void Lookups::ReadKeys(std::unique_ptr<PendingLookup> lookup) {
   etcdserverpb::TxnRequest request;
-  for (const Input& input : question->keys) {
-    const bool with_values = question->changed.contains(request.success_size());
+  for (const Input& input : lookup->keys) {
+    const bool with_values = lookup->changed.contains(request.success_size());
     *request.add_success()->mutable_request_range() =
         RangeOf(input, with_values);
   }
   keys_->Read(
       std::move(request),
-      [this, question = std::move(question)](
+      [this, lookup = std::move(lookup)](
           const absl::StatusOr<etcdserverpb::TxnResponse>& response) mutable {
-        if (response.ok()) return TakeKeys(std::move(question), *response);
-        if (question->bytes > 0)
-          return question->reply(std::move(question->answer));
-        question->reply(
+        if (response.ok()) return TakeKeys(std::move(lookup), *response);
+        if (lookup->bytes > 0) return lookup->reply(std::move(lookup->answer));
+        lookup->reply(
             MakeError(ErrorCode::kTimeout,
                       absl::StrCat("cannot read the keys for templates: ",
                                    response.status().message())));
@@ -165,22 +163,22 @@ void Lookups::ReadKeys(std::unique_ptr<Question> question) {
 
 // Reads again if more keys have changed. This terminates, because the set of
 // changed keys grows with every read.
-void Lookups::TakeKeys(std::unique_ptr<Question> question,
+void Lookups::TakeKeys(std::unique_ptr<PendingLookup> lookup,
                        const etcdserverpb::TxnResponse& response) {
-  const size_t before = question->changed.size();
+  const size_t before = lookup->changed.size();
   for (int i = 0; i < response.responses_size(); ++i) {
     if (MarkOfKeys(response.responses(i).response_range()) !=
-        question->keys[i].mark()) {
-      question->changed.insert(i);
+        lookup->keys[i].mark()) {
+      lookup->changed.insert(i);
     }
   }
-  if (question->changed.size() > before) return ReadKeys(std::move(question));
-  for (const int i : question->changed) {
-    if (question->IsFull()) break;
-    Fill(response.responses(i).response_range(), question->keys[i]);
-    question->Add(std::move(question->keys[i]));
+  if (lookup->changed.size() > before) return ReadKeys(std::move(lookup));
+  for (const int i : lookup->changed) {
+    if (lookup->IsFull()) break;
+    Fill(response.responses(i).response_range(), lookup->keys[i]);
+    lookup->Add(std::move(lookup->keys[i]));
   }
-  question->reply(std::move(question->answer));
+  lookup->reply(std::move(lookup->answer));
 }
 
 }  // namespace jaco::server

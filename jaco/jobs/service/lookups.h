@@ -30,12 +30,12 @@ class Lookups {
   void Serve(jobs::AgentCall call, Reply<jobs::Work> reply);
 
  private:
-  struct Question;
+  struct PendingLookup;
 
   jobs::InputNames NamesOn(const jobs::Host& host);
   void Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply);
-  void ReadKeys(std::unique_ptr<Question> question);
-  void TakeKeys(std::unique_ptr<Question> question,
+  void ReadKeys(std::unique_ptr<PendingLookup> lookup);
+  void TakeKeys(std::unique_ptr<PendingLookup> lookup,
                 const etcdserverpb::TxnResponse& response);
 
   NodeHandle* const node_;

@@ -96,7 +96,7 @@ absl::Status Change::RunCommand() {
 }
 
 void Change::Save(Allocation allocation) {
-  DraftOf(allocation.deployment_id());
+  MutableDeployment(allocation.deployment_id());
   allocation.set_modify_index(index());
   allocation.set_modify_unix_ms(now());
   tables_.Put(std::move(allocation));
@@ -192,17 +192,17 @@ void Change::Forget(const Garbage& garbage) {
   }
 }
 
-absl::Status Change::Configure(const SchedulerChange& wish) {
-  if (wish.has_check_index() &&
-      wish.check_index() != tables_.config().modify_index()) {
+absl::Status Change::Configure(const SchedulerChange& request) {
+  if (request.has_check_index() &&
+      request.check_index() != tables_.config().modify_index()) {
     outcome_.set_unchanged(true);
     return absl::OkStatus();
   }
-  SchedulerConfig config = wish.config();
+  SchedulerConfig config = request.config();
   config.set_modify_index(index());
   tables_.Put(std::move(config));
   context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "algorithm",
-                 wish.config().binpack() ? "binpack" : "spread");
+                 request.config().binpack() ? "binpack" : "spread");
   return absl::OkStatus();
 }
 

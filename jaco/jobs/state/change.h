@@ -55,23 +55,23 @@ class Change {
   std::string Wake(const std::string& job_id, absl::string_view trigger,
                    const std::string& host_id = "");
   void Forget(const Garbage& garbage);
-  absl::Status Configure(const SchedulerChange& wish);
+  absl::Status Configure(const SchedulerChange& request);
 
   // Defined in change_jobs.cc.
-  absl::Status Register(const JobRegister& wish);
-  absl::Status StopJob(const JobStop& wish);
-  absl::Status Evaluate(const JobEvaluate& wish);
-  absl::Status Revert(const JobRevert& wish);
-  absl::Status SetStable(const JobStable& wish);
-  absl::Status Scale(const JobScale& wish);
+  absl::Status Register(const JobRegister& request);
+  absl::Status StopJob(const JobStop& request);
+  absl::Status Evaluate(const JobEvaluate& request);
+  absl::Status Revert(const JobRevert& request);
+  absl::Status SetStable(const JobStable& request);
+  absl::Status Scale(const JobScale& request);
   // Adds a job version. A `proven` version is deployed without canaries.
   void AddVersion(JobVersion version, bool proven = false);
   // Creates an evaluation for the client, unless the job is a parent.
   void AskAbout(const std::string& job_id, absl::string_view trigger);
 
   // Defined in change_children.cc.
-  absl::Status Dispatch(const JobDispatch& wish);
-  absl::Status Force(const JobForce& wish);
+  absl::Status Dispatch(const JobDispatch& request);
+  absl::Status Force(const JobForce& request);
   void Start(const Launch& launch);
   absl::Status AddChild(Job child, const std::string& id,
                         absl::string_view trigger);
@@ -79,24 +79,24 @@ class Change {
   // Defined in change_deployments.cc.
   void BeginDeployment(const JobVersion& version, bool proven);
   void CancelDeployment(const std::string& job_id, absl::string_view why);
-  absl::Status Steer(const DeploymentChange& wish);
-  absl::Status Promote(const DeploymentChange::Promotion& wish,
+  absl::Status Steer(const DeploymentChange& request);
+  absl::Status Promote(const DeploymentChange::Promotion& request,
                        Deployment& deployment);
-  absl::Status Judge(const DeploymentChange::Verdicts& wish,
-                     const Deployment& deployment);
-  void Judge(Allocation& allocation, Verdict verdict);
+  absl::Status SetHealth(const DeploymentChange::Verdicts& request,
+                         const Deployment& deployment);
+  void SetHealth(Allocation& allocation, Verdict verdict);
   void JoinDeployment(Allocation& allocation, const Deployment* deployment);
   void FailIfStalled(const Stall& stall);
   void FailDeployment(Deployment& deployment, absl::string_view why);
   void NoteProgress(GroupDeployment& stage) const;
   // Returns this command's working copy of a deployment, or null if the
   // deployment is not active.
-  Deployment* DraftOf(const std::string& id);
+  Deployment* MutableDeployment(const std::string& id);
   void Advance(Deployment& deployment);
   void SaveDeployments();
 
   // Defined in change_allocations.cc.
-  absl::Status StopAllocation(const AllocationStop& wish);
+  absl::Status StopAllocation(const AllocationStop& request);
   void Take(const Report& report);
   void TakeProgress(const Allocation& allocation, const Report& report);
   void UndoRebalanceMove(Allocation allocation);
@@ -112,11 +112,11 @@ class Change {
   bool IsRolling(const std::string& job_id) const;
 
   // Defined in change_hosts.cc.
-  absl::Status Register(const HostRegister& wish);
-  absl::Status SetDrain(const HostDrain& wish);
-  absl::Status SetEligibility(const HostEligibility& wish);
-  absl::Status Evaluate(const HostEvaluate& wish);
-  absl::Status Purge(const HostPurge& wish);
+  absl::Status Register(const HostRegister& request);
+  absl::Status SetDrain(const HostDrain& request);
+  absl::Status SetEligibility(const HostEligibility& request);
+  absl::Status Evaluate(const HostEvaluate& request);
+  absl::Status Purge(const HostPurge& request);
   void Expire(const Expiries& expiries);
   void TouchServicesOn(const std::string& host_id);
   void LoseAllOf(const std::string& host_id);

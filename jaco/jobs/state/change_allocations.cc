@@ -61,15 +61,15 @@ bool IsWellFormed(const Report& report) {
                      });
 }
 
-absl::Status Change::StopAllocation(const AllocationStop& wish) {
-  const Allocation* allocation = tables_.FindAllocation(wish.id());
+absl::Status Change::StopAllocation(const AllocationStop& request) {
+  const Allocation* allocation = tables_.FindAllocation(request.id());
   if (allocation == nullptr) {
     return MakeError(ErrorCode::kNotFound, "alloc not found");
   }
   const std::string job_id = allocation->job_id();
   if (allocation->stop() == STOP_REASON_NONE) {
     Halt(*allocation, STOP_REASON_OPERATOR);
-    context_.Audit(fsm::AUDIT_TYPE_ALLOCATION_STOP, "allocation", wish.id());
+    context_.Audit(fsm::AUDIT_TYPE_ALLOCATION_STOP, "allocation", request.id());
   }
   Ask(NewEvaluation(job_id, "alloc-stop"));
   return absl::OkStatus();
@@ -96,7 +96,7 @@ void Change::Take(const Report& report) {
   const bool was_live = IsLive(allocation);
   const bool succeeded = Succeeds(tables_, allocation, report);
   allocation.set_succeeded(succeeded);
-  Judge(allocation, VerdictBy(report, *known));
+  SetHealth(allocation, VerdictBy(report, *known));
   // If the allocation ran an older version, the current version still has to
   // run.
   const bool leaves_gap = !succeeded || IsRolling(job_id);
@@ -121,7 +121,7 @@ void Change::TakeProgress(const Allocation& allocation, const Report& report) {
   } else {
     Allocation changed = allocation;
     NoteReport(report, changed);
-    Judge(changed, verdict);
+    SetHealth(changed, verdict);
     Save(std::move(changed));
   }
   if (health_changes && IsLive(allocation) && IsRolling(allocation.job_id())) {

@@ -64,28 +64,29 @@ absl::Status CheckMeta(const Parameterized& rules, const Pairs& given) {
                  absl::StrJoin(wrong, " "), "]");
 }
 
-absl::Status CheckDispatch(const JobVersion* parent, const JobDispatch& wish) {
+absl::Status CheckDispatch(const JobVersion* parent,
+                           const JobDispatch& request) {
   if (parent == nullptr) {
     return MakeError(ErrorCode::kNotFound, "parameterized job not found");
   }
   if (!parent->job().has_parameterized()) {
-    return Refused("Specified job \"", wish.job_id(),
+    return Refused("Specified job \"", request.job_id(),
                    "\" is not a parameterized job");
   }
   if (parent->stop())
-    return Refused("Specified job \"", wish.job_id(), "\" is stopped");
-  if (std::max(wish.id_prefix().size(), wish.idempotency_token().size()) >
+    return Refused("Specified job \"", request.job_id(), "\" is stopped");
+  if (std::max(request.id_prefix().size(), request.idempotency_token().size()) >
           kNameBytesMax ||
-      HasControl(wish.id_prefix()) ||
-      absl::StrContains(wish.id_prefix(), ' ')) {
+      HasControl(request.id_prefix()) ||
+      absl::StrContains(request.id_prefix(), ' ')) {
     return Refused(
         "The ID prefix contains a space or control character, or the prefix or "
         "idempotency token is longer than ",
         kNameBytesMax, " bytes");
   }
   const Parameterized& rules = parent->job().parameterized();
-  absl::Status status = CheckPayload(rules.payload(), wish.payload());
-  status.Update(CheckMeta(rules, wish.meta()));
+  absl::Status status = CheckPayload(rules.payload(), request.payload());
+  status.Update(CheckMeta(rules, request.meta()));
   return status;
 }
 
@@ -125,12 +126,13 @@ absl::Status Change::AddChild(Job child, const std::string& id,
   return absl::OkStatus();
 }
 
-absl::Status Change::Dispatch(const JobDispatch& wish) {
-  const JobVersion* parent = tables_.FindCurrent(wish.job_id());
-  if (absl::Status status = CheckDispatch(parent, wish); !status.ok())
+absl::Status Change::Dispatch(const JobDispatch& request) {
+  const JobVersion* parent = tables_.FindCurrent(request.job_id());
+  if (absl::Status status = CheckDispatch(parent, request); !status.ok())
     return status;
   const auto& by_token = tables_.index().by_token;
-  const auto known = by_token.find({wish.job_id(), wish.idempotency_token()});
+  const auto known =
+      by_token.find({request.job_id(), request.idempotency_token()});
   if (known != by_token.end()) {
     outcome_.set_child_id(known->second);
     outcome_.set_version_index(tables_.FindJob(known->second)->create_index());
@@ -140,15 +142,15 @@ absl::Status Change::Dispatch(const JobDispatch& wish) {
   Job child = parent->job();
   child.clear_parameterized();
   child.set_dispatched(true);
-  child.set_payload(wish.payload());
-  child.set_idempotency_token(wish.idempotency_token());
-  for (const Pair& pair : wish.meta()) {
+  child.set_payload(request.payload());
+  child.set_idempotency_token(request.idempotency_token());
+  for (const Pair& pair : request.meta()) {
     SetValue(pair.key(), pair.value(), child.mutable_meta());
   }
   std::string id;
   do {
-    id = absl::StrCat(wish.job_id(), "/dispatch-", wish.id_prefix(),
-                      wish.id_prefix().empty() ? "" : "-", now() / 1000, "-",
+    id = absl::StrCat(request.job_id(), "/dispatch-", request.id_prefix(),
+                      request.id_prefix().empty() ? "" : "-", now() / 1000, "-",
                       NewId().substr(0, 8));
   } while (tables_.FindJob(id) != nullptr);
   absl::Status status = AddChild(std::move(child), id, "job-register");
@@ -159,19 +161,19 @@ absl::Status Change::Dispatch(const JobDispatch& wish) {
 
 // The numeric suffix keeps the child's ID distinct from that of a scheduled
 // launch in the same second.
-absl::Status Change::Force(const JobForce& wish) {
-  const JobVersion* parent = tables_.FindCurrent(wish.job_id());
+absl::Status Change::Force(const JobForce& request) {
+  const JobVersion* parent = tables_.FindCurrent(request.job_id());
   if (parent == nullptr)
     return MakeError(ErrorCode::kNotFound, "job not found");
   if (!parent->job().has_periodic())
     return Refused("can't force launch non-periodic job");
   if (parent->stop() || !IsLaunched(parent->job())) {
-    return Refused("can't force run non-tracked job \"", wish.job_id(),
+    return Refused("can't force run non-tracked job \"", request.job_id(),
                    "\" (default)");
   }
   std::string id;
   for (int number = 1; id.empty() || tables_.FindJob(id) != nullptr; ++number) {
-    id = absl::StrCat(LaunchId(wish.job_id(), now()), "-", number);
+    id = absl::StrCat(LaunchId(request.job_id(), now()), "-", number);
   }
   absl::Status status = AddChild(LaunchOf(parent->job()), id, "periodic-job");
   if (status.ok()) context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "forced", id);

@@ -104,10 +104,10 @@ void Recount(const JobTables& tables, Deployment& deployment) {
   }
 }
 
-const char* VerbOf(const DeploymentChange& wish) {
-  if (wish.has_pause()) return wish.pause() ? "pause" : "resume";
-  if (wish.has_verdicts()) return "set health of allocations for a";
-  return wish.has_fail() ? "fail" : "promote";
+const char* VerbOf(const DeploymentChange& request) {
+  if (request.has_pause()) return request.pause() ? "pause" : "resume";
+  if (request.has_verdicts()) return "set health of allocations for a";
+  return request.has_fail() ? "fail" : "promote";
 }
 
 }  // namespace
@@ -147,7 +147,8 @@ void Change::CancelDeployment(const std::string& job_id,
   const JobVersion* current = tables_.FindCurrent(job_id);
   const Deployment* known =
       current == nullptr ? nullptr : tables_.FindDeployment(*current);
-  Deployment* deployment = known == nullptr ? nullptr : DraftOf(known->id());
+  Deployment* deployment =
+      known == nullptr ? nullptr : MutableDeployment(known->id());
   if (deployment == nullptr) return;
   deployment->set_status(DEPLOYMENT_STATUS_CANCELLED);
   deployment->set_description(std::string(why));
@@ -191,7 +192,7 @@ void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
 // Versions are identified by the log index of their command, so one command can
 // revert at most one job. The leader proposes the remaining stalls again.
 void Change::FailIfStalled(const Stall& stall) {
-  Deployment* deployment = DraftOf(stall.deployment_id());
+  Deployment* deployment = MutableDeployment(stall.deployment_id());
   if (deployment == nullptr ||
       deployment->status() != DEPLOYMENT_STATUS_RUNNING ||
       tables_.FindVersion(index()) != nullptr) {
@@ -213,40 +214,40 @@ void Change::FailIfStalled(const Stall& stall) {
 
 // ---- Operator requests.
 
-absl::Status Change::Steer(const DeploymentChange& wish) {
-  if (tables_.FindDeployment(wish.id()) == nullptr) {
+absl::Status Change::Steer(const DeploymentChange& request) {
+  if (tables_.FindDeployment(request.id()) == nullptr) {
     return MakeError(ErrorCode::kNotFound, "deployment not found");
   }
-  Deployment* deployment = DraftOf(wish.id());
+  Deployment* deployment = MutableDeployment(request.id());
   if (deployment == nullptr)
-    return Refused("can't ", VerbOf(wish), " terminal deployment");
+    return Refused("can't ", VerbOf(request), " terminal deployment");
   absl::Status status;
-  if (wish.has_promote()) {
-    status = Promote(wish.promote(), *deployment);
-  } else if (wish.has_verdicts()) {
-    status = Judge(wish.verdicts(), *deployment);
-  } else if (wish.has_pause()) {
-    deployment->set_status(wish.pause() ? DEPLOYMENT_STATUS_PAUSED
-                                        : DEPLOYMENT_STATUS_RUNNING);
+  if (request.has_promote()) {
+    status = Promote(request.promote(), *deployment);
+  } else if (request.has_verdicts()) {
+    status = SetHealth(request.verdicts(), *deployment);
+  } else if (request.has_pause()) {
+    deployment->set_status(request.pause() ? DEPLOYMENT_STATUS_PAUSED
+                                           : DEPLOYMENT_STATUS_RUNNING);
     for (GroupDeployment& stage : *deployment->mutable_groups())
       NoteProgress(stage);
-  } else if (!wish.has_fail()) {
+  } else if (!request.has_fail()) {
     status = Refused("the request does not specify a change to the deployment");
   }
   if (!status.ok()) return status;
   context_.Audit(fsm::AUDIT_TYPE_DEPLOYMENT_CHANGE,
-                 wish.has_verdicts() ? "health" : VerbOf(wish),
+                 request.has_verdicts() ? "health" : VerbOf(request),
                  deployment->job_id());
-  if (wish.has_fail()) {
+  if (request.has_fail()) {
     FailDeployment(*deployment, "Deployment marked as failed");
   }
   Ask(NewEvaluation(deployment->job_id(), kWatcher));
   return absl::OkStatus();
 }
 
-absl::Status Change::Promote(const DeploymentChange::Promotion& wish,
+absl::Status Change::Promote(const DeploymentChange::Promotion& request,
                              Deployment& deployment) {
-  const auto& names = wish.groups();
+  const auto& names = request.groups();
   for (const std::string& name : names) {
     if (FindGroup(deployment, name) != nullptr) continue;
     return Refused("Task group \"", name, "\" is not in the deployment");
@@ -270,12 +271,12 @@ absl::Status Change::Promote(const DeploymentChange::Promotion& wish,
   return any ? absl::OkStatus() : Refused("no canaries to promote");
 }
 
-absl::Status Change::Judge(const DeploymentChange::Verdicts& wish,
-                           const Deployment& deployment) {
-  if (wish.healthy().empty() && wish.unhealthy().empty()) {
+absl::Status Change::SetHealth(const DeploymentChange::Verdicts& request,
+                               const Deployment& deployment) {
+  if (request.healthy().empty() && request.unhealthy().empty()) {
     return Refused("must specify at least one healthy/unhealthy allocation ID");
   }
-  for (const auto* ids : {&wish.healthy(), &wish.unhealthy()}) {
+  for (const auto* ids : {&request.healthy(), &request.unhealthy()}) {
     for (const std::string& id : *ids) {
       const Allocation* known = tables_.FindAllocation(id);
       if (known == nullptr || known->deployment_id() != deployment.id() ||
@@ -289,11 +290,11 @@ absl::Status Change::Judge(const DeploymentChange::Verdicts& wish,
       }
     }
   }
-  for (const auto* ids : {&wish.unhealthy(), &wish.healthy()}) {
+  for (const auto* ids : {&request.unhealthy(), &request.healthy()}) {
     for (const std::string& id : *ids) {
       Allocation allocation = *tables_.FindAllocation(id);
-      Judge(allocation,
-            ids == &wish.healthy() ? VERDICT_HEALTHY : VERDICT_UNHEALTHY);
+      SetHealth(allocation, ids == &request.healthy() ? VERDICT_HEALTHY
+                                                      : VERDICT_UNHEALTHY);
       Save(std::move(allocation));
     }
   }
@@ -313,21 +314,21 @@ void Change::JoinDeployment(Allocation& allocation,
   if (deployment == nullptr) return;
   allocation.set_deployment_id(deployment->id());
   GroupDeployment& stage =
-      *StageOf(*DraftOf(deployment->id()), allocation.group());
+      *StageOf(*MutableDeployment(deployment->id()), allocation.group());
   stage.set_placed(stage.placed() + 1);
   if (stage.placed() == 1) NoteProgress(stage);
   if (allocation.healthy() &&
       (was_approved || stage.update().health_check() != HEALTH_CHECK_MANUAL)) {
-    Judge(allocation, VERDICT_HEALTHY);
+    SetHealth(allocation, VERDICT_HEALTHY);
   }
 }
 
-void Change::Judge(Allocation& allocation, Verdict verdict) {
+void Change::SetHealth(Allocation& allocation, Verdict verdict) {
   if (verdict == VERDICT_NONE || allocation.verdict() != VERDICT_NONE) return;
   allocation.set_verdict(verdict);
   allocation.set_verdict_unix_ms(now());
-  GroupDeployment& stage =
-      *StageOf(*DraftOf(allocation.deployment_id()), allocation.group());
+  GroupDeployment& stage = *StageOf(
+      *MutableDeployment(allocation.deployment_id()), allocation.group());
   if (verdict == VERDICT_HEALTHY) return NoteProgress(stage);
   stage.set_unhealthy(stage.unhealthy() + 1);
 }
@@ -339,7 +340,7 @@ void Change::NoteProgress(GroupDeployment& stage) const {
 
 // ---- Working copies.
 
-Deployment* Change::DraftOf(const std::string& id) {
+Deployment* Change::MutableDeployment(const std::string& id) {
   const Deployment* known = id.empty() ? nullptr : tables_.FindDeployment(id);
   if (known == nullptr || !IsActive(*known)) return nullptr;
   return &drafts_.try_emplace(id, *known).first->second;

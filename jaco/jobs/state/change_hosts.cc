@@ -39,13 +39,14 @@ bool IsSorted(const Pairs& pairs) {
 }
 
 // Returns why the registration is invalid, or an empty string if it is valid.
-absl::string_view RegistrationError(const HostRegister& wish) {
-  const HostFacts& facts = wish.facts();
+absl::string_view RegistrationError(const HostRegister& request) {
+  const HostFacts& facts = request.facts();
   const Resources& capacity = facts.capacity();
-  if (!IsUuid(wish.host_id())) return "its ID is not a UUID";
-  if (wish.secret_hash().size() != kSecretHashBytes) return "it has no secret";
+  if (!IsUuid(request.host_id())) return "its ID is not a UUID";
+  if (request.secret_hash().size() != kSecretHashBytes)
+    return "it has no secret";
   if (facts.ByteSizeLong() > kHostFactsBytesMax ||
-      wish.server_address().size() > kAddressBytesMax) {
+      request.server_address().size() > kAddressBytesMax) {
     return "its attributes and meta are larger than 16 KiB";
   }
   if (facts.name().empty() || facts.datacenter().empty() ||
@@ -72,9 +73,9 @@ bool HasDrivers(const HostFacts& facts) {
                      });
 }
 
-bool BecomesReady(const Host& host, const HostRegister& wish) {
-  return !IsReady(host) && wish.empty() &&
-         wish.down_index() == host.down_index();
+bool BecomesReady(const Host& host, const HostRegister& request) {
+  return !IsReady(host) && request.empty() &&
+         request.down_index() == host.down_index();
 }
 
 std::set<std::string> LiveJobsOn(const HostIndex& host) {
@@ -87,13 +88,15 @@ std::set<std::string> LiveJobsOn(const HostIndex& host) {
 
 }  // namespace
 
-absl::Status CheckRegister(const JobTables& tables, const HostRegister& wish) {
-  if (const absl::string_view flaw = RegistrationError(wish); !flaw.empty()) {
+absl::Status CheckRegister(const JobTables& tables,
+                           const HostRegister& request) {
+  if (const absl::string_view error = RegistrationError(request);
+      !error.empty()) {
     return MakeError(ErrorCode::kValidationFailed,
-                     absl::StrCat("cannot register the node: ", flaw));
+                     absl::StrCat("cannot register the node: ", error));
   }
-  const Host* host = tables.FindHost(wish.host_id());
-  if (host != tables.FindHostBySecret(wish.secret_hash())) {
+  const Host* host = tables.FindHost(request.host_id());
+  if (host != tables.FindHostBySecret(request.secret_hash())) {
     return MakeError(ErrorCode::kPermissionDenied,
                      "the secret does not belong to this node");
   }
@@ -103,21 +106,22 @@ absl::Status CheckRegister(const JobTables& tables, const HostRegister& wish) {
                      absl::StrCat("the cluster has reached the limit of ",
                                   kHostsMax, " nodes"));
   }
-  const bool is_latest = wish.start_count() == host->start_count()
-                             ? wish.start_nonce() == host->start_nonce()
-                             : wish.start_count() > host->start_count();
+  const bool is_latest = request.start_count() == host->start_count()
+                             ? request.start_nonce() == host->start_nonce()
+                             : request.start_count() > host->start_count();
   if (is_latest) return absl::OkStatus();
   return MakeError(ErrorCode::kConflict,
                    absl::StrCat("another agent has started as node ",
                                 host->id(), " after this one"));
 }
 
-bool WouldChangeHost(const JobTables& tables, const HostRegister& wish) {
-  const Host* host = tables.FindHost(wish.host_id());
-  return host == nullptr || BecomesReady(*host, wish) ||
-         host->start_count() != wish.start_count() ||
-         host->server_address() != wish.server_address() ||
-         host->facts().SerializeAsString() != wish.facts().SerializeAsString();
+bool WouldChangeHost(const JobTables& tables, const HostRegister& request) {
+  const Host* host = tables.FindHost(request.host_id());
+  return host == nullptr || BecomesReady(*host, request) ||
+         host->start_count() != request.start_count() ||
+         host->server_address() != request.server_address() ||
+         host->facts().SerializeAsString() !=
+             request.facts().SerializeAsString();
 }
 
 void Change::Note(Host& host, absl::string_view subsystem,
@@ -134,41 +138,43 @@ void Change::Note(Host& host, absl::string_view subsystem,
 
 // A down node that still runs lost allocations does not become ready, because
 // new allocations would compete with them for ports and memory.
-absl::Status Change::Register(const HostRegister& wish) {
-  if (absl::Status status = CheckRegister(tables_, wish); !status.ok()) {
+absl::Status Change::Register(const HostRegister& request) {
+  if (absl::Status status = CheckRegister(tables_, request); !status.ok()) {
     return status;
   }
   Host host;
-  if (const Host* known = tables_.FindHost(wish.host_id())) {
+  if (const Host* known = tables_.FindHost(request.host_id())) {
     host = *known;
-    if (host.facts().SerializeAsString() != wish.facts().SerializeAsString()) {
+    if (host.facts().SerializeAsString() !=
+        request.facts().SerializeAsString()) {
       TouchServicesOn(host.id());
     }
-    if (HasDrivers(host.facts()) != HasDrivers(wish.facts())) {
+    if (HasDrivers(host.facts()) != HasDrivers(request.facts())) {
       Note(host, "Driver",
-           HasDrivers(wish.facts()) ? "Drivers are on again"
-                                    : "Drivers are off: by a setting, a full "
-                                      "disk, or a removed server");
+           HasDrivers(request.facts())
+               ? "Drivers are on again"
+               : "Drivers are off: by a setting, a full "
+                 "disk, or a removed server");
     }
-    if (BecomesReady(host, wish)) {
+    if (BecomesReady(host, request)) {
       host.set_down_index(0);
       host.set_status_unix_ms(now());
       Note(host, "Cluster", "Node reregistered by heartbeat");
     }
   } else {
-    host.set_id(wish.host_id());
-    host.set_secret_hash(wish.secret_hash());
+    host.set_id(request.host_id());
+    host.set_secret_hash(request.secret_hash());
     host.set_create_index(index());
     host.set_status_unix_ms(now());
-    if (!wish.empty()) host.set_down_index(index());
+    if (!request.empty()) host.set_down_index(index());
     Note(host, "Cluster", "Node registered");
   }
-  *host.mutable_facts() = wish.facts();
-  host.set_server_address(wish.server_address());
-  host.set_start_count(wish.start_count());
-  host.set_start_nonce(wish.start_nonce());
+  *host.mutable_facts() = request.facts();
+  host.set_server_address(request.server_address());
+  host.set_start_count(request.start_count());
+  host.set_start_nonce(request.start_nonce());
   Save(std::move(host));
-  WakeSystemJobs(wish.host_id());
+  WakeSystemJobs(request.host_id());
   return absl::OkStatus();
 }
 
@@ -182,42 +188,43 @@ void Change::TouchServicesOn(const std::string& host_id) {
   }
 }
 
-absl::Status Change::SetDrain(const HostDrain& wish) {
-  const Host* known = tables_.FindHost(wish.host_id());
+absl::Status Change::SetDrain(const HostDrain& request) {
+  const Host* known = tables_.FindHost(request.host_id());
   if (known == nullptr) return NoSuchHost();
-  if (wish.ByteSizeLong() > kHostFactsBytesMax ||
-      wish.deadline_ns() > kDurationMax.nanoseconds()) {
+  if (request.ByteSizeLong() > kHostFactsBytesMax ||
+      request.deadline_ns() > kDurationMax.nanoseconds()) {
     return MakeError(ErrorCode::kValidationFailed,
                      "the drain's deadline or meta is too long");
   }
   Host host = *known;
   const bool drained = host.has_drain();
-  if (wish.enable()) {
+  if (request.enable()) {
     host.set_ineligible(true);
     Drain& drain = *host.mutable_drain();
     drain.set_start_unix_ms(now());
-    drain.set_deadline_ns(wish.deadline_ns());
-    drain.set_forced(wish.deadline_ns() < 0);
+    drain.set_deadline_ns(request.deadline_ns());
+    drain.set_forced(request.deadline_ns() < 0);
     drain.set_index(index());
-    drain.set_ignore_system_jobs(wish.ignore_system_jobs());
+    drain.set_ignore_system_jobs(request.ignore_system_jobs());
     if (!drained) host.mutable_last_drain()->set_start_unix_ms(now());
   } else {
     host.clear_drain();
-    if (wish.mark_eligible()) host.set_ineligible(false);
+    if (request.mark_eligible()) host.set_ineligible(false);
   }
-  if (wish.enable() || drained) {
+  if (request.enable() || drained) {
     LastDrain& last = *host.mutable_last_drain();
     last.set_update_unix_ms(now());
-    last.set_status(wish.enable() ? "draining" : "canceled");
-    *last.mutable_meta() = wish.meta();
+    last.set_status(request.enable() ? "draining" : "canceled");
+    *last.mutable_meta() = request.meta();
     Note(host, "Drain",
-         wish.enable() ? "Node drain strategy set" : "Node drain disabled");
+         request.enable() ? "Node drain strategy set" : "Node drain disabled");
   }
   context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE,
-                 wish.enable() ? "drain" : "drain_ended", host.facts().name());
+                 request.enable() ? "drain" : "drain_ended",
+                 host.facts().name());
   Save(std::move(host));
-  if (wish.enable() || drained) WakeAllOf(wish.host_id(), "node-drain");
-  if (!wish.enable()) WakeSystemJobs(wish.host_id());
+  if (request.enable() || drained) WakeAllOf(request.host_id(), "node-drain");
+  if (!request.enable()) WakeSystemJobs(request.host_id());
   return absl::OkStatus();
 }
 
@@ -240,38 +247,38 @@ void Change::EndDrainIfEmpty(const std::string& host_id) {
   Save(std::move(host));
 }
 
-absl::Status Change::SetEligibility(const HostEligibility& wish) {
-  const Host* known = tables_.FindHost(wish.host_id());
+absl::Status Change::SetEligibility(const HostEligibility& request) {
+  const Host* known = tables_.FindHost(request.host_id());
   if (known == nullptr) return NoSuchHost();
-  if (known->ineligible() != wish.eligible()) return absl::OkStatus();
+  if (known->ineligible() != request.eligible()) return absl::OkStatus();
   if (known->has_drain()) {
     return MakeError(ErrorCode::kConflict,
                      "can not set node's scheduling eligibility to eligible "
                      "while it is draining");
   }
-  const absl::string_view word = wish.eligible() ? "eligible" : "ineligible";
+  const absl::string_view word = request.eligible() ? "eligible" : "ineligible";
   Host host = *known;
-  host.set_ineligible(!wish.eligible());
+  host.set_ineligible(!request.eligible());
   Note(host, "Cluster",
        absl::StrCat("Node marked as ", word, " for scheduling"));
   context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, word, host.facts().name());
   Save(std::move(host));
-  if (wish.eligible()) WakeSystemJobs(wish.host_id());
+  if (request.eligible()) WakeSystemJobs(request.host_id());
   return absl::OkStatus();
 }
 
-absl::Status Change::Evaluate(const HostEvaluate& wish) {
-  if (tables_.FindHost(wish.host_id()) == nullptr) return NoSuchHost();
-  WakeAllOf(wish.host_id(), "node-update");
-  WakeSystemJobs(wish.host_id());
+absl::Status Change::Evaluate(const HostEvaluate& request) {
+  if (tables_.FindHost(request.host_id()) == nullptr) return NoSuchHost();
+  WakeAllOf(request.host_id(), "node-update");
+  WakeSystemJobs(request.host_id());
   return absl::OkStatus();
 }
 
-absl::Status Change::Purge(const HostPurge& wish) {
-  const Host* host = tables_.FindHost(wish.host_id());
+absl::Status Change::Purge(const HostPurge& request) {
+  const Host* host = tables_.FindHost(request.host_id());
   if (host == nullptr) return NoSuchHost();
   context_.Audit(fsm::AUDIT_TYPE_HOST_CHANGE, "purged", host->facts().name());
-  LoseAllOf(wish.host_id());
+  LoseAllOf(request.host_id());
   tables_.Remove(*host);
   return absl::OkStatus();
 }

@@ -24,9 +24,9 @@ uint64_t CountOf(const Job& job) {
   return count;
 }
 
-Job WantedJob(const JobRegister& wish, const JobVersion* current) {
-  Job job = wish.job();
-  if (!wish.preserve_counts() || current == nullptr) return job;
+Job WantedJob(const JobRegister& request, const JobVersion* current) {
+  Job job = request.job();
+  if (!request.preserve_counts() || current == nullptr) return job;
   for (Group& group : *job.mutable_groups()) {
     const Group* before = FindGroup(current->job(), group.name());
     if (before != nullptr) group.set_count(before->count());
@@ -34,26 +34,26 @@ Job WantedJob(const JobRegister& wish, const JobVersion* current) {
   return job;
 }
 
-absl::Status CheckIndex(const JobRegister& wish, const JobVersion* current) {
+absl::Status CheckIndex(const JobRegister& request, const JobVersion* current) {
   const uint64_t is = current == nullptr ? 0 : current->index();
-  if (!wish.enforce_index() || wish.version_index() == is) {
+  if (!request.enforce_index() || request.version_index() == is) {
     return absl::OkStatus();
   }
   std::string why =
       absl::StrCat("job exists with conflicting job modify index: ", is);
   if (is == 0) why = "job does not exist";
-  if (wish.version_index() == 0) why = "job already exists";
+  if (request.version_index() == 0) why = "job already exists";
   return MakeError(ErrorCode::kConflict,
                    absl::StrCat("Enforcing job modify index ",
-                                wish.version_index(), ": ", why));
+                                request.version_index(), ": ", why));
 }
 
-absl::Status CheckLimits(const JobTables& tables, const JobRegister& wish,
+absl::Status CheckLimits(const JobTables& tables, const JobRegister& request,
                          const Job& wanted, const JobVersion* current) {
   const auto too_large = [](const auto&... words) {
     return MakeError(ErrorCode::kTooLarge, absl::StrCat(words...));
   };
-  if (wish.submission().ByteSizeLong() > kSubmissionBytesMax) {
+  if (request.submission().ByteSizeLong() > kSubmissionBytesMax) {
     return too_large("the job's source is larger than ", kSubmissionBytesMax,
                      " bytes");
   }
@@ -127,8 +127,8 @@ void Summarize(const JobVersion& version, JobRecord& record) {
 
 }  // namespace
 
-absl::Status CheckCapabilities(const Job& job, const Powers& powers) {
-  const Powers needed = RequiredCapabilities(job);
+absl::Status CheckCapabilities(const Job& job, const Capabilities& powers) {
+  const Capabilities needed = RequiredCapabilities(job);
   if (needed.names_users() && !powers.names_users()) {
     return MakeError(
         ErrorCode::kPermissionDenied,
@@ -143,30 +143,31 @@ absl::Status CheckCapabilities(const Job& job, const Powers& powers) {
   return absl::OkStatus();
 }
 
-absl::Status CheckRegister(const JobTables& tables, const JobRegister& wish) {
-  const JobVersion* current = tables.FindCurrent(wish.job().id());
-  const Job wanted = WantedJob(wish, current);
+absl::Status CheckRegister(const JobTables& tables,
+                           const JobRegister& request) {
+  const JobVersion* current = tables.FindCurrent(request.job().id());
+  const Job wanted = WantedJob(request, current);
   const std::vector<std::string> problems = ValidationErrorsOf(wanted);
   if (!problems.empty()) return Refused(DescribeProblems(problems));
   absl::Status status;
   if (current != nullptr) status = CheckSuccession(current->job(), wanted);
-  status.Update(CheckIndex(wish, current));
-  status.Update(CheckLimits(tables, wish, wanted, current));
+  status.Update(CheckIndex(request, current));
+  status.Update(CheckLimits(tables, request, wanted, current));
   return status;
 }
 
-absl::Status Change::Register(const JobRegister& wish) {
-  if (absl::Status status = CheckRegister(tables_, wish); !status.ok()) {
+absl::Status Change::Register(const JobRegister& request) {
+  if (absl::Status status = CheckRegister(tables_, request); !status.ok()) {
     return status;
   }
-  const std::string& id = wish.job().id();
+  const std::string& id = request.job().id();
   const JobVersion* current = tables_.FindCurrent(id);
   JobVersion version;
-  *version.mutable_job() = WantedJob(wish, current);
+  *version.mutable_job() = WantedJob(request, current);
   if (current == nullptr || current->stop() ||
       current->job().SerializeAsString() != version.job().SerializeAsString()) {
-    if (wish.has_submission())
-      *version.mutable_submission() = wish.submission();
+    if (request.has_submission())
+      *version.mutable_submission() = request.submission();
     AddVersion(std::move(version));
     context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "job", id);
   } else {
@@ -206,51 +207,54 @@ void Change::AddVersion(JobVersion version, bool proven) {
   BeginDeployment(*tables_.FindVersion(index()), proven);
 }
 
-absl::Status Change::StopJob(const JobStop& wish) {
-  const JobVersion* current = tables_.FindCurrent(wish.job_id());
+absl::Status Change::StopJob(const JobStop& request) {
+  const JobVersion* current = tables_.FindCurrent(request.job_id());
   if (current == nullptr) return absl::OkStatus();
-  if (!wish.purge() && !current->stop()) {
+  if (!request.purge() && !current->stop()) {
     JobVersion version = *current;
     version.set_stop(true);
     AddVersion(std::move(version));
   }
-  CancelDeployment(wish.job_id(), kJobIsStopped);
-  AskAbout(wish.job_id(), "job-deregister");
-  if (wish.purge()) tables_.Remove(*tables_.FindJob(wish.job_id()));
-  context_.Audit(fsm::AUDIT_TYPE_JOB_STOP, wish.purge() ? "purged" : "job",
-                 wish.job_id());
+  CancelDeployment(request.job_id(), kJobIsStopped);
+  AskAbout(request.job_id(), "job-deregister");
+  if (request.purge()) tables_.Remove(*tables_.FindJob(request.job_id()));
+  context_.Audit(fsm::AUDIT_TYPE_JOB_STOP, request.purge() ? "purged" : "job",
+                 request.job_id());
   return absl::OkStatus();
 }
 
-absl::Status Change::Evaluate(const JobEvaluate& wish) {
-  const JobVersion* current = tables_.FindCurrent(wish.job_id());
+absl::Status Change::Evaluate(const JobEvaluate& request) {
+  const JobVersion* current = tables_.FindCurrent(request.job_id());
   if (current == nullptr) return NoSuchJob();
   if (IsParent(current->job())) {
     return Refused(current->job().has_periodic()
                        ? "can't evaluate periodic job"
                        : "can't evaluate parameterized job");
   }
-  Evaluation evaluation = NewEvaluation(wish.job_id(), "job-register");
-  evaluation.set_force_reschedule(wish.force_reschedule());
+  Evaluation evaluation = NewEvaluation(request.job_id(), "job-register");
+  evaluation.set_force_reschedule(request.force_reschedule());
   Ask(std::move(evaluation));
   return absl::OkStatus();
 }
 
-absl::Status Change::Revert(const JobRevert& wish) {
-  const JobVersion* current = tables_.FindCurrent(wish.job_id());
+absl::Status Change::Revert(const JobRevert& request) {
+  const JobVersion* current = tables_.FindCurrent(request.job_id());
   if (current == nullptr) return NoSuchJob();
-  if (wish.number() == current->number()) {
+  if (request.number() == current->number()) {
     return Refused("can't revert to current version");
   }
   const JobVersion* earlier =
-      tables_.FindVersion(*tables_.FindJob(wish.job_id()), wish.number());
-  if (earlier == nullptr) return NoSuchVersion(wish.job_id(), wish.number());
-  if (wish.has_prior_number() && wish.prior_number() != current->number()) {
-    return MakeError(ErrorCode::kConflict,
-                     absl::StrCat("Current job has version ", current->number(),
-                                  "; enforcing version ", wish.prior_number()));
+      tables_.FindVersion(*tables_.FindJob(request.job_id()), request.number());
+  if (earlier == nullptr)
+    return NoSuchVersion(request.job_id(), request.number());
+  if (request.has_prior_number() &&
+      request.prior_number() != current->number()) {
+    return MakeError(
+        ErrorCode::kConflict,
+        absl::StrCat("Current job has version ", current->number(),
+                     "; enforcing version ", request.prior_number()));
   }
-  if (absl::Status may = CheckCapabilities(earlier->job(), wish.powers());
+  if (absl::Status may = CheckCapabilities(earlier->job(), request.powers());
       !may.ok()) {
     return may;
   }
@@ -258,17 +262,18 @@ absl::Status Change::Revert(const JobRevert& wish) {
   *again.mutable_job() = earlier->job();
   if (earlier->has_submission())
     *again.mutable_submission() = earlier->submission();
-  outcome_.set_reverted_to(wish.number());
+  outcome_.set_reverted_to(request.number());
   return Register(again);
 }
 
-absl::Status Change::SetStable(const JobStable& wish) {
-  const JobRecord* known = tables_.FindJob(wish.job_id());
+absl::Status Change::SetStable(const JobStable& request) {
+  const JobRecord* known = tables_.FindJob(request.job_id());
   if (known == nullptr) return NoSuchJob();
-  const JobVersion* version = tables_.FindVersion(*known, wish.number());
-  if (version == nullptr) return NoSuchVersion(wish.job_id(), wish.number());
+  const JobVersion* version = tables_.FindVersion(*known, request.number());
+  if (version == nullptr)
+    return NoSuchVersion(request.job_id(), request.number());
   JobVersion marked = *version;
-  marked.set_stable(wish.stable());
+  marked.set_stable(request.stable());
   tables_.Put(std::move(marked));
   JobRecord job = *known;
   job.set_modify_index(index());
@@ -276,16 +281,16 @@ absl::Status Change::SetStable(const JobStable& wish) {
   return absl::OkStatus();
 }
 
-absl::Status Change::Scale(const JobScale& wish) {
-  const JobVersion* current = tables_.FindCurrent(wish.job_id());
+absl::Status Change::Scale(const JobScale& request) {
+  const JobVersion* current = tables_.FindCurrent(request.job_id());
   if (current == nullptr) {
     return MakeError(ErrorCode::kNotFound,
-                     absl::StrCat("job \"", wish.job_id(), "\" not found"));
+                     absl::StrCat("job \"", request.job_id(), "\" not found"));
   }
-  const Group* group = FindGroup(current->job(), wish.group());
+  const Group* group = FindGroup(current->job(), request.group());
   if (group == nullptr) {
     return Refused(
-        absl::StrCat("task group \"", wish.group(),
+        absl::StrCat("task group \"", request.group(),
                      "\" specified for scaling does not exist in job"));
   }
   if (current->stop()) return Refused("a stopped job cannot be scaled");
@@ -294,25 +299,25 @@ absl::Status Change::Scale(const JobScale& wish) {
     return Refused("job scaling blocked due to active deployment");
   }
   Scaling scaling;
-  scaling.set_group(wish.group());
+  scaling.set_group(request.group());
   scaling.set_unix_ms(now());
   scaling.set_previous_count(group->count());
-  scaling.set_count(wish.count());
-  scaling.set_message(wish.message());
+  scaling.set_count(request.count());
+  scaling.set_message(request.message());
   scaling.set_index(index());
-  if (wish.message().size() > kEventBytesMax) {
+  if (request.message().size() > kEventBytesMax) {
     return Refused(
         absl::StrCat("the message is longer than ", kEventBytesMax, " bytes"));
   }
   JobRegister again;
   *again.mutable_job() = current->job();
   for (Group& one : *again.mutable_job()->mutable_groups()) {
-    if (one.name() == wish.group()) one.set_count(wish.count());
+    if (one.name() == request.group()) one.set_count(request.count());
   }
-  again.set_enforce_index(wish.has_version_index());
-  again.set_version_index(wish.version_index());
+  again.set_enforce_index(request.has_version_index());
+  again.set_version_index(request.version_index());
   if (absl::Status status = Register(again); !status.ok()) return status;
-  JobRecord job = *tables_.FindJob(wish.job_id());
+  JobRecord job = *tables_.FindJob(request.job_id());
   job.set_modify_index(index());
   *job.add_scalings() = std::move(scaling);
   if (job.scalings_size() > kScalingsKept)

@@ -47,11 +47,11 @@ bool HostAllows(const Placement& placement, const HostIndex& host,
   if (!IsSchedulable(*host.host)) return false;
   if (!IsInDatacenters(job, *host.host)) return false;
   if (!FirstUnmet(job, group, *host.host).empty()) return false;
-  const FreeCapacity room(host, nullptr, predecessors);
-  if (!room.Lacks(ResourcesOf(group)).empty()) return false;
+  const FreeCapacity capacity(host, nullptr, predecessors);
+  if (!capacity.Lacks(ResourcesOf(group)).empty()) return false;
   std::set<uint32_t> ports;
   for (const uint32_t port : placement.ports()) {
-    if (!room.IsFree(port) || !ports.insert(port).second) return false;
+    if (!capacity.IsFree(port) || !ports.insert(port).second) return false;
   }
   return placement.ports_size() == group.ports_size();
 }

@@ -6,7 +6,8 @@
 namespace jaco::jobs {
 namespace {
 
-bool HasLostItsSeat(const JobTables& tables, const Allocation& allocation) {
+bool HasLostItsPlacement(const JobTables& tables,
+                         const Allocation& allocation) {
   if (allocation.host_seat() == 0) return false;
   const Host* host = tables.FindHost(allocation.host_id());
   return host == nullptr || host->create_index() != allocation.host_seat();
@@ -17,7 +18,8 @@ bool HasLostItsSeat(const JobTables& tables, const Allocation& allocation) {
 bool IsGarbage(const JobTables& tables, const Allocation& allocation) {
   if (HoldsName(allocation)) return false;
   const JobVersion* current = tables.FindCurrent(allocation.job_id());
-  if (current == nullptr || HasLostItsSeat(tables, allocation)) return true;
+  if (current == nullptr || HasLostItsPlacement(tables, allocation))
+    return true;
   if (current->index() != allocation.version_index()) {
     const JobVersion* fallback =
         Rollout(tables, *current, allocation.group()).fallback();

@@ -132,11 +132,12 @@ std::vector<const Allocation*> JobTables::AllocationsOf(
 }
 
 std::vector<const Allocation*> JobTables::AllocationsIn(
-    const std::string& job_id, const std::string& group, uint64_t seat) const {
+    const std::string& job_id, const std::string& group,
+    uint64_t placement) const {
   std::vector<const Allocation*> all;
   const GroupIndex::Slots& slots = IndexOfGroup(job_id, group).slots;
-  for (auto it = slots.lower_bound({seat, 0});
-       it != slots.end() && it->first.first == seat; ++it) {
+  for (auto it = slots.lower_bound({placement, 0});
+       it != slots.end() && it->first.first == placement; ++it) {
     all.push_back(it->second.allocation);
   }
   return all;

@@ -142,7 +142,7 @@ class JobTables {
   // first.
   std::vector<const Allocation*> AllocationsIn(const std::string& job_id,
                                                const std::string& group,
-                                               uint64_t seat) const;
+                                               uint64_t placement) const;
   // Returns the IDs of the jobs that this job has launched or dispatched.
   const std::set<std::string>& ChildrenOf(const std::string& job_id) const;
 

@@ -18,16 +18,17 @@ absl::StatusOr<Outcome> Apply(const fsm::CommandContext& context,
 
 // These return the error that `Apply` would return, so that callers can check a
 // command before proposing it.
-absl::Status CheckRegister(const JobTables& tables, const JobRegister& wish);
-absl::Status CheckRegister(const JobTables& tables, const HostRegister& wish);
+absl::Status CheckRegister(const JobTables& tables, const JobRegister& request);
+absl::Status CheckRegister(const JobTables& tables,
+                           const HostRegister& request);
 
 // Returns permission_denied if the job needs a capability that is not in
 // `powers`.
-absl::Status CheckCapabilities(const Job& job, const Powers& powers);
+absl::Status CheckCapabilities(const Job& job, const Capabilities& powers);
 
 // Returns true if applying the registration would change anything. It must have
 // passed CheckRegister.
-bool WouldChangeHost(const JobTables& tables, const HostRegister& wish);
+bool WouldChangeHost(const JobTables& tables, const HostRegister& request);
 
 // Returns true if the report is valid and within the size limits.
 bool IsWellFormed(const Report& report);

@@ -121,30 +121,30 @@ TEST_F(MachineTest, AHostThatWasDownIsReadyWhenItKnowsAndIsEmpty) {
   Silence(1);
   EXPECT_EQ(Layout("a"), "h2");
   const Host& host = *tables.FindHost(HostId(1));
-  Command wish = HostWish(1);
-  Do(wish);
+  Command request = RegisterHostCommand(1);
+  Do(request);
   EXPECT_FALSE(IsReady(host));
-  wish.mutable_host_register()->set_down_index(host.down_index());
-  wish.mutable_host_register()->set_empty(false);
-  Do(wish);
+  request.mutable_host_register()->set_down_index(host.down_index());
+  request.mutable_host_register()->set_empty(false);
+  Do(request);
   EXPECT_FALSE(IsReady(host));
-  wish.mutable_host_register()->set_empty(true);
-  Do(wish);
+  request.mutable_host_register()->set_empty(true);
+  Do(request);
   EXPECT_TRUE(IsReady(host));
 }
 
 TEST_F(MachineTest, AHostBelongsToItsSecretAndItsLatestStart) {
   AddHosts(2);
-  Command wish = HostWish(1);
-  wish.mutable_host_register()->set_start_nonce(7);
-  EXPECT_EQ(CodeOf(Try(wish).status()), ErrorCode::kConflict);
-  wish = HostWish(2);
-  wish.mutable_host_register()->set_host_id(HostId(1));
-  EXPECT_EQ(CodeOf(Try(wish).status()), ErrorCode::kPermissionDenied);
+  Command request = RegisterHostCommand(1);
+  request.mutable_host_register()->set_start_nonce(7);
+  EXPECT_EQ(CodeOf(Try(request).status()), ErrorCode::kConflict);
+  request = RegisterHostCommand(2);
+  request.mutable_host_register()->set_host_id(HostId(1));
+  EXPECT_EQ(CodeOf(Try(request).status()), ErrorCode::kPermissionDenied);
   Launch(JobOf("a", 1));
-  wish = HostWish(1);
-  wish.mutable_host_register()->set_start_count(2);
-  Do(wish);
+  request = RegisterHostCommand(1);
+  request.mutable_host_register()->set_start_count(2);
+  Do(request);
   Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
   EXPECT_TRUE(IsLive(Newest("a")));
 }

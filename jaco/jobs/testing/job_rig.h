@@ -59,7 +59,7 @@ class JobRig {
   }
   Outcome Do(const std::string& text) { return Do(Parsed<Command>(text)); }
 
-  static Command HostWish(int number, uint64_t memory_mb = 1000) {
+  static Command RegisterHostCommand(int number, uint64_t memory_mb = 1000) {
     return Parsed<Command>(absl::StrFormat(
         "host_register { host_id: '%s' secret_hash: '%064x' start_count: 1 "
         "empty: true facts { name: 'h%d' datacenter: 'dc1' "
@@ -69,7 +69,8 @@ class JobRig {
         HostId(number), number, number, memory_mb));
   }
   void AddHosts(int count, uint64_t memory_mb = 1000) {
-    for (int i = 0; i < count; ++i) Do(HostWish(++hosts_, memory_mb));
+    for (int i = 0; i < count; ++i)
+      Do(RegisterHostCommand(++hosts_, memory_mb));
   }
 
   Outcome Register(const Job& job) {

@@ -23,7 +23,7 @@ constexpr int kAnswers = 6;
 constexpr int kAttempts = 12;
 // A holder that cannot renew gives up after this fraction of the TTL, which
 // leaves it the remainder to stop its work.
-constexpr double kSureLife = 0.75;
+constexpr double kSafeTtlFraction = 0.75;
 
 }  // namespace
 
@@ -110,7 +110,7 @@ absl::Status Contender::CheckKey() {
 absl::Status Contender::Bear(const absl::Status& status) {
   const absl::Time now = absl::Now();
   due_ = now + ttl_ / kAttempts;
-  if (now < renewed_ + ttl_ * kSureLife) return absl::OkStatus();
+  if (now < renewed_ + ttl_ * kSafeTtlFraction) return absl::OkStatus();
   return MakeError(
       ErrorCode::kConflict,
       absl::StrCat("the lease was not renewed in time: ", status.message()));

@@ -51,7 +51,7 @@ class SessionKvClient final : public KvClient {
 
   // Sets a timeout for later calls. Those calls also fail without retrying when
   // there is no leader.
-  void SetCallTimeout(absl::Duration patience) { call_timeout_ = patience; }
+  void SetCallTimeout(absl::Duration timeout) { call_timeout_ = timeout; }
 
  private:
   absl::StatusOr<std::string> Post(absl::string_view path,

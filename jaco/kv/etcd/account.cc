@@ -81,7 +81,7 @@ bool HasRole(const Account& account, absl::string_view role) {
 // name is base64-encoded because it may contain any character.
 std::string MakeAuthToken(const fsm::User& user, absl::Time now) {
   const std::string end =
-      absl::StrCat(absl::ToUnixSeconds(now + kAuthTokenLife));
+      absl::StrCat(absl::ToUnixSeconds(now + kAuthTokenTtl));
   return absl::StrCat(end, ".", Signature(user, end), ".",
                       absl::WebSafeBase64Escape(user.name()));
 }

@@ -16,7 +16,7 @@ namespace jaco::server {
 
 // An auth token is valid for this long, unless the user's password changes. The
 // lifetime is long because some clients log in only once.
-inline constexpr absl::Duration kAuthTokenLife = absl::Hours(24 * 30);
+inline constexpr absl::Duration kAuthTokenTtl = absl::Hours(24 * 30);
 
 struct Account {
   // The row with the password hash, or null if the account does not exist.

@@ -49,12 +49,12 @@ void Call::Begin(const etcd::Method& method, CallMetadata metadata,
   }
 }
 
-void Call::EndAfter(Duration patience, etcd::Error error) {
+void Call::EndAfter(Duration time_limit, etcd::Error error) {
   const Instant now = open_->clock->Now();
   // Some clients send timeouts so large that the deadline would overflow.
-  if (patience >= Instant::Never() - now) return;
-  if (now + patience >= deadline_) return;
-  deadline_ = now + patience;
+  if (time_limit >= Instant::Never() - now) return;
+  if (now + time_limit >= deadline_) return;
+  deadline_ = now + time_limit;
   deadline_error_ = error;
 }
 
@@ -103,7 +103,7 @@ void Call::HalfClose() {
 
 void Call::Resume() {
   const std::shared_ptr<Call> self = shared_from_this();
-  if (IsOpen()) OnRoom();
+  if (IsOpen()) OnWritable();
 }
 
 void Call::Cancel() {

@@ -73,7 +73,7 @@ class Responder {
   virtual ~Responder() = default;
 
   // Returns false to apply backpressure to a stream. When the stream may
-  // continue, the transport calls Call::OnRoom. Direct responses to the
+  // continue, the transport calls Call::OnWritable. Direct responses to the
   // client's messages are sent regardless.
   virtual bool HasRoom() const = 0;
   virtual void Send(const google::protobuf::Message& message) = 0;
@@ -137,15 +137,15 @@ class Call : public std::enable_shared_from_this<Call> {
  protected:
   virtual void OnMessage(google::protobuf::Message&& request) = 0;
   virtual void OnHalfClose() {}
-  virtual void OnRoom() {}
+  virtual void OnWritable() {}
   // Called when the call has finished or was cancelled. Must stop all work for
   // the call.
   virtual void OnClose() {}
 
   bool HasRoom() const { return IsOpen() && responder_->HasRoom(); }
-  // Makes the call fail with `error` after `patience`, unless it finishes first
-  // or the client's own deadline is earlier.
-  void EndAfter(Duration patience, etcd::Error error);
+  // Makes the call fail with `error` after `time_limit`, unless it finishes
+  // first or the client's own deadline is earlier.
+  void EndAfter(Duration time_limit, etcd::Error error);
 
  private:
   struct Held {

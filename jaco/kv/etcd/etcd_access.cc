@@ -23,7 +23,7 @@ using etcd::MakeError;
 using fsm::RoleState;
 
 // A request that is being authorized.
-struct EtcdAccess::Question {
+struct EtcdAccess::PendingRequest {
   CallMetadata caller;
   RequiredPermissions needs;
   Done done;
@@ -52,49 +52,47 @@ absl::StatusOr<std::string> EtcdAccess::Identify(
 
 void EtcdAccess::Check(const CallMetadata& caller,
                        const google::protobuf::Message& request, Done done) {
-  const auto question = std::make_shared<Question>();
-  question->caller = caller;
-  question->needs = PermissionsFor(request);
-  question->done = std::move(done);
-  if (question->needs.who == RequiredPermissions::Who::kAnybody) {
-    return question->done(absl::OkStatus());
+  const auto query = std::make_shared<PendingRequest>();
+  query->caller = caller;
+  query->needs = PermissionsFor(request);
+  query->done = std::move(done);
+  if (query->needs.who == RequiredPermissions::Who::kAnybody) {
+    return query->done(absl::OkStatus());
   }
-  if (question->needs.may_be_stale) return Authorize(question);
+  if (query->needs.may_be_stale) return Authorize(query);
   // Read linearizably, so that a permission revoked through any server is also
   // revoked here.
-  accounts_->Read([this, question](const absl::Status& read) {
-    if (!read.ok()) return question->done(EtcdErrorOf(read));
-    Authorize(question);
+  accounts_->Read([this, query](const absl::Status& read) {
+    if (!read.ok()) return query->done(EtcdErrorOf(read));
+    Authorize(query);
   });
 }
 
-Account EtcdAccess::AccountOf(const Question& question) const {
-  if (!question.caller.roles)
-    return FindAccount(accounts_->state(), question.user);
-  return {.user = &fsm::User::default_instance(),
-          .roles = *question.caller.roles};
+Account EtcdAccess::AccountOf(const PendingRequest& query) const {
+  if (!query.caller.roles) return FindAccount(accounts_->state(), query.user);
+  return {.user = &fsm::User::default_instance(), .roles = *query.caller.roles};
 }
 
-void EtcdAccess::Authorize(const std::shared_ptr<Question>& question) {
-  if (!question->caller.roles) {
-    absl::StatusOr<std::string> user = Identify(question->caller);
-    if (!user.ok()) return question->done(user.status());
-    question->user = *std::move(user);
+void EtcdAccess::Authorize(const std::shared_ptr<PendingRequest>& query) {
+  if (!query->caller.roles) {
+    absl::StatusOr<std::string> user = Identify(query->caller);
+    if (!user.ok()) return query->done(user.status());
+    query->user = *std::move(user);
   }
-  const Account account = AccountOf(*question);
-  const absl::Status rights = CheckPermissions(account, question->needs);
+  const Account account = AccountOf(*query);
+  const absl::Status rights = CheckPermissions(account, query->needs);
   if (!rights.ok() || HasRole(account, RoleState::kRootRole)) {
-    return question->done(rights);
+    return query->done(rights);
   }
-  if (!question->needs.reads_all_leases) return AuthorizeLeases(question, 0);
+  if (!query->needs.reads_all_leases) return AuthorizeLeases(query, 0);
   keys_->Leases(
-      [this, question](
-          const absl::StatusOr<etcdserverpb::LeaseLeasesResponse>& leases) {
-        if (!leases.ok()) return question->done(leases.status());
+      [this,
+       query](const absl::StatusOr<etcdserverpb::LeaseLeasesResponse>& leases) {
+        if (!leases.ok()) return query->done(leases.status());
         for (const etcdserverpb::LeaseStatus& lease : leases->leases()) {
-          question->needs.read_leases.push_back(lease.id());
+          query->needs.read_leases.push_back(lease.id());
         }
-        AuthorizeLeases(question, 0);
+        AuthorizeLeases(query, 0);
       });
 }
 
@@ -121,13 +119,13 @@ absl::Status EtcdAccess::CheckPermissions(
   return may_all ? absl::OkStatus() : denied;
 }
 
-void EtcdAccess::AuthorizeLeases(const std::shared_ptr<Question>& question,
+void EtcdAccess::AuthorizeLeases(const std::shared_ptr<PendingRequest>& query,
                                  size_t next) {
-  const RequiredPermissions& needs = question->needs;
+  const RequiredPermissions& needs = query->needs;
   const size_t reads = needs.read_leases.size();
   if (next == reads + needs.written_leases.size()) {
     // Check the other permissions again; they may have changed meanwhile.
-    return question->done(CheckPermissions(AccountOf(*question), needs));
+    return query->done(CheckPermissions(AccountOf(*query), needs));
   }
   const KeyUse use = next < reads ? KeyUse::kRead : KeyUse::kWrite;
   etcdserverpb::LeaseTimeToLiveRequest request;
@@ -136,10 +134,10 @@ void EtcdAccess::AuthorizeLeases(const std::shared_ptr<Question>& question,
   request.set_keys(true);
   keys_->TimeToLive(
       std::move(request),
-      [this, question, next, use](
+      [this, query, next, use](
           const absl::StatusOr<etcdserverpb::LeaseTimeToLiveResponse>& lease) {
-        if (!lease.ok()) return question->done(lease.status());
-        const Account account = AccountOf(*question);
+        if (!lease.ok()) return query->done(lease.status());
+        const Account account = AccountOf(*query);
         const bool may_all =
             std::all_of(lease->keys().begin(), lease->keys().end(),
                         [&](const std::string& key) {
@@ -147,9 +145,9 @@ void EtcdAccess::AuthorizeLeases(const std::shared_ptr<Question>& question,
                                         kv::RangeOf(key, ""));
                         });
         if (!may_all) {
-          return question->done(MakeError(Error::kPermissionDenied));
+          return query->done(MakeError(Error::kPermissionDenied));
         }
-        AuthorizeLeases(question, next + 1);
+        AuthorizeLeases(query, next + 1);
       });
 }
 

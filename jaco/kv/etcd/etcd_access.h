@@ -40,14 +40,15 @@ class EtcdAccess final : public Access {
   absl::StatusOr<std::string> Identify(const CallMetadata& caller) const;
 
  private:
-  struct Question;
+  struct PendingRequest;
 
-  Account AccountOf(const Question& question) const;
-  void Authorize(const std::shared_ptr<Question>& question);
+  Account AccountOf(const PendingRequest& query) const;
+  void Authorize(const std::shared_ptr<PendingRequest>& query);
   absl::Status CheckPermissions(const Account& account,
                                 const RequiredPermissions& needs) const;
   // Looks up and checks the keys attached to each lease, one lease at a time.
-  void AuthorizeLeases(const std::shared_ptr<Question>& question, size_t next);
+  void AuthorizeLeases(const std::shared_ptr<PendingRequest>& query,
+                       size_t next);
 
   AccountStore* const accounts_;
   KvService* const keys_;

@@ -78,13 +78,13 @@ void AddCalls(const CallCountsList& counts, Metrics* metrics) {
 
 }  // namespace
 
-void CollectEtcdMetrics(const EtcdContext& parts, const CallCountsList& counts,
-                        Metrics* metrics) {
+void CollectEtcdMetrics(const EtcdContext& context,
+                        const CallCountsList& counts, Metrics* metrics) {
   const auto gauge = [metrics](absl::string_view name, absl::string_view help,
                                double value) {
     AddEtcdMetric(name, help, Metric::Kind::kGauge, value, metrics);
   };
-  const EtcdCluster& cluster = *parts.cluster;
+  const EtcdCluster& cluster = *context.cluster;
   const RaftStatus raft = cluster.raft();
   gauge("etcd_server_has_leader",
         "1 if this server knows of a leader, otherwise 0.",
@@ -104,12 +104,12 @@ void CollectEtcdMetrics(const EtcdContext& parts, const CallCountsList& counts,
         static_cast<double>(raft.applied_index));
   gauge("etcd_server_quota_backend_bytes",
         "Size quota of the key store in bytes.",
-        static_cast<double>(parts.storage->quota_bytes()));
+        static_cast<double>(context.storage->quota_bytes()));
   gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the key store in bytes.",
-        static_cast<double>(parts.storage->size_bytes()));
+        static_cast<double>(context.storage->size_bytes()));
   gauge("etcd_mvcc_db_total_size_in_use_in_bytes",
         "Bytes of the key store that are in use.",
-        static_cast<double>(parts.storage->used_bytes()));
+        static_cast<double>(context.storage->used_bytes()));
   AddCalls(counts, metrics);
 }
 

@@ -15,8 +15,8 @@ namespace jaco::server {
 using CallCountsList = std::vector<CallCounts>;
 
 // Appends the metrics that etcd's dashboards and alerts use.
-void CollectEtcdMetrics(const EtcdContext& parts, const CallCountsList& counts,
-                        Metrics* metrics);
+void CollectEtcdMetrics(const EtcdContext& context,
+                        const CallCountsList& counts, Metrics* metrics);
 
 }  // namespace jaco::server
 

@@ -36,11 +36,11 @@ bool IsAboutServer(const etcd::Method& method) {
 
 }  // namespace
 
-EtcdService::EtcdService(const EtcdContext& parts)
-    : parts_(parts),
-      methods_(parts),
+EtcdService::EtcdService(const EtcdContext& context)
+    : context_(context),
+      methods_(context),
       counts_(etcd::Methods().size()),
-      open_{.clock = parts.clock} {
+      open_{.clock = context.clock} {
   AddKvMethods(&methods_);
   AddWatchMethods(&methods_);
   AddLeaseMethods(&methods_);
@@ -52,7 +52,7 @@ EtcdService::EtcdService(const EtcdContext& parts)
   AddHealthMethods(&methods_);
 }
 
-EtcdService::~EtcdService() { parts_.loop->Cancel(timer_); }
+EtcdService::~EtcdService() { context_.loop->Cancel(timer_); }
 
 std::shared_ptr<Call> EtcdService::Begin(const etcd::Method& method,
                                          CallMetadata metadata,
@@ -69,8 +69,8 @@ std::shared_ptr<Call> EtcdService::Begin(const etcd::Method& method,
     Admit(method, *call);
   }
   if (timer_ == 0) {
-    self_ = parts_.cluster->self();
-    timer_ = parts_.loop->After(kReviewInterval, [this] { Review(); });
+    self_ = context_.cluster->self();
+    timer_ = context_.loop->After(kReviewInterval, [this] { Review(); });
   }
   return call;
 }
@@ -79,12 +79,12 @@ std::shared_ptr<Call> EtcdService::Begin(const etcd::Method& method,
 // permissions yet. A watch is held without a time limit, because clients do not
 // retry a refused watch.
 void EtcdService::Admit(const etcd::Method& method, Call& call) const {
-  const EtcdCluster& cluster = *parts_.cluster;
+  const EtcdCluster& cluster = *context_.cluster;
   const bool has_leader = call.metadata().has_leader;
   if (cluster.is_starting() && !IsAboutServer(method)) {
     call.Hold(method.grpc_path == kWatch && !has_leader
                   ? Instant::Never()
-                  : parts_.clock->Now() +
+                  : context_.clock->Now() +
                         cluster.election_timeout() * kLeaderlessMax);
   } else if (has_leader && cluster.leader() == 0) {
     call.Refuse(etcd::MakeError(etcd::Error::kNoLeader));
@@ -94,8 +94,8 @@ void EtcdService::Admit(const etcd::Method& method, Call& call) const {
 }
 
 void EtcdService::Review() {
-  const Instant now = parts_.clock->Now();
-  if (parts_.cluster->leader() != 0) {
+  const Instant now = context_.clock->Now();
+  if (context_.cluster->leader() != 0) {
     leaderless_since_ = std::nullopt;
   } else if (!leaderless_since_.has_value()) {
     leaderless_since_ = now;
@@ -109,7 +109,7 @@ void EtcdService::Review() {
         has_left ? etcd::Error::kStopped : EndOf(*call, now);
     if (error.has_value()) {
       ends.emplace_back(call->shared_from_this(), *error);
-    } else if (call->is_held() && !parts_.cluster->is_starting()) {
+    } else if (call->is_held() && !context_.cluster->is_starting()) {
       released.push_back(call->shared_from_this());
     }
   }
@@ -120,15 +120,15 @@ void EtcdService::Review() {
     leaderless_since_ = std::nullopt;  // not tracked while no call is open
     return;
   }
-  timer_ = parts_.loop->After(kReviewInterval, [this] { Review(); });
+  timer_ = context_.loop->After(kReviewInterval, [this] { Review(); });
 }
 
 // After this server leaves the cluster, its watches would receive no more
 // events, so they must fail and make clients switch servers. Compare the id,
 // because the server may already have rejoined under a new one.
 bool EtcdService::HasLeft() {
-  const uint64_t before = std::exchange(self_, parts_.cluster->self());
-  return !parts_.cluster->has_self() || (before != 0 && before != self_);
+  const uint64_t before = std::exchange(self_, context_.cluster->self());
+  return !context_.cluster->has_self() || (before != 0 && before != self_);
 }
 
 std::optional<etcd::Error> EtcdService::EndOf(const Call& call,
@@ -138,7 +138,7 @@ std::optional<etcd::Error> EtcdService::EndOf(const Call& call,
   const bool is_leaderless =
       leaderless_since_.has_value() &&
       now - *leaderless_since_ >=
-          parts_.cluster->election_timeout() * kLeaderlessMax;
+          context_.cluster->election_timeout() * kLeaderlessMax;
   if (call.metadata().has_leader && is_leaderless) {
     // "No leader" tells the client that nothing was written, but a unary call
     // that has started may have a command in the log.

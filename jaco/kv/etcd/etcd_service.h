@@ -26,7 +26,7 @@ namespace jaco::server {
 // Must be used on the event loop thread.
 class EtcdService final : public CallSource {
  public:
-  explicit EtcdService(const EtcdContext& parts);
+  explicit EtcdService(const EtcdContext& context);
   ~EtcdService() override;
   EtcdService(const EtcdService&) = delete;
   EtcdService& operator=(const EtcdService&) = delete;
@@ -36,7 +36,7 @@ class EtcdService final : public CallSource {
 
   // Appends the metrics for GET /metrics.
   void Collect(Metrics* metrics) const {
-    CollectEtcdMetrics(parts_, counts_, metrics);
+    CollectEtcdMetrics(context_, counts_, metrics);
   }
 
  private:
@@ -54,7 +54,7 @@ class EtcdService final : public CallSource {
   // continue.
   std::optional<etcd::Error> EndOf(const Call& call, Instant now) const;
 
-  const EtcdContext parts_;
+  const EtcdContext context_;
   MethodTable methods_;
   CallCountsList counts_;
   OpenCalls open_;

@@ -181,11 +181,11 @@ TEST(WatchTest, WaitsForItsReader) {
   const auto watch = world.Open("Watch/Watch");
   watch->Send("create_request { key: 'k' }");
   watch->Take();
-  watch->SetRoom(false);
+  watch->SetWritable(false);
   world.Do("KV/Put", "key: 'k'");
   world.Do("KV/Put", "key: 'k'");
   EXPECT_THAT(watch->Take(), IsEmpty());
-  watch->SetRoom(true);
+  watch->SetWritable(true);
   EXPECT_THAT(watch->Take(),
               ElementsAre("header { revision: 3 } events { kv { key: 'k' "
                           "create_revision: 2 mod_revision: 2 version: 1 } } "
@@ -341,10 +341,10 @@ TEST(SnapshotTest, WaitsForItsReader) {
   EtcdWorld world;
   world.storage().SetContent("x");
   const auto call = world.Open("Maintenance/Snapshot");
-  call->SetRoom(false);
+  call->SetWritable(false);
   call->Send("");
   EXPECT_THAT(call->Take(), IsEmpty());
-  call->SetRoom(true);
+  call->SetWritable(true);
   EXPECT_EQ(call->Take().size(), 3);
 }
 

@@ -47,7 +47,7 @@ class GrpcCalls::Stream final : public Responder {
   // this stream.
   const std::shared_ptr<Call>& call() const { return call_; }
   // Returns true if a paused stream may continue.
-  bool TakeRoom() {
+  bool TakeWritable() {
     is_full_ = false;
     return HasRoom();
   }
@@ -136,7 +136,7 @@ void GrpcCalls::OnDrained() {
   std::vector<std::shared_ptr<Call>> ready;
   for (const int32_t id : std::exchange(full_, {})) {
     const auto stream = streams_.find(id);
-    if (stream == streams_.end() || !stream->second->TakeRoom()) continue;
+    if (stream == streams_.end() || !stream->second->TakeWritable()) continue;
     ready.push_back(stream->second->call());
   }
   for (const std::shared_ptr<Call>& call : ready) call->Resume();

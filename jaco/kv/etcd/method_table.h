@@ -52,10 +52,10 @@ class MethodTable {
  public:
   using MakeCall = std::function<std::shared_ptr<Call>()>;
 
-  explicit MethodTable(const EtcdContext& parts)
-      : parts_(parts), calls_(etcd::Methods().size()) {}
+  explicit MethodTable(const EtcdContext& context)
+      : context_(context), calls_(etcd::Methods().size()) {}
 
-  const EtcdContext& parts() const { return parts_; }
+  const EtcdContext& context() const { return context_; }
 
   // Registers `make` for the method at `path`, such as
   // "/etcdserverpb.Watch/Watch".
@@ -83,7 +83,7 @@ class MethodTable {
   }
 
  private:
-  const EtcdContext parts_;
+  const EtcdContext context_;
   std::vector<MakeCall> calls_;  // indexed by method number
 };
 
@@ -91,7 +91,7 @@ class MethodTable {
 template <typename Request>
 class RequestCall : public Call {
  public:
-  explicit RequestCall(const EtcdContext& parts) : parts_(parts) {}
+  explicit RequestCall(const EtcdContext& context) : context_(context) {}
 
  protected:
   virtual absl::Status CheckForm(const Request& /*request*/) {
@@ -99,7 +99,7 @@ class RequestCall : public Call {
   }
   virtual void Serve(Request request) = 0;
 
-  const EtcdContext& parts() const { return parts_; }
+  const EtcdContext& context() const { return context_; }
   std::shared_ptr<RequestCall> self() {
     return std::static_pointer_cast<RequestCall>(shared_from_this());
   }
@@ -123,21 +123,21 @@ class RequestCall : public Call {
     has_request_ = true;
     auto& request = static_cast<Request&>(message);
     if (absl::Status form = CheckForm(request); !form.ok()) return End(form);
-    if (parts_.access->IsOpenToAll()) return Serve(std::move(request));
+    if (context_.access->IsOpenToAll()) return Serve(std::move(request));
     kept_ = std::make_shared<const Request>(std::move(request));
     Authorize();
   }
 
   void Authorize() {
     ++judgements_;
-    parts_.access->Check(metadata(), *kept_,
-                         [self = self()](const absl::Status& may) {
-                           if (!may.ok()) return self->End(may);
-                           if (self->IsOpen()) self->Serve(*self->kept_);
-                         });
+    context_.access->Check(metadata(), *kept_,
+                           [self = self()](const absl::Status& may) {
+                             if (!may.ok()) return self->End(may);
+                             if (self->IsOpen()) self->Serve(*self->kept_);
+                           });
   }
 
-  const EtcdContext parts_;
+  const EtcdContext context_;
   bool has_request_ = false;
   std::shared_ptr<const Request> kept_;  // null if auth is disabled
   int judgements_ = 0;
@@ -150,8 +150,8 @@ class UnaryCall final : public RequestCall<Request> {
  public:
   using Method = MethodTable::Unary<Request, Response>;
 
-  UnaryCall(const EtcdContext& parts, std::shared_ptr<const Method> method)
-      : RequestCall<Request>(parts), method_(std::move(method)) {}
+  UnaryCall(const EtcdContext& context, std::shared_ptr<const Method> method)
+      : RequestCall<Request>(context), method_(std::move(method)) {}
 
  private:
   absl::Status CheckForm(const Request& request) override {
@@ -161,7 +161,7 @@ class UnaryCall final : public RequestCall<Request> {
   void Serve(Request request) override {
     if (!method_->is_long) {
       this->EndAfter(
-          kRequestTimeout + this->parts().cluster->election_timeout() * 2,
+          kRequestTimeout + this->context().cluster->election_timeout() * 2,
           etcd::Error::kTimeout);
     }
     Reply<Response> reply =
@@ -184,9 +184,9 @@ class UnaryCall final : public RequestCall<Request> {
 template <typename Request, typename Response>
 void MethodTable::Add(absl::string_view path, Unary<Request, Response> method) {
   using Method = Unary<Request, Response>;
-  Add(path, [parts = parts_,
+  Add(path, [context = context_,
              method = std::make_shared<const Method>(std::move(method))] {
-    return std::make_shared<UnaryCall<Request, Response>>(parts, method);
+    return std::make_shared<UnaryCall<Request, Response>>(context, method);
   });
 }
 

@@ -28,7 +28,7 @@ namespace {
 constexpr size_t kUnreadBytesMax = 1 << 20;
 // Streams are closed after this time, which limits how long a revoked token
 // keeps access.
-constexpr Duration kStreamLife = Seconds(600);
+constexpr Duration kStreamLifetime = Seconds(600);
 
 ErrorCode CodeFor(etcd::Error error) {
   using etcd::Error;
@@ -100,11 +100,11 @@ const etcd::Method& MethodAt(absl::string_view path) {
 
 // ---- Unary calls.
 
-class EtcdOperatorCalls::Question final : public Responder {
+class EtcdOperatorCalls::PendingRequest final : public Responder {
  public:
-  Question(EtcdOperatorCalls* owner, Reply<std::string> reply)
+  PendingRequest(EtcdOperatorCalls* owner, Reply<std::string> reply)
       : owner_(owner), reply_(std::move(reply)) {}
-  ~Question() override {
+  ~PendingRequest() override {
     if (call_ != nullptr) call_->Cancel();
   }
 
@@ -124,9 +124,9 @@ class EtcdOperatorCalls::Question final : public Responder {
   void End(const absl::Status& status) override {
     call_ = nullptr;
     const auto place = std::find_if(
-        owner_->questions_.begin(), owner_->questions_.end(),
-        [this](const auto& question) { return question.get() == this; });
-    const auto self = owner_->questions_.extract(place);
+        owner_->pending_requests_.begin(), owner_->pending_requests_.end(),
+        [this](const auto& query) { return query.get() == this; });
+    const auto self = owner_->pending_requests_.extract(place);
     if (status.ok()) return reply_(std::move(answer_));
     // Without a cause, this error means that the call was interrupted. It must
     // not become no_leader, after which the CLI would repeat a write.
@@ -158,7 +158,7 @@ class EtcdOperatorCalls::Stream final : public net::BodyStream,
   void Begin(const Caller& caller, const etcd::Method& method,
              google::protobuf::Message&& request) {
     const std::shared_ptr<Call> call = owner_->Begin(
-        caller, method, {.has_leader = true, .timeout = kStreamLife}, this);
+        caller, method, {.has_leader = true, .timeout = kStreamLifetime}, this);
     call_ = call;
     call->Receive(std::move(request));
   }
@@ -222,21 +222,22 @@ void EtcdOperatorCalls::OpenStorage::Export(
       "a snapshot of only the key store is not supported"));
 }
 
-EtcdContext EtcdOperatorCalls::With(EtcdContext parts, Access* access) {
-  parts.access = access;
-  parts.storage = &storage_;
-  return parts;
+EtcdContext EtcdOperatorCalls::With(EtcdContext context, Access* access) {
+  context.access = access;
+  context.storage = &storage_;
+  return context;
 }
 
-EtcdOperatorCalls::EtcdOperatorCalls(const EtcdContext& parts)
-    : loop_(parts.loop),
-      role_access_(parts.accounts, parts.keys, parts.clock, /*always=*/true),
-      service_(With(parts, &access_)),
-      role_service_(With(parts, &role_access_)) {}
+EtcdOperatorCalls::EtcdOperatorCalls(const EtcdContext& context)
+    : loop_(context.loop),
+      role_access_(context.accounts, context.keys, context.clock,
+                   /*always=*/true),
+      service_(With(context, &access_)),
+      role_service_(With(context, &role_access_)) {}
 
 EtcdOperatorCalls::~EtcdOperatorCalls() {
   while (!streams_.empty()) (*streams_.begin())->Detach();
-  questions_.clear();
+  pending_requests_.clear();
 }
 
 std::shared_ptr<Call> EtcdOperatorCalls::Begin(const Caller& caller,
@@ -262,8 +263,8 @@ void EtcdOperatorCalls::Ask(const Caller& caller, absl::string_view path,
                            "this token is read-only, but the transaction "
                            "contains a put or a del"));
   }
-  const auto place =
-      questions_.insert(std::make_unique<Question>(this, std::move(reply)));
+  const auto place = pending_requests_.insert(
+      std::make_unique<PendingRequest>(this, std::move(reply)));
   (*place.first)->Begin(caller, method, std::move(**message));
 }
 

@@ -24,9 +24,9 @@ namespace jaco::server {
 
 class EtcdOperatorCalls final : public OperatorCalls {
  public:
-  // Uses only the loop, clock, entropy, keys, cluster and accounts of `parts`,
-  // which must outlive this object.
-  explicit EtcdOperatorCalls(const EtcdContext& parts);
+  // Uses only the loop, clock, entropy, keys, cluster and accounts of
+  // `context`, which must outlive this object.
+  explicit EtcdOperatorCalls(const EtcdContext& context);
   // Cancels all calls without running their replies.
   ~EtcdOperatorCalls() override;
   EtcdOperatorCalls(const EtcdOperatorCalls&) = delete;
@@ -39,7 +39,7 @@ class EtcdOperatorCalls final : public OperatorCalls {
                                         absl::string_view request) override;
 
  private:
-  class Question;
+  class PendingRequest;
   class Stream;
 
   // Allows everything, for callers that were already authorized.
@@ -62,7 +62,7 @@ class EtcdOperatorCalls final : public OperatorCalls {
     void Export(Reply<std::unique_ptr<KeyExport>> reply) override;
   };
 
-  EtcdContext With(EtcdContext parts, Access* access);
+  EtcdContext With(EtcdContext context, Access* access);
   std::shared_ptr<Call> Begin(const Caller& caller, const etcd::Method& method,
                               CallMetadata metadata, Responder* responder);
 
@@ -72,7 +72,7 @@ class EtcdOperatorCalls final : public OperatorCalls {
   OpenStorage storage_;
   EtcdService service_;
   EtcdService role_service_;  // for tokens with roles
-  std::set<std::unique_ptr<Question>> questions_;
+  std::set<std::unique_ptr<PendingRequest>> pending_requests_;
   std::set<Stream*> streams_;
 };
 

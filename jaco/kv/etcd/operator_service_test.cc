@@ -39,7 +39,7 @@ class OperatorServiceTest : public ::testing::Test {
   }
 
   testing::EtcdWorld world_;
-  std::optional<EtcdOperatorCalls> calls_{std::in_place, world_.parts()};
+  std::optional<EtcdOperatorCalls> calls_{std::in_place, world_.context()};
 };
 
 TEST_F(OperatorServiceTest, AnswersInJson) {

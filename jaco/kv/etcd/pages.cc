@@ -22,13 +22,13 @@ namespace {
 
 using etcdserverpb::AlarmType;
 
-bool Excludes(const HealthQuestion& question, absl::string_view name) {
-  return std::find(question.exclude.begin(), question.exclude.end(), name) !=
-         question.exclude.end();
+bool Excludes(const HealthRequest& query, absl::string_view name) {
+  return std::find(query.exclude.begin(), query.exclude.end(), name) !=
+         query.exclude.end();
 }
 
 // Reads an arbitrary key, which need not exist.
-void TryToRead(const EtcdContext& parts, bool serializable,
+void TryToRead(const EtcdContext& context, bool serializable,
                absl::AnyInvocable<void(absl::Status)> done) {
   const auto once =
       std::make_shared<absl::AnyInvocable<void(absl::Status)>>(std::move(done));
@@ -36,20 +36,20 @@ void TryToRead(const EtcdContext& parts, bool serializable,
     auto run = std::exchange(*once, nullptr);
     if (run != nullptr) run(status);
   };
-  const env::TimerId timer = parts.loop->After(kHealthTimeout, [finish] {
+  const env::TimerId timer = context.loop->After(kHealthTimeout, [finish] {
     finish(etcd::MakeError(etcd::Error::kTimeout));
   });
   const auto answer = [finish, timer,
-                       loop = parts.loop](const absl::Status& status) {
+                       loop = context.loop](const absl::Status& status) {
     loop->Cancel(timer);
     finish(status);
   };
   // A server counts as alive even while it waits for a leader, log entries or a
   // snapshot.
-  if (serializable) return parts.keys->Probe(answer);
+  if (serializable) return context.keys->Probe(answer);
   etcdserverpb::RangeRequest request;
   request.set_key("health");
-  parts.keys->Range(
+  context.keys->Range(
       std::move(request),
       [answer](const absl::StatusOr<etcdserverpb::RangeResponse>& read) {
         answer(read.status());
@@ -98,30 +98,30 @@ void RunChecks(const std::shared_ptr<Checks>& checks, size_t next) {
                                      checks->failed ? "" : "ok")});
 }
 
-void RunChecks(std::vector<HealthCheck> all, const HealthQuestion& question,
+void RunChecks(std::vector<HealthCheck> all, const HealthRequest& query,
                PageDone done) {
   std::erase_if(all, [&](const HealthCheck& check) {
-    return Excludes(question, check.name);
+    return Excludes(query, check.name);
   });
   const auto checks = std::make_shared<Checks>();
   checks->checks = std::move(all);
-  checks->verbose = question.verbose;
+  checks->verbose = query.verbose;
   checks->done = std::move(done);
   RunChecks(checks, 0);
 }
 
-HealthCheck ReadCheck(const EtcdContext& parts, bool serializable) {
+HealthCheck ReadCheck(const EtcdContext& context, bool serializable) {
   return {.name = serializable ? "serializable_read" : "linearizable_read",
-          .run = [parts,
+          .run = [context,
                   serializable](absl::AnyInvocable<void(absl::Status)> done) {
-            TryToRead(parts, serializable, std::move(done));
+            TryToRead(context, serializable, std::move(done));
           }};
 }
 
-HealthCheck CorruptionCheck(const EtcdContext& parts) {
+HealthCheck CorruptionCheck(const EtcdContext& context) {
   return {.name = "data_corruption",
-          .run = [parts](absl::AnyInvocable<void(absl::Status)> done) {
-            const EtcdCluster::Alarms alarms = parts.cluster->alarms();
+          .run = [context](absl::AnyInvocable<void(absl::Status)> done) {
+            const EtcdCluster::Alarms alarms = context.cluster->alarms();
             const bool is_corrupt = std::any_of(
                 alarms.begin(), alarms.end(), [](const auto& alarm) {
                   return alarm.alarm() == AlarmType::CORRUPT;
@@ -141,43 +141,43 @@ EtcdPage VersionPage(const EtcdCluster& cluster) {
                                R"(","storage":")", kEtcdClusterVersion, "\"}")};
 }
 
-void HealthPage(const EtcdContext& parts, const HealthQuestion& question,
+void HealthPage(const EtcdContext& context, const HealthRequest& query,
                 PageDone done) {
-  for (const auto& alarm : parts.cluster->alarms()) {
+  for (const auto& alarm : context.cluster->alarms()) {
     const std::string& name = etcdserverpb::AlarmType_Name(alarm.alarm());
-    if (!Excludes(question, name)) {
+    if (!Excludes(query, name)) {
       return done(Health(absl::StrCat("ALARM ", name)));
     }
   }
-  if (!question.serializable && parts.cluster->leader() == 0) {
+  if (!query.serializable && context.cluster->leader() == 0) {
     return done(Health("RAFT NO LEADER"));
   }
   TryToRead(
-      parts, question.serializable,
+      context, query.serializable,
       [done = std::move(done)](const absl::Status& read) mutable {
         done(Health(read.ok() ? ""
                               : absl::StrCat("RANGE ERROR:", read.message())));
       });
 }
 
-void LivePage(const EtcdContext& parts, const HealthQuestion& question,
+void LivePage(const EtcdContext& context, const HealthRequest& query,
               PageDone done) {
-  RunChecks({ReadCheck(parts, true)}, question, std::move(done));
+  RunChecks({ReadCheck(context, true)}, query, std::move(done));
 }
 
-void ReadyPage(const EtcdContext& parts, const HealthQuestion& question,
+void ReadyPage(const EtcdContext& context, const HealthRequest& query,
                PageDone done) {
-  RunChecks(
-      {CorruptionCheck(parts), ReadCheck(parts, true), ReadCheck(parts, false)},
-      question, std::move(done));
+  RunChecks({CorruptionCheck(context), ReadCheck(context, true),
+             ReadCheck(context, false)},
+            query, std::move(done));
 }
 
-void AskHealth(const EtcdContext& parts, absl::string_view path,
-               const HealthQuestion& question, PageDone done) {
+void AskHealth(const EtcdContext& context, absl::string_view path,
+               const HealthRequest& query, PageDone done) {
   const auto page = path == "/health"  ? HealthPage
                     : path == "/livez" ? LivePage
                                        : ReadyPage;
-  page(parts, question, std::move(done));
+  page(context, query, std::move(done));
 }
 
 }  // namespace jaco::server

@@ -22,7 +22,7 @@ struct EtcdPage {
 // Returns the response to GET /version.
 EtcdPage VersionPage(const EtcdCluster& cluster);
 
-struct HealthQuestion {
+struct HealthRequest {
   std::vector<std::string> exclude;  // alarms or checks to ignore
   bool serializable = false;         // /health only: do not require a quorum
   bool verbose = false;              // other endpoints: print a line per check
@@ -33,18 +33,18 @@ inline constexpr Duration kHealthTimeout = Seconds(1);
 
 using PageDone = absl::AnyInvocable<void(EtcdPage)>;
 // Serves GET /health.
-void HealthPage(const EtcdContext& parts, const HealthQuestion& question,
+void HealthPage(const EtcdContext& context, const HealthRequest& query,
                 PageDone done);
 // Serves GET /livez, which reports whether the server responds at all.
-void LivePage(const EtcdContext& parts, const HealthQuestion& question,
+void LivePage(const EtcdContext& context, const HealthRequest& query,
               PageDone done);
 // Serves GET /readyz, which reports whether the server can serve clients.
-void ReadyPage(const EtcdContext& parts, const HealthQuestion& question,
+void ReadyPage(const EtcdContext& context, const HealthRequest& query,
                PageDone done);
 
 // Serves whichever of the three health endpoints `path` names.
-void AskHealth(const EtcdContext& parts, absl::string_view path,
-               const HealthQuestion& question, PageDone done);
+void AskHealth(const EtcdContext& context, absl::string_view path,
+               const HealthRequest& query, PageDone done);
 
 }  // namespace jaco::server
 

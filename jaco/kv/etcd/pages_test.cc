@@ -19,9 +19,9 @@ using testing::EtcdWorld;
 // Returns the response as "STATUS BODY".
 template <typename Page>
 std::string Get(EtcdWorld& world, Page page,
-                const HealthQuestion& question = {}) {
+                const HealthRequest& request = {}) {
   std::string answer;
-  page(world.parts(), question, [&](const EtcdPage& result) {
+  page(world.context(), request, [&](const EtcdPage& result) {
     answer = absl::StrCat(result.http_status, " ", result.body);
   });
   world.Advance(Seconds(3));
@@ -41,7 +41,7 @@ TEST(PagesTest, HealthSaysWhatIsWrong) {
   world.Do("Maintenance/Alarm", "action: ACTIVATE memberID: 1 alarm: NOSPACE");
   EXPECT_EQ(Get(world, HealthPage),
             R"(503 {"health":"false","reason":"ALARM NOSPACE"})");
-  const HealthQuestion excluding{.exclude = {"NOSPACE"}};
+  const HealthRequest excluding{.exclude = {"NOSPACE"}};
   EXPECT_EQ(Get(world, HealthPage, excluding),
             R"(200 {"health":"true","reason":""})");
   world.cluster().SetLeader(0);

@@ -41,7 +41,7 @@ using etcd::MakeError;
 template <typename Answer>
 MachineStep Done(SharedEvents events, Answer answer) {
   return {.events = std::move(events),
-          .verdict = ApplyResult{.response = std::move(answer)}};
+          .apply_result = ApplyResult{.response = std::move(answer)}};
 }
 
 // Returns the response to a delete request that made `changes` at `revision`.
@@ -102,9 +102,9 @@ absl::StatusOr<MachineStep> Machine::Step(int64_t rows_max) {
   if (!step.ok() && etcd::ErrorOf(step.status()).has_value()) {
     const absl::Status passed = AdvanceTo(index_);
     if (!passed.ok()) return passed;
-    step = MachineStep{.verdict = ApplyResult{.status = step.status()}};
+    step = MachineStep{.apply_result = ApplyResult{.status = step.status()}};
   }
-  if (step.ok() && step->verdict.has_value()) command_.reset();
+  if (step.ok() && step->apply_result.has_value()) command_.reset();
   return step;
 }
 
@@ -115,9 +115,9 @@ absl::Status Machine::AdvanceTo(raft::LogIndex index) {
 absl::StatusOr<ApplyResult> Machine::Read(
     const etcdserverpb::TxnRequest& request) {
   JACO_CHECK(IsReadOnly(request));
-  WriteTxn draft(rows_);
+  WriteTxn txn(rows_);
   absl::StatusOr<etcdserverpb::TxnResponse> response =
-      RunTxn(request, leases_, rows_, draft);
+      RunTxn(request, leases_, rows_, txn);
   if (response.ok()) return ApplyResult{.response = *std::move(response)};
   if (!etcd::ErrorOf(response.status()).has_value()) return response.status();
   return ApplyResult{.status = response.status()};
@@ -160,14 +160,14 @@ absl::StatusOr<MachineStep> Machine::Run(int64_t rows_max) {
 
 absl::StatusOr<MachineStep> Machine::Put(
     const etcdserverpb::PutRequest& request) {
-  WriteTxn draft(rows_);
-  Operations operations(draft, leases_);
+  WriteTxn txn(rows_);
+  Operations operations(txn, leases_);
   absl::Status status = operations.CheckLease(request);
   if (status.ok()) status = operations.CheckKept(request);
   if (!status.ok()) return status;
   auto response = operations.Put(request);
   if (!response.ok()) return response.status();
-  auto events = WriteChanges(draft.TakeChanges());
+  auto events = WriteChanges(txn.TakeChanges());
   if (!events.ok()) return events.status();
   return Done(*std::move(events), *std::move(response));
 }
@@ -188,10 +188,10 @@ absl::StatusOr<MachineStep> Machine::DeleteRange(
 
 absl::StatusOr<MachineStep> Machine::Txn(
     const etcdserverpb::TxnRequest& request) {
-  WriteTxn draft(rows_);
-  auto response = RunTxn(request, leases_, rows_, draft);
+  WriteTxn txn(rows_);
+  auto response = RunTxn(request, leases_, rows_, txn);
   if (!response.ok()) return response.status();
-  auto events = WriteChanges(draft.TakeChanges());
+  auto events = WriteChanges(txn.TakeChanges());
   if (!events.ok()) return events.status();
   return Done(*std::move(events), *std::move(response));
 }

@@ -60,7 +60,7 @@ struct MachineStep {
   // none.
   SharedEvents events;
   // The command's result, or nullopt if the command needs another step.
-  std::optional<ApplyResult> verdict;
+  std::optional<ApplyResult> apply_result;
 };
 
 // Not thread-safe. Any call may return an error from the store, after which the

@@ -91,7 +91,7 @@ TEST(MachineTest, EndOfLeasesGoesOnAfterAStop) {
   const absl::StatusOr<MachineStep> step = store.machine().Step(1000);
   ASSERT_TRUE(step.ok());
   EXPECT_EQ(testing::Line(*step->events), "6: -a, -b");
-  EXPECT_FALSE(step->verdict.has_value());
+  EXPECT_FALSE(step->apply_result.has_value());
   EXPECT_EQ(store.machine().applied(), before);
   EXPECT_EQ(store.machine().digest(), std::nullopt);
 
@@ -115,11 +115,11 @@ TEST(MachineTest, LargeDeletionsAreFoundInSlices) {
   for (int i = 0; i < 3; ++i) {
     const absl::StatusOr<MachineStep> step = store.machine().Step(10);
     ASSERT_TRUE(step.ok());
-    EXPECT_FALSE(step->verdict.has_value());
+    EXPECT_FALSE(step->apply_result.has_value());
     EXPECT_EQ(store.rows().revision(), 36) << "nothing is written yet";
   }
   const absl::StatusOr<MachineStep> last = store.machine().Step(10);
-  ASSERT_TRUE(last.ok() && last->verdict.has_value());
+  ASSERT_TRUE(last.ok() && last->apply_result.has_value());
   EXPECT_EQ(last->events->changes.size(), 35);
   EXPECT_EQ(store.rows().revision(), 37);
 }

@@ -21,9 +21,9 @@ namespace jaco::kv {
 // is set in response headers.
 class Operations {
  public:
-  // `draft` and `leases` must outlive this object.
-  Operations(WriteTxn& draft, const LeaseTable& leases)
-      : write_txn_(draft), leases_(leases) {}
+  // `txn` and `leases` must outlive this object.
+  Operations(WriteTxn& txn, const LeaseTable& leases)
+      : write_txn_(txn), leases_(leases) {}
 
   // Returns kKeyNotFound if the request sets `ignore_value` or `ignore_lease`
   // and the key does not exist.

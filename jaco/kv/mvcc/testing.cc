@@ -37,8 +37,8 @@ Message Parse(const std::string& text) {
   return message;
 }
 
-std::string Line(const ApplyResult& verdict) {
-  if (!verdict.status.ok()) return ErrorLine(verdict.status);
+std::string Line(const ApplyResult& apply_result) {
+  if (!apply_result.status.ok()) return ErrorLine(apply_result.status);
   const auto line = [](const auto& response) -> std::string {
     if constexpr (std::is_same_v<decltype(response), const std::monostate&>) {
       return "";
@@ -46,7 +46,7 @@ std::string Line(const ApplyResult& verdict) {
       return testing::Line(response);
     }
   };
-  return std::visit(line, verdict.response);
+  return std::visit(line, apply_result.response);
 }
 
 }  // namespace
@@ -65,7 +65,7 @@ ApplyResult TestKvStore::Apply(Command command) {
     absl::StatusOr<MachineStep> step = machine_->Step(rows_max_);
     JACO_CHECK_MSG(step.ok(), step.status().ToString());
     if (step->events != nullptr) events_.push_back(step->events);
-    if (step->verdict.has_value()) return *std::move(step->verdict);
+    if (step->apply_result.has_value()) return *std::move(step->apply_result);
   }
 }
 
@@ -98,9 +98,10 @@ std::string TestKvStore::DoRead(const std::string& request) {
   const auto command =
       Parse<Command>(absl::StrReplaceAll(request, {{"read", "txn"}}));
   if (absl::Status s = Check(command); !s.ok()) return ErrorLine(s);
-  const absl::StatusOr<ApplyResult> verdict = machine_->Read(command.txn());
-  JACO_CHECK(verdict.ok());
-  return Line(*verdict);
+  const absl::StatusOr<ApplyResult> apply_result =
+      machine_->Read(command.txn());
+  JACO_CHECK(apply_result.ok());
+  return Line(*apply_result);
 }
 
 std::string ErrorLine(const absl::Status& status) {

@@ -163,16 +163,16 @@ bool All(const TxnRequest& request, const Pass& pass) {
 
 absl::StatusOr<TxnResponse> RunTxn(const TxnRequest& request,
                                    const LeaseTable& leases, Store& rows,
-                                   WriteTxn& draft) {
+                                   WriteTxn& txn) {
   const absl::StatusOr<Plan> plan = Decide(request, rows);
   if (!plan.ok()) return plan.status();
-  Operations operations(draft, leases);
+  Operations operations(txn, leases);
   absl::Status status = CheckPuts(*plan, operations);
   if (status.ok()) status = CheckRanges(*plan, rows);
   TxnResponse response;
   if (status.ok()) status = Run(*plan, operations, &response);
   if (!status.ok()) return status;
-  response.mutable_header()->set_revision(draft.revision());
+  response.mutable_header()->set_revision(txn.revision());
   return response;
 }
 

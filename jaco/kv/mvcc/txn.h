@@ -12,12 +12,12 @@
 
 namespace jaco::kv {
 
-// Executes `request` on the empty WriteTxn `draft` and returns the response.
+// Executes `request` on the empty WriteTxn `txn` and returns the response.
 // `request` must have passed `Check`. Returns etcd errors and errors from
-// `rows`. After an etcd error, discard `draft`.
+// `rows`. After an etcd error, discard `txn`.
 absl::StatusOr<etcdserverpb::TxnResponse> RunTxn(
     const etcdserverpb::TxnRequest& request, const LeaseTable& leases,
-    Store& rows, WriteTxn& draft);
+    Store& rows, WriteTxn& txn);
 
 // Returns true if neither branch can modify the store. Such a transaction does
 // not need to go through the Raft log.

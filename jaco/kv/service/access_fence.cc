@@ -18,7 +18,7 @@ using google::protobuf::internal::WireFormatLite;
 
 // Returns `judged_at` of a serialized kv::Command without parsing its keys and
 // values.
-raft::LogIndex JudgedAt(absl::string_view payload) {
+raft::LogIndex AuthorizedAt(absl::string_view payload) {
   constexpr uint32_t kTag = WireFormatLite::MakeTag(
       kv::Command::kJudgedAtFieldNumber, WireFormatLite::WIRETYPE_VARINT);
   google::protobuf::io::CodedInputStream input(
@@ -36,7 +36,7 @@ raft::LogIndex JudgedAt(absl::string_view payload) {
 }  // namespace
 
 bool AccessFence::Passes(const raft::Raft& raft, absl::string_view payload) {
-  const raft::LogIndex judged_at = JudgedAt(payload);
+  const raft::LogIndex judged_at = AuthorizedAt(payload);
   if (judged_at.value() == 0) return true;
   Look(raft);
   return judged_at >= changed_;

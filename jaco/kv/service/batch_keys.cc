@@ -7,7 +7,7 @@ namespace {
 
 // Limits prefetching for a backlog of reads, which would otherwise load all of
 // their rows into memory.
-constexpr size_t kQuestionsAheadMax = 1024;
+constexpr size_t kReadsAheadMax = 1024;
 
 template <typename Request>
 void AddRange(const Request& request, BatchKeys& found) {
@@ -66,7 +66,7 @@ BatchKeys KeysOf(ApplyBatch& batch) {
     }
   }
   for (const auto& read : batch.reads) {
-    if (read->only_key.empty() || found.keys.size() >= kQuestionsAheadMax) {
+    if (read->only_key.empty() || found.keys.size() >= kReadsAheadMax) {
       found.is_all = false;
     } else {
       found.keys.push_back(read->only_key);

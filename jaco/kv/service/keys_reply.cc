@@ -50,10 +50,10 @@ absl::Status ErrorWithText(absl::string_view text) {
 
 }  // namespace
 
-std::string EncodeApplyResult(kv::ApplyResult verdict) {
-  if (!verdict.status.ok()) return EncodeError(verdict.status);
+std::string EncodeApplyResult(kv::ApplyResult apply_result) {
+  if (!apply_result.status.ok()) return EncodeError(apply_result.status);
   KeysReply reply;
-  std::visit(Filler{reply}, std::move(verdict.response));
+  std::visit(Filler{reply}, std::move(apply_result.response));
   return reply.SerializeAsString();
 }
 

@@ -14,8 +14,8 @@
 
 namespace jaco::server {
 
-// Returns `verdict` as a serialized KeysReply.
-std::string EncodeApplyResult(kv::ApplyResult verdict);
+// Returns `apply_result` as a serialized KeysReply.
+std::string EncodeApplyResult(kv::ApplyResult apply_result);
 // Returns a serialized KeysReply that carries the etcd error `error`.
 std::string EncodeError(const absl::Status& error);
 

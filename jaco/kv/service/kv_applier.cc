@@ -49,7 +49,7 @@ class KvApplier::Stream final : public kv::WatchSink {
       : id_(id), applier_(applier) {}
 
   bool HasRoom() const override {
-    return client_has_room && bytes_ < kStreamBytesPerBatch;
+    return client_is_writable && bytes_ < kStreamBytesPerBatch;
   }
   void Send(etcdserverpb::WatchResponse response) override {
     const bool had_room = bytes_ < kStreamBytesPerBatch;
@@ -60,7 +60,7 @@ class KvApplier::Stream final : public kv::WatchSink {
   }
   void BeginBatch() { bytes_ = 0; }
 
-  bool client_has_room = true;
+  bool client_is_writable = true;
   kv::WatchStreamId in_hub = 0;
 
  private:
@@ -156,9 +156,9 @@ void KvApplier::Flush(ApplyBatch& batch) {
 // deletions would block.
 absl::Status KvApplier::CheckFreeSpace(env::FileSystem& fs, ApplyBatch& batch) {
   const absl::Status room =
-      dir_.CheckRoom(fs, kReserve * factory_.free_bytes_to_open);
-  batch.lacks_room = absl::IsResourceExhausted(room);
-  return batch.lacks_room ? absl::OkStatus() : room;
+      dir_.CheckSpace(fs, kReserve * factory_.free_bytes_to_open);
+  batch.lacks_space = absl::IsResourceExhausted(room);
+  return batch.lacks_space ? absl::OkStatus() : room;
 }
 
 void KvApplier::Report(ApplyBatch& batch) {
@@ -241,8 +241,8 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
     absl::StatusOr<kv::MachineStep> step = machine_->Step(kRowsPerStep);
     if (!step.ok()) return step.status();
     if (step->events != nullptr) Publish(*step->events);
-    if (step->verdict.has_value()) {
-      Conclude(*std::move(step->verdict), batch);
+    if (step->apply_result.has_value()) {
+      Conclude(*std::move(step->apply_result), batch);
     } else {
       ++steps_;
     }
@@ -360,7 +360,7 @@ absl::Status KvApplier::Watch(ApplyBatch& batch) {
   }
   for (const kv::WatchStreamId id : std::exchange(full_, {})) {
     const auto stream = streams_.find(id);
-    if (stream != streams_.end()) hub_->OnRoom(stream->second->in_hub);
+    if (stream != streams_.end()) hub_->OnWritable(stream->second->in_hub);
   }
   if (batch.notify_progress) hub_->NotifyProgress();
   for (int step = 0; step < kStepsPerBatch && hub_->HasWork(); ++step) {
@@ -383,10 +383,10 @@ void KvApplier::Follow(const WatchOp& op) {
     case WatchOp::Kind::kAsk:
       return Ask(stream.in_hub, op.request);
     case WatchOp::Kind::kRoom:
-      stream.client_has_room = true;
-      return hub_->OnRoom(stream.in_hub);
+      stream.client_is_writable = true;
+      return hub_->OnWritable(stream.in_hub);
     case WatchOp::Kind::kNoRoom:
-      stream.client_has_room = false;
+      stream.client_is_writable = false;
       break;
     case WatchOp::Kind::kClose:
       hub_->Close(stream.in_hub);

@@ -106,7 +106,7 @@ struct ApplyBatch {
   bool defragments = false;         // True if `flush_job` defragments.
   uint64_t bytes = 0;               // The size of the store.
   // True if the disk is nearly full. Checked only after a flush.
-  bool lacks_room = false;
+  bool lacks_space = false;
   raft::LogIndex applied;
   raft::LogIndex durable;
   kv::Revision revision = 0;

@@ -19,7 +19,7 @@ absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
     // The current store keeps serving until there is enough space. Each failed
     // check halves the requirement, because only a reopened store can free
     // space.
-    const absl::Status room = dir_.CheckRoom(fs, free_bytes_to_open_);
+    const absl::Status room = dir_.CheckSpace(fs, free_bytes_to_open_);
     if (absl::IsResourceExhausted(room)) {
       free_bytes_to_open_ /= 2;
       return absl::OkStatus();

@@ -50,7 +50,7 @@ class KvService {
   virtual kv::WatchStreamId OpenWatches(kv::WatchSink* sink) = 0;
   virtual void AskWatches(kv::WatchStreamId stream,
                           etcdserverpb::WatchRequest request) = 0;
-  virtual void OnRoom(kv::WatchStreamId stream) = 0;
+  virtual void OnWritable(kv::WatchStreamId stream) = 0;
   virtual void CloseWatches(kv::WatchStreamId stream) = 0;
 
   // Lease requests, which are forwarded to the leader. An unknown lease is not

@@ -275,7 +275,7 @@ void ReplicatedKv::AskWatches(kv::WatchStreamId stream,
                            store_.cursor().HasReplayed());
 }
 
-void ReplicatedKv::OnRoom(kv::WatchStreamId stream) {
+void ReplicatedKv::OnWritable(kv::WatchStreamId stream) {
   store_.watches().Resume(stream);
 }
 

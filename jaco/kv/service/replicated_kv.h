@@ -75,7 +75,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   kv::WatchStreamId OpenWatches(kv::WatchSink* sink) override;
   void AskWatches(kv::WatchStreamId stream,
                   etcdserverpb::WatchRequest request) override;
-  void OnRoom(kv::WatchStreamId stream) override;
+  void OnWritable(kv::WatchStreamId stream) override;
   void CloseWatches(kv::WatchStreamId stream) override;
   void KeepAlive(int64_t lease,
                  Done<etcdserverpb::LeaseKeepAliveResponse> done) override;
@@ -114,7 +114,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   void Archive(std::string head, Reply<std::shared_ptr<ByteSource>> reply);
   // Returns a restorer that writes an archive to this server's store directory.
   // Use it only while the server belongs to no cluster.
-  std::shared_ptr<KvRestorer> Intake() const {
+  std::shared_ptr<KvRestorer> NewRestorer() const {
     return std::make_shared<KvRestorer>(store_.dir(), store_.factory());
   }
 

@@ -77,7 +77,7 @@ absl::Status StoreDir::SetAside(env::FileSystem& fs, bool diverged) const {
 }
 
 // A file of that size is made and removed again.
-absl::Status StoreDir::CheckRoom(env::FileSystem& fs, uint64_t bytes) const {
+absl::Status StoreDir::CheckSpace(env::FileSystem& fs, uint64_t bytes) const {
   if (bytes == 0) return absl::OkStatus();
   const std::string path = absl::StrCat(parent, "/keys.room");
   absl::Status status;

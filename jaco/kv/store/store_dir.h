@@ -41,7 +41,7 @@ struct StoreDir {
   // and otherwise to kCorruptStoreDirectory. Replaces that directory.
   absl::Status SetAside(env::FileSystem& fs, bool diverged) const;
   // Returns kResourceExhausted unless the disk has `bytes` of free space.
-  absl::Status CheckRoom(env::FileSystem& fs, uint64_t bytes) const;
+  absl::Status CheckSpace(env::FileSystem& fs, uint64_t bytes) const;
   // Moves the store into the existing directory `to`, replacing any store
   // there.
   absl::Status MoveRows(env::FileSystem& fs, const std::string& to) const;

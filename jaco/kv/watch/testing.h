@@ -23,7 +23,7 @@ class RecordingSink final : public WatchSink {
   }
 
   // Makes HasRoom return false once `room` responses are waiting to be taken.
-  void SetRoom(size_t room) { room_ = room; }
+  void SetWritable(size_t room) { room_ = room; }
 
   std::vector<etcdserverpb::WatchResponse> Take() {
     return std::exchange(responses_, {});

@@ -184,7 +184,7 @@ void WatchHub::ReadLater(WatchStreamId id, Stream& stream) {
   to_read_.push_back(id);
 }
 
-void WatchHub::OnRoom(WatchStreamId stream) {
+void WatchHub::OnWritable(WatchStreamId stream) {
   ReadLater(stream, streams_.at(stream));
 }
 

@@ -40,7 +40,7 @@ class WatchSink {
  public:
   virtual ~WatchSink() = default;
   // Returns true if the sink accepts more events. When the result changes from
-  // false to true, the sink's owner must call WatchHub::OnRoom.
+  // false to true, the sink's owner must call WatchHub::OnWritable.
   virtual bool HasRoom() const = 0;
   // Sends the next response. Only the revision is set in its header. Responses
   // to client requests are sent even if HasRoom() is false, so stop reading
@@ -89,7 +89,7 @@ class WatchHub {
   void OnHistoryDiscarded();
 
   // Call this when the stream's sink accepts events again.
-  void OnRoom(WatchStreamId stream);
+  void OnWritable(WatchStreamId stream);
 
   // Returns true if `Step` should be called.
   bool HasWork() const { return !to_read_.empty(); }

@@ -224,7 +224,7 @@ TEST_F(WatchHubTest, SlowStreamReadsHistoryLater) {
   Create("key: 'k'");
   fast.Take();
   sink_.Take();
-  sink_.SetRoom(1);
+  sink_.SetWritable(1);
   for (int i = 0; i < 5; ++i) Do("put { key: 'k' }");
   EXPECT_FALSE(hub_.HasWork()) << "nothing to do until there is room";
   EXPECT_EQ(fast.Take().size(), 5);
@@ -235,7 +235,7 @@ TEST_F(WatchHubTest, SlowStreamReadsHistoryLater) {
         revisions.push_back(event.kv().mod_revision());
       }
     }
-    hub_.OnRoom(stream_);
+    hub_.OnWritable(stream_);
     while (hub_.HasWork()) ASSERT_TRUE(hub_.Step(2).ok());
   }
   EXPECT_THAT(revisions, ElementsAre(2, 3, 4, 5, 6));
@@ -246,11 +246,11 @@ TEST_F(WatchHubTest, OneStepServesWatchersThatWantTheSame) {
   for (int i = 0; i < 5; ++i) Create("key: 'k'");
   Create("key: 'k' prev_kv: true");
   sink_.Take();
-  sink_.SetRoom(0);
+  sink_.SetWritable(0);
   Do("put { key: 'k' }");
   const auto step = [&](size_t room) {
-    sink_.SetRoom(room);
-    hub_.OnRoom(stream_);
+    sink_.SetWritable(room);
+    hub_.OnWritable(stream_);
     EXPECT_TRUE(hub_.Step(100).ok());
     std::vector<int64_t> ids;
     for (const auto& response : sink_.Take())
@@ -266,11 +266,11 @@ TEST_F(WatchHubTest, OneStepServesWatchersThatWantTheSame) {
 TEST_F(WatchHubTest, CompactionEndsAWatcherThatItPasses) {
   Create("key: 'k'");
   sink_.Take();
-  sink_.SetRoom(0);
+  sink_.SetWritable(0);
   for (int i = 0; i < 5; ++i) Do("put { key: 'k' }");
   Do("compact { revision: 5 }");
-  sink_.SetRoom(1);
-  hub_.OnRoom(stream_);
+  sink_.SetWritable(1);
+  hub_.OnWritable(stream_);
   EXPECT_THAT(Answers(), ElementsAre("header { revision: 6 } canceled: true "
                                      "compact_revision: 5"));
 }

@@ -48,10 +48,10 @@ class Client {
     watches_.push_back({.request = request, .first = first});
   }
 
-  void SetRoom(size_t room) {
+  void SetWritable(size_t room) {
     Read();
-    sink_.SetRoom(room);
-    if (room > 0) hub_.OnRoom(stream_);
+    sink_.SetWritable(room);
+    if (room > 0) hub_.OnWritable(stream_);
   }
 
   void RequestProgress() { hub_.RequestProgress(stream_); }
@@ -153,7 +153,7 @@ RC_GTEST_PROP(WatchProperty, EveryWatcherSeesItsChangesOnceAndInOrder, ()) {
         client.Watch(store.rows().revision());
         break;
       case 1:
-        client.SetRoom(*rc::gen::inRange(0, 3));
+        client.SetWritable(*rc::gen::inRange(0, 3));
         break;
       case 2:
         client.RequestProgress();
@@ -170,7 +170,7 @@ RC_GTEST_PROP(WatchProperty, EveryWatcherSeesItsChangesOnceAndInOrder, ()) {
         }
     }
   }
-  for (Client& client : clients) client.SetRoom(1000);
+  for (Client& client : clients) client.SetWritable(1000);
   while (hub.HasWork()) RC_ASSERT(hub.Step(3).ok());
   for (Client& client : clients) {
     client.Read();

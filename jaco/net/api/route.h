@@ -59,7 +59,7 @@ enum class Access {
   kFailDeployments,
   kPauseDeployments,
   kPromoteDeployments,
-  kJudgeAllocations,
+  kSetAllocationHealth,
   kReadScaling,
   kReadLogs,
   kSteerTasks,

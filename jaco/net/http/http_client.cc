@@ -90,7 +90,7 @@ class Connection final : public Channel {
 
   void SetDeadline(absl::Time deadline) { deadline_ = deadline; }
   // From now on the deadline is so far behind the last bytes.
-  void SetPatience(absl::Duration patience) { patience_ = patience; }
+  void SetTimeout(absl::Duration patience) { patience_ = patience; }
 
   absl::Status Write(absl::string_view data) override {
     while (!data.empty()) {
@@ -569,7 +569,7 @@ absl::StatusOr<HttpAnswer> CallUnixSocket(
   const auto fd = Connect(path, deadline);
   if (!fd.ok()) return fd.status();
   Connection connection(*fd, path, deadline);
-  if (take != nullptr) connection.SetPatience(timeout);
+  if (take != nullptr) connection.SetTimeout(timeout);
   return Exchange(connection, path,
                   Request(method, target, "localhost", "", body),
                   kAnswerBytesMax, take);
@@ -622,7 +622,7 @@ absl::StatusOr<HttpAnswer> CallRemote(const HttpRemote& remote,
   const std::string name = JoinHostPort(remote.host, remote.port);
   const auto open = Open(remote, name, absl::Now() + timeout);
   if (!open.ok()) return open.status();
-  if (take != nullptr) (*open)->connection->SetPatience(timeout);
+  if (take != nullptr) (*open)->connection->SetTimeout(timeout);
   return Exchange((*open)->channel(), name,
                   Request(method, target, name, AuthorizationOf(remote), body),
                   kAnswerBytesMax, take);

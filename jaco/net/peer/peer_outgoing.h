@@ -41,7 +41,7 @@ class PeerOutgoing : public std::enable_shared_from_this<PeerOutgoing> {
     absl::AnyInvocable<void()> down;
     // The peer takes nothing from us, with its last word.
     absl::AnyInvocable<void(absl::string_view)> refused;
-    // See env::FrameReceiver::OnStranger.
+    // See env::FrameReceiver::OnUntrustedPeer.
     absl::AnyInvocable<void()> stranger;
     // What people call the peer.
     absl::AnyInvocable<std::string()> name;

@@ -363,7 +363,7 @@ PeerOutgoing& PeerTransport::Impl::OutgoingTo(const env::PeerAddress& to) {
               },
           .stranger =
               [this, id = to.id] {
-                if (receiver_ != nullptr) receiver_->OnStranger(id);
+                if (receiver_ != nullptr) receiver_->OnUntrustedPeer(id);
               },
           .name =
               [this, id = to.id] {

@@ -254,7 +254,8 @@ void BackupService::Restore(const Caller& caller, RestoreRequest request,
 void BackupService::TakePart(RestoreRequest request,
                              Reply<RestoreResponse> reply) {
   if (request.offset == 0) {
-    incoming_ = std::make_shared<Incoming>(Incoming{.keys = keys_->Intake()});
+    incoming_ =
+        std::make_shared<Incoming>(Incoming{.keys = keys_->NewRestorer()});
   }
   const uint64_t expected = incoming_ == nullptr ? 0 : incoming_->received;
   if (request.offset != expected) {

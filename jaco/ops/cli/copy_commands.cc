@@ -103,7 +103,7 @@ class CopyCommand {
       const auto place = ParsePlace(options_.resume);
       if (!place.ok()) return session_->Fail(place.status());
       begin = *place;
-    } else if (absl::Status room = CheckRoom(same, to); !room.ok()) {
+    } else if (absl::Status room = CheckSpace(same, to); !room.ok()) {
       return Fail(*session_, room);
     }
     RememberInterruption();
@@ -143,7 +143,7 @@ class CopyCommand {
 
   // Refuses to overwrite keys without --force, so that a wrong address cannot
   // destroy data.
-  absl::Status CheckRoom(KvClient* from, KvClient* to) const {
+  absl::Status CheckSpace(KvClient* from, KvClient* to) const {
     if (options_.force) return absl::OkStatus();
     const auto clash = FindOverlap(from, to, options_.prefix);
     if (!clash.ok()) return clash.status();

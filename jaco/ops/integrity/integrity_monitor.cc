@@ -190,12 +190,13 @@ void IntegrityMonitor::Compare() {
 void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
   bool is_settled = true;
   if (options_.digest_interval != Duration()) {
-    const VoteResult state =
-        Judge(round, &MemberDigests::state, "cluster state", state_digest_);
+    const VoteResult state = CompareDigests(round, &MemberDigests::state,
+                                            "cluster state", state_digest_);
     if (state == VoteResult::kOutvoted) DiscardState();
-    const VoteResult keys = same_rows ? Judge(round, &MemberDigests::keys,
-                                              "key store", keys_digest_)
-                                      : VoteResult::kInconclusive;
+    const VoteResult keys = same_rows
+                                ? CompareDigests(round, &MemberDigests::keys,
+                                                 "key store", keys_digest_)
+                                : VoteResult::kInconclusive;
     // The member that broke a long tie may have copied its keys from one side,
     // so the operator decides by disarming the alarm.
     if (keys == VoteResult::kOutvoted && !IsAlarmRaised()) {
@@ -220,7 +221,7 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
 }
 
 // Counts the votes on one of the digests, and records the result in `state`.
-VoteResult IntegrityMonitor::Judge(
+VoteResult IntegrityMonitor::CompareDigests(
     const DigestRound& round, std::optional<Hash128> MemberDigests::*digest,
     absl::string_view name, CheckState& state) {
   const std::optional<Hash128>& own = round.own.*digest;

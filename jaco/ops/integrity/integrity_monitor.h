@@ -94,9 +94,9 @@ class IntegrityMonitor final : public Service {
   void CompareIn(Duration delay);
   void Compare();
   void OnRound(const DigestRound& round, bool same_rows);
-  VoteResult Judge(const DigestRound& round,
-                   std::optional<Hash128> MemberDigests::*digest,
-                   absl::string_view name, CheckState& state);
+  VoteResult CompareDigests(const DigestRound& round,
+                            std::optional<Hash128> MemberDigests::*digest,
+                            absl::string_view name, CheckState& state);
   fsm::KeyAlarm OwnAlarm() const;
   bool IsAlarmRaised() const;
   void UpdateAlarm();

@@ -14,7 +14,7 @@
 namespace jaco::server {
 namespace {
 
-constexpr Duration kLookPatience = Seconds(1);
+constexpr Duration kProbeTimeout = Seconds(1);
 
 ServerStats VitalsOf(const VitalsReply& said, absl::Time asked,
                      absl::Duration round_trip) {
@@ -146,7 +146,7 @@ void OverviewService::Look(Reply<ClusterView> reply) {
   if (replies_.size() > 1) return;
   Node& node = *parts_.node;
   const bool serves = node.CheckServing().ok();
-  timer_ = node.env().loop->After(serves ? kLookPatience : Duration(),
+  timer_ = node.env().loop->After(serves ? kProbeTimeout : Duration(),
                                   [this] { Finish(); });
   if (!serves) return;
   awaited_ = 1;

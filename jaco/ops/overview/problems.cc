@@ -191,7 +191,7 @@ void AddMembers(const ClusterView& view, Problems& problems) {
 }
 
 void AddStores(const ClusterView& view, Problems& problems) {
-  constexpr char kMakeRoom[] =
+  constexpr char kFreeSpaceAdvice[] =
       "run `jaco kv compact`, or raise keys_quota_bytes";
   if (view.keys_corrupt) {
     problems.push_back(
@@ -201,10 +201,11 @@ void AddStores(const ClusterView& view, Problems& problems) {
          "the manual's integrity page"});
   }
   if (view.keys_full) {
-    problems.push_back({Severity::kBroken, "keys_full",
-                        "the key store refuses writes: it has reached its "
-                        "quota, or a disk was full",
-                        absl::StrCat(kMakeRoom, "; then `jaco alarm disarm`")});
+    problems.push_back(
+        {Severity::kBroken, "keys_full",
+         "the key store refuses writes: it has reached its "
+         "quota, or a disk was full",
+         absl::StrCat(kFreeSpaceAdvice, "; then `jaco alarm disarm`")});
   } else if (view.keys_quota_bytes != 0 &&
              static_cast<double>(view.keys_bytes) >
                  kNearlyFull * static_cast<double>(view.keys_quota_bytes)) {
@@ -213,7 +214,7 @@ void AddStores(const ClusterView& view, Problems& problems) {
          absl::StrCat("the key store uses ", FormatByteSize(view.keys_bytes),
                       " and refuses writes beyond ",
                       FormatByteSize(view.keys_quota_bytes)),
-         kMakeRoom});
+         kFreeSpaceAdvice});
   }
   if (view.variables_filled > kNearlyFull) {
     problems.push_back({Severity::kWarning, "variables_nearly_full",

@@ -204,7 +204,7 @@ void Explorer::Do(State next, Node node) {
   next.servers[node.server] = outcome.server;
   for (FlightRef flight : outcome.sent) AddFlight(next, flight);
   std::string violation = outcome.violation;
-  if (violation.empty() && scenario_.judge != Judge::kSpecification) {
+  if (violation.empty() && scenario_.oracle != Oracle::kSpecification) {
     violation = Check(next, node.server);
   }
   if (!violation.empty() && result_.violation.empty()) {
@@ -305,7 +305,8 @@ void Explorer::Lead(State& state) {
     state.servers[at] = outcome.server;
     for (FlightRef flight : outcome.sent) AddFlight(state, flight);
     const std::string violation = Check(state, at);
-    if (result_.violation.empty() && scenario_.judge != Judge::kSpecification) {
+    if (result_.violation.empty() &&
+        scenario_.oracle != Oracle::kSpecification) {
       result_.violation = violation;
     }
   };

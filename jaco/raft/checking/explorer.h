@@ -24,7 +24,7 @@
 namespace jaco::raft {
 
 // By what states and steps are judged.
-enum class Judge { kAll, kSpecification, kInvariants };
+enum class Oracle { kAll, kSpecification, kInvariants };
 
 inline constexpr int kNoEnd = 1000;
 
@@ -55,7 +55,7 @@ struct Scenario {
   int changes = 1;
   // A planted bug: writes are reported durable and lost in a crash.
   bool lying_disk = false;
-  Judge judge = Judge::kAll;
+  Oracle oracle = Oracle::kAll;
   // Where to stop.
   size_t states_max = 0;
 };

@@ -185,7 +185,7 @@ void ExplorerServers::Compare(ExploredServer& server, spec::Step step,
   step.before = std::move(server.abstract);
   server.abstract = ToSpec(server.raft, server.disk, server.writes,
                            step.before.founding, server.histories);
-  if (scenario_.judge == Judge::kInvariants) return;
+  if (scenario_.oracle == Oracle::kInvariants) return;
   step.after = server.abstract;
   for (const Flight& flight : sent) {
     if (auto message = SpecOf(flight)) step.sent.push_back(*message);
@@ -206,7 +206,7 @@ void ExplorerServers::Step(ExploredServer& server, Duration wait,
   Pump(server, sent);
   Compare(server, {.received = received, .restarted = restarted}, sent,
           outcome);
-  if (scenario_.judge != Judge::kSpecification) {
+  if (scenario_.oracle != Oracle::kSpecification) {
     Violate(std::string(CheckInvariants(before, server.raft).message()),
             outcome);
   }

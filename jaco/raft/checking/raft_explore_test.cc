@@ -18,7 +18,7 @@ namespace jaco::raft {
 namespace {
 
 bool far = false;
-Judge judge = Judge::kAll;
+Oracle oracle = Oracle::kAll;
 
 Configuration Voters(uint64_t count) {
   Configuration configuration;
@@ -35,7 +35,7 @@ std::string Text(const Exploration& found) {
 }
 
 Exploration Look(Scenario scenario) {
-  if (scenario.judge == Judge::kAll) scenario.judge = judge;
+  if (scenario.oracle == Oracle::kAll) scenario.oracle = oracle;
   Exploration found = Explore(scenario);
   std::cout << found.states << " states of " << found.server_steps
             << " steps of servers" << (found.complete ? ": all, " : ": all ")
@@ -226,7 +226,7 @@ TEST(RaftExploreTest, FindsWhatALyingDiskDoes) {
                                   .servers = 3,
                                   .term_max = Term(1),
                                   .lying_disk = true,
-                                  .judge = Judge::kInvariants});
+                                  .oracle = Oracle::kInvariants});
   EXPECT_NE(found.violation, "");
   std::cout << Text(found);
 }
@@ -283,7 +283,7 @@ int main(int argc, char** argv) {
     const absl::string_view argument = argv[i];
     if (argument == "--far") jaco::raft::far = true;
     if (argument == "--specification") {
-      jaco::raft::judge = jaco::raft::Judge::kSpecification;
+      jaco::raft::oracle = jaco::raft::Oracle::kSpecification;
     }
   }
   return RUN_ALL_TESTS();

@@ -22,7 +22,7 @@ class FakeHost final : public env::Host {
   std::string name;
 };
 
-class WhereaboutsTest : public ::testing::Test {
+class AdvertiseAddressTest : public ::testing::Test {
  protected:
   AdvertiseAddress Of(const std::string& peer, const std::string& api = "",
                       const std::vector<std::string>& hosts = {}) {
@@ -39,14 +39,14 @@ class WhereaboutsTest : public ::testing::Test {
   const env::HostAddress earlier_{"10.88.0.1", "aaa0", false, true};
 };
 
-TEST_F(WhereaboutsTest, WhoeverNamesAnAddressIsRight) {
+TEST_F(AdvertiseAddressTest, WhoeverNamesAnAddressIsRight) {
   host_.addresses = {eth0_};
   EXPECT_EQ(Of("203.0.113.5:17001").ForPeers("10.0.0.5:7001"),
             "203.0.113.5:17001");
   EXPECT_EQ(Of("node-1:7001").ForPeers(""), "node-1:7001");
 }
 
-TEST_F(WhereaboutsTest, ElseItIsTheFirstPrivateAddressThatLeadsOut) {
+TEST_F(AdvertiseAddressTest, ElseItIsTheFirstPrivateAddressThatLeadsOut) {
   host_.addresses = {{"203.0.113.5", "abc0", false, false},
                      {"10.88.0.1", "cni-podman0", false, true},
                      {"172.17.0.1", "docker0", false, true},
@@ -60,7 +60,7 @@ TEST_F(WhereaboutsTest, ElseItIsTheFirstPrivateAddressThatLeadsOut) {
   EXPECT_EQ(Of("[::]:7001").ForPeers(""), "[fd00::5]:7001");
 }
 
-TEST_F(WhereaboutsTest, WhatTheClusterKnowsStaysWhileTheHostHasIt) {
+TEST_F(AdvertiseAddressTest, WhatTheClusterKnowsStaysWhileTheHostHasIt) {
   host_.addresses = {earlier_, eth0_, eth1_};
   EXPECT_EQ(ForPeers("192.168.1.2:7001"), "192.168.1.2:7001");
   EXPECT_EQ(ForPeers("192.168.1.2:9001"), "192.168.1.2:7001") << "another port";
@@ -68,7 +68,7 @@ TEST_F(WhereaboutsTest, WhatTheClusterKnowsStaysWhileTheHostHasIt) {
 }
 
 // Models machines that have a private network in addition to the shared one.
-TEST_F(WhereaboutsTest, TheNearestAddressIsTheOneToTell) {
+TEST_F(AdvertiseAddressTest, TheNearestAddressIsTheOneToTell) {
   host_.addresses = {earlier_, eth0_, eth1_, loopback_};
   EXPECT_EQ(ForPeers("192.168.1.77:7001"), "192.168.1.2:7001")
       << "another lease in the same network";
@@ -82,7 +82,7 @@ TEST_F(WhereaboutsTest, TheNearestAddressIsTheOneToTell) {
 }
 
 // Other hosts cannot reach a loopback address.
-TEST_F(WhereaboutsTest, APublicAddressIsBetterThanNone) {
+TEST_F(AdvertiseAddressTest, APublicAddressIsBetterThanNone) {
   host_.addresses = {{"203.0.113.5", "eth0", false, false},
                      {"2001:db8::5", "eth0", true, false},
                      {"fe80::5", "eth0", true, true},
@@ -93,7 +93,7 @@ TEST_F(WhereaboutsTest, APublicAddressIsBetterThanNone) {
   EXPECT_EQ(Of("[::]:7001").ForPeers(""), "[2001:db8::5]:7001");
 }
 
-TEST_F(WhereaboutsTest, LoopbackIsToldToNobodyWhoKnowsBetter) {
+TEST_F(AdvertiseAddressTest, LoopbackIsToldToNobodyWhoKnowsBetter) {
   host_.addresses = {loopback_};
   EXPECT_EQ(ForPeers(), "127.0.0.1:7001");
   EXPECT_EQ(ForPeers("10.0.0.5:7001"), "10.0.0.5:7001");
@@ -101,14 +101,14 @@ TEST_F(WhereaboutsTest, LoopbackIsToldToNobodyWhoKnowsBetter) {
   EXPECT_EQ(ForPeers("127.0.0.1:7001"), "10.0.0.5:7001");
 }
 
-TEST_F(WhereaboutsTest, BeforeAnybodyLooksTheKnownAddressHolds) {
+TEST_F(AdvertiseAddressTest, BeforeAnybodyLooksTheKnownAddressHolds) {
   host_.addresses = {earlier_};
   EXPECT_EQ(Of("0.0.0.0:7001").Before("10.0.0.5:7001"), "10.0.0.5:7001");
   EXPECT_EQ(Of("0.0.0.0:7001").Before(""), "10.88.0.1:7001");
   EXPECT_EQ(Of("10.0.0.6:7001").Before("10.0.0.5:7001"), "10.0.0.6:7001");
 }
 
-TEST_F(WhereaboutsTest, ClientsAreToldWhatPeersAre) {
+TEST_F(AdvertiseAddressTest, ClientsAreToldWhatPeersAre) {
   host_.addresses = {earlier_, eth0_};
   const AdvertiseAddress all = Of("0.0.0.0:7001", "0.0.0.0:7000");
   EXPECT_EQ(all.ForClients("10.0.0.5:7001"), "10.0.0.5:7000");
@@ -117,7 +117,7 @@ TEST_F(WhereaboutsTest, ClientsAreToldWhatPeersAre) {
             "api.example.net:443");
 }
 
-TEST_F(WhereaboutsTest, TheCertificateFollowsTheHost) {
+TEST_F(AdvertiseAddressTest, TheCertificateFollowsTheHost) {
   host_.addresses = {{"172.17.0.1", "docker0", false, true},
                      eth0_,
                      {"2001:db8::5", "eth0", true, false},
@@ -131,7 +131,7 @@ TEST_F(WhereaboutsTest, TheCertificateFollowsTheHost) {
               ElementsAre("node-1.example.net", "2001:db8::5", "10.0.0.5"));
 }
 
-TEST_F(WhereaboutsTest, ACertificateHasSoManyHostsAndNoMore) {
+TEST_F(AdvertiseAddressTest, ACertificateHasSoManyHostsAndNoMore) {
   for (int i = 0; i < 40; ++i) {
     host_.addresses.push_back(
         {"10.0.1." + std::to_string(i), "eth0", false, true});

@@ -98,14 +98,14 @@ void Node::Open(absl::AnyInvocable<void(absl::Status)> done) {
   auto opened = std::make_shared<Opened>();
   env_.disk->Submit(
       env::Lane::kLog,
-      [opened, path = options_.data_dir, whereabouts = whereabouts_,
+      [opened, path = options_.data_dir, advertise_address = advertise_address_,
        lease_reads = options_.raft.lease_reads,
        use_rocksdb = options_.use_rocksdb,
        segment_bytes = options_.log_segment_bytes](env::FileSystem& fs) {
         auto dir = OpenDataDir(
             fs, path,
-            [&whereabouts](const std::string& known) {
-              return whereabouts.ForPeers(known);
+            [&advertise_address](const std::string& known) {
+              return advertise_address.ForPeers(known);
             },
             lease_reads, use_rocksdb, segment_bytes);
         if (!dir.ok()) return dir.status();
@@ -219,7 +219,7 @@ void Node::TakeAddress(const storage::Identity& identity) {
   placement_ = identity.placement;
   // Not any sooner than for another reason: the network may come after us.
   address_ = placement_.has_value() ? PresentAddress()
-                                    : whereabouts_.Before(KnownAddress());
+                                    : advertise_address_.Before(KnownAddress());
   next_address_.clear();
   has_moved_ = false;
   replica_->SetAddress(address_);
@@ -235,11 +235,12 @@ void Node::TakeAddress(const storage::Identity& identity) {
 // Of a member.
 std::string Node::PresentAddress() const {
   if (placement_.has_value() &&
-      whereabouts_.ForPeers(placement_->instead_of) == placement_->instead_of) {
+      advertise_address_.ForPeers(placement_->instead_of) ==
+          placement_->instead_of) {
     return placement_->address;
   }
   const std::string known = KnownAddress();
-  return whereabouts_.ForPeers(known.empty() ? address_ : known);
+  return advertise_address_.ForPeers(known.empty() ? address_ : known);
 }
 
 bool Node::IsConfirmed() const {
@@ -266,7 +267,7 @@ std::string Node::KnownAddress() const {
 
 std::string Node::address() const {
   return lifecycle_ == Lifecycle::kMember ? address_
-                                          : whereabouts_.ForPeers("");
+                                          : advertise_address_.ForPeers("");
 }
 
 bool Node::ReviewAddress() {

@@ -54,9 +54,10 @@ class Node final : public NodeHandle {
       : options_(std::move(options)),
         env_(environment),
         name_(options_.node_name),
-        whereabouts_(options_.peer_address, options_.bootstrap.api_address,
-                     options_.certificate_hosts, environment.host,
-                     options_.bootstrap.retry_join),
+        advertise_address_(options_.peer_address,
+                           options_.bootstrap.api_address,
+                           options_.certificate_hosts, environment.host,
+                           options_.bootstrap.retry_join),
         state_(options_.state, std::move(resources)) {}
 
   // See NodeHandle.
@@ -84,7 +85,7 @@ class Node final : public NodeHandle {
     return keyring_ ? keyring_() : nullptr;
   }
   std::string api_address() const override {
-    return whereabouts_.ForClients(address());
+    return advertise_address_.ForClients(address());
   }
   Lifecycle lifecycle() const override {
     return WasRemoved() ? Lifecycle::kRemoved : lifecycle_;
@@ -159,7 +160,7 @@ class Node final : public NodeHandle {
   std::string address() const;
   // Returns the hosts for which its certificate must be valid.
   std::vector<std::string> certificate_hosts() const {
-    return whereabouts_.ForCertificate({address(), api_address()});
+    return advertise_address_.ForCertificate({address(), api_address()});
   }
   // Looks where the host is by now. Whether that has changed.
   bool ReviewAddress();
@@ -255,7 +256,7 @@ class Node final : public NodeHandle {
   EtcdUrls etcd_urls_;
   const env::Environment env_;
   std::string name_;
-  const AdvertiseAddress whereabouts_;
+  const AdvertiseAddress advertise_address_;
   // Of a member: where it says that it is, and what peers.json says.
   std::string address_;
   std::optional<storage::Placement> placement_;

@@ -47,7 +47,7 @@ absl::Status CloneDetector::Check(const env::PeerStart& from, Instant now) {
     peer.rival.reset();
     return absl::OkStatus();
   }
-  return JudgeRival(peer, start);
+  return CheckRival(peer, start);
 }
 
 bool CloneDetector::Counts(const env::PeerStart& start) const {
@@ -65,7 +65,7 @@ bool CloneDetector::Follows(const Peer& peer, const Start& start) {
          !(peer.rival && peer.rival->number == start.number);
 }
 
-absl::Status CloneDetector::JudgeRival(Peer& peer, const Start& start) {
+absl::Status CloneDetector::CheckRival(Peer& peer, const Start& start) {
   if (!peer.rival || peer.rival->number != start.number) {
     peer.rival = start;
   } else {

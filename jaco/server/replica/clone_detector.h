@@ -73,7 +73,7 @@ class CloneDetector {
 
   static bool Follows(const Peer& peer, const Start& start);
   static void RefuseRival(Peer& peer);
-  static absl::Status JudgeRival(Peer& peer, const Start& start);
+  static absl::Status CheckRival(Peer& peer, const Start& start);
 
   std::map<env::PeerId, Peer> peers_;
 };

@@ -130,7 +130,7 @@ class Replica final : public env::FrameReceiver {
   // When `member` was heard last; nullopt: never since this server started.
   std::optional<Instant> HeardFrom(raft::NodeId member) const;
   // Whether a server of another cluster is where `member` is looked for.
-  bool HasStranger(raft::NodeId member) const;
+  bool HasUntrustedPeer(raft::NodeId member) const;
   // Members that run twice.
   std::vector<CloneConflict> Conflicts() const;
   // Empty, or what a member says of this server: it is the copy of another that
@@ -183,7 +183,7 @@ class Replica final : public env::FrameReceiver {
   absl::Status CheckStart(const env::PeerStart& from) override;
   void OnStartEnded(const env::PeerStart& from) override;
   void OnRefused(env::PeerId peer, absl::string_view why) override;
-  void OnStranger(env::PeerId peer) override;
+  void OnUntrustedPeer(env::PeerId peer) override;
 
   const raft::Raft& raft() const { return raft_; }
   // not_a_member when the committed configuration is without this server: it

@@ -55,11 +55,11 @@ std::optional<Instant> Replica::HeardFrom(raft::NodeId member) const {
   return it->second;
 }
 
-void Replica::OnStranger(env::PeerId peer) {
+void Replica::OnUntrustedPeer(env::PeerId peer) {
   strangers_[raft::NodeId(peer)] = env_.clock->Now();
 }
 
-bool Replica::HasStranger(raft::NodeId member) const {
+bool Replica::HasUntrustedPeer(raft::NodeId member) const {
   const auto met = strangers_.find(member);
   return met != strangers_.end() &&
          env_.clock->Now() - met->second < kStranger &&

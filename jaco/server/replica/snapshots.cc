@@ -14,7 +14,7 @@ namespace {
 constexpr absl::string_view kSnapshotSubsystem = "snapshot";
 
 // Where none has room, one that is to make room is tried so rarely at least.
-constexpr Duration kRoomRetryMax = Seconds(300);
+constexpr Duration kSpaceRetryMax = Seconds(300);
 
 // The newest snapshot up to `known` that can be read; kNotFound when there is
 // none. Those behind it are received ones, which the log need not lead to.
@@ -156,10 +156,10 @@ void Snapshots::OnTaken(raft::LogIndex index, const absl::Status& status) {
   if (stopped_) return;
   taking_ = false;
   if (absl::IsResourceExhausted(status)) {
-    Delay(missed_, kRoomRetryMax);
+    Delay(missed_, kSpaceRetryMax);
     env_.logger->Write(LogLevel::kWarning, kSnapshotSubsystem,
                        status.message());
-    if (!hooks_.give_room()) Delay(no_room_, kRoomRetryMax);
+    if (!hooks_.give_room()) Delay(no_room_, kSpaceRetryMax);
   } else if (!status.ok()) {
     hooks_.fail(status);
     return;
@@ -244,7 +244,7 @@ void Snapshots::OnReleased() {
 void Snapshots::MakeRoom() {
   if (stopped_) return;
   Compact(/*trailing=*/0);
-  TakeForRoom();
+  TakeToFreeSpace();
 }
 
 void Snapshots::ReplaceLog() {
@@ -268,7 +268,7 @@ void Snapshots::TakeNow() {
 }
 
 // It takes room itself. Behind what is durable a restart could not use it.
-void Snapshots::TakeForRoom() {
+void Snapshots::TakeToFreeSpace() {
   const raft::LogIndex applied = raft_->applied();
   if (taking_ || applied <= newest_ || applied > raft_->durable()) return;
   if (env_.clock->Now() < no_room_.again) return;

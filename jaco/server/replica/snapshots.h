@@ -107,7 +107,7 @@ class Snapshots {
   bool IsOverdue() const;
   void OnTaken(raft::LogIndex index, const absl::Status& status);
   void Compact(uint64_t trailing = 1);
-  void TakeForRoom();
+  void TakeToFreeSpace();
   void Prune();
   void Discard(const raft::EntryId& last);
   raft::LogIndex BeforeTrailing(uint64_t times) const;

@@ -150,14 +150,14 @@ void SimComputer::HealDisk() {
 }
 
 bool SimComputer::IsExplainedByDiskFault(const absl::Status& status,
-                                         bool waits_for_room) const {
+                                         bool waits_for_space) const {
   if (files_.crashed()) return true;
   const auto has_struck = [this](uint64_t at) {
     return at != 0 && files_.operations() >= at;
   };
   const bool full = was_full_ || has_struck(no_space_at_);
   if (CodeOf(status) == ErrorCode::kDiskFull) {
-    return (full && !waits_for_room) || files_.sync_had_no_room();
+    return (full && !waits_for_space) || files_.sync_had_no_space();
   }
   return CodeOf(status) == ErrorCode::kDataLoss &&
          (has_struck(io_error_at_) || hit_unreadable());

@@ -123,9 +123,9 @@ class SimComputer {
   }
 
   // Returns true if a disk fault justifies a server stopping with `status`. If
-  // `waits_for_room` is set, a full disk justifies it only when a sync failed.
+  // `waits_for_space` is set, a full disk justifies it only when a sync failed.
   bool IsExplainedByDiskFault(const absl::Status& status,
-                              bool waits_for_room) const;
+                              bool waits_for_space) const;
 
   // JumpWall moves the wall clock, and ResetWall undoes all jumps. Both require
   // that the computer is on.

@@ -91,7 +91,7 @@ class SimFileSystem::Handle final : public env::File {
   absl::Status Sync() override {
     const Start start = Begin("Sync", 0);
     if (start.status.ok()) node_->file.Sync();
-    if (absl::IsResourceExhausted(start.status)) fs_->sync_had_no_room_ = true;
+    if (absl::IsResourceExhausted(start.status)) fs_->sync_had_no_space_ = true;
     // After a power loss during it Crash draws what had become durable.
     if (start.effect == Effect::kPartial) node_->file.FailSync(fs_->prng_);
     return start.status;
@@ -383,7 +383,7 @@ void SimFileSystem::Replace() {
 void SimFileSystem::StartIncarnation() {
   ++incarnation_;
   crashed_ = false;
-  sync_had_no_room_ = false;
+  sync_had_no_space_ = false;
   fail_at_ = 0;
   used_bytes_ = 0;
   ForEachFile(*root_, [this](const std::string&, FileNode& node) {

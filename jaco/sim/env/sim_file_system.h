@@ -92,7 +92,7 @@ class SimFileSystem final : public env::FileSystem {
   // one over what is there, and Preallocate keeps none. Before there are files.
   void CopyOnWrite() { copies_on_write_ = true; }
   // Whether a sync has failed for want of room since the last Crash or Restart.
-  bool sync_had_no_room() const { return sync_had_no_room_; }
+  bool sync_had_no_space() const { return sync_had_no_space_; }
 
   // For tests and damage on the medium; not operations. `path` is a file, and
   // `offset` within it.
@@ -179,7 +179,7 @@ class SimFileSystem final : public env::FileSystem {
   uint64_t capacity_bytes_ = std::numeric_limits<uint64_t>::max();
   uint64_t used_bytes_ = 0;
   bool copies_on_write_ = false;
-  bool sync_had_no_room_ = false;
+  bool sync_had_no_space_ = false;
   uint64_t unreadable_hits_ = 0;
 };
 

@@ -79,7 +79,8 @@ Nemesis::Nemesis(World& world, std::vector<Fault> schedule)
       schedule_(std::move(schedule)),
       owner_(world.queue().NewOwner()),
       links_(world.fabric(), world.queue(), world.servers(), owner_),
-      ambush_(world, owner_, [this](const Fault& fault) { Strike(fault); }) {
+      triggered_fault_(world, owner_,
+                       [this](const Fault& fault) { Strike(fault); }) {
   for (size_t i = 0; i < schedule_.size(); ++i) {
     const EventLabel label{EventKind::kFault, kWorld, schedule_[i].node,
                            static_cast<uint32_t>(schedule_[i].kind)};
@@ -90,7 +91,7 @@ Nemesis::Nemesis(World& world, std::vector<Fault> schedule)
 
 void Nemesis::Stop() {
   world_.queue().CancelAll(owner_);
-  ambush_.Abandon();
+  triggered_fault_.Abandon();
   joiners_.Finish();
 }
 
@@ -145,7 +146,7 @@ void Nemesis::StrikeNode(const Fault& fault, NodeNumber node) {
       world_.node(node).StallLane(StalledLane(fault), fault.length);
       break;
     case FaultKind::kAmbush:
-      ambush_.Lay(fault);
+      triggered_fault_.Lay(fault);
       break;
     case FaultKind::kPause:
       world_.Pause(node);
@@ -228,7 +229,7 @@ void Nemesis::Damage(const Fault& fault, NodeNumber node, DamageKind kind) {
 // The second time it has read what the first left of its log, and got little of
 // the rest.
 void Nemesis::DamageTwice(const Fault& fault, NodeNumber node) {
-  ambush_.LayFor(Occasion::kRepair, fault);
+  triggered_fault_.LayFor(Occasion::kRepair, fault);
   Damage(fault, node, DamageKind::kBitRot);
 }
 

@@ -58,7 +58,7 @@ class Nemesis {
   const std::vector<Fault> schedule_;
   const EventOwner owner_;
   LinkFaults links_;
-  TriggeredFault ambush_;
+  TriggeredFault triggered_fault_;
   // Of the walk: which member it is removing, perhaps, and through which
   // server, unless that has answered.
   raft::NodeId removing_;

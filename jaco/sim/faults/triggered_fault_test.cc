@@ -23,9 +23,9 @@ class TriggeredFaultTest : public ::testing::Test {
   // Arms enough random faults to cover every kind of trigger.
   void LayMany() {
     for (int i = 0; i < 20; ++i) {
-      ambush_.Lay({.kind = FaultKind::kAmbush,
-                   .length = Milliseconds(100),
-                   .draw = ++draw_});
+      triggered_fault_.Lay({.kind = FaultKind::kAmbush,
+                            .length = Milliseconds(100),
+                            .draw = ++draw_});
     }
     // A link from the leader is clogged so that a follower requests votes.
     EXPECT_EQ(Struck(), std::set({FaultKind::kClog}));
@@ -51,7 +51,7 @@ class TriggeredFaultTest : public ::testing::Test {
   Trace trace_{nullptr};
   World world_{/*seed=*/1, WithLeases(), trace_};
   std::vector<Fault> struck_;
-  TriggeredFault ambush_{
+  TriggeredFault triggered_fault_{
       world_, world_.queue().NewOwner(),
       [this](const Fault& fault) { struck_.push_back(fault); }};
   uint64_t draw_ = 0;
@@ -103,7 +103,7 @@ TEST_F(TriggeredFaultTest, NewMembersAreMetAtTheLeader) {
 }
 
 TEST_F(TriggeredFaultTest, AHandOverArrivesWhenTheLeaderIsGone) {
-  ambush_.LayFor(Occasion::kHandOver, {.kind = FaultKind::kAmbush});
+  triggered_fault_.LayFor(Occasion::kHandOver, {.kind = FaultKind::kAmbush});
   const NodeNumber leader = world_.Leader();
   EXPECT_TRUE(Leader().TransferLeadership(world_.IdOf(Follower())).ok());
   RunFor(Seconds(5));
@@ -117,7 +117,7 @@ TEST_F(TriggeredFaultTest, AHandOverArrivesWhenTheLeaderIsGone) {
 
 TEST_F(TriggeredFaultTest, WhatIsAbandonedNeverComes) {
   LayMany();
-  ambush_.Abandon();
+  triggered_fault_.Abandon();
   Leader().SendSnapshot(world_.IdOf(Follower()));
   RunFor(Seconds(2));
   EXPECT_TRUE(struck_.empty());

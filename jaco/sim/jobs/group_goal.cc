@@ -98,8 +98,8 @@ class GroupGoal {
     }
   }
 
-  GroupGoalResult Judge() {
-    LookAtSeats();
+  GroupGoalResult Evaluate() {
+    CheckPlacementKeys();
     for (const Need& need : needs_) {
       if (need.leaving != nullptr && IsPaced(need)) continue;
       if (!Fits(need)) {
@@ -123,7 +123,7 @@ class GroupGoal {
         });
   }
 
-  void LookAtSeats() {
+  void CheckPlacementKeys() {
     if (jobs::IsOnEveryHost(version_.job().type())) return LookAtHosts();
     for (uint32_t slot = 0; slot < group_.count(); ++slot) Look(slot, {slot});
     if (active_ == nullptr || held_back_ == nullptr || held_back_->promoted())
@@ -175,9 +175,9 @@ class GroupGoal {
     return newest != nullptr || had_it ? fallback_ : nullptr;
   }
 
-  void Look(jobs::PlacementKey seat, Need need) {
+  void Look(jobs::PlacementKey placement, Need need) {
     const std::vector<const Allocation*> all =
-        tables_.AllocationsIn(version_.job().id(), group_.name(), seat);
+        tables_.AllocationsIn(version_.job().id(), group_.name(), placement);
     for (const Allocation* one : all) {
       if (one->succeeded() && IsCurrent(*one)) return;
     }
@@ -292,7 +292,7 @@ bool Meets(const jobs::Job& job, const jobs::Group& group,
 GroupGoalResult CheckGroupGoal(const jobs::JobTables& tables,
                                const jobs::JobVersion& version,
                                const jobs::Group& group) {
-  return GroupGoal(tables, version, group).Judge();
+  return GroupGoal(tables, version, group).Evaluate();
 }
 
 }  // namespace jaco::sim

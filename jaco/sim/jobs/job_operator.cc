@@ -11,7 +11,7 @@
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/service/replicated_kv.h"
-#include "jaco/sim/jobs/drawn_jobs.h"
+#include "jaco/sim/jobs/random_jobs.h"
 
 namespace jaco::sim {
 namespace {
@@ -124,7 +124,8 @@ void JobOperator::Do(const Operation& operation) {
   if (what == "job-collect") return Collect();
   if (what == "job-key") return WriteConfig(DrawServer(prng));
   if (what == "job-watch") return Watch(prng);
-  if (what == "task-logs" || what == "task-restart") return Errand(what, prng);
+  if (what == "task-logs" || what == "task-restart")
+    return AgentRequest(what, prng);
   if (std::optional<jobs::Command> command = CommandFor(what, prng)) {
     Change(*std::move(command), prng, kOperatorTries);
   }
@@ -200,34 +201,36 @@ void JobOperator::Change(jobs::Command command, Prng prng, int tries) {
   });
 }
 
-void JobOperator::Errand(const std::string& what, Prng& prng) {
+void JobOperator::AgentRequest(const std::string& what, Prng& prng) {
   const jobs::Allocation* allocation = DrawRow(tables_.allocations(), prng);
   if (allocation == nullptr) return;
-  jobs::Errand errand;
-  errand.set_allocation_id(allocation->id());
-  errand.set_task("t1");
+  jobs::AgentRequest agent_request;
+  agent_request.set_allocation_id(allocation->id());
+  agent_request.set_task("t1");
   if (what == "task-logs") {
-    errand.mutable_log()->set_bytes_max(1 << 16);
+    agent_request.mutable_log()->set_bytes_max(1 << 16);
   } else {
-    errand.set_restart(true);
+    agent_request.set_restart(true);
     rules_.AllowStops(allocation->id());
   }
   const bool has_run =
       !allocation->tasks().empty() && allocation->tasks(0).start_unix_ms() != 0;
-  At(DrawServer(prng), [this, errand, has_run](server::Jobs& jobs) {
-    jobs.Send(errand, [this, errand, has_run](
-                          const absl::StatusOr<jobs::ErrandResult>& result) {
-      if (!result.ok() || !errand.has_log()) return;
-      const std::string line =
-          Supervisors::LineOf({errand.allocation_id(), errand.task()});
-      if (absl::StrReplaceAll(result->data(), {{line, ""}}).empty() &&
-          (!has_run || !result->data().empty())) {
-        return;
-      }
-      world_.findings().Report(
-          "task_logs", absl::StrCat("the log of ", errand.allocation_id(),
-                                    " is not what its task wrote"));
-    });
+  At(DrawServer(prng), [this, agent_request, has_run](server::Jobs& jobs) {
+    jobs.Send(agent_request,
+              [this, agent_request, has_run](
+                  const absl::StatusOr<jobs::AgentRequestResult>& result) {
+                if (!result.ok() || !agent_request.has_log()) return;
+                const std::string line = Supervisors::LineOf(
+                    {agent_request.allocation_id(), agent_request.task()});
+                if (absl::StrReplaceAll(result->data(), {{line, ""}}).empty() &&
+                    (!has_run || !result->data().empty())) {
+                  return;
+                }
+                world_.findings().Report(
+                    "task_logs",
+                    absl::StrCat("the log of ", agent_request.allocation_id(),
+                                 " is not what its task wrote"));
+              });
   });
 }
 

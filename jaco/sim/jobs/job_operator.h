@@ -59,7 +59,7 @@ class JobOperator {
   // Returns true if the operator may write keys. The key-value checkers assume
   // that their own clients are the only writers.
   bool WithKeys() const { return !world_.options().keys; }
-  void Errand(const std::string& what, Prng& prng);
+  void AgentRequest(const std::string& what, Prng& prng);
   void Watch(Prng& prng);
   // Runs `call` in an event of `server`, if that server is up.
   void At(NodeNumber server, Call call);

@@ -266,15 +266,15 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
 
 // Checks that one allocation of a name runs at a time. Only a promoted canary
 // may run alongside its predecessors.
-void JobRules::CheckSeat(const jobs::JobTables& tables,
-                         std::vector<const Allocation*> seat) {
-  std::sort(seat.begin(), seat.end(),
+void JobRules::CheckPlacementKey(const jobs::JobTables& tables,
+                                 std::vector<const Allocation*> placement) {
+  std::sort(placement.begin(), placement.end(),
             [](const Allocation* a, const Allocation* b) {
               return a->serial() < b->serial();
             });
   int live = 0;
   int released = 0;  // Allocations that may have processes.
-  for (const Allocation* one : seat) {
+  for (const Allocation* one : placement) {
     live += jobs::IsLive(*one) ? 1 : 0;
     const bool may_run = !one->held() && (Runs(*one) || one->fence_ns() > 0);
     const bool promoted = !one->canary() && WasCanary(one->id());
@@ -297,7 +297,7 @@ void JobRules::CheckSeat(const jobs::JobTables& tables,
 void JobRules::CheckNames(const jobs::JobTables& tables) {
   // Both maps are keyed by job, group, and either a placement or a status.
   using Key = std::tuple<absl::string_view, absl::string_view, uint64_t>;
-  std::map<Key, std::vector<const Allocation*>> seats;
+  std::map<Key, std::vector<const Allocation*>> placements;
   std::map<Key, uint32_t> by_status;
   for (const auto& [id, allocation] : tables.allocations()) {
     if (tables.FindVersion(allocation.version_index()) == nullptr ||
@@ -308,11 +308,12 @@ void JobRules::CheckNames(const jobs::JobTables& tables) {
            "has lost its version, evaluation or deployment");
     }
     ++by_status[{allocation.job_id(), allocation.group(), allocation.status()}];
-    seats[{allocation.job_id(), allocation.group(),
-           jobs::PlacementKeyOf(allocation)}]
+    placements[{allocation.job_id(), allocation.group(),
+                jobs::PlacementKeyOf(allocation)}]
         .push_back(&allocation);
   }
-  for (auto& [key, seat] : seats) CheckSeat(tables, std::move(seat));
+  for (auto& [key, placement] : placements)
+    CheckPlacementKey(tables, std::move(placement));
   for (const auto& [key, count] : by_status) {
     const auto& [job_id, group, status] = key;
     if (tables.IndexOfJob(std::string(job_id))

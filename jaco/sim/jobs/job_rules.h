@@ -58,8 +58,8 @@ class JobRules {
                     const jobs::Allocation& placed);
   void CheckVictims(const jobs::JobTables& tables,
                     const jobs::Allocation& placed);
-  void CheckSeat(const jobs::JobTables& tables,
-                 std::vector<const jobs::Allocation*> seat);
+  void CheckPlacementKey(const jobs::JobTables& tables,
+                         std::vector<const jobs::Allocation*> placement);
   void CheckHosts(const jobs::JobTables& tables, uint64_t index);
   void CheckNames(const jobs::JobTables& tables);
   void CheckEvaluations(const jobs::JobTables& tables);

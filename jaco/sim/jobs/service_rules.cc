@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/jobs/model/facts.h"
-#include "jaco/sim/jobs/drawn_jobs.h"
+#include "jaco/sim/jobs/random_jobs.h"
 
 namespace jaco::sim {
 namespace {

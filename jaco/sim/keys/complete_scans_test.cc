@@ -121,7 +121,7 @@ class CompleteScansTest : public ::testing::Test {
 
   static void Apply(Machine& machine, Command command) {
     machine.Begin(machine.applied().Next(), raft::Term(1), std::move(command));
-    ASSERT_TRUE(machine.Step(1000)->verdict->status.ok());
+    ASSERT_TRUE(machine.Step(1000)->apply_result->status.ok());
   }
   static void PutGroup(RocksDbStore& rows, Machine& machine, int group) {
     for (int i = 0; i < kKeysPerGroup; ++i) {

@@ -45,7 +45,7 @@ void EtcdCall::Send(google::protobuf::Message&& request) {
   call->Receive(std::move(request));
 }
 
-void EtcdCall::SetRoom(bool has_room) {
+void EtcdCall::SetWritable(bool has_room) {
   has_room_ = has_room;
   if (has_room && port_ != nullptr) call_->Resume();
 }

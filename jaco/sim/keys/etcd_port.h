@@ -44,7 +44,7 @@ class EtcdCall final : private server::Responder {
   // Sends `request`, which must have the method's request type.
   void Send(google::protobuf::Message&& request);
   // Sets whether the client accepts more messages, to simulate a slow reader.
-  void SetRoom(bool has_room);
+  void SetWritable(bool has_room);
 
  private:
   friend class EtcdPort;

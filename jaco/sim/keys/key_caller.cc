@@ -35,7 +35,7 @@ void KeyCaller::Await(OperationQueue& agenda, uint32_t client,
 // The call is scheduled as an event of the server, so that a paused server does
 // not receive it.
 void KeyCaller::Call(std::string method, std::unique_ptr<Message> request,
-                     Duration patience, Done done) {
+                     Duration timeout, Done done) {
   JACO_CHECK(!busy());
   done_ = std::move(done);
   const uint32_t attempt = ++attempts_;
@@ -46,7 +46,7 @@ void KeyCaller::Call(std::string method, std::unique_ptr<Message> request,
         Make(attempt, method, std::move(*request));
       });
   timeout_ = world_.queue().Schedule(
-      world_.now() + patience, owner_,
+      world_.now() + timeout, owner_,
       {EventKind::kClient, kWorld, kWorld, number_}, [this] {
         End(nullptr, absl::DeadlineExceededError("the client has given up"));
       });

@@ -34,16 +34,16 @@ class KeyCaller {
   KeyCaller(const KeyCaller&) = delete;
   KeyCaller& operator=(const KeyCaller&) = delete;
 
-  // Starts a call that times out after `patience`. Requires !busy().
+  // Starts a call that times out after `timeout`. Requires !busy().
   void Call(std::string method,
             std::unique_ptr<google::protobuf::Message> request,
-            Duration patience, Done done);
+            Duration timeout, Done done);
   template <typename Request>
-  void Call(std::string method, const Request& request, Duration patience,
+  void Call(std::string method, const Request& request, Duration timeout,
             Done done) {
     std::unique_ptr<google::protobuf::Message> copy(request.New());
     copy->CopyFrom(request);
-    Call(std::move(method), std::move(copy), patience, std::move(done));
+    Call(std::move(method), std::move(copy), timeout, std::move(done));
   }
   // Runs `task` after a random delay whose mean is `pause`.
   void Rest(Duration pause, env::Task task);

@@ -127,7 +127,7 @@ void KeyWatchers::OnAnswer(Watcher& watcher,
 }
 
 void KeyWatchers::Read(Watcher& watcher, bool reads) {
-  if (watcher.call != nullptr) watcher.call->SetRoom(reads || finishing_);
+  if (watcher.call != nullptr) watcher.call->SetWritable(reads || finishing_);
   if (finishing_) return;
   world_.queue().Schedule(world_.now() + watcher.prng.Tail(kNap), owner_,
                           {EventKind::kClient, kWorld},

@@ -112,13 +112,13 @@ bool MachineRun::IsSettled() {
 }  // namespace
 
 std::unique_ptr<Subject> SimulateMachine(
-    std::string name, std::vector<Trade::Share> operations,
+    std::string name, std::vector<ClientKind::Share> operations,
     std::function<std::unique_ptr<MachineTrial>()> begin) {
   return std::make_unique<ProcessSubject>(Plan{
       .name = std::move(name),
       .trades =
           [operations = std::move(operations)](const SwarmOptions& options) {
-            return std::vector<Trade>{
+            return std::vector<ClientKind>{
                 {"clients", options.clients, options.client_pause, operations}};
           },
       .begin =

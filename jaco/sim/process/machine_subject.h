@@ -54,7 +54,7 @@ class MachineTrial {
 // example "bank accounts". `operations` lists the client operations with their
 // weights. `begin` creates the MachineTrial for each run.
 std::unique_ptr<Subject> SimulateMachine(
-    std::string name, std::vector<Trade::Share> operations,
+    std::string name, std::vector<ClientKind::Share> operations,
     std::function<std::unique_ptr<MachineTrial>()> begin);
 
 }  // namespace jaco::sim

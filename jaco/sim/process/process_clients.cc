@@ -16,19 +16,20 @@ constexpr Duration kRetryPause = Milliseconds(40);
 }  // namespace
 
 ProcessClients::ProcessClients(ProcessWorld& world,
-                               const std::vector<Trade>& trades,
+                               const std::vector<ClientKind>& trades,
                                const std::vector<Operation>& operations)
-    : world_(world), owner_(world.queue().NewOwner()), trades_(trades) {
+    : world_(world), owner_(world.queue().NewOwner()), client_kinds_(trades) {
   JACO_CHECK_MSG(!trades.empty() && !trades[0].shares.empty(),
                  "Plan::trades defines no client operations");
   world.SetDownObserver([this](NodeNumber server) { OnDown(server); });
-  for (size_t trade = 0; trade < trades_.size(); ++trade) {
-    agendas_.emplace_back(operations, trades_[trade]);
+  for (size_t client_kind = 0; client_kind < client_kinds_.size();
+       ++client_kind) {
+    agendas_.emplace_back(operations, client_kinds_[client_kind]);
     // The first client must always exist, because DoOneMore uses it.
     const uint32_t count =
-        std::max(agendas_[trade].clients(), trade == 0 ? 1u : 0u);
+        std::max(agendas_[client_kind].clients(), client_kind == 0 ? 1u : 0u);
     for (uint32_t i = 0; i < count; ++i) {
-      clients_.push_back({.trade = trade, .number = i});
+      clients_.push_back({.client_kind = client_kind, .number = i});
     }
   }
   for (size_t i = 0; i < clients_.size(); ++i) Rest(i);
@@ -47,7 +48,7 @@ bool ProcessClients::Idle() const {
 void ProcessClients::Rest(size_t index) {
   const Client& client = clients_[index];
   const Operation* next =
-      agendas_[client.trade].Next(client.number, world_.now());
+      agendas_[client.client_kind].Next(client.number, world_.now());
   if (next == nullptr) return;
   world_.queue().Schedule(
       next->at, owner_,
@@ -58,7 +59,7 @@ void ProcessClients::Rest(size_t index) {
 }
 
 void ProcessClients::DoOneMore() {
-  Begin(0, std::string(trades_[0].shares[0].what), Mix64(world_.seed()));
+  Begin(0, std::string(client_kinds_[0].shares[0].what), Mix64(world_.seed()));
 }
 
 void ProcessClients::Begin(size_t index, const std::string& what,

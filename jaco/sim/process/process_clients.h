@@ -20,7 +20,7 @@ namespace jaco::sim {
 class ProcessClients {
  public:
   // The clients perform `operations`. `world` must outlive this object.
-  ProcessClients(ProcessWorld& world, const std::vector<Trade>& trades,
+  ProcessClients(ProcessWorld& world, const std::vector<ClientKind>& trades,
                  const std::vector<Operation>& operations);
   ~ProcessClients();
   ProcessClients(const ProcessClients&) = delete;
@@ -40,7 +40,7 @@ class ProcessClients {
 
  private:
   struct Client {
-    size_t trade = 0;
+    size_t client_kind = 0;
     uint32_t number = 0;  // Index among the clients of its kind.
     Prng prng{0};         // Reseeded for each operation.
     NodeNumber server = 1;
@@ -61,7 +61,7 @@ class ProcessClients {
 
   ProcessWorld& world_;
   const EventOwner owner_;
-  const std::vector<Trade> trades_;
+  const std::vector<ClientKind> client_kinds_;
   std::vector<OperationQueue> agendas_;  // One for each kind of client.
   std::vector<Client> clients_;
   uint64_t operations_ = 0;

@@ -33,9 +33,9 @@ class ProcessRun {
 
  private:
   // Runs events until `done` returns true. Returns false and reports a
-  // violation if an invariant fails or `deadline` passes first. If `wish` is
+  // violation if an invariant fails or `deadline` passes first. If `goal` is
   // empty, reaching the deadline is not a violation.
-  bool RunUntil(Instant deadline, absl::string_view wish,
+  bool RunUntil(Instant deadline, absl::string_view goal,
                 absl::FunctionRef<bool()> done);
   void LetTimePassUntil(Instant end);
   bool GetWell();
@@ -72,16 +72,16 @@ RunResult ProcessRun::Result() {
           .crashes = world_.crashes()};
 }
 
-bool ProcessRun::RunUntil(Instant deadline, absl::string_view wish,
+bool ProcessRun::RunUntil(Instant deadline, absl::string_view goal,
                           absl::FunctionRef<bool()> done) {
   Findings& findings = world_.findings();
   while (!done()) {
     if (trace_.events() >= last_event_) return false;
     const bool late = world_.now() >= deadline;
-    if (late && wish.empty()) return true;
+    if (late && goal.empty()) return true;
     if (late || trace_.events() >= kEventsMax || !world_.Step()) {
       liveness_ = !findings.first().has_value();
-      findings.Report("liveness", absl::StrCat("not in time: ", wish,
+      findings.Report("liveness", absl::StrCat("not in time: ", goal,
                                                clients_.Unfinished()));
       return false;
     }

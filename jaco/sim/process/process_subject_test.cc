@@ -76,10 +76,10 @@ ProcessSubject Counters(Mistake mistake) {
       Plan{.name = "counters",
            .trades =
                [](const SwarmOptions& options) {
-                 return std::vector<Trade>{{"clients",
-                                            options.clients,
-                                            options.client_pause,
-                                            {{"count"}}}};
+                 return std::vector<ClientKind>{{"clients",
+                                                 options.clients,
+                                                 options.client_pause,
+                                                 {{"count"}}}};
                },
            .begin =
                [mistake](ProcessWorld& world) {

@@ -24,7 +24,7 @@ class ProcessWorld;
 struct Call {
   // Identifies the operation. It is the same in every attempt.
   uint64_t operation = 0;
-  std::string what;  // The operation's name in its `Trade`.
+  std::string what;  // The operation's name in its `ClientKind`.
   uint32_t client = 0;
   uint64_t draw = 0;  // Seeds the details. It is the same in every attempt.
   int attempt = 1;
@@ -68,7 +68,7 @@ struct Plan {
   std::string name;  // For example "bank accounts".
   // Returns the kinds of clients and their operations. Only append to the list,
   // so that existing seeds keep their meaning.
-  std::function<std::vector<Trade>(const SwarmOptions&)> trades;
+  std::function<std::vector<ClientKind>(const SwarmOptions&)> trades;
   // Creates the `Trial` for a run. The world outlives the trial.
   std::function<std::unique_ptr<Trial>(ProcessWorld&)> begin;
   // Adjusts the options generated for a seed. May be null.

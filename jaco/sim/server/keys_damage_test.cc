@@ -71,7 +71,7 @@ class DamagedKeysTest : public DiskKeysTest {
 };
 
 TEST_F(DamagedKeysTest, ItTakesACopyAndGoesOn) {
-  int begun_anew = 0;
+  int was_reset = 0;
   for (uint64_t seed = 1; seed <= 6; ++seed) {
     SCOPED_TRACE(seed);
     prng_ = Prng(seed);
@@ -82,7 +82,7 @@ TEST_F(DamagedKeysTest, ItTakesACopyAndGoesOn) {
     for (int round = 0; round < 4; ++round) {
       Rot(victim, 3);
       WriteSome(50);
-      begun_anew += static_cast<int>(processes_[victim]->logger.errors.size());
+      was_reset += static_cast<int>(processes_[victim]->logger.errors.size());
       if (round % 2 == 0) continue;
       PowerLoss(victim);
       Start(victim);
@@ -91,7 +91,7 @@ TEST_F(DamagedKeysTest, ItTakesACopyAndGoesOn) {
     ExpectAllSound();
     if (HasFailure()) return;
   }
-  EXPECT_GT(begun_anew, 5);
+  EXPECT_GT(was_reset, 5);
 }
 
 // The corrupt rows are read only to make a snapshot for the lagging member.

@@ -170,7 +170,7 @@ TEST_F(DiskKeysTest, AServerThatWaitsForItsLogIsAlive) {
 class RestartedWatchTest : public DiskKeysTest {
  protected:
   void WatchFromNow(NodeNumber node) {
-    sink_.SetRoom(100);
+    sink_.SetWritable(100);
     const kv::WatchStreamId stream = At(node).keys().OpenWatches(&sink_);
     etcdserverpb::WatchRequest request;
     request.mutable_create_request()->set_key("k");

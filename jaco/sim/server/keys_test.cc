@@ -331,7 +331,7 @@ TEST_F(KeysTest, BothBranchesOfATransactionSayWhetherItMayBeStale) {
 TEST_F(KeysTest, WatchersHearEveryChangeOnce) {
   FoundWithKeys(3);
   kv::testing::RecordingSink sink;
-  sink.SetRoom(2);
+  sink.SetWritable(2);
   const kv::WatchStreamId stream = At(3).keys().OpenWatches(&sink);
   etcdserverpb::WatchRequest request;
   request.mutable_create_request()->set_key("k");
@@ -347,7 +347,7 @@ TEST_F(KeysTest, WatchersHearEveryChangeOnce) {
           values.push_back(event.kv().value());
         }
       }
-      At(3).keys().OnRoom(stream);
+      At(3).keys().OnWritable(stream);
       Run(Milliseconds(200));
     }
   }

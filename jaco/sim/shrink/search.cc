@@ -36,7 +36,7 @@ bool Search::Begin(Scenario scenario) {
   const auto verdicts = trials_.Run(
       1,
       [this](size_t) {
-        return Trial{best_, Subject::kNoEvent};
+        return TrialSpec{best_, Subject::kNoEvent};
       },
       "");
   stopped_ = verdicts.empty();
@@ -62,11 +62,11 @@ uint64_t Search::LastEventOf(const Scenario& variant) const {
 std::vector<Verdict> Search::Run(size_t count, Variants variants,
                                  bool patience) {
   if (stopped_ || count == 0) return {};
-  const auto make = [&](size_t number) -> std::optional<Trial> {
+  const auto make = [&](size_t number) -> std::optional<TrialSpec> {
     std::optional<Scenario> variant = variants(number);
     if (!variant.has_value() || (fair_ && !IsFair(*variant))) return {};
     const uint64_t last = patience ? Subject::kNoEvent : LastEventOf(*variant);
-    return Trial{*std::move(variant), last};
+    return TrialSpec{*std::move(variant), last};
   };
   std::vector<Verdict> verdicts = trials_.Run(count, make, cause());
   count_ += verdicts.size();
@@ -87,23 +87,23 @@ std::optional<size_t> Search::Adopt(size_t count, Variants variants) {
   return verdicts.size() - 1;
 }
 
-std::optional<size_t> Search::AdoptWithSeeds(size_t count, size_t luck,
+std::optional<size_t> Search::AdoptWithSeeds(size_t count, size_t tries,
                                              Variants variants) {
-  const auto hit = Adopt(count * luck, [&](size_t number) {
-    std::optional<Scenario> variant = variants(number / luck);
-    const uint64_t other = number % luck;
+  const auto hit = Adopt(count * tries, [&](size_t number) {
+    std::optional<Scenario> variant = variants(number / tries);
+    const uint64_t other = number % tries;
     if (variant.has_value() && other > 0) variant->seed = other;
     return variant;
   });
   if (!hit.has_value()) return std::nullopt;
-  return *hit / luck;
+  return *hit / tries;
 }
 
-bool Search::Clear(const Parts& parts, size_t luck) {
+bool Search::Clear(const Parts& parts, size_t tries) {
   bool any = false;
   size_t chunk = parts.count(best_);
   while (chunk > 0 && !stopped_) {
-    const bool went = ClearChunks(parts, chunk, luck);
+    const bool went = ClearChunks(parts, chunk, tries);
     any = any || went;
     // Repeat after a removal, because another part may have become removable.
     if (chunk == 1 && !went) break;
@@ -112,14 +112,14 @@ bool Search::Clear(const Parts& parts, size_t luck) {
   return any;
 }
 
-bool Search::ClearChunks(const Parts& parts, size_t chunk, size_t luck) {
+bool Search::ClearChunks(const Parts& parts, size_t chunk, size_t tries) {
   bool any = false;
   size_t needed = 0;  // Leading parts known to be required.
   for (;;) {
     const size_t count = parts.count(best_);
     if (needed >= count) return any;
     const size_t chunks = (count - needed + chunk - 1) / chunk;
-    const auto hit = AdoptWithSeeds(chunks, luck, [&](size_t number) {
+    const auto hit = AdoptWithSeeds(chunks, tries, [&](size_t number) {
       const size_t first = needed + number * chunk;
       return Without(best_, parts, first, std::min(first + chunk, count));
     });

@@ -41,14 +41,14 @@ class Search {
   // Makes the first variant that reproduces the cause the new best scenario.
   // Returns its number, or nullopt if no variant reproduces the cause.
   std::optional<size_t> Adopt(size_t count, Variants variants);
-  // Like `Adopt`, but tries `luck` seeds for each variant, starting with the
+  // Like `Adopt`, but tries `tries` seeds for each variant, starting with the
   // current seed.
-  std::optional<size_t> AdoptWithSeeds(size_t count, size_t luck,
+  std::optional<size_t> AdoptWithSeeds(size_t count, size_t tries,
                                        Variants variants);
 
   // Removes parts in ever smaller chunks until no single part can be removed.
   // Returns true if any part was removed.
-  bool Clear(const Parts& parts, size_t luck = 1);
+  bool Clear(const Parts& parts, size_t tries = 1);
 
   // Returns, for each part, the failure cause of the best scenario without that
   // part, or an empty string if it then passes. Returns nullopt if a part
@@ -66,7 +66,7 @@ class Search {
  private:
   // Runs variants. Unless `patience` is set, each trial has an event limit.
   std::vector<Verdict> Run(size_t count, Variants variants, bool patience);
-  bool ClearChunks(const Parts& parts, size_t chunk, size_t luck);
+  bool ClearChunks(const Parts& parts, size_t chunk, size_t tries);
   uint64_t LastEventOf(const Scenario& variant) const;
 
   Trials& trials_;

@@ -15,42 +15,42 @@ namespace {
 
 // Whether a simpler scenario fails may depend on the seed. These are the
 // numbers of seeds to try, each used when the previous number removes nothing.
-constexpr std::array<size_t, 3> kLucks = {1, 8, 40};
-constexpr size_t kLuckForLastEvents = 24;
+constexpr std::array<size_t, 3> kTries = {1, 8, 40};
+constexpr size_t kTriesForLastEvents = 24;
 // The number of seeds for cutting the start and shortening times, both of which
 // have many variants.
-constexpr size_t kSomeLuck = 8;
+constexpr size_t kFewTries = 8;
 // Once all trials have run this many events, only the current seed is tried.
-constexpr uint64_t kLuckyEventsMax = 30'000'000;
+constexpr uint64_t kRetryEventsMax = 30'000'000;
 
 // Tries to remove each kind of part in turn, and returns true if any was
 // removed. With several seeds, stops after the first kind that succeeds.
-bool ClearAll(Search& search, size_t luck) {
+bool ClearAll(Search& search, size_t tries) {
   bool any = false;
   for (const Parts* parts :
        {&kFaultKindParts, &kOperationKindParts, &kClientParts, &kSettingParts,
         &kOperationParts, &kFaultParts, &kNodeParts}) {
-    if (luck > 1 && (any || search.events() > kLuckyEventsMax)) return any;
-    any |= search.Clear(*parts, luck);
+    if (tries > 1 && (any || search.events() > kRetryEventsMax)) return any;
+    any |= search.Clear(*parts, tries);
     CutTail(search);
   }
   return any;
 }
 
-bool SaveTime(Search& search, size_t luck) {
-  const bool closed = CloseGaps(search, luck);
-  const bool shortened = ShortenFaults(search, luck);
+bool SaveTime(Search& search, size_t tries) {
+  const bool closed = CloseGaps(search, tries);
+  const bool shortened = ShortenFaults(search, tries);
   CutTail(search);
   return closed || shortened;
 }
 
 // Repeats cheap reductions while they help, and tries costlier ones otherwise.
 void ClearWithSeeds(Search& search) {
-  for (size_t i = 0; i < kLucks.size() && !search.stopped();) {
-    bool any = ClearAll(search, kLucks[i]);
+  for (size_t i = 0; i < kTries.size() && !search.stopped();) {
+    bool any = ClearAll(search, kTries[i]);
     if (i == 0) any |= SaveTime(search, 1);
-    if (i == 1 && !any && search.events() < kLuckyEventsMax) {
-      any = KeepLastEvents(search, kLuckForLastEvents);
+    if (i == 1 && !any && search.events() < kRetryEventsMax) {
+      any = KeepLastEvents(search, kTriesForLastEvents);
     }
     i = any ? 0 : i + 1;
   }
@@ -58,7 +58,7 @@ void ClearWithSeeds(Search& search) {
 
 // Makes the scenario easier to read without making it smaller.
 void Polish(Search& search) {
-  search.Clear(kClientNumberParts, kSomeLuck);
+  search.Clear(kClientNumberParts, kFewTries);
   search.Clear(kDrawParts);
   search.Clear(kFractionParts);
 }
@@ -81,10 +81,10 @@ ShrinkResult Prove(Search& search) {
 
 ShrinkResult Shrink(Search& search) {
   CutTail(search);
-  KeepLastEvents(search, kLuckForLastEvents);
-  while (CutHead(search, kSomeLuck)) CutTail(search);
+  KeepLastEvents(search, kTriesForLastEvents);
+  while (CutHead(search, kFewTries)) CutTail(search);
   ClearWithSeeds(search);
-  while (search.events() < kLuckyEventsMax && SaveTime(search, kSomeLuck)) {
+  while (search.events() < kRetryEventsMax && SaveTime(search, kFewTries)) {
   }
   Polish(search);
   return Prove(search);
@@ -97,7 +97,7 @@ void ShrinkKinds(Search& search) {
     any = false;
     for (const Parts* parts :
          {&kFaultKindParts, &kOperationKindParts, &kSettingParts}) {
-      any |= search.Clear(*parts, kSomeLuck);
+      any |= search.Clear(*parts, kFewTries);
       CutTail(search);
     }
   }

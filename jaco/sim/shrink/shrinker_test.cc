@@ -18,8 +18,8 @@ using ::testing::HasSubstr;
 // Decides each trial's result with a function, sequentially.
 class FakeTrials final : public Trials {
  public:
-  using Judge = std::function<std::string(const Scenario&)>;
-  explicit FakeTrials(Judge judge) : judge_(std::move(judge)) {}
+  using Oracle = std::function<std::string(const Scenario&)>;
+  explicit FakeTrials(Oracle oracle) : oracle_(std::move(oracle)) {}
 
   std::vector<Verdict> Run(size_t count, Maker make,
                            absl::string_view wanted) override {
@@ -29,7 +29,7 @@ class FakeTrials final : public Trials {
       const auto trial = make(verdicts.size());
       verdicts.emplace_back();
       if (!trial.has_value()) continue;
-      verdicts.back() = {judge_(trial->scenario), 1,
+      verdicts.back() = {oracle_(trial->scenario), 1,
                          trial->scenario.options.fault_time};
       if (verdicts.back().cause == wanted) break;
     }
@@ -38,7 +38,7 @@ class FakeTrials final : public Trials {
   void StopAfter(uint64_t trials) { left_ = trials; }
 
  private:
-  const Judge judge_;
+  const Oracle oracle_;
   uint64_t left_ = ~uint64_t{0};
 };
 
@@ -86,12 +86,12 @@ struct Outcome {
   uint64_t trials;
 };
 
-Outcome ShrinkLarge(const FakeTrials::Judge& judge) {
-  FakeTrials trials(judge);
+Outcome ShrinkLarge(const FakeTrials::Oracle& oracle) {
+  FakeTrials trials(oracle);
   Search search(trials, [](const Search&, bool) {});
   EXPECT_TRUE(search.Begin(Large()));
   const ShrinkResult shrunk = Shrink(search);
-  EXPECT_EQ(judge(search.best()), search.cause());
+  EXPECT_EQ(oracle(search.best()), search.cause());
   EXPECT_EQ(shrunk.without.size(),
             search.best().faults.size() + search.best().operations.size());
   return {search.best(), shrunk, search.trials()};
@@ -168,11 +168,11 @@ TEST(ShrinkerTest, AnotherSeedHelpsWhereLuckIsNeeded) {
 }
 
 TEST(ShrinkerTest, TheSameInputGivesTheSameScenario) {
-  const auto judge = [](const Scenario& scenario) {
+  const auto oracle = [](const Scenario& scenario) {
     return HasFault(scenario, 9) || HasOperation(scenario, 10) ? "it" : "";
   };
-  EXPECT_EQ(ScenarioText(ShrinkLarge(judge).scenario),
-            ScenarioText(ShrinkLarge(judge).scenario));
+  EXPECT_EQ(ScenarioText(ShrinkLarge(oracle).scenario),
+            ScenarioText(ShrinkLarge(oracle).scenario));
 }
 
 TEST(ShrinkerTest, TrialsAreFew) {

@@ -104,13 +104,13 @@ void MoveUp(Scenario& scenario, Instant begin, Duration by) {
 
 // Shortens each of `count` times for as long as the failure persists. `shorten`
 // returns true if it made a time shorter.
-bool ShortenEach(Search& search, size_t luck, size_t count,
+bool ShortenEach(Search& search, size_t tries, size_t count,
                  absl::FunctionRef<bool(Scenario&, size_t, int64_t)> shorten) {
   bool any = false;
   size_t done = 0;
   while (done < count) {
     const auto hit = search.AdoptWithSeeds(
-        (count - done) * kDivisors.size(), luck,
+        (count - done) * kDivisors.size(), tries,
         [&](size_t number) -> std::optional<Scenario> {
           Scenario shorter = search.best();
           const size_t place = done + number / kDivisors.size();
@@ -144,18 +144,18 @@ void CutTail(Search& search) {
   });
 }
 
-bool CutHead(Search& search, size_t luck) {
+bool CutHead(Search& search, size_t tries) {
   return search
-      .AdoptWithSeeds(kTails.size(), luck,
+      .AdoptWithSeeds(kTails.size(), tries,
                       [&search](size_t number) {
                         return TailOf(search.best(), kTails[number]);
                       })
       .has_value();
 }
 
-bool KeepLastEvents(Search& search, size_t luck) {
+bool KeepLastEvents(Search& search, size_t tries) {
   return search
-      .AdoptWithSeeds(kKept.size() * kGaps.size(), luck,
+      .AdoptWithSeeds(kKept.size() * kGaps.size(), tries,
                       [&search](size_t number) {
                         return LastEvents(search.best(),
                                           kKept[number / kGaps.size()],
@@ -164,9 +164,9 @@ bool KeepLastEvents(Search& search, size_t luck) {
       .has_value();
 }
 
-bool CloseGaps(Search& search, size_t luck) {
+bool CloseGaps(Search& search, size_t tries) {
   const size_t count = MomentsOf(search.best()).size();
-  return ShortenEach(search, luck, count,
+  return ShortenEach(search, tries, count,
                      [](Scenario& scenario, size_t place, int64_t divisor) {
                        const std::vector<Instant> moments = MomentsOf(scenario);
                        if (place >= moments.size()) return false;
@@ -180,9 +180,9 @@ bool CloseGaps(Search& search, size_t luck) {
                      });
 }
 
-bool ShortenFaults(Search& search, size_t luck) {
+bool ShortenFaults(Search& search, size_t tries) {
   const size_t count = search.best().faults.size();
-  return ShortenEach(search, luck, count,
+  return ShortenEach(search, tries, count,
                      [](Scenario& scenario, size_t place, int64_t divisor) {
                        Duration& length = scenario.faults[place].length;
                        const Duration shorter =

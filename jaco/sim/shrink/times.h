@@ -11,13 +11,13 @@ namespace jaco::sim {
 // Drops everything after the violation.
 void CutTail(Search& search);
 // Drops the start of the scenario, leaving time for the cluster to form.
-bool CutHead(Search& search, size_t luck);
+bool CutHead(Search& search, size_t tries);
 // Keeps only the last few events, with their original gaps or with short gaps.
-bool KeepLastEvents(Search& search, size_t luck);
+bool KeepLastEvents(Search& search, size_t tries);
 // Moves events closer together, and ends the fault phase at the last event.
-bool CloseGaps(Search& search, size_t luck);
+bool CloseGaps(Search& search, size_t tries);
 // Reduces the durations of faults.
-bool ShortenFaults(Search& search, size_t luck);
+bool ShortenFaults(Search& search, size_t tries);
 
 }  // namespace jaco::sim
 

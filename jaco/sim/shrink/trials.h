@@ -24,7 +24,7 @@ struct Verdict {
   Duration simulated;  // Time until the violation or the end of the run.
 };
 
-struct Trial {
+struct TrialSpec {
   Scenario scenario;
   uint64_t last_event;  // See Subject::Run.
 };
@@ -35,7 +35,7 @@ class Trials {
 
   // Returns trial `number`. nullopt skips the trial, which then counts as
   // passed.
-  using Maker = absl::FunctionRef<std::optional<Trial>(size_t number)>;
+  using Maker = absl::FunctionRef<std::optional<TrialSpec>(size_t number)>;
 
   // Runs trials 0 to `count` - 1. Returns their verdicts up to the first with
   // the cause `wanted`, or all verdicts if none has it. The result does not

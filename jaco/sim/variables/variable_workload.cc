@@ -47,9 +47,9 @@ VariableWorkload::VariableWorkload(World& world,
                                  absl::Span<const fsm::RowChange> changes) {
     OnChanges(index.value(), changes);
   });
-  const Trade trade = ClusterClientKinds(world.options()).variables;
+  const ClientKind client_kind = ClusterClientKinds(world.options()).variables;
   for (const Operation& operation : operations) {
-    if (!trade.Includes(operation.what)) continue;
+    if (!client_kind.Includes(operation.what)) continue;
     world.queue().Schedule(operation.at, owner_, {EventKind::kClient, kWorld},
                            [this, operation] { Do(operation); });
   }
@@ -127,10 +127,10 @@ void VariableWorkload::Do(const Operation& operation) {
      });
 }
 
-void VariableWorkload::Change(server::Server& server, VariableRequest wish,
+void VariableWorkload::Change(server::Server& server, VariableRequest request,
                               Changed done) {
   server.Get<Variables>().Change(
-      server::Caller::Local(), std::move(wish),
+      server::Caller::Local(), std::move(request),
       [this,
        done = std::move(done)](absl::StatusOr<VariableChange> change) mutable {
         if (!change.ok() ||
@@ -205,21 +205,22 @@ void VariableWorkload::Watch(server::Server& server, const std::string& path) {
 
 // Acquires, renews or releases a lock. The holder then renews on a random
 // server, in time or too late, or releases the lock, or abandons it.
-void VariableWorkload::Hold(server::Server& server, VariableRequest wish,
+void VariableWorkload::Hold(server::Server& server, VariableRequest request,
                             Prng prng) {
-  const Instant until = world_.now() + wish.ttl + wish.delay;
-  if (wish.verb == Verb::kRelease) history_.OnReleasing(wish.lock_id);
-  Change(server, wish,
-         [this, wish, prng, until](const VariableChange& change) mutable {
-           if (wish.verb == Verb::kRelease) return;
-           wish.lock_id = change.outcome.lock().id();
-           history_.OnHeld(wish.lock_id, until);
+  const Instant until = world_.now() + request.ttl + request.delay;
+  if (request.verb == Verb::kRelease) history_.OnReleasing(request.lock_id);
+  Change(server, request,
+         [this, request, prng, until](const VariableChange& change) mutable {
+           if (request.verb == Verb::kRelease) return;
+           request.lock_id = change.outcome.lock().id();
+           history_.OnHeld(request.lock_id, until);
            const uint64_t next = prng.Below(6);
            if (next == 0 || finished_) return;
-           wish.verb = next == 1 ? Verb::kRelease : Verb::kRenew;
-           const Duration delay = prng.Between(Duration(), wish.ttl * 3 / 2);
-           At(prng, delay,
-              [this, wish, prng](server::Server& at) { Hold(at, wish, prng); });
+           request.verb = next == 1 ? Verb::kRelease : Verb::kRenew;
+           const Duration delay = prng.Between(Duration(), request.ttl * 3 / 2);
+           At(prng, delay, [this, request, prng](server::Server& at) {
+             Hold(at, request, prng);
+           });
          });
 }
 

@@ -52,13 +52,13 @@ class VariableWorkload {
   // Runs `call` on a random server after `delay`, if that server is up then.
   void At(Prng& prng, Duration delay, Call call);
   // Requests a change, and calls `done` only if the change was applied.
-  void Change(server::Server& server, server::VariableRequest wish,
+  void Change(server::Server& server, server::VariableRequest request,
               Changed done);
   void Put(server::Server& server, const std::string& path,
            std::optional<uint64_t> if_index);
   void Get(server::Server& server, const std::string& path, bool then_put);
   void Watch(server::Server& server, const std::string& path);
-  void Hold(server::Server& server, server::VariableRequest wish, Prng prng);
+  void Hold(server::Server& server, server::VariableRequest request, Prng prng);
   void LookAtEvents(server::Server& server);
 
   World& world_;

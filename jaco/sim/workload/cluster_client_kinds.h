@@ -14,20 +14,20 @@ namespace jaco::sim {
 struct ClusterClientKinds {
   explicit ClusterClientKinds(const SwarmOptions& options);
 
-  std::vector<Trade> All() const {
+  std::vector<ClientKind> All() const {
     return {tokens,   bearer, keys,    sessions, lockers,
             watchers, jobs,   mishaps, variables};
   }
 
-  Trade tokens;     // Issue, revoke and list tokens, and take backups.
-  Trade bearer;     // Authenticates to servers with tokens.
-  Trade keys;       // Read and write the key-value store.
-  Trade sessions;   // Keep a key alive with a lease.
-  Trade lockers;    // Acquire the lock and write while holding it.
-  Trade watchers;   // Watch keys on one server for a while.
-  Trade jobs;       // Run, update and stop jobs, and drain nodes.
-  Trade mishaps;    // Inject faults into nodes, agents and tasks.
-  Trade variables;  // Write, read and lock variables, and rotate their key.
+  ClientKind tokens;     // Issue, revoke and list tokens, and take backups.
+  ClientKind bearer;     // Authenticates to servers with tokens.
+  ClientKind keys;       // Read and write the key-value store.
+  ClientKind sessions;   // Keep a key alive with a lease.
+  ClientKind lockers;    // Acquire the lock and write while holding it.
+  ClientKind watchers;   // Watch keys on one server for a while.
+  ClientKind jobs;       // Run, update and stop jobs, and drain nodes.
+  ClientKind mishaps;    // Inject faults into nodes, agents and tasks.
+  ClientKind variables;  // Write, read and lock variables; rotate their key.
 };
 
 // Returns all client operations of the cluster simulation for `seed`.

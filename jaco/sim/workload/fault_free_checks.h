@@ -17,8 +17,8 @@ namespace jaco::sim {
 class FaultFreeChecks {
  public:
   // Runs the simulation until `done` returns true. If that takes longer than
-  // `time`, reports a violation that names `wish` and returns false.
-  using RunFor = absl::AnyInvocable<bool(Duration time, absl::string_view wish,
+  // `time`, reports a violation that names `goal` and returns false.
+  using RunFor = absl::AnyInvocable<bool(Duration time, absl::string_view goal,
                                          absl::FunctionRef<bool()> done)>;
 
   // `world` must outlive this object. All of its servers must be running and

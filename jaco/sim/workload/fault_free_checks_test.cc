@@ -23,12 +23,12 @@ class FaultFreeChecksTest : public ::testing::Test {
   std::string Missed(
       bool (FaultFreeChecks::*ask)() = &FaultFreeChecks::RequestsComplete) {
     std::string missed;
-    FaultFreeChecks wishes(world_, [&](Duration time, absl::string_view wish,
+    FaultFreeChecks wishes(world_, [&](Duration time, absl::string_view goal,
                                        absl::FunctionRef<bool()> done) {
       const Instant deadline = world_.now() + time;
       while (!done() && world_.now() < deadline && world_.Step()) {
       }
-      if (!done()) missed = std::string(wish);
+      if (!done()) missed = std::string(goal);
       return missed.empty();
     });
     const bool granted = (wishes.*ask)();

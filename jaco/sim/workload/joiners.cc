@@ -16,7 +16,7 @@ namespace {
 // Between attempts, on average.
 constexpr Duration kPause = Milliseconds(30);
 // For so long somebody waits for a token.
-constexpr Duration kIssuePatience = Seconds(1);
+constexpr Duration kIssueTimeout = Seconds(1);
 // Once all is sound, what may still come of an earlier attempt has come.
 constexpr Duration kGiveUpAfter = Seconds(5);
 
@@ -94,7 +94,7 @@ void Joiners::Begin(Prng prng, const raft::Configuration& members) {
 
 void Joiners::Issue(NodeNumber asked, const std::string& name,
                     std::vector<NodeNumber> servers) {
-  issuing_until_ = world_.now() + kIssuePatience;
+  issuing_until_ = world_.now() + kIssueTimeout;
   const uint64_t issue = ++issues_;
   // An event of the server's: a paused one does not take calls.
   world_.queue().Schedule(

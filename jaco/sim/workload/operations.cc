@@ -12,38 +12,38 @@ namespace {
 // The maximum number of operations of one client in a run.
 constexpr int kOperationsMax = 100'000;
 
-const Trade::Share& DrawShare(Prng& prng, const Trade& trade) {
+const ClientKind::Share& DrawShare(Prng& prng, const ClientKind& client_kind) {
   uint64_t all = 0;
-  for (const Trade::Share& share : trade.shares) all += share.weight;
+  for (const ClientKind::Share& share : client_kind.shares) all += share.weight;
   uint64_t die = prng.Below(all);
-  for (const Trade::Share& share : trade.shares) {
+  for (const ClientKind::Share& share : client_kind.shares) {
     if (die < share.weight) return share;
     die -= share.weight;
   }
   JACO_CHECK(false);
 }
 
-void DrawClient(Prng prng, Duration time, const Trade& trade, uint32_t client,
-                std::vector<Operation>* operations) {
+void DrawClient(Prng prng, Duration time, const ClientKind& client_kind,
+                uint32_t client, std::vector<Operation>* operations) {
   Instant at;
   for (int count = 0; count < kOperationsMax; ++count) {
     // Round to whole microseconds, the resolution of scenario files.
-    at = at + Microseconds(prng.Tail(trade.pause).microseconds());
+    at = at + Microseconds(prng.Tail(client_kind.pause).microseconds());
     if (at - Instant() >= time) return;
-    const Trade::Share& share = DrawShare(prng, trade);
+    const ClientKind::Share& share = DrawShare(prng, client_kind);
     operations->push_back({at, std::string(share.what), client, prng.Next()});
   }
 }
 
 }  // namespace
 
-bool Trade::Includes(absl::string_view what) const {
+bool ClientKind::Includes(absl::string_view what) const {
   return std::any_of(shares.begin(), shares.end(),
                      [what](const Share& share) { return share.what == what; });
 }
 
 std::vector<Operation> DrawOperations(uint64_t seed, Duration time,
-                                      const std::vector<Trade>& trades) {
+                                      const std::vector<ClientKind>& trades) {
   std::vector<Operation> operations;
   for (size_t i = 0; i < trades.size(); ++i) {
     for (int client = 0; client < trades[i].clients; ++client) {
@@ -59,16 +59,17 @@ std::vector<Operation> DrawOperations(uint64_t seed, Duration time,
 }
 
 absl::Status CheckOperations(const std::vector<Operation>& operations,
-                             const std::vector<Trade>& trades) {
+                             const std::vector<ClientKind>& trades) {
   for (const Operation& operation : operations) {
-    const bool known = std::any_of(trades.begin(), trades.end(),
-                                   [&operation](const Trade& trade) {
-                                     return trade.Includes(operation.what);
-                                   });
+    const bool known =
+        std::any_of(trades.begin(), trades.end(),
+                    [&operation](const ClientKind& client_kind) {
+                      return client_kind.Includes(operation.what);
+                    });
     if (known) continue;
     std::string names;
-    for (const Trade& trade : trades) {
-      for (const Trade::Share& share : trade.shares) {
+    for (const ClientKind& client_kind : trades) {
+      for (const ClientKind::Share& share : client_kind.shares) {
         absl::StrAppend(&names, " ", share.what);
       }
     }
@@ -81,9 +82,9 @@ absl::Status CheckOperations(const std::vector<Operation>& operations,
 }
 
 OperationQueue::OperationQueue(const std::vector<Operation>& operations,
-                               const Trade& trade) {
+                               const ClientKind& client_kind) {
   for (const Operation& operation : operations) {
-    if (!trade.Includes(operation.what)) continue;
+    if (!client_kind.Includes(operation.what)) continue;
     if (queues_.size() <= operation.client) {
       queues_.resize(size_t{operation.client} + 1);
     }

@@ -26,7 +26,7 @@ struct Operation {
 };
 
 // One kind of client and the operations that it performs.
-struct Trade {
+struct ClientKind {
   struct Share {
     absl::string_view what;
     uint64_t weight = 1;  // Frequency relative to the other shares.
@@ -40,21 +40,25 @@ struct Trade {
   bool Includes(absl::string_view what) const;
 };
 
+// The name that earlier releases used.
+using Trade = ClientKind;
+
 // Returns random operations, sorted by time. Each client has its own random
 // stream, selected by its position in `trades`. Add new kinds at the end so
 // that existing seeds keep their meaning.
 std::vector<Operation> DrawOperations(uint64_t seed, Duration time,
-                                      const std::vector<Trade>& trades);
+                                      const std::vector<ClientKind>& trades);
 
 // Returns kInvalidArgument if an operation belongs to none of `trades`.
 absl::Status CheckOperations(const std::vector<Operation>& operations,
-                             const std::vector<Trade>& trades);
+                             const std::vector<ClientKind>& trades);
 
 // The remaining operations of the clients of one kind.
 class OperationQueue {
  public:
   // `operations` must be sorted by time. Operations of other kinds are ignored.
-  OperationQueue(const std::vector<Operation>& operations, const Trade& trade);
+  OperationQueue(const std::vector<Operation>& operations,
+                 const ClientKind& client_kind);
 
   // Returns the highest client number that has an operation, plus one.
   uint32_t clients() const { return static_cast<uint32_t>(queues_.size()); }

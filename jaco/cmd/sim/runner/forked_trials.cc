@@ -48,7 +48,7 @@ std::vector<Verdict> ForkedTrials::Run(size_t count, Maker make,
                                        absl::string_view wanted) {
   if (count == 0 || stop_()) return {};
   const auto run = [&](uint64_t number) {
-    const std::optional<Trial> trial = make(number);
+    const std::optional<TrialSpec> trial = make(number);
     if (!trial.has_value()) return SeedReport{.seed = number};
     return MakeReport(
         number,

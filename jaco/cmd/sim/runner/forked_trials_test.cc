@@ -29,8 +29,8 @@ class FakeSubject final : public Subject {
   }
 };
 
-std::optional<Trial> OfSeed(uint64_t seed) {
-  Trial trial{.last_event = 9};
+std::optional<TrialSpec> OfSeed(uint64_t seed) {
+  TrialSpec trial{.last_event = 9};
   trial.scenario.seed = seed;
   return trial;
 }
@@ -64,7 +64,7 @@ TEST(ForkedTrialsTest, AVariantThatIsNotThereDoesNotFail) {
   const FakeSubject subject;
   ForkedTrials trials(subject, 2, [] { return false; });
   const auto verdicts = trials.Run(
-      2, [](size_t) { return std::optional<Trial>(); }, "odd");
+      2, [](size_t) { return std::optional<TrialSpec>(); }, "odd");
   ASSERT_EQ(verdicts.size(), 2u);
   EXPECT_EQ(verdicts[0].cause, "");
 }

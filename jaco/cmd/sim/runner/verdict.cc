@@ -94,11 +94,11 @@ absl::string_view CheckIn(absl::string_view detail) {
 // count as one cause, because which call hangs depends only on the order of
 // calls.
 bool IsOfCalls(absl::string_view complaint) {
-  for (const absl::string_view wish :
+  for (const absl::string_view goal :
        {"every operation ends", "a new token is issued",
         "all tokens are listed", "every call for keys ends",
         "all keys are read"}) {
-    if (absl::EndsWith(complaint, wish)) return true;
+    if (absl::EndsWith(complaint, goal)) return true;
   }
   return false;
 }

@@ -11,8 +11,8 @@
 #include "jaco/jobs/cli/output/command_frames.h"
 #include "jaco/jobs/cli/output/command_parent.h"
 #include "jaco/jobs/cli/output/command_plan.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_tables.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
 
 namespace jaco::cmd {
 namespace {
@@ -27,16 +27,15 @@ void CheckFrames(absl::string_view bytes) {
 }
 
 void CheckWords(const Json& json) {
-  const JobStatusView picture{json["Job"], json["Allocations"],
-                              json["Evaluations"], json["Nodes"],
-                              json["Deployment"]};
+  const JobStatusView view{json["Job"], json["Allocations"],
+                           json["Evaluations"], json["Nodes"],
+                           json["Deployment"]};
   const std::string text =
-      DescribeProblemsOf(picture, absl::UnixEpoch()) +
-      FormatDiff(json["Diff"]) + FormatDryRunResult(json) +
-      FormatProgress(picture.deployment) + FormatChecks(json["Checks"]) +
-      NextChildOf(picture.job, absl::UnixEpoch()) +
-      Columns(FamilyOf(picture.job, absl::UnixEpoch())) +
-      FormatAllocations(picture.allocations, absl::UnixEpoch());
+      DescribeProblemsOf(view, absl::UnixEpoch()) + FormatDiff(json["Diff"]) +
+      FormatDryRunResult(json) + FormatProgress(view.deployment) +
+      FormatChecks(json["Checks"]) + NextChildOf(view.job, absl::UnixEpoch()) +
+      Columns(FamilyOf(view.job, absl::UnixEpoch())) +
+      FormatAllocations(view.allocations, absl::UnixEpoch());
   JACO_CHECK(std::none_of(text.begin(), text.end(), [](unsigned char c) {
     return (c < ' ' && c != '\n') || c == 0x7f;
   }));

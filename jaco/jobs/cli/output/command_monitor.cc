@@ -11,8 +11,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 #include "jaco/jobs/cli/output/command_rollout.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
 
 namespace jaco::cmd {
 namespace {
@@ -134,7 +134,7 @@ class Starts {
     for (const Json& one : InOrder(all_)) {
       const auto told = told_.find(one["ID"].Text());
       if (told == told_.end() || failing_.contains(told->first)) continue;
-      const std::string news = NewsOf(one);
+      const std::string news = StatusTextOf(one);
       all_known = all_known && !news.empty();
       if (news.empty() || std::exchange(told->second, news) == news) continue;
       if (IsLeftToOutcome(one)) continue;
@@ -152,7 +152,7 @@ class Starts {
     std::vector<std::string> lines;
     for (const Json& one : FailingOf(job_, all_)) {
       if (failing_.contains(one["ID"].Text()) || IsLeftToOutcome(one)) continue;
-      lines.push_back(Line(AllocationLabel(one), NewsOf(one)));
+      lines.push_back(Line(AllocationLabel(one), StatusTextOf(one)));
     }
     if (!silently) client_->Say(FirstLines(lines));
   }
@@ -185,15 +185,15 @@ class Starts {
 
   // Prints the summary for a job that is fully placed and whose allocations did
   // not change.
-  void TellUnchanged(const JobStatusView& picture) {
-    all_ = picture.allocations;
+  void TellUnchanged(const JobStatusView& view) {
+    all_ = view.allocations;
     const bool ended =
         !all_.Items().empty() && std::ranges::all_of(all_.Items(), HasEnded);
     const bool told_later = std::ranges::any_of(
         FailingOf(job_, all_),
         [this](const Json& one) { return IsLeftToOutcome(one); });
     client_->Say(Line("No allocation changes.") +
-                 (told_later ? "" : DescribeProblemsOf(picture, absl::Now())));
+                 (told_later ? "" : DescribeProblemsOf(view, absl::Now())));
     if (all_.Items().empty() && IsOnEveryHost(job_)) {
       client_->Say(Line(
           "No eligible node meets the job's datacenters and constraints."));
@@ -226,7 +226,7 @@ class Starts {
 
   // Returns the rest of a status line for the allocation, or an empty string if
   // it has not started.
-  std::string NewsOf(const Json& one) {
+  std::string StatusTextOf(const Json& one) {
     const std::string status = one["ClientStatus"].Text();
     const std::string why = WhyItFails(one);
     if (!why.empty() || status == "failed" || status == "lost") {
@@ -269,17 +269,17 @@ bool AwaitStarts(JobClient& client, Starts& starts) {
 
 // Returns true if a batch job has finished, or if a service has all its
 // allocations, each healthy and on the current version.
-bool IsThrough(const JobStatusView& picture) {
-  if (IsBatch(picture.job)) return picture.job["Status"].Text() == "dead";
-  if (AnyIsDue(picture.evaluations)) return false;
+bool IsThrough(const JobStatusView& view) {
+  if (IsBatch(view.job)) return view.job["Status"].Text() == "dead";
+  if (AnyIsDue(view.evaluations)) return false;
   int64_t missing = 0;
-  for (const Json& group : picture.job["TaskGroups"].Items()) {
-    missing += IsOnEveryHost(picture.job) ? 0 : group["Count"].Number();
+  for (const Json& group : view.job["TaskGroups"].Items()) {
+    missing += IsOnEveryHost(view.job) ? 0 : group["Count"].Number();
   }
-  for (const Json& one : picture.allocations.Items()) {
+  for (const Json& one : view.allocations.Items()) {
     if (HasEnded(one)) continue;
     if (!IsWanted(one) || !IsHealthy(one) ||
-        one["JobVersion"].Number() != picture.job["Version"].Number()) {
+        one["JobVersion"].Number() != view.job["Version"].Number()) {
       return false;
     }
     --missing;
@@ -290,31 +290,30 @@ bool IsThrough(const JobStatusView& picture) {
 // Prints the outcome and returns the exit code, or nullopt if it is not known
 // yet. A batch job has not failed while its tasks are restarting, or while it
 // waits for capacity that its own allocations will free.
-std::optional<int> TellOutcome(JobClient& client,
-                               const JobStatusView& picture) {
-  const std::string id = picture.job["ID"].Text();
-  const bool batch = IsBatch(picture.job);
-  std::vector<Json> failing = FailingOf(picture.job, picture.allocations);
+std::optional<int> TellOutcome(JobClient& client, const JobStatusView& view) {
+  const std::string id = view.job["ID"].Text();
+  const bool batch = IsBatch(view.job);
+  std::vector<Json> failing = FailingOf(view.job, view.allocations);
   if (batch) std::erase_if(failing, std::not_fn(HasEnded));
   if (!failing.empty()) {
     client.Say(
-        DescribeProblemsOf(picture, absl::Now()) +
+        DescribeProblemsOf(view, absl::Now()) +
         NextAfterFailure(id, std::ranges::any_of(failing, HasLogOfFailure)));
     return 1;
   }
-  if (!batch && !UnplacedOf(picture.evaluations).IsNull()) {
-    client.Say(DescribeProblemsOf(picture, absl::Now()));
+  if (!batch && !UnplacedOf(view.evaluations).IsNull()) {
+    client.Say(DescribeProblemsOf(view, absl::Now()));
     return kExitUnplaced;
   }
-  if (!IsThrough(picture)) return std::nullopt;
+  if (!IsThrough(view)) return std::nullopt;
   return client.Say(
       Line("Job \"", id, batch ? "\" is complete." : "\" is healthy."));
 }
 
 // Explains why allocations cannot be placed. Returns false after printing an
 // error.
-bool TellNoRoom(JobClient& client, const Json& job, const Json& unplaced,
-                const Json& before) {
+bool ReportNoCapacity(JobClient& client, const Json& job, const Json& unplaced,
+                      const Json& before) {
   const auto hosts = client.Hosts();
   if (!hosts) return false;
   const std::string id = job["ID"].Text();
@@ -349,9 +348,9 @@ int AwaitOutcome(JobClient& client, const Json& submitted) {
               "\" was changed or stopped while waiting; `jaco job status ", id,
               "` shows it"));
     }
-    const auto picture = FetchJobStatusView(client, *job);
-    if (!picture) return 1;
-    if (const auto code = TellOutcome(client, *picture)) return *code;
+    const auto view = FetchJobStatusView(client, *job);
+    if (!view) return 1;
+    if (const auto code = TellOutcome(client, *view)) return *code;
   }
 }
 
@@ -377,16 +376,16 @@ int FollowEvaluation(JobClient& client, const std::string& job_id,
   if (!AwaitStarts(client, starts)) return 1;
   const bool unchanged = placed && !starts.changed();
   if (unchanged) {
-    const auto picture = FetchJobStatusView(client, *job);
-    if (!picture) return 1;
-    starts.TellUnchanged(*picture);
-    if (concern != WaitScope::kNewAllocations && HasFailedDeployment(*picture))
+    const auto view = FetchJobStatusView(client, *job);
+    if (!view) return 1;
+    starts.TellUnchanged(*view);
+    if (concern != WaitScope::kNewAllocations && HasFailedDeployment(*view))
       return 1;
   }
   if (concern != WaitScope::kNewAllocations)
     starts.TellOtherFailures(unchanged);
   starts.TellRest();
-  if (!placed && !TellNoRoom(client, *job, *unplaced, before)) return 1;
+  if (!placed && !ReportNoCapacity(client, *job, *unplaced, before)) return 1;
   const int code = !placed ? kExitUnplaced : starts.failed() ? 1 : 0;
   const bool waits =
       concern == WaitScope::kOutcome && (code == 0 || IsBatch(*job));

@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 
 namespace jaco::cmd {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 
 namespace jaco::cmd {
 namespace {
@@ -21,7 +21,9 @@ constexpr size_t kExaminedMax = 5;
 
 // How long to wait before reporting failing checks. It is normal for checks to
 // fail briefly while a task starts.
-absl::Duration Patience(const CliWorld& w) { return 5 * w.follow_every; }
+absl::Duration CheckGracePeriod(const CliWorld& w) {
+  return 5 * w.follow_every;
+}
 
 // Returns the version that the job reverted to. Nomad's API only has this
 // number in the description.
@@ -102,16 +104,16 @@ class Rollout {
       if (++examined > kExaminedMax) break;
       const auto why = Diagnose(one);
       if (!why) return false;
-      const std::string seat = PlacementKeyOf(one);
+      const std::string placement = PlacementKeyOf(one);
       const bool certain = IsUnhealthy(one) || !WhyItFails(one).empty();
       if (!why->empty()) {
-        found[seat] = {Line(AllocationLabel(one), ": ", *why), certain};
-      } else if (ailments_.contains(seat) &&
+        found[placement] = {Line(AllocationLabel(one), ": ", *why), certain};
+      } else if (ailments_.contains(placement) &&
                  (certain || one["ClientStatus"].Text() != "running" ||
                   !IsActive(deployment_))) {
-        found[seat] = ailments_[seat];
+        found[placement] = ailments_[placement];
       } else if (certain) {
-        found[seat] = {Line(AllocationLabel(one), " is unhealthy"), true};
+        found[placement] = {Line(AllocationLabel(one), " is unhealthy"), true};
       }
     }
     ailments_ = std::move(found);
@@ -120,10 +122,12 @@ class Rollout {
 
   // Prints what delays the deployment. Returns false after printing an error.
   bool TellHoldUps() {
-    const bool stalled = absl::Now() - progressed_ > Patience(client_->world());
+    const bool stalled =
+        absl::Now() - progressed_ > CheckGracePeriod(client_->world());
     bool any = false;
-    for (const auto& [seat, ailment] : ailments_) {
-      if (stalled || ailment.is_certain) any |= TellOnce(seat, ailment.line);
+    for (const auto& [placement, ailment] : ailments_) {
+      if (stalled || ailment.is_certain)
+        any |= TellOnce(placement, ailment.line);
     }
     if (stalled || !told_.contains("waits")) {
       const auto waits = WhatItWaitsFor();
@@ -131,8 +135,8 @@ class Rollout {
       any |= TellOnce("waits", *waits) && !waits->empty();
     }
     const absl::Duration left = DeadlineOfProgress(deployment_) - absl::Now();
-    const bool is_far =
-        left > Patience(client_->world()) && left != absl::InfiniteDuration();
+    const bool is_far = left > CheckGracePeriod(client_->world()) &&
+                        left != absl::InfiniteDuration();
     if (any && is_far && !std::exchange(warned_, true)) {
       client_->Say(Line("Without progress the deployment fails in ",
                         Roughly(left), "; `jaco deployment fail ",
@@ -166,7 +170,8 @@ class Rollout {
     std::string text = DescribeDeploymentStatus(deployment_);
     if (deployment_["Status"].Text() == "failed") {
       if (!Examine()) return false;
-      for (const auto& [seat, ailment] : ailments_) text += "  " + ailment.line;
+      for (const auto& [placement, ailment] : ailments_)
+        text += "  " + ailment.line;
     }
     client_->Say(text);
     return true;

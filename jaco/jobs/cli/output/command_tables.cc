@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 
 namespace jaco::cmd {
 

@@ -87,17 +87,17 @@ class RouteJobs final : public server::Jobs {
   }
   void DryRun(jobs::Job job, server::Reply<jobs::DryRunResult> reply) override {
     for (const jobs::Group& group : job.groups()) {
-      forecast.groups[group.name()].place = group.count();
+      dry_run.groups[group.name()].place = group.count();
     }
-    reply(forecast);
+    reply(dry_run);
   }
   int64_t NextLaunch(const jobs::Job& /*job*/) const override {
     return next_launch_unix_ms;
   }
   // If `results` is empty, replies with an empty, finished log.
-  void Send(jobs::Errand errand,
-            server::Reply<jobs::ErrandResult> reply) override {
-    errands.push_back(std::move(errand));
+  void Send(jobs::AgentRequest agent_request,
+            server::Reply<jobs::AgentRequestResult> reply) override {
+    agent_requests.push_back(std::move(agent_request));
     if (results.empty()) results.emplace_back(Piece(0, "", 0, true));
     auto result = std::move(results.front());
     results.pop_front();
@@ -114,9 +114,10 @@ class RouteJobs final : public server::Jobs {
   }
   void EndWaits() override {}
 
-  static jobs::ErrandResult Piece(uint64_t offset, const std::string& data,
-                                  uint64_t end, bool finished = false) {
-    jobs::ErrandResult result;
+  static jobs::AgentRequestResult Piece(uint64_t offset,
+                                        const std::string& data, uint64_t end,
+                                        bool finished = false) {
+    jobs::AgentRequestResult result;
     result.set_offset(offset);
     result.set_data(data);
     result.set_end(end);
@@ -133,14 +134,14 @@ class RouteJobs final : public server::Jobs {
 
   fsm::Tables all_tables;
   jobs::JobTables rows{&all_tables};
-  absl::Status failure;         // If not OK, changes fail with this error.
-  jobs::Outcome outcome;        // The reply to successful changes.
-  jobs::DryRunResult forecast;  // DryRun overwrites its `place` counts.
+  absl::Status failure;        // If not OK, changes fail with this error.
+  jobs::Outcome outcome;       // The reply to successful changes.
+  jobs::DryRunResult dry_run;  // DryRun overwrites its `place` counts.
   int64_t next_launch_unix_ms = 0;
-  std::deque<absl::StatusOr<jobs::ErrandResult>> results;
+  std::deque<absl::StatusOr<jobs::AgentRequestResult>> results;
   std::vector<jobs::Command> commands;
   std::vector<Wait> waits;
-  std::vector<jobs::Errand> errands;
+  std::vector<jobs::AgentRequest> agent_requests;
 };
 
 }  // namespace jaco::net

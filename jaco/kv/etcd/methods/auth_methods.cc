@@ -37,9 +37,9 @@ using fsm::KeyAccessChange;
 using fsm::RoleState;
 
 template <typename Response>
-Response Headed(const EtcdContext& parts) {
+Response Headed(const EtcdContext& context) {
   Response response;
-  *response.mutable_header() = parts.keys->header();
+  *response.mutable_header() = context.keys->header();
   return response;
 }
 
@@ -50,22 +50,22 @@ using Plan =
     std::function<absl::StatusOr<KeyAccessChange>(const ClusterState&)>;
 
 template <typename Response>
-void Change(const EtcdContext& parts, const CallMetadata& caller, Plan plan,
+void Change(const EtcdContext& context, const CallMetadata& caller, Plan plan,
             Reply<Response> reply) {
-  auto run = [parts, caller, plan = std::move(plan),
+  auto run = [context, caller, plan = std::move(plan),
               reply = std::move(reply)](const absl::Status& read) mutable {
     if (!read.ok()) return reply(EtcdErrorOf(read));
-    const ClusterState& state = parts.accounts->state();
+    const ClusterState& state = context.accounts->state();
     absl::StatusOr<KeyAccessChange> change = plan(state);
     if (!change.ok()) return reply(change.status());
-    parts.accounts->Change(
-        IdentityOf(state, caller, parts.clock->WallNow()), *std::move(change),
-        [parts, reply = std::move(reply)](const absl::Status& done) mutable {
+    context.accounts->Change(
+        IdentityOf(state, caller, context.clock->WallNow()), *std::move(change),
+        [context, reply = std::move(reply)](const absl::Status& done) mutable {
           if (!done.ok()) return reply(ChangeErrorOf(done));
-          reply(Headed<Response>(parts));
+          reply(Headed<Response>(context));
         });
   };
-  parts.accounts->Read(std::move(run));
+  context.accounts->Read(std::move(run));
 }
 
 // Registers a method that applies the change which `plan` derives from the
@@ -76,11 +76,11 @@ void AddChange(absl::string_view path,
                                                        const Request&),
                MethodTable* table) {
   table->Add<Request, Response>(
-      path, {.serve_caller = [parts = table->parts(), plan](
+      path, {.serve_caller = [context = table->context(), plan](
                                  const CallMetadata& caller, Request request,
                                  Reply<Response> reply) {
         Change<Response>(
-            parts, caller,
+            context, caller,
             [plan, request = std::move(request)](const ClusterState& state) {
               return plan(state, request);
             },
@@ -95,20 +95,20 @@ void AddPassword(absl::string_view path,
                  absl::StatusOr<KeyAccessChange> (*plan)(const ClusterState&,
                                                          fsm::User),
                  MethodTable* table) {
-  const auto serve = [parts = table->parts(), plan](const CallMetadata& caller,
-                                                    Request request,
-                                                    Reply<Response> reply) {
+  const auto serve = [context = table->context(), plan](
+                         const CallMetadata& caller, Request request,
+                         Reply<Response> reply) {
     // A user without a password gets a random one that is never revealed.
     std::string password = request.password().empty()
-                               ? NewToken(*parts.entropy)
+                               ? NewToken(*context.entropy)
                                : std::move(*request.mutable_password());
-    parts.passwords->MakeUser(
-        request.name(), std::move(password), *parts.entropy,
-        [parts, caller, plan,
+    context.passwords->MakeUser(
+        request.name(), std::move(password), *context.entropy,
+        [context, caller, plan,
          reply = std::move(reply)](absl::StatusOr<fsm::User> user) mutable {
           if (!user.ok()) return reply(EtcdErrorOf(user.status()));
           Change<Response>(
-              parts, caller,
+              context, caller,
               [plan, user = *std::move(user)](const ClusterState& state) {
                 return plan(state, user);
               },
@@ -162,15 +162,15 @@ void AddQuestion(absl::string_view path,
                                       Response*),
                  MethodTable* table) {
   table->Add<Request, Response>(
-      path, {.serve = [parts = table->parts(), fill](Request request,
-                                                     Reply<Response> reply) {
-        parts.accounts->Read(
-            [parts, fill, request = std::move(request),
+      path, {.serve = [context = table->context(), fill](
+                          Request request, Reply<Response> reply) {
+        context.accounts->Read(
+            [context, fill, request = std::move(request),
              reply = std::move(reply)](const absl::Status& read) mutable {
               if (!read.ok()) return reply(EtcdErrorOf(read));
-              auto response = Headed<Response>(parts);
+              auto response = Headed<Response>(context);
               const absl::Status status =
-                  fill(parts.accounts->state(), request, &response);
+                  fill(context.accounts->state(), request, &response);
               if (!status.ok()) return reply(status);
               reply(std::move(response));
             });
@@ -243,9 +243,10 @@ void AddAuthQueries(MethodTable* table) {
 
 // ---- Passwords.
 
-void CheckPassword(const EtcdContext& parts, pb::AuthenticateRequest request,
+void CheckPassword(const EtcdContext& context, pb::AuthenticateRequest request,
                    Reply<pb::AuthenticateResponse> reply) {
-  const Account account = FindAccount(parts.accounts->state(), request.name());
+  const Account account =
+      FindAccount(context.accounts->state(), request.name());
   // Hash the password even for an unknown user, so that the response time does
   // not reveal which users exist.
   const std::string salt = account.user == nullptr
@@ -253,21 +254,21 @@ void CheckPassword(const EtcdContext& parts, pb::AuthenticateRequest request,
                                : account.user->salt();
   const PasswordCost cost =
       account.user == nullptr
-          ? parts.passwords->cost()
+          ? context.passwords->cost()
           : PasswordCost{account.user->passes(), account.user->memory_kib()};
-  parts.passwords->Derive(
+  context.passwords->Derive(
       std::move(*request.mutable_password()), salt, cost,
-      [parts, name = request.name(), reply = std::move(reply)](
+      [context, name = request.name(), reply = std::move(reply)](
           const absl::StatusOr<PasswordKeys>& keys) mutable {
         if (!keys.ok()) return reply(EtcdErrorOf(keys.status()));
-        const Account account = FindAccount(parts.accounts->state(), name);
+        const Account account = FindAccount(context.accounts->state(), name);
         if (account.user == nullptr ||
             !EqualInConstantTime(keys->stored, account.user->stored_key())) {
           return reply(MakeError(Error::kAuthenticationFailed));
         }
-        auto response = Headed<pb::AuthenticateResponse>(parts);
+        auto response = Headed<pb::AuthenticateResponse>(context);
         response.set_token(
-            MakeAuthToken(*account.user, parts.clock->WallNow()));
+            MakeAuthToken(*account.user, context.clock->WallNow()));
         reply(std::move(response));
       });
 }
@@ -275,17 +276,17 @@ void CheckPassword(const EtcdContext& parts, pb::AuthenticateRequest request,
 void AddAuthenticate(MethodTable* table) {
   table->Add<pb::AuthenticateRequest, pb::AuthenticateResponse>(
       "/etcdserverpb.Auth/Authenticate",
-      {.serve = [parts = table->parts()](
+      {.serve = [context = table->context()](
                     pb::AuthenticateRequest request,
                     Reply<pb::AuthenticateResponse> reply) {
-        parts.accounts->Read(
-            [parts, request = std::move(request),
+        context.accounts->Read(
+            [context, request = std::move(request),
              reply = std::move(reply)](const absl::Status& read) mutable {
               if (!read.ok()) return reply(EtcdErrorOf(read));
-              if (!parts.accounts->state().Get<RoleState>().enabled()) {
+              if (!context.accounts->state().Get<RoleState>().enabled()) {
                 return reply(MakeError(Error::kAuthNotEnabled));
               }
-              CheckPassword(parts, std::move(request), std::move(reply));
+              CheckPassword(context, std::move(request), std::move(reply));
             });
       }});
 }

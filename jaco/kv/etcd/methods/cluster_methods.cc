@@ -32,30 +32,30 @@ using etcdserverpb::MemberUpdateResponse;
 
 // The header of a Cluster response has no revision.
 template <typename Response>
-Response MembersAnswer(const EtcdContext& parts,
+Response MembersAnswer(const EtcdContext& context,
                        const EtcdCluster::Members& members) {
   Response response;
-  *response.mutable_header() = parts.keys->header();
+  *response.mutable_header() = context.keys->header();
   response.mutable_header()->clear_revision();
   for (const Member& member : members) *response.add_members() = member;
   return response;
 }
 
 template <typename Response>
-void AnswerWithMembers(const EtcdContext& parts, Reply<Response> reply) {
-  parts.cluster->ReadMembers(
-      [parts, reply = std::move(reply)](
+void AnswerWithMembers(const EtcdContext& context, Reply<Response> reply) {
+  context.cluster->ReadMembers(
+      [context, reply = std::move(reply)](
           const absl::StatusOr<EtcdCluster::Members>& members) mutable {
         if (!members.ok()) return reply(members.status());
-        reply(MembersAnswer<Response>(parts, *members));
+        reply(MembersAnswer<Response>(context, *members));
       });
 }
 
 // Calls `next` with the member `id`, or replies that the member does not exist.
 template <typename Response>
-void WithMember(const EtcdContext& parts, uint64_t id, Reply<Response> reply,
+void WithMember(const EtcdContext& context, uint64_t id, Reply<Response> reply,
                 absl::AnyInvocable<void(const Member&, Reply<Response>)> next) {
-  parts.cluster->ReadMembers(
+  context.cluster->ReadMembers(
       [id, reply = std::move(reply), next = std::move(next)](
           const absl::StatusOr<EtcdCluster::Members>& members) mutable {
         if (!members.ok()) return reply(members.status());
@@ -66,16 +66,16 @@ void WithMember(const EtcdContext& parts, uint64_t id, Reply<Response> reply,
       });
 }
 
-void AddList(const EtcdContext& parts, MethodTable* table) {
+void AddList(const EtcdContext& context, MethodTable* table) {
   table->Add<MemberListRequest, MemberListResponse>(
       "/etcdserverpb.Cluster/MemberList",
-      {.serve = [parts](const MemberListRequest& request,
-                        Reply<MemberListResponse> reply) {
+      {.serve = [context](const MemberListRequest& request,
+                          Reply<MemberListResponse> reply) {
         if (request.linearizable()) {
-          return AnswerWithMembers(parts, std::move(reply));
+          return AnswerWithMembers(context, std::move(reply));
         }
-        reply(
-            MembersAnswer<MemberListResponse>(parts, parts.cluster->members()));
+        reply(MembersAnswer<MemberListResponse>(context,
+                                                context.cluster->members()));
       }});
 }
 
@@ -89,9 +89,9 @@ absl::Status CheckPeerUrls(const Request& request) {
 
 // Includes the new member even if this server has not applied its addition yet,
 // because clients build the new server's configuration from the response.
-MemberAddResponse AddAnswer(const EtcdContext& parts, Member added) {
+MemberAddResponse AddAnswer(const EtcdContext& context, Member added) {
   auto response =
-      MembersAnswer<MemberAddResponse>(parts, parts.cluster->members());
+      MembersAnswer<MemberAddResponse>(context, context.cluster->members());
   const auto& members = response.members();
   const bool is_there = std::any_of(
       members.begin(), members.end(),
@@ -101,38 +101,38 @@ MemberAddResponse AddAnswer(const EtcdContext& parts, Member added) {
   return response;
 }
 
-void AddAdd(const EtcdContext& parts, MethodTable* table) {
+void AddAdd(const EtcdContext& context, MethodTable* table) {
   table->Add<MemberAddRequest, MemberAddResponse>(
       "/etcdserverpb.Cluster/MemberAdd",
       {.check = CheckPeerUrls<MemberAddRequest>,
        .serve =
-           [parts](const MemberAddRequest& request,
-                   Reply<MemberAddResponse> reply) {
+           [context](const MemberAddRequest& request,
+                     Reply<MemberAddResponse> reply) {
              Member member;
              *member.mutable_peerurls() = request.peerurls();
              member.set_islearner(request.islearner());
-             parts.cluster->AddMember(
-                 std::move(member), [parts, reply = std::move(reply)](
+             context.cluster->AddMember(
+                 std::move(member), [context, reply = std::move(reply)](
                                         absl::StatusOr<Member> added) mutable {
                    if (!added.ok()) return reply(added.status());
-                   reply(AddAnswer(parts, *std::move(added)));
+                   reply(AddAnswer(context, *std::move(added)));
                  });
            },
        .is_long = true});
 }
 
-void AddRemove(const EtcdContext& parts, MethodTable* table) {
+void AddRemove(const EtcdContext& context, MethodTable* table) {
   table->Add<MemberRemoveRequest, MemberRemoveResponse>(
       "/etcdserverpb.Cluster/MemberRemove",
       {.serve =
-           [parts](const MemberRemoveRequest& request,
-                   Reply<MemberRemoveResponse> reply) {
-             parts.cluster->RemoveMember(
-                 request.id(), [parts, reply = std::move(reply)](
+           [context](const MemberRemoveRequest& request,
+                     Reply<MemberRemoveResponse> reply) {
+             context.cluster->RemoveMember(
+                 request.id(), [context, reply = std::move(reply)](
                                    const absl::Status& removed) mutable {
                    if (!removed.ok()) return reply(removed);
                    reply(MembersAnswer<MemberRemoveResponse>(
-                       parts, parts.cluster->members()));
+                       context, context.cluster->members()));
                  });
            },
        .is_long = true});
@@ -140,34 +140,34 @@ void AddRemove(const EtcdContext& parts, MethodTable* table) {
 
 // Servers announce their own addresses, so an update succeeds only if it
 // changes nothing.
-void AddUpdate(const EtcdContext& parts, MethodTable* table) {
+void AddUpdate(const EtcdContext& context, MethodTable* table) {
   table->Add<MemberUpdateRequest, MemberUpdateResponse>(
       "/etcdserverpb.Cluster/MemberUpdate",
       {.check = CheckPeerUrls<MemberUpdateRequest>,
-       .serve = [parts](const MemberUpdateRequest& request,
-                        Reply<MemberUpdateResponse> reply) {
+       .serve = [context](const MemberUpdateRequest& request,
+                          Reply<MemberUpdateResponse> reply) {
          const std::string url = request.peerurls(0);
          WithMember<MemberUpdateResponse>(
-             parts, request.id(), std::move(reply),
-             [parts, url](const Member& member,
-                          Reply<MemberUpdateResponse> reply) {
+             context, request.id(), std::move(reply),
+             [context, url](const Member& member,
+                            Reply<MemberUpdateResponse> reply) {
                const auto& known = member.peerurls();
                if (std::find(known.begin(), known.end(), url) == known.end()) {
                  return reply(MakeError(Error::kNotCapable));
                }
-               AnswerWithMembers(parts, std::move(reply));
+               AnswerWithMembers(context, std::move(reply));
              });
        }});
 }
 
 // The leader promotes learners automatically as soon as they have caught up.
-void AddPromote(const EtcdContext& parts, MethodTable* table) {
+void AddPromote(const EtcdContext& context, MethodTable* table) {
   table->Add<MemberPromoteRequest, MemberPromoteResponse>(
       "/etcdserverpb.Cluster/MemberPromote",
-      {.serve = [parts](const MemberPromoteRequest& request,
-                        Reply<MemberPromoteResponse> reply) {
+      {.serve = [context](const MemberPromoteRequest& request,
+                          Reply<MemberPromoteResponse> reply) {
         WithMember<MemberPromoteResponse>(
-            parts, request.id(), std::move(reply),
+            context, request.id(), std::move(reply),
             [](const Member& member, Reply<MemberPromoteResponse> reply) {
               reply(MakeError(member.islearner() ? Error::kLearnerNotReady
                                                  : Error::kNotALearner));
@@ -178,12 +178,12 @@ void AddPromote(const EtcdContext& parts, MethodTable* table) {
 }  // namespace
 
 void AddClusterMethods(MethodTable* table) {
-  const EtcdContext& parts = table->parts();
-  AddList(parts, table);
-  AddAdd(parts, table);
-  AddRemove(parts, table);
-  AddUpdate(parts, table);
-  AddPromote(parts, table);
+  const EtcdContext& context = table->context();
+  AddList(context, table);
+  AddAdd(context, table);
+  AddRemove(context, table);
+  AddUpdate(context, table);
+  AddPromote(context, table);
 }
 
 }  // namespace jaco::server

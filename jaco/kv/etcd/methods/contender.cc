@@ -66,7 +66,7 @@ void Contender::Start(absl::string_view name, int64_t lease, std::string value,
 void Contender::Finish(absl::StatusOr<Place> place) {
   if (IsOver()) return;
   watch_ = nullptr;
-  parts_.loop->Cancel(timer_);
+  context_.loop->Cancel(timer_);
   Done done = std::exchange(done_, nullptr);
   if (place.ok()) return done(std::move(place));
   done(WrappedError(place.status()));
@@ -76,33 +76,33 @@ void Contender::Stop() {
   if (IsOver()) return;
   done_ = nullptr;
   watch_ = nullptr;
-  parts_.loop->Cancel(timer_);
+  context_.loop->Cancel(timer_);
   if (place_.revision == 0) return;
   kv::Command command;
   TxnRequest& txn = *command.mutable_txn();
   IfCreatedAt(place_.key, place_.revision, &txn);
   txn.add_success()->mutable_request_delete_range()->set_key(place_.key);
   // If this fails, the key is deleted when the lease expires.
-  parts_.keys->Write(std::move(command),
-                     [](const absl::StatusOr<kv::Response>&) {});
+  context_.keys->Write(std::move(command),
+                       [](const absl::StatusOr<kv::Response>&) {});
 }
 
 // A write that completes after `Stop` may have created a key that must still be
 // deleted.
 void Contender::Write(kv::Command command,
                       absl::AnyInvocable<void(kv::Response)> next) {
-  parts_.keys->Write(std::move(command),
-                     [self = shared_from_this(), next = std::move(next)](
-                         absl::StatusOr<kv::Response> response) mutable {
-                       if (!response.ok())
-                         return self->Finish(response.status());
-                       next(*std::move(response));
-                     });
+  context_.keys->Write(std::move(command),
+                       [self = shared_from_this(), next = std::move(next)](
+                           absl::StatusOr<kv::Response> response) mutable {
+                         if (!response.ok())
+                           return self->Finish(response.status());
+                         next(*std::move(response));
+                       });
 }
 
 void Contender::GrantLease() {
   kv::Command command;
-  command.mutable_lease_grant()->set_id(NewLeaseId(*parts_.entropy));
+  command.mutable_lease_grant()->set_id(NewLeaseId(*context_.entropy));
   command.mutable_lease_grant()->set_ttl(kLeaseSeconds);
   Write(std::move(command), [this](const kv::Response& response) {
     if (IsOver()) return;
@@ -156,7 +156,7 @@ void Contender::ChangeValue() {
 }
 
 void Contender::RenewLease() {
-  parts_.keys->KeepAlive(
+  context_.keys->KeepAlive(
       place_.lease, [self = shared_from_this()](
                         const absl::StatusOr<LeaseKeepAliveResponse>& lease) {
         if (self->IsOver()) return;
@@ -165,7 +165,7 @@ void Contender::RenewLease() {
         const int64_t ttl = lease.ok() ? lease->ttl() : 3;
         if (ttl == 0) return;
         const Duration third = Seconds(std::min<int64_t>(ttl, 3600)) / 3;
-        self->timer_ = self->parts_.loop->After(third, [self] {
+        self->timer_ = self->context_.loop->After(third, [self] {
           if (!self->IsOver()) self->RenewLease();
         });
       });
@@ -179,17 +179,18 @@ void Contender::LookAhead() {
   request.set_sort_target(RangeRequest::CREATE);
   request.set_sort_order(RangeRequest::DESCEND);
   request.set_limit(1);
-  parts_.keys->Range(std::move(request),
-                     [self = shared_from_this()](
-                         const absl::StatusOr<RangeResponse>& response) {
-                       if (self->IsOver()) return;
-                       if (!response.ok()) {
-                         return self->Finish(response.status());
-                       }
-                       if (response->kvs().empty()) return self->CheckOwnKey();
-                       self->WaitForDeletion(response->kvs(0).key(),
-                                             response->header().revision());
-                     });
+  context_.keys->Range(std::move(request),
+                       [self = shared_from_this()](
+                           const absl::StatusOr<RangeResponse>& response) {
+                         if (self->IsOver()) return;
+                         if (!response.ok()) {
+                           return self->Finish(response.status());
+                         }
+                         if (response->kvs().empty())
+                           return self->CheckOwnKey();
+                         self->WaitForDeletion(response->kvs(0).key(),
+                                               response->header().revision());
+                       });
 }
 
 void Contender::WaitForDeletion(const std::string& key, int64_t revision) {
@@ -200,14 +201,14 @@ void Contender::WaitForDeletion(const std::string& key, int64_t revision) {
   // The watch also fires if it is cancelled because it fell behind. In either
   // case LookAhead reads the current state.
   watch_ = std::make_unique<KeyWatch>(
-      parts_.keys, parts_.loop, std::move(request),
+      context_.keys, context_.loop, std::move(request),
       [this](const etcdserverpb::WatchResponse&) { LookAhead(); });
 }
 
 void Contender::CheckOwnKey() {
   RangeRequest request;
   request.set_key(place_.key);
-  parts_.keys->Range(
+  context_.keys->Range(
       std::move(request), [self = shared_from_this()](
                               const absl::StatusOr<RangeResponse>& response) {
         if (!response.ok()) return self->Finish(response.status());

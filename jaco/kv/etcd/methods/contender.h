@@ -41,7 +41,7 @@ class Contender : public std::enable_shared_from_this<Contender> {
   // TTL of the lease that is granted to a contender without its own.
   static constexpr int64_t kLeaseSeconds = 60;
 
-  explicit Contender(const EtcdContext& parts) : parts_(parts) {}
+  explicit Contender(const EtcdContext& context) : context_(context) {}
 
   // Puts the contender's key with `value` and keeps the lease alive until this
   // contender is first in line, then calls `done`. Errors are passed through
@@ -64,7 +64,7 @@ class Contender : public std::enable_shared_from_this<Contender> {
   bool IsOver() const { return done_ == nullptr; }
   void Write(kv::Command command, absl::AnyInvocable<void(kv::Response)> next);
 
-  const EtcdContext parts_;
+  const EtcdContext context_;
   std::string name_;
   std::string value_;
   Place place_;

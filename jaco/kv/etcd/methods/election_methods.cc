@@ -40,7 +40,7 @@ class CampaignCall final : public RequestCall<CampaignRequest> {
 
  private:
   void Serve(CampaignRequest request) override {
-    contender_ = std::make_shared<Contender>(parts());
+    contender_ = std::make_shared<Contender>(context());
     const int64_t lease = request.lease();
     std::string value = std::move(*request.mutable_value());
     const std::string name = request.name();
@@ -87,7 +87,7 @@ class ObserveCall final : public RequestCall<LeaderRequest> {
 
   void Look() {
     watch_ = nullptr;
-    parts().keys->Range(
+    context().keys->Range(
         OldestContender(name_),
         [this, self = self()](const absl::StatusOr<RangeResponse>& response) {
           if (!IsOpen()) return;
@@ -109,7 +109,7 @@ class ObserveCall final : public RequestCall<LeaderRequest> {
     }
     const bool has_leader = !response.kvs().empty();
     watch_ = std::make_unique<KeyWatch>(
-        parts().keys, parts().loop, std::move(request),
+        context().keys, context().loop, std::move(request),
         [this, has_leader](const etcdserverpb::WatchResponse& change) {
           has_leader ? OnChange(change) : Look();
         });
@@ -176,55 +176,54 @@ void WriteAsLeader(KvService* keys, TxnRequest request, absl::Status refusal,
                   }));
 }
 
-void AddLeader(const EtcdContext& parts, MethodTable* table) {
+void AddLeader(const EtcdContext& context, MethodTable* table) {
   table->Add<LeaderRequest, LeaderResponse>(
       "/v3electionpb.Election/Leader",
-      {.serve = [parts](const LeaderRequest& request,
-                        Reply<LeaderResponse> reply) {
-        parts.keys->Range(OldestContender(request.name()),
-                          [reply = std::move(reply)](
-                              absl::StatusOr<RangeResponse> range) mutable {
-                            if (!range.ok())
-                              return reply(WrappedError(range.status()));
-                            if (range->kvs().empty()) {
-                              return reply(MakeError(Error::kElectionNoLeader));
-                            }
-                            LeaderResponse response;
-                            *response.mutable_header() = range->header();
-                            *response.mutable_kv() =
-                                std::move(*range->mutable_kvs(0));
-                            reply(std::move(response));
-                          });
+      {.serve = [context](const LeaderRequest& request,
+                          Reply<LeaderResponse> reply) {
+        context.keys->Range(
+            OldestContender(request.name()),
+            [reply = std::move(reply)](
+                absl::StatusOr<RangeResponse> range) mutable {
+              if (!range.ok()) return reply(WrappedError(range.status()));
+              if (range->kvs().empty()) {
+                return reply(MakeError(Error::kElectionNoLeader));
+              }
+              LeaderResponse response;
+              *response.mutable_header() = range->header();
+              *response.mutable_kv() = std::move(*range->mutable_kvs(0));
+              reply(std::move(response));
+            });
       }});
 }
 
-void AddProclaim(const EtcdContext& parts, MethodTable* table) {
+void AddProclaim(const EtcdContext& context, MethodTable* table) {
   table->Add<ProclaimRequest, ProclaimResponse>(
       "/v3electionpb.Election/Proclaim",
       {.check = CheckLeader<ProclaimRequest>,
-       .serve = [parts](ProclaimRequest request,
-                        Reply<ProclaimResponse> reply) {
+       .serve = [context](ProclaimRequest request,
+                          Reply<ProclaimResponse> reply) {
          TxnRequest txn = IfLeads(request.leader());
          etcdserverpb::PutRequest& put =
              *txn.add_success()->mutable_request_put();
          put.set_key(request.leader().key());
          put.set_value(std::move(*request.mutable_value()));
          put.set_lease(request.leader().lease());
-         WriteAsLeader(parts.keys, std::move(txn),
+         WriteAsLeader(context.keys, std::move(txn),
                        MakeError(Error::kElectionNotLeader), std::move(reply));
        }});
 }
 
-void AddResign(const EtcdContext& parts, MethodTable* table) {
+void AddResign(const EtcdContext& context, MethodTable* table) {
   table->Add<ResignRequest, ResignResponse>(
       "/v3electionpb.Election/Resign",
       {.check = CheckLeader<ResignRequest>,
-       .serve = [parts](const ResignRequest& request,
-                        Reply<ResignResponse> reply) {
+       .serve = [context](const ResignRequest& request,
+                          Reply<ResignResponse> reply) {
          TxnRequest txn = IfLeads(request.leader());
          txn.add_success()->mutable_request_delete_range()->set_key(
              request.leader().key());
-         WriteAsLeader(parts.keys, std::move(txn), absl::OkStatus(),
+         WriteAsLeader(context.keys, std::move(txn), absl::OkStatus(),
                        std::move(reply));
        }});
 }
@@ -232,14 +231,14 @@ void AddResign(const EtcdContext& parts, MethodTable* table) {
 }  // namespace
 
 void AddElectionMethods(MethodTable* table) {
-  const EtcdContext& parts = table->parts();
+  const EtcdContext& context = table->context();
   table->Add("/v3electionpb.Election/Campaign",
-             [parts] { return std::make_shared<CampaignCall>(parts); });
+             [context] { return std::make_shared<CampaignCall>(context); });
   table->Add("/v3electionpb.Election/Observe",
-             [parts] { return std::make_shared<ObserveCall>(parts); });
-  AddLeader(parts, table);
-  AddProclaim(parts, table);
-  AddResign(parts, table);
+             [context] { return std::make_shared<ObserveCall>(context); });
+  AddLeader(context, table);
+  AddProclaim(context, table);
+  AddResign(context, table);
 }
 
 }  // namespace jaco::server

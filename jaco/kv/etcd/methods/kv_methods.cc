@@ -3,8 +3,8 @@
 #include "absl/status/status.h"
 #include "jaco/kv/etcd/method_table.h"
 #include "jaco/kv/etcd/methods/methods.h"
+#include "jaco/kv/etcd/methods/write_quota.h"
 #include "jaco/kv/etcd/methods/write_reply.h"
-#include "jaco/kv/etcd/methods/write_room.h"
 #include "jaco/kv/mvcc/check.h"
 #include "jaco/kv/mvcc/growth.h"
 #include "jaco/kv/mvcc/txn.h"
@@ -28,107 +28,110 @@ using etcdserverpb::TxnRequest;
 using etcdserverpb::TxnResponse;
 
 template <typename Response>
-void Write(const EtcdContext& parts, kv::Command&& command,
+void Write(const EtcdContext& context, kv::Command&& command,
            Reply<Response> reply) {
   if (absl::Status size = kv::CheckSize(command); !size.ok()) {
     return reply(std::move(size));
   }
-  WriteAuthorized(parts, std::move(command), std::move(reply));
+  WriteAuthorized(context, std::move(command), std::move(reply));
 }
 
 // Space errors take precedence over validation errors.
 template <typename Request>
-absl::Status CheckWrite(const EtcdContext& parts, const Request& request) {
-  const absl::Status room = CheckRoom(parts, kv::BytesToAdd(request));
+absl::Status CheckWrite(const EtcdContext& context, const Request& request) {
+  const absl::Status room = CheckSpace(context, kv::BytesToAdd(request));
   return room.ok() ? kv::Check(request) : room;
 }
 
 // A range read has no timeout, because counting all keys of a range can take
 // long. Without a quorum, KvService::Range fails by itself.
-void AddRange(const EtcdContext& parts, MethodTable* table) {
+void AddRange(const EtcdContext& context, MethodTable* table) {
   table->Add<RangeRequest, RangeResponse>(
       "/etcdserverpb.KV/Range",
       {.check = [](const RangeRequest& request) { return kv::Check(request); },
        .serve =
-           [keys = parts.keys](RangeRequest request,
-                               Reply<RangeResponse> reply) {
+           [keys = context.keys](RangeRequest request,
+                                 Reply<RangeResponse> reply) {
              keys->Range(std::move(request), std::move(reply));
            },
        .is_long = true});
 }
 
-void AddPut(const EtcdContext& parts, MethodTable* table) {
+void AddPut(const EtcdContext& context, MethodTable* table) {
   table->Add<PutRequest, PutResponse>(
       "/etcdserverpb.KV/Put",
       {.check =
-           [parts](const PutRequest& request) {
-             return CheckWrite(parts, request);
+           [context](const PutRequest& request) {
+             return CheckWrite(context, request);
            },
        .serve =
-           [parts](PutRequest request, Reply<PutResponse> reply) {
+           [context](PutRequest request, Reply<PutResponse> reply) {
              kv::Command command;
              *command.mutable_put() = std::move(request);
-             Write(parts, std::move(command), std::move(reply));
+             Write(context, std::move(command), std::move(reply));
            }});
 }
 
-void AddDeleteRange(const EtcdContext& parts, MethodTable* table) {
+void AddDeleteRange(const EtcdContext& context, MethodTable* table) {
   table->Add<DeleteRangeRequest, DeleteRangeResponse>(
       "/etcdserverpb.KV/DeleteRange",
       {.check =
-           [parts](const DeleteRangeRequest& request) {
-             const absl::Status sound = CheckNotCorrupt(parts);
+           [context](const DeleteRangeRequest& request) {
+             const absl::Status sound = CheckNotCorrupt(context);
              return sound.ok() ? kv::Check(request) : sound;
            },
        .serve =
-           [parts](DeleteRangeRequest request,
-                   Reply<DeleteRangeResponse> reply) {
+           [context](DeleteRangeRequest request,
+                     Reply<DeleteRangeResponse> reply) {
              kv::Command command;
              *command.mutable_delete_range() = std::move(request);
-             Write(parts, std::move(command), std::move(reply));
+             Write(context, std::move(command), std::move(reply));
            }});
 }
 
-void AddTxn(const EtcdContext& parts, MethodTable* table) {
+void AddTxn(const EtcdContext& context, MethodTable* table) {
   table->Add<TxnRequest, TxnResponse>(
       "/etcdserverpb.KV/Txn",
       {.check =
-           [parts](const TxnRequest& request) {
-             return CheckWrite(parts, request);
+           [context](const TxnRequest& request) {
+             return CheckWrite(context, request);
            },
        .serve =
-           [parts](TxnRequest request, Reply<TxnResponse> reply) {
+           [context](TxnRequest request, Reply<TxnResponse> reply) {
              if (kv::IsReadOnly(request)) {
-               return parts.keys->Read(std::move(request), std::move(reply));
+               return context.keys->Read(std::move(request), std::move(reply));
              }
              kv::Command command;
              *command.mutable_txn() = std::move(request);
-             Write(parts, std::move(command), std::move(reply));
+             Write(context, std::move(command), std::move(reply));
            }});
 }
 
-void AddCompact(const EtcdContext& parts, MethodTable* table) {
+void AddCompact(const EtcdContext& context, MethodTable* table) {
   table->Add<CompactionRequest, CompactionResponse>(
       "/etcdserverpb.KV/Compact",
       {.check =
-           [parts](const CompactionRequest&) { return CheckNotCorrupt(parts); },
+           [context](const CompactionRequest&) {
+             return CheckNotCorrupt(context);
+           },
        .serve =
-           [parts](CompactionRequest request, Reply<CompactionResponse> reply) {
+           [context](CompactionRequest request,
+                     Reply<CompactionResponse> reply) {
              kv::Command command;
              *command.mutable_compact() = std::move(request);
-             Write(parts, std::move(command), std::move(reply));
+             Write(context, std::move(command), std::move(reply));
            }});
 }
 
 }  // namespace
 
 void AddKvMethods(MethodTable* table) {
-  const EtcdContext& parts = table->parts();
-  AddRange(parts, table);
-  AddPut(parts, table);
-  AddDeleteRange(parts, table);
-  AddTxn(parts, table);
-  AddCompact(parts, table);
+  const EtcdContext& context = table->context();
+  AddRange(context, table);
+  AddPut(context, table);
+  AddDeleteRange(context, table);
+  AddTxn(context, table);
+  AddCompact(context, table);
 }
 
 }  // namespace jaco::server

@@ -12,8 +12,8 @@
 #include "jaco/kv/etcd/method_table.h"
 #include "jaco/kv/etcd/methods/lease_id.h"
 #include "jaco/kv/etcd/methods/methods.h"
+#include "jaco/kv/etcd/methods/write_quota.h"
 #include "jaco/kv/etcd/methods/write_reply.h"
-#include "jaco/kv/etcd/methods/write_room.h"
 #include "jaco/kv/mvcc/check.h"
 #include "jaco/kv/mvcc/growth.h"
 #include "jaco/kv/proto/command.pb.h"
@@ -82,51 +82,53 @@ class KeepAliveCall final : public Call {
   bool is_half_closed_ = false;
 };
 
-void AddGrant(const EtcdContext& parts, MethodTable* table) {
+void AddGrant(const EtcdContext& context, MethodTable* table) {
   table->Add<LeaseGrantRequest, LeaseGrantResponse>(
       "/etcdserverpb.Lease/LeaseGrant",
       {.check =
-           [parts](const LeaseGrantRequest& request) {
+           [context](const LeaseGrantRequest& request) {
              const absl::Status room =
-                 CheckRoom(parts, kv::BytesToAdd(request));
+                 CheckSpace(context, kv::BytesToAdd(request));
              return room.ok() ? kv::Check(request) : room;
            },
        .serve =
-           [parts](LeaseGrantRequest request, Reply<LeaseGrantResponse> reply) {
-             if (request.id() == 0) request.set_id(NewLeaseId(*parts.entropy));
+           [context](LeaseGrantRequest request,
+                     Reply<LeaseGrantResponse> reply) {
+             if (request.id() == 0)
+               request.set_id(NewLeaseId(*context.entropy));
              kv::Command command;
              *command.mutable_lease_grant() = std::move(request);
-             WriteAuthorized(parts, std::move(command), std::move(reply));
+             WriteAuthorized(context, std::move(command), std::move(reply));
            }});
 }
 
-void AddRevoke(const EtcdContext& parts, MethodTable* table) {
+void AddRevoke(const EtcdContext& context, MethodTable* table) {
   table->Add<LeaseRevokeRequest, LeaseRevokeResponse>(
       "/etcdserverpb.Lease/LeaseRevoke",
       {.check =
-           [parts](const LeaseRevokeRequest&) {
-             return CheckNotCorrupt(parts);
+           [context](const LeaseRevokeRequest&) {
+             return CheckNotCorrupt(context);
            },
        .serve =
-           [parts](LeaseRevokeRequest request,
-                   Reply<LeaseRevokeResponse> reply) {
+           [context](LeaseRevokeRequest request,
+                     Reply<LeaseRevokeResponse> reply) {
              kv::Command command;
              *command.mutable_lease_revoke() = std::move(request);
-             WriteAuthorized(parts, std::move(command), std::move(reply));
+             WriteAuthorized(context, std::move(command), std::move(reply));
            }});
 }
 
-void AddLeaseQueries(const EtcdContext& parts, MethodTable* table) {
+void AddLeaseQueries(const EtcdContext& context, MethodTable* table) {
   table->Add<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
       "/etcdserverpb.Lease/LeaseTimeToLive",
-      {.serve = [keys = parts.keys](LeaseTimeToLiveRequest request,
-                                    Reply<LeaseTimeToLiveResponse> reply) {
+      {.serve = [keys = context.keys](LeaseTimeToLiveRequest request,
+                                      Reply<LeaseTimeToLiveResponse> reply) {
         keys->TimeToLive(std::move(request), std::move(reply));
       }});
   table->Add<LeaseLeasesRequest, LeaseLeasesResponse>(
       "/etcdserverpb.Lease/LeaseLeases",
-      {.serve = [keys = parts.keys](const LeaseLeasesRequest&,
-                                    Reply<LeaseLeasesResponse> reply) {
+      {.serve = [keys = context.keys](const LeaseLeasesRequest&,
+                                      Reply<LeaseLeasesResponse> reply) {
         keys->Leases(std::move(reply));
       }});
 }
@@ -134,11 +136,11 @@ void AddLeaseQueries(const EtcdContext& parts, MethodTable* table) {
 }  // namespace
 
 void AddLeaseMethods(MethodTable* table) {
-  const EtcdContext& parts = table->parts();
-  AddGrant(parts, table);
-  AddRevoke(parts, table);
-  AddLeaseQueries(parts, table);
-  table->Add("/etcdserverpb.Lease/LeaseKeepAlive", [keys = parts.keys] {
+  const EtcdContext& context = table->context();
+  AddGrant(context, table);
+  AddRevoke(context, table);
+  AddLeaseQueries(context, table);
+  table->Add("/etcdserverpb.Lease/LeaseKeepAlive", [keys = context.keys] {
     return std::make_shared<KeepAliveCall>(keys);
   });
 }

@@ -28,7 +28,7 @@ class LockCall final : public RequestCall<LockRequest> {
 
  private:
   void Serve(LockRequest request) override {
-    contender_ = std::make_shared<Contender>(parts());
+    contender_ = std::make_shared<Contender>(context());
     contender_->Start(
         request.name(), request.lease(), "",
         [this, self = self()](absl::StatusOr<Contender::Place> place) {
@@ -50,9 +50,9 @@ class LockCall final : public RequestCall<LockRequest> {
 }  // namespace
 
 void AddLockMethods(MethodTable* table) {
-  const EtcdContext& parts = table->parts();
+  const EtcdContext& context = table->context();
   table->Add("/v3lockpb.Lock/Lock",
-             [parts] { return std::make_shared<LockCall>(parts); });
+             [context] { return std::make_shared<LockCall>(context); });
   table->Add<UnlockRequest, UnlockResponse>(
       "/v3lockpb.Lock/Unlock",
       {.check =
@@ -62,10 +62,11 @@ void AddLockMethods(MethodTable* table) {
                                           : absl::OkStatus();
            },
        .serve =
-           [parts](const UnlockRequest& request, Reply<UnlockResponse> reply) {
+           [context](const UnlockRequest& request,
+                     Reply<UnlockResponse> reply) {
              kv::Command command;
              command.mutable_delete_range()->set_key(request.key());
-             parts.keys->Write(
+             context.keys->Write(
                  std::move(command),
                  WriteReply<DeleteRangeResponse>(
                      [reply = std::move(reply)](

@@ -47,16 +47,16 @@ bool IsLearner(const EtcdCluster& cluster, uint64_t id) {
 }
 
 // Returns this server's status without contacting other members.
-StatusResponse StatusNow(const EtcdContext& parts) {
-  const EtcdCluster& cluster = *parts.cluster;
+StatusResponse StatusNow(const EtcdContext& context) {
+  const EtcdCluster& cluster = *context.cluster;
   const RaftStatus raft = cluster.raft();
   StatusResponse response;
-  *response.mutable_header() = parts.keys->header();
+  *response.mutable_header() = context.keys->header();
   response.set_version(std::string(kEtcdVersion));
   response.set_storageversion(std::string(kEtcdClusterVersion));
-  response.set_dbsize(parts.storage->size_bytes());
-  response.set_dbsizeinuse(parts.storage->used_bytes());
-  response.set_dbsizequota(parts.storage->quota_bytes());
+  response.set_dbsize(context.storage->size_bytes());
+  response.set_dbsizeinuse(context.storage->used_bytes());
+  response.set_dbsizequota(context.storage->quota_bytes());
   response.set_leader(cluster.leader());
   response.set_raftterm(raft.term);
   response.set_raftindex(raft.commit_index);
@@ -72,19 +72,19 @@ StatusResponse StatusNow(const EtcdContext& parts) {
   return response;
 }
 
-void AddStatus(const EtcdContext& parts, MethodTable* table) {
+void AddStatus(const EtcdContext& context, MethodTable* table) {
   table->Add<StatusRequest, StatusResponse>(
       "/etcdserverpb.Maintenance/Status",
-      {.serve = [parts](const StatusRequest&, Reply<StatusResponse> reply) {
-        reply(StatusNow(parts));
+      {.serve = [context](const StatusRequest&, Reply<StatusResponse> reply) {
+        reply(StatusNow(context));
       }});
 }
 
 // ---- Alarms.
 
-AlarmResponse AlarmsNow(const EtcdContext& parts, AlarmType wanted) {
+AlarmResponse AlarmsNow(const EtcdContext& context, AlarmType wanted) {
   AlarmResponse response;
-  for (const AlarmMember& alarm : parts.cluster->alarms()) {
+  for (const AlarmMember& alarm : context.cluster->alarms()) {
     if (wanted == AlarmType::NONE || wanted == alarm.alarm()) {
       *response.add_alarms() = alarm;
     }
@@ -92,14 +92,14 @@ AlarmResponse AlarmsNow(const EtcdContext& parts, AlarmType wanted) {
   return response;
 }
 
-void ChangeAlarm(const EtcdContext& parts, const AlarmRequest& request,
+void ChangeAlarm(const EtcdContext& context, const AlarmRequest& request,
                  Reply<AlarmResponse> reply) {
   const bool raise = request.action() == AlarmRequest::ACTIVATE;
   AlarmMember alarm;
   alarm.set_memberid(request.memberid());
   alarm.set_alarm(request.alarm());
   AlarmResponse response;
-  const EtcdCluster::Alarms alarms = parts.cluster->alarms();
+  const EtcdCluster::Alarms alarms = context.cluster->alarms();
   const bool is_raised =
       std::any_of(alarms.begin(), alarms.end(), [&](const AlarmMember& known) {
         return known.memberid() == alarm.memberid() &&
@@ -110,7 +110,7 @@ void ChangeAlarm(const EtcdContext& parts, const AlarmRequest& request,
     *response.add_alarms() = alarm;
   }
   if (is_raised == raise || response.alarms().empty()) return reply(response);
-  parts.cluster->SetAlarm(
+  context.cluster->SetAlarm(
       alarm, raise,
       [reply = std::move(reply), response](const absl::Status& done) mutable {
         if (!done.ok()) return reply(done);
@@ -118,33 +118,34 @@ void ChangeAlarm(const EtcdContext& parts, const AlarmRequest& request,
       });
 }
 
-void AddAlarm(const EtcdContext& parts, MethodTable* table) {
+void AddAlarm(const EtcdContext& context, MethodTable* table) {
   table->Add<AlarmRequest, AlarmResponse>(
       "/etcdserverpb.Maintenance/Alarm",
-      {.serve = [parts](const AlarmRequest& request,
-                        Reply<AlarmResponse> reply) {
+      {.serve = [context](const AlarmRequest& request,
+                          Reply<AlarmResponse> reply) {
         if (request.action() == AlarmRequest::GET) {
-          return reply(AlarmsNow(parts, request.alarm()));
+          return reply(AlarmsNow(context, request.alarm()));
         }
-        ChangeAlarm(parts, request, std::move(reply));
+        ChangeAlarm(context, request, std::move(reply));
       }});
 }
 
 // ---- Hashes.
 
-void AddHashes(const EtcdContext& parts, MethodTable* table) {
+void AddHashes(const EtcdContext& context, MethodTable* table) {
   table->Add<HashKVRequest, HashKVResponse>(
       "/etcdserverpb.Maintenance/HashKV",
       {.serve =
-           [parts](const HashKVRequest& request, Reply<HashKVResponse> reply) {
-             parts.keys->Hash(request.revision(), std::move(reply));
+           [context](const HashKVRequest& request,
+                     Reply<HashKVResponse> reply) {
+             context.keys->Hash(request.revision(), std::move(reply));
            },
        .is_long = true});
   table->Add<HashRequest, HashResponse>(
       "/etcdserverpb.Maintenance/Hash",
       {.serve =
-           [parts](const HashRequest&, Reply<HashResponse> reply) {
-             parts.keys->Hash(
+           [context](const HashRequest&, Reply<HashResponse> reply) {
+             context.keys->Hash(
                  0, [reply = std::move(reply)](
                         const absl::StatusOr<HashKVResponse>& hash) mutable {
                    if (!hash.ok()) return reply(hash.status());
@@ -159,9 +160,9 @@ void AddHashes(const EtcdContext& parts, MethodTable* table) {
 
 // ---- Leaders and versions.
 
-void MoveLeader(const EtcdContext& parts, uint64_t target,
+void MoveLeader(const EtcdContext& context, uint64_t target,
                 Reply<MoveLeaderResponse> reply) {
-  EtcdCluster& cluster = *parts.cluster;
+  EtcdCluster& cluster = *context.cluster;
   if (cluster.leader() != cluster.self()) {
     return reply(MakeError(Error::kNotLeader));
   }
@@ -180,22 +181,23 @@ void MoveLeader(const EtcdContext& parts, uint64_t target,
       });
 }
 
-void AddMoveLeader(const EtcdContext& parts, MethodTable* table) {
+void AddMoveLeader(const EtcdContext& context, MethodTable* table) {
   table->Add<MoveLeaderRequest, MoveLeaderResponse>(
       "/etcdserverpb.Maintenance/MoveLeader",
-      {.serve = [parts](const MoveLeaderRequest& request,
-                        Reply<MoveLeaderResponse> reply) {
-        MoveLeader(parts, request.targetid(), std::move(reply));
+      {.serve = [context](const MoveLeaderRequest& request,
+                          Reply<MoveLeaderResponse> reply) {
+        MoveLeader(context, request.targetid(), std::move(reply));
       }});
 }
 
-void AddDefragment(const EtcdContext& parts, MethodTable* table) {
+void AddDefragment(const EtcdContext& context, MethodTable* table) {
   table->Add<DefragmentRequest, DefragmentResponse>(
       "/etcdserverpb.Maintenance/Defragment",
       {.serve =
-           [parts](const DefragmentRequest&, Reply<DefragmentResponse> reply) {
-             parts.keys->Defragment([reply = std::move(reply)](
-                                        const absl::Status& status) mutable {
+           [context](const DefragmentRequest&,
+                     Reply<DefragmentResponse> reply) {
+             context.keys->Defragment([reply = std::move(reply)](
+                                          const absl::Status& status) mutable {
                if (!status.ok()) return reply(status);
                reply(DefragmentResponse());
              });
@@ -215,15 +217,15 @@ void AddDowngrade(MethodTable* table) {
 }  // namespace
 
 void AddMaintenanceMethods(MethodTable* table) {
-  const EtcdContext& parts = table->parts();
-  AddStatus(parts, table);
-  AddAlarm(parts, table);
-  AddHashes(parts, table);
-  AddMoveLeader(parts, table);
-  AddDefragment(parts, table);
+  const EtcdContext& context = table->context();
+  AddStatus(context, table);
+  AddAlarm(context, table);
+  AddHashes(context, table);
+  AddMoveLeader(context, table);
+  AddDefragment(context, table);
   AddDowngrade(table);
   table->Add("/etcdserverpb.Maintenance/Snapshot",
-             [parts] { return std::make_shared<SnapshotCall>(parts); });
+             [context] { return std::make_shared<SnapshotCall>(context); });
 }
 
 }  // namespace jaco::server

@@ -25,7 +25,7 @@ uint64_t InBlocks(uint64_t bytes) {
 }  // namespace
 
 void SnapshotCall::Serve(etcdserverpb::SnapshotRequest /*request*/) {
-  parts().storage->Export(
+  context().storage->Export(
       [this, self = self()](absl::StatusOr<std::unique_ptr<KeyExport>> copy) {
         if (!IsOpen()) return;
         if (!copy.ok()) return End(copy.status());
@@ -56,7 +56,7 @@ void SnapshotCall::SendPiece(std::string piece) {
   if (is_ended_) piece.resize(InBlocks(piece.size()), '\0');
   digest_.Add(piece);
   SnapshotResponse response;
-  *response.mutable_header() = parts().keys->header();
+  *response.mutable_header() = context().keys->header();
   response.set_remaining_bytes(left);
   response.set_blob(std::move(piece));
   response.set_version(std::string(kEtcdClusterVersion));
@@ -65,7 +65,7 @@ void SnapshotCall::SendPiece(std::string piece) {
 
 void SnapshotCall::SendDigest() {
   SnapshotResponse response;
-  *response.mutable_header() = parts().keys->header();
+  *response.mutable_header() = context().keys->header();
   response.set_blob(digest_.Finish());
   response.set_version(std::string(kEtcdClusterVersion));
   Send(response);

@@ -26,7 +26,7 @@ class SnapshotCall final : public RequestCall<etcdserverpb::SnapshotRequest> {
 
  private:
   void Serve(etcdserverpb::SnapshotRequest request) override;
-  void OnRoom() override { ReadOn(); }
+  void OnWritable() override { ReadOn(); }
   void OnClose() override { export_ = nullptr; }
 
   void ReadOn();

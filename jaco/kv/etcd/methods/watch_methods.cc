@@ -36,8 +36,8 @@ std::string CancelReason(const absl::Status& status) {
 // The watch stream of one client. It continues after the client half-closes.
 class WatchCall final : public Call, private kv::WatchSink {
  public:
-  explicit WatchCall(const EtcdContext& parts)
-      : keys_(parts.keys), access_(parts.access) {}
+  explicit WatchCall(const EtcdContext& context)
+      : keys_(context.keys), access_(context.access) {}
 
  private:
   void OnMessage(google::protobuf::Message&& message) override {
@@ -53,8 +53,9 @@ class WatchCall final : public Call, private kv::WatchSink {
     // Authorize synchronously against local state, so that requests stay in
     // order.
     std::optional<absl::Status> may;
-    access_->Check(metadata(), request.create_request(),
-                   [&may](const absl::Status& judged) { may = judged; });
+    access_->Check(
+        metadata(), request.create_request(),
+        [&may](const absl::Status& authorized) { may = authorized; });
     JACO_CHECK(may.has_value());
     if (may->ok()) return keys_->AskWatches(*stream_, std::move(request));
     denials_.emplace_back(asked_, *std::move(may));
@@ -80,8 +81,8 @@ class WatchCall final : public Call, private kv::WatchSink {
     return response;
   }
 
-  void OnRoom() override {
-    if (stream_.has_value()) keys_->OnRoom(*stream_);
+  void OnWritable() override {
+    if (stream_.has_value()) keys_->OnWritable(*stream_);
   }
   void OnClose() override {
     if (stream_.has_value()) keys_->CloseWatches(*stream_);
@@ -108,8 +109,8 @@ class WatchCall final : public Call, private kv::WatchSink {
 }  // namespace
 
 void AddWatchMethods(MethodTable* table) {
-  table->Add("/etcdserverpb.Watch/Watch", [parts = table->parts()] {
-    return std::make_shared<WatchCall>(parts);
+  table->Add("/etcdserverpb.Watch/Watch", [context = table->context()] {
+    return std::make_shared<WatchCall>(context);
   });
 }
 

@@ -30,10 +30,10 @@ KvService::Done<kv::Response> WriteReply(Reply<Response> reply) {
 // Submits `command`, which must have been authorized in this event loop
 // iteration. The leader refuses it if permissions have changed since.
 template <typename Response>
-void WriteAuthorized(const EtcdContext& parts, kv::Command&& command,
+void WriteAuthorized(const EtcdContext& context, kv::Command&& command,
                      Reply<Response> reply) {
-  command.set_judged_at(parts.access->judged_at());
-  parts.keys->Write(std::move(command), WriteReply(std::move(reply)));
+  command.set_judged_at(context.access->judged_at());
+  context.keys->Write(std::move(command), WriteReply(std::move(reply)));
 }
 
 }  // namespace jaco::server

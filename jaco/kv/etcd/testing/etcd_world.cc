@@ -62,7 +62,7 @@ void TestCall::Send(const std::string& request) {
   call_->Receive(std::move(*message));
 }
 
-void TestCall::SetRoom(bool has_room) {
+void TestCall::SetWritable(bool has_room) {
   has_room_ = has_room;
   if (has_room) call_->Resume();
 }

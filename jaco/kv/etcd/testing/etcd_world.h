@@ -44,7 +44,7 @@ class TestCall final : private Responder {
   }
   void HalfClose() { call_->HalfClose(); }
   void Cancel() { call_->Cancel(); }
-  void SetRoom(bool has_room);
+  void SetWritable(bool has_room);
 
   // Runs the loop and returns the responses since the last call. The end of the
   // call appears as `end` or `error CODE TEXT`.
@@ -81,23 +81,23 @@ class TestCall final : private Responder {
 class EtcdWorld {
  public:
   EtcdWorld()
-      : parts_{.loop = &loop_,
-               .clock = &loop_,
-               .entropy = &entropy_,
-               .keys = &keys_,
-               .cluster = &cluster_,
-               .storage = &storage_,
-               .access = &access_,
-               .accounts = &accounts_,
-               .passwords = &passwords_},
-        service_(parts_) {}
+      : context_{.loop = &loop_,
+                 .clock = &loop_,
+                 .entropy = &entropy_,
+                 .keys = &keys_,
+                 .cluster = &cluster_,
+                 .storage = &storage_,
+                 .access = &access_,
+                 .accounts = &accounts_,
+                 .passwords = &passwords_},
+        service_(context_) {}
 
   ManualLoop& loop() { return loop_; }
   FakeKvService& keys() { return keys_; }
   FakeCluster& cluster() { return cluster_; }
   FakeStorage& storage() { return storage_; }
   FakeAccounts& accounts() { return accounts_; }
-  const EtcdContext& parts() const { return parts_; }
+  const EtcdContext& context() const { return context_; }
   EtcdService& service() { return service_; }
   void Advance(Duration duration) { loop_.Advance(duration); }
 
@@ -129,7 +129,7 @@ class EtcdWorld {
   FakeAccounts accounts_{&loop_};
   PasswordHasher passwords_{&disk_, &loop_, {.passes = 1, .memory_kib = 8}};
   EtcdAccess access_{&accounts_, &keys_, &loop_};
-  const EtcdContext parts_;
+  const EtcdContext context_;
   EtcdService service_;
 };
 

@@ -156,21 +156,21 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
       backend_->collect(&metrics);
       Answer(200, kPrometheusContentType, EncodePrometheus(metrics));
     } else if (path == "/health" || path == "/livez" || path == "/readyz") {
-      backend_->health(path, QuestionOf(request), PageLater());
+      backend_->health(path, HealthRequestOf(request), PageLater());
     } else {
       return false;
     }
     return true;
   }
 
-  static server::HealthQuestion QuestionOf(const HttpRequest& request) {
-    server::HealthQuestion question;
+  static server::HealthRequest HealthRequestOf(const HttpRequest& request) {
+    server::HealthRequest pending;
     const auto query = Query::Of(request.target);
-    if (!query.ok()) return question;
-    question.exclude = query->All("exclude");
-    question.serializable = query->Flag("serializable").value_or(false);
-    question.verbose = query->Flag("verbose").value_or(false);
-    return question;
+    if (!query.ok()) return pending;
+    pending.exclude = query->All("exclude");
+    pending.serializable = query->Flag("serializable").value_or(false);
+    pending.verbose = query->Flag("verbose").value_or(false);
+    return pending;
   }
 
   // Returns a callback that sends the page, unless the client has disconnected

@@ -41,12 +41,12 @@ class EtcdGatewayTest : public testing::Test {
   EtcdBackend::Work computed_;
   server::testing::EtcdWorld world_;
   EtcdBackend backend_{
-      .clock = world_.parts().clock,
-      .cluster = world_.parts().cluster,
+      .clock = world_.context().clock,
+      .cluster = world_.context().cluster,
       .service = &world_.service(),
       .health =
-          [this](absl::string_view path, const auto& question, auto done) {
-            server::AskHealth(world_.parts(), path, question, std::move(done));
+          [this](absl::string_view path, const auto& query, auto done) {
+            server::AskHealth(world_.context(), path, query, std::move(done));
           },
       .collect = [](Metrics*) {},
       .grpc = {},

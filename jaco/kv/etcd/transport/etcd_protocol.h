@@ -53,7 +53,7 @@ struct EtcdBackend {
   const server::EtcdCluster* cluster = nullptr;
   server::CallSource* service = nullptr;
   // Behaves like server::AskHealth.
-  std::function<void(absl::string_view path, const server::HealthQuestion&,
+  std::function<void(absl::string_view path, const server::HealthRequest&,
                      server::PageDone)>
       health;
   // Appends the metrics for /metrics.

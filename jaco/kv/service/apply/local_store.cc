@@ -190,7 +190,7 @@ void LocalStore::OnApplied(ApplyBatch& batch) {
   watchers_ = batch.watchers;
   hooks_.revisions(revision_, compacted_);
   space_->SetSize(batch.bytes);
-  if (batch.lacks_room) space_->RaiseAlarm();
+  if (batch.lacks_space) space_->RaiseAlarm();
   flushes_.StartJob(batch);
   if (batch.broken) lifecycle_.OnFlushFailed();
   OnDurable(batch.durable);

@@ -16,13 +16,13 @@ void KvSnapshotReceiver::Want(raft::LogIndex least) {
   copy_ = 0;
   env_.logger->Write(LogLevel::kInfo, "keys",
                      "fetching a key store snapshot from another member");
-  Open(/*anew=*/false);
+  Open(/*restart=*/false);
 }
 
 void KvSnapshotReceiver::Stop() {
   ++generation_;
-  under_way_ = lacks_room_ = false;
-  room_retry_ = {};
+  under_way_ = lacks_space_ = false;
+  space_retry_ = {};
   target_ = nullptr;
   env_.loop->Cancel(std::exchange(timer_, 0));
 }
@@ -50,16 +50,16 @@ void KvSnapshotReceiver::Run(Job job) {
 
 void KvSnapshotReceiver::StartOver() {
   copy_ = 0;
-  Open(/*anew=*/true);
+  Open(/*restart=*/true);
 }
 
-// Opens the receiver. Resumes a partial transfer unless `anew` is true.
-void KvSnapshotReceiver::Open(bool anew) {
-  Run([dir = dir_, factory = factory_, anew](env::FileSystem& fs,
-                                             Target& target) {
+// Opens the receiver. Resumes a partial transfer unless `restart` is true.
+void KvSnapshotReceiver::Open(bool restart) {
+  Run([dir = dir_, factory = factory_, restart](env::FileSystem& fs,
+                                                Target& target) {
     target.receiver = nullptr;
     const absl::Status cleared =
-        anew ? dir.ClearReceived(fs) : absl::OkStatus();
+        restart ? dir.ClearReceived(fs) : absl::OkStatus();
     if (!cleared.ok()) return cleared;
     auto receiver = factory.receive(fs, dir.received());
     if (!receiver.ok()) return receiver.status();
@@ -82,25 +82,25 @@ void KvSnapshotReceiver::OnRun(const absl::Status& status) {
     return RetryLater([this] { StartOver(); });
   }
   if (!status.ok()) return hooks_.fail(status);
-  if (lacks_room_) return RetryLater([this] { Ask(); }, room_retry_);
+  if (lacks_space_) return RetryLater([this] { Ask(); }, space_retry_);
   if (!target_->done) return Ask();
   Stop();
   hooks_.received(applied_);
 }
 
 void KvSnapshotReceiver::OnOutOfSpace(const absl::Status& status) {
-  if (std::exchange(lacks_room_, true)) return;
-  if (room_retry_ == Duration()) {
+  if (std::exchange(lacks_space_, true)) return;
+  if (space_retry_ == Duration()) {
     env_.logger->Write(
         LogLevel::kError, "keys",
         absl::StrCat(status.message(),
                      "; the snapshot transfer is waiting for disk space"));
   }
-  room_retry_ = std::clamp(room_retry_ * 2, kRetry, kRoomRetryMax);
+  space_retry_ = std::clamp(space_retry_ * 2, kRetry, kSpaceRetryMax);
 }
 
 void KvSnapshotReceiver::Ask() {
-  lacks_room_ = false;
+  lacks_space_ = false;
   FetchCall call;
   call.set_copy(copy_);
   call.set_position(target_->position);

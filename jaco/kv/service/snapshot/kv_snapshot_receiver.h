@@ -31,7 +31,7 @@ class KvSnapshotReceiver {
   static constexpr Duration kRetry = Milliseconds(500);
   // A transfer that runs out of disk space starts over with a growing delay, up
   // to this limit.
-  static constexpr Duration kRoomRetryMax = Seconds(10);
+  static constexpr Duration kSpaceRetryMax = Seconds(10);
 
   struct Hooks {
     // Sends a FetchCall to the leader.
@@ -59,7 +59,7 @@ class KvSnapshotReceiver {
   bool under_way() const { return under_way_; }
   // Returns true if the last attempt ran out of disk space and the next attempt
   // has not started.
-  bool lacks_room() const { return lacks_room_; }
+  bool lacks_space() const { return lacks_space_; }
 
  private:
   // State that jobs on the disk lane use.
@@ -70,7 +70,7 @@ class KvSnapshotReceiver {
   };
   using Job = absl::AnyInvocable<absl::Status(env::FileSystem&, Target&)>;
 
-  void Open(bool anew);
+  void Open(bool restart);
   void Ask();
   void Add(FetchReply reply);
   void StartOver();
@@ -84,9 +84,9 @@ class KvSnapshotReceiver {
   const kv::BackendFactory factory_;
   Hooks hooks_;
   bool under_way_ = false;
-  bool lacks_room_ = false;
+  bool lacks_space_ = false;
   // The current backoff; 0 if the disk has not been full.
-  Duration room_retry_;
+  Duration space_retry_;
   uint64_t generation_ = 0;  // Replies for earlier generations are ignored.
   raft::LogIndex least_;
   uint64_t copy_ = 0;       // The snapshot ID; 0 accepts any snapshot.

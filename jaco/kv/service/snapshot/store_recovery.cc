@@ -113,7 +113,7 @@ absl::StatusOr<bool> StoreRecovery::CanFollow(
     }
   }
   store_->MaybeScheduleBatch();
-  if (!receiver_.lacks_room()) return false;
+  if (!receiver_.lacks_space()) return false;
   return absl::ResourceExhaustedError(
       "there is no disk space for the key store");
 }

@@ -77,9 +77,9 @@ void FakeKvService::Answer(absl::StatusOr<T> answer, Done<T> done) {
 
 kv::ApplyResult FakeKvService::Apply(kv::Command command) {
   const size_t first_event = store_.events().size();
-  kv::ApplyResult verdict = store_.Apply(std::move(command));
+  kv::ApplyResult apply_result = store_.Apply(std::move(command));
   Publish(first_event);
-  return verdict;
+  return apply_result;
 }
 
 void FakeKvService::Publish(size_t first_event) {
@@ -102,9 +102,9 @@ void FakeKvService::Write(kv::Command command, Done<kv::Response> done) {
   if (!failure.ok()) return Answer<kv::Response>(failure, std::move(done));
   ++writes_;
   const int64_t revoked = command.lease_revoke().id();
-  kv::ApplyResult verdict = Apply(std::move(command));
-  if (!verdict.status.ok()) {
-    return Answer<kv::Response>(verdict.status, std::move(done));
+  kv::ApplyResult apply_result = Apply(std::move(command));
+  if (!apply_result.status.ok()) {
+    return Answer<kv::Response>(apply_result.status, std::move(done));
   }
   const auto complete = [this](auto& response) {
     using Response = std::decay_t<decltype(response)>;
@@ -112,12 +112,12 @@ void FakeKvService::Write(kv::Command command, Done<kv::Response> done) {
       Complete(header(), response.mutable_header());
     }
   };
-  std::visit(complete, verdict.response);
+  std::visit(complete, apply_result.response);
   const auto* grant =
-      std::get_if<etcdserverpb::LeaseGrantResponse>(&verdict.response);
+      std::get_if<etcdserverpb::LeaseGrantResponse>(&apply_result.response);
   if (grant != nullptr) Renew(grant->id());
   if (revoked != 0) lease_ends_.erase(revoked);
-  Answer<kv::Response>(std::move(verdict.response), std::move(done));
+  Answer<kv::Response>(std::move(apply_result.response), std::move(done));
 }
 
 // ---- Reads.
@@ -135,12 +135,12 @@ void FakeKvService::Read(etcdserverpb::TxnRequest request,
                          Done<etcdserverpb::TxnResponse> done) {
   using Response = etcdserverpb::TxnResponse;
   if (!failure_.ok()) return Answer<Response>(failure_, std::move(done));
-  absl::StatusOr<kv::ApplyResult> verdict = store_.machine().Read(request);
-  JACO_CHECK(verdict.ok());
-  if (!verdict->status.ok()) {
-    return Answer<Response>(verdict->status, std::move(done));
+  absl::StatusOr<kv::ApplyResult> apply_result = store_.machine().Read(request);
+  JACO_CHECK(apply_result.ok());
+  if (!apply_result->status.ok()) {
+    return Answer<Response>(apply_result->status, std::move(done));
   }
-  auto response = std::get<Response>(std::move(verdict->response));
+  auto response = std::get<Response>(std::move(apply_result->response));
   Complete(header(), response.mutable_header());
   Answer<Response>(std::move(response), std::move(done));
 }
@@ -198,8 +198,8 @@ void FakeKvService::AskWatches(kv::WatchStreamId stream,
   CatchUp();
 }
 
-void FakeKvService::OnRoom(kv::WatchStreamId stream) {
-  hub_.OnRoom(stream);
+void FakeKvService::OnWritable(kv::WatchStreamId stream) {
+  hub_.OnWritable(stream);
   CatchUp();
 }
 

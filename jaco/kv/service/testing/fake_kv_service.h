@@ -57,7 +57,7 @@ class FakeKvService final : public KvService {
   kv::WatchStreamId OpenWatches(kv::WatchSink* sink) override;
   void AskWatches(kv::WatchStreamId stream,
                   etcdserverpb::WatchRequest request) override;
-  void OnRoom(kv::WatchStreamId stream) override;
+  void OnWritable(kv::WatchStreamId stream) override;
   void CloseWatches(kv::WatchStreamId stream) override;
   // Returns the number of open watch streams.
   size_t watch_streams() const { return streams_.size(); }

@@ -14,8 +14,8 @@
 #include "jaco/jobs/state/catalog.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/jobs/agent_host.h"
-#include "jaco/sim/jobs/drawn_jobs.h"
 #include "jaco/sim/jobs/job_times.h"
+#include "jaco/sim/jobs/random_jobs.h"
 
 namespace jaco::sim {
 
@@ -65,10 +65,10 @@ class Site : public ProcessObserver, public PollObserver {
     Leader().keys().Write(std::move(command), [](const auto&) {});
   }
   void Restart(const std::string& job) {
-    jobs::Errand errand;
-    errand.set_allocation_id(tables().AllocationsOf(job)[0]->id());
-    errand.set_restart(true);
-    Leader().Get<server::Jobs>().Send(errand, [](const auto&) {});
+    jobs::AgentRequest agent_request;
+    agent_request.set_allocation_id(tables().AllocationsOf(job)[0]->id());
+    agent_request.set_restart(true);
+    Leader().Get<server::Jobs>().Send(agent_request, [](const auto&) {});
   }
   void RestartAgents() {
     for (auto& host : hosts)

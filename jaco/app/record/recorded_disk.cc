@@ -1,4 +1,4 @@
-#include "jaco/app/record/taped_disk.h"
+#include "jaco/app/record/recorded_disk.h"
 
 #include <cstdint>
 #include <map>
@@ -137,46 +137,46 @@ class WatchedFiles final : public env::FileSystem {
 
 }  // namespace
 
-struct TapedDisk::Work {
+struct RecordedDisk::Work {
   Job job;
   absl::Status status = {};
   std::vector<std::string> answers = {};
   std::vector<Fault> faults = {};
 };
 
-TapedDisk::TapedDisk(InputLog* tape, env::Disk* real, env::FileSystem* files,
-                     std::weak_ptr<void> owner)
-    : tape_(tape),
+RecordedDisk::RecordedDisk(InputLog* input_log, env::Disk* real,
+                           env::FileSystem* files, std::weak_ptr<void> owner)
+    : input_log_(input_log),
       real_(real),
       files_(std::make_unique<WatchedFiles>(files)),
       owner_(std::move(owner)) {}
 
-TapedDisk::~TapedDisk() = default;
+RecordedDisk::~RecordedDisk() = default;
 
-void TapedDisk::Run(Work& work) {
-  Operations of_job{tape_->replays(), &work.faults};
+void RecordedDisk::Run(Work& work) {
+  Operations of_job{input_log_->replays(), &work.faults};
   const OffThreadResults side(&work.answers);
   operations = &of_job;
   work.status = std::exchange(work.job, nullptr)(*files_);
   operations = nullptr;
 }
 
-void TapedDisk::Submit(env::Lane lane, Job job, Done done) {
+void RecordedDisk::Submit(env::Lane lane, Job job, Done done) {
   const auto work = std::make_shared<Work>(Work{std::move(job)});
-  tape_->Check(static_cast<uint64_t>(lane));
-  const uint64_t number =
-      tape_->Expect([this, lane, work = tape_->replays() ? work : nullptr,
-                     done = std::move(done)](Unpacker& arguments) mutable {
+  input_log_->Check(static_cast<uint64_t>(lane));
+  const uint64_t number = input_log_->Expect(
+      [this, lane, work = input_log_->replays() ? work : nullptr,
+       done = std::move(done)](Unpacker& arguments) mutable {
         const auto status = arguments.Take<absl::Status>();
         if (work != nullptr) {
           work->answers = arguments.Take<std::vector<std::string>>();
           work->faults = arguments.Take<std::vector<Fault>>();
-          tape_->observer()->OnNote(absl::StrCat(
+          input_log_->observer()->OnNote(absl::StrCat(
               "lane ", static_cast<int>(lane), ": ",
               status.ToString(absl::StatusToStringMode::kWithNoExtraData)));
           Run(*work);
           if (work->status.code() != status.code()) {
-            tape_->Diverge(absl::StrCat(
+            input_log_->Diverge(absl::StrCat(
                 "a disk job finished with \"", work->status.message(),
                 "\", but the recording has \"", status.message(), "\""));
             return;
@@ -197,8 +197,8 @@ void TapedDisk::Submit(env::Lane lane, Job job, Done done) {
       },
       [this, held, number](const absl::Status&) {
         const Work& ended = *held->second;
-        tape_->Enter(Input::kDiskDone, number, ended.status, ended.answers,
-                     ended.faults);
+        input_log_->Enter(Input::kDiskDone, number, ended.status, ended.answers,
+                          ended.faults);
       });
 }
 

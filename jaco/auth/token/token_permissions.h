@@ -1,7 +1,7 @@
 // Derives a token's permissions from its roles and policies.
 
-#ifndef JACO_AUTH_TOKEN_TOKEN_SERVICE_RIGHTS_H_
-#define JACO_AUTH_TOKEN_TOKEN_SERVICE_RIGHTS_H_
+#ifndef JACO_AUTH_TOKEN_TOKEN_PERMISSIONS_H_
+#define JACO_AUTH_TOKEN_TOKEN_PERMISSIONS_H_
 
 #include <memory>
 
@@ -23,4 +23,4 @@ std::shared_ptr<const Permissions> PermissionsOf(
 
 }  // namespace jaco::server
 
-#endif  // JACO_AUTH_TOKEN_TOKEN_SERVICE_RIGHTS_H_
+#endif  // JACO_AUTH_TOKEN_TOKEN_PERMISSIONS_H_

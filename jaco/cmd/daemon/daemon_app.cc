@@ -1,4 +1,4 @@
-#include "jaco/cmd/daemon/daemon_front.h"
+#include "jaco/cmd/daemon/daemon_app.h"
 
 #include <filesystem>
 #include <iostream>
@@ -21,7 +21,7 @@ namespace {
 // defeat it. With `--dev`, whose data directory is temporary, the key is stored
 // next to record_dir.
 absl::StatusOr<record::RecordingKey> KeyOfRecordings(
-    const Config& config, DaemonMode mode, const front::Settings& settings,
+    const Config& config, DaemonMode mode, const app::Settings& settings,
     env::Entropy& entropy, env::FileSystem& files) {
   namespace fs = std::filesystem;
   if (settings.server.seal_key != nullptr) {
@@ -49,29 +49,28 @@ absl::StatusOr<record::RecordingKey> KeyOfRecordings(
 
 // Sends a POST request to the local server. Calls `next` with the response body
 // on success, and `fail` otherwise.
-void PostLocal(front::App* front, absl::string_view target,
-               const std::string& body,
+void PostLocal(app::App* app, absl::string_view target, const std::string& body,
                std::function<void(const absl::Status&)> fail,
                std::function<void(const std::string&)> next) {
-  front->Handle({.method = "POST", .target = target, .body = body},
-                server::Caller::Local(),
-                [fail = std::move(fail),
-                 next = std::move(next)](const net::HttpResponse& response) {
-                  response.status == 200
-                      ? next(response.body)
-                      : fail(absl::InternalError(response.body));
-                });
+  app->Handle({.method = "POST", .target = target, .body = body},
+              server::Caller::Local(),
+              [fail = std::move(fail),
+               next = std::move(next)](const net::HttpResponse& response) {
+                response.status == 200
+                    ? next(response.body)
+                    : fail(absl::InternalError(response.body));
+              });
 }
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<front::App>> OpenApp(
-    const Config& config, DaemonMode mode, const front::Settings& settings,
+absl::StatusOr<std::unique_ptr<app::App>> OpenApp(
+    const Config& config, DaemonMode mode, const app::Settings& settings,
     const env::Environment& environment, env::FileSystem& files,
-    front::ProgramContext surroundings) {
+    app::ProgramContext surroundings) {
   if (config.record_dir.empty()) {
-    return std::make_unique<front::ServerApp>(settings, environment,
-                                              std::move(surroundings));
+    return std::make_unique<app::ServerApp>(settings, environment,
+                                            std::move(surroundings));
   }
   const auto key =
       KeyOfRecordings(config, mode, settings, *environment.entropy, files);
@@ -88,7 +87,7 @@ absl::StatusOr<std::unique_ptr<front::App>> OpenApp(
 }
 
 // The token is privileged so that users can also try snapshots.
-void InitialiseDev(front::App* front, const std::string& address,
+void InitialiseDev(app::App* app, const std::string& address,
                    const std::function<void(const absl::Status&)>& fail) {
   const auto print = [address, fail](const std::string& body) {
     const auto issued = net::DecodeIssueTokenResponse(body);
@@ -96,10 +95,10 @@ void InitialiseDev(front::App* front, const std::string& address,
     std::cout << "API:            http://" << address
               << "\nOperator token: " << issued->token << std::endl;
   };
-  PostLocal(front, "/v1/cluster/init",
+  PostLocal(app, "/v1/cluster/init",
             net::EncodeInitRequest({.cluster_name = "dev"}), fail,
-            [front, fail, print](const std::string&) {
-              PostLocal(front, "/v1/token",
+            [app, fail, print](const std::string&) {
+              PostLocal(app, "/v1/token",
                         net::EncodeIssueTokenRequest(
                             {.identity = "dev", .allow_privileged = true}),
                         fail, print);

@@ -1,4 +1,4 @@
-#include "jaco/auth/token/token_service_rights.h"
+#include "jaco/auth/token/token_permissions.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -2,8 +2,8 @@
 // environment through a `InputLog`. None owns the tape or the real object,
 // which is null in a replay.
 
-#ifndef JACO_APP_RECORD_TAPED_LOOP_H_
-#define JACO_APP_RECORD_TAPED_LOOP_H_
+#ifndef JACO_APP_RECORD_RECORDED_LOOP_H_
+#define JACO_APP_RECORD_RECORDED_LOOP_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -18,30 +18,31 @@
 
 namespace jaco::record {
 
-class TapedClock final : public env::Clock {
+class RecordedClock final : public env::Clock {
  public:
-  TapedClock(InputLog* tape, const env::Clock* real)
-      : tape_(tape), real_(real) {}
+  RecordedClock(InputLog* input_log, const env::Clock* real)
+      : input_log_(input_log), real_(real) {}
 
-  Instant Now() const override { return tape_->Now(); }
-  absl::Time WallNow() const override { return tape_->WallNow(); }
+  Instant Now() const override { return input_log_->Now(); }
+  absl::Time WallNow() const override { return input_log_->WallNow(); }
   std::optional<int32_t> ZoneOffset(absl::string_view zone,
                                     absl::Time time) const override {
-    return tape_->Ask<std::optional<int32_t>>(
+    return input_log_->Ask<std::optional<int32_t>>(
         [&] { return real_->ZoneOffset(zone, time); });
   }
 
  private:
-  InputLog* const tape_;
+  InputLog* const input_log_;
   const env::Clock* const real_;
 };
 
-class TapedEntropy final : public env::Entropy {
+class RecordedEntropy final : public env::Entropy {
  public:
-  TapedEntropy(InputLog* tape, env::Entropy* real) : tape_(tape), real_(real) {}
+  RecordedEntropy(InputLog* input_log, env::Entropy* real)
+      : input_log_(input_log), real_(real) {}
 
   void Fill(absl::Span<uint8_t> out) override {
-    const auto bytes = tape_->Ask<std::string>([&] {
+    const auto bytes = input_log_->Ask<std::string>([&] {
       real_->Fill(out);
       return std::string(out.begin(), out.end());
     });
@@ -52,31 +53,32 @@ class TapedEntropy final : public env::Entropy {
   }
 
  private:
-  InputLog* const tape_;
+  InputLog* const input_log_;
   env::Entropy* const real_;
   Prng spare_{1};  // used when an event's results are missing
 };
 
-class TapedLoop final : public env::EventLoop {
+class RecordedLoop final : public env::EventLoop {
  public:
-  TapedLoop(InputLog* tape, env::EventLoop* real) : tape_(tape), real_(real) {}
+  RecordedLoop(InputLog* input_log, env::EventLoop* real)
+      : input_log_(input_log), real_(real) {}
 
   void Post(env::Task task) override {
-    const uint64_t number =
-        tape_->Expect([task = std::move(task)](Unpacker&) mutable { task(); });
-    tape_->Check(number);
+    const uint64_t number = input_log_->Expect(
+        [task = std::move(task)](Unpacker&) mutable { task(); });
+    input_log_->Check(number);
     if (real_ != nullptr)
-      real_->Post([this, number] { tape_->Enter(Input::kTask, number); });
+      real_->Post([this, number] { input_log_->Enter(Input::kTask, number); });
   }
 
   env::TimerId After(Duration delay, env::Task task) override {
-    const uint64_t number =
-        tape_->Expect([task = std::move(task)](Unpacker&) mutable { task(); });
-    tape_->Check(static_cast<uint64_t>(delay.nanoseconds()));
+    const uint64_t number = input_log_->Expect(
+        [task = std::move(task)](Unpacker&) mutable { task(); });
+    input_log_->Check(static_cast<uint64_t>(delay.nanoseconds()));
     if (real_ == nullptr) return number;
     timers_[number] = real_->After(delay, [this, number] {
       timers_.erase(number);
-      tape_->Enter(Input::kTimer, number);
+      input_log_->Enter(Input::kTimer, number);
     });
     return number;
   }
@@ -84,41 +86,43 @@ class TapedLoop final : public env::EventLoop {
   void Cancel(env::TimerId timer) override {
     if (const auto armed = timers_.extract(timer))
       real_->Cancel(armed.mapped());
-    tape_->Forget(timer);
+    input_log_->Forget(timer);
   }
 
  private:
-  InputLog* const tape_;
+  InputLog* const input_log_;
   env::EventLoop* const real_;
   std::map<uint64_t, env::TimerId> timers_;  // the real timer ids
 };
 
-class TapedHost final : public env::Host {
+class RecordedHost final : public env::Host {
  public:
-  TapedHost(InputLog* tape, env::Host* real) : tape_(tape), real_(real) {}
+  RecordedHost(InputLog* input_log, env::Host* real)
+      : input_log_(input_log), real_(real) {}
 
   env::HostFacts Facts(absl::string_view path) override {
-    return tape_->Ask<env::HostFacts>([&] { return real_->Facts(path); });
+    return input_log_->Ask<env::HostFacts>([&] { return real_->Facts(path); });
   }
   std::vector<env::HostAddress> Addresses() override {
-    return tape_->Ask<std::vector<env::HostAddress>>(
+    return input_log_->Ask<std::vector<env::HostAddress>>(
         [&] { return real_->Addresses(); });
   }
   std::string FullName() override {
-    return tape_->Ask<std::string>([&] { return real_->FullName(); });
+    return input_log_->Ask<std::string>([&] { return real_->FullName(); });
   }
 
  private:
-  InputLog* const tape_;
+  InputLog* const input_log_;
   env::Host* const real_;
 };
 
-class TapedPki final : public env::Pki {
+class RecordedPki final : public env::Pki {
  public:
   template <typename T>
   using Or = absl::StatusOr<T>;
 
-  TapedPki(InputLog* tape, env::Pki* real) : tape_(tape), real_(real) {}
+  RecordedPki(InputLog* input_log, env::Pki* real)
+      : input_log_(input_log), real_(real) {}
 
   Or<env::Authority> CreateAuthority(absl::string_view cluster_id,
                                      absl::Time now) override {
@@ -156,13 +160,14 @@ class TapedPki final : public env::Pki {
   template <typename T, typename... Parameters, typename... Arguments>
   Or<T> Ask(Or<T> (Pki::*method)(Parameters...),
             const Arguments&... arguments) {
-    return tape_->Ask<Or<T>>([&] { return (real_->*method)(arguments...); });
+    return input_log_->Ask<Or<T>>(
+        [&] { return (real_->*method)(arguments...); });
   }
 
-  InputLog* const tape_;
+  InputLog* const input_log_;
   env::Pki* const real_;
 };
 
 }  // namespace jaco::record
 
-#endif  // JACO_APP_RECORD_TAPED_LOOP_H_
+#endif  // JACO_APP_RECORD_RECORDED_LOOP_H_

@@ -1,4 +1,4 @@
-// The part of command_trouble.h that explains placement failures.
+// The part of command_problems.h that explains placement failures.
 
 #include <algorithm>
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 
 namespace jaco::cmd {
 namespace {

@@ -1,8 +1,8 @@
 // Wrappers that pass a server's network traffic through a `InputLog`. None owns
 // the tape or the real objects, which are null in a replay.
 
-#ifndef JACO_APP_RECORD_TAPED_NETWORK_H_
-#define JACO_APP_RECORD_TAPED_NETWORK_H_
+#ifndef JACO_APP_RECORD_RECORDED_NETWORK_H_
+#define JACO_APP_RECORD_RECORDED_NETWORK_H_
 
 #include <cstdint>
 #include <memory>
@@ -18,9 +18,9 @@
 
 namespace jaco::record {
 
-class TapedNetwork final : public env::Network, private env::FrameReceiver {
+class RecordedNetwork final : public env::Network, private env::FrameReceiver {
  public:
-  TapedNetwork(InputLog* tape, env::Network* real);
+  RecordedNetwork(InputLog* input_log, env::Network* real);
 
   void Send(const env::PeerAddress& to, env::FramePtr frame) override;
   void Bind(env::FrameReceiver* receiver) override;
@@ -28,7 +28,7 @@ class TapedNetwork final : public env::Network, private env::FrameReceiver {
              absl::AnyInvocable<void(bool)> done) override;
 
  private:
-  enum class News : uint8_t {
+  enum class Notification : uint8_t {
     kAccepts,
     kStart,
     kStartEnded,
@@ -44,24 +44,28 @@ class TapedNetwork final : public env::Network, private env::FrameReceiver {
   }
   absl::Status CheckStart(const env::PeerStart& from) override;
   void OnStartEnded(const env::PeerStart& from) override {
-    Tell(News::kStartEnded, from);
+    Tell(Notification::kStartEnded, from);
   }
   void OnRefused(env::PeerId peer, absl::string_view why) override {
-    Tell(News::kRefused, {peer}, why);
+    Tell(Notification::kRefused, {peer}, why);
   }
-  void OnStranger(env::PeerId peer) override { Tell(News::kStranger, {peer}); }
-  void OnPeerDown(env::PeerId peer) override { Tell(News::kDown, {peer}); }
+  void OnUntrustedPeer(env::PeerId peer) override {
+    Tell(Notification::kStranger, {peer});
+  }
+  void OnPeerDown(env::PeerId peer) override {
+    Tell(Notification::kDown, {peer});
+  }
   void OnFrame(env::PeerId from, absl::string_view frame) override {
-    tape_->Enter(Input::kFrame, from, frame);
+    input_log_->Enter(Input::kFrame, from, frame);
   }
 
-  void Tell(News news, const env::PeerStart& peer,
+  void Tell(Notification notification, const env::PeerStart& peer,
             absl::string_view words = "") {
-    tape_->Enter(Input::kPeer, news, peer, words);
+    input_log_->Enter(Input::kPeer, notification, peer, words);
   }
   void Hear(Unpacker& arguments);
 
-  InputLog* const tape_;
+  InputLog* const input_log_;
   env::Network* const real_;
   env::FrameReceiver* receiver_ = nullptr;
   bool accepts_ = false;  // the receiver's most recent results
@@ -69,12 +73,13 @@ class TapedNetwork final : public env::Network, private env::FrameReceiver {
 };
 
 // Wraps the join and bootstrap requests of a server that is not a member yet.
-class TapedPeers final : public server::JoinPeer, public server::BootstrapPeer {
+class RecordedPeers final : public server::JoinPeer,
+                            public server::BootstrapPeer {
  public:
   // Conversations keep `owner` alive, which must own everything that they use.
-  TapedPeers(InputLog* tape, server::JoinPeer* join,
-             server::BootstrapPeer* bootstrap, std::weak_ptr<void> owner)
-      : tape_(tape),
+  RecordedPeers(InputLog* input_log, server::JoinPeer* join,
+                server::BootstrapPeer* bootstrap, std::weak_ptr<void> owner)
+      : input_log_(input_log),
         join_(join),
         bootstrap_(bootstrap),
         owner_(std::move(owner)) {}
@@ -91,7 +96,7 @@ class TapedPeers final : public server::JoinPeer, public server::BootstrapPeer {
               server::Reply<std::vector<std::string>> reply) override;
 
  private:
-  InputLog* const tape_;
+  InputLog* const input_log_;
   server::JoinPeer* const join_;
   server::BootstrapPeer* const bootstrap_;
   const std::weak_ptr<void> owner_;
@@ -99,4 +104,4 @@ class TapedPeers final : public server::JoinPeer, public server::BootstrapPeer {
 
 }  // namespace jaco::record
 
-#endif  // JACO_APP_RECORD_TAPED_NETWORK_H_
+#endif  // JACO_APP_RECORD_RECORDED_NETWORK_H_

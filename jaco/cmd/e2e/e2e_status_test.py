@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests the status that operators see when a cluster has problems.
 
-    e2e_picture_test.py JACOD JACO
+    e2e_status_test.py JACOD JACO
 """
 
 import json
@@ -24,7 +24,7 @@ def errors(host):
   return [line for line in host.read_log().splitlines() if ' error ' in line]
 
 
-class PictureTest(unittest.TestCase):
+class StatusTest(unittest.TestCase):
 
   def host(self, number, **settings):
     host = Host(JACOD, JACO, node_name='node-%d' % number, **settings)

@@ -12,7 +12,7 @@
 namespace jaco::server {
 namespace {
 
-class ReunionTest : public BootstrapCluster {
+class PeerRediscoveryTest : public BootstrapCluster {
  protected:
   void Form(int servers) {
     expect_ = static_cast<uint32_t>(servers);
@@ -46,7 +46,7 @@ class ReunionTest : public BootstrapCluster {
   }
 };
 
-TEST_F(ReunionTest, AllAddressesAreNew) {
+TEST_F(PeerRediscoveryTest, AllAddressesAreNew) {
   for (const int servers : {3, 5}) {
     SCOPED_TRACE(servers);
     NewDisks(static_cast<uint64_t>(servers));
@@ -62,7 +62,7 @@ TEST_F(ReunionTest, AllAddressesAreNew) {
 }
 
 // The only server that all others can reach is a non-voter.
-TEST_F(ReunionTest, TheyMeetThroughAMemberThatDoesNotVote) {
+TEST_F(PeerRediscoveryTest, TheyMeetThroughAMemberThatDoesNotVote) {
   Form(4);
   const auto& members = At(1).raft()->configuration();
   std::map<NodeNumber, std::string> moved;
@@ -75,7 +75,7 @@ TEST_F(ReunionTest, TheyMeetThroughAMemberThatDoesNotVote) {
   ExpectAllFound();
 }
 
-TEST_F(ReunionTest, EachHasTheAddressOfAnother) {
+TEST_F(PeerRediscoveryTest, EachHasTheAddressOfAnother) {
   Form(3);
   Move({{1, AddressOf(2)}, {2, AddressOf(3)}, {3, AddressOf(1)}});
   ExpectAllFound();

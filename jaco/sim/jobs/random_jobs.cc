@@ -1,4 +1,4 @@
-#include "jaco/sim/jobs/drawn_jobs.h"
+#include "jaco/sim/jobs/random_jobs.h"
 
 #include <iterator>
 
@@ -79,11 +79,11 @@ void DrawConstraints(jobs::Group& group, jobs::JobType type, Prng& prng) {
 }
 
 void DrawDeployment(jobs::Rolling& update, Prng& prng) {
-  const Duration patience = prng.Between(Milliseconds(1500), Seconds(3));
-  update.set_healthy_deadline_ns(patience.nanoseconds());
+  const Duration timeout = prng.Between(Milliseconds(1500), Seconds(3));
+  update.set_healthy_deadline_ns(timeout.nanoseconds());
   if (!prng.Chance(1, 6)) {
     update.set_progress_deadline_ns(
-        DrawNs(prng, patience + Seconds(1), Seconds(7)));
+        DrawNs(prng, timeout + Seconds(1), Seconds(7)));
   }
   update.set_auto_revert(prng.Chance(1, 2));
   if (prng.Chance(1, 2)) update.set_canaries(DrawNumber(prng, 1, 2));

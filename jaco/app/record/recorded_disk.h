@@ -1,5 +1,5 @@
-#ifndef JACO_APP_RECORD_TAPED_DISK_H_
-#define JACO_APP_RECORD_TAPED_DISK_H_
+#ifndef JACO_APP_RECORD_RECORDED_DISK_H_
+#define JACO_APP_RECORD_RECORDED_DISK_H_
 
 #include <memory>
 
@@ -11,14 +11,14 @@ namespace jaco::record {
 // A disk that records or replays jobs. A replay runs each job again on a copy
 // of the files, at the point where it originally finished. Only the errors of
 // its file operations are recorded.
-class TapedDisk final : public env::Disk {
+class RecordedDisk final : public env::Disk {
  public:
   // No argument is owned. `real` is null in a replay; otherwise it operates on
   // `files`. Jobs keep `owner` alive, which must own this object and everything
   // that they use.
-  TapedDisk(InputLog* tape, env::Disk* real, env::FileSystem* files,
-            std::weak_ptr<void> owner);
-  ~TapedDisk() override;
+  RecordedDisk(InputLog* input_log, env::Disk* real, env::FileSystem* files,
+               std::weak_ptr<void> owner);
+  ~RecordedDisk() override;
 
   void Submit(env::Lane lane, Job job, Done done) override;
 
@@ -26,7 +26,7 @@ class TapedDisk final : public env::Disk {
   struct Work;
   void Run(Work& work);
 
-  InputLog* const tape_;
+  InputLog* const input_log_;
   env::Disk* const real_;
   const std::unique_ptr<env::FileSystem> files_;
   const std::weak_ptr<void> owner_;
@@ -34,4 +34,4 @@ class TapedDisk final : public env::Disk {
 
 }  // namespace jaco::record
 
-#endif  // JACO_APP_RECORD_TAPED_DISK_H_
+#endif  // JACO_APP_RECORD_RECORDED_DISK_H_

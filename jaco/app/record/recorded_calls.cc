@@ -1,4 +1,4 @@
-#include "jaco/app/record/taped_calls.h"
+#include "jaco/app/record/recorded_calls.h"
 
 #include <utility>
 
@@ -7,43 +7,44 @@
 namespace jaco::record {
 
 // The proxy call that the transport sees.
-class TapedCalls::Outer final : public server::Call {
+class RecordedCalls::Outer final : public server::Call {
  public:
-  Outer(TapedCalls* calls, uint64_t number) : calls_(calls), number_(number) {}
+  Outer(RecordedCalls* calls, uint64_t number)
+      : calls_(calls), number_(number) {}
 
   using Call::HasRoom;
 
  private:
   void OnMessage(google::protobuf::Message&& request) override {
-    calls_->tape_->Enter(Input::kEtcd, Step::kMessage, number_, request);
+    calls_->input_log_->Enter(Input::kEtcd, Step::kMessage, number_, request);
   }
   void OnHalfClose() override {
-    calls_->tape_->Enter(Input::kEtcd, Step::kHalfClose, number_);
+    calls_->input_log_->Enter(Input::kEtcd, Step::kHalfClose, number_);
   }
-  void OnRoom() override {
-    calls_->tape_->Enter(Input::kEtcd, Step::kRoom, number_);
+  void OnWritable() override {
+    calls_->input_log_->Enter(Input::kEtcd, Step::kRoom, number_);
   }
   void OnClose() override {
     if (calls_->calls_.contains(number_))
-      calls_->tape_->Enter(Input::kEtcd, Step::kCancel, number_);
+      calls_->input_log_->Enter(Input::kEtcd, Step::kCancel, number_);
   }
 
-  TapedCalls* const calls_;
+  RecordedCalls* const calls_;
   const uint64_t number_;
 };
 
 // The proxy responder that the service sees.
-class TapedCalls::Inner final : public server::Responder,
-                                public std::enable_shared_from_this<Inner> {
+class RecordedCalls::Inner final : public server::Responder,
+                                   public std::enable_shared_from_this<Inner> {
  public:
-  Inner(TapedCalls* calls, uint64_t number, const etcd::Method& method)
+  Inner(RecordedCalls* calls, uint64_t number, const etcd::Method& method)
       : calls_(calls),
         number_(number),
         method_(method),
         outer_(calls->beginning_) {}
 
   void Begin(server::CallMetadata metadata) {
-    if (Observer* observer = calls_->tape_->observer())
+    if (Observer* observer = calls_->input_log_->observer())
       observer->OnNote(method_.grpc_path);
     call_ = calls_->service_->Begin(method_, std::move(metadata), this);
   }
@@ -55,55 +56,56 @@ class TapedCalls::Inner final : public server::Responder,
 
  private:
   bool HasRoom() const override {
-    return calls_->tape_->Ask<bool>([this] {
+    return calls_->input_log_->Ask<bool>([this] {
       const auto outer = outer_.lock();
       return outer != nullptr && outer->HasRoom();
     });
   }
   void Send(const google::protobuf::Message& message) override {
-    calls_->tape_->Check(number_);
-    calls_->tape_->CallOut([&] {
+    calls_->input_log_->Check(number_);
+    calls_->input_log_->CallOut([&] {
       if (const auto outer = outer_.lock()) outer->Send(message);
     });
   }
   void End(const absl::Status& status) override {
     const auto self = shared_from_this();
     calls_->calls_.erase(number_);
-    calls_->tape_->Check(static_cast<uint64_t>(status.code()));
-    calls_->tape_->CallOut([&] {
+    calls_->input_log_->Check(static_cast<uint64_t>(status.code()));
+    calls_->input_log_->CallOut([&] {
       if (const auto outer = outer_.lock()) outer->End(status);
     });
   }
 
-  TapedCalls* const calls_;
+  RecordedCalls* const calls_;
   const uint64_t number_;
   const etcd::Method& method_;
   const std::weak_ptr<Outer> outer_;
   std::shared_ptr<server::Call> call_;
 };
 
-TapedCalls::TapedCalls(InputLog* tape, server::CallSource* service,
-                       const env::Clock* clock)
-    : tape_(tape), service_(service), open_{.clock = clock} {
-  tape->On(Input::kEtcd, [this](Unpacker& arguments) { Hear(arguments); });
+RecordedCalls::RecordedCalls(InputLog* input_log, server::CallSource* service,
+                             const env::Clock* clock)
+    : input_log_(input_log), service_(service), open_{.clock = clock} {
+  input_log->On(Input::kEtcd, [this](Unpacker& arguments) { Hear(arguments); });
 }
 
-TapedCalls::~TapedCalls() {
+RecordedCalls::~RecordedCalls() {
   while (!calls_.empty())
     calls_.extract(calls_.begin()).mapped()->call().Cancel();
 }
 
-std::shared_ptr<server::Call> TapedCalls::Begin(const etcd::Method& method,
-                                                server::CallMetadata metadata,
-                                                server::Responder* responder) {
+std::shared_ptr<server::Call> RecordedCalls::Begin(
+    const etcd::Method& method, server::CallMetadata metadata,
+    server::Responder* responder) {
   const auto outer = std::make_shared<Outer>(this, ++numbers_);
   outer->Begin(method, {}, responder, &open_, &counts_);
   beginning_ = outer;
-  tape_->Enter(Input::kEtcd, Step::kBegin, numbers_, method.number, metadata);
+  input_log_->Enter(Input::kEtcd, Step::kBegin, numbers_, method.number,
+                    metadata);
   return outer;
 }
 
-void TapedCalls::Hear(Unpacker& arguments) {
+void RecordedCalls::Hear(Unpacker& arguments) {
   const auto step = arguments.Take<Step>();
   const auto number = arguments.Take<uint64_t>();
   if (step == Step::kBegin) {
@@ -123,52 +125,55 @@ void TapedCalls::Hear(Unpacker& arguments) {
   inner->call().Cancel();
 }
 
-class TapedStreams::Outer final : public net::BodyStream {
+class RecordedStreams::Outer final : public net::BodyStream {
  public:
-  Outer(TapedStreams* streams, uint64_t number)
+  Outer(RecordedStreams* streams, uint64_t number)
       : streams_(streams), number_(number) {}
   ~Outer() override {
-    streams_->tape_->Enter(Input::kStream, Step::kEnd, number_);
+    streams_->input_log_->Enter(Input::kStream, Step::kEnd, number_);
   }
 
   std::optional<std::string> Next(Ready ready) override {
     streams_->ready_ = std::move(ready);
-    streams_->tape_->Enter(Input::kStream, Step::kNext, number_);
+    streams_->input_log_->Enter(Input::kStream, Step::kNext, number_);
     return std::move(streams_->piece_);
   }
   std::string Heartbeat() override {
-    streams_->tape_->Enter(Input::kStream, Step::kHeartbeat, number_);
+    streams_->input_log_->Enter(Input::kStream, Step::kHeartbeat, number_);
     return streams_->piece_.value_or("");
   }
 
  private:
-  TapedStreams* const streams_;
+  RecordedStreams* const streams_;
   const uint64_t number_;
 };
 
-TapedStreams::TapedStreams(InputLog* tape) : tape_(tape) {
-  tape->On(Input::kStream, [this](Unpacker& arguments) { Hear(arguments); });
+RecordedStreams::RecordedStreams(InputLog* input_log) : input_log_(input_log) {
+  input_log->On(Input::kStream,
+                [this](Unpacker& arguments) { Hear(arguments); });
 }
 
-std::unique_ptr<net::BodyStream> TapedStreams::Wrap(
+std::unique_ptr<net::BodyStream> RecordedStreams::Wrap(
     std::unique_ptr<net::BodyStream> stream) {
   streams_[++numbers_] = std::move(stream);
-  return tape_->replays() ? nullptr : std::make_unique<Outer>(this, numbers_);
+  return input_log_->replays() ? nullptr
+                               : std::make_unique<Outer>(this, numbers_);
 }
 
-void TapedStreams::Hear(Unpacker& arguments) {
+void RecordedStreams::Hear(Unpacker& arguments) {
   const auto step = arguments.Take<Step>();
   const auto it = streams_.find(arguments.Take<uint64_t>());
   if (it == streams_.end())
-    return tape_->Diverge("the server has not opened this stream");
+    return input_log_->Diverge("the server has not opened this stream");
   if (step == Step::kEnd) {
     streams_.erase(it);
   } else if (step == Step::kHeartbeat) {
     piece_ = it->second->Heartbeat();
   } else {
-    piece_ = it->second->Next(
-        [tape = tape_, ready = std::exchange(ready_, nullptr)]() mutable {
-          tape->CallOut([&ready] { ready(); });
+    piece_ =
+        it->second->Next([input_log = input_log_,
+                          ready = std::exchange(ready_, nullptr)]() mutable {
+          input_log->CallOut([&ready] { ready(); });
         });
   }
 }

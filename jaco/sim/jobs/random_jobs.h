@@ -1,7 +1,7 @@
 // Random generation of jobs, hosts and program behavior.
 
-#ifndef JACO_SIM_JOBS_DRAWN_JOBS_H_
-#define JACO_SIM_JOBS_DRAWN_JOBS_H_
+#ifndef JACO_SIM_JOBS_RANDOM_JOBS_H_
+#define JACO_SIM_JOBS_RANDOM_JOBS_H_
 
 #include <cstdint>
 #include <string>
@@ -40,4 +40,4 @@ bool DrawAnswer(const std::string& program, Duration age, bool healed,
 
 }  // namespace jaco::sim
 
-#endif  // JACO_SIM_JOBS_DRAWN_JOBS_H_
+#endif  // JACO_SIM_JOBS_RANDOM_JOBS_H_

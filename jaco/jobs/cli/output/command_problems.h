@@ -1,7 +1,7 @@
 // Diagnoses a job's problems and describes them for the CLI.
 
-#ifndef JACO_JOBS_CLI_OUTPUT_COMMAND_TROUBLE_H_
-#define JACO_JOBS_CLI_OUTPUT_COMMAND_TROUBLE_H_
+#ifndef JACO_JOBS_CLI_OUTPUT_COMMAND_PROBLEMS_H_
+#define JACO_JOBS_CLI_OUTPUT_COMMAND_PROBLEMS_H_
 
 #include <optional>
 #include <set>
@@ -90,13 +90,13 @@ std::set<std::string> CheckedServicesOf(const Json& job);
 // Returns lines about allocations with failing checks, or nullopt after an
 // error.
 std::optional<std::string> FailingChecksOf(JobClient& client,
-                                           const JobStatusView& picture);
+                                           const JobStatusView& view);
 // Returns true if the deployment of the current version has failed.
-bool HasFailedDeployment(const JobStatusView& picture);
+bool HasFailedDeployment(const JobStatusView& view);
 // Returns lines about everything that keeps the job from running as specified,
 // or an empty string.
-std::string DescribeProblemsOf(const JobStatusView& picture, absl::Time now);
+std::string DescribeProblemsOf(const JobStatusView& view, absl::Time now);
 
 }  // namespace jaco::cmd
 
-#endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_TROUBLE_H_
+#endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_PROBLEMS_H_

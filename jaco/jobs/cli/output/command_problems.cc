@@ -1,4 +1,4 @@
-#include "jaco/jobs/cli/output/command_trouble.h"
+#include "jaco/jobs/cli/output/command_problems.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -43,14 +43,14 @@ std::string StoryOf(const Json& task) {
 
 // Says what happens next to a failed or lost allocation that has not been
 // replaced.
-std::string SequelOf(const JobStatusView& picture, absl::Time now) {
+std::string SequelOf(const JobStatusView& view, absl::Time now) {
   absl::Time next = absl::InfiniteFuture();
-  for (const Json& evaluation : picture.evaluations.Items()) {
+  for (const Json& evaluation : view.evaluations.Items()) {
     const std::string status = evaluation["Status"].Text();
     const absl::Time due = TimeOf(evaluation["WaitUntil"]);
     if (status == "pending") next = std::min(next, due);
   }
-  if (!UnplacedOf(picture.evaluations).IsNull()) {
+  if (!UnplacedOf(view.evaluations).IsNull()) {
     return "Its replacement is waiting for capacity.";
   }
   if (next == absl::InfiniteFuture()) {
@@ -76,7 +76,7 @@ std::string WhyTemplatesLag(const Json& allocation) {
   return "";
 }
 
-std::string TroubleOf(const Json& allocation, const Json& all,
+std::string ProblemOf(const Json& allocation, const Json& all,
                       const std::string& sequel) {
   const std::string status = allocation["ClientStatus"].Text();
   const std::string which = AllocationLabel(allocation);
@@ -113,15 +113,14 @@ bool HasDeployments(const Json& job) {
          });
 }
 
-std::string RolloutOf(const JobStatusView& picture) {
-  if (IsActive(picture.deployment))
-    return DescribeDeploymentStatus(picture.deployment);
-  if (!HasFailedDeployment(picture))
-    return UpdateOf(picture.job, picture.allocations);
-  return DescribeDeploymentStatus(picture.deployment) +
+std::string RolloutOf(const JobStatusView& view) {
+  if (IsActive(view.deployment))
+    return DescribeDeploymentStatus(view.deployment);
+  if (!HasFailedDeployment(view)) return UpdateOf(view.job, view.allocations);
+  return DescribeDeploymentStatus(view.deployment) +
          Line(
              "Next: `jaco job run` with a corrected file, or `jaco job revert ",
-             picture.job["ID"].Text(), " VERSION`");
+             view.job["ID"].Text(), " VERSION`");
 }
 
 // Counts, for each group, the slots that have failed on the current version and
@@ -214,9 +213,9 @@ std::string PlacementKeyOf(const Json& allocation) {
 
 std::vector<Json> NewestOfEachName(const Json& allocations) {
   std::vector<Json> newest;
-  std::set<std::string> seats;
+  std::set<std::string> placements;
   for (const Json& one : InOrder(allocations)) {
-    if (seats.insert(PlacementKeyOf(one)).second) newest.push_back(one);
+    if (placements.insert(PlacementKeyOf(one)).second) newest.push_back(one);
   }
   return newest;
 }
@@ -323,9 +322,9 @@ std::set<std::string> CheckedServicesOf(const Json& job) {
 }
 
 std::optional<std::string> FailingChecksOf(JobClient& client,
-                                           const JobStatusView& picture) {
+                                           const JobStatusView& view) {
   std::map<std::string, std::string> reasons;  // Keyed by allocation ID.
-  for (const std::string& name : CheckedServicesOf(picture.job)) {
+  for (const std::string& name : CheckedServicesOf(view.job)) {
     const auto entries = client.Get(PathOf("service", name));
     if (!entries) return std::nullopt;
     for (const Json& entry : entries->Items()) {
@@ -334,7 +333,7 @@ std::optional<std::string> FailingChecksOf(JobClient& client,
     }
   }
   std::vector<std::string> lines;
-  for (const Json& one : InOrder(picture.allocations)) {
+  for (const Json& one : InOrder(view.allocations)) {
     const auto why = reasons.find(one["ID"].Text());
     if (why != reasons.end())
       lines.push_back(Line(AllocationLabel(one), ": ", why->second));
@@ -342,30 +341,29 @@ std::optional<std::string> FailingChecksOf(JobClient& client,
   return FirstLines(lines);
 }
 
-bool HasFailedDeployment(const JobStatusView& picture) {
-  return IsCurrent(picture.job, picture.deployment) &&
-         picture.deployment["Status"].Text() == "failed";
+bool HasFailedDeployment(const JobStatusView& view) {
+  return IsCurrent(view.job, view.deployment) &&
+         view.deployment["Status"].Text() == "failed";
 }
 
-std::string DescribeProblemsOf(const JobStatusView& picture, absl::Time now) {
-  if (picture.job["Stop"].IsTrue()) return "";
-  const std::string sequel = SequelOf(picture, now);
+std::string DescribeProblemsOf(const JobStatusView& view, absl::Time now) {
+  if (view.job["Stop"].IsTrue()) return "";
+  const std::string sequel = SequelOf(view, now);
   std::vector<std::string> lines;
-  for (const Json& allocation : NewestOfEachName(picture.allocations)) {
+  for (const Json& allocation : NewestOfEachName(view.allocations)) {
     // Explaining a wait scans all allocations, so only do it for lines that are
     // shown.
-    const Json all = lines.size() < kLinesShown ? picture.allocations : Json();
+    const Json all = lines.size() < kLinesShown ? view.allocations : Json();
     const bool given_up =
-        HasFailedDeployment(picture) && IsCurrent(picture.job, allocation);
-    std::string trouble = TroubleOf(
+        HasFailedDeployment(view) && IsCurrent(view.job, allocation);
+    std::string problem = ProblemOf(
         allocation, all,
         given_up ? "It is not replaced, because its deployment has failed."
                  : sequel);
-    if (!trouble.empty()) lines.push_back(std::move(trouble));
+    if (!problem.empty()) lines.push_back(std::move(problem));
   }
-  return WhyUnplaced(UnplacedOf(picture.evaluations), picture.job,
-                     picture.hosts) +
-         FirstLines(lines) + RolloutOf(picture);
+  return WhyUnplaced(UnplacedOf(view.evaluations), view.job, view.hosts) +
+         FirstLines(lines) + RolloutOf(view);
 }
 
 }  // namespace jaco::cmd

@@ -1,8 +1,8 @@
 // Creates the server of a jacod, with or without input recording, and
 // initializes the cluster for `--dev`.
 
-#ifndef JACO_CMD_DAEMON_DAEMON_FRONT_H_
-#define JACO_CMD_DAEMON_DAEMON_FRONT_H_
+#ifndef JACO_CMD_DAEMON_DAEMON_APP_H_
+#define JACO_CMD_DAEMON_DAEMON_APP_H_
 
 #include <functional>
 #include <memory>
@@ -19,15 +19,15 @@ namespace jaco::cmd {
 // Creates the server, which records its inputs if record_dir is set. `files`
 // must be the file system of the environment's disk. Returns the errors of
 // record::Recorder::Open and of loading the recording key.
-absl::StatusOr<std::unique_ptr<front::App>> OpenApp(
-    const Config& config, DaemonMode mode, const front::Settings& settings,
+absl::StatusOr<std::unique_ptr<app::App>> OpenApp(
+    const Config& config, DaemonMode mode, const app::Settings& settings,
     const env::Environment& environment, env::FileSystem& files,
-    front::ProgramContext surroundings);
+    app::ProgramContext surroundings);
 
 // Bootstraps a cluster, then prints `address` and a privileged token.
-void InitialiseDev(front::App* front, const std::string& address,
+void InitialiseDev(app::App* app, const std::string& address,
                    const std::function<void(const absl::Status&)>& fail);
 
 }  // namespace jaco::cmd
 
-#endif  // JACO_CMD_DAEMON_DAEMON_FRONT_H_
+#endif  // JACO_CMD_DAEMON_DAEMON_APP_H_

@@ -1,7 +1,7 @@
 // Copies the randomized server limits from `options` to `raft` and `replica`.
 
-#ifndef JACO_SIM_DRAWN_LIMITS_H_
-#define JACO_SIM_DRAWN_LIMITS_H_
+#ifndef JACO_SIM_RANDOM_LIMITS_H_
+#define JACO_SIM_RANDOM_LIMITS_H_
 
 #include "jaco/raft/raft.h"
 #include "jaco/server/replica/replica_limits.h"
@@ -29,4 +29,4 @@ inline void SetDrawnLimits(const SwarmOptions& options, raft::Options& raft,
 
 }  // namespace jaco::sim
 
-#endif  // JACO_SIM_DRAWN_LIMITS_H_
+#endif  // JACO_SIM_RANDOM_LIMITS_H_

@@ -1,8 +1,8 @@
 // Encrypts the items of variables with keys from the replicated state. Those
 // keys are in turn encrypted with the cluster's keyring.
 
-#ifndef JACO_VARIABLES_VARIABLE_SERVICE_VAULT_H_
-#define JACO_VARIABLES_VARIABLE_SERVICE_VAULT_H_
+#ifndef JACO_VARIABLES_VARIABLE_CIPHER_H_
+#define JACO_VARIABLES_VARIABLE_CIPHER_H_
 
 #include <string>
 
@@ -37,4 +37,4 @@ class VariableCipher {
 
 }  // namespace jaco::server
 
-#endif  // JACO_VARIABLES_VARIABLE_SERVICE_VAULT_H_
+#endif  // JACO_VARIABLES_VARIABLE_CIPHER_H_

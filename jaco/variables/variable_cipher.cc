@@ -1,4 +1,4 @@
-#include "jaco/variables/variable_service_vault.h"
+#include "jaco/variables/variable_cipher.h"
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"

@@ -1,6 +1,6 @@
 // Fills a key-value store and measures writing, reading, copying and opening:
 //
-//   bazel run --config=opt //tools/bench:rows_bench -- DIRECTORY
+//   bazel run --config=opt //tools/bench:store_bench -- DIRECTORY
 //   [NAME=NUMBER...]
 //
 // DIRECTORY is created and kept, and its parent must exist. NAME is a key of
@@ -315,14 +315,14 @@ class Bench {
 
 int Main(int argc, char** argv) {
   if (argc < 2) {
-    std::fprintf(stderr, "usage: rows_bench DIRECTORY [NAME=NUMBER...]\n");
+    std::fprintf(stderr, "usage: store_bench DIRECTORY [NAME=NUMBER...]\n");
     return 2;
   }
   for (int i = 2; i < argc; ++i) {
     const std::pair<std::string, std::string> setting =
         absl::StrSplit(argv[i], absl::MaxSplits('=', 1));
     if (!Settings().contains(setting.first)) {
-      std::fprintf(stderr, "rows_bench: unknown: %s\n", argv[i]);
+      std::fprintf(stderr, "store_bench: unknown: %s\n", argv[i]);
       return 2;
     }
     Settings()[setting.first] = std::atof(setting.second.c_str());

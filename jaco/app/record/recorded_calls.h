@@ -1,7 +1,7 @@
 // Passes etcd client calls and streaming responses through a `InputLog`.
 
-#ifndef JACO_APP_RECORD_TAPED_CALLS_H_
-#define JACO_APP_RECORD_TAPED_CALLS_H_
+#ifndef JACO_APP_RECORD_RECORDED_CALLS_H_
+#define JACO_APP_RECORD_RECORDED_CALLS_H_
 
 #include <cstdint>
 #include <map>
@@ -15,14 +15,14 @@
 
 namespace jaco::record {
 
-class TapedCalls final : public server::CallSource {
+class RecordedCalls final : public server::CallSource {
  public:
   // The arguments must outlive this object. `clock` is the real clock, or null
   // in a replay.
-  TapedCalls(InputLog* tape, server::CallSource* service,
-             const env::Clock* clock);
+  RecordedCalls(InputLog* input_log, server::CallSource* service,
+                const env::Clock* clock);
   // Cancels the calls that a replay left open.
-  ~TapedCalls() override;
+  ~RecordedCalls() override;
 
   std::shared_ptr<server::Call> Begin(const etcd::Method& method,
                                       server::CallMetadata metadata,
@@ -35,7 +35,7 @@ class TapedCalls final : public server::CallSource {
 
   void Hear(Unpacker& arguments);
 
-  InputLog* const tape_;
+  InputLog* const input_log_;
   server::CallSource* const service_;
   server::OpenCalls open_;
   server::CallCounts counts_;
@@ -44,10 +44,10 @@ class TapedCalls final : public server::CallSource {
   std::map<uint64_t, std::shared_ptr<Inner>> calls_;
 };
 
-class TapedStreams {
+class RecordedStreams {
  public:
-  // `tape` must outlive this object.
-  explicit TapedStreams(InputLog* tape);
+  // `input_log` must outlive this object.
+  explicit RecordedStreams(InputLog* input_log);
 
   // Returns the proxy for `stream` that the outside uses, or null in a replay.
   std::unique_ptr<net::BodyStream> Wrap(
@@ -59,7 +59,7 @@ class TapedStreams {
 
   void Hear(Unpacker& arguments);
 
-  InputLog* const tape_;
+  InputLog* const input_log_;
   uint64_t numbers_ = 0;
   std::map<uint64_t, std::unique_ptr<net::BodyStream>> streams_;
   net::BodyStream::Ready ready_;      // for the step being submitted
@@ -68,4 +68,4 @@ class TapedStreams {
 
 }  // namespace jaco::record
 
-#endif  // JACO_APP_RECORD_TAPED_CALLS_H_
+#endif  // JACO_APP_RECORD_RECORDED_CALLS_H_

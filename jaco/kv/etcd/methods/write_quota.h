@@ -1,7 +1,7 @@
 // Checks that refuse writes because of an alarm or because the store is full.
 
-#ifndef JACO_KV_ETCD_METHODS_WRITE_ROOM_H_
-#define JACO_KV_ETCD_METHODS_WRITE_ROOM_H_
+#ifndef JACO_KV_ETCD_METHODS_WRITE_QUOTA_H_
+#define JACO_KV_ETCD_METHODS_WRITE_QUOTA_H_
 
 #include <cstdint>
 
@@ -11,14 +11,14 @@
 namespace jaco::server {
 
 // Returns kCorrupt if a corruption alarm forbids all writes.
-absl::Status CheckNotCorrupt(const EtcdContext& parts);
+absl::Status CheckNotCorrupt(const EtcdContext& context);
 
 // Like CheckNotCorrupt, but also returns kNoSpace if `bytes` do not fit in the
 // quota. Exceeding the quota raises the alarm that stops such writes on every
 // member. The leader checks again when it accepts the command
 // (kv/service/space_guard.h).
-absl::Status CheckRoom(const EtcdContext& parts, int64_t bytes);
+absl::Status CheckSpace(const EtcdContext& context, int64_t bytes);
 
 }  // namespace jaco::server
 
-#endif  // JACO_KV_ETCD_METHODS_WRITE_ROOM_H_
+#endif  // JACO_KV_ETCD_METHODS_WRITE_QUOTA_H_

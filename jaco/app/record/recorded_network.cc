@@ -1,4 +1,4 @@
-#include "jaco/app/record/taped_network.h"
+#include "jaco/app/record/recorded_network.h"
 
 #include <cstdint>
 #include <utility>
@@ -11,13 +11,13 @@ namespace {
 
 // Returns a callback for the outside that calls `reply` through the tape.
 template <typename Answer>
-auto Through(InputLog* tape, absl::AnyInvocable<void(Answer)> reply) {
-  const uint64_t number =
-      tape->Expect([reply = std::move(reply)](Unpacker& arguments) mutable {
+auto Through(InputLog* input_log, absl::AnyInvocable<void(Answer)> reply) {
+  const uint64_t number = input_log->Expect(
+      [reply = std::move(reply)](Unpacker& arguments) mutable {
         reply(arguments.Take<Answer>());
       });
-  return [tape, number](const Answer& answer) {
-    tape->Enter(Input::kReply, number, answer);
+  return [input_log, number](const Answer& answer) {
+    input_log->Enter(Input::kReply, number, answer);
   };
 }
 
@@ -70,116 +70,119 @@ class NotedConversation final : public server::PasswordConversation {
 
 }  // namespace
 
-TapedNetwork::TapedNetwork(InputLog* tape, env::Network* real)
-    : tape_(tape), real_(real) {
-  tape->On(Input::kPeer, [this](Unpacker& arguments) { Hear(arguments); });
-  tape->On(Input::kFrame, [this](Unpacker& arguments) {
+RecordedNetwork::RecordedNetwork(InputLog* input_log, env::Network* real)
+    : input_log_(input_log), real_(real) {
+  input_log->On(Input::kPeer, [this](Unpacker& arguments) { Hear(arguments); });
+  input_log->On(Input::kFrame, [this](Unpacker& arguments) {
     const auto from = arguments.Take<env::PeerId>();
     const auto frame = arguments.Take<absl::string_view>();
-    if (tape_->replays())
-      tape_->observer()->OnFrame(/*sent=*/false, from, frame);
+    if (input_log_->replays())
+      input_log_->observer()->OnFrame(/*sent=*/false, from, frame);
     if (receiver_ != nullptr) receiver_->OnFrame(from, frame);
   });
 }
 
 // Forwarding frames are not checksummed, because responses may contain file
 // sizes, which RocksDB does not reproduce exactly.
-void TapedNetwork::Send(const env::PeerAddress& to, env::FramePtr frame) {
-  tape_->Check(to.id + (server::IsForwardFrame(*frame) ? 0 : Crc32c(*frame)));
-  if (tape_->replays())
-    tape_->observer()->OnFrame(/*sent=*/true, to.id, *frame);
-  tape_->CallOut([&] { real_->Send(to, std::move(frame)); });
+void RecordedNetwork::Send(const env::PeerAddress& to, env::FramePtr frame) {
+  input_log_->Check(to.id +
+                    (server::IsForwardFrame(*frame) ? 0 : Crc32c(*frame)));
+  if (input_log_->replays())
+    input_log_->observer()->OnFrame(/*sent=*/true, to.id, *frame);
+  input_log_->CallOut([&] { real_->Send(to, std::move(frame)); });
 }
 
-void TapedNetwork::Bind(env::FrameReceiver* receiver) {
+void RecordedNetwork::Bind(env::FrameReceiver* receiver) {
   receiver_ = receiver;
-  tape_->CallOut([&] { real_->Bind(receiver == nullptr ? nullptr : this); });
+  input_log_->CallOut(
+      [&] { real_->Bind(receiver == nullptr ? nullptr : this); });
 }
 
-void TapedNetwork::Probe(const env::PeerAddress& at,
-                         absl::AnyInvocable<void(bool)> done) {
-  auto reply = Through(tape_, std::move(done));
-  tape_->CallOut([&] { real_->Probe(at, reply); });
+void RecordedNetwork::Probe(const env::PeerAddress& at,
+                            absl::AnyInvocable<void(bool)> done) {
+  auto reply = Through(input_log_, std::move(done));
+  input_log_->CallOut([&] { real_->Probe(at, reply); });
 }
 
-bool TapedNetwork::AcceptsFramesFrom(env::PeerId from) {
-  Tell(News::kAccepts, {from});
+bool RecordedNetwork::AcceptsFramesFrom(env::PeerId from) {
+  Tell(Notification::kAccepts, {from});
   return accepts_;
 }
 
-absl::Status TapedNetwork::CheckStart(const env::PeerStart& from) {
-  Tell(News::kStart, from);
+absl::Status RecordedNetwork::CheckStart(const env::PeerStart& from) {
+  Tell(Notification::kStart, from);
   return start_;
 }
 
-void TapedNetwork::Hear(Unpacker& arguments) {
-  const auto news = arguments.Take<News>();
+void RecordedNetwork::Hear(Unpacker& arguments) {
+  const auto notification = arguments.Take<Notification>();
   const auto peer = arguments.Take<env::PeerStart>();
   if (receiver_ == nullptr) return;
-  switch (news) {
-    case News::kAccepts:
+  switch (notification) {
+    case Notification::kAccepts:
       accepts_ = receiver_->AcceptsFramesFrom(peer.id);
       return;
-    case News::kStart:
+    case Notification::kStart:
       start_ = receiver_->CheckStart(peer);
       return;
-    case News::kStartEnded:
+    case Notification::kStartEnded:
       return receiver_->OnStartEnded(peer);
-    case News::kRefused:
+    case Notification::kRefused:
       return receiver_->OnRefused(peer.id, arguments.Take<absl::string_view>());
-    case News::kStranger:
-      return receiver_->OnStranger(peer.id);
-    case News::kDown:
-      if (tape_->replays())
-        tape_->observer()->OnNote("the connection of " + NameOf(peer.id) +
-                                  " has ended");
+    case Notification::kStranger:
+      return receiver_->OnUntrustedPeer(peer.id);
+    case Notification::kDown:
+      if (input_log_->replays())
+        input_log_->observer()->OnNote("the connection of " + NameOf(peer.id) +
+                                       " has ended");
       return receiver_->OnPeerDown(peer.id);
   }
 }
 
-void TapedPeers::Admit(const std::string& peer,
-                       const std::string& authority_fingerprint,
-                       const std::string& join_token,
-                       server::AdmitRequest request,
-                       server::Reply<server::AdmitResponse> reply) {
-  auto taped = Through(tape_, std::move(reply));
-  tape_->CallOut([&] {
+void RecordedPeers::Admit(const std::string& peer,
+                          const std::string& authority_fingerprint,
+                          const std::string& join_token,
+                          server::AdmitRequest request,
+                          server::Reply<server::AdmitResponse> reply) {
+  auto recorded = Through(input_log_, std::move(reply));
+  input_log_->CallOut([&] {
     join_->Admit(peer, authority_fingerprint, join_token, std::move(request),
-                 taped);
+                 recorded);
   });
 }
 
-void TapedPeers::Converse(
+void RecordedPeers::Converse(
     const std::string& peer,
     std::shared_ptr<server::PasswordConversation> conversation,
     absl::AnyInvocable<void(absl::Status)> done) {
   const auto noted = std::make_shared<NotedConversation>(
       owner_.lock(), std::move(conversation));
-  const uint64_t number = tape_->Expect(
+  const uint64_t number = input_log_->Expect(
       [this, noted, done = std::move(done)](Unpacker& arguments) mutable {
         auto steps = arguments.Take<std::vector<NotedConversation::Step>>();
-        if (tape_->replays()) noted->Replay(std::move(steps));
+        if (input_log_->replays()) noted->Replay(std::move(steps));
         done(arguments.Take<absl::Status>());
       });
-  tape_->CallOut([&] {
+  input_log_->CallOut([&] {
     join_->Converse(
         peer, noted, [this, noted, number](const absl::Status& status) {
-          tape_->Enter(Input::kReply, number, noted->steps(), status);
+          input_log_->Enter(Input::kReply, number, noted->steps(), status);
         });
   });
 }
 
-void TapedPeers::Hello(const std::string& address, server::HelloRequest request,
-                       server::Reply<server::HelloResponse> reply) {
-  auto taped = Through(tape_, std::move(reply));
-  tape_->CallOut(
-      [&] { bootstrap_->Hello(address, std::move(request), taped); });
+void RecordedPeers::Hello(const std::string& address,
+                          server::HelloRequest request,
+                          server::Reply<server::HelloResponse> reply) {
+  auto recorded = Through(input_log_, std::move(reply));
+  input_log_->CallOut(
+      [&] { bootstrap_->Hello(address, std::move(request), recorded); });
 }
 
-void TapedPeers::LookUp(const std::string& address,
-                        server::Reply<std::vector<std::string>> reply) {
-  auto taped = Through(tape_, std::move(reply));
-  tape_->CallOut([&] { bootstrap_->LookUp(address, taped); });
+void RecordedPeers::LookUp(const std::string& address,
+                           server::Reply<std::vector<std::string>> reply) {
+  auto recorded = Through(input_log_, std::move(reply));
+  input_log_->CallOut([&] { bootstrap_->LookUp(address, recorded); });
 }
 
 }  // namespace jaco::record
