@@ -57,7 +57,7 @@ TEST(ServerRoutesTest, TheTableIsThatOfTheGoldenFile) {
       << "If this is who may call what, run tools/rewrite-golden.";
 }
 
-TEST(ServerRoutesTest, APathIsOfOneFamilyAndAMethodIsThereOnce) {
+TEST(ServerRoutesTest, RoutesAreUnique) {
   std::map<std::string, const PathFamily*> families;
   std::set<std::pair<std::string, std::string>> routes;
   for (const RouteList& list : ServerRoutes().lists()) {
@@ -82,7 +82,7 @@ struct Credential {
   std::set<Access> allowed;
 };
 
-TEST(ServerRoutesTest, WhoMayDoWhat) {
+TEST(ServerRoutesTest, EnforcesAccessLevels) {
   const Credential credentials[] = {
       {"this host",
        server::Caller::Local(),
@@ -163,7 +163,7 @@ TEST(ServerRoutesTest, PathsWithAName) {
   EXPECT_EQ(found("DELETE", "/v1/job/a/plan"), "");
 }
 
-TEST(ServerRoutesTest, TheMethodChoosesTheWordsWhereApisShareAPath) {
+TEST(ServerRoutesTest, MethodSelectsErrorFormatOnSharedPaths) {
   const absl::Status unknown = MakeError(ErrorCode::kTokenInvalid, "no");
   EXPECT_EQ(ServerRoutes()
                 .FormatRouteError("/v1/node/a", {}, unknown, "DELETE")

@@ -28,7 +28,7 @@ TEST(UnicodeTest, TheSameTextInEveryEncoding) {
   EXPECT_EQ(*DecodeText(""), "");
 }
 
-TEST(UnicodeTest, NamesWhatIsNoText) {
+TEST(UnicodeTest, ReportsInvalidEncoding) {
   for (const std::string& bad :
        {Bytes({'p', 0xe4}), Bytes({0xc0, 0x80}), Bytes({0xed, 0xa0, 0x80}),
         Bytes({0xf4, 0x90, 0x80, 0x80}), Bytes({0xe2, 0x82}), Bytes({0x80}),
@@ -41,7 +41,7 @@ TEST(UnicodeTest, NamesWhatIsNoText) {
             "there is a zero byte in the text");
 }
 
-TEST(UnicodeTest, WhatLooksTheSameIsTheSame) {
+TEST(UnicodeTest, NormalizesEquivalentText) {
   EXPECT_EQ(ComposeText("a\u0308"), "\u00e4");
   EXPECT_EQ(ComposeText("\u00e4"), "\u00e4");
   // Two marks compose in either order. A mark without a composed form is kept.

@@ -9,7 +9,7 @@
 namespace jaco::cmd {
 namespace {
 
-TEST(CommandTextTest, EscapesOnlyWhatIsNoText) {
+TEST(CommandTextTest, EscapesOnlyUnprintableBytes) {
   EXPECT_EQ(ShowBytes("{\"a\": 'b'}\n"), "{\"a\": 'b'}\\n");
   EXPECT_EQ(ShowBytes("東京\t"), "東京\\t");
   EXPECT_EQ(ShowBytes("ö\xff"), "ö\\xff");

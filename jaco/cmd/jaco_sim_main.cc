@@ -1,4 +1,4 @@
-// jaco-sim: finds, and shows again, what breaks a cluster. docs: jaco/sim.
+// jaco-sim finds and reproduces cluster failures. See jaco/sim/README.md.
 
 #include <cstdio>
 #include <memory>

@@ -34,7 +34,7 @@ class ClusterStateKeysTest : public ::testing::Test {
   ClusterState state_ = NewClusterState();
 };
 
-TEST_F(ClusterStateKeysTest, TheFirstOneLeavesAMark) {
+TEST_F(ClusterStateKeysTest, FirstCommandIsRecordedInState) {
   EXPECT_EQ(state_.keys_since().value(), 0u);
   for (const uint64_t index : {7, 8}) {
     const auto result = state_.Apply(raft::LogIndex(index), KeysCommand());

@@ -49,7 +49,7 @@ TEST(PlainMachineTest, ASnapshotHoldsStateAndIndex) {
   EXPECT_EQ(other.digest(), diary.digest());
 }
 
-TEST(PlainMachineTest, NoDamageToASnapshotIsTakenForState) {
+TEST(PlainMachineTest, RejectsCorruptSnapshots) {
   Diary diary;
   ASSERT_TRUE(diary.Apply(raft::LogIndex(7), "state").ok());
   const std::string snapshot = diary.TakeSnapshot()();

@@ -111,7 +111,7 @@ TEST_F(ResourceTest, ALeaderPutsItsCommandsIntoTheLog) {
   EXPECT_EQ(state_.audit().back().time_unix_ms(), 17);
 }
 
-TEST_F(ResourceTest, ABuildWithoutItDoesNotGuess) {
+TEST_F(ResourceTest, BuildWithoutResourceRejectsIt) {
   ClusterState other = NewClusterState();
   const std::string command = SetNote("a", "first");
   EXPECT_TRUE(absl::IsFailedPrecondition(

@@ -22,7 +22,7 @@ void ExpectRows(const std::vector<SharedRow>& rows, const Model& model) {
 
 // The set grows to thousands of rows and shrinks to none, so chunks are split
 // and removed.
-TEST(RowSetTest, PicturesStayAsTheyWereWhileRowsComeAndGo) {
+TEST(RowSetTest, ViewsAreUnaffectedByLaterWrites) {
   Prng prng(1);
   RowSet rows;
   Model model;

@@ -30,7 +30,7 @@ TEST(NameLookupTest, ANameHasAddresses) {
 
 // Even "localhost" is not resolved instantly, because the lookup thread has to
 // start.
-TEST(NameLookupTest, NobodyWaitsLongerThanHeWants) {
+TEST(NameLookupTest, HonorsTimeout) {
   const auto late = LookUpName("localhost", absl::InfinitePast(), nullptr);
   EXPECT_TRUE(late.ok() || absl::IsDeadlineExceeded(late.status()));
   Interrupt interrupt;

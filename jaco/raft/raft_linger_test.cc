@@ -79,13 +79,13 @@ class LingerTest : public ::testing::Test {
   PersistId written_;
 };
 
-TEST_F(LingerTest, ACalmLeaderKeepsNothingBack) {
+TEST_F(LingerTest, IdleLeaderSendsImmediately) {
   WriteOnce();
   EXPECT_THAT(Wait(kLinger), IsEmpty());
   WriteOnce();
 }
 
-TEST_F(LingerTest, ABusyOneSendsToTheQuickestAndToTheRestLater) {
+TEST_F(LingerTest, BusyLeaderSendsToFastestFollowersFirst) {
   WriteOnce();
   EXPECT_THAT(Propose(), ElementsAre(2));
   Persist();

@@ -1,5 +1,6 @@
 // Background work of the leader: a task periodically checks the state and
-// proposes each command that follows from it exactly once.
+// proposes the commands that the state calls for. Each is proposed exactly
+// once.
 
 #ifndef JACO_SERVER_LEADER_TASK_H_
 #define JACO_SERVER_LEADER_TASK_H_

@@ -40,7 +40,7 @@ TEST(PermissionsTest, StarsCountByWhatTheyStandFor) {
   EXPECT_FALSE(May(caller, kWriteVariable, "shop/prod/db"));
 }
 
-TEST(PermissionsTest, OnlyADenialTakesFromTheRole) {
+TEST(PermissionsTest, OnlyDenyOverridesRole) {
   const Caller caller = With(
       {.all_variables = true,
        .variables = {{"shop/*", kReadVariable}, {"root/*", kDenyVariable}}});
@@ -48,7 +48,7 @@ TEST(PermissionsTest, OnlyADenialTakesFromTheRole) {
   EXPECT_FALSE(May(caller, kReadVariable, "root/key"));
 }
 
-TEST(PermissionsTest, RolesGiveTheirOwnRightsOnly) {
+TEST(PermissionsTest, RolesGiveTheirOwnPermissionsOnly) {
   Permissions rights;
   EXPECT_FALSE(AddRole("job", &rights));
   EXPECT_TRUE(AddRole("metrics", &rights));

@@ -90,7 +90,7 @@ TEST(ScenarioTest, ErrorsNameTheirPlace) {
             "field named \"sede\".");
 }
 
-TEST(ScenarioTest, AnOperationThatNobodyDoesIsNamed) {
+TEST(ScenarioTest, ReportsUnknownOperation) {
   Scenario scenario;
   scenario.operations.push_back({Instant() + Microseconds(5), "pay", 0, 0});
   EXPECT_EQ(

@@ -35,7 +35,7 @@ TEST(RocksDbStatusTest, ErrorsWithinOthersKeepTheirCodes) {
                 "rows: Corruption: Can't access /7.sst: IO error: no room"));
 }
 
-TEST(RocksDbStatusTest, WhatRocksDbFindsItselfIsDamage) {
+TEST(RocksDbStatusTest, RocksDbCorruptionIsDataLoss) {
   EXPECT_TRUE(IsDamage(FromRocksDb(Status::Corruption("checksum"), "rows")));
   EXPECT_EQ(FromRocksDb(Status::Busy("so"), "rows").code(),
             absl::StatusCode::kInternal);

@@ -40,7 +40,7 @@ class VariableStateTest : public ::testing::Test {
   ClusterState state_ = NewClusterState();
 };
 
-TEST_F(VariableStateTest, ALapseThatARenewalHasOvertakenEndsNothing) {
+TEST_F(VariableStateTest, ExpiryAfterRenewalIsIgnored) {
   EXPECT_EQ(Do("write { path: 'a' acquire { id: 'x' ttl_ns: 1 } }"), "DONE");
   const std::string lapse = absl::StrCat(
       "upkeep { lapsed { path: 'a' renew_index: ", index(), " } }");
@@ -63,7 +63,7 @@ TEST_F(VariableStateTest, ALapseThatARenewalHasOvertakenEndsNothing) {
   EXPECT_EQ(variables().locks().Find("a")->id(), "y");
 }
 
-TEST_F(VariableStateTest, AKeyStaysUntilItSealsNothing) {
+TEST_F(VariableStateTest, KeepsKeyUntilNoVariableUsesIt) {
   EXPECT_EQ(Do("write { path: 'a' key_id: 'k1' sealed_items: 'old' }"), "DONE");
   const std::string reseal = absl::StrCat(
       "upkeep { resealed { path: 'a' key_id: 'k2' sealed_items: 'old' "

@@ -6,7 +6,7 @@
 namespace jaco::record {
 namespace {
 
-// Set while this thread runs the server for an input of the tape. At other
+// Set while this thread runs the server for an input of the input log. At other
 // times the program only reads the server, so results need not be recorded.
 thread_local const InputLog* inside = nullptr;
 thread_local OffThreadResults* side = nullptr;

@@ -62,7 +62,7 @@ class Observer {
 };
 
 // Holds the outside's results for work on another thread. While an instance
-// exists, InputLog::Ask on the same thread uses it instead of the tape.
+// exists, InputLog::Ask on the same thread uses it instead of the input log.
 class OffThreadResults {
  public:
   // `answers` is filled while recording and read during a replay. It must
@@ -84,7 +84,7 @@ class InputLog {
   using Handler = absl::AnyInvocable<void(Unpacker& arguments)>;
 
   // The first constructor records and the second replays. The arguments must
-  // outlive the tape.
+  // outlive the input log.
   InputLog(Sink* sink, const env::Clock* clock) : sink_(sink), clock_(clock) {}
   InputLog(Source* source, Observer* observer)
       : source_(source), observer_(observer) {}

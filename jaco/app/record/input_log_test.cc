@@ -76,13 +76,13 @@ class InputLogTest : public ::testing::Test,
   std::string recorded_;
 };
 
-TEST_F(InputLogTest, AReplayHasTheSameAnswersAtTheSamePlaces) {
+TEST_F(InputLogTest, ReplayReturnsRecordedResults) {
   EXPECT_EQ(recorded_, "first asked nested 21 second asked nested 49 ");
   EXPECT_EQ(Replay(file_), recorded_);
   EXPECT_EQ(file_.find("first"), std::string::npos);
 }
 
-TEST_F(InputLogTest, AServerThatDoesSomethingElseIsNoticed) {
+TEST_F(InputLogTest, DetectsDivergence) {
   EXPECT_EQ(Replay(file_, /*fact=*/2),
             "first asked nested 21 the server's messages, responses or timers "
             "differ from the recording");
@@ -93,14 +93,14 @@ TEST_F(InputLogTest, TheLastEventRunsThoughItsAnswersWereNeverWritten) {
             "first asked nested 21 second asked nested 42 ");
 }
 
-TEST_F(InputLogTest, AnotherKeyAndDamageAreNamed) {
+TEST_F(InputLogTest, ReportsWrongKeyAndCorruption) {
   EXPECT_EQ(Replay(file_, 1, 'b'), "the key does not decrypt this recording");
   file_.back() ^= 1;
   EXPECT_TRUE(
       Replay(file_).ends_with("the recording is corrupt from this point on"));
 }
 
-TEST(ValuesTest, StructsAndErrorsComeBackWhole) {
+TEST(ValuesTest, StructsAndErrorsRoundTrip) {
   server::Caller caller{.identity = "ci",
                         .read_only = true,
                         .agent = server::Caller::Agent::kHost};

@@ -1,4 +1,4 @@
-// A server whose inputs pass through a `InputLog`, either to be recorded in
+// A server whose inputs pass through an `InputLog`, either to be recorded in
 // jacod or to be replayed.
 
 #ifndef JACO_APP_RECORD_RECORDED_APP_H_
@@ -15,8 +15,8 @@
 
 namespace jaco::record {
 
-// Each method of `App` submits an input to the tape, whose handler calls the
-// server. A replay runs the same handlers. Must be used on the event loop
+// Each method of `App` submits an input to the input log, whose handler calls
+// the server. A replay runs the same handlers. Must be used on the event loop
 // thread.
 class RecordedApp final : public app::App {
  public:

@@ -1,4 +1,4 @@
-// Passes etcd client calls and streaming responses through a `InputLog`.
+// Passes etcd client calls and streaming responses through an `InputLog`.
 
 #ifndef JACO_APP_RECORD_RECORDED_CALLS_H_
 #define JACO_APP_RECORD_RECORDED_CALLS_H_

@@ -1,6 +1,6 @@
 // Wrappers that pass the event loop and the small parts of a server's
-// environment through a `InputLog`. None owns the tape or the real object,
-// which is null in a replay.
+// environment through an `InputLog`. None owns the input log or the real
+// object, which is null in a replay.
 
 #ifndef JACO_APP_RECORD_RECORDED_LOOP_H_
 #define JACO_APP_RECORD_RECORDED_LOOP_H_

@@ -9,7 +9,7 @@
 namespace jaco::record {
 namespace {
 
-// Returns a callback for the outside that calls `reply` through the tape.
+// Returns a callback for the outside that calls `reply` through the input log.
 template <typename Answer>
 auto Through(InputLog* input_log, absl::AnyInvocable<void(Answer)> reply) {
   const uint64_t number = input_log->Expect(

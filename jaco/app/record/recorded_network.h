@@ -1,5 +1,5 @@
-// Wrappers that pass a server's network traffic through a `InputLog`. None owns
-// the tape or the real objects, which are null in a replay.
+// Wrappers that pass a server's network traffic through an `InputLog`. None
+// owns the input log or the real objects, which are null in a replay.
 
 #ifndef JACO_APP_RECORD_RECORDED_NETWORK_H_
 #define JACO_APP_RECORD_RECORDED_NETWORK_H_

@@ -35,7 +35,7 @@ TEST(RulesJsonTest, HclAndJsonMeanTheSameHoweverTheyWereSaved) {
       meaning);
 }
 
-TEST(RulesJsonTest, RightsToThingsThatAreNotHereGrantNothing) {
+TEST(RulesJsonTest, UnsupportedCapabilitiesGrantNothing) {
   EXPECT_EQ(Read("namespace \"other\" { policy = \"write\" }\nquota { policy = "
                  "\"read\" }"),
             "");

@@ -84,7 +84,7 @@ TEST_F(RoleStateTest, KeepsRolesWhenThePasswordChanges) {
   EXPECT_EQ(roles().revision(), 5);
 }
 
-TEST_F(RoleStateTest, RefusesWhatCannotBe) {
+TEST_F(RoleStateTest, RejectsInvalidChanges) {
   EXPECT_EQ(Apply({}), "validation_failed");
   EXPECT_EQ(Apply(Adding("")), "validation_failed");
   EXPECT_EQ(Apply(Adding("ann")), "");

@@ -42,7 +42,7 @@ class OutputFileTest : public testing::Test {
   std::string directory_;
 };
 
-TEST_F(OutputFileTest, TakesNoNameThatIsSomebodys) {
+TEST_F(OutputFileTest, DoesNotReuseExistingNames) {
   std::ofstream(PathOf("file.tmp")) << "notes";
   std::ofstream(PathOf("file")) << "old";
   const auto file = OutputFile::Find(PathOf("file"), nullptr);

@@ -19,7 +19,7 @@ TEST(EtcdUrlsTest, OthersStayAsTheyAre) {
   }
 }
 
-TEST(EtcdUrlsTest, AStandInHasNeverStarted) {
+TEST(EtcdUrlsTest, PlaceholderMemberIsUnstarted) {
   fsm::Node node;
   node.set_status(fsm::NODE_STATUS_JOINING);
   node.set_address("10.0.0.5:2380");

@@ -88,7 +88,7 @@ TEST(EtcdFlagsTest, RaftKeepsClearOfThePortsOfItsHost) {
   EXPECT_EQ(RaftPort(2383, 2384, in_a_row), 2385);
 }
 
-TEST(EtcdFlagsTest, OneServerFoundsAlone) {
+TEST(EtcdFlagsTest, SingleServerBootstraps) {
   const Config config = ConfigOf({});
   EXPECT_EQ(config.node_name, "default");
   EXPECT_EQ(config.data_dir, "/d/jaco");
@@ -113,13 +113,13 @@ TEST(EtcdFlagsTest, ServersOfOneHostKnowEachOther) {
   EXPECT_EQ(config.bootstrap_key, ConfigOf({}).bootstrap_key);
 }
 
-TEST(EtcdFlagsTest, NobodyElseReachesServersWithoutASecret) {
+TEST(EtcdFlagsTest, ServersWithoutSecretAreLocalOnly) {
   const Config config = ConfigOf({"--listen-peer-urls=http://0.0.0.0:2380"});
   EXPECT_EQ(config.listen_addr, "127.0.0.1:2380");
   EXPECT_EQ(config.cluster_addr, "127.0.0.1:2381");
 }
 
-TEST(EtcdFlagsTest, AnAuthorityMeansThatClientsHaveCertificates) {
+TEST(EtcdFlagsTest, TrustedCaRequiresClientCertificates) {
   const Config config = ConfigOf({"--trusted-ca-file=/ca", "--cert-file=/c",
                                   "--key-file=/k", "--client-cert-auth=false"});
   EXPECT_TRUE(config.etcd.client_cert_auth);
@@ -148,7 +148,7 @@ TEST(EtcdFlagsTest, HistoryIsKeptAsEtcdKeepsIt) {
          Duration(), 99);
 }
 
-TEST(EtcdFlagsTest, HistoryWithoutAMeasureIsRefused) {
+TEST(EtcdFlagsTest, RejectsInvalidRetention) {
   const auto message_for = [](const std::vector<std::string>& arguments) {
     const auto flags = Parse(arguments);
     return std::string(SettingsOf(*flags, {}).status().message());

@@ -30,7 +30,7 @@ std::string Attribute(const jobs::HostFacts& facts, absl::string_view key) {
   return value == nullptr ? "none" : *value;
 }
 
-TEST(AgentFactsTest, MeasuresWhatTheSettingsLeaveOpen) {
+TEST(AgentFactsTest, DetectsUnconfiguredResources) {
   const jobs::HostFacts facts =
       FactsWith("agent_memory_mb: 100\nnode_meta: [rack=r=1]");
   EXPECT_EQ(facts.capacity().cpu_mhz(), 9600);
@@ -46,7 +46,7 @@ TEST(AgentFactsTest, MeasuresWhatTheSettingsLeaveOpen) {
             "none");
 }
 
-TEST(AgentFactsTest, AHostThatCannotIsolateSaysWhy) {
+TEST(AgentFactsTest, AHostThatCannotIsolateReportsWhy) {
   EXPECT_EQ(Attribute(FactsWith(""), "driver.exec"), "1");
   EXPECT_EQ(Attribute(FactsWith(""), jobs::kIsolationUnavailable), "none");
   const jobs::HostFacts facts =
@@ -55,14 +55,14 @@ TEST(AgentFactsTest, AHostThatCannotIsolateSaysWhy) {
   EXPECT_EQ(Attribute(facts, jobs::kIsolationUnavailable), "no runc");
 }
 
-TEST(AgentFactsTest, TheHighestClockRateGoesBeforeThePresentOne) {
+TEST(AgentFactsTest, PrefersMaximumCpuFrequency) {
   Machine machine = Small();
   machine.cpu_khz_max = "3000000\n";
   EXPECT_EQ(FactsWith("", machine).capacity().cpu_mhz(), 12'000);
   EXPECT_EQ(FactsWith("", {}).capacity().cpu_mhz(), 1000);
 }
 
-TEST(AgentFactsTest, TheAddressIsTheOneThatOthersAreTold) {
+TEST(AgentFactsTest, UsesAdvertisedAddress) {
   EXPECT_EQ(FactsWith("").address(), "10.0.0.5");
   EXPECT_EQ(FactsWith("advertise: a.example.net").address(), "10.0.0.5");
   EXPECT_EQ(FactsWith("advertise: 192.0.2.1").address(), "192.0.2.1");

@@ -24,7 +24,7 @@ class DiskAtOnce final : public env::Disk {
   env::PosixFileSystem files_;
 };
 
-TEST(MeasuredDiskTest, EachLaneHasItsTimes) {
+TEST(MeasuredDiskTest, MeasuresLatencyPerLane) {
   FakeClock clock;
   DiskAtOnce next;
   MeasuredDisk disk(&next, &clock);

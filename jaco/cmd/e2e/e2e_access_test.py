@@ -47,7 +47,7 @@ class AccessTest(ClusterTest):
     return self.node.ask(self.operator, 'PUT', '/v1/acl/policy/' + name,
                          {'Name': name, 'Rules': rules})
 
-  def test_a_token_without_rights_opens_only_what_any_token_does(self):
+  def test_token_without_permissions_gets_only_common_routes(self):
     token = self.node.token('scraper', '--role', 'metrics')
     with open(sys.argv[3], encoding='utf-8') as routes:
       lines = routes.read().splitlines()[1:]
@@ -149,7 +149,7 @@ class AccessTest(ClusterTest):
           headers={header: self.operator})) as response:
         self.assertIn('Servers', json.load(response))
 
-  def test_nobody_gets_more_by_the_paths_of_tokens(self):
+  def test_token_routes_do_not_escalate_privileges(self):
     self.assertIn('already done',
                   self.node.ask(None, 'PUT', '/v1/acl/bootstrap').body)
     status, first = self.node.call('PUT', '/v1/acl/bootstrap')

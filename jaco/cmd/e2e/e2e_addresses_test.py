@@ -236,7 +236,7 @@ class AddressesTest(unittest.TestCase):
                        machines[0].new_join_token())
     self.assertEqual(joined.returncode, 0, joined.stderr)
 
-  def test_what_the_operator_says_wins(self):
+  def test_configured_value_wins(self):
     # Models Vagrant machines, whose first interfaces share a NAT address.
     machines = self.three(lambda m: m.add_interface('aaa0', '10.0.2.15'))
     for machine in machines:

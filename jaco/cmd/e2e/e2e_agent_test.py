@@ -98,7 +98,7 @@ class Job:
                         '?task=t&type=stdout&plain=true')
 
     def pids(self) -> list[int]:
-        """Waits for the task to run; returns the pids in its first line."""
+        """Waits for the task; returns the pids in its first output line."""
         self.wait_for('running')
         wait('a line', lambda: b'\n' in self.output())
         return [int(word) for word in self.output().splitlines()[0].split()]

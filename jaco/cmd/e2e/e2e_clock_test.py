@@ -87,7 +87,7 @@ class ClockTest(unittest.TestCase):
         self.restart(hosts[2:], 800)
         self.expect_well(hosts, 'three')
 
-    def test_an_authority_that_has_ended(self) -> None:
+    def test_expired_ca(self) -> None:
         hosts = self.three()
         self.restart(hosts, 3700)
         agreed_leader(hosts)
@@ -104,7 +104,7 @@ class ClockTest(unittest.TestCase):
         self.expect_well(hosts, 'after')
         self.assertEqual(self.call(hosts[0], 3700).returncode, 0)
 
-    def test_a_clock_that_was_fast_at_the_founding(self) -> None:
+    def test_fast_clock_at_bootstrap(self) -> None:
         first, second = self.host(1, days=3), self.host(2)
         self.token = first.init()
         self.restart([first], 0)

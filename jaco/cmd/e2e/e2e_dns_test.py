@@ -71,7 +71,7 @@ class DnsTest(unittest.TestCase):
         well.unlink()
         wait('a denial', lambda: 'NXDOMAIN' in self.dig('web.service.consul'))
 
-    def test_idle_connections_make_room(self) -> None:
+    def test_idle_connections_are_evicted(self) -> None:
         self.host.start()
         idle = [socket.create_connection(('127.0.0.1', self.port), 5)
                 for _ in range(CONNECTIONS_MAX)]

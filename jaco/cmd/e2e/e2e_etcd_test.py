@@ -164,7 +164,7 @@ class GatewayTest(ServerTest):
                      'etcdctl or curl is not installed')
 class TlsTest(unittest.TestCase):
 
-  def test_clients_trust_the_authority_of_the_cluster(self) -> None:
+  def test_clients_trust_the_cluster_ca(self) -> None:
     port = free_port()
     host = Host(JACOD, JACO, etcd_listen='[https://127.0.0.1:%d]' % port)
     self.addCleanup(host.close)

@@ -167,7 +167,7 @@ class ImagesTest(WithAgent):
     def output_of(self, image: str, **config: Any) -> str:
         return Job(self.host, {'image': image} | config).output()
 
-    def test_the_image_says_what_the_job_leaves_open(self) -> None:
+    def test_image_supplies_defaults(self) -> None:
         self.start_isolating()
         Image({'app/file': ''}, WorkingDir='/app', Cmd=['zero', 'cmd'],
               Env=['PATH=/programs', 'A=image', 'B=image'],

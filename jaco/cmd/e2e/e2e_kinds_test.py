@@ -81,7 +81,7 @@ class KindsTest(JobsTest):
     self.assertEqual(self.log_of(first), ['ann: grüße'])
     self.assertIn(first, self.jaco('job', 'status', 'echo'))
 
-  def test_a_higher_priority_takes_room(self) -> None:
+  def test_higher_priority_preempts(self) -> None:
     self.begin(agent_memory_mb=100)
     low, high = (
         job(name, SERVICE + task(IDLE, memory=80), f'priority = {priority}')

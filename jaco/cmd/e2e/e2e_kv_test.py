@@ -245,7 +245,7 @@ class KvTest(unittest.TestCase):
         self.assertEqual(holder.wait(20), 1)
         self.assertIn(b'conflict: l was lost', holder.stderr.read())
 
-    def test_a_command_ends_with_who_started_it(self) -> None:
+    def test_command_exits_with_its_parent(self) -> None:
         holder = self.popen('lock', 'l', '--ttl', '2', '--', 'sh', '-c',
                             'echo begun; exec sleep 60')
         assert holder.stdout is not None

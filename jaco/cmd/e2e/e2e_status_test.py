@@ -118,7 +118,7 @@ class StatusTest(unittest.TestCase):
     peers = hosts[0].command('operator', 'raft', 'list-peers', '--stale')
     self.assertNotIn('unknown', peers)
     self.assertIn('node-3', peers)
-    wait('it is said anew', lambda: said(2))
+    wait('it is reported again', lambda: said(2))
     hosts[1].start()
     agreed_leader(hosts[:2])
     wait('the end is said', lambda: re.search(
@@ -137,7 +137,7 @@ class StatusTest(unittest.TestCase):
       hosts[2].stop()
       hosts[2].start()
 
-  def test_the_others_have_founded_another_cluster(self):
+  def test_peers_have_bootstrapped_another_cluster(self):
     hosts = self.form()
     agreed_leader(hosts)
     for host in hosts:

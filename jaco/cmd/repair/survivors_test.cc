@@ -134,7 +134,7 @@ TEST(SurvivorsTest, CompactedLogsAreCompared) {
 
 // A server with corrupt files does not vote, because it may have lost entries
 // that it acknowledged.
-TEST(SurvivorsTest, ADamagedServerDoesNotVote) {
+TEST(SurvivorsTest, ACorruptServerDoesNotVote) {
   const Log log{{{1, 1}}, 9};
   EXPECT_EQ(Plan({OutputOf(1, {{{1, 1}, {4, 3}}, 20}, "x.log is corrupt"),
                   OutputOf(2, log)}),
@@ -143,7 +143,7 @@ TEST(SurvivorsTest, ADamagedServerDoesNotVote) {
               HasSubstr("jaco restore"));
 }
 
-TEST(SurvivorsTest, WhatIsCommittedAndGoneIsNamed) {
+TEST(SurvivorsTest, ReportsLostCommittedEntries) {
   EXPECT_EQ(Plan({OutputOf(1, {{{1, 1}, {2, 5}}, 90, 80}),
                   OutputOf(2, {{{1, 1}, {3, 5}}, 12, 9})}),
             "n2 votes, n1 is wiped");

@@ -228,7 +228,7 @@ class ConsoleTest(unittest.TestCase):
     _, said, _ = run('hunt', '--for', '0.01', '--seconds', '200', '-o', 'json')
     self.assertGreater(json.loads(said)['seeds'], 0)
 
-  def test_a_run_that_somebody_kills_is_tried_again(self) -> None:
+  def test_killed_run_is_retried(self) -> None:
     for command in ['hunt', '--seeds', '1..1'], ['run', '--seed', '1']:
       with subprocess.Popen(
           [JACO_SIM, *command, '--seconds', '100', '-o', 'json'],

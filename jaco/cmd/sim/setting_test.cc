@@ -20,7 +20,7 @@ TEST(SettingTest, SetsOptionsAndFaults) {
   EXPECT_EQ(options.FaultsOf(FaultKind::kCrash).interval, Duration());
 }
 
-TEST(SettingTest, NamesWhatCannotBe) {
+TEST(SettingTest, ReportsInvalidSettings) {
   SwarmOptions options;
   for (const std::string text : {"servers=100", "servers", "crash=1",
                                  "crash=-1s/1s", "crash=1s", "colour=red"}) {

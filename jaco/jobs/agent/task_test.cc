@@ -15,7 +15,7 @@ using ::testing::ElementsAre;
 using ::testing::IsSupersetOf;
 using Kind = env::ProcessEnd::Kind;
 
-TEST(TaskSpecTest, ReplacesWhatItKnowsAndLeavesTheRestToTheShell) {
+TEST(TaskSpecTest, ExpandsOnlyKnownVariables) {
   const auto assignment = Parsed<jobs::Assignment>(R"(
     id: "0123456789" slot: 2 ports { label: "my-port" number: 80 }
     job { id: "web" meta { key: "a" value: "job" } groups { name: "g" tasks {
@@ -78,7 +78,7 @@ TEST_F(TaskStateTrackerTest, ModeDelayWaitsForTheEndOfTheInterval) {
   EXPECT_EQ(End(90, {}), 2);
 }
 
-TEST_F(TaskStateTrackerTest, WorkSucceedsOnlyByItsOwnExit) {
+TEST_F(TaskStateTrackerTest, BatchTaskSucceedsOnlyByItsOwnExit) {
   EXPECT_EQ(End(0, {.kind = Kind::kStopped}, {true, true}), -1);
   EXPECT_FALSE(record_.succeeded());
   EXPECT_EQ(End(0, {}, {true, true}), -1);

@@ -96,7 +96,7 @@ TEST_F(DeploymentCommandsTest, AFailureKeepsItsReasonThroughTheRevert) {
                                    "Job \"web\" was reverted to version 0.\n"));
 }
 
-TEST_F(DeploymentCommandsTest, AFailingTaskIsToldAtOnce) {
+TEST_F(DeploymentCommandsTest, AFailingTaskIsReportedAtOnce) {
   On(kDeployment,
      {Deployment("running", "'RequireProgressBy':'2999-01-01T00:00:00Z'"),
       Failed("Bad - not rolling back to stable job version 0 as it is this")});
@@ -242,7 +242,7 @@ TEST_F(DeploymentCommandsTest, StatusNamesTheTrueCause) {
                 "because its deployment has failed.\n"));
 }
 
-TEST_F(DeploymentCommandsTest, AnUpdateWithoutRoomIsNotToBeStopped) {
+TEST_F(DeploymentCommandsTest, AnUpdateWithoutCapacityIsNotToBeStopped) {
   On("GET /v1/evaluation/e1", {"{'FailedTGAllocs':{'g':{'NodesEvaluated':1,'"
                                "NodesAvailable':{'dc1':1}}}}"});
   On(kHosts, {List({Host(1)})});

@@ -115,7 +115,7 @@ TEST_F(HostCommandsTest, ADrainNamesWhatHoldsItUp) {
             "is yet to be replaced\n");
 }
 
-TEST_F(HostCommandsTest, ANameMayFitANodeAndItsFormerSelf) {
+TEST_F(HostCommandsTest, NameMayMatchOldAndNewNode) {
   const std::string former = Host(1, "'Name':'node-2','Status':'down'");
   On(kHosts, {List({former, Host(2)})});
   On("PUT /v1/node/n1/purge", {"{}"});

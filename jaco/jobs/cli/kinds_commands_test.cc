@@ -152,7 +152,7 @@ TEST_F(JobKindsTest, PlanShowsCanariesVictimsAndTheLaunch) {
                                     "It preempts web.g[0] (a1) on node-1.\n"));
 }
 
-TEST_F(JobKindsTest, ANodeSaysWhyItCannotIsolate) {
+TEST_F(JobKindsTest, ANodeReportsWhyItCannotIsolate) {
   const std::string host =
       Host(1,
            "'Drivers':{'exec':{'HealthDescription':'ISOLATION_UNAVAILABLE: no "

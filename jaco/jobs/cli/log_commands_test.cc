@@ -79,7 +79,7 @@ TEST_F(JobLogsTest, TheTailIsLookedForFartherBack) {
   EXPECT_EQ(out_.str(), line);
 }
 
-TEST_F(JobLogsTest, ASilentHostHidesNoOther) {
+TEST_F(JobLogsTest, UnresponsiveNodeDoesNotHideOtherLogs) {
   On(kAllocs, {List({Alloc("a1", 0, 1, "running"), Alloc("b1", 1, 1, "running"),
                      Alloc("c0", 2, 2, "failed"),
                      Alloc("c1", 2, 2, "running", "'CreateIndex':9")})});

@@ -111,7 +111,7 @@ TEST_F(JobRunTest, ABadFileNeverReachesTheServer) {
   EXPECT_THAT(Sent(kRegister), SizeIs(0));
 }
 
-TEST_F(JobRunTest, NamesTheReasonForNoPlace) {
+TEST_F(JobRunTest, ExplainsPlacementFailure) {
   EXPECT_THAT(
       Unplaced("'NodesInPool':3,'NodesEvaluated':3,'CoalescedFailures':1,"
                "'ConstraintFiltered':{'${meta.a} = b':1},"
@@ -142,7 +142,7 @@ TEST_F(JobRunTest, WaitsForTheFirstAgent) {
   EXPECT_THAT(out_.str(), HasSubstr("is running"));
 }
 
-TEST_F(JobRunTest, SaysWhyATaskFailsRightAfterItsStart) {
+TEST_F(JobRunTest, ReportsWhyATaskFailsRightAfterItsStart) {
   On(kAllocs,
      {"[]", New("running"),
       New("pending",
@@ -227,7 +227,7 @@ TEST_F(JobRunTest, WaitsUntilAServiceIsHealthy) {
   EXPECT_EQ(Run({"job", "run", "--wait", "--detach", file_}), 1);
 }
 
-TEST_F(JobRunTest, TheFailureOfAnAwaitedBatchJobIsToldOnce) {
+TEST_F(JobRunTest, TheFailureOfAnAwaitedBatchJobIsReportedOnce) {
   On("GET /v1/job/web", {Batch("dead")});
   On(kAllocs, {"[]", New("failed")});
   EXPECT_EQ(Run({"job", "run", "--wait", file_}), 1);
@@ -263,7 +263,7 @@ TEST_F(JobRunTest, AnUpdateTellsWhatItStopsAndWhatWaits) {
   EXPECT_THAT(out_.str(), Not(HasSubstr("b0")));
 }
 
-TEST_F(JobRunTest, RidesOutTheDeathOfTheLeader) {
+TEST_F(JobRunTest, SurvivesLeaderFailure) {
   On(kRegister, {"!timeout lost", "!no_leader none", "{'EvalID':'e1'}"});
   On(kEval, {"!timeout lost", "{'Status':'complete'}"});
   On(kAllocs, {"[]", New("running")});
@@ -358,7 +358,7 @@ TEST_F(JobRunTest, StatusSaysFirstWhatIsWrong) {
   EXPECT_THAT((*Json::Parse(out_.str()))["Allocations"].Items(), SizeIs(3));
 }
 
-TEST_F(JobRunTest, UsersTextMovesNoCursor) {
+TEST_F(JobRunTest, EscapesTerminalControlCharacters) {
   On("GET /v1/jobs", {"[{'ID':'a\\u001b\\n\\u009b'}]", "!internal b\x1b"});
   EXPECT_EQ(Run({"job", "status"}), 0);
   EXPECT_THAT(out_.str(), HasSubstr("\na\\x1b\\n\\xc2\\x9b  "));

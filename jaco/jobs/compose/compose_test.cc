@@ -223,7 +223,7 @@ TEST_F(ComposeTest, HarmlessKeysWarn) {
   EXPECT_THAT(Read()->warnings, ::testing::SizeIs(3));
 }
 
-TEST_F(ComposeTest, NoFileThatDockerReadsIsPassedOverInSilence) {
+TEST_F(ComposeTest, ReportsIgnoredComposeFiles) {
   files_["d/compose.yaml"] = "";
   Web("");
   EXPECT_THAT(Read()->warnings,

@@ -122,7 +122,7 @@ TEST_F(DnsZoneTest, PortsComeWithTheAddressesOfTheirTargets) {
   EXPECT_THAT(Answers("0A000001.addr.x.jaco", ns_t_a), ElementsAre("10.0.0.1"));
 }
 
-TEST_F(DnsZoneTest, TagsChoose) {
+TEST_F(DnsZoneTest, FiltersByTag) {
   for (const std::string front : {"blue.web", "v1.2.web", "_web._blue"}) {
     EXPECT_THAT(Answers(front + ".service.x.jaco", ns_t_a),
                 ElementsAre("10.0.0.1"));
@@ -150,7 +150,7 @@ TEST_F(DnsZoneTest, DenialsSayWhatIsMissing) {
   EXPECT_EQ(Code("db.service.x.jaco"), ns_r_servfail);
 }
 
-TEST_F(DnsZoneTest, ADatagramIsCutToWhatItsAskerTakes) {
+TEST_F(DnsZoneTest, TruncatesToClientUdpSize) {
   web_.clear();
   for (int i = 0; i < 200; ++i) web_.push_back({absl::StrCat("10.0.0.", i)});
   for (const int bytes : {0, 1000, 4096}) {
@@ -164,7 +164,7 @@ TEST_F(DnsZoneTest, ADatagramIsCutToWhatItsAskerTakes) {
   EXPECT_EQ(whole.sections[ns_s_an].size(), 200);
 }
 
-TEST_F(DnsZoneTest, WhatIsNoQuestionIsSaidToBeNone) {
+TEST_F(DnsZoneTest, RejectsMalformedQueries) {
   std::string query = Query("x.jaco", ns_t_soa);
   EXPECT_EQ(Send(query.substr(0, 15)).code, ns_r_formerr);
   EXPECT_EQ(zone_.Answer(query.substr(0, 11), false), "");

@@ -58,7 +58,7 @@ TEST_F(CatalogRoutesTest, InstancesShowTheirHealth) {
   EXPECT_THAT(Get("/v1/service/www").Ids(), SizeIs(1));
 }
 
-TEST_F(CatalogRoutesTest, AKeyKeepsItsChoiceWhileOthersGo) {
+TEST_F(CatalogRoutesTest, ChooseIsStableWhenOtherInstancesLeave) {
   for (int i = 0; i < 8; ++i) {
     jobs_.AddAllocation(absl::StrCat(i));
     Serve(absl::StrCat(i), "CHECK_STATUS_PASSING");

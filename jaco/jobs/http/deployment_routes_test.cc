@@ -78,7 +78,7 @@ TEST_F(DeploymentRoutesTest, WithinADeploymentOnlyTheVerdictCounts) {
             "true");
 }
 
-TEST_F(DeploymentRoutesTest, DeploymentsAreSteered) {
+TEST_F(DeploymentRoutesTest, ChangesDeployments) {
   EXPECT_EQ(Steered("fail", ""), "fail: true }");
   EXPECT_EQ(Steered("pause", R"({"Pause":true})"), "pause: true }");
   EXPECT_EQ(Steered("pause", R"({"Pause":false})"), "pause: false }");
@@ -97,7 +97,7 @@ TEST_F(DeploymentRoutesTest, DeploymentsAreSteered) {
   EXPECT_EQ(Put("/v1/deployment/fail/" + id_).At("/RevertedJobVersion"), "0");
 }
 
-TEST_F(DeploymentRoutesTest, BadSteeringIsRefused) {
+TEST_F(DeploymentRoutesTest, RejectsInvalidDeploymentChanges) {
   EXPECT_EQ(Steered("promote", "{}"), "400 All or Groups must be specified");
   EXPECT_THAT(Steered("promote", R"({"Groups":[1]})"),
               HasSubstr("made of strings"));

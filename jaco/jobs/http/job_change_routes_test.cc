@@ -34,7 +34,7 @@ TEST_F(JobChangeRoutesTest, VersionsAreRevertedAndMarked) {
   EXPECT_EQ(Get("/v1/job/web/versions").At("/Versions/0/Stable"), "true");
 }
 
-TEST_F(JobChangeRoutesTest, AScalingNeedsAGroupAndACountThatCanBe) {
+TEST_F(JobChangeRoutesTest, ScalingRequiresValidGroupAndCount) {
   const auto scale = [this](const std::string& more) {
     return Asked("/v1/job/web/scale",
                  R"({"Target":{"Group":"g"},)" + more + "}");
@@ -153,7 +153,8 @@ TEST_F(JobChangeRoutesTest, TheSchedulerIsConfigured) {
   EXPECT_EQ(Put(kScheduler, "{}").At("/Updated"), "false");
 }
 
-TEST_F(JobChangeRoutesTest, ANodeSaysWhyItCannotIsolateAndWhatItsDrainLeaves) {
+TEST_F(JobChangeRoutesTest,
+       ANodeReportsWhyItCannotIsolateAndWhatItsDrainLeaves) {
   PutRow(*jobs_.rows.FindHost(RouteJobs::kHost),
          R"(drain { ignore_system_jobs: true }
       facts { attributes { key: 'unique.isolation_unavailable' value: 'no runc' } })");
@@ -167,7 +168,7 @@ TEST_F(JobChangeRoutesTest, ANodeSaysWhyItCannotIsolateAndWhatItsDrainLeaves) {
       HasSubstr("ignore_system_jobs: true"));
 }
 
-TEST_F(JobChangeRoutesTest, APartOfSubmittingOpensItsOwnPathsOnly) {
+TEST_F(JobChangeRoutesTest, NarrowCapabilityAllowsOnlyItsRoutes) {
   const std::vector<HttpRequest> requests = {
       {"PUT", "/v1/jobs", ""},
       {"PUT", "/v1/job/web/dispatch", ""},

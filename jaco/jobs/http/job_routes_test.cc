@@ -34,7 +34,7 @@ TEST_F(JobRoutesTest, AJobIsRegisteredByPutAndPost) {
   EXPECT_EQ(Put("/v1/job/a%2Fb", Body()).status, 200);
 }
 
-TEST_F(JobRoutesTest, BadJobsAreRefusedInNomadsWords) {
+TEST_F(JobRoutesTest, RejectsBadJobsWithNomadErrors) {
   EXPECT_EQ(Put("/v1/jobs", "{}").Said(), "400 Job must be specified");
   EXPECT_EQ(Put("/v1/jobs", R"({"Job":{}})").Said(),
             "400 Job ID hasn't been provided");
@@ -51,7 +51,7 @@ TEST_F(JobRoutesTest, BadJobsAreRefusedInNomadsWords) {
   EXPECT_TRUE(jobs_.commands.empty());
 }
 
-TEST_F(JobRoutesTest, ADenialOfAJobSaysWhy) {
+TEST_F(JobRoutesTest, ADenialOfAJobReportsWhy) {
   jobs_.failure = MakeError(ErrorCode::kPermissionDenied, "it names a user");
   EXPECT_EQ(Put("/v1/jobs", Body()).Said(),
             "403 it names a user: Permission denied");
@@ -191,7 +191,7 @@ TEST_F(JobRoutesTest, PagesHaveEveryRowOnce) {
               ElementsAre(allocation_, "|", "x", "|"));
 }
 
-TEST_F(JobRoutesTest, ALongListComesInPiecesAndBearsChanges) {
+TEST_F(JobRoutesTest, StreamsLongListDuringChanges) {
   for (int i = 1000; i < 2000; ++i) jobs_.AddAllocation(absl::StrCat("a", i));
   const Got whole = Get("/v1/allocations");
   EXPECT_GT(whole.pieces, 3);
@@ -271,7 +271,7 @@ TEST_F(JobRoutesTest, ALogEndsWhereItEndedWhenItWasAskedFor) {
   EXPECT_EQ(jobs_.agent_requests[1].log().offset(), 6u);
 }
 
-TEST_F(JobRoutesTest, AFollowedLogRidesOutAnElectionAndEndsWithItsTask) {
+TEST_F(JobRoutesTest, AFollowedLogSurvivesAnElectionAndEndsWithItsTask) {
   jobs_.results = {
       RouteJobs::Piece(0, "a", 1), MakeError(ErrorCode::kNoLeader, "none"),
       RouteJobs::Piece(1, "", 1), RouteJobs::Piece(1, "b", 3, true),

@@ -46,7 +46,7 @@ TEST(ConstraintTest, OnlySemverPutsPreReleasesAmongTheOthers) {
   EXPECT_TRUE(Is("1.0.0-rc.10", "semver", "> 1.0.0-rc.9"));
 }
 
-TEST(ConstraintTest, FlawsAreNamed) {
+TEST(ConstraintTest, ReportsValidationErrors) {
   EXPECT_THAT(ValidationErrorOf(Of("a", "regexp", "(")), HasSubstr("compile"));
   EXPECT_THAT(ValidationErrorOf(Of("a", "regexp", "\\pL{40}")),
               HasSubstr("too large"));

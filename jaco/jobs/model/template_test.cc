@@ -84,7 +84,7 @@ TEST(TemplateTest, HasBranchesVariablesAndComments) {
             "b3");
 }
 
-TEST(TemplateTest, FlawsHaveTheirLines) {
+TEST(TemplateTest, ErrorsIncludeLineNumbers) {
   EXPECT_EQ(ValidateTemplate("\n{{ secret `x` }}"),
             "line 2: the function \"secret\" is not supported");
   EXPECT_THAT(ValidateTemplate("{{ key (env `X`) }}"),
@@ -190,7 +190,7 @@ TEST(TemplateTest, ReadsAnEnvironmentAsPeopleWriteIt) {
             "line 2 of the rendered template is not NAME=VALUE");
 }
 
-TEST(TemplateTest, OnlyKeysNeedAPowerAndFilesStayInTheTask) {
+TEST(TemplateTest, OnlyKeysNeedACapabilityAndFilesStayInTheTask) {
   Job job = testing::JobOf("web", 1);
   Template& one = *job.mutable_groups(0)->mutable_tasks(0)->add_templates();
   one.set_text("{{ service `db` }}");

@@ -47,8 +47,8 @@ class Variables {
   // attr.* or meta.*.
   std::optional<absl::string_view> Find(absl::string_view name) const;
   // Replaces each ${NAME} in `text`. Unknown names are left for a shell to
-  // expand. In a job generated from a compose file, so are all environment
-  // variables other than NOMAD_*.
+  // expand. In a job generated from a compose file, all environment variables
+  // other than NOMAD_* are also left to the shell.
   std::string Replace(absl::string_view text);
   // Returns the environment as NAME=VALUE strings.
   std::vector<std::string> All() const;

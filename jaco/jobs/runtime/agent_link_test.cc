@@ -124,7 +124,7 @@ TEST_F(AgentLinkTest, ASocketInABadPlaceIsNotCalled) {
   unlink(mark.c_str());
 }
 
-TEST_F(AgentLinkTest, TellsRefusalsFromSilence) {
+TEST_F(AgentLinkTest, DistinguishesRejectionFromNoResponse) {
   EXPECT_EQ(Call({}, "twin").status(),
             MakeError(ErrorCode::kConflict, "a twin"));
   EXPECT_EQ(CodeOf(Call({}, "mute", Milliseconds(50)).status()),

@@ -50,7 +50,7 @@ TEST_F(PosixProcessesTest, TheTaskInheritsNothing) {
                          "SigIgn:\t0000000000000000\n"));
 }
 
-TEST_F(PosixProcessesTest, SaysWhyACommandDoesNotStart) {
+TEST_F(PosixProcessesTest, ReportsWhyACommandDoesNotStart) {
   const auto reason = [this](ProcessSpec spec) {
     const ProcessEnd end = Run(std::move(spec));
     EXPECT_EQ(end.kind, Kind::kNoStart);
@@ -78,7 +78,7 @@ TEST_F(PosixProcessesTest, FindsCommandsInLocal) {
   EXPECT_EQ(Run({.command = "true", .work_dir = "/"}).exit_code, 9);
 }
 
-TEST_F(PosixProcessesTest, StartsOnceAndKeepsTheEndForALaterProgram) {
+TEST_F(PosixProcessesTest, StartsOnceAndKeepsExitStatusAcrossAgentRestart) {
   processes_->Attach(id_, Observe());
   EXPECT_EQ(AwaitEnd().kind, Kind::kUnknown);
   const ProcessSpec spec =
@@ -109,7 +109,7 @@ TEST_F(PosixProcessesTest, LeavesNoDescendant) {
   EXPECT_FALSE(Lives(std::stoi(Output())));
 }
 
-TEST_F(PosixProcessesTest, TheLeaseEndsWithNobodyThere) {
+TEST_F(PosixProcessesTest, LeaseExpiresWithoutAgent) {
   ProcessSpec spec = Shell("echo $$; exec sleep 99");
   spec.lease = clock_.Now() + Seconds(60);
   spec.stop.timeout = Seconds(30);
@@ -222,7 +222,7 @@ TEST_F(PosixProcessesTest, RootRunsTasksAsAnotherUserBelowAClosedDirectory) {
 }
 
 // Drops the capability in a separate thread so that other tests keep it.
-TEST_F(PosixProcessesTest, WithoutANameSpaceTheTaskStartsInItsDirectory) {
+TEST_F(PosixProcessesTest, WithoutANamespaceTheTaskStartsInItsDirectory) {
   if (!HasOtherUsers()) GTEST_SKIP() << "needs root";
   std::thread([this] {
     ASSERT_EQ(prctl(PR_CAPBSET_DROP, CAP_SYS_ADMIN), 0);

@@ -97,7 +97,7 @@ TEST_F(SandboxTest, KeepsOutputExitCodeAndFiles) {
   Remove();
 }
 
-TEST_F(SandboxTest, SaysWhyATaskDoesNotStart) {
+TEST_F(SandboxTest, ReportsWhyATaskDoesNotStart) {
   ProcessSpec spec = Walled("");
   spec.command = "absent";
   EXPECT_THAT(Run(spec).message, HasSubstr("\"absent\": executable file not"));
@@ -239,7 +239,7 @@ TEST_F(SandboxTest, ATaskThatExceedsItsMemoryIsKilledAsAWhole) {
   EXPECT_FALSE(Run(Walled("kill -KILL $$")).oom_killed);
 }
 
-TEST_F(SandboxTest, TheProcessorIsSharedByMhzAndCappedWhenAskedFor) {
+TEST_F(SandboxTest, CpuIsSharedByMhzAndCappedWhenAskedFor) {
   host_.core_mhz = 2000;
   Reopen();
   Begin(Walled("echo up; exec sleep 99"));
@@ -265,7 +265,7 @@ TEST_F(SandboxTest, AProgramWithoutHandlersEndsByItsSignalAndItsLease) {
   EXPECT_EQ(end_->signal, SIGINT);
 }
 
-TEST_F(SandboxTest, AScriptRunsWithinTheWallsAndLeavesNothing) {
+TEST_F(SandboxTest, ScriptRunsInSandboxAndCleansUp) {
   constexpr absl::string_view kSelf =
       "echo $(id) $PWD $(readlink /proc/self/ns/pid /proc/self/ns/mnt)";
   const std::string of_task =

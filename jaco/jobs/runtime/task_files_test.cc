@@ -58,7 +58,7 @@ TEST_F(TaskFilesTest, OffsetsCountOnAcrossRotationAndAttempts) {
   EXPECT_THAT(Read(99, 100), FieldsAre("", 14, 14));
 }
 
-TEST_F(TaskFilesTest, OutputGoesOnAfterItsFileWasDeletedCutOrMoved) {
+TEST_F(TaskFilesTest, OutputContinuesAfterItsFileWasDeletedCutOrMoved) {
   {
     LogWriter writer(place_, 9, 100);
     writer.Append("abc");
@@ -126,7 +126,7 @@ TEST_F(TaskFilesTest, AnAttemptIsBegunOnce) {
                         std::string(400, 'x'), absl::UnixEpoch(), false));
 }
 
-TEST(TaskProtocolTest, OrdersArriveWholeOrNotAtAll) {
+TEST(TaskProtocolTest, LaunchSpecIsDeliveredAtomically) {
   const LaunchSpec launch_spec = {
       "/r",
       {"a", "t", 3},

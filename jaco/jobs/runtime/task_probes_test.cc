@@ -83,7 +83,7 @@ TEST_F(TaskProbesTest, NoLinkOfATaskIsFollowed) {
   EXPECT_NE(access((root_ + "/x").c_str(), F_OK), 0);
 }
 
-TEST_F(TaskProbesTest, TcpPassesWhenSomebodyListens) {
+TEST_F(TaskProbesTest, TcpPassesWhenPortIsOpen) {
   EXPECT_THAT(Ask(probe_).output, HasSubstr("refused"));
   listen(listener_.get(), 1);
   EXPECT_TRUE(Ask(probe_).passed);
@@ -129,7 +129,7 @@ TEST_F(TaskProbesTest, HttpNeedsOnlyTheStatusLine) {
   EXPECT_FALSE(AskServerThatSays("HTTP/1.1 2000\r\n\r\n").passed);
 }
 
-TEST_F(TaskProbesTest, AScriptRunsAsItsTaskAlsoForALaterProgram) {
+TEST_F(TaskProbesTest, ScriptRunsAsItsTaskAfterAgentRestart) {
   EXPECT_EQ(Ask(Script("true")).output, "the task is not running");
   constexpr absl::string_view kSelf = "echo $(id) $PWD $A $(ls /proc/self/fd)";
   ProcessSpec spec = Shell(absl::StrCat(kSelf, "; exec sleep 99"));

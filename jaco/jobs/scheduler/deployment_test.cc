@@ -79,7 +79,8 @@ class DeploymentTest : public ::testing::Test, public testing::JobRig {
   }
 };
 
-TEST_F(DeploymentTest, SucceedsWithTheLastHealthyCopyAndMakesItsVersionStable) {
+TEST_F(DeploymentTest,
+       SucceedsWithTheLastHealthyAllocationAndMakesItsVersionStable) {
   const Outcome outcome = Register(Web("new"));
   EXPECT_EQ(tables.FindEvaluation(outcome.evaluation_ids(0))->deployment_id(),
             Latest().id());
@@ -136,7 +137,7 @@ TEST_F(DeploymentTest,
 }
 
 TEST_F(DeploymentTest,
-       ALostCopyGetsTheStableVersionWhileTheNewOneMayNotSpread) {
+       ALostAllocationGetsTheStableVersionWhileTheNewOneMayNotSpread) {
   Launch(Web("new", "canaries: 1"));
   Lose(Newest("a", 2));
   EXPECT_EQ(Programs(), "old old old new*");
@@ -145,7 +146,7 @@ TEST_F(DeploymentTest,
   EXPECT_EQ(Programs(), "old old old");
 }
 
-TEST_F(DeploymentTest, AVersionThatComesBackToANameHasItsReschedulesStill) {
+TEST_F(DeploymentTest, ReturningVersionKeepsItsRescheduleCount) {
   Report(Newest("a"), "status: CLIENT_STATUS_FAILED");
   now_ms += 2000;
   Finish();
@@ -164,7 +165,7 @@ TEST_F(DeploymentTest, AVersionThatComesBackToANameHasItsReschedulesStill) {
   EXPECT_EQ(Newest("a").reschedules_size(), 1);
 }
 
-TEST_F(DeploymentTest, AnUnhealthyCopyHoldsAllOthersUp) {
+TEST_F(DeploymentTest, AnUnhealthyAllocationHoldsAllOthersUp) {
   Job job = Web("new");
   job.mutable_groups(0)->mutable_update()->set_max_parallel(2);
   Launch(job);
@@ -196,7 +197,7 @@ TEST_F(DeploymentTest, AnOperatorFailsItAndItReverts) {
   EXPECT_EQ(audit().events().back().type(), fsm::AUDIT_TYPE_DEPLOYMENT_CHANGE);
 }
 
-TEST_F(DeploymentTest, ACanaryThatHasFallenIllIsNotPromoted) {
+TEST_F(DeploymentTest, UnhealthyCanaryIsNotPromoted) {
   Launch(Web("new", "canaries: 1"));
   Finish();
   Report(*tables.AllocationsOf("a").back(), "status: CLIENT_STATUS_RUNNING");
@@ -205,7 +206,7 @@ TEST_F(DeploymentTest, ACanaryThatHasFallenIllIsNotPromoted) {
   EXPECT_EQ(Programs(), "old old old");
 }
 
-TEST_F(DeploymentTest, APausedOneNeitherGoesOnNorFails) {
+TEST_F(DeploymentTest, PausedDeploymentNeitherProgressesNorFails) {
   Launch(Web("new"));
   EXPECT_TRUE(Steer("pause: true").ok());
   Finish();
@@ -235,7 +236,7 @@ TEST_F(DeploymentTest, TheNewestStableVersionIsKeptAndCanBeHadAgain) {
   EXPECT_EQ(tables.FindCurrent("a")->number(), 9);
 }
 
-TEST_F(DeploymentTest, RevertingNeedsThePowersOfTheOldJob) {
+TEST_F(DeploymentTest, RevertRequiresCapabilitiesOfOldJob) {
   Job job = Web("root");
   job.mutable_groups(0)->mutable_tasks(0)->set_user("root");
   Launch(job);
@@ -247,7 +248,7 @@ TEST_F(DeploymentTest, RevertingNeedsThePowersOfTheOldJob) {
       HasSubstr("sets a user"));
 }
 
-TEST_F(DeploymentTest, ScalingReplacesNothingAndGoesOnAfterAFailureForRoom) {
+TEST_F(DeploymentTest, ScalingReplacesNothingAndResumesAfterCapacityFailure) {
   Do("job_scale { job_id: 'a' group: 'g' count: 32 }");
   EXPECT_FALSE(
       Try(Parsed<Command>("job_scale { job_id: 'a' group: 'g' }")).ok());
@@ -260,7 +261,7 @@ TEST_F(DeploymentTest, ScalingReplacesNothingAndGoesOnAfterAFailureForRoom) {
   EXPECT_EQ(tables.FindJob("a")->scalings(0).previous_count(), 3);
 }
 
-TEST_F(DeploymentTest, AStopCancelsItAndOnlyThenIsItGarbage) {
+TEST_F(DeploymentTest, IsCollectedOnlyAfterStopCancelsIt) {
   Launch(Web("new"));
   EXPECT_FALSE(IsGarbage(tables, Latest()));
   Do("job_stop { job_id: 'a' purge: true }");

@@ -184,7 +184,7 @@ TEST_F(KindsTest, PreemptionTakesTheLowestAndWaitsForItsEnd) {
   EXPECT_EQ(Layout("low"), "h2");
 }
 
-TEST_F(KindsTest, CopiesMoveToANewHostAFewAtATimeIfTheyMay) {
+TEST_F(KindsTest, AllocationsMoveToANewHostAFewAtATimeIfTheyMay) {
   AddHosts(1);
   Launch(JobOf("a", 6, "rebalance: true migrate { max_parallel: 2 }"));
   Launch(JobOf("b", 2));
@@ -260,7 +260,7 @@ TEST_F(KindsTest, ASuccessorIsNotMovedForTheOneThatItFollows) {
   EXPECT_EQ(tables.allocations().size(), 2);
 }
 
-TEST_F(KindsTest, ACopyLeavesAHostThatNoLongerMeetsItsConstraints) {
+TEST_F(KindsTest, AnAllocationLeavesAHostThatNoLongerMeetsItsConstraints) {
   AddRacks(1, 3);
   Launch(JobOf("a", 1,
                "rebalance: true constraints { left: '${meta.rack}' operand: "
@@ -271,7 +271,7 @@ TEST_F(KindsTest, ACopyLeavesAHostThatNoLongerMeetsItsConstraints) {
   EXPECT_EQ(Layout("a"), "h3");
 }
 
-TEST(RebalanceTest, AlwaysComesToAnEnd) {
+TEST(RebalanceTest, AlwaysTerminates) {
   struct Rig : KindsTest {
     void TestBody() override {}
     int Run(Prng prng) {

@@ -93,7 +93,7 @@ TEST_F(SchedulerTest, ALargeJobComesInPieces) {
   EXPECT_EQ(Layout("a"), "h1 h2 h1 h2 h1");
 }
 
-TEST_F(SchedulerTest, SaysWhatIsLackingAndGoesOnWhenThereIsRoom) {
+TEST_F(SchedulerTest, ReportsExhaustedResourcesAndResumesWithCapacity) {
   AddHosts(2, /*memory_mb=*/150);
   Launch(JobOf("a", 3));
   EXPECT_EQ(Reason(),
@@ -204,7 +204,7 @@ TEST_F(SchedulerTest, AClockThatIsALittleBehindSkipsNoDelay) {
   EXPECT_EQ(Layout("a"), "");
 }
 
-TEST_F(SchedulerTest, AHostWithoutDriversKeepsCopiesThatChangeInPlace) {
+TEST_F(SchedulerTest, AHostWithoutDriversKeepsAllocationsThatChangeInPlace) {
   AddHosts(2);
   Launch(JobOf("a", 2));
   Command request = RegisterHostCommand(1);
@@ -282,7 +282,7 @@ std::vector<int64_t> Delays(const std::string& function) {
   return seconds;
 }
 
-TEST(RescheduleTest, DelaysGrowToTheirCapAndBeginAnewAfterALongLife) {
+TEST(RescheduleTest, DelaysAreCappedAndResetAfterLongRun) {
   EXPECT_THAT(Delays("DELAY_FUNCTION_CONSTANT"), ::testing::Each(1));
   EXPECT_THAT(Delays("DELAY_FUNCTION_EXPONENTIAL"),
               ElementsAre(1, 2, 4, 6, 6, 6, 1));

@@ -74,7 +74,7 @@ TEST_F(MachineTest, RefusesWithTheReason) {
                                              HasSubstr("cannot be named")));
 }
 
-TEST_F(MachineTest, ACountThatIsPreservedIsHeldAgainstNoLimit) {
+TEST_F(MachineTest, PreservedCountIsExemptFromLimits) {
   Register(JobOf("a", 1));
   Command command = Parsed<Command>("job_register { preserve_counts: true }");
   *command.mutable_job_register()->mutable_job() =
@@ -158,7 +158,7 @@ TEST_F(MachineTest, TheDrainOfAnIdleHostEndsInAnEntryOfItsOwn) {
   EXPECT_EQ(tables.FindHost(HostId(1))->last_drain().status(), "complete");
 }
 
-TEST_F(MachineTest, AFenceHoldsTheNameAndLateWorkIsNotDoneAgain) {
+TEST_F(MachineTest, FenceReservesNameAndLateCompletionIsNotRerun) {
   AddHosts(2);
   Launch(Batch("stop_on_client_after_ns: 8000000000"));
   const Allocation& first = Newest("a");
@@ -171,7 +171,7 @@ TEST_F(MachineTest, AFenceHoldsTheNameAndLateWorkIsNotDoneAgain) {
   EXPECT_EQ(tables.StatusOf("a"), JobStatus::kDead);
 }
 
-TEST_F(MachineTest, WorkThatIsDoneOutlivesTheGarbage) {
+TEST_F(MachineTest, CompletionSurvivesGarbageCollection) {
   AddHosts(1);
   Launch(Batch());
   Report(Newest("a"), kSucceeded);
@@ -185,7 +185,7 @@ TEST_F(MachineTest, WorkThatIsDoneOutlivesTheGarbage) {
   EXPECT_TRUE(tables.index().jobs.empty());
 }
 
-TEST_F(MachineTest, AJobThatIsPurgedAndRunAgainWaitsForItsFormerSelf) {
+TEST_F(MachineTest, PurgedJobWaitsForOldAllocationsWhenRerun) {
   AddHosts(1);
   Launch(JobOf("a", 1));
   Do("job_stop { job_id: 'a' purge: true }");

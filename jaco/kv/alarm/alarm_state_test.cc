@@ -39,7 +39,7 @@ TEST_F(AlarmStateTest, KeepsAlarmsUntilTheyAreCleared) {
   EXPECT_EQ(state_.Get<AlarmState>().alarms().size(), 2);
 }
 
-TEST_F(AlarmStateTest, WritesDownChangesAlone) {
+TEST_F(AlarmStateTest, AuditsOnlyChanges) {
   Set(7, 1, true);
   const auto digest = state_.digest();
   Set(7, 1, true);

@@ -104,7 +104,7 @@ PlannedChange PlanUserDelete(
 PlannedChange PlanUserGrantRole(
     const ClusterState& state,
     const etcdserverpb::AuthUserGrantRoleRequest& request) {
-  // Operators have the role root already.
+  // Operators already have the root role.
   const Account account = FindAccount(state, request.user());
   const bool has_root =
       account.is_operator && request.role() == RoleState::kRootRole;

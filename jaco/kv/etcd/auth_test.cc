@@ -28,7 +28,7 @@ TEST(AuthOffTest, SaysSo) {
             "header { revision: 2 }");
 }
 
-TEST(AuthOffTest, NeedsRootToGoOn) {
+TEST(AuthOffTest, EnablingRequiresRoot) {
   EtcdWorld world;
   EXPECT_EQ(world.Do("Auth/AuthEnable", ""),
             "error 9 etcdserver: root user does not exist");
@@ -83,7 +83,7 @@ class AuthTest : public ::testing::Test {
   CallMetadata ann_;
 };
 
-TEST_F(AuthTest, WantsToKnowWhoAsks) {
+TEST_F(AuthTest, RequiresCredentials) {
   EXPECT_EQ(world_.Do("KV/Range", "key: 'a/'"),
             "error 3 etcdserver: user name is empty");
   EXPECT_EQ(world_.Do("KV/Range", "key: 'a/'", {.token = "nonsense"}),
@@ -99,7 +99,7 @@ TEST_F(AuthTest, WantsToKnowWhoAsks) {
 }
 
 // The leader refuses a write if permissions changed after it was authorized.
-TEST_F(AuthTest, JudgesAgainWhenRightsHaveChanged) {
+TEST_F(AuthTest, ReauthorizesAfterPermissionChange) {
   const auto call = world_.Open("KV/Put", ann_);
   world_.keys().FailNextWith(etcd::MakeError(etcd::Error::kAuthRevisionOld));
   call->Send("key: 'a/1'");
@@ -109,7 +109,7 @@ TEST_F(AuthTest, JudgesAgainWhenRightsHaveChanged) {
             "error 3 etcdserver: revision of auth store is old");
 }
 
-TEST_F(AuthTest, JudgesKeysAndRanges) {
+TEST_F(AuthTest, AuthorizesKeysAndRanges) {
   EXPECT_EQ(AsAnn("KV/Put", "key: 'a/1'"), "header { revision: 2 }");
   EXPECT_EQ(AsAnn("KV/Put", "key: 'b/1'"), kDenied);
   EXPECT_EQ(AsAnn("KV/Range", "key: 'b/' range_end: 'b0'"),
@@ -131,7 +131,7 @@ TEST_F(AuthTest, AddsUpWhatRolesAllow) {
   EXPECT_EQ(AsAnn("KV/Range", "key: 'a/' range_end: 'b0'"), kDenied);
 }
 
-TEST_F(AuthTest, JudgesAllOfATransaction) {
+TEST_F(AuthTest, AuthorizesAllOfATransaction) {
   EXPECT_EQ(AsAnn("KV/Txn",
                   "compare { key: 'b/1' } success { request_put { key: 'a/1' } "
                   "}"),
@@ -148,7 +148,7 @@ TEST_F(AuthTest, JudgesAllOfATransaction) {
             kDenied);
 }
 
-TEST_F(AuthTest, ReadsWhatWasBeforeOnlyForReaders) {
+TEST_F(AuthTest, PreviousValueRequiresReadPermission) {
   AsRoot("Auth/RoleAdd", "name: 'w'");
   AsRoot("Auth/RoleGrantPermission",
          "name: 'w' perm { permType: WRITE key: 'w' }");
@@ -158,7 +158,7 @@ TEST_F(AuthTest, ReadsWhatWasBeforeOnlyForReaders) {
   EXPECT_EQ(AsAnn("KV/DeleteRange", "key: 'w' prev_kv: true"), kDenied);
 }
 
-TEST_F(AuthTest, JudgesLeasesByTheirKeys) {
+TEST_F(AuthTest, AuthorizesLeasesByTheirKeys) {
   EXPECT_THAT(AsAnn("Lease/LeaseGrant", "ID: 7 TTL: 60"), HasSubstr("ID: 7"));
   EXPECT_EQ(AsAnn("KV/Put", "key: 'a/1' lease: 7"), "header { revision: 2 }");
   EXPECT_THAT(AsAnn("Lease/LeaseLeases", ""), HasSubstr("ID: 7"));
@@ -201,7 +201,7 @@ TEST_F(AuthTest, AnswersWatchesInTheirOrder) {
                           HasSubstr("watch_id: 6 created: true")));
 }
 
-TEST_F(AuthTest, LeavesTheClusterToRoot) {
+TEST_F(AuthTest, ClusterOperationsRequireRoot) {
   EXPECT_THAT(AsAnn("Maintenance/Status", ""), HasSubstr("version"));
   EXPECT_THAT(AsAnn("Cluster/MemberList", ""), HasSubstr("node-1"));
   EXPECT_EQ(AsAnn("Maintenance/Alarm", ""), "");
@@ -220,7 +220,7 @@ TEST_F(AuthTest, LeavesTheClusterToRoot) {
                         "} perm { key: 'b/' range_end: 'b0' }"));
 }
 
-TEST_F(AuthTest, JudgesLocksAndElections) {
+TEST_F(AuthTest, AuthorizesLocksAndElections) {
   EXPECT_EQ(AsAnn("Lock/Lock", "name: 'x'"), kDenied);
   EXPECT_THAT(AsAnn("Lock/Lock", "name: 'a/lock'"), HasSubstr("key: 'a/lock/"));
   EXPECT_EQ(AsAnn("Election/Leader", "name: 'x'"), kDenied);
@@ -228,7 +228,7 @@ TEST_F(AuthTest, JudgesLocksAndElections) {
             "error 2 election: no leader");
 }
 
-TEST_F(AuthTest, ForgetsTokensWithThePassword) {
+TEST_F(AuthTest, PasswordChangeInvalidatesTokens) {
   EXPECT_EQ(AsRoot("Auth/UserChangePassword", "name: 'ann' password: 'new'"),
             kDone);
   EXPECT_EQ(AsAnn("KV/Range", "key: 'a/'"),

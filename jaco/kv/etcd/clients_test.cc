@@ -266,7 +266,7 @@ TEST(KubernetesTest, ListsInPagesOfOneRevision) {
               StartsWith("header { revision: 5 } kvs { key: '/r/c'"));
 }
 
-TEST(KubernetesTest, CompactsByOneWinnerAndWatchersOfOldTimesStartAgain) {
+TEST(KubernetesTest, OneClientCompactsAndStaleWatchersRestart) {
   EtcdWorld world;
   for (int i = 0; i < 3; ++i) world.Do("KV/Put", "key: '/r/a'");
   const std::string claim =

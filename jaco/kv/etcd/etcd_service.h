@@ -1,6 +1,6 @@
 // Serves the calls of etcd clients, independently of the transport.
 //
-//   EtcdService service(parts);
+//   EtcdService service(context);
 //   std::shared_ptr<Call> call = service.Begin(method, metadata, &responder);
 //   call->Receive(std::move(request));
 //   call->HalfClose();

@@ -19,7 +19,7 @@ CallMetadata WithLeader() { return {.has_leader = true}; }
 
 // ---- General behavior of calls.
 
-TEST(CallTest, EndsWhenItsTimeIsOver) {
+TEST(CallTest, FailsAtDeadline) {
   EtcdWorld world;
   world.keys().SetSilent(true);
   const auto get = world.Open("KV/Range", {.timeout = Seconds(1)});
@@ -51,7 +51,7 @@ TEST(CallTest, LongRangesMayTakeLonger) {
   EXPECT_THAT(get->Take(), IsEmpty());
 }
 
-TEST(CallTest, HearsNothingOnceItIsCancelled) {
+TEST(CallTest, NoResponseAfterCancellation) {
   EtcdWorld world;
   const auto put = world.Open("KV/Put");
   put->Send("key: 'k'");
@@ -160,7 +160,7 @@ TEST(CallTest, EndsStreamsOfAServerThatIsAMemberAgain) {
   EXPECT_FALSE(next->status().has_value());
 }
 
-TEST(CallTest, RefusesMethodsThatNobodyAnswers) {
+TEST(CallTest, RejectsUnimplementedMethods) {
   EtcdWorld world;
   EXPECT_EQ(world.Do("Health/Check", ""), "status: SERVING");
   EXPECT_EQ(world.Do("Health/Check", "service: 'x'"),
@@ -279,7 +279,7 @@ TEST(ClusterTest, ChangesMembers) {
             "error 5 etcdserver: member not found");
 }
 
-TEST(MaintenanceTest, SaysWhatItIs) {
+TEST(MaintenanceTest, ReportsStatus) {
   EtcdWorld world;
   EXPECT_EQ(world.Do("Maintenance/Status", ""),
             "header { revision: 1 } version: '3.6.11' dbSize: 20000 leader: 1 "

@@ -51,7 +51,7 @@ TEST_F(OperatorServiceTest, AnswersInJson) {
               HasSubstr(R"("ID":"5")"));
 }
 
-TEST_F(OperatorServiceTest, ErrorsHaveCodesOfOurs) {
+TEST_F(OperatorServiceTest, ErrorsUseJacoCodes) {
   const absl::Status lease =
       Ask("/v3/kv/put", R"({"key": "aw==", "lease": 5})").status();
   EXPECT_EQ(CodeOf(lease), ErrorCode::kNotFound);
@@ -100,7 +100,7 @@ TEST_F(OperatorServiceTest, ReadersMayHaveTransactionsThatRead) {
             ErrorCode::kPermissionDenied);
 }
 
-TEST_F(OperatorServiceTest, AWatchGoesOn) {
+TEST_F(OperatorServiceTest, AWatchContinues) {
   const auto stream =
       calls_->Open({}, "/v3/watch", R"({"create_request": {"key": "aw=="}})");
   EXPECT_THAT(Read(*stream), HasSubstr(R"("created":true)"));

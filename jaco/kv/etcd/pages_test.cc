@@ -62,7 +62,7 @@ TEST(PagesTest, HealthWaitsNoLongerThanASecond) {
             "503 [-]serializable_read failed: etcdserver: request timed out\n");
 }
 
-TEST(PagesTest, ReadyNeedsMoreThanLife) {
+TEST(PagesTest, ReadinessIsStricterThanLiveness) {
   EtcdWorld world;
   EXPECT_EQ(Get(world, ReadyPage), "200 ok");
   EXPECT_EQ(Get(world, ReadyPage, {.verbose = true}),

@@ -275,7 +275,7 @@ TEST(WatchTrapsTest, Traps29To32AnswerRequestsOfAStream) {
               ElementsAre("header { revision: 2 } watch_id: -1"));
 }
 
-TEST(WatchTrapsTest, Trap33GoesOnAfterTheClientsLastRequest) {
+TEST(WatchTrapsTest, Trap33ContinuesAfterTheClientsLastRequest) {
   EtcdWorld world;
   const auto watch = world.Open("Watch/Watch");
   watch->Send("create_request { key: 'k' }");
@@ -298,7 +298,7 @@ TEST(WatchTrapsTest, Trap34BeginsInTheFuture) {
                           "create_revision: 2 mod_revision: 4 version: 3 } }"));
 }
 
-TEST(WatchTrapsTest, Trap35HasThePairBefore) {
+TEST(WatchTrapsTest, Trap35IncludesPreviousValue) {
   EtcdWorld world;
   world.Do("KV/Put", "key: 'k' value: '1'");
   world.Do("KV/DeleteRange", "key: 'k'");

@@ -99,7 +99,7 @@ TEST(CheckTest, RefusesFormsOfSingleRequests) {
   EXPECT_EQ(etcd::ErrorOf(Check(range)), Error::kSortOptionInvalid);
 }
 
-TEST(CheckTest, RefusesComparisonsThatNobodyKnows) {
+TEST(CheckTest, RejectsUnknownComparisons) {
   TxnRequest txn;
   txn.add_compare()->set_key("k");
   txn.mutable_compare(0)->set_target(

@@ -27,7 +27,7 @@ TEST(GrowthTest, TransactionsCountTheirLargerBranch) {
   EXPECT_GT(BytesToAdd(command), 0);
 }
 
-TEST(GrowthTest, TakingAwayAddsNothing) {
+TEST(GrowthTest, DeletesDoNotCount) {
   Command command;
   command.mutable_delete_range()->set_key("key");
   EXPECT_EQ(BytesToAdd(command), 0);

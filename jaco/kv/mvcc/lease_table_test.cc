@@ -51,7 +51,7 @@ TEST(LeaseTableTest, IsTheSameAfterALoad) {
   EXPECT_EQ(loaded.digest(), table.digest());
 }
 
-TEST(LeaseTableTest, KeysThatStayCostNoNotes) {
+TEST(LeaseTableTest, UnchangedKeysWriteNoMetadata) {
   LeaseTable table;
   std::vector<MetadataEdit> notes;
   table.Grant(1, 60, &notes);
@@ -62,7 +62,7 @@ TEST(LeaseTableTest, KeysThatStayCostNoNotes) {
   EXPECT_THAT(notes, IsEmpty());
 }
 
-TEST(LeaseTableTest, RefusesNotesThatCannotBe) {
+TEST(LeaseTableTest, RejectsInvalidMetadata) {
   for (const std::string name : {"lease/1234567", "lease_key/12345678key"}) {
     MemoryStore rows;
     Write(rows, {{.name = name, .value = "12345678"}});

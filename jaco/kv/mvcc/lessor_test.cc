@@ -48,7 +48,7 @@ TEST(LessorTest, EndingLeasesAreNotRenewed) {
   EXPECT_EQ(lessor.KeepAlive(1, At(11)), Renewal::kUnknown);
 }
 
-TEST(LessorTest, EndsThatWereNotProposedAreTakenAgain) {
+TEST(LessorTest, RetriesExpiriesThatWereNotProposed) {
   Lessor lessor;
   lessor.OnGranted({.id = 1, .ttl_seconds = 10}, At(0));
   lessor.OnNotProposed(lessor.TakeEnded(At(10)));
@@ -67,7 +67,7 @@ TEST(LessorTest, NewLeaderGivesTheWholeTimeAndTheGrace) {
   EXPECT_THAT(lessor.TakeEnded(At(200)), IsEmpty());
 }
 
-TEST(LessorTest, OneCommandEndsAThousand) {
+TEST(LessorTest, OneCommandExpiresAThousandLeases) {
   Lessor lessor;
   for (LeaseId id = 1; id <= 1500; ++id) {
     lessor.OnGranted({.id = id, .ttl_seconds = 10}, At(0));

@@ -5,7 +5,7 @@
 //   do {
 //     step = machine->Step(kRows);  // Reads may run between steps.
 //     if (step->events != nullptr) hub.Publish(*step->events);
-//   } while (!step->verdict.has_value());
+//   } while (!step->apply_result.has_value());
 
 #ifndef JACO_KV_MVCC_MACHINE_H_
 #define JACO_KV_MVCC_MACHINE_H_

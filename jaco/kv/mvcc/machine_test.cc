@@ -69,7 +69,7 @@ TEST(MachineTest, EachLeaseEndsInARevisionOfItsOwn) {
   }
 }
 
-TEST(MachineTest, EndOfLeasesIsVoidInALaterTerm) {
+TEST(MachineTest, LeaseExpiryIsIgnoredInALaterTerm) {
   testing::TestKvStore store;
   GrantThree(store);
   EXPECT_TRUE(store.Apply(Expired(0, {1, 2})).status.ok());
@@ -79,7 +79,7 @@ TEST(MachineTest, EndOfLeasesIsVoidInALaterTerm) {
 
 // A server may stop when only the first lease's expiry is durable. It then
 // applies the entry again and must reach the same state.
-TEST(MachineTest, EndOfLeasesGoesOnAfterAStop) {
+TEST(MachineTest, LeaseExpiryResumesAfterAStop) {
   testing::TestKvStore whole;
   GrantThree(whole);
   whole.Apply(Expired(1, {1, 2, 3}));

@@ -52,7 +52,7 @@ TEST_F(RangeReaderTest, ReadsOneRevisionWhateverIsWritten) {
   EXPECT_EQ(response.header().revision(), 5);
 }
 
-TEST_F(RangeReaderTest, BeginsAgainWhenThePresentIsCompacted) {
+TEST_F(RangeReaderTest, RestartsWhenLatestRevisionIsCompacted) {
   RangeReader reader(All());
   EXPECT_EQ(*reader.Step(store_.rows(), 2), false);
   store_.Do("delete_range { key: 'a' }");

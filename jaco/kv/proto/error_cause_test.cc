@@ -7,7 +7,7 @@
 namespace jaco::etcd {
 namespace {
 
-TEST(ErrorCauseTest, IsBesideTheTextOfEtcd) {
+TEST(ErrorCauseTest, KeepsEtcdErrorText) {
   const absl::Status full =
       jaco::MakeError(ErrorCode::kDiskFull, "the disk is full");
   const absl::Status status = MakeError(Error::kUnhealthyCluster, full);

@@ -43,7 +43,7 @@ TEST(EtcdErrorTest, EveryErrorHasATextOfItsOwn) {
   EXPECT_EQ(texts.size(), static_cast<size_t>(last) + 1);
 }
 
-TEST(EtcdErrorTest, OtherStatusesAreNoneOfThem) {
+TEST(EtcdErrorTest, OtherStatusesAreNotEtcdErrors) {
   EXPECT_EQ(ErrorOf(absl::OkStatus()), std::nullopt);
   EXPECT_EQ(ErrorOf(absl::DataLossError("etcdserver: corrupt cluster")),
             std::nullopt);

@@ -66,7 +66,7 @@ TEST(RocksDbStoreFormatTest, KeysWithPlacesSortAsKeysDo) {
   }
 }
 
-TEST(RocksDbStoreFormatTest, RowsComeBack) {
+TEST(RocksDbStoreFormatTest, RowsRoundTrip) {
   const Row row{.create_revision = 3,
                 .mod_revision = 9,
                 .version = 4,
@@ -91,7 +91,7 @@ TEST(RocksDbStoreFormatTest, RowsComeBack) {
   EXPECT_EQ(DecodeUndo("key"), std::nullopt);
 }
 
-TEST(RocksDbStoreFormatTest, AHeaderComesBackOrIsRefused) {
+TEST(RocksDbStoreFormatTest, HeaderRoundTripsOrIsRejected) {
   const Header header{
       .applied = raft::LogIndex(5), .revision = 4, .compacted = 2};
   std::string bytes = EncodeHeader(header);

@@ -44,7 +44,7 @@ TEST(EtcdErrorsTest, ConvertsEveryCode) {
   EXPECT_TRUE(EtcdErrorOrStopped(absl::OkStatus()).ok());
 }
 
-TEST(EtcdErrorsTest, ErrorsThatLeaveAWriteOpenSaySo) {
+TEST(EtcdErrorsTest, ErrorsReportUnknownWriteOutcome) {
   for (const ErrorCode code : {ErrorCode::kTimeout, ErrorCode::kDiskFull,
                                ErrorCode::kNoLeader, ErrorCode::kNotAMember}) {
     const absl::Status error = EtcdErrorOrStopped(MakeError(code, "why"));

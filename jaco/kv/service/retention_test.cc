@@ -30,7 +30,7 @@ TEST(RetentionTest, ARevisionIsOldOnceItWasSeenLongAgo) {
 }
 
 // A server that has just started sampling does not know how old the history is.
-TEST(RetentionTest, TheFirstLookMakesNothingOld) {
+TEST(RetentionTest, FirstCheckCompactsNothing) {
   Retention retention({.time = Seconds(100)});
   EXPECT_EQ(retention.Look(1'000'000, At(1'000'000)), 0);
 }

@@ -88,7 +88,7 @@ TEST_F(MemoryStoreTest, KeepsWhatACompactionMustKeep) {
   EXPECT_EQ(rows_.compacted(), 5);
 }
 
-TEST_F(MemoryStoreTest, FindsNotesByTheirBeginning) {
+TEST_F(MemoryStoreTest, FindsMetadataByPrefix) {
   Batch batch{.applied = LogIndex(1), .revision = kFirstRevision};
   batch.notes = {{"lease/1", "x"}, {"lease/2", "y"}, {"alarm", "z"}};
   ASSERT_TRUE(rows_.Write(batch).ok());

@@ -45,7 +45,7 @@ std::string AnyKey(Prng& prng) {
   return key;
 }
 
-TEST(WatchIndexTest, FindsTheSameAsALookAtAll) {
+TEST(WatchIndexTest, MatchesLinearScan) {
   const uint64_t seed = 7;
   Prng prng(seed);
   WatchIndex index;

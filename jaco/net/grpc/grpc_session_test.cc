@@ -117,7 +117,7 @@ TEST(GrpcSessionTest, AStreamMayEndWithoutAnyMessage) {
 }
 
 // If the client is still sending, the stream is reset after the response.
-TEST(GrpcSessionTest, AnEndBeforeTheClientsClosesTheStream) {
+TEST(GrpcSessionTest, FinishingBeforeClientClosesStream) {
   GrpcPair pair;
   const int32_t stream = pair.client.Begin("/test.Service/Stream");
   pair.ToServer();
@@ -150,7 +150,7 @@ TEST(GrpcSessionTest, AnswersToCancelledCallsAreDropped) {
 }
 
 // By default nghttp2 closes the connection after a thousand resets.
-TEST(GrpcSessionTest, ABurstOfCancelledCallsIsNoOffence) {
+TEST(GrpcSessionTest, ToleratesBurstOfCancellations) {
   GrpcPair pair;
   for (int i = 0; i < 5000; ++i) {
     const int32_t stream = pair.client.Call("/test.Service/Unary", "x");

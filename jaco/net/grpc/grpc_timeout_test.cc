@@ -29,7 +29,7 @@ TEST(GrpcTimeoutTest, RefusesOtherTexts) {
   }
 }
 
-TEST(GrpcTimeoutTest, WritesNothingShorter) {
+TEST(GrpcTimeoutTest, RoundsUp) {
   EXPECT_EQ(FormatGrpcTimeout(Seconds(5)), "5000000u");
   EXPECT_EQ(FormatGrpcTimeout(Nanoseconds(-1)), "0n");
   EXPECT_EQ(FormatGrpcTimeout(Nanoseconds(100'000'001)), "100001u");

@@ -5,7 +5,7 @@
 namespace jaco::net {
 namespace {
 
-TEST(WireProtocolTest, KnowsThree) {
+TEST(WireProtocolTest, DetectsAllThreeProtocols) {
   EXPECT_EQ(DetectProtocol("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
             WireProtocol::kHttp2);
   for (const char* bytes : {"GET /", "POST /v3/kv/range HTTP/1.1\r\n", "PUT",

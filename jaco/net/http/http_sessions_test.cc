@@ -51,7 +51,7 @@ class HttpSessionsTest : public testing::Test {
   HttpSessions sessions_{6, 3, 2};
 };
 
-TEST_F(HttpSessionsTest, StrangersHaveLimitsOfTheirOwn) {
+TEST_F(HttpSessionsTest, UnauthenticatedClientsHaveSeparateLimits) {
   Come("a1");
   const FakeSession* const renewed = Come("b1");
   Come("b2");
@@ -61,7 +61,7 @@ TEST_F(HttpSessionsTest, StrangersHaveLimitsOfTheirOwn) {
   EXPECT_EQ(sessions_.size(), 3);
 }
 
-TEST_F(HttpSessionsTest, TheKnownGoLastAndOnlyWhenIdle) {
+TEST_F(HttpSessionsTest, EvictsAuthenticatedClientsLastAndOnlyWhenIdle) {
   std::vector<FakeSession*> known;
   for (const char* name : {"a0", "a1", "a2", "a3", "a4", "a5"}) {
     known.push_back(Set(Come(name), true, false));

@@ -133,7 +133,7 @@ TEST_F(TlsHandshakesTest, LosesNothingThatTheClientSaysAtOnce) {
 
 // A company's root CA signs the client CA, and only the client CA is in the
 // file.
-TEST_F(TlsHandshakesTest, WhatIsTrustedNeedNotBeARoot) {
+TEST_F(TlsHandshakesTest, TrustsIntermediateCa) {
   const TlsCredentials shown = authority_.For(2);
   UseTls(shown.certificates);
   const int client = Connect();
@@ -143,7 +143,7 @@ TEST_F(TlsHandshakesTest, WhatIsTrustedNeedNotBeARoot) {
   EXPECT_EQ(failed_, 0U);
 }
 
-TEST_F(TlsHandshakesTest, SilentClientsHoldUpNobody) {
+TEST_F(TlsHandshakesTest, IdleClientsDoNotBlockOthers) {
   std::vector<int> silent;
   for (int i = 0; i < 50; ++i) silent.push_back(Connect());
   const int client = Connect();
@@ -157,7 +157,7 @@ TEST_F(TlsHandshakesTest, SilentClientsHoldUpNobody) {
   EXPECT_EQ(failed_, 50U);
 }
 
-TEST_F(TlsHandshakesTest, TellsOfClientsThatSpeakSomethingElse) {
+TEST_F(TlsHandshakesTest, ReportsNonTlsClients) {
   const int client = Connect();
   EXPECT_EQ(write(client, "GET / HTTP/1.1\r\n\r\n", 18), 18);
   RunUntil(1);

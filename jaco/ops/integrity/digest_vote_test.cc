@@ -14,7 +14,7 @@ constexpr Hash128 kA{.low = 1};
 constexpr Hash128 kB{.low = 2};
 constexpr Hash128 kC{.high = 1};
 
-TEST(DigestVoteTest, OnlyAMajorityOfTheWholePanelOutvotes) {
+TEST(DigestVoteTest, OutvotingRequiresMajorityOfAllParticipants) {
   EXPECT_EQ(CountVotes(kA, {kA, kB, kB}, 3), VoteResult::kOutvoted);
   EXPECT_EQ(CountVotes(kA, {kB, kB}, 3), VoteResult::kOutvoted);
   EXPECT_EQ(CountVotes(kA, {kA, kB, kB}, 5), VoteResult::kNoMajority);

@@ -160,7 +160,7 @@ TEST_F(AgentRoutesTest, ARegionThatIsNotOurs) {
 }
 
 // Covers errors that occur before the caller is authenticated.
-TEST_F(AgentRoutesTest, ErrorsAreInTheWordsOfThePath) {
+TEST_F(AgentRoutesTest, ErrorFormatDependsOnPath) {
   const absl::Status unknown = MakeError(ErrorCode::kTokenInvalid, "why");
   const auto worded = [&](absl::string_view target, const ClientTraits& asker,
                           const absl::Status& status) {

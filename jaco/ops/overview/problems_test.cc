@@ -29,11 +29,11 @@ std::string After(const std::function<void(ClusterView&)>& change) {
   return text;
 }
 
-TEST(ProblemsTest, SoundServersHaveNone) {
+TEST(ProblemsTest, HealthyServersHaveNoProblems) {
   EXPECT_EQ(After([](auto&) {}), "");
 }
 
-TEST(ProblemsTest, AFailedDeploymentIsOne) {
+TEST(ProblemsTest, ReportsFailedDeployment) {
   EXPECT_EQ(After([](ClusterView& view) { view.jobs_not_deployed = {"web"}; }),
             "warning deployment_failed;");
 }

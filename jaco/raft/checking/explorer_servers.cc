@@ -232,7 +232,7 @@ void ExplorerServers::Finish(ExploredServer& server, Outcome& outcome) {
 void ExplorerServers::DoMessage(ExploredServer& server, const Flight& flight,
                                 Outcome& outcome) {
   const auto& message = std::get<Message>(flight.content);
-  // Patience is over whenever somebody asks for a vote.
+  // Treat the election timeout as expired whenever a vote request arrives.
   const bool asks = std::holds_alternative<RequestVoteRequest>(message) &&
                     server.raft.role() != Role::kLeader;
   Step(

@@ -39,14 +39,14 @@ class AdvertiseAddressTest : public ::testing::Test {
   const env::HostAddress earlier_{"10.88.0.1", "aaa0", false, true};
 };
 
-TEST_F(AdvertiseAddressTest, WhoeverNamesAnAddressIsRight) {
+TEST_F(AdvertiseAddressTest, ConfiguredAddressWins) {
   host_.addresses = {eth0_};
   EXPECT_EQ(Of("203.0.113.5:17001").ForPeers("10.0.0.5:7001"),
             "203.0.113.5:17001");
   EXPECT_EQ(Of("node-1:7001").ForPeers(""), "node-1:7001");
 }
 
-TEST_F(AdvertiseAddressTest, ElseItIsTheFirstPrivateAddressThatLeadsOut) {
+TEST_F(AdvertiseAddressTest, DefaultsToFirstRoutablePrivateAddress) {
   host_.addresses = {{"203.0.113.5", "abc0", false, false},
                      {"10.88.0.1", "cni-podman0", false, true},
                      {"172.17.0.1", "docker0", false, true},
@@ -60,7 +60,7 @@ TEST_F(AdvertiseAddressTest, ElseItIsTheFirstPrivateAddressThatLeadsOut) {
   EXPECT_EQ(Of("[::]:7001").ForPeers(""), "[fd00::5]:7001");
 }
 
-TEST_F(AdvertiseAddressTest, WhatTheClusterKnowsStaysWhileTheHostHasIt) {
+TEST_F(AdvertiseAddressTest, KeepsKnownAddressWhileHostHasIt) {
   host_.addresses = {earlier_, eth0_, eth1_};
   EXPECT_EQ(ForPeers("192.168.1.2:7001"), "192.168.1.2:7001");
   EXPECT_EQ(ForPeers("192.168.1.2:9001"), "192.168.1.2:7001") << "another port";
@@ -68,7 +68,7 @@ TEST_F(AdvertiseAddressTest, WhatTheClusterKnowsStaysWhileTheHostHasIt) {
 }
 
 // Models machines that have a private network in addition to the shared one.
-TEST_F(AdvertiseAddressTest, TheNearestAddressIsTheOneToTell) {
+TEST_F(AdvertiseAddressTest, AdvertisesNearestAddress) {
   host_.addresses = {earlier_, eth0_, eth1_, loopback_};
   EXPECT_EQ(ForPeers("192.168.1.77:7001"), "192.168.1.2:7001")
       << "another lease in the same network";
@@ -93,7 +93,7 @@ TEST_F(AdvertiseAddressTest, APublicAddressIsBetterThanNone) {
   EXPECT_EQ(Of("[::]:7001").ForPeers(""), "[2001:db8::5]:7001");
 }
 
-TEST_F(AdvertiseAddressTest, LoopbackIsToldToNobodyWhoKnowsBetter) {
+TEST_F(AdvertiseAddressTest, LoopbackDoesNotReplaceBetterAddress) {
   host_.addresses = {loopback_};
   EXPECT_EQ(ForPeers(), "127.0.0.1:7001");
   EXPECT_EQ(ForPeers("10.0.0.5:7001"), "10.0.0.5:7001");
@@ -101,14 +101,14 @@ TEST_F(AdvertiseAddressTest, LoopbackIsToldToNobodyWhoKnowsBetter) {
   EXPECT_EQ(ForPeers("127.0.0.1:7001"), "10.0.0.5:7001");
 }
 
-TEST_F(AdvertiseAddressTest, BeforeAnybodyLooksTheKnownAddressHolds) {
+TEST_F(AdvertiseAddressTest, UsesKnownAddressBeforeFirstScan) {
   host_.addresses = {earlier_};
   EXPECT_EQ(Of("0.0.0.0:7001").Before("10.0.0.5:7001"), "10.0.0.5:7001");
   EXPECT_EQ(Of("0.0.0.0:7001").Before(""), "10.88.0.1:7001");
   EXPECT_EQ(Of("10.0.0.6:7001").Before("10.0.0.5:7001"), "10.0.0.6:7001");
 }
 
-TEST_F(AdvertiseAddressTest, ClientsAreToldWhatPeersAre) {
+TEST_F(AdvertiseAddressTest, AdvertisesSameHostToClientsAndPeers) {
   host_.addresses = {earlier_, eth0_};
   const AdvertiseAddress all = Of("0.0.0.0:7001", "0.0.0.0:7000");
   EXPECT_EQ(all.ForClients("10.0.0.5:7001"), "10.0.0.5:7000");
@@ -131,7 +131,7 @@ TEST_F(AdvertiseAddressTest, TheCertificateFollowsTheHost) {
               ElementsAre("node-1.example.net", "2001:db8::5", "10.0.0.5"));
 }
 
-TEST_F(AdvertiseAddressTest, ACertificateHasSoManyHostsAndNoMore) {
+TEST_F(AdvertiseAddressTest, LimitsHostsInCertificate) {
   for (int i = 0; i < 40; ++i) {
     host_.addresses.push_back(
         {"10.0.1." + std::to_string(i), "eth0", false, true});
@@ -140,7 +140,7 @@ TEST_F(AdvertiseAddressTest, ACertificateHasSoManyHostsAndNoMore) {
             env::kCertificateHostsMax);
 }
 
-TEST(IsLoopbackHostTest, NoNameIsOneButLocalhost) {
+TEST(IsLoopbackHostTest, LocalhostIsTheOnlyLoopbackName) {
   for (const char* host : {"127.0.0.1", "127.9.8.7", "::1", "localhost"}) {
     EXPECT_TRUE(IsLoopbackHost(host)) << host;
   }

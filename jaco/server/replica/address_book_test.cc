@@ -53,7 +53,7 @@ class AddressBookTest : public ::testing::Test {
   int reached_ = 0;
 };
 
-TEST_F(AddressBookTest, ANewAddressCountsOnceSomebodyWasReachedThere) {
+TEST_F(AddressBookTest, AdoptsNewAddressOnceReachable) {
   EXPECT_EQ(book_.Find(raft::NodeId(8)), nullptr);
   book_.Hear(kNode, "new:1", [this] { ++reached_; });
   EXPECT_EQ(Address(), "old:1");
@@ -67,7 +67,7 @@ TEST_F(AddressBookTest, ANewAddressCountsOnceSomebodyWasReachedThere) {
   EXPECT_THAT(network_.probed, ElementsAre("new:1"));
 }
 
-TEST_F(AddressBookTest, AWrongOneChangesNothingAndIsTriedEverMoreSeldom) {
+TEST_F(AddressBookTest, RetriesWrongAddressWithBackoff) {
   for (int i = 0; i < 60; ++i) {
     book_.Hear(kNode, "wrong:1", [this] { ++reached_; });
     if (!network_.waiting.empty()) network_.Answer(false);
@@ -83,7 +83,7 @@ TEST_F(AddressBookTest, AWrongOneChangesNothingAndIsTriedEverMoreSeldom) {
   EXPECT_EQ(Address(), "right:1");
 }
 
-TEST_F(AddressBookTest, WhatTheConfigurationSaysAnewGoesBeforeWhatWasHeard) {
+TEST_F(AddressBookTest, NewConfigurationOverridesLearnedAddress) {
   book_.Hear(kNode, "new:1");
   network_.Answer(true);
   Configure("old:1");
@@ -92,7 +92,7 @@ TEST_F(AddressBookTest, WhatTheConfigurationSaysAnewGoesBeforeWhatWasHeard) {
   EXPECT_EQ(Address(), "newer:1");
 }
 
-TEST_F(AddressBookTest, OfWhomNothingIsKnownTheFirstWordIsTaken) {
+TEST_F(AddressBookTest, AcceptsFirstAddressOfUnknownPeer) {
   const raft::NodeId stranger(8);
   book_.Hear(stranger, "there:1");
   EXPECT_EQ(book_.Find(stranger)->host_port, "there:1");
@@ -100,7 +100,7 @@ TEST_F(AddressBookTest, OfWhomNothingIsKnownTheFirstWordIsTaken) {
   EXPECT_FALSE(book_.WasReached(stranger, "there:1"));
 }
 
-TEST_F(AddressBookTest, ThatSomebodyWasReachedCountsForAWhile) {
+TEST_F(AddressBookTest, ReachabilityExpires) {
   EXPECT_FALSE(book_.HasReached(kNode, "new:1"));
   network_.Answer(true);
   EXPECT_TRUE(book_.HasReached(kNode, "new:1"));

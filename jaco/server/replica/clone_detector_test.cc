@@ -25,7 +25,7 @@ class PeerStartsTest : public ::testing::Test {
   Instant now_ = Instant() + Seconds(100);
 };
 
-TEST_F(PeerStartsTest, OfTwoThatRunTheOneThatComesLaterIsRefusedForGood) {
+TEST_F(PeerStartsTest, RejectsLaterInstancePermanently) {
   EXPECT_EQ(Check(kFirst), "ok");
   Pass(Seconds(60));
   EXPECT_EQ(Check(kFirst), "ok");
@@ -50,7 +50,7 @@ TEST_F(PeerStartsTest, OfTwoThatRunTheOneThatComesLaterIsRefusedForGood) {
   EXPECT_TRUE(starts_.Conflicts(now_).empty());
 }
 
-TEST_F(PeerStartsTest, ARestartIsNoCopy) {
+TEST_F(PeerStartsTest, RestartIsNotAClone) {
   EXPECT_EQ(Check(kFirst), "ok");
   // A restart at the same address is accepted regardless of the old connection.
   EXPECT_EQ(Check({3, 101, kFirst.address}), "ok");
@@ -65,7 +65,7 @@ TEST_F(PeerStartsTest, ARestartIsNoCopy) {
 }
 
 // Frames of the old start are read after the hello of the new start.
-TEST_F(PeerStartsTest, LateWordsOfOneThatHasEndedProveNothing) {
+TEST_F(PeerStartsTest, IgnoresLateMessagesOfStoppedInstance) {
   EXPECT_EQ(Check(kFirst), "ok");
   EXPECT_EQ(Check(kCopy), "no_leader");
   Pass(Milliseconds(10));
@@ -85,7 +85,7 @@ TEST_F(PeerStartsTest, AllAgreeOnWhichOfTwoThatStartAtOnceWasFirst) {
   EXPECT_EQ(Check(kCopy), "conflict");
 }
 
-TEST_F(PeerStartsTest, TheEndOfACopyIsNotTheEndOfTheFirst) {
+TEST_F(PeerStartsTest, CloneExitDoesNotAffectOriginal) {
   EXPECT_EQ(Check(kFirst), "ok");
   starts_.OnEnded(kCopy);
   EXPECT_EQ(Check(kCopy), "no_leader");
@@ -102,7 +102,7 @@ TEST_F(PeerStartsTest, TwoBehindOneAddressAreFoundOut) {
   EXPECT_EQ(Check(copy), "conflict");
 }
 
-TEST_F(PeerStartsTest, OlderBuildsAreTakenAsTheyCome) {
+TEST_F(PeerStartsTest, AcceptsOlderBuilds) {
   EXPECT_EQ(Check({3, 0, "10.0.0.3:7001"}), "ok");
   EXPECT_EQ(Check({3, 0, "10.0.0.4:7001"}), "ok");
   EXPECT_EQ(Check(kFirst), "ok");

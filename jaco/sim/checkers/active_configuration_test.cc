@@ -61,7 +61,7 @@ TEST_F(ActiveConfigurationTest, TheLatestInTheLogCounts) {
             "has a newer one");
 }
 
-TEST_F(ActiveConfigurationTest, TheyGoWithTheirEntry) {
+TEST_F(ActiveConfigurationTest, ConfigurationIsDroppedWithItsEntry) {
   Change(one_);
   Change(two_);
   InForce(2, two_);
@@ -74,14 +74,14 @@ TEST_F(ActiveConfigurationTest, TheyGoWithTheirEntry) {
             "configuration entry");
 }
 
-TEST_F(ActiveConfigurationTest, TheyAreThoseOfTheEntry) {
+TEST_F(ActiveConfigurationTest, ConfigurationMatchesItsEntry) {
   Change(one_);
   InForce(1, two_);
   EXPECT_EQ(Check(),
             "node 1: the active configuration is (1 2), not that of entry 1");
 }
 
-TEST_F(ActiveConfigurationTest, ALogBeginsWithThoseThatWereCommittedThere) {
+TEST_F(ActiveConfigurationTest, LogStartsWithCommittedConfiguration) {
   Change(one_);
   Change(two_);
   InForce(2, two_);
@@ -97,7 +97,7 @@ TEST_F(ActiveConfigurationTest, ALogBeginsWithThoseThatWereCommittedThere) {
             "(1 2) was committed");
 }
 
-TEST_F(ActiveConfigurationTest, WhoComesAgainBeginsAnew) {
+TEST_F(ActiveConfigurationTest, RejoinedMemberIsReset) {
   raft::Progress peer;
   peer.id = NodeId(2);
   peer.session = LogIndex(1);

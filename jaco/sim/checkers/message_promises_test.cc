@@ -139,7 +139,7 @@ TEST_F(MessagePromisesTest, WhatWasAcknowledgedStays) {
             "server 2 in term 2 acknowledged entry 1:2 but no longer has it");
 }
 
-TEST_F(MessagePromisesTest, DamageMayTakeWhatWasAcknowledged) {
+TEST_F(MessagePromisesTest, CorruptionMayTakeWhatWasAcknowledged) {
   Acknowledge(two_, 2, 2);
   FakeNode cut(2, {1});
   cut.SetTerm(2);
@@ -148,7 +148,7 @@ TEST_F(MessagePromisesTest, DamageMayTakeWhatWasAcknowledged) {
   EXPECT_EQ(Found(), "");
 }
 
-TEST_F(MessagePromisesTest, LeadershipGoesToWhoHasTheLog) {
+TEST_F(MessagePromisesTest, TransferRequiresUpToDateLog) {
   Acknowledge(two_, 2, 2);
   one_.Lead(2);
   Send(one_, 2, raft::TimeoutNow{.term = Term(2)});
@@ -159,7 +159,7 @@ TEST_F(MessagePromisesTest, LeadershipGoesToWhoHasTheLog) {
             "reaches 0, not 2");
 }
 
-TEST_F(MessagePromisesTest, NobodyStandsForALeaderOfAnotherTerm) {
+TEST_F(MessagePromisesTest, DetectsTransferFromAnotherTerm) {
   Send(two_, 1, raft::TimeoutNow{.term = Term(2), .transfer = 1});
   Stand(one_, 3, /*transfer=*/1);
   EXPECT_TRUE(promises_.StandsForTransfer(NodeId(1)));

@@ -43,7 +43,7 @@ TEST_F(ReadyDiskTest, ASnapshotHasADurableName) {
   EXPECT_TRUE(NamesLast());
 }
 
-TEST_F(ReadyDiskTest, NobodyInRepairIsAlone) {
+TEST_F(ReadyDiskTest, RepairingServerIsNotSoleVoter) {
   node_.configuration.voters = {raft::NodeId(1)};
   EXPECT_TRUE(MayBeRepaired(raft::NodeId(1)));
   node_.view.at.repairing = true;

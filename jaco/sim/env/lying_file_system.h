@@ -1,5 +1,5 @@
 // A planted bug: a file system whose syncs say that they are done, and are not.
-// The simulator has to notice; see canary_test.cc.
+// The simulator has to notice; see simulation_test.cc.
 
 #ifndef JACO_SIM_ENV_LYING_FILE_SYSTEM_H_
 #define JACO_SIM_ENV_LYING_FILE_SYSTEM_H_

@@ -57,13 +57,13 @@ class TriggeredFaultTest : public ::testing::Test {
   uint64_t draw_ = 0;
 };
 
-TEST_F(TriggeredFaultTest, WaitsForItsOccasion) {
+TEST_F(TriggeredFaultTest, WaitsForItsTrigger) {
   LayMany();
   RunFor(Seconds(5));
   EXPECT_TRUE(struck_.empty());
 }
 
-TEST_F(TriggeredFaultTest, ASnapshotIsMetOnce) {
+TEST_F(TriggeredFaultTest, SnapshotTriggersOnce) {
   // No snapshot exists yet, so create one first.
   Leader().SendSnapshot(world_.IdOf(Follower()));
   RunFor(Seconds(2));
@@ -84,14 +84,14 @@ TEST_F(TriggeredFaultTest, ASnapshotIsMetOnce) {
   EXPECT_TRUE(all.contains(FaultKind::kReset));
 }
 
-TEST_F(TriggeredFaultTest, WhoIsAskedForAVoteRestarts) {
+TEST_F(TriggeredFaultTest, RestartsRecipientOfVoteRequest) {
   LayMany();
   world_.fabric().Clog(world_.Leader(), Follower());
   RunFor(Seconds(2));
   EXPECT_EQ(Struck(), std::set({FaultKind::kClog, FaultKind::kCrash}));
 }
 
-TEST_F(TriggeredFaultTest, NewMembersAreMetAtTheLeader) {
+TEST_F(TriggeredFaultTest, MembershipChangeTriggersAtLeader) {
   LayMany();
   const NodeNumber leader = world_.Leader();
   raft::Configuration fewer = Leader().raft()->configuration();
@@ -115,7 +115,7 @@ TEST_F(TriggeredFaultTest, AHandOverArrivesWhenTheLeaderIsGone) {
   EXPECT_LT(struck_.back().at, struck_.front().at + struck_.front().length);
 }
 
-TEST_F(TriggeredFaultTest, WhatIsAbandonedNeverComes) {
+TEST_F(TriggeredFaultTest, AbandonedFaultNeverFires) {
   LayMany();
   triggered_fault_.Abandon();
   Leader().SendSnapshot(world_.IdOf(Follower()));

@@ -256,7 +256,7 @@ TEST_F(JobCheckersTest, ANameMayRunBesideALostOne) {
   EXPECT_EQ(Broken(), "task_twice");
 }
 
-TEST_F(JobCheckersTest, UnlessThatHasALease) {
+TEST_F(JobCheckersTest, NameMayNotRunBesideLostAllocationWithLease) {
   Start(Newest("a"), /*leased=*/true);
   LoseHost();
   Start(Newest("a"), /*leased=*/true);

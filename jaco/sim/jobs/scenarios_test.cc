@@ -58,7 +58,7 @@ TEST(JobScenariosTest, AgentsRestartWithoutTouchingTasksAndLearnOfExits) {
   EXPECT_TRUE(site.tables().AllocationsOf("work").at(0)->succeeded());
 }
 
-TEST(JobScenariosTest, AHostThatIsCutOffLongHasItsCopyReplacedAndEndsIt) {
+TEST(JobScenariosTest, AHostThatIsCutOffLongHasItsAllocationReplacedAndEndsIt) {
   Site site;
   site.Submit(JobOf("web", 1));
   site.Run(Seconds(3));
@@ -150,7 +150,7 @@ TEST(JobScenariosTest, AnAgentStartsOnAFullDiskAndStopsWhatItShould) {
   EXPECT_EQ(site.running, 0);
 }
 
-TEST(JobScenariosTest, AHostWithAFullDiskGetsNoTasksUntilThereIsRoom) {
+TEST(JobScenariosTest, AHostWithAFullDiskGetsNoTasksUntilThereIsSpace) {
   Site site;
   AgentHost& full = *site.hosts[0];
   full.files().SetCapacity(full.files().used_bytes());
@@ -188,7 +188,7 @@ TEST(JobScenariosTest, CallsDuringAnElectionWaitForItsEnd) {
   EXPECT_EQ(site.starts, 1);
 }
 
-TEST(JobScenariosTest, QuestionsOutlastALeaderThatFallsSilent) {
+TEST(JobScenariosTest, RequestsSurviveUnresponsiveLeader) {
   Site site;
   site.Run(Seconds(10));
   const NodeNumber leader = site.world.Leader();
@@ -224,7 +224,7 @@ TEST(JobScenariosTest, ALeaderThatMayBeDeposedTellsNoAgentItsWork) {
   EXPECT_EQ(answered, std::vector({true, false}));
 }
 
-TEST(JobScenariosTest, ADamagedRecordCostsItsAllocationAndNoOther) {
+TEST(JobScenariosTest, ACorruptRecordCostsItsAllocationAndNoOther) {
   Site site;
   site.Submit(JobOf("web", 4));
   site.Run(Seconds(1));

@@ -81,7 +81,8 @@ jobs::Job Configured(uint32_t count) {
   return job;
 }
 
-TEST(ServiceScenariosTest, ChangedKeysTakeOneCopyOfThreeOutOfServiceAtATime) {
+TEST(ServiceScenariosTest,
+     ChangedKeysTakeOneAllocationOfThreeOutOfServiceAtATime) {
   Site site;
   site.SetKey("1");
   site.Submit(Configured(3));
@@ -95,7 +96,7 @@ TEST(ServiceScenariosTest, ChangedKeysTakeOneCopyOfThreeOutOfServiceAtATime) {
   EXPECT_EQ(site.Passing("web"), 3);
 }
 
-TEST(ServiceScenariosTest, ACopyThatWaitsForItsWaveGetsSignals) {
+TEST(ServiceScenariosTest, AnAllocationThatWaitsForItsWaveGetsSignals) {
   Site site;
   site.SetKey("1");
   jobs::Job job = Configured(3);
@@ -155,7 +156,8 @@ constexpr char kChecked[] =
     "services { name: 'web' port: '80' checks { name: 'c' interval_ns: "
     "200000000 timeout_ns: 100000000 } } ";
 
-TEST(ServiceScenariosTest, ACopyIsAsHealthyAfterARestartOfItsAgentAsBefore) {
+TEST(ServiceScenariosTest,
+     AnAllocationIsAsHealthyAfterARestartOfItsAgentAsBefore) {
   Site site;
   site.Submit(JobOf("web", 1,
                     absl::StrCat(kChecked,
@@ -168,7 +170,7 @@ TEST(ServiceScenariosTest, ACopyIsAsHealthyAfterARestartOfItsAgentAsBefore) {
 }
 
 TEST(ServiceScenariosTest,
-     ADeploymentWithoutADeadlineFailsForACopyThatFallsIll) {
+     DeploymentWithoutDeadlineFailsOnUnhealthyAllocation) {
   Site site;
   jobs::Job job =
       JobOf("web", 3,
@@ -187,7 +189,7 @@ TEST(ServiceScenariosTest,
   EXPECT_EQ(status(), jobs::DEPLOYMENT_STATUS_FAILED);
 }
 
-TEST(ServiceScenariosTest, AMovedCopyThatHasProvedItselfIsNotMovedBack) {
+TEST(ServiceScenariosTest, AMovedAllocationThatHasProvedItselfIsNotMovedBack) {
   Site site;
   site.hosts[1]->Stop(Outage::kAgent);
   site.Run(site.HostTimeout() + Seconds(2));

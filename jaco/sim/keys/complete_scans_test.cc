@@ -296,7 +296,7 @@ TEST_F(CompleteScansTest, AnImportThatResumesStillKnowsWhatItLacks) {
   }
 }
 
-TEST_F(CompleteScansTest, AFlushOfAnOlderVersionIsNoDamage) {
+TEST_F(CompleteScansTest, AFlushOfAnOlderVersionIsNotCorruption) {
   {
     const auto db = *KvDatabase::Open(fs_, kDirectory, {});
     Header header = *db->ReadHeader();

@@ -84,7 +84,7 @@ TEST_F(MemoryBackendTest, AreFoundAsTheyWereFlushed) {
   }
 }
 
-TEST_F(MemoryBackendTest, GoOnWithoutRoom) {
+TEST_F(MemoryBackendTest, ContinueWithoutSpace) {
   Open();
   Step();
   files_.SetCapacity(0);
@@ -139,7 +139,7 @@ TEST_F(MemoryBackendTest, AreTheOldOrTheNewOnesAfterACrash) {
   EXPECT_TRUE(old_rows && new_rows);
 }
 
-TEST_F(MemoryBackendTest, NoticeDamage) {
+TEST_F(MemoryBackendTest, NoticeCorruption) {
   Open();
   Step();
   ASSERT_TRUE(Flush().ok());

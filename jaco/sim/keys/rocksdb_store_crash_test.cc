@@ -133,12 +133,12 @@ class RocksDbStoreCrashTest
 
 // Each fault must be harmless or cause an error. It must never cause an abort,
 // a hang or a wrong state.
-TEST_P(RocksDbStoreCrashTest, LeavesAStateThatWas) {
+TEST_P(RocksDbStoreCrashTest, RecoversAnEarlierState) {
   ASSERT_TRUE(RunScript(disk_, DrawScript(64)).status.ok());
   EXPECT_GT(FailEveryOperation(DrawScript(80)), 100);
 }
 
-TEST_P(RocksDbStoreCrashTest, LargeFlushesLeaveAStateThatWas) {
+TEST_P(RocksDbStoreCrashTest, LargeFlushesRecoverAnEarlierState) {
   Script script = DrawScript(64);
   script.has_large_flushes = true;
   ASSERT_TRUE(RunScript(disk_, script).status.ok());
@@ -186,7 +186,7 @@ std::vector<std::string> TablesOf(SimFileSystem& fs) {
   return paths;
 }
 
-TEST(RocksDbStoreDiskTest, DamageIsFoundAndNamesTheFile) {
+TEST(RocksDbStoreDiskTest, CorruptionIsFoundAndNamesTheFile) {
   SimFileSystem fs(Prng(1));
   ASSERT_TRUE(RunScript(fs, DrawScript(64)).status.ok());
   const std::vector<std::string> tables = TablesOf(fs);

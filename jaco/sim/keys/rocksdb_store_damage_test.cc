@@ -165,7 +165,7 @@ class RocksDbStoreDamageTest : public ::testing::Test {
   Revision stored_ = 0;
 };
 
-TEST_F(RocksDbStoreDamageTest, RowsThatRotAreNeverMissing) {
+TEST_F(RocksDbStoreDamageTest, CorruptRowsAreNotReportedAsMissing) {
   ASSERT_TRUE(Check().ok());
   const auto flip = [this](const std::string& path, uint64_t at) {
     fs_.FlipBit(path, at, 5);
@@ -185,7 +185,7 @@ TEST_F(RocksDbStoreDamageTest, RowsThatCannotBeReadAreNeverMissing) {
   EXPECT_GT(errors, 50);
 }
 
-TEST_F(RocksDbStoreDamageTest, AMissingManifestIsDamage) {
+TEST_F(RocksDbStoreDamageTest, AMissingManifestIsCorruption) {
   const std::vector<std::string> tables = Tables();
   ASSERT_TRUE(fs_.Remove(Manifest()).ok());
   EXPECT_PRED1(storage::IsDamage, Check());
@@ -232,7 +232,7 @@ TEST_F(RocksDbStoreDamageTest, TheCheckFindsAManifestThatLostTables) {
   }
 }
 
-TEST_F(RocksDbStoreDamageTest, TheCheckDoesNotCallADiskErrorDamage) {
+TEST_F(RocksDbStoreDamageTest, TheCheckDoesNotCallADiskErrorCorruption) {
   for (uint64_t operation = 1;; ++operation) {
     const uint64_t failing = fs_.operations() + operation;
     fs_.FailAt(failing, SimFileSystem::Fault::kIoError);
@@ -243,7 +243,7 @@ TEST_F(RocksDbStoreDamageTest, TheCheckDoesNotCallADiskErrorDamage) {
 }
 
 // A server sets a corrupt store aside. Any other error would stop it.
-TEST_F(RocksDbStoreDamageTest, AnInterruptedRemovalIsAtWorstDamage) {
+TEST_F(RocksDbStoreDamageTest, AnInterruptedRemovalIsAtWorstCorruption) {
   for (uint64_t seed = 0; seed < 100; ++seed) {
     const auto fs = fs_.Clone();
     fs->FailAt(fs->operations() + 1 + seed % 20, SimFileSystem::Fault::kCrash);
@@ -288,7 +288,7 @@ absl::Status FlushUntilCompactionsFail(uint64_t table_bytes_max) {
   return absl::OkStatus();
 }
 
-TEST(RocksDbStoreSpaceTest, CompactionsWithoutRoomSaySo) {
+TEST(RocksDbStoreSpaceTest, CompactionsWithoutSpaceSaySo) {
   for (const uint64_t table_bytes_max : {170'000, 200'000, 250'000}) {
     const absl::Status status = FlushUntilCompactionsFail(table_bytes_max);
     EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;

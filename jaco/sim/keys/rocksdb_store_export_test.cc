@@ -57,7 +57,7 @@ class RocksDbStoreExportTest : public ::testing::Test {
   std::unique_ptr<RocksDbStore> rows_;
 };
 
-TEST_F(RocksDbStoreExportTest, TheStateStaysWhileWritesGoOn) {
+TEST_F(RocksDbStoreExportTest, TheStateStaysWhileWritesContinue) {
   const std::vector<std::string> state = *AskForAll(*rows_);
   std::shared_ptr<StoreExport> source = rows_->BeginExport();
   auto import = OpenImport();
@@ -102,7 +102,7 @@ TEST_F(RocksDbStoreExportTest, TheStateOfAnImportedStoreStaysToo) {
   }
 }
 
-TEST_F(RocksDbStoreExportTest, AnImportGoesOnAfterACrash) {
+TEST_F(RocksDbStoreExportTest, AnImportContinuesAfterACrash) {
   const std::vector<std::string> state = *AskForAll(*rows_);
   const std::shared_ptr<StoreExport> source = rows_->BeginExport();
   auto import = OpenImport();
@@ -126,7 +126,7 @@ TEST_F(RocksDbStoreExportTest, AnImportGoesOnAfterACrash) {
   EXPECT_EQ(*AskForAll(**target), state);
 }
 
-TEST_F(RocksDbStoreExportTest, AnImportGoesOnAfterAnyFailedOperation) {
+TEST_F(RocksDbStoreExportTest, AnImportContinuesAfterAnyFailedOperation) {
   const std::vector<std::string> state = *AskForAll(*rows_);
   const std::shared_ptr<StoreExport> source = rows_->BeginExport();
   const auto copy = [&](SimFileSystem& fs) {

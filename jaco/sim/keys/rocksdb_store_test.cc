@@ -228,7 +228,7 @@ TEST(RocksDbStoreTest, ALargeFlushRemovesWhatACrashHasLeftOfOne) {
 }
 
 // The cache holds only two blocks, and the older files contain outdated rows.
-TEST(RocksDbStoreTest, RowsAtHandAreRightAndNeedNoFile) {
+TEST(RocksDbStoreTest, CachedRowsAreCorrectAndNeedNoFile) {
   SimFileSystem fs(Prng(1));
   auto rows = OpenOrDie(fs);
   for (const char letter : {'a', 'b'}) {

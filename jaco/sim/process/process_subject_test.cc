@@ -138,7 +138,7 @@ TEST(ProcessSubjectTest, StopsAtAnEvent) {
   EXPECT_NE(part.nodes.find("node 1: "), std::string::npos) << part.nodes;
 }
 
-TEST(ProcessSubjectTest, RefusesWhatSuchAWorldDoesNotHave) {
+TEST(ProcessSubjectTest, RejectsUnsupportedOptions) {
   const ProcessSubject subject = Counters(Mistake::kNone);
   Scenario scenario = subject.Draw(7, subject.DrawOptions(7));
   scenario.faults.push_back({.kind = FaultKind::kWipe});

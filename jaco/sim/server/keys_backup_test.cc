@@ -255,7 +255,7 @@ TEST_F(KeysBackupTest, AreOfOneMomentUnderWritesAndCrashes) {
   }
 }
 
-TEST_F(KeysBackupTest, WhatIsDamagedChangesNothing) {
+TEST_F(KeysBackupTest, WhatIsCorruptChangesNothing) {
   FoundWithKeys(1);
   PutSoon(1, "k", std::string(100'000, 'v'));
   Run(Seconds(1));

@@ -185,7 +185,7 @@ TEST_F(CompactionTest, AQuietStoreGivesItsSpaceBack) {
   ExpectSameEverywhere();
 }
 
-TEST_F(CompactionTest, WatchesGoOn) {
+TEST_F(CompactionTest, WatchesContinue) {
   FoundWithRetention(3, {.time = kKept});
   kv::testing::RecordingSink sink;
   const kv::WatchStreamId stream = At(2).keys().OpenWatches(&sink);
@@ -216,7 +216,7 @@ TEST_F(CompactionTest, WatchesGoOn) {
 }
 
 // The data is kept so that an operator can investigate.
-TEST_F(CompactionTest, DamagedKeysAreLeftAsTheyAre) {
+TEST_F(CompactionTest, CorruptKeysAreLeftAsTheyAre) {
   FoundWithRetention(1, {.time = kKept});
   Put(1, "k", "v");
   Run(Seconds(1));

@@ -70,7 +70,7 @@ class DamagedKeysTest : public DiskKeysTest {
   }
 };
 
-TEST_F(DamagedKeysTest, ItTakesACopyAndGoesOn) {
+TEST_F(DamagedKeysTest, RecoversFromSnapshot) {
   int was_reset = 0;
   for (uint64_t seed = 1; seed <= 6; ++seed) {
     SCOPED_TRACE(seed);
@@ -95,7 +95,7 @@ TEST_F(DamagedKeysTest, ItTakesACopyAndGoesOn) {
 }
 
 // The corrupt rows are read only to make a snapshot for the lagging member.
-TEST_F(DamagedKeysTest, ALeaderFindsItWhenOthersTakeACopy) {
+TEST_F(DamagedKeysTest, LeaderDetectsCorruptionWhileSendingSnapshot) {
   FoundWithKeys(3);
   WriteSome(200);
   const NodeNumber leader = Leader();
@@ -114,7 +114,7 @@ TEST_F(DamagedKeysTest, ALeaderFindsItWhenOthersTakeACopy) {
 
 // No other server can take over as leader, but the non-voters have the lost
 // data.
-TEST_F(DamagedKeysTest, AnOnlyVoterTakesThemFromThoseThatDoNotVote) {
+TEST_F(DamagedKeysTest, SoleVoterRecoversFromNonvoters) {
   FoundWithKeys(3);
   WriteSome(200);
   Run(Seconds(20));  // Let the log be compacted.
@@ -133,7 +133,7 @@ TEST_F(DamagedKeysTest, AnOnlyVoterTakesThemFromThoseThatDoNotVote) {
 }
 
 // No server is available to send the keys, so they may never arrive.
-TEST_F(DamagedKeysTest, WhoAsksForKeysThatAreLostIsAnswered) {
+TEST_F(DamagedKeysTest, RequestsForLostKeysGetAResponse) {
   FoundWithKeys(3);
   WriteSome(200);
   Run(Seconds(20));  // Let the log be compacted.
@@ -152,7 +152,7 @@ TEST_F(DamagedKeysTest, WhoAsksForKeysThatAreLostIsAnswered) {
 }
 
 // The server's files are the only remaining copy of the keys.
-TEST_F(DamagedKeysTest, AnOnlyServerStopsAndKeepsThem) {
+TEST_F(DamagedKeysTest, SingleServerStopsAndKeepsCorruptStore) {
   FoundWithKeys(1);
   for (int i = 0; i < 100; ++i) {
     Put(1, absl::StrCat("k", i), std::string(300, 'v'));

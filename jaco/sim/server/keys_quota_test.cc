@@ -110,7 +110,7 @@ class DiskQuotaTest : public QuotaTest {
 };
 
 // Deleted rows stay in the files until those are rewritten.
-TEST_F(DiskQuotaTest, TidyingUpFreesSpace) {
+TEST_F(DiskQuotaTest, DefragmentFreesSpace) {
   FoundWithKeys(1);
   SetQuotas(100'000);
   EXPECT_LT(Fill(1), 100);
@@ -167,7 +167,7 @@ TEST_F(FullRowsTest, ACompactionIsRefusedWhereNothingCanBeWritten) {
 }
 
 // The compaction that would free more space is itself waiting for this flush.
-TEST_F(FullRowsTest, RowsMakeDoWithTheRoomThatThereIs) {
+TEST_F(FullRowsTest, StoreWorksWithLittleDiskSpace) {
   FoundWithKeys(1);
   Put(1, "k", "v");
   RunPastFlush();

@@ -34,7 +34,7 @@ TEST_F(DiskKeysTest, ARestartedFollowerReadsWhatWasWrittenBefore) {
 
 // The leader needs the other server to commit, and that server needs the keys
 // first.
-TEST_F(DiskKeysTest, ARestartedLeaderGivesACopyBeforeItCommits) {
+TEST_F(DiskKeysTest, ARestartedLeaderSendsASnapshotBeforeItCommits) {
   tune_ = [](ServerOptions& options) { options.store.flush_entries = 1; };
   FoundWithKeys(3);
   const NodeNumber first = Leader();
@@ -53,7 +53,7 @@ TEST_F(DiskKeysTest, ARestartedLeaderGivesACopyBeforeItCommits) {
 }
 
 // Nothing in the follower's log shows that there were keys before.
-TEST_F(KeysTest, AFollowerWithoutItsRowsAnswersOnceItHasThem) {
+TEST_F(KeysTest, AFollowerWithoutItsKeysAnswersOnceItHasThem) {
   FoundWithKeys(3);
   for (int i = 0; i < 40; ++i) Put(1, absl::StrCat("k", i), "v");
   RunPastFlush();
@@ -86,7 +86,7 @@ TEST_F(KeysTest, AFollowerWithoutItsRowsAnswersOnceItHasThem) {
 }
 
 // The server is already fetching a snapshot when it becomes the leader.
-TEST_F(KeysTest, ALeaderWithoutItsRowsHandsOver) {
+TEST_F(KeysTest, ALeaderWithoutItsKeysHandsOver) {
   FoundWithKeys(3);
   for (int i = 0; i < 60; ++i) Put(1, absl::StrCat("k", i), "v");
   RunPastFlush();
@@ -109,7 +109,7 @@ TEST_F(KeysTest, ALeaderWithoutItsRowsHandsOver) {
 }
 
 // The only server that could take over is also waiting for the keys.
-TEST_F(KeysTest, ALeaderWithoutItsRowsCopiesThemDuringAChange) {
+TEST_F(KeysTest, ALeaderWithoutItsKeysCopiesThemDuringAChange) {
   FoundWithKeys(3);
   const NodeNumber first = Leader();
   const auto heir = static_cast<NodeNumber>(1 + first % 3);
@@ -192,7 +192,7 @@ class RestartedWatchTest : public DiskKeysTest {
   kv::testing::RecordingSink sink_;
 };
 
-TEST_F(RestartedWatchTest, OldChangesAreNoNews) {
+TEST_F(RestartedWatchTest, OldChangesAreNotReportedAgain) {
   FoundWithKeys(3);
   Put(1, "k", "old");
   for (const NodeNumber node : {1, 2, 3}) PowerLoss(node);

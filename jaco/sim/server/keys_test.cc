@@ -52,7 +52,7 @@ TEST_F(KeysTest, AServerHasWhatItHasAcknowledged) {
   }
 }
 
-TEST_F(KeysTest, ALeaderHandsOverWithManyWritesUnderWay) {
+TEST_F(KeysTest, ALeaderHandsOverWithManyWritesInProgress) {
   FoundWithKeys(3);
   const NodeNumber leader = Leader();
   for (int i = 0; i < 500; ++i) PutSoon(leader, absl::StrCat("k", i), "v");
@@ -119,7 +119,7 @@ TEST_F(KeysTest, CrashesAndPartitionsLoseNothing) {
 }
 
 // By the time the member returns, most writes are compacted out of the log.
-TEST_F(KeysTest, WhoLagsTooFarTakesACopy) {
+TEST_F(KeysTest, LaggingMemberFetchesSnapshot) {
   FoundWithKeys(3);
   Put(1, "first", "v");
   Run(Seconds(1));
@@ -141,7 +141,7 @@ TEST_F(KeysTest, WhoLagsTooFarTakesACopy) {
   ExpectSameEverywhere();
 }
 
-TEST_F(KeysTest, ANewMemberTakesACopy) {
+TEST_F(KeysTest, ANewMemberFetchesASnapshot) {
   policy_ = true;
   FoundWithKeys(1);
   for (int i = 0; i < 60; ++i) Put(1, absl::StrCat("k", i), "v");
@@ -160,7 +160,7 @@ TEST_F(KeysTest, ANewMemberTakesACopy) {
 
 // The member's state says that it was removed until it has received both the
 // Raft snapshot and the keys.
-TEST_F(KeysTest, AMemberThatIsTakenBackTakesACopy) {
+TEST_F(KeysTest, AMemberThatIsTakenBackFetchesASnapshot) {
   FoundWithKeys(3);
   Put(1, "first", "v");
   Run(Seconds(1));
@@ -390,7 +390,7 @@ TEST_F(DiskKeysTest, CrashesLoseNothing) {
   ExpectSameEverywhere();
 }
 
-TEST_F(DiskKeysTest, WhoLagsTooFarTakesACopy) {
+TEST_F(DiskKeysTest, LaggingMemberFetchesSnapshot) {
   FoundWithKeys(3);
   const auto behind = static_cast<NodeNumber>(1 + Leader() % 3);
   PowerLoss(behind);
@@ -406,7 +406,7 @@ TEST_F(DiskKeysTest, WhoLagsTooFarTakesACopy) {
   ExpectSameEverywhere();
 }
 
-TEST_F(DiskKeysTest, NoLogIsKeptForAServerWithoutRoomForACopy) {
+TEST_F(DiskKeysTest, NoLogIsKeptForAServerWithoutSpaceForASnapshot) {
   FoundWithKeys(3);
   const NodeNumber leader = Leader();
   const auto small = static_cast<NodeNumber>(1 + leader % 3);
@@ -432,7 +432,7 @@ TEST_F(DiskKeysTest, NoLogIsKeptForAServerWithoutRoomForACopy) {
 
 // The log keeps growing while it has space. The store is flushed once space is
 // available again.
-TEST_F(KeysTest, RowsWithoutRoomWaitForIt) {
+TEST_F(KeysTest, StoreWaitsForDiskSpace) {
   FoundWithKeys(1);
   for (int i = 0; i < 5; ++i) Put(1, absl::StrCat("k", i), "v");
   files_[1]->SetCapacity(files_[1]->used_bytes());
@@ -452,7 +452,7 @@ TEST_F(KeysTest, RowsWithoutRoomWaitForIt) {
 }
 
 // Reopening the store replays the lease grants in the log.
-TEST_F(KeysTest, RowsThatAreOpenedAnewRenewNoLease) {
+TEST_F(KeysTest, ReopeningStoreRenewsNoLease) {
   FoundWithKeys(1);
   Grant(1, 5, /*ttl=*/1000);
   files_[1]->SetCapacity(files_[1]->used_bytes());
@@ -470,7 +470,7 @@ TEST_F(KeysTest, RowsThatAreOpenedAnewRenewNoLease) {
 }
 
 // RocksDB cannot be reopened while the snapshot still holds it open.
-TEST_F(DiskKeysTest, RowsAreOpenedAnewWhileSomebodyTakesACopy) {
+TEST_F(DiskKeysTest, ReopensStoreDuringSnapshotTransfer) {
   FoundWithKeys(1);
   Put(1, "k", "v");
   const auto copy = Await<std::shared_ptr<ByteSource>>(
@@ -494,7 +494,7 @@ TEST_F(DiskKeysTest, RowsAreOpenedAnewWhileSomebodyTakesACopy) {
 // ---- Permissions.
 
 // A command records the log index at which its caller was authorized.
-TEST_F(KeysTest, RightsThatChangedSinceAreAskedForAgain) {
+TEST_F(KeysTest, RechecksChangedPermissions) {
   FoundWithKeys(3);
   const auto put_judged_at = [this](raft::LogIndex index) {
     kv::Command command = PutOf("k", "v");

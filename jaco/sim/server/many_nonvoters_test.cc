@@ -21,7 +21,7 @@ raft::Configuration WithNonvoters(const std::vector<uint64_t>& voters) {
 
 using ManyNonvotersTest = ReplicaFixture;
 
-TEST_F(ManyNonvotersTest, OneOfThemTellsOnlyTheVotersThatItIsThere) {
+TEST_F(ManyNonvotersTest, NonvoterAnnouncesItselfOnlyToVoters) {
   Start(/*trailing=*/100);
   Follow({Change(1, WithNonvoters({2, 3, 4}))}, /*commit=*/1);
   network_.sent.clear();
@@ -30,7 +30,7 @@ TEST_F(ManyNonvotersTest, OneOfThemTellsOnlyTheVotersThatItIsThere) {
   EXPECT_EQ(network_.sent.rbegin()->first, 4);
 }
 
-TEST_F(ManyNonvotersTest, TheyDoNotJudgeWhichOfThemIsACopy) {
+TEST_F(ManyNonvotersTest, NonvotersDoNotCheckEachOtherForClones) {
   Start(/*trailing=*/100);
   Follow({Change(1, WithNonvoters({2, 3, 4}))}, /*commit=*/1);
   for (const uint64_t peer : {9, 2}) {

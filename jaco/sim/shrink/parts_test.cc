@@ -66,7 +66,7 @@ TEST(PartsTest, TimesAreRounded) {
   EXPECT_EQ(kFractionParts.count(scenario), 0u);
 }
 
-TEST(PartsTest, DrawsBecomeNothing) {
+TEST(PartsTest, ZeroesRandomDraws) {
   Scenario scenario = Example();
   ASSERT_EQ(kDrawParts.count(scenario), 4u);
   ASSERT_TRUE(kDrawParts.remove(scenario, 1, 4));

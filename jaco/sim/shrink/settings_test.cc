@@ -47,7 +47,7 @@ TEST(SettingsTest, TimeoutsGoTogether) {
   EXPECT_EQ(options.election_timeout, Milliseconds(300));
 }
 
-TEST(SettingsTest, TheTimeToGetWellIsNone) {
+TEST(SettingsTest, LivenessTimeIsNotShrunk) {
   SwarmOptions options = CalmOptions();
   options.liveness_time = Seconds(60);
   EXPECT_TRUE(SettingsOf(options).empty());

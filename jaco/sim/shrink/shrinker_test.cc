@@ -159,7 +159,7 @@ TEST(ShrinkerTest, NodesAreRenumbered) {
   EXPECT_EQ(outcome.scenario.faults[0].node, 2);
 }
 
-TEST(ShrinkerTest, AnotherSeedHelpsWhereLuckIsNeeded) {
+TEST(ShrinkerTest, TriesOtherSeeds) {
   const Outcome outcome = ShrinkLarge([](const Scenario& scenario) {
     const bool lucky = scenario.seed % 7 == 0 || scenario.faults.size() > 250;
     return lucky && HasFault(scenario, 5) ? "it" : "";
@@ -186,7 +186,7 @@ TEST(ShrinkerTest, TrialsAreFew) {
   EXPECT_LT(outcome.trials, 5000u);
 }
 
-TEST(ShrinkerTest, TheLastEventsMayDoWithLuckInQuickSuccession) {
+TEST(ShrinkerTest, TriesLastEventsInQuickSuccession) {
   const Outcome outcome = ShrinkLarge([](const Scenario& scenario) {
     if (scenario.seed == 77) return "it";
     const auto& done = scenario.operations;
@@ -219,7 +219,7 @@ TEST(ShrinkerTest, ARunThatPassesDoesNotBegin) {
   EXPECT_FALSE(search.stopped());
 }
 
-TEST(ShrinkerTest, AnotherMistakeThanTheNamedOneDoesNotBegin) {
+TEST(ShrinkerTest, RejectsDifferentViolation) {
   FakeTrials trials([](const Scenario&) { return "repair: of a log"; });
   Search search(trials, [](const Search&, bool) {});
   Scenario scenario = Large();
@@ -234,7 +234,7 @@ TEST(ShrinkerTest, AnotherMistakeThanTheNamedOneDoesNotBegin) {
   }
 }
 
-TEST(ShrinkerTest, TheTextSaysWhyEachEventIsThere) {
+TEST(ShrinkerTest, TheTextReportsWhyEachEventIsThere) {
   Scenario scenario;
   scenario.faults.resize(1);
   scenario.operations.push_back({.what = "issue"});
@@ -256,7 +256,7 @@ class EarlyFailure final : public Trials {
   }
 };
 
-TEST(ShrinkerTest, AllBehindTheFailureGoesInOneTrial) {
+TEST(ShrinkerTest, DropsEventsAfterFailureInOneTrial) {
   EarlyFailure trials;
   Search search(trials, [](const Search&, bool) {});
   ASSERT_TRUE(search.Begin(Large()));

@@ -107,7 +107,7 @@ class StateStoreDamageTest : public ::testing::Test {
   LogIndex applied_;
 };
 
-TEST_F(StateStoreDamageTest, AFlippedBitInAnyBlockIsDamage) {
+TEST_F(StateStoreDamageTest, AFlippedBitInAnyBlockIsCorruption) {
   // The index, the properties and the footer are at the end of a file.
   constexpr uint64_t kTailBytes = 1500;
   for (const std::string& path : FillSeveralTablesOfOneLevel()) {
@@ -168,7 +168,7 @@ TEST_F(StateStoreDamageTest, TheChecksumFindsAWrongValue) {
   EXPECT_TRUE(IsDamage(Load(fs_)));
 }
 
-TEST_F(StateStoreDamageTest, WritesOfAnOlderVersionAreNoDamage) {
+TEST_F(StateStoreDamageTest, WritesOfAnOlderVersionAreNotCorruption) {
   Fill(/*flushes=*/2, /*value_bytes=*/10);
   applied_ = applied_.Next();
   rocksdb::WriteBatch batch;
@@ -181,7 +181,7 @@ TEST_F(StateStoreDamageTest, WritesOfAnOlderVersionAreNoDamage) {
   EXPECT_TRUE(Load(fs_).ok());
 }
 
-TEST_F(StateStoreDamageTest, AMissingManifestIsDamage) {
+TEST_F(StateStoreDamageTest, AMissingManifestIsCorruption) {
   Fill(/*flushes=*/2, /*value_bytes=*/10);
   const auto names = *fs_.List(kDirectory);
   for (const std::string& name : names) {

@@ -40,14 +40,12 @@ class FaultFreeChecksTest : public ::testing::Test {
   World world_{/*seed=*/1, SwarmOptions(), trace_};
 };
 
-TEST_F(FaultFreeChecksTest, AreGrantedInACalmCluster) {
-  EXPECT_EQ(Missed(), "");
-}
+TEST_F(FaultFreeChecksTest, PassWithoutFaults) { EXPECT_EQ(Missed(), ""); }
 
 // The leadership transfer succeeds because the third server can vote. But
 // messages to the old leader are lost, so its removal cannot be confirmed to
 // it.
-TEST_F(FaultFreeChecksTest, TheFirstThatIsNotGrantedIsNamed) {
+TEST_F(FaultFreeChecksTest, ReportsFirstFailedCheck) {
   const NodeNumber leader = world_.Leader();
   for (NodeNumber other = 1; other <= world_.servers(); ++other) {
     if (other != leader) world_.fabric().Cut(other, leader);

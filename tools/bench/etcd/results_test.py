@@ -31,7 +31,7 @@ class ResultsTest(unittest.TestCase):
     self.assertIn('| longest <wait>, ms | 8 | 2 |  | 0.25x |',
                   self.results.table())
 
-  def test_the_picture_is_one(self):
+  def test_the_image_is_valid(self):
     root = xml.etree.ElementTree.fromstring(self.results.picture())
     bars = root.findall('{http://www.w3.org/2000/svg}rect')
     self.assertEqual(len(bars), 2)

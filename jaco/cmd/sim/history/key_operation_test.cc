@@ -43,7 +43,7 @@ TEST(KeyOperationTest, AValueIsPutOnce) {
               HasSubstr("was put before"));
 }
 
-TEST(KeyOperationTest, RefusesRequestsThatCannotBeJudged) {
+TEST(KeyOperationTest, RejectsUncheckableRequests) {
   struct Case {
     const char* method;
     const char* json;

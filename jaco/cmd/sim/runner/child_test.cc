@@ -43,7 +43,7 @@ SeedReport EndOf(const std::function<void()>& work) {
   return report;
 }
 
-TEST(ChildTest, ACrashHasItsMoment) {
+TEST(ChildTest, ReportsTimeOfCrash) {
   const SeedReport report = EndOf([] {
     Trace trace(nullptr);
     trace.Begin(Instant() + Seconds(1), {EventKind::kTimer, 2});
@@ -77,7 +77,7 @@ TEST(ChildTest, ALeakIsAFailure) {
   EXPECT_THAT(EndOf([] { leaks = true; }).detail, HasSubstr("LeakSanitizer"));
 }
 
-TEST(ChildTest, AWorldThatPrintsIsHeardByNobody) {
+TEST(ChildTest, DiscardsOutputOfSubject) {
   ::testing::internal::CaptureStdout();
   const SeedReport report = EndOf([] {
     std::puts("hello");

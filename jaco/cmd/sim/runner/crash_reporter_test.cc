@@ -29,7 +29,7 @@ TEST(LastWordsDeathTest, AWorldThatEndsTheProgramHasNotPassed) {
   EXPECT_EXIT(leave(), ::testing::ExitedWithCode(kCrash), "exit.. was called");
 }
 
-TEST(LastWordsDeathTest, AreNotSaidBehindTheRun) {
+TEST(LastWordsDeathTest, AreNotPrintedAfterTheRun) {
   const auto leave = [] {
     { const CrashReporter words("again"); }
     std::exit(0);
@@ -37,7 +37,7 @@ TEST(LastWordsDeathTest, AreNotSaidBehindTheRun) {
   EXPECT_EXIT(leave(), ::testing::ExitedWithCode(0), "^$");
 }
 
-TEST(LastWordsDeathTest, AreSaidByARunThatIsStopped) {
+TEST(LastWordsDeathTest, ArePrintedWhenRunIsStopped) {
   const auto stop = [] {
     const CrashReporter words("again");
     raise(SIGTERM);

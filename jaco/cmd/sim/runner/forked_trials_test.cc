@@ -69,7 +69,7 @@ TEST(ForkedTrialsTest, AVariantThatIsNotThereDoesNotFail) {
   EXPECT_EQ(verdicts[0].cause, "");
 }
 
-TEST(ForkedTrialsTest, SomebodyMayEndThem) {
+TEST(ForkedTrialsTest, CanBeInterrupted) {
   const FakeSubject subject;
   ForkedTrials trials(subject, 2, [] { return true; });
   EXPECT_TRUE(trials.Run(3, OfSeed, "odd").empty());

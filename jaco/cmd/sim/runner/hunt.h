@@ -1,5 +1,5 @@
-// Many seeds, in forked workers: a check that fails aborts one worker, and the
-// hunt knows at which seed.
+// Runs many seeds in forked workers. A failed check aborts only one worker, and
+// is reported with the seed that the worker was running.
 
 #ifndef JACO_CMD_SIM_RUNNER_HUNT_H_
 #define JACO_CMD_SIM_RUNNER_HUNT_H_
@@ -34,26 +34,27 @@ struct HuntResult {
   uint64_t installs = 0;  // of snapshots
   uint64_t repairs = 0;   // of logs
   uint64_t steps = 0;     // of walks
-  uint64_t walks = 0;     // that came to their end in the time for faults
-  uint64_t states = 0;    // of the protocol, that a guided hunt has seen
+  uint64_t walks = 0;     // completed during the fault phase
+  uint64_t states = 0;    // protocol states seen by a guided hunt
   int64_t simulated_ns = 0;
   int64_t wall_ns = 0;
   uint64_t hash = 0;                 // of a single run
   uint64_t next = 0;                 // every seed before it was run
-  bool interrupted = false;          // there was more to do
+  bool interrupted = false;          // stopped before the last seed
   std::vector<SeedReport> failures;  // by seed
 };
 
-// Adds one run to the sums.
+// Adds one run to the totals.
 void Add(const SeedReport& report, HuntResult* result);
 
-// Runs the seeds; `progress` is called now and then with what there is so far.
-// The hunt ends when it returns false.
+// Runs the seeds and periodically calls `progress` with the results so far.
+// Stops when `progress` returns false.
 HuntResult Hunt(const Subject& subject, const HuntOptions& options,
                 const std::function<bool(const HuntResult&)>& progress);
 
-// Whether the scenario runs alike twice in one process. A subject that fails
-// this keeps something from run to run, or has chance that is not of the seed.
+// Returns true if two runs of the scenario in one process are identical. If
+// they differ, the subject keeps state between runs or uses randomness that
+// does not come from the seed.
 bool RunsAlike(const Subject& subject, const Scenario& scenario);
 inline constexpr char kRunsDiffer[] =
     "two runs of one seed differ: look for static variables, threads, real "

@@ -38,7 +38,7 @@ TEST(HuntTest, SaysAtWhichSeedAWorkerDied) {
   EXPECT_EQ(result.failures.size(), 1u);
 }
 
-// Runs that no seed stands for come with their scenario, which fails alike.
+// No seed reproduces a mutated run, so its report includes the scenario.
 TEST(HuntTest, AGuidedHuntGivesTheScenariosThatFail) {
   const ClusterSubject subject;
   HuntOptions options;
@@ -67,8 +67,8 @@ TEST(HuntTest, AGuidedHuntGivesTheScenariosThatFail) {
   EXPECT_GT(failures, 4);
 }
 
-// Damage strikes files of which a disk that lies has kept nothing.
-TEST(HuntTest, ALyingDiskIsTheServersAffair) {
+// Corruption may hit files that are empty because the disk ignored their syncs.
+TEST(HuntTest, LostSyncsDoNotCrashTheSimulator) {
   const ClusterSubject subject;
   for (const uint64_t seed : {2, 8, 67, 84}) {
     SwarmOptions options = subject.DrawOptions(seed);

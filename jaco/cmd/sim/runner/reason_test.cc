@@ -26,7 +26,7 @@ TEST(ReasonTest, AFailedCheckIsNamedWithoutItsTime) {
             "free(): invalid pointer");
 }
 
-TEST(ReasonTest, TheLastWordsCount) {
+TEST(ReasonTest, UsesLastOutputLine) {
   EXPECT_EQ(
       CrashReasonIn("Assertion one is noted\nAssertion `b' failed.\nbye\n"),
       "Assertion `b' failed.");

@@ -13,7 +13,7 @@ TEST(SearchProgressTest, ProgressIsMadeByHalvings) {
   EXPECT_EQ(PermilleDone(0, 0), 1000);
 }
 
-TEST(SearchProgressTest, ASizeHasWhatPeopleRead) {
+TEST(SearchProgressTest, SizeIsHumanReadable) {
   Scenario scenario;
   const size_t options = SizeOf(scenario).options;
   scenario.faults.resize(2);

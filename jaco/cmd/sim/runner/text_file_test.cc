@@ -47,7 +47,7 @@ TEST_F(TextFileTest, AFileThatIsReplacedKeepsItsMode) {
   EXPECT_EQ(CountFiles(), 1u);
 }
 
-TEST_F(TextFileTest, ALinkStaysOne) {
+TEST_F(TextFileTest, PreservesSymlink) {
   ASSERT_TRUE(SaveText("old", Path("a")).ok());
   std::filesystem::create_symlink("a", Path("link"));
   ASSERT_TRUE(SaveText("new", Path("link")).ok());
@@ -57,7 +57,7 @@ TEST_F(TextFileTest, ALinkStaysOne) {
 
 // The name is too long to add a suffix for the temporary file. This has the
 // same effect as a directory in which no file can be created.
-TEST_F(TextFileTest, WithoutRoomForASecondFileTheFirstIsWrittenInto) {
+TEST_F(TextFileTest, WritesInPlaceWithoutTemporaryFile) {
   const std::string path = Path(std::string(255, 'a'));
   ASSERT_TRUE(SaveText("old", path).ok());
   ASSERT_TRUE(SaveText("new", path).ok());

@@ -53,7 +53,7 @@ TEST(VerdictTest, AFailedCheckIsACauseWhateverItsValues) {
       cause("==81==ERROR: AddressSanitizer: heap-use-after-free on 0x7"));
 }
 
-TEST(VerdictTest, WhatDiffersFromRunToRunMakesNoCause) {
+TEST(VerdictTest, CauseIgnoresVaryingDetails) {
   const auto cause = [](const char* detail) {
     return Cause(Outcome::kCrash, "crash", detail);
   };

@@ -54,7 +54,7 @@ WatchedRun RunSeed(uint64_t seed, Observer& events,
   return RunWatched(TenEvents(), scenario, "again", events, last_event);
 }
 
-TEST(WatchedRunTest, ACrashIsAViolationBehindAllBefore) {
+TEST(WatchedRunTest, CrashIsReportedAfterEarlierEvents) {
   Events events;
   const auto [result, report] = RunSeed(4, events);
   EXPECT_THAT(events.seen, ElementsAre(1, 2, 3, 4));
@@ -73,7 +73,7 @@ TEST(WatchedRunTest, AWorldMayNotEndTheProgram) {
   EXPECT_EQ(report.detail, "exit code 0");
 }
 
-TEST(WatchedRunTest, OthersAreRunsLikeAny) {
+TEST(WatchedRunTest, RunsWithoutCrashAreUnaffected) {
   Events events;
   EXPECT_EQ(RunSeed(1, events).result.events, 10u);
   EXPECT_FALSE(RunSeed(4, events, /*last_event=*/3).result.violation);

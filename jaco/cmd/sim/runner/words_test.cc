@@ -5,7 +5,7 @@
 namespace jaco::sim {
 namespace {
 
-TEST(WordsTest, AShellReadsWhatWasMeant) {
+TEST(WordsTest, QuotesForShell) {
   EXPECT_EQ(ShellWord("a/b-1.scenario"), "a/b-1.scenario");
   EXPECT_EQ(ShellWord("crash=500ms/2s"), "crash=500ms/2s");
   EXPECT_EQ(ShellWord(""), "''");

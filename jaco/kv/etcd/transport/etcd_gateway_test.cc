@@ -67,7 +67,7 @@ TEST_F(EtcdGatewayTest, CallsAreAnsweredOneAfterTheOther) {
 }
 
 // Encoding JSON must not delay Raft's timers.
-TEST_F(EtcdGatewayTest, LargeAnswersAreMadeElsewhere) {
+TEST_F(EtcdGatewayTest, EncodesLargeResponsesOffTheLoop) {
   const std::string value(100 << 10, 'x');
   world_.Do("KV/Put", absl::StrCat("key: 'f' value: '", value, "'"));
   const std::string range = Post("/v3/kv/range", R"({"key":"Zg=="})");
@@ -108,7 +108,7 @@ TEST_F(EtcdGatewayTest, ErrorsHaveTheStatusAndBothTexts) {
               HasSubstr(R"("error":"etcdserver: key is not provided")"));
 }
 
-TEST_F(EtcdGatewayTest, PagesAndWhatIsNone) {
+TEST_F(EtcdGatewayTest, ServesPagesAndRejectsUnknownPaths) {
   EXPECT_THAT(Ask(Get("/version")), HasSubstr("etcdcluster"));
   EXPECT_THAT(Ask(Get("/health")), HasSubstr(R"("health":"true")"));
   EXPECT_THAT(Ask(Get("/metrics")), HasSubstr("200 OK"));

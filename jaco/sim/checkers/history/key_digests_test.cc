@@ -5,7 +5,7 @@
 namespace jaco::sim {
 namespace {
 
-TEST(KeyDigestsTest, DifferentKeysAfterTheSameCommandAreFound) {
+TEST(KeyDigestsTest, DifferentKeysAfterTheSameCommandAreDetected) {
   KeyDigests digests;
   Findings findings;
   digests.OnCommand(raft::LogIndex(3));

@@ -73,7 +73,7 @@ class KeyHistoryTest : public ::testing::Test {
 constexpr char kRead[] =
     "success { request_range { key: 'k' range_end: 'l' } }";
 
-TEST_F(KeyHistoryTest, ARightHistoryIsFoundRight) {
+TEST_F(KeyHistoryTest, AcceptsValidHistory) {
   CallAndDo(PutOf("k1", "a"));
   CallAndDo(kRead);
   CallAndDo(
@@ -89,7 +89,7 @@ TEST_F(KeyHistoryTest, ARightHistoryIsFoundRight) {
   EXPECT_EQ(Verdict(), "");
 }
 
-TEST_F(KeyHistoryTest, AnOldReadIsFound) {
+TEST_F(KeyHistoryTest, AnOldReadIsDetected) {
   const etcdserverpb::TxnResponse old = Do(kRead);
   CallAndDo(PutOf("k1", "a"));
   Answer(Call(kRead), old);
@@ -109,7 +109,7 @@ TEST_F(KeyHistoryTest, ASerializableReadMayBeOldButNotWrong) {
   ExpectFinding("} returned {");
 }
 
-TEST_F(KeyHistoryTest, ALostWriteIsFound) {
+TEST_F(KeyHistoryTest, ALostWriteIsDetected) {
   const CallNumber call = Call(PutOf("k1", "a"));
   etcdserverpb::TxnResponse response = Do(PutOf("k1", "a"));
   Answer(call, response);
@@ -119,7 +119,7 @@ TEST_F(KeyHistoryTest, ALostWriteIsFound) {
   ExpectFinding("revision 3 was seen, but watches only reached 2");
 }
 
-TEST_F(KeyHistoryTest, AWriteWithTwoEffectsIsFound) {
+TEST_F(KeyHistoryTest, AWriteWithTwoEffectsIsDetected) {
   Call(PutOf("k1", "a"));
   Do(PutOf("k1", "a"));
   Do(PutOf("k1", "a"));
@@ -132,13 +132,13 @@ TEST_F(KeyHistoryTest, ARefusedWriteHasNoEffect) {
   ExpectFinding("although it was rejected");
 }
 
-TEST_F(KeyHistoryTest, AnEffectBeforeItsCauseIsFound) {
+TEST_F(KeyHistoryTest, AnEffectBeforeItsCauseIsDetected) {
   Do(PutOf("k1", "a"));
   Call(PutOf("k1", "a"));
   ExpectFinding("before it was made");
 }
 
-TEST_F(KeyHistoryTest, AWrongBranchIsFound) {
+TEST_F(KeyHistoryTest, AWrongBranchIsDetected) {
   CallAndDo(PutOf("k1", "a"));
   const CallNumber call = Call(
       "compare { key: 'k1' target: VALUE value: 'other' }"
@@ -147,19 +147,19 @@ TEST_F(KeyHistoryTest, AWrongBranchIsFound) {
   ExpectFinding("} returned {");
 }
 
-TEST_F(KeyHistoryTest, AHalfTransactionIsFound) {
+TEST_F(KeyHistoryTest, AHalfTransactionIsDetected) {
   Call(absl::StrCat(PutOf("k1", "a"), PutOf("k2", "b")));
   Do(PutOf("k1", "a"));
   ExpectFinding("but watches saw");
 }
 
-TEST_F(KeyHistoryTest, KeysDoNotGoByThemselves) {
+TEST_F(KeyHistoryTest, DetectsVanishedKeys) {
   CallAndDo(PutOf("k1", "a"));
   Do("success { request_delete_range { key: 'k1' } }");
   ExpectFinding("no client requested");
 }
 
-TEST_F(KeyHistoryTest, KeysOfLeasesDo) {
+TEST_F(KeyHistoryTest, AllowsLeasedKeysToExpire) {
   CallAndDo("success { request_put { key: 'k1' value: 'a' lease: 7 } }");
   Do("success { request_delete_range { key: 'k1' } }");
   EXPECT_EQ(Verdict(), "");

@@ -9,7 +9,7 @@ constexpr Instant At(int64_t milliseconds) {
   return Instant() + Milliseconds(milliseconds);
 }
 
-TEST(LeaseHistoryTest, AnEarlyEndIsFound) {
+TEST(LeaseHistoryTest, AnEarlyEndIsDetected) {
   LeaseHistory history(/*drift_ppm=*/0);
   Findings findings;
   history.OnTtlReported(7, Seconds(3), At(1000));
@@ -21,7 +21,7 @@ TEST(LeaseHistoryTest, AnEarlyEndIsFound) {
   EXPECT_EQ(findings.first()->invariant, "lease_time");
 }
 
-TEST(LeaseHistoryTest, AFastClockIsAnExcuseAsFarAsItMayBeFast) {
+TEST(LeaseHistoryTest, ToleratesClockDriftWithinBound) {
   LeaseHistory history(/*drift_ppm=*/250'000);
   Findings findings;
   history.OnTtlReported(7, Seconds(5), At(0));

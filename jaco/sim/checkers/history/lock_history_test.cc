@@ -26,14 +26,14 @@ TEST_F(LockHistoryTest, OneAfterTheOtherIsRight) {
   EXPECT_FALSE(Found());
 }
 
-TEST_F(LockHistoryTest, TwoHoldersAreFound) {
+TEST_F(LockHistoryTest, TwoHoldersAreDetected) {
   const auto first = history_.OnAcquired(5, At(10), At(1), findings_);
   history_.OnRenewed(first, At(14));
   history_.OnAcquired(8, At(20), At(13), findings_);
   EXPECT_TRUE(Found());
 }
 
-TEST_F(LockHistoryTest, AWriteOfAFormerHolderIsFound) {
+TEST_F(LockHistoryTest, AWriteOfAFormerHolderIsDetected) {
   const auto first = history_.OnAcquired(5, At(10), At(1), findings_);
   history_.OnAcquired(8, At(20), At(10), findings_);
   history_.OnFencedWrite(first, 7, findings_);
@@ -42,7 +42,7 @@ TEST_F(LockHistoryTest, AWriteOfAFormerHolderIsFound) {
   EXPECT_TRUE(Found());
 }
 
-TEST_F(LockHistoryTest, AnAnswerThatComesLateIsFoundToo) {
+TEST_F(LockHistoryTest, AnAnswerThatComesLateIsDetectedToo) {
   const auto first = history_.OnAcquired(5, At(10), At(1), findings_);
   history_.OnFencedWrite(first, 9, findings_);
   history_.OnAcquired(8, At(20), At(10), findings_);

@@ -55,7 +55,7 @@ TEST_F(WatchHistoryTest, AllChangesOnceAndInOrderAreRight) {
   EXPECT_FALSE(Found());
 }
 
-TEST_F(WatchHistoryTest, AGapIsFound) {
+TEST_F(WatchHistoryTest, AGapIsDetected) {
   Put("b");
   Put("b");
   See(3, "b");
@@ -63,7 +63,7 @@ TEST_F(WatchHistoryTest, AGapIsFound) {
   EXPECT_TRUE(Found());
 }
 
-TEST_F(WatchHistoryTest, AHalfRevisionIsFound) {
+TEST_F(WatchHistoryTest, AHalfRevisionIsDetected) {
   Put("bc");
   Put("b");
   See(2, "b");
@@ -72,14 +72,14 @@ TEST_F(WatchHistoryTest, AHalfRevisionIsFound) {
   EXPECT_TRUE(Found());
 }
 
-TEST_F(WatchHistoryTest, APartThatComesLaterIsFound) {
+TEST_F(WatchHistoryTest, APartThatComesLaterIsDetected) {
   Put("bc");
   See(2, "b");
   See(2, "c");
   EXPECT_TRUE(Found());
 }
 
-TEST_F(WatchHistoryTest, ARepetitionIsFound) {
+TEST_F(WatchHistoryTest, ARepetitionIsDetected) {
   Put("b");
   Put("b");
   See(2, "b");
@@ -88,7 +88,7 @@ TEST_F(WatchHistoryTest, ARepetitionIsFound) {
   EXPECT_TRUE(Found());
 }
 
-TEST_F(WatchHistoryTest, AnEndOfZeroIsNone) {
+TEST_F(WatchHistoryTest, ZeroRangeEndIsUnbounded) {
   WatchHistory endless("endless", "b", std::string(1, '\0'),
                        /*prev_kv=*/false);
   Put("a");
@@ -97,7 +97,7 @@ TEST_F(WatchHistoryTest, AnEndOfZeroIsNone) {
   EXPECT_FALSE(endless.HasAll(history_, findings_));
 }
 
-TEST_F(WatchHistoryTest, AnotherClientsChangeIsFound) {
+TEST_F(WatchHistoryTest, AnotherClientsChangeIsDetected) {
   Put("a");
   See(2, "a");
   HasAll();
