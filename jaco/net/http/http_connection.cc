@@ -78,6 +78,10 @@ class HttpConnection::Parser {
 
   boost::beast::flat_buffer& buffer() { return buffer_; }
   const BeastRequest& request() const { return beast_->get(); }
+  const http::fields& fields() const {
+    if (fields_before_trailer_.has_value()) return *fields_before_trailer_;
+    return request();
+  }
 
   // Prepares for the next request, which may be in the buffer already.
   void Reset() {
@@ -85,6 +89,7 @@ class HttpConnection::Parser {
       buffer_.shrink_to_fit();
     }
     beast_.emplace();
+    fields_before_trailer_.reset();
     beast_->header_limit(static_cast<uint32_t>(limits_.header_bytes_max));
     LimitBody(limits_.body_bytes_max);
     header_bytes_ = 0;
@@ -106,9 +111,13 @@ class HttpConnection::Parser {
   }
 
   error_code ParseHeader() {
-    if (!SkipEmptyLines()) return http::error::need_more;
     error_code error;
-    header_bytes_ += Parse(error);
+    if (SkipEmptyLines()) {
+      header_bytes_ += Parse(error);
+    } else {
+      error = http::error::need_more;
+    }
+    if (!error && beast_->chunked()) fields_before_trailer_.emplace(request());
     // Beast limits only the bytes that it has not consumed, so it would accept
     // any number of fields that arrive one by one.
     if (header_bytes_ > limits_.header_bytes_max) {
@@ -176,6 +185,9 @@ class HttpConnection::Parser {
   boost::beast::flat_buffer buffer_;
   // Always set. Beast's parser can be reset only by constructing it again.
   std::optional<http::request_parser<http::string_body>> beast_;
+  // Set for a chunked request. Beast adds trailer fields to the header, where
+  // they could replace the checked credentials (RFC 9112 section 7.1.2).
+  std::optional<http::fields> fields_before_trailer_;
   size_t header_bytes_ = 0;  // Consumed for the current request.
   uint64_t body_bytes_max_ = 0;
 };
@@ -260,11 +272,11 @@ absl::string_view HttpConnection::target() const {
 }
 
 absl::string_view HttpConnection::field(absl::string_view name) const {
-  return FromBeast(parser_->request()[ToBeast(name)]);
+  return FromBeast(parser_->fields()[ToBeast(name)]);
 }
 
 bool HttpConnection::has_field(absl::string_view name) const {
-  return parser_->request().count(ToBeast(name)) > 0;
+  return parser_->fields().count(ToBeast(name)) > 0;
 }
 
 absl::string_view HttpConnection::body() const {

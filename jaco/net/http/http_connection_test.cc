@@ -89,6 +89,20 @@ TEST_F(HttpConnectionTest, ParsesAChunkedBodyByteByByte) {
   EXPECT_EQ(http_.body(), "hi");
 }
 
+TEST_F(HttpConnectionTest, IgnoresTrailerFields) {
+  ReceiveRequest(absl::StrCat(kChunked, "0\r\nX-Nomad-Token: other\r\n\r\n"));
+  EXPECT_FALSE(http_.has_field("X-Nomad-Token"));
+  EXPECT_EQ(http_.field("X-Nomad-Token"), "");
+  EXPECT_EQ(http_.field("Host"), "x");
+}
+
+TEST_F(HttpConnectionTest, CountsEmptyLinesTowardTheHeaderLimit) {
+  for (size_t sent = 0; sent < kLimits.header_bytes_max; sent += 2) {
+    ASSERT_EQ(Receive("\r\n"), Event::kNeedInput);
+  }
+  EXPECT_EQ(Receive("\r\n"), Event::kError);
+}
+
 TEST_F(HttpConnectionTest, ServesPipelinedRequestsInOrder) {
   ReceiveRequest(absl::StrCat(kGet, kGet, "\r\n"));
   EXPECT_EQ(http_.Poll(), Event::kPaused);
