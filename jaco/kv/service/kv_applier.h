@@ -199,6 +199,9 @@ class KvApplier {
   bool defragment_ = false;
   // See ApplyBatch::diverged. Stays set until a new store is open.
   bool diverged_ = false;
+  // Set from kReset until the store has been moved, which a full disk can
+  // delay.
+  bool must_set_aside_ = false;
   raft::LogIndex highest_;
   DigestHistory digests_;
 

@@ -32,14 +32,15 @@ absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
   machine_ = nullptr;
   backend_ = nullptr;
   absl::Status status;
-  if (batch.opening == ApplyBatch::Opening::kAdopt) status = dir_.Adopt(fs);
-  if (batch.opening == ApplyBatch::Opening::kReset) {
+  must_set_aside_ |= batch.opening == ApplyBatch::Opening::kReset;
+  if (batch.opening == ApplyBatch::Opening::kAdopt) {
+    status = dir_.Adopt(fs);
+  } else if (must_set_aside_) {
     status = dir_.SetAside(fs, diverged_);
-  }
-  if (batch.opening == ApplyBatch::Opening::kOpen &&
-      batch.applied_min.value() != 0) {
+  } else if (batch.applied_min.value() != 0) {
     status = factory_.check_before_open(fs, dir_.rows(), batch.applied_min);
   }
+  if (status.ok()) must_set_aside_ = false;
   if (status.ok()) status = OpenRows(fs, batch);
   if (absl::IsResourceExhausted(status)) {
     batch.note = std::string(status.message());
