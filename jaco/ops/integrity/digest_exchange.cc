@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "jaco/base/error.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/ops/integrity/digest_vote.h"
@@ -32,10 +33,12 @@ std::optional<Hash128> DigestIn(const DigestReply::Digest& field) {
 
 MemberDigests DigestsIn(const absl::StatusOr<Applied>& answer) {
   DigestReply reply;
-  if (!answer.ok() || !answer->result.status.ok() ||
-      !reply.ParseFromString(answer->result.reply)) {
-    return {};
+  const absl::Status status =
+      answer.ok() ? answer->result.status : answer.status();
+  if (!status.ok()) {
+    return {.is_too_old = CodeOf(status) == ErrorCode::kValidationFailed};
   }
+  if (!reply.ParseFromString(answer->result.reply)) return {};
   return {.state = DigestIn(reply.state()),
           .keys = DigestIn(reply.keys()),
           .keys_verified = reply.keys_verified()};

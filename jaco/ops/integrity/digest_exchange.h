@@ -29,6 +29,8 @@ struct MemberDigests {
   std::optional<Hash128> keys;
   // A scrub has found the member's keys intact within the time asked for.
   bool keys_verified = false;
+  // The member runs a version without integrity checks.
+  bool is_too_old = false;
 };
 
 struct DigestRound {

@@ -31,7 +31,9 @@ IntegrityMonitor::IntegrityMonitor(Node* node, ReplicatedKv* keys,
   for (const DataStore store : kDataStores) {
     scrubbers_[static_cast<size_t>(store)] = std::make_unique<Scrubber>(
         node_->env(), options_,
-        [this, store] { return NewScrubPass(store, node_, keys_); },
+        [this, store] {
+          return NewScrubPass(store, node_, keys_, verification_requested_);
+        },
         [this, store](const absl::Status& result) {
           OnScrubbed(store, result);
         });
@@ -55,6 +57,7 @@ void IntegrityMonitor::Log(LogLevel level, absl::string_view message) const {
 
 void IntegrityMonitor::OnScrubbed(DataStore store, const absl::Status& result) {
   CheckState& state = scrubs_[static_cast<size_t>(store)];
+  if (store == DataStore::kKeys) verification_requested_ = false;
   if (result.ok()) {
     ++state.passes;
     state.last_pass = node_->env().clock->Now();
@@ -99,6 +102,9 @@ void IntegrityMonitor::OnKeysUnreadable(const absl::Status& damage,
     return RebuildKeys(damage, /*diverged=*/false);
   }
   Repair(DataStore::kKeys, damage);
+  if (pending_rebuild_ && !kv::IsIncomplete(damage)) {
+    pending_rebuild_->trusts_old_members = true;
+  }
 }
 
 // Memory has everything but the keys, so only those need another member.
@@ -137,6 +143,7 @@ bool IntegrityMonitor::KeysVerified(Duration within) {
   if (keys.passes > 0 && node_->env().clock->Now() - keys.last_pass <= within) {
     return true;
   }
+  verification_requested_ = true;
   scrubber(DataStore::kKeys).Hurry(Duration());
   return false;
 }
@@ -149,8 +156,11 @@ bool IntegrityMonitor::HasIntactCopy(const DigestRound& round) const {
   return round.own.keys.has_value() &&
          std::ranges::any_of(round.panel, [&](const auto& member) {
            const auto& [id, digests] = member;
-           return digests.keys_verified && digests.keys == round.own.keys &&
-                  (is_only_voter || members.IsVoter(id));
+           const bool is_intact =
+               digests.is_too_old
+                   ? pending_rebuild_->trusts_old_members
+                   : digests.keys_verified && digests.keys == round.own.keys;
+           return is_intact && (is_only_voter || members.IsVoter(id));
          });
 }
 
@@ -271,8 +281,8 @@ bool IntegrityMonitor::IsAlarmRaised() const {
       fsm::RowTraits<fsm::KeyAlarm>::KeyOf(OwnAlarm()));
 }
 
-// Only a tie needs the alarm. An outvoted member stops serving its keys, and a
-// block with a wrong checksum is never returned.
+// Only a tie needs the alarm. Otherwise an outvoted member replaces its keys,
+// and a block with a wrong checksum is never returned.
 void IntegrityMonitor::UpdateAlarm() {
   const fsm::KeyAlarm alarm = OwnAlarm();
   const bool is_raised = IsAlarmRaised();

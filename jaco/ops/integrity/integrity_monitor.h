@@ -78,6 +78,9 @@ class IntegrityMonitor final : public Service {
     absl::Status reason;
     uint64_t generation = 0;  // see ReplicatedKv
     Instant found;
+    // Requests are failing, so the copy of a member that is too old to verify
+    // it has to do.
+    bool trusts_old_members = false;
   };
 
   Scrubber& scrubber(DataStore store) {
@@ -114,6 +117,8 @@ class IntegrityMonitor final : public Service {
   CheckState state_digest_;
   // False for an alarm that an operator raised, which is never cleared here.
   bool raised_alarm_ = false;
+  // Another member is waiting for a scrub of this server's keys.
+  bool verification_requested_ = false;
   bool comparing_ = false;
   env::TimerId timer_ = 0;
 };

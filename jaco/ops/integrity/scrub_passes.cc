@@ -90,8 +90,11 @@ class MemberPass : public ScrubPass {
 
 class KeysPass final : public MemberPass {
  public:
-  KeysPass(Node* node, ReplicatedKv* keys)
-      : MemberPass(node), keys_(keys), generation_(keys->generation()) {}
+  KeysPass(Node* node, ReplicatedKv* keys, bool is_urgent)
+      : MemberPass(node),
+        keys_(keys),
+        is_urgent_(is_urgent),
+        generation_(keys->generation()) {}
 
  private:
   // The table files are verified in one group for so many bytes of rows.
@@ -107,7 +110,7 @@ class KeysPass final : public MemberPass {
     }
     // An export keeps compacted history on disk, and the operator of a store
     // that is over its quota is waiting for that space.
-    if (!keys_->HasRows() || keys_->space().IsOverQuota()) {
+    if (!keys_->HasRows() || (keys_->space().IsOverQuota() && !is_urgent_)) {
       return done(Interrupted());
     }
     if (next_ == Groups()) return ConfirmMissing(std::move(done));
@@ -176,6 +179,7 @@ class KeysPass final : public MemberPass {
   size_t Groups() const { return row_bytes_ / kGroupBytes + 1; }
 
   ReplicatedKv* const keys_;
+  const bool is_urgent_;
   const uint64_t generation_;
   std::shared_ptr<ByteSource> rows_;
   uint64_t row_bytes_ = 0;
@@ -286,10 +290,10 @@ absl::string_view DirectoryOf(DataStore store) {
 }
 
 std::unique_ptr<ScrubPass> NewScrubPass(DataStore store, Node* node,
-                                        ReplicatedKv* keys) {
+                                        ReplicatedKv* keys, bool is_urgent) {
   switch (store) {
     case DataStore::kKeys:
-      return std::make_unique<KeysPass>(node, keys);
+      return std::make_unique<KeysPass>(node, keys, is_urgent);
     case DataStore::kState:
       return std::make_unique<StatePass>(node);
     case DataStore::kSnapshots:

@@ -31,9 +31,10 @@ absl::string_view DirectoryOf(DataStore store);
 //   kLog        every record
 //
 // A missing table, log segment or snapshot is corruption if the store still
-// needs it. `node` and `keys` must outlive the pass.
+// needs it. `node` and `keys` must outlive the pass. Only an urgent pass reads
+// keys that are over their quota.
 std::unique_ptr<ScrubPass> NewScrubPass(DataStore store, Node* node,
-                                        ReplicatedKv* keys);
+                                        ReplicatedKv* keys, bool is_urgent);
 
 }  // namespace jaco::server
 

@@ -225,6 +225,16 @@ TEST_F(IntegrityTest, AFailedReadStartsTheRepair) {
   ExpectRepaired(victim);
 }
 
+TEST_F(IntegrityTest, KeysOverTheirQuotaAreRepaired) {
+  FoundAndFill(3);
+  for (const NodeNumber node : {1, 2, 3}) At(node).keys().SetQuota(1);
+  const NodeNumber victim = Follower();
+  CorruptValues(victim);
+  EXPECT_TRUE(absl::IsUnavailable(ReadAll(victim)));
+  Run(Seconds(5));
+  EXPECT_EQ(ReadAll(victim), absl::OkStatus());
+}
+
 TEST_F(IntegrityTest, AFailedSnapshotTransferDoesNotDiscardTheLastCopies) {
   FoundAndFill(3);
   LoseKeys(3);
