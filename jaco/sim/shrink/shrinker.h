@@ -17,6 +17,7 @@ struct ShrinkResult {
   std::vector<std::string> without;
   bool minimal = false;
 };
+using Shrunk = ShrinkResult;  // The name in release 0.2.0.
 
 // Removes all faults, operations, options, nodes, clients and time that the
 // failure does not need. Search::Begin must have succeeded.
