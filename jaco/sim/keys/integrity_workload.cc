@@ -97,6 +97,8 @@ bool IntegrityWorkload::DivergeOneMember() {
   // Members only compare digests once the cluster's feature level allows it.
   const server::Server& leader = *world_.node(world_.Leader()).server();
   if (!leader.state().Has(fsm::Feature::kDeployments)) return false;
+  // Before the first write there are no replicated keys that could differ.
+  if (leader.state().keys_since().value() == 0) return false;
   const NodeNumber number = members[prng_.Below(members.size())];
   world_.Crash(number, StopKind::kPowerLoss, Milliseconds(100));
   if (!DivergeKeys(world_.node(number).disk(), DataPath("keys"),
