@@ -70,6 +70,8 @@ def _lint(ctx, sources, context, headers):
             transitive = [context.headers],
         ),
         outputs = [stamp],
+        # Huge pages, as for --config=quick in .bazelrc.
+        env = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864"},
     )
     return stamp
 

@@ -68,7 +68,9 @@ void AddAlarmCommands(CommandLine& line) {
            ListAlarms)
       .Output();
   line.Add("alarm disarm",
-           "Clear the alarms and allow writes again; free disk space first",
+           "Clear the alarms and allow writes again. For NOSPACE, free disk "
+           "space first. For CORRUPT, members in the minority then replace "
+           "their keys",
            "alarm disarm", Disarm)
       .Output();
 }

@@ -200,8 +200,9 @@ class Fetch {
             : absl::DataLossError("");
     if (!sound.ok()) {
       return MakeError(ErrorCode::kDataLoss,
-                       "the archive was corrupted in transit: its checksum "
-                       "does not match the one that the server sent");
+                       "the archive is incomplete or its checksum does not "
+                       "match. If this happens again, run `jaco doctor`, "
+                       "because the server's data may be corrupt");
     }
     return sealer_ == nullptr ? absl::OkStatus() : Write(sealer_->Finish());
   }

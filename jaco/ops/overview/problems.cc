@@ -119,7 +119,8 @@ void AddVitals(const std::string& name, const ServerStats& vitals,
     problems.push_back(
         {Severity::kWarning, "corruption_repaired",
          absl::StrCat(name,
-                      " has repaired corrupt data since it started (findings: ",
+                      " found corrupt data or differing replicas earlier, and "
+                      "its checks pass again (findings: ",
                       vitals.corruption_repaired, ")"),
          "check its disk and memory for errors: `journalctl -k`"});
   }

@@ -13,6 +13,7 @@
 #include "gtest/gtest.h"
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
+#include "jaco/kv/proto/error_cause.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_writer.h"
 #include "jaco/kv/store/store_dir.h"
@@ -218,7 +219,7 @@ TEST_F(IntegrityTest, AFailedReadStartsTheRepair) {
   FoundAndFill(3);
   const NodeNumber victim = Follower();
   CorruptValues(victim);
-  EXPECT_TRUE(absl::IsUnavailable(ReadAll(victim)));
+  EXPECT_TRUE(absl::IsDataLoss(etcd::CauseOf(ReadAll(victim))));
   Run(Milliseconds(900));
   EXPECT_EQ(ReadAll(victim), absl::OkStatus());
   Run(Seconds(10));

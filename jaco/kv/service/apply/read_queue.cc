@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "jaco/base/check.h"
+#include "jaco/base/error.h"
 #include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/error_cause.h"
 #include "jaco/kv/service/etcd_errors.h"
 
 namespace jaco::server {
@@ -67,7 +69,13 @@ void ReadQueue::Deliver(ApplyBatch& batch) {
   JACO_CHECK(batch.reads.empty());
   for (auto& read : batch.answered) read->Finish(absl::OkStatus());
   for (auto& read : batch.failed) {
-    read->Finish(etcd::MakeError(etcd::Error::kTimeoutAppliedIndex));
+    // This error makes etcd clients try another member. `jaco kv` shows the
+    // cause.
+    read->Finish(etcd::MakeError(
+        etcd::Error::kTimeoutAppliedIndex,
+        MakeError(ErrorCode::kDataLoss,
+                  "the read met corrupt keys on this server; try again or use "
+                  "another server, and run `jaco doctor`")));
   }
 }
 
