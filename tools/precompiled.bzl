@@ -6,8 +6,8 @@ format, which `precompiled_header` produces. Where the format does not fit the
 flags of a source, g++ reads the plain header instead.
 
 clang has no such fallback, so it reads the plain header except with
-`--config=quick`. With `--config=separate` the header is empty, so that a missing
-include is found.
+`--config=clang_pch`. With `--config=separate` the header is empty, so that a
+missing include is found.
 """
 
 load("@bazel_tools//tools/cpp:toolchain_utils.bzl", "find_cpp_toolchain")
@@ -68,7 +68,7 @@ def _precompiled_files_impl(ctx):
         "#include <%s>\n" % include
         for include in ctx.attr.includes
     ]))
-    if toolchain.compiler == "clang" and ctx.var.get("jaco_build") != "quick":
+    if toolchain.compiler == "clang" and ctx.var.get("jaco_pch") != "clang":
         return [DefaultInfo(files = depset([header]))]
     precompiled = ctx.actions.declare_file(header.basename + ".gch")
     _compile(ctx, toolchain, header, precompiled)
@@ -118,6 +118,6 @@ def precompiled_copts(header):
       header: its path from the root of the repository.
     """
     return select({
-        str(Label("//tools:quick")): ["-include-pch", "$(BINDIR)/%s.gch" % header],
+        str(Label("//tools:clang_pch")): ["-include-pch", "$(BINDIR)/%s.gch" % header],
         "//conditions:default": ["-include", header],
     })

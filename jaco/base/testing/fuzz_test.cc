@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/base/config.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
@@ -73,7 +74,7 @@ TEST(FuzzTest, Corpus) {
 }
 
 TEST(FuzzTest, DamagedAndRandomBytes) {
-#ifdef __SANITIZE_ADDRESS__
+#ifdef ABSL_HAVE_ADDRESS_SANITIZER
   constexpr int kRounds = 2'000;  // Each round takes ten times as long.
 #else
   constexpr int kRounds = 20'000;
