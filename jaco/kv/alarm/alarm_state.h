@@ -36,7 +36,8 @@ class AlarmState final : public Resource {
   AlarmState(Tables* tables, const StateLimits& /*limits*/)
       : alarms_(tables, OnRestore::kReplaced) {}
 
-  const std::map<std::string, KeyAlarm>& alarms() const {  // by type and node
+  // Returns the active alarms, keyed by alarm type and node.
+  const std::map<std::string, KeyAlarm>& alarms() const {
     return alarms_.rows();
   }
 

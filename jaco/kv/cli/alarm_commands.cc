@@ -42,7 +42,7 @@ int ListAlarms(CliSession& session) {
   return ShowAlarms(session, *response, text.empty() ? "No alarms.\n" : text);
 }
 
-// Makes one call per alarm, as etcdctl does.
+// Clears all alarms with one call per alarm, as etcdctl does.
 int Disarm(CliSession& session) {
   SessionKvClient keys(&session);
   const auto response = keys.Ask<AlarmResponse>(kPath, AlarmRequest());

@@ -41,8 +41,9 @@ class Contender {
  private:
   absl::Status Renew();
   absl::Status CheckKey();
-  // Ignores an error, returning OK, as long as the lease is certain to last a
-  // while longer.
+  // Schedules a retry after the error `status`. Returns OK until
+  // kSafeTtlFraction of the TTL has passed since the last renewal, and conflict
+  // after that.
   absl::Status Bear(const absl::Status& status);
 
   SessionKvClient* const keys_;

@@ -19,8 +19,8 @@ namespace json = boost::json;
 
 constexpr size_t kKeyColumnsMax = 40;
 
-// Adds the hexadecimal ID, which commands take, next to each decimal lease ID
-// in etcd's JSON.
+// Adds the hexadecimal form next to each decimal lease ID in etcd's JSON,
+// because the CLI accepts lease IDs in hexadecimal.
 void AddLeaseNames(json::value* value) {
   if (json::array* const array = value->if_array()) {
     for (json::value& element : *array) AddLeaseNames(&element);

@@ -17,7 +17,9 @@ namespace jaco::cmd {
 // The keys that a command applies to.
 struct KeyRange {
   std::string key;
-  std::string end;  // exclusive; if empty, the flags decide
+  // The exclusive end of the range. If empty, --prefix and --from-key determine
+  // the range.
+  std::string end;
   bool prefix = false;
   bool from_key = false;
 

@@ -9,7 +9,7 @@
 namespace jaco::cmd {
 namespace {
 
-// The same limit as in etcd.
+// The maximum size of a value: 1.5 MiB, as in etcd.
 constexpr size_t kValueBytesMax = 3 << 19;
 
 }  // namespace

@@ -35,7 +35,8 @@ absl::StatusOr<int64_t> PresentRevision(SessionKvClient& keys) {
   return response->header().revision();
 }
 
-// Compares the end of the text, because jaco's messages omit etcd's prefix.
+// Returns true if `status` is etcd's error for a compacted revision. Compares
+// only the end of the text, because jaco's messages omit etcd's prefix.
 bool IsCompacted(const absl::Status& status) {
   return !status.ok() && !status.message().empty() &&
          absl::EndsWith(etcd::ErrorText(etcd::Error::kCompacted),
@@ -55,8 +56,9 @@ int Compact(CliSession& session, uint64_t asked) {
   CompactionRequest request;
   request.set_revision(revision);
   auto response = keys.Ask<CompactionResponse>("/kv/compaction", request);
-  // Nothing was written since the last compaction. Defragment anyway, because
-  // that run may have failed to free the space.
+  // If the current revision is already compacted, nothing was written since the
+  // last compaction. Defragment anyway, because that compaction may have failed
+  // to free the space.
   if (asked == 0 && IsCompacted(response.status())) {
     response = CompactionResponse();
   }

@@ -21,7 +21,8 @@ using etcdserverpb::ResponseOp;
 using etcdserverpb::TxnResponse;
 
 constexpr size_t kTxnBytesMax = 4 << 20;
-// The exit code for --must-hold. Errors exit with 1.
+// The exit code if --must-hold is given and the conditions do not hold. Errors
+// exit with 1.
 constexpr int kDoesNotHold = 2;
 
 std::string FormatResponse(const ResponseOp& response) {

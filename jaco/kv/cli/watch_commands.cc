@@ -38,8 +38,8 @@ class Watcher {
   Watcher(CliSession* session, const WatchOptions& options)
       : session_(session), next_(static_cast<int64_t>(options.revision)) {
     create_.set_prev_kv(options.previous);
-    // Progress notifications advance `next_`, which could otherwise be
-    // compacted while the watched keys are idle.
+    // Progress notifications advance `next_`. Without them, that revision could
+    // be compacted while the watched keys are idle.
     create_.set_progress_notify(true);
   }
 
@@ -55,7 +55,8 @@ class Watcher {
   }
 
  private:
-  // A live server sends a message every five seconds.
+  // The maximum time to wait for the next message of the stream. A live server
+  // sends a message every five seconds.
   static constexpr absl::Duration kSilenceMax = absl::Seconds(15);
 
   // Runs one watch stream from revision `next_` until it ends.

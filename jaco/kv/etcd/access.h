@@ -28,9 +28,9 @@ class Access {
   virtual void Check(const CallMetadata& caller,
                      const google::protobuf::Message& request, Done done) = 0;
 
-  // Returns the log index as of which `Check` just authorized a request, for
-  // kv::Command::judged_at. Call it in the same event loop iteration as `done`.
-  // Returns 0 if IsOpenToAll().
+  // Returns the log index of the state against which `Check` just authorized a
+  // request, for kv::Command::judged_at. Call this in the event loop iteration
+  // in which `Check` calls `done`. Returns 0 if IsOpenToAll().
   virtual uint64_t judged_at() const = 0;
 };
 

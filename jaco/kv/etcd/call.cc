@@ -58,8 +58,8 @@ void Call::EndAfter(Duration time_limit, etcd::Error error) {
   deadline_error_ = error;
 }
 
-// Each of these methods holds a reference to the call, because the transport
-// may drop its own when the call finishes.
+// Each method below holds a shared_ptr to the call while it runs, because the
+// transport may drop its own pointer when the call finishes.
 
 void Call::Receive(google::protobuf::Message&& request) {
   const std::shared_ptr<Call> self = shared_from_this();

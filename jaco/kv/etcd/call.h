@@ -59,8 +59,8 @@ struct CallCounts {
 class Call;
 
 // The open calls of one service. The service checks their deadlines
-// periodically, and so slightly late, because a timer per call would cost more
-// than most responses.
+// periodically, because a timer per call would cost more than producing most
+// responses. A call therefore times out slightly late.
 struct OpenCalls {
   const env::Clock* clock = nullptr;
   std::list<Call*> calls;

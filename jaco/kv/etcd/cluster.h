@@ -35,8 +35,8 @@ class EtcdCluster {
   // Returns false if this server was removed or is not a member yet.
   virtual bool has_self() const = 0;
   virtual uint64_t self() const = 0;
-  // Returns true while the state may still lack changes from before this server
-  // started or joined, for example that auth was enabled.
+  // Returns true while the local state may still lack changes from before this
+  // server started or joined, such as the change that enabled auth.
   virtual bool is_starting() const = 0;
   // Returns the leader's id, or 0 if no leader is known.
   virtual uint64_t leader() const = 0;

@@ -124,7 +124,8 @@ void EtcdAccess::AuthorizeLeases(const std::shared_ptr<PendingRequest>& query,
   const RequiredPermissions& needs = query->needs;
   const size_t reads = needs.read_leases.size();
   if (next == reads + needs.written_leases.size()) {
-    // Check the other permissions again; they may have changed meanwhile.
+    // All leases have passed. Check the request's other permissions again,
+    // because they may have changed during the lease lookups.
     return query->done(CheckPermissions(AccountOf(*query), needs));
   }
   const KeyUse use = next < reads ? KeyUse::kRead : KeyUse::kWrite;

@@ -140,8 +140,9 @@ std::optional<etcd::Error> EtcdService::EndOf(const Call& call,
       now - *leaderless_since_ >=
           context_.cluster->election_timeout() * kLeaderlessMax;
   if (call.metadata().has_leader && is_leaderless) {
-    // "No leader" tells the client that nothing was written, but a unary call
-    // that has started may have a command in the log.
+    // "No leader" tells the client that nothing was written. A unary call that
+    // has started may have a command in the log, so it gets a timeout error
+    // instead.
     const bool may_have_written =
         !call.is_held() && !call.method().descriptor->server_streaming();
     return may_have_written ? etcd::Error::kTimeoutLeaderFailure

@@ -43,8 +43,8 @@ class GrpcCalls::Stream final : public Responder {
         call_(calls->service_->Begin(method, std::move(metadata), this)) {}
 
   const etcd::Method& method() const { return method_; }
-  // Copy the pointer before using the call, because finishing the call destroys
-  // this stream.
+  // Callers must copy the returned pointer before using the call, because
+  // finishing the call destroys this stream.
   const std::shared_ptr<Call>& call() const { return call_; }
   // Returns true if a paused stream may continue.
   bool TakeWritable() {

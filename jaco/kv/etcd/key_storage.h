@@ -1,4 +1,5 @@
-// The size and export of a server's key store.
+// Interfaces for reading the size of a server's key store and exporting its
+// contents.
 
 #ifndef JACO_KV_ETCD_KEY_STORAGE_H_
 #define JACO_KV_ETCD_KEY_STORAGE_H_

@@ -70,7 +70,7 @@ class MethodTable {
     // Replaces `serve` for methods that need to know the caller.
     std::function<void(const CallMetadata&, Request, Reply<Response>)>
         serve_caller = nullptr;
-    // If set, the kRequestTimeout timeout does not apply.
+    // If true, the method is exempt from kRequestTimeout.
     bool is_long = false;
   };
   template <typename Request, typename Response>

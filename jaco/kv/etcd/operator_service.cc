@@ -128,8 +128,9 @@ class EtcdOperatorCalls::PendingRequest final : public Responder {
         [this](const auto& query) { return query.get() == this; });
     const auto self = owner_->pending_requests_.extract(place);
     if (status.ok()) return reply_(std::move(answer_));
-    // Without a cause, this error means that the call was interrupted. It must
-    // not become no_leader, after which the CLI would repeat a write.
+    // kStopped without an attached cause means that the call was interrupted.
+    // Report a timeout: after no_leader, the CLI would repeat a write that may
+    // have taken effect.
     if (status == etcd::MakeError(etcd::Error::kStopped)) {
       return reply_(MakeError(ErrorCode::kTimeout,
                               "this server left the cluster during the "

@@ -44,8 +44,8 @@ void TryToRead(const EtcdContext& context, bool serializable,
     loop->Cancel(timer);
     finish(status);
   };
-  // A server counts as alive even while it waits for a leader, log entries or a
-  // snapshot.
+  // Use `Probe` instead of a read, because a server counts as alive even while
+  // it waits for a leader, log entries or a snapshot.
   if (serializable) return context.keys->Probe(answer);
   etcdserverpb::RangeRequest request;
   request.set_key("health");

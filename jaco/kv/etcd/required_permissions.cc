@@ -158,8 +158,9 @@ const Request* As(const Message& message) {
              : nullptr;
 }
 
-// Watches must start even without a leader, because clients do not retry a
-// refused watch.
+// Returns true if the request may be authorized against stale local state. This
+// includes watches, which must start even without a leader because clients do
+// not retry a refused watch.
 bool MayBeStale(const Message& message) {
   const auto* range = As<etcdserverpb::RangeRequest>(message);
   return (range != nullptr && range->serializable()) ||

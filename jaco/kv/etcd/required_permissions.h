@@ -32,7 +32,8 @@ struct RequiredPermissions {
   std::vector<int64_t> written_leases;
   bool reads_all_leases = false;
 
-  // Besides root, this user or any user with this role may make the request.
+  // Besides root, the user named `or_user` and any user with the role
+  // `or_holder` may make the request.
   std::string or_user;
   std::string or_holder;
 };

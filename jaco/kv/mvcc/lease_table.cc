@@ -18,10 +18,11 @@
 namespace jaco::kv {
 namespace {
 
-// The name continues with the 8-byte lease ID. The value is the 8-byte TTL in
-// seconds.
+// The name prefix of a lease's metadata record. The 8-byte lease ID follows the
+// prefix. The record's value is the 8-byte TTL in seconds.
 constexpr absl::string_view kLeasePrefix = "lease/";
-// The name continues with the 8-byte lease ID and the key. The value is empty.
+// The name prefix of a metadata record that attaches a key to a lease. The
+// 8-byte lease ID and the key follow the prefix. The record's value is empty.
 constexpr absl::string_view kKeyPrefix = "lease_key/";
 
 std::string LeaseMetadataName(LeaseId id) {

@@ -214,7 +214,8 @@ absl::StatusOr<MachineStep> Machine::Compact(
 
 absl::StatusOr<MachineStep> Machine::Grant(
     const etcdserverpb::LeaseGrantRequest& request) {
-  // Services choose the lease ID before they propose the command.
+  // An ID of 0 is invalid here, because services choose the lease ID before
+  // they propose the command.
   if (request.id() == 0) return MakeError(Error::kLeaseNotFound);
   if (leases_.Find(request.id()) != nullptr) {
     return MakeError(Error::kLeaseExists);

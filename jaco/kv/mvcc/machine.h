@@ -104,7 +104,8 @@ class Machine {
  private:
   explicit Machine(Store& rows) : rows_(rows) {}
 
-  // A log entry counts as applied once its last part is written.
+  // Says whether a write is the last one for its log entry. The entry counts as
+  // applied only after its last write.
   enum class Part : uint8_t { kLast, kOther };
 
   absl::Status Load();

@@ -17,7 +17,8 @@
 
 namespace jaco::kv {
 
-// A slice ends with the row that brings it to this size.
+// The size limit for one slice of a scan. The slice ends after the row that
+// reaches the limit.
 inline constexpr int64_t kSliceBytesMax = int64_t{4} << 20;
 
 // Returns the revision to read for a request that specifies `asked`. Zero or

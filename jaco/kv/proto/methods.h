@@ -19,8 +19,9 @@ namespace jaco::etcd {
 
 struct Method {
   int number = 0;  // index in Methods()
-  // input_type() and output_type() are the messages; client_streaming() and
-  // server_streaming() say who sends more than one.
+  // Describes the method: input_type() and output_type() are its message types,
+  // and client_streaming() and server_streaming() say which side may send
+  // several messages.
   const google::protobuf::MethodDescriptor* descriptor = nullptr;
   std::string grpc_path;  // "/etcdserverpb.KV/Range"
   // Paths such as "/kv/range", relative to /v3 and its older aliases. Empty for

@@ -94,8 +94,8 @@ bool ExportVerifier::AddIndex(const Header& header, absl::string_view key) {
   return true;
 }
 
-// Skips compacted changes, because the two column families drop them at
-// different times.
+// Skips compacted changes, because the history and index column families drop
+// them at different times.
 void ExportVerifier::Changes::Add(const Header& header, absl::string_view key,
                                   Place place) {
   if (place.revision < header.compacted) return;
@@ -117,8 +117,8 @@ absl::Status ExportVerifier::Finish(const Header& header) const {
   if (notes == MetadataDigest::Comparison::kDifferent) {
     return incomplete("leases and metadata do not match their digest");
   }
-  // A store that no `Machine` has written has no content digest. Accept a
-  // missing digest only if the metadata is known to be complete.
+  // The content digest is missing if `Machine` has never written to the store.
+  // Accept a missing digest only if the metadata is known to be complete.
   const bool has_no_digest = !stored_content_.has_value() &&
                              notes == MetadataDigest::Comparison::kEqual;
   if (!has_no_digest && content_ != stored_content_.value_or(ContentDigest())) {

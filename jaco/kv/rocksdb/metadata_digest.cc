@@ -27,8 +27,9 @@ std::string MetadataDigest::Encode(const Header& header) const {
 
 MetadataDigest::Comparison MetadataDigest::Compare(absl::string_view stored,
                                                    const Header& header) const {
-  // The first metadata record is written before the first entry is applied, so
-  // the header of an empty store does not identify its metadata.
+  // The first metadata record is written before the first entry is applied, and
+  // leaves the header unchanged. With an empty header, the stored digest may
+  // therefore be out of date.
   if (header == Header() || !absl::StartsWith(stored, EncodeHeader(header))) {
     return Comparison::kUnknown;
   }

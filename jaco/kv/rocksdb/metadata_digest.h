@@ -23,9 +23,10 @@ class MetadataDigest {
   // Returns the value of the row kMetadataDigestKey for a store at `header`.
   std::string Encode(const Header& header) const;
 
-  // Compares this digest with `stored`, the value of that row or "" if the row
-  // is absent. Returns kUnknown unless the row was written for `header`: older
-  // versions of jaco flush without updating it.
+  // Compares this digest with `stored`, which is the value of the row
+  // kMetadataDigestKey, or "" if the row is absent. Returns kUnknown unless the
+  // row was written for `header`, because older versions of jaco flush without
+  // updating the row.
   Comparison Compare(absl::string_view stored, const Header& header) const;
 
  private:

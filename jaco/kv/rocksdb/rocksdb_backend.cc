@@ -99,7 +99,8 @@ BackendFactory RocksDbBackendFactory(const RocksDbStoreOptions& options) {
     return std::make_unique<DiskReceiver>(*std::move(rows));
   };
   format.check_before_open = &KvDatabase::CheckBeforeOpen;
-  // New files are written before the files that they replace are deleted.
+  // Require space for two flushes, because new files are written before the
+  // files that they replace are deleted.
   format.free_bytes_to_open = 2 * uint64_t{options.flush_bytes};
   return format;
 }

@@ -104,7 +104,8 @@ void RocksDbStore::Keep(absl::string_view key, std::optional<Row> row) {
   expected_[key] = std::move(row);
 }
 
-// Prefetches from the cache and the active layer, because a write needs both.
+// Loads the entries for `keys` into the CPU cache, from both the row cache and
+// the active layer, because a write needs both. Returns the hashed keys.
 std::vector<HashedKey> RocksDbStore::Prefetch(
     absl::Span<const absl::string_view> keys) const {
   std::vector<HashedKey> hashed(keys.begin(), keys.end());

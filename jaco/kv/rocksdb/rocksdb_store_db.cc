@@ -65,15 +65,18 @@ constexpr uint64_t kLevelBytes = uint64_t{256} << 20;
 constexpr uint64_t kIndexFileBytes = uint64_t{8} << 20;
 // The number of compacted revisions that starts a pruning pass over the index.
 constexpr Revision kThinEvery = 100'000;
-// A file is compacted if half of any this many consecutive rows are deletions.
+// The size of a sliding window, in rows. RocksDB compacts a file if half of the
+// rows in any such window are deletions.
 constexpr size_t kDeletionWindow = size_t{2} * kManyDeletions;
-// The largest column family that Defragment rewrites, which takes a few
-// seconds.
+// The maximum size of a column family that Defragment rewrites. Rewriting this
+// much takes a few seconds.
 constexpr uint64_t kRewriteBytesMax = uint64_t{512} << 20;
 
 // These settings apply when RocksDB runs its own background threads.
 constexpr int kBackgroundJobs = 2;
-// Kept high, because each compaction of level 0 rewrites all of the next level.
+// The numbers of level 0 files at which RocksDB starts a compaction, slows
+// writes and stops writes. They are high, because each compaction of level 0
+// rewrites all of the next level.
 constexpr int kLevel0Files = 8;
 constexpr int kLevel0Slowdown = 20;
 constexpr int kLevel0Stop = 36;
@@ -102,7 +105,7 @@ rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads) {
 void SetTables(rocksdb::BlockBasedTableOptions tables, Family family,
                rocksdb::ColumnFamilyOptions& options) {
   tables.block_size = kBlockBytes;
-  // Otherwise the memory of index and filter blocks is unbounded.
+  // Keep index and filter blocks in the block cache, which bounds their memory.
   tables.cache_index_and_filter_blocks = true;
   if (family == Family::kLatest) {
     tables.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBits));
@@ -135,9 +138,9 @@ class KvDatabase::Listener final : public rocksdb::EventListener {
 };
 
 // A compaction filter that drops compacted history and index rows, whose keys
-// end with a `Place`. During defragmentation it also drops the previous values
-// that the oldest revision replaced. Otherwise everything that revision deleted
-// would stay on disk until a later revision is compacted.
+// end with a `Place`. During defragmentation it also drops the values that the
+// oldest retained revision overwrote or deleted. Those values would otherwise
+// stay on disk until a later revision is compacted.
 class KvDatabase::DropOld final : public rocksdb::CompactionFilter {
  public:
   const char* Name() const override { return "JacoDropOld"; }
@@ -228,7 +231,8 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
           : rocksdb::DB::Open(options, directory_, families, &handles, &db);
   db_.reset(db);
   std::copy(handles.begin(), handles.end(), handles_.begin());
-  // The manifest ends before it has named all column families.
+  // In a read-only open, InvalidArgument means that the manifest ends before it
+  // has listed all column families, which is corruption.
   if (read_only && status.IsInvalidArgument()) return Damage(status.ToString());
   if (status.ok()) CountBytes(*db_);
   return Finish(status);
@@ -451,8 +455,9 @@ absl::Status KvDatabase::Rewrite(Family family) {
   return Finish(status.IsAborted() ? rocksdb::Status::OK() : status);
 }
 
-// Write-triggered compactions never visit keys that are no longer written, so
-// this rewrites one file of the last level per call, in key order.
+// Prunes the index by rewriting one file of the last level per call, in key
+// order. RocksDB's own compactions are triggered by writes, so they never visit
+// keys that are no longer written.
 absl::Status KvDatabase::PruneIndex(Revision revision) {
   if (!thin_from_.has_value()) {
     if (revision - thinned_for_ < kThinEvery) return absl::OkStatus();
@@ -477,7 +482,8 @@ absl::Status KvDatabase::PruneIndex(Revision revision) {
   options.output_file_size_limit = kIndexFileBytes;
   const rocksdb::Status status = db_->CompactFiles(
       options, handle(Family::kIndex), {next->relative_filename}, last.level);
-  // Another compaction is using the file or has already replaced it.
+  // These two errors mean that another compaction is using the file or has
+  // already replaced it.
   const bool taken = status.IsAborted() || status.IsInvalidArgument();
   return Finish(taken ? rocksdb::Status::OK() : status);
 }

@@ -17,9 +17,10 @@
 
 namespace jaco::kv {
 
-// CURRENT is durable before the first table is written, so an interrupted
-// creation passes. An interrupted removal may not, just as when it has removed
-// a table first, and the caller then replaces the store.
+// A store whose creation was interrupted passes this check, because CURRENT is
+// durable before the first table file is written. A store whose removal was
+// interrupted fails it if CURRENT was deleted before the table files. The
+// caller then replaces the store, as it does when a table file is missing.
 absl::Status KvDatabase::CheckCurrentFile(env::FileSystem& fs) const {
   const auto exists = fs.Exists(absl::StrCat(directory_, "/CURRENT"));
   if (!exists.ok() || *exists) return exists.status();
@@ -28,8 +29,9 @@ absl::Status KvDatabase::CheckCurrentFile(env::FileSystem& fs) const {
   return Damage("there are table files, but the file CURRENT is missing");
 }
 
-// RocksDB takes a truncated manifest, or a corrupt record length, for a write
-// that a crash interrupted, and silently opens an earlier state.
+// This check is needed because RocksDB mistakes a truncated manifest or a
+// corrupt record length for a write that a crash interrupted, and silently
+// opens an earlier state.
 absl::Status KvDatabase::CheckBeforeOpen(env::FileSystem& fs,
                                          const std::string& directory,
                                          raft::LogIndex applied_min) {

@@ -27,8 +27,8 @@
 namespace jaco::kv {
 namespace {
 
-// How often an import saves its progress. After a restart, it resumes from the
-// last save.
+// An import saves its progress each time it has received this many bytes. After
+// a restart, it resumes from the last save.
 constexpr size_t kSaveEvery = size_t{64} << 20;
 
 // Returns true if the row belongs in an export. Compacted history is left out,
@@ -239,7 +239,8 @@ absl::Status StoreImport::Save() {
   }
   unsaved_bytes_ = 0;
   const absl::Status status = writer_->Commit();
-  // Keep a failed writer, so that later rows cannot be saved without these.
+  // Keep a failed writer so that later saves fail too. Otherwise they would
+  // produce a store that lacks the rows of this save.
   if (status.ok()) writer_ = nullptr;
   return status;
 }

@@ -37,7 +37,8 @@ namespace jaco::kv {
 
 class SortedRowWriter;
 
-// The target size of a chunk. A chunk ends with the row that reaches this size.
+// The target size of a chunk. The chunk ends after the row that brings it to
+// this size.
 inline constexpr size_t kExportChunkBytes = size_t{1} << 20;
 
 // Returns the position after `chunk`, which must have come from a StoreExport.
@@ -121,7 +122,7 @@ class StoreImport {
   absl::Status VerifySavedRows();
 
   const std::unique_ptr<KvDatabase> db_;
-  // nullptr if everything has been saved.
+  // Holds the rows added since the last `Save`; nullptr if there are none.
   std::unique_ptr<SortedRowWriter> writer_;
   // Rows of Family::kMeta are buffered until `Save`, because the progress row
   // sorts before them and must be written first.

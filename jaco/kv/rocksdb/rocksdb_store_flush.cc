@@ -20,7 +20,8 @@
 namespace jaco::kv {
 namespace {
 
-// For a smaller layer, the extra syncs of NewTableWriter outweigh its benefit.
+// The minimum size of a layer that is written with NewTableWriter. For a
+// smaller layer, that writer's extra syncs outweigh its benefit.
 constexpr size_t kTablesFromBytes = size_t{4} << 20;
 
 using Entry = MemoryLayer::Entry;
@@ -71,10 +72,10 @@ void WriteEntries(const MemoryLayer& layer, Revision compacted,
   }
 }
 
-// Returns true if the compacted revision replaced so much data that its
-// previous values should not be written. Only a watch that starts at exactly
-// that revision could read them, and a full disk cannot hold the values that
-// were deleted to free space.
+// Returns true if revision `compacted` overwrote or deleted so much data that
+// the flush should omit the old values. Only a watch that starts at exactly
+// that revision could read them. If they were deleted to free a full disk,
+// there is no space to write them to the history.
 bool ForgetsOldest(const MemoryLayer& layer, Revision compacted) {
   constexpr size_t kBytesMax = size_t{4} << 20;
   size_t bytes = 0;
@@ -132,8 +133,9 @@ absl::Status WriteAll(const MemoryLayer& layer, const Header& header,
   return writer.Commit();
 }
 
-// Returns true if the layer has many deletions. RocksDB counts deletions only
-// in files that it has written itself.
+// Returns true if the layer has many deletions. Such a layer must go through
+// the memtables, because deletions trigger a compaction only in files that
+// RocksDB has written itself.
 bool DeletesMuch(const MemoryLayer& layer) {
   return std::ranges::count_if(layer.history(), [](const auto& past) {
            return past.before.has_value() && !past.entry->now.has_value();
@@ -156,7 +158,8 @@ bool CompactionsLag(KvDatabase& db) {
 absl::Status WriteLayer(const MemoryLayer& layer, const Header& header,
                         const MetadataDigest& notes, KvDatabase& db) {
   if (layer.bytes() >= kTablesFromBytes) {
-    // Creating the writer removes leftover files, even if it is not used.
+    // Create the table writer even if it will not be used, because creating it
+    // removes leftover files.
     const auto tables = NewTableWriter(db);
     if (!DeletesMuch(layer) && !CompactionsLag(db)) {
       return WriteAll(layer, header, notes, *tables);

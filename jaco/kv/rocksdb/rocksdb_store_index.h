@@ -24,7 +24,8 @@ class ChangedKeys {
 
   // Positions at the first key >= `key` that changed at or after `place`.
   void Seek(absl::string_view key, Place place);
-  // Advances to the next key that changed at or after that place.
+  // Advances to the next key that changed at or after the place passed to
+  // `Seek`.
   void Next();
   // Returns false at the end or after an error.
   bool Valid() const { return valid_; }

@@ -76,10 +76,11 @@ rocksdb::Status ReadEnds(const rocksdb::Options& options,
   return rows->status();
 }
 
-// Ingests `tables`. A file that overlaps no existing data gets no sequence
-// number, and compactions do not preserve rows for an export whose snapshot has
-// sequence number 0. Holding a snapshot forces a sequence number, but such
-// files are rewritten later, so this is done only for the first ingestion.
+// Ingests `tables`, and ensures that the database's sequence number is not 0
+// afterwards: compactions do not preserve rows for an export whose snapshot has
+// sequence number 0. RocksDB assigns no sequence number to a file that overlaps
+// no existing data, unless a snapshot is held. Only the first ingestion holds a
+// snapshot, because files with a sequence number are rewritten later.
 rocksdb::Status Ingest(
     rocksdb::DB& db,
     const std::vector<rocksdb::IngestExternalFileArg>& tables) {

@@ -60,7 +60,8 @@ class RowCache {
   }
 
  private:
-  // Larger values are not added: copying them costs more than the lookup.
+  // The maximum size of a value that is added to the cache. Copying a larger
+  // value costs more than looking it up in RocksDB.
   static constexpr size_t kValueBytesMax = size_t{16} << 10;
 
   struct Entry {

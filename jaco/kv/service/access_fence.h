@@ -24,7 +24,8 @@ class AccessFence {
 
   raft::Term term_;
   raft::LogIndex seen_;  // The last log index scanned in `term_`.
-  // At or after the last cluster state command up to `seen_`.
+  // An upper bound on the index of the last cluster state command among the
+  // entries up to `seen_`.
   raft::LogIndex changed_;
 };
 

@@ -5,8 +5,8 @@
 namespace jaco::server {
 namespace {
 
-// Limits prefetching for a backlog of reads, which would otherwise load all of
-// their rows into memory.
+// Reads add keys to prefetch only up to this total count. Without a limit, a
+// backlog of reads would load all of their rows into memory.
 constexpr size_t kReadsAheadMax = 1024;
 
 template <typename Request>

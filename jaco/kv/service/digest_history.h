@@ -17,7 +17,8 @@ namespace jaco::server {
 
 class DigestHistory {
  public:
-  // Enough for about one second of commands at the highest write rate.
+  // The maximum number of digests kept: enough for about one second of commands
+  // at the highest write rate.
   static constexpr size_t kDigestsMax = 65'536;
 
   // Records the digest after the entry at `index`. Must be called for every

@@ -12,7 +12,8 @@ namespace {
 
 using etcd::Error;
 
-// The switch has no default, so that a new code needs a decision here.
+// Returns the etcd error that corresponds to `status`, if any. The switch has
+// no default, so the compiler reports any new ErrorCode that is missing here.
 std::optional<Error> CounterpartOf(const absl::Status& status) {
   switch (CodeOf(status)) {
     case ErrorCode::kTimeout:

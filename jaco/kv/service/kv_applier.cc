@@ -17,7 +17,8 @@
 namespace jaco::server {
 namespace {
 
-// The disk must keep this multiple of `free_bytes_to_open` free.
+// The disk counts as nearly full if its free space is less than this multiple
+// of `free_bytes_to_open`.
 constexpr uint64_t kReserve = 2;
 
 // Returns true for a compaction, which adds no data and so may run when the
@@ -224,7 +225,8 @@ absl::Status KvApplier::Expect(ApplyBatch& batch) {
     return absl::OkStatus();
   }
   const absl::Status status = backend_->rows().Expect(KeysOf(batch).keys);
-  // The command or read that needs the corrupt block reports it.
+  // Ignore corruption here. It is reported by the command or read that needs
+  // the corrupt block.
   return storage::IsDamage(status) ? absl::OkStatus() : status;
 }
 

@@ -67,11 +67,13 @@ struct ApplyBatch {
     kReset,  // Like kOpen, but set the corrupt store aside and start empty.
   };
   Opening opening = Opening::kNo;
-  // Used with `opening`. True if the previous store differed from that of the
-  // majority, so watchers may have received wrong events.
+  // Meaningful only if `opening` is set. True if the store being replaced
+  // differed from the stores of a majority of servers, so watchers may have
+  // received wrong events.
   bool diverged = false;
-  // Used with kOpen. If not 0, this is the only copy of the keys, and it is
-  // left unchanged unless it has applied this index.
+  // Meaningful only for kOpen. Nonzero if this server has the only copy of the
+  // keys. If the store on disk has not applied this index, opening it then
+  // fails without changing its files.
   raft::LogIndex applied_min;
   // The history ID, which identifies the cluster and its first use of the key
   // store. Empty if the cluster has never used it. A store with a different ID
@@ -199,8 +201,8 @@ class KvApplier {
   bool defragment_ = false;
   // See ApplyBatch::diverged. Stays set until a new store is open.
   bool diverged_ = false;
-  // Set from kReset until the store has been moved, which a full disk can
-  // delay.
+  // True from a kReset batch until the corrupt store has been moved aside. A
+  // full disk can delay the move.
   bool must_set_aside_ = false;
   raft::LogIndex highest_;
   DigestHistory digests_;

@@ -78,8 +78,9 @@ absl::Status KvApplier::OpenRows(env::FileSystem& fs, ApplyBatch& batch) {
   absl::StatusOr<std::string> history = ReadHistory();
   if (!history.ok()) return history.status();
   history_ = *std::move(history);
-  // A snapshot may have a history that started after the last entry that this
-  // server has applied.
+  // Keep the store if its history ID matches. Keep a received snapshot in any
+  // case: its history may have started after the last entry that this server
+  // has applied, so the server may not know the ID yet.
   if (history_ == batch.history ||
       batch.opening == ApplyBatch::Opening::kAdopt) {
     return absl::OkStatus();

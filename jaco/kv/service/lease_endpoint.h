@@ -24,13 +24,13 @@ class LeaseEndpoint {
   LeaseEndpoint(Node* node, LocalStore* store, KeyLeases* leases)
       : node_(node), store_(store), leases_(leases) {}
 
-  // Forward a request to the leader, which may be this server.
+  // These methods forward a request to the leader, which may be this server.
   void KeepAlive(int64_t lease,
                  KvService::Done<etcdserverpb::LeaseKeepAliveResponse> done);
   void TimeToLive(etcdserverpb::LeaseTimeToLiveRequest request,
                   KvService::Done<etcdserverpb::LeaseTimeToLiveResponse> done);
 
-  // Respond to a forwarded request with a serialized KeysReply.
+  // These methods respond to a forwarded request with a serialized KeysReply.
   void ServeKeepAlive(kv::LeaseId id, ProposeDone done);
   void ServeTimeToLive(const etcdserverpb::LeaseTimeToLiveRequest& request,
                        ProposeDone done);

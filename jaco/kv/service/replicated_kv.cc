@@ -37,8 +37,9 @@ bool HasUnknownFields(const google::protobuf::Message& message) {
 }
 
 // Removes fields that this build does not know. They must not reach the log,
-// because a later version would act on them. A full recursive search costs more
-// than most of a put, so for a put only its two messages are checked.
+// because a later version would act on them. A full recursive search is
+// expensive relative to a put, so for a put only the Command and its PutRequest
+// are checked.
 void DropUnknownFields(kv::Command& command) {
   const bool has_none = command.has_put() && !HasUnknownFields(command) &&
                         !HasUnknownFields(command.put());

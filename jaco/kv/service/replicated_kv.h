@@ -123,7 +123,8 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   // Returns true if the store is open and not about to be replaced.
   bool HasRows() const;
   // Returns a number that changes before the store's files are closed or
-  // replaced. A finding is valid only for the generation in which it was made.
+  // replaced. The result of an integrity check is valid only while this number
+  // stays the same.
   uint64_t generation() const { return store_.generation(); }
   // Passes `done` the state machine's digest after the entry at `index`, or
   // nullopt if that entry is too old. The cluster state must have applied the

@@ -5,12 +5,16 @@
 namespace jaco::server {
 namespace {
 
-// etcd compacts at least once an hour and samples ten times per period.
+// The maximum interval between revision samples, and the minimum number of
+// samples per retention period. Both follow etcd, which compacts at least once
+// an hour and samples ten times per period.
 constexpr Duration kTimeIntervalMax = Seconds(360);
 constexpr int64_t kLooksMin = 10;
-// Bounds the number of samples for long retention periods.
+// The maximum number of samples per retention period. For long periods it
+// overrides kTimeIntervalMax.
 constexpr int64_t kLooksMax = 1000;
-// The same interval as in etcd.
+// The interval between checks when retention is a number of revisions. etcd
+// uses the same interval.
 constexpr Duration kRevisionsInterval = Seconds(300);
 
 }  // namespace

@@ -126,10 +126,11 @@ struct BackendFactory {
   std::function<absl::StatusOr<std::unique_ptr<KvSnapshotSink>>(
       env::FileSystem&, const std::string& directory)>
       receive;
-  // Returns a DamageError if the store in `directory` has table files, but is
-  // too corrupt to open or would open at an index before `applied_min`. In that
-  // case `open` could delete intact files. Changes no file. The store must not
-  // be open. The default suits a backend without table files.
+  // Checks whether it is safe to call `open`, which could delete intact files
+  // of a corrupt store. Returns a DamageError if the store in `directory` has
+  // table files, but is too corrupt to open or would open at an index before
+  // `applied_min`. Changes no file. The store must not be open. The default
+  // suits a backend without table files.
   std::function<absl::Status(env::FileSystem&, const std::string& directory,
                              raft::LogIndex applied_min)>
       check_before_open = [](env::FileSystem&, const std::string&,

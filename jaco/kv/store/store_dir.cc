@@ -76,7 +76,7 @@ absl::Status StoreDir::SetAside(env::FileSystem& fs, bool diverged) const {
   return status.ok() ? fs.SyncDirectory(parent) : status;
 }
 
-// A file of that size is made and removed again.
+// Tests for free space by creating a file of `bytes` bytes and removing it.
 absl::Status StoreDir::CheckSpace(env::FileSystem& fs, uint64_t bytes) const {
   if (bytes == 0) return absl::OkStatus();
   const std::string path = absl::StrCat(parent, "/keys.room");

@@ -19,7 +19,8 @@ inline constexpr char kStoreDirectory[] = "keys";
 inline constexpr char kReceivedStoreDirectory[] = "keys.part";
 // Holds a corrupt store until a replacement has been installed.
 inline constexpr char kCorruptStoreDirectory[] = "keys.damaged";
-// Holds a store that the majority outvoted, until an operator deletes it.
+// Holds a store that differed from the stores of a majority of servers, until
+// an operator deletes it.
 inline constexpr char kDivergedStoreDirectory[] = "keys.diverged";
 
 struct StoreDir {
@@ -45,7 +46,7 @@ struct StoreDir {
   // Moves the store into the existing directory `to`, replacing any store
   // there.
   absl::Status MoveRows(env::FileSystem& fs, const std::string& to) const;
-  // Delete the store and the received snapshot, respectively.
+  // ClearRows deletes the store. ClearReceived deletes the received snapshot.
   absl::Status ClearRows(env::FileSystem& fs) const;
   absl::Status ClearReceived(env::FileSystem& fs) const;
 };

@@ -32,7 +32,8 @@ namespace jaco::kv {
 inline constexpr size_t kWatchersMax = 1'000'000;
 // The maximum number of revisions in one response from history.
 inline constexpr int64_t kResponseRevisionsMax = 1000;
-// A response from history ends with the revision that brings it to this size.
+// The size limit for one response from history. The response ends after the
+// revision that reaches the limit.
 inline constexpr int64_t kResponseBytesMax = int64_t{1} << 20;
 
 // The sending side of one client's watch stream.
@@ -43,8 +44,9 @@ class WatchSink {
   // false to true, the sink's owner must call WatchHub::OnWritable.
   virtual bool HasRoom() const = 0;
   // Sends the next response. Only the revision is set in its header. Responses
-  // to client requests are sent even if HasRoom() is false, so stop reading
-  // requests while it is. Must not call back into the hub.
+  // to client requests are sent even if HasRoom() is false, so the sink's owner
+  // should stop reading requests while the sink is full. Must not call back
+  // into the hub.
   virtual void Send(etcdserverpb::WatchResponse response) = 0;
 };
 
@@ -116,7 +118,8 @@ class WatchHub {
     bool fragment = false;
     bool had_events = false;  // Since the last NotifyProgress.
     State state = State::kLive;
-    // Unless the watcher is live, the first revision that it has not been sent.
+    // The first revision not yet sent to the watcher. Meaningful only while the
+    // watcher is not live.
     Revision next = 0;
     uint64_t turn = 0;  // Its key in Stream::behind, if it is behind.
   };
@@ -125,7 +128,9 @@ class WatchHub {
     WatchSink* sink = nullptr;
     absl::btree_map<int64_t, WatcherId> watchers;  // By watch_id.
     int64_t next_watch_id = 0;
-    absl::btree_map<uint64_t, WatcherId> behind;  // In the order of service.
+    // The watchers that must read history, keyed by Watcher::turn, which is the
+    // order in which they are served.
+    absl::btree_map<uint64_t, WatcherId> behind;
     size_t future = 0;
     bool is_to_read = false;  // True if the stream is in `to_read_`.
     bool wants_progress = false;

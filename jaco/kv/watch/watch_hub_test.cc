@@ -50,8 +50,9 @@ class WatchHubTest : public ::testing::Test {
   int64_t rows_max_ = 2;
 };
 
-// The trap numbers are shared with jaco/kv/mvcc/traps_test.cc, which has the
-// cases about requests.
+// A "trap" is a surprising behavior of etcd that clients may depend on. The
+// numbering is shared with jaco/kv/mvcc/traps_test.cc, which has the cases
+// about requests.
 
 TEST_F(WatchHubTest, Trap26LeaseEndsInOneResponseByKey) {
   Do("lease_grant { ID: 7 TTL: 60 }");

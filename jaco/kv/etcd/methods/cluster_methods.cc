@@ -87,8 +87,9 @@ absl::Status CheckPeerUrls(const Request& request) {
   return valid ? absl::OkStatus() : MakeError(Error::kMemberUrlsInvalid);
 }
 
-// Includes the new member even if this server has not applied its addition yet,
-// because clients build the new server's configuration from the response.
+// Builds the response to MemberAdd. It lists the new member even if this server
+// has not applied the addition yet, because clients build the new server's
+// configuration from the response.
 MemberAddResponse AddAnswer(const EtcdContext& context, Member added) {
   auto response =
       MembersAnswer<MemberAddResponse>(context, context.cluster->members());

@@ -160,8 +160,8 @@ void Contender::RenewLease() {
       place_.lease, [self = shared_from_this()](
                         const absl::StatusOr<LeaseKeepAliveResponse>& lease) {
         if (self->IsOver()) return;
-        // An expired lease is detected later, when this contender is first in
-        // line.
+        // A TTL of 0 means that the lease has expired. Only stop renewing here;
+        // the expiry is reported once this contender is first in line.
         const int64_t ttl = lease.ok() ? lease->ttl() : 3;
         if (ttl == 0) return;
         const Duration third = Seconds(std::min<int64_t>(ttl, 3600)) / 3;

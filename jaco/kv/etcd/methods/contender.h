@@ -24,8 +24,9 @@ namespace jaco::server {
 // Returns a request for the keys of all contenders for `name`.
 etcdserverpb::RangeRequest ContendersOf(absl::string_view name);
 
-// Returns `status` with the code that the Lock and Election services use for
-// all errors that they pass on. The message is unchanged.
+// Returns `status` with its code changed to kUnknown, which the Lock and
+// Election services use for all errors that they pass on. The message is
+// unchanged.
 absl::Status WrappedError(const absl::Status& status);
 
 class Contender : public std::enable_shared_from_this<Contender> {
@@ -38,7 +39,8 @@ class Contender : public std::enable_shared_from_this<Contender> {
   };
   using Done = absl::AnyInvocable<void(absl::StatusOr<Place>)>;
 
-  // TTL of the lease that is granted to a contender without its own.
+  // The TTL of the lease that the server grants if the client supplies no
+  // lease.
   static constexpr int64_t kLeaseSeconds = 60;
 
   explicit Contender(const EtcdContext& context) : context_(context) {}

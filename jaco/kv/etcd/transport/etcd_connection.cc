@@ -20,15 +20,16 @@ namespace asio = boost::asio;
 
 // How long a client may keep reading after the last response.
 constexpr Duration kLingerTimeout = Seconds(2);
-// A client is considered gone if it has not read, or has sent nothing at all,
-// for this long.
+// A client is considered gone if it takes longer than this to read pending
+// output or to send its first bytes.
 constexpr Duration kStuckAfter = Seconds(60);
 // Limit on the bytes received between two writes; see GrpcSession::Feed.
 constexpr size_t kFedBytesMax = 48 << 10;
-// Limit for one write, so that newer responses can overtake the rest of a large
-// one.
+// The size limit for one write. It lets newer responses overtake the remainder
+// of a large response.
 constexpr size_t kWriteBytes = 64 << 10;
-// Larger buffers are freed after use.
+// The maximum capacity of an output buffer that is kept for reuse. A larger
+// buffer is freed after the write.
 constexpr size_t kKeptBytes = 16 << 10;
 
 // Returns the common name of the client's verified certificate, or an empty
@@ -76,7 +77,8 @@ void EtcdConnection::OnRead(absl::string_view bytes) {
   begin_.clear();
   if (!status.ok()) return End();
   if (wire_->wants_to_send() || wire_->done()) MarkDirty();
-  // Otherwise `Flush` resumes reading.
+  // Keep reading if more input is allowed. Otherwise reading pauses until
+  // `Flush` resumes it.
   if (fed_ < kFedBytesMax && wire_->WantsBytes()) return Read();
   MarkDirty();
 }
@@ -193,8 +195,8 @@ void EtcdConnection::Discard() {
 bool EtcdConnection::IsStuck(Instant now) const {
   if (now <= deadline_) return false;
   if (is_writing_ || is_ending_ || wire_ == nullptr) return true;
-  // A dirty connection is not stuck: the client has not been offered the new
-  // response yet.
+  // A connection that is waiting for `Flush` is not stuck, because the client
+  // has had no chance to read the new response.
   return !is_dirty_ && wire_->HasUnreadAnswers();
 }
 

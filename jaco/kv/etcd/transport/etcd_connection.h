@@ -68,7 +68,7 @@ class EtcdConnection final
   EtcdConnectionOwner* owner_;  // null once closed
   HttpStream stream_;
   std::unique_ptr<EtcdProtocol> wire_;  // set once the protocol is known
-  std::string begin_;                   // bytes received before that
+  std::string begin_;                   // input received before wire_ is set
   std::array<char, 16 << 10> in_;
   std::string out_;     // being written
   size_t written_ = 0;  // bytes of out_ already written

@@ -31,12 +31,14 @@ constexpr char kJson[] = "application/json";
 constexpr char kText[] = "text/plain; charset=utf-8";
 
 constexpr size_t kHeaderBytesMax = 16 << 10;
-// Enough for a 1.5 MiB value in base64 plus the surrounding JSON.
+// The maximum size of a request body: enough for a 1.5 MiB value in base64 plus
+// the surrounding JSON.
 constexpr size_t kBodyBytesMax = 4 << 20;
-// Limit on buffered pipelined requests.
+// The maximum number of buffered bytes of pipelined requests.
 constexpr size_t kAheadBytesMax = 64 << 10;
-// Larger responses are encoded off the event loop thread, because each MiB
-// takes about ten milliseconds.
+// The size of the largest response that is encoded on the event loop thread.
+// Larger responses use another thread, because each MiB takes about ten
+// milliseconds.
 constexpr size_t kLoopBytesMax = 64 << 10;
 // A stream gets no more events while this many bytes are waiting for its
 // client.
@@ -319,7 +321,8 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
   std::shared_ptr<server::Call> call_;  // null unless a call is open
   std::string body_;                    // the response of a unary call
   bool is_encoding_ = false;            // body_ is being encoded off the loop
-  std::optional<absl::Status> ended_;   // set if the call ended during that
+  // The call's final status, if the call ended while body_ was being encoded.
+  std::optional<absl::Status> ended_;
   mutable bool is_full_ = false;
 };
 

@@ -244,7 +244,7 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
   std::shared_ptr<asio::ssl::context> tls_;
   std::vector<std::unique_ptr<Port>> ports_;
   std::unique_ptr<TlsHandshakes> secure_;  // null unless a port uses TLS
-  size_t handshakes_ = 0;                  // in progress
+  size_t handshakes_ = 0;                  // TLS handshakes in progress
   std::map<EtcdConnection*, std::shared_ptr<EtcdConnection>> connections_;
   std::vector<std::shared_ptr<EtcdConnection>> dirty_;
   asio::steady_timer timer_;  // for the next check or for shutdown

@@ -23,11 +23,13 @@ namespace jaco::net {
 // Must be used on the event loop thread.
 class EtcdListener {
  public:
-  // Further connections are closed. Kubernetes opens dozens per server. The
-  // limit is lower if the process has a low open file limit.
+  // The maximum number of connections; further connections are closed.
+  // Kubernetes opens dozens per server. The effective limit is lower if the
+  // process has a low open file limit.
   static constexpr size_t kConnectionsMax = 16'384;
-  // File descriptors reserved for the server, which stops if it cannot open a
-  // log file. With a low open file limit, three quarters are reserved instead.
+  // The number of file descriptors that client connections must leave for the
+  // rest of the server, which stops if it cannot open a log file. At most three
+  // quarters of the open file limit are reserved.
   static constexpr size_t kFilesForServer = 2048;
 
   // `context` and `logger` must outlive the listener. All calls to `backend`

@@ -13,8 +13,8 @@ namespace jaco::net {
 
 // The contents of the TLS files, in PEM format.
 struct EtcdTlsFiles {
-  std::string key;           // secret
-  std::string certificates;  // the server's, then the intermediates
+  std::string key;           // the private key; must be kept secret
+  std::string certificates;  // the server certificate, then intermediates
   // The CAs for client certificates. If not empty, every client must present a
   // certificate from one of them.
   std::string client_authorities;

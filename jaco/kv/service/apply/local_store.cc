@@ -69,8 +69,8 @@ FlushScheduler::Hooks LocalStore::FlushHooks() {
 // All work that arrives in one iteration of the event loop shares one batch.
 void LocalStore::MaybeScheduleBatch() {
   if (!CanStartBatch()) return;
-  // After a restart, the node may already have applied everything, in which
-  // case no state change triggers a scan.
+  // Scan here as well as on state changes. After a restart, the node may
+  // already have applied every entry, so no state change would trigger a scan.
   cursor_.Scan();
   if (cursor_.HasReplayed()) watches_.ReleaseHeld();
   if (lifecycle_.NeedsOpening() && flushes_.IsIdle()) return StartOpening();
@@ -81,8 +81,8 @@ void LocalStore::MaybeScheduleBatch() {
   });
 }
 
-// A removed server also runs batches: it may be added again, and must catch up
-// before its own state shows that.
+// A server that was removed from the cluster also runs batches. If it is added
+// again, it must catch up before its local state shows that it is a member.
 bool LocalStore::CanStartBatch() const {
   const Lifecycle server = node_->lifecycle();
   const bool has_state =
@@ -161,8 +161,9 @@ void LocalStore::OnBatchDone(ApplyBatch& batch, const absl::Status& status) {
   if (has_applied) OnApplied(batch);
   Deliver(batch);
   if (has_applied) hooks_.applied(cursor_.Reached());
-  // Allow the next batch only now. A read's result may be a snapshot, which
-  // must be registered so that it is closed before the store is reopened.
+  // Allow the next batch only after the results are delivered. That batch may
+  // reopen the store, and a snapshot that a read returned must be registered by
+  // then so that it gets closed first.
   batch_running_ = false;
   if (!batch.read_error.ok()) hooks_.unreadable(batch.read_error);
   MaybeScheduleBatch();
@@ -267,7 +268,8 @@ bool LocalStore::SetAside(const absl::Status& reason, bool diverged) {
   durable_ = {};  // Prevents log compaction until the store has been rebuilt.
   if (diverged) {
     lifecycle_.OnDiverged();
-    // The correct store may be at a lower revision.
+    // Reset the revision, because the rebuilt store may be at a lower revision
+    // than the diverged store.
     revision_ = kv::kFirstRevision;
   }
   return true;

@@ -135,7 +135,7 @@ class LocalStore {
   bool dirty_ = false;         // A batch is needed even without other work.
   bool history_sent_ = false;  // The applier has the history ID.
 
-  // As reported by the applier.
+  // The store's progress, as last reported by the applier.
   raft::LogIndex durable_;
   kv::Revision revision_ = kv::kFirstRevision;
   kv::Revision compacted_ = 0;

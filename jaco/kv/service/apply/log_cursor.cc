@@ -23,7 +23,8 @@ void LogCursor::Scan() {
   const raft::LogIndex start = raft.log().start().index;
   if (scanned_ < start) {
     scanned_ = start;
-    // The log start covers commands that the store may lack.
+    // The compacted part of the log may have held commands that the store
+    // lacks, so treat the log's start index as the last command.
     if (!HasAllCommands()) last_command_ = start;
   }
   while (scanned_ < raft.applied()) {

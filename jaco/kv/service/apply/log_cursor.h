@@ -46,11 +46,12 @@ class LogCursor {
   // applied() if only other kinds of entries follow.
   raft::LogIndex Reached() const;
 
-  // Records the last command once a restarted server has caught up with what it
-  // knew before the restart.
+  // Sets the replay target to the index of the last command, once a restarted
+  // server has caught up with the log as it was before the restart.
   void UpdateReplayTarget();
-  // Returns the index of that command, or nullopt if it is not known yet.
-  // Serializable reads and watches from the current revision wait for it.
+  // Returns the replay target, or nullopt if it is not known yet. Serializable
+  // reads and watches from the current revision wait until that index is
+  // applied.
   std::optional<raft::LogIndex> ReplayTarget() const;
   bool HasReplayed() const;
 
@@ -63,7 +64,8 @@ class LogCursor {
   const Node* const node_;
   raft::LogIndex scanned_;
   raft::LogIndex last_command_;  // The last command up to `scanned_`.
-  // These two may exceed `scanned_` after a restart or a snapshot transfer.
+  // The indexes up to which commands were fed to the applier and applied. Both
+  // may exceed `scanned_` after a restart or a snapshot transfer.
   raft::LogIndex fed_;
   raft::LogIndex applied_;
   std::optional<raft::LogIndex> replay_target_;

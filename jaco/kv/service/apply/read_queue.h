@@ -49,7 +49,8 @@ class ReadQueue {
   ReadQueue(const env::Environment& environment, Hooks hooks)
       : env_(environment), hooks_(std::move(hooks)), timer_(env_.loop) {}
 
-  // Queues a client's read, or fails it with an etcd error after returning.
+  // Queues a client's read. A rejected read fails with an etcd error, but only
+  // after this method has returned.
   void Submit(std::unique_ptr<PendingRead> read, bool serializable);
   // Queues a read without admission checks and without contacting a quorum.
   void Enqueue(std::unique_ptr<PendingRead> read);
@@ -73,8 +74,9 @@ class ReadQueue {
 
   const env::Environment env_;
   Hooks hooks_;
-  Reads to_confirm_;        // Reads whose quorum check has not started yet.
-  size_t unconfirmed_ = 0;  // Those reads, plus the reads in a quorum check.
+  Reads to_confirm_;  // Reads whose quorum check has not started yet.
+  // The number of reads in `to_confirm_` or in a running quorum check.
+  size_t unconfirmed_ = 0;
   Reads queued_;
   OneShotTimer timer_;
 };

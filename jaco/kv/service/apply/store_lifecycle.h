@@ -48,8 +48,9 @@ class StoreLifecycle {
 
   // Returns a batch that opens the store. Requires NeedsOpening().
   ApplyBatch BeginOpening();
-  // Records that batch's outcome, and schedules a retry if the disk was full.
-  // If the batch found corruption, the caller must call OnCorrupt next.
+  // Records the outcome of the batch from BeginOpening, and schedules a retry
+  // if the disk was full. If the batch found corruption, the caller must call
+  // OnCorrupt next.
   void EndOpening(const ApplyBatch& batch);
   // Returns true if the disk has been full since the previous call.
   bool TakeDiskWasFull() { return std::exchange(disk_was_full_, false); }

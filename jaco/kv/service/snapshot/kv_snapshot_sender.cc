@@ -70,7 +70,8 @@ void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
       },
       [this, generation = generation_, reply,
        done = std::move(done)](const absl::Status& status) mutable {
-        // The position may belong to a different snapshot.
+        // An invalid position may belong to a different snapshot. Report
+        // not_found, so that the receiver requests a new snapshot.
         if (absl::IsInvalidArgument(status)) {
           done(MakeError(ErrorCode::kNotFound, status.message()));
         } else if (!status.ok()) {

@@ -28,7 +28,8 @@ class KvSnapshotSender {
 
   // A snapshot is released after this long without a request.
   static constexpr Duration kKeptFor = Seconds(60);
-  // At this limit, a new snapshot evicts the least recently used one.
+  // The maximum number of open snapshots. At this limit, a new snapshot evicts
+  // the least recently used one.
   static constexpr size_t kCopiesMax = 4;
 
   // `make` creates a snapshot that includes at least the given log index.

@@ -133,8 +133,8 @@ void StoreRecovery::FetchMissing() {
   if (!store_->NeedsSnapshot() || store_->lifecycle().has_snapshot()) return;
   const raft::Raft& raft = *node_->raft();
   const bool has_others = !OtherMembersOf(*node_->raft()).empty();
-  // During a membership change only new voters can take over, and they may be
-  // waiting for a snapshot themselves.
+  // During a membership change, only voters of the new configuration can take
+  // over leadership, and they may be waiting for a snapshot themselves.
   const bool may_lack_successor =
       IsOnlyVoter() || raft.configuration().IsJoint();
   if (raft.role() != raft::Role::kLeader ||

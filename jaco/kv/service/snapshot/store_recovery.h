@@ -1,5 +1,5 @@
-// Brings a store up to date that cannot catch up from the Raft log, by fetching
-// a snapshot from another member. A leader transfers its leadership first if it
+// Recovers a store that cannot catch up from the Raft log, by fetching a
+// snapshot from another member. A leader first transfers its leadership if it
 // can.
 
 #ifndef JACO_KV_SERVICE_SNAPSHOT_STORE_RECOVERY_H_
@@ -50,7 +50,8 @@ class StoreRecovery {
   // The last snapshot passed to CanFollow, and the index that the store must
   // reach for it.
   std::optional<std::pair<raft::EntryId, raft::LogIndex>> last_snapshot_;
-  // Rotates through the members that a leader asks for a snapshot.
+  // The number of failed fetches. A leader uses it to rotate through the
+  // members that it asks for a snapshot.
   size_t failed_fetches_ = 0;
   env::TimerId transfer_timer_ = 0;
 };

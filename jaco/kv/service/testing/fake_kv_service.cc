@@ -90,7 +90,8 @@ void FakeKvService::Publish(size_t first_event) {
 }
 
 void FakeKvService::CatchUp() {
-  // Bounded, because a stream whose sink is full keeps its pending work.
+  // Limit the number of steps, because a stream whose sink is full keeps its
+  // pending work.
   for (int turns = 0; hub_.HasWork() && turns < 10'000; ++turns) {
     JACO_CHECK(hub_.Step(1000).ok());
   }
