@@ -20,8 +20,9 @@ namespace {
 
 // Changes within this interval are batched into one report.
 constexpr Duration kReportPause = Milliseconds(20);
-// The delay before the next poll, per listed allocation. Long lists are costly
-// for the leader, so agents with many allocations let changes accumulate.
+// The delay before the next poll is this much for each allocation that the
+// servers listed. Long lists are costly for the leader, so agents with many
+// allocations let changes accumulate.
 constexpr Duration kPauseByAllocation = Milliseconds(2);
 // Bounds on how much longer than the requested wait a poll may take before it
 // times out.
@@ -129,8 +130,8 @@ class Agent::Impl {
                                         std::min(kRetryPauseMax, Wait() / 2));
   }
 
-  // Sends the next poll. After a failure the poll does not wait, in order to
-  // find a working server quickly.
+  // Sends the next poll. After a failure, asks the server to respond
+  // immediately, in order to find a working server quickly.
   void Poll() {
     jobs::AgentCall call;
     jobs::Poll& poll = *call.mutable_poll();
@@ -140,8 +141,8 @@ class Agent::Impl {
     poll.set_of_server(options_.of_server);
     poll.set_down_index(down_index_);
     alloc_table_.Describe(&poll);
-    // No assignment has the mark 0, so this forces the server to send the full
-    // list.
+    // The marks are the fingerprints of the agent's assignments. No assignment
+    // has the mark 0, so adding it forces the server to send the full list.
     if (++polls_ % kPollsPerList == 0 && !poll.marks().empty()) {
       poll.add_marks(0);
     }
@@ -231,8 +232,8 @@ class Agent::Impl {
     report_timer_ = outside_.loop->After(pause, [this] { Report(); });
   }
 
-  // Sends pending reports. The servers only accept them once this start of the
-  // agent is registered.
+  // Sends pending reports. The servers accept reports only after a poll has
+  // registered this agent process.
   void Report() {
     jobs::AgentCall call;
     if (registered_) *call.mutable_reports() = alloc_table_.NextReports();
@@ -268,11 +269,13 @@ class Agent::Impl {
   std::optional<AgentRequestRunner> agent_requests_;
   std::optional<InputFetcher> fetcher_;
 
-  Duration wait_ = Seconds(5);  // Used until a server sends its own value.
+  // The longest time that a poll may wait for changes. The initial value is
+  // used until a server sends its own.
+  Duration wait_ = Seconds(5);
   uint64_t down_index_ = 0;
   uint64_t polls_ = 0;
   bool in_touch_ = false;  // True if the last poll succeeded.
-  // True if the servers know this start of the agent.
+  // True if the servers have registered this agent process.
   bool registered_ = false;
   bool reporting_ = false;  // True if a report is scheduled or in flight.
   int poll_failures_ = 0;

@@ -11,7 +11,8 @@ namespace jaco::agent {
 namespace {
 
 constexpr size_t kQueuedRequestsMax = 1'024;
-// Leaves three calls free for a poll, a report and a lookup.
+// The maximum number of requests handled at once. Three of the agent's calls
+// stay free for a poll, a report and a lookup.
 constexpr int kRunningRequestsMax = Servers::kCallsMax - 3;
 constexpr Duration kResultTimeout = Seconds(5);
 

@@ -91,7 +91,8 @@ class AllocRunner {
   struct Live {
     Instant due;            // When the next attempt starts.
     Instant running_since;  // When the current attempt started running.
-    uint64_t save = 0;      // The number of the save that records this attempt.
+    // The sequence number of the save that writes this attempt to disk.
+    uint64_t save = 0;
     bool followed = false;
     bool stop_sent = false;
     // The process to start once the attempt has been saved.
@@ -102,8 +103,8 @@ class AllocRunner {
     std::optional<Instant> restart_at = {};
     jobs::InputNames inputs = {};
     bool outdated = true;  // True if the templates must be rendered again.
-    // After a template has changed and its splay has been chosen, when to
-    // rewrite the files and when to restart the task.
+    // When to rewrite the files and when to restart the task. These are set
+    // once a template has changed and its random delay (splay) has been chosen.
     std::optional<Instant> renew_at = {};
     std::optional<Instant> recycle_at = {};
     bool writing = false;

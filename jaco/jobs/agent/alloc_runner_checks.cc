@@ -13,7 +13,7 @@ namespace {
 // A starting task is checked at least this often, so that it enters service
 // quickly.
 constexpr Duration kStartingInterval = Milliseconds(250);
-// Script checks are more expensive, so they run less often.
+// Like kStartingInterval, but for script checks, which are more expensive.
 constexpr Duration kStartingScriptInterval = Seconds(1);
 // How long a task counts as starting.
 constexpr Duration kStartingTime = Seconds(60);

@@ -11,7 +11,7 @@
 namespace jaco::agent {
 namespace {
 
-// A call stops adding reports once it reaches this size.
+// The size at which the agent stops adding reports to one call.
 constexpr size_t kReportBytesPerCall = 256 << 10;
 constexpr int kReportsPerCall = jobs::kChangesPerCommand / 4;
 
@@ -57,8 +57,9 @@ void AllocTable::Restore(std::vector<AllocationRecord> records) {
 void AllocTable::Describe(jobs::Poll* poll) const {
   for (const auto& [id, entry] : entries_) {
     if (entry.listed) poll->add_marks(entry.runner->assignment().mark());
-    // Otherwise a node on which every task fails would always be the emptiest,
-    // and would attract more and more allocations.
+    // No task can start while records cannot be saved, so refuse new tasks.
+    // Otherwise this node would always be the emptiest, and would attract more
+    // and more allocations.
     if (entry.runner->is_unsaved())
       jobs::WithdrawDrivers(poll->mutable_facts());
   }

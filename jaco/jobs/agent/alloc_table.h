@@ -26,8 +26,9 @@ class AllocTable {
 
   void Restore(std::vector<AllocationRecord> records);
 
-  // Fills in the poll's marks and whether the node is empty. While a record
-  // cannot be written to disk, also disables the drivers in the poll's facts.
+  // Fills in the poll's marks (the fingerprints of the assignments) and whether
+  // the node is empty. While a record cannot be written to disk, also disables
+  // the drivers in the poll's facts.
   void Describe(jobs::Poll* poll) const;
   // Applies the response to the poll last passed to `Describe`. `asked` is when
   // that poll was sent.

@@ -9,7 +9,7 @@ namespace jaco::agent {
 namespace {
 
 constexpr Duration kLookupTimeout = Seconds(5);
-// A lookup stops adding names once it reaches this size.
+// The size at which the agent stops adding input names to one lookup.
 constexpr size_t kLookupBytesMax = 256 << 10;
 
 }  // namespace

@@ -93,14 +93,15 @@ absl::Status ServerSelector::OnError(const std::string& address,
                      ErrorCodeName(code), ": ", error.message());
     context_.outside.logger->Write(LogLevel::kWarning, "agent", last_error_);
   }
-  // A server that lacks this route also returns not_found, which says nothing
-  // about the node.
+  // A server that lacks this route also returns not_found, so that code alone
+  // does not mean that the node is unknown.
   const bool unknown = code == ErrorCode::kTokenInvalid ||
                        code == ErrorCode::kTokenRevoked ||
                        (code == ErrorCode::kNotFound && IsAboutThisHost(error));
   if (!unknown) return error;
-  // Alternate between the token and the secret. The node may have joined
-  // through a call whose response was lost, or it may have been purged.
+  // Alternate between the join token and the node's secret, because either may
+  // be needed. The node may have joined through a call whose response was lost,
+  // or it may have been purged.
   shows_token_ = !with_token;
   if (with_token) return error;
   return MakeError(

@@ -80,7 +80,8 @@ std::optional<std::string> DispatchBody(JobClient& client,
                       JsonString(options.id_prefix), "}");
 }
 
-// `evaluation` is empty if the child is periodic or already existed.
+// Follows the child job `id`. `evaluation` is empty if the child is periodic or
+// already existed.
 int FollowChild(JobClient& client, const ChildOptions& options,
                 const std::string& id, const std::string& evaluation) {
   if (options.detach) return 0;

@@ -249,7 +249,8 @@ class ReplicaLogs {
   const ViewOptions* const options_;
   std::map<std::string, std::vector<TaskLog>> open_;  // Keyed by allocation ID.
   std::set<std::string> seen_, told_;
-  std::map<std::string, absl::Time> silences_;  // Keyed by node ID.
+  // Maps the ID of an unresponsive node to the time until which it is skipped.
+  std::map<std::string, absl::Time> silences_;
   bool begun_ = false;
   bool found_ = false;
   bool failed_ = false;

@@ -123,9 +123,9 @@ class DrainReport {
                         ": any remaining allocations will be stopped then."));
   }
 
-  // Prints what delays the drain. At the `end`, repeats unplaced replacements,
-  // because their jobs are then short of allocations. Returns false after
-  // printing an error.
+  // Prints what delays the drain. If `end` is true, also repeats earlier
+  // messages about replacements that could not be placed, because their jobs
+  // are left short of allocations. Returns false after printing an error.
   bool TellHoldUps(bool end) {
     for (const std::string& id : jobs_) {
       const auto job = client_->GetIfAny(PathOf("job", id));

@@ -131,7 +131,8 @@ class JobLogs {
       }
     }
     for (const Json& one : InOrder(allocations)) {
-      // An allocation may have started and finished since the last round.
+      // Open the logs of finished allocations too, because an allocation may
+      // have started and finished since the last round.
       Adopt(one);
       const auto logs = open_.find(one["ID"].Text());
       if (logs == open_.end()) continue;
@@ -209,7 +210,8 @@ class JobLogs {
   const LogOptions* const options_;
   std::map<std::string, Logs> open_;  // Keyed by allocation ID.
   std::set<std::string> seen_, told_;
-  std::map<std::string, Silence> silences_;  // Keyed by node ID.
+  // Maps the ID of an unresponsive node to its error and the time to retry.
+  std::map<std::string, Silence> silences_;
   bool begun_ = false;
   bool found_ = false;
   bool failed_ = false;

@@ -55,7 +55,9 @@ std::optional<Json> Register(JobClient& client, const LoadedJob& job,
                              std::optional<uint64_t> index) {
   auto outcome = SendJob(client, job, index);
   if (HasCode(outcome, ErrorCode::kConflict) && client.repeated()) {
-    // An earlier attempt whose response was lost may have changed the index.
+    // The conflict may come from an earlier attempt that succeeded but whose
+    // response was lost. If the job is already up to date, resend it with the
+    // current index.
     const auto plan = AskForPlan(client, job);
     if (!plan) return std::nullopt;
     if ((*plan)["Diff"]["Type"].Text() == "None") {

@@ -35,7 +35,8 @@ bool IsName(absl::string_view name);
 // problem, so that all problems can be reported together.
 class Reading {
  public:
-  // The limit for problems, and separately for warnings.
+  // The maximum number of problems to report. Warnings have a separate limit of
+  // the same size.
   static constexpr size_t kLinesMax = 50;
   static constexpr int kFilesMax = 1'000;
 

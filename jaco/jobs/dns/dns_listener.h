@@ -20,7 +20,9 @@ namespace jaco::net {
 // thread.
 class DnsListener {
  public:
-  static constexpr size_t kConnectionsMax = 64;  // then the idlest is closed
+  // The maximum number of TCP connections. Beyond it, the connection that has
+  // been idle longest is closed.
+  static constexpr size_t kConnectionsMax = 64;
   static constexpr size_t kQueryBytesMax = 4096;
   // The time limit for each query and its response on a TCP connection.
   static constexpr Duration kIdleTimeout = Seconds(10);

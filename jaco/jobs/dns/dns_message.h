@@ -17,8 +17,9 @@ namespace jaco::net {
 struct DnsQuery {
   uint16_t id = 0;
   uint16_t flags = 0;
-  int error = 0;     // response code if the query is invalid
-  std::string name;  // wire format, original case; may be empty
+  int error = 0;  // response code if the query is invalid
+  // The queried name in wire format, with its original case. May be empty.
+  std::string name;
   uint16_t type = 0;
   uint16_t net_class = 0;
   bool has_edns = false;

@@ -111,7 +111,8 @@ bool IsProtocol(absl::string_view label) {
   return label == "_tcp" || label == "_udp";
 }
 
-// `labels` are the labels before "service". There is at least one.
+// Returns the service and tag that a query asks for. `labels` are the labels
+// before "service", and must not be empty.
 Wanted WantedBy(const std::vector<std::string>& labels) {
   if (labels.size() == 2 && labels[0][0] == '_' && labels[1][0] == '_') {
     return {labels[0].substr(1),
@@ -127,8 +128,8 @@ bool HasTag(const DnsInstance& instance, absl::string_view tag) {
                                     });
 }
 
-// Returns true if a tag of `instance` forms a subdomain of `tag`. For example,
-// the tag v1.2 is below the tag 2.
+// Returns true if a tag of `instance`, read as a DNS name, is a subdomain of
+// `tag`. For example, the tag "v1.2" is a subdomain of the tag "2".
 bool HasTagBelow(const DnsInstance& instance, const std::string& tag) {
   return std::ranges::any_of(instance.tags, [&tag](const std::string& own) {
     return absl::EndsWithIgnoreCase(own, "." + tag);

@@ -27,7 +27,8 @@ struct ReadJob {
 
 // Values for HCL variables. Later members take precedence.
 struct JobVariables {
-  // Names that the job does not declare are ignored.
+  // Values from the environment. Names that the job does not declare are
+  // ignored.
   std::map<std::string, std::string> from_environment;
   struct File {
     std::string name;

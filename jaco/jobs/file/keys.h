@@ -20,14 +20,15 @@ struct Key {
     kMap,
     kMapOfLists,  // Each list is joined with commas.
     kBlock,
-    kBlocks,  // Keys of this type and the next may be repeated.
+    kBlocks,  // kBlocks and kNamedBlocks keys may be repeated.
     kNamedBlocks,
   };
   enum Use {
     kRead,  // Supported. `values`, if set, lists all values that Nomad allows.
-    kPartly,    // Only the values in `values` are supported.
-    kRefused,   // Rejected unless it is empty or in `values`.
-    kAbsent,    // Rejected even if it is empty, because empty has a meaning.
+    kPartly,   // Only the values in `values` are supported.
+    kRefused,  // Rejected unless it is empty or in `values`.
+    // Rejected even if it is empty, because an empty value has a meaning too.
+    kAbsent,
     kHarmless,  // Causes a warning unless it is empty or in `values`.
     // Rejected unless it is empty. The servers set it for child jobs.
     kOfChild,
@@ -41,7 +42,8 @@ struct Key {
   Use use = kRefused;
   // The name in JSON, if it differs in more than case and underscores.
   absl::string_view json;
-  absl::string_view values;  // For example, "a, b".
+  // A comma-separated list, such as "a, b". Its meaning depends on `use`.
+  absl::string_view values;
   // For a block, the keys that it may contain.
   absl::Span<const Key> keys;
 };

@@ -70,8 +70,8 @@ Wanted WantedOf(const RouteCall& call, absl::Status* status) {
 // Encodes an instance, or returns an empty string to omit it.
 using ShowInstance = std::function<decltype(EncodeInstance)>;
 
-// Each row of these lists is an allocation, which expands to all its matching
-// instances.
+// Returns an encoder for the rows of an instance list. Each row is an
+// allocation, which expands to all its instances that match `wanted`.
 ShowRow InstanceRows(Wanted wanted, ShowInstance encode) {
   return [wanted = std::move(wanted), encode = std::move(encode)](
              const jobs::JobTables& tables,
@@ -108,8 +108,8 @@ std::optional<Choice> ChoiceOf(const RouteCall& call, absl::Status* status) {
   return choice;
 }
 
-// Uses rendezvous hashing, so that a key keeps its instances while other
-// instances come and go.
+// Reduces `ids` to the chosen instances. Uses rendezvous hashing, so that a key
+// keeps its instances while other instances come and go.
 void Choose(const Choice& choice, std::vector<std::string>& ids) {
   const Hash128 seed = Murmur3(choice.key);
   std::ranges::sort(ids, {}, [&seed](const std::string& id) {

@@ -85,7 +85,7 @@ void AddResources(const jobs::HostFacts& facts, json::object& node) {
   json::object reserved = CapacityValue({});
   reserved["Networks"].emplace_object()["ReservedHostPorts"] = "";
   node["ReservedResources"] = std::move(reserved);
-  // Older clients require these two members.
+  // Older clients require the members "Resources" and "Reserved".
   const auto former = [](const jobs::Resources& resources) {
     return json::object{{"CPU", resources.cpu_mhz()},
                         {"MemoryMB", resources.memory_mb()},

@@ -49,8 +49,9 @@ auto CountsOf(const jobs::JobIndex& index, const jobs::JobRecord& job,
   decltype(jobs::GroupIndex::by_status) counts = {};
   const auto found = index.groups.find(group);
   if (found == index.groups.end()) return counts;
-  // An evaluation is kept as long as the allocations that it placed, so without
-  // an old evaluation there are no old allocations.
+  // Check whether an earlier job with this ID may have left allocations.
+  // Looking at the oldest evaluation is enough, because an evaluation is kept
+  // as long as the allocations that it placed.
   const bool had_earlier =
       !index.evaluations.empty() &&
       index.evaluations.begin()->first.first < job.create_index();

@@ -278,7 +278,7 @@ TEST_F(JobRoutesTest, AFollowedLogSurvivesAnElectionAndEndsWithItsTask) {
       RouteJobs::Piece(2, "c", 3, true)};
   EXPECT_EQ(Get(log_ + "&follow=true&plain=true").body, "abc");
   EXPECT_EQ(jobs_.agent_requests.size(), 5u);
-  // No pause while more bytes are available.
+  // The stream does not pause while more bytes are available.
   EXPECT_EQ(jobs_.waits.size(), 3u);
 }
 

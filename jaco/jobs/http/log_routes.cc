@@ -82,8 +82,9 @@ class LogFetcher final : public std::enable_shared_from_this<LogFetcher> {
   bool ended() const { return ended_; }
 
   std::optional<std::string> Next(BodyStream::Ready ready) {
-    // A synchronous response must not invoke the callback. It may also be
-    // followed by a pause, which is why the loop has two steps.
+    // Clear the callback, so that a synchronous response does not invoke it.
+    // The loop has two steps because such a response may be followed by a
+    // pause.
     ready_ = nullptr;
     for (int step = 0; step < 2 && piece_.empty() && !ended_ && !busy_;
          ++step) {

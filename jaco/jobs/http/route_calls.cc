@@ -37,7 +37,8 @@ server::Jobs* JobsOf(RouteCall& call) {
 void AnswerRead(RouteCall call, server::JobTopic topic, Show show) {
   server::Jobs* const jobs = JobsOf(call);
   if (jobs == nullptr) return;
-  // The instance lists of a service parse their own filter.
+  // Accept ?filter when listing a service's instances, because those routes
+  // parse the filter themselves.
   const auto wait = topic.kind == Topic::kService && !topic.id.empty()
                         ? WaitBesideFilter(call)
                         : WaitOf(call);

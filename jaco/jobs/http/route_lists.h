@@ -18,8 +18,8 @@
 
 namespace jaco::net {
 
-// A list that exceeds either limit is streamed in chunks of at most that size.
-// Each row is shown as it is when its chunk is built.
+// The maximum bytes and rows in one chunk. A longer list is streamed in several
+// chunks, each of which reflects the state at the time it is built.
 inline constexpr size_t kListPieceBytes = 128 << 10;
 inline constexpr size_t kListPieceRows = 10'000;
 // A page ends early once this many rows have been examined.

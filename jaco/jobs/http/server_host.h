@@ -10,7 +10,7 @@
 
 namespace jaco::net {
 
-// Keyed by server name, which is also the name of its agent.
+// Maps a server's name, which is also the name of its agent, to its node.
 using ServerHosts = std::map<absl::string_view, const jobs::Host*>;
 
 // Returns the node of each server. A server that was wiped has two nodes, and

@@ -23,7 +23,8 @@ Descriptions Pools() {
 
 // ---- Search.
 
-constexpr size_t kMatchesMax = 20;  // Per search context.
+// The maximum number of matches for each search context, such as "allocs".
+constexpr size_t kMatchesMax = 20;
 
 template <typename Row>
 SearchMatches MatchesIn(const char* context,

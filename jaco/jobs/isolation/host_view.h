@@ -20,7 +20,8 @@ std::string RealPath(const std::string& path);
 // as is the directory of a symlink's target. The file need not exist yet.
 struct HiddenPaths {
   std::vector<std::string> hidden;
-  // False if one of these directories must stay visible because tasks need it.
+  // True if the file stays hidden after the host replaces it. False if one of
+  // the directories must stay visible because tasks need it.
   bool lasts = true;
 };
 HiddenPaths HiddenPathsFor(const std::string& file);

@@ -1,4 +1,5 @@
-// A task may respond to a health check with arbitrary bytes.
+// Fuzzes the parser of health check responses, because a task may respond with
+// arbitrary bytes.
 
 #include <cstddef>
 #include <cstdint>

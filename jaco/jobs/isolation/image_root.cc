@@ -16,8 +16,8 @@
 namespace jaco::env {
 namespace {
 
-// openat2 fails with EAGAIN on ".." if anything is renamed or mounted
-// meanwhile.
+// The maximum number of attempts to resolve a path. openat2 fails with EAGAIN
+// on ".." if anything is renamed or mounted during the call.
 constexpr int kResolveTriesMax = 100;
 
 // Resolves `path` to an O_PATH descriptor. The file itself is not opened,

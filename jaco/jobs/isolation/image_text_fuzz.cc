@@ -1,4 +1,5 @@
-// Image names come from jobs, and image contents are untrusted.
+// Fuzzes the image parsers. Their input is untrusted, because it comes from
+// jobs and from the contents of images.
 
 #include <cstddef>
 #include <cstdint>

@@ -76,8 +76,8 @@ bool SetContains(absl::string_view list, absl::string_view wanted, bool all) {
   return all;
 }
 
-// Truncates `side` at a character boundary. A side can be a long list, and its
-// text is stored in replicated rows.
+// Truncates one side of a constraint at a character boundary. A side can be a
+// long list, and its text is stored in replicated rows.
 std::string Shortened(absl::string_view side) {
   size_t bytes = 80;
   if (side.size() <= bytes) return std::string(side);

@@ -13,7 +13,7 @@ namespace jaco::jobs {
 // Limits per job.
 inline constexpr size_t kJobBytesMax = 256 << 10;
 inline constexpr size_t kSubmissionBytesMax = 512 << 10;
-// Also applies to the names of groups, tasks and nodes.
+// The maximum length of the name of a job, group, task or node.
 inline constexpr size_t kNameBytesMax = 128;
 inline constexpr int kGroupsMax = 256;
 inline constexpr int kTasksMax = 64;           // Per group.
@@ -22,16 +22,18 @@ inline constexpr uint32_t kCountMax = 50'000;  // The sum of all groups' counts.
 inline constexpr int kServicesMax = 32;        // Per group.
 inline constexpr int kChecksMax = 32;          // Per group.
 inline constexpr int kTemplatesMax = 32;       // Per task.
-// The keys and services that one group's templates may read.
+// The maximum number of keys and services that one group's templates may read.
 inline constexpr size_t kInputsMax = 256;
-// The rendered size of a task's templates.
+// The maximum size of a task's rendered templates.
 inline constexpr size_t kRenderedBytesMax = 4 << 20;
-inline constexpr int kEntriesMax = 1'000;  // Keys under one prefix.
+// The maximum number of keys that a template may read under one prefix.
+inline constexpr int kEntriesMax = 1'000;
 inline constexpr size_t kInputBytesMax = 2 << 20;
 inline constexpr size_t kPayloadBytesMax = 16 << 10;
 inline constexpr int kScalingsKept = 20;
 inline constexpr int kVersionsKept = 6;
-// The reschedule events kept per allocation name, in addition to its attempts.
+// Each allocation name keeps this many reschedule events, plus one for each
+// attempt that its reschedule policy allows.
 inline constexpr int kReschedulesKept = 6;
 inline constexpr Duration kKillTimeoutMax = Seconds(300);
 inline constexpr Duration kDurationMax = Seconds(int64_t{3650} * 24 * 3600);

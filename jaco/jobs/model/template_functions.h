@@ -30,7 +30,8 @@ struct Value {
   std::string Printed() const;
 
   Kind kind = kText;
-  // Also set for numbers and bools. For an error, this is the message.
+  // The value as text, which is also set for numbers and bools. For an error,
+  // this is the message.
   std::string text = {};
   int64_t number = 0;
   std::shared_ptr<const std::vector<Value>> items = nullptr;
@@ -44,8 +45,9 @@ struct Function {
   absl::string_view name;
   size_t arguments_min = 0;
   size_t arguments_max = 0;
-  // Null for functions that read the environment or an input. A result longer
-  // than kRenderedBytesMax is truncated at some point past that limit.
+  // The implementation, or null for functions that read the environment or an
+  // input. A result longer than kRenderedBytesMax is truncated at some point
+  // past that limit.
   Value (*call)(const Arguments&) = nullptr;
 };
 

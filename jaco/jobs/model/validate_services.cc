@@ -167,7 +167,7 @@ class Feedback {
   }
 
   std::deque<Watcher> watchers_;
-  // Keyed by service query.
+  // Maps a service query to the tasks that provide a matching service.
   std::map<std::string, std::vector<Watcher*>> providers_;
 };
 

@@ -14,8 +14,8 @@ namespace jaco::net {
 namespace {
 
 constexpr absl::string_view kAgentTarget = "/v1/agent/call";
-// An agent usually needs one connection to poll and one to report. More idle
-// connections would only burden the server.
+// The maximum number of idle connections kept. An agent usually needs one to
+// poll and one to report, and more would only burden the server.
 constexpr size_t kIdleLinesMax = 2;
 
 absl::StatusOr<jobs::Work> WorkOf(const absl::StatusOr<HttpAnswer>& answer,

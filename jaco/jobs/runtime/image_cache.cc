@@ -38,7 +38,8 @@ constexpr int kLockTriesMax = 100;
 struct ImageSource {
   // Arguments for `skopeo copy`, with the image name last.
   std::vector<std::string> arguments;
-  std::string identity;  // For a local file, changes with its contents.
+  // The image's cache key. For a local file, it changes with the contents.
+  std::string identity;
   bool is_latest = false;
 };
 
@@ -83,7 +84,8 @@ absl::StatusOr<ImageSource> SourceOf(const LaunchSpec& launch_spec) {
                           : "--authfile=" + host.registry_auth_file},
                      name->reference,
                      name->is_latest};
-  // Other registries follow the host's registries.conf.
+  // For registries that are not listed as insecure, the host's registries.conf
+  // decides whether TLS is verified.
   if (std::ranges::count(host.insecure_registries, name->registry) > 0) {
     source.arguments.emplace_back("--tls-verify=false");
   }

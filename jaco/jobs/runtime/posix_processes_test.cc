@@ -221,7 +221,7 @@ TEST_F(PosixProcessesTest, RootRunsTasksAsAnotherUserBelowAClosedDirectory) {
   EXPECT_EQ(Output(), "nobody\n65534\nnobody\nNoNewPrivs:\t1\nclosed\nopen\n");
 }
 
-// Drops the capability in a separate thread so that other tests keep it.
+// Drops CAP_SYS_ADMIN in a separate thread, so that other tests keep it.
 TEST_F(PosixProcessesTest, WithoutANamespaceTheTaskStartsInItsDirectory) {
   if (!HasOtherUsers()) GTEST_SKIP() << "needs root";
   std::thread([this] {

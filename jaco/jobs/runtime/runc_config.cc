@@ -18,7 +18,8 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr int kProcessesMax = 8192;  // Per task, including threads.
+// The maximum number of processes and threads in one task.
+constexpr int kProcessesMax = 8192;
 constexpr int64_t kQuotaPeriodMicroseconds = 100'000;
 // The next three constants are limits imposed by the kernel.
 constexpr int64_t kQuotaMicrosecondsMin = 1000;

@@ -27,8 +27,9 @@ constexpr size_t kMemoryEventsBytesMax = 1024;
 constexpr int kSweepsMax = 100;
 constexpr useconds_t kSweepPauseMicroseconds = 2000;
 
-// Runs the keeper. The task can neither inspect it, because it is not dumpable,
-// nor signal it, because it is the init process of the namespace.
+// Runs the keeper, the init process of the task's PID namespace. The task
+// cannot inspect the keeper, which is not dumpable, and cannot signal an init
+// process.
 [[noreturn]] void Keep(int supervisor) {
   prctl(PR_SET_DUMPABLE, 0);
   signal(SIGCHLD, SIG_IGN);
@@ -67,8 +68,8 @@ absl::Status Sandbox::Begin() {
       absl::StrCat("cannot create a PID namespace: ", ErrnoText(errno)));
 }
 
-// This process is a subreaper. It holds on to a task that exits immediately
-// until the supervisor knows the task's pid and can attribute the exit.
+// This process is a subreaper, so a task that exits immediately remains its
+// child until the supervisor knows the task's pid and can attribute the exit.
 void Sandbox::Build(const TaskLaunch& launch) const {
   TakeBrand(brand_);
   setpgid(0, 0);
@@ -109,8 +110,8 @@ bool Sandbox::HasRunOutOfMemory() const {
          !absl::StrContains(events, "\noom_kill 0");
 }
 
-// A script's orphans are reparented to the keeper, so the script gets its own
-// brand to identify them.
+// A script's orphans are reparented to the namespace's init process, so the
+// script gets its own brand (see task_remains.h) to identify them.
 void Sandbox::ForkScriptWithin(int channel) const {
   const uint64_t brand = NewBrand();
   const auto start = [&](const ProcessSpec& script, int out) {

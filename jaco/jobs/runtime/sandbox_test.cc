@@ -159,7 +159,8 @@ TEST_F(SandboxTest, TheLinksOfAnImageStayWithinIt) {
   EXPECT_EQ(ReadInRoot(root_, "/up/etc/passwd", 99), "");
 }
 
-// Nothing listens on the port, and requests for 127.0.0.1 bypass the proxy.
+// Nothing listens on the proxy's port, so the pull fails. The image name uses
+// 0.0.0.0 because requests for 127.0.0.1 bypass the proxy.
 TEST_F(SandboxTest, AnImageIsFetchedThroughTheProxyOfTheAgent) {
   const Descriptor port(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_in address = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};

@@ -41,7 +41,8 @@ namespace {
 using Kind = ProcessEnd::Kind;
 
 constexpr size_t kOrderBytesMax = 32 << 20;
-constexpr size_t kAgentsMax = 4;  // Connections; the oldest is dropped.
+// The maximum number of agent connections. Beyond it, the oldest is dropped.
+constexpr size_t kAgentsMax = 4;
 // The time that a task has to exit after its directory is deleted.
 constexpr Duration kDirectoryDeletedTimeout = Milliseconds(500);
 constexpr Duration kMemoryLook = Seconds(1);
@@ -129,7 +130,8 @@ class Supervisor {
                                  Descriptor(report[1])};
     for (const int fd : {out[0], err[0]}) {
       fcntl(fd, F_SETFL, O_NONBLOCK);
-      // Only the owner of a pipe can open it as /dev/stdout.
+      // Give the pipe to the task's user, because only the owner of a pipe can
+      // open it as /dev/stdout.
       std::ignore = fchown(fd, user_.uid, user_.gid);
     }
     const TaskLaunch launch = {getpid(), brand_, out[1], err[1], report[1]};
@@ -356,8 +358,9 @@ class Supervisor {
   std::vector<Descriptor> agents_;
   std::optional<Sandbox> sandbox_;
   std::optional<LogPump> pump_;
-  pid_t task_ = 0;         // 0 if the task is not running.
-  bool building_ = false;  // task_ is the process that runs Sandbox::Build.
+  pid_t task_ = 0;  // 0 if the task is not running.
+  // True while task_ is the process that runs Sandbox::Build.
+  bool building_ = false;
   bool running_ = false;
   bool stopping_ = false;
   bool told_to_stop_ = false;

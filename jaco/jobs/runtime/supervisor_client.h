@@ -78,7 +78,7 @@ class SupervisorClient : public std::enable_shared_from_this<SupervisorClient> {
   boost::asio::posix::stream_descriptor socket_;
   Duration pause_;
   pid_t child_ = 0;       // The supervisor's pid, if this program started it.
-  bool has_met_ = false;  // A supervisor has been seen.
+  bool has_met_ = false;  // True once a supervisor has been seen.
   bool has_run_ = false;
   std::vector<absl::AnyInvocable<void(bool)>> after_start_;
   std::optional<ProcessEnd> told_end_;

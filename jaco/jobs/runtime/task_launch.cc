@@ -88,9 +88,9 @@ bool OpenOnlyTo(int directory, const std::set<uid_t>& users) {
                    list.size(), 0) == 0;
 }
 
-// Gives `user` access to the allocation's directory. Its owner can replace the
-// directories of all tasks, so a user is made the owner only if there are no
-// ACLs and no other users.
+// Gives `user` access to the allocation's directory. The directory's owner can
+// replace the directories of all tasks, so `user` becomes the owner only if the
+// file system has no ACLs and the allocation has no other users.
 absl::Status Admit(const TaskUser& user, int top, const std::string& path) {
   std::set<uid_t> users = UsersIn(top);
   users.insert(user.uid);
@@ -217,7 +217,8 @@ class Launcher {
     const Descriptor home = OpenDirectoryAt(AT_FDCWD, home_);
     if (!home.ok() || fchdir(home.get()) != 0) return Cannot("enter", home_);
     if (status = GiveUpRoot(); !status.ok()) return status;
-    // Set this after changing the user, which would clear it.
+    // Set the parent-death signal after changing the user, because changing the
+    // user clears it.
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != launch_.supervisor) _exit(kExitNoStart);
     // Create these as the task's user, because an earlier attempt may have left

@@ -36,8 +36,8 @@ absl::Status MakeTaskDirectories(const LaunchSpec& launch_spec,
                                  const TaskUser& user);
 
 // The launcher of an isolated task may also send these on TaskLaunch::report.
-inline constexpr absl::string_view kTaskWord = "task";  // The pid follows.
-// The reason follows.
+inline constexpr absl::string_view kTaskWord = "task";  // Payload: the pid.
+// Payload: the reason why the image is unavailable.
 inline constexpr absl::string_view kNoImageWord = "no-image";
 
 struct TaskLaunch {

@@ -15,7 +15,7 @@
 namespace jaco::env {
 namespace {
 
-// Per stream, regardless of the job's setting.
+// The maximum number of log files per stream, regardless of the job's setting.
 constexpr uint32_t kLogFilesMax = 10'000;
 constexpr size_t kLogListBytesMax = size_t{kLogFilesMax + 1} * 42;
 constexpr int kLogMode = 0644;

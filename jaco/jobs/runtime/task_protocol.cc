@@ -21,7 +21,8 @@
 namespace jaco::env {
 namespace {
 
-// A record has two parts of one sector each: the brand and the ProcessEnd.
+// An attempt's record has two parts of one disk sector each: the brand (see
+// task_remains.h) and the ProcessEnd.
 constexpr size_t kPartBytes = 512;
 constexpr size_t kEndMessageBytesMax = 400;
 constexpr int kBacklog = 16;
@@ -93,8 +94,8 @@ absl::string_view PartOf(absl::string_view record, size_t index) {
 }
 
 // Visits the fields of a LaunchSpec, which is encoded as one line for each
-// value. A script's order may go to an older supervisor, which ignores extra
-// lines at the end.
+// value. The LaunchSpec of a script check may be sent to an older supervisor,
+// which ignores extra lines at the end.
 template <typename Order, typename Lines>
 void VisitOrder(Order& launch_spec, Lines& lines) {
   const auto values = [&lines](auto&... value) { (lines.Value(value), ...); };

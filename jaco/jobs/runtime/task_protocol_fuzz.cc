@@ -1,4 +1,5 @@
-// A task that runs as the agent's user can write to supervisors' records.
+// Fuzzes the decoders of the task protocol, because a task that runs as the
+// agent's user can write to supervisors' records.
 
 #include <cstddef>
 #include <cstdint>

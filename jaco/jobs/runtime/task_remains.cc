@@ -29,15 +29,18 @@
 namespace jaco::env {
 namespace {
 
-// Brands lie in a range that no administrator would choose as a limit.
+// A brand (see task_remains.h) is stored as a resource limit, so brands lie in
+// a range that no administrator would choose for that limit.
 constexpr uint64_t kBrandMin = uint64_t{1} << 40;
 constexpr uint64_t kBrandMax = uint64_t{1} << 62;
 constexpr size_t kProcFileBytesMax = 4096;
 constexpr size_t kPidListBytesMax = 1 << 20;
 constexpr absl::string_view kCgroupPrefix = "jaco.task.";
-// Deeper directories are moved to the top, to limit open descriptors.
+// The maximum recursion depth when deleting a tree, which limits open
+// descriptors. Deeper directories are moved to the top of the tree.
 constexpr int kRemoveDepthMax = 32;
-// A supervisor stops its task within two seconds of losing its directory.
+// The interval and maximum number of polls while waiting for tasks to exit. A
+// supervisor stops its task within two seconds of losing its directory.
 constexpr useconds_t kEndPauseMicroseconds = 50'000;
 constexpr int kEndPausesMax = 60;
 
@@ -218,8 +221,8 @@ void RemoveRecordsAndTasks(const std::string& records) {
   RemoveTree(records);
   int pauses = 0;
   for (const auto& [control, brand] : unended) {
-    // A live supervisor holds the lock. The processes of a dead one have its
-    // brand.
+    // Wait for the task to exit. A live supervisor holds the lock. If the
+    // supervisor has died, the task's processes are found by their brand.
     while ((flock(control.get(), LOCK_EX | LOCK_NB) != 0 ||
             !CleanUpLeftovers(brand)) &&
            ++pauses <= kEndPausesMax) {

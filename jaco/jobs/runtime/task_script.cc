@@ -22,7 +22,8 @@
 namespace jaco::env {
 namespace {
 
-// More than a socket buffer holds.
+// The size of the buffer that receives a script request. It is larger than a
+// socket buffer, so any request fits.
 constexpr size_t kScriptOrderBytesMax = 256 << 10;
 constexpr size_t kScriptReadBytes = 64 << 10;
 constexpr useconds_t kScriptKillPauseMicroseconds = 2000;

@@ -58,8 +58,9 @@ class GroupScheduler {
     if (AdoptCanaries()) return counts_;
     ReconcilePlacements();
     for (const Vacancy& vacancy : urgent_) {
-      // A slot that cannot be placed must not block the others forever, unless
-      // the slot is vacant because this version failed in it.
+      // A slot that cannot be placed does not count against max_parallel, or it
+      // would block the other slots forever. The exception is a slot that is
+      // vacant because this version failed in it.
       if (Fill(vacancy) || vacancy.cause != CAUSE_MISSING) ++unsteady_;
     }
     for (const Vacancy& vacancy : paced_) {
@@ -298,8 +299,8 @@ class GroupScheduler {
     }
     const int64_t due = failed.finish_unix_ms() + delay->milliseconds();
     const int64_t left_ms = due - builder_.occasion.now_unix_ms;
-    // Far more time than the delay remains only if the failure was timestamped
-    // by a clock that ran ahead. Do not wait in that case.
+    // If the remaining time is far longer than the delay, the failure was
+    // timestamped by a clock that ran ahead. Do not wait in that case.
     constexpr int64_t kUsualSkewMs = 5'000;
     if (left_ms <= 0 || left_ms > 2 * delay->milliseconds() + kUsualSkewMs ||
         due <= builder_.occasion.waited_until_unix_ms) {

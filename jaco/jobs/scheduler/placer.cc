@@ -164,8 +164,8 @@ std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
     return std::nullopt;
   }
   if (Distinct() != nullptr) {
-    // Check the node's allocations directly, because MayStay has changed the
-    // counts.
+    // Check distinct_hosts against the node's allocations instead of the cached
+    // counts, which MayStay has changed.
     for (const auto& [serial, other] : host.unfinished) {
       const bool clashes =
           other->job_id() == job_.id() &&
@@ -266,7 +266,8 @@ void Placer::OfferEviction(const HostIndex& host) {
 }
 
 // Places an allocation by preempting others. Each eviction is recomputed before
-// use, because the node may have received allocations since it was priced.
+// use, because the node may have received allocations since the eviction's cost
+// was computed.
 std::optional<Placer::Choice> Placer::TryPreemption() {
   if (!Preempts(round_.tables().config(), job_.type())) return std::nullopt;
   for (const HostIndex* host : std::exchange(full_, {})) OfferEviction(*host);

@@ -27,8 +27,9 @@ std::vector<std::pair<GroupIndex::Entry, Placer::Choice>> Placer::Rebalance(
   }
   while (!preferences_.empty() && LookAtNextHost()) {
   }
-  // Sorted by score, the node's number of allocations of the group, the node's
-  // load, and the index in `live`.
+  // The live allocations, worst placed first: by lowest node score, then most
+  // allocations of the group on the node, then highest load. The last element
+  // is the index in `live`.
   std::set<std::tuple<int64_t, int, int64_t, size_t>> worst_first;
   for (size_t i = 0; i < live.size(); ++i) {
     const HostIndex& host = *live[i].host;

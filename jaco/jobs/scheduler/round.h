@@ -70,7 +70,7 @@ class Round {
  private:
   struct Touched {
     Reservation promised;
-    // The number of nodes that were touched before this one.
+    // The number of nodes that were added to touched_ before this node.
     size_t number = 0;
   };
 

@@ -15,9 +15,11 @@ namespace jaco::server {
 namespace {
 
 constexpr Duration kPollWaitMax = Seconds(5);
-// A down node's polls wait less, so that it can report soon that it is empty.
+// The wait of a down node's poll is divided by this factor, so that the node
+// can soon report that it runs no allocations.
 constexpr int kDownWaitsShorterBy = 8;
-// Effort is measured in allocations examined.
+// The maximum work done before yielding to the event loop, and the fixed cost
+// of one node. The unit is one allocation examined.
 constexpr size_t kEffortPerTurn = 500;
 constexpr size_t kEffortOfHost = 10;
 
@@ -46,8 +48,8 @@ jobs::HostRegister MakeRequest(const jobs::LeaderCall& call,
   request.set_secret_hash(call.agent().secret());
   *request.mutable_facts() = poll.facts();
   request.set_server_address(call.server_address());
-  // A server's agent calls other servers while its own is down. Keep the
-  // address.
+  // Keep the recorded server address. A server's agent calls other servers
+  // while its own is down, and those calls carry no server address.
   if (poll.of_server() && call.server_address().empty() && known != nullptr) {
     request.set_server_address(known->server_address());
   }

@@ -10,7 +10,7 @@
 namespace jaco::server {
 namespace {
 
-// A response stops adding assignments once it reaches this size.
+// The size at which the server stops adding assignments to one response.
 constexpr size_t kAssignmentBytesMax = 256 << 10;
 
 uint64_t MarkOf(const jobs::Allocation& allocation) {

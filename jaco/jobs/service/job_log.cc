@@ -18,9 +18,9 @@ int64_t WallMs(const NodeHandle& node) {
   return absl::ToUnixMillis(node.env().clock->WallNow());
 }
 
-// An older server would not create a deployment when a job is registered, and
-// would not know the newer commands. All other newer state results from these
-// commands.
+// Registering a job needs kDeployments, because an older server would not
+// create the job's deployment. So do the commands and options that an older
+// server does not know. All other newer state results from these commands.
 fsm::Feature FeatureOf(const jobs::Command& command) {
   const bool is_new = command.has_job_register() ||
                       command.change_case() > jobs::Command::kGarbage ||

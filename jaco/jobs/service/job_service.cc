@@ -21,8 +21,9 @@
 namespace jaco::server {
 namespace {
 
-// An agent may also have marks of allocations that have finished without its
-// knowledge, so allow more than the per-node limit.
+// The maximum number of marks (assignment fingerprints) in a poll. It exceeds
+// the per-node allocation limit, because an agent may also have marks of
+// allocations that have finished without its knowledge.
 constexpr int kMarksMax = 4 * jobs::kHostAllocationsMax;
 constexpr size_t kSecretBytesMin = 32;
 

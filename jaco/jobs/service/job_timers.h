@@ -61,7 +61,8 @@ class JobTimers {
   // These three maps record when each row was first seen.
   std::map<uint64_t, Instant> fences_, drains_;
   std::map<std::string, Instant> delayed_;
-  // Keyed by version index, group index and the group's progress_index.
+  // When each group's latest deployment progress was first seen, keyed by
+  // version index, group index and the group's progress_index.
   std::map<std::tuple<uint64_t, int, uint64_t>, Instant> stages_;
 };
 

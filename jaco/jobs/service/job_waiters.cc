@@ -73,7 +73,8 @@ ChangedRow Describe(const jobs::JobTables& tables,
   return row;
 }
 
-// If this server has seen no change since it started, uses its applied index at
+// Returns the log index of the last change to any row of this kind. If this
+// server has seen no such change since it started, uses its applied index at
 // the time of the first query.
 uint64_t JobWaiters::FindOfAll(Kind kind) {
   uint64_t& changed = changed_[static_cast<size_t>(kind)];

@@ -17,11 +17,12 @@ namespace {
 
 using jobs::Input;
 
-// A response stops adding inputs once it reaches this size.
+// The size at which the server stops adding inputs to one response.
 constexpr size_t kAnswerBytesMax = 1 << 20;
 constexpr size_t kGroupsRemembered = 10'000;
 
-// Marks are never 0, because 0 means that the agent does not have the input.
+// Returns the service's mark (fingerprint). It is never 0, because 0 means that
+// the agent does not have the input.
 uint64_t MarkOfService(const jobs::Index& index, const std::string& name) {
   const auto service = index.services.find(name);
   return (service == index.services.end() ? 0 : service->second.mark) | 1;
@@ -82,7 +83,8 @@ struct Lookups::PendingLookup {
   jobs::Work answer = {};
   size_t bytes = 0;
   std::vector<Input> keys = {};  // The requested keys, with the agent's marks.
-  std::set<int> changed = {};    // Indexes into `keys`.
+  // The indexes in `keys` of the keys that have changed.
+  std::set<int> changed = {};
 };
 
 void Lookups::Serve(jobs::AgentCall call, Reply<jobs::Work> reply) {

@@ -14,10 +14,11 @@ namespace {
 // allocations.
 constexpr uint64_t kEffortMax = 10'000;
 constexpr uint64_t kEffortOfJob = 100;
-// A plan closes one evaluation and may create another.
+// The row changes that every plan costs: it closes one evaluation and may
+// create another.
 constexpr int kChangesOfPlan = 2;
-// Each multiple of this size in a plan counts as one more change, which keeps
-// commands small.
+// This many bytes of a plan count as one more row change, which keeps commands
+// small.
 constexpr size_t kBytesOfChange = 1 << 10;
 // The minimum interval between retries of blocked evaluations, however often
 // capacity is freed.

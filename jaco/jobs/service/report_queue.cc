@@ -11,8 +11,8 @@
 namespace jaco::server {
 namespace {
 
-// A command stops adding the reports of further calls once it reaches this
-// size.
+// The size at which the queue stops adding the reports of further calls to one
+// command.
 constexpr size_t kReportBytesPerCommand = 256 << 10;
 
 }  // namespace

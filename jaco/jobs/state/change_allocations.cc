@@ -97,8 +97,8 @@ void Change::Take(const Report& report) {
   const bool succeeded = Succeeds(tables_, allocation, report);
   allocation.set_succeeded(succeeded);
   SetHealth(allocation, VerdictBy(report, *known));
-  // If the allocation ran an older version, the current version still has to
-  // run.
+  // Even a successful allocation may need a replacement: if it ran an older
+  // version, the current version still has to run.
   const bool leaves_gap = !succeeded || IsRolling(job_id);
   Finish(std::move(allocation), report.status());
   if (was_live && leaves_gap) Wake(job_id, "alloc-failure");
@@ -167,8 +167,8 @@ Verdict Change::VerdictBy(const Report& report,
 }
 
 // Handles a report about a lost allocation, which stays lost. If the allocation
-// has finished, its fence is lifted. If it succeeded, its work is not run
-// again.
+// has finished, its successor no longer waits for `fence_ns`. If the allocation
+// succeeded, its work is not run again.
 void Change::TakeLate(Allocation allocation, const Report& report) {
   if (!IsFinished(report.status())) return;
   const std::string job_id = allocation.job_id();

@@ -308,6 +308,7 @@ void Change::Expire(const Expiries& expiries) {
     host.mutable_drain()->set_forced(true);
     Save(std::move(host));
     WakeAllOf(id, "node-drain");
+    // The drain of a node that was already empty completes here, because
     // Nomad's clients expect a drain to complete in a later log entry than the
     // one that started it.
     EndDrainIfEmpty(id);

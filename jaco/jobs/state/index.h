@@ -45,7 +45,7 @@ struct HostIndex {
   // Null if the node was removed but still has allocations.
   const Host* host = nullptr;
   AllocationList all;
-  // Used by `Find`.
+  // The node's allocations keyed by ID, for `Find`.
   absl::flat_hash_map<absl::string_view, const Allocation*> by_id;
   // The remaining members only cover unfinished allocations.
   AllocationList unfinished;
@@ -159,8 +159,8 @@ struct Index {
   std::map<uint64_t, uint32_t> version_uses;
   // The IDs of the jobs whose JobRecord has the corresponding flag.
   std::set<std::string> on_every_host, rebalancing, launching;
-  // The IDs of child jobs, keyed by parent ID and by parent ID and idempotency
-  // token.
+  // `children` maps a parent job's ID to the IDs of its children. `by_token`
+  // maps a parent's ID and an idempotency token to the ID of one child.
   std::map<std::string, std::set<std::string>> children;
   std::map<std::pair<std::string, std::string>, std::string> by_token;
   // The running deployments, keyed by version index.

@@ -26,8 +26,8 @@ absl::Status CheckRegister(const JobTables& tables,
 // `powers`.
 absl::Status CheckCapabilities(const Job& job, const Capabilities& powers);
 
-// Returns true if applying the registration would change anything. It must have
-// passed CheckRegister.
+// Returns true if applying the registration would change anything. `request`
+// must have passed CheckRegister.
 bool WouldChangeHost(const JobTables& tables, const HostRegister& request);
 
 // Returns true if the report is valid and within the size limits.

@@ -144,7 +144,7 @@ std::optional<Json> JobClient::FindById(absl::string_view kind,
                                         absl::string_view command,
                                         const std::string& prefix) {
   const std::string lower = absl::AsciiStrToLower(prefix);
-  // Nomad's API requires an even number of hex digits in an ID prefix.
+  // Cut the prefix to an even number of hex digits, as Nomad's API requires.
   const std::string asked =
       lower.substr(0, std::min<size_t>(lower.size(), 8) / 2 * 2);
   const auto all = Get(absl::StrCat(list, net::PercentEncode(asked)));
@@ -181,7 +181,8 @@ std::optional<Json> JobClient::FindHost(const std::string& name,
   std::vector<Json> found = hosts->Items();
   std::erase_if(found,
                 [&](const Json& host) { return host["Name"].Text() != name; });
-  // A node whose disk was wiped registers as a new node with the same name.
+  // Tell nodes with the same name apart by their status. A node whose disk was
+  // wiped registers as a new node under its old name.
   const auto is_meant = [&](const Json& host) {
     return (host["Status"].Text() == "down") == rather_down;
   };

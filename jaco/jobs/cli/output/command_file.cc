@@ -20,7 +20,8 @@
 namespace jaco::cmd {
 namespace {
 
-// ReadJobFile enforces a lower limit and reports it in its error.
+// The maximum number of bytes read from a job file. ReadJobFile enforces a
+// smaller limit, which its error message reports.
 constexpr size_t kJobFileBytesMax = 8 << 20;
 // The limit for the JSON-encoded source. It leaves space for the job in the
 // same request.

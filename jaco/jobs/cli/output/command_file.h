@@ -20,8 +20,8 @@ struct JobFileOptions {
 // A validated job, encoded for use in a request.
 struct LoadedJob {
   std::string id;
-  std::string job;  // JSON.
-  // JSON. It is `null` if the source is too large to store.
+  std::string job;  // The job as JSON.
+  // The job's source text as JSON, or `null` if it is too large to store.
   std::string submission;
 };
 

@@ -10,9 +10,10 @@
 namespace jaco::cmd {
 namespace {
 
-// Longer lines are split.
+// The maximum length of a labelled line. Longer lines are split.
 constexpr size_t kLabelledLineBytesMax = 64 << 10;
-// To find the last lines, read a growing window at the end of the log.
+// The initial size, maximum size and growth factor of the window that is read
+// at the end of a log to find its last lines.
 constexpr uint64_t kTailBytesFirst = 16 << 10;
 constexpr uint64_t kTailBytesMax = 64 << 20;
 constexpr uint64_t kTailGrowth = 16;

@@ -22,7 +22,8 @@ namespace {
 absl::Duration EvaluationWait(const CliWorld& w) { return 6 * w.retry_for; }
 absl::Duration FirstHostWait(const CliWorld& w) { return w.retry_for / 2; }
 absl::Duration StartWait(const CliWorld& w) { return w.retry_for; }
-// Long enough for a task that fails immediately to be reported.
+// Returns a pause long enough for the agent to report a task that fails
+// immediately.
 absl::Duration SecondLook(const CliWorld& w) { return w.follow_every / 2; }
 
 // Waits until the evaluation is no longer pending and returns it.
@@ -241,7 +242,8 @@ class Starts {
 
   JobClient* const client_;
   const Json job_;
-  // True if AwaitOutcome runs afterwards, even after a failure, and reports it.
+  // True if AwaitOutcome will run afterwards even if a task fails, and will
+  // report that failure.
   const bool outcome_follows_;
   std::map<std::string, Json> before_;
   Json all_;

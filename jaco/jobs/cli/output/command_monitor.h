@@ -15,8 +15,8 @@ inline constexpr int kExitUnplaced = 2;
 // Selects what a command waits for and bases its exit code on.
 enum class WaitScope {
   kNewAllocations,
-  kWholeJob,  // Also allocations that were already failing.
-  kOutcome,   // Also the completion of a service's update or of a batch job.
+  kWholeJob,  // Also covers allocations that were already failing.
+  kOutcome,   // Also waits for a service's update or a batch job to complete.
 };
 
 // Waits for the evaluation, prints how it changed the job's allocations

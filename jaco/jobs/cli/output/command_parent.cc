@@ -9,8 +9,8 @@
 namespace jaco::cmd {
 namespace {
 
-// An entry of the job list has true or false where a full job has a block or
-// null.
+// Returns true if the job has this block. An entry of the job list has true or
+// false where a full job has a block or null.
 bool IsSet(const Json& block) {
   return block.IsTrue() || !block.Members().empty();
 }

@@ -66,7 +66,8 @@ std::string FormatField(const Json& field, const std::string& indent) {
               absl::StrJoin(values, " => "), NotesOf(field));
 }
 
-// `kind` is empty for blocks that do not have a user-chosen name.
+// Formats one block of a diff. `kind` is empty for blocks that do not have a
+// user-chosen name.
 std::string FormatBlock(const Json& block, absl::string_view kind,
                         const std::string& indent) {
   const absl::string_view mark = MarkOf(block);

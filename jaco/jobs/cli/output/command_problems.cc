@@ -351,8 +351,8 @@ std::string DescribeProblemsOf(const JobStatusView& view, absl::Time now) {
   const std::string sequel = SequelOf(view, now);
   std::vector<std::string> lines;
   for (const Json& allocation : NewestOfEachName(view.allocations)) {
-    // Explaining a wait scans all allocations, so only do it for lines that are
-    // shown.
+    // Finding out why an allocation is pending scans all allocations, so only
+    // do that for lines that are shown.
     const Json all = lines.size() < kLinesShown ? view.allocations : Json();
     const bool given_up =
         HasFailedDeployment(view) && IsCurrent(view.job, allocation);
