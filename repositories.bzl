@@ -4,8 +4,8 @@
 
     jaco_repositories()
 
-All come from Debian packages (tools/install-deps names them): nothing here
-reaches for the network.
+All come from Debian packages (tools/install-deps lists them), so nothing is
+downloaded.
 """
 
 load("//third_party/repositories:system.bzl", "stub_repository", "system_rules_cc")

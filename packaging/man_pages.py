@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes man pages from what the programs and the manual say.
+"""Writes man pages from the programs' help texts and from the manual.
 
     man_pages.py --version V --output DIR [--manual DIR] [PROGRAM...]
 
@@ -15,12 +15,12 @@ import subprocess
 import sys
 from typing import Iterator, List, Tuple
 
-# jacod is a daemon: section 8.
+# jacod is a daemon, so its man page belongs in section 8.
 _SECTIONS = {'jacod': 8}
 
 
 def _roff(text: str) -> str:
-  """Quotes text, so that troff prints it as it stands."""
+  """Escapes `text` so that troff prints it literally."""
   quoted = text.replace('\\', '\\e').replace('-', '\\-').replace("'", '\\(aq')
   return re.sub(r'^\.', r'\\&.', quoted, flags=re.MULTILINE)
 
@@ -31,7 +31,7 @@ def _header(name: str, section: int, version: str, summary: str) -> str:
 
 
 def commands_in(text: str) -> List[str]:
-  """The names of the commands that a help text lists."""
+  """Returns the names of the commands that a help text lists."""
   names, listing = [], False
   for line in text.splitlines():
     if line and not line.startswith(' '):
@@ -55,7 +55,7 @@ def _help_texts(program: pathlib.Path,
 
 
 def program_page(program: pathlib.Path, version: str) -> str:
-  """The man page of one program."""
+  """Returns the man page of one program."""
   texts = list(_help_texts(program))
   summary = texts[0][1].split('\n', 1)[0].rstrip('.')
   page = _header(program.name, _SECTIONS.get(program.name, 1), version, summary)
@@ -74,7 +74,7 @@ def _cells(row: str) -> List[str]:
 
 
 def _definitions(table: 're.Match[str]') -> str:
-  """The rows of a table as a list: a terminal is too narrow for columns."""
+  """Converts a table to a list, as a terminal is too narrow for columns."""
   rows = [_cells(row) for row in table.group(0).strip().splitlines()]
   text = ''
   for term, *rest in rows[2:]:
@@ -103,7 +103,7 @@ def _manual_name(manual: pathlib.Path, source: pathlib.Path) -> str:
 
 def _with_page_names(manual: pathlib.Path, source: pathlib.Path,
                      markdown: str) -> str:
-  """Lets links name man pages instead of files."""
+  """Rewrites links so that they refer to man pages instead of files."""
 
   def name(link: 're.Match[str]') -> str:
     text, file = link.groups()
@@ -119,7 +119,7 @@ def _with_page_names(manual: pathlib.Path, source: pathlib.Path,
 
 def manual_page(manual: pathlib.Path, source: pathlib.Path,
                 version: str) -> str:
-  """The man page of one page of the manual."""
+  """Converts one page of the manual to a man page."""
   name = _manual_name(manual, source)
   title, text = source.read_text(encoding='utf-8').split('\n', 1)
   text = without_tables(_with_page_names(manual, source, text))
@@ -130,7 +130,7 @@ def manual_page(manual: pathlib.Path, source: pathlib.Path,
 
 
 def main() -> int:
-  """Writes all pages; the exit code."""
+  """Writes all pages and returns the exit code."""
   parser = argparse.ArgumentParser()
   parser.add_argument('--version', required=True)
   parser.add_argument('--output', type=pathlib.Path, required=True)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests man_pages.py with texts of its own."""
+"""Tests man_pages.py with sample texts."""
 
 import pathlib
 import sys

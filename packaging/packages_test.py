@@ -34,10 +34,10 @@ def _free_ports(count: int) -> List[int]:
 
 
 class PackagesTest(unittest.TestCase):
-  """One set of packages for all tests."""
+  """Builds the packages once and shares them among all tests."""
 
   packages: Dict[str, pathlib.Path]
-  root: pathlib.Path  # of the unpacked files
+  root: pathlib.Path  # directory that holds the unpacked files
 
   @classmethod
   def setUpClass(cls) -> None:
@@ -128,7 +128,8 @@ class PackagesTest(unittest.TestCase):
     self.addCleanup(scratch.cleanup)
     directory = pathlib.Path(scratch.name)
     api, peer = _free_ports(2)
-    # The settings of the package, but for the places and the agent.
+    # Use the package's settings, but override the locations and disable the
+    # agent.
     settings = (self.root / 'etc/jaco/jacod.yaml').read_text()
     (directory / 'jacod.yaml').write_text(
         '%s\nagent: false\ndata_dir: %s/data\nunix_socket: %s/jaco.sock\n'

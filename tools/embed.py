@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints files as initialisers of C++, each with its name and its text.
+"""Prints a C++ initialiser with the name and the text of each file.
 
     embed.py FILE...
 """
@@ -12,7 +12,7 @@ _DELIMITER = 'page-file'
 
 
 def initialiser(path: pathlib.Path) -> str:
-  """The file as `{"name", R"(text)"},`."""
+  """Returns the C++ initialiser `{"name", R"(text)"},` for a file."""
   text = path.read_text(encoding='utf-8')
   if f'){_DELIMITER}"' in text:
     raise ValueError(f'{path} has the delimiter {_DELIMITER}')
@@ -20,7 +20,7 @@ def initialiser(path: pathlib.Path) -> str:
 
 
 def main(names: List[str]) -> int:
-  """Prints them in the order of `names`; the exit code."""
+  """Prints an initialiser for each file, in order. Returns the exit code."""
   for name in names:
     print(initialiser(pathlib.Path(name)))
   return 0

@@ -33,16 +33,16 @@ LAYERS = [
     ['base'],
 ]
 
-# The same order for the subfolders of one feature. Subfolders that are not
-# listed are at the bottom.
+# The layers of the subfolders of one feature, also from the top down.
+# Subfolders that are not listed are at the bottom.
 SUBFOLDERS = [['cli'], ['http', 'etcd', 'transport'], ['service']]
 FEATURES = ['ops', 'jobs', 'kv', 'auth', 'cluster', 'variables']
 
 # In the patterns below, `*` stays within a folder and `**` does not. The first
 # row of a table that matches a file applies to it.
 
-# Folders that may use files, sockets, threads, clocks and random devices.
-# Everything else is replayed by the simulator and reaches them through
+# Folders that may use files, sockets, threads, clocks and random devices. All
+# other code is replayed by the simulator and must use those facilities through
 # jaco/env, so it may not include these folders either.
 IMPURE = [
     'jaco/app/record/**', 'jaco/cli/**', 'jaco/*/cli/**', 'jaco/cmd/**',
@@ -100,7 +100,7 @@ FORBIDDEN_WORDS = [
 
 _INCLUDE = re.compile(r'^\s*#\s*include\s*(?:<([^>]+)>|"([^"]+)")')
 _WORDS = re.compile('|'.join(FORBIDDEN_WORDS))
-# Comments and literals, which are not code.
+# Matches C++ comments, string literals and character literals.
 _NOT_CODE = re.compile(
     r'//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"'
     r"|(?<![0-9A-Fa-f])'(?:\\.|[^'\\\n])+'", re.DOTALL)

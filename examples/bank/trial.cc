@@ -81,7 +81,7 @@ class BankTrial final : public sim::MachineTrial {
  private:
   const bool knows_clients_;
   uint64_t done_ = 0;  // Transfers confirmed to clients.
-  // `done_` when each client's read began.
+  // Maps each client to the value of `done_` when its read began.
   std::map<uint32_t, uint64_t> known_;
 };
 

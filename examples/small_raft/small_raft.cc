@@ -23,7 +23,8 @@ enum Kind : uint64_t {
   // 1 on success, then the highest index that the two logs may share.
   kAppended,
 };
-constexpr uint64_t kEntriesMax = 64;  // Per message.
+// The maximum number of entries in one message.
+constexpr uint64_t kEntriesMax = 64;
 constexpr size_t kRecordBytes = 4 * sizeof(uint64_t);
 
 std::string ToBytes(const std::vector<uint64_t>& words) {
@@ -48,8 +49,8 @@ uint64_t Checksum(const std::array<uint64_t, 3>& record) {
 
 // ---- Persistence.
 
-// Accessed only by the disk jobs of one lane, except for the records that
-// `Recover` passes to the server.
+// The journal file. Only disk jobs access it, and they run one at a time on one
+// lane. The exception is the records that `Recover` passes to the server.
 struct SmallRaft::Journal {
   std::unique_ptr<File> file;
   uint64_t size = 0;

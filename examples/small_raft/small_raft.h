@@ -118,7 +118,8 @@ class SmallRaft final : public jaco::sim::Process,
   std::set<uint64_t> votes_;
   std::map<uint64_t, uint64_t> next_;   // Next index to send to each server.
   std::map<uint64_t, uint64_t> match_;  // Last index that each server has.
-  std::map<uint64_t, Done> waiting_;    // By log index.
+  // The callbacks of pending proposals, by log index.
+  std::map<uint64_t, Done> waiting_;
   jaco::env::TimerId timer_ = 0;
 };
 

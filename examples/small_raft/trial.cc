@@ -137,7 +137,7 @@ class RaftTrial final : public sim::Trial {
   sim::ProcessWorld& world_;
   const Mistakes mistakes_;
   std::vector<Seen> seen_;
-  std::map<uint64_t, sim::NodeNumber> leaders_;  // By term.
+  std::map<uint64_t, sim::NodeNumber> leaders_;  // The leader of each term.
   // Maps an index and term to the entry's value and the previous entry's term.
   std::map<std::pair<uint64_t, uint64_t>, std::pair<uint64_t, uint64_t>>
       entries_;

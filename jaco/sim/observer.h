@@ -34,7 +34,8 @@ struct Standing {
   uint64_t commit = 0;
   uint64_t applied = 0;
   bool changing = false;  // A membership change is in progress.
-  // For example "1 2 3". Empty unless an observer wants lines.
+  // The cluster members, for example "1 2 3". Empty unless an observer's
+  // WantsLines() returns true.
   std::string members;
 };
 

@@ -34,7 +34,7 @@ struct RunResult {
   uint64_t wipes = 0;      // Disks wiped.
   uint64_t skips = 0;      // Times that the calendar skipped a year.
   uint64_t repairs = 0;    // Logs repaired from other servers.
-  uint64_t steps = 0;      // Steps of a walk; see `Nemesis`.
+  uint64_t steps = 0;      // Steps of SwarmOptions::walk; see `Nemesis`.
   bool walked = false;     // The walk finished within the fault phase.
   uint64_t refusals = 0;   // Rejections of used join tokens.
   uint64_t key_calls = 0;  // Key-value calls that got a response.

@@ -27,7 +27,8 @@ class Subject {
 
   // Returns the options generated from `seed`.
   virtual SwarmOptions DrawOptions(uint64_t seed) const = 0;
-  // Changes the options to those of a walk; see swarm_options.h.
+  // Changes the options so that the cluster grows and then shrinks; see
+  // SwarmOptions::walk.
   virtual void MakeWalk(uint64_t /*seed*/, SwarmOptions& /*options*/) const {}
   // Returns the scenario generated from `seed` with these options.
   virtual Scenario Draw(uint64_t seed, const SwarmOptions& options) const = 0;

@@ -25,7 +25,8 @@ inline constexpr char kTraceHeader[] =
 
 // Selects the trace lines to print.
 struct TraceFilter {
-  // A frame also matches by its peer. Empty means all nodes.
+  // The nodes whose lines are printed; empty means all nodes. A line about a
+  // frame matches if its sender or its receiver is listed.
   std::set<NodeNumber> nodes;
   std::set<EventKind> kinds;  // Empty means all kinds.
   Instant from;

@@ -6,7 +6,7 @@ namespace jaco::sim {
 namespace {
 
 constexpr uint64_t kChangesMax = 6;
-// Limits the faults of a scenario that has been mutated repeatedly.
+// The maximum number of faults in a scenario that is mutated repeatedly.
 constexpr size_t kVariedFaultsMax = 4000;
 
 Fault& Any(std::vector<Fault>& faults, Prng& prng) {

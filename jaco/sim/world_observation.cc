@@ -108,8 +108,8 @@ void World::Check(SimNode& node, const NodeView& view) {
     timeouts_.OnStart(server.raft()->election_deadline() - node.Now(),
                       findings_);
   }
-  // Skip this check for disks that lie about syncs, whose purpose is to show
-  // the resulting failures.
+  // Skip this check if disks lie about syncs. Such runs are meant to show the
+  // failures that the lost data causes later.
   if (view.fresh && options_.lying_disk_one_in == 0) {
     CheckNamesAreDurable(view.node, node.disk(), SimNode::kDataDirectory,
                          findings_);
@@ -124,8 +124,8 @@ void World::Check(SimNode& node, const NodeView& view) {
   }
 }
 
-// Describes members by node number, because the IDs in a walk are meaningless
-// to a reader.
+// Describes members by node number, because the IDs that servers get with
+// SwarmOptions::walk are meaningless to a reader.
 std::string World::DescribeMembers(raft::Configuration members) const {
   for (auto* list : {&members.voters, &members.outgoing, &members.learners}) {
     for (raft::NodeId& id : *list) {

@@ -93,7 +93,8 @@ void World::CheckVoteKeepsPromise(NodeNumber voter, NodeNumber candidate,
                                          " counts on its promise not to"));
 }
 
-// Checks that a leader relies on no promise for longer than it was given.
+// Checks that a leader does not rely on a follower's promise not to vote after
+// that promise has expired.
 void World::CheckPromisesTo(const SimNode& leader) {
   const raft::Raft& raft = *leader.server()->raft();
   for (const raft::Progress& peer : *raft.progress()) {

@@ -209,8 +209,9 @@ struct Times {
 
   double placed;
   double running;
-  double snapshot_loaded;  // Seconds after a restart.
-  double log_replayed;     // Likewise.
+  // Seconds from a restart until the snapshot is loaded.
+  double snapshot_loaded;
+  double log_replayed;  // Seconds from a restart until the log is replayed.
   size_t turns;
   std::array<float, kTurnsMax> turn_ms;
 };

@@ -41,7 +41,8 @@ class Suite(NamedTuple):
 SUITES = [
     Suite('python3-tooz', ['tooz', 'etcd3', 'testtools'],
           'tooz.tests.test_coordination',
-          # Waiting for a lock is incompatible with Debian's tenacity.
+          # Waiting for a lock fails with Debian's version of the tenacity
+          # library.
           {'test_get_lock_concurrency_locking_same_lock'}),
     Suite('python3-etcd3gw', ['etcd3gw', 'oslotest'],
           'etcd3gw.tests.test_etcd3gw', set()),

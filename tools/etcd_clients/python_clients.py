@@ -99,7 +99,8 @@ def use_etcd3(servers: List[Server]) -> None:
   found = [type(event).__name__ for event in (next(events), next(events))]
   check(found == ['PutEvent', 'DeleteEvent'], 'events are %s' % found)
   cancel()
-  # Waiting for a held lock does not work with Debian's tenacity.
+  # Only a free lock is tested, because waiting for a held lock fails with
+  # Debian's version of the tenacity library.
   with client.lock('grpc', ttl=20) as lock:
     check(lock.is_acquired(), 'the lock was not had')
   urls = sorted(member.client_urls[0] for member in client.members)

@@ -17,12 +17,15 @@ namespace jaco::sim {
 
 class FalseAlarms {
  public:
-  // The simulator has corrupted `what` on `node`, such as the directory "keys".
+  // Records that the simulator has corrupted `what`, such as the directory
+  // "keys", on `node`.
   void OnCorrupted(NodeNumber node, absl::string_view what) {
     corrupted_.emplace(node, what);
   }
 
-  // `finding` is what `node` says about `what`; empty if it has found nothing.
+  // Reports a violation if `node` has found corruption in `what` that the
+  // simulator did not cause. `finding` is the node's description of the
+  // corruption, or empty if it has found none.
   void Check(NodeNumber node, absl::string_view what, absl::string_view finding,
              Findings& findings) const {
     if (finding.empty() || corrupted_.contains({node, std::string(what)})) {

@@ -101,8 +101,9 @@ void MessagePromises::Handle(const Sending& at,
         at.findings);
   }
   const Candidacy& candidacy = candidacies_[at.to];
-  // The vote may be sent after the election. The voter's log then already comes
-  // from the new leader.
+  // A vote may be sent after the candidate has already won. The voter may have
+  // the new leader's entries by then, so the logs are not compared in that
+  // case.
   if (candidacy.term == response.term && sender.leader != at.to &&
       !raft::AtLeastAsUpToDate(candidacy.last, sender.last)) {
     ReportPromise(sender,
@@ -238,7 +239,7 @@ void MessagePromises::CheckSnapshot(const raft::Observation& sender,
                 findings);
 }
 
-// ---- Checks that each promise counted was sent.
+// ---- Checks that servers count only promises that were sent to them.
 
 void MessagePromises::Check(const NodeView& view, Findings& findings) {
   CheckKept(view, findings);

@@ -63,9 +63,9 @@ class MessagePromises {
     raft::EntryId last;
   };
   struct Asked {
-    // Highest index committed on any server at the time.
+    // The highest index committed on any server when the read was requested.
     raft::LogIndex committed;
-    uint64_t at = 0;  // Value of sent_ at the time.
+    uint64_t at = 0;  // Value of sent_ when the read was requested.
   };
   struct Sending {
     const raft::Observation& sender;

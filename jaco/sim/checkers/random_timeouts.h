@@ -15,6 +15,7 @@ namespace jaco::sim {
 
 class RandomTimeouts {
  public:
+  // The maximum number of server starts that may have the same timeout.
   // Timeouts have nanosecond resolution, but a few may be equal by chance.
   static constexpr int kEqualMax = 3;
 

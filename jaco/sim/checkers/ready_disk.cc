@@ -42,7 +42,8 @@ void CheckNamesAreDurable(NodeNumber node, const SimFileSystem& files,
 
 void CheckMayBeRepaired(const NodeView& view, const SimFileSystem& files,
                         const std::string& directory, Findings& findings) {
-  // The promise file takes the set of voters from the log.
+  // The promise file takes the set of voters from the log, so it only needs
+  // checking if the log's configuration has a single voter.
   if (!view.at.repairing || view.configuration->voters.size() != 1) return;
   if (SoleVoterIn(files, directory) != view.at.id) return;
   findings.Report("ready_disk",

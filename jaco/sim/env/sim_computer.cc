@@ -110,7 +110,8 @@ void SimComputer::CutOffAt(uint64_t operations, StopKind kind) {
 
 void SimComputer::FailDiskAt(uint64_t operations, SimFileSystem::Fault fault) {
   const uint64_t at = files_.operations() + operations;
-  // A fault that has already fired still explains the failures that follow it.
+  // If an earlier fault has already fired, keep its operation number, because
+  // that fault still explains the failures that follow it.
   const bool io = fault == SimFileSystem::Fault::kIoError;
   uint64_t& known = io ? io_error_at_ : no_space_at_;
   uint64_t& other = io ? no_space_at_ : io_error_at_;

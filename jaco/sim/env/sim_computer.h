@@ -143,8 +143,10 @@ class SimComputer {
   uint64_t no_space_at_ = 0;
   StopKind cut_off_by_ = StopKind::kPowerLoss;
   bool full_ = false;
-  bool was_full_ = false;         // Since the last start.
-  uint64_t unreadable_hits_ = 0;  // Count at the last start.
+  // True if the disk has been full since the last start.
+  bool was_full_ = false;
+  // The value of files_.unreadable_hits() at the last start.
+  uint64_t unreadable_hits_ = 0;
   Duration jumped_;
   std::unique_ptr<Hardware> hardware_;
 };

@@ -59,7 +59,7 @@ class SimTls {
 
   struct Meeting {
     bool open = false;
-    // A side changed its certificate since the last handshake.
+    // True if either side has changed its certificate since the last handshake.
     bool changed = true;
     Instant next;  // Next retry, by the first node's clock.
   };

@@ -99,7 +99,7 @@ Fault MeetSnapshotDue(Fault meets, NodeNumber leader) {
 }
 
 // Returns a fault for the moment when only the leader has a new configuration.
-// The fault may keep it that way for a long time.
+// The fault may delay the configuration's replication for a long time.
 Fault MeetNewMembers(Fault meets, Duration propose_timeout, Prng& prng) {
   switch (prng.Below(4)) {
     case 0:

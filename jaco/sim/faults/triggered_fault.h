@@ -26,8 +26,10 @@ class TriggeredFault {
   TriggeredFault(const TriggeredFault&) = delete;
   TriggeredFault& operator=(const TriggeredFault&) = delete;
 
-  // Arms `fault`. Its `draw` selects the trigger and the faults that follow. At
-  // most one fault waits for each kind of trigger.
+  // Makes `fault` wait for a trigger. Lay picks one or more triggers at random,
+  // and LayFor uses `occasion`. `fault.draw` seeds the choice of triggers and
+  // of the faults injected when one fires. At most one fault waits for each
+  // kind of trigger.
   void Lay(const Fault& fault);
   void LayFor(Occasion occasion, const Fault& fault);
   void Abandon() { waiting_ = {}; }

@@ -73,7 +73,8 @@ void AgentRoute::Call(const agent::Destination& to, const jobs::AgentCall& call,
   }
   if (server == kWorld) return Answer(number, NoAnswer("no such server"));
   if (IsLost(/*is_answer=*/false)) return;
-  // The event belongs to the server, so a paused server does not take the call.
+  // The call is scheduled as an event of the server, so that a paused server
+  // does not receive it.
   queue.Schedule(world_.now() + Delay(), owner_, {EventKind::kClient, server},
                  [this, number, server, to, call = call]() mutable {
                    Arrive(number, server, to, std::move(call));

@@ -30,7 +30,8 @@ class AgentRoute final : public agent::Servers {
   static constexpr absl::string_view kToken = "token-for-agents";
   static std::string AddressOf(NodeNumber server);
 
-  // `world` and `witness` must outlive the route. `own_server` may be kWorld.
+  // `world` and `witness` must outlive the route. `own_server` is the server on
+  // the agent's own host, or kWorld if there is none.
   AgentRoute(World& world, PollObserver& witness, NodeNumber own_server,
              Prng prng);
   ~AgentRoute() override { world_.queue().CancelAll(owner_); }

@@ -46,7 +46,7 @@ class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
     edit(allocation);
     tables.Put(allocation);
   }
-  // Adds an allocation that succeeds the newest one in `slot`.
+  // Adds an allocation that replaces the newest one in `slot`.
   void Follow(uint32_t slot, jobs::Cause cause = jobs::CAUSE_MISSING) {
     Edit(slot, [&](Allocation& next) {
       Allocation fresh;

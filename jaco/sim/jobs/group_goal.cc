@@ -149,8 +149,8 @@ class GroupGoal {
 
   // Returns true if max_parallel delays `need`. Failed allocations that wait
   // for capacity count against the limit, as do allocations whose health is
-  // undecided. Permanently failed allocations keep their version from spreading
-  // to other slots.
+  // undecided. Permanently failed allocations count only if `need` would update
+  // another slot to the current job version.
   bool IsPaced(const Need& need) const {
     const bool updates =
         !tables_.FindHost(need.leaving->host_id())->has_drain() &&
@@ -270,7 +270,7 @@ class GroupGoal {
   const jobs::JobVersion* const fallback_;
   const jobs::Deployment* active_ = nullptr;
   std::vector<Need> needs_;
-  // Allocations waiting for a reschedule or a health verdict.
+  // The number of allocations waiting for a reschedule or a health result.
   uint32_t waiting_ = 0;
   uint32_t given_up_ = 0;
   bool doubted_ = false;

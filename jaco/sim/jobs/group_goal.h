@@ -13,8 +13,8 @@ struct GroupGoalResult {
   std::string unmet = {};  // Empty if the group has reached its goal.
   bool lacks_capacity =
       false;  // The group is blocked by a real lack of capacity.
-  // The group runs on every eligible host but there is none, so it may be
-  // blocked.
+  // True if the group should run on every eligible host, but no host is
+  // eligible. Its evaluation is then allowed to be blocked.
   bool may_block = false;
 };
 

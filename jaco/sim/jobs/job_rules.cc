@@ -156,8 +156,9 @@ void JobRules::OnRescheduled(const jobs::JobTables& tables,
   }
 }
 
-// Checks max_parallel. Only health from before the job version counts, because
-// the scheduler is certain to have seen that, whenever it planned.
+// Checks max_parallel. An update counts only if the replaced allocation has
+// been healthy since before the new job version was registered. The scheduler
+// may not have seen later health changes when it made its plan.
 void JobRules::OnUpdated(const jobs::JobTables& tables,
                          const Allocation& placed) {
   const auto since = healthy_since_.find(placed.previous_id());
@@ -216,8 +217,9 @@ void JobRules::CheckVictims(const jobs::JobTables& tables,
   }
 }
 
-// Checks the resource use of each host. A held allocation has no process yet,
-// while a stopping allocation still has one.
+// Checks the resource use of each host. An allocation that is still withheld
+// from its agent (`held`) has no process yet, while a stopping allocation still
+// has one.
 void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
   std::map<absl::string_view, HostUsage> wanted;
   std::map<absl::string_view, HostUsage> running;

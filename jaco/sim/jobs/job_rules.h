@@ -66,7 +66,8 @@ class JobRules {
 
   Findings& findings_;
   const bool clocks_are_right_;
-  std::set<std::string> open_evaluations_;  // As of before the entry.
+  // IDs of the evaluations that were open before the current entry.
+  std::set<std::string> open_evaluations_;
   std::set<std::string> lost_, canaries_;
   std::set<std::string>
       sparing_;  // Hosts whose drain ignored system jobs before the entry.

@@ -106,9 +106,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     for (const auto& host : hosts_) host->Heal();
   }
 
-  // Waits for each periodic job to launch once more and then stops it. Returns
-  // what is still missing. A clock that was ahead delays launches by that
-  // amount.
+  // Waits for each periodic job to launch once more and then stops the job.
+  // Returns what is still missing. If a leader's clock was ahead earlier, the
+  // next launch is delayed by that clock's error.
   std::string WhyStillLaunching() {
     for (const std::string& id : tables().index().launching) {
       const int64_t last = tables().FindJob(id)->launched_unix_ms();

@@ -60,7 +60,7 @@ class ProcessRules {
     std::string name;  // Name of the allocation.
     std::string host_id;
     bool leased = false;
-    // Exit code 0 means that the task must not run again.
+    // True if the task must not run again after it exits with code 0.
     bool is_work = false;
   };
   struct Heartbeats {

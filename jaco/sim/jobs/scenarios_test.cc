@@ -28,7 +28,8 @@ jobs::Job Work() {
   return job;
 }
 
-// The loop ends at the first round in which both tasks run before the crash.
+// Each round crashes the leader two events later. The last round is the first
+// in which both tasks are running before the crash.
 TEST(JobScenariosTest, TheLeaderDiesAfterEachEventOfAJobsStart) {
   for (int events = 0;; events += 2) {
     SCOPED_TRACE(events);

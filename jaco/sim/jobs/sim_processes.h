@@ -72,7 +72,8 @@ class Supervisors {
   struct Process {
     std::optional<env::ProcessEnd> end;
     Duration obeys_after;
-    env::StopPolicy policy;  // Used when the lease expires.
+    // How the process is stopped when its lease expires.
+    env::StopPolicy policy;
     std::optional<env::ProcessEnd::Kind> stopping;
     EventId exit = 0;
     EventId lease = 0;

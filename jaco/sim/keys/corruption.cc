@@ -47,7 +47,8 @@ kv::Batch ExtraKey(kv::Store& rows, int id) {
 
 std::string FlipBitInTable(SimFileSystem& files, const std::string& directory,
                            Prng& prng) {
-  // Listing the disk itself would count as an operation of its server.
+  // List a copy of the disk, because listing the original would count as one of
+  // the server's file operations.
   std::vector<std::string> tables =
       *storage::ListPaths(*files.Clone(), directory, ".sst");
   std::erase_if(tables, [&files](const std::string& path) {

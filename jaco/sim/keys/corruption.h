@@ -26,7 +26,7 @@ absl::Status VerifyTables(const SimFileSystem& files,
 // of its own checksums and digests are valid.
 enum class Divergence {
   kExtraLease,  // Invisible to reads and watches of keys.
-  kExtraKey,    // Written at its own revision.
+  kExtraKey,    // Adds a key at a new revision.
 };
 
 // Modifies the key store in `directory`, whose server must be down. `id` must

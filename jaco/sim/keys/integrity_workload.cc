@@ -44,7 +44,8 @@ void IntegrityWorkload::FlipBit() {
   const auto number =
       static_cast<NodeNumber>(prng_.Between(1, world_.servers()));
   const absl::string_view store = prng_.Chance(2, 3) ? "keys" : "state";
-  // The state store is rebuilt from a snapshot, which has to be intact.
+  // Corrupt only a store that can be repaired. The state store is rebuilt from
+  // a snapshot, so no earlier fault may have corrupted the node's disk.
   const bool can_be_repaired = store == "keys"
                                    ? world_.MayRotKeys(number)
                                    : !ever_damaged_.contains(number);
@@ -59,7 +60,8 @@ void IntegrityWorkload::FlipBit() {
 
 void IntegrityWorkload::AfterEvent() {
   ever_damaged_.merge(world_.Damaged());
-  // A scrub also reports a read that the disk has failed.
+  // A scrub also reports read errors, so its findings are not false alarms in a
+  // run that injects disk errors.
   const bool disks_fail =
       world_.options()
           .faults[static_cast<size_t>(FaultKind::kDiskError)]

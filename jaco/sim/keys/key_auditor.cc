@@ -14,8 +14,8 @@ namespace {
 // The average time before the auditor moves to another server, which may be
 // more up to date.
 constexpr Duration kStay = Seconds(2);
-// Replaces kStay at the end of the run. A server that is partitioned, or was
-// removed without learning of it, never sends an event.
+// Replaces kStay at the end of the run. The stay is short because a server that
+// is partitioned, or was removed without learning of it, never sends an event.
 constexpr Duration kAuditStayAtEnd = Milliseconds(250);
 // The delay before reconnecting after a call has ended.
 constexpr Duration kAuditRetryPause = Milliseconds(20);

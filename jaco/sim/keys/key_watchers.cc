@@ -18,8 +18,9 @@ namespace {
 // a slow client stops reading.
 constexpr Duration kWatchRetryPause = Milliseconds(40);
 constexpr Duration kNap = Milliseconds(500);
-// How long a watcher stays on one server at the end of the run. A server that
-// is partitioned, or was removed without learning of it, never sends an event.
+// How long a watcher stays on one server at the end of the run. The stay is
+// short because a server that is partitioned, or was removed without learning
+// of it, never sends an event.
 constexpr Duration kStayAtEnd = Milliseconds(250);
 
 }  // namespace

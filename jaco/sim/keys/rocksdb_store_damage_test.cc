@@ -42,7 +42,9 @@ using sim::SimFileSystem;
 
 constexpr char kDirectory[] = "keys";
 constexpr char kCurrent[] = "keys/CURRENT";
-constexpr uint64_t kStride = 3000;  // Smaller than a block.
+// The distance in bytes between the file offsets that tests corrupt. It is
+// smaller than a block.
+constexpr uint64_t kStride = 3000;
 
 RocksDbStoreOptions SmallOptions() { return {.db = {.cache_bytes = 16 << 10}}; }
 
@@ -242,7 +244,8 @@ TEST_F(RocksDbStoreDamageTest, TheCheckDoesNotCallADiskErrorCorruption) {
   }
 }
 
-// A server sets a corrupt store aside. Any other error would stop it.
+// After an interrupted removal, the store must open or report corruption. A
+// server sets a corrupt store aside, but stops on any other error.
 TEST_F(RocksDbStoreDamageTest, AnInterruptedRemovalIsAtWorstCorruption) {
   for (uint64_t seed = 0; seed < 100; ++seed) {
     const auto fs = fs_.Clone();

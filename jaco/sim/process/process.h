@@ -27,10 +27,10 @@ struct ProcessContext {
   std::string data_dir;
   // Options generated from the seed, such as the election timeout.
   const SwarmOptions& options;
-  // Call this if the process cannot continue, as it would call exit(1). The
-  // process is destroyed after the current event and then restarted. This is a
-  // violation unless a disk fault caused it, so pass file system errors on
-  // unchanged.
+  // Call this where the real program would call exit(1) because it cannot
+  // continue. The process is destroyed after the current event and then
+  // restarted. The failure is a violation unless a disk fault caused it, so
+  // pass file system errors on unchanged.
   std::function<void(const absl::Status&)> fail;
 };
 

@@ -80,7 +80,8 @@ void ProcessClients::Attempt(size_t index) {
   ++client.call.attempt;
   client.attempt = ++calls_;
   const auto label = static_cast<uint32_t>(index);
-  // The event belongs to the server, so a paused server does not take the call.
+  // The call is scheduled as an event of the server, so that a paused server
+  // does not receive it.
   world_.queue().Schedule(
       world_.now() + kCallDelay, owner_,
       {EventKind::kClient, client.server, kWorld, label},

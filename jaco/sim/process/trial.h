@@ -26,7 +26,9 @@ struct Call {
   uint64_t operation = 0;
   std::string what;  // The operation's name in its `ClientKind`.
   uint32_t client = 0;
-  uint64_t draw = 0;  // Seeds the details. It is the same in every attempt.
+  // The seed for the operation's random choices. It is the same in every
+  // attempt.
+  uint64_t draw = 0;
   int attempt = 1;
 };
 

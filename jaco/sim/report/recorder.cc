@@ -91,7 +91,9 @@ void Recorder::Leave(RecordedLine line) {
   if (IsLandmark(line.label)) AddLandmark(std::move(line));
 }
 
-// Always keeps a node's latest state, which holds at the start of the window.
+// Handles a state line that leaves the fully recorded window. Each node's
+// latest such line is always kept, because it gives the node's state at the
+// start of the window.
 void Recorder::LeaveStanding(RecordedLine line) {
   const auto [place, first] = stood_.try_emplace(line.label.node, line);
   if (first || ShowsChange(*place->second.standing, *line.standing)) {

@@ -31,7 +31,7 @@ struct RecordLimits {
   // The maximum number of earlier landmarks, such as crashes, faults and new
   // leaders. The oldest are dropped first.
   size_t landmarks_max = 20'000;
-  size_t text_bytes_max = 1'000;  // Per line.
+  size_t text_bytes_max = 1'000;  // The maximum size of one line's text.
 };
 
 struct RecordedLine {

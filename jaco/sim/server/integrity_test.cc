@@ -56,7 +56,8 @@ class IntegrityTest : public KeysTest {
                           .retry = Seconds(1)};
   }
 
-  // Afterwards the keys are durable, and the log cannot rebuild them.
+  // Bootstraps a cluster and writes keys. Afterwards the keys are durable, and
+  // cannot be rebuilt from the log.
   void FoundAndFill(int servers) {
     FoundWithKeys(servers);
     for (int i = 0; i < 60; ++i) {
@@ -126,7 +127,7 @@ class IntegrityTest : public KeysTest {
     return codes;
   }
 
-  // Expects that only `victim` has found something, and has repaired it.
+  // Expects that only `victim` has found corruption, and has repaired it.
   void ExpectRepaired(NodeNumber victim) {
     for (const auto& [node, process] : processes_) {
       SCOPED_TRACE(int{node});
@@ -287,7 +288,8 @@ TEST_F(IntegrityTest, OutvotedKeysAreReplacedAndTheirWatchesCancelled) {
   EXPECT_TRUE(sink.responses.back().canceled());
   EXPECT_GT(sink.responses.back().compact_revision(), 0);
 
-  // The next write has the revision that the extra key had.
+  // The next write reuses the revision that the extra key had before the
+  // repair. A new watch must still report that write.
   keys.AskWatches(stream, watch);
   Run(Seconds(1));
   EXPECT_EQ(keys.header().revision(), At(Leader()).keys().header().revision());

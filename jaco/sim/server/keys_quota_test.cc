@@ -80,7 +80,8 @@ TEST_F(QuotaTest, AFullStoreOnlyShrinks) {
               etcd::Error::kNoSpace);
   }
   EXPECT_EQ(All(1), before);
-  // The last change retains the previous value, so make a second change.
+  // Compaction keeps the previous values of the keys changed by the last
+  // revision, so make a second change before compacting.
   EXPECT_TRUE(Delete(2, "k1").ok());
   EXPECT_TRUE(Delete(2, "k").ok());
   EXPECT_TRUE(Compact(3).ok());
@@ -166,7 +167,8 @@ TEST_F(FullRowsTest, ACompactionIsRefusedWhereNothingCanBeWritten) {
   Put(1, "k", "later");
 }
 
-// The compaction that would free more space is itself waiting for this flush.
+// A flush must succeed with little disk space, because the compaction that
+// would free more space has to wait for that flush.
 TEST_F(FullRowsTest, StoreWorksWithLittleDiskSpace) {
   FoundWithKeys(1);
   Put(1, "k", "v");
@@ -179,8 +181,8 @@ TEST_F(FullRowsTest, StoreWorksWithLittleDiskSpace) {
   EXPECT_THAT(
       processes_[1]->logger.errors,
       ::testing::Contains(::testing::HasSubstr("keys are kept in memory")));
-  // Reopening the store reserves space for two flushes if possible. Give it
-  // less.
+  // Reopening the store reserves space for two flushes if possible. Leave less
+  // free space than that.
   files_[1]->SetCapacity(files_[1]->used_bytes() + 19'000);
   Run(Seconds(60));
   EXPECT_GT(At(1).keys().durable(), before);

@@ -509,7 +509,7 @@ TEST_F(KeysTest, RechecksChangedPermissions) {
   EXPECT_EQ(etcd::ErrorOf(put_judged_at(before)),
             etcd::Error::kAuthRevisionOld);
   EXPECT_TRUE(put_judged_at(At(2).state().applied()).ok());
-  // The next leader decides from its own log.
+  // A new leader must reach the same decisions from its own log.
   const auto victim = static_cast<NodeNumber>(Leader());
   PowerLoss(victim);
   Run(Seconds(5));

@@ -30,7 +30,8 @@ class LostFilesTest : public KeysTest {
                           .retry = Seconds(1)};
   }
 
-  // Returns a follower, or the only server.
+  // Bootstraps a cluster and writes keys. Returns a follower, or the only
+  // server.
   NodeNumber FoundAndFill(int servers) {
     FoundWithKeys(servers);
     for (int i = 0; i < 60; ++i) {
@@ -112,7 +113,8 @@ TEST_F(LostFilesTest, AnOnlyServerReplacesOtherLostFilesFromMemory) {
   RemoveFiles(1, "/data/snapshots", ".snapshot");
   RemoveFiles(1, "/data/raft", ".log");
   Run(Seconds(40));
-  // The repair of the log may replace the snapshot before a scrub misses it.
+  // There may be only two repairs, because repairing the log may write a new
+  // snapshot before a scrub notices that the old one is missing.
   EXPECT_GE(Monitor(1).Repaired(), 2u);
   PowerLoss(1);
   StartAndExpectAllKeys(1);
@@ -127,7 +129,8 @@ TEST_F(LostFilesTest, AScrubReplacesALostSnapshot) {
 
 TEST_F(LostFilesTest, AScrubReplacesALogWithoutEntries) {
   FoundAndFill(1);
-  // The first repair compacts all entries away.
+  // The first repair compacts all entries away, so the second round tests the
+  // loss of a log without entries.
   for (const uint64_t repairs : {1, 2}) {
     RemoveFiles(1, "/data/raft", ".log");
     Run(Seconds(40));

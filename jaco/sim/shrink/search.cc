@@ -12,8 +12,9 @@
 namespace jaco::sim {
 namespace {
 
-// The extra events allowed for a variant. A variant that does not fail about as
-// early as the best scenario is not worth waiting for.
+// The number of events that a variant may run beyond its estimated need. A
+// variant that does not fail about as early as the best scenario is not worth
+// waiting for.
 constexpr uint64_t kEventsMore = 1500;
 
 std::optional<Scenario> Without(const Scenario& scenario, const Parts& parts,

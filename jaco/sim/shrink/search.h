@@ -73,7 +73,8 @@ class Search {
   const OnProgress on_progress_;
   Scenario best_;
   Verdict verdict_;
-  // IsFair of the original scenario. If true, variants must be fair too.
+  // True if IsFair() holds for the original scenario. It must then hold for
+  // every variant too.
   bool fair_ = true;
   uint64_t count_ = 0;
   uint64_t events_ = 0;

@@ -13,14 +13,16 @@
 namespace jaco::sim {
 namespace {
 
-// Whether a simpler scenario fails may depend on the seed. These are the
-// numbers of seeds to try, each used when the previous number removes nothing.
+// The number of seeds to try for each simpler scenario, since its failure may
+// depend on the seed. The shrinker moves on to the next, larger number when it
+// can remove nothing with the current one.
 constexpr std::array<size_t, 3> kTries = {1, 8, 40};
 constexpr size_t kTriesForLastEvents = 24;
-// The number of seeds for cutting the start and shortening times, both of which
-// have many variants.
+// The number of seeds to try in steps that have many variants, such as dropping
+// the start of a scenario or shortening its durations.
 constexpr size_t kFewTries = 8;
-// Once all trials have run this many events, only the current seed is tried.
+// Once the trials have run this many events in total, only the current seed is
+// tried.
 constexpr uint64_t kRetryEventsMax = 30'000'000;
 
 // Tries to remove each kind of part in turn, and returns true if any was
@@ -63,8 +65,8 @@ void Polish(Search& search) {
   search.Clear(kFractionParts);
 }
 
-// Verifies that no single fault or operation can be removed. Removes any that
-// still can.
+// Removes single faults and operations until the failure is shown to need every
+// remaining one.
 ShrinkResult Prove(Search& search) {
   while (!search.stopped()) {
     auto faults = search.CausesWithout(kFaultParts);

@@ -12,7 +12,7 @@ namespace jaco::sim {
 namespace {
 
 constexpr Duration kLeast = Milliseconds(1);
-// The divisors that are tried on each time, in order.
+// The divisors that are tried, in order, to shorten a duration. See `Part`.
 constexpr std::array<int64_t, 4> kDivisors = {0, 8, 4, 2};
 
 // Returns `time` / `divisor` in whole milliseconds, which are easy to read, but
@@ -27,7 +27,8 @@ constexpr std::array<int64_t, 4> kTails = {16, 8, 4, 2};
 // A cluster usually forms within this many election timeouts.
 constexpr int64_t kTimeoutsToForm = 4;
 
-// The numbers of events to keep, and the maximum gaps between them.
+// KeepLastEvents tries each of these numbers of events to keep, with each of
+// these maximum gaps between the events.
 constexpr std::array<size_t, 7> kKept = {1, 2, 3, 4, 6, 9, 14};
 constexpr std::array<Duration, 3> kGaps = {Milliseconds(1), Milliseconds(20),
                                            Seconds(1'000'000)};
@@ -102,8 +103,8 @@ void MoveUp(Scenario& scenario, Instant begin, Duration by) {
   scenario.options.fault_time = scenario.options.fault_time - by;
 }
 
-// Shortens each of `count` times for as long as the failure persists. `shorten`
-// returns true if it made a time shorter.
+// Shortens each of `count` durations for as long as the failure persists.
+// `shorten` returns true if it made a duration shorter.
 bool ShortenEach(Search& search, size_t tries, size_t count,
                  absl::FunctionRef<bool(Scenario&, size_t, int64_t)> shorten) {
   bool any = false;

@@ -19,7 +19,7 @@ struct Operation {
   Instant at;           // Start time, unless the client is still busy.
   std::string what;     // For example "issue".
   uint32_t client = 0;  // Index among the clients of this kind.
-  // Seeds the details, such as the key and the server to retry on.
+  // The seed for random choices such as the key and the server to retry on.
   uint64_t draw = 0;
 
   friend bool operator==(const Operation&, const Operation&) = default;

@@ -20,7 +20,7 @@ SLOW_PUTS: Goals = {1: 1.2, 64: 2.5, 1000: 5}
 GETS: Goals = {1: 1.5, 64: 2, 1000: 2}
 GETS_BY_LEASE: Goals = {1: 2, 64: 2.5, 1000: 2.5}
 NO_GOAL: Goals = {64: 0}
-WITH_TLS = 0.8  # factor applied to each goal
+WITH_TLS = 0.8  # factor applied to each goal when TLS is on
 
 
 def _load(plan: Plan, results: Results, cluster: Cluster, what: str, name: str,

@@ -21,7 +21,7 @@ class Plan:
   rounds: int
   time_ms: int
   clients: typing.Sequence[int]
-  keys: int  # for the benchmarks that fill the store
+  keys: int  # number of keys for the benchmarks that fill the store
 
   def alone(self) -> 'Plan':
     """Returns a copy of this plan that measures only jaco."""

@@ -19,7 +19,7 @@ class Figure:
 
 
 class Results:
-  """Samples by figure and system.
+  """Holds the measured values of each Figure for each benchmarked system.
 
   The first system is compared with the best of the others in the same run.
   """

@@ -49,7 +49,8 @@ class KeyDigests {
     Hash128 digest = {};
   };
 
-  std::map<raft::LogIndex, Seen> seen_;  // By command index.
+  // Keyed by the log index of the command.
+  std::map<raft::LogIndex, Seen> seen_;
 };
 
 }  // namespace jaco::sim

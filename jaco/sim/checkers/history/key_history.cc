@@ -164,7 +164,8 @@ class KeyHistory::Sweep {
   Findings& findings_;
   KeyState state_;
   std::map<int64_t, CallNumber> writes_;
-  std::multimap<int64_t, CallNumber> reads_;  // By revision read.
+  // Maps a revision to the calls that read it.
+  std::multimap<int64_t, CallNumber> reads_;
   std::vector<CallNumber> deleters_;  // Deleting calls with no response.
   std::set<CallNumber> explained_;
 };
@@ -268,8 +269,9 @@ void KeyHistory::Sweep::ExplainPut(CallNumber number, int64_t revision,
                                 ", but watches saw", TextOf(told.changes)));
 }
 
-// Checks changes that no client put explains: ends of leases, deletes that got
-// no response, and lock keys.
+// Checks changes that were not caused by a client's put. These come from
+// expired or revoked leases, deletes that got no response, and the Lock
+// service.
 void KeyHistory::Sweep::CheckByItself(int64_t revision, const Told& told) {
   TxnRequest request;
   for (const auto& [key, event] : told.changes) {

@@ -93,9 +93,11 @@ class KeyHistory {
   int64_t SeenBefore(Moment moment) const;
 
   std::vector<Call> calls_;
-  std::map<std::string, CallNumber> writers_;  // By put value.
+  // Maps each value to the call that put it.
+  std::map<std::string, CallNumber> writers_;
   std::vector<Mark> marks_;
-  std::vector<Told> changes_;  // Starts at revision 2.
+  // The changes of each revision, starting at revision 2.
+  std::vector<Told> changes_;
 };
 
 }  // namespace jaco::sim

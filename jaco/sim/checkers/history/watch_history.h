@@ -51,9 +51,10 @@ class WatchHistory {
   const std::string key_;
   const std::string range_end_;
   const bool prev_kv_;
-  int64_t next_ = 1;                      // Next revision expected.
-  int64_t compared_ = 1;                  // Last revision compared.
-  std::map<int64_t, KeyChanges> events_;  // Not yet compared.
+  int64_t next_ = 1;      // Next revision expected.
+  int64_t compared_ = 1;  // Last revision compared.
+  // Received changes that have not been compared yet, by revision.
+  std::map<int64_t, KeyChanges> events_;
 };
 
 }  // namespace jaco::sim

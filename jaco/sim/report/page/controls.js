@@ -74,7 +74,10 @@ class Report {
     dataset['event'] = `${this.run.lines[this.view.line]?.event ?? ''}`;
   }
 
-  /** @param {number} line -1: nothing changes */
+  /**
+   * Selects a trace line. Does nothing if `line` is -1.
+   * @param {number} line
+   */
   choose(line) {
     const chosen = this.run.lines[line];
     if (chosen === undefined) return;
@@ -107,13 +110,20 @@ class Report {
     this.choose(this.run.lines.length - 1);
   }
 
-  /** @param {number} factor @param {number} [at] where nothing moves */
+  /**
+   * Multiplies the visible time range by `factor`, keeping the time `at` in
+   * place.
+   * @param {number} factor @param {number} [at]
+   */
   zoom(factor, at = (this.view.from + this.view.until) / 2) {
     zoom(this.run, this.view, factor, at);
     this.redraw();
   }
 
-  /** @param {number} share of the window */
+  /**
+   * Scrolls by `share`, a fraction of the visible time range.
+   * @param {number} share
+   */
   pan(share) {
     const span = this.view.until - this.view.from;
     showSpan(this.run, this.view, this.view.from + span * share, span);

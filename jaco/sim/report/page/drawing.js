@@ -4,8 +4,9 @@ const TICK_ROOM = 84;
 const TICKS_MAX = 9;
 
 /**
- * @param {number} span @param {number} room in pixels
- * @returns {number} a round time between labels that do not touch
+ * Returns a round time interval between axis labels, large enough that they do
+ * not overlap. `room` is the width of the axis in pixels.
+ * @param {number} span @param {number} room @returns {number}
  */
 function tickStep(span, room) {
   const rough = span / Math.min(Math.max(room / TICK_ROOM, 1), TICKS_MAX);
@@ -131,8 +132,9 @@ function drawViolation(brush, run, layout) {
 }
 
 /**
+ * Draws the chart and returns its layout, which the mouse handlers need.
  * @param {Brush} brush @param {Run} run @param {View} view
- * @returns {Layout} where all is, for the mouse
+ * @returns {Layout}
  */
 function drawChart(brush, run, view) {
   const [width, height] = brush.begin();
@@ -156,8 +158,9 @@ function drawChart(brush, run, view) {
 }
 
 /**
+ * Draws the overview of the whole run and returns its layout.
  * @param {Brush} brush @param {Run} run @param {View} view
- * @returns {Layout} of the whole run
+ * @returns {Layout}
  */
 function drawOverview(brush, run, view) {
   const [width, height] = brush.begin();

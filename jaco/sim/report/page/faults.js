@@ -1,6 +1,9 @@
 // Converts faults to time spans, with the links that they cut.
 
-/** @param {string} text "cuts 1>2 2>1" @returns {[number, number][]} */
+/**
+ * Parses a text such as "cuts 1>2 2>1" into [from, to] pairs of nodes.
+ * @param {string} text @returns {[number, number][]}
+ */
 function readCuts(text) {
   return [...text.matchAll(/(\d+)>(\d+)/g)].map(
       (link) => /** @type {[number, number]} */ ([+link[1], +link[2]]));
@@ -111,7 +114,8 @@ class FaultReader {
             fault.name === name && (swizzle || fault.node === line.peer));
     if (place < 0) return;
     this.open[place].until = line.at;
-    // A swizzle stays open because its links are released one at a time.
+    // A "swizzle" fault blocks several links and releases them one at a time,
+    // so it stays open.
     if (!swizzle) this.open.splice(place, 1);
   }
 }

@@ -1,6 +1,9 @@
 // Draws each node's card: its role over time, configuration, log and disk.
 
-/** @type {Record<string, [string, string]>} colours of a role and its text */
+/**
+ * Maps each role to its background colour and its text colour.
+ * @type {Record<string, [string, string]>}
+ */
 const ROLE_COLOURS = {
   'leader': ['leader', 'leader-ink'],
   'candidate': ['candidate', 'candidate-ink'],
@@ -11,7 +14,10 @@ const ROLE_COLOURS = {
   'waiting': ['soft', 'dim'],
 };
 
-/** @param {Period} period @returns {string[]} from long to short */
+/**
+ * Returns alternative labels for a period, from longest to shortest.
+ * @param {Period} period @returns {string[]}
+ */
 function periodTexts({role, term, why}) {
   if (role === 'down') return [`down: ${why}`, 'down'];
   if (role === 'waiting') return ['not a member yet', 'waits'];
@@ -143,10 +149,10 @@ function drawLog(brush, run, layout, node, range) {
 }
 
 /**
- * Labels the commit index where it changes, if there is space.
+ * Labels the commit index where it changes, if there is space. `own` holds the
+ * node's state lines, and `end` is the x coordinate of the end of the run.
  * @param {Brush} brush @param {Layout} layout @param {Lane} lane
- * @param {Line[]} own standings of the node @param {number} first
- * @param {number} end of the run, in pixels
+ * @param {Line[]} own @param {number} first @param {number} end
  */
 function labelLog(brush, layout, lane, own, first, end) {
   let free = layout.left;

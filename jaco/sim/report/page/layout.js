@@ -22,8 +22,9 @@ const ROW = 17;
 const GUTTER = 92;
 
 /**
- * @param {number} height of a lane
- * @returns {[number, number, number, number]} of role, members, log and disk
+ * Returns the heights of the role, members, log and disk rows in a lane of the
+ * given height.
+ * @param {number} height @returns {[number, number, number, number]}
  */
 function cardHeights(height) {
   if (height >= 100) return [20, 13, 24, 6];
@@ -33,9 +34,10 @@ function cardHeights(height) {
 }
 
 /**
- * Returns the position of a node's card. Cards are spread from top to bottom.
- * Some kinds of servers report no configuration.
- * @param {Run} run @param {number} top @param {number} height of all
+ * Returns the position of a node's card. The cards are spread from top to
+ * bottom over `height`. The configuration row is optional, because some kinds
+ * of servers report no configuration.
+ * @param {Run} run @param {number} top @param {number} height
  * @param {number} node @returns {Lane}
  */
 function laneAt(run, top, height, node) {

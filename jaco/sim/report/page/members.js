@@ -25,7 +25,10 @@ class MemberReader {
     this.places = new Map();
   }
 
-  /** @param {Line} line after which the node has these */
+  /**
+   * Records the configuration that the line's node has after `line`.
+   * @param {Line} line
+   */
   take({node, at, standing}) {
     const members = standing?.members ?? '';
     const before = this.open.get(node);
@@ -42,8 +45,9 @@ class MemberReader {
 }
 
 /**
+ * Returns the configuration periods of each node, indexed by node number.
  * @param {Line[]} lines @param {number} nodes @param {number} end
- * @returns {MemberSpan[][]} by node
+ * @returns {MemberSpan[][]}
  */
 function readMembers(lines, nodes, end) {
   const reader = new MemberReader(nodes, end);

@@ -14,7 +14,10 @@ const GAPS = new Map([
 const ARROWS_WITH_HEADS_MAX = 900;
 const LABELS_MAX = 160;
 
-/** @param {string} text @returns {string} what a label has room for */
+/**
+ * Shortens the text of a message to fit in a label.
+ * @param {string} text @returns {string}
+ */
 function shortText(text) {
   const word = /^\w*/.exec(text)?.[0] ?? '';
   /** @param {RegExp} pattern */
@@ -106,9 +109,10 @@ function drawArrow(brush, arrow, heads) {
 }
 
 /**
- * Labels as many arrows as there is space for.
+ * Labels as many arrows as there is space for. `end` is the x coordinate of the
+ * end of the run.
  * @param {Brush} brush @param {Layout} layout @param {Arrow[]} arrows
- * @param {number} end of the run, in pixels
+ * @param {number} end
  */
 function labelArrows(brush, layout, arrows, end) {
   /** @type {[number, number, number][]} */

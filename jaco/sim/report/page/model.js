@@ -129,7 +129,11 @@ function endMessage(messages, sent, line) {
   message.lost = lost;
 }
 
-/** @param {Line} line @returns {[string, string] | null} role and why */
+/**
+ * Returns the node's role after `line` and, if the node is down, the reason.
+ * Returns null if the line says nothing about the role.
+ * @param {Line} line @returns {[string, string] | null}
+ */
 function roleAfter(line) {
   if (line.standing !== null) return [line.standing.role, ''];
   if (line.kind === 'crash') {
@@ -154,7 +158,8 @@ function readPeriods(lines, nodes, end) {
     const [role, why] = after;
     const term = line.standing?.term ?? 0;
     const last = own[own.length - 1];
-    // A failed server is removed by a crash, which starts no new period.
+    // The simulator crashes a server that has failed. The server is already
+    // shown as down, so that crash starts no new period.
     if (last?.role === role && (last.term === term || role === 'down')) {
       continue;
     }

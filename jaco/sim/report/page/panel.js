@@ -9,7 +9,8 @@ function element(id) {
 }
 
 /**
- * @param {string} tag @param {string} text @param {string} [name] its class
+ * Creates an element that contains `text` and has the CSS class `name`.
+ * @param {string} tag @param {string} text @param {string} [name]
  * @returns {HTMLElement}
  */
 function make(tag, text, name = '') {
@@ -20,8 +21,9 @@ function make(tag, text, name = '') {
 }
 
 /**
- * @param {string} options "servers=5 keys=1 crash=500ms/100ms"
- * @returns {string[]} planted bugs, in words
+ * Returns descriptions of the deliberate bugs that `options` enables. `options`
+ * is a text such as "servers=5 keys=1 crash=500ms/100ms".
+ * @param {string} options @returns {string[]}
  */
 function plantedBugs(options) {
   const one = /lying_disk_one_in=(\d+)/.exec(options)?.[1];
@@ -137,8 +139,9 @@ function showStory(run, story, choose) {
 }
 
 /**
+ * Returns the state of `node` after the event that `line` belongs to.
  * @param {Run} run @param {Line} line @param {number} node
- * @returns {{role: string, standing: Standing | null}} after the event
+ * @returns {{role: string, standing: Standing | null}}
  */
 function stateAt(run, line, node) {
   const own = run.standings[node];
@@ -230,7 +233,10 @@ function lineItem({kind, node, peer, amount, text}) {
   return item;
 }
 
-/** @param {Run} run @param {Line} line the chosen one */
+/**
+ * Shows the event that the selected trace line belongs to.
+ * @param {Run} run @param {Line} line
+ */
 function showEvent(run, line) {
   const {lines} = run;
   const first = placeOf(lines, (each) => each.event, line.event);

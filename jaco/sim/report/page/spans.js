@@ -23,7 +23,7 @@ const LABELLED_MAX = 40;
  * @returns {Box[]}
  */
 function placeSpans(layout, spans, count) {
-  /** @type {(Box | undefined)[]} the last one of each row */
+  /** @type {(Box | undefined)[]} The last box in each row. */
   const last = new Array(count).fill(undefined);
   return spans.map((span) => {
     const x = Math.max(xOf(layout, span.from), layout.left);
@@ -111,9 +111,10 @@ function drawCalls(brush, run, layout, view) {
 const CUT_MARGIN = 7;
 
 /**
- * Shades the lanes of nodes that a fault has cut off from the largest group.
+ * Shades the lanes of nodes that a fault has cut off from the largest group. If
+ * `cards` is true, shades only the nodes' cards, without a margin.
  * @param {Brush} brush @param {Run} run @param {Layout} layout
- * @param {boolean} cards only these, without a margin
+ * @param {boolean} cards
  */
 function drawCuts(brush, run, layout, cards) {
   for (const {from, until, cuts} of run.faults) {

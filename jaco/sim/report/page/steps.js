@@ -1,8 +1,10 @@
 // Navigation to the next event, fault, election or matching text.
 
 /**
- * @param {Run} run @param {View} view @param {number} direction 1 or -1
- * @returns {number} the line of the next event that the view wants, or -1
+ * Returns the line of the next event that passes the view's filters, or -1.
+ * `direction` is 1 for forward and -1 for backward.
+ * @param {Run} run @param {View} view @param {number} direction
+ * @returns {number}
  */
 function nextEvent(run, view, direction) {
   const {lines} = run;
@@ -17,8 +19,10 @@ function nextEvent(run, view, direction) {
 }
 
 /**
- * @param {number[]} places lines, in order @param {number} line
- * @param {number} direction @returns {number} -1: there is none
+ * Returns the element of `places` that follows `line` in `direction`, or -1 if
+ * there is none. `places` holds line indexes in ascending order.
+ * @param {number[]} places @param {number} line
+ * @param {number} direction @returns {number}
  */
 function nextOf(places, line, direction) {
   if (direction > 0) return places.find((each) => each > line) ?? -1;
@@ -26,8 +30,8 @@ function nextOf(places, line, direction) {
 }
 
 /**
- * @param {Run} run @param {string} text a number @returns {number} its line,
- * or -1
+ * Returns the line of the event whose number is given in `text`, or -1.
+ * @param {Run} run @param {string} text @returns {number}
  */
 function lineOfEvent(run, text) {
   const event = Number(text);
@@ -36,7 +40,8 @@ function lineOfEvent(run, text) {
 }
 
 /**
- * @param {Run} run @param {string} text @returns {number} lines that have it
+ * Returns the number of trace lines that contain `text`.
+ * @param {Run} run @param {string} text @returns {number}
  */
 function countText(run, text) {
   return run.lines.filter((line) => matchesText(line, text)).length;

@@ -25,7 +25,9 @@ function statusText(line) {
 }
 
 /**
- * @param {Line} line @returns {string} text of a change to a server, or none
+ * Describes the change to a server in `line`, such as a crash or restart.
+ * Returns an empty string for other lines.
+ * @param {Line} line @returns {string}
  */
 function serverText(line) {
   const node = `Node ${line.node}`;
@@ -160,7 +162,10 @@ function clientMoments(run) {
       }));
 }
 
-/** @param {Run} run @returns {Moment[]} by time */
+/**
+ * Returns all key moments of the run, sorted by time.
+ * @param {Run} run @returns {Moment[]}
+ */
 function readMoments(run) {
   return [
     ...serverMoments(run),

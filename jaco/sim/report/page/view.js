@@ -10,12 +10,18 @@
 
 const SPAN_MIN = 200;
 
-/** @param {Run} run @returns {number} when the part begins that is whole */
+/**
+ * Returns the time from which the run was recorded in full.
+ * @param {Run} run @returns {number}
+ */
 function wholeFrom({data}) {
   return data.cutBefore === 1 ? data.sinceMicros : 0;
 }
 
-/** @param {Run} run @returns {[number, number]} all that can be shown */
+/**
+ * Returns the widest time range that the view can show.
+ * @param {Run} run @returns {[number, number]}
+ */
 function wholeSpan(run) {
   const margin = Math.max(run.end * 0.01, SPAN_MIN);
   return [0, run.end + margin];
