@@ -38,7 +38,8 @@ class ArchivedKeys final : public server::KeyExport {
   struct State {
     std::shared_ptr<server::ByteSource> source;
     int64_t guess = 0;  // estimate of the remaining bytes
-    std::string bytes;  // read from the source; a prefix was returned
+    // Bytes read from the source. The first `given` were already returned.
+    std::string bytes;
     size_t given = 0;
     bool ended = false;
   };

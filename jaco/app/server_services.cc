@@ -41,7 +41,8 @@ namespace jaco::server {
 
 namespace {
 
-// See Autopilot::KeyProbe. A server that can start a snapshot has the keys.
+// See Autopilot::KeyProbe. The probe asks for a key store snapshot, because a
+// server that can start one must have the keys.
 std::string KeyStoreProbe(raft::LogIndex upto) {
   KeysCall fetch;
   fetch.mutable_fetch()->set_least(upto.value());

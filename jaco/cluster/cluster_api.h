@@ -16,25 +16,27 @@
 namespace jaco::server {
 
 struct InitRequest {
-  std::string cluster_name;  // empty: the cluster id
+  std::string cluster_name;  // if empty, the cluster id is used
 };
 struct InitResponse {
   std::string cluster_id;
-  std::string operator_token;  // the only time it is seen
+  std::string operator_token;  // secret; never shown again
 };
 
 struct NodeStatus {
   std::string hostname;
-  std::string address;   // of the peer transport
-  std::string status;    // "READY", ..., "LEAVING"
-  std::string suffrage;  // "VOTER", "NONVOTER", or "?" where this server cannot
-                         // vouch for it: only a leader can
-  std::string version;   // of its build; empty: it has not said
-  uint32_t feature_level = 0;  // of its build
-  uint64_t id = 0;             // its Raft id
-  uint64_t create_index = 0;   // of the write that took it in
-  // For how long it has not answered: the leader, or this server while there is
-  // none; nullopt while it does, or when that is not known yet.
+  std::string address;  // of the peer transport
+  std::string status;   // "READY", ..., "LEAVING"
+  // "VOTER" or "NONVOTER", or "?" if this server cannot be sure. Only the
+  // leader knows for certain.
+  std::string suffrage;
+  std::string version;         // build version; empty if not announced
+  uint32_t feature_level = 0;  // feature level of the node's build
+  uint64_t id = 0;             // Raft id
+  uint64_t create_index = 0;   // log index at which the node was added
+  // How long the node has not responded to the leader, or to this server if
+  // there is no leader. nullopt if the node responds or its state is not known
+  // yet.
   std::optional<absl::Duration> down_for = std::nullopt;
 };
 struct StatusResponse {
@@ -43,34 +45,35 @@ struct StatusResponse {
   std::string node_name;
   std::string cluster_id;
   std::string cluster_name;
-  absl::Time created_at;  // the cluster
+  absl::Time created_at;  // when the cluster was created
   std::string leader;     // node name; empty when there is none
   uint64_t raft_index = 0;
   uint64_t raft_term = 0;
-  // Empty, or what is wrong with this server's log, which is being repaired
-  // from others: it does not vote until then.
+  // Describes the corruption in this server's log while the log is being
+  // repaired from other servers; otherwise empty. The server does not vote
+  // until the repair has finished.
   std::string repair;
-  // While it has no cluster, how far it is with finding one; empty unless it
-  // looks for one by itself.
+  // The progress of this server's automatic search for a cluster. Empty if the
+  // server has a cluster or is not searching.
   std::string bootstrap;
-  // While it was admitted to a cluster and has heard nothing from there yet:
-  // what it waits for, and what to do should that go on; else empty.
+  // Set if this server was admitted to a cluster but has not heard from it yet.
+  // Says what the server is waiting for and what to do if the wait continues.
   std::string joining;
-  // Empty, or when the cluster's certificate authority ends, which is within a
-  // year, and what to do.
+  // Set if the cluster's CA expires within a year. Says when, and what to do.
   std::string authority_end;
-  // Empty, or when this server's certificate is good, which is not now, and
-  // what to do.
+  // Set if this server's certificate is not currently valid. Gives the validity
+  // period and says what to do.
   std::string certificate;
-  uint32_t feature_level = 0;     // what all servers of the cluster can do
-  std::vector<NodeStatus> nodes;  // by hostname
-  // 0, or the end of the log that `nodes` and the cluster's names are out of:
-  // since it started this server has heard from no leader, who knows better.
+  uint32_t feature_level = 0;     // the level that all servers support
+  std::vector<NodeStatus> nodes;  // sorted by hostname
+  // Nonzero if this server has not heard from a leader since it started.
+  // `nodes` and the cluster's id and name then come from the local log up to
+  // this index, and may be out of date.
   uint64_t as_of_index = 0;
-  // Empty, or for how long there has been no leader, and which voters do not
-  // answer.
+  // Says how long there has been no leader and which voters do not respond.
+  // Empty if there is nothing to report.
   std::string leaderless = {};
-  // A sentence for each node as which two servers run.
+  // One message for each node that has a running clone.
   std::vector<std::string> conflicts = {};
 };
 

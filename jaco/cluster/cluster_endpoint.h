@@ -20,7 +20,7 @@ namespace jaco::server {
 
 class ClusterEndpoint final : public ClusterApi {
  public:
-  // Each must outlive the endpoint.
+  // Each dependency must outlive the endpoint.
   struct Dependencies {
     NodeHandle* node;
     ClusterService* cluster;

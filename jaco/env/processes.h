@@ -121,8 +121,9 @@ struct LogRange {
 };
 struct LogPiece {
   std::string data;
-  uint64_t offset = 0;  // Later than requested if that data was deleted.
-  uint64_t end = 0;     // End offset of the stream.
+  // The offset of `data`. Later than requested if older output was deleted.
+  uint64_t offset = 0;
+  uint64_t end = 0;  // End offset of the stream.
 };
 
 // Runs the task processes of one host. Each process has a supervisor that

@@ -1,7 +1,7 @@
 // The log encoding of key store commands: a `Command` whose only field has
-// number 1000. The cluster's state machine passes them on without parsing them,
-// so they cost it nothing. Builds that do not know the field stop at such an
-// entry.
+// number 1000. The cluster's state machine passes these commands on without
+// spending time on parsing them. Builds that do not know the field stop at such
+// an entry.
 
 #ifndef JACO_FSM_KEYS_COMMAND_H_
 #define JACO_FSM_KEYS_COMMAND_H_

@@ -1,6 +1,6 @@
 // A resource is one kind of object in the replicated state, with its rows and
-// commands. Each has its feature's folder; jaco/app/README.md
-// explains how to add one.
+// commands. Each resource is defined in the folder of its feature;
+// jaco/app/README.md explains how to add one.
 
 #ifndef JACO_FSM_RESOURCE_H_
 #define JACO_FSM_RESOURCE_H_
@@ -27,8 +27,10 @@ namespace jaco::fsm {
 
 // These limits must be the same on every server of a cluster. Tests lower them.
 struct StateLimits {
-  size_t revoked_tokens = 1'000;  // the newest are kept; at least 1
-  size_t audit_events = AuditTable::kEventsMax;  // newest; kEventsMax at most
+  // How many of the most recently revoked tokens are kept. At least 1.
+  size_t revoked_tokens = 1'000;
+  // How many of the newest audit events are kept. At most kEventsMax.
+  size_t audit_events = AuditTable::kEventsMax;
 };
 
 // What a command may use besides its own fields, and the audit log in which it

@@ -198,7 +198,8 @@ class Evaluator {
         index < whole.items.size()) {
       return &whole.items[index];
     }
-    // Charge for the linear search, because many searches would take too long.
+    // Charge the linear search to the expansion budget, so that a file with
+    // many lookups cannot take too long.
     if (whole.kind == Value::kObject &&
         source_.Spend(line, whole.items.size())) {
       for (const Value& item : whole.items) {

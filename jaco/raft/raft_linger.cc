@@ -18,8 +18,9 @@ void Raft::Hurry(Instant now, NodeId peer) {
   ServeDirectly(*progress);
 }
 
-// Returns true if messages may be delayed. They are not during membership
-// changes and leadership transfers, which are rare and affect all peers.
+// Returns true if messages may be delayed. They are never delayed during
+// membership changes and leadership transfers, which are rare and affect all
+// peers.
 bool Raft::MayLinger() const {
   const auto* leader = std::get_if<Leader>(&state_);
   return leader != nullptr && options_.linger > Duration() &&

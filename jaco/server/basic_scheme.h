@@ -1,4 +1,4 @@
-// Tells a user's name and password from a token.
+// Distinguishes Basic credentials (user name and password) from tokens.
 
 #ifndef JACO_SERVER_BASIC_SCHEME_H_
 #define JACO_SERVER_BASIC_SCHEME_H_
@@ -8,8 +8,8 @@
 
 namespace jaco::server {
 
-// The credentials of a user start with this, in any case (RFC 7617). All other
-// credentials are tokens.
+// A user's credentials start with this case-insensitive prefix (RFC 7617). All
+// other credentials are tokens.
 inline constexpr absl::string_view kBasicScheme = "basic ";
 inline bool IsBasic(absl::string_view credentials) {
   return absl::StartsWithIgnoreCase(credentials, kBasicScheme);

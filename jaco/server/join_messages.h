@@ -11,32 +11,34 @@
 namespace jaco::server {
 
 struct IssueJoinTokenRequest {
-  std::string node_name;  // the only one that it is good for; empty: any
+  std::string node_name;  // if set, only this node may use the token
 };
 struct IssueJoinTokenResponse {
-  std::string join_token;  // the only time it is seen; see JoinToken
+  std::string join_token;  // secret, never shown again; see JoinToken
   absl::Time expires_at;
-  std::string ca_cert = {};  // PEM: the trusted authorities
-  // host:port of the API of the server that was asked, as others dial it; empty
-  // when it does not know.
+  std::string ca_cert = {};  // PEM: the trusted CAs
+  // The advertised API address (host:port) of the responding server, or empty
+  // if the server does not know its address.
   std::string peer = {};
 };
 
-// What the joining server asks the member for, with the join token in its
-// Caller.
+// The request that a joining server sends to a member. The join token is passed
+// separately, in the Caller.
 struct AdmitRequest {
   uint64_t node_id = 0;
   std::string node_name;
-  std::string address;              // of its peer transport
+  std::string address;              // the joining server's peer address
   std::string certificate_request;  // PEM
-  std::string version;              // of its build
+  std::string version;              // the joining server's build version
   uint32_t feature_level = 0;
 };
 struct AdmitResponse {
   std::string cluster_id;
-  std::string certificates;  // PEM: the node's, and what links it to older CAs
-  std::string bundle;        // PEM: the trusted authorities
-  std::string keyring;       // secret; see Keyring::Encode
+  // PEM: the node's certificate, and the cross certificates that link it to
+  // older CAs.
+  std::string certificates;
+  std::string bundle;   // PEM: the trusted CAs
+  std::string keyring;  // secret; see Keyring::Encode
 };
 
 }  // namespace jaco::server

@@ -61,7 +61,7 @@ class LeaderTask {
   // The highest log index that may hold a proposal of this leadership whose
   // outcome is unknown.
   raft::LogIndex undecided_;
-  int proposals_ = 0;  // in progress
+  int proposals_ = 0;  // number of proposals in progress
 };
 
 }  // namespace jaco::server

@@ -55,14 +55,16 @@ class NodeHandle {
   // can fall back to stale state.
   virtual void ReadSoon(absl::AnyInvocable<void(absl::Status)> done) = 0;
   // Returns true if stale state may be used after a read failed with `read`.
-  // Overload does not qualify, or a client could cause it to get stale results.
+  // Returns false for overload errors, because a client could otherwise force
+  // the use of stale state by overloading the server.
   virtual bool MayDoWithout(const absl::Status& read) const = 0;
   // Returns the state to respond from after a read with this result.
   const fsm::ClusterState& StateAfter(const absl::Status& read) const {
     return read.ok() ? state() : KnownState();
   }
 
-  // Runs `watcher` whenever the state advances. It must not call back.
+  // Runs `watcher` whenever the state advances. The watcher must not call back
+  // into this object.
   virtual void WatchState(absl::AnyInvocable<void()> watcher) = 0;
   // See ClusterState::OnChange.
   virtual void WatchRows(std::string prefix,

@@ -63,8 +63,8 @@ struct BootstrapOptions {
 
 // The URLs that a server advertises to etcd clients, as http://host:port.
 struct EtcdUrls {
-  std::vector<std::string> clients;  // client URLs
-  std::vector<std::string> peers;    // peer URLs, for servers that want to join
+  std::vector<std::string> clients;
+  std::vector<std::string> peers;  // peer URLs, for servers that want to join
 };
 
 // Timeouts and intervals that the leader uses for nodes and jobs.

@@ -57,14 +57,16 @@ enum VariableUse : uint32_t {
 };
 
 struct VariableRule {
-  std::string glob;       // matches paths; * matches any text
-  uint32_t uses = 0;      // VariableUse bits
-  uint32_t distance = 0;  // of the rule's namespace; added to GlobDistance
+  std::string glob;   // matches paths; * matches any text
+  uint32_t uses = 0;  // VariableUse bits
+  // The glob distance of the rule's namespace, which is added to the
+  // GlobDistance of the path.
+  uint32_t distance = 0;
 };
 
 struct Permissions {
   uint32_t granted = 0;                 // `TokenPermission` bits
-  bool all_variables = false;           // except those that a rule denies
+  bool all_variables = false;           // allows all that no rule denies
   std::vector<VariableRule> variables;  // the closest matching glob applies
   std::vector<std::string> key_roles;   // key store roles, sorted
   std::vector<std::string> policies;    // names of the token's policies

@@ -21,8 +21,9 @@ namespace jaco::server {
 template <typename Topic>
 class Waiters {
  public:
-  // Beyond this many waiters, the oldest returns early. A server has fewer
-  // connections than this, so most such waiters have lost their client.
+  // The maximum number of waiters. Beyond it, the oldest waiter returns early.
+  // A server has fewer connections than this, so most waiters that return early
+  // have already lost their client.
   static constexpr size_t kWaitersMax = 40'000;
 
   // Returns the index of the topic's last change.

@@ -52,7 +52,8 @@ rocksdb::Options RepeatableOptions(rocksdb::Env* env) {
   // Our file system adapter does not store an options file.
   options.fail_if_options_file_error = false;
   options.allow_fallocate = false;
-  // Larger than what callers write between flushes.
+  // The buffer is larger than what callers write between flushes, so RocksDB
+  // never flushes on its own.
   options.write_buffer_size = size_t{1} << 30;
   StayOnOneThread(options);
   return options;

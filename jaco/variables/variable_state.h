@@ -75,7 +75,8 @@ class VariableState final : public Resource {
   // The field number of VariableCommand in a `Command`.
   static constexpr int kCommand = 1005;
   static constexpr size_t kVariablesMax = 100'000;
-  static constexpr size_t kBytesMax = size_t{128} << 20;  // in total
+  // The maximum total size of all variables.
+  static constexpr size_t kBytesMax = size_t{128} << 20;
   static constexpr size_t kKeysMax = 16;
 
   VariableState(Tables* tables, const StateLimits& /*limits*/)

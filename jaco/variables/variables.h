@@ -51,9 +51,11 @@ struct VariableChange {
 class Variables : public Service {
  public:
   static constexpr absl::string_view kName = "variable";
-  static constexpr size_t kItemsBytesMax = 64 << 10;  // of names and values
+  // The maximum total size of the item names and values of one variable.
+  static constexpr size_t kItemsBytesMax = 64 << 10;
 
-  // Returns this server's local state. Read it inside a reply of `Await`.
+  // Returns this server's local state. Call it in the reply callback of
+  // `Await`.
   virtual const fsm::VariableState& state() const = 0;
   // Decrypts the items of `variable`. Returns data_loss if decryption fails and
   // not_found if the key no longer exists.

@@ -6,8 +6,9 @@
 namespace jaco::record {
 namespace {
 
-// Set while this thread runs the server for an input of the input log. At other
-// times the program only reads the server, so results need not be recorded.
+// Set while this thread runs the server to handle an input. At other times the
+// program only reads from the server, so the results of calls to the
+// environment need not be recorded.
 thread_local const InputLog* inside = nullptr;
 thread_local OffThreadResults* side = nullptr;
 

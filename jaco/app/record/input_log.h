@@ -61,8 +61,9 @@ class Observer {
   virtual void OnFrame(bool sent, uint64_t peer, absl::string_view frame) = 0;
 };
 
-// Holds the outside's results for work on another thread. While an instance
-// exists, InputLog::Ask on the same thread uses it instead of the input log.
+// Holds the results of the environment calls that a job makes off the event
+// loop thread. While an instance exists, InputLog::Ask on the same thread uses
+// the instance instead of the input log.
 class OffThreadResults {
  public:
   // `answers` is filled while recording and read during a replay. It must
@@ -150,7 +151,8 @@ class InputLog {
     Input input = Input::kTask;
     uint64_t call_out = 0;  // enclosing CallOut; 0 if none
     uint32_t checks = 0;
-    int64_t later_ns = 0;  // time since the previous input, per clock
+    // The time since the previous input, by the monotonic and the wall clock.
+    int64_t later_ns = 0;
     int64_t wall_later_ns = 0;
   };
 
@@ -173,7 +175,8 @@ class InputLog {
   uint64_t call_outs_ = 0;
   uint64_t call_out_ = 0;  // the CallOut in progress
   uint64_t checks_ = 0;
-  int64_t now_ns_ = 0;  // of the last input
+  // The time of the last input, by the monotonic and the wall clock.
+  int64_t now_ns_ = 0;
   int64_t wall_ns_ = 0;
   uint64_t events_ = 0;
   std::string divergence_;

@@ -66,8 +66,8 @@ class RecordedApp final : public app::App {
   void OnStart();
   void OnRequest(Unpacker& arguments);
   void OnOrder(Unpacker& arguments);
-  // Moves from the caller's `callback` and returns a taped callback to give to
-  // the server.
+  // Takes the caller's `callback` and returns a wrapper to give to the server.
+  // The wrapper runs the callback through InputLog::CallOut.
   template <typename Answer>
   absl::AnyInvocable<void(Answer)> Outward(
       absl::AnyInvocable<void(Answer)>& callback);

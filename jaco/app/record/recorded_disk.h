@@ -14,8 +14,8 @@ namespace jaco::record {
 class RecordedDisk final : public env::Disk {
  public:
   // No argument is owned. `real` is null in a replay; otherwise it operates on
-  // `files`. Jobs keep `owner` alive, which must own this object and everything
-  // that they use.
+  // `files`. Each job keeps `owner` alive. `owner` must own this object and
+  // everything that the jobs use.
   RecordedDisk(InputLog* input_log, env::Disk* real, env::FileSystem* files,
                std::weak_ptr<void> owner);
   ~RecordedDisk() override;

@@ -76,7 +76,8 @@ class RecordedNetwork final : public env::Network, private env::FrameReceiver {
 class RecordedPeers final : public server::JoinPeer,
                             public server::BootstrapPeer {
  public:
-  // Conversations keep `owner` alive, which must own everything that they use.
+  // Each PasswordConversation that this object creates keeps `owner` alive.
+  // `owner` must own everything that the conversations use.
   RecordedPeers(InputLog* input_log, server::JoinPeer* join,
                 server::BootstrapPeer* bootstrap, std::weak_ptr<void> owner)
       : input_log_(input_log),

@@ -26,7 +26,8 @@ struct Record {
 struct FilePiece {
   std::string path;  // relative to the root
   bool is_directory = false;
-  uint64_t size = 0;  // of the whole file; omitted ranges are zeros
+  // The size of the whole file. Ranges that no record covers are zeros.
+  uint64_t size = 0;
   uint64_t offset = 0;
   std::string bytes = {};
 };

@@ -21,8 +21,8 @@ namespace jaco::record {
 
 // The unencrypted header of a file.
 struct RecordingHeader {
-  std::string version;   // of the program that wrote it
-  std::string key_path;  // where the key was at that time
+  std::string version;   // version of the program that wrote the file
+  std::string key_path;  // path of the key when the file was written
 };
 // Reads the header. Returns data_loss if the file is not a recording.
 absl::StatusOr<RecordingHeader> ReadPreface(std::istream& in);

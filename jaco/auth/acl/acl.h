@@ -21,7 +21,7 @@ namespace jaco::server {
 struct TokenRequest {
   std::string accessor;  // the token to update; empty to create one
   std::string name;
-  // Makes it an operator token, which is privileged if its creator is.
+  // Requests an operator token, which is privileged if its creator is.
   bool management = false;
   std::vector<std::string> policies;
   bool global = false;
@@ -43,7 +43,8 @@ class Acl : public Service {
  public:
   static constexpr absl::string_view kName = "acl";
 
-  // Return this server's local state. Read it inside a reply of `Await`.
+  // These return this server's local state. Call them in the reply callback of
+  // `Await`.
   virtual const fsm::TokenState& tokens() const = 0;
   virtual const fsm::AclState& policies() const = 0;
 

@@ -23,7 +23,8 @@ std::string TimeOrNever(absl::Time time) {
   return time == absl::InfiniteFuture() ? "-" : Rfc3339(time);
 }
 
-// As the options of `jaco token issue` have it.
+// Returns the token's permissions, named as in the options of `jaco token
+// issue`.
 std::string PermissionsOf(const server::TokenInfo& token) {
   if (token.agent) return "agent";
   std::vector<std::string> words;
@@ -48,7 +49,8 @@ std::string FormatRevokedToken(absl::string_view identity) {
 }
 
 std::string FormatTokens(const server::ListTokensResponse& response) {
-  // Where all tokens are plain, the table is as scripts know it.
+  // The expiry and permission columns appear only if some token needs them, so
+  // that the table otherwise keeps the format that scripts expect.
   bool expire = false, differ = false;
   for (const server::TokenInfo& token : response.tokens) {
     expire = expire || token.expires_at != absl::InfiniteFuture();

@@ -60,7 +60,7 @@ server::TokenInfo ReadToken(ResponseReader& reader) {
   return token;
 }
 
-// RFC 3339; a field that is absent leaves `out` as it is.
+// Reads an RFC 3339 time. Leaves `out` unchanged if the field is absent.
 absl::Status ReadTime(const json::object& object, absl::string_view key,
                       absl::Time* out) {
   std::string text;
@@ -134,7 +134,7 @@ absl::StatusOr<server::IssueTokenRequest> DecodeIssueTokenRequest(
   return request;
 }
 
-// Fields that an older server does not know are there only when they are used.
+// Fields that older servers do not know are included only if they are set.
 std::string EncodeIssueTokenRequest(const server::IssueTokenRequest& request) {
   json::object object{{"identity", Text(request.identity)},
                       {"allow_privileged", request.allow_privileged}};
@@ -165,8 +165,8 @@ std::string EncodeRevokeTokenResponse(
 
 std::string EncodeListTokensResponse(const server::ListTokensResponse& response,
                                      absl::string_view next_token) {
-  // One by one: as a single value, many tokens would take ten times the memory
-  // of the text, and stop the loop for longer.
+  // Serialize the tokens one at a time. A single JSON value for many tokens
+  // would take ten times the memory of the text and block the loop for longer.
   std::string out = "{\"tokens\":[";
   for (const server::TokenInfo& token : response.tokens) {
     if (out.back() != '[') out.push_back(',');

@@ -58,7 +58,7 @@ class TokenTable final : public Table<Token> {
 
   // Used only for lookups, so its nondeterministic order does not matter.
   absl::flat_hash_map<absl::string_view, const Token*> by_hash_;
-  std::map<std::string, const Token*> by_accessor_;  // unless revoked
+  std::map<std::string, const Token*> by_accessor_;  // omits revoked tokens
   // Revoked tokens, ordered by the log index of their revocation.
   std::set<std::pair<uint64_t, std::string>> revoked_;
   // Unrevoked tokens, ordered by expiry time.
@@ -71,7 +71,8 @@ class TokenState final : public Resource {
   // Revoked and expired tokens are purged after this time.
   static constexpr int64_t kRevokedMemoryMs = int64_t{90} * 24 * 3600 * 1000;
 
-  static constexpr int kScopeNamesMax = 64;  // for roles and for policies
+  // The maximum number of roles, and of policies, that a token may have.
+  static constexpr int kScopeNamesMax = 64;
   static constexpr size_t kLabelBytesMax = 256;
   static constexpr int64_t kGraceMaxMs = int64_t{30} * 24 * 3600 * 1000;
 
@@ -113,7 +114,7 @@ class TokenState final : public Resource {
   absl::StatusOr<Token> Unchanged(const std::string& identity,
                                   uint64_t modify_index) const;
   absl::Status CheckHash(absl::string_view hash) const;
-  // See TokenIssue for `replaces`.
+  // The comment on TokenIssue in command.proto explains `replaces`.
   absl::Status CheckNew(const std::string& identity, absl::string_view hash,
                         int64_t time_unix_ms, uint64_t replaces) const;
   std::string Add(const CommandContext& context, Token token);

@@ -20,18 +20,19 @@ struct IssueTokenRequest {
   std::string identity;
   bool allow_privileged = false;
   bool read_only = false;
-  absl::Time expires_at = absl::InfiniteFuture();  // the future: never
-  // The modify_index of the identity's token, which was revoked or has ended,
-  // and whose place the new one takes; 0: there is none.
+  absl::Time expires_at = absl::InfiniteFuture();  // by default, never
+  // The modify_index of the identity's revoked or expired token, which the new
+  // token replaces. 0 if there is no token to replace.
   uint64_t replaces = 0;
-  bool agent = false;  // good for nothing but letting agents join
-  // A token with one of these may do nothing else; permissions.h has the roles.
+  bool agent = false;  // the token only allows agents to join
+  // A token with roles or policies may do only what they allow. The roles are
+  // defined in permissions.cc.
   std::vector<std::string> roles = {};
   std::vector<std::string> policies = {};
 };
 struct IssueTokenResponse {
   std::string identity;
-  std::string token;  // 64 hex characters; the only time it is seen
+  std::string token;  // the secret, 64 hex characters; never shown again
   absl::Time issued_at;
   uint64_t index = 0;
 };
@@ -46,19 +47,21 @@ struct RevokeTokenResponse {
 struct TokenInfo {
   std::string identity;
   absl::Time issued_at;
-  absl::Time revoked_at = absl::InfiniteFuture();  // active: the future
+  // InfiniteFuture() if the token is not revoked.
+  absl::Time revoked_at = absl::InfiniteFuture();
   bool allow_privileged = false;
   uint64_t create_index = 0;
   uint64_t modify_index = 0;
-  absl::Time expires_at = absl::InfiniteFuture();  // never: the future
+  // InfiniteFuture() if the token never expires.
+  absl::Time expires_at = absl::InfiniteFuture();
   bool read_only = false;
   bool agent = false;
   std::vector<std::string> roles = {};
   std::vector<std::string> policies = {};
 };
 struct ListTokensResponse {
-  std::vector<TokenInfo> tokens;  // by identity
-  uint64_t index = 0;             // of the state that was read
+  std::vector<TokenInfo> tokens;  // sorted by identity
+  uint64_t index = 0;             // log index of the state that was read
 };
 
 struct RotateTokenRequest {

@@ -15,8 +15,8 @@ class Search {
  public:
   Search(absl::string_view certificates, env::Pki& pki)
       : certificates_(certificates), pki_(pki) {
-    // Pick a time at which the issuer was also valid; it never expires before
-    // its certificates.
+    // Verify as of just before the certificate's expiry. The issuer was valid
+    // then too, because a CA never expires before the certificates it issues.
     const auto validity = pki.ValidityOf(certificates);
     if (validity.ok()) when_ = validity->not_after - absl::Seconds(1);
   }

@@ -19,7 +19,7 @@ namespace jaco::cmd {
 
 namespace {
 
-// "[::1]:7001" is "::1" and "7001".
+// Splits an address into host and port: "[::1]:7001" gives "::1" and "7001".
 std::pair<std::string, std::string> SplitPort(absl::string_view address) {
   const size_t colon = address.rfind(':');
   if (colon == absl::string_view::npos) return {std::string(address), ""};
@@ -28,7 +28,7 @@ std::pair<std::string, std::string> SplitPort(absl::string_view address) {
   return {std::string(host), std::string(address.substr(colon + 1))};
 }
 
-// "down for 40 s", "down for 3 h".
+// Returns a text such as "down for 40 s" or "down for 3 h".
 std::string DownFor(absl::Duration time) {
   const int64_t seconds = absl::ToInt64Seconds(time);
   if (seconds < 120) return absl::StrCat("down for ", seconds, " s");
@@ -45,7 +45,8 @@ std::string AsOf(const server::StatusResponse& response) {
                       ", before this server heard from a leader");
 }
 
-// Columns as wide as they must be, two blanks apart.
+// Formats a table. Each column is as wide as its longest cell, and columns are
+// two spaces apart.
 std::string FormatColumns(const std::vector<std::vector<std::string>>& rows) {
   std::vector<size_t> widths;
   for (const auto& row : rows) {

@@ -18,7 +18,7 @@ std::string FormatStatus(const server::StatusResponse& response);
 std::string FormatJoinToken(absl::string_view peer,
                             const server::IssueJoinTokenResponse& response);
 std::string FormatNodes(const server::StatusResponse& response);
-// Those of `nomad server join` and `nomad server members`.
+// These match the output of `nomad server join` and `nomad server members`.
 std::string FormatJoinedServers(const server::JoinServersResponse& response);
 std::string FormatServers(const server::StatusResponse& response);
 

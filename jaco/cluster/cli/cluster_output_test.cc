@@ -84,7 +84,8 @@ TEST(ClusterOutputTest, StatusInBetween) {
   response.bootstrap = "waiting for a cluster to join";
   response.lifecycle = server::Lifecycle::kJoining;
   EXPECT_EQ(FormatStatus(response), "Status:    joining\n");
-  response.initialized = true;  // what it was removed from
+  // A removed server that joins again still has its old cluster's state.
+  response.initialized = true;
   EXPECT_EQ(FormatStatus(response), "Status:    joining\n");
   response.lifecycle = server::Lifecycle::kRecovering;
   EXPECT_EQ(FormatStatus(response), "Status:    recovering\n");

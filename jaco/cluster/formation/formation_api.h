@@ -19,8 +19,8 @@ struct JoinServersRequest {
   std::vector<std::string> addresses;  // host:port of their APIs
 };
 struct JoinServersResponse {
-  uint64_t num_joined = 0;  // how many answered
-  std::string error;        // empty unless none did
+  uint64_t num_joined = 0;  // number of servers that responded
+  std::string error;        // set only if no server responded
 };
 
 // See bootstrap.proto.

@@ -105,7 +105,7 @@ absl::StatusOr<server::AdmitRequest> DecodeAdmitRequest(
       CheckKeys(*object, {"node_id", "node_name", "address",
                           "certificate_request", "version", "feature_level"});
   server::AdmitRequest request;
-  // A string: not every JSON parser can read all 64 bits.
+  // The id is a string, because some JSON parsers cannot read 64-bit integers.
   std::string id;
   status.Update(ReadString(*object, "node_id", &id));
   status.Update(ReadString(*object, "node_name", &request.node_name));
@@ -183,7 +183,7 @@ std::string EncodeStatusResponse(const server::StatusResponse& response) {
   for (const std::string& conflict : response.conflicts) {
     conflicts.push_back(json::object{{"message", Text(conflict)}});
   }
-  // The documented fields first.
+  // The documented fields come first.
   return json::serialize(json::object{
       {"initialized", response.initialized},
       {"leader", Text(response.leader)},

@@ -39,7 +39,7 @@ absl::StatusOr<server::PeerSelector> SelectorOfAddress(
 }
 
 // Reads `?id=` or `?address=`. `none` and `both` are Nomad's error messages for
-// those cases.
+// a query with neither parameter and for one with both.
 absl::StatusOr<server::PeerSelector> ReadSelector(const Query& query,
                                                   absl::string_view none,
                                                   absl::string_view both) {

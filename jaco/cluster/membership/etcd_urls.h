@@ -19,8 +19,8 @@ std::string UrlAt(absl::string_view url, absl::string_view address);
 // address.
 EtcdUrls EtcdUrlsOf(const Node& node);
 
-// Returns true if `node` is a placeholder, created by etcd's MemberAdd, for the
-// server with `urls`, which then joined as a different node.
+// Returns true if etcd's MemberAdd created `node` as a placeholder for the
+// server with `urls`. That server has since joined as a different node.
 bool IsPlaceholder(const fsm::Node& node, const EtcdUrls& urls);
 
 }  // namespace jaco::server

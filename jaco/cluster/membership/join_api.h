@@ -12,7 +12,7 @@
 
 namespace jaco::server {
 
-// By which a server becomes a node of another's cluster.
+// Asks this server to join the cluster that `peer` belongs to.
 struct JoinRequest {
   std::string peer;  // host:port of any member's API
   std::string join_token;

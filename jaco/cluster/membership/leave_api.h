@@ -14,11 +14,11 @@ namespace jaco::server {
 
 struct RemoveNodeRequest {
   std::string node_name;
-  // The removal stands until it is possible, however long that takes.
+  // Keeps the removal pending until it is possible, however long that takes.
   bool force = false;
 };
 struct RemoveNodeResponse {
-  uint64_t index = 0;  // of a state without the node
+  uint64_t index = 0;  // a log index at which the node is already removed
 };
 
 // Must be used on the event loop thread.

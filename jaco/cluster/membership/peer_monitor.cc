@@ -102,8 +102,8 @@ std::optional<Duration> PeerMonitor::SilenceHere(raft::NodeId member,
   return silence;
 }
 
-// A new leader restarts its timers, so a server that has been out of contact
-// with the member for longer knows the duration better.
+// A new leader starts measuring from zero. If this server has been out of
+// contact with the member for longer, its own measurement is more accurate.
 std::optional<Duration> PeerMonitor::DownFor(raft::NodeId member) const {
   if (!IsMember() || IsCopy() || member == node_->raft()->id()) {
     return std::nullopt;

@@ -56,8 +56,8 @@ absl::Span<const Route> WithPosts(
       if (route.method == "PUT") all.emplace_back(route).method = "POST";
     }
   }
-  // The span is the only pointer to the array, so it must not be in a vector:
-  // LeakSanitizer would report the vector.
+  // Use a plain array, which stays reachable through the span. A leaked vector
+  // object would have no pointer to it, so LeakSanitizer would report it.
   Route* const kept = new Route[all.size()];
   std::copy(all.begin(), all.end(), kept);
   return {kept, all.size()};

@@ -54,7 +54,7 @@ absl::Status NotFound(absl::string_view message);
 // Returns validation_failed with the message "`what` is not supported yet".
 absl::Status NotSupportedYet(absl::string_view what);
 
-// Returns that error if the query sets the flag `name`.
+// Returns the NotSupportedYet error if the query sets the flag `name`.
 absl::Status RefuseFlag(const RouteCall& call, const std::string& name);
 
 // Returns validation_failed unless `name` is valid UTF-8, which all strings in

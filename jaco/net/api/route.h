@@ -88,7 +88,7 @@ absl::string_view ReadFromName(ReadFrom from);
 struct ClientTraits {
   bool wants_json = false;
   bool shows_token = true;
-  bool of_nomad = false;  // it sent the header X-Nomad-Token
+  bool of_nomad = false;  // the client sent the header X-Nomad-Token
 };
 
 // A group of paths that belong to one API and share its error format.
@@ -154,7 +154,7 @@ class Answer {
 struct RouteContext {
   const server::Services* services = nullptr;
   LogTail* log = nullptr;                 // null if there is no log to read
-  MetricsSource* metrics = nullptr;       // besides Raft's; may be null
+  MetricsSource* metrics = nullptr;       // non-Raft metrics; may be null
   server::OperatorCalls* keys = nullptr;  // null without a key store
 };
 
@@ -164,7 +164,7 @@ struct RouteCall {
   const RouteContext& context;
   const server::Caller& caller;
   const Query& query;
-  bool stale;            // requested, and allowed by ReadFrom
+  bool stale;            // a stale read is requested and allowed
   std::string argument;  // the value of the path's {name}
   absl::string_view body;
   absl::string_view content_type;

@@ -26,7 +26,7 @@ using boost::system::error_code;
 using BeastRequest = http::request<http::string_body>;
 
 constexpr unsigned kVersion11 = 11;
-// Limit for one read.
+// The maximum number of bytes in one read.
 constexpr size_t kInputSpaceBytes = 4096;
 // A larger input buffer is freed between requests, because most connections are
 // idle.
@@ -301,8 +301,8 @@ void HttpConnection::AcceptBody(uint64_t bytes_max) {
 
 bool HttpConnection::SendContinue() {
   JACO_CHECK(state_ == State::kReadingBody);
-  // An HTTP/1.0 client would mistake it for the final response (RFC 9110
-  // section 10.1.1).
+  // An HTTP/1.0 client would mistake "100 Continue" for the final response (RFC
+  // 9110 section 10.1.1).
   if (is_http10_ || parser_->IsContentLengthTooLarge() ||
       !absl::EqualsIgnoreCase(field("Expect"), "100-continue")) {
     return false;
@@ -364,7 +364,7 @@ void HttpConnection::AppendHeader(int status,
   if (!keep_alive_) {
     out->append("Connection: close\r\n");
   } else if (is_http10_) {
-    // Without it, an HTTP/1.0 client waits for the connection to close.
+    // Without this field, an HTTP/1.0 client waits for the connection to close.
     out->append("Connection: keep-alive\r\n");
   }
 }

@@ -91,7 +91,7 @@ class HttpConnection {
   bool has_field(absl::string_view name) const;
   // Returns the body, which is incomplete before kRequest.
   absl::string_view body() const;
-  // Requires kError.
+  // Requires that Poll has returned kError.
   const HttpRequestError& error() const;
 
   // Returns true if the body is known to need no more input.
@@ -157,7 +157,7 @@ class HttpConnection {
   HttpOutput output_;
   HttpRequestError error_;
   State state_ = State::kReadingHeader;
-  bool keep_alive_ = true;  // Never becomes true again.
+  bool keep_alive_ = true;  // Once false, it stays false.
   // Both are false until the header of the current request is complete.
   bool is_head_ = false;
   bool is_http10_ = false;

@@ -1,6 +1,6 @@
 // The input starts with the number of bytes to feed at a time. The rest is
-// either an archive, or edits to a valid archive of three bytes each: position
-// and value.
+// either an archive or a list of edits to a valid archive. Each edit has three
+// bytes, which give a position and a value.
 
 #include <algorithm>
 #include <cstddef>

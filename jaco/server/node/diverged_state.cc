@@ -13,7 +13,8 @@ namespace {
 
 constexpr char kDivergedMarker[] = "diverged";
 
-// Replaces what an earlier divergence has left.
+// Renames `path`, if it exists, to `path`.diverged, replacing any files left
+// there by an earlier divergence.
 absl::Status RenameToDiverged(env::FileSystem& fs, const std::string& path) {
   const absl::StatusOr<bool> exists = fs.Exists(path);
   if (!exists.ok() || !*exists) return exists.status();

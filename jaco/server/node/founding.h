@@ -29,7 +29,8 @@ struct InitialMember {
 struct Founding {
   std::string cluster_id;
   std::string cluster_name;
-  std::string token_hash;  // of the operator `bootstrap`, lower-case hex
+  // The lower-case hex hash of the operator token `bootstrap`.
+  std::string token_hash;
   int64_t time_unix_ms = 0;
   std::vector<InitialMember> members;
   std::vector<fsm::Authority> authorities;

@@ -56,9 +56,9 @@ bool CloneDetector::Counts(const env::PeerStart& start) const {
   return it != peers_.end() && it->second.current.number == start.number;
 }
 
-// Returns true if `start` is a restart at the same address, since two processes
-// cannot listen on one address. If the address is shared anyway, both are heard
-// from again and the conflict is detected then.
+// Returns true if `start` is a later start at the same address. That implies a
+// restart, since two processes cannot listen on one address. If two processes
+// do share the address, both keep sending, and the conflict is detected then.
 bool CloneDetector::Follows(const Peer& peer, const Start& start) {
   return start.address == peer.current.address &&
          start.number > peer.current.number &&
@@ -79,8 +79,8 @@ absl::Status CloneDetector::CheckRival(Peer& peer, const Start& start) {
   return absl::OkStatus();
 }
 
-// Refuses the rival once both starts are known to be running, as opposed to
-// late frames from an exited process.
+// Refuses `peer.rival`. Called once both starts are known to be running, so
+// their frames cannot just be late arrivals from an exited process.
 void CloneDetector::RefuseRival(Peer& peer) {
   if (peer.refused.size() == kRefusedMax) {
     peer.refused.erase(peer.refused.begin());

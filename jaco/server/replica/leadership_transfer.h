@@ -43,7 +43,7 @@ class LeadershipTransfer {
   std::optional<raft::NodeId> Next(TransferReason reason,
                                    absl::Span<const raft::NodeId> candidates);
   bool WasTried(TransferReason reason, raft::NodeId id) const;
-  // Forgets the attempts for `reason`. A new term does not.
+  // Clears the record of attempts for `reason`. A new term does not clear it.
   void Reset(TransferReason reason) { tried_.erase(reason); }
 
  private:

@@ -98,7 +98,7 @@ class StateStoreWriter {
   bool busy_ = false;                      // a job is in progress
   bool beginning_ = false;                 // the job is filling a new store
   bool give_way_ = false;                  // delete the store after the job
-  bool corrupt_ = false;                   // until a new store is written
+  bool corrupt_ = false;                   // set until the store is rebuilt
   bool due_ = false;  // rebuild the store as soon as possible
   bool stopped_ = false;
   Instant begun_;

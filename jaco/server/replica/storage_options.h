@@ -11,14 +11,14 @@
 namespace jaco::server {
 
 struct SnapshotOptions {
-  // One is taken at every multiple of `entries`, and after so many bytes of
-  // them (SnapshotRhythm). Servers that are to have the same ones have these
-  // the same.
+  // A snapshot is taken at every log index that is a multiple of `entries`, and
+  // after `log_bytes` bytes of entries (see SnapshotRhythm). Servers need equal
+  // settings to take their snapshots at the same indexes.
   uint64_t entries = 8192;
   uint64_t log_bytes = uint64_t{16} << 20;
-  // The log keeps so many entries before the snapshot, but no more than
-  // log_bytes of them; for followers in touch that need them kTrailingForLive
-  // times as many.
+  // The number of entries before the snapshot that the log keeps, limited to
+  // `log_bytes` in size. The log keeps kTrailingForLive times as many if a
+  // reachable follower needs them.
   uint64_t trailing_entries = 1024;
   SnapshotSender::Options sending;
 };
