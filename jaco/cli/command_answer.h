@@ -20,9 +20,9 @@ class value;  // NOLINT(readability-identifier-naming): the library's
 
 namespace jaco::cmd {
 
-// A value within a response. It keeps the whole response alive. Nomad omits
-// empty members or writes null, so a value that is missing or has the wrong
-// type reads as empty.
+// A JSON value within a response. Each Json object keeps the whole response
+// alive. Nomad omits empty members or writes null, so a value that is missing
+// or has the wrong type reads as empty.
 class Json {
  public:
   Json() = default;  // Creates a null value.

@@ -123,7 +123,7 @@ CommandLine::CommandLine(ApiClientOptions* api)
   parser_.RequireCommand();
   parser_.AllowOptionsAnywhere();
   AddConnection(parser_, false, api);
-  // Every user on the host can read a command line.
+  // Reject --token, because every user on the host can read a command line.
   parser_.Refuse("--token",
                  "--token: other users can read a token on the command line; "
                  "use --token-file or JACO_TOKEN");

@@ -143,7 +143,8 @@ class CommandLine {
 
   ApiClientOptions* const api_;
   CommandParser parser_;
-  std::map<std::string, std::vector<std::string>> examples_;  // By group.
+  // Maps the path of each group to the examples in its help.
+  std::map<std::string, std::vector<std::string>> examples_;
   // The paths that already have an example in their group's help.
   std::set<std::string> shown_;
   std::deque<Added> commands_;

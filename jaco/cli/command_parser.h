@@ -100,7 +100,8 @@ class CommandParser {
 
   std::string name() const;
   std::string help() const;
-  // Includes the program's name, as in "jaco token issue".
+  // Returns the full command, including the program's name, such as "jaco token
+  // issue".
   std::string path() const;
   std::vector<CommandParser> commands() const;
   std::optional<CommandParser> Command(const std::string& name) const;

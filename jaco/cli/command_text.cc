@@ -35,7 +35,9 @@ size_t SizeOfCharacter(absl::string_view text) {
 
 std::string Show(absl::string_view bytes, absl::string_view plain) {
   std::string text;
-  bool after_hex = false;  // a following digit would extend the escape
+  // True after a \x escape. A hex digit that follows must be escaped too, or it
+  // would read as part of that escape.
+  bool after_hex = false;
   while (!bytes.empty()) {
     const char first = bytes.front();
     const bool is_plain = plain.find(first) != plain.npos;
@@ -63,7 +65,8 @@ struct Characters {
   size_t columns;
 };
 
-// An approximation of Unicode's East Asian Width and combining marks.
+// The code point ranges that are not one column wide, with their widths. They
+// approximate Unicode's East Asian Width and combining marks.
 constexpr Characters kUnusual[] = {
     {0x0300, 0x036f, 0},   {0x1100, 0x115f, 2},   {0x200b, 0x200f, 0},
     {0x20d0, 0x20ff, 0},   {0x2e80, 0xa4cf, 2},   {0xac00, 0xd7a3, 2},

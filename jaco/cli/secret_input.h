@@ -15,7 +15,7 @@
 namespace jaco::cmd {
 
 struct SecretKind {
-  const char* name;      // Used in messages.
+  const char* name;      // What messages call the secret, such as "password".
   const char* flag;      // The flag that names a file with the secret.
   const char* variable;  // The environment variable with the secret.
   // Whether surrounding whitespace is part of the secret. Whitespace at the end

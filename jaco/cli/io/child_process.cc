@@ -45,7 +45,7 @@ std::vector<std::string> EnvironmentWith(
                               const std::vector<char*>& environment,
                               pid_t parent, int report) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  // The parent exited before prctl took effect.
+  // Exit if the parent died before prctl took effect.
   if (getppid() != parent) _exit(kKilled + SIGKILL);
   sigset_t none;
   sigemptyset(&none);

@@ -21,7 +21,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The same limit as the kernel's.
+// The maximum number of symbolic links to follow, as in the kernel.
 constexpr int kLinksMax = 40;
 
 std::string DirectoryOf(const fs::path& file) {

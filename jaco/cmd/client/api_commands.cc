@@ -19,14 +19,15 @@
 namespace jaco::cmd {
 namespace {
 
-// The largest request body that the API accepts is a snapshot.
+// The maximum size of a request body. It allows for a snapshot, which is the
+// largest body that the API accepts.
 constexpr size_t kApiBodyBytesMax = size_t{256} << 20;
 
 struct ApiOptions {
   std::string method;
   std::string path;
   std::string data;
-  // Longer than the maximum wait of a blocking query.
+  // The default is longer than the maximum wait of a blocking query.
   uint64_t timeout_seconds = 660;
 };
 

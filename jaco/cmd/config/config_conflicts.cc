@@ -37,8 +37,8 @@ std::vector<Place> PlacesOf(const Config& config) {
   return places;
 }
 
-// Returns true if both addresses cannot be bound at once. A wildcard address
-// conflicts with every address of its family on the same port.
+// Returns true if the two addresses cannot be bound at the same time. A
+// wildcard address conflicts with every address of its family on the same port.
 bool Clash(const std::string& one, const std::string& other) {
   const auto a = ParseHostPort(one), b = ParseHostPort(other);
   if (!a.ok() || !b.ok() || a->port != b->port || a->port == 0) return false;

@@ -28,7 +28,7 @@ namespace {
 
 struct FlagKind {
   absl::string_view name;
-  // A boolean flag, which is true unless a value follows "=".
+  // True for a boolean flag, whose value is true unless another follows "=".
   bool is_switch = false;
   bool is_used = true;
 };
@@ -314,9 +314,9 @@ absl::Status AddRetention(const EtcdFlags& flags, SettingsWriter* settings) {
   return absl::OkStatus();
 }
 
-// Translates the peer flags. If all members are on this host, a wildcard in
-// --listen-peer-urls is replaced by loopback, because their bootstrap key is
-// not secret.
+// Translates the peer flags. If all members are on this host, they use the
+// well-known kLocalKey, so a wildcard in --listen-peer-urls is replaced by
+// loopback to keep other hosts out.
 absl::Status AddPeers(const EtcdFlags& flags, uint16_t raft_port,
                       SettingsWriter* settings) {
   const auto listen = ParseUrls(flags, "listen-peer-urls");
@@ -408,9 +408,10 @@ absl::StatusOr<std::string> RaftAddressOf(const EtcdFlags& flags,
   return JoinHostPort(HostOf(urls->front()), raft_port);
 }
 
-// No flag gives the client ports of the other members, so assume the common
-// choice of the peer port minus one. Members whose preferred port is taken each
-// start searching at a different port, because they may start at the same time.
+// The Raft port must avoid the client ports of the other members. No flag gives
+// those ports, so assume the common choice: the peer port minus one. Members
+// whose preferred Raft port is taken each search from a different port, so that
+// they do not pick the same one when they start together.
 absl::StatusOr<uint16_t> FirstRaftPortOf(const EtcdFlags& flags) {
   const auto listen = ParseUrls(flags, "listen-peer-urls");
   if (!listen.ok()) return listen.status();

@@ -42,12 +42,13 @@ EtcdFlags CompleteFlags(std::map<std::string, std::string> values);
 // Returns the text for --help, which lists the flags.
 std::string EtcdHelp();
 
-// The location of a jacod that replaces an etcd. The paths are absolute.
+// The paths and the Raft port of a jacod that replaces an etcd server. The
+// paths are absolute.
 struct EtcdServerLayout {
   std::string data_dir;
   std::string socket;
-  // The port for Raft. The port of --listen-peer-urls serves jacod's API
-  // instead, which servers use to find each other.
+  // The port for Raft. It differs from the port of --listen-peer-urls, where
+  // jacod serves the API that servers use to find each other.
   uint16_t raft_port = 0;
 };
 

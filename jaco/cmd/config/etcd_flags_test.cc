@@ -108,8 +108,8 @@ TEST(EtcdFlagsTest, ServersOfOneHostKnowEachOther) {
   EXPECT_EQ(config.bootstrap_expect, 2U);
   EXPECT_THAT(config.retry_join, ElementsAre("127.0.0.1:2"));
   EXPECT_NE(config.bootstrap_key, "");
-  // A server that joins later may have a different cluster token, so the key
-  // must not depend on it.
+  // A server that joins later may have a different cluster token, so the
+  // bootstrap key must not depend on that token.
   EXPECT_EQ(config.bootstrap_key, ConfigOf({}).bootstrap_key);
 }
 

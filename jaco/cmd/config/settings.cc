@@ -19,10 +19,11 @@ namespace {
 constexpr uint16_t kPeerPort = 7001;
 constexpr uint16_t kEtcdPort = 2379;
 
-// A larger clock drift would leave little of a leader lease.
+// The maximum clock drift setting, in parts per million. A larger drift would
+// make leader leases too short to be useful.
 constexpr int64_t kClockDriftMax = 500'000;
-// With a shorter timeout, slow disk syncs cause elections. With a longer one,
-// clients time out before a new leader is elected.
+// The allowed range of the election timeout. Below it, slow disk syncs cause
+// elections. Above it, clients time out before a new leader is elected.
 constexpr int64_t kElectionTimeoutMsMin = 100;
 constexpr int64_t kElectionTimeoutMsMax = 60'000;
 constexpr int64_t kHeartbeatMsMin = 10;

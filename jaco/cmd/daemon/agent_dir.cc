@@ -15,7 +15,8 @@
 namespace jaco::cmd {
 namespace {
 
-// The offsets of the two bytes in the LOCK file that are locked separately.
+// The offsets of two bytes in the LOCK file. A running agent locks the first,
+// and also locks the second once the jacod that started it has exited.
 constexpr off_t kAgentByte = 0;
 constexpr off_t kOrphanByte = 1;
 

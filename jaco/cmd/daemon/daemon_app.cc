@@ -17,9 +17,9 @@ namespace jaco::cmd {
 namespace {
 
 // Returns the key that encrypts recordings, and generates it if necessary. The
-// seal key is used if there is one, because a key stored next to the data would
-// defeat it. With `--dev`, whose data directory is temporary, the key is stored
-// next to record_dir.
+// seal key is used if there is one, because a separate key stored next to the
+// data would expose what the seal key protects. With `--dev`, whose data
+// directory is temporary, the key is stored next to record_dir.
 absl::StatusOr<record::RecordingKey> KeyOfRecordings(
     const Config& config, DaemonMode mode, const app::Settings& settings,
     env::Entropy& entropy, env::FileSystem& files) {

@@ -13,8 +13,8 @@ namespace jaco::cmd {
 namespace {
 
 constexpr size_t kCacheEntriesMax = 4096;
-// Cache entries expire, because a change of a node's address does not change
-// the marks of its services.
+// The lifetime of a cache entry. Entries must expire because CacheEntry::marks
+// does not reveal a change of a node's address.
 constexpr Duration kCacheTtl = Seconds(1);
 
 }  // namespace

@@ -32,7 +32,8 @@ class DnsApi {
 
  private:
   struct CacheEntry {
-    // The change marks of all services with this name, ignoring case.
+    // The fingerprints (ServiceIndex::mark) of all services with this name,
+    // ignoring case. The entry is stale once they change.
     std::vector<uint64_t> marks;
     Instant until;
     std::vector<net::DnsInstance> instances;
@@ -43,7 +44,8 @@ class DnsApi {
   const DnsConfig& config_;
   server::Server& server_;
   const env::Clock& clock_;
-  std::map<std::string, CacheEntry> known_;  // By lower-case service name.
+  // Cached lookups, keyed by lower-case service name.
+  std::map<std::string, CacheEntry> known_;
   net::DnsZone zone_;
   std::list<net::DnsListener> listeners_;
 };

@@ -62,7 +62,7 @@ class EtcdApi {
   // The StampOf value of the files when they were last read.
   std::string files_stamp_;
   app::App* const app_;
-  std::vector<std::string> listening_;  // URLs
+  std::vector<std::string> listening_;  // The URLs being served.
   net::EtcdListener listener_;
 };
 

@@ -25,7 +25,8 @@ class MeasuredDisk final : public env::Disk {
  private:
   env::Disk* const next_;
   const env::Clock* const clock_;
-  // Modified only on the event loop thread.
+  // The job durations for each disk lane. Modified only on the event loop
+  // thread.
   std::array<DurationHistogram, env::kLaneCount> taken_;
 };
 

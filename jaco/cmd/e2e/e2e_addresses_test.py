@@ -89,8 +89,11 @@ class AddressesTest(unittest.TestCase):
     self.addCleanup(self.close_network)
 
   def close_network(self):
-    """Delete the links explicitly, because the kernel removes them only some
-    time after their namespaces are gone."""
+    """Deletes the links and closes the namespaces.
+
+    The next test reuses the link names, so it cannot wait for the kernel, which
+    removes links only some time after their namespaces are gone.
+    """
     for name in ['jaco%d' % number for number in range(1, 5)] + ['jaco']:
       subprocess.run(['ip', 'link', 'del', name], capture_output=True,
                      check=False)
@@ -228,7 +231,7 @@ class AddressesTest(unittest.TestCase):
         retry_join='["servers.test:7000"]')
     self.start(machines)
     self.expect_found(machines)
-    # Joining with a token also works by that name.
+    # Joining with a token also works with the name servers.test.
     last = self.machine(4)
     last.mount('/etc/hosts', '10.77.0.4 servers.test\n' + names)
     last.start()

@@ -248,7 +248,7 @@ class SettingsTest(FilesTest):
 class OwnerTest(unittest.TestCase):
 
     def test_one_start_by_root(self) -> None:
-        """A start as root warns, and the next start names the fix."""
+        """Starting as root warns; the owner's next start explains the fix."""
         nobody = ['setpriv', '--reuid', 'nobody', '--regid', 'nogroup',
                   '--clear-groups']
         if subprocess.run(nobody + ['true'], capture_output=True,

@@ -30,15 +30,16 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)),
 import network  # noqa: E402 pylint: disable=wrong-import-position
 
 JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
-# Root in a user namespace may have no other user to switch to.
+# The user that runs the tasks. In a user namespace that does not map all user
+# IDs, root may be the only user.
 TASK_USER = 'nobody' if '4294967295' in pathlib.Path(
     '/proc/self/uid_map').read_text(encoding='ascii') else 'root'
 COUNTS = {'service': 2, 'batch': 3}
 QUICK = 'update { min_healthy_time = "100ms" }'
 
-# While a task runs, it holds a file lock named after its allocation, which
-# detects duplicates. It exits when the test releases the gate file for its job
-# type, at the latest when the test exits.
+# To detect duplicates, each running task holds a file lock named after its
+# allocation. The task exits when the test unlocks the gate file for its job
+# type, which happens at the latest when the test exits.
 JOB = '''
 variable "desk" { type = string }
 job "%(name)s" {

@@ -136,7 +136,7 @@ class CommandsTest(PageTest):
 
 
 class InstallTest(PageTest):
-    """Skips the packages, which packaging/install_test.sh tests."""
+    """Tests the install page; packaging/install_test.sh covers the packages."""
 
     def test_every_command(self) -> None:
         page = ManualPage(INSTALL)

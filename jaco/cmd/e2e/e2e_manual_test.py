@@ -25,7 +25,7 @@ class RunbookTest(PageTest):
         self.page = ManualPage(RUNBOOK)
 
     def write_for_nobody(self, leader: Host, writes: int) -> None:
-        """Has a leader without followers append entries, then kills it."""
+        """Sends writes to a leader that has no followers, then kills it."""
         with concurrent.futures.ThreadPoolExecutor(writes) as pool:
             for number in range(writes):
                 pool.submit(leader.issue, f'unheard-{number}')

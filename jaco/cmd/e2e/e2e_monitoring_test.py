@@ -20,8 +20,8 @@ from e2e_host import agreed_leader, wait
 ALERTS, DASHBOARD = (pathlib.Path(path).resolve() for path in sys.argv[3:5])
 # Fixed healthy values for the metrics that depend on the machine.
 SOUND = {'jaco_disk_bytes': 1e11, 'jaco_disk_free_bytes': 5e10, 'up': 1}
-# Simulated faults by alert. Each value is a number or a series in promtool's
-# notation.
+# Maps each alert to the metric values that simulate its fault. Each value is a
+# number or a series in promtool's notation.
 MADE = {
     'JacoServerDown': {'up': 0},
     'JacoMemberBehind': {'jaco_member_healthy': 0},
@@ -117,8 +117,8 @@ class MonitoringTest(ClusterTest):
     well = self.scrape(leader, 'nomad_nomad_autopilot_healthy 1',
                        'nomad_nomad_job_summary_running{.*} 1',
                        'jaco_keys_leases 0')
-    # Exit code 3 reports lint warnings about names that come from etcd and
-    # Nomad.
+    # Accept exit code 3 (lint warnings), which is caused by the metric names
+    # taken from etcd and Nomad.
     self.assertIn(promtool('check', 'metrics', input=well).returncode, (0, 3))
     gauges = leader.call('GET', '/v1/metrics')[1]['Gauges']
     self.assertIn('nomad.nomad.job_summary.running',

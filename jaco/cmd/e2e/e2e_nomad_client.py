@@ -21,7 +21,10 @@ def job_of(name, script, kind='service', count=1, memory=16):
 
 
 class Client:
-  """Calls one server as Nomad's Go client does: TLS, token, no Accept."""
+  """Calls one server as Nomad's Go client does.
+
+  Requests use TLS and a token, and have no Accept header.
+  """
 
   def __init__(self, host, token):
     self.host, self.token = host, token

@@ -86,7 +86,11 @@ class NomadJob:
 
 
 def follow(nomad, deployment_id, done=lambda one: one['Status'] in ENDED):
-  """Waits with blocking queries, so a missed change times the test out."""
+  """Returns the deployment once `done` is true for it.
+
+  Uses blocking queries, so the test times out if the server fails to report a
+  change.
+  """
   index = 0
   while True:
     _, text, headers = nomad.raw(

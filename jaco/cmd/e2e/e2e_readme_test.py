@@ -25,7 +25,7 @@ class ReadmeTest(PageTest):
         self.simulate()
         for command in self.page.commands:
             if command.startswith(('tools/', './tools/')):
-                # These commands build the project or run this test.
+                # Skip the commands that build the project or run this test.
                 self.page.do(command, lambda: None)
         self.page.check_all_run()
 

@@ -205,7 +205,7 @@ def resources_of(host: Host) -> Dict[str, Json]:
 
 
 def answers_of(host: Host) -> Json:
-  """Waits for a leader, then returns the responses that all releases have."""
+  """Waits for a leader, then queries the endpoints that all releases have."""
   host.identities()
   status = ask(host, '/v1/cluster/status')
   return {

@@ -64,7 +64,10 @@ class ReleasedTest(unittest.TestCase):
     self.assertEqual(missing(recorded, answers_of(host)), [])
 
   def expect_resources(self, recorded, host):
-    """Allows new fields, but no additional variables, jobs and so on."""
+    """Compares resources with `recorded`, allowing only new fields.
+
+    An additional resource, such as a variable or a job, is a failure.
+    """
     resources = resources_of(host)
     self.assertEqual(missing(recorded, resources), [])
     for kind, named in recorded.items():
@@ -141,7 +144,7 @@ class ReleasedTest(unittest.TestCase):
         self.doCleanups()
 
   def replace_old_ca(self, host):
-    """Rotates a CA near the end of its ten years, so that servers can join."""
+    """Rotates the ten-year CA if it is near expiry, so servers can join."""
     year = {token['identity']: int(token['issued_at'][:4])
             for token in ask(host, '/v1/tokens')['tokens']}
     if year['today'] - year['alice'] >= 9:

@@ -82,8 +82,8 @@ void DiagnoseSecrets(const Config& config, env::FileSystem& files,
 }
 
 // Reports a member that has node/secrets but has lost `identity` or raft/; a
-// member does not start unless it has all three. Returns true if it reported a
-// problem.
+// member does not start unless it has all three. Returns true if a problem was
+// reported.
 bool DiagnoseMissingFiles(const Config& config, env::FileSystem& files,
                           Findings* findings) {
   const auto size_of = [&](const char* name) -> size_t {

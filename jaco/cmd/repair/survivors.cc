@@ -129,11 +129,12 @@ absl::Status CheckSameCluster(const std::vector<Survivor>& survivors) {
 }
 
 // Returns the first index at which two logs differ even though they share a
-// later entry. Returns 0 if there is no such index, as Raft guarantees.
+// later entry, or 0 if there is none. Raft's log matching property guarantees
+// that there is none.
 raft::LogIndex Contradiction(const Survivor& a, const Survivor& b) {
   const raft::LogIndex begin = std::max(a.start.index, b.start.index).Next();
-  // Only these indexes need checking, because neither log changes its term
-  // between them.
+  // Compare only the indexes at which a term starts in either log, because both
+  // logs keep their terms between those indexes.
   std::set<raft::LogIndex> changes = {begin};
   for (const Survivor* survivor : {&a, &b}) {
     for (const auto& [first, term] : survivor->terms) {

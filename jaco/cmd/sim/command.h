@@ -24,7 +24,7 @@ enum ExitCode {
 };
 ExitCode ExitCodeOf(Outcome outcome);
 
-// State shared by all commands. It must outlive them.
+// State shared by all commands. The Program must outlive the commands.
 struct Program {
   // The name used to start the program, for printing commands.
   std::string name;

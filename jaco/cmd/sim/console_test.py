@@ -92,7 +92,7 @@ class ConsoleTest(unittest.TestCase):
     self.assertEqual(
         bisect(*given, variables={'BUILD_WORKING_DIRECTORY': '/no/such'}), 128)
     self.assertEqual(run('bisect', '--exit-cod', *given)[0], 128)
-    # Scripts detect the flag this way, because older versions lack it.
+    # Older versions lack --exit-code, so scripts look for it in the help.
     self.assertIn('exit-code', run('bisect', '--exit-code', '--help')[1])
 
   def test_an_unknown_command_has_no_help(self) -> None:
@@ -163,7 +163,8 @@ class ConsoleTest(unittest.TestCase):
 
     path, text = found()
     name = pathlib.Path(path).name
-    # A second hunt fails at a run with the same number.
+    # A second hunt fails at the same run number, but must not overwrite the
+    # file that the first hunt saved.
     pathlib.Path(path).write_text('# earlier\n')
     other, again = found()
     self.assertEqual(pathlib.Path(path).read_text(), '# earlier\n')
@@ -171,8 +172,8 @@ class ConsoleTest(unittest.TestCase):
     self.assertEqual(again, text)
 
   def test_a_variation_that_cannot_be_saved_is_printed(self) -> None:
-    # Python ignores SIGXFSZ, which the file size limit raises, and the child
-    # inherits that.
+    # Exceeding the file size limit raises SIGXFSZ. Python ignores that signal
+    # and the child inherits this, so the write fails without killing jaco-sim.
     done = subprocess.run(
         [JACO_SIM, 'hunt', '--guided', '--keep-going', '--seeds', '1..50',
          '--save', str(self.directory), '-o', 'json', *LYING],

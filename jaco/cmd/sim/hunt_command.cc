@@ -59,12 +59,13 @@ class HuntCommand final : public Command {
   std::string format_ = "text";
 
   HuntOptions options_;
-  int64_t time_ns_ = 0;  // 0 means no limit.
+  int64_t time_ns_ = 0;  // The time limit of the hunt, or 0 for none.
   uint64_t reached_in_time_ = 0;
   Progress progress_;
   size_t printed_ = 0;
   std::set<std::string> causes_;
-  std::map<uint64_t, std::string> saved_;  // Saved scenario file by seed.
+  // Maps a failing seed to the path of its saved scenario.
+  std::map<uint64_t, std::string> saved_;
 };
 
 cmd::CommandParser HuntCommand::AddTo(cmd::CommandParser& program) {
@@ -184,7 +185,8 @@ bool HuntCommand::OnProgress(const HuntResult& so_far) {
                    absl::StrCat(TimeLeft(permille, so_far.wall_ns), "  ",
                                 RatesText(so_far)));
   }
-  // Wait for the oldest run, so that a run that never ends does not pass.
+  // After the time limit, continue until the oldest unfinished run ends.
+  // Otherwise a run that hangs would go unnoticed and the hunt would pass.
   const uint64_t reached = guided_ ? so_far.seeds : so_far.next;
   if (time_ns_ == 0 || so_far.wall_ns < time_ns_) reached_in_time_ = reached;
   return cmd::Interruption() == 0 && reached == reached_in_time_;
@@ -211,8 +213,9 @@ void HuntCommand::PrintNewFailures(const HuntResult& so_far) {
   }
 }
 
-// Warns if the scenario is unfair. Also reruns the first failure in isolation,
-// as the user will do next, and warns if the result differs.
+// Warns if the scenario's options could make even correct servers fail. Also
+// reruns the first failure in isolation, as the user will do next, and warns if
+// the result differs.
 void HuntCommand::WarnOfDoubts(const SeedReport& failure) const {
   if (failure.seed != options_.first) world_.WarnIfUnfair(failure.seed);
   if (printed_ > 0 || failure.outcome == Outcome::kCrash) return;
@@ -222,8 +225,8 @@ void HuntCommand::WarnOfDoubts(const SeedReport& failure) const {
     std::fprintf(stderr, "Warning: %s\n", kRunsDiffer);
 }
 
-// Saves a failing scenario. Returns false if a mutated scenario, which no seed
-// reproduces, could not be saved. It is then printed with the error.
+// Saves a failing scenario. If a mutated scenario cannot be saved, prints it
+// with the error, because no seed reproduces it, and returns false.
 bool HuntCommand::Save(const SeedReport& report, const Scenario& scenario) {
   Scenario failing = scenario;
   failing.violates = CauseOf(report);

@@ -20,7 +20,7 @@ from browser import start_browser
 
 JACO_SIM = os.path.abspath(sys.argv[1])
 
-# No sync reaches the disk, and a server loses power.
+# A failing scenario: no sync reaches the disk, and a server loses power.
 BUG = """
 seed: 8
 options {

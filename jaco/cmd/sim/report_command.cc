@@ -20,7 +20,8 @@
 namespace jaco::sim {
 namespace {
 
-// The default number of events, which browsers can show without delay.
+// The default number of events in a report. Browsers show this many without
+// delay.
 constexpr uint64_t kReportedEvents = 50'000;
 constexpr uint64_t kReportedEventsMax = 1'000'000;
 

@@ -121,8 +121,8 @@ int RunCommand::RunForProgram(const Scenario& scenario,
 
 int RunCommand::RunForPeople(const Scenario& scenario,
                              const TraceFilter& filter) const {
-  // Sanitizer reports in this process reach the user but cannot be detected
-  // here, so also run the scenario in a child.
+  // A process cannot detect its own sanitizer reports, although the user sees
+  // them. To detect them, also run the scenario in a child process.
   std::optional<SeedReport> apart;
   if (Child::HasSanitizer()) apart = RunInChild(program_.subject, scenario);
   std::optional<TextTrace> trace;

@@ -116,7 +116,8 @@ class SearchCommandTest(unittest.TestCase):
       code, said, errors = run('shrink', '--seed', '3', '--lying-disk', '1',
                                '--for', limit, '--out', str(self.out), '-o',
                                'json')
-      if code == 0:  # Otherwise the first run had not finished.
+      # A failure means that time ran out before the first run finished.
+      if code == 0:
         break
     self.assertEqual(code, 0, errors)
     result = json.loads(said)

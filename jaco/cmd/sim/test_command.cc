@@ -165,8 +165,9 @@ void TestCommand::Print(const SeedReport& failure) const {
   std::printf(
       "  %s shrink --seed %llu%s --out bug.scenario\n", program_.name.c_str(),
       static_cast<unsigned long long>(failure.seed), world_.Text().c_str());
-  // Save the scenario, because a seed is only valid for one commit. Bazel keeps
-  // this file even if the test ran on another machine.
+  // Save the scenario, because the same seed may generate a different run at
+  // another commit. Bazel keeps this file even if the test ran on another
+  // machine.
   const char* const outputs = std::getenv("TEST_UNDECLARED_OUTPUTS_DIR");
   if (outputs == nullptr) return;
   Scenario scenario = world_.ScenarioOf(failure.seed);

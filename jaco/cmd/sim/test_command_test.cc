@@ -14,7 +14,7 @@ namespace jaco::sim {
 namespace {
 
 // Seeds 3 and 4 never finish, and seed 4 also signals the test to stop. Seeds
-// from 10 on count their runs.
+// from 10 on are nondeterministic: each run returns a different hash.
 class Endless final : public Subject {
  public:
   std::string name() const override { return "endless worlds"; }

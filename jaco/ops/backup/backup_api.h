@@ -14,34 +14,36 @@
 
 namespace jaco::server {
 
-// A backup (all that a cluster needs) or a snapshot (the replicated state): see
-// backup_format.h.
+// A backup, which has everything needed to recreate a cluster, or a snapshot,
+// which has only the replicated state. See backup_format.h.
 struct ArchiveResponse {
-  std::string archive;  // a secret if it is a backup
-  std::string sha256;   // of it, 32 bytes
-  // Instead of both, for a cluster that has keys: an archive in parts
-  // (parted_archive.h), which vouches for itself.
+  std::string archive;  // Contains secrets if it is a backup.
+  std::string sha256;   // The 32-byte digest of `archive`.
+  // Set instead of `archive` and `sha256` if the cluster has keys. Streams a
+  // multi-part archive (parted_archive.h), which carries its own checksums.
   std::shared_ptr<ByteSource> parts = nullptr;
 };
 
 struct RestoreRequest {
   std::string archive;
-  // One in parts may come in several requests: this is what came before ...
+  // A multi-part archive may be uploaded in several requests. `offset` is the
+  // number of bytes that the earlier requests sent.
   uint64_t offset = 0;
-  bool more = false;  // ... and this says that more will come.
+  bool more = false;  // Whether another request follows.
 };
 struct RestoreResponse {
   std::string cluster_id;
   std::string cluster_name;
-  uint64_t backup_index = 0;  // of the state in the backup
-  uint64_t index = 0;         // at which the cluster goes on
+  uint64_t backup_index = 0;  // The log index of the state in the backup.
+  uint64_t index = 0;         // The log index at which the cluster resumes.
   absl::Time taken_at;
-  // Not 0: more has to come, and to begin there; nothing else is said.
+  // If not 0, the upload is incomplete and the next request must use this
+  // offset. The other fields are then unset.
   uint64_t received = 0;
 };
 
 struct RestoreSnapshotResponse {
-  uint64_t index = 0;  // of the write that has put it in force
+  uint64_t index = 0;  // The log index of the write that applied the snapshot.
 };
 
 // Only one call runs at a time; others fail with rate_limited. Callers that are

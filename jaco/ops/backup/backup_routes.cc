@@ -16,7 +16,7 @@ namespace jaco::net {
 namespace {
 
 // Streams an archive to a client. An error just ends the stream, because the
-// archive format reveals truncation.
+// client can tell from the archive format that the data is truncated.
 class PartsStream final : public BodyStream {
  public:
   // `start` holds the bytes that were already read from `source`.
@@ -94,8 +94,9 @@ void Restore(RouteCall call) {
       std::move(call.answer).Json(EncodeRestoreResponse));
 }
 
-// Nomad's clients need the digest before the body. jaco's own clients do not,
-// and are recognized by asking for JSON.
+// Nomad's clients need the digest before the body, so the archive is buffered
+// for them. jaco's own clients, recognized by their request for JSON, do not
+// need the digest.
 void SaveSnapshot(RouteCall call) {
   const bool wants_digest = !call.answer.asker().wants_json;
   auto reply = Archived(std::move(call.answer), "application/x-gzip");

@@ -1,4 +1,4 @@
-// Return the routes for backups and for snapshots.
+// These functions return the routes for backups and for snapshots.
 
 #ifndef JACO_OPS_BACKUP_BACKUP_ROUTES_H_
 #define JACO_OPS_BACKUP_BACKUP_ROUTES_H_

@@ -35,7 +35,8 @@ absl::StatusOr<Secret> AskForSecret(const std::string& path,
                                 " or set ", kPassphrase.variable));
 }
 
-// Checks that the keys are complete. The first part of an archive has none.
+// Checks that the key-value data is complete, one part at a time. The first
+// part of an archive contains no keys.
 absl::Status VerifyPart(const server::PartedArchiveReader& reader,
                         absl::string_view part, kv::BackupVerifier& keys) {
   if (reader.parts() == 1) return absl::OkStatus();

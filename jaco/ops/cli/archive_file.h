@@ -22,7 +22,8 @@
 
 namespace jaco::cmd {
 
-// Long enough for a large archive on a slow connection.
+// The timeout for transferring an archive. It allows for a large archive on a
+// slow connection.
 inline constexpr absl::Duration kArchiveTimeout = absl::Minutes(5);
 
 // The source of the secret that encrypts a file.

@@ -77,8 +77,8 @@ absl::StatusOr<std::optional<std::string>> ChoosePassphrase(
   return CheckNewSecret(kPassphrase, **given, world);
 }
 
-// Refuses to overwrite a backup that has another key, because the operator may
-// still rely on that backup and its key.
+// Refuses to overwrite a backup that is encrypted with a different key, because
+// the operator may still rely on that backup and its key.
 absl::Status CheckReplaces(const OutputFile& file,
                            const std::optional<std::string>& passphrase) {
   if (file.kind() != OutputFile::Kind::kRegular) return absl::OkStatus();
@@ -131,7 +131,8 @@ int SayWritten(CliSession& session, const OutputFile& file,
     return session.Tell(text);
   }
   const int code = session.Say(text);
-  // The key was not printed, so the backup could never be decrypted.
+  // If the new key could not be printed, delete the backup, which could never
+  // be decrypted.
   if (code != 0 && new_key) file.Remove();
   return code;
 }

@@ -13,7 +13,7 @@ namespace jaco::cmd {
 
 struct KeyOverlap {
   int64_t keys = 0;
-  std::string first;  // the first such key
+  std::string first;  // The first key that both clusters have.
 };
 
 // Compares the keys with `prefix` in both clusters without reading their

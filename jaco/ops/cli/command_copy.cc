@@ -23,8 +23,9 @@ using etcdserverpb::TxnResponse;
 // As a range end, this means that there is no upper bound.
 constexpr absl::string_view kZero("\0", 1);
 
-// Matches the message, which is the same in etcd and jacod, because etcd's JSON
-// has no specific code for this error.
+// Returns true if the requested revision has been compacted. etcd's JSON has no
+// specific code for this error, so match the message, which is the same in etcd
+// and jacod.
 bool IsCompacted(const absl::Status& status) {
   return absl::StrContains(status.message(), "has been compacted");
 }
@@ -59,8 +60,9 @@ absl::Status KeyCopy::Run(const std::string& prefix, CopyPosition begin) {
   request.set_revision(place_.revision);
   begun_ = place_.revision;
   absl::Status copied = CopyRange(&request);
-  // Keys that were copied before the source compacted `begun_` may have changed
-  // since.
+  // If compaction forced the pass to continue at a newer revision, the keys
+  // copied before that may be stale. Copy the keys modified after `begun_`
+  // again, until one pass completes at a single revision.
   while (copied.ok() && reached_ != begun_) {
     request.set_key(first);
     request.set_revision(0);

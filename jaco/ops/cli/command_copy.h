@@ -19,8 +19,8 @@
 
 namespace jaco::cmd {
 
-// A position in a copy: all keys up to `last` have been copied as of `revision`
-// or later.
+// The progress of a copy: all keys up to `last` have been copied as of
+// `revision` or later.
 struct CopyPosition {
   int64_t revision = 0;
   std::string last;
@@ -90,8 +90,10 @@ class KeyCopy {
   CopyPosition place_;
   int64_t begun_ = 0;  // the revision at which this pass began
   int64_t reached_ = 0;
-  bool is_changes_ = false;  // the full pass is done; copying changed keys
-  std::string last_change_;  // the last key copied in that pass
+  // True once the full pass is done and only changed keys are being copied.
+  bool is_changes_ = false;
+  // The last key copied in the current pass over changed keys.
+  std::string last_change_;
   Progress progress_;
 };
 

@@ -16,7 +16,8 @@ using etcdserverpb::LeaseKeepAliveResponse;
 using etcdserverpb::LeaseTimeToLiveRequest;
 using etcdserverpb::LeaseTimeToLiveResponse;
 
-constexpr int kRenewals = 3;  // per TTL
+// How many times a lease is renewed within one TTL.
+constexpr int kRenewals = 3;
 
 }  // namespace
 

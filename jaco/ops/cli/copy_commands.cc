@@ -25,7 +25,9 @@
 namespace jaco::cmd {
 namespace {
 
-constexpr int kInterrupted = 128;  // plus the signal number, as in shells
+// After an interrupt, the exit code is this value plus the signal number, as in
+// shells.
+constexpr int kInterrupted = 128;
 
 struct CopyOptions {
   EtcdAddress etcd;
@@ -95,8 +97,8 @@ class CopyCommand {
     return Copy(file->get(), &ours_, same->get());
   }
 
-  // `same` is another reader of the keys of `from`, used to check for existing
-  // keys.
+  // Copies the keys of `from` to `to`. `same` is a second reader of the source,
+  // used to check whether any of its keys already exist in `to`.
   int Copy(KvClient* from, KvClient* to, KvClient* same) {
     CopyPosition begin;
     if (!options_.resume.empty()) {
@@ -157,7 +159,7 @@ class CopyCommand {
   }
 
   // Reports why the copy stopped. The resume position gets its own line,
-  // because it may end in any character.
+  // because punctuation after it could be mistaken for part of the position.
   int Stop(const absl::Status& why, const KeyCopy& copy) {
     const bool interrupted = absl::IsCancelled(why);
     const int code =

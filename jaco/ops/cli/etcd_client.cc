@@ -79,8 +79,8 @@ absl::string_view AdviceFor(absl::string_view message, bool tls,
   const auto says = [&](absl::string_view part) {
     return absl::StrContains(message, part);
   };
-  // A jacod that requires a client certificate fails in the same way as its
-  // peer port.
+  // A jacod that requires a client certificate rejects the connection just as
+  // its peer port does, so the "port for servers" error is matched too.
   if (!has_cert &&
       (says("port for servers") || says("alert bad certificate") ||
        says("certificate required") || says("alert handshake failure"))) {

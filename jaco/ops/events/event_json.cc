@@ -35,7 +35,8 @@ struct Event {
   std::string type;
   std::string key;
   std::function<std::string()> payload;
-  std::vector<std::string> other_keys = {};  // more keys to match it by
+  // Additional keys by which a subscription can select this event.
+  std::vector<std::string> other_keys = {};
 };
 
 // One change of a row.

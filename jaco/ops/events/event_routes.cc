@@ -18,14 +18,14 @@ namespace jaco::net {
 namespace {
 
 constexpr char kNothingNew[] = "{}\n";
-// A response chunk ends with the batch that exceeds either limit, so that no
-// chunk blocks the event loop.
+// A response chunk ends after the batch that takes it past this many bytes or
+// row changes, so that encoding a chunk does not block the event loop.
 constexpr size_t kPieceBytes = 128 << 10;
 constexpr size_t kPieceChanges = 1'000;
 constexpr size_t kTopicsMax = 256;
 
-// Buffers nothing for a slow reader. The reader falls behind and is told about
-// the gap.
+// Streams events to one client, without a buffer of its own. A client that is
+// too slow misses events and is told about the gap.
 class EventStream final : public BodyStream {
  public:
   // `services` must outlive the stream. `number` is the result of Events::Open.

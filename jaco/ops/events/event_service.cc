@@ -15,7 +15,8 @@ namespace {
 // server that is not partitioned.
 constexpr Duration kLeaderlessMax = Seconds(5);
 
-// event_json.cc defines an event for each of these tables.
+// The key prefixes of the tables whose changes are streamed. event_json.cc
+// defines an event for each of these tables.
 constexpr absl::string_view kShownRows[] = {"job/",    "var/v/", "t/",
                                             "policy/", "n/",     "a/"};
 
@@ -63,8 +64,9 @@ const ChangeBatch* EventService::From(uint64_t index) const {
   return &it->batch;
 }
 
-// Drops the buffered changes after a snapshot, which hides the intermediate
-// changes, and after joining another cluster, whose indexes start over.
+// Drops the buffered changes in two cases: after a snapshot is loaded, because
+// the changes that led to it are unknown, and after the server joins another
+// cluster, because the indexes start over.
 void EventService::OnChanges(uint64_t index,
                              absl::Span<const fsm::RowChange> changes) {
   const bool is_snapshot = index == state().taken_at().value();

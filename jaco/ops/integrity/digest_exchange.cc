@@ -15,7 +15,8 @@
 namespace jaco::server {
 namespace {
 
-// A member waits up to an election timeout for the entry, in so many steps.
+// A member waits up to an election timeout for the requested entry to be
+// applied, and polls this many times during that wait.
 constexpr int kWaitSteps = 20;
 
 void SetDigest(const std::optional<Hash128>& digest,
@@ -65,8 +66,9 @@ void DigestExchange::RecordState() {
   state_digests_.Record(state.applied(), {digest.high, digest.low});
 }
 
-// A member whose log is being repaired cannot help to elect a leader, so other
-// members must not give up their data because of its digest.
+// A member reports no digest while its log is being repaired. It cannot help to
+// elect a leader then, so its digest must not cause other members to discard
+// their data.
 bool DigestExchange::CanAnswer() const {
   return node_->CheckServing().ok() && !node_->raft()->repairing();
 }
@@ -80,7 +82,8 @@ bool DigestExchange::CanCollect() const {
 void DigestExchange::Collect(
     Duration verified_within,
     absl::AnyInvocable<void(const DigestRound&)> done) {
-  // Runs `done` when the last callback that shares it has run.
+  // The state shared by the callbacks of one round. The last callback runs
+  // `done`.
   struct Collection {
     DigestRound round;
     size_t awaited = 1;
@@ -91,7 +94,8 @@ void DigestExchange::Collect(
     }
   };
   const raft::Raft& raft = *node_->raft();
-  // The others are least likely to be far beyond the newest entry.
+  // Members remember only recent digests, so ask about the newest entry, which
+  // they are least likely to have left far behind.
   const raft::LogIndex index = raft.last().index;
   const auto all = std::make_shared<Collection>(
       Collection{.round = {.index = index}, .done = std::move(done)});
@@ -156,7 +160,9 @@ void DigestExchange::Sample(raft::LogIndex index, int waits_left,
         });
     return;
   }
-  RecordState();  // The state may have been loaded without a change since.
+  // If no row has changed since the state was loaded, its digest may not have
+  // been recorded yet.
+  RecordState();
   MemberDigests digests{.state = state_digests_.At(index)};
   const raft::LogIndex keys_since = state.keys_since();
   if (keys_since.value() == 0 || keys_since > index || !keys_->HasRows()) {

@@ -1,6 +1,6 @@
-// Collects the digests that this member and the others had after one entry of
-// the log. Nothing is written to the log for that, and a member of an older
-// version answers with an error, which counts as no answer.
+// Collects the digests that this member and the others had after applying the
+// same log entry. The exchange writes nothing to the log. A member that runs an
+// older version responds with an error, which counts as no response.
 
 #ifndef JACO_OPS_INTEGRITY_DIGEST_EXCHANGE_H_
 #define JACO_OPS_INTEGRITY_DIGEST_EXCHANGE_H_
@@ -27,7 +27,8 @@ namespace jaco::server {
 struct MemberDigests {
   std::optional<Hash128> state;
   std::optional<Hash128> keys;
-  // A scrub has found the member's keys intact within the time asked for.
+  // Whether a scrub found the member's keys intact within the last
+  // `verified_within` (see DigestExchange::Collect).
   bool keys_verified = false;
   // The member runs a version without integrity checks.
   bool is_too_old = false;
@@ -36,26 +37,28 @@ struct MemberDigests {
 struct DigestRound {
   raft::LogIndex index;
   MemberDigests own;
-  // Every member of the panel (see PanelOf), whether it has answered or not.
+  // The digests of each member whose vote counts (see PanelOf). Members that
+  // did not respond have an empty entry.
   std::map<raft::NodeId, MemberDigests> panel;
 };
 
-// Loop thread.
+// Must be used on the event loop thread.
 class DigestExchange {
  public:
   // Returns true if a scrub has found the keys intact within the given time.
   using KeysVerified = absl::AnyInvocable<bool(Duration)>;
 
-  // `node` and `keys` must outlive this object. Must be created before the node
-  // starts.
+  // `node` and `keys` must outlive this object, which must be created before
+  // the node starts.
   DigestExchange(Node* node, ReplicatedKv* keys, KeysVerified keys_verified);
 
-  // Returns false while this server is not a member that has caught up, while
-  // the voters change, and while a member may be too old for the call.
+  // Returns true if this server is a member that has caught up, no change of
+  // voters is in progress, and the cluster's feature level allows digest
+  // requests.
   bool CanCollect() const;
-  // Asks the panel, and runs `done` when all have answered or timed out. Unless
-  // `verified_within` is 0, also asks for MemberDigests::keys_verified.
-  // Requires CanCollect().
+  // Requests digests from the members in PanelOf, and runs `done` when all have
+  // responded or timed out. Unless `verified_within` is 0, also asks for
+  // MemberDigests::keys_verified. Requires CanCollect().
   void Collect(Duration verified_within,
                absl::AnyInvocable<void(const DigestRound&)> done);
 
@@ -66,7 +69,8 @@ class DigestExchange {
   void Ask(raft::NodeId member, raft::LogIndex index, Duration verified_within,
            Sampled done);
   void Serve(const DigestCall& call, ProposeDone done);
-  // Gives this member's digests, once it has applied the entry at `index`.
+  // Passes this member's digests to `done` once the entry at `index` has been
+  // applied.
   void Sample(raft::LogIndex index, int waits_left, Sampled done);
   void RecordState();
 
@@ -74,7 +78,8 @@ class DigestExchange {
   ReplicatedKv* const keys_;
   KeysVerified keys_verified_;
   DigestHistory state_digests_;
-  // The state that `state_digests_` follows was loaded at this index.
+  // The index at which the cluster state was last loaded. `state_digests_` is
+  // cleared when this index changes.
   std::optional<raft::LogIndex> state_taken_at_;
 };
 

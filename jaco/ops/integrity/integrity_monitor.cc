@@ -70,7 +70,8 @@ void IntegrityMonitor::OnScrubbed(DataStore store, const absl::Status& result) {
     return;
   }
   RecordFinding(store, result);
-  // After a read error the data may still be intact (decision 0008).
+  // Repair only confirmed corruption. After a read error the data may still be
+  // intact (decision 0008).
   if (storage::IsDamage(result)) Repair(store, result);
 }
 
@@ -87,15 +88,17 @@ void IntegrityMonitor::RecordFinding(DataStore store,
 
 void IntegrityMonitor::OnKeysUnreadable(const absl::Status& damage,
                                         bool blocks_requests) {
-  // Only a scrub clears a finding, and it repeats until it passes.
+  // Schedule a scrub, because only a successful scrub clears a finding. If
+  // there is a finding already, the scrub is being retried until it passes.
   if (scrub(DataStore::kKeys).finding.empty()) {
     scrubber(DataStore::kKeys).Hurry(options_.retry);
   }
   if (!blocks_requests || !keys_->HasRows()) return;
   RecordFinding(DataStore::kKeys, damage);
-  // Old members cannot verify their keys, and a membership change may be
-  // waiting for this server's snapshot. Rebuilding is then the only way
-  // forward, except for missing rows, which all members may lack.
+  // Rebuild without waiting for a verified copy if none can be requested:
+  // members that run an old version cannot verify their keys, and a membership
+  // change may itself be waiting for this server's snapshot. Missing rows are
+  // the exception, because all members may lack them.
   const bool can_verify = node_->state().Has(fsm::Feature::kDeployments) &&
                           !node_->raft()->configuration().IsJoint();
   if (!can_verify && !kv::IsIncomplete(damage)) {
@@ -107,7 +110,8 @@ void IntegrityMonitor::OnKeysUnreadable(const absl::Status& damage,
   }
 }
 
-// Memory has everything but the keys, so only those need another member.
+// Starts repairing `store`. Only the key store may need data from another
+// member; the other stores are repaired from the state in memory.
 void IntegrityMonitor::Repair(DataStore store, const absl::Status& damage) {
   switch (store) {
     case DataStore::kState:
@@ -148,8 +152,9 @@ bool IntegrityMonitor::KeysVerified(Duration within) {
   return false;
 }
 
-// Keys are fetched from the leader, so the copy must be on a member that can
-// lead. Only a single voter fetches from a nonvoter.
+// Returns true if another member has intact keys that this server can fetch.
+// Keys are fetched from the leader, so that member must be a voter. A nonvoter
+// qualifies only if this server is the sole voter.
 bool IntegrityMonitor::HasIntactCopy(const DigestRound& round) const {
   const raft::Configuration& members = node_->raft()->configuration();
   const bool is_only_voter = members.voters == std::vector{node_->raft()->id()};
@@ -207,8 +212,9 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
                                 ? CompareDigests(round, &MemberDigests::keys,
                                                  "key store", keys_digest_)
                                 : VoteResult::kInconclusive;
-    // The member that broke a long tie may have copied its keys from one side,
-    // so the operator decides by disarming the alarm.
+    // Do not rebuild while the alarm is raised. The member that broke the tie
+    // may just have copied its keys from one side, so the new majority may be
+    // wrong. The operator accepts that majority by disarming the alarm.
     if (keys == VoteResult::kOutvoted && !IsAlarmRaised()) {
       raised_alarm_ = false;
       RebuildKeys(
@@ -281,12 +287,13 @@ bool IntegrityMonitor::IsAlarmRaised() const {
       fsm::RowTraits<fsm::KeyAlarm>::KeyOf(OwnAlarm()));
 }
 
-// Only a tie needs the alarm. Otherwise an outvoted member replaces its keys,
-// and a block with a wrong checksum is never returned.
+// Raises the CORRUPT alarm if no key digest has a majority for several rounds,
+// and clears it afterwards. Other corruption needs no alarm: an outvoted member
+// replaces its keys, and a block with a wrong checksum is never returned.
 void IntegrityMonitor::UpdateAlarm() {
   const fsm::KeyAlarm alarm = OwnAlarm();
   const bool is_raised = IsAlarmRaised();
-  // The next comparison repeats a proposal that has failed.
+  // If proposing the alarm change fails, the next comparison tries again.
   if (keys_digest_.rounds_without_majority >= kRoundsBeforeAlarm) {
     if (is_raised) return;
     Log(LogLevel::kError,
@@ -301,8 +308,10 @@ void IntegrityMonitor::UpdateAlarm() {
   }
 }
 
-// Every service holds parts of the state, so it is replaced by a restart. The
-// server then does not vote until its log is repaired.
+// Marks the cluster state as diverged and stops the server. Replacing the state
+// needs a restart, because every service holds parts of it. The restarted
+// server does not vote until its log is repaired, so a voter that the quorum
+// needs keeps running instead.
 void IntegrityMonitor::DiscardState() {
   const raft::Configuration& members = node_->raft()->configuration();
   const bool is_needed_for_quorum =

@@ -1,7 +1,7 @@
-// Finds corruption that no request runs into, reports it, and starts its
-// repair. It scrubs this server's files, and compares this server's digests
-// with those of the other members. A server only ever repairs itself.
-// docs/decisions/0032-integrity.md explains the rules.
+// Finds corruption even in data that no request reads, reports it, and starts
+// the repair. The monitor scrubs (reads and verifies) this server's files, and
+// compares this server's digests with those of the other members. A server only
+// ever repairs itself. docs/decisions/0032-integrity.md explains the rules.
 
 #ifndef JACO_OPS_INTEGRITY_INTEGRITY_MONITOR_H_
 #define JACO_OPS_INTEGRITY_INTEGRITY_MONITOR_H_
@@ -28,27 +28,28 @@
 
 namespace jaco::server {
 
-// Loop thread.
+// Must be used on the event loop thread.
 class IntegrityMonitor final : public Service {
  public:
   static constexpr absl::string_view kName = "integrity";
-  // The CORRUPT alarm stops all writes, so it takes this many comparisons
-  // without a majority. A member that is only restarting returns meanwhile.
+  // The number of consecutive comparisons without a majority that raises the
+  // CORRUPT alarm. The alarm stops all writes, so a member that is only
+  // restarting gets time to return and break the tie.
   static constexpr int kRoundsBeforeAlarm = 3;
 
   // The results of one check since start-up: the scrub of a store, or the
   // comparison of a state machine's digest.
   struct CheckState {
-    std::string finding;  // empty unless the check is failing now
+    std::string finding;  // The current failure; empty if there is none.
     uint64_t findings = 0;
     uint64_t passes = 0;
-    Instant last_pass;  // if `passes` is not 0
+    Instant last_pass;  // Valid only if `passes` is not 0.
     // Comparisons since the last one that had a majority.
     int rounds_without_majority = 0;
   };
 
-  // `node` and `keys` must outlive this object. Must be created before the node
-  // starts.
+  // `node` and `keys` must outlive this object, which must be created before
+  // the node starts.
   IntegrityMonitor(Node* node, ReplicatedKv* keys,
                    const IntegrityOptions& options);
   ~IntegrityMonitor() override { node_->env().loop->Cancel(timer_); }
@@ -61,8 +62,8 @@ class IntegrityMonitor final : public Service {
   const CheckState& keys_digest() const { return keys_digest_; }
   const CheckState& state_digest() const { return state_digest_; }
 
-  // The next three are in integrity_report.cc.
-  // Returns a sentence for each finding that has not been repaired yet.
+  // Returns a sentence for each finding that has not been repaired yet. This
+  // method and the next two are defined in integrity_report.cc.
   std::vector<std::string> Findings() const;
   // Returns the number of findings since start-up that no longer apply.
   uint64_t Repaired() const;
@@ -70,16 +71,19 @@ class IntegrityMonitor final : public Service {
 
  private:
   // A server with corrupt keys asks for an intact copy this many times per
-  // IntegrityOptions::retry, because reads may be failing.
+  // IntegrityOptions::retry. It polls this often because client reads may fail
+  // until the keys are repaired.
   static constexpr int kPollsPerRetry = 10;
 
-  // Corruption in the key store that waits for an intact copy elsewhere.
+  // A rebuild of the corrupt key store that is postponed until another member
+  // reports an intact copy.
   struct PendingRebuild {
     absl::Status reason;
-    uint64_t generation = 0;  // see ReplicatedKv
+    // ReplicatedKv::generation() when the corruption was found.
+    uint64_t generation = 0;
     Instant found;
-    // Requests are failing, so the copy of a member that is too old to verify
-    // it has to do.
+    // Whether to accept unverified keys from a member whose version cannot
+    // verify them. Set when the corruption makes requests fail.
     bool trusts_old_members = false;
   };
 
@@ -115,7 +119,8 @@ class IntegrityMonitor final : public Service {
   std::optional<PendingRebuild> pending_rebuild_;
   CheckState keys_digest_;
   CheckState state_digest_;
-  // False for an alarm that an operator raised, which is never cleared here.
+  // Whether this monitor raised the CORRUPT alarm. It never clears an alarm
+  // that an operator raised.
   bool raised_alarm_ = false;
   // Another member is waiting for a scrub of this server's keys.
   bool verification_requested_ = false;

@@ -28,7 +28,8 @@ namespace {
 
 using Paths = std::vector<std::string>;
 
-// A pass over the data of the cluster that the server is in when it begins.
+// A scrub pass that aborts if the server is no longer a member of the cluster
+// that it was in when the pass began.
 class MemberPass : public ScrubPass {
  public:
   void Step(Done done) final {
@@ -44,13 +45,14 @@ class MemberPass : public ScrubPass {
   explicit MemberPass(Node* node) : node_(node), replica_(node->replica()) {}
 
   virtual void Continue(Done done) = 0;
-  // Returns false once the files that the pass reads may be other ones.
+  // Returns false if the files may have been replaced since the pass began.
   virtual bool IsCurrent() const {
     return node_->lifecycle() == Lifecycle::kMember &&
            node_->replica() == replica_;
   }
 
-  // Runs `job` as a step, which makes `progress` if the job succeeds.
+  // Runs `job` as one step. Passes `progress` to `done` if the job succeeds,
+  // and the error otherwise.
   void Run(env::Lane lane, env::Disk::Job job, Progress progress, Done done) {
     node_->env().disk->Submit(
         lane, std::move(job),
@@ -58,8 +60,8 @@ class MemberPass : public ScrubPass {
           status.ok() ? done(progress) : done(status);
         });
   }
-  // Lists the files of `store` as a step. `lane` is the one that writes them,
-  // so that none is half written.
+  // Lists the files of `store` into `paths_` as one step. `lane` must be the
+  // disk lane that writes these files, so that no listed file is half written.
   void List(DataStore store, absl::string_view suffix, env::Lane lane,
             Done done) {
     paths_ = std::make_shared<Paths>();
@@ -82,7 +84,8 @@ class MemberPass : public ScrubPass {
 
   Node* const node_;
   std::shared_ptr<Paths> paths_;  // null until the files are listed
-  size_t next_ = 0;               // the next file, or group of files
+  // The index of the next file, or group of files, to verify.
+  size_t next_ = 0;
 
  private:
   const Replica* const replica_;
@@ -97,7 +100,8 @@ class KeysPass final : public MemberPass {
         generation_(keys->generation()) {}
 
  private:
-  // The table files are verified in one group for so many bytes of rows.
+  // Table files are verified in groups, one group per step. There is one group
+  // for every kGroupBytes of row data.
   static constexpr uint64_t kGroupBytes = uint64_t{32} << 20;
 
   bool IsCurrent() const override {
@@ -108,8 +112,9 @@ class KeysPass final : public MemberPass {
     if (node_->state().keys_since().value() == 0) {
       return done(Progress{.finished = true});
     }
-    // An export keeps compacted history on disk, and the operator of a store
-    // that is over its quota is waiting for that space.
+    // Postpone a non-urgent scrub while the store is over its quota. The scrub
+    // reads an export, which keeps compacted history on disk while the operator
+    // is waiting for that space to be freed.
     if (!keys_->HasRows() || (keys_->space().IsOverQuota() && !is_urgent_)) {
       return done(Interrupted());
     }
@@ -123,7 +128,8 @@ class KeysPass final : public MemberPass {
     });
   }
 
-  // The export verifies itself when its last chunk is read.
+  // Reads the next chunk of the export and discards it. The export verifies the
+  // rows when its last chunk is read.
   void ReadRows(Done done) {
     rows_->Next([this, done = std::move(done)](
                     const absl::StatusOr<std::string>& piece) mutable {
@@ -144,7 +150,8 @@ class KeysPass final : public MemberPass {
         });
   }
 
-  // The export has skipped filters, overwritten rows and cached blocks.
+  // Verifies the next group of table files. This covers what the export did not
+  // read from disk: filters, overwritten rows and cached blocks.
   void VerifyGroup(Done done) {
     const size_t group = next_++;
     Run(
@@ -164,7 +171,9 @@ class KeysPass final : public MemberPass {
         {.bytes = next_ == Groups() ? 0 : kGroupBytes}, std::move(done));
   }
 
-  // A compaction deletes a table only after the store has stopped listing it.
+  // Reports a missing table file as corruption only if the store still lists
+  // it. A compaction also deletes table files, but removes them from the list
+  // first.
   void ConfirmMissing(Done done) {
     if (missing_->empty()) return done(Progress{.finished = true});
     keys_->ListTableFiles([missing = missing_, done = std::move(done)](
@@ -237,7 +246,8 @@ class SnapshotPass final : public MemberPass {
                              log_start.value(), " is missing"));
           }
           for (const raft::EntryId& last : *snapshots) {
-            // A later one has been received, but not installed.
+            // Skip snapshots beyond `applied`, which have been received but not
+            // installed yet.
             if (last.index <= applied) return store.ReadFile(fs, last).status();
           }
           return absl::OkStatus();
@@ -246,7 +256,8 @@ class SnapshotPass final : public MemberPass {
   }
 };
 
-// Segments are read on the snapshot lane, where they do not delay appends.
+// Verifies the Raft log. Segments are read on the disk lane for snapshots, so
+// that the reads do not delay appends.
 class LogPass final : public MemberPass {
  public:
   explicit LogPass(Node* node) : MemberPass(node) {}

@@ -28,7 +28,7 @@ void Scrubber::Hurry(Duration delay) {
   if (pass_ == nullptr) Schedule(delay);
 }
 
-// Keeps a timer that fires sooner.
+// Schedules the next step after `delay`, unless a step is already due sooner.
 void Scrubber::Schedule(Duration delay) {
   const Instant due = env_.clock->Now() + delay;
   if (due >= due_) return;
@@ -55,7 +55,8 @@ void Scrubber::OnStep(const absl::StatusOr<ScrubPass::Progress>& progress) {
         static_cast<int64_t>(progress->bytes * kMicrosecondsPerSecond /
                              options_.scrub_bytes_per_second)));
   }
-  // The pass is still on the stack.
+  // Defer Finish, because it destroys the pass, which is still on the call
+  // stack.
   env_.loop->Post([this, result = progress.status()] { Finish(result); });
 }
 

@@ -16,25 +16,26 @@
 namespace jaco::server {
 
 // One pass over a store. The number of steps and their sizes must not depend on
-// how RocksDB has laid out its files, which the replay of a recording does not
-// reproduce.
+// RocksDB's file layout, because replaying a recording does not reproduce that
+// layout.
 class ScrubPass {
  public:
   struct Progress {
-    uint64_t bytes = 0;  // roughly how many the step has read
+    uint64_t bytes = 0;  // The approximate number of bytes that the step read.
     bool finished = false;
   };
   using Done = absl::AnyInvocable<void(absl::StatusOr<Progress>)>;
 
   virtual ~ScrubPass() = default;
 
-  // Verifies the next part of the store. An error ends the pass: kDataLoss is a
-  // finding, and any other error means that the pass has no result. The pass
-  // lives until `done` has returned, which may be before Step returns.
+  // Verifies the next part of the store. An error ends the pass: kDataLoss
+  // means that verification failed, and any other error that the pass has no
+  // result. The pass must stay alive until `done` has returned. `done` may run
+  // before Step returns.
   virtual void Step(Done done) = 0;
 };
 
-// Loop thread.
+// Must be used on the event loop thread.
 class Scrubber {
  public:
   using MakePass = absl::AnyInvocable<std::unique_ptr<ScrubPass>()>;

@@ -15,8 +15,8 @@ namespace jaco::net {
 
 struct LogStreamRequest {
   LogLevel least = LogLevel::kInfo;
-  bool plain = false;  // lines instead of Nomad's frames
-  bool json = false;   // each line as a JSON object
+  bool plain = false;  // Send plain lines instead of Nomad's frames.
+  bool json = false;   // Format each line as a JSON object.
 };
 
 // Parses ?log_level=&plain=&log_json=, as sent by `nomad monitor`. Returns

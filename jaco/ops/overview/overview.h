@@ -20,17 +20,18 @@ namespace jaco::server {
 
 // Statistics that each server reports about itself.
 struct ServerStats {
-  uint64_t disk_bytes = 0;  // of its data file system; 0 if unknown
+  // The size of the file system that holds the data directory; 0 if unknown.
+  uint64_t disk_bytes = 0;
   uint64_t disk_free_bytes = 0;
   uint64_t keys_bytes = 0;
-  // How far its clock is ahead of the requester's, accurate to half a round
-  // trip.
+  // How far the server's clock is ahead of the requester's, accurate to half a
+  // round trip.
   absl::Duration clock_ahead;
   absl::Duration round_trip;
   absl::Time certificate_end = absl::InfiniteFuture();
   std::string repair;
-  // What its integrity checks have found and not repaired yet, and how many
-  // findings they have repaired since it started.
+  // The corruption that the server has found and not repaired yet, and the
+  // number of findings that it has repaired since it started.
   std::vector<std::string> corruption;
   uint64_t corruption_repaired = 0;
 };
@@ -40,8 +41,9 @@ struct MemberView {
   bool leader = false;
   bool voter = false;
   std::optional<ServerHealth> health;  // nullopt without a leader
-  std::optional<uint64_t> lag;         // in entries; nullopt without a leader
-  std::optional<ServerStats> vitals;   // nullopt if it did not respond
+  // How many log entries the member is behind; nullopt without a leader.
+  std::optional<uint64_t> lag;
+  std::optional<ServerStats> vitals;  // nullopt if the member did not respond
 };
 
 struct ElectionView {
@@ -53,7 +55,7 @@ struct ElectionView {
 
 struct ClusterView {
   absl::Time time;
-  StatusResponse status;  // without its nodes
+  StatusResponse status;  // Its node list is empty; see `members`.
   std::vector<MemberView> members;
   std::optional<uint64_t> failure_tolerance;  // nullopt without a leader
   std::vector<ElectionView> elections;        // as recorded by `Node`
@@ -61,27 +63,33 @@ struct ClusterView {
   int64_t keys_revision = 0;
   uint64_t keys_bytes = 0;
   uint64_t keys_quota_bytes = 0;  // 0 means no quota
-  bool keys_full = false;         // this and keys_corrupt are alarms
+  // Whether the NOSPACE and CORRUPT alarms, respectively, are raised.
+  bool keys_full = false;
   bool keys_corrupt = false;
   uint64_t variables = 0;
-  double variables_filled = 0;  // used fraction of the closer limit
+  // The used fraction of the limit on the number of variables or of the limit
+  // on their total size, whichever fraction is larger.
+  double variables_filled = 0;
 
   uint64_t jobs = 0;
   uint64_t hosts = 0;
-  std::vector<std::string> jobs_blocked;  // ids
+  // This list and the next two hold job IDs.
+  std::vector<std::string> jobs_blocked;
   std::vector<std::string> jobs_failing;
   std::vector<std::string> jobs_not_deployed;
-  std::vector<std::string> hosts_down;     // names
-  std::vector<std::string> tokens_ending;  // identities; expire within a week
+  std::vector<std::string> hosts_down;  // Node names.
+  // The identities of the tokens that expire within a week.
+  std::vector<std::string> tokens_ending;
 };
 
 struct Problem {
   enum class Severity { kBroken, kWarning, kNote };
 
   Severity severity = Severity::kBroken;
-  std::string code;  // for scripts, such as "member_down"
+  std::string code;  // An identifier for scripts, such as "member_down".
   std::string what;
-  std::string next;  // how to fix it; empty if `what` says so
+  // How to fix the problem; empty if `what` already explains the fix.
+  std::string next;
 };
 // Returns the lower-case name, such as "broken".
 absl::string_view SeverityName(Problem::Severity severity);

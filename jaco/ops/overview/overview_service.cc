@@ -50,7 +50,8 @@ void FillStores(const fsm::ClusterState& state, const ReplicatedKv& keys,
       static_cast<double>(variables.bytes()) / fsm::VariableState::kBytesMax);
 }
 
-// `looks` bounds the number of allocations examined, however many are pending.
+// Returns true if a task of `job` is waiting to restart. Decrements `looks` for
+// each allocation examined and gives up at 0, which bounds the work.
 bool HasRestartingTask(const jobs::JobIndex& job, int& looks) {
   for (const auto& [name, group] : job.groups) {
     if (group.by_status[jobs::CLIENT_STATUS_PENDING] == 0) continue;

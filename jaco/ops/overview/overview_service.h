@@ -18,7 +18,8 @@
 
 namespace jaco::server {
 
-// The server components that provide its status. Each must outlive all calls.
+// The components from which a server's status is collected. Each must outlive
+// all calls.
 struct OverviewSources {
   Node* node;
   ClusterApi* cluster;
@@ -48,7 +49,9 @@ class OverviewService final : public Overview {
 
   const OverviewSources parts_;
   std::vector<Reply<ClusterView>> replies_;
-  uint64_t round_ = 0;  // responses from earlier rounds are ignored
+  // The number of the current query round. Responses from earlier rounds are
+  // ignored.
+  uint64_t round_ = 0;
   int awaited_ = 0;
   env::TimerId timer_ = 0;
   std::optional<AutopilotHealth> health_;

@@ -34,8 +34,8 @@ HttpResponse Verdict(const absl::Status& verdict) {
                                      .body = EncodeBootstrapFailure(verdict)};
 }
 
-// Returns true if the error is caused by the request itself. Validation then
-// reports that the request would fail.
+// Returns true if the error is caused by the request itself. The validate/
+// route reports such an error as its result: the request would fail.
 bool IsVerdict(const absl::Status& status) {
   return CodeOf(status) == ErrorCode::kValidationFailed ||
          CodeOf(status) == ErrorCode::kParseFailed ||

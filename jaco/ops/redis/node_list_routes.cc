@@ -30,8 +30,9 @@ std::string EncodeMembersWithHosts(const server::StatusResponse& status,
     json::object& member = value.as_object();
     const auto host = hosts.find(View(member["hostname"].as_string()));
     if (host == hosts.end()) continue;
-    // Go matches names case-insensitively and keeps the last match, so the
-    // previously released fields must come last.
+    // Go's JSON decoder matches field names case-insensitively and keeps the
+    // last match. Put the fields that earlier releases returned last, so that
+    // existing clients still read the same values.
     json::object both =
         json::parse(EncodeHostStub(*host->second, {})).as_object();
     for (const auto& entry : member) both.insert(entry);

@@ -47,8 +47,8 @@ void Script(RouteCall call) {
   SendFiles(std::move(call), ".js", "text/javascript");
 }
 
-// The location is relative, because a proxy may serve the API under a path
-// prefix.
+// The Location header is relative, because a proxy may serve the API under a
+// path prefix.
 void Redirect(RouteCall call) {
   call.answer.Send({.status = 307, .headers = {{"Location", "ui/"}}});
 }

@@ -19,8 +19,8 @@
 
 namespace jaco::cmd {
 
-// Scripts use ' in place of ". A response that starts with ! is an error, such
-// as "!not_found job not found".
+// Scripted responses write ' in place of " in JSON. A response that starts with
+// ! is an error, such as "!not_found job not found".
 class JobCliTest : public CliTest {
  protected:
   JobCliTest() {
@@ -50,8 +50,8 @@ class JobCliTest : public CliTest {
   static std::string List(const std::vector<std::string>& items) {
     return absl::StrCat("[", absl::StrJoin(items, ","), "]");
   }
-  // Returns the JSON of an allocation web.g[slot] on node-HOST. Members in
-  // `more` override the defaults.
+  // Returns the JSON of the allocation web.g[`slot`] on node-`host`. JSON
+  // members in `more` override the defaults.
   static std::string Alloc(absl::string_view id, int slot, int host,
                            absl::string_view status,
                            absl::string_view more = "") {

@@ -31,8 +31,8 @@ std::optional<Violation> KeyReplay::Run(
   return findings_.first();
 }
 
-// Reports the calls in file order, so that their numbers match what KeySubjects
-// expects. Returns the responses in time order.
+// Passes the calls to keys_ in file order, which is how KeySubjects numbers
+// them. Returns the responses in time order.
 std::vector<KeyReplay::Answer> KeyReplay::ReplayCalls(
     const std::vector<PastOperation>& history) {
   std::vector<Answer> answers;

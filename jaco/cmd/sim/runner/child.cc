@@ -58,8 +58,8 @@ int& CodeWithoutProcess() {
   return code;
 }
 
-// Exits with an error if `given` is false. Reaching a system limit must not be
-// reported as a failed run.
+// Exits with an error if `given` is false, which means that the system refused
+// a resource such as a pipe. That must not be reported as a failed run.
 void Need(bool given) {
   if (given) return;
   const bool files = errno == EMFILE || errno == ENFILE;

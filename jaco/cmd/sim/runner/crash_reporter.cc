@@ -17,8 +17,8 @@ namespace {
 constexpr int kFatalSignals[] = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
 constexpr int kStopSignals[] = {SIGINT, SIGTERM, SIGHUP};
 
-// The reproduction command, built before any crash. nullptr means that the
-// program may exit normally.
+// The command that reproduces the run, built in advance for the crash handlers.
+// While it is nullptr, exit() does not count as a crash.
 const std::string* command = nullptr;
 
 void Say(absl::string_view text) {

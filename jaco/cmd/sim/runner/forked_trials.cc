@@ -9,7 +9,8 @@
 namespace jaco::sim {
 namespace {
 
-// A variant that uses more CPU time than this is probably an endless run.
+// The CPU time limit of a trial. A trial that exceeds it would probably never
+// finish.
 constexpr int kTrialSecondsMax = 20;
 
 // Collects verdicts that arrive out of order.
@@ -20,7 +21,7 @@ class InOrder {
 
   // Stores a verdict. Returns true if more verdicts are needed.
   bool Take(size_t number, Verdict verdict) {
-    // Verdicts after the first with the wanted cause are not needed.
+    // Once a trial fails with the wanted cause, later trials are not needed.
     if (verdict.cause == wanted_) end_ = std::min(end_, number + 1);
     verdicts_[number] = std::move(verdict);
     while (known_ < verdicts_.size() && verdicts_[known_].has_value()) ++known_;
@@ -64,8 +65,8 @@ std::vector<Verdict> ForkedTrials::Run(size_t count, Maker make,
   RunNumbered({.first = 0,
                .last = count - 1,
                .jobs = jobs_,
-               // A single run establishes the failure, so it gets the full time
-               // limit.
+               // A single run is used to confirm the original failure, so it
+               // gets the full time limit.
                .seconds_max = count == 1 ? kSeedSecondsMax : kTrialSecondsMax,
                .run = run},
               take, [this] { return !stop_(); });

@@ -16,7 +16,7 @@ namespace jaco::sim {
 // Like `Hunt`, with one run for each seed in `options`. Each run uses either
 // the next seed or a mutated scenario, and a report's `seed` is the run number.
 // No seed reproduces a mutated scenario, so `failed` receives the scenario of
-// each failure. It returns false to stop the hunt.
+// each failure. The hunt stops if `failed` returns false.
 HuntResult GuidedHunt(
     const Subject& subject, const HuntOptions& options,
     const std::function<bool(const HuntResult&)>& progress,

@@ -11,8 +11,9 @@
 namespace jaco::sim {
 namespace {
 
-// Tracks the lowest seed that has no report yet. Reports for seeds that are
-// `jobs` apart arrive in order; others may arrive in any order.
+// Tracks the lowest seed that has no report yet. Each of the `jobs` workers
+// runs every `jobs`-th seed and reports in order, but reports from different
+// workers may arrive in any order.
 class FirstMissing {
  public:
   FirstMissing(uint64_t first, int jobs) {

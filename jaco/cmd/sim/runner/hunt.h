@@ -18,10 +18,10 @@ namespace jaco::sim {
 
 struct HuntOptions {
   uint64_t first = 0;
-  uint64_t last = 0;  // included
+  uint64_t last = 0;  // The last seed to run, inclusive.
   int jobs = 1;
-  bool keep_going = false;  // after a failure
-  // A run that takes more CPU time counts as a crash.
+  bool keep_going = false;  // Whether to continue after a failure.
+  // A run that uses more CPU time than this counts as a crash.
   int seconds_max = kSeedSecondsMax;
   std::function<Scenario(uint64_t seed)> scenario_of;
 };
@@ -31,17 +31,17 @@ struct HuntResult {
   uint64_t events = 0;
   uint64_t operations = 0;
   uint64_t crashes = 0;
-  uint64_t installs = 0;  // of snapshots
-  uint64_t repairs = 0;   // of logs
-  uint64_t steps = 0;     // of walks
-  uint64_t walks = 0;     // completed during the fault phase
-  uint64_t states = 0;    // protocol states seen by a guided hunt
+  uint64_t installs = 0;  // Snapshots installed.
+  uint64_t repairs = 0;   // Logs repaired.
+  uint64_t steps = 0;     // Steps of membership walks (--walk).
+  uint64_t walks = 0;     // Walks completed during the fault phase.
+  uint64_t states = 0;    // Protocol states seen by a guided hunt.
   int64_t simulated_ns = 0;
   int64_t wall_ns = 0;
-  uint64_t hash = 0;                 // of a single run
-  uint64_t next = 0;                 // every seed before it was run
-  bool interrupted = false;          // stopped before the last seed
-  std::vector<SeedReport> failures;  // by seed
+  uint64_t hash = 0;         // The run's hash. Set only by the `run` command.
+  uint64_t next = 0;         // The lowest seed that has not been run.
+  bool interrupted = false;  // Whether the hunt stopped before its last seed.
+  std::vector<SeedReport> failures;  // `Hunt` sorts these by seed.
 };
 
 // Adds one run to the totals.

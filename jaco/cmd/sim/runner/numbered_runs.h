@@ -21,9 +21,9 @@ struct NumberedRuns {
   std::function<SeedReport(uint64_t number)> run;  // Called in the child.
 };
 
-// Receives each report as it arrives, with the run number as its seed. Reports
-// of runs that are `jobs` apart arrive in order; others may arrive in any
-// order. Returns false to stop.
+// Receives each report as it arrives, with the run number as its seed. Each
+// process executes every `jobs`-th run and reports in order, but reports from
+// different processes may arrive in any order. Returns false to stop.
 using TakeReport = std::function<bool(const SeedReport& report)>;
 // Called after reports arrive and at least once a second. Returns false to
 // stop.

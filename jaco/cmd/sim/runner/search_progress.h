@@ -16,14 +16,16 @@ namespace jaco::sim {
 struct ScenarioSize {
   size_t faults = 0;
   size_t operations = 0;
-  size_t options = 0;  // Options that differ from their calm values.
+  // The number of options that differ from those of a fault-free simulation.
+  size_t options = 0;
 
   size_t events() const { return faults + operations; }
 };
 ScenarioSize SizeOf(const Scenario& scenario);
 
-// Returns the progress in thousandths. Each halving of the events counts
-// equally, and the search is complete when one event is left.
+// Returns the progress in thousandths, on a logarithmic scale: each halving of
+// the number of events adds the same amount. The search is complete when one
+// event is left.
 int PermilleDone(size_t events_before, size_t events_now);
 
 // Writes progress to standard error: an updating line on a terminal, or

@@ -12,7 +12,8 @@
 namespace jaco::sim {
 namespace {
 
-// A shorter run of hexadecimal digits may be an ordinary word.
+// The minimum length of a hexadecimal number without 0x. A shorter sequence of
+// hexadecimal digits may be an ordinary word.
 constexpr size_t kHexDigitsMin = 8;
 
 bool IsWordAt(absl::string_view text, size_t place) {

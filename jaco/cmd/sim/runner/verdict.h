@@ -28,9 +28,10 @@ struct SeedReport {
   uint64_t crashes = 0;
   uint64_t installs = 0;  // Snapshots installed.
   uint64_t repairs = 0;   // Logs repaired.
-  uint64_t steps = 0;     // Steps of walks.
+  uint64_t steps = 0;     // Steps of membership walks (--walk).
   uint64_t walks = 0;     // Walks that finished within the fault phase.
-  EventLabel label;  // The event during which a crash happened. Not encoded.
+  // The event during which a crash happened. `Encode` omits this field.
+  EventLabel label;
 };
 SeedReport MakeReport(uint64_t seed, const RunResult& result);
 

@@ -66,7 +66,8 @@ TEST(VerdictTest, CauseIgnoresVaryingDetails) {
   EXPECT_NE(cause("T: defaced"), cause("T: effaced"));
 }
 
-// Removing the operation that hung just makes the next one hang.
+// When shrinking removes the operation that hung, the next operation hangs
+// instead. Both failures must therefore have the same cause.
 TEST(VerdictTest, CallsThatAreNotAnsweredAreOneCause) {
   const auto cause = [](const char* detail) {
     return Cause(Outcome::kLiveness, "liveness", detail);

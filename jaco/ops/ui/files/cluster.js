@@ -57,7 +57,8 @@ function memberRow(member) {
                                'nonvoter';
   const status =
       member.status === 'READY' ? '' : ` ${member.status.toLowerCase()}`;
-  // A new leader counts the whole log as the lag of a member that is down.
+  // Hide the lag of a member that is down: a new leader would report that
+  // member as behind by the whole log.
   const lag = member.health === 'down' ? null : member.lag;
   return [
     member.name, h('span', {}, badge(member.health), status), role, lag ?? '–',

@@ -11,7 +11,7 @@ const MEMBER_EVENTS = {
   snapshot_restored: 'Restored',
 };
 
-// The audit log is read incrementally, starting at `after`.
+// The audit events read so far. The next read starts after the index `after`.
 const audit = {
   after: 0,
   events: /** @type {any[]} */ ([])

@@ -34,8 +34,9 @@ function hostRow(host) {
 }
 
 /**
- * Returns whether the job is periodic or parameterized. These fields are
- * booleans in a job list, and a block or null in a full job.
+ * Returns those of the labels "periodic" and "parameterized" that apply to the
+ * job. The underlying fields are booleans in a job list, and a block or null in
+ * a full job.
  * @param {any} job
  */
 function kindsOfParent(job) {
