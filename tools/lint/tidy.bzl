@@ -1,9 +1,7 @@
 """Runs clang-tidy over the C++ sources that old_files.bzl does not list.
 
-    bazel build --aspects=//tools/lint:tidy.bzl%tidy --output_groups=tidy //...
-
-The new sources of a target are linted as one joined unit, in one cached action.
-tools/tidy runs all checks of .clang-tidy over all sources.
+tools/tidy applies this aspect. The new sources of a target are linted as one
+joined unit, in one cached action, together with its new headers.
 """
 
 load("//tools:together.bzl", "JoinedInfo", "join_sources")
@@ -11,22 +9,9 @@ load(":old_files.bzl", "OLD_FILES")
 
 _OLD = {path: True for path in OLD_FILES}
 
-# All checks of .clang-tidy take half a minute per source. These take seconds.
-CHECKS = [
-    "bugprone-dangling-handle",
-    "bugprone-unused-return-value",
-    "bugprone-use-after-move",
-    "google-build-using-namespace",
-    "google-explicit-constructor",
-    "google-global-names-in-headers",
-    "misc-unused-using-decls",
-    "modernize-deprecated-headers",
-    "modernize-use-override",
-    "performance-for-range-copy",
-    "performance-move-const-arg",
-    "performance-unnecessary-value-param",
-    "readability-identifier-naming",
-]
+# The static analyzer leaves a function after this many steps. With its default
+# of 225,000, it spends seconds on most functions that use Abseil or protobuf.
+_ANALYZER_STEPS = 5000
 
 def _new_sources(rule):
     files = []
@@ -45,33 +30,39 @@ def _lint(ctx, sources, context, headers):
         unit = ctx.actions.declare_file(ctx.rule.attr.name + ".tidy.cc")
         join_sources(ctx.actions, sources, unit)
     stamp = ctx.actions.declare_file(ctx.rule.attr.name + ".tidy")
-    own_headers = "|".join([source.path[:-len(".cc")] for source in sources])
+    own_headers = [
+        header.path
+        for header in headers + getattr(ctx.rule.files, "hdrs", [])
+        if header.is_source and header.path not in _OLD
+    ]
     arguments = ctx.actions.args()
-    arguments.add(stamp)
-    arguments.add("--quiet")
+    arguments.add_all([stamp, unit])
     arguments.add(ctx.file._settings, format = "--config-file=%s")
-    arguments.add("--checks=-*," + ",".join(CHECKS))
-    arguments.add("--header-filter=(%s)\\.h$" % own_headers)
-    arguments.add(unit)
+    arguments.add("--header-filter=(%s)$" % "|".join([unit.path] + own_headers))
+    if ctx.rule.attr.testonly:
+        # The sanitizers see every path that a test takes.
+        arguments.add("--checks=-clang-analyzer-*")
     arguments.add("--")
+    arguments.add_all(
+        ["-analyzer-config", "max-nodes=%d" % _ANALYZER_STEPS],
+        before_each = "-Xclang",
+    )
     arguments.add_all(["-x", "c++", "-std=c++20", "-w"])
     arguments.add_all(context.quote_includes, before_each = "-iquote")
     arguments.add_all(context.includes, before_each = "-I")
     arguments.add_all(context.system_includes, before_each = "-isystem")
     arguments.add_all(context.defines, format_each = "-D%s")
-    ctx.actions.run_shell(
+    ctx.actions.run(
         mnemonic = "ClangTidy",
         progress_message = "Linting %s" % ctx.label,
-        # clang-tidy counts the warnings that it does not show on stderr.
-        command = "stamp=$1; shift; clang-tidy \"$@\" 2>$stamp || { cat $stamp >&2; exit 1; }",
+        executable = ctx.file._runner,
         arguments = [arguments],
         inputs = depset(
             [unit, ctx.file._settings] + headers,
             transitive = [context.headers],
         ),
         outputs = [stamp],
-        # Huge pages, as for --config=quick in .bazelrc.
-        env = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864"},
+        use_default_shell_env = True,
     )
     return stamp
 
@@ -91,6 +82,10 @@ def _tidy_impl(target, ctx):
 tidy = aspect(
     implementation = _tidy_impl,
     attrs = {
+        "_runner": attr.label(
+            allow_single_file = True,
+            default = ":tidy-unit",
+        ),
         "_settings": attr.label(
             allow_single_file = True,
             default = "//:.clang-tidy",
