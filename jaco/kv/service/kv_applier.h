@@ -162,7 +162,7 @@ class KvApplier {
 
   absl::Status Open(env::FileSystem& fs, ApplyBatch& batch);
   absl::Status OpenRows(env::FileSystem& fs, ApplyBatch& batch);
-  absl::Status OpenPresent(env::FileSystem& fs);
+  absl::Status OpenPresent(env::FileSystem& fs, raft::LogIndex applied_min);
   absl::StatusOr<std::string> ReadHistory();
   absl::Status WriteHistoryId(const std::string& history);
   absl::Status Work(ApplyBatch& batch);

@@ -37,8 +37,6 @@ absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
     status = dir_.Adopt(fs);
   } else if (must_set_aside_) {
     status = dir_.SetAside(fs, diverged_);
-  } else if (batch.applied_min.value() != 0) {
-    status = factory_.check_before_open(fs, dir_.rows(), batch.applied_min);
   }
   if (status.ok()) must_set_aside_ = false;
   if (status.ok()) status = OpenRows(fs, batch);
@@ -73,7 +71,9 @@ absl::Status KvApplier::Open(env::FileSystem& fs, ApplyBatch& batch) {
 }
 
 absl::Status KvApplier::OpenRows(env::FileSystem& fs, ApplyBatch& batch) {
-  absl::Status status = OpenPresent(fs);
+  const bool is_plain_open = batch.opening == ApplyBatch::Opening::kOpen;
+  absl::Status status =
+      OpenPresent(fs, is_plain_open ? batch.applied_min : raft::LogIndex());
   if (!status.ok()) return status;
   absl::StatusOr<std::string> history = ReadHistory();
   if (!history.ok()) return history.status();
@@ -88,7 +88,7 @@ absl::Status KvApplier::OpenRows(env::FileSystem& fs, ApplyBatch& batch) {
   history_.clear();
   backend_ = nullptr;
   status = dir_.ClearRows(fs);
-  return status.ok() ? OpenPresent(fs) : status;
+  return status.ok() ? OpenPresent(fs, /*applied_min=*/{}) : status;
 }
 
 absl::StatusOr<std::string> KvApplier::ReadHistory() {
@@ -114,8 +114,13 @@ absl::Status KvApplier::WriteHistoryId(const std::string& history) {
                                 .value = history}}});
 }
 
-absl::Status KvApplier::OpenPresent(env::FileSystem& fs) {
-  const absl::Status status = dir_.Settle(fs);
+absl::Status KvApplier::OpenPresent(env::FileSystem& fs,
+                                    raft::LogIndex applied_min) {
+  // Settle first, because it may restore the store that needs the check.
+  absl::Status status = dir_.Settle(fs);
+  if (status.ok() && applied_min.value() != 0) {
+    status = factory_.check_before_open(fs, dir_.rows(), applied_min);
+  }
   if (!status.ok()) return status;
   auto opened = factory_.open(fs, dir_.rows());
   if (!opened.ok()) return opened.status();
