@@ -230,7 +230,12 @@ void IntegrityMonitor::OnRound(const DigestRound& round, bool same_rows) {
     RebuildKeys(absl::Status(pending_rebuild_->reason), /*diverged=*/false);
   }
   if (!is_settled) return CompareIn(options_.retry);
-  if (pending_rebuild_) return CompareIn(options_.retry / kPollsPerRetry);
+  if (pending_rebuild_) {
+    const Duration waited = node_->env().clock->Now() - pending_rebuild_->found;
+    return CompareIn(std::clamp(waited / kBackoffDivisor,
+                                options_.retry / kPollsPerRetry,
+                                options_.retry));
+  }
   if (options_.digest_interval != Duration()) {
     CompareIn(options_.digest_interval);
   }

@@ -74,6 +74,9 @@ class IntegrityMonitor final : public Service {
   // IntegrityOptions::retry. It polls this often because client reads may fail
   // until the keys are repaired.
   static constexpr int kPollsPerRetry = 10;
+  // After a long wait, the pause between polls grows to the time waited divided
+  // by this number, up to IntegrityOptions::retry.
+  static constexpr int kBackoffDivisor = 600;
 
   // A rebuild of the corrupt key store that is postponed until another member
   // reports an intact copy.

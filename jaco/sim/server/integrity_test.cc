@@ -386,5 +386,17 @@ TEST_F(IntegrityTest, AnOutvotedStateIsReplacedByARestart) {
   ExpectRepaired(/*victim=*/0);
 }
 
+TEST_F(IntegrityTest, PollingForAnIntactCopyBacksOff) {
+  FoundAndFill(3);
+  for (const NodeNumber node : {1, 2, 3}) Corrupt(node, kKeysPath);
+  Run(Seconds(190));
+  const uint64_t before = Monitor(1).state_digest().passes;
+  Run(Seconds(10));
+  // The pause has grown from 100 ms to more than 300 ms.
+  const uint64_t polls = Monitor(1).state_digest().passes - before;
+  EXPECT_GE(polls, 5u);
+  EXPECT_LE(polls, 40u);
+}
+
 }  // namespace
 }  // namespace jaco::server
