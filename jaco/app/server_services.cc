@@ -70,7 +70,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   services->Add<AuditService>(node);
   auto& tokens = services->Add<TokenService>(node, AgentWithSecret);
   services->Add<RoleService>(node);
-  services->Add<AlarmService>(node);
+  auto& alarms = services->Add<AlarmService>(node);
   services->Add<JobService>(node, keys);
   services->Add<AclService>(node);
   services->Add<VariableService>(node);
@@ -98,7 +98,8 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   auto& endpoint = services->Add<ClusterEndpoint>(ClusterEndpoint::Dependencies{
       node, &cluster, &bootstrap, &joins, &certificates, &peers,
       std::bind_front(&BootstrapActions::UnderWay, &actions)});
-  auto& monitor = services->Add<IntegrityMonitor>(node, keys, integrity);
+  auto& monitor =
+      services->Add<IntegrityMonitor>(node, keys, &alarms, integrity);
   services->Add<OverviewService>(OverviewSources{
       node, &endpoint, &operators, keys, &certificates, &autopilot, &monitor});
   services->Add<ServerGate>(node, &tokens, &bootstrap, &actions);

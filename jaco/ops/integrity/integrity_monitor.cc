@@ -22,9 +22,11 @@
 namespace jaco::server {
 
 IntegrityMonitor::IntegrityMonitor(Node* node, ReplicatedKv* keys,
+                                   AlarmService* alarms,
                                    const IntegrityOptions& options)
     : node_(node),
       keys_(keys),
+      alarms_(alarms),
       options_(options),
       exchange_(node, keys,
                 [this](Duration within) { return KeysVerified(within); }) {
@@ -305,9 +307,9 @@ void IntegrityMonitor::UpdateAlarm() {
         "raising the CORRUPT alarm: the key store refuses writes because "
         "members have different keys; run `jaco doctor`");
     raised_alarm_ = true;
-    AlarmService(node_).Set(alarm, true, [](const absl::Status&) {});
+    alarms_->Set(alarm, true, [](const absl::Status&) {});
   } else if (raised_alarm_ && is_raised && keys_digest_.finding.empty()) {
-    AlarmService(node_).Set(alarm, false, [this](const absl::Status& cleared) {
+    alarms_->Set(alarm, false, [this](const absl::Status& cleared) {
       if (cleared.ok()) raised_alarm_ = false;
     });
   }

@@ -17,6 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/metrics.h"
 #include "jaco/base/time.h"
+#include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/ops/integrity/digest_exchange.h"
@@ -48,9 +49,9 @@ class IntegrityMonitor final : public Service {
     int rounds_without_majority = 0;
   };
 
-  // `node` and `keys` must outlive this object, which must be created before
-  // the node starts.
-  IntegrityMonitor(Node* node, ReplicatedKv* keys,
+  // `node`, `keys` and `alarms` must outlive this object, which must be created
+  // before the node starts.
+  IntegrityMonitor(Node* node, ReplicatedKv* keys, AlarmService* alarms,
                    const IntegrityOptions& options);
   ~IntegrityMonitor() override { node_->env().loop->Cancel(timer_); }
 
@@ -115,6 +116,7 @@ class IntegrityMonitor final : public Service {
 
   Node* const node_;
   ReplicatedKv* const keys_;
+  AlarmService* const alarms_;
   const IntegrityOptions options_;
   DigestExchange exchange_;
   std::array<std::unique_ptr<Scrubber>, kDataStores.size()> scrubbers_;
