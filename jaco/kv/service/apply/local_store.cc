@@ -138,7 +138,8 @@ void LocalStore::RunOnDiskLane(const std::shared_ptr<ApplyBatch>& batch) {
         return applier->Run(fs, *batch);
       },
       [this, generation = generation_, batch](const absl::Status& status) {
-        if (generation == generation_) OnBatchDone(*batch, status);
+        if (generation != generation_) return ReadQueue::Abort(*batch);
+        OnBatchDone(*batch, status);
       });
 }
 

@@ -86,6 +86,14 @@ void ReadQueue::Reset() {
   timer_.Cancel();
 }
 
+void ReadQueue::Abort(ApplyBatch& batch) {
+  for (Reads* reads : {&batch.answered, &batch.failed, &batch.reads}) {
+    for (auto& read : std::exchange(*reads, {})) {
+      read->Finish(etcd::MakeError(etcd::Error::kStopped));
+    }
+  }
+}
+
 // Reads need a timeout: the log may lack the entries that the store is missing,
 // and the servers that have the data may be unreachable.
 void ReadQueue::ArmTimer() {

@@ -64,6 +64,8 @@ class ReadQueue {
   static void Deliver(ApplyBatch& batch);
   // Fails the queued reads, because the server leaves its cluster.
   void Reset();
+  // Fails all reads of a batch that was running when the server left.
+  static void Abort(ApplyBatch& batch);
 
  private:
   using Reads = std::vector<std::unique_ptr<PendingRead>>;

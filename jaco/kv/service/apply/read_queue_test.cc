@@ -95,5 +95,17 @@ TEST_F(ReadQueueTest, TheLimitIncludesUnconfirmedReads) {
   EXPECT_EQ(errors_, Errors{etcd::Error::kTooManyRequests});
 }
 
+TEST_F(ReadQueueTest, AbortFailsEveryReadOfARunningBatch) {
+  ApplyBatch running;
+  for (auto* reads : {&running.reads, &running.answered, &running.failed}) {
+    Submit(1, /*serializable=*/true);
+    *reads = NextBatch().reads;
+  }
+  queue_.Reset();
+  EXPECT_TRUE(errors_.empty());
+  ReadQueue::Abort(running);
+  EXPECT_EQ(errors_, Errors(3, etcd::Error::kStopped));
+}
+
 }  // namespace
 }  // namespace jaco::server
