@@ -129,9 +129,8 @@ class HttpConnection::Parser {
   error_code ParseBody() {
     if (IsContentLengthTooLarge()) return http::error::body_limit;
     beast_->eager(true);
-    const size_t bytes_min = beast_->chunked() ? kLastChunkBytes : 1;
     while (!beast_->is_done()) {
-      if (buffer_.size() < bytes_min) return http::error::need_more;
+      if (buffer_.size() < BodyBytesToParseMin()) return http::error::need_more;
       error_code error;
       Parse(error);
       // A chunk's size line or the trailer does not fit into the buffer.
@@ -173,6 +172,16 @@ class HttpConnection::Parser {
       header_bytes_ += begin.size();
     }
     return true;
+  }
+
+  // Returns how much input Beast needs. Input without a zero cannot be the last
+  // chunk, so it is parsed at once and a bad chunk size is reported promptly.
+  size_t BodyBytesToParseMin() const {
+    const absl::string_view begin(
+        static_cast<const char*>(buffer_.data().data()),
+        std::min(buffer_.size(), kLastChunkBytes));
+    return beast_->chunked() && absl::StrContains(begin, '0') ? kLastChunkBytes
+                                                              : 1;
   }
 
   size_t Parse(error_code& error) {

@@ -89,6 +89,14 @@ TEST_F(HttpConnectionTest, ParsesAChunkedBodyByteByByte) {
   EXPECT_EQ(http_.body(), "hi");
 }
 
+TEST_F(HttpConnectionTest, RejectsAShortBadChunkSizeWithoutMoreInput) {
+  ASSERT_EQ(Receive(kChunked), Event::kHeader);
+  http_.AcceptBody(10);
+  ASSERT_EQ(Receive("zz\r\n"), Event::kError);
+  EXPECT_THAT(std::string(http_.error().status.message()),
+              HasSubstr("bad chunk"));
+}
+
 TEST_F(HttpConnectionTest, IgnoresTrailerFields) {
   ReceiveRequest(absl::StrCat(kChunked, "0\r\nX-Nomad-Token: other\r\n\r\n"));
   EXPECT_FALSE(http_.has_field("X-Nomad-Token"));
