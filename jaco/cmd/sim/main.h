@@ -24,6 +24,11 @@ int Main(int argc, char** argv, const Subject& subject,
 // Returns the exit code to use if the program cannot run these arguments.
 int UsageExitCode(int argc, char** argv);
 
+// The name that earlier releases used.
+inline int RefusalCode(int argc, char** argv) {
+  return UsageExitCode(argc, argv);
+}
+
 }  // namespace jaco::sim
 
 #endif  // JACO_CMD_SIM_MAIN_H_

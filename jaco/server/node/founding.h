@@ -40,6 +40,9 @@ struct Founding {
   SecretFiles secrets;
 };
 
+// The name that earlier releases used.
+using FoundingMember = InitialMember;
+
 }  // namespace jaco::server
 
 #endif  // JACO_SERVER_NODE_FOUNDING_H_

@@ -126,6 +126,10 @@ class SimComputer {
   // `waits_for_space` is set, a full disk justifies it only when a sync failed.
   bool IsExplainedByDiskFault(const absl::Status& status,
                               bool waits_for_space) const;
+  // The name that earlier releases used.
+  bool IsDisksFault(const absl::Status& status, bool waits_for_space) const {
+    return IsExplainedByDiskFault(status, waits_for_space);
+  }
 
   // JumpWall moves the wall clock, and ResetWall undoes all jumps. Both require
   // that the computer is on.

@@ -76,6 +76,9 @@ class OperationQueue {
   std::vector<Queue> queues_;
 };
 
+// The name that earlier releases used.
+using Agenda = OperationQueue;
+
 }  // namespace jaco::sim
 
 #endif  // JACO_SIM_WORKLOAD_OPERATIONS_H_
