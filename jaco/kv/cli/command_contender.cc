@@ -66,7 +66,9 @@ absl::StatusOr<bool> Contender::IsFirst() {
   oldest.set_limit(1);
   const auto found = keys_->Ask<RangeResponse>("/kv/range", oldest);
   if (!found.ok()) {
-    if (absl::Status status = Bear(found.status()); !status.ok()) return status;
+    if (absl::Status status = TolerateRenewalError(found.status());
+        !status.ok())
+      return status;
     return false;
   }
   return found->kvs_size() == 1 && found->kvs(0).key() == key_ &&
@@ -85,7 +87,7 @@ absl::Status Contender::Renew() {
   request.set_id(lease_);
   const auto response = keys_->Ask<etcdserverpb::LeaseKeepAliveResponse>(
       "/lease/keepalive", request);
-  if (!response.ok()) return Bear(response.status());
+  if (!response.ok()) return TolerateRenewalError(response.status());
   if (response->ttl() <= 0) {
     return MakeError(ErrorCode::kConflict,
                      "the lease has expired or was revoked");
@@ -99,7 +101,7 @@ absl::Status Contender::CheckKey() {
   RangeRequest request;
   request.set_key(key_);
   const auto found = keys_->Ask<RangeResponse>("/kv/range", request);
-  if (!found.ok()) return Bear(found.status());
+  if (!found.ok()) return TolerateRenewalError(found.status());
   if (found->kvs_size() == 1 && found->kvs(0).create_revision() == revision_) {
     return absl::OkStatus();
   }
@@ -107,7 +109,7 @@ absl::Status Contender::CheckKey() {
                    absl::StrCat("another client deleted ", ShowBytes(key_)));
 }
 
-absl::Status Contender::Bear(const absl::Status& status) {
+absl::Status Contender::TolerateRenewalError(const absl::Status& status) {
   const absl::Time now = absl::Now();
   due_ = now + ttl_ / kAttempts;
   if (now < renewed_ + ttl_ * kSafeTtlFraction) return absl::OkStatus();

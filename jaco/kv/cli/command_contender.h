@@ -44,7 +44,7 @@ class Contender {
   // Schedules a retry after the error `status`. Returns OK until
   // kSafeTtlFraction of the TTL has passed since the last renewal, and conflict
   // after that.
-  absl::Status Bear(const absl::Status& status);
+  absl::Status TolerateRenewalError(const absl::Status& status);
 
   SessionKvClient* const keys_;
   const std::string name_;

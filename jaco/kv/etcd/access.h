@@ -29,9 +29,9 @@ class Access {
                      const google::protobuf::Message& request, Done done) = 0;
 
   // Returns the log index of the state against which `Check` just authorized a
-  // request, for kv::Command::judged_at. Call this in the event loop iteration
-  // in which `Check` calls `done`. Returns 0 if IsOpenToAll().
-  virtual uint64_t judged_at() const = 0;
+  // request, for kv::Command::authorized_at. Call this in the event loop
+  // iteration in which `Check` calls `done`. Returns 0 if IsOpenToAll().
+  virtual uint64_t authorized_at() const = 0;
 };
 
 }  // namespace jaco::server

@@ -34,7 +34,7 @@ bool EtcdAccess::IsOpenToAll() const {
   return !always_ && !accounts_->state().Get<RoleState>().enabled();
 }
 
-uint64_t EtcdAccess::judged_at() const {
+uint64_t EtcdAccess::authorized_at() const {
   return IsOpenToAll() ? 0 : accounts_->state().applied().value();
 }
 

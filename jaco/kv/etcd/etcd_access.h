@@ -33,7 +33,7 @@ class EtcdAccess final : public Access {
   bool IsOpenToAll() const override;
   void Check(const CallMetadata& caller,
              const google::protobuf::Message& request, Done done) override;
-  uint64_t judged_at() const override;
+  uint64_t authorized_at() const override;
 
   // Returns the caller's user name. Fails with kInvalidAuthToken for a bad
   // token and with kUserNameEmpty for an unauthenticated client.

@@ -51,7 +51,7 @@ class EtcdOperatorCalls final : public OperatorCalls {
                Done done) override {
       done(absl::OkStatus());
     }
-    uint64_t judged_at() const override { return 0; }
+    uint64_t authorized_at() const override { return 0; }
   };
   // Reports no quota, because the leader enforces it.
   class OpenStorage final : public KeyStorage {

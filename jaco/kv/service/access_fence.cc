@@ -16,30 +16,30 @@ namespace {
 
 using google::protobuf::internal::WireFormatLite;
 
-// Returns `judged_at` of a serialized kv::Command without parsing its keys and
-// values.
+// Returns `authorized_at` of a serialized kv::Command without parsing its keys
+// and values.
 raft::LogIndex AuthorizedAt(absl::string_view payload) {
   constexpr uint32_t kTag = WireFormatLite::MakeTag(
-      kv::Command::kJudgedAtFieldNumber, WireFormatLite::WIRETYPE_VARINT);
+      kv::Command::kAuthorizedAtFieldNumber, WireFormatLite::WIRETYPE_VARINT);
   google::protobuf::io::CodedInputStream input(
       reinterpret_cast<const uint8_t*>(payload.data()),
       static_cast<int>(payload.size()));
-  uint64_t judged_at = 0;
+  uint64_t authorized_at = 0;
   while (const uint32_t tag = input.ReadTag()) {
-    const bool sound = tag == kTag ? input.ReadVarint64(&judged_at)
+    const bool sound = tag == kTag ? input.ReadVarint64(&authorized_at)
                                    : WireFormatLite::SkipField(&input, tag);
     if (!sound) break;
   }
-  return raft::LogIndex(judged_at);
+  return raft::LogIndex(authorized_at);
 }
 
 }  // namespace
 
 bool AccessFence::Passes(const raft::Raft& raft, absl::string_view payload) {
-  const raft::LogIndex judged_at = AuthorizedAt(payload);
-  if (judged_at.value() == 0) return true;
+  const raft::LogIndex authorized_at = AuthorizedAt(payload);
+  if (authorized_at.value() == 0) return true;
   Look(raft);
-  return judged_at >= changed_;
+  return authorized_at >= changed_;
 }
 
 // Scans new log entries for cluster state commands. Starts over in each term,

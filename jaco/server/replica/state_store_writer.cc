@@ -99,7 +99,8 @@ void StateStoreWriter::Submit() {
   // An installed snapshot may be ahead of the durable log.
   if (stored_ == applied || applied > hooks_.durable()) return;
   const bool flush = applied - flushed_ >= options_.flush_entries;
-  // Key store commands change no row, so storing their index can wait.
+  // Key store commands advance the applied index without changing any row of
+  // the state store. The index alone is not written until a flush is due.
   if (edits_.empty() && !flush) return;
   if (flush) flushed_ = applied;
   busy_ = true;

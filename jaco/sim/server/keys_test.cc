@@ -496,28 +496,28 @@ TEST_F(DiskKeysTest, ReopensStoreDuringSnapshotTransfer) {
 // A command records the log index at which its caller was authorized.
 TEST_F(KeysTest, RechecksChangedPermissions) {
   FoundWithKeys(3);
-  const auto put_judged_at = [this](raft::LogIndex index) {
+  const auto put_authorized_at = [this](raft::LogIndex index) {
     kv::Command command = PutOf("k", "v");
-    command.set_judged_at(index.value());
+    command.set_authorized_at(index.value());
     return Write(2, std::move(command)).status();
   };
   const raft::LogIndex before = At(2).state().applied();
-  EXPECT_TRUE(put_judged_at(before).ok());
-  EXPECT_TRUE(put_judged_at(before).ok()) << "keys are no rights";
+  EXPECT_TRUE(put_authorized_at(before).ok());
+  EXPECT_TRUE(put_authorized_at(before).ok()) << "keys are no rights";
   Issue(3);
   Run(Seconds(1));
-  EXPECT_EQ(etcd::ErrorOf(put_judged_at(before)),
+  EXPECT_EQ(etcd::ErrorOf(put_authorized_at(before)),
             etcd::Error::kAuthRevisionOld);
-  EXPECT_TRUE(put_judged_at(At(2).state().applied()).ok());
+  EXPECT_TRUE(put_authorized_at(At(2).state().applied()).ok());
   // A new leader must reach the same decisions from its own log.
   const auto victim = static_cast<NodeNumber>(Leader());
   PowerLoss(victim);
   Run(Seconds(5));
   Start(victim);
   Run(Seconds(3));
-  EXPECT_EQ(etcd::ErrorOf(put_judged_at(before)),
+  EXPECT_EQ(etcd::ErrorOf(put_authorized_at(before)),
             etcd::Error::kAuthRevisionOld);
-  EXPECT_TRUE(put_judged_at(At(2).state().applied()).ok());
+  EXPECT_TRUE(put_authorized_at(At(2).state().applied()).ok());
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ KvService::Done<kv::Response> WriteReply(Reply<Response> reply) {
 template <typename Response>
 void WriteAuthorized(const EtcdContext& context, kv::Command&& command,
                      Reply<Response> reply) {
-  command.set_judged_at(context.access->judged_at());
+  command.set_authorized_at(context.access->authorized_at());
   context.keys->Write(std::move(command), WriteReply(std::move(reply)));
 }
 

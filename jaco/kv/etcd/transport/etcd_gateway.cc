@@ -66,7 +66,7 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
   absl::Status Feed(absl::string_view bytes) override {
     if (http_.closed()) return absl::OkStatus();
     ahead_.append(bytes.data(), bytes.size());
-    Go();
+    ProcessInput();
     return absl::OkStatus();
   }
   bool WantsBytes() const override { return ahead_.size() < kAheadBytesMax; }
@@ -97,10 +97,10 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
 
   // Parses all buffered requests. Guards against reentry, because a response
   // may be produced during parsing.
-  void Go() {
-    if (std::exchange(is_going_, true)) return;
+  void ProcessInput() {
+    if (std::exchange(is_processing_, true)) return;
     ReadRequests();
-    is_going_ = false;
+    is_processing_ = false;
   }
 
   void ReadRequests() {
@@ -304,7 +304,7 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
   void OnAnswered() {
     http_.NextRequest();
     on_answer_();
-    Go();
+    ProcessInput();
   }
 
   const EtcdBackend* const backend_;
@@ -315,7 +315,7 @@ class EtcdGateway final : public EtcdProtocol, private server::Responder {
   HttpConnection http_{
       {.header_bytes_max = kHeaderBytesMax, .body_bytes_max = kBodyBytesMax}};
   std::string ahead_;  // input not yet passed to http_
-  bool is_going_ = false;
+  bool is_processing_ = false;
 
   const etcd::Method* method_ = nullptr;
   std::shared_ptr<server::Call> call_;  // null unless a call is open

@@ -36,7 +36,7 @@ constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 // minutes.
 constexpr int kQuestionAfterSeconds = 60;
 constexpr int kQuestionEverySeconds = 10;
-constexpr int kQuestionsMax = 6;
+constexpr int kKeepAliveProbesMax = 6;
 constexpr auto kReviewEvery = std::chrono::seconds(1);
 // The grace period for calls that are in progress when the server stops.
 constexpr auto kLastAnswers = std::chrono::milliseconds(500);
@@ -60,7 +60,7 @@ void SetOptions(HttpSocket& socket) {
   socket.set_option(asio::ip::tcp::no_delay(true), ignored);
   socket.set_option(TcpOption<TCP_KEEPIDLE>(kQuestionAfterSeconds), ignored);
   socket.set_option(TcpOption<TCP_KEEPINTVL>(kQuestionEverySeconds), ignored);
-  socket.set_option(TcpOption<TCP_KEEPCNT>(kQuestionsMax), ignored);
+  socket.set_option(TcpOption<TCP_KEEPCNT>(kKeepAliveProbesMax), ignored);
   socket.set_option(asio::socket_base::keep_alive(true), ignored);
 }
 

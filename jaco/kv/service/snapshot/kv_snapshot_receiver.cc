@@ -10,8 +10,8 @@
 namespace jaco::server {
 
 void KvSnapshotReceiver::Want(raft::LogIndex least) {
-  if (under_way_) return;
-  under_way_ = true;
+  if (in_progress_) return;
+  in_progress_ = true;
   least_ = least;
   copy_ = 0;
   env_.logger->Write(LogLevel::kInfo, "keys",
@@ -21,7 +21,7 @@ void KvSnapshotReceiver::Want(raft::LogIndex least) {
 
 void KvSnapshotReceiver::Stop() {
   ++generation_;
-  under_way_ = lacks_space_ = false;
+  in_progress_ = lacks_space_ = false;
   space_retry_ = {};
   target_ = nullptr;
   env_.loop->Cancel(std::exchange(timer_, 0));

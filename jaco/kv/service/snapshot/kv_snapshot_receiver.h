@@ -56,7 +56,7 @@ class KvSnapshotReceiver {
   // unless a transfer is already in progress.
   void Want(raft::LogIndex least);
   void Stop();
-  bool under_way() const { return under_way_; }
+  bool in_progress() const { return in_progress_; }
   // Returns true if the last attempt ran out of disk space and the next attempt
   // has not started.
   bool lacks_space() const { return lacks_space_; }
@@ -83,7 +83,7 @@ class KvSnapshotReceiver {
   const kv::StoreDir dir_;
   const kv::BackendFactory factory_;
   Hooks hooks_;
-  bool under_way_ = false;
+  bool in_progress_ = false;
   bool lacks_space_ = false;
   // The current backoff; 0 if the disk has not been full.
   Duration space_retry_;
