@@ -326,6 +326,7 @@ void SmallRaft::OnAppended(uint64_t from, const Message& response) {
 void SmallRaft::AdvanceCommit() {
   match_[context_.self] = durable_;
   std::vector<uint64_t> held;
+  held.reserve(match_.size());
   for (const auto& [server, index] : match_) held.push_back(index);
   std::sort(held.begin(), held.end());
   // The highest index that a majority has.
@@ -344,7 +345,7 @@ void SmallRaft::SetCommit(uint64_t commit) {
 
 // ---- Networking.
 
-void SmallRaft::Send(uint64_t to, const Message& message) {
+void SmallRaft::Send(uint64_t to, const Message& message) const {
   context_.env.network->Send(
       {.id = to}, std::make_shared<const std::string>(ToBytes(message)));
 }

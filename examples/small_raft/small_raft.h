@@ -95,7 +95,7 @@ class SmallRaft final : public jaco::sim::Process,
   void AdvanceCommit();
   void SetCommit(uint64_t commit);
 
-  void Send(uint64_t to, const Message& message);
+  void Send(uint64_t to, const Message& message) const;
   void SendToAll(const Message& message);
   void OnFrame(uint64_t from, absl::string_view frame) override;
   void OnPeerDown(uint64_t /*peer*/) override {}

@@ -56,6 +56,7 @@ std::optional<std::string> Environment(const char* name) {
 
 bool IsFree(uint16_t port) {
   const int probe = socket(AF_INET, SOCK_STREAM, 0);
+  if (probe < 0) return false;
   sockaddr_in address = {};
   address.sin_family = AF_INET;
   address.sin_port = htons(port);
@@ -156,7 +157,8 @@ void Announce(const EtcdFlags& flags, const std::string& socket, pid_t server) {
     if (answer.ok() && answer->status == 200) {
       std::cerr << "jaco-etcd: published {Name:" << flags.Get("name")
                 << " ClientURLs:[" << flags.Get("advertise-client-urls")
-                << "]}, ready to serve client requests" << std::endl;
+                << "]}, ready to serve client requests\n"
+                << std::flush;
       return;
     }
     absl::SleepFor(kPollInterval);

@@ -28,8 +28,9 @@ struct RowChange {
   SharedRow after;   // null: there is none any more
 
   const std::string& key() const {
-    JACO_CHECK(after != nullptr || before != nullptr);
-    return after != nullptr ? after->first : before->first;
+    const KeyValue* const row = after != nullptr ? after.get() : before.get();
+    JACO_CHECK(row != nullptr);
+    return row->first;
   }
 };
 

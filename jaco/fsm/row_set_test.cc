@@ -16,6 +16,7 @@ using Model = std::map<std::string, std::string>;
 
 void ExpectRows(const std::vector<SharedRow>& rows, const Model& model) {
   std::vector<KeyValue> values;
+  values.reserve(rows.size());
   for (const SharedRow& row : rows) values.push_back(*row);
   EXPECT_EQ(values, std::vector<KeyValue>(model.begin(), model.end()));
 }

@@ -105,7 +105,8 @@ Value ReadJson(Source& source) {
   const size_t read = parser.write(text.data(), text.size(), error);
   if (error) {
     const absl::string_view good = text.substr(0, read);
-    const int line = 1 + std::count(good.begin(), good.end(), '\n');
+    const int line =
+        1 + static_cast<int>(std::count(good.begin(), good.end(), '\n'));
     if (error == boost::json::error::too_deep) {
       source.Allows(line, kDepthMax + 1);
     }

@@ -65,7 +65,8 @@ double Now() {
 double CpuSeconds(clockid_t clock) {
   timespec time;
   clock_gettime(clock, &time);
-  return static_cast<double>(time.tv_sec) + 1e-9 * time.tv_nsec;
+  return static_cast<double>(time.tv_sec) +
+         1e-9 * static_cast<double>(time.tv_nsec);
 }
 
 uint64_t ResidentMib() {
@@ -117,6 +118,7 @@ class Bench {
     if (rows_->revision() > kFirstRevision) return;
     Measure("load, batch of 16", 16, 1e9, [&] {
       std::vector<std::string> batch;
+      batch.reserve(16);
       for (int i = 0; i < 16; ++i) batch.push_back(Key(next++));
       Put(batch, false);
       return next < keys;
@@ -130,6 +132,7 @@ class Bench {
         Measure(absl::StrCat(name, ", batch of ", size), size,
                 Settings()["seconds"], [&] {
                   std::vector<std::string> keys;
+                  keys.reserve(size);
                   for (int i = 0; i < size; ++i) keys.push_back(RandomKey());
                   Put(keys, compares);
                   return true;
@@ -179,6 +182,7 @@ class Bench {
     });
     Measure("put during a copy, batch of 16", 16, 1e9, [&] {
       std::vector<std::string> keys;
+      keys.reserve(16);
       for (int i = 0; i < 16; ++i) keys.push_back(RandomKey());
       Put(keys, false);
       return copied.wait_for(std::chrono::seconds(0)) !=
@@ -214,7 +218,8 @@ class Bench {
 
   // Returns a random key. Half of the results come from 1/16 of the keys.
   std::string RandomKey() {
-    const double part = std::pow(1e-9 * (generator_() % 1'000'000'000), 4);
+    const double part =
+        std::pow(1e-9 * static_cast<double>(generator_() % 1'000'000'000), 4);
     return Key(static_cast<uint64_t>(Settings()["keys"] * part));
   }
 
@@ -304,6 +309,7 @@ class Bench {
 
   const std::string directory_;
   env::PosixFileSystem fs_;
+  // NOLINTNEXTLINE(bugprone-random-generator-seed): runs must be repeatable.
   std::mt19937_64 generator_{1};
   std::string values_;
   std::unique_ptr<RocksDbStore> rows_;
@@ -325,7 +331,7 @@ int Main(int argc, char** argv) {
       std::fprintf(stderr, "store_bench: unknown: %s\n", argv[i]);
       return 2;
     }
-    Settings()[setting.first] = std::atof(setting.second.c_str());
+    Settings()[setting.first] = std::strtod(setting.second.c_str(), nullptr);
   }
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   Bench bench(argv[1]);

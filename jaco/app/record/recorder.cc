@@ -36,8 +36,9 @@ void KeepNewest(std::vector<fs::path> recordings, uint64_t bytes_max) {
   for (; !recordings.empty(); recordings.pop_back()) {
     std::error_code error;
     const uint64_t size = fs::file_size(recordings.back(), error);
-    if (!error && (bytes += size) > bytes_max)
-      fs::remove(recordings.back(), error);
+    if (error) continue;
+    bytes += size;
+    if (bytes > bytes_max) fs::remove(recordings.back(), error);
   }
 }
 

@@ -134,6 +134,7 @@ class RuleReader {
       const Value& value) {
     if (value.block) return {{value.label.value_or("default"), &value}};
     std::vector<std::pair<std::string, const Value*>> all;
+    all.reserve(value.items.size());
     for (const Value& item : value.items) all.emplace_back(item.name, &item);
     return all;
   }

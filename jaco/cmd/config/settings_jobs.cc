@@ -346,6 +346,7 @@ std::string AgentSettingsText(const Config& config) {
       absl::StrAppend(&text, key, ": ", YamlText(value), "\n");
   }
   std::vector<std::string> meta;
+  meta.reserve(agent.meta.size());
   for (const auto& [key, value] : agent.meta) {
     meta.push_back(absl::StrCat(key, "=", value));
   }

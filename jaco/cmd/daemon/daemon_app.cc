@@ -93,7 +93,8 @@ void InitialiseDev(app::App* app, const std::string& address,
     const auto issued = net::DecodeIssueTokenResponse(body);
     if (!issued.ok()) return fail(issued.status());
     std::cout << "API:            http://" << address
-              << "\nOperator token: " << issued->token << std::endl;
+              << "\nOperator token: " << issued->token << '\n'
+              << std::flush;
   };
   PostLocal(app, "/v1/cluster/init",
             net::EncodeInitRequest({.cluster_name = "dev"}), fail,

@@ -14,7 +14,7 @@ constexpr time_t kDaySeconds = 24 * 3600;
 
 time_t Shift() {
   const char* const days = std::getenv("DAYS");
-  return days == nullptr ? 0 : std::atol(days) * kDaySeconds;
+  return days == nullptr ? 0 : std::strtol(days, nullptr, 10) * kDaySeconds;
 }
 
 }  // namespace

@@ -157,8 +157,10 @@ void DiagnoseClock(Findings* findings) {
   timex clock = {};
   const int state = adjtimex(&clock);
   if (state < 0) return;
-  if (state != TIME_ERROR)
-    return findings->good.push_back("the clock is synchronised");
+  if (state != TIME_ERROR) {
+    findings->good.emplace_back("the clock is synchronised");
+    return;
+  }
   findings->problems.push_back(
       {Severity::kNote, "clock_free",
        "the clock of this host is not synchronised; the expiry of tokens and "

@@ -248,6 +248,7 @@ absl::StatusOr<Recovery> PlanRecovery(const std::vector<Survivor>& survivors) {
     return together;
   }
   std::vector<const Survivor*> order;
+  order.reserve(survivors.size());
   for (const Survivor& survivor : survivors) order.push_back(&survivor);
   const auto rank = [](const Survivor* s) {
     return std::tuple(s->damage.empty(), s->last.term, s->last.index);

@@ -25,6 +25,8 @@ Descriptor::~Descriptor() {
 }
 
 Descriptor OpenDirectoryAt(int at, const std::string& name) {
+  // The parent may have failed to open. openat then fails with EBADF.
+  // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions)
   return Descriptor(openat(at, name.c_str(),
                            O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
 }

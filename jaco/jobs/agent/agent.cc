@@ -110,7 +110,7 @@ class Agent::Impl {
     });
   }
 
-  void Log(LogLevel level, absl::string_view message) {
+  void Log(LogLevel level, absl::string_view message) const {
     outside_.logger->Write(level, "agent", message);
   }
 

@@ -90,7 +90,7 @@ TEST_F(HostCommandsTest, ADrainNamesWhatHoldsItUp) {
       50,
       "{'DrainStrategy':{'Deadline':60,'ForceDeadline':"
       "'2999-01-01T00:00:00Z'}}");
-  host.push_back("{'LastDrain':{'Status':'canceled'}}");
+  host.emplace_back("{'LastDrain':{'Status':'canceled'}}");
   On("GET /v1/node/n2", host);
   const std::string stays = Alloc("a", 0, 2, "running");
   On("GET /v1/node/n2/allocations", {List({stays})});

@@ -11,7 +11,7 @@
 #include "jaco/jobs/dns/dns_zone.h"
 
 namespace boost::asio {
-class io_context;
+class io_context;  // NOLINT(readability-identifier-naming): Boost's name.
 }  // namespace boost::asio
 
 namespace jaco::net {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/model/dry_run_result.h"
 
@@ -80,7 +81,7 @@ void OutlineList(const std::string& name, const json::array& list,
       all.name = name;
       // The text after the null character makes the name unique and is not
       // displayed.
-      all.fields[name + '\0' + text] = text;
+      all.fields[absl::StrCat(name, std::string(1, '\0'), text)] = text;
     }
   }
 }
@@ -244,6 +245,7 @@ const char* EffectOn(const std::string& name, Sides groups, const Job* before,
                      const Job* after) {
   if (groups.first == nullptr) return "forces create";
   if (groups.second == nullptr) return "forces destroy";
+  JACO_CHECK(before != nullptr && after != nullptr);
   if (NeedsReplacing(*before, *after, name)) {
     return "forces create/destroy update";
   }

@@ -287,7 +287,7 @@ TEST_F(JobRoutesTest, ALogThatCannotBeReadSaysSo) {
   jobs_.results = {gone};
   EXPECT_EQ(Get(log_).Said(), "500 gone");
   jobs_.results.assign(100, gone);
-  jobs_.results.push_front(RouteJobs::Piece(0, "a", 2));
+  jobs_.results.emplace_front(RouteJobs::Piece(0, "a", 2));
   EXPECT_EQ(Get(log_ + "&plain").body,
             "a\njaco: the log breaks off here: gone\n");
   EXPECT_EQ(Get("/v1/client/fs/logs/x").Said(), "400 must provide task name");

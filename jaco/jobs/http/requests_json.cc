@@ -60,7 +60,7 @@ absl::StatusOr<JobRequest> ReadJobRequest(const Members& members) {
     return Invalid("PreserveResources is not supported yet");
   }
   if (members.Integer("EvalPriority") != 0) {
-    request.warnings.push_back(
+    request.warnings.emplace_back(
         "EvalPriority has no effect: evaluations have the job's priority");
   }
   ReadSubmission(members.Object("Submission"), &request);

@@ -69,6 +69,8 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
 bool HasCurrentAssignments(const jobs::HostIndex& host,
                            const jobs::Poll& poll) {
   int known = 0;
+  // Clang before 16 cannot compile std::views::reverse from libstdc++.
+  // NOLINTNEXTLINE(modernize-loop-convert)
   for (auto it = host.unfinished.rbegin(); it != host.unfinished.rend(); ++it) {
     const jobs::Allocation* allocation = it->second;
     if (allocation->held()) continue;

@@ -197,6 +197,8 @@ void JobTables::NoteProgress(const Allocation& known, const Report& report,
   index_.Restate(known, before);
 }
 
+// The copies are needed because removing a row destroys the argument.
+// NOLINTBEGIN(performance-unnecessary-copy-initialization)
 void JobTables::Remove(const JobRecord& job) {
   const JobRecord gone = job;
   jobs_.Remove(gone.id());
@@ -233,6 +235,7 @@ void JobTables::Remove(const Deployment& deployment) {
     ForgetIfUnused(group.fallback_index());
   }
 }
+// NOLINTEND(performance-unnecessary-copy-initialization)
 
 void JobTables::ForgetIfUnused(uint64_t version_index) {
   const JobVersion* version = FindVersion(version_index);

@@ -107,7 +107,9 @@ void Call::Resume() {
 }
 
 void Call::Cancel() {
-  const std::shared_ptr<Call> self = shared_from_this();
+  // Destructors call this, so avoid shared_from_this(), which can throw.
+  const std::shared_ptr<Call> self = weak_from_this().lock();
+  JACO_CHECK(self != nullptr);
   if (IsOpen()) Close(absl::StatusCode::kCancelled);
 }
 

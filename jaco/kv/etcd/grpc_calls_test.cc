@@ -23,7 +23,7 @@ using ::testing::SizeIs;
 class GrpcCallsTest : public ::testing::Test {
  protected:
   // Exchanges bytes until both sides are idle. Returns the client's events.
-  std::vector<net::GrpcClientEvent> Run() {
+  std::vector<net::GrpcClientEvent> ExchangeBytes() {
     std::string bytes;
     for (int turns = 0; client_.wants_to_send() || session_.wants_to_send();
          ++turns) {
@@ -48,7 +48,7 @@ class GrpcCallsTest : public ::testing::Test {
     put.set_key("key");
     put.set_value(value);
     client_.Call("/etcdserverpb.KV/Put", put.SerializeAsString());
-    return Run().back().status;
+    return ExchangeBytes().back().status;
   }
 
   static constexpr size_t kTurnBytes = 64 << 10;
@@ -68,9 +68,10 @@ TEST_F(GrpcCallsTest, AnswersUnaryCalls) {
             absl::ResourceExhaustedError("grpc: received message larger than "
                                          "max (2097162 vs. 2097152)"));
   client_.Call("/etcdserverpb.KV/RangeStream", "");
-  EXPECT_EQ(Run().back().status.code(), absl::StatusCode::kUnimplemented);
+  EXPECT_EQ(ExchangeBytes().back().status.code(),
+            absl::StatusCode::kUnimplemented);
   client_.Call("/etcdserverpb.KV/Range", "\x01\x02\x03");
-  EXPECT_EQ(Run().back().status.code(), absl::StatusCode::kInternal);
+  EXPECT_EQ(ExchangeBytes().back().status.code(), absl::StatusCode::kInternal);
 }
 
 TEST_F(GrpcCallsTest, StreamsUntilTheClientGoes) {
@@ -78,11 +79,11 @@ TEST_F(GrpcCallsTest, StreamsUntilTheClientGoes) {
   etcdserverpb::WatchRequest request;
   request.mutable_create_request()->set_key("key");
   client_.Send(watch, request.SerializeAsString());
-  EXPECT_THAT(Run(), SizeIs(1));
+  EXPECT_THAT(ExchangeBytes(), SizeIs(1));
   EXPECT_TRUE(Put("v").ok());
   EXPECT_EQ(world_.keys().watch_streams(), 1);
   client_.Cancel(watch);
-  Run();
+  ExchangeBytes();
   EXPECT_EQ(world_.keys().watch_streams(), 0);
 }
 
@@ -91,12 +92,12 @@ TEST_F(GrpcCallsTest, HoldsEventsBackForAClientThatReadsNothing) {
   etcdserverpb::WatchRequest request;
   request.mutable_create_request()->set_key("key");
   client_.Send(watch, request.SerializeAsString());
-  Run();
+  ExchangeBytes();
   client_.set_reads(false);
   for (int i = 0; i < 12; ++i) {
     const std::string value(1'000'000, 'v');
     world_.Do("KV/Put", "key: 'key' value: '" + value + "'");
-    Run();
+    ExchangeBytes();
   }
   EXPECT_LT(session_.UnreadBytes(watch), 3 * GrpcCalls::kUnreadBytesMax);
 }

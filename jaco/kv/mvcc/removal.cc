@@ -47,7 +47,7 @@ absl::StatusOr<bool> FindKeys(Store& rows,
   std::vector<absl::string_view> slice;
   for (; key != keys.end() && static_cast<int64_t>(slice.size()) < rows_max;
        ++key) {
-    slice.push_back(*key);
+    slice.emplace_back(*key);
   }
   if (absl::Status s = rows.Expect(slice); !s.ok()) return s;
   int64_t bytes = 0;

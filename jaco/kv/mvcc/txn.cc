@@ -42,11 +42,11 @@ struct Plan {
 absl::Status ExpectKeys(const TxnRequest& request, Store& rows) {
   std::vector<absl::string_view> keys;
   for (const auto& compare : request.compare()) {
-    if (compare.range_end().empty()) keys.push_back(compare.key());
+    if (compare.range_end().empty()) keys.emplace_back(compare.key());
   }
   for (const RequestOp& operation : request.success()) {
     if (operation.has_request_put()) {
-      keys.push_back(operation.request_put().key());
+      keys.emplace_back(operation.request_put().key());
     }
   }
   return keys.size() > 1 ? rows.Expect(keys) : absl::OkStatus();

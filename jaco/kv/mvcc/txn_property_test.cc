@@ -297,6 +297,7 @@ class Model {
     out->set_count(count);
     if (range.count_only()) return;
     std::vector<KeyValue> kvs;
+    kvs.reserve(sorted.size());
     for (auto& [order, kv] : sorted) kvs.push_back(kv);
     if (range.sort_order() == RangeRequest::DESCEND) {
       kvs = {kvs.rbegin(), kvs.rend()};

@@ -36,6 +36,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
+#include "jaco/base/check.h"
 #include "jaco/env/file_system.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
@@ -151,6 +152,7 @@ class KvDatabase::DropOld final : public rocksdb::CompactionFilter {
     if (key.size() < kPlaceBytes) return false;
     const std::optional<Place> place =
         DecodePlace(ViewOf(key).substr(key.size() - kPlaceBytes));
+    JACO_CHECK(place.has_value());
     const Revision oldest = oldest_.load(std::memory_order_relaxed);
     if (place->revision == oldest && forgets_values_ && !value.empty()) {
       const std::optional<Undo> undo = DecodeUndo(ViewOf(value));
@@ -295,7 +297,7 @@ bool KvDatabase::GetCached(absl::string_view key, std::optional<Row>* row) {
 }
 
 absl::StatusOr<std::optional<Row>> KvDatabase::ReadRow(
-    const rocksdb::Status& status, const rocksdb::Slice& value) {
+    const rocksdb::Status& status, const rocksdb::Slice& value) const {
   if (status.IsNotFound()) return std::nullopt;
   if (!status.ok()) return Translate(status);
   std::optional<Row> row = Row();

@@ -131,7 +131,7 @@ class KvDatabase {
   absl::Status CheckCurrentFile(env::FileSystem& fs) const;
   absl::Status OpenFamilies(size_t cache_bytes, bool read_only);
   absl::StatusOr<std::optional<Row>> ReadRow(const rocksdb::Status& status,
-                                             const rocksdb::Slice& value);
+                                             const rocksdb::Slice& value) const;
   // Runs RocksDB's queued background work. Returns any background error, or
   // else `status`.
   absl::Status Finish(const rocksdb::Status& status);

@@ -20,7 +20,7 @@ void AddRange(const Request& request, BatchKeys& found) {
 
 void AddOperation(const etcdserverpb::RequestOp& operation, BatchKeys& found) {
   if (operation.has_request_put()) {
-    found.keys.push_back(operation.request_put().key());
+    found.keys.emplace_back(operation.request_put().key());
   } else if (operation.has_request_delete_range()) {
     AddRange(operation.request_delete_range(), found);
   } else if (operation.has_request_range() &&
@@ -33,7 +33,7 @@ void AddOperation(const etcdserverpb::RequestOp& operation, BatchKeys& found) {
 
 void AddCommand(const kv::Command& command, BatchKeys& found) {
   if (command.has_put()) {
-    found.keys.push_back(command.put().key());
+    found.keys.emplace_back(command.put().key());
   } else if (command.has_delete_range()) {
     AddRange(command.delete_range(), found);
   } else if (command.has_txn()) {
@@ -69,7 +69,7 @@ BatchKeys KeysOf(ApplyBatch& batch) {
     if (read->only_key.empty() || found.keys.size() >= kReadsAheadMax) {
       found.is_all = false;
     } else {
-      found.keys.push_back(read->only_key);
+      found.keys.emplace_back(read->only_key);
     }
   }
   return found;

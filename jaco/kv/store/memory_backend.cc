@@ -79,6 +79,7 @@ class ImageCopy final : public KvSnapshot {
 
   std::string After(absl::string_view bytes) const override {
     const std::optional<Chunk> chunk = DecodeChunk(bytes);
+    JACO_CHECK(chunk.has_value());
     const uint64_t end = chunk->offset + chunk->bytes.size();
     return end < image_.size() ? absl::StrCat(end) : "";
   }

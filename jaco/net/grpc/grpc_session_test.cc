@@ -388,6 +388,7 @@ TEST(GrpcSessionTest, UnreadAnswersHaveALimitTogether) {
   GrpcPair pair;
   pair.options.all_unread_bytes_max = 3 << 20;
   std::vector<int32_t> streams;
+  streams.reserve(5);
   for (int i = 0; i < 5; ++i) {
     streams.push_back(pair.client.Call("/test.Service/Unary", "request"));
   }

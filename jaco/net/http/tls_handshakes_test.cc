@@ -145,6 +145,7 @@ TEST_F(TlsHandshakesTest, TrustsIntermediateCa) {
 
 TEST_F(TlsHandshakesTest, IdleClientsDoNotBlockOthers) {
   std::vector<int> silent;
+  silent.reserve(50);
   for (int i = 0; i < 50; ++i) silent.push_back(Connect());
   const int client = Connect();
   std::thread thread([&] { Say(client, "hello"); });

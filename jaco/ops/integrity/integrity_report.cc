@@ -12,6 +12,7 @@ namespace jaco::server {
 
 std::vector<std::string> IntegrityMonitor::Findings() const {
   std::vector<std::string> findings;
+  findings.reserve(scrubs_.size());
   for (const CheckState& state : scrubs_) findings.push_back(state.finding);
   findings.push_back(keys_digest_.finding);
   findings.push_back(state_digest_.finding);

@@ -93,11 +93,11 @@ TEST_F(AgentRoutesTest, ForceLeaveTakesOutOnlyTheDead) {
   using Request = server::RemoveNodeRequest;
   EXPECT_CALL(leaves_, Remove(_, Field(&Request::node_name, "down"), _))
       .Times(2)
-      .WillRepeatedly([](auto&, auto, auto reply) {
+      .WillRepeatedly([](auto&, const auto&, auto reply) {
         reply(server::RemoveNodeResponse{3});
       });
   EXPECT_CALL(leaves_, Remove(_, Field(&Request::node_name, "nobody"), _))
-      .WillOnce([](auto&, auto, auto reply) {
+      .WillOnce([](auto&, const auto&, auto reply) {
         reply(MakeError(ErrorCode::kNodeNotFound, "no"));
       });
   const std::string path = "/v1/agent/force-leave";

@@ -62,7 +62,7 @@ bool CloneDetector::Counts(const env::PeerStart& start) const {
 bool CloneDetector::Follows(const Peer& peer, const Start& start) {
   return start.address == peer.current.address &&
          start.number > peer.current.number &&
-         !(peer.rival && peer.rival->number == start.number);
+         (!peer.rival || peer.rival->number != start.number);
 }
 
 absl::Status CloneDetector::CheckRival(Peer& peer, const Start& start) {

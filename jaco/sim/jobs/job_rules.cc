@@ -232,8 +232,8 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
     }
     if (host->events().rbegin()->index() == index &&
         host->events().rbegin()->message() == "Node drain complete" &&
-        !(sparing_.contains(host->id()) &&
-          tables.VersionOf(allocation).job().type() == jobs::JOB_TYPE_SYSTEM)) {
+        (!sparing_.contains(host->id()) ||
+         tables.VersionOf(allocation).job().type() != jobs::JOB_TYPE_SYSTEM)) {
       Fail("job_drain", allocation, "runs on a host whose drain is complete");
     }
     if (jobs::IsLive(allocation)) wanted[host->id()].Add(allocation);

@@ -107,8 +107,9 @@ TEST(JobScenariosTest, ARestoredSnapshotEndsOnlyWhatItDoesNotKnow) {
   site.Run(Seconds(1));
   ASSERT_EQ(site.running, 3);
   site.Leader().Get<server::BackupApi>().RestoreSnapshot(
-      server::Caller::Local(), {.archive = archive},
-      [](auto restored) { EXPECT_EQ(restored.status(), absl::OkStatus()); });
+      server::Caller::Local(), {.archive = archive}, [](const auto& restored) {
+        EXPECT_EQ(restored.status(), absl::OkStatus());
+      });
   site.Run(Seconds(3));
   EXPECT_EQ(site.starts, 3);
   EXPECT_EQ(site.running, 2);
@@ -132,7 +133,7 @@ TEST(JobScenariosTest, WorkOfARestoredStateWaitsForTasksThatItDoesNotKnow) {
   site.Submit(job);
   site.Run(Seconds(3));
   site.Leader().Get<server::BackupApi>().RestoreSnapshot(
-      server::Caller::Local(), {.archive = archive}, [](auto) {});
+      server::Caller::Local(), {.archive = archive}, [](const auto&) {});
   site.Run(Seconds(4));
   EXPECT_EQ(site.starts, 3);
   EXPECT_EQ(site.most_running, 1);
@@ -255,7 +256,7 @@ TEST(JobScenariosTest, TheHostOfARemovedServerGetsNoNewTasks) {
   site.Run(Seconds(1));
   site.Leader().Get<server::LeaveApi>().Remove(
       server::Caller::Local(), {.node_name = options.facts.name()},
-      [](auto gone) { EXPECT_TRUE(gone.ok()); });
+      [](const auto& gone) { EXPECT_TRUE(gone.ok()); });
   site.Run(Seconds(5));
   site.Submit(JobOf("after", 3, distinct));
   site.Run(Seconds(1));

@@ -128,7 +128,8 @@ class CompleteScansTest : public ::testing::Test {
       Command command;
       auto& put = *command.mutable_put();
       put.set_key(absl::StrCat("k", 100 + group, "/", i));
-      put.set_value(std::string(kValueBytes, 'a' + rows.revision() % 26));
+      put.set_value(std::string(kValueBytes,
+                                static_cast<char>('a' + rows.revision() % 26)));
       put.set_lease(i == 0 ? 7 : 0);
       Apply(machine, std::move(command));
     }
@@ -150,6 +151,7 @@ class CompleteScansTest : public ::testing::Test {
           << family;
     }
     std::vector<std::string> paths;
+    paths.reserve(files.size());
     for (const auto& file : files) paths.push_back(kDirectory + file.name);
     return paths;
   }

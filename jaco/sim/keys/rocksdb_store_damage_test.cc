@@ -269,7 +269,9 @@ absl::Status FlushUntilCompactionsFail(uint64_t table_bytes_max) {
   disk.SetObserver(
       [&](absl::string_view operation, absl::string_view path, uint64_t size) {
         if (operation != "WriteAt" || !absl::EndsWith(path, ".sst")) return;
-        if ((bytes[std::string(path)] += size) <= table_bytes_max) return;
+        auto& table_bytes = bytes[std::string(path)];
+        table_bytes += size;
+        if (table_bytes <= table_bytes_max) return;
         disk.FailAt(disk.operations(), SimFileSystem::Fault::kNoSpace);
       });
   LockedFileSystem<std::mutex> fs(disk);

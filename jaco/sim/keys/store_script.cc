@@ -119,7 +119,8 @@ Step DrawStep(Store& rows, Prng& prng) {
     return step;
   }
   Revision revision = rows.revision() + 1;
-  if (prng.Chance(1, 50)) revision += prng.Below(kJumpMax);
+  if (prng.Chance(1, 50))
+    revision += static_cast<Revision>(prng.Below(kJumpMax));
   Batch batch{.applied = step.applied,
               .changes = DrawChanges(rows, revision, prng)};
   batch.revision = batch.changes.empty() ? rows.revision() : revision;

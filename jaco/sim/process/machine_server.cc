@@ -22,7 +22,7 @@ absl::Status StartingError() {
 server::FoundingWrite FoundingOf(env::PeerId servers) {
   raft::Configuration configuration;
   for (env::PeerId i = 1; i <= servers; ++i) {
-    configuration.voters.push_back(raft::NodeId(i));
+    configuration.voters.emplace_back(i);
     configuration.addresses.emplace_back(raft::NodeId(i),
                                          absl::StrCat("10.0.0.", i, ":7001"));
   }

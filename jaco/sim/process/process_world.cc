@@ -80,7 +80,7 @@ void ProcessWorld::OnFailed(Node& node, const absl::Status& status) {
   // A process may fail in its constructor, outside any event of its own. Post
   // an event so that the failure is handled.
   node.computer.hardware().loop.Post([] {});
-  if (node.computer.IsExplainedByDiskFault(status, /*waits_for_room=*/false))
+  if (node.computer.IsExplainedByDiskFault(status, /*waits_for_space=*/false))
     return;
   findings_.Report("server_failed",
                    absl::StrCat("node ", number, ": ", status.ToString()));

@@ -25,6 +25,7 @@ void Stand(Recorder& recorder, uint64_t event, absl::string_view role,
 
 std::vector<uint64_t> Events(const RunRecord& record) {
   std::vector<uint64_t> events;
+  events.reserve(record.lines.size());
   for (const RecordedLine& line : record.lines) events.push_back(line.event);
   return events;
 }

@@ -156,6 +156,7 @@ void AppendResult(std::string& json, const RunResult& result) {
 
 void AppendNames(std::string& json) {
   std::vector<absl::string_view> names;
+  names.reserve(kEventKinds);
   for (int i = 0; i < kEventKinds; ++i) {
     names.push_back(EventKindName(static_cast<EventKind>(i)));
   }

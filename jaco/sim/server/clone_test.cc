@@ -42,7 +42,8 @@ class CloneTest : public ClusterTest {
   // clone.
   int Copies(raft::LogIndex index) {
     int copies = 0;
-    for (NodeNumber node = 1; node <= servers_; ++node) {
+    for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers_);
+         ++node) {
       if (Durable(node) >= index) ++copies;
     }
     return copies;
@@ -208,13 +209,15 @@ class CloneSwarmTest : public CloneTest {
   }
   int Down() const {
     int down = 0;
-    for (NodeNumber node = 1; node <= servers_; ++node) {
+    for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers_);
+         ++node) {
       if (!processes_.contains(node)) ++down;
     }
     return down;
   }
   void Heal() {
-    for (NodeNumber node = 1; node <= servers_; ++node) {
+    for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers_);
+         ++node) {
       if (!processes_.contains(node)) Start(node);
     }
     Run(Seconds(5));

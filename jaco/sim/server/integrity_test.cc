@@ -189,9 +189,11 @@ TEST_F(IntegrityTest, KeysStayWhileNoMemberHasAnIntactCopy) {
   for (const int servers : {1, 3}) {
     NewDisks(servers);
     FoundAndFill(servers);
-    for (NodeNumber node = 1; node <= servers; ++node) Corrupt(node, kKeysPath);
+    for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers); ++node)
+      Corrupt(node, kKeysPath);
     Run(Seconds(30));
-    for (NodeNumber node = 1; node <= servers; ++node) {
+    for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers);
+         ++node) {
       EXPECT_THAT(Monitor(node).Findings(), Contains(HasSubstr(".sst")));
       EXPECT_FALSE(HasSetKeysAside(node));
       EXPECT_FALSE(processes_[node]->failed.has_value());
@@ -204,12 +206,15 @@ TEST_F(IntegrityTest, FailedReadsDoNotDiscardTheLastCopies) {
   for (const int servers : {1, 3}) {
     NewDisks(servers);
     FoundAndFill(servers);
-    for (NodeNumber node = 1; node <= servers; ++node) CorruptValues(node);
-    for (NodeNumber node = 1; node <= servers; ++node) {
+    for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers); ++node)
+      CorruptValues(node);
+    for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers);
+         ++node) {
       EXPECT_TRUE(absl::IsUnavailable(ReadAll(node)));
     }
     Run(Seconds(10));
-    for (NodeNumber node = 1; node <= servers; ++node) {
+    for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers);
+         ++node) {
       EXPECT_FALSE(HasSetKeysAside(node));
       Put(node, "other", "value");
     }

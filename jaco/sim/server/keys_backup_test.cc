@@ -32,7 +32,8 @@ class KeysBackupTest : public TokenJoinTest {
           ASSERT_TRUE(response.ok()) << response.status();
         });
     Run(Seconds(2));
-    for (NodeNumber node = 2; node <= servers; ++node) Add(node, 1);
+    for (NodeNumber node = 2; node <= static_cast<NodeNumber>(servers); ++node)
+      Add(node, 1);
     Run(Seconds(4));
     ASSERT_TRUE(At(1).state().Has(fsm::Feature::kKeys));
   }
@@ -160,8 +161,8 @@ TEST_F(KeysBackupTest, ComeBackWithRevisionsVersionsAndLeases) {
   FoundWithKeys(1);
   Grant(1, 7, 30);
   for (int i = 0; i < 40; ++i) {
-    PutSoon(1, absl::StrCat("k", i % 15), std::string(9000, 'a' + i % 9),
-            i == 39 ? 7 : 0);
+    PutSoon(1, absl::StrCat("k", i % 15),
+            std::string(9000, static_cast<char>('a' + i % 9)), i == 39 ? 7 : 0);
   }
   Run(Seconds(1));
   const etcdserverpb::RangeResponse before = All(1);

@@ -352,6 +352,7 @@ TEST_F(KeysTest, WatchersHearEveryChangeOnce) {
     }
   }
   std::vector<std::string> written;
+  written.reserve(30);
   for (int i = 0; i < 30; ++i) written.push_back(absl::StrCat(i));
   EXPECT_EQ(values, written);
   At(3).keys().CloseWatches(stream);

@@ -16,7 +16,8 @@ class PeerRediscoveryTest : public BootstrapCluster {
  protected:
   void Form(int servers) {
     expect_ = static_cast<uint32_t>(servers);
-    for (NodeNumber node = 1; node <= servers; ++node) Start(node);
+    for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers); ++node)
+      Start(node);
     Run(Seconds(15));
     ASSERT_EQ(Members(), size_t(servers)) << AllProgress();
     ExpectAllFound();
@@ -53,7 +54,8 @@ TEST_F(PeerRediscoveryTest, AllAddressesAreNew) {
     moved_.clear();
     Form(servers);
     std::map<NodeNumber, std::string> moved;
-    for (NodeNumber node = 1; node <= servers; ++node) {
+    for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers);
+         ++node) {
       moved[node] = absl::StrCat("10.0.9.", int{node}, ":7001");
     }
     Move(std::move(moved));

@@ -54,14 +54,14 @@ Scenario Large() {
   for (int i = 0; i < 300; ++i) {
     constexpr FaultKind kKinds[] = {FaultKind::kCrash, FaultKind::kPause,
                                     FaultKind::kClog};
-    scenario.faults.push_back({.at = At(100 * i),
+    scenario.faults.push_back({.at = At(int64_t{100} * i),
                                .kind = kKinds[i % 3],
                                .node = static_cast<NodeNumber>(i % 6),
                                .length = Milliseconds(70),
                                .draw = static_cast<uint64_t>(i)});
   }
   for (int i = 0; i < 900; ++i) {
-    scenario.operations.push_back({.at = At(33 * i),
+    scenario.operations.push_back({.at = At(int64_t{33} * i),
                                    .what = i % 5 == 0 ? "issue" : "list",
                                    .client = static_cast<uint32_t>(i % 3),
                                    .draw = static_cast<uint64_t>(i)});

@@ -68,6 +68,7 @@ std::vector<Instant> MomentsOf(const Scenario& scenario) {
 std::optional<Scenario> LastEvents(const Scenario& scenario, size_t keep,
                                    Duration gap_max) {
   std::vector<Instant> times;
+  times.reserve(scenario.faults.size());
   for (const Fault& fault : scenario.faults) times.push_back(fault.at);
   for (const Operation& item : scenario.operations) times.push_back(item.at);
   if (times.size() <= keep) return std::nullopt;

@@ -87,6 +87,7 @@ class StateStoreDamageTest : public ::testing::Test {
     EXPECT_GE(std::ranges::count(files, 1, &rocksdb::LiveFileMetaData::level),
               3);
     std::vector<std::string> paths;
+    paths.reserve(files.size());
     for (const auto& file : files) paths.push_back(kDirectory + file.name);
     return paths;
   }

@@ -29,6 +29,7 @@ class Ring {
 
   explicit Ring(const std::string& path)
       : file_(open(path.c_str(), O_WRONLY | O_CREAT, 0600)) {
+    JACO_CHECK(file_ >= 0);
     const std::string page(4096, 'x');
     for (size_t at = 0; at < kBytes; at += page.size()) {
       JACO_CHECK(write(file_, page.data(), page.size()) > 0);

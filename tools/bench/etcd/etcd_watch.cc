@@ -96,6 +96,7 @@ void Watching::BeginWatches() {
   request.mutable_create_request()->set_key(kKey);
   const std::string bytes = request.SerializeAsString();
   std::vector<int32_t> streams;
+  streams.reserve(options_.connections);
   for (uint64_t i = 0; i < options_.connections; ++i) {
     streams.push_back(
         connections_[i + 1]->session().Begin("/etcdserverpb.Watch/Watch"));

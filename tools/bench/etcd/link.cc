@@ -16,6 +16,7 @@ namespace jaco::bench {
 Link::Link(uint16_t port, bool tls)
     : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
   std::signal(SIGPIPE, SIG_IGN);
+  if (socket_ < 0) return;
   const int on = 1;
   setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   sockaddr_in address = {};

@@ -23,8 +23,10 @@
 #include "jaco/cmd/sim/runner/reason.h"
 
 // Defined if LeakSanitizer is linked. Checks for leaks and prints them.
+// NOLINTNEXTLINE(bugprone-reserved-identifier): the sanitizer's name.
 extern "C" __attribute__((weak)) int __lsan_do_recoverable_leak_check();
 // Defined if any sanitizer is linked.
+// NOLINTNEXTLINE(bugprone-reserved-identifier): the sanitizer's name.
 extern "C" __attribute__((weak)) int __sanitizer_acquire_crash_state();
 
 namespace jaco::sim {
@@ -205,6 +207,7 @@ void Child::Write(int fd, absl::string_view data) {
 
 std::vector<size_t> WaitForAny(const std::vector<int>& fds) {
   std::vector<pollfd> polled;
+  polled.reserve(fds.size());
   for (const int fd : fds) {
     polled.push_back({.fd = fd, .events = POLLIN, .revents = 0});
   }

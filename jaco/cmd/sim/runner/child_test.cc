@@ -17,6 +17,7 @@
 static bool leaks = false;
 
 // A fake of the LeakSanitizer function.
+// NOLINTNEXTLINE(bugprone-reserved-identifier): the sanitizer's name.
 extern "C" __attribute__((weak)) int __lsan_do_recoverable_leak_check() {
   if (leaks) std::fputs("==7==ERROR: LeakSanitizer: detected leaks\n", stderr);
   return leaks ? 1 : 0;

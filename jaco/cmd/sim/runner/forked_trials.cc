@@ -30,6 +30,7 @@ class InOrder {
 
   std::vector<Verdict> Known() && {
     std::vector<Verdict> known;
+    known.reserve(std::min(known_, end_));
     for (size_t i = 0; i < std::min(known_, end_); ++i) {
       known.push_back(*std::move(verdicts_[i]));
     }

@@ -117,6 +117,7 @@ Scenario GuidedHunter::Draw() {
 
 void GuidedHunter::Poll() {
   std::vector<int> pipes;
+  pipes.reserve(trials_.size());
   for (const GuidedTrial& trial : trials_) pipes.push_back(trial.child.fd());
   for (const size_t i : WaitForAny(pipes)) {
     if (!stopping_) Read(trials_[i]);

@@ -82,6 +82,7 @@ void Workers::Work(uint64_t first, int fd) {
 
 void Workers::Poll() {
   std::vector<int> pipes;
+  pipes.reserve(workers_.size());
   for (const Worker& worker : workers_) pipes.push_back(worker.child.fd());
   for (const size_t i : WaitForAny(pipes)) {
     if (!enough_) Read(workers_[i]);

@@ -69,6 +69,7 @@ std::string SubmissionOf(const std::string& bytes, const std::string& format,
     absl::StrAppend(&files, DecodeText(file.bytes).value_or(""), "\n");
   }
   std::vector<std::string> flags;
+  flags.reserve(variables.flags.size());
   for (const auto& [name, value] : variables.flags) {
     flags.push_back(absl::StrCat(JsonString(name), ":", JsonString(value)));
   }

@@ -147,7 +147,7 @@ void AddUpdate(const EtcdContext& context, MethodTable* table) {
       {.check = CheckPeerUrls<MemberUpdateRequest>,
        .serve = [context](const MemberUpdateRequest& request,
                           Reply<MemberUpdateResponse> reply) {
-         const std::string url = request.peerurls(0);
+         const std::string& url = request.peerurls(0);
          WithMember<MemberUpdateResponse>(
              context, request.id(), std::move(reply),
              [context, url](const Member& member,
