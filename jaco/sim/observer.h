@@ -13,8 +13,9 @@
 
 namespace jaco::sim {
 
-// An event, or something that happened during an event. The lines of one event
-// are consecutive and share its number. The first line is the event itself.
+// One line of the trace. Each simulator event produces a line that describes
+// it, followed by lines for what happened while it ran. All of these lines have
+// the same `event` number.
 struct TraceLine {
   uint64_t event = 0;
   Instant at;

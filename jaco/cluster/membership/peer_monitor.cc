@@ -102,8 +102,9 @@ std::optional<Duration> PeerMonitor::SilenceHere(raft::NodeId member,
   return silence;
 }
 
-// A new leader starts measuring from zero. If this server has been out of
-// contact with the member for longer, its own measurement is more accurate.
+// A new leader counts a member's downtime only from the election. So if the
+// leader reports the member as down, count from the leader's last contact or
+// this server's, whichever is earlier.
 std::optional<Duration> PeerMonitor::DownFor(raft::NodeId member) const {
   if (!IsMember() || IsCopy() || member == node_->raft()->id()) {
     return std::nullopt;

@@ -190,8 +190,8 @@ bool Change::IsRolling(const std::string& job_id) const {
           tables_.index().rebalancing.contains(job_id));
 }
 
-// Marks an allocation as stopped. A held allocation finishes immediately,
-// because no agent knows about it and could report it finished.
+// Marks an allocation as stopped. A held allocation has not been sent to an
+// agent, so no agent will report its end. It is marked complete here instead.
 void Change::Halt(Allocation allocation, StopReason reason) {
   allocation.set_stop(reason);
   allocation.set_order_index(index());

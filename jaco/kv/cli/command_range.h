@@ -54,8 +54,9 @@ class RangeReader {
   // pages together.
   RangeReader(KvClient* client, etcdserverpb::RangeRequest request);
 
-  // Returns the next page, whose count is that of the whole range. After an
-  // error, calling it again retries the same page.
+  // Returns the next page. Its `count` field is the number of keys in the whole
+  // range, not in this page. After an error, calling it again retries the same
+  // page.
   absl::StatusOr<etcdserverpb::RangeResponse> Next();
   bool done() const { return done_; }
   // Returns the revision being read. Before the first page it is 0, unless the

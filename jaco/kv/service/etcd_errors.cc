@@ -71,8 +71,9 @@ std::optional<Error> CounterpartOf(const absl::Status& status) {
 
 absl::Status EtcdErrorOf(const absl::Status& status) {
   if (status.ok() || etcd::ErrorOf(status).has_value()) return status;
-  // An error from the leader arrives with etcd's text but with the closest
-  // ErrorCode, so recognize it by its text.
+  // An etcd error forwarded from the leader keeps its message, but its code is
+  // replaced by the closest jaco ErrorCode. Use the message to recover the
+  // original error.
   if (const auto error = FindEtcdError(status.message())) {
     return etcd::MakeError(*error);
   }

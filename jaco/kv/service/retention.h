@@ -43,7 +43,9 @@ class Retention {
   };
 
   RetentionOptions options_;
-  std::deque<Seen> seen_;  // Only the first sample may be older than `time`.
+  // Revision samples, oldest first. Of the samples that are at least
+  // `options_.time` old, Look() keeps only the newest.
+  std::deque<Seen> seen_;
 };
 
 }  // namespace jaco::server

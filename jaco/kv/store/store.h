@@ -99,9 +99,10 @@ class Store {
                             Visit visit) = 0;
 
   // Visits the changes of revision `from` and later, in order. `from` must be
-  // positive. A change below compacted() may be missing or may lack its
-  // `before` row. The same holds for a change at compacted() if that revision
-  // replaced a lot of data, or once Backend::Defragment has been called.
+  // positive. Changes after revision compacted() are complete. Changes before
+  // it may be skipped or lack their `before` row. Changes at exactly
+  // compacted() are complete unless that revision replaced a lot of data or
+  // Backend::Defragment has been called.
   virtual absl::Status Replay(Revision from, VisitChange visit) = 0;
 
   // Visits the metadata records whose names start with `prefix`, in name order.

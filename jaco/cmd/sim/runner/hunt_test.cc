@@ -38,7 +38,8 @@ TEST(HuntTest, SaysAtWhichSeedAWorkerDied) {
   EXPECT_EQ(result.failures.size(), 1u);
 }
 
-// No seed reproduces a mutated run, so its report includes the scenario.
+// A guided hunt mutates scenarios, so a seed alone cannot reproduce a failure.
+// The report must therefore include the failing scenario.
 TEST(HuntTest, AGuidedHuntGivesTheScenariosThatFail) {
   const ClusterSubject subject;
   HuntOptions options;

@@ -134,9 +134,11 @@ class RouteJobs final : public server::Jobs {
 
   fsm::Tables all_tables;
   jobs::JobTables rows{&all_tables};
-  absl::Status failure;        // If not OK, changes fail with this error.
-  jobs::Outcome outcome;       // The reply to successful changes.
-  jobs::DryRunResult dry_run;  // DryRun overwrites its `place` counts.
+  absl::Status failure;   // If not OK, changes fail with this error.
+  jobs::Outcome outcome;  // The reply to successful changes.
+  // The reply to DryRun(), which first sets each group's `place` to the group's
+  // count in the submitted job.
+  jobs::DryRunResult dry_run;
   int64_t next_launch_unix_ms = 0;
   std::deque<absl::StatusOr<jobs::AgentRequestResult>> results;
   std::vector<jobs::Command> commands;
