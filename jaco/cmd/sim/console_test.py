@@ -214,6 +214,8 @@ class ConsoleTest(unittest.TestCase):
     done = subprocess.run(
         [JACO_SIM, 'bisect', '--exit-code', *SHORT, '--violates', 'repair'],
         capture_output=True, check=False,
+        # LeakSanitizer would fail too, because it opens files at exit.
+        env={**os.environ, 'ASAN_OPTIONS': 'detect_leaks=0'},
         preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (5, 5)))
     self.assertEqual(done.returncode, 128)
 

@@ -159,7 +159,7 @@ class JoiningClusterTest : public TokenJoinTest {
   JoiningClusterTest() {
     Start(1);
     At(1).Get<ClusterApi>().Init(
-        {}, {}, [this](absl::StatusOr<InitResponse> response) {
+        {}, {}, [](absl::StatusOr<InitResponse> response) {
           EXPECT_TRUE(response.ok()) << response.status();
         });
     Run(Seconds(2));
