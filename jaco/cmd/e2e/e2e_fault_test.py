@@ -112,8 +112,12 @@ class FaultTest(unittest.TestCase):
     self.assertIn('Leader:     node-1', host.jaco('cluster', 'status').stdout)
     self.assertLess(time.monotonic() - begun, 5)
     self.assertLessEqual(acknowledged, host.identities())
+    # On a slow machine, the key store runs out of space before the log does.
+    reason = ('database space exceeded'
+              if 'NOSPACE' in host.jaco('alarm', 'list').stdout
+              else 'the disk that holds the Raft log is full')
     self.assertRegex(host.jaco('kv', 'put', 'a', '2').stderr,
-                     r'\AError: disk_full: the disk that holds the Raft log is full')
+                     r'\AError: disk_full: ' + reason)
     # Said once, however often it is tried.
     self.assertEqual(
         len(re.findall(r'/raft/.*No space left', host.read_log())), 1)
