@@ -75,7 +75,15 @@ TEST(ChildTest, ASanitizersComplaintIsAFailure) {
 }
 
 TEST(ChildTest, ALeakIsAFailure) {
-  EXPECT_THAT(EndOf([] { leaks = true; }).detail, HasSubstr("LeakSanitizer"));
+  const SeedReport report = EndOf([] {
+    leaks = true;
+    // clang links the real function in place of the fake, so really leak too.
+    // A register may still point to the last block.
+    for (int i = 0; i < 10; ++i) {
+      [[maybe_unused]] char* volatile lost = new char[64];
+    }
+  });
+  EXPECT_THAT(report.detail, HasSubstr("LeakSanitizer"));
 }
 
 TEST(ChildTest, DiscardsOutputOfSubject) {
