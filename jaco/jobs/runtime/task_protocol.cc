@@ -141,15 +141,16 @@ struct OrderReader {
     ok = ok && end != text.npos && absl::CUnescape(text.substr(0, end), &value);
     if (ok) text.remove_prefix(end + 1);
   }
-  int64_t Number() {
+  template <typename Integer = int64_t>
+  Integer Number() {
     std::string line;
     Value(line);
-    int64_t number = 0;
+    Integer number = 0;
     ok = ok && absl::SimpleAtoi(line, &number);
     return number;
   }
-  void Value(uint32_t& value) { value = static_cast<uint32_t>(Number()); }
-  void Value(uint64_t& value) { value = static_cast<uint64_t>(Number()); }
+  void Value(uint32_t& value) { value = Number<uint32_t>(); }
+  void Value(uint64_t& value) { value = Number<uint64_t>(); }
   void Value(Instant& time) { time = Instant::FromNanoseconds(Number()); }
   void Value(Duration& time) { time = Nanoseconds(Number()); }
   void List(auto& items, const auto& visit) {
