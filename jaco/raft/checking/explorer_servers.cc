@@ -24,8 +24,9 @@ void Add(const EntryId& id, uint64_t* hash) {
   Add(id.term.value() << 32 | id.index.value(), hash);
 }
 
-void Add(const spec::Log& log, uint64_t* hash) {
-  for (const spec::Entry& entry : log) {
+void Add(const spec::Snapshot& snapshot, uint64_t* hash) {
+  Add(snapshot.founding.voters, hash);
+  for (const spec::Entry& entry : snapshot.log) {
     Add(entry.term << 8 | static_cast<uint64_t>(entry.kind), hash);
   }
 }
@@ -46,7 +47,7 @@ uint64_t HashOf(const Flight& flight, const std::vector<NodeId>& names) {
     Add(Murmur3(EncodeMessage(*message)).low, &hash);
   } else if (const auto* sent = std::get_if<SnapshotSent>(&flight.content)) {
     Add(sent->last, &hash);
-    Add(sent->log, &hash);
+    Add(sent->abstract, &hash);
     Add(sent->session.value(), &hash);
   } else {
     const auto& arrived = std::get<SnapshotArrived>(flight.content);
@@ -132,9 +133,9 @@ ServerRef ExplorerServers::Start(NodeId id) {
   std::vector<Flight> sent;
   Pump(*server, sent);
   JACO_CHECK(sent.empty());
-  server->abstract =
-      ToSpec(server->raft, disk, {},
-             founds ? ToSpec(scenario_.founding) : spec::Members(), {});
+  server->histories.Remember(EntryId(),
+                             {.founding = ToSpec(disk.configuration)});
+  server->abstract = ToSpec(server->raft, disk, {}, server->histories);
   // It has been up for long enough to be free in its vote.
   server->now = server->now + kElectionTimeout;
   return Intern(std::move(server));
@@ -176,15 +177,15 @@ std::optional<spec::Message> ExplorerServers::SpecOf(const Flight& flight) {
   if (snapshot == nullptr) return std::nullopt;
   return spec::Message{.from = static_cast<spec::Id>(flight.from.value()),
                        .to = static_cast<spec::Id>(flight.to.value()),
-                       .body = spec::Snapshot{snapshot->log}};
+                       .body = snapshot->abstract};
 }
 
 void ExplorerServers::Compare(ExploredServer& server, spec::Step step,
                               const std::vector<Flight>& sent,
                               Outcome& outcome) {
   step.before = std::move(server.abstract);
-  server.abstract = ToSpec(server.raft, server.disk, server.writes,
-                           step.before.founding, server.histories);
+  server.abstract =
+      ToSpec(server.raft, server.disk, server.writes, server.histories);
   if (scenario_.oracle == Oracle::kInvariants) return;
   step.after = server.abstract;
   for (const Flight& flight : sent) {
@@ -254,7 +255,12 @@ void ExplorerServers::DoSnapshot(ExploredServer& server, const Flight& flight,
     return;
   }
   const auto& snapshot = std::get<SnapshotSent>(flight.content);
-  server.histories.Remember(snapshot.last, snapshot.log);
+  if (snapshot.last.index > server.raft.commit()) {
+    spec::Snapshot installed = snapshot.abstract;
+    const spec::Members& known = server.abstract.memory.founding;
+    if (known != spec::Members()) installed.founding = known;
+    server.histories.Remember(snapshot.last, std::move(installed));
+  }
   Step(
       server, {},
       [&](Raft& raft, Instant now) {

@@ -32,7 +32,7 @@ struct SnapshotSent {
   LogIndex session;
   EntryId last;
   Configuration configuration;
-  spec::Log log;  // that it stands for
+  spec::Snapshot abstract;
 };
 struct SnapshotArrived {
   LogIndex session;

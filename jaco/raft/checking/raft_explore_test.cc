@@ -197,6 +197,16 @@ TEST(RaftExploreTest, FromOneVoterToTwo) {
       {.founding = Voters(1), .servers = 2, .led = true, .target = Voters(2)});
 }
 
+TEST(RaftExploreTest, NewMemberStartsFromASnapshot) {
+  const Exploration found = ExpectAllSafe(Quiet({.founding = Voters(1),
+                                                 .servers = 2,
+                                                 .term_max = Term(1),
+                                                 .compactions = 1,
+                                                 .led = true,
+                                                 .target = Voters(2)}));
+  EXPECT_TRUE(found.installed);
+}
+
 TEST(RaftExploreTest, FromTwoVotersToOne) {
   ExpectAllSafe(
       {.founding = Voters(2), .servers = 2, .led = true, .target = Voters(1)});

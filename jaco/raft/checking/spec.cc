@@ -105,6 +105,7 @@ bool MaySay(const Server& server, const Message& message,
 // §5.3: any server has the right to what is committed.
 bool MaySay(const Server& server, const Message&, const Snapshot& snapshot) {
   return snapshot.log.size() <= server.commit &&
+         snapshot.founding == server.memory.founding &&
          SameUpTo(snapshot.log, server.memory.log, snapshot.log.size());
 }
 
@@ -164,6 +165,9 @@ bool Install(Server& server, const Snapshot& snapshot) {
   if (snapshot.log.back().term > server.memory.term) return false;
   if (!Holds(server.memory.log, Last(snapshot.log))) {
     server.memory.log = snapshot.log;
+    if (server.memory.founding == Members()) {
+      server.memory.founding = snapshot.founding;
+    }
     server.agreed = std::min(server.agreed, last);
   }
   server.commit = last;
@@ -188,7 +192,7 @@ bool MayChangeTo(const Server& server, const Members& next) {
 
 Members InForce(const Server& server) {
   const Index at = InForceAt(server);
-  return at == 0 ? server.founding : server.memory.log[at - 1].members;
+  return at == 0 ? server.memory.founding : server.memory.log[at - 1].members;
 }
 
 Position Last(const Log& log) {
@@ -335,7 +339,8 @@ std::string Text(const Log& log) {
 
 std::string Text(const Stable& stable) {
   return absl::StrCat("term ", stable.term, " vote ", stable.voted_for, " [",
-                      Text(stable.log), "]");
+                      Text(stable.log), "] founders ",
+                      absl::Hex(stable.founding.voters));
 }
 
 std::string Text(const Refusal&) { return "refusal"; }
@@ -352,7 +357,8 @@ std::string Text(const Acknowledgement& m) {
   return absl::StrCat("acknowledges ", m.match);
 }
 std::string Text(const Snapshot& m) {
-  return absl::StrCat("snapshot [", Text(m.log), "]");
+  return absl::StrCat("snapshot [", Text(m.log), "] founders ",
+                      absl::Hex(m.founding.voters));
 }
 
 }  // namespace

@@ -63,6 +63,9 @@ struct Stable {
   Term term = 0;
   Id voted_for = 0;
   Log log;
+  // In force as long as the log has no configuration. Empty for a server that
+  // was added later, until a snapshot tells it.
+  Members founding;
 
   friend bool operator==(const Stable&, const Stable&) = default;
 };
@@ -71,7 +74,6 @@ enum class Role : uint8_t { kFollower, kCandidate, kLeader };
 
 struct Server {
   Id id = 0;
-  Members founding;  // in force as long as the log has none
   Stable memory;
   Stable disk;
   std::vector<Stable> writes;  // on their way to the disk, oldest first
@@ -112,6 +114,7 @@ struct Refusal {};
 // §5.3: a part of the log, from its beginning on. Of no term.
 struct Snapshot {
   Log log;
+  Members founding;
 };
 
 struct Message {

@@ -50,8 +50,9 @@ spec::Role RoleOf(const Raft& raft) {
   }
 }
 
-spec::Stable ToSpec(const HardState& hard_state, spec::Log log) {
-  return {hard_state.term.value(), IdOf(hard_state.voted_for), std::move(log)};
+spec::Stable ToSpec(const HardState& hard_state, spec::Snapshot whole) {
+  return {hard_state.term.value(), IdOf(hard_state.voted_for),
+          std::move(whole.log), whole.founding};
 }
 
 // ---- Messages.
@@ -91,17 +92,17 @@ std::optional<Body> BodyOf(const Other&) {
 
 }  // namespace
 
-spec::Log Histories::At(const EntryId& last) const {
-  if (last == EntryId()) return {};
+spec::Snapshot Histories::At(const EntryId& last) const {
   const auto it = logs_.find({last.term.value(), last.index.value()});
-  return it != logs_.end() ? it->second : spec::Log(last.index.value());
+  return it != logs_.end() ? it->second
+                           : spec::Snapshot{spec::Log(last.index.value())};
 }
 
-spec::Log Histories::Whole(const EntryId& start,
-                           const std::vector<EntryPtr>& behind) const {
-  spec::Log log = At(start);
-  for (const EntryPtr& entry : behind) log.push_back(ToSpec(*entry));
-  return log;
+spec::Snapshot Histories::Whole(const EntryId& start,
+                                const std::vector<EntryPtr>& behind) const {
+  spec::Snapshot whole = At(start);
+  for (const EntryPtr& entry : behind) whole.log.push_back(ToSpec(*entry));
+  return whole;
 }
 
 void Histories::Remember(const Log& log, LogIndex index) {
@@ -109,9 +110,9 @@ void Histories::Remember(const Log& log, LogIndex index) {
            Whole(log.start(), Behind(log, log.start().index, index)));
 }
 
-void Histories::Remember(const EntryId& last, spec::Log log) {
+void Histories::Remember(const EntryId& last, spec::Snapshot snapshot) {
   logs_.insert_or_assign({last.term.value(), last.index.value()},
-                         std::move(log));
+                         std::move(snapshot));
 }
 
 spec::Members ToSpec(const Configuration& configuration) {
@@ -120,12 +121,12 @@ spec::Members ToSpec(const Configuration& configuration) {
 
 spec::Server ToSpec(const Raft& raft, const ModelDisk& disk,
                     const std::deque<Persist>& writes,
-                    const spec::Members& founding, const Histories& histories) {
+                    const Histories& histories) {
   const auto image = [&](const ModelDisk& d) {
     return ToSpec(d.hard_state, histories.Whole(d.start, d.entries));
   };
   const EntryId start = raft.log().start();
-  spec::Server server{.id = IdOf(raft.id()), .founding = founding};
+  spec::Server server{.id = IdOf(raft.id())};
   server.memory = ToSpec(raft.hard_state(),
                          histories.Whole(start, Behind(raft.log(), start.index,
                                                        raft.last().index)));

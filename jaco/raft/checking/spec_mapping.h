@@ -35,25 +35,25 @@ namespace jaco::raft {
 class Histories {
  public:
   // The log that ends with `last`; unknown: one that equals no other.
-  spec::Log At(const EntryId& last) const;
+  spec::Snapshot At(const EntryId& last) const;
   // What is in the log behind its start comes after what was before.
-  spec::Log Whole(const EntryId& start,
-                  const std::vector<EntryPtr>& behind) const;
+  spec::Snapshot Whole(const EntryId& start,
+                       const std::vector<EntryPtr>& behind) const;
   // Before `log` is compacted up to `index`.
   void Remember(const Log& log, LogIndex index);
-  // A snapshot arrives that stands for `log`.
-  void Remember(const EntryId& last, spec::Log log);
+  // Records a snapshot that ends with `last`. The one for an empty `last` has
+  // the server's initial configuration.
+  void Remember(const EntryId& last, spec::Snapshot snapshot);
 
  private:
-  std::map<std::pair<uint64_t, uint64_t>, spec::Log> logs_;
+  std::map<std::pair<uint64_t, uint64_t>, spec::Snapshot> logs_;
 };
 
 spec::Members ToSpec(const Configuration& configuration);
 
-// `founding`: what the server held to be the configuration in the beginning.
 spec::Server ToSpec(const Raft& raft, const ModelDisk& disk,
                     const std::deque<Persist>& writes,
-                    const spec::Members& founding, const Histories& histories);
+                    const Histories& histories);
 
 // Nothing for messages that the specification does not have.
 std::optional<spec::Message> ToSpec(NodeId from, NodeId to,

@@ -134,7 +134,10 @@ const std::vector<uint32_t>& Model::Sendable(const Server& server) {
       for (Index commit = 0; commit <= server.commit; ++commit) {
         Offer(server, {.body = Append{previous, part, commit}}, numbers);
       }
-      if (from == 0 && to > 0) Offer(server, {.body = Snapshot{part}}, numbers);
+      if (from == 0 && to > 0) {
+        Offer(server, {.body = Snapshot{part, server.memory.founding}},
+              numbers);
+      }
     }
   }
   return numbers;
@@ -283,8 +286,9 @@ std::string Model::Run() {
   State beginning;
   for (Id id = 1; id <= bounds_.servers; ++id) {
     const bool founds = (bounds_.founding.voters >> id & 1U) != 0;
-    beginning.servers[id - 1] = servers_.Number(
-        {.id = id, .founding = founds ? bounds_.founding : Members()});
+    const Stable initial{.founding = founds ? bounds_.founding : Members()};
+    beginning.servers[id - 1] =
+        servers_.Number({.id = id, .memory = initial, .disk = initial});
   }
   Visit(beginning, 0);
   while (!next_.empty() && violation_.empty()) {

@@ -13,8 +13,8 @@ using ::testing::HasSubstr;
 constexpr Members kThree{0b1110, 0};
 
 Server Follower(Term term, Log log) {
-  Server server{.id = 1, .founding = kThree};
-  server.memory = {.term = term, .log = std::move(log)};
+  Server server{.id = 1};
+  server.memory = {.term = term, .log = std::move(log), .founding = kThree};
   server.disk = server.memory;
   return server;
 }
@@ -30,10 +30,13 @@ TEST(SpecSearchTest, NothingIsAllowed) {
 
 TEST(SpecSearchTest, SeveralActionsAreAStep) {
   Server before = Follower(0, {});
-  before.founding = {0b0010, 0};
+  const Members one{0b0010, 0};
+  before.memory.founding = one;
+  before.disk = before.memory;
   Server after = before;
-  after.memory = {.term = 1, .voted_for = 1, .log = {{.term = 1}}};
-  after.disk = {.term = 1, .voted_for = 1};
+  after.memory = {
+      .term = 1, .voted_for = 1, .log = {{.term = 1}}, .founding = one};
+  after.disk = {.term = 1, .voted_for = 1, .founding = one};
   after.writes = {after.memory};
   after.role = Role::kLeader;
   EXPECT_EQ(WhyNotAllowed({.before = before, .after = after}), "");
@@ -42,7 +45,7 @@ TEST(SpecSearchTest, SeveralActionsAreAStep) {
 TEST(SpecSearchTest, NobodyLeadsWithoutAQuorum) {
   const Server before = Follower(0, {});
   Server after = before;
-  after.memory = {.term = 1, .voted_for = 1};
+  after.memory = {.term = 1, .voted_for = 1, .founding = kThree};
   after.disk = after.memory;
   after.role = Role::kLeader;
   EXPECT_THAT(WhyNotAllowed({.before = before, .after = after}),
@@ -52,7 +55,7 @@ TEST(SpecSearchTest, NobodyLeadsWithoutAQuorum) {
 TEST(SpecSearchTest, AVoteLeavesOnceItIsOnTheDisk) {
   const Server before = Follower(0, {});
   Server after = before;
-  after.memory = {.term = 1, .voted_for = 2};
+  after.memory = {.term = 1, .voted_for = 2, .founding = kThree};
   after.writes = {after.memory};
   Step step{.before = before,
             .after = after,
