@@ -24,17 +24,21 @@ def _new_sources(rule):
         if file.is_source and file.extension == "cc" and file.path not in _OLD
     ]
 
+def _new_headers(rule):
+    return [
+        file.path
+        for file in rule.files.srcs + getattr(rule.files, "hdrs", [])
+        if file.is_source and file.extension == "h" and file.path not in _OLD
+    ]
+
 def _lint(ctx, sources, context, headers):
-    unit = sources[0]
-    if len(sources) > 1:
+    if len(sources) == 1:
+        unit = sources[0]
+    else:
         unit = ctx.actions.declare_file(ctx.rule.attr.name + ".tidy.cc")
         join_sources(ctx.actions, sources, unit)
     stamp = ctx.actions.declare_file(ctx.rule.attr.name + ".tidy")
-    own_headers = [
-        header.path
-        for header in headers + getattr(ctx.rule.files, "hdrs", [])
-        if header.is_source and header.path not in _OLD
-    ]
+    own_headers = _new_headers(ctx.rule)
     arguments = ctx.actions.args()
     arguments.add_all([stamp, unit])
     arguments.add(ctx.file._settings, format = "--config-file=%s")
@@ -52,6 +56,13 @@ def _lint(ctx, sources, context, headers):
     arguments.add_all(context.includes, before_each = "-I")
     arguments.add_all(context.system_includes, before_each = "-isystem")
     arguments.add_all(context.defines, format_each = "-D%s")
+
+    # A header without a source of its own might not be included by the unit.
+    paired = [source.path[:-len("cc")] + "h" for source in sources]
+    arguments.add_all(
+        [header for header in own_headers if header not in paired],
+        before_each = "-include",
+    )
     ctx.actions.run(
         mnemonic = "ClangTidy",
         progress_message = "Linting %s" % ctx.label,
@@ -70,7 +81,7 @@ def _tidy_impl(target, ctx):
     if not ctx.rule.kind.startswith("cc_") or not hasattr(ctx.rule.attr, "srcs"):
         return []
     sources = _new_sources(ctx.rule)
-    if not sources:
+    if not sources and not _new_headers(ctx.rule):
         return []
     infos = [dep[CcInfo] for dep in ctx.rule.attr.deps if CcInfo in dep]
     if CcInfo in target:
