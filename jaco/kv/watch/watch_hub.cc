@@ -1,20 +1,15 @@
 #include "jaco/kv/watch/watch_hub.h"
 
 #include <cstdint>
-#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/kv/mvcc/key_range.h"
-#include "jaco/kv/mvcc/key_value.h"
 #include "jaco/kv/mvcc/machine.h"
-#include "jaco/kv/mvcc/range.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/store/store.h"
@@ -38,13 +33,6 @@ KeyRange RangeOfRequest(const WatchCreateRequest& request) {
   const std::string first_key(1, '\0');
   return RangeOf(request.key().empty() ? first_key : request.key(),
                  request.range_end());
-}
-
-bool WantTheSame(const auto& a, const auto& b) {
-  return a.next == b.next && a.range.begin == b.range.begin &&
-         a.range.end == b.range.end && a.options.prev_kv == b.options.prev_kv &&
-         a.options.puts == b.options.puts &&
-         a.options.deletes == b.options.deletes;
 }
 
 }  // namespace
@@ -120,6 +108,9 @@ void WatchHub::Create(WatchStreamId stream_id,
              .next = request.start_revision() > 0 ? request.start_revision()
                                                   : revision_ + 1};
   Enter(id, watcher);
+  if (watcher.state == State::kBehind && stream.watchers.size() > 1) {
+    pacer_.OnWatchResumed();
+  }
 }
 
 void WatchHub::Cancel(WatchStreamId stream_id, int64_t watch_id) {
@@ -136,9 +127,9 @@ void WatchHub::Enter(WatcherId id, Watcher& watcher) {
   Stream& stream = streams_.at(watcher.stream);
   if (watcher.next <= revision_) {
     watcher.state = State::kBehind;
-    watcher.turn = next_turn_++;
-    stream.behind[watcher.turn] = id;
-    ReadLater(watcher.stream, stream);
+    stream.behind.insert({watcher.next, id});
+    ++lagging_;
+    UpdateReady(watcher.stream, stream);
   } else if (watcher.next == revision_ + 1) {
     watcher.state = State::kLive;
     index_.Add(watcher.range, id);
@@ -156,7 +147,9 @@ void WatchHub::Leave(WatcherId id, const Watcher& watcher) {
       index_.Remove(watcher.range, id);
       break;
     case State::kBehind:
-      stream.behind.erase(watcher.turn);
+      stream.behind.erase({watcher.next, id});
+      --lagging_;
+      UpdateReady(watcher.stream, stream);
       break;
     case State::kFuture:
       future_.erase({watcher.next, id});
@@ -173,24 +166,27 @@ void WatchHub::Remove(WatcherId id) {
   stream.watchers.erase(watcher->second.watch_id);
   to_notify_.erase(id);
   watchers_.erase(watcher);
+  if (lagging_ == 0) window_.reset();
   AnswerProgress(stream);
 }
 
-void WatchHub::ReadLater(WatchStreamId id, Stream& stream) {
-  if (stream.is_to_read || stream.behind.empty() || !stream.sink->HasRoom()) {
-    return;
-  }
-  stream.is_to_read = true;
-  to_read_.push_back(id);
+void WatchHub::CancelAsCompacted(WatcherId id, Revision compacted) {
+  const Watcher& watcher = watchers_.at(id);
+  WatchResponse response = ResponseFor(watcher.watch_id);
+  response.set_canceled(true);
+  response.set_compact_revision(compacted);
+  streams_.at(watcher.stream).sink->Send(std::move(response));
+  Remove(id);
 }
 
 void WatchHub::OnWritable(WatchStreamId stream) {
-  ReadLater(stream, streams_.at(stream));
+  UpdateReady(stream, streams_.at(stream));
 }
 
 void WatchHub::Publish(const Events& events) {
   JACO_CHECK_MSG(events.revision == revision_ + 1, "revision ",
                  events.revision);
+  pacer_.OnWritten(static_cast<int64_t>(events.changes.size()));
   absl::btree_map<WatcherId, std::vector<const Change*>> concerned;
   for (const Change& change : events.changes) {
     index_.Find(change.key,
@@ -222,6 +218,7 @@ void WatchHub::Publish(const Events& events) {
 
 void WatchHub::OnStoreReplaced() {
   JACO_CHECK(rows_.revision() >= revision_);
+  window_.reset();
   for (auto& [id, watcher] : watchers_) {
     Leave(id, watcher);
     if (watcher.state == State::kLive) watcher.next = revision_ + 1;
@@ -234,13 +231,9 @@ void WatchHub::OnStoreReplaced() {
 void WatchHub::OnHistoryDiscarded() {
   const Revision discarded = std::exchange(revision_, rows_.revision());
   while (!watchers_.empty()) {
-    const auto& [id, watcher] = *watchers_.begin();
-    WatchResponse response = ResponseFor(watcher.watch_id);
-    response.set_canceled(true);
-    response.set_compact_revision(discarded);
-    streams_.at(watcher.stream).sink->Send(std::move(response));
-    Remove(id);
+    CancelAsCompacted(watchers_.begin()->first, discarded);
   }
+  JACO_CHECK(!window_.has_value());
 }
 
 void WatchHub::SendEvents(Watcher& watcher, WatchResponse response) {
@@ -251,91 +244,6 @@ void WatchHub::SendEvents(Watcher& watcher, WatchResponse response) {
   for (WatchResponse& part : Fragments(std::move(response))) {
     sink->Send(std::move(part));
   }
-}
-
-absl::Status WatchHub::Step(int64_t rows_max) {
-  if (to_read_.empty()) return absl::OkStatus();
-  const WatchStreamId id = to_read_.front();
-  to_read_.pop_front();
-  const auto stream = streams_.find(id);
-  if (stream == streams_.end()) return absl::OkStatus();
-  stream->second.is_to_read = false;
-  if (stream->second.behind.empty() || !stream->second.sink->HasRoom()) {
-    return absl::OkStatus();
-  }
-  const WatcherId first = stream->second.behind.begin()->second;
-  const absl::Status status = CatchUp(first, stream->second, rows_max);
-  ReadLater(id, stream->second);
-  return status;
-}
-
-absl::Status WatchHub::CatchUp(WatcherId id, Stream& stream, int64_t rows_max) {
-  Watcher& watcher = watchers_.at(id);
-  if (watcher.next < rows_.compacted()) {
-    WatchResponse response = ResponseFor(watcher.watch_id);
-    response.set_canceled(true);
-    response.set_compact_revision(rows_.compacted());
-    stream.sink->Send(std::move(response));
-    Remove(id);
-    return absl::OkStatus();
-  }
-  absl::StatusOr<History> history = ReadHistory(watcher, rows_max);
-  if (!history.ok()) return history.status();
-  // Watchers of the same key fall behind together, so one read of the history
-  // can serve all of them.
-  const auto give = [&](WatcherId to, WatchResponse response) {
-    Watcher& served = watchers_.at(to);
-    response.set_watch_id(served.watch_id);
-    SendEvents(served, std::move(response));
-    Leave(to, served);
-    served.next = history->next;
-    Enter(to, served);
-  };
-  for (int64_t given = 1; given < rows_max && stream.behind.size() > 1;
-       ++given) {
-    const WatcherId next = std::next(stream.behind.begin())->second;
-    if (!WantTheSame(watchers_.at(id), watchers_.at(next))) break;
-    give(std::exchange(id, next), history->response);
-    if (!stream.sink->HasRoom()) return absl::OkStatus();
-  }
-  give(id, std::move(history->response));
-  AnswerProgress(stream);
-  return absl::OkStatus();
-}
-
-absl::StatusOr<WatchHub::History> WatchHub::ReadHistory(const Watcher& watcher,
-                                                        int64_t rows_max) {
-  History history{.response = ResponseFor(watcher.watch_id),
-                  .next = revision_ + 1};
-  Revision last = 0;
-  int64_t read = 0;
-  int64_t read_bytes = 0;
-  int64_t sent_bytes = 0;
-  int64_t revisions = 0;  // Revisions that produced events.
-  int events_before = 0;  // Events before the last revision.
-  const auto visit = [&](Revision revision, const Change& change) {
-    if (revision != last) {
-      if (history.response.events_size() > events_before) ++revisions;
-      if (revision > revision_ || read >= rows_max ||
-          read_bytes >= kSliceBytesMax || sent_bytes >= kResponseBytesMax ||
-          revisions == kResponseRevisionsMax) {
-        history.next = revision;
-        return false;
-      }
-      events_before = history.response.events_size();
-      last = revision;
-    }
-    ++read;
-    if (change.now.has_value()) read_bytes += BytesOf(change.key, *change.now);
-    if (Contains(watcher.range, change.key)) {
-      sent_bytes +=
-          AddEvent(revision, change, watcher.options, &history.response);
-    }
-    return true;
-  };
-  const absl::Status replayed = rows_.Replay(watcher.next, visit);
-  if (!replayed.ok()) return replayed;
-  return history;
 }
 
 void WatchHub::RequestProgress(WatchStreamId id) {

@@ -3,25 +3,28 @@
 //
 // A watcher is live once it has been sent everything up to the current
 // revision. The cost of a write depends only on the live watchers that it
-// matches. A watcher that starts in the past, or whose sink was full, reads
-// history in slices until it is live.
+// matches. A watcher that starts in the past, or whose sink was full, lags and
+// must catch up. The hub reads history into a window, starting at the oldest
+// lagging watcher, and serves every watcher that the window reaches. So all of
+// them share one pass over the history.
 
 #ifndef JACO_KV_WATCH_WATCH_HUB_H_
 #define JACO_KV_WATCH_WATCH_HUB_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <optional>
 #include <utility>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/kv/mvcc/machine.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/store/store.h"
+#include "jaco/kv/watch/catch_up_pacer.h"
+#include "jaco/kv/watch/history_window.h"
 #include "jaco/kv/watch/watch_events.h"
 #include "jaco/kv/watch/watch_index.h"
 
@@ -30,11 +33,6 @@ namespace jaco::kv {
 // The maximum number of watchers across all streams. Further watchers are
 // rejected.
 inline constexpr size_t kWatchersMax = 1'000'000;
-// The maximum number of revisions in one response from history.
-inline constexpr int64_t kResponseRevisionsMax = 1000;
-// The size limit for one response from history. The response ends after the
-// revision that reaches the limit.
-inline constexpr int64_t kResponseBytesMax = int64_t{1} << 20;
 
 // The sending side of one client's watch stream.
 class WatchSink {
@@ -94,9 +92,9 @@ class WatchHub {
   void OnWritable(WatchStreamId stream);
 
   // Returns true if `Step` should be called.
-  bool HasWork() const { return !to_read_.empty(); }
-  // Sends a slice of history to one watcher. Reads about `rows_max` changes but
-  // never splits a revision. Propagates errors from the store.
+  bool HasWork() const { return !ready_.empty(); }
+  // Advances lagging watchers. Reads and sends up to about `rows_max` changes,
+  // but never splits a revision. Propagates errors from the store.
   absl::Status Step(int64_t rows_max);
 
   // Sends a progress notification to each live watcher that requested them and
@@ -121,24 +119,22 @@ class WatchHub {
     // The first revision not yet sent to the watcher. Meaningful only while the
     // watcher is not live.
     Revision next = 0;
-    uint64_t turn = 0;  // Its key in Stream::behind, if it is behind.
   };
 
   struct Stream {
     WatchSink* sink = nullptr;
     absl::btree_map<int64_t, WatcherId> watchers;  // By watch_id.
     int64_t next_watch_id = 0;
-    // The watchers that must read history, keyed by Watcher::turn, which is the
-    // order in which they are served.
-    absl::btree_map<uint64_t, WatcherId> behind;
+    // The lagging watchers, ordered by Watcher::next.
+    absl::btree_set<std::pair<Revision, WatcherId>> behind;
     size_t future = 0;
-    bool is_to_read = false;  // True if the stream is in `to_read_`.
     bool wants_progress = false;
   };
 
-  struct History {
-    etcdserverpb::WatchResponse response;
-    Revision next = 0;
+  // How much more the current step may send.
+  struct Budget {
+    int64_t rows = 0;
+    int64_t bytes = 0;
   };
 
   // Returns the reason to reject `request`, or an empty string if it is valid.
@@ -152,11 +148,24 @@ class WatchHub {
   void Enter(WatcherId id, Watcher& watcher);
   void Leave(WatcherId id, const Watcher& watcher);
   void Remove(WatcherId id);
-  void ReadLater(WatchStreamId id, Stream& stream);
+  void CancelAsCompacted(WatcherId id, Revision compacted);
+  // Updates the stream's entries in `ready_` and `ready_by_revision_`.
+  void UpdateReady(WatchStreamId id, const Stream& stream);
 
   void SendEvents(Watcher& watcher, etcdserverpb::WatchResponse response);
-  absl::Status CatchUp(WatcherId id, Stream& stream, int64_t rows_max);
-  absl::StatusOr<History> ReadHistory(const Watcher& watcher, int64_t rows_max);
+
+  // Cancels up to `count_max` watchers whose next revision is compacted.
+  // Returns false if that may not have been all of them.
+  bool CancelCompactedWatchers(int64_t count_max);
+  // Advances the pass that starts at the oldest watcher.
+  absl::Status StepPass(int64_t rows_max);
+  // Advances the watchers of the next stream that are closest to being live.
+  absl::Status StepRoundRobin(int64_t rows_max);
+  bool ShouldWindowGrow();
+  // Serves the watchers of `stream` that are in `window`, while it has room.
+  // Returns false if `budget` ran out first.
+  bool Serve(WatchStreamId stream, const HistoryWindow& window, Budget& budget);
+
   // Responds to a pending progress request once all watchers of the stream are
   // live.
   void AnswerProgress(Stream& stream);
@@ -167,15 +176,24 @@ class WatchHub {
   absl::btree_map<WatcherId, Watcher> watchers_;
   WatchStreamId next_stream_ = 1;
   WatcherId next_watcher_ = 1;
-  uint64_t next_turn_ = 1;
 
   WatchIndex index_;
   // Watchers of future revisions, ordered by their start revision.
   absl::btree_set<std::pair<Revision, WatcherId>> future_;
-  // A round-robin queue of streams with lagging watchers. It may contain
-  // streams that have been closed.
-  std::deque<WatchStreamId> to_read_;
   absl::btree_set<WatcherId> to_notify_;  // Watchers with progress_notify.
+
+  // The streams that have lagging watchers and had room when last asked, each
+  // with the oldest revision that it needs.
+  absl::btree_map<WatchStreamId, Revision> ready_;
+  absl::btree_set<std::pair<Revision, WatchStreamId>> ready_by_revision_;
+  size_t lagging_ = 0;  // The number of lagging watchers.
+  // Kept while watchers lag, since a stream that is full will need it again.
+  std::optional<HistoryWindow> window_;
+  bool is_loading_ = false;  // True until `window_` is complete and indexed.
+  size_t waiting_ = 0;  // Watchers in the window when they were last counted.
+  CatchUpPacer pacer_;
+  uint64_t steps_ = 0;
+  WatchStreamId round_robin_ = 0;  // The stream that last had its turn.
 };
 
 }  // namespace jaco::kv

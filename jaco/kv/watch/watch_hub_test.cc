@@ -243,7 +243,7 @@ TEST_F(WatchHubTest, SlowStreamReadsHistoryLater) {
   hub_.Close(other);
 }
 
-TEST_F(WatchHubTest, OneStepServesWatchersThatWantTheSame) {
+TEST_F(WatchHubTest, OneStepServesAllWatchersThatFit) {
   for (int i = 0; i < 5; ++i) Create("key: 'k'");
   Create("key: 'k' prev_kv: true");
   sink_.Take();
@@ -259,8 +259,7 @@ TEST_F(WatchHubTest, OneStepServesWatchersThatWantTheSame) {
     return ids;
   };
   EXPECT_THAT(step(2), ElementsAre(0, 1));
-  EXPECT_THAT(step(9), ElementsAre(2, 3, 4));
-  EXPECT_THAT(step(9), ElementsAre(5));
+  EXPECT_THAT(step(9), ElementsAre(2, 3, 4, 5));
   EXPECT_FALSE(hub_.HasWork());
 }
 
