@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "jaco/base/check.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/store/store.h"
@@ -33,44 +34,56 @@ void ChangedKeys::Seek(absl::string_view key, Place place) {
   AppendTerminatedKey(key, &buffer_);
   AppendPlace(place, &buffer_);
   iterator_->Seek(buffer_);
-  Settle();
+  DecodeEntry();
 }
 
-void ChangedKeys::Next() {
-  SeekBeyondKey();
-  Settle();
-}
-
-void ChangedKeys::Settle() {
-  valid_ = false;
-  while (iterator_->Valid()) {
-    if (!DecodeIndexKey(iterator_->key(), &key_, &change_)) {
-      damaged_ = true;
-      return;
-    }
+bool ChangedKeys::FindUpTo(std::optional<absl::string_view> last) {
+  while (valid_ && (!last.has_value() || key_ <= *last)) {
     if (change_ < place_) {
       buffer_.clear();
       AppendTerminatedKey(key_, &buffer_);
       AppendPlace(place_, &buffer_);
-      iterator_->Seek(buffer_);
+      SkipToBuffer();
     } else if (change_.revision > stored_) {
-      SeekBeyondKey();
+      SkipKey();
     } else {
-      valid_ = true;
-      return;
+      return true;
     }
   }
+  return false;
 }
 
-void ChangedKeys::SeekBeyondKey() {
+void ChangedKeys::SkipKey() {
   buffer_.clear();
   AppendKeyUpperBound(key_, &buffer_);
-  iterator_->Seek(buffer_);
+  SkipToBuffer();
+}
+
+// Most keys have few changes, and a step is much cheaper than a seek.
+void ChangedKeys::SkipToBuffer() {
+  constexpr int kStepsMax = 8;
+  JACO_CHECK(valid_);
+  for (int step = 0; iterator_->Valid() && iterator_->key() < buffer_; ++step) {
+    if (step < kStepsMax) {
+      iterator_->Next();
+    } else {
+      iterator_->Seek(buffer_);
+    }
+  }
+  DecodeEntry();
+}
+
+void ChangedKeys::DecodeEntry() {
+  valid_ = iterator_->Valid();
+  if (valid_ && !DecodeIndexKey(iterator_->key(), &key_, &change_)) {
+    damaged_ = true;
+    valid_ = false;
+  }
 }
 
 absl::Status ChangedKeys::status() const {
   if (damaged_) return db_.Damage("a key of the index cannot be read");
-  return db_.StatusOf(*iterator_);
+  return valid_ ? absl::OkStatus() : db_.StatusOf(*iterator_);
 }
 
 }  // namespace jaco::kv

@@ -22,23 +22,26 @@ class ChangedKeys {
   ChangedKeys(KvDatabase& db, std::optional<absl::string_view> end,
               Revision stored);
 
-  // Positions at the first key >= `key` that changed at or after `place`.
+  // Starts at `key`, and considers only changes at or after `place`.
   void Seek(absl::string_view key, Place place);
-  // Advances to the next key that changed at or after the place passed to
-  // `Seek`.
-  void Next();
-  // Returns false at the end or after an error.
-  bool Valid() const { return valid_; }
+  // Advances to the first change that is considered, which may be the current
+  // one. Returns false after an error, or if there is no such change to a key
+  // up to and including `last`. The bound keeps a short read from searching the
+  // rest of the index.
+  bool FindUpTo(std::optional<absl::string_view> last);
   absl::Status status() const;
 
+  // The following methods require that FindUpTo has returned true.
+
   const std::string& key() const { return key_; }
-  // Returns the key's first change at or after the place passed to `Seek`.
   Place change() const { return change_; }
+  // Moves past all changes of key().
+  void SkipKey();
 
  private:
-  // Advances the iterator to the next change within the requested bounds.
-  void Settle();
-  void SeekBeyondKey();
+  // Advances to the first entry at or after `buffer_`.
+  void SkipToBuffer();
+  void DecodeEntry();
 
   KvDatabase& db_;
   const Revision stored_;
@@ -46,7 +49,7 @@ class ChangedKeys {
   Place place_;
   std::string key_;
   Place change_;
-  bool valid_ = false;
+  bool valid_ = false;  // True if `key_` and `change_` hold an entry.
   bool damaged_ = false;
   std::string buffer_;
 };

@@ -43,8 +43,9 @@ class Scan {
 
   absl::Status Run(Store::Visit visit) {
     while (true) {
+      const bool found = FindKey();
       const absl::Status status = CheckCursors();
-      if (!status.ok() || !FindKey()) return status;
+      if (!status.ok() || !found) return status;
       const absl::StatusOr<const Row*> row = FindRow();
       if (!row.ok()) return row.status();
       if (*row != nullptr && !visit(key_, **row)) return absl::OkStatus();
@@ -71,8 +72,7 @@ class Scan {
       absl::Status status = db_.StatusOf(*latest_);
       if (!status.ok()) return status;
     }
-    if (!changed_.has_value() || changed_->Valid()) return absl::OkStatus();
-    return changed_->status();
+    return changed_.has_value() ? changed_->status() : absl::OkStatus();
   }
 
   // Sets `key_` to the smallest key of all cursors. Returns false if no key of
@@ -83,10 +83,11 @@ class Scan {
       if (!smallest.has_value() || key < *smallest) smallest = key;
     };
     if (latest_->Valid()) consider(latest_->key());
-    if (changed_.has_value() && changed_->Valid()) consider(changed_->key());
     for (const LayerCursor& cursor : layers_) {
       if (!cursor.AtEnd()) consider((*cursor.next)->key);
     }
+    is_changed_ = changed_.has_value() && changed_->FindUpTo(smallest);
+    if (is_changed_) smallest = changed_->key();
     if (!smallest.has_value()) return false;
     if (range_.end.has_value() && *smallest >= *range_.end) return false;
     key_.assign(smallest->data(), smallest->size());
@@ -97,7 +98,7 @@ class Scan {
   // did not exist. This is the `before` row of the key's first later change or,
   // if there is no later change, the latest row.
   absl::StatusOr<const Row*> FindRow() {
-    if (changed_.has_value() && changed_->Valid() && changed_->key() == key_) {
+    if (is_changed_) {
       auto before = db_.GetBefore(changed_->change());
       if (!before.ok()) return before.status();
       before_ = *std::move(before);
@@ -120,9 +121,7 @@ class Scan {
 
   void PassKey() {
     if (latest_->Valid() && latest_->key() == key_) latest_->Next();
-    if (changed_.has_value() && changed_->Valid() && changed_->key() == key_) {
-      changed_->Next();
-    }
+    if (is_changed_) changed_->SkipKey();
     for (LayerCursor& cursor : layers_) {
       if (cursor.IsAt(key_)) ++cursor.next;
     }
@@ -139,6 +138,7 @@ class Scan {
   std::optional<ChangedKeys> changed_;
   std::vector<LayerCursor> layers_;
   std::string key_;
+  bool is_changed_ = false;  // True if `changed_` is at `key_`.
   Row row_;
   std::optional<Row> before_;
 };
@@ -196,10 +196,8 @@ class Replay {
   absl::StatusOr<std::optional<Row>> RowAfter(const std::string& key,
                                               Place place) {
     changed_.Seek(key, Next(place));
-    if (changed_.Valid() && changed_.key() == key) {
-      return view_.db.GetBefore(changed_.change());
-    }
-    if (!changed_.Valid() && !changed_.status().ok()) return changed_.status();
+    if (changed_.FindUpTo(key)) return view_.db.GetBefore(changed_.change());
+    if (!changed_.status().ok()) return changed_.status();
     for (const MemoryLayer* layer : view_.layers) {
       const MemoryLayer::Entry* entry = layer->Find(HashedKey(key));
       if (entry != nullptr) return *layer->RowAt(*entry, Next(place));
