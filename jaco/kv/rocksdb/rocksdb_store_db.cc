@@ -437,24 +437,38 @@ absl::Status KvDatabase::Defragment() {
   return status;
 }
 
+// Lists the files again if a background compaction got in between. If that
+// keeps happening, the space is left for that compaction to reclaim.
 absl::Status KvDatabase::Rewrite(Family family) {
-  rocksdb::ColumnFamilyMetaData files;
-  db_->GetColumnFamilyMetaData(handle(family), &files);
-  if (files.size == 0 || files.size > kRewriteBytesMax) return absl::OkStatus();
-  std::vector<std::string> names;
-  for (const rocksdb::LevelMetaData& level : files.levels) {
-    for (const rocksdb::SstFileMetaData& file : level.files) {
-      names.push_back(file.relative_filename);
+  constexpr int kAttemptsMax = 3;
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    rocksdb::ColumnFamilyMetaData files;
+    db_->GetColumnFamilyMetaData(handle(family), &files);
+    if (files.size == 0 || files.size > kRewriteBytesMax) break;
+    std::vector<std::string> names;
+    for (const rocksdb::LevelMetaData& level : files.levels) {
+      for (const rocksdb::SstFileMetaData& file : level.files) {
+        names.push_back(file.relative_filename);
+      }
     }
+    const auto done = CompactFiles(family, names, files.levels.back().level);
+    if (!done.ok() || *done) return done.status();
   }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> KvDatabase::CompactFiles(
+    Family family, const std::vector<std::string>& names, int level) {
   rocksdb::CompactionOptions options;
   options.compression = rocksdb::kDisableCompressionOption;
   options.output_file_size_limit =
       family == Family::kIndex ? kIndexFileBytes : kFileBytes;
-  const rocksdb::Status status = db_->CompactFiles(
-      options, handle(family), names, files.levels.back().level);
-  // Aborted means that another compaction is working on the files.
-  return Finish(status.IsAborted() ? rocksdb::Status::OK() : status);
+  const rocksdb::Status status =
+      db_->CompactFiles(options, handle(family), names, level);
+  const bool taken = status.IsAborted() || status.IsInvalidArgument();
+  const absl::Status finished = Finish(taken ? rocksdb::Status::OK() : status);
+  if (!finished.ok()) return finished;
+  return !taken;
 }
 
 // Prunes the index by rewriting one file of the last level per call, in key
@@ -479,15 +493,8 @@ absl::Status KvDatabase::PruneIndex(Revision revision) {
     return absl::OkStatus();
   }
   thin_from_ = next->largestkey;
-  rocksdb::CompactionOptions options;
-  options.compression = rocksdb::kDisableCompressionOption;
-  options.output_file_size_limit = kIndexFileBytes;
-  const rocksdb::Status status = db_->CompactFiles(
-      options, handle(Family::kIndex), {next->relative_filename}, last.level);
-  // These two errors mean that another compaction is using the file or has
-  // already replaced it.
-  const bool taken = status.IsAborted() || status.IsInvalidArgument();
-  return Finish(taken ? rocksdb::Status::OK() : status);
+  return CompactFiles(Family::kIndex, {next->relative_filename}, last.level)
+      .status();
 }
 
 }  // namespace jaco::kv

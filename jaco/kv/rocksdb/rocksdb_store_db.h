@@ -110,6 +110,11 @@ class KvDatabase {
   // Rewrites small column families to drop deleted data. Larger ones drop it
   // over time through normal compactions.
   absl::Status Defragment();
+  // Compacts the table files `names` of `family` into `level`. Returns false if
+  // a background compaction is using one of them or has already replaced it.
+  absl::StatusOr<bool> CompactFiles(Family family,
+                                    const std::vector<std::string>& names,
+                                    int level);
 
   // Returns the total size of the table files. Thread-safe.
   uint64_t bytes() const { return bytes_; }

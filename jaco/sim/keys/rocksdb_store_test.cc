@@ -18,6 +18,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
+#include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/store/memory_store.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
@@ -216,6 +217,20 @@ TEST(RocksDbStoreTest, SpaceComesBackAfterALargeDeletion) {
     ASSERT_TRUE(Flush(*rows).ok());
   }
   EXPECT_LT(fs.used_bytes(), 1'000'000u);
+}
+
+// A background compaction can replace a file after Defragment has listed it.
+TEST(RocksDbStoreTest, CompactingAReplacedFileIsNotAnError) {
+  SimFileSystem fs(Prng(1));
+  ASSERT_TRUE(Flush(*OpenOrDie(fs)).ok());
+  const auto db = *KvDatabase::Open(fs, kDirectory, {});
+  const std::vector<std::string> files = db->TableFiles();
+  constexpr int kLastLevel = 6;
+  for (const bool exists : {true, false}) {
+    const auto done = db->CompactFiles(Family::kMeta, files, kLastLevel);
+    ASSERT_TRUE(done.ok()) << done.status();
+    EXPECT_EQ(*done, exists);
+  }
 }
 
 TEST(RocksDbStoreTest, ALargeFlushRemovesWhatACrashHasLeftOfOne) {
