@@ -50,21 +50,25 @@ absl::StatusOr<bool> RangeReader::Step(Store& rows, int64_t rows_max) {
     if (absl::Status begun = Begin(rows); !begun.ok()) return begun;
   }
   if (IsEmpty(rest_)) return true;
+  if (answer_->WantsCount()) answer_->SetRemaining(rows.Count(rest_, at_));
+  if (answer_->IsComplete()) return true;
   int64_t count = 0;
   int64_t bytes = 0;
   bool fits = true;
   std::optional<std::string> next;
-  const absl::Status scanned =
-      rows.Scan(rest_, at_, [&](absl::string_view key, const Row& row) {
-        if (count == rows_max || bytes >= kSliceBytesMax) {
-          next = std::string(key);
-          return false;
-        }
-        ++count;
-        bytes += BytesOf(key, row);
-        fits = answer_->Add(key, row);
-        return fits;
-      });
+  const auto add = [&](absl::string_view key, const Row& row) {
+    if (count == rows_max || bytes >= kSliceBytesMax) {
+      next = std::string(key);
+      return false;
+    }
+    ++count;
+    bytes += BytesOf(key, row);
+    fits = answer_->Add(key, row);
+    return fits && !answer_->IsComplete();
+  };
+  const absl::Status scanned = answer_->needs_values()
+                                   ? rows.Scan(rest_, at_, add)
+                                   : rows.ScanKeys(rest_, at_, add);
   if (!scanned.ok()) return scanned;
   if (!fits) return MakeError(Error::kAnswerTooLarge);
   if (!next.has_value()) return true;

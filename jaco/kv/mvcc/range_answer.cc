@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/string_view.h"
@@ -56,6 +57,19 @@ RangeAnswer::RangeAnswer(const RangeRequest& request, int64_t bytes_max)
                 request.sort_order() != RangeRequest::DESCEND),
       needs_value_(!request.keys_only() ||
                    request.sort_target() == RangeRequest::VALUE) {}
+
+bool RangeAnswer::WantsCount() const {
+  return !total_.has_value() && !request_.range_end().empty() &&
+         (request_.count_only() || (in_order_ && request_.limit() > 0));
+}
+
+void RangeAnswer::SetRemaining(std::optional<int64_t> rows) {
+  if (rows.has_value()) total_ = count_ + *rows;
+}
+
+bool RangeAnswer::IsComplete() const {
+  return total_.has_value() && (request_.count_only() || (in_order_ && more_));
+}
 
 bool RangeAnswer::Add(absl::string_view key, const Row& row) {
   ++count_;
@@ -115,7 +129,7 @@ etcdserverpb::RangeResponse RangeAnswer::Take(Revision revision) {
   etcdserverpb::RangeResponse response;
   response.mutable_header()->set_revision(revision);
   response.set_more(more_);
-  response.set_count(count_);
+  response.set_count(total_.value_or(count_));
   response.mutable_kvs()->Reserve(static_cast<int>(held_.size()));
   for (KeyValue& kv : held_) {
     if (request_.keys_only()) kv.clear_value();

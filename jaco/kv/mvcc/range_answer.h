@@ -4,6 +4,7 @@
 #define JACO_KV_MVCC_RANGE_ANSWER_H_
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -24,8 +25,17 @@ class RangeAnswer {
   explicit RangeAnswer(const etcdserverpb::RangeRequest& request,
                        int64_t bytes_max = kAnswerBytesMax);
 
-  // Adds the next row. The caller must pass every row of the range, in key
-  // order. Returns false if the response has grown beyond `bytes_max`.
+  // Returns true if knowing the size of the range could end the scan early.
+  bool WantsCount() const;
+  // Reports the number of rows that have not been added yet, if it is known.
+  void SetRemaining(std::optional<int64_t> rows);
+  // Returns true if further rows cannot change the response.
+  bool IsComplete() const;
+  bool needs_values() const { return needs_value_; }
+
+  // Adds the next row. The caller must pass the rows of the range in key order,
+  // until there are no more or IsComplete() is true. Returns false if the
+  // response has grown beyond `bytes_max`.
   bool Add(absl::string_view key, const Row& row);
 
   int64_t bytes() const { return bytes_; }
@@ -49,7 +59,8 @@ class RangeAnswer {
   // order, this is a heap whose top is the row that sorts last.
   std::vector<mvccpb::KeyValue> held_;
   int64_t bytes_ = 0;
-  int64_t count_ = 0;
+  int64_t count_ = 0;             // The number of rows added so far.
+  std::optional<int64_t> total_;  // The number of rows in the range.
   bool more_ = false;
 };
 

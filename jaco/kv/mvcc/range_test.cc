@@ -81,6 +81,30 @@ TEST_F(RangeReaderTest, EndsBeforeTheAnswerTakesTooMuchMemory) {
             Error::kAnswerTooLarge);
 }
 
+TEST_F(RangeReaderTest, StopsAfterTheLimitAndStillCountsAllKeys) {
+  RangeRequest request = All();
+  request.set_limit(1);
+  request.set_revision(5);
+  store_.Do("delete_range { key: 'd' }");
+  RangeReader reader(request);
+  ASSERT_EQ(*reader.Step(store_.rows(), 2), true);
+  const auto response = reader.Take();
+  EXPECT_EQ(KeysOf(response), "a");
+  EXPECT_TRUE(response.more());
+  EXPECT_EQ(response.count(), 4);
+}
+
+TEST_F(RangeReaderTest, FilteredKeysAreCountedButAreNotMore) {
+  RangeRequest request = All();
+  request.set_limit(1);
+  request.set_max_mod_revision(2);
+  RangeReader reader(request);
+  ASSERT_EQ(*reader.Step(store_.rows(), 100), true);
+  const auto response = reader.Take();
+  EXPECT_FALSE(response.more());
+  EXPECT_EQ(response.count(), 4);
+}
+
 // A lock reads only the oldest key under its prefix. That read must not hold
 // all the keys in memory.
 TEST_F(RangeReaderTest, HoldsNoMoreThanTheLimit) {

@@ -1,5 +1,6 @@
 #include "jaco/kv/rocksdb/rocksdb_backend.h"
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -58,6 +59,9 @@ class RocksDbBackend final : public Backend {
   bool HasInMemory(absl::Span<const absl::string_view> keys,
                    size_t bytes_max) override {
     return rows_->HasInMemory(keys, bytes_max);
+  }
+  absl::StatusOr<bool> LoadIndex(int64_t keys_max) override {
+    return rows_->LoadIndex(keys_max);
   }
   bool WantsFlush() const override { return rows_->WantsFlush(); }
   bool flushing() const override { return rows_->flushing(); }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <iterator>
 #include <map>
 #include <memory>
@@ -18,6 +19,7 @@
 #include "absl/types/span.h"
 #include "jaco/base/check.h"
 #include "jaco/env/file_system.h"
+#include "jaco/kv/mvcc/content_digest.h"
 #include "jaco/kv/rocksdb/metadata_digest.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_export.h"
@@ -191,11 +193,42 @@ absl::Status RocksDbStore::Scan(const KeyRange& range, Revision at,
                                 Visit visit) {
   JACO_CHECK(at >= compacted() && at <= revision());
   if (at < revision() || !IsOneKey(range)) {
-    return ScanRows(View(), range, at, visit);
+    if (!index_.is_ready()) return ScanRows(View(), range, at, visit);
+    return index_.Scan(View(), range, at, /*needs_values=*/true, visit);
   }
   const absl::StatusOr<std::optional<Row>> row = Get(range.begin);
   if (row.ok() && row->has_value()) visit(range.begin, **row);
   return row.status();
+}
+
+// A single key goes through the row cache, because HasInMemory may have
+// promised that reading it needs no file.
+absl::Status RocksDbStore::ScanKeys(const KeyRange& range, Revision at,
+                                    Visit visit) {
+  JACO_CHECK(at >= compacted() && at <= revision());
+  if (!index_.is_ready() || IsOneKey(range)) return Scan(range, at, visit);
+  return index_.Scan(View(), range, at, /*needs_values=*/false, visit);
+}
+
+std::optional<int64_t> RocksDbStore::Count(const KeyRange& range,
+                                           Revision at) const {
+  JACO_CHECK(at >= compacted() && at <= revision());
+  if (!index_.is_ready()) return std::nullopt;
+  return index_.Count(range, at);
+}
+
+absl::StatusOr<bool> RocksDbStore::LoadIndex(int64_t keys_max) {
+  if (!index_.is_loading()) return true;
+  // There is no digest if `Machine` has never written to the store.
+  std::optional<ContentDigest> content;
+  const auto note = metadata_.find(std::string(kContentMetadataName));
+  if (note != metadata_.end()) {
+    content = ContentDigest::Decode(
+        note->second.substr(0, ContentDigest::kEncodedBytes));
+  }
+  const absl::Status status = index_.Load(View(), header_, content, keys_max);
+  if (!status.ok()) return status;
+  return index_.is_ready();
 }
 
 absl::Status RocksDbStore::Replay(Revision from, VisitChange visit) {
@@ -224,6 +257,7 @@ absl::Status RocksDbStore::Write(Batch batch) {
   for (Change& change : batch.changes) {
     cache_.Set(HashedKey(change.key), change.now,
                /*is_wanted=*/change.before.has_value());
+    index_.Apply(batch.revision, change);
     active_->Add(place, std::move(change));
     ++place.order;
   }
@@ -250,6 +284,7 @@ absl::Status RocksDbStore::Compact(raft::LogIndex applied, Revision revision) {
   JACO_CHECK(revision > compacted() && revision <= header_.revision);
   header_.applied = applied;
   header_.compacted = revision;
+  index_.Compact(revision);
   return absl::OkStatus();
 }
 

@@ -17,6 +17,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -31,6 +32,7 @@
 #include "absl/types/span.h"
 #include "jaco/env/file_system.h"
 #include "jaco/kv/rocksdb/metadata_digest.h"
+#include "jaco/kv/rocksdb/range_index.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_export.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
@@ -74,6 +76,10 @@ class RocksDbStore final : public Store {
   absl::StatusOr<std::optional<Row>> Get(absl::string_view key) override;
   absl::Status Expect(absl::Span<const absl::string_view> keys) override;
   absl::Status Scan(const KeyRange& range, Revision at, Visit visit) override;
+  absl::Status ScanKeys(const KeyRange& range, Revision at,
+                        Visit visit) override;
+  std::optional<int64_t> Count(const KeyRange& range,
+                               Revision at) const override;
   absl::Status Replay(Revision from, VisitChange visit) override;
   absl::Status ScanMetadata(absl::string_view prefix,
                             VisitMetadata visit) override;
@@ -102,6 +108,7 @@ class RocksDbStore final : public Store {
 
   // See the methods with the same names in `Backend`.
   bool HasInMemory(absl::Span<const absl::string_view> keys, size_t bytes_max);
+  absl::StatusOr<bool> LoadIndex(int64_t keys_max);
   uint64_t bytes() const;
   std::vector<std::string> TableFiles() const { return db_->TableFiles(); }
   void Defragment() { defragment_ = true; }
@@ -143,6 +150,7 @@ class RocksDbStore final : public Store {
   Header stored_;
   std::map<std::string, std::string> metadata_;
   MetadataDigest metadata_digest_;
+  RangeIndex index_{header_};
 
   std::unique_ptr<MemoryLayer> active_ = std::make_unique<MemoryLayer>();
   // The layer being flushed, or nullptr if no flush is in progress.

@@ -339,9 +339,9 @@ absl::StatusOr<std::optional<Row>> KvDatabase::GetBefore(Place place) {
 
 std::unique_ptr<FamilyIterator> KvDatabase::Iterate(
     Family family, std::optional<std::string> end,
-    const rocksdb::Snapshot* snapshot) {
+    const rocksdb::Snapshot* snapshot, IteratorUse use) {
   return std::make_unique<FamilyIterator>(*db_, handle(family), std::move(end),
-                                          snapshot);
+                                          snapshot, use);
 }
 
 absl::Status KvDatabase::Damage(absl::string_view message) const {

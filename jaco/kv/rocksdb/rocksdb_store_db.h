@@ -90,7 +90,8 @@ class KvDatabase {
   // snapshot must outlive the iterator.
   std::unique_ptr<FamilyIterator> Iterate(
       Family family, std::optional<std::string> end = std::nullopt,
-      const rocksdb::Snapshot* snapshot = nullptr);
+      const rocksdb::Snapshot* snapshot = nullptr,
+      IteratorUse use = IteratorUse::kScan);
   // Returns OK if `iterator` reached the end, or the error that stopped it.
   // Call this whenever an iterator becomes invalid; otherwise a read error
   // looks like the end of the data.

@@ -22,6 +22,7 @@
 #include "jaco/kv/rocksdb/rocksdb_store_chunk.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
+#include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
 #include "jaco/kv/rocksdb/rocksdb_store_writer.h"
 
 namespace jaco::kv {
@@ -128,7 +129,8 @@ absl::StatusOr<std::string> StoreExport::Scan(
   ChunkBuilder chunk(header_, position);
   for (size_t i = first; i < kFamilies; ++i) {
     const auto family = static_cast<Family>(i);
-    const auto rows = db_->Iterate(family, std::nullopt, snapshot_);
+    const auto rows =
+        db_->Iterate(family, std::nullopt, snapshot_, IteratorUse::kOnePass);
     rows->Seek(i == first && !position.empty() ? KeyAfter(position.substr(1))
                                                : FirstKey(family, header_));
     for (; rows->Valid(); rows->Next()) {

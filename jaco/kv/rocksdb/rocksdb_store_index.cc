@@ -53,6 +53,12 @@ bool ChangedKeys::FindUpTo(std::optional<absl::string_view> last) {
   return false;
 }
 
+void ChangedKeys::SkipChange() {
+  JACO_CHECK(valid_);
+  iterator_->Next();
+  DecodeEntry();
+}
+
 void ChangedKeys::SkipKey() {
   buffer_.clear();
   AppendKeyUpperBound(key_, &buffer_);

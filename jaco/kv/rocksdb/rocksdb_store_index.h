@@ -35,6 +35,8 @@ class ChangedKeys {
 
   const std::string& key() const { return key_; }
   Place change() const { return change_; }
+  // Moves past change().
+  void SkipChange();
   // Moves past all changes of key().
   void SkipKey();
 

@@ -20,12 +20,15 @@ namespace jaco::kv {
 FamilyIterator::FamilyIterator(rocksdb::DB& db,
                                rocksdb::ColumnFamilyHandle* family,
                                std::optional<std::string> end,
-                               const rocksdb::Snapshot* snapshot)
+                               const rocksdb::Snapshot* snapshot,
+                               IteratorUse use)
     : end_(std::move(end)) {
   rocksdb::ReadOptions options = storage::ScanOptions();
-  // An export reads everything once, so it must not evict frequently used
-  // blocks.
-  options.fill_cache = snapshot == nullptr;
+  options.fill_cache = use != IteratorUse::kOnePass;
+  if (use == IteratorUse::kLookups) {
+    constexpr int kSkippedRowsMax = 16;  // About the cost of a seek.
+    options.max_skippable_internal_keys = kSkippedRowsMax;
+  }
   options.snapshot = snapshot;
   if (end_.has_value()) {
     end_slice_ = std::make_unique<rocksdb::Slice>(*end_);

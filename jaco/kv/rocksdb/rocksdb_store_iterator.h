@@ -18,6 +18,15 @@ class Status;
 
 namespace jaco::kv {
 
+enum class IteratorUse {
+  kScan,
+  // Reads everything once, and so must not evict frequently used blocks.
+  kOnePass,
+  // Finds known keys. Instead of stepping over many deleted rows, the iterator
+  // gives up with the status Incomplete. It can then seek again.
+  kLookups,
+};
+
 // Iterates over one RocksDB column family in key order.
 class FamilyIterator {
  public:
@@ -25,7 +34,7 @@ class FamilyIterator {
   // nullptr.
   FamilyIterator(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family,
                  std::optional<std::string> end,
-                 const rocksdb::Snapshot* snapshot);
+                 const rocksdb::Snapshot* snapshot, IteratorUse use);
   ~FamilyIterator();
 
   FamilyIterator(const FamilyIterator&) = delete;

@@ -4,11 +4,12 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "jaco/kv/rocksdb/key_index.h"
+#include "jaco/kv/rocksdb/merged_keys.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_index.h"
@@ -18,130 +19,6 @@
 
 namespace jaco::kv {
 namespace {
-
-// Merges three sources of keys: the database's latest rows, its index of
-// changes (only when reading an older revision), and the layers.
-class Scan {
- public:
-  Scan(const LayeredView& view, const KeyRange& range, Revision at)
-      : db_(view.db),
-        range_(range),
-        place_(After(at)),
-        latest_(db_.Iterate(Family::kLatest, range.end)) {
-    latest_->Seek(range.begin);
-    if (at < view.stored) {
-      changed_.emplace(db_, range.end, view.stored);
-      changed_->Seek(range.begin, place_);
-    }
-    for (MemoryLayer* layer : view.layers) {
-      const MemoryLayer::Entries& entries = layer->Sorted();
-      layers_.push_back({layer,
-                         entries.lower_bound(absl::string_view(range.begin)),
-                         entries.end()});
-    }
-  }
-
-  absl::Status Run(Store::Visit visit) {
-    while (true) {
-      const bool found = FindKey();
-      const absl::Status status = CheckCursors();
-      if (!status.ok() || !found) return status;
-      const absl::StatusOr<const Row*> row = FindRow();
-      if (!row.ok()) return row.status();
-      if (*row != nullptr && !visit(key_, **row)) return absl::OkStatus();
-      PassKey();
-    }
-  }
-
- private:
-  struct LayerCursor {
-    const MemoryLayer* layer;
-    MemoryLayer::Entries::const_iterator next;
-    MemoryLayer::Entries::const_iterator end;
-
-    bool AtEnd() const { return next == end; }
-    bool IsAt(absl::string_view key) const {
-      return !AtEnd() && (*next)->key == key;
-    }
-  };
-
-  // Returns the error of any failed cursor. A failed cursor must not be treated
-  // as finished, or the scan would continue without its rows.
-  absl::Status CheckCursors() const {
-    if (!latest_->Valid()) {
-      absl::Status status = db_.StatusOf(*latest_);
-      if (!status.ok()) return status;
-    }
-    return changed_.has_value() ? changed_->status() : absl::OkStatus();
-  }
-
-  // Sets `key_` to the smallest key of all cursors. Returns false if no key of
-  // the range remains.
-  bool FindKey() {
-    std::optional<absl::string_view> smallest;
-    const auto consider = [&](absl::string_view key) {
-      if (!smallest.has_value() || key < *smallest) smallest = key;
-    };
-    if (latest_->Valid()) consider(latest_->key());
-    for (const LayerCursor& cursor : layers_) {
-      if (!cursor.AtEnd()) consider((*cursor.next)->key);
-    }
-    is_changed_ = changed_.has_value() && changed_->FindUpTo(smallest);
-    if (is_changed_) smallest = changed_->key();
-    if (!smallest.has_value()) return false;
-    if (range_.end.has_value() && *smallest >= *range_.end) return false;
-    key_.assign(smallest->data(), smallest->size());
-    return true;
-  }
-
-  // Returns the row of `key_` at the requested revision, or nullptr if the key
-  // did not exist. This is the `before` row of the key's first later change or,
-  // if there is no later change, the latest row.
-  absl::StatusOr<const Row*> FindRow() {
-    if (is_changed_) {
-      auto before = db_.GetBefore(changed_->change());
-      if (!before.ok()) return before.status();
-      before_ = *std::move(before);
-      return PointerTo(before_);
-    }
-    const std::optional<Row>* now = nullptr;
-    for (const LayerCursor& cursor : layers_) {
-      if (!cursor.IsAt(key_)) continue;
-      const MemoryLayer::Entry& entry = **cursor.next;
-      const std::optional<Row>* row = cursor.layer->RowAt(entry, place_);
-      if (row != nullptr) return PointerTo(*row);
-      now = &entry.now;
-    }
-    if (now != nullptr) return PointerTo(*now);
-    if (!DecodeRow(latest_->value(), &row_)) {
-      return db_.Damage("a row cannot be read");
-    }
-    return &row_;
-  }
-
-  void PassKey() {
-    if (latest_->Valid() && latest_->key() == key_) latest_->Next();
-    if (is_changed_) changed_->SkipKey();
-    for (LayerCursor& cursor : layers_) {
-      if (cursor.IsAt(key_)) ++cursor.next;
-    }
-  }
-
-  static const Row* PointerTo(const std::optional<Row>& row) {
-    return row.has_value() ? &*row : nullptr;
-  }
-
-  KvDatabase& db_;
-  const KeyRange& range_;
-  const Place place_;
-  std::unique_ptr<FamilyIterator> latest_;
-  std::optional<ChangedKeys> changed_;
-  std::vector<LayerCursor> layers_;
-  std::string key_;
-  bool is_changed_ = false;  // True if `changed_` is at `key_`.
-  Row row_;
-  std::optional<Row> before_;
-};
 
 class Replay {
  public:
@@ -211,9 +88,40 @@ class Replay {
 
 }  // namespace
 
+const std::optional<Row>* LayeredView::FindInLayers(absl::string_view key,
+                                                    Revision at) const {
+  const HashedKey hashed(key);
+  const std::optional<Row>* now = nullptr;
+  for (const MemoryLayer* layer : layers) {
+    const MemoryLayer::Entry* entry = layer->Find(hashed);
+    if (entry == nullptr) continue;
+    if (const auto* row = layer->RowAt(*entry, After(at))) return row;
+    now = &entry->now;
+  }
+  return now;
+}
+
+// A key's row is the `before` row of its first later change or, if there is no
+// later change, its latest row.
 absl::Status ScanRows(const LayeredView& view, const KeyRange& range,
                       Revision at, Store::Visit visit) {
-  return Scan(view, range, at).Run(visit);
+  const auto latest = view.db.Iterate(Family::kLatest, range.end);
+  latest->Seek(range.begin);
+  MergedKeys keys(view, range, at, *latest);
+  while (true) {
+    const absl::StatusOr<bool> found = keys.Next();
+    if (!found.ok() || !*found) return found.status();
+    if (const ChangedKeys* changes = keys.stored_changes()) {
+      const auto row = view.db.GetBefore(changes->change());
+      if (!row.ok()) return row.status();
+      if (row->has_value() && !visit(keys.key(), **row)) break;
+    } else {
+      const absl::StatusOr<const Row*> row = keys.RecentRow(at);
+      if (!row.ok()) return row.status();
+      if (*row != nullptr && !visit(keys.key(), **row)) break;
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status ReplayChanges(const LayeredView& view, Revision from,

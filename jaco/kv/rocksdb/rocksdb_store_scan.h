@@ -3,9 +3,11 @@
 #ifndef JACO_KV_ROCKSDB_ROCKSDB_STORE_SCAN_H_
 #define JACO_KV_ROCKSDB_ROCKSDB_STORE_SCAN_H_
 
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_layer.h"
 #include "jaco/kv/store/store.h"
@@ -16,12 +18,21 @@ namespace jaco::kv {
 // flushing the oldest layer, the database may already contain some of that
 // layer's rows. The layer takes precedence.
 struct LayeredView {
+  // Returns the row of `key` at revision `at` or at `stored`, whichever is
+  // later. Returns nullptr if no layer has changed the key.
+  const std::optional<Row>* FindInLayers(absl::string_view key,
+                                         Revision at) const;
+
   KvDatabase& db;
   Revision stored;  // The database has all changes up to this revision.
   std::vector<MemoryLayer*> layers;  // Oldest first.
 };
 
-// These implement Store::Scan and Store::Replay.
+inline const Row* RowOrNull(const std::optional<Row>& row) {
+  return row.has_value() ? &*row : nullptr;
+}
+
+// These implement Store::Scan, until RangeIndex is ready, and Store::Replay.
 absl::Status ScanRows(const LayeredView& view, const KeyRange& range,
                       Revision at, Store::Visit visit);
 absl::Status ReplayChanges(const LayeredView& view, Revision from,

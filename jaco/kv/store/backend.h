@@ -84,6 +84,11 @@ class Backend {
   virtual bool HasInMemory(absl::Span<const absl::string_view> keys,
                            size_t bytes_max) = 0;
 
+  // Loads up to `keys_max` more keys into the index that makes counts and range
+  // reads cheap. After opening the store, call this until it returns true or an
+  // error. The store is usable without the index, even after such an error.
+  virtual absl::StatusOr<bool> LoadIndex(int64_t /*keys_max*/) { return true; }
+
   // Returns true if enough has changed for a flush and no flush is in progress.
   virtual bool WantsFlush() const = 0;
   virtual bool flushing() const = 0;

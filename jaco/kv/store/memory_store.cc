@@ -82,7 +82,13 @@ absl::Status MemoryStore::Write(Batch batch) {
   for (size_t i = 0; i < batch.changes.size(); ++i) {
     Change& change = batch.changes[i];
     bytes_ += BytesOf(change.key, change.now);
-    keys_[change.key][{revision_, i}] = std::move(change.now);
+    Versions& versions = keys_[change.key];
+    const bool existed =
+        !versions.empty() && versions.rbegin()->second.has_value();
+    if (existed != change.now.has_value()) {
+      live_keys_.Record(change.key, revision_, /*created=*/!existed);
+    }
+    versions[{revision_, i}] = std::move(change.now);
     changed_keys_[{revision_, i}] = std::move(change.key);
   }
   for (MetadataEdit& edit : batch.notes) {
@@ -101,6 +107,7 @@ absl::Status MemoryStore::Compact(raft::LogIndex applied, Revision revision) {
   JACO_CHECK(revision > compacted_ && revision <= revision_);
   applied_ = applied;
   compacted_ = revision;
+  live_keys_.Compact(revision);
   const auto end = changed_keys_.lower_bound({revision, 0});
   for (auto old = changed_keys_.begin(); old != end; ++old) {
     const auto key = keys_.find(old->second);

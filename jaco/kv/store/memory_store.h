@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "jaco/kv/store/live_key_index.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/raft/types.h"
 
@@ -31,6 +32,10 @@ class MemoryStore final : public Store {
   absl::StatusOr<std::optional<Row>> Get(absl::string_view key) override;
   absl::Status Expect(absl::Span<const absl::string_view> keys) override;
   absl::Status Scan(const KeyRange& range, Revision at, Visit visit) override;
+  std::optional<int64_t> Count(const KeyRange& range,
+                               Revision at) const override {
+    return live_keys_.Count(range, at);
+  }
   absl::Status Replay(Revision from, VisitChange visit) override;
   absl::Status ScanMetadata(absl::string_view prefix,
                             VisitMetadata visit) override;
@@ -48,6 +53,9 @@ class MemoryStore final : public Store {
   using Versions = std::map<Place, std::optional<Row>>;
 
   std::map<std::string, Versions, std::less<>> keys_;
+  // Scan does not use this index, so that tests can check one against the
+  // other.
+  LiveKeyIndex live_keys_;
   std::map<Place, std::string> changed_keys_;
   std::map<std::string, std::string, std::less<>> metadata_;
   raft::LogIndex applied_;

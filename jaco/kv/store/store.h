@@ -98,6 +98,20 @@ class Store {
   virtual absl::Status Scan(const KeyRange& range, Revision at,
                             Visit visit) = 0;
 
+  // Like `Scan`, but may leave values empty to avoid reading them.
+  virtual absl::Status ScanKeys(const KeyRange& range, Revision at,
+                                Visit visit) {
+    return Scan(range, at, visit);
+  }
+
+  // Returns the number of rows that `Scan` would visit, without reading them.
+  // Returns nullopt if the caller has to scan instead. Whether that happens can
+  // differ between servers; see Backend::LoadIndex.
+  virtual std::optional<int64_t> Count(const KeyRange& /*range*/,
+                                       Revision /*at*/) const {
+    return std::nullopt;
+  }
+
   // Visits the changes of revision `from` and later, in order. `from` must be
   // positive. Changes after revision compacted() are complete. Changes before
   // it may be skipped or lack their `before` row. Changes at exactly
@@ -111,7 +125,9 @@ class Store {
 
   // Applies `batch` atomically; all later calls see it. Batches become durable
   // later, in order. Never rejects a batch: if the disk is too slow, the caller
-  // waits before it writes (see RocksDbStore::HasRoom).
+  // waits before it writes (see RocksDbStore::HasRoom). The revisions in a row
+  // must be those of the batches that created and wrote it, or else history
+  // must be compacted up to this batch before it is read.
   virtual absl::Status Write(Batch batch) = 0;
 
   // Discards history before `revision`. The newest row of each key at or before

@@ -61,6 +61,18 @@ absl::StatusOr<std::string> RangeAt(Store& rows, Revision revision) {
   return text;
 }
 
+absl::StatusOr<std::string> IndexedRangeAt(RocksDbStore& rows,
+                                           Revision revision) {
+  const absl::StatusOr<bool> loaded = rows.LoadIndex(1000);
+  if (!loaded.ok()) {
+    EXPECT_EQ(rows.Count({}, revision), std::nullopt);
+    return loaded.status();
+  }
+  absl::StatusOr<std::string> text = RangeAt(rows, revision);
+  if (text.ok()) absl::StrAppend(&*text, rows.Count({}, revision).value());
+  return text;
+}
+
 absl::StatusOr<std::string> WatchHistory(Store& rows) {
   std::string text;
   const absl::Status status =
@@ -162,6 +174,7 @@ class CompleteScansTest : public ::testing::Test {
     return {{"start-up", Notes(**rows)},
             {"range", RangeAt(**rows, (*rows)->revision())},
             {"range at an old revision", RangeAt(**rows, old_revision_)},
+            {"indexed range", IndexedRangeAt(**rows, old_revision_)},
             {"watch", WatchHistory(**rows)},
             {"export", Export(**rows)}};
   }
@@ -274,7 +287,18 @@ TEST_F(CompleteScansTest, AStoreThatLacksARowCannotBeExported) {
     }
     const char* scan = family == Family::kMeta ? "start-up" : "export";
     EXPECT_TRUE(storage::IsDamage(ScanAll(*fs).at(scan).status())) << key;
+    if (family != Family::kLatest) continue;
+    EXPECT_TRUE(storage::IsDamage(ScanAll(*fs).at("indexed range").status()));
   }
+}
+
+TEST_F(CompleteScansTest, WritesWhileTheIndexLoadsAreNotCorruption) {
+  const auto rows = *RocksDbStore::Open(fs_, kDirectory, {});
+  const auto machine = *Machine::Open(*rows);
+  ASSERT_FALSE(*rows->LoadIndex(kKeysPerGroup + 1));
+  for (const int group : {0, 1, 2, kGroups}) PutGroup(*rows, *machine, group);
+  ASSERT_TRUE(rows->LoadIndex(1000).ok());
+  EXPECT_EQ(rows->Count({}, rows->revision()), (kGroups + 1) * kKeysPerGroup);
 }
 
 TEST_F(CompleteScansTest, AnImportThatResumesStillKnowsWhatItLacks) {

@@ -15,12 +15,17 @@
 #include "absl/strings/string_view.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
+#include "jaco/kv/mvcc/range.h"
+#include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/rocksdb/rocksdb_store.h"
 #include "jaco/kv/store/store.h"
 #include "jaco/sim/env/sim_file_system.h"
 
 namespace jaco::kv {
 namespace {
+
+using etcdserverpb::RangeRequest;
+using etcdserverpb::RangeResponse;
 
 constexpr int kKeys = 20'000;
 // Enough for a few rows. Each column family has over 50 blocks.
@@ -37,6 +42,15 @@ uint64_t TakeBlocksRead() {
       counters.block_read_count + counters.block_cache_hit_count;
   counters.Reset();
   return blocks;
+}
+
+RangeRequest Page(int first, int64_t limit, Revision revision = 0) {
+  RangeRequest request;
+  request.set_key(Key(first));
+  request.set_range_end("l");
+  request.set_limit(limit);
+  request.set_revision(revision);
+  return request;
 }
 
 class RocksDbStoreCostTest : public ::testing::Test {
@@ -68,6 +82,32 @@ class RocksDbStoreCostTest : public ::testing::Test {
     return revision;
   }
 
+  void LoadIndex() {
+    while (!*rows_->LoadIndex(100)) {
+    }
+  }
+
+  // Expects that `request` takes one step and at most `blocks_max` blocks.
+  RangeResponse Read(const RangeRequest& request, uint64_t blocks_max) {
+    TakeBlocksRead();
+    RangeReader reader(request);
+    EXPECT_TRUE(*reader.Step(*rows_, 1000));
+    EXPECT_LT(rocksdb::get_perf_context()->internal_delete_skipped_count, 100u);
+    EXPECT_LE(TakeBlocksRead(), blocks_max);
+    return reader.Take();
+  }
+
+  // Runs `check` with the latest writes in memory, on disk, and after a
+  // restart.
+  void CheckEverywhere(const auto& check) {
+    check();
+    Flush();
+    check();
+    Reopen();
+    LoadIndex();
+    check();
+  }
+
   sim::SimFileSystem fs_{Prng(1)};
   std::unique_ptr<RocksDbStore> rows_;
 };
@@ -97,6 +137,78 @@ TEST_F(RocksDbStoreCostTest, ReplayingOneChangeReadsFewBlocks) {
   ASSERT_TRUE(rows_->Replay(last, visit).ok());
   EXPECT_EQ(changes, 1);
   EXPECT_LT(TakeBlocksRead(), kFewBlocks);
+}
+
+TEST_F(RocksDbStoreCostTest, APageReadsOnlyItsRowsAndACountReadsNone) {
+  const Revision old = Write(0, kKeys);
+  Write(1200, 1201, 30);
+  Write(5000, 5100, std::nullopt);
+  CheckEverywhere([&] {
+    for (const Revision at : {old, Revision{0}}) {
+      RangeRequest request = Page(1000, 500, at);
+      const RangeResponse page = Read(request, kFewBlocks);
+      ASSERT_EQ(page.kvs_size(), 500);
+      EXPECT_EQ(page.kvs(200).value().size(), at == old ? 20u : 30u);
+      EXPECT_TRUE(page.more());
+      EXPECT_EQ(page.count(), kKeys - (at == old ? 1000 : 1100));
+      request.set_count_only(true);
+      EXPECT_EQ(Read(request, 0).count(), page.count());
+    }
+  });
+}
+
+TEST_F(RocksDbStoreCostTest, DeletedKeysAreNotRead) {
+  const Revision old = Write(0, kKeys);
+  Flush();
+  auto keeps_tombstones = rows_->BeginExport();
+  const Revision deleted = Write(1, kKeys - 1, std::nullopt);
+  const auto check = [&] {
+    EXPECT_EQ(Read(Page(1, 1), kFewBlocks).kvs(0).key(), Key(kKeys - 1));
+    EXPECT_EQ(Read(Page(0, 0), kFewBlocks).kvs_size(), 2);
+    if (rows_->compacted() > old) return;
+    EXPECT_EQ(Read(Page(1, 1, old), kFewBlocks).kvs(0).key(), Key(1));
+  };
+  check();
+  Flush();
+  check();
+  keeps_tombstones = nullptr;
+  ASSERT_TRUE(rows_->Compact(rows_->applied().Next(), deleted).ok());
+  CheckEverywhere(check);
+}
+
+TEST_F(RocksDbStoreCostTest, KeysThatWereCreatedLaterAreNotRead) {
+  const Revision old = Write(kKeys, kKeys + 1);
+  Write(0, kKeys);
+  CheckEverywhere(
+      [&] { EXPECT_EQ(Read(Page(0, 0, old), kFewBlocks).kvs_size(), 1); });
+}
+
+TEST_F(RocksDbStoreCostTest, KeysOnlyReadsNoLargeValues) {
+  const Revision old = Write(0, 100, 20'000);
+  Write(0, 1, 20'000);
+  Write(1, 2, 10);
+  CheckEverywhere([&] {
+    for (const Revision at : {old, Revision{0}}) {
+      RangeRequest request = Page(0, 0, at);
+      RangeResponse expected = Read(request, 200);
+      for (auto& kv : *expected.mutable_kvs()) kv.clear_value();
+      request.set_keys_only(true);
+      EXPECT_EQ(Read(request, kFewBlocks).DebugString(),
+                expected.DebugString());
+    }
+  });
+}
+
+TEST_F(RocksDbStoreCostTest, ARunningReadUsesTheIndexOnceItIsReady) {
+  Write(0, kKeys);
+  Flush();
+  Reopen();
+  RangeReader reader(Page(0, 1));
+  ASSERT_FALSE(*reader.Step(*rows_, 1000));
+  Write(0, 2000, std::nullopt);
+  LoadIndex();
+  ASSERT_TRUE(*reader.Step(*rows_, 1000));
+  EXPECT_EQ(reader.Take().count(), kKeys);
 }
 
 }  // namespace

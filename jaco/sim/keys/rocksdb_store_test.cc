@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
@@ -50,6 +51,23 @@ absl::Status Flush(RocksDbStore& rows) {
   return rows.EndFlush(job());
 }
 
+// Checks the index, if it is ready, against a scan of the model.
+void CheckCounts(Store& rows, Store& model, Prng& prng) {
+  // Most changes are near the end, because the script skips many revisions.
+  const Revision recent =
+      model.revision() - static_cast<Revision>(prng.Below(50));
+  for (const Revision at :
+       {model.compacted(), std::max(model.compacted(), recent)}) {
+    KeyRange range{.begin = std::string(prng.Below(3), '\1')};
+    if (prng.Chance(1, 2)) range.end = std::string(prng.Below(4), 'a');
+    int64_t count = 0;
+    const auto add = [&](absl::string_view, const Row&) { return ++count > 0; };
+    ASSERT_TRUE(model.Scan(range, at, add).ok());
+    EXPECT_EQ(model.Count(range, at), count) << at;
+    EXPECT_EQ(rows.Count(range, at).value_or(count), count) << at;
+  }
+}
+
 // A store on a simulated disk, its model, and a log that is replayed to restore
 // what a restart loses.
 class World {
@@ -70,11 +88,16 @@ class World {
     ASSERT_TRUE(Run(log_.back(), model_).ok());
     ASSERT_TRUE(Run(log_.back(), *disk_).ok());
     if (disk_->WantsFlush()) StepFlush();
+    const auto ready =
+        disk_->LoadIndex(static_cast<int64_t>(prng_.Between(1, 5)));
+    ASSERT_TRUE(ready.ok()) << ready.status();
+    EXPECT_EQ(disk_->Count({}, disk_->revision()).has_value(), *ready);
   }
 
   void Check() {
     const Prng questions(prng_.Next());
     EXPECT_EQ(*Ask(*disk_, questions), *Ask(model_, questions));
+    CheckCounts(*disk_, model_, prng_);
   }
   void CheckAll() { EXPECT_EQ(*AskForAll(*disk_), *AskForAll(model_)); }
 
@@ -149,6 +172,12 @@ TEST(RocksDbStoreTest, AnswersWhileAnotherThreadFlushes) {
     MemoryStore model;
     Prng prng(1);
     for (int flushes = 0; flushes < 30; ++flushes) {
+      if (flushes % 10 == 5) {
+        ASSERT_TRUE(Flush(**rows).ok());
+        *rows = nullptr;
+        rows = RocksDbStore::Open(fs, kDirectory, options);
+        ASSERT_TRUE(rows.ok()) << rows.status();
+      }
       if (flushes % 4 != 0) {
         ASSERT_TRUE(AddBallast(**rows).ok());
       }
@@ -161,6 +190,8 @@ TEST(RocksDbStoreTest, AnswersWhileAnotherThreadFlushes) {
           ASSERT_TRUE(kv::Run(step, **rows).ok());
           const Prng questions(prng.Next());
           ASSERT_EQ(*Ask(**rows, questions), *Ask(model, questions));
+          ASSERT_TRUE((*rows)->LoadIndex(1).ok());
+          CheckCounts(**rows, model, prng);
         }
       } while (flush.wait_for(std::chrono::seconds(0)) !=
                std::future_status::ready);

@@ -1,16 +1,19 @@
 #include "jaco/kv/service/apply/local_store.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/hash.h"
 #include "jaco/fsm/cluster_state.h"
+#include "jaco/kv/service/pending_read.h"
 
 namespace jaco::server {
 
@@ -181,7 +184,32 @@ void LocalStore::OnOpened(const ApplyBatch& batch) {
   hooks_.revisions(revision_, batch.compacted);
   space_->SetSize(batch.bytes);
   OnDurable(batch.durable);
+  if (node_->options().use_rocksdb && batch.revision > kv::kFirstRevision) {
+    LoadIndex();
+  }
   hooks_.opened();
+}
+
+// Runs as a read, so that it takes turns with commands and other reads. An
+// error is only logged: the store works without the index, and the scrub and
+// the clients' reads decide what happens to unreadable keys.
+void LocalStore::LoadIndex() {
+  reads_.Enqueue(MakePendingRead<std::string>(
+      [](ReadContext store,
+         int64_t rows_max) -> absl::StatusOr<std::optional<std::string>> {
+        const absl::StatusOr<bool> done = store.backend.LoadIndex(rows_max);
+        if (done.ok() && !*done) return std::nullopt;
+        return std::string(done.status().message());
+      },
+      [this](const absl::StatusOr<std::string>& error) {
+        if (!error.ok() || error->empty()) return;
+        env_.logger->Write(
+            LogLevel::kWarning, "keys",
+            absl::StrCat(
+                "cannot index the keys, so counts and paged reads are slow "
+                "until the store is repaired or the server restarts: ",
+                *error));
+      }));
 }
 
 void LocalStore::OnApplied(ApplyBatch& batch) {

@@ -108,6 +108,7 @@ class LocalStore {
   void RunOnDiskLane(const std::shared_ptr<ApplyBatch>& batch);
   void OnBatchDone(ApplyBatch& batch, const absl::Status& status);
   void OnOpened(const ApplyBatch& batch);
+  void LoadIndex();
   void OnApplied(ApplyBatch& batch);
   void OnDurable(raft::LogIndex durable);
   void Deliver(ApplyBatch& batch);
