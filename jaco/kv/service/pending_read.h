@@ -49,6 +49,9 @@ class PendingRead {
   Instant deadline;
   // If not empty, the read needs only the latest row of this key.
   std::string only_key;
+  // If set, this is called on the event loop before each step. The read fails
+  // with kCancelled once it returns true.
+  absl::AnyInvocable<bool()> is_cancelled;
 };
 
 template <typename Answer>

@@ -4,7 +4,9 @@
 #include <iterator>
 #include <memory>
 #include <utility>
+#include <vector>
 
+#include "absl/status/status.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/kv/proto/error.h"
@@ -58,6 +60,12 @@ void ReadQueue::Enqueue(std::unique_ptr<PendingRead> read) {
 void ReadQueue::Feed(ApplyBatch& batch) {
   JACO_CHECK(batch.reads.empty());
   batch.reads = std::exchange(queued_, {});
+  for (auto& read : batch.reads) {
+    if (read->is_cancelled == nullptr || !read->is_cancelled()) continue;
+    read->Finish(absl::CancelledError("the client has cancelled the read"));
+    read = nullptr;
+  }
+  std::erase(batch.reads, nullptr);
 }
 
 void ReadQueue::Requeue(ApplyBatch& batch) {

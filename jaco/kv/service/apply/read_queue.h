@@ -56,7 +56,7 @@ class ReadQueue {
   void Enqueue(std::unique_ptr<PendingRead> read);
   bool IsFull() const { return queued_.size() >= kReadsMax; }
 
-  // Moves the queued reads into `batch`.
+  // Moves the queued reads into `batch`, and fails the cancelled ones.
   void Feed(ApplyBatch& batch);
   // Queues the batch's unfinished reads again, ahead of newer reads.
   void Requeue(ApplyBatch& batch);

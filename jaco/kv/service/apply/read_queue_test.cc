@@ -88,6 +88,19 @@ TEST_F(ReadQueueTest, UnfinishedReadsStayAheadOfNewOnes) {
   EXPECT_EQ(NextBatch().reads.at(1)->applied.value(), 2u);
 }
 
+TEST_F(ReadQueueTest, ACancelledReadGetsNoFurtherStep) {
+  Submit(1, /*serializable=*/true);
+  Submit(2, /*serializable=*/true);
+  ApplyBatch running = NextBatch();
+  running.reads[0]->is_cancelled = [] { return true; };
+  running.reads[1]->is_cancelled = [] { return false; };
+  queue_.Requeue(running);
+  const ApplyBatch next = NextBatch();
+  ASSERT_EQ(next.reads.size(), 1u);
+  EXPECT_EQ(next.reads[0]->applied.value(), 2u);
+  EXPECT_EQ(errors_.size(), 1u);
+}
+
 TEST_F(ReadQueueTest, TheLimitIncludesUnconfirmedReads) {
   for (size_t i = 0; i <= ReadQueue::kReadsMax; ++i) Submit(0, i % 2 == 0);
   EXPECT_TRUE(errors_.empty());
