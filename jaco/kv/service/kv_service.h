@@ -4,6 +4,7 @@
 #define JACO_KV_SERVICE_KV_SERVICE_H_
 
 #include <cstdint>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -34,6 +35,13 @@ class KvService {
   // first confirms with a quorum that the store has every acknowledged write.
   virtual void Range(etcdserverpb::RangeRequest request,
                      Done<etcdserverpb::RangeResponse> done) = 0;
+  // Like `Range`, but may give up with kCancelled once `is_cancelled` returns
+  // true. That function is not called after `done`.
+  virtual void CancellableRange(etcdserverpb::RangeRequest request,
+                                absl::AnyInvocable<bool()>&& /*is_cancelled*/,
+                                Done<etcdserverpb::RangeResponse> done) {
+    Range(std::move(request), std::move(done));
+  }
   // Like `Range`, but executes a read-only transaction (see kv::IsReadOnly).
   virtual void Read(etcdserverpb::TxnRequest request,
                     Done<etcdserverpb::TxnResponse> done) = 0;

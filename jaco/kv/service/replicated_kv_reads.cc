@@ -54,6 +54,12 @@ void ReplicatedKv::SubmitKeyRead(std::unique_ptr<PendingRead> read,
 
 void ReplicatedKv::Range(etcdserverpb::RangeRequest request,
                          Done<etcdserverpb::RangeResponse> done) {
+  CancellableRange(std::move(request), nullptr, std::move(done));
+}
+
+void ReplicatedKv::CancellableRange(etcdserverpb::RangeRequest request,
+                                    absl::AnyInvocable<bool()>&& is_cancelled,
+                                    Done<etcdserverpb::RangeResponse> done) {
   using Response = etcdserverpb::RangeResponse;
   const bool serializable = request.serializable();
   const bool is_one = request.range_end().empty() && request.revision() <= 0;
@@ -69,6 +75,7 @@ void ReplicatedKv::Range(etcdserverpb::RangeRequest request,
       },
       WithHeader<Response>(store_, std::move(done)));
   read->only_key = std::move(only_key);
+  read->is_cancelled = std::move(is_cancelled);
   SubmitKeyRead(std::move(read), serializable);
 }
 
