@@ -1,6 +1,8 @@
+#include <memory>
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "jaco/kv/etcd/method_table.h"
 #include "jaco/kv/etcd/methods/methods.h"
 #include "jaco/kv/etcd/methods/write_quota.h"
@@ -43,18 +45,29 @@ absl::Status CheckWrite(const EtcdContext& context, const Request& request) {
   return room.ok() ? kv::Check(request) : room;
 }
 
-// A range read has no timeout, because counting all keys of a range can take
-// long. Without a quorum, KvService::Range fails by itself.
+// A range read has no timeout, because a large range can take long. It stops
+// when its call is closed. Without a quorum, KvService fails it.
+class RangeCall final : public RequestCall<RangeRequest> {
+ public:
+  using RequestCall::RequestCall;
+
+ private:
+  absl::Status CheckForm(const RangeRequest& request) override {
+    return kv::Check(request);
+  }
+  void Serve(RangeRequest request) override {
+    context().keys->CancellableRange(
+        std::move(request), [this] { return !IsOpen(); },
+        [call = self()](const absl::StatusOr<RangeResponse>& response) {
+          if (response.ok()) call->Send(*response);
+          call->End(response.status());
+        });
+  }
+};
+
 void AddRange(const EtcdContext& context, MethodTable* table) {
-  table->Add<RangeRequest, RangeResponse>(
-      "/etcdserverpb.KV/Range",
-      {.check = [](const RangeRequest& request) { return kv::Check(request); },
-       .serve =
-           [keys = context.keys](RangeRequest request,
-                                 Reply<RangeResponse> reply) {
-             keys->Range(std::move(request), std::move(reply));
-           },
-       .is_long = true});
+  table->Add("/etcdserverpb.KV/Range",
+             [context] { return std::make_shared<RangeCall>(context); });
 }
 
 void AddPut(const EtcdContext& context, MethodTable* table) {
