@@ -115,13 +115,18 @@ absl::StatusOr<RangeResponse> Operations::Range(const RangeRequest& request) {
   if (!at.ok()) return at.status();
   RangeAnswer answer(request, answer_bytes_left_);
   const KeyRange range = RangeOf(request.key(), request.range_end());
+  if (answer.WantsCount()) {
+    answer.SetRemaining(request.revision() > 0
+                            ? write_txn_.rows().Count(range, *at)
+                            : write_txn_.Count(range));
+  }
   bool fits = true;
   const auto add = [&](absl::string_view key, const Row& row) {
     fits = answer.Add(key, row);
-    return fits;
+    return fits && !answer.IsComplete();
   };
   absl::Status scanned;
-  if (!IsEmpty(range)) {
+  if (!IsEmpty(range) && !answer.IsComplete()) {
     scanned = request.revision() > 0 ? write_txn_.ScanAt(range, *at, add)
                                      : write_txn_.Scan(range, add);
   }

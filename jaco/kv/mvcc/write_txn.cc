@@ -1,5 +1,6 @@
 #include "jaco/kv/mvcc/write_txn.h"
 
+#include <cstdint>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -55,6 +56,17 @@ absl::Status WriteTxn::Scan(const KeyRange& range, Store::Visit visit) {
     visit_changed();
   }
   return absl::OkStatus();
+}
+
+std::optional<int64_t> WriteTxn::Count(const KeyRange& range) const {
+  std::optional<int64_t> count = rows_.Count(range, rows_.revision());
+  if (!count.has_value()) return std::nullopt;
+  for (const Change& change : changes_) {
+    if (!Contains(range, change.key)) continue;
+    if (change.now.has_value()) ++*count;
+    if (change.before.has_value()) --*count;
+  }
+  return count;
 }
 
 void WriteTxn::Add(Change change) {

@@ -5,6 +5,7 @@
 #define JACO_KV_MVCC_WRITE_TXN_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,6 +41,8 @@ class WriteTxn {
   absl::Status ScanAt(const KeyRange& range, Revision at, Store::Visit visit) {
     return rows_.Scan(range, at, visit);
   }
+  // Like Store::Count, but includes buffered changes.
+  std::optional<int64_t> Count(const KeyRange& range) const;
 
   // Buffers `change`. Each key may change at most once.
   void Add(Change change);

@@ -3,6 +3,7 @@
 #ifndef JACO_KV_SERVICE_FORWARDING_STORE_H_
 #define JACO_KV_SERVICE_FORWARDING_STORE_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -34,6 +35,14 @@ class ForwardingStore final : public kv::Store {
   absl::Status Scan(const kv::KeyRange& range, kv::Revision at,
                     Visit visit) override {
     return rows_->Scan(range, at, visit);
+  }
+  absl::Status ScanKeys(const kv::KeyRange& range, kv::Revision at,
+                        Visit visit) override {
+    return rows_->ScanKeys(range, at, visit);
+  }
+  std::optional<int64_t> Count(const kv::KeyRange& range,
+                               kv::Revision at) const override {
+    return rows_->Count(range, at);
   }
   absl::Status Replay(kv::Revision from, VisitChange visit) override {
     return rows_->Replay(from, visit);
