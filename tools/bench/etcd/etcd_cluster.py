@@ -223,6 +223,15 @@ class Cluster:
         env=dict(os.environ, ETCDCTL_API='3'))
     return json.loads(done.stdout)
 
+  def etcdctl(self, *arguments: str) -> None:
+    """Runs a command on the leader of a cluster without TLS."""
+    done = subprocess.run(
+        ['etcdctl', '--endpoints', self.leader().url, '--command-timeout=10m',
+         *arguments], capture_output=True, text=True, check=False,
+        env=dict(os.environ, ETCDCTL_API='3'))
+    if done.returncode != 0:
+      raise Failure('%s: %s' % (self.system.name, done.stderr.strip()))
+
   def leader(self) -> Member:
     """Returns the leader, waiting for an election if necessary."""
     end = time.monotonic() + LIMIT_SECONDS

@@ -33,6 +33,8 @@ struct Options {
   uint64_t connections = 0;
   uint64_t keys = 100'000;
   uint64_t value = 256;
+  uint64_t limit = 0;
+  uint64_t revision = 0;
   uint64_t rate = 0;
   uint64_t calls = 0;
   uint64_t warm_up_ms = 1000;
@@ -54,6 +56,10 @@ class Requests {
   absl::string_view Next(std::string* message) {
     if (options_.what == "grant") return Grant(message);
     if (options_.what == "keep-alive") return KeepAlive(message);
+    if (options_.what == "list" || options_.what == "list-keys" ||
+        options_.what == "count") {
+      return List(message);
+    }
     const bool reads = options_.what == "mixed"
                            ? prng_.Chance(1, 2)
                            : options_.what != "put" && options_.what != "txn";
@@ -71,6 +77,17 @@ class Requests {
   absl::string_view Get(std::string* message) {
     get_.set_key(Key());
     get_.set_serializable(options_.what == "stale-get");
+    get_.SerializeToString(message);
+    return "/etcdserverpb.KV/Range";
+  }
+  // Builds a read of the range that holds all keys of the load.
+  absl::string_view List(std::string* message) {
+    get_.set_key(KeyOf(0));
+    get_.set_range_end(KeyOf(options_.keys));
+    get_.set_limit(static_cast<int64_t>(options_.limit));
+    get_.set_revision(static_cast<int64_t>(options_.revision));
+    get_.set_keys_only(options_.what == "list-keys");
+    get_.set_count_only(options_.what == "count");
     get_.SerializeToString(message);
     return "/etcdserverpb.KV/Range";
   }
@@ -109,7 +126,10 @@ class Requests {
     put->mutable_value()->assign(noise_, prng_.Below(kNoiseBytes),
                                  options_.value);
   }
-  std::string Key() { return absl::StrFormat("k%015d", Number()); }
+  static std::string KeyOf(uint64_t number) {
+    return absl::StrFormat("k%015d", number);
+  }
+  std::string Key() { return KeyOf(Number()); }
   uint64_t Number() {
     return options_.in_order ? next_++ % options_.keys
                              : prng_.Below(options_.keys);
@@ -246,7 +266,8 @@ void Load::Receive(size_t connection) {
   const uint64_t now = Now();
   for (const Calls::End& end : ends_) {
     OnEnd(end, now);
-    if (options_.rate == 0) Begin(connection, now);
+    const bool needs_more = options_.calls == 0 || good_ < options_.calls;
+    if (options_.rate == 0 && needs_more) Begin(connection, now);
   }
   if (calls.alive()) return Send(connection);
   bad_ += calls.open();
@@ -291,8 +312,8 @@ cmd::CommandParser ParserFor(Options* options) {
       .Required()
       .OneWordWithCommas();
   parser.Add("--what", &options->what, "Send this kind of request")
-      .OneOf(
-          {"put", "get", "stale-get", "mixed", "txn", "grant", "keep-alive"});
+      .OneOf({"put", "get", "stale-get", "mixed", "txn", "grant", "keep-alive",
+              "list", "list-keys", "count"});
   parser.Add("--clients", &options->clients, "Keep this many calls in flight")
       .Between(uint64_t{1}, uint64_t{100'000});
   parser
@@ -303,6 +324,9 @@ cmd::CommandParser ParserFor(Options* options) {
       .Positive();
   parser.Add("--value", &options->value, "Write values of this many bytes")
       .Between(uint64_t{0}, uint64_t{1} << 20);
+  parser.Add("--limit", &options->limit, "List at most this many keys");
+  parser.Add("--revision", &options->revision,
+             "List or count at this revision");
   parser.Add("--rate", &options->rate,
              "Start this many calls per second instead of using --clients");
   parser.Add("--calls", &options->calls, "Stop after this many calls");
