@@ -33,15 +33,15 @@ constexpr uint64_t kFewBlocks = 20;
 
 std::string Key(int number) { return absl::StrCat("k", 100'000 + number); }
 
-// Returns the number of blocks that this thread has read from files or from the
-// cache since the last call.
-uint64_t TakeBlocksRead() {
+// Returns the number of blocks that `read` uses. Runs it once beforehand to
+// fill the cache, because RocksDB does not count blocks that it has read ahead.
+uint64_t BlocksUsedBy(const auto& read) {
+  read();
   rocksdb::SetPerfLevel(rocksdb::kEnableCount);
   rocksdb::PerfContext& counters = *rocksdb::get_perf_context();
-  const uint64_t blocks =
-      counters.block_read_count + counters.block_cache_hit_count;
   counters.Reset();
-  return blocks;
+  read();
+  return counters.block_read_count + counters.block_cache_hit_count;
 }
 
 RangeRequest Page(int first, int64_t limit, Revision revision = 0) {
@@ -89,12 +89,15 @@ class RocksDbStoreCostTest : public ::testing::Test {
 
   // Expects that `request` takes one step and at most `blocks_max` blocks.
   RangeResponse Read(const RangeRequest& request, uint64_t blocks_max) {
-    TakeBlocksRead();
-    RangeReader reader(request);
-    EXPECT_TRUE(*reader.Step(*rows_, 1000));
+    RangeResponse response;
+    const uint64_t blocks = BlocksUsedBy([&] {
+      RangeReader reader(request);
+      EXPECT_TRUE(*reader.Step(*rows_, 1000));
+      response = reader.Take();
+    });
     EXPECT_LT(rocksdb::get_perf_context()->internal_delete_skipped_count, 100u);
-    EXPECT_LE(TakeBlocksRead(), blocks_max);
-    return reader.Take();
+    EXPECT_LE(blocks, blocks_max);
+    return response;
   }
 
   // Runs `check` with the latest writes in memory, on disk, and after a
@@ -117,12 +120,14 @@ TEST_F(RocksDbStoreCostTest, AShortScanOfAnOldRevisionReadsFewBlocks) {
   Write(kKeys, kKeys + 1);
   Flush();
   Reopen();
-  TakeBlocksRead();
-  int left = 10;
-  const auto visit = [&](absl::string_view, const Row&) { return --left > 0; };
-  ASSERT_TRUE(rows_->Scan({}, old, visit).ok());
-  EXPECT_EQ(left, 0);
-  const uint64_t blocks = TakeBlocksRead();
+  const uint64_t blocks = BlocksUsedBy([&] {
+    int left = 10;
+    const auto visit = [&](absl::string_view, const Row&) {
+      return --left > 0;
+    };
+    ASSERT_TRUE(rows_->Scan({}, old, visit).ok());
+    EXPECT_EQ(left, 0);
+  });
   EXPECT_GT(blocks, 0u);
   EXPECT_LT(blocks, kFewBlocks);
 }
@@ -131,12 +136,13 @@ TEST_F(RocksDbStoreCostTest, ReplayingOneChangeReadsFewBlocks) {
   Write(0, kKeys);
   const Revision last = Write(0, 1);
   Flush();
-  TakeBlocksRead();
-  int changes = 0;
-  const auto visit = [&](Revision, const Change&) { return ++changes > 0; };
-  ASSERT_TRUE(rows_->Replay(last, visit).ok());
-  EXPECT_EQ(changes, 1);
-  EXPECT_LT(TakeBlocksRead(), kFewBlocks);
+  const uint64_t blocks = BlocksUsedBy([&] {
+    int changes = 0;
+    const auto visit = [&](Revision, const Change&) { return ++changes > 0; };
+    ASSERT_TRUE(rows_->Replay(last, visit).ok());
+    EXPECT_EQ(changes, 1);
+  });
+  EXPECT_LT(blocks, kFewBlocks);
 }
 
 TEST_F(RocksDbStoreCostTest, APageReadsOnlyItsRowsAndACountReadsNone) {
