@@ -79,9 +79,8 @@ bool HasRole(const Account& account, absl::string_view role) {
 
 // A token consists of the expiry time, the signature and the user name. The
 // name is base64-encoded because it may contain any character.
-std::string MakeAuthToken(const fsm::User& user, absl::Time now) {
-  const std::string end =
-      absl::StrCat(absl::ToUnixSeconds(now + kAuthTokenTtl));
+std::string MakeAuthToken(const fsm::User& user, absl::Time expiry) {
+  const std::string end = absl::StrCat(absl::ToUnixSeconds(expiry));
   return absl::StrCat(end, ".", Signature(user, end), ".",
                       absl::WebSafeBase64Escape(user.name()));
 }

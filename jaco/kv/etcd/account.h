@@ -14,10 +14,6 @@
 
 namespace jaco::server {
 
-// An auth token is valid for this long, unless the user's password changes. The
-// lifetime is long because some clients log in only once.
-inline constexpr absl::Duration kAuthTokenTtl = absl::Hours(24 * 30);
-
 struct Account {
   // The row with the password hash, or null if the account does not exist.
   // Valid as long as the state that it points into.
@@ -34,8 +30,8 @@ Account FindAccount(const fsm::ClusterState& state, const std::string& name);
 bool HasRole(const Account& account, absl::string_view role);
 
 // Returns a signed token that every member can verify without keeping session
-// state.
-std::string MakeAuthToken(const fsm::User& user, absl::Time now);
+// state. It is valid until `expiry`, or until the user's password changes.
+std::string MakeAuthToken(const fsm::User& user, absl::Time expiry);
 // Returns the user name in `token`, or an empty string if the token is invalid
 // or expired.
 std::string CheckAuthToken(const fsm::ClusterState& state,

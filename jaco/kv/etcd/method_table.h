@@ -19,6 +19,7 @@
 #include "jaco/kv/etcd/access.h"
 #include "jaco/kv/etcd/call.h"
 #include "jaco/kv/etcd/cluster.h"
+#include "jaco/kv/etcd/etcd_options.h"
 #include "jaco/kv/etcd/key_storage.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/methods.h"
@@ -42,6 +43,7 @@ struct EtcdContext {
   Access* access = nullptr;
   AccountStore* accounts = nullptr;
   PasswordHasher* passwords = nullptr;
+  EtcdOptions options = {};
 };
 
 // A call times out after this duration plus two election timeouts. Whether it

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "jaco/auth/role/accounts.h"
 #include "jaco/auth/role/role_state.h"
 #include "jaco/auth/user/password_hasher.h"
@@ -267,8 +268,10 @@ void CheckPassword(const EtcdContext& context, pb::AuthenticateRequest request,
           return reply(MakeError(Error::kAuthenticationFailed));
         }
         auto response = Headed<pb::AuthenticateResponse>(context);
+        const absl::Duration ttl =
+            absl::Nanoseconds(context.options.auth_token_ttl.nanoseconds());
         response.set_token(
-            MakeAuthToken(*account.user, context.clock->WallNow()));
+            MakeAuthToken(*account.user, context.clock->WallNow() + ttl));
         reply(std::move(response));
       });
 }

@@ -1,0 +1,28 @@
+// Settings of the etcd API. They apply to the clients of one server, so members
+// of a cluster may have different values.
+
+#ifndef JACO_KV_ETCD_ETCD_OPTIONS_H_
+#define JACO_KV_ETCD_ETCD_OPTIONS_H_
+
+#include <cstdint>
+
+#include "jaco/base/time.h"
+
+namespace jaco::server {
+
+struct EtcdOptions {
+  // The maximum size of a write request.
+  int64_t request_bytes_max = 1'572'864;
+  // The maximum length of each list in a transaction. The state machine rejects
+  // more than kv::kTxnOperationsMax in any case.
+  int txn_operations_max = 128;
+  // The lifetime of the auth tokens that this server issues. The default is
+  // long because some clients log in only once.
+  Duration auth_token_ttl = Seconds(int64_t{30} * 24 * 3600);
+  // The time between progress notifications to watchers that request them.
+  Duration watch_progress_interval = Seconds(600);
+};
+
+}  // namespace jaco::server
+
+#endif  // JACO_KV_ETCD_ETCD_OPTIONS_H_
