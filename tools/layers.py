@@ -71,7 +71,7 @@ LIBRARIES: list[tuple[str, list[str]]] = [
     ('jaco/storage/**', ['rocksdb/**']),
     ('jaco/fsm/**', _PROTOBUF),
     ('jaco/server/crypto/**', ['sodium.h', 'zlib.h'] + _PROTOBUF),
-    ('jaco/net/grpc/**', ['nghttp2/*'] + _PROTOBUF),
+    ('jaco/net/grpc/**', ['nghttp2/*', 'zlib.h'] + _PROTOBUF),
     ('jaco/kv/rocksdb/**', ['rocksdb/**'] + _PROTOBUF),
     ('jaco/jobs/model/**', ['re2/re2.h'] + _PROTOBUF),
     ('jaco/ops/redis/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),

@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/app/server.h"
 #include "jaco/kv/etcd/call.h"
+#include "jaco/kv/etcd/etcd_options.h"
 #include "jaco/kv/etcd/pages.h"
 #include "jaco/kv/service/retention.h"
 #include "jaco/net/api/http_types.h"
@@ -27,6 +28,7 @@ struct Settings {
   server::ServerOptions server;
   std::optional<uint64_t> keys_quota_bytes;
   server::RetentionOptions keys_history;
+  server::EtcdOptions etcd = {};
 };
 
 // The methods correspond to those with the same names in `Server`, ApiRouter

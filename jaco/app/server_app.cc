@@ -29,7 +29,8 @@ ServerApp::ServerApp(const Settings& settings,
              .storage = &storage_,
              .access = &access_,
              .accounts = &server_.Get<server::RoleService>(),
-             .passwords = &passwords_},
+             .passwords = &passwords_,
+             .options = settings.etcd},
       etcd_(parts_),
       operator_calls_(parts_),
       router_(&net::ServerRoutes(), &server_, surroundings_.log, this,
@@ -37,6 +38,7 @@ ServerApp::ServerApp(const Settings& settings,
   if (settings.keys_quota_bytes)
     server_.keys().SetQuota(*settings.keys_quota_bytes);
   server_.keys().SetRetention(settings.keys_history);
+  server_.keys().SetProgressInterval(settings.etcd.watch_progress_interval);
 }
 
 void ServerApp::Start(Hooks hooks) {

@@ -30,10 +30,11 @@ using Severity = server::Problem::Severity;
 void DiagnosePorts(const Config& config, Findings* findings) {
   std::vector<std::string> addresses = {config.listen_addr,
                                         config.cluster_addr};
-  for (const auto* listeners :
-       {&config.api_listeners, &config.etcd.listeners}) {
-    for (const ApiListener& listener : *listeners)
-      addresses.push_back(listener.host_port);
+  for (const ApiListener& listener : config.api_listeners) {
+    addresses.push_back(listener.host_port);
+  }
+  for (const auto& listener : config.etcd.listeners) {
+    if (!listener.host_port.empty()) addresses.push_back(listener.host_port);
   }
   const size_t before = findings->problems.size();
   boost::asio::io_context context;

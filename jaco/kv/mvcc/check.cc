@@ -99,8 +99,8 @@ absl::Status Check(const DeleteRangeRequest& request) {
                                : absl::OkStatus();
 }
 
-absl::Status Check(const TxnRequest& request) {
-  const absl::Status form = CheckForm(request, kTxnOperationsMax);
+absl::Status Check(const TxnRequest& request, int operations_max) {
+  const absl::Status form = CheckForm(request, operations_max);
   if (!form.ok()) return form;
   return TouchesKeysTwice(request) ? MakeError(Error::kDuplicateKey)
                                    : absl::OkStatus();
@@ -127,8 +127,8 @@ absl::Status Check(const Command& command) {
   }
 }
 
-absl::Status CheckSize(const Command& command) {
-  return static_cast<int64_t>(command.ByteSizeLong()) > kCommandBytesMax
+absl::Status CheckSize(const Command& command, int64_t bytes_max) {
+  return static_cast<int64_t>(command.ByteSizeLong()) > bytes_max
              ? MakeError(Error::kRequestTooLarge)
              : absl::OkStatus();
 }

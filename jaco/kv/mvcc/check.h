@@ -19,22 +19,25 @@ namespace jaco::kv {
 // The maximum length of each of the three lists in a transaction. For a nested
 // transaction, the limit is reduced by the longest list of the outer one.
 inline constexpr int kTxnOperationsMax = 128;
-// The maximum size of a command, leaving a few bytes for the log entry's
-// framing.
-inline constexpr int64_t kCommandBytesMax = 1'572'864 - 16;
+// The default maximum size of a command, leaving a few bytes for the log
+// entry's framing.
+inline constexpr int64_t kCommandFramingBytes = 16;
+inline constexpr int64_t kCommandBytesMax = 1'572'864 - kCommandFramingBytes;
 inline constexpr int64_t kLeaseTtlSecondsMax = 9'000'000'000;
 
 // Each overload returns the error that etcd returns for an invalid request.
 absl::Status Check(const etcdserverpb::RangeRequest& request);
 absl::Status Check(const etcdserverpb::PutRequest& request);
 absl::Status Check(const etcdserverpb::DeleteRangeRequest& request);
-absl::Status Check(const etcdserverpb::TxnRequest& request);
+absl::Status Check(const etcdserverpb::TxnRequest& request,
+                   int operations_max = kTxnOperationsMax);
 absl::Status Check(const etcdserverpb::LeaseGrantRequest& request);
 absl::Status Check(const Command& command);
 
 // Returns an error if `command` is too large. Only services call this, not the
 // state machine, so the limit may change between versions.
-absl::Status CheckSize(const Command& command);
+absl::Status CheckSize(const Command& command,
+                       int64_t bytes_max = kCommandBytesMax);
 
 }  // namespace jaco::kv
 

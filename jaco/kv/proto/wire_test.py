@@ -140,14 +140,14 @@ class GrpcioTest(WireTest):
 
   def test_errors(self) -> None:
     codes = self.grpc.StatusCode
-    gzip = {'compression': self.grpc.Compression.Gzip}
+    deflate = {'compression': self.grpc.Compression.Deflate}
     for path, body, options, code, text in [
         ('/etcdserverpb.KV/Nope', b'', {}, codes.UNIMPLEMENTED,
          'unknown method Nope for service etcdserverpb.KV'),
         ('/foo.Bar/Baz', b'', {}, codes.UNIMPLEMENTED,
          'unknown service foo.Bar'),
-        ('/etcdserverpb.KV/Put', b'x' * 1000, gzip, codes.UNIMPLEMENTED,
-         'grpc: Decompressor is not installed for grpc-encoding "gzip"'),
+        ('/etcdserverpb.KV/Put', b'x' * 1000, deflate, codes.UNIMPLEMENTED,
+         'grpc: Decompressor is not installed for grpc-encoding "deflate"'),
         ('/etcdserverpb.KV/Put', b'x' * 2097162, {}, codes.RESOURCE_EXHAUSTED,
          'grpc: received message larger than max (2097162 vs. 2097152)'),
         ('/grpc.health.v1.Health/Check', field(1, b'x'), {}, codes.NOT_FOUND,

@@ -94,6 +94,10 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   void SetRetention(const RetentionOptions& options) {
     compaction_.SetRetention(options);
   }
+  // See WatchStreams.
+  void SetProgressInterval(Duration interval) {
+    store_.watches().SetProgressInterval(interval);
+  }
 
   struct Counts {
     kv::Revision revision = 0;

@@ -1,3 +1,4 @@
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -32,17 +33,20 @@ using etcdserverpb::TxnResponse;
 template <typename Response>
 void Write(const EtcdContext& context, kv::Command&& command,
            Reply<Response> reply) {
-  if (absl::Status size = kv::CheckSize(command); !size.ok()) {
+  const int64_t bytes_max =
+      context.options.request_bytes_max - kv::kCommandFramingBytes;
+  if (absl::Status size = kv::CheckSize(command, bytes_max); !size.ok()) {
     return reply(std::move(size));
   }
   WriteAuthorized(context, std::move(command), std::move(reply));
 }
 
 // Space errors take precedence over validation errors.
-template <typename Request>
-absl::Status CheckWrite(const EtcdContext& context, const Request& request) {
+template <typename Request, typename... Limits>
+absl::Status CheckWrite(const EtcdContext& context, const Request& request,
+                        Limits... limits) {
   const absl::Status room = CheckSpace(context, kv::BytesToAdd(request));
-  return room.ok() ? kv::Check(request) : room;
+  return room.ok() ? kv::Check(request, limits...) : room;
 }
 
 // A range read has no timeout, because a large range can take long. It stops
@@ -107,7 +111,8 @@ void AddTxn(const EtcdContext& context, MethodTable* table) {
       "/etcdserverpb.KV/Txn",
       {.check =
            [context](const TxnRequest& request) {
-             return CheckWrite(context, request);
+             return CheckWrite(context, request,
+                               context.options.txn_operations_max);
            },
        .serve =
            [context](TxnRequest request, Reply<TxnResponse> reply) {

@@ -78,7 +78,7 @@ void WatchStreams::Enqueue(WatchOp op) {
 
 void WatchStreams::ArmProgressTimer() {
   if (progress_timer_.armed() || streams_.empty()) return;
-  progress_timer_.Start(kProgressEvery, [this] {
+  progress_timer_.Start(progress_interval_, [this] {
     notify_progress_ = true;
     ArmProgressTimer();
     schedule_();

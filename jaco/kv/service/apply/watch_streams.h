@@ -23,12 +23,12 @@ namespace jaco::server {
 // that this server has left.
 class WatchStreams {
  public:
-  // The interval between progress notifications to watchers that request them.
-  static constexpr Duration kProgressEvery = Seconds(600);
-
   // `schedule` requests a batch.
   WatchStreams(env::EventLoop* loop, absl::AnyInvocable<void()> schedule)
       : schedule_(std::move(schedule)), progress_timer_(loop) {}
+
+  // Sets the time between progress notifications to watchers that request them.
+  void SetProgressInterval(Duration interval) { progress_interval_ = interval; }
 
   // `sink` must outlive the stream.
   kv::WatchStreamId Open(kv::WatchSink* sink);
@@ -69,6 +69,7 @@ class WatchStreams {
   std::vector<WatchOp> ops_;
   std::map<kv::WatchStreamId, std::vector<WatchOp>> held_;
   bool notify_progress_ = false;
+  Duration progress_interval_ = Seconds(600);
   OneShotTimer progress_timer_;
 };
 
