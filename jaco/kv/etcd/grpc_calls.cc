@@ -107,6 +107,7 @@ void GrpcCalls::Serve(const GrpcEvent& event) {
       streams_.erase(stream);
       return;
     case GrpcEvent::Kind::kCall:
+    case GrpcEvent::Kind::kHttpRequest:
       break;
   }
 }

@@ -45,6 +45,8 @@ class GrpcCalls {
 
   // Handles all pending events of the session.
   void Serve();
+  // Handles one event. Ignores events of streams that are not gRPC calls.
+  void Serve(const net::GrpcEvent& event);
   // Resumes streams that were paused by backpressure. Call it after the session
   // has sent data.
   void OnDrained();
@@ -52,7 +54,6 @@ class GrpcCalls {
  private:
   class Stream;
 
-  void Serve(const net::GrpcEvent& event);
   void Begin(const net::GrpcEvent& event);
   void Receive(int32_t stream, const std::string& message);
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
+#include "jaco/net/grpc/grpc_gzip.h"
 
 namespace jaco::net {
 namespace {
@@ -36,11 +37,11 @@ uint32_t GrpcMessageReader::message_bytes() const {
 }
 
 absl::Status GrpcMessageReader::CheckPrefix() const {
-  if (prefix_[0] == 1) {
+  if (prefix_[0] == 1 && !accepts_gzip_) {
     return absl::InternalError(
         "grpc: compressed flag set with identity or empty encoding");
   }
-  if (prefix_[0] != 0) {
+  if (prefix_[0] != 0 && prefix_[0] != 1) {
     return absl::InternalError(
         absl::StrCat("grpc: received unexpected payload format ",
                      static_cast<uint8_t>(prefix_[0])));
@@ -66,19 +67,27 @@ absl::StatusOr<std::optional<std::string>> GrpcMessageReader::Next(
   piece->remove_prefix(size);
   if (message_.size() < message_bytes()) return std::nullopt;
   prefix_size_ = 0;
-  return std::exchange(message_, {});
+  if (prefix_[0] == 0) return std::exchange(message_, {});
+  auto message = GunzipMessage(std::exchange(message_, {}), bytes_max_);
+  if (!message.ok()) return message.status();
+  return *std::move(message);
+}
+
+void GrpcOutbox::OmitPrefixes() {
+  JACO_CHECK(messages_.empty());
+  prefix_bytes_ = 0;
 }
 
 void GrpcOutbox::Push(std::string message) {
   JACO_CHECK(message.size() <= UINT32_MAX);
-  bytes_ += kGrpcPrefixBytes + message.size();
+  bytes_ += prefix_bytes_ + message.size();
   messages_.push_back(std::move(message));
 }
 
 size_t GrpcOutbox::ReadFromFirst(char* out, size_t size) {
   const std::string& message = messages_[first_];
   size_t read = 0;
-  if (offset_ < kGrpcPrefixBytes) {
+  if (offset_ < prefix_bytes_) {
     char prefix[kGrpcPrefixBytes];
     WritePrefix(message.size(), prefix);
     read = std::min(size, kGrpcPrefixBytes - offset_);
@@ -87,7 +96,7 @@ size_t GrpcOutbox::ReadFromFirst(char* out, size_t size) {
     if (offset_ < kGrpcPrefixBytes) return read;
   }
   const size_t copied =
-      message.copy(out + read, size - read, offset_ - kGrpcPrefixBytes);
+      message.copy(out + read, size - read, offset_ - prefix_bytes_);
   offset_ += copied;
   return read + copied;
 }
@@ -111,7 +120,7 @@ size_t GrpcOutbox::Read(char* out, size_t size) {
     const size_t piece = ReadFromFirst(out + read, size - read);
     read += piece;
     bytes_ -= piece;
-    if (offset_ == kGrpcPrefixBytes + messages_[first_].size()) DropFirst();
+    if (offset_ == prefix_bytes_ + messages_[first_].size()) DropFirst();
   }
   return read;
 }

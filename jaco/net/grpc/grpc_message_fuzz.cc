@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/net/grpc/grpc_gzip.h"
 #include "jaco/net/grpc/grpc_message.h"
 
 namespace jaco::net {
@@ -18,6 +19,8 @@ namespace {
 constexpr size_t kBytesMax = 10'000;
 
 void Run(absl::string_view input) {
+  // The whole input also serves as a compressed message.
+  JACO_CHECK(GunzipMessage(input, kBytesMax).value_or("").size() <= kBytesMax);
   if (input.empty()) return;
   const size_t piece_bytes = 1 + static_cast<uint8_t>(input.front());
   input.remove_prefix(1);

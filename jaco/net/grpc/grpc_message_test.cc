@@ -107,5 +107,26 @@ TEST(GrpcMessageTest, AnAnnouncedSizeTakesNoMemory) {
   EXPECT_FALSE(reader.between_messages());
 }
 
+TEST(GrpcMessageTest, DecompressesGzipWithinTheLimit) {
+  const auto read = [](const std::string& body, size_t bytes_max) {
+    GrpcMessageReader reader(bytes_max);
+    reader.AcceptGzip();
+    const std::string stream =
+        Bytes("\1\0\0\0") + static_cast<char>(body.size()) + body;
+    absl::string_view piece = stream;
+    return reader.Next(&piece);
+  };
+  const std::string gzip = Bytes(
+      "\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\x03\xab\xa8\x18\x05\xa3\x80\xfa\x00"
+      "\x00\xd2\x14\x9f\xdf\x58\x02\x00\x00");
+  EXPECT_EQ(read(gzip, 600).value(), std::string(600, 'x'));
+  EXPECT_EQ(read(gzip + gzip, 1200).value(), std::string(1200, 'x'));
+  EXPECT_TRUE(absl::IsResourceExhausted(read(gzip, 599).status()));
+  EXPECT_TRUE(absl::IsInternal(read(gzip + "junk", 600).status()));
+  for (size_t size = 0; size < gzip.size(); ++size) {
+    EXPECT_TRUE(absl::IsInternal(read(gzip.substr(0, size), 600).status()));
+  }
+}
+
 }  // namespace
 }  // namespace jaco::net

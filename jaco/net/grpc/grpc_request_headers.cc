@@ -37,7 +37,7 @@ void GrpcRequestHeaders::AddPseudo(absl::string_view name,
   unsigned bit = 0;
   if (name == ":method") {
     bit = kMethod;
-    is_post_ = value == "POST";
+    method_.assign(value.data(), value.size());
   } else if (name == ":path") {
     bit = kPath;
     path_.assign(value.data(), value.size());
@@ -45,6 +45,7 @@ void GrpcRequestHeaders::AddPseudo(absl::string_view name,
     bit = kScheme;
   } else if (name == ":authority") {
     bit = kAuthority;
+    authority_.assign(value.data(), value.size());
   }
   if (bit == 0 || regular_ || !MarkSeen(bit)) malformed_ = true;
 }
@@ -68,7 +69,8 @@ void GrpcRequestHeaders::Add(absl::string_view name, absl::string_view value,
   } else if (name == "grpc-timeout") {
     AddTimeout(value);
   } else if (name == "grpc-encoding") {
-    if (value.empty() || value == "identity") return;
+    uses_gzip_ = value == "gzip";
+    if (uses_gzip_ || value.empty() || value == "identity") return;
     status_.Update(absl::UnimplementedError(
         absl::StrCat("grpc: Decompressor is not installed for grpc-encoding \"",
                      absl::CHexEscape(value), "\"")));
@@ -85,7 +87,7 @@ bool GrpcRequestHeaders::malformed() const {
 int GrpcRequestHeaders::http_status() const {
   if (bytes_ > kHttp2HeaderBytesMax) return 431;
   if (!is_grpc_) return 415;
-  return is_post_ ? 200 : 405;
+  return method_ == "POST" ? 200 : 405;
 }
 
 }  // namespace jaco::net

@@ -36,6 +36,12 @@ class GrpcRequestHeaders {
   // Returns the error if the call cannot be served because of its headers.
   const absl::Status& status() const { return status_; }
 
+  // Returns true for a request that is not gRPC but otherwise acceptable.
+  bool is_plain_http() const { return http_status() == 415; }
+  bool uses_gzip() const { return uses_gzip_; }
+
+  const std::string& method() const { return method_; }
+  const std::string& authority() const { return authority_; }
   const std::string& path() const { return path_; }
   // Returns the client's timeout, or nullopt if it has none.
   std::optional<Duration> timeout() const { return timeout_; }
@@ -49,9 +55,11 @@ class GrpcRequestHeaders {
   unsigned seen_ = 0;  // one bit per pseudo-header field
   bool regular_ = false;
   bool malformed_ = false;
-  bool is_post_ = false;
+  bool uses_gzip_ = false;
   bool is_grpc_ = false;
   size_t bytes_ = 0;
+  std::string method_;
+  std::string authority_;
   std::string path_;
   std::optional<Duration> timeout_;
   GrpcMetadata metadata_;

@@ -33,7 +33,8 @@ struct GrpcSession::Call {
   GrpcRequestHeaders headers;
   GrpcMethod method;
   bool begun = false;        // all header fields were received
-  bool reported = false;     // a kCall event was emitted
+  bool is_http = false;      // a plain HTTP request, whose body is `request`
+  bool reported = false;     // the first event was emitted
   bool client_done = false;  // END_STREAM was received
 
   // Input. `request` holds the only message of a non-streaming client until the
@@ -190,16 +191,24 @@ void GrpcSession::OnHeaders(Call* call) {
                               NGHTTP2_PROTOCOL_ERROR);
     return;
   }
+  if (headers.is_plain_http() && options_->http_body_bytes_max > 0) {
+    call->is_http = true;
+    call->request.emplace();
+    call->outbox.OmitPrefixes();
+    return;
+  }
   if (headers.http_status() != 200) return Refuse(call, headers.http_status());
   const auto method = options_->find_method(headers.path());
   if (!method.ok()) return Finish(call, method.status());
   if (!headers.status().ok()) return Finish(call, headers.status());
   call->method = *method;
+  if (headers.uses_gzip()) call->reader.AcceptGzip();
   if (method->client_streams) Report(call, GrpcEvent::Kind::kCall);
 }
 
 void GrpcSession::OnData(Call* call, absl::string_view piece) {
-  if (call->end.has_value()) return;
+  if (call->end.has_value() || call->client_done) return;
+  if (call->is_http) return OnHttpData(call, piece);
   while (true) {
     auto message = call->reader.Next(&piece);
     if (!message.ok()) return Fail(call, message.status());
@@ -214,6 +223,29 @@ void GrpcSession::OnData(Call* call, absl::string_view piece) {
   }
 }
 
+void GrpcSession::OnHttpData(Call* call, absl::string_view piece) {
+  JACO_CHECK(call->request.has_value());
+  call->request->append(piece.data(), piece.size());
+  CountUnfinished(call);
+  if (call->request->size() > options_->http_body_bytes_max) {
+    Refuse(call, 413);
+  } else if (unfinished_bytes_ > options_->unfinished_bytes_max) {
+    Refuse(call, 429);
+  }
+}
+
+void GrpcSession::ReportHttpRequest(Call* call) {
+  Report(call, GrpcEvent::Kind::kHttpRequest,
+         *std::exchange(call->request, {}));
+  CountUnfinished(call);
+  call->reported = true;
+  GrpcMetadata& fields = events_.back().metadata;
+  fields = call->headers.TakeMetadata();
+  fields.emplace_back(":method", call->headers.method());
+  fields.emplace_back(":path", call->headers.path());
+  fields.emplace_back("host", call->headers.authority());
+}
+
 void GrpcSession::OnMessage(Call* call, std::string message) {
   if (call->method.client_streams) {
     return Report(call, GrpcEvent::Kind::kMessage, std::move(message));
@@ -225,8 +257,8 @@ void GrpcSession::OnMessage(Call* call, std::string message) {
 }
 
 void GrpcSession::OnClientDone(Call* call) {
-  call->client_done = true;
-  if (call->end.has_value()) return;
+  if (std::exchange(call->client_done, true) || call->end.has_value()) return;
+  if (call->is_http) return ReportHttpRequest(call);
   if (!call->reader.between_messages()) {
     return Fail(call, absl::InternalError("unexpected EOF"));
   }
@@ -273,6 +305,8 @@ void GrpcSession::Consume(Call* call, size_t bytes) {
 
 void GrpcSession::Refuse(Call* call, int http_status) {
   call->end = absl::InvalidArgumentError("not a gRPC call");
+  call->request.reset();
+  CountUnfinished(call);
   call->answering = true;
   const std::string status = absl::StrCat(http_status);
   const nghttp2_nv field = Field(":status", status);
@@ -332,6 +366,11 @@ ptrdiff_t GrpcSession::ReadData(Call* call, char* out, size_t size,
   unread_bytes_ -= read;
   Consume(call, 0);
   if (call->outbox.empty() && call->end.has_value()) {
+    if (call->is_http) {
+      if (!call->end->ok()) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+      *flags |= NGHTTP2_DATA_FLAG_EOF;
+      return static_cast<ptrdiff_t>(read);
+    }
     // nghttp2 accepts trailers only from within this callback.
     *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
     SubmitTrailers(*call, /*alone=*/false);
@@ -340,6 +379,21 @@ ptrdiff_t GrpcSession::ReadData(Call* call, char* out, size_t size,
     return NGHTTP2_ERR_DEFERRED;
   }
   return static_cast<ptrdiff_t>(read);
+}
+
+void GrpcSession::BeginHttpResponse(int32_t stream, int status,
+                                    const GrpcMetadata& fields) {
+  Call* call = Find(stream);
+  if (call == nullptr || call->end.has_value()) return;
+  JACO_CHECK(call->is_http && !call->answering);
+  call->answering = true;
+  const std::string code = absl::StrCat(status);
+  std::vector<nghttp2_nv> header = {Field(":status", code)};
+  // nghttp2 converts the names to lower case.
+  for (const auto& [name, value] : fields) header.push_back(Field(name, value));
+  const nghttp2_data_provider provider = {.read_callback = Callbacks::ReadData};
+  JACO_CHECK(nghttp2_submit_response(http2_.session(), stream, header.data(),
+                                     header.size(), &provider) == 0);
 }
 
 void GrpcSession::Send(int32_t stream, std::string message) {

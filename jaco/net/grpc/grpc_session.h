@@ -49,6 +49,9 @@ struct GrpcSessionOptions {
   std::vector<std::string> metadata_names;
   // The same as etcd's limit: 1.5 MiB for a request plus 512 KiB of overhead.
   size_t message_bytes_max = (1536 + 512) << 10;
+  // The maximum body of a request that is not gRPC. If 0, such requests get
+  // status 415.
+  size_t http_body_bytes_max = 0;
   // Limit on the total size of incomplete messages on one connection.
   size_t unfinished_bytes_max = 64 << 20;
   // Maximum number of open calls and watches per connection. Clients block
@@ -72,12 +75,15 @@ struct GrpcEvent {
     kHalfClosed,
     // The client has cancelled the call or disconnected.
     kCancelled,
+    // A complete request that is not gRPC. `message` is its body, and
+    // `metadata` includes ":method", ":path" and "host".
+    kHttpRequest,
   };
   Kind kind = Kind::kCall;
   int32_t stream = 0;
   std::string message;
 
-  // The remaining fields are set only for kCall.
+  // The remaining fields are set only for kCall and kHttpRequest.
   int method = 0;
   // The client's timeout, counted from now. The session has no clock, so the
   // caller must end the call with kDeadlineExceeded.
@@ -97,6 +103,10 @@ class GrpcSession {
   // Returns the events since the last call, in order.
   std::vector<GrpcEvent> TakeEvents() { return std::move(events_); }
 
+  // Starts the response to a kHttpRequest. `Send` then appends to the body, and
+  // `End` completes the body, or resets the stream if its status is an error.
+  void BeginHttpResponse(int32_t stream, int status,
+                         const GrpcMetadata& fields);
   // Sends `message`, a serialized response, and leaves the call open.
   void Send(int32_t stream, std::string message);
   // Ends a call after the messages sent so far. Later calls of `End` are
@@ -130,6 +140,8 @@ class GrpcSession {
   // Handlers for input from the client.
   void OnHeaders(Call* call);
   void OnData(Call* call, absl::string_view piece);
+  void OnHttpData(Call* call, absl::string_view piece);
+  void ReportHttpRequest(Call* call);
   void OnMessage(Call* call, std::string message);
   void OnClientDone(Call* call);
   void OnClose(Call* call);

@@ -32,6 +32,11 @@ void Serve(GrpcEvent event, GrpcSession* session,
     }
     return session->Send(event.stream, "begin");
   }
+  if (event.kind == GrpcEvent::Kind::kHttpRequest) {
+    JACO_CHECK(calls->emplace(event.stream, true).second);
+    session->BeginHttpResponse(event.stream, 200, {});
+    return session->Answer(event.stream, std::move(event.message));
+  }
   const auto call = calls->find(event.stream);
   JACO_CHECK(call != calls->end() && call->second);
   if (event.kind == GrpcEvent::Kind::kMessage) {
@@ -49,6 +54,7 @@ void Run(absl::string_view input) {
   options.find_method = FindMethod;
   options.metadata_names = {"token"};
   options.message_bytes_max = 2000;
+  options.http_body_bytes_max = 2000;
   options.unfinished_bytes_max = 5000;
   options.unread_bytes_max = 1000;
   GrpcSession session(&options);

@@ -168,10 +168,10 @@ TEST(GrpcSessionTest, ErrorsAreWordedAsByGrpcGo) {
   EXPECT_EQ(pair.EndOfCall("/test.Service/Nope").status,
             absl::UnimplementedError("no /test.Service/Nope"));
   const int32_t zipped =
-      pair.client.Begin("/test.Service/Unary", {{"grpc-encoding", "gzip"}});
+      pair.client.Begin("/test.Service/Unary", {{"grpc-encoding", "zstd"}});
   EXPECT_EQ(pair.EndOf(zipped).status,
             absl::UnimplementedError("grpc: Decompressor is not installed for "
-                                     "grpc-encoding \"gzip\""));
+                                     "grpc-encoding \"zstd\""));
   const int32_t large =
       pair.client.Call("/test.Service/Unary", std::string((2 << 20) + 10, 'x'));
   EXPECT_EQ(pair.EndOf(large).status,

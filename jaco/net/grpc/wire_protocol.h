@@ -23,10 +23,6 @@ inline constexpr size_t kDetectBytesMax = 14;
 
 // Returns the protocol of a connection that begins with `bytes`, or nullopt if
 // more bytes are needed. The bytes are not consumed.
-//
-// With TLS, ALPN selects the protocol first: offer `h2` and `http/1.1`, and
-// choose `http/1.1` if the client offers both. gRPC clients offer only `h2`;
-// curl and similar clients offer both and so reach the JSON gateway.
 std::optional<WireProtocol> DetectProtocol(absl::string_view bytes);
 
 }  // namespace jaco::net
