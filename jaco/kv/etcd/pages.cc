@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "jaco/kv/etcd/etcd_version.h"
 #include "jaco/kv/etcd/method_table.h"
 #include "jaco/kv/proto/admin.pb.h"
@@ -131,6 +132,29 @@ HealthCheck CorruptionCheck(const EtcdContext& context) {
           }};
 }
 
+HealthCheck LearnerCheck(const EtcdContext& context) {
+  return {.name = "non_learner",
+          .run = [cluster = context.cluster](
+                     absl::AnyInvocable<void(absl::Status)> done) {
+            const bool is_learner = std::ranges::any_of(
+                cluster->members(), [cluster](const auto& member) {
+                  return member.id() == cluster->self() && member.islearner();
+                });
+            done(is_learner
+                     ? absl::UnavailableError("not supported for learner")
+                     : absl::OkStatus());
+          }};
+}
+
+std::vector<HealthCheck> LiveChecks(const EtcdContext& context) {
+  return {ReadCheck(context, true)};
+}
+
+std::vector<HealthCheck> ReadyChecks(const EtcdContext& context) {
+  return {CorruptionCheck(context), ReadCheck(context, true),
+          ReadCheck(context, false), LearnerCheck(context)};
+}
+
 }  // namespace
 
 EtcdPage VersionPage(const EtcdCluster& cluster) {
@@ -162,22 +186,33 @@ void HealthPage(const EtcdContext& context, const HealthRequest& query,
 
 void LivePage(const EtcdContext& context, const HealthRequest& query,
               PageDone done) {
-  RunChecks({ReadCheck(context, true)}, query, std::move(done));
+  RunChecks(LiveChecks(context), query, std::move(done));
 }
 
 void ReadyPage(const EtcdContext& context, const HealthRequest& query,
                PageDone done) {
-  RunChecks({CorruptionCheck(context), ReadCheck(context, true),
-             ReadCheck(context, false)},
-            query, std::move(done));
+  RunChecks(ReadyChecks(context), query, std::move(done));
 }
 
 void AskHealth(const EtcdContext& context, absl::string_view path,
                const HealthRequest& query, PageDone done) {
-  const auto page = path == "/health"  ? HealthPage
-                    : path == "/livez" ? LivePage
-                                       : ReadyPage;
-  page(context, query, std::move(done));
+  if (path == "/health") return HealthPage(context, query, std::move(done));
+  if (path == "/livez") return LivePage(context, query, std::move(done));
+  if (path == "/readyz") return ReadyPage(context, query, std::move(done));
+  std::vector<HealthCheck> checks;
+  if (absl::ConsumePrefix(&path, "/livez/")) {
+    checks = LiveChecks(context);
+  } else if (absl::ConsumePrefix(&path, "/readyz/")) {
+    checks = ReadyChecks(context);
+  }
+  std::erase_if(
+      checks, [path](const HealthCheck& check) { return check.name != path; });
+  if (checks.empty()) {
+    return done({.http_status = 404,
+                 .content_type = "text/plain; charset=utf-8",
+                 .body = "404 page not found\n"});
+  }
+  RunChecks(std::move(checks), {.verbose = query.verbose}, std::move(done));
 }
 
 }  // namespace jaco::server

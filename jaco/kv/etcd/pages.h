@@ -42,7 +42,8 @@ void LivePage(const EtcdContext& context, const HealthRequest& query,
 void ReadyPage(const EtcdContext& context, const HealthRequest& query,
                PageDone done);
 
-// Serves whichever of the three health endpoints `path` names.
+// Serves /health, /livez, /readyz, or a single check such as
+// /readyz/non_learner. Responds with 404 to any other path.
 void AskHealth(const EtcdContext& context, absl::string_view path,
                const HealthRequest& query, PageDone done);
 

@@ -67,14 +67,34 @@ TEST(PagesTest, ReadinessIsStricterThanLiveness) {
   EXPECT_EQ(Get(world, ReadyPage), "200 ok");
   EXPECT_EQ(Get(world, ReadyPage, {.verbose = true}),
             "200 [+]data_corruption ok\n[+]serializable_read ok\n"
-            "[+]linearizable_read ok\nok");
+            "[+]linearizable_read ok\n[+]non_learner ok\nok");
   world.keys().FailWith(absl::UnavailableError("no quorum"));
   EXPECT_EQ(Get(world, LivePage), "200 ok");
   EXPECT_EQ(Get(world, ReadyPage),
             "503 [+]data_corruption ok\n[+]serializable_read ok\n"
-            "[-]linearizable_read failed: no quorum\n");
+            "[-]linearizable_read failed: no quorum\n[+]non_learner ok\n");
   EXPECT_EQ(Get(world, ReadyPage, {.exclude = {"linearizable_read"}}),
             "200 ok");
+}
+
+TEST(PagesTest, ALearnerIsAliveButNotReady) {
+  EtcdWorld world;
+  const auto get = [&](const char* path) {
+    return Get(world,
+               [path](const auto& context, const auto& query, PageDone done) {
+                 AskHealth(context, path, query, std::move(done));
+               });
+  };
+  world.cluster().SetLearner(1);
+  EXPECT_EQ(get("/readyz"), "200 ok");
+  world.cluster().SetLearner(0);
+  EXPECT_THAT(get("/readyz"), ::testing::StartsWith("503"));
+  EXPECT_EQ(Get(world, ReadyPage, {.exclude = {"non_learner"}}), "200 ok");
+  EXPECT_EQ(get("/readyz/non_learner"),
+            "503 [-]non_learner failed: not supported for learner\n");
+  EXPECT_EQ(get("/readyz/linearizable_read"), "200 ok");
+  EXPECT_EQ(get("/livez"), "200 ok");
+  EXPECT_EQ(get("/livez/non_learner"), "404 404 page not found\n");
 }
 
 TEST(MetricsTest, HasEtcdsNames) {
