@@ -65,33 +65,6 @@
 # File that holds the `bootstrap_key`.
 #bootstrap_key_file: /etc/jaco/bootstrap_key   # example
 
-# List of addresses on which to serve etcd clients. Each is `https://HOST:PORT`,
-# or `http://HOST:PORT` on loopback.
-#etcd_listen: [http://127.0.0.1:2379]   # example
-
-# List of this server's client URLs to advertise to etcd clients.
-#etcd_advertise_urls: [https://10.0.0.5:2379]   # example
-
-# List of this server's peer URLs to report to etcd clients.
-#etcd_advertise_peer_urls: [https://10.0.0.5:7000]   # example
-
-# PEM file with the certificate to present to etcd clients.
-#etcd_cert_file: /etc/jaco/etcd.crt   # example
-
-# File with the private key for `etcd_cert_file`.
-#etcd_key_file: /etc/jaco/etcd.key   # example
-
-# File with the CA certificates for verifying etcd clients.
-#etcd_trusted_ca_file: /etc/jaco/etcd-clients.crt   # example
-
-# Whether etcd clients must present a certificate. The certificate's common name
-# is used as the user name.
-#etcd_client_cert_auth: false
-
-# Whether `etcd_listen` may use `http://` on addresses other than loopback.
-# Anyone on the network path can then read and modify the traffic.
-#etcd_allow_cleartext: false
-
 # Directory in which to record all inputs of the server, encrypted, for
 # `jaco-sim replay`. See Recordings.
 #record_dir: /var/lib/jaco/recordings   # example
@@ -145,6 +118,86 @@
 # Maximum clock drift of any server, in parts per million, 0 to 500000. It is
 # used for leases.
 #clock_drift_ppm_max: 100000
+
+# List of addresses on which to serve etcd clients. Each is `https://HOST:PORT`,
+# `http://HOST:PORT` on loopback, or a Unix socket: `unix:///PATH`, or
+# `unixs:///PATH` with TLS.
+#etcd_listen: [http://127.0.0.1:2379]   # example
+
+# List of additional addresses like those in `etcd_listen`, but without gRPC.
+#etcd_http_listen: [http://127.0.0.1:2382]   # example
+
+# List of addresses that serve only `/metrics`, `/health`, `/livez`, `/readyz`
+# and `/version`. `http://` is allowed on any address.
+#etcd_metrics_listen: [http://127.0.0.1:2381]   # example
+
+# List of this server's client URLs to advertise to etcd clients.
+#etcd_advertise_urls: [https://10.0.0.5:2379]   # example
+
+# List of this server's peer URLs to report to etcd clients.
+#etcd_advertise_peer_urls: [https://10.0.0.5:7000]   # example
+
+# PEM file with the certificate to present to etcd clients.
+#etcd_cert_file: /etc/jaco/etcd.crt   # example
+
+# File with the private key for `etcd_cert_file`.
+#etcd_key_file: /etc/jaco/etcd.key   # example
+
+# File with the CA certificates for verifying etcd clients.
+#etcd_trusted_ca_file: /etc/jaco/etcd-clients.crt   # example
+
+# Whether etcd clients must present a certificate. The certificate's common name
+# is used as the user name.
+#etcd_client_cert_auth: false
+
+# Whether `etcd_listen` may use `http://` on addresses other than loopback.
+# Anyone on the network path can then read and modify the traffic.
+#etcd_allow_cleartext: false
+
+# Certificate revocation list for etcd clients, in PEM or DER format. A change
+# applies to new connections within a second.
+#etcd_client_crl_file: /etc/jaco/etcd-clients.crl   # example
+
+# List of host names and addresses. An etcd client's certificate must be valid
+# for one of them.
+#etcd_client_hostnames: [api.example.net]   # example
+
+# Oldest TLS version for etcd clients: `TLS1.2` or `TLS1.3`.
+#etcd_tls_min_version: TLS1.2
+
+# Newest TLS version for etcd clients.
+#etcd_tls_max_version: TLS1.3
+
+# List of the TLS 1.2 cipher suites for etcd clients, by their IANA names. It
+# does not restrict TLS 1.3.
+#etcd_cipher_suites: [TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384]   # example
+
+# Time from an etcd client's login until its token expires.
+#etcd_auth_token_ttl: 720h
+
+# Whether to serve etcd's JSON gateway at `/v3`.
+#etcd_gateway: true
+
+# List of the web origins that may read responses of the JSON gateway.
+#etcd_cors_origins: [https://app.example.net]   # example
+
+# List of the names that the JSON gateway accepts in the `Host` header of
+# requests without TLS. This prevents DNS rebinding.
+#etcd_allowed_hosts: [localhost, 127.0.0.1]   # example
+
+# Maximum size of a write to the key-value store through this server, up to
+# 4194304.
+#etcd_max_request_bytes: 1572864
+
+# Maximum number of operations in a transaction through this server, up to 128.
+#etcd_max_txn_ops: 128
+
+# Maximum number of open calls on one HTTP/2 connection of an etcd client.
+#etcd_max_concurrent_streams: 16384
+
+# Time between progress notifications to idle watches that request them, at
+# least `100ms`.
+#etcd_watch_progress_interval: 10m
 
 # Whether to run an agent, which runs the tasks of jobs on this node.
 #agent: true

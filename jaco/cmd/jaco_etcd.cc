@@ -6,7 +6,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
+#include <cstdint>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -22,15 +24,19 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "jaco/base/error.h"
+#include "jaco/base/host_port.h"
 #include "jaco/base/version.h"
 #include "jaco/cli/cli_output.h"
+#include "jaco/cmd/config/config.h"
+#include "jaco/cmd/config/config_conflicts.h"
+#include "jaco/cmd/config/etcd_addresses.h"
 #include "jaco/cmd/config/etcd_config_file.h"
 #include "jaco/cmd/config/etcd_flags.h"
-#include "jaco/cmd/config/setting_values.h"
+#include "jaco/cmd/config/etcd_flags_text.h"
+#include "jaco/cmd/config/etcd_translation.h"
 #include "jaco/kv/etcd/etcd_version.h"
 #include "jaco/net/http/http_client.h"
 
@@ -42,16 +48,23 @@ namespace fs = std::filesystem;
 constexpr absl::Duration kPollInterval = absl::Milliseconds(50);
 // The maximum length of a Unix socket path.
 constexpr size_t kSocketPathMax = 107;
+constexpr char kSettingsFile[] = "/jacod.yaml";
 
 int Fail(const absl::Status& status) {
   std::cerr << FormatError(ErrorCodeName(CodeOf(status)), status.message());
   return 1;
 }
 
-std::optional<std::string> Environment(const char* name) {
-  const char* value = std::getenv(name);
-  if (value == nullptr || value[0] == '\0') return std::nullopt;
-  return value;
+void Log(const std::string& line) {
+  std::cerr << "jaco-etcd: " << line << "\n";
+}
+
+std::vector<std::string> Environment() {
+  std::vector<std::string> items;
+  for (char** item = environ; *item != nullptr; ++item) {
+    items.emplace_back(*item);
+  }
+  return items;
 }
 
 bool IsFree(uint16_t port) {
@@ -68,22 +81,22 @@ bool IsFree(uint16_t port) {
   return is_free;
 }
 
-// Returns the Raft port. The port is saved in the data directory and reused
-// after a restart, because the other servers know it.
-absl::StatusOr<uint16_t> RaftPort(const EtcdFlags& flags,
-                                  const std::string& directory) {
-  const std::string path = absl::StrCat(directory, "/raft_port");
+// Returns the Raft port of the previous start, which the other servers know.
+std::optional<uint16_t> SavedRaftPort(const std::string& directory) {
   uint16_t port = 0;
-  if (std::ifstream(path) >> port) return port;
-  const auto first = FirstRaftPortOf(flags);
-  if (!first.ok()) return first.status();
-  for (port = *first; port == 0 || !IsFree(port);) {
-    if (++port == *first) break;
-  }
-  std::error_code error;
-  fs::create_directories(directory, error);
-  std::ofstream(path) << port << "\n";
-  return port;
+  if (std::ifstream(directory + "/raft_port") >> port) return port;
+  return std::nullopt;
+}
+
+// Creates the file again, so that its mode follows the umask.
+absl::Status WriteFile(const std::string& path, const std::string& text) {
+  std::error_code ignored;
+  fs::remove(path, ignored);
+  std::ofstream file(path);
+  file << text;
+  file.close();
+  if (file) return absl::OkStatus();
+  return MakeError(ErrorCode::kPermissionDenied, "cannot write " + path);
 }
 
 std::string SocketPath(const std::string& directory) {
@@ -96,28 +109,15 @@ std::string SocketPath(const std::string& directory) {
 // Implements --force-new-cluster by writing a raft/peers.json that lists only
 // this server, as an operator would. Does nothing if there is no cluster yet,
 // in which case raft/peers.info does not exist.
-absl::Status ForceNewCluster(const EtcdFlags& flags,
+absl::Status ForceNewCluster(const std::string& raft_address,
                              const std::string& directory) {
   const std::string raft = absl::StrCat(directory, "/jaco/raft");
   if (!fs::exists(absl::StrCat(raft, "/peers.info"))) return absl::OkStatus();
-  const auto port = RaftPort(flags, directory);
-  if (!port.ok()) return port.status();
-  const auto address = RaftAddressOf(flags, *port);
-  if (!address.ok()) return address.status();
-  std::ofstream file(absl::StrCat(raft, "/peers.json"));
-  file << "[\"" << *address << "\"]\n";
-  file.close();
-  return file ? absl::OkStatus()
-              : MakeError(ErrorCode::kPermissionDenied,
-                          absl::StrCat("cannot write into ", raft));
+  return WriteFile(raft + "/peers.json",
+                   absl::StrCat("[\"", raft_address, "\"]\n"));
 }
 
-// Reads the flags. As in etcd, --config-file overrides all other flags and
-// variables.
-absl::StatusOr<EtcdFlags> ReadFlags(const std::vector<std::string>& arguments) {
-  auto flags = ParseEtcdFlags(arguments, Environment);
-  if (!flags.ok() || !flags->values.contains("config-file")) return flags;
-  const std::string& path = flags->Get("config-file");
+absl::StatusOr<GivenEtcdFlags> ReadConfigFile(const std::string& path) {
   std::ifstream file(path);
   std::stringstream text;
   text << file.rdbuf();
@@ -125,27 +125,69 @@ absl::StatusOr<EtcdFlags> ReadFlags(const std::vector<std::string>& arguments) {
   return MakeError(ErrorCode::kNotFound, absl::StrCat("cannot read ", path));
 }
 
-// Writes jacod's configuration file and returns its path. The file is private,
-// because it may contain a key.
-absl::StatusOr<std::string> WriteSettings(const EtcdFlags& flags,
-                                          const std::string& directory) {
-  const auto raft_port = RaftPort(flags, directory);
-  if (!raft_port.ok()) return raft_port.status();
-  const auto settings =
-      SettingsOf(flags, {.data_dir = absl::StrCat(directory, "/jaco"),
-                         .socket = SocketPath(directory),
-                         .raft_port = *raft_port});
+absl::StatusOr<EtcdFlags> ReadFlags(const std::vector<std::string>& arguments) {
+  const auto given = ParseEtcdFlags(arguments, Environment());
+  if (!given.ok()) return given.status();
+  const auto path = given->values.find("config-file");
+  if (path == given->values.end() || path->second.text.empty()) {
+    return CompleteFlags(*given);
+  }
+  auto file = ReadConfigFile(path->second.text);
+  if (file.ok()) file = PreferConfigFile(*file, *given);
+  if (!file.ok()) return file.status();
+  return CompleteFlags(*file);
+}
+
+// Finds flags that contradict each other, before anything is written.
+absl::Status CheckSettings(const std::string& yaml) {
+  auto config = ParseConfig(yaml, "the flags");
+  if (!config.ok()) return config.status();
+  // jacod checks the key, which it reads from its own environment.
+  config->bootstrap_key = "unknown";
+  return CheckSettingConflicts(&*config);
+}
+
+void WarnOfPublicKey(const EtcdFlags& flags, const EtcdAddresses& addresses) {
+  const char* const key = std::getenv("JACO_BOOTSTRAP_KEY");
+  if (!IsLoopbackCluster(addresses) || (key != nullptr && *key != '\0')) return;
+  if (flags.Get("peer-client-cert-auth") == "true" ||
+      !flags.Get("peer-trusted-ca-file").empty()) {
+    Log("warning: any process on this host can join the cluster without a peer "
+        "certificate; set JACO_BOOTSTRAP_KEY to a secret on all members");
+  }
+}
+
+// Writes the Raft port and jacod's configuration file into `directory`.
+absl::Status PrepareDirectory(const EtcdFlags& flags,
+                              const std::string& directory) {
+  const auto addresses = ParseEtcdAddresses(flags);
+  if (!addresses.ok()) return addresses.status();
+  const std::optional<uint16_t> saved = SavedRaftPort(directory);
+  const uint16_t port = ChooseRaftPort(*addresses, saved, IsFree);
+  const auto settings = SettingsOf(flags, {.data_dir = directory + "/jaco",
+                                           .socket = SocketPath(directory),
+                                           .raft_port = port});
   if (!settings.ok()) return settings.status();
+  absl::Status status = CheckSettings(settings->yaml);
+  if (!status.ok()) return status;
+  for (const std::string& line : settings->log) Log(line);
+  WarnOfPublicKey(flags, *addresses);
+  if (saved.has_value() && saved != port) {
+    Log(absl::StrCat("warning: Raft moves from port ", *saved,
+                     ", which the flags now use, to port ", port,
+                     "; the other members must be able to reach it"));
+  }
+  std::error_code ignored;
+  fs::create_directories(directory, ignored);
+  if (saved != port) {
+    status = WriteFile(directory + "/raft_port", absl::StrCat(port, "\n"));
+  }
+  // The settings may contain a key.
   umask(S_IRWXG | S_IRWXO);
-  std::string path = absl::StrCat(directory, "/jacod.yaml");
-  std::error_code error;
-  fs::remove(path, error);
-  std::ofstream file(path);
-  file << *settings;
-  file.close();
-  if (file) return path;
-  return MakeError(ErrorCode::kPermissionDenied,
-                   absl::StrCat("cannot write ", path));
+  status.Update(WriteFile(directory + kSettingsFile, settings->yaml));
+  if (!status.ok() || flags.Get("force-new-cluster") != "true") return status;
+  return ForceNewCluster(
+      JoinHostPort(addresses->advertised_peers.front().host, port), directory);
 }
 
 // Waits until the server knows a leader, then prints the line that programs
@@ -213,34 +255,29 @@ absl::Status CheckNotEtcdDataDir(const std::string& directory) {
 }
 
 int Run(const std::vector<std::string>& arguments) {
-  if (arguments == std::vector<std::string>{"--version"}) {
+  const auto has = [&arguments](const char* flag) {
+    return std::ranges::count(arguments, flag) > 0;
+  };
+  if (has("--version") || has("-version")) {
     std::cout << "etcd Version: " << server::kEtcdVersion
               << "\njaco Version: " << kVersion << "\n";
     return 0;
   }
-  if (arguments == std::vector<std::string>{"--help"}) {
+  if (has("--help") || has("-help") || has("-h")) {
     std::cout << EtcdHelp();
     return 0;
   }
   const auto flags = ReadFlags(arguments);
   if (!flags.ok()) return Fail(flags.status());
-  if (!flags->ignored.empty()) {
-    std::cerr << "jaco-etcd: without effect: "
-              << absl::StrJoin(flags->ignored, " ") << "\n";
-  }
+  for (const std::string& line : flags->log) Log(line);
   const std::string directory =
       fs::absolute(flags->Get("data-dir")).lexically_normal();
   const absl::Status free = CheckNotEtcdDataDir(directory);
   if (!free.ok()) return Fail(free);
-  const auto settings = WriteSettings(*flags, directory);
-  if (!settings.ok()) return Fail(settings.status());
-  const auto forced = flags->values.find("force-new-cluster");
-  if (forced != flags->values.end() && forced->second == "true") {
-    const absl::Status status = ForceNewCluster(*flags, directory);
-    if (!status.ok()) return Fail(status);
-  }
+  const absl::Status prepared = PrepareDirectory(*flags, directory);
+  if (!prepared.ok()) return Fail(prepared);
   AnnounceLater(*flags, SocketPath(directory));
-  return ExecServer(*settings);
+  return ExecServer(directory + kSettingsFile);
 }
 
 }  // namespace

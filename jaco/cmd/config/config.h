@@ -15,6 +15,7 @@
 #include "jaco/base/logger.h"
 #include "jaco/base/time.h"
 #include "jaco/cmd/config/agent_config.h"
+#include "jaco/cmd/config/etcd_config.h"
 #include "jaco/ops/integrity/integrity_options.h"
 #include "jaco/raft/raft.h"
 
@@ -27,18 +28,6 @@ inline constexpr absl::string_view kDefaultSocket = "/var/run/jaco/jaco.sock";
 struct ApiListener {
   bool tls = true;        // false: plain HTTP, on loopback only
   std::string host_port;  // a numeric address
-};
-
-// The API that etcd's clients speak.
-struct EtcdConfig {
-  std::vector<ApiListener> listeners;  // empty: it is not served
-  std::vector<std::string> advertise_urls;
-  std::vector<std::string> advertise_peer_urls;
-  std::string cert_file;        // empty: the server's own certificate
-  std::string key_file;         // of that
-  std::string trusted_ca_file;  // authorities of clients
-  bool client_cert_auth = false;
-  bool allow_cleartext = false;  // beyond loopback
 };
 
 // The services of jobs by DNS.

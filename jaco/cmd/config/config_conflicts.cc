@@ -11,6 +11,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/cli/io/host_address.h"
 #include "jaco/cmd/config/setting_values.h"
+#include "jaco/kv/etcd/etcd_endpoint.h"
 
 namespace jaco::cmd {
 namespace {
@@ -22,14 +23,24 @@ struct Place {
   std::string host_port;
 };
 
+bool ServesOnlyMetrics(const net::EtcdEndpoint& endpoint) {
+  return endpoint.serves == net::EtcdEndpoint::Serves::kMetrics;
+}
+
+absl::string_view ListenSettingOf(const net::EtcdEndpoint& endpoint) {
+  if (endpoint.serves == net::EtcdEndpoint::Serves::kAll) return "etcd_listen";
+  return ServesOnlyMetrics(endpoint) ? "etcd_metrics_listen"
+                                     : "etcd_http_listen";
+}
+
 std::vector<Place> PlacesOf(const Config& config) {
   std::vector<Place> places = {{"listen_addr", config.listen_addr},
                                {"cluster_addr", config.cluster_addr}};
   for (const ApiListener& listener : config.api_listeners) {
     places.push_back({"api_listeners", listener.host_port});
   }
-  for (const ApiListener& listener : config.etcd.listeners) {
-    places.push_back({"etcd_listen", listener.host_port});
+  for (const net::EtcdEndpoint& listener : config.etcd.listeners) {
+    places.push_back({ListenSettingOf(listener), listener.host_port});
   }
   for (const std::string& listener : config.dns.listeners) {
     places.push_back({"dns_listen", listener});
@@ -90,13 +101,14 @@ absl::Status CheckBootstrap(const Config& config) {
 // ---- The etcd API.
 
 absl::Status CheckCleartext(const EtcdConfig& etcd) {
-  for (const ApiListener& listener : etcd.listeners) {
-    if (listener.tls || etcd.allow_cleartext ||
+  for (const net::EtcdEndpoint& listener : etcd.listeners) {
+    if (listener.tls || etcd.allow_cleartext || ServesOnlyMetrics(listener) ||
+        listener.host_port.empty() ||
         IsLoopbackAddress(ParseHostPort(listener.host_port)->host)) {
       continue;
     }
     return InvalidValue(
-        absl::StrCat("etcd_listen: http://", listener.host_port,
+        absl::StrCat(ListenSettingOf(listener), ": ", listener.Url(),
                      " would expose all keys to the network: use https://, or "
                      "set etcd_allow_cleartext"));
   }
@@ -107,21 +119,22 @@ absl::Status CheckCleartext(const EtcdConfig& etcd) {
 // no certificate. An http:// address next to an https:// one is only a warning,
 // because that is a common setup for local clients.
 absl::Status CheckClientCertificates(Config* config) {
-  const auto& listeners = config->etcd.listeners;
+  std::vector<net::EtcdEndpoint> listeners = config->etcd.listeners;
+  std::erase_if(listeners, ServesOnlyMetrics);
   if (!config->etcd.client_cert_auth || listeners.empty()) {
     return absl::OkStatus();
   }
   if (std::none_of(listeners.begin(), listeners.end(),
-                   [](const ApiListener& listener) { return listener.tls; })) {
+                   [](const auto& listener) { return listener.tls; })) {
     return InvalidValue(
         "etcd_client_cert_auth needs https:// in etcd_listen: over http://, "
         "any client can connect without a certificate");
   }
-  for (const ApiListener& listener : listeners) {
+  for (const net::EtcdEndpoint& listener : listeners) {
     if (listener.tls) continue;
-    config->warnings.push_back(absl::StrCat(
-        "etcd_client_cert_auth has no effect on http://", listener.host_port,
-        ": any client can connect there without a certificate"));
+    config->warnings.push_back(
+        absl::StrCat("etcd_client_cert_auth has no effect on ", listener.Url(),
+                     ": any client can connect there without a certificate"));
   }
   return absl::OkStatus();
 }
@@ -134,6 +147,21 @@ absl::Status CheckEtcd(Config* config) {
   }
   if (etcd.client_cert_auth && etcd.trusted_ca_file.empty()) {
     return InvalidValue("etcd_client_cert_auth needs an etcd_trusted_ca_file");
+  }
+  if (!etcd.client_cert_auth &&
+      (!etcd.client_crl_file.empty() || !etcd.client_hostnames.empty())) {
+    return InvalidValue(
+        "etcd_client_crl_file and etcd_client_hostnames need "
+        "etcd_client_cert_auth: without it, clients present no certificate");
+  }
+  if (etcd.tls_min_version > etcd.tls_max_version) {
+    return InvalidValue(
+        "etcd_tls_min_version is newer than etcd_tls_max_version");
+  }
+  if (etcd.tls_min_version == TlsVersion::k13 && !etcd.cipher_suites.empty()) {
+    return InvalidValue(
+        "etcd_cipher_suites applies only to TLS 1.2, which "
+        "etcd_tls_min_version excludes");
   }
   const absl::Status cleartext = CheckCleartext(etcd);
   return cleartext.ok() ? CheckClientCertificates(config) : cleartext;

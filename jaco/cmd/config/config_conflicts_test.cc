@@ -48,5 +48,20 @@ TEST(ConfigTogetherTest, CertificatesOfClientsNeedTls) {
             "any client can connect there without a certificate");
 }
 
+TEST(ConfigTogetherTest, TlsSettingsMustHaveAnEffect) {
+  for (const char* text :
+       {"etcd_client_crl_file: /crl", "etcd_client_hostnames: [a]",
+        "etcd_tls_min_version: TLS1.3\netcd_tls_max_version: TLS1.2",
+        "etcd_tls_min_version: TLS1.3\netcd_cipher_suites: [A]"}) {
+    EXPECT_TRUE(Check(text).starts_with("etcd_")) << text;
+  }
+}
+
+TEST(ConfigTogetherTest, CleartextIsRefusedOnlyWhereItExposesKeys) {
+  EXPECT_EQ(Check("etcd_metrics_listen: [http://0.0.0.0:2381]"), "");
+  EXPECT_EQ(Check("etcd_listen: [unix:///run/etcd.sock]"), "");
+  EXPECT_NE(Check("etcd_http_listen: [http://0.0.0.0:2382]"), "");
+}
+
 }  // namespace
 }  // namespace jaco::cmd

@@ -9,11 +9,10 @@
 
 namespace jaco::cmd {
 
-// Returns the flags that are equivalent to `yaml`. Most keys are flag names;
-// the TLS keys are nested in sections. Unknown keys are reported as ignored,
-// because typical files have many of them. Returns parse_failed or
-// validation_failed on error.
-absl::StatusOr<EtcdFlags> ParseEtcdConfigFile(absl::string_view yaml);
+// Returns the flags that are equivalent to `yaml`. Most keys are flag names,
+// and some are nested in sections. An unknown key is logged, or is an error in
+// a security section. Returns parse_failed on error.
+absl::StatusOr<GivenEtcdFlags> ParseEtcdConfigFile(absl::string_view yaml);
 
 }  // namespace jaco::cmd
 

@@ -4,15 +4,20 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/cmd/config/config.h"
+#include "jaco/cmd/config/etcd_addresses.h"
+#include "jaco/cmd/config/etcd_config_file.h"
+#include "jaco/cmd/config/etcd_flag_table.h"
+#include "jaco/cmd/config/etcd_translation.h"
 
 namespace jaco::cmd {
 namespace {
@@ -22,13 +27,10 @@ using testing::HasSubstr;
 
 absl::StatusOr<EtcdFlags> Parse(
     const std::vector<std::string>& arguments,
-    const std::map<std::string, std::string>& environment = {}) {
-  return ParseEtcdFlags(arguments,
-                        [&](const char* name) -> std::optional<std::string> {
-                          const auto value = environment.find(name);
-                          if (value == environment.end()) return std::nullopt;
-                          return value->second;
-                        });
+    const std::vector<std::string>& environment = {}) {
+  const auto given = ParseEtcdFlags(arguments, environment);
+  if (!given.ok()) return given.status();
+  return CompleteFlags(*given);
 }
 
 Config ConfigOf(const std::vector<std::string>& arguments) {
@@ -38,8 +40,8 @@ Config ConfigOf(const std::vector<std::string>& arguments) {
       *flags,
       {.data_dir = "/d/jaco", .socket = "/d/jaco.sock", .raft_port = 2381});
   EXPECT_TRUE(settings.ok()) << settings.status();
-  auto config = ParseConfig(*settings, "jacod.yaml");
-  EXPECT_TRUE(config.ok()) << config.status() << "\n" << *settings;
+  auto config = ParseConfig(settings->yaml, "jacod.yaml");
+  EXPECT_TRUE(config.ok()) << config.status() << "\n" << settings->yaml;
   return config.value_or(Config());
 }
 
@@ -47,19 +49,23 @@ TEST(EtcdFlagsTest, FlagsAreReadAsGoReadsThem) {
   const auto flags =
       Parse({"--name", "a", "-data-dir=/d", "--strict-reconfig-check",
              "--snapshot-count", "100"},
-            {{"ETCD_NAME", "b"}, {"ETCD_ELECTION_TIMEOUT", "500"}});
+            {"ETCD_NAME=b", "ETCD_ELECTION_TIMEOUT=500", "PATH=/bin"});
   ASSERT_TRUE(flags.ok()) << flags.status();
   EXPECT_EQ(flags->Get("name"), "a");
   EXPECT_EQ(flags->Get("data-dir"), "/d");
   EXPECT_EQ(flags->Get("election-timeout"), "500");
   EXPECT_EQ(flags->Get("initial-cluster"), "a=http://localhost:2380");
-  EXPECT_THAT(flags->ignored,
-              ElementsAre("--snapshot-count", "--strict-reconfig-check"));
+  EXPECT_THAT(flags->log,
+              ElementsAre(HasSubstr("ETCD_NAME is overridden by --name"),
+                          HasSubstr("--snapshot-count is without effect"),
+                          HasSubstr("--strict-reconfig-check")));
 }
 
 TEST(EtcdFlagsTest, UnknownFlagsAreNamed) {
-  EXPECT_THAT(Parse({"--discovery", "x"}).status().message(),
-              HasSubstr("unknown flag --discovery"));
+  EXPECT_THAT(Parse({"--colour", "x"}).status().message(),
+              HasSubstr("unknown flag --colour"));
+  EXPECT_THAT(Parse({}, {"ETCD_COLOUR=x"})->log,
+              ElementsAre(HasSubstr("ETCD_COLOUR is ignored")));
   EXPECT_THAT(Parse({"--name"}).status().message(),
               HasSubstr("--name: a value is required"));
   EXPECT_THAT(Parse({"start"}).status().message(), HasSubstr("start"));
@@ -73,7 +79,8 @@ uint16_t RaftPort(int client, int peer, const std::string& members) {
       {absl::StrCat("--listen-client-urls=http://127.0.0.1:", client),
        "--listen-peer-urls=" + own, "--initial-advertise-peer-urls=" + own,
        "--initial-cluster=" + members});
-  return FirstRaftPortOf(flags.value()).value();
+  return ChooseRaftPort(ParseEtcdAddresses(flags.value()).value(), std::nullopt,
+                        [](uint16_t) { return true; });
 }
 
 TEST(EtcdFlagsTest, RaftKeepsClearOfThePortsOfItsHost) {
@@ -168,6 +175,95 @@ TEST(EtcdFlagsTest, ServersOfSeveralHostsNeedAKeyOfTheirOwn) {
        "--initial-cluster-state=existing"});
   EXPECT_EQ(config.bootstrap_expect, 0U);
   EXPECT_EQ(config.bootstrap_key, "");
+}
+
+TEST(EtcdFlagsTest, TheWellKnownKeyNeverFacesTheNetwork) {
+  EXPECT_EQ(ConfigOf({"--listen-peer-urls=http://10.0.0.1:2380"}).bootstrap_key,
+            "");
+}
+
+TEST(EtcdFlagsTest, EverySourceGetsTheTreatmentOfTheTable) {
+  using Treatment = EtcdFlag::Treatment;
+  for (const EtcdFlag& flag : EtcdFlagTable()) {
+    const std::string name(flag.name);
+    SCOPED_TRACE(name);
+    EXPECT_EQ(FindEtcdFlag(name), &flag);
+    EXPECT_FALSE(flag.is_security && flag.treatment == Treatment::kHarmless);
+    if (name == "feature-gates") continue;
+    const std::string variable =
+        absl::AsciiStrToUpper(absl::StrReplaceAll(name, {{"-", "_"}}));
+    for (const auto& flags :
+         {Parse({"--" + name + "=true"}),
+          Parse({}, {"ETCD_" + variable + "=true"}),
+          CompleteFlags(ParseEtcdConfigFile(name + ": true").value())}) {
+      if (flag.treatment == Treatment::kRefused) {
+        EXPECT_THAT(flags.status().message(),
+                    HasSubstr(std::string(flag.note)));
+      } else if (flag.treatment == Treatment::kWorks) {
+        EXPECT_EQ(flags.value().Get(name), "true");
+        EXPECT_TRUE(flags->log.empty());
+      } else {
+        EXPECT_THAT(flags.value().log,
+                    ElementsAre(HasSubstr(std::string(flag.note))));
+      }
+    }
+  }
+}
+
+TEST(EtcdFlagsTest, EveryFlagThatWorksReachesTheSettings) {
+  const EtcdServerLayout layout = {"/d", "/s", 1};
+  const std::string plain = SettingsOf(*Parse({}), layout)->yaml;
+  std::vector<std::string> others;
+  for (const EtcdFlag& flag : EtcdFlagTable()) {
+    if (flag.treatment != EtcdFlag::Treatment::kWorks) continue;
+    const auto flags = Parse({absl::StrCat("--", flag.name, "=1")});
+    if (!flags.ok()) continue;
+    const auto settings = SettingsOf(*flags, layout);
+    if (settings.ok() && settings->yaml == plain) {
+      others.emplace_back(flag.name);
+    }
+  }
+  EXPECT_THAT(others, ElementsAre("config-file", "data-dir",
+                                  "force-new-cluster", "auto-tls"));
+}
+
+TEST(EtcdFlagsTest, SwitchesAndGatesAreValidated) {
+  EXPECT_TRUE(ConfigOf({"--client-cert-auth=T"}).etcd.client_cert_auth);
+  EXPECT_FALSE(Parse({"--client-cert-auth=ture"}).ok());
+  EXPECT_FALSE(Parse({"--feature-gates=Colour=true"}).ok());
+  EXPECT_FALSE(Parse({"--feature-gates=LeaseCheckpoint"}).ok());
+  EXPECT_THAT(
+      Parse({"--feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=true"})
+          ->log,
+      ElementsAre(HasSubstr("without effect"), HasSubstr("warning")));
+}
+
+TEST(EtcdFlagsTest, LimitsAreReducedToJacosOwn) {
+  const std::vector<std::string> flags = {"--max-request-bytes=33554432",
+                                          "--max-txn-ops=1000",
+                                          "--auth-token=jwt,ttl=10m"};
+  const server::EtcdOptions options = ConfigOf(flags).etcd.options;
+  EXPECT_EQ(options.request_bytes_max, Config().raft.command_bytes_max);
+  EXPECT_EQ(options.txn_operations_max, 128);
+  EXPECT_EQ(options.auth_token_ttl, Seconds(600));
+  EXPECT_THAT(SettingsOf(*Parse(flags), {"/d", "/s", 1})->log,
+              ElementsAre(HasSubstr("using 4194304"), HasSubstr("using 128")));
+}
+
+TEST(EtcdFlagsTest, RaftYieldsItsPortToMetrics) {
+  const auto port = [](const std::string& metrics,
+                       std::optional<uint16_t> saved) {
+    const auto flags = Parse({"--listen-peer-urls=https://10.0.0.1:2380",
+                              "--listen-metrics-urls=" + metrics});
+    return ChooseRaftPort(ParseEtcdAddresses(*flags).value(), saved,
+                          [](uint16_t) { return true; });
+  };
+  EXPECT_EQ(port("", std::nullopt), 2381);
+  EXPECT_EQ(port("http://127.0.0.1:2381", std::nullopt), 2400);
+  EXPECT_EQ(port("http://127.0.0.1:2381", 2381), 2381);
+  EXPECT_EQ(port("http://0.0.0.0:2381", 2381), 2400);
+  EXPECT_EQ(port("http://:2381,http://:2400", 2381), 2401);
+  EXPECT_EQ(port("", 2400), 2400);
 }
 
 }  // namespace

@@ -149,6 +149,22 @@ absl::Status ParseListenAddress(const std::string& value, uint16_t default_port,
   return absl::OkStatus();
 }
 
+absl::Status ParseListenUrl(const std::string& value, uint16_t default_port,
+                            bool* tls, std::string* host_port) {
+  absl::string_view rest = value;
+  *tls = absl::ConsumePrefix(&rest, "https://");
+  if (!*tls && !absl::ConsumePrefix(&rest, "http://")) {
+    return InvalidValue(
+        absl::StrCat(QuotedValue(value),
+                     " is neither https://HOST:PORT nor http://HOST:PORT"));
+  }
+  absl::ConsumeSuffix(&rest, "/");
+  if (IsAddress(std::string(rest))) {
+    return InvalidValue(absl::StrCat(QuotedValue(value), " has no port"));
+  }
+  return ParseListenAddress(std::string(rest), default_port, host_port);
+}
+
 absl::Status ParseHost(const std::string& value, std::string* out) {
   absl::string_view host = absl::StripAsciiWhitespace(value);
   if (absl::ConsumePrefix(&host, "[")) absl::ConsumeSuffix(&host, "]");

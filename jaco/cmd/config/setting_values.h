@@ -42,6 +42,9 @@ absl::Status ParseNodeName(const std::string& value, std::string* out);
 // `default_port`.
 absl::Status ParseListenAddress(const std::string& value, uint16_t default_port,
                                 std::string* out);
+// Parses http:// or https://, followed by a listen address.
+absl::Status ParseListenUrl(const std::string& value, uint16_t default_port,
+                            bool* tls, std::string* host_port);
 
 // Parses a host to advertise: a name, or a numeric address other than a
 // wildcard.

@@ -5,19 +5,18 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "jaco/base/host_port.h"
 #include "jaco/cli/io/host_address.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/cmd/config/setting_values.h"
+#include "jaco/cmd/config/settings_etcd.h"
 #include "jaco/cmd/config/settings_jobs.h"
 
 namespace jaco::cmd {
 namespace {
 
 constexpr uint16_t kPeerPort = 7001;
-constexpr uint16_t kEtcdPort = 2379;
 
 // The maximum clock drift setting, in parts per million. A larger drift would
 // make leader leases too short to be useful.
@@ -28,27 +27,10 @@ constexpr int64_t kElectionTimeoutMsMin = 100;
 constexpr int64_t kElectionTimeoutMsMax = 60'000;
 constexpr int64_t kHeartbeatMsMin = 10;
 
-absl::Status ParseListener(const std::string& value, uint16_t default_port,
-                           ApiListener* listener) {
-  absl::string_view rest = value;
-  if (absl::ConsumePrefix(&rest, "http://")) {
-    listener->tls = false;
-  } else if (!absl::ConsumePrefix(&rest, "https://")) {
-    return InvalidValue(
-        absl::StrCat(QuotedValue(value),
-                     " is neither https://HOST:PORT nor http://HOST:PORT"));
-  }
-  absl::ConsumeSuffix(&rest, "/");
-  if (IsAddress(std::string(rest))) {
-    return InvalidValue(absl::StrCat(QuotedValue(value), " has no port"));
-  }
-  return ParseListenAddress(std::string(rest), default_port,
-                            &listener->host_port);
-}
-
 absl::Status AddApiListener(const std::string& value, Config* config) {
   ApiListener listener;
-  const absl::Status status = ParseListener(value, kApiPort, &listener);
+  const absl::Status status =
+      ParseListenUrl(value, kApiPort, &listener.tls, &listener.host_port);
   if (!status.ok()) return status;
   if (!listener.tls &&
       !IsLoopbackAddress(ParseHostPort(listener.host_port)->host)) {
@@ -58,33 +40,6 @@ absl::Status AddApiListener(const std::string& value, Config* config) {
   }
   config->api_listeners.push_back(std::move(listener));
   return absl::OkStatus();
-}
-
-absl::Status AddEtcdListener(const std::string& value, Config* config) {
-  ApiListener listener;
-  absl::Status status = ParseListener(value, kEtcdPort, &listener);
-  if (status.ok()) config->etcd.listeners.push_back(std::move(listener));
-  return status;
-}
-
-absl::Status AddUrl(const std::string& value, std::vector<std::string>* urls) {
-  absl::string_view rest = value;
-  std::string address;
-  if (!absl::ConsumePrefix(&rest, "http://") &&
-      !absl::ConsumePrefix(&rest, "https://")) {
-    return InvalidValue(absl::StrCat(
-        QuotedValue(value), " is not a URL such as https://10.0.0.5:2379"));
-  }
-  absl::ConsumeSuffix(&rest, "/");
-  absl::Status status = ParseHostAndPort(std::string(rest), &address);
-  if (status.ok() && !ParseHostPort(address).ok()) {
-    status = InvalidValue(absl::StrCat(QuotedValue(value), " has no port"));
-  }
-  if (status.ok()) {
-    urls->push_back(
-        absl::StrCat(value.substr(0, value.find(':')), "://", address));
-  }
-  return status;
 }
 
 absl::Status AddTlsName(const std::string& value, Config* config) {
@@ -326,72 +281,6 @@ constexpr Setting kSettings[] = {
      .variable = "JACO_BOOTSTRAP_KEY_FILE",
      .example = "/etc/jaco/bootstrap_key",
      .help = "File that holds the `bootstrap_key`"},
-    {.key = "etcd_listen",
-     .parse = AddEtcdListener,
-     .list = true,
-     .example = "[http://127.0.0.1:2379]",
-     .help = "List of addresses on which to serve [etcd clients](api/etcd.md). "
-             "Each is `https://HOST:PORT`, or `http://HOST:PORT` on loopback"},
-    {.key = "etcd_advertise_urls",
-     .parse =
-         [](const std::string& value, Config* config) {
-           return AddUrl(value, &config->etcd.advertise_urls);
-         },
-     .list = true,
-     .fallback = "see `etcd_listen`",
-     .example = "[https://10.0.0.5:2379]",
-     .help = "List of this server's client URLs to advertise to etcd clients"},
-    {.key = "etcd_advertise_peer_urls",
-     .parse =
-         [](const std::string& value, Config* config) {
-           return AddUrl(value, &config->etcd.advertise_peer_urls);
-         },
-     .list = true,
-     .fallback = "see `listen_addr`",
-     .example = "[https://10.0.0.5:7000]",
-     .help = "List of this server's peer URLs to report to etcd clients"},
-    {.key = "etcd_cert_file",
-     .parse =
-         [](const std::string& value, Config* config) {
-           return ParsePath(value, &config->etcd.cert_file);
-         },
-     .path = true,
-     .fallback = "the server's own certificate",
-     .example = "/etc/jaco/etcd.crt",
-     .help = "PEM file with the certificate to present to etcd clients"},
-    {.key = "etcd_key_file",
-     .parse =
-         [](const std::string& value, Config* config) {
-           return ParsePath(value, &config->etcd.key_file);
-         },
-     .path = true,
-     .example = "/etc/jaco/etcd.key",
-     .help = "File with the private key for `etcd_cert_file`"},
-    {.key = "etcd_trusted_ca_file",
-     .parse =
-         [](const std::string& value, Config* config) {
-           return ParsePath(value, &config->etcd.trusted_ca_file);
-         },
-     .path = true,
-     .example = "/etc/jaco/etcd-clients.crt",
-     .help = "File with the CA certificates for verifying etcd clients"},
-    {.key = "etcd_client_cert_auth",
-     .parse =
-         [](const std::string& value, Config* config) {
-           return ParseBool(value, &config->etcd.client_cert_auth);
-         },
-     .fallback = "`false`",
-     .help = "Whether etcd clients must present a certificate. The "
-             "certificate's common name is used as the user name"},
-    {.key = "etcd_allow_cleartext",
-     .parse =
-         [](const std::string& value, Config* config) {
-           return ParseBool(value, &config->etcd.allow_cleartext);
-         },
-     .fallback = "`false`",
-     .help = "Whether `etcd_listen` may use `http://` on addresses other than "
-             "loopback. Anyone on the network path can then read and modify "
-             "the traffic"},
     {.key = "record_dir",
      .parse =
          [](const std::string& value, Config* config) {
@@ -511,6 +400,7 @@ absl::Span<const Setting> Settings() {
   static const auto* const kAll = [] {
     auto* const all =
         new std::vector<Setting>(std::begin(kSettings), std::end(kSettings));
+    all->insert(all->end(), EtcdSettings().begin(), EtcdSettings().end());
     all->insert(all->end(), JobSettings().begin(), JobSettings().end());
     return all;
   }();

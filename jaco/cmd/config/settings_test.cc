@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "gtest/gtest.h"
 #include "jaco/cli/testing/manual_page_test.h"
+#include "jaco/cmd/config/etcd_flags_text.h"
 #include "jaco/cmd/config/raft_settings.h"
 #include "jaco/cmd/config/settings_text.h"
 
@@ -18,6 +19,11 @@ TEST(SettingsTest, TheExampleIsThatOfTheTable) {
 
 TEST(SettingsTest, TheManualHasTheTable) {
   CompareTable("docs/manual/settings.md", ManualTable());
+}
+
+TEST(SettingsTest, TheManualHasEtcdsFlags) {
+  CompareTable("docs/manual/etcd-flags.md", EtcdFlagsManualTable());
+  CompareTable("docs/manual/etcd-flags.md", EtcdGatesManualTable());
 }
 
 TEST(SettingsTest, EveryKeyVariableAndFlagIsThereOnce) {
@@ -52,6 +58,14 @@ TEST(SettingsTest, TheDefaultsAreThoseOfTheProgram) {
   EXPECT_EQ(told.leave_on_terminate, real.leave_on_terminate);
   EXPECT_EQ(told.remote_bootstrap, real.remote_bootstrap);
   EXPECT_TRUE(told.agent == real.agent);
+  EXPECT_EQ(told.etcd.streams_max, real.etcd.streams_max);
+  EXPECT_EQ(told.etcd.options.request_bytes_max,
+            real.etcd.options.request_bytes_max);
+  EXPECT_EQ(told.etcd.options.txn_operations_max,
+            real.etcd.options.txn_operations_max);
+  EXPECT_EQ(told.etcd.options.auth_token_ttl, real.etcd.options.auth_token_ttl);
+  EXPECT_EQ(told.etcd.options.watch_progress_interval,
+            real.etcd.options.watch_progress_interval);
   EXPECT_EQ(told.heartbeat_ttl, real.heartbeat_ttl);
   EXPECT_EQ(told.heartbeat_grace, real.heartbeat_grace);
   EXPECT_EQ(told.keys_history, real.keys_history);

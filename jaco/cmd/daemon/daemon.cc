@@ -253,7 +253,8 @@ class Daemon {
         {.server = *options,
          .keys_quota_bytes = config_.keys_quota_bytes,
          .keys_history = {.time = config_.keys_history,
-                          .revisions = config_.keys_history_revisions}},
+                          .revisions = config_.keys_history_revisions},
+         .etcd = config_.etcd.options},
         Environment(), files_,
         {.log = &log_,
          .collect = [this](Metrics* metrics) { metrics_->Collect(metrics); }});

@@ -1,5 +1,7 @@
 #include "jaco/cmd/daemon/etcd_api.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <filesystem>
 #include <memory>
 #include <system_error>
@@ -9,14 +11,12 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/app/server_app.h"
 #include "jaco/base/error.h"
-#include "jaco/base/host_port.h"
 #include "jaco/cluster/operator_api.h"
 #include "jaco/cmd/config/server_options.h"
 #include "jaco/cmd/daemon/etcd_files.h"
 #include "jaco/env/disk.h"
 #include "jaco/env/file_system.h"
 #include "jaco/kv/etcd/grpc_calls.h"
-#include "jaco/kv/etcd/transport/etcd_tls.h"
 #include "jaco/net/api/metrics_text.h"
 #include "jaco/ops/monitor/raft_metrics.h"
 
@@ -29,7 +29,8 @@ constexpr char kDevAddress[] = "127.0.0.1:2379";
 std::string StampOf(const EtcdConfig& config) {
   std::string stamp;
   for (const std::string& path :
-       {config.cert_file, config.key_file, config.trusted_ca_file}) {
+       {config.cert_file, config.key_file, config.trusted_ca_file,
+        config.client_crl_file}) {
     std::error_code error;
     const auto time = std::filesystem::last_write_time(path, error);
     absl::StrAppend(&stamp, time.time_since_epoch().count(), " ",
@@ -38,7 +39,29 @@ std::string StampOf(const EtcdConfig& config) {
   return stamp;
 }
 
-net::EtcdBackend BackendOf(const env::Environment& environment, app::App* app) {
+net::GrpcSessionOptions SessionOptionsOf(const EtcdConfig& config) {
+  // As in etcd, a slightly oversized request gets the service's clearer error.
+  constexpr size_t kOverheadBytes = 512 << 10;
+  net::GrpcSessionOptions options = server::EtcdSessionOptions();
+  options.message_bytes_max =
+      static_cast<size_t>(config.options.request_bytes_max) + kOverheadBytes;
+  options.streams_max = config.streams_max;
+  return options;
+}
+
+net::GatewayOptions GatewayOptionsOf(const EtcdConfig& config) {
+  net::GatewayOptions options = {.serves_calls = config.gateway,
+                                 .origins = config.cors_origins,
+                                 .hosts = config.allowed_hosts};
+  // Base64 and JSON make a request larger.
+  options.body_bytes_max =
+      std::max(options.body_bytes_max,
+               2 * static_cast<size_t>(config.options.request_bytes_max));
+  return options;
+}
+
+net::EtcdBackend BackendOf(const EtcdConfig& config,
+                           const env::Environment& environment, app::App* app) {
   return {
       .clock = environment.clock,
       .cluster = &app->inside().cluster(),
@@ -59,7 +82,7 @@ net::EtcdBackend BackendOf(const env::Environment& environment, app::App* app) {
               return metric.name.starts_with("nomad_");
             });
           },
-      .grpc = server::EtcdSessionOptions(),
+      .grpc = SessionOptionsOf(config),
       .compute =
           [disk = environment.disk](net::EtcdBackend::Work job,
                                     net::EtcdBackend::Work done) {
@@ -72,7 +95,8 @@ net::EtcdBackend BackendOf(const env::Environment& environment, app::App* app) {
                 [done = std::move(done)](const absl::Status&) mutable {
                   done();
                 });
-          }};
+          },
+      .gateway = GatewayOptionsOf(config)};
 }
 
 }  // namespace
@@ -85,16 +109,18 @@ EtcdApi::EtcdApi(const Config& config, boost::asio::io_context& context,
       logger_(environment.logger),
       loop_(environment.loop),
       app_(app),
-      listener_(context, environment.logger, BackendOf(environment, app)) {}
+      listener_(context, environment.logger,
+                BackendOf(config_, environment, app)) {}
 
 absl::Status EtcdApi::Listen() {
   absl::Status status = CheckEtcdFiles(config_);
   if (status.ok()) status = ReloadCertificates();
-  for (const ApiListener& listener : config_.listeners) {
+  for (const net::EtcdEndpoint& listener : config_.listeners) {
     if (status.ok()) status = ListenOn(listener);
   }
   if (status.ok()) AdvertiseUrls();
-  if (status.ok() && !config_.cert_file.empty()) ReloadChangedFiles();
+  const bool has_files = !config_.cert_file.empty() || config_.client_cert_auth;
+  if (status.ok() && has_files) ReloadChangedFiles();
   return status;
 }
 
@@ -116,14 +142,17 @@ void EtcdApi::AdvertiseUrls() {
        .peers = peers.empty() ? std::vector<std::string>{api_url_} : peers});
 }
 
-absl::Status EtcdApi::ListenOn(const ApiListener& listener) {
-  const auto port = listener_.Listen(listener.host_port, listener.tls);
-  if (!port.ok()) return port.status();
-  listening_.push_back(absl::StrCat(
-      listener.tls ? "https://" : "http://",
-      JoinHostPort(ParseHostPort(listener.host_port)->host, *port)));
+absl::Status EtcdApi::ListenOn(const net::EtcdEndpoint& endpoint) {
+  using Serves = net::EtcdEndpoint::Serves;
+  const auto url = listener_.Listen(endpoint);
+  if (!url.ok()) return url.status();
+  if (endpoint.serves == Serves::kAll) listening_.push_back(*url);
   logger_->Write(LogLevel::kInfo, "etcd",
-                 absl::StrCat("serving etcd clients at ", listening_.back()));
+                 absl::StrCat("serving ",
+                              endpoint.serves == Serves::kMetrics
+                                  ? "metrics and health checks"
+                                  : "etcd clients",
+                              " at ", *url));
   return absl::OkStatus();
 }
 
@@ -135,14 +164,15 @@ void EtcdApi::ReloadChangedFiles() {
   if (StampOf(config_) == files_stamp_) return;
   const absl::Status status = ReloadCertificates();
   logger_->Write(status.ok() ? LogLevel::kInfo : LogLevel::kWarning, "etcd",
-                 status.ok() ? "reloaded the certificate"
-                             : absl::StrCat("keeping the old certificate: ",
-                                            status.message()));
+                 status.ok()
+                     ? "reloaded the certificate files"
+                     : absl::StrCat("keeping the old certificate files: ",
+                                    status.message()));
 }
 
 absl::Status EtcdApi::ReloadCertificates() {
   files_stamp_ = StampOf(config_);
-  auto tls = ReadEtcdTls(config_);
+  auto tls = ReadEtcdTls(config_, credentials_);
   if (!tls.ok()) return tls.status();
   if (*tls != nullptr) listener_.UseTls(*std::move(tls));
   return absl::OkStatus();
@@ -150,13 +180,8 @@ absl::Status EtcdApi::ReloadCertificates() {
 
 absl::Status EtcdApi::UseCredentials(const server::Credentials& credentials) {
   if (!config_.cert_file.empty()) return absl::OkStatus();
-  const auto authorities = ReadClientAuthorities(config_);
-  if (!authorities.ok()) return authorities.status();
-  auto tls = net::MakeEtcdTls(
-      {credentials.key, credentials.certificates, *authorities});
-  if (!tls.ok()) return tls.status();
-  listener_.UseTls(*std::move(tls));
-  return absl::OkStatus();
+  credentials_ = credentials;
+  return ReloadCertificates();
 }
 
 }  // namespace jaco::cmd

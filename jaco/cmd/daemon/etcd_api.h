@@ -50,7 +50,7 @@ class EtcdApi {
   }
 
  private:
-  absl::Status ListenOn(const ApiListener& listener);
+  absl::Status ListenOn(const net::EtcdEndpoint& endpoint);
   void AdvertiseUrls();
   void ReloadChangedFiles();
 
@@ -61,8 +61,9 @@ class EtcdApi {
   env::TimerId timer_ = 0;
   // The StampOf value of the files when they were last read.
   std::string files_stamp_;
+  std::optional<server::Credentials> credentials_;
   app::App* const app_;
-  std::vector<std::string> listening_;  // The URLs being served.
+  std::vector<std::string> listening_;  // The client URLs being served.
   net::EtcdListener listener_;
 };
 

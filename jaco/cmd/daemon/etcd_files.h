@@ -5,24 +5,22 @@
 
 #include <boost/asio/ssl/context.hpp>
 #include <memory>
-#include <string>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "jaco/cmd/config/config.h"
+#include "jaco/server/crypto/secrets.h"
 
 namespace jaco::cmd {
 
 // All functions return file system errors, or validation_failed for invalid
 // contents. Errors include the name of the setting.
 
-// Returns the CA certificates for verifying clients, as PEM. Returns an empty
-// string if clients need no certificate.
-absl::StatusOr<std::string> ReadClientAuthorities(const EtcdConfig& config);
-// Returns the TLS context for the configured server certificate, or null if
-// none is configured.
+// Returns the TLS context for etcd clients. It presents the configured
+// certificate, or else `own`. Returns null if there is neither.
 absl::StatusOr<std::shared_ptr<boost::asio::ssl::context>> ReadEtcdTls(
-    const EtcdConfig& config);
+    const EtcdConfig& config, const std::optional<server::Credentials>& own);
 // Checks that a server could start with these files.
 absl::Status CheckEtcdFiles(const EtcdConfig& config);
 

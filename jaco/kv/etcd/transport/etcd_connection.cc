@@ -50,8 +50,10 @@ std::string CommonNameOf(SSL* connection) {
 }  // namespace
 
 EtcdConnection::EtcdConnection(HttpSocket socket, SslPtr ssl,
+                               const EtcdBackend* backend,
                                EtcdConnectionOwner* owner)
-    : owner_(owner),
+    : backend_(backend),
+      owner_(owner),
       stream_(std::move(socket), std::move(ssl)),
       deadline_(owner->Now() + kStuckAfter) {}
 
@@ -94,10 +96,9 @@ bool EtcdConnection::FindProtocol(absl::string_view* bytes) {
   }
   const auto on_answer = [this] { MarkDirty(); };
   if (*protocol == WireProtocol::kHttp2) {
-    wire_ =
-        MakeEtcdGrpc(owner_->backend(), CommonNameOf(stream_.ssl()), on_answer);
+    wire_ = MakeEtcdGrpc(backend_, CommonNameOf(stream_.ssl()), on_answer);
   } else if (*protocol == WireProtocol::kHttp1) {
-    wire_ = MakeEtcdGateway(owner_->backend(), on_answer);
+    wire_ = MakeEtcdGateway(backend_, on_answer);
   } else {
     End();
     return false;

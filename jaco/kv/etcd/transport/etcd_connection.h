@@ -23,7 +23,6 @@ class EtcdConnection;
 class EtcdConnectionOwner {
  public:
   virtual ~EtcdConnectionOwner() = default;
-  virtual const EtcdBackend* backend() const = 0;
   // Asks the owner to call `Flush` at the end of this event loop iteration.
   virtual void OnDirty(EtcdConnection* connection) = 0;
   // Called when the connection has ended. No other callback follows.
@@ -35,9 +34,10 @@ class EtcdConnectionOwner {
 class EtcdConnection final
     : public std::enable_shared_from_this<EtcdConnection> {
  public:
-  // `owner` must outlive the connection or close it. `ssl` is null for plain
-  // text; otherwise its handshake must be complete.
-  EtcdConnection(HttpSocket socket, SslPtr ssl, EtcdConnectionOwner* owner);
+  // `backend` and `owner` must live until the connection is closed. `ssl` is
+  // null for plain text; otherwise its handshake must be complete.
+  EtcdConnection(HttpSocket socket, SslPtr ssl, const EtcdBackend* backend,
+                 EtcdConnectionOwner* owner);
 
   void Start() { Read(); }
   // Writes all responses of this event loop iteration together.
@@ -65,6 +65,7 @@ class EtcdConnection final
   void Discard();
   void End();
 
+  const EtcdBackend* const backend_;
   EtcdConnectionOwner* owner_;  // null once closed
   HttpStream stream_;
   std::unique_ptr<EtcdProtocol> wire_;  // set once the protocol is known

@@ -122,5 +122,15 @@ TEST_F(EtcdGatewayTest, BytesThatAreNoRequestEndTheConnection) {
   EXPECT_TRUE(wire_->done());
 }
 
+TEST_F(EtcdGatewayTest, HasLeaderEndsAWatchWithoutALeader) {
+  std::string watch = Post("/v3/watch", R"({"create_request":{"key":"Zg=="}})");
+  watch.insert(watch.find("Host"), "Grpc-Metadata-Hasleader: true\r\n");
+  EXPECT_THAT(Ask(watch), HasSubstr(R"("created":true)"));
+  world_.cluster().SetLeader(0);
+  world_.Advance(Seconds(4));
+  EXPECT_THAT(Take(), HasSubstr("etcdserver: no leader"));
+  EXPECT_THAT(Ask(watch), StartsWith("HTTP/1.1 503"));
+}
+
 }  // namespace
 }  // namespace jaco::net

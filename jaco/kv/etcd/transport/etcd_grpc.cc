@@ -4,21 +4,29 @@
 
 #include "jaco/kv/etcd/grpc_calls.h"
 #include "jaco/kv/etcd/transport/etcd_protocol.h"
+#include "jaco/kv/etcd/transport/http2_gateway.h"
 
 namespace jaco::net {
 namespace {
 
+// One HTTP/2 connection. The content type of each request selects gRPC or the
+// gateway.
 class EtcdGrpc final : public EtcdProtocol {
  public:
   EtcdGrpc(const EtcdBackend* backend, std::string certificate_name,
            std::function<void()> on_answer)
       : session_(&backend->grpc),
+        gateway_(&session_, backend, on_answer),
         calls_(&session_, backend->service, std::move(certificate_name),
                std::move(on_answer)) {}
 
   absl::Status Feed(absl::string_view bytes) override {
     const absl::Status status = session_.Feed(bytes);
-    if (status.ok()) calls_.Serve();
+    if (!status.ok()) return status;
+    for (const GrpcEvent& event : session_.TakeEvents()) {
+      calls_.Serve(event);
+      gateway_.Serve(event);
+    }
     return status;
   }
   // HTTP/2 flow control already provides backpressure.
@@ -26,7 +34,10 @@ class EtcdGrpc final : public EtcdProtocol {
   void Drain(size_t limit, std::string* out) override {
     session_.Drain(limit, out);
   }
-  void OnWritten() override { calls_.OnDrained(); }
+  void OnWritten() override {
+    calls_.OnDrained();
+    gateway_.OnDrained();
+  }
   bool wants_to_send() const override { return session_.wants_to_send(); }
   bool HasUnreadAnswers() const override { return session_.HasUnreadAnswers(); }
   bool done() const override { return session_.done(); }
@@ -34,6 +45,7 @@ class EtcdGrpc final : public EtcdProtocol {
 
  private:
   GrpcSession session_;
+  Http2Gateway gateway_;
   server::GrpcCalls calls_;
 };
 

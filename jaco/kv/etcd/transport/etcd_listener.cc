@@ -3,24 +3,32 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 
 #include <algorithm>
+#include <boost/asio/basic_socket_acceptor.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "jaco/base/counted_log.h"
+#include "jaco/base/host_port.h"
 #include "jaco/kv/etcd/transport/etcd_connection.h"
+#include "jaco/kv/etcd/transport/gateway_handler.h"
 #include "jaco/net/http/http_stream.h"
 #include "jaco/net/http/tls_handshakes.h"
 #include "jaco/net/pki/openssl_handles.h"
 #include "jaco/net/tcp_listen.h"
+#include "jaco/net/unix_socket.h"
 
 namespace jaco::net {
 namespace {
@@ -40,6 +48,8 @@ constexpr int kKeepAliveProbesMax = 6;
 constexpr auto kReviewEvery = std::chrono::seconds(1);
 // The grace period for calls that are in progress when the server stops.
 constexpr auto kLastAnswers = std::chrono::milliseconds(500);
+// Requests for metrics and health checks need no body.
+constexpr size_t kProbeBodyBytesMax = 4 << 10;
 
 size_t ConnectionsMax() {
   rlimit files = {};
@@ -64,6 +74,30 @@ void SetOptions(HttpSocket& socket) {
   socket.set_option(asio::socket_base::keep_alive(true), ignored);
 }
 
+// Returns `backend` restricted to what `endpoint` serves.
+EtcdBackend BackendFor(const EtcdEndpoint& endpoint, EtcdBackend backend) {
+  const bool is_metrics = endpoint.serves == EtcdEndpoint::Serves::kMetrics;
+  if (is_metrics) {
+    backend.gateway.serves_calls = false;
+    backend.gateway.body_bytes_max = kProbeBodyBytesMax;
+  }
+  // The whitelist prevents DNS rebinding, which TLS already rules out. As in
+  // etcd, it does not apply to the probes of a metrics endpoint either.
+  if (is_metrics || endpoint.tls) backend.gateway.hosts.clear();
+  if (endpoint.serves != EtcdEndpoint::Serves::kAll) {
+    backend.grpc.find_method =
+        [](absl::string_view) -> absl::StatusOr<GrpcMethod> {
+      return absl::UnimplementedError(
+          "this address does not serve gRPC; use a client URL");
+    };
+  }
+  backend.grpc.http_body_bytes_max = backend.gateway.body_bytes_max;
+  for (std::string& name : GatewayFieldNames()) {
+    backend.grpc.metadata_names.push_back(std::move(name));
+  }
+  return backend;
+}
+
 }  // namespace
 
 class EtcdListener::Impl final : public EtcdConnectionOwner,
@@ -75,16 +109,21 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
         refusals_(logger, LogLevel::kWarning, "etcd"),
         timer_(context) {}
 
-  absl::StatusOr<uint16_t> Listen(absl::string_view host_port, bool tls) {
+  absl::StatusOr<std::string> Listen(EtcdEndpoint endpoint) {
     auto port = std::make_unique<Port>(context_);
-    const auto number = net::Listen(host_port, port->acceptor);
-    if (!number.ok()) return number;
-    port->tls = tls;
-    if (tls && !secure_) secure_ = std::make_unique<TlsHandshakes>(context_);
+    const absl::Status status = endpoint.host_port.empty()
+                                    ? OpenUnix(endpoint.socket_path, port.get())
+                                    : OpenTcp(&endpoint.host_port, port.get());
+    if (!status.ok()) return status;
+    port->tls = endpoint.tls;
+    port->backend = BackendFor(endpoint, backend_);
+    if (port->tls && !secure_) {
+      secure_ = std::make_unique<TlsHandshakes>(context_);
+    }
     if (ports_.empty()) AwaitReview();
     ports_.push_back(std::move(port));
     Accept(ports_.back().get());
-    return number;
+    return endpoint.Url();
   }
 
   void UseTls(std::shared_ptr<asio::ssl::context> tls) {
@@ -109,7 +148,6 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
     CloseAll();
   }
 
-  const EtcdBackend* backend() const override { return &backend_; }
   Instant Now() const override { return backend_.clock->Now(); }
 
   // Batches all responses of one event loop iteration, because a write per
@@ -133,10 +171,32 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
   struct Port {
     explicit Port(asio::io_context& context)
         : acceptor(context), timer(context) {}
-    TcpAcceptor acceptor;
+    asio::basic_socket_acceptor<HttpSocket::protocol_type,
+                                asio::io_context::executor_type>
+        acceptor;
     asio::steady_timer timer;
     bool tls = false;
+    EtcdBackend backend;
+    std::optional<UnixListener> socket_file;
   };
+
+  // Also replaces port 0 in `host_port` with the port that was chosen.
+  absl::Status OpenTcp(std::string* host_port, Port* port) {
+    TcpAcceptor acceptor(context_);
+    const auto number = net::Listen(*host_port, acceptor);
+    if (!number.ok()) return number.status();
+    port->acceptor = std::move(acceptor);
+    *host_port = JoinHostPort(ParseHostPort(*host_port)->host, *number);
+    return absl::OkStatus();
+  }
+
+  static absl::Status OpenUnix(const std::string& path, Port* port) {
+    auto file = UnixListener::Open(path);
+    if (!file.ok()) return file.status();
+    port->acceptor.assign({AF_UNIX, 0}, file->ReleaseDescriptor());
+    port->socket_file.emplace(*std::move(file));
+    return absl::OkStatus();
+  }
 
   // ---- Accepting connections.
 
@@ -168,20 +228,21 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
               ? "all connections are in use"
               : "all connections that the open file limit allows are in use");
     }
-    SetOptions(socket);
-    if (!port->tls) return Serve(std::move(socket), nullptr);
+    if (!port->socket_file.has_value()) SetOptions(socket);
+    if (!port->tls) return Serve(*port, std::move(socket), nullptr);
     ++handshakes_;
-    secure_->Begin(
-        std::move(socket), *tls_, [self = shared_from_this()](auto secured) {
-          --self->handshakes_;
-          if (!secured || self->secure_ == nullptr) return;
-          self->Serve(std::move(secured->socket), std::move(secured->ssl));
-        });
+    secure_->Begin(std::move(socket), *tls_,
+                   [self = shared_from_this(), port](auto secured) {
+                     --self->handshakes_;
+                     if (!secured || self->secure_ == nullptr) return;
+                     self->Serve(*port, std::move(secured->socket),
+                                 std::move(secured->ssl));
+                   });
   }
 
-  void Serve(HttpSocket socket, SslPtr ssl) {
+  void Serve(const Port& port, HttpSocket socket, SslPtr ssl) {
     const auto connection = std::make_shared<EtcdConnection>(
-        std::move(socket), std::move(ssl), this);
+        std::move(socket), std::move(ssl), &port.backend, this);
     connections_.emplace(connection.get(), connection);
     connection->Start();
   }
@@ -224,6 +285,7 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
     for (const auto& port : ports_) {
       port->acceptor.close(ignored);
       port->timer.cancel();
+      port->socket_file.reset();
     }
   }
 
@@ -257,9 +319,8 @@ EtcdListener::EtcdListener(asio::io_context& context, Logger* logger,
 
 EtcdListener::~EtcdListener() { impl_->Close(); }
 
-absl::StatusOr<uint16_t> EtcdListener::Listen(absl::string_view host_port,
-                                              bool tls) {
-  return impl_->Listen(host_port, tls);
+absl::StatusOr<std::string> EtcdListener::Listen(EtcdEndpoint endpoint) {
+  return impl_->Listen(std::move(endpoint));
 }
 
 void EtcdListener::UseTls(std::shared_ptr<asio::ssl::context> tls) {

@@ -1,17 +1,17 @@
-// Serves etcd clients with gRPC and HTTP/1.1 on one port, optionally over TLS.
+// Serves etcd clients with gRPC and HTTP on one port, optionally over TLS.
 
 #ifndef JACO_KV_ETCD_TRANSPORT_ETCD_LISTENER_H_
 #define JACO_KV_ETCD_TRANSPORT_ETCD_LISTENER_H_
 
 #include <boost/asio/ssl/context.hpp>
 #include <cstddef>
-#include <cstdint>
 #include <memory>
+#include <string>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "jaco/base/logger.h"
+#include "jaco/kv/etcd/etcd_endpoint.h"
 #include "jaco/kv/etcd/transport/etcd_protocol.h"
 
 namespace boost::asio {
@@ -41,9 +41,9 @@ class EtcdListener {
   EtcdListener(const EtcdListener&) = delete;
   EtcdListener& operator=(const EtcdListener&) = delete;
 
-  // Listens on `host_port`, with TLS if `tls` is set, and returns the port.
-  // Port 0 picks a free port. Fails with the errors of net::Listen.
-  absl::StatusOr<uint16_t> Listen(absl::string_view host_port, bool tls);
+  // Listens at `endpoint` and returns its URL. Port 0 picks a free port. Fails
+  // with the errors of net::Listen and UnixListener::Open.
+  absl::StatusOr<std::string> Listen(EtcdEndpoint endpoint);
 
   // Sets the TLS context for new connections. Until it is set, TLS connections
   // are closed.

@@ -1,5 +1,6 @@
-// The protocol side of an etcd API connection, without the socket: either gRPC,
-// or HTTP/1.1 with the JSON gateway and the status endpoints.
+// The protocol side of an etcd API connection, without the socket: HTTP/1.1 or
+// HTTP/2. Both carry the JSON gateway and the status endpoints, and HTTP/2 also
+// carries gRPC.
 
 #ifndef JACO_KV_ETCD_TRANSPORT_ETCD_PROTOCOL_H_
 #define JACO_KV_ETCD_TRANSPORT_ETCD_PROTOCOL_H_
@@ -8,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -47,6 +49,17 @@ class EtcdProtocol {
   virtual void Shutdown() = 0;
 };
 
+struct GatewayOptions {
+  // If false, only the version, health and metrics endpoints are served.
+  bool serves_calls = true;
+  // Enough for a 1.5 MiB value in base64 plus the surrounding JSON.
+  size_t body_bytes_max = 4 << 20;
+  // The allowed values of the Origin header, and the allowed host names in the
+  // Host header. An empty list or "*" allows all.
+  std::vector<std::string> origins;
+  std::vector<std::string> hosts;
+};
+
 // The components that serve the calls. Must outlive every EtcdProtocol.
 struct EtcdBackend {
   const env::Clock* clock = nullptr;
@@ -62,6 +75,7 @@ struct EtcdBackend {
   // Runs `job` on another thread and then `done` on the event loop thread.
   using Work = absl::AnyInvocable<void()>;
   std::function<void(Work job, Work done)> compute;
+  GatewayOptions gateway = {};
 };
 
 // `on_answer` is called whenever there may be output to send, possibly from

@@ -1,0 +1,49 @@
+// The settings of the etcd API. settings_etcd.cc describes each of them.
+
+#ifndef JACO_CMD_CONFIG_ETCD_CONFIG_H_
+#define JACO_CMD_CONFIG_ETCD_CONFIG_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "jaco/kv/etcd/etcd_endpoint.h"
+#include "jaco/kv/etcd/etcd_options.h"
+
+namespace jaco::cmd {
+
+// The highest value of etcd_max_request_bytes: Raft's limit for one command.
+inline constexpr int64_t kEtcdRequestBytesLimit = 4 << 20;
+// The highest value of etcd_max_txn_ops, which every member checks again when
+// it applies a transaction.
+inline constexpr int64_t kEtcdTxnOperationsLimit = 128;
+
+enum class TlsVersion { k12, k13 };
+
+struct EtcdConfig {
+  std::vector<net::EtcdEndpoint> listeners;  // If empty, the API is off.
+  std::vector<std::string> advertise_urls;
+  std::vector<std::string> advertise_peer_urls;
+  bool allow_cleartext = false;
+
+  std::string cert_file;  // If empty, the server's own certificate is used.
+  std::string key_file;
+  std::string trusted_ca_file;
+  bool client_cert_auth = false;
+  std::string client_crl_file;
+  std::vector<std::string> client_hostnames;
+  TlsVersion tls_min_version = TlsVersion::k12;
+  TlsVersion tls_max_version = TlsVersion::k13;
+  std::vector<std::string> cipher_suites;
+
+  bool gateway = true;
+  std::vector<std::string> cors_origins;
+  std::vector<std::string> allowed_hosts;
+
+  uint32_t streams_max = 16'384;
+  server::EtcdOptions options;
+};
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_CMD_CONFIG_ETCD_CONFIG_H_
