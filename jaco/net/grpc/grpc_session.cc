@@ -41,6 +41,9 @@ struct GrpcSession::Call {
   // client half-closes.
   GrpcMessageReader reader;
   std::optional<std::string> request;
+  // The input of a non-streaming gzip call. It is parsed when the client
+  // half-closes, so that a few bytes cannot hold much memory indefinitely.
+  std::optional<std::string> compressed;
   size_t unfinished_bytes = 0;  // this call's share of the session's total
   size_t unconsumed_bytes = 0;  // bytes not yet returned to the window
 
@@ -203,13 +206,24 @@ void GrpcSession::OnHeaders(Call* call) {
   if (!headers.status().ok()) return Finish(call, headers.status());
   call->method = *method;
   if (headers.uses_gzip()) call->reader.AcceptGzip();
+  if (headers.uses_gzip() && !method->client_streams) {
+    call->compressed.emplace();
+  }
   if (method->client_streams) Report(call, GrpcEvent::Kind::kCall);
 }
 
 void GrpcSession::OnData(Call* call, absl::string_view piece) {
   if (call->end.has_value() || call->client_done) return;
   if (call->is_http) return OnHttpData(call, piece);
-  while (true) {
+  if (call->compressed.has_value()) {
+    call->compressed->append(piece.data(), piece.size());
+    if (call->compressed->size() >
+        kGrpcPrefixBytes + options_->message_bytes_max) {
+      // This is more than one valid message. The reader finds the error.
+      return OnData(call, *std::exchange(call->compressed, std::nullopt));
+    }
+  }
+  while (!call->compressed.has_value()) {
     auto message = call->reader.Next(&piece);
     if (!message.ok()) return Fail(call, message.status());
     if (!message->has_value()) break;
@@ -257,6 +271,9 @@ void GrpcSession::OnMessage(Call* call, std::string message) {
 }
 
 void GrpcSession::OnClientDone(Call* call) {
+  if (call->compressed.has_value()) {
+    OnData(call, *std::exchange(call->compressed, std::nullopt));
+  }
   if (std::exchange(call->client_done, true) || call->end.has_value()) return;
   if (call->is_http) return ReportHttpRequest(call);
   if (!call->reader.between_messages()) {
@@ -275,6 +292,9 @@ void GrpcSession::OnClientDone(Call* call) {
 void GrpcSession::CountUnfinished(Call* call) {
   unfinished_bytes_ -= call->unfinished_bytes;
   call->unfinished_bytes = call->reader.buffered_bytes();
+  if (call->compressed.has_value()) {
+    call->unfinished_bytes += call->compressed->size();
+  }
   if (call->request.has_value()) {
     call->unfinished_bytes += call->request->size();
   }
@@ -322,6 +342,7 @@ void GrpcSession::Fail(Call* call, const absl::Status& status) {
 void GrpcSession::Finish(Call* call, const absl::Status& status) {
   call->end = status;
   call->request.reset();
+  call->compressed.reset();
   call->reader = GrpcMessageReader(options_->message_bytes_max);
   CountUnfinished(call);
   if (call->answering) return Resume(call);
