@@ -77,7 +77,7 @@ TEST(PagesTest, ReadinessIsStricterThanLiveness) {
             "200 ok");
 }
 
-TEST(PagesTest, ALearnerIsAliveButNotReady) {
+TEST(PagesTest, ALearnerIsReadyOnceItHasCaughtUp) {
   EtcdWorld world;
   const auto get = [&](const char* path) {
     return Get(world,
@@ -85,6 +85,7 @@ TEST(PagesTest, ALearnerIsAliveButNotReady) {
                  AskHealth(context, path, query, std::move(done));
                });
   };
+  world.cluster().SetStarting(true);
   world.cluster().SetLearner(1);
   EXPECT_EQ(get("/readyz"), "200 ok");
   world.cluster().SetLearner(0);
@@ -95,6 +96,8 @@ TEST(PagesTest, ALearnerIsAliveButNotReady) {
   EXPECT_EQ(get("/readyz/linearizable_read"), "200 ok");
   EXPECT_EQ(get("/livez"), "200 ok");
   EXPECT_EQ(get("/livez/non_learner"), "404 404 page not found\n");
+  world.cluster().SetStarting(false);
+  EXPECT_EQ(get("/readyz"), "200 ok");
 }
 
 TEST(MetricsTest, HasEtcdsNames) {
