@@ -185,11 +185,10 @@
 # requests without TLS. This prevents DNS rebinding.
 #etcd_allowed_hosts: [localhost, 127.0.0.1]   # example
 
-# Maximum size of a write to the key-value store through this server, up to
-# 4194304.
+# Maximum size in bytes of an etcd client's write, up to 4194304.
 #etcd_max_request_bytes: 1572864
 
-# Maximum number of operations in a transaction through this server, up to 128.
+# Maximum number of operations in an etcd client's transaction, up to 128.
 #etcd_max_txn_ops: 128
 
 # Maximum number of open calls on one HTTP/2 connection of an etcd client.

@@ -276,8 +276,7 @@ constexpr Setting kEtcdSettings[] = {
                              &config->etcd.options.request_bytes_max);
          },
      .fallback = "`1572864`",
-     .help = "Maximum size of a write to the key-value store through this "
-             "server, up to 4194304"},
+     .help = "Maximum size in bytes of an etcd client's write, up to 4194304"},
     {.key = "etcd_max_txn_ops",
      .parse =
          [](const std::string& value, Config* config) {
@@ -285,8 +284,8 @@ constexpr Setting kEtcdSettings[] = {
                              &config->etcd.options.txn_operations_max);
          },
      .fallback = "`128`",
-     .help = "Maximum number of operations in a transaction through this "
-             "server, up to 128"},
+     .help = "Maximum number of operations in an etcd client's transaction, up "
+             "to 128"},
     {.key = "etcd_max_concurrent_streams",
      .parse =
          [](const std::string& value, Config* config) {

@@ -11,6 +11,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/base/time.h"
+#include "jaco/kv/etcd/etcd_options.h"
 #include "jaco/kv/mvcc/txn.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/error_cause.h"
@@ -226,6 +227,12 @@ void EtcdOperatorCalls::OpenStorage::Export(
 EtcdContext EtcdOperatorCalls::With(EtcdContext context, Access* access) {
   context.access = access;
   context.storage = &storage_;
+  // Lower limits apply only to etcd clients, because restores and imports fill
+  // their transactions up to the defaults.
+  const EtcdOptions defaults;
+  context.options.txn_operations_max = defaults.txn_operations_max;
+  context.options.request_bytes_max =
+      std::max(context.options.request_bytes_max, defaults.request_bytes_max);
   return context;
 }
 

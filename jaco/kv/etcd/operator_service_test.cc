@@ -117,5 +117,15 @@ TEST_F(OperatorServiceTest, AStreamEndsWithItsError) {
   EXPECT_EQ(Read(*stream), "the end");
 }
 
+TEST_F(OperatorServiceTest, IgnoresLoweredLimits) {
+  EtcdContext context = world_.context();
+  context.options = {.request_bytes_max = 1, .txn_operations_max = 1};
+  calls_.emplace(context);
+  EXPECT_TRUE(Ask("/v3/kv/txn", R"({"success": [
+      {"request_put": {"key": "YQ=="}},
+      {"request_put": {"key": "Yg=="}}]})")
+                  .ok());
+}
+
 }  // namespace
 }  // namespace jaco::server
