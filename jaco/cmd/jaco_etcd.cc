@@ -125,17 +125,36 @@ absl::StatusOr<GivenEtcdFlags> ReadConfigFile(const std::string& path) {
   return MakeError(ErrorCode::kNotFound, absl::StrCat("cannot read ", path));
 }
 
+// Like CompleteFlags, but as in etcd, a server that is already a member ignores
+// the discovery flags.
+absl::StatusOr<EtcdFlags> CompleteForMember(const GivenEtcdFlags& given) {
+  GivenEtcdFlags rest = given;
+  for (const auto& [name, value] : given.values) {
+    if (!name.starts_with("discovery")) continue;
+    rest.values.erase(name);
+    rest.log.push_back(value.source +
+                       " is without effect. This server is already a member");
+  }
+  auto flags = CompleteFlags(rest);
+  std::error_code ignored;
+  if (flags.ok() &&
+      fs::exists(flags->Get("data-dir") + "/jaco/raft/peers.info", ignored)) {
+    return flags;
+  }
+  return CompleteFlags(given);
+}
+
 absl::StatusOr<EtcdFlags> ReadFlags(const std::vector<std::string>& arguments) {
   const auto given = ParseEtcdFlags(arguments, Environment());
   if (!given.ok()) return given.status();
   const auto path = given->values.find("config-file");
   if (path == given->values.end() || path->second.text.empty()) {
-    return CompleteFlags(*given);
+    return CompleteForMember(*given);
   }
   auto file = ReadConfigFile(path->second.text);
   if (file.ok()) file = PreferConfigFile(*file, *given);
   if (!file.ok()) return file.status();
-  return CompleteFlags(*file);
+  return CompleteForMember(*file);
 }
 
 // Finds flags that contradict each other, before anything is written.

@@ -91,10 +91,13 @@ absl::Status AddKey(const FileSection& section, const std::string& key,
   const GivenEtcdFlags::Value& used =
       given->values.insert({std::string(flag->name), {*text, source}})
           .first->second;
-  if (used.text == *text || flag->treatment == EtcdFlag::Treatment::kHarmless) {
-    return absl::OkStatus();
+  if (used.text == *text) return absl::OkStatus();
+  if (flag->is_security) {
+    return Refuse(path + " is set twice with different values");
   }
-  return Refuse(path + " is set twice with different values");
+  given->log.push_back(absl::StrCat("warning: ", source,
+                                    " is set twice: using the first value"));
+  return absl::OkStatus();
 }
 
 absl::Status AddTopLevelKey(const std::string& key, const YAML::Node& node,

@@ -17,6 +17,7 @@ wal-dir:
 snapshot-count: 10000
 proxy: 'off'
 colour: blue
+name: b
 cipher-suites: [A, B]
 experimental-watch-progress-notify-interval: 5000000000
 initial-cluster: "a=http://127.0.0.1:1,b=http://127.0.0.1:2"
@@ -40,7 +41,7 @@ peer-transport-security:
   EXPECT_EQ(flags->Get("client-cert-allowed-hostname"), "h");
   EXPECT_EQ(flags->Get("watch-progress-notify-interval"), "5000000000ns");
   EXPECT_THAT(flags->log,
-              ElementsAre(HasSubstr("colour"),
+              ElementsAre(HasSubstr("colour"), HasSubstr("set twice"),
                           HasSubstr("peer-transport-security.cert-file"),
                           HasSubstr("proxy"), HasSubstr("snapshot-count")));
 }
@@ -48,7 +49,7 @@ peer-transport-security:
 TEST(EtcdConfigFileTest, OthersAreRefused) {
   for (const char* text :
        {"", "a", "a: [", "- a", "cipher-suites: {a: b}", "cors: [[a]]",
-        "name: a\nname: b", "<<: {cors: a}", "client-transport-security: [a]",
+        "cors: a\ncors: b", "<<: {cors: a}", "client-transport-security: [a]",
         "client-transport-security: {allowed-cn: [a]}"}) {
     EXPECT_THAT(ParseEtcdConfigFile(text).status().message(),
                 HasSubstr("--config-file"))
@@ -58,11 +59,13 @@ TEST(EtcdConfigFileTest, OthersAreRefused) {
 
 TEST(EtcdConfigFileTest, ReplacesFlagsButDropsNoSecuritySetting) {
   const auto with = [](const char* variable) {
-    return PreferConfigFile(ParseEtcdConfigFile("cert-file: /c").value(),
-                            ParseEtcdFlags({}, {variable}).value());
+    return PreferConfigFile(
+        ParseEtcdConfigFile("{cert-file: /c, trusted-ca-file: /a}").value(),
+        ParseEtcdFlags({}, {variable}).value());
   };
   for (const char* variable :
-       {"ETCD_NAME=b", "ETCD_CERT_FILE=/d", "ETCD_CLIENT_CERT_AUTH=0"}) {
+       {"ETCD_NAME=b", "ETCD_CERT_FILE=/d", "ETCD_AUTO_TLS=0", "ETCD_CORS=*",
+        "ETCD_CLIENT_CERT_AUTH=1"}) {
     EXPECT_THAT(with(variable).value().log,
                 ElementsAre(HasSubstr("is ignored")));
   }

@@ -205,8 +205,9 @@ constexpr EtcdFlag kEtcdFlags[] = {
             "not JWTs. Only the `ttl` option is applied")
         .Security()
         .Neutral("simple"),
-    Works("auth-token-ttl",
-          "Using a token does not extend its lifetime. The default is 30 days")
+    Differs("auth-token-ttl",
+            "A token expires this long after the login, even if it is in use. "
+            "The default is 30 days")
         .Security(),
     Differs("bcrypt-cost",
             "jaco hashes passwords with Argon2id at a fixed cost"),

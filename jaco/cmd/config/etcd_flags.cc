@@ -113,10 +113,11 @@ absl::Status ApplyFeatureGates(EtcdFlags* flags) {
         absl::StrSplit(item, absl::MaxSplits('=', 1));
     const absl::string_view name = absl::StripAsciiWhitespace(parts.first);
     const auto* const gate = std::ranges::find(gates, name, &EtcdFlag::name);
-    if (gate == gates.end() || parts.second.empty()) {
-      return flags->Invalid(kFlag, QuotedValue(item) +
-                                       " is not a feature gate of etcd 3.6, "
-                                       "such as InitialCorruptCheck=true");
+    if (gate == gates.end()) {
+      flags->log.push_back(
+          absl::StrCat("warning: feature gate ", QuotedValue(name),
+                       " is ignored: etcd 3.6 has no such gate"));
+      continue;
     }
     GivenEtcdFlags::Value value = {
         parts.second, absl::StrCat(flags->values.at(kFlag).source, " ", name)};
@@ -186,7 +187,9 @@ absl::StatusOr<GivenEtcdFlags> PreferConfigFile(GivenEtcdFlags file,
     if (name == "config-file") continue;
     const EtcdFlag& flag = *FindEtcdFlag(name);
     const auto in_file = file.values.find(name);
-    if (flag.is_security && !IsNeutral(flag, value.text) &&
+    const bool is_implied =
+        name == "client-cert-auth" && file.values.contains("trusted-ca-file");
+    if (flag.is_security && !is_implied && !IsNeutral(flag, value.text) &&
         (in_file == file.values.end() ||
          IsNeutral(flag, in_file->second.text))) {
       return InvalidValue(

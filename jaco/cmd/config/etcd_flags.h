@@ -57,8 +57,7 @@ absl::StatusOr<GivenEtcdFlags> PreferConfigFile(GivenEtcdFlags file,
                                                 const GivenEtcdFlags& others);
 
 // Applies the treatment of each flag and adds defaults. Returns
-// validation_failed for a refused flag, an invalid switch or an unknown feature
-// gate.
+// validation_failed for a refused flag or an invalid switch.
 absl::StatusOr<EtcdFlags> CompleteFlags(GivenEtcdFlags given);
 
 }  // namespace jaco::cmd

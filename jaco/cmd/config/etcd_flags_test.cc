@@ -223,14 +223,16 @@ TEST(EtcdFlagsTest, EveryFlagThatWorksReachesTheSettings) {
       others.emplace_back(flag.name);
     }
   }
-  EXPECT_THAT(others, ElementsAre("config-file", "data-dir",
-                                  "force-new-cluster", "auto-tls"));
+  EXPECT_THAT(others,
+              ElementsAre("config-file", "data-dir", "force-new-cluster",
+                          "auto-tls", "feature-gates"));
 }
 
 TEST(EtcdFlagsTest, SwitchesAndGatesAreValidated) {
   EXPECT_TRUE(ConfigOf({"--client-cert-auth=T"}).etcd.client_cert_auth);
   EXPECT_FALSE(Parse({"--client-cert-auth=ture"}).ok());
-  EXPECT_FALSE(Parse({"--feature-gates=Colour=true"}).ok());
+  EXPECT_THAT(Parse({"--feature-gates=Colour=true"})->log,
+              ElementsAre(HasSubstr("no such gate")));
   EXPECT_FALSE(Parse({"--feature-gates=LeaseCheckpoint"}).ok());
   EXPECT_THAT(
       Parse({"--feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=true"})

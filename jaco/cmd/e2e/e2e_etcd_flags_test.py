@@ -89,6 +89,12 @@ class CleartextTest(MemberTest):
     self.assert_refused('no certificate', ETCD_CLIENT_CRL_FILE='crl')
     self.assertFalse(os.path.exists('a'))
 
+  def test_a_member_ignores_discovery(self):
+    self.assert_refused('no discovery', ETCD_DISCOVERY_SRV='a.test')
+    self.start()
+    self.member.stop()
+    self.start(ETCD_DISCOVERY_SRV='a.test')
+
   def test_metrics_take_the_raft_port_and_expose_no_keys(self):
     self.start()
     self.client.do('put', 'k', 'v')
