@@ -26,6 +26,8 @@ namespace {
 constexpr size_t kLargeValueBytes = size_t{8} << 10;
 // Loading pauses after this many bytes, so that it delays writes only briefly.
 constexpr int64_t kLoadSliceBytesMax = int64_t{1} << 20;
+// Reading a change counts as this many bytes, even if its value is empty.
+constexpr int64_t kBytesPerChange = 512;
 
 using Places = absl::InlinedVector<Place, 4>;
 
@@ -59,6 +61,7 @@ absl::Status LoadStoredEvents(KvDatabase& db, MergedKeys& keys,
   std::optional<Revision> created = CreationOf(stored);
   absl::StatusOr<Places> places = ChangesUpTo(keys, created);
   if (!places.ok()) return places.status();
+  *bytes += kBytesPerChange * static_cast<int64_t>(places->size());
   absl::InlinedVector<Revision, 4> events;  // Newest first.
   while (!places->empty()) {
     const Place place = places->back();

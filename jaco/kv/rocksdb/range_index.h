@@ -27,7 +27,7 @@ class RangeIndex {
   // The index of a store that has never had a key is ready at once.
   explicit RangeIndex(const Header& header);
 
-  // If neither is true, loading has failed.
+  // An index that is neither loading nor ready has failed to load.
   bool is_loading() const { return state_ == State::kLoading; }
   bool is_ready() const { return state_ == State::kReady; }
 

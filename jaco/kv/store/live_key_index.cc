@@ -125,6 +125,7 @@ struct LiveKeyIndex::Event {
 void LiveKeyIndex::Leaf::Append(const Event& event) {
   event.Encode(&encoded);
   ++events;
+  counted += event.DeltaAt(counted_at);
   live += event.created ? 1 : -1;
   oldest = std::min(oldest, event.revision);
   newest = std::max(newest, event.revision);
@@ -136,10 +137,13 @@ void LiveKeyIndex::Leaf::Append(const Event& event) {
 int64_t LiveKeyIndex::Leaf::CountAt(Revision at) const {
   if (at >= newest) return live;
   if (at < oldest) return 0;
-  int64_t count = 0;
+  if (std::exchange(counted_at, at) == at) return counted;
+  counted = 0;
   const char* next = encoded.data();
-  for (size_t i = 0; i < events; ++i) count += Event::Decode(next).DeltaAt(at);
-  return count;
+  for (size_t i = 0; i < events; ++i) {
+    counted += Event::Decode(next).DeltaAt(at);
+  }
+  return counted;
 }
 
 std::vector<LiveKeyIndex::Event> LiveKeyIndex::Leaf::SortedEvents() const {

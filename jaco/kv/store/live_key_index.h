@@ -65,6 +65,9 @@ class LiveKeyIndex {
     Revision oldest = kNever;
     Revision newest = 0;
     Revision oldest_deletion = kNever;
+    // The last count that needed decoding. Every page of a list repeats it.
+    mutable Revision counted_at = kNever;
+    mutable int64_t counted = 0;
   };
   // The leaves by their lower bound. The first bound is "". A leaf's keys range
   // up to and including the next bound, so that a key that is often recreated
