@@ -78,6 +78,10 @@ LocalStore::Hooks ReplicatedKv::StoreHooks() {
           [this](const absl::Status& damage) {
             on_corruption_(damage, /*blocks_requests=*/true);
           },
+      .suspect =
+          [this](const absl::Status& damage) {
+            on_corruption_(damage, /*blocks_requests=*/false);
+          },
       .close_snapshots =
           [this](absl::AnyInvocable<void()> closed) {
             exports_.CloseAll(std::move(closed));

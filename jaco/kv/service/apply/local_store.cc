@@ -190,9 +190,8 @@ void LocalStore::OnOpened(const ApplyBatch& batch) {
   hooks_.opened();
 }
 
-// Runs as a read, so that it takes turns with commands and other reads. An
-// error is only logged: the store works without the index, and the scrub and
-// the clients' reads decide what happens to unreadable keys.
+// Runs as a read, so that it takes turns with commands and other reads. The
+// store works without the index, so after an error a scrub decides what to do.
 void LocalStore::LoadIndex() {
   reads_.Enqueue(MakePendingRead<std::string>(
       [](ReadContext store,
@@ -209,6 +208,7 @@ void LocalStore::LoadIndex() {
                 "cannot index the keys, so counts and paged reads are slow "
                 "until the store is repaired or the server restarts: ",
                 *error));
+        hooks_.suspect(absl::DataLossError(*error));
       }));
 }
 

@@ -44,6 +44,8 @@ class LocalStore {
     absl::AnyInvocable<void(raft::LogIndex)> applied;
     // Reports corruption that made a read fail.
     absl::AnyInvocable<void(const absl::Status&)> unreadable;
+    // Reports that the index could not be loaded, which suggests corruption.
+    absl::AnyInvocable<void(const absl::Status&)> suspect;
     // Closes all snapshots of the store, and then runs the callback.
     absl::AnyInvocable<void(absl::AnyInvocable<void()>)> close_snapshots;
   };
