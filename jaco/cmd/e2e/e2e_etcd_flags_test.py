@@ -22,6 +22,7 @@ from unittest import mock
 from e2e_host import free_port, wait
 from etcd_members import Client, Member, encode
 
+JACO = os.path.abspath(sys.argv[2])
 JACO_ETCD = os.path.abspath(sys.argv[3])
 HTTP_VERSIONS = ('--http1.1', '--http2-prior-knowledge')
 GRPC_PUT = '/etcdserverpb.KV/Put'
@@ -132,6 +133,15 @@ class CleartextTest(MemberTest):
       _, found = curl(self.url + '/v3/kv/range', version,
                       body={'key': encode('k')})
       self.assertEqual(len(json.loads(found)['kvs'][0]['value']), 5_200_000)
+
+  def test_larger_values_can_be_restored(self):
+    self.start('--max-request-bytes=4000000')
+    curl(self.url + '/v3/kv/put', body=put_request(3_900_000))
+    snapshot = [JACO, '--socket', 'a/jaco.sock', 'operator', 'snapshot']
+    subprocess.run([*snapshot, 'save', 'a.snap'], check=True)
+    self.client.do('del', 'k')
+    subprocess.run([*snapshot, 'restore', 'a.snap'], check=True)
+    self.assertEqual(len(self.client.get('k')), 3_900_000)
 
   def test_progress_notifications(self):
     self.start(ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL='100ms')

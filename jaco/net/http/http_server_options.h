@@ -21,8 +21,8 @@ struct HttpServerOptions {
   const env::Clock* rate_limit_clock = nullptr;
   size_t header_bytes_max = 16 << 10;
   size_t body_bytes_max = 1 << 20;
-  // Instead of it, for callers of a route with a value: 1.5 MiB in base64.
-  size_t value_bytes_max = 3 << 20;
+  // Instead of it, for callers of a route with a value: 4 MiB in base64.
+  size_t value_bytes_max = 6 << 20;
   // Of those who say nothing of themselves, where they need not.
   size_t stranger_body_bytes_max = 64 << 10;
   // Instead of both, for privileged callers of an archive route; the time is
