@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 
@@ -25,7 +26,8 @@ class Histogram {
   // Returns the quantile for `part`, which is between 0 and 1.
   uint64_t Quantile(double part) const {
     const auto wanted = std::max<uint64_t>(
-        1, static_cast<uint64_t>(part * static_cast<double>(count_) + 0.5));
+        1,
+        static_cast<uint64_t>(std::round(part * static_cast<double>(count_))));
     uint64_t seen = 0;
     for (size_t place = 0; place < counts_.size(); ++place) {
       seen += counts_[place];
@@ -41,7 +43,7 @@ class Histogram {
 
   static size_t PlaceOf(uint64_t value) {
     if (value < kParts) return value;
-    const int shift = std::bit_width(value) - kBits - 1;
+    const int shift = static_cast<int>(std::bit_width(value)) - kBits - 1;
     return static_cast<size_t>(shift) * kParts + (value >> shift);
   }
   static uint64_t LeastAt(size_t place) {
