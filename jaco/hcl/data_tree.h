@@ -6,7 +6,7 @@
 #include "jaco/hcl/tree.h"
 
 namespace boost::json {
-class value;
+class value;  // NOLINT(readability-identifier-naming): Boost's name
 }  // namespace boost::json
 
 namespace jaco::jobs::file {
