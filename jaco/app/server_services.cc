@@ -28,6 +28,7 @@
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/ops/audit/audit_service.h"
 #include "jaco/ops/backup/backup_service.h"
+#include "jaco/ops/backup/import_service.h"
 #include "jaco/ops/events/event_service.h"
 #include "jaco/ops/integrity/integrity_monitor.h"
 #include "jaco/ops/overview/overview_service.h"
@@ -91,6 +92,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
 
   auto& backups =
       services->Add<BackupService>(node, &certificates, &bootstrap, keys);
+  services->Add<ImportService>(node, keys);
   auto& users = services->Add<UserService>(
       node, std::bind_front(&JoinService::IssueToken, &joins));
   auto& actions = services->Add<BootstrapActions>(

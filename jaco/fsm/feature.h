@@ -37,6 +37,8 @@ enum class Feature : uint32_t {
   kVariables = 6,
   // Jobs have deployments, services, children, and all of Nomad's four types.
   kDeployments = 7,
+  // The key store imports revisions, and skips those that a recovery has lost.
+  kRevisionJumps = 8,
 };
 
 }  // namespace jaco::fsm

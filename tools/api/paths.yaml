@@ -88,6 +88,7 @@ data:
     POST /v1/etcd/kv/txn: [Runs a transaction., {in: {compare: 'any?', success: 'any?', failure: 'any?'}, body: '{"success": [{"request_put": {"key": "YQ==", "value": "Mg=="}}]}', out: KeyResponse}]
     POST /v1/etcd/watch: ['Watches keys and streams their changes, one JSON object per line.', {in: {create_request: KeyRange}, body: '{"create_request": {"key": "YQ==", "start_revision": 1}}', curl: -N --max-time 2, out: application/x-ndjson}]
     POST /v1/etcd/kv/deleterange: [Deletes keys., {in: KeyRange, body: '{"key": "YQ=="}', out: KeyResponse}]
+    POST /v1/etcd/kv/import: ['Stages a piece of an import, commits the import or aborts it. `jaco kv import` uses this.', {in: {id: text, piece: 'any?', commit: 'any?', abort: 'bool?'}, body: '{"id": "1", "abort": true}', out: KeyResponse}]
     POST /v1/etcd/kv/compaction: [Compacts the history before a revision., {in: {revision: text}, body: '{"revision": "2"}', out: KeyResponse}]
     POST /v1/etcd/lease/grant: [Creates a lease., {in: {ID: 'text?', TTL: text}, body: '{"ID": "7", "TTL": "600"}', out: KeyResponse}]
     POST /v1/etcd/lease/keepalive: [Renews a lease., {in: {ID: text}, body: '{"ID": "7"}', out: KeyResponse}]

@@ -9,6 +9,7 @@ import os
 import shutil
 import subprocess
 import sys
+import time
 import unittest
 from typing import Any, List
 
@@ -94,8 +95,8 @@ class KeysBackupTest(unittest.TestCase):
     wait('a leader', lambda: self.host.jaco('kv', 'get', 'leased').returncode
          == 0)
     self.assertEqual(self.keys(), keys)
-    self.assertRegex(self.command('kv', 'put', 'new', '1'),
-                     r'at revision 10000000\d\d\n')
+    seen = int(self.command('kv', 'put', 'new', '1').split()[-1])
+    self.assertAlmostEqual(seen / 1e6, time.time(), delta=300)
 
     # Restoring also works while jacod is stopped.
     self.host.stop()
@@ -109,6 +110,9 @@ class KeysBackupTest(unittest.TestCase):
     wait('a leader', lambda: self.host.jaco('kv', 'get', 'leased').returncode
          == 0)
     self.assertEqual(self.keys(), keys)
+    # The second restore does not reuse the revisions of the first.
+    self.assertGreater(int(self.command('kv', 'put', 'new', '1').split()[-1]),
+                       seen + 1)
 
   def test_a_snapshot_takes_the_keys_back(self) -> None:
     values = self.values()

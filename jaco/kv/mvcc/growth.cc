@@ -45,6 +45,9 @@ int64_t BytesToAdd(const etcdserverpb::LeaseGrantRequest& /*request*/) {
 int64_t BytesToAdd(const Command& command) {
   if (command.has_put()) return BytesToAdd(command.put());
   if (command.has_txn()) return BytesToAdd(command.txn());
+  if (command.import_step().has_piece()) {
+    return static_cast<int64_t>(command.ByteSizeLong());
+  }
   return command.has_lease_grant() ? BytesToAdd(command.lease_grant()) : 0;
 }
 

@@ -35,6 +35,7 @@ void Lessor::Start(const GrantedLease& lease, Instant from) {
 }
 
 void Lessor::OnGranted(const GrantedLease& lease, Instant now) {
+  if (lease.may_be_known && leases_.contains(lease.id)) return;
   OnEnded(lease.id);
   Start(lease, now);
 }

@@ -30,6 +30,8 @@ inline constexpr size_t kLeasesEndedMax = 1000;
 struct GrantedLease {
   LeaseId id = 0;
   int64_t ttl_seconds = 0;
+  // If true, a lease that the lessor already tracks keeps its expiry time.
+  bool may_be_known = false;
 };
 
 // All instants must come from one monotonic clock and must never decrease.

@@ -18,9 +18,11 @@
 #include "jaco/base/hash.h"
 #include "jaco/kv/mvcc/check.h"
 #include "jaco/kv/mvcc/content_digest.h"
+#include "jaco/kv/mvcc/importer.h"
 #include "jaco/kv/mvcc/key_range.h"
 #include "jaco/kv/mvcc/key_value.h"
 #include "jaco/kv/mvcc/lease_table.h"
+#include "jaco/kv/mvcc/lost_revisions.h"
 #include "jaco/kv/mvcc/operations.h"
 #include "jaco/kv/mvcc/range_answer.h"
 #include "jaco/kv/mvcc/removal.h"
@@ -83,12 +85,14 @@ absl::Status Machine::Load() {
       rows_.ScanMetadata(kContentMetadataName, load_content);
   if (!read.ok()) return read;
   if (!sound) return absl::DataLossError("the key store's digest is corrupt");
+  if (absl::Status s = importer_.Load(); !s.ok()) return s;
   return leases_.Load(rows_);
 }
 
 void Machine::Begin(raft::LogIndex index, raft::Term term, Command command) {
   JACO_CHECK(!command_.has_value());
   JACO_CHECK_MSG(index > applied(), "entry ", index.value());
+  JACO_CHECK(!installing() || command.has_import_step());
   command_ = std::move(command);
   index_ = index;
   term_ = term;
@@ -151,6 +155,10 @@ absl::StatusOr<MachineStep> Machine::Run(int64_t rows_max) {
       return Revoke(command_->lease_revoke().id(), rows_max);
     case Command::kLeasesExpired:
       return Expire(command_->leases_expired(), rows_max);
+    case Command::kImportStep:
+      return Import(command_->import_step());
+    case Command::kSkipLostRevisions:
+      return Skip(command_->skip_lost_revisions());
     case Command::PAYLOAD_NOT_SET:
       break;
   }
@@ -269,6 +277,48 @@ absl::StatusOr<MachineStep> Machine::Expire(const LeasesExpired& expired,
   return Done(nullptr, std::monostate());
 }
 
+absl::StatusOr<MachineStep> Machine::Import(const ImportStep& step) {
+  using Outcome = ImportWrite::Outcome;
+  absl::StatusOr<ImportWrite> write = importer_.Apply(step);
+  if (!write.ok()) return write.status();
+  const bool has_more = write->outcome == Outcome::kInstalling;
+  const auto written =
+      Write(std::move(write->changes), std::move(write->notes),
+            has_more ? Part::kOther : Part::kBeforeJump, write->revision);
+  if (!written.ok()) return written.status();
+  if (has_more) return MachineStep();
+  const absl::Status status =
+      write->outcome == Outcome::kInstalled
+          ? JumpTo(step.commit().revision(), write->compact_revision)
+          : AdvanceTo(index_);
+  if (!status.ok()) return status;
+  etcdserverpb::TxnResponse response;
+  response.mutable_header()->set_revision(rows_.revision());
+  response.set_succeeded(write->outcome != Outcome::kRefused);
+  return Done(nullptr, std::move(response));
+}
+
+absl::StatusOr<MachineStep> Machine::Skip(const SkipLostRevisions& skip) {
+  const absl::StatusOr<bool> needed = MustSkipRevisions(rows_, skip.epoch());
+  if (!needed.ok()) return needed.status();
+  Revision revision = rows_.revision();
+  if (*needed) {
+    const auto written =
+        Write({}, {EpochMetadata(skip.epoch())}, Part::kBeforeJump);
+    if (!written.ok()) return written.status();
+    revision = RevisionAfterLoss(revision, skip.time_unix_us());
+  }
+  if (absl::Status s = JumpTo(revision, /*compacted=*/0); !s.ok()) return s;
+  return Done(nullptr, std::monostate());
+}
+
+absl::Status Machine::JumpTo(Revision revision, Revision compacted) {
+  if (revision > rows_.revision()) return rows_.SkipTo(index_, revision);
+  compacted = std::min(compacted, rows_.revision());
+  return compacted > rows_.compacted() ? rows_.Compact(index_, compacted)
+                                       : AdvanceTo(index_);
+}
+
 absl::StatusOr<SharedEvents> Machine::EndLease(LeaseId id, Part part) {
   std::vector<MetadataEdit> notes;
   for (const Change& change : found_) leases_.Take(change, &notes);
@@ -285,8 +335,9 @@ absl::StatusOr<SharedEvents> Machine::WriteChanges(
 
 absl::StatusOr<SharedEvents> Machine::Write(std::vector<Change> changes,
                                             std::vector<MetadataEdit> notes,
-                                            Part part) {
-  const bool was_between = std::exchange(between_entries_, part != Part::kLast);
+                                            Part part, Revision revision_min) {
+  const bool was_between =
+      std::exchange(between_entries_, part == Part::kOther);
   if (!changes.empty() || was_between != between_entries_) {
     for (const Change& change : changes) content_.Take(change);
     std::string value = content_.Encode();
@@ -295,7 +346,9 @@ absl::StatusOr<SharedEvents> Machine::Write(std::vector<Change> changes,
         {.name = std::string(kContentMetadataName), .value = std::move(value)});
   }
   Batch batch{.applied = part == Part::kLast ? index_ : rows_.applied(),
-              .revision = rows_.revision() + (changes.empty() ? 0 : 1),
+              .revision = changes.empty()
+                              ? rows_.revision()
+                              : std::max(rows_.revision() + 1, revision_min),
               .notes = std::move(notes)};
   SharedEvents events;
   if (!changes.empty()) {

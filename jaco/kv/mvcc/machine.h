@@ -21,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/base/hash.h"
 #include "jaco/kv/mvcc/content_digest.h"
+#include "jaco/kv/mvcc/importer.h"
 #include "jaco/kv/mvcc/lease_table.h"
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/proto/rpc.pb.h"
@@ -40,7 +41,7 @@ struct Events {
 using SharedEvents = std::shared_ptr<const Events>;
 
 // The response that matches the command's type, or std::monostate for
-// LeasesExpired. Only the revision is set in the header.
+// LeasesExpired and SkipLostRevisions. Only the revision is set in the header.
 using Response =
     std::variant<std::monostate, etcdserverpb::PutResponse,
                  etcdserverpb::DeleteRangeResponse, etcdserverpb::TxnResponse,
@@ -57,7 +58,7 @@ struct ApplyResult {
 
 struct MachineStep {
   // The changes of the revision that this step created, or null if it created
-  // none.
+  // none. An import or a skip moves the revision without events.
   SharedEvents events;
   // The command's result, or nullopt if the command needs another step.
   std::optional<ApplyResult> apply_result;
@@ -93,9 +94,12 @@ class Machine {
 
   raft::LogIndex applied() const { return rows_.applied(); }
   const LeaseTable& leases() const { return leases_; }
+  // Returns true while an import is partly applied, even if the machine was
+  // reopened in that state. Clients must not see the store during that time.
+  bool installing() const { return importer_.installing(); }
 
   // Returns a hash of the keys, leases and revision that does not depend on
-  // compaction. Returns nullopt while a command that expires several leases is
+  // compaction. Returns nullopt while a command with several revisions is
   // partly applied, even if the machine was reopened in that state.
   std::optional<Hash128> digest() const;
   // Returns a hash of the latest keys. ContentReader computes the same hash.
@@ -105,8 +109,9 @@ class Machine {
   explicit Machine(Store& rows) : rows_(rows) {}
 
   // Says whether a write is the last one for its log entry. The entry counts as
-  // applied only after its last write.
-  enum class Part : uint8_t { kLast, kOther };
+  // applied only after its last write. After kBeforeJump, `JumpTo` completes
+  // the entry in the same step.
+  enum class Part : uint8_t { kLast, kOther, kBeforeJump };
 
   absl::Status Load();
 
@@ -124,17 +129,24 @@ class Machine {
   absl::StatusOr<MachineStep> Revoke(LeaseId id, int64_t rows_max);
   absl::StatusOr<MachineStep> Expire(const LeasesExpired& expired,
                                      int64_t rows_max);
+  absl::StatusOr<MachineStep> Import(const ImportStep& step);
+  absl::StatusOr<MachineStep> Skip(const SkipLostRevisions& skip);
 
+  // Completes the entry, and raises the revision and the compacted revision to
+  // at least these values. Raising the revision compacts all history.
+  absl::Status JumpTo(Revision revision, Revision compacted);
   // Removes the lease and deletes its keys, which have been collected in
   // `found_`.
   absl::StatusOr<SharedEvents> EndLease(LeaseId id, Part part);
   absl::StatusOr<SharedEvents> WriteChanges(std::vector<Change> changes);
+  // The changes get the next revision, or `revision_min` if that is higher.
   absl::StatusOr<SharedEvents> Write(std::vector<Change> changes,
-                                     std::vector<MetadataEdit> notes,
-                                     Part part);
+                                     std::vector<MetadataEdit> notes, Part part,
+                                     Revision revision_min = 0);
 
   Store& rows_;
   LeaseTable leases_;
+  Importer importer_{&rows_, &leases_};
   ContentDigest content_;
   // True if the store contains part of the effects of the next log entry.
   bool between_entries_ = false;

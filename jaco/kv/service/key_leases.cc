@@ -44,11 +44,20 @@ void KeyLeases::OnApplied() {
     if (term_ != raft::Term()) Resign();
     if (!leads || raft->log().TermAt(raft->applied()) != raft->term()) return;
     term_ = raft->term();
-    hooks_.list([this, term = term_](
-                    absl::StatusOr<std::vector<kv::GrantedLease>> leases) {
-      if (leases.ok() && term == term_) Lead(*leases);
-    });
+    ListLeases();
   }
+}
+
+// The read times out if the store is busy for long, as with a large import.
+void KeyLeases::ListLeases() {
+  hooks_.list([this, term = term_](
+                  absl::StatusOr<std::vector<kv::GrantedLease>> leases) {
+    if (term != term_) return;
+    if (leases.ok()) return Lead(*leases);
+    if (etcd::ErrorOf(leases.status()) == Error::kTimeoutAppliedIndex) {
+      ListLeases();
+    }
+  });
 }
 
 void KeyLeases::Lead(const std::vector<kv::GrantedLease>& leases) {

@@ -94,6 +94,7 @@ class KeyLeases {
     std::vector<kv::LeaseId> ids;
   };
 
+  void ListLeases();
   void Lead(const std::vector<kv::GrantedLease>& leases);
   void AnswerWaiting();
   void Arm();

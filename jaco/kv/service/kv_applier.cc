@@ -232,6 +232,7 @@ absl::Status KvApplier::Expect(ApplyBatch& batch) {
 
 absl::Status KvApplier::Apply(ApplyBatch& batch) {
   machine_->SetReportChanges(hub_->HasWatchers());
+  int imported = 0;
   while (current_.has_value() || !entries_.empty()) {
     const bool has_room =
         backend_->HasRoom() ||
@@ -245,7 +246,8 @@ absl::Status KvApplier::Apply(ApplyBatch& batch) {
     if (step->events != nullptr) Publish(*step->events);
     if (step->apply_result.has_value()) {
       Conclude(*std::move(step->apply_result), batch);
-    } else {
+    } else if (!machine_->installing() ||
+               ++imported % kImportedRevisionsPerStep == 0) {
       ++steps_;
     }
   }
@@ -268,6 +270,7 @@ absl::Status KvApplier::BeginNext() {
                      entry.id.index.value(), ", this build cannot apply it"));
   }
   ending_ = EndedBy(command);
+  if (command.import_step().has_commit()) last_import_ = entry.id.index;
   machine_->Begin(entry.id.index, entry.id.term, std::move(command));
   return absl::OkStatus();
 }
@@ -275,6 +278,10 @@ absl::Status KvApplier::BeginNext() {
 void KvApplier::Conclude(kv::ApplyResult result, ApplyBatch& batch) {
   const KeyEntry done = *std::exchange(current_, std::nullopt);
   RecordDigest();
+  if (rows_.revision() > published_) {  // The revision moved without events.
+    hub_->OnStoreReplaced();
+    published_ = rows_.revision();
+  }
   ReportLeaseChanges(done.entry->id.index, result, batch);
   if (!done.awaited) return;
   batch.results.emplace_back(done.entry->id.index,
@@ -296,6 +303,11 @@ void KvApplier::ReportLeaseChanges(raft::LogIndex index,
           std::get_if<etcdserverpb::LeaseGrantResponse>(&result.response)) {
     batch.leases.push_back(
         {.id = granted->id(), .ttl_seconds = granted->ttl()});
+  }
+  if (index == last_import_) {
+    for (const auto& [id, lease] : machine_->leases().leases()) {
+      batch.leases.push_back({id, lease.ttl_seconds, /*may_be_known=*/true});
+    }
   }
   for (const kv::LeaseId id : ending_) {
     if (machine_->leases().Find(id) == nullptr) batch.leases.push_back({id, 0});
@@ -325,6 +337,10 @@ absl::Status KvApplier::Answer(ApplyBatch& batch) {
   int steps = 0;
   absl::Status status;
   for (std::unique_ptr<PendingRead>& read : batch.reads) {
+    // A backup must not be taken from a flush in the middle of an import.
+    if (read->durable.value() != 0) {
+      read->durable = std::max(read->durable, last_import_);
+    }
     if (!status.ok() || steps == kStepsPerBatch || !MayAnswer(*read)) {
       waiting.push_back(std::move(read));
       continue;

@@ -134,6 +134,8 @@ class KvApplier {
   // spread over many short batches.
   static constexpr int64_t kRowsPerStep = 1000;
   static constexpr int kStepsPerBatch = 4;
+  // An import installs one revision at a time. This many count as one step.
+  static constexpr int kImportedRevisionsPerStep = 128;
   // The limit on responses to one stream in one batch. Before the next batch,
   // the applier learns whether the client accepts more.
   static constexpr size_t kStreamBytesPerBatch = size_t{1} << 20;
@@ -187,8 +189,10 @@ class KvApplier {
   void TakeWatchOps(ApplyBatch& batch);
   void GiveResponses(ApplyBatch& batch);
   // Returns true if the store was reopened and has not yet reapplied everything
-  // that it had applied before.
-  bool IsBehind() const { return machine_->applied() < highest_; }
+  // that it had applied before, or if it has only part of an import.
+  bool IsBehind() const {
+    return machine_->applied() < highest_ || machine_->installing();
+  }
 
   const kv::StoreDir dir_;
   const kv::BackendFactory factory_;
@@ -205,6 +209,7 @@ class KvApplier {
   // full disk can delay the move.
   bool must_set_aside_ = false;
   raft::LogIndex highest_;
+  raft::LogIndex last_import_;  // The latest entry that commits an import.
   DigestHistory digests_;
 
   std::deque<KeyEntry> entries_;

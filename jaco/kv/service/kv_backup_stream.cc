@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "jaco/base/error.h"
+#include "jaco/kv/mvcc/lost_revisions.h"
 #include "jaco/kv/service/kv_applier.h"
+#include "jaco/kv/service/recovery_fence.h"
 #include "jaco/storage/damage.h"
 
 namespace jaco::server {
@@ -103,11 +105,10 @@ absl::Status KvRestorer::Finish() {
   return absl::OkStatus();
 }
 
-absl::Status KvRestorer::Adopt(env::FileSystem& fs, raft::LogIndex applied,
-                               const std::string& history) {
+absl::Status KvRestorer::Adopt(env::FileSystem& fs, const Start& start) {
   auto kept = format_.open(fs, place_.received());
   if (!kept.ok()) return kept.status();
-  absl::Status status = Renew(**kept, fs, applied, history);
+  absl::Status status = Renew(**kept, fs, start);
   kept->reset();
   if (!status.ok()) return status;
   adopted_ = true;
@@ -116,9 +117,9 @@ absl::Status KvRestorer::Adopt(env::FileSystem& fs, raft::LogIndex applied,
 
 // Prepares the store for a new Raft log. No entry of the old log is needed.
 absl::Status KvRestorer::Renew(kv::Backend& kept, env::FileSystem& fs,
-                               raft::LogIndex applied,
-                               const std::string& history) const {
+                               const Start& start) const {
   kv::Store& rows = kept.rows();
+  const raft::LogIndex applied = start.entry.index;
   if (rows.applied() >= applied || applied.value() > kSane ||
       rows.revision() > static_cast<kv::Revision>(kSane)) {
     return Damaged("its key store does not match its cluster state");
@@ -127,9 +128,12 @@ absl::Status KvRestorer::Renew(kv::Backend& kept, env::FileSystem& fs,
       rows.Write({.applied = rows.applied(),
                   .revision = rows.revision(),
                   .notes = {{.name = std::string(kHistoryMetadataName),
-                             .value = history}}});
+                             .value = start.history},
+                            kv::EpochMetadata(EpochOf(start.entry.term))}});
   if (status.ok()) {
-    status = rows.SkipTo(applied, rows.revision() + kSkippedRevisions);
+    status = rows.SkipTo(
+        applied,
+        kv::RevisionAfterLoss(rows.revision(), absl::ToUnixMicros(start.time)));
   }
   return status.ok() ? kept.EndFlush(kept.BeginFlush()(fs)) : status;
 }

@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "jaco/env/environment.h"
 #include "jaco/kv/store/backend.h"
 #include "jaco/kv/store/store.h"
@@ -47,9 +48,12 @@ class KvBackupStream final : public ByteSource {
 // so call them from jobs on a disk lane, one at a time.
 class KvRestorer {
  public:
-  // How far the revision of a restored store jumps ahead. Clients may have seen
-  // revisions newer than the archive, and those numbers must not be reused.
-  static constexpr kv::Revision kSkippedRevisions = 1'000'000'000;
+  // Where the restored cluster starts.
+  struct Start {
+    raft::EntryId entry;  // The entry after which its log begins.
+    std::string history;  // The history ID.
+    absl::Time time;
+  };
 
   KvRestorer(kv::StoreDir place, kv::BackendFactory format)
       : place_(std::move(place)), format_(std::move(format)) {}
@@ -62,18 +66,17 @@ class KvRestorer {
   // Returns the first part of the archive.
   const std::string& head() const { return head_; }
 
-  // Installs the restored store where the server opens it, with the applied
-  // index `applied` and the history ID `history`. Call this after `Finish`.
-  // Returns data_loss if the store is already at or beyond `applied`.
-  absl::Status Adopt(env::FileSystem& fs, raft::LogIndex applied,
-                     const std::string& history);
+  // Installs the restored store where the server opens it, and skips the
+  // revisions that clients may have seen since the backup. Call this after
+  // `Finish`. Returns data_loss if the store is already at or beyond `start`.
+  absl::Status Adopt(env::FileSystem& fs, const Start& start);
   // Deletes all restored data, whether or not `Adopt` has installed it.
   absl::Status Clear(env::FileSystem& fs);
 
  private:
   absl::Status Take(env::FileSystem& fs, absl::string_view part);
   absl::Status Renew(kv::Backend& kept, env::FileSystem& fs,
-                     raft::LogIndex applied, const std::string& history) const;
+                     const Start& start) const;
 
   const kv::StoreDir place_;
   const kv::BackendFactory format_;

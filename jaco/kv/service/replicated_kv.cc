@@ -1,6 +1,7 @@
 #include "jaco/kv/service/replicated_kv.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -57,7 +58,9 @@ ReplicatedKv::ReplicatedKv(Node* node, const kv::RocksDbStoreOptions& disk)
       lease_endpoint_(node, &store_, &leases_),
       compaction_(env_, CompactionHooks()),
       exports_(node, &store_, &on_corruption_),
-      recovery_(node, &store_) {
+      recovery_(node, &store_),
+      recovery_fence_(node, &store_,
+                      std::bind_front(&ReplicatedKv::Propose, this)) {
   node_->Pair(this);
   node_->WatchState([this] { OnStateChange(); });
 }
@@ -150,6 +153,9 @@ void ReplicatedKv::OnStateChange() {
   leases_.OnApplied();
   leases_.OnMachine(store_.cursor().Reached());
   recovery_.FetchMissing();
+  if (node_->state().keys_since().value() != 0 && node_->HasCaughtUp()) {
+    recovery_fence_.Open();
+  }
   store_.MaybeScheduleBatch();
 }
 
@@ -213,12 +219,25 @@ void ReplicatedKv::Leave(bool keep, absl::AnyInvocable<void()> closed) {
   leases_.Resign();
   compaction_.Reset();
   recovery_.Reset();
+  recovery_fence_.Reset();
   store_.Leave(keep, std::move(closed));
 }
 
 // ---- Writes.
 
 void ReplicatedKv::Write(kv::Command command, Done<kv::Response> done) {
+  if (!recovery_fence_.IsClosed()) {
+    return Propose(std::move(command), std::move(done));
+  }
+  recovery_fence_.Hold(
+      [this, command = std::move(command),
+       done = std::move(done)](const absl::Status& status) mutable {
+        if (!status.ok()) return done(status);
+        Write(std::move(command), std::move(done));
+      });
+}
+
+void ReplicatedKv::Propose(kv::Command command, Done<kv::Response> done) {
   DropUnknownFields(command);
   std::string bytes = fsm::BeginKeysCommand(command.ByteSizeLong());
   command.AppendToString(&bytes);
@@ -275,6 +294,18 @@ kv::WatchStreamId ReplicatedKv::OpenWatches(kv::WatchSink* sink) {
 
 void ReplicatedKv::AskWatches(kv::WatchStreamId stream,
                               etcdserverpb::WatchRequest request) {
+  if (!recovery_fence_.IsClosed()) {
+    return RequestWatch(stream, std::move(request));
+  }
+  // A watch may proceed after an error, because the skip will cancel it.
+  recovery_fence_.Hold([this, stream, request = std::move(request)](
+                           const absl::Status&) mutable {
+    RequestWatch(stream, std::move(request));
+  });
+}
+
+void ReplicatedKv::RequestWatch(kv::WatchStreamId stream,
+                                etcdserverpb::WatchRequest request) {
   store_.cursor().UpdateReplayTarget();
   store_.watches().Request(stream, std::move(request),
                            store_.cursor().HasReplayed());

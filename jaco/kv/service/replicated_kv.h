@@ -32,6 +32,7 @@
 #include "jaco/kv/service/kv_service.h"
 #include "jaco/kv/service/lease_endpoint.h"
 #include "jaco/kv/service/pending_read.h"
+#include "jaco/kv/service/recovery_fence.h"
 #include "jaco/kv/service/retention.h"
 #include "jaco/kv/service/snapshot/snapshot_exports.h"
 #include "jaco/kv/service/snapshot/store_recovery.h"
@@ -166,6 +167,10 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   KeyLeases::Hooks LeaseHooks();
   AutoCompaction::Hooks CompactionHooks();
   void OnStateChange();
+  // These two are `Write` and `AskWatches` without the recovery fence.
+  void Propose(kv::Command command, Done<kv::Response> done);
+  void RequestWatch(kv::WatchStreamId stream,
+                    etcdserverpb::WatchRequest request);
   void SubmitKeyRead(std::unique_ptr<PendingRead> read, bool serializable);
   void RespondOnceApplied(raft::LogIndex index, kv::Response response,
                           Done<kv::Response> done);
@@ -181,6 +186,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   AutoCompaction compaction_;
   SnapshotExports exports_;
   StoreRecovery recovery_;
+  RecoveryFence recovery_fence_;
 };
 
 }  // namespace jaco::server

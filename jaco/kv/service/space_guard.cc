@@ -52,7 +52,8 @@ absl::Status SpaceGuard::Admit(absl::string_view payload) {
   const auto added = static_cast<uint64_t>(kv::BytesToAdd(command));
   if (added == 0) return absl::OkStatus();
   if (!has_alarm && bytes_ + added <= quota_bytes_) return absl::OkStatus();
-  if (!has_alarm) RaiseAlarm();
+  // An import that does not fit must not stop the writes of other clients.
+  if (!has_alarm && !command.has_import_step()) RaiseAlarm();
   return MakeError(ErrorCode::kDiskFull,
                    etcd::ErrorText(etcd::Error::kNoSpace));
 }

@@ -7,10 +7,13 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/kv/proto/gateway_json.h"
 #include "jaco/net/api/nomad_paths.h"
 #include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_json.h"
 #include "jaco/ops/backup/gathering.h"
+#include "jaco/ops/backup/import_service.h"
 
 namespace jaco::net {
 namespace {
@@ -116,6 +119,28 @@ void RestoreSnapshot(RouteCall call) {
               }));
 }
 
+void ImportKeys(RouteCall call) {
+  auto* const service = call.services().Find<server::ImportService>();
+  if (service == nullptr) {
+    return call.answer.Fail(
+        MakeError(ErrorCode::kNotFound, "this server has no key store"));
+  }
+  kv::ImportStep step;
+  const absl::Status parsed = etcd::ParseGatewayJson(&call.body, &step);
+  if (!parsed.ok()) {
+    return call.answer.Fail(
+        MakeError(ErrorCode::kParseFailed, parsed.message()));
+  }
+  const auto encode = [](const etcdserverpb::TxnResponse& response) {
+    HttpResponse http;
+    etcd::AppendGatewayJson(response, &http.body);
+    return http;
+  };
+  service->Apply(
+      std::move(step),
+      std::move(call.answer).Then<etcdserverpb::TxnResponse>(encode));
+}
+
 constexpr RouteTraits kArchive = {.archive = true};
 
 constexpr Route kBackupRoutes[] = {
@@ -127,6 +152,12 @@ constexpr Route kBackupRoutes[] = {
      ReadFrom::kNothing,
      Restore,
      {.before_cluster = true, .archive = true}},
+    {"POST",
+     "/v1/etcd/kv/import",
+     Access::kOperator,
+     ReadFrom::kNothing,
+     ImportKeys,
+     {.has_value = true}},
 };
 
 constexpr Route kSnapshotRoutes[] = {

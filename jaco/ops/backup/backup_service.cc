@@ -215,6 +215,7 @@ struct BackupService::Restoring {
   RestoredCluster cluster;
   std::optional<Secrets> secrets;
   std::shared_ptr<KvRestorer> keys;  // nullptr: it has none
+  absl::Time time;
   RestoreResponse response;
   Reply<RestoreResponse> reply;
 };
@@ -354,9 +355,11 @@ absl::Status BackupService::EncodeRestored(env::FileSystem& fs,
   restoring.cluster.snapshot.state = restoring.state->TakeSnapshot()();
   restoring.state.reset();
   if (restoring.keys == nullptr) return absl::OkStatus();
-  const raft::LogIndex begin = restoring.cluster.snapshot.last.index;
-  return restoring.keys->Adopt(fs, begin,
-                               HistoryOf(restoring.response.cluster_id, begin));
+  const raft::EntryId begin = restoring.cluster.snapshot.last;
+  return restoring.keys->Adopt(
+      fs, {.entry = begin,
+           .history = HistoryOf(restoring.response.cluster_id, begin.index),
+           .time = restoring.time});
 }
 
 // Makes all that is to be written but the state's bytes; nothing is written
@@ -400,8 +403,9 @@ absl::Status BackupService::PrepareRestore(BackupContent content,
     restoring->secrets = *std::move(secrets);
   }
   const raft::LogIndex index(meta.index + kRestoredIndexes);
+  restoring->time = env.clock->WallNow();
   absl::Status status =
-      state.BeginAnew(index, node, absl::ToUnixMillis(env.clock->WallNow()),
+      state.BeginAnew(index, node, absl::ToUnixMillis(restoring->time),
                       /*has_keys=*/restoring->keys != nullptr);
   if (!status.ok()) return status;
   storage::Snapshot& snapshot = restoring->cluster.snapshot;

@@ -179,8 +179,8 @@ TEST_F(KeysBackupTest, ComeBackWithRevisionsVersionsAndLeases) {
     EXPECT_EQ(after.kvs(i).SerializeAsString(),
               before.kvs(i).SerializeAsString());
   }
-  EXPECT_EQ(after.header().revision(),
-            before.header().revision() + KvRestorer::kSkippedRevisions);
+  EXPECT_GT(after.header().revision(),
+            before.header().revision() + 1'000'000'000);
   EXPECT_GT(TimeToLive(4, 7), 20);
   // The restored cluster accepts writes, restarts and adds members.
   PutSoon(4, "new", "1");

@@ -1,0 +1,92 @@
+#include "jaco/ops/backup/import_service.h"
+
+#include <cstdint>
+#include <utility>
+#include <variant>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/fsm/feature.h"
+#include "jaco/kv/mvcc/importer.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/error_cause.h"
+
+namespace jaco::server {
+namespace {
+
+// Converts the etcd error of a write to one of jaco's errors.
+absl::Status ImportErrorOf(const absl::Status& status) {
+  if (absl::Status cause = etcd::CauseOf(status); !cause.ok()) return cause;
+  if (etcd::ErrorOf(status) == etcd::Error::kNoSpace) {
+    return MakeError(ErrorCode::kDiskFull,
+                     "the import exceeds the key store's quota or disk space");
+  }
+  return MakeError(ErrorCode::kTimeout, status.message());
+}
+
+}  // namespace
+
+absl::Status ImportService::CheckStep(const kv::ImportStep& step) const {
+  if (absl::Status s = node_->CheckServing(); !s.ok()) return s;
+  if (!node_->state().Has(fsm::Feature::kRevisionJumps)) {
+    return MakeError(
+        ErrorCode::kConfigMismatch,
+        absl::StrCat("an import that keeps revisions needs feature level ",
+                     static_cast<uint32_t>(fsm::Feature::kRevisionJumps),
+                     ", but the cluster is at ", node_->state().feature_level(),
+                     ": upgrade all servers"));
+  }
+  if (!step.abort() && keys_->space().IsCorrupt()) {
+    return MakeError(ErrorCode::kDataLoss,
+                     "cannot import keys while the corruption alarm is active");
+  }
+  // Leave room for other clients, whose writes would otherwise raise the alarm.
+  const uint64_t quota = keys_->space().quota_bytes();
+  if (!step.piece().events().empty() && quota != 0 &&
+      keys_->space().bytes() + step.ByteSizeLong() > quota - quota / 4) {
+    return MakeError(
+        ErrorCode::kDiskFull,
+        absl::StrCat(
+            "the import would fill more than three quarters of the quota of ",
+            quota, " bytes: raise keys_quota_bytes"));
+  }
+  return kv::CheckImportStep(step);
+}
+
+// Reads first, because a server that has just started may not know the
+// cluster's feature level yet.
+void ImportService::Apply(kv::ImportStep step,
+                          Reply<etcdserverpb::TxnResponse> reply) {
+  node_->Read([this, step = std::move(step),
+               reply = std::move(reply)](absl::Status status) mutable {
+    if (status.ok()) status = CheckStep(step);
+    if (!status.ok()) return reply(std::move(status));
+    if (step.has_piece()) AbortWhenIdle(step.id());
+    kv::Command command;
+    *command.mutable_import_step() = std::move(step);
+    keys_->Write(std::move(command),
+                 [reply = std::move(reply)](
+                     const absl::StatusOr<kv::Response>& response) mutable {
+                   if (!response.ok())
+                     return reply(ImportErrorOf(response.status()));
+                   reply(std::get<etcdserverpb::TxnResponse>(*response));
+                 });
+  });
+}
+
+// Aborting an import that has already ended has no effect.
+void ImportService::AbortWhenIdle(uint64_t id) {
+  env::EventLoop& loop = *node_->env().loop;
+  loop.Cancel(idle_timer_);
+  idle_timer_ = loop.After(kIdleTimeout, [this, id] {
+    idle_timer_ = 0;
+    kv::ImportStep step;
+    step.set_id(id);
+    step.set_abort(true);
+    Apply(std::move(step), [](const auto&) {});
+  });
+}
+
+}  // namespace jaco::server
