@@ -46,6 +46,13 @@ KvService::Done<Response> WithHeader(const LocalStore& store,
 // the leader.
 void ReplicatedKv::SubmitKeyRead(std::unique_ptr<PendingRead> read,
                                  bool serializable) {
+  if (recovery_fence_.IsClosed()) {
+    return recovery_fence_.Hold([this, read = std::move(read), serializable](
+                                    const absl::Status& status) mutable {
+      if (!status.ok()) return read->Finish(status);
+      SubmitKeyRead(std::move(read), serializable);
+    });
+  }
   store_.cursor().UpdateReplayTarget();
   const std::optional<raft::LogIndex> target = store_.cursor().ReplayTarget();
   if (target.has_value()) read->applied = *target;
