@@ -32,7 +32,7 @@ def read(release, name):
 
 
 def values(keys):
-  """Returns the parts of each key that an import preserves."""
+  """Returns the parts of each key that `snapshot restore` preserves."""
   return {key: (row['value'], row['lease']) for key, row in keys.items()}
 
 
@@ -201,8 +201,7 @@ class ReleasedTest(unittest.TestCase):
         host.start()
         host.init()
         host.command('kv', 'import', os.path.join(release, name), *flags)
-        self.assertEqual(values(keys_of(host)),
-                         values(contents['backup']['keys']), name)
+        self.assertEqual(keys_of(host), contents['backup']['keys'], name)
         self.doCleanups()
 
 

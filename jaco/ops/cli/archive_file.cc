@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/secret_input.h"
+#include "jaco/kv/etcd_snapshot/bolt_reader.h"
 #include "jaco/kv/rocksdb/export_verifier.h"
 #include "jaco/server/crypto/parted_archive.h"
 #include "jaco/server/crypto/sha256.h"
@@ -116,6 +117,14 @@ absl::StatusOr<std::string> ArchiveInput::ReadNextChunk() {
 // Reads and validates the first part. An archive without keys has only that
 // part.
 absl::Status ArchiveInput::ReadHead(std::string begin) {
+  if (kv::bolt::HasMagic(begin)) {
+    return MakeError(
+        ErrorCode::kValidationFailed,
+        absl::StrCat(
+            path_,
+            " is an etcd snapshot: load it into a running cluster with `jaco "
+            "kv import`, from a regular file and without --incremental"));
+  }
   has_keys_ = server::IsPartedArchive(begin);
   if (!has_keys_ && !absl::StartsWith(begin, kGzipMagic)) {
     return MakeError(

@@ -3,6 +3,9 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/cli/command_text.h"
 #include "jaco/kv/cli/command_range.h"
 #include "jaco/kv/proto/rpc.pb.h"
 
@@ -72,6 +75,16 @@ absl::StatusOr<KeyOverlap> FindOverlap(KvClient* from, KvClient* to,
   if (!has_ours.ok()) return has_ours.status();
   if (!has_theirs.ok()) return has_theirs.status();
   return clash;
+}
+
+absl::Status RefuseOverlap(const KeyOverlap& overlap) {
+  if (overlap.keys == 0) return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kConflict,
+      absl::StrCat(overlap.keys,
+                   overlap.keys == 1 ? " of the keys is" : " of the keys are",
+                   " there already, the first is ", ShowBytes(overlap.first),
+                   "; --force replaces them"));
 }
 
 }  // namespace jaco::cmd

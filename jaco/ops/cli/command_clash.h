@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "jaco/kv/cli/kv_client.h"
 
@@ -20,6 +21,9 @@ struct KeyOverlap {
 // values. If both clusters fail, returns the error of `from`.
 absl::StatusOr<KeyOverlap> FindOverlap(KvClient* from, KvClient* to,
                                        const std::string& prefix);
+
+// Returns a conflict error that suggests --force, unless `overlap` is empty.
+absl::Status RefuseOverlap(const KeyOverlap& overlap);
 
 }  // namespace jaco::cmd
 

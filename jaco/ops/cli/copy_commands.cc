@@ -10,17 +10,21 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/cli_session.h"
-#include "jaco/cli/command_text.h"
 #include "jaco/cli/io/interruption.h"
 #include "jaco/cli/secret_input.h"
 #include "jaco/kv/cli/kv_client.h"
+#include "jaco/kv/mvcc/lost_revisions.h"
+#include "jaco/kv/proto/command.pb.h"
 #include "jaco/ops/cli/archive_file.h"
 #include "jaco/ops/cli/archive_kv_client.h"
+#include "jaco/ops/cli/atomic_import.h"
 #include "jaco/ops/cli/command_clash.h"
 #include "jaco/ops/cli/command_copy.h"
 #include "jaco/ops/cli/etcd_client.h"
+#include "jaco/ops/cli/import_source.h"
 
 namespace jaco::cmd {
 namespace {
@@ -29,12 +33,11 @@ namespace {
 // shells.
 constexpr int kInterrupted = 128;
 
-struct CopyOptions {
+struct CopyOptions : ImportOptions {
   EtcdAddress etcd;
   std::string password_file;
-  std::string prefix;
   std::string resume;
-  bool force = false;
+  bool incremental = false;
   PassphraseOptions seal;
 };
 
@@ -61,11 +64,19 @@ class CopyCommand {
         ours_(session) {}
 
   int Run() {
+    if (is_import()) ProbeTarget();
     if (is_import() && !absl::StrContains(options_.etcd.url, "://")) {
-      return CopyFile();
+      if (!is_atomic()) return CopyFile();
+      return Import(
+          ReadFileSource(options_.etcd.url, options_.seal, session_->world()),
+          nullptr);
     }
     auto etcd = OpenEtcd();
     if (!etcd.ok()) return Fail(*session_, etcd.status());
+    if (is_atomic()) {
+      return Import(ReadEtcdSource(**etcd, options_.prefix, session_->world()),
+                    etcd->get());
+    }
     return is_import() ? Copy(etcd->get(), &ours_, etcd->get())
                        : Copy(&ours_, etcd->get(), &ours_);
   }
@@ -81,6 +92,39 @@ class CopyCommand {
       address.password = *std::move(password);
     }
     return EtcdClient::Create(address);
+  }
+
+  // Selects the incremental copy if the servers are too old for an import or
+  // the token may not start one. An empty step is otherwise rejected as
+  // invalid.
+  void ProbeTarget() {
+    const absl::Status status =
+        ours_.Ask<etcdserverpb::TxnResponse>("/kv/import", kv::ImportStep())
+            .status();
+    if (status.ok() || !IsImportUnavailable(status)) return;
+    can_raise_revision_ = false;
+    session_->Tell(absl::StrCat(
+        "Warning: revisions cannot be kept (", status.message(),
+        "), so the keys are copied as with --incremental. Restart the source's "
+        "clients, or their watches will miss changes.\n"));
+  }
+
+  int Import(absl::StatusOr<ImportSource> source, KvClient* etcd) {
+    if (!source.ok()) return Fail(*session_, source.status());
+    return ImportAtomically(*session_, *source, etcd, options_);
+  }
+
+  // Moves this cluster beyond the source's revision, so that the source's
+  // clients notice the switch.
+  absl::Status PassRevisionOf(KvClient* from) {
+    if (!is_import() || !can_raise_revision_) return absl::OkStatus();
+    const auto revision = ReadRevision(*from, options_.prefix);
+    if (!revision.ok()) return revision.status();
+    return RaiseRevision(
+        *session_,
+        options_.bump_revision
+            ? kv::RevisionAfterLoss(*revision, absl::ToUnixMicros(absl::Now()))
+            : *revision + 1);
   }
 
   // A file can only be read sequentially, so it is opened twice: once to
@@ -108,13 +152,17 @@ class CopyCommand {
     } else if (absl::Status room = CheckSpace(same, to); !room.ok()) {
       return Fail(*session_, room);
     }
+    if (absl::Status s = PassRevisionOf(from); !s.ok()) {
+      return Fail(*session_, s);
+    }
     RememberInterruption();
     KeyCopy copy(from, to, [this](const KeyCopy::Progress& progress) {
       if (session_->world().err_is_terminal) session_->Tell(Bar(progress));
       return Interruption() == 0 ? absl::OkStatus()
                                  : absl::CancelledError("interrupted");
     });
-    const absl::Status copied = copy.Run(options_.prefix, std::move(begin));
+    absl::Status copied = copy.Run(options_.prefix, std::move(begin));
+    if (copied.ok()) copied = PassRevisionOf(from);
     if (session_->world().err_is_terminal && copy.progress().copied > 0) {
       session_->Tell("\n");
     }
@@ -142,6 +190,10 @@ class CopyCommand {
   }
 
   bool is_import() const { return name_ == "import"; }
+  bool is_atomic() const {
+    return is_import() && can_raise_revision_ && !options_.incremental &&
+           options_.resume.empty();
+  }
 
   // Refuses to overwrite keys without --force, so that a wrong address cannot
   // destroy data.
@@ -149,13 +201,7 @@ class CopyCommand {
     if (options_.force) return absl::OkStatus();
     const auto clash = FindOverlap(from, to, options_.prefix);
     if (!clash.ok()) return clash.status();
-    if (clash->keys == 0) return absl::OkStatus();
-    return MakeError(
-        ErrorCode::kConflict,
-        absl::StrCat(clash->keys,
-                     clash->keys == 1 ? " of the keys is" : " of the keys are",
-                     " there already, the first is ", ShowBytes(clash->first),
-                     "; --force replaces them"));
+    return RefuseOverlap(*clash);
   }
 
   // Reports why the copy stopped. The resume position gets its own line,
@@ -179,6 +225,7 @@ class CopyCommand {
   const CopyOptions& options_;
   const std::string name_;
   SessionKvClient ours_;
+  bool can_raise_revision_ = true;
 };
 
 void AddCopy(CommandLine& line, const std::string& name,
@@ -191,7 +238,18 @@ void AddCopy(CommandLine& line, const std::string& name,
                  return CopyCommand(&session, *options, name).Run();
                });
   const bool is_import = name == "import";
-  if (is_import) AddPassphraseFlags(command, &options->seal);
+  if (is_import) {
+    AddPassphraseFlags(command, &options->seal)
+        .Flag("--bump-revision", &options->bump_revision,
+              "Continue far above the source's revision; use this if clients "
+              "have seen newer data")
+        .Option("--max-mib", &options->max_mib,
+                "Size limit of the import, which every server holds in memory "
+                "(default: 2048)")
+        .Flag("--incremental", &options->incremental,
+              "Write the keys one by one, without their revisions and versions "
+              "and without a size limit");
+  }
   command
       .Required("etcd", &options->etcd.url,
                 is_import ? "Client URL of etcd, such as http://HOST:2379; or "

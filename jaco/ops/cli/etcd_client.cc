@@ -11,6 +11,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/cli/io/input_file.h"
 #include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/proto/gateway_json.h"
 
 namespace jaco::cmd {
 namespace {
@@ -114,6 +115,17 @@ std::string Unwrapped(std::string body) {
   return std::string(inside);
 }
 
+absl::Status TakeSnapshotLine(std::string line, EtcdClient::TakeBytes take) {
+  if (!absl::StartsWith(line, "{\"result\":")) {
+    return absl::UnknownError(line.substr(0, 200));
+  }
+  const std::string result = Unwrapped(std::move(line));
+  absl::string_view text = result;
+  etcdserverpb::SnapshotResponse response;
+  const absl::Status parsed = etcd::ParseGatewayJson(&text, &response);
+  return parsed.ok() ? take(response.blob()) : parsed;
+}
+
 }  // namespace
 
 EtcdClient::EtcdClient(net::HttpRemote remote)
@@ -143,6 +155,31 @@ absl::Status EtcdClient::LogIn(const EtcdAddress& address) {
   remote_.bare_token = true;
   conversation_ = std::make_unique<net::HttpConversation>(remote_);
   return absl::OkStatus();
+}
+
+// The gateway sends each message of the stream on its own line.
+absl::Status EtcdClient::DownloadSnapshot(TakeBytes take) {
+  constexpr absl::Duration kSilenceMax = absl::Minutes(5);
+  constexpr size_t kLineBytesMax = size_t{16} << 20;
+  std::string line;
+  absl::Status status;
+  const auto split = [&](absl::string_view bytes) {
+    while (status.ok() && !bytes.empty()) {
+      const size_t end = bytes.find('\n');
+      absl::StrAppend(&line, bytes.substr(0, end));
+      if (end == absl::string_view::npos) break;
+      bytes.remove_prefix(end + 1);
+      if (!line.empty())
+        status = TakeSnapshotLine(std::exchange(line, ""), take);
+    }
+    return status.ok() && line.size() <= kLineBytesMax;
+  };
+  const auto answer = net::CallRemote(
+      remote_, "POST", "/v3/maintenance/snapshot", "{}", kSilenceMax, split);
+  if (!answer.ok()) return answer.status();
+  if (answer->status / 100 != 2) return absl::UnknownError(MessageOf(*answer));
+  split("\n");
+  return status;
 }
 
 // Retries once if the server is unavailable, which is safe for reads and

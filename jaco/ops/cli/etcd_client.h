@@ -6,6 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/kv/cli/kv_client.h"
@@ -30,6 +32,11 @@ class EtcdClient final : public KvClient {
   // validation_failed, a file system error, or the error of the login request.
   static absl::StatusOr<std::unique_ptr<EtcdClient>> Create(
       const EtcdAddress& address);
+
+  // Passes the bytes of a snapshot to `take`, and stops at its first error. The
+  // caller must verify that the snapshot is complete.
+  using TakeBytes = absl::FunctionRef<absl::Status(absl::string_view)>;
+  absl::Status DownloadSnapshot(TakeBytes take);
 
  private:
   explicit EtcdClient(net::HttpRemote remote);

@@ -12,11 +12,13 @@
 #include "jaco/cli/cli_session.h"
 #include "jaco/cli/io/output_file.h"
 #include "jaco/kv/cli/kv_client.h"
+#include "jaco/kv/etcd_snapshot/history.h"
 #include "jaco/ops/backup/archive_meta.h"
 #include "jaco/ops/backup/backup_format.h"
 #include "jaco/ops/cli/archive_file.h"
 #include "jaco/ops/cli/archive_kv_client.h"
 #include "jaco/ops/cli/command_copy.h"
+#include "jaco/ops/cli/import_source.h"
 
 namespace jaco::cmd {
 namespace {
@@ -91,8 +93,25 @@ std::string FormatMeta(const net::ArchiveMeta& meta, absl::string_view kind,
       has_keys ? "\nKeys     yes\n" : "\n");
 }
 
+int ShowEtcdSnapshot(CliSession& session, const kv::HistorySummary& summary) {
+  if (session.output() == "table") {
+    return session.Say(absl::StrCat(
+        "Format   etcd\nRevision ", summary.revision, "\nLeases   ",
+        summary.leases.size(), "\nKind     keys\nKeys     yes\n"));
+  }
+  return session.PrintBody(boost::json::serialize(
+      boost::json::object{{"format", "etcd"},
+                          {"revision", summary.revision},
+                          {"leases", summary.leases.size()},
+                          {"kind", "keys"},
+                          {"keys", true}}));
+}
+
 // Reads only the file and contacts no server.
 int Inspect(CliSession& session, const SnapshotCommandOptions& options) {
+  const auto etcd = OpenEtcdSnapshot(options.file);
+  if (!etcd.ok()) return session.Fail(etcd.status());
+  if (*etcd != nullptr) return ShowEtcdSnapshot(session, (*etcd)->summary());
   const auto archive =
       ArchiveInput::Open(options.file, options.seal, session.world());
   if (!archive.ok()) return session.Fail(archive.status());

@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""Tests `jaco kv import` and etcd's snapshot format.
+
+    e2e_import_test.py JACOD JACO
+"""
+
+import json
+import os
+import pathlib
+import sys
+import unittest
+
+from e2e_host import Host, free_port
+from etcd_members import Client, encode
+
+JACOD, JACO = (os.path.abspath(path) for path in sys.argv[1:3])
+SAVED = pathlib.Path('testdata/fuzz/etcd_snapshot').absolute()
+
+
+def state(client, revision=0):
+    """Returns the store's revision, and the keys at `revision`."""
+    response = client.post('/v3/kv/range', {
+        'key': 'AA==', 'range_end': 'AA==', 'revision': revision})
+    return int(response['header']['revision']), response.get('kvs', [])
+
+
+class ImportTest(unittest.TestCase):
+
+    def new_cluster(self, **settings):
+        port = free_port()
+        host = Host(JACOD, JACO, etcd_listen=f'[http://127.0.0.1:{port}]',
+                    **settings)
+        self.addCleanup(host.close)
+        host.start()
+        host.init()
+        return host, Client(port)
+
+    def new_source(self):
+        """Returns a cluster at revision 14 that is compacted at 5."""
+        host, client = self.new_cluster()
+        client.post('/v3/lease/grant', {'ID': 7, 'TTL': 600})
+        for i in range(12):
+            client.post('/v3/kv/put', {
+                'key': encode(f'k/{i % 5}'), 'lease': 7 * (i % 2),
+                'value': encode(chr(97 + i) * 90_000)})
+        host.command('kv', 'del', 'k/0')
+        client.post('/v3/kv/compaction', {'revision': 5})
+        return host, client
+
+    def test_snapshots_of_etcd(self):
+        for name in ('etcd-3.4', 'etcd-3.5'):
+            host, client = self.new_cluster()
+            said = host.command('kv', 'import', str(SAVED / name))
+            self.assertIn('Imported 2 keys as of revision 7 and 1 lease', said)
+            self.assertIn('users and roles were not imported', said)
+            revision, keys = state(client)
+            self.assertEqual(revision, 7)
+            self.assertEqual(keys[0], {
+                'key': encode('a'), 'value': encode('3'), 'version': '3',
+                'create_revision': '2', 'mod_revision': '7'})
+            self.assertEqual(len(state(client, 5)[1]), 3)
+            self.assertIn('of 600 s\n  leased\n', host.command(
+                'kv', 'lease', 'timetolive', '4d', '--keys'))
+
+    def test_a_running_source_and_its_archive_keep_the_history(self):
+        source, original = self.new_source()
+        archive = os.path.join(source.root, 'archive')
+        source.command('operator', 'snapshot', 'save', archive)
+        for location in (original.urls[0], archive):
+            host, client = self.new_cluster()
+            host.command('kv', 'import', location)
+            host.kill()
+            host.start()
+            host.command('kv', 'get', 'k/1')
+            for revision in (5, 13, 0):
+                self.assertEqual(state(client, revision),
+                                 state(original, revision))
+
+    def test_a_prefix_that_ends_with_a_deletion(self):
+        _, original = self.new_source()
+        host, client = self.new_cluster()
+        host.command('kv', 'import', original.urls[0], '--prefix', 'k/')
+        self.assertEqual(state(client), (15, state(original)[1]))
+
+    def test_an_incremental_import_passes_the_revision(self):
+        _, original = self.new_source()
+        host, client = self.new_cluster()
+        host.command('kv', 'import', original.urls[0], '--incremental')
+        self.assertGreater(int(state(client)[1][0]['mod_revision']), 14)
+
+    def test_a_repeated_import_never_lowers_a_revision(self):
+        host, client = self.new_cluster()
+        command = ('kv', 'import', str(SAVED / 'etcd-3.5'), '--force')
+        host.command(*command)
+        host.command('kv', 'put', 'a', 'newer')
+        host.command(*command)
+        seen, keys = state(client)
+        self.assertEqual([key['mod_revision'] for key in keys], ['9', '5'])
+        for _ in range(2):
+            host.command(*command, '--bump-revision')
+            self.assertGreater(state(client)[0], seen + 1000)
+            self.assertEqual(state(client)[1], keys)
+            seen = state(client)[0]
+
+    def test_a_failed_import_changes_nothing(self):
+        host, client = self.new_cluster(keys_quota_bytes=1 << 20)
+
+        def expect_error(error, *arguments):
+            done = host.jaco('kv', 'import', *arguments)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(error, done.stderr)
+            self.assertEqual(state(client), (1, []))
+
+        whole = (SAVED / 'etcd-3.5').read_bytes()
+        path = pathlib.Path(host.root, 'bad')
+        for error, contents in (('is truncated', whole[:9000]),
+                                ('SHA-256', whole.replace(b'ann', b'bob')),
+                                ('not a backup or snapshot', b'text')):
+            path.write_bytes(contents)
+            expect_error(error, str(path))
+            self.assertEqual(path.read_bytes(), contents)
+        url = self.new_source()[1].urls[0]
+        expect_error('too_large', url, '--max-mib', '0')
+        expect_error('Nothing was imported', url)
+        status, _ = host.call('POST', '/v1/etcd/kv/import', json.dumps(
+            {'id': 1, 'piece': {'events': [{}]}}))
+        self.assertEqual(status, 400)
+        self.assertNotIn('leases', client.post('/v3/lease/leases', {}))
+        host.command('kv', 'import', str(SAVED / 'etcd-3.5'))
+        self.assertEqual(state(client)[0], 7)
+
+
+if __name__ == '__main__':
+    unittest.main(argv=sys.argv[:1])
