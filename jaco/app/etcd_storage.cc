@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/kv/service/replicated_kv.h"
@@ -15,7 +16,7 @@
 namespace jaco::app {
 namespace {
 
-// Serves an archive of the keys in chunks of the requested size. It reads
+// Serves a snapshot of the keys in chunks of the requested size. It reads
 // ahead, because that is the only way to know whether a chunk is the last.
 class ArchivedKeys final : public server::KeyExport {
  public:
@@ -24,6 +25,8 @@ class ArchivedKeys final : public server::KeyExport {
     state_->source = std::move(source);
     state_->guess = guess;
   }
+  // A pending read keeps the state alive, but must not keep the source working.
+  ~ArchivedKeys() override { state_->source = nullptr; }
 
   uint64_t bytes_left() const override {
     const uint64_t waiting = state_->bytes.size() - state_->given;
@@ -56,6 +59,7 @@ class ArchivedKeys final : public server::KeyExport {
     state->source->Next([state, size, reply = std::move(reply)](
                             absl::StatusOr<std::string> bytes) mutable {
       if (!bytes.ok()) return reply(bytes.status());
+      if (state->source == nullptr) return reply(absl::CancelledError());
       state->ended = bytes->empty();
       absl::StrAppend(&state->bytes, *bytes);
       ReadOn(state, size, std::move(reply));

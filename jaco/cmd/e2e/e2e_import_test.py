@@ -7,6 +7,7 @@
 import json
 import os
 import pathlib
+import shutil
 import sys
 import unittest
 
@@ -128,6 +129,20 @@ class ImportTest(unittest.TestCase):
         self.assertNotIn('leases', client.post('/v3/lease/leases', {}))
         host.command('kv', 'import', str(SAVED / 'etcd-3.5'))
         self.assertEqual(state(client)[0], 7)
+
+    @unittest.skipUnless(shutil.which('etcdctl'), 'etcdctl is not installed')
+    def test_the_tools_of_etcd_restore_a_snapshot(self):
+        source, original = self.new_source()
+        saved = os.path.join(source.root, 'saved')
+        restored = os.path.join(source.root, 'restored')
+        original.do('snapshot', 'save', saved)
+        status = original.do('snapshot', 'status', saved, '-w', 'json')
+        self.assertEqual(json.loads(status)['revision'], 14)
+        original.do('snapshot', 'restore', saved, '--data-dir', restored)
+        host, client = self.new_cluster()
+        self.assertIn('has no checksum', host.command(
+            'kv', 'import', os.path.join(restored, 'member/snap/db')))
+        self.assertEqual(state(client, 5), state(original, 5))
 
 
 if __name__ == '__main__':

@@ -8,9 +8,11 @@
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/base/version.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/kv/service/kv_applier.h"
 #include "jaco/ops/backup/backup_api.h"
+#include "jaco/ops/backup/etcd_snapshot_stream.h"
 #include "jaco/server/crypto/archive.h"
 #include "jaco/server/crypto/parted_archive.h"
 #include "jaco/server/crypto/token.h"
@@ -144,7 +146,17 @@ void BackupService::CopyKeys(Reply<std::shared_ptr<ByteSource>> reply) {
     auto head =
         EncodeBackup({.meta = MetaOf(node_->state()), .keys_only = true});
     if (!head.ok()) return reply(head.status());
-    keys_->Archive(*std::move(head), std::move(reply));
+    keys_->Archive(
+        *std::move(head),
+        [this, reply = std::move(reply)](
+            absl::StatusOr<std::shared_ptr<ByteSource>> archive) mutable {
+          if (!archive.ok()) return reply(archive.status());
+          // A cluster with older servers could not import etcd's format.
+          if (!node_->state().Has(fsm::Feature::kRevisionJumps)) {
+            return reply(std::move(archive));
+          }
+          reply(ConvertToEtcdDatabase(*node_, *std::move(archive)));
+        });
   });
 }
 

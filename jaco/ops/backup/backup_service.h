@@ -51,7 +51,7 @@ class BackupService final : public BackupApi {
                Reply<RestoreResponse> reply) override;
   void RestoreSnapshot(const Caller& caller, RestoreRequest request,
                        Reply<RestoreSnapshotResponse> reply) override;
-  // Creates an archive of only the keys, for `jaco kv import`. It has all
+  // Creates an etcd database, for `etcdctl snapshot save`. It has all
   // acknowledged writes or, without a leader, this server's keys.
   void CopyKeys(Reply<std::shared_ptr<ByteSource>> reply);
   // An archive is on its way: where there is no cluster, a backup that makes

@@ -16,7 +16,6 @@
 #include "jaco/cluster/membership/leave_service.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/watch/testing.h"
-#include "jaco/ops/backup/backup_service.h"
 #include "jaco/server/api.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
 #include "jaco/storage/atomic_file.h"
@@ -475,7 +474,7 @@ TEST_F(DiskKeysTest, ReopensStoreDuringSnapshotTransfer) {
   FoundWithKeys(1);
   Put(1, "k", "v");
   const auto copy = Await<std::shared_ptr<ByteSource>>(
-      [&](auto done) { At(1).Get<BackupService>().CopyKeys(std::move(done)); });
+      [&](auto done) { At(1).keys().Archive("head", std::move(done)); });
   ASSERT_TRUE(copy.ok()) << copy.status();
   const auto next = [&] {
     return Await<std::string>(
