@@ -39,6 +39,16 @@ enum class Feature : uint32_t {
   kDeployments = 7,
   // The key store imports revisions, and skips those that a recovery has lost.
   kRevisionJumps = 8,
+  // A user's password hash may be one that etcd made.
+  kEtcdPasswords = 8,
+  // Members keep the IDs, URLs and learner status that etcd's API gave them.
+  kEtcdMembers = 8,
+  // A write may need copies on more members than a majority of the voters.
+  kMemberQuorum = 8,
+  // A server that lacks disk space does not stop the writes of a quorum.
+  kSpaceQuorum = 8,
+  // A proposal whose outcome is unknown can be settled after a leader change.
+  kSettledProposals = 8,
 };
 
 }  // namespace jaco::fsm
