@@ -176,8 +176,8 @@ void KvApplier::Report(ApplyBatch& batch) {
   const bool answers =
       std::any_of(batch.reads.begin(), batch.reads.end(),
                   [this](const auto& read) { return MayAnswer(*read); });
-  const bool watches =
-      !IsBehind() && (!watch_ops_.empty() || !full_.empty() || hub_->HasWork());
+  const bool watches = !IsBehind() && (!watch_ops_.empty() || !full_.empty() ||
+                                       (batch.catch_up && hub_->HasWork()));
   batch.has_more_work = applies || answers || watches;
   batch.broken = broken_;
 }
@@ -381,6 +381,7 @@ absl::Status KvApplier::Watch(ApplyBatch& batch) {
     if (stream != streams_.end()) hub_->OnWritable(stream->second->in_hub);
   }
   if (batch.notify_progress) hub_->NotifyProgress();
+  if (!batch.catch_up) return absl::OkStatus();
   for (int step = 0; step < kStepsPerBatch && hub_->HasWork(); ++step) {
     if (absl::Status s = hub_->Step(kRowsPerStep); !s.ok()) return s;
   }

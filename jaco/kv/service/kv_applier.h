@@ -87,6 +87,7 @@ struct ApplyBatch {
   bool flush = false;                   // Flush even if little has changed.
   bool defragment = false;              // Make the next flush reclaim space.
   bool notify_progress = false;  // Send progress notifications to watchers.
+  bool catch_up = true;          // Serve lagging watchers from history.
 
   // The applier sets the remaining fields. Reads that it has not completed stay
   // in `reads`.

@@ -108,9 +108,6 @@ void WatchHub::Create(WatchStreamId stream_id,
              .next = request.start_revision() > 0 ? request.start_revision()
                                                   : revision_ + 1};
   Enter(id, watcher);
-  if (watcher.state == State::kBehind && stream.watchers.size() > 1) {
-    pacer_.OnWatchResumed();
-  }
 }
 
 void WatchHub::Cancel(WatchStreamId stream_id, int64_t watch_id) {
@@ -186,7 +183,6 @@ void WatchHub::OnWritable(WatchStreamId stream) {
 void WatchHub::Publish(const Events& events) {
   JACO_CHECK_MSG(events.revision == revision_ + 1, "revision ",
                  events.revision);
-  pacer_.OnWritten(static_cast<int64_t>(events.changes.size()));
   absl::btree_map<WatcherId, std::vector<const Change*>> concerned;
   for (const Change& change : events.changes) {
     index_.Find(change.key,

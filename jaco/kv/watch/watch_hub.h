@@ -23,7 +23,6 @@
 #include "jaco/kv/mvcc/machine.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/store/store.h"
-#include "jaco/kv/watch/catch_up_pacer.h"
 #include "jaco/kv/watch/history_window.h"
 #include "jaco/kv/watch/watch_events.h"
 #include "jaco/kv/watch/watch_index.h"
@@ -191,7 +190,6 @@ class WatchHub {
   std::optional<HistoryWindow> window_;
   bool is_loading_ = false;  // True until `window_` is complete and indexed.
   size_t waiting_ = 0;  // Watchers in the window when they were last counted.
-  CatchUpPacer pacer_;
   uint64_t steps_ = 0;
   WatchStreamId round_robin_ = 0;  // The stream that last had its turn.
 };

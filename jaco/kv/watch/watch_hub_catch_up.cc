@@ -85,8 +85,7 @@ absl::Status WatchHub::StepPass(int64_t rows_max) {
     waiting_ = 0;
   }
   if (is_loading_) {
-    absl::Status status =
-        window_->Extend(rows_, revision_, pacer_.NextRead(rows_max));
+    absl::Status status = window_->Extend(rows_, revision_, rows_max);
     if (!status.ok() || ShouldWindowGrow()) return status;
     window_->BuildIndex();
     is_loading_ = false;
@@ -102,7 +101,7 @@ absl::Status WatchHub::StepRoundRobin(int64_t rows_max) {
   const auto next = ready_.upper_bound(round_robin_);
   round_robin_ = (next != ready_.end() ? next : ready_.begin())->first;
   const Revision from = streams_.at(round_robin_).behind.rbegin()->first;
-  Budget budget{.rows = pacer_.NextRead(rows_max), .bytes = kSliceBytesMax};
+  Budget budget{.rows = rows_max, .bytes = kSliceBytesMax};
   if (window_.has_value() && !is_loading_ && window_->Covers(from)) {
     Serve(round_robin_, *window_, budget);
     return absl::OkStatus();

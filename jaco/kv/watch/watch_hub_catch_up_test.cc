@@ -12,7 +12,6 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/kv/mvcc/testing.h"
 #include "jaco/kv/proto/rpc.pb.h"
-#include "jaco/kv/watch/catch_up_pacer.h"
 #include "jaco/kv/watch/testing.h"
 #include "jaco/kv/watch/watch_hub.h"
 
@@ -109,25 +108,6 @@ TEST_F(CatchUpTest, WatchersOfASlowStreamShareOnePass) {
   }
   EXPECT_EQ(events, kLast - 1);
   EXPECT_LE(steps, 8 * kStepsPerPass);
-}
-
-TEST_F(CatchUpTest, StepsAreShortWhileAClientResumesWatchesOneByOne) {
-  Client& client = Connect();
-  Watch(client, 0, "quiet");
-  Watch(client, 1, "0", "a");
-  Advance(4);
-  EXPECT_LE(Received(client).size(), 10);
-  EXPECT_LE(Advance(), 2 * kStepsPerPass);
-}
-
-TEST(CatchUpPacerTest, StepsOutrunWritesWhileWatchesKeepResuming) {
-  CatchUpPacer pacer;
-  pacer.OnWatchResumed();
-  for (int i = 0; i < 3; ++i) {
-    pacer.OnWritten(20);
-    pacer.OnWatchResumed();
-    EXPECT_GT(pacer.NextRead(1000), 100);
-  }
 }
 
 TEST_F(CatchUpTest, NarrowRangeGetsItsEventsInOrderFromItsRevision) {

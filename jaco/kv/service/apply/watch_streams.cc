@@ -7,6 +7,15 @@
 
 namespace jaco::server {
 
+WatchStreams::WatchStreams(env::EventLoop* loop,
+                           absl::AnyInvocable<void()> schedule)
+    : schedule_(std::move(schedule)),
+      progress_timer_(loop),
+      pacer_(loop, [this] {
+        pause_ended_ = true;
+        schedule_();
+      }) {}
+
 kv::WatchStreamId WatchStreams::Open(kv::WatchSink* sink) {
   JACO_CHECK(sink != nullptr);
   const kv::WatchStreamId id = next_id_++;
@@ -21,6 +30,10 @@ void WatchStreams::Request(kv::WatchStreamId id,
   if (!streams_.contains(id)) return;
   const bool is_from_now = request.has_create_request() &&
                            request.create_request().start_revision() == 0;
+  if (request.has_create_request() &&
+      std::exchange(streams_[id].has_had_watch, true) && !is_from_now) {
+    pacer_.OnWatchResumed();
+  }
   WatchOp op{
       .kind = WatchOp::Kind::kAsk, .stream = id, .request = std::move(request)};
   if (held_.contains(id) || (is_from_now && !replayed)) {
@@ -63,6 +76,8 @@ void WatchStreams::Deliver(kv::WatchStreamId id,
 void WatchStreams::Feed(ApplyBatch& batch) {
   batch.watch_ops = std::exchange(ops_, {});
   batch.notify_progress = std::exchange(notify_progress_, false);
+  batch.catch_up = !pacer_.is_paused();
+  pause_ended_ = false;
 }
 
 void WatchStreams::Reset() {

@@ -6,13 +6,13 @@
 
 #include <cstddef>
 #include <map>
-#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "jaco/base/time.h"
 #include "jaco/env/event_loop.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/service/apply/catch_up_pacer.h"
 #include "jaco/kv/service/apply/one_shot_timer.h"
 #include "jaco/kv/service/kv_applier.h"
 #include "jaco/kv/watch/watch_hub.h"
@@ -24,8 +24,7 @@ namespace jaco::server {
 class WatchStreams {
  public:
   // `schedule` requests a batch.
-  WatchStreams(env::EventLoop* loop, absl::AnyInvocable<void()> schedule)
-      : schedule_(std::move(schedule)), progress_timer_(loop) {}
+  WatchStreams(env::EventLoop* loop, absl::AnyInvocable<void()> schedule);
 
   // Sets the time between progress notifications to watchers that request them.
   void SetProgressInterval(Duration interval) { progress_interval_ = interval; }
@@ -47,7 +46,9 @@ class WatchStreams {
   // caller must check HasWork() afterwards.
   void Deliver(kv::WatchStreamId id, etcdserverpb::WatchResponse response);
 
-  bool HasWork() const { return !ops_.empty() || notify_progress_; }
+  bool HasWork() const {
+    return !ops_.empty() || notify_progress_ || pause_ended_;
+  }
   // Moves the queued operations into `batch`.
   void Feed(ApplyBatch& batch);
   // Drops all streams, because the server leaves its cluster.
@@ -58,6 +59,7 @@ class WatchStreams {
   struct Stream {
     kv::WatchSink* sink = nullptr;
     bool paused = false;  // As last reported to the applier.
+    bool has_had_watch = false;
   };
 
   void Enqueue(WatchOp op);
@@ -71,6 +73,8 @@ class WatchStreams {
   bool notify_progress_ = false;
   Duration progress_interval_ = Seconds(600);
   OneShotTimer progress_timer_;
+  CatchUpPacer pacer_;
+  bool pause_ended_ = false;  // Since the last batch.
 };
 
 }  // namespace jaco::server

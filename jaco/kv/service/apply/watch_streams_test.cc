@@ -33,6 +33,11 @@ class WatchStreamsTest : public ::testing::Test, public kv::WatchSink {
     for (const WatchOp& op : batch.watch_ops) kinds.push_back(op.kind);
     return kinds;
   }
+  bool CatchesUp() {
+    ApplyBatch batch;
+    streams_.Feed(batch);
+    return batch.catch_up;
+  }
 
   testing::ManualLoop loop_;
   WatchStreams streams_{&loop_, [] {}};
@@ -47,6 +52,27 @@ TEST_F(WatchStreamsTest, HoldsAWatchFromNowAndLaterRequests) {
   streams_.ReleaseHeld();
   EXPECT_TRUE(streams_.HasWork());
   EXPECT_EQ(NextOps(), (std::vector{Kind::kAsk, Kind::kAsk}));
+}
+
+TEST_F(WatchStreamsTest, PausesCatchUpWhileAClientResumesItsWatches) {
+  WatchDuringReplay(3);
+  EXPECT_TRUE(CatchesUp());
+  WatchDuringReplay(3);
+  EXPECT_FALSE(CatchesUp());
+  EXPECT_FALSE(streams_.HasWork());
+  loop_.Advance(CatchUpPacer::kTick);
+  EXPECT_TRUE(streams_.HasWork());
+  EXPECT_TRUE(CatchesUp());
+}
+
+TEST_F(WatchStreamsTest, CatchesUpEvenIfWatchesKeepResuming) {
+  int batches = 0;
+  for (int i = 0; i < 1200; ++i) {
+    WatchDuringReplay(3);
+    if (CatchesUp()) ++batches;
+    loop_.Advance(Milliseconds(1));
+  }
+  EXPECT_NEAR(batches, 200, 20);
 }
 
 TEST_F(WatchStreamsTest, ReportsEachChangeOfBackpressureOnce) {
