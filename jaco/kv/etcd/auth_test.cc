@@ -116,6 +116,7 @@ TEST_F(AuthTest, AuthorizesKeysAndRanges) {
             "header { revision: 2 }");
   EXPECT_EQ(AsAnn("KV/Range", "key: 'a/' range_end: 'b0'"), kDenied);
   EXPECT_EQ(AsAnn("KV/Range", "key: 'a/' range_end: '\\0'"), kDenied);
+  EXPECT_EQ(AsAnn("KV/RangeStream", "key: 'a/' range_end: 'b0'"), kDenied);
   EXPECT_EQ(AsAnn("KV/DeleteRange", "key: 'a/' range_end: 'a1'"), kDenied);
   EXPECT_EQ(AsRoot("KV/Put", "key: 'x'"), "header { revision: 3 }");
 }

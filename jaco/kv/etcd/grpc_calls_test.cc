@@ -67,7 +67,7 @@ TEST_F(GrpcCallsTest, AnswersUnaryCalls) {
   EXPECT_EQ(Put(std::string(2'097'152, 'v')),
             absl::ResourceExhaustedError("grpc: received message larger than "
                                          "max (2097162 vs. 2097152)"));
-  client_.Call("/etcdserverpb.KV/RangeStream", "");
+  client_.Call("/etcdserverpb.KV/Unknown", "");
   EXPECT_EQ(ExchangeBytes().back().status.code(),
             absl::StatusCode::kUnimplemented);
   client_.Call("/etcdserverpb.KV/Range", "\x01\x02\x03");

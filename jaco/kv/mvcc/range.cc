@@ -57,6 +57,9 @@ absl::StatusOr<bool> RangeReader::Step(Store& rows, int64_t rows_max) {
   bool fits = true;
   std::optional<std::string> next;
   const auto add = [&](absl::string_view key, const Row& row) {
+    ended_early_ = chunk_bytes_ > 0 && answer_->bytes() >= chunk_bytes_ &&
+                   !answer_->IsFull();
+    if (ended_early_) return false;
     if (count == rows_max || bytes >= kSliceBytesMax) {
       next = std::string(key);
       return false;
@@ -78,7 +81,9 @@ absl::StatusOr<bool> RangeReader::Step(Store& rows, int64_t rows_max) {
 
 etcdserverpb::RangeResponse RangeReader::Take() {
   JACO_CHECK(answer_.has_value());
-  return answer_->Take(current_);
+  etcdserverpb::RangeResponse response = answer_->Take(current_);
+  if (ended_early_) response.set_more(true);
+  return response;
 }
 
 }  // namespace jaco::kv

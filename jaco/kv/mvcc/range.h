@@ -35,6 +35,11 @@ class RangeReader {
   RangeReader(const RangeReader&) = delete;
   RangeReader& operator=(const RangeReader&) = delete;
 
+  // Ends the read early, after the key at which the response reaches `bytes`.
+  // Such a response has `more` set although the limit is not reached, and its
+  // count is meaningless. Requires a request in key order. 0 means no limit.
+  void SetChunkBytes(int64_t bytes) { chunk_bytes_ = bytes; }
+
   // Reads up to `rows_max` more rows; `rows_max` must be positive. Returns true
   // when the whole range has been read. Returns etcd errors, which go to the
   // client, and errors from `rows`.
@@ -48,6 +53,8 @@ class RangeReader {
 
   const etcdserverpb::RangeRequest request_;
   const int64_t bytes_max_;
+  int64_t chunk_bytes_ = 0;
+  bool ended_early_ = false;
   KeyRange rest_;
   Revision at_ = 0;       // The revision being read; 0 before the first step.
   Revision current_ = 0;  // The store's revision when the read began.

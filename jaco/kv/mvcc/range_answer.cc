@@ -71,11 +71,15 @@ bool RangeAnswer::IsComplete() const {
   return total_.has_value() && (request_.count_only() || (in_order_ && more_));
 }
 
+bool RangeAnswer::IsFull() const {
+  return request_.limit() > 0 &&
+         static_cast<int64_t>(held_.size()) >= request_.limit();
+}
+
 bool RangeAnswer::Add(absl::string_view key, const Row& row) {
   ++count_;
   if (request_.count_only() || !Passes(row)) return true;
-  const bool full = request_.limit() > 0 &&
-                    static_cast<int64_t>(held_.size()) >= request_.limit();
+  const bool full = IsFull();
   if (full) more_ = true;
   if (full && in_order_) return true;
   KeyValue kv;

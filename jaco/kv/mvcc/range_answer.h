@@ -31,6 +31,8 @@ class RangeAnswer {
   void SetRemaining(std::optional<int64_t> rows);
   // Returns true if further rows cannot change the response.
   bool IsComplete() const;
+  // Returns true if the response has as many keys as the request's limit.
+  bool IsFull() const;
   bool needs_values() const { return needs_value_; }
 
   // Adds the next row. The caller must pass the rows of the range in key order,

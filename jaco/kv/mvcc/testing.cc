@@ -70,9 +70,10 @@ ApplyResult TestKvStore::Apply(Command command) {
 }
 
 absl::StatusOr<etcdserverpb::RangeResponse> TestKvStore::Range(
-    etcdserverpb::RangeRequest request) {
+    etcdserverpb::RangeRequest request, int64_t chunk_bytes) {
   if (absl::Status s = Check(request); !s.ok()) return s;
   RangeReader reader(std::move(request));
+  reader.SetChunkBytes(chunk_bytes);
   for (;;) {
     const absl::StatusOr<bool> all = reader.Step(rows_, rows_max_);
     if (!all.ok()) return all.status();

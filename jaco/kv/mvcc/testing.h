@@ -32,7 +32,7 @@ class TestKvStore {
   // Applies `command` as the next log entry, in term 1.
   ApplyResult Apply(Command command);
   absl::StatusOr<etcdserverpb::RangeResponse> Range(
-      etcdserverpb::RangeRequest request);
+      etcdserverpb::RangeRequest request, int64_t chunk_bytes = 0);
 
   // Executes `request`, which is the text format of a `Command`, a `range
   // {...}` or a `read {...}` (a read-only transaction). Returns the response

@@ -25,17 +25,17 @@ TEST(MethodsTest, AllAreInPlace) {
       EXPECT_TRUE(gateway_paths.insert(path).second) << path;
       EXPECT_EQ(FindGatewayMethod(absl::StrCat("/v3", path)), &method);
     }
-    // Only gRPC's health service has no gateway path.
     EXPECT_EQ(method.gateway_paths.empty(),
-              method.grpc_path == "/grpc.health.v1.Health/Check")
+              method.grpc_path == "/grpc.health.v1.Health/Check" ||
+                  method.grpc_path == "/etcdserverpb.KV/RangeStream")
         << method.grpc_path;
   }
-  EXPECT_EQ(number, 49);
+  EXPECT_EQ(number, 50);
   // Every row of the table in methods.cc must match a method.
   EXPECT_EQ(gateway_paths.size(), 51);
 }
 
-TEST(MethodsTest, FourOfThemStream) {
+TEST(MethodsTest, FiveOfThemStream) {
   std::vector<std::string> both;
   std::vector<std::string> server;
   for (const Method& method : Methods()) {
@@ -48,7 +48,8 @@ TEST(MethodsTest, FourOfThemStream) {
   }
   EXPECT_THAT(both, UnorderedElementsAre("/etcdserverpb.Watch/Watch",
                                          "/etcdserverpb.Lease/LeaseKeepAlive"));
-  EXPECT_THAT(server, UnorderedElementsAre("/etcdserverpb.Maintenance/Snapshot",
+  EXPECT_THAT(server, UnorderedElementsAre("/etcdserverpb.KV/RangeStream",
+                                           "/etcdserverpb.Maintenance/Snapshot",
                                            "/v3electionpb.Election/Observe"));
 }
 

@@ -16,6 +16,13 @@
 
 namespace jaco::server {
 
+struct RangeOptions {
+  // If set, the read may fail with kCancelled once this returns true. It is not
+  // called after the read's callback.
+  absl::AnyInvocable<bool()> is_cancelled = nullptr;
+  int64_t chunk_bytes = 0;  // See kv::RangeReader::SetChunkBytes.
+};
+
 // Call all methods on the event loop thread. A callback never runs before the
 // method that received it has returned. Errors are etcd errors (see
 // jaco/kv/proto/error.h). All fields of response headers are set.
@@ -33,14 +40,12 @@ class KvService {
 
   // Reads a range from the local store. Unless the request is `serializable`,
   // first confirms with a quorum that the store has every acknowledged write.
-  virtual void Range(etcdserverpb::RangeRequest request,
-                     Done<etcdserverpb::RangeResponse> done) = 0;
-  // Like `Range`, but may give up with kCancelled once `is_cancelled` returns
-  // true. That function is not called after `done`.
-  virtual void CancellableRange(etcdserverpb::RangeRequest request,
-                                absl::AnyInvocable<bool()>&& /*is_cancelled*/,
-                                Done<etcdserverpb::RangeResponse> done) {
-    Range(std::move(request), std::move(done));
+  virtual void ReadRange(etcdserverpb::RangeRequest request,
+                         RangeOptions options,
+                         Done<etcdserverpb::RangeResponse> done) = 0;
+  void Range(etcdserverpb::RangeRequest request,
+             Done<etcdserverpb::RangeResponse> done) {
+    ReadRange(std::move(request), {}, std::move(done));
   }
   // Like `Range`, but executes a read-only transaction (see kv::IsReadOnly).
   virtual void Read(etcdserverpb::TxnRequest request,

@@ -66,11 +66,8 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   ~ReplicatedKv() override;
 
   void Write(kv::Command command, Done<kv::Response> done) override;
-  void Range(etcdserverpb::RangeRequest request,
-             Done<etcdserverpb::RangeResponse> done) override;
-  void CancellableRange(etcdserverpb::RangeRequest request,
-                        absl::AnyInvocable<bool()>&& is_cancelled,
-                        Done<etcdserverpb::RangeResponse> done) override;
+  void ReadRange(etcdserverpb::RangeRequest request, RangeOptions options,
+                 Done<etcdserverpb::RangeResponse> done) override;
   void Read(etcdserverpb::TxnRequest request,
             Done<etcdserverpb::TxnResponse> done) override;
   void Hash(kv::Revision revision,

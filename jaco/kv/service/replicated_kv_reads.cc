@@ -59,19 +59,15 @@ void ReplicatedKv::SubmitKeyRead(std::unique_ptr<PendingRead> read,
   store_.reads().Submit(std::move(read), serializable && target.has_value());
 }
 
-void ReplicatedKv::Range(etcdserverpb::RangeRequest request,
-                         Done<etcdserverpb::RangeResponse> done) {
-  CancellableRange(std::move(request), nullptr, std::move(done));
-}
-
-void ReplicatedKv::CancellableRange(etcdserverpb::RangeRequest request,
-                                    absl::AnyInvocable<bool()>&& is_cancelled,
-                                    Done<etcdserverpb::RangeResponse> done) {
+void ReplicatedKv::ReadRange(etcdserverpb::RangeRequest request,
+                             RangeOptions options,
+                             Done<etcdserverpb::RangeResponse> done) {
   using Response = etcdserverpb::RangeResponse;
   const bool serializable = request.serializable();
   const bool is_one = request.range_end().empty() && request.revision() <= 0;
   std::string only_key = is_one ? request.key() : "";
   auto reader = std::make_unique<kv::RangeReader>(std::move(request));
+  reader->SetChunkBytes(options.chunk_bytes);
   auto read = MakePendingRead<Response>(
       [reader = std::move(reader)](ReadContext store, int64_t rows_max)
           -> absl::StatusOr<std::optional<Response>> {
@@ -82,7 +78,7 @@ void ReplicatedKv::CancellableRange(etcdserverpb::RangeRequest request,
       },
       WithHeader<Response>(store_, std::move(done)));
   read->only_key = std::move(only_key);
-  read->is_cancelled = std::move(is_cancelled);
+  read->is_cancelled = std::move(options.is_cancelled);
   SubmitKeyRead(std::move(read), serializable);
 }
 

@@ -6,6 +6,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/kv/etcd/method_table.h"
 #include "jaco/kv/etcd/methods/methods.h"
+#include "jaco/kv/etcd/methods/range_stream_call.h"
 #include "jaco/kv/etcd/methods/write_quota.h"
 #include "jaco/kv/etcd/methods/write_reply.h"
 #include "jaco/kv/mvcc/check.h"
@@ -60,8 +61,8 @@ class RangeCall final : public RequestCall<RangeRequest> {
     return kv::Check(request);
   }
   void Serve(RangeRequest request) override {
-    context().keys->CancellableRange(
-        std::move(request), [this] { return !IsOpen(); },
+    context().keys->ReadRange(
+        std::move(request), {.is_cancelled = [this] { return !IsOpen(); }},
         [call = self()](const absl::StatusOr<RangeResponse>& response) {
           if (response.ok()) call->Send(*response);
           call->End(response.status());
@@ -72,6 +73,8 @@ class RangeCall final : public RequestCall<RangeRequest> {
 void AddRange(const EtcdContext& context, MethodTable* table) {
   table->Add("/etcdserverpb.KV/Range",
              [context] { return std::make_shared<RangeCall>(context); });
+  table->Add("/etcdserverpb.KV/RangeStream",
+             [context] { return std::make_shared<RangeStreamCall>(context); });
 }
 
 void AddPut(const EtcdContext& context, MethodTable* table) {

@@ -123,11 +123,12 @@ void FakeKvService::Write(kv::Command command, Done<kv::Response> done) {
 
 // ---- Reads.
 
-void FakeKvService::Range(etcdserverpb::RangeRequest request,
-                          Done<etcdserverpb::RangeResponse> done) {
+void FakeKvService::ReadRange(etcdserverpb::RangeRequest request,
+                              RangeOptions options,
+                              Done<etcdserverpb::RangeResponse> done) {
   const bool fails = !failure_.ok() && !request.serializable();
   auto response = fails ? absl::StatusOr<etcdserverpb::RangeResponse>(failure_)
-                        : store_.Range(std::move(request));
+                        : store_.Range(std::move(request), options.chunk_bytes);
   if (response.ok()) Complete(header(), response->mutable_header());
   Answer(std::move(response), std::move(done));
 }

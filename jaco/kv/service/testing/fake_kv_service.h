@@ -44,8 +44,8 @@ class FakeKvService final : public KvService {
   void NotifyProgress() { hub_.NotifyProgress(); }
 
   void Write(kv::Command command, Done<kv::Response> done) override;
-  void Range(etcdserverpb::RangeRequest request,
-             Done<etcdserverpb::RangeResponse> done) override;
+  void ReadRange(etcdserverpb::RangeRequest request, RangeOptions options,
+                 Done<etcdserverpb::RangeResponse> done) override;
   void Read(etcdserverpb::TxnRequest request,
             Done<etcdserverpb::TxnResponse> done) override;
   void Hash(kv::Revision revision,
