@@ -163,6 +163,7 @@ class Daemon {
     }
     disk_.emplace(&loop_, &files_);
     measured_disk_.emplace(&*disk_, &clock_);
+    files_.ObserveSyncs(measured_disk_->KeyStoreObserver(config_.data_dir));
     return absl::OkStatus();
   }
 

@@ -57,6 +57,17 @@ void CollectPeers(const net::PeerTransport& peers, Metrics* metrics) {
   add("etcd_network_disconnected_peers_total",
       "Connections to a peer that were reset or refused.", "Remote",
       &Traffic::disconnects);
+  add("etcd_network_peer_sent_failures_total",
+      "Messages that could not be sent to a peer.", "To",
+      &Traffic::dropped_frames);
+  for (const auto& [id, traffic] : peers.traffic()) {
+    metrics->push_back(
+        {.name = "etcd_network_peer_round_trip_time_seconds",
+         .help = "Round-trip time to a peer, as measured by TCP.",
+         .kind = Metric::Kind::kHistogram,
+         .labels = {{"To", absl::StrCat(absl::Hex(id))}},
+         .histogram = traffic.round_trips});
+  }
   AddCounter("jaco_peer_refused_total",
              "Connections to the peer port that were rejected.",
              peers.refused(), metrics);

@@ -2,6 +2,9 @@
 
 #include <cstddef>
 
+#include "absl/strings/match.h"
+#include "jaco/kv/store/store_dir.h"
+
 namespace jaco::cmd {
 namespace {
 
@@ -27,6 +30,19 @@ void MeasuredDisk::Submit(env::Lane lane, Job job, Done done) {
       });
 }
 
+// etcd's alert on backend commits looks for a slow disk. A whole flush would
+// trigger it on any disk, because it sorts and merges many megabytes.
+env::PosixFileSystem::SyncObserver MeasuredDisk::KeyStoreObserver(
+    const std::string& data_dir) {
+  return
+      [syncs = key_store_syncs_, prefix = kv::StoreDir{data_dir}.rows() + "/"](
+          absl::string_view path, Duration taken) {
+        if (!absl::StartsWith(path, prefix)) return;
+        const std::lock_guard lock(syncs->mutex);
+        syncs->taken.Add(taken);
+      };
+}
+
 void MeasuredDisk::Collect(Metrics* metrics) const {
   for (size_t lane = 0; lane < taken_.size(); ++lane) {
     metrics->push_back({.name = "jaco_disk_seconds",
@@ -36,6 +52,11 @@ void MeasuredDisk::Collect(Metrics* metrics) const {
                         .labels = {{"lane", kLaneNames[lane]}},
                         .histogram = taken_[lane]});
   }
+  const std::lock_guard lock(key_store_syncs_->mutex);
+  metrics->push_back({.name = "etcd_disk_backend_commit_duration_seconds",
+                      .help = "Latency of one fdatasync of a key store file.",
+                      .kind = Metric::Kind::kHistogram,
+                      .histogram = key_store_syncs_->taken});
   metrics->push_back(
       {.name = "etcd_disk_wal_fsync_duration_seconds",
        .help = "Latency of one log append, including its fdatasync.",

@@ -3,11 +3,14 @@
 
 #include <array>
 #include <memory>
+#include <mutex>
+#include <string>
 #include <utility>
 
 #include "jaco/base/metrics.h"
 #include "jaco/env/clock.h"
 #include "jaco/env/disk.h"
+#include "jaco/env/posix/posix_file_system.h"
 
 namespace jaco::cmd {
 
@@ -20,14 +23,25 @@ class MeasuredDisk final : public env::Disk {
 
   void Submit(env::Lane lane, Job job, Done done) override;
 
+  // Returns an observer that measures the syncs of the key store's files. It
+  // may outlive this object.
+  env::PosixFileSystem::SyncObserver KeyStoreObserver(
+      const std::string& data_dir);
+
   void Collect(Metrics* metrics) const;
 
  private:
+  struct Syncs {
+    std::mutex mutex;
+    DurationHistogram taken;
+  };
+
   env::Disk* const next_;
   const env::Clock* const clock_;
   // The job durations for each disk lane. Modified only on the event loop
   // thread.
   std::array<DurationHistogram, env::kLaneCount> taken_;
+  const std::shared_ptr<Syncs> key_store_syncs_ = std::make_shared<Syncs>();
 };
 
 }  // namespace jaco::cmd

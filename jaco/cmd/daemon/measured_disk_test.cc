@@ -47,7 +47,7 @@ TEST(MeasuredDiskTest, MeasuresLatencyPerLane) {
   EXPECT_EQ(done, 3);
   Metrics metrics;
   disk.Collect(&metrics);
-  ASSERT_EQ(metrics.size(), size_t{env::kLaneCount} + 1);
+  ASSERT_EQ(metrics.size(), size_t{env::kLaneCount} + 2);
   EXPECT_EQ(metrics.back().name, "etcd_disk_wal_fsync_duration_seconds");
   EXPECT_EQ(metrics.back().histogram.count(), 2u);
   EXPECT_EQ(metrics[0].labels[0].second, "log");

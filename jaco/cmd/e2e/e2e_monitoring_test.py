@@ -116,7 +116,11 @@ class MonitoringTest(ClusterTest):
     leader.ask(self.operator, 'PUT', '/v1/jobs', job('web', 'sleep 60'))
     well = self.scrape(leader, 'nomad_nomad_autopilot_healthy 1',
                        'nomad_nomad_job_summary_running{.*} 1',
-                       'jaco_keys_leases 0')
+                       'jaco_keys_leases 0',
+                       'etcd_server_proposals_failed_total 0',
+                       'etcd_server_proposals_pending 0',
+                       'etcd_disk_backend_commit.*_sum .*[1-9].*',
+                       'etcd_network_peer_round_trip.*_sum{.*} .*[1-9].*')
     # Accept exit code 3 (lint warnings), which is caused by the metric names
     # taken from etcd and Nomad.
     self.assertIn(promtool('check', 'metrics', input=well).returncode, (0, 3))
@@ -132,6 +136,7 @@ class MonitoringTest(ClusterTest):
     one.kill()
     self.assert_fires(
         self.scrape(leader, 'jaco_member_up{.*} 0',
+                    'etcd_network_peer_sent_failures_total{.*} [1-9].*',
                     'nomad_nomad_job_summary_queued{.*} 1'),
         {}, ['JacoMemberDown', 'JacoNoReserve', 'JacoJobQueued'])
     leader.command('job', 'stop', 'web')

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "jaco/env/posix/descriptor.h"
@@ -42,8 +43,11 @@ bool OverwritesInPlace(const Descriptor& fd) {
 
 class PosixFile final : public File {
  public:
-  PosixFile(Descriptor fd, std::string path)
-      : fd_(std::move(fd)), path_(std::move(path)) {}
+  PosixFile(Descriptor fd, std::string path,
+            PosixFileSystem::SyncObserver observer)
+      : observer_(std::move(observer)),
+        fd_(std::move(fd)),
+        path_(std::move(path)) {}
 
   absl::StatusOr<size_t> ReadAt(uint64_t offset, size_t size,
                                 char* out) override {
@@ -75,7 +79,13 @@ class PosixFile final : public File {
   }
 
   absl::Status Sync() override {
-    return Result("sync", Uninterrupted([&] { return fdatasync(fd_.get()); }));
+    const auto began = std::chrono::steady_clock::now();
+    absl::Status status =
+        Result("sync", Uninterrupted([&] { return fdatasync(fd_.get()); }));
+    const std::chrono::nanoseconds taken =
+        std::chrono::steady_clock::now() - began;
+    if (observer_ != nullptr) observer_(path_, Nanoseconds(taken.count()));
+    return status;
   }
 
   absl::Status Truncate(uint64_t size) override {
@@ -132,6 +142,7 @@ class PosixFile final : public File {
     }
   }
 
+  const PosixFileSystem::SyncObserver observer_;
   Descriptor fd_;
   std::string path_;
   // This range was preallocated, and nothing was written there since.
@@ -175,7 +186,8 @@ absl::StatusOr<std::unique_ptr<File>> PosixFileSystem::Open(
   std::string name(path);
   auto fd = OpenDescriptor(name, FlagsOf(mode));
   if (!fd.ok()) return fd.status();
-  return std::make_unique<PosixFile>(*std::move(fd), std::move(name));
+  return std::make_unique<PosixFile>(*std::move(fd), std::move(name),
+                                     observer_);
 }
 
 absl::Status PosixFileSystem::Rename(absl::string_view from,

@@ -1,17 +1,26 @@
 #ifndef JACO_ENV_POSIX_POSIX_FILE_SYSTEM_H_
 #define JACO_ENV_POSIX_POSIX_FILE_SYSTEM_H_
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "jaco/base/time.h"
 #include "jaco/env/file_system.h"
 
 namespace jaco::env {
 
-// The files of the host. Created files have mode 0600. Stateless: any thread.
+// The files of the host. Created files have mode 0600. Any thread.
 class PosixFileSystem final : public FileSystem {
  public:
+  // Called after each sync of a file, on the thread that synced it.
+  using SyncObserver = std::function<void(absl::string_view path, Duration)>;
+
+  // Call this before other threads use the file system.
+  void ObserveSyncs(SyncObserver observer) { observer_ = std::move(observer); }
+
   absl::StatusOr<std::unique_ptr<File>> Open(absl::string_view path,
                                              OpenMode mode) override;
   absl::Status Rename(absl::string_view from, absl::string_view to) override;
@@ -25,6 +34,9 @@ class PosixFileSystem final : public FileSystem {
   absl::Status SyncDirectory(absl::string_view directory) override;
   absl::StatusOr<std::unique_ptr<FileLock>> Lock(
       absl::string_view path) override;
+
+ private:
+  SyncObserver observer_;
 };
 
 }  // namespace jaco::env

@@ -44,6 +44,7 @@ void Call::Begin(const etcd::Method& method, CallMetadata metadata,
   place_ = open->calls.insert(open->calls.end(), this);
   counts_ = counts;
   ++counts_->started;
+  began_ = open_->clock->Now();
   if (metadata_.timeout.has_value()) {
     EndAfter(*metadata_.timeout, etcd::Error::kDeadlineExceeded);
   }
@@ -66,6 +67,7 @@ void Call::Receive(google::protobuf::Message&& request) {
   if (!IsOpen()) return;
   if (!refusal_.ok()) return End(refusal_);
   if (is_held()) return Keep(request);
+  counts_->received_bytes += request.ByteSizeLong();
   OnMessage(std::move(request));
 }
 
@@ -114,7 +116,9 @@ void Call::Cancel() {
 }
 
 void Call::Send(const google::protobuf::Message& message) {
-  if (IsOpen()) responder_->Send(message);
+  if (!IsOpen()) return;
+  counts_->sent_bytes += message.ByteSizeLong();
+  responder_->Send(message);
 }
 
 void Call::End(const absl::Status& status) {
@@ -127,6 +131,7 @@ void Call::End(const absl::Status& status) {
 
 void Call::Close(absl::StatusCode code) {
   ++counts_->handled.at(static_cast<size_t>(code));
+  counts_->durations.Add(open_->clock->Now() - began_);
   responder_ = nullptr;
   open_->calls.erase(place_);
   if (is_held()) TakeHeld();

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "google/protobuf/message.h"
+#include "jaco/base/metrics.h"
 #include "jaco/base/time.h"
 #include "jaco/env/clock.h"
 #include "jaco/kv/proto/error.h"
@@ -54,6 +55,9 @@ struct CallCounts {
   uint64_t started = 0;
   // Finished calls, including cancelled ones, indexed by gRPC status code.
   std::array<uint64_t, 17> handled = {};
+  DurationHistogram durations;
+  uint64_t received_bytes = 0;
+  uint64_t sent_bytes = 0;
 };
 
 class Call;
@@ -165,6 +169,7 @@ class Call : public std::enable_shared_from_this<Call> {
   OpenCalls* open_ = nullptr;
   std::list<Call*>::iterator place_;  // position in open_
   CallCounts* counts_ = nullptr;
+  Instant began_;
   Instant deadline_ = Instant::Never();
   etcd::Error deadline_error_ = etcd::Error::kDeadlineExceeded;
   absl::Status refusal_;

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,6 +77,31 @@ void AddCalls(const CallCountsList& counts, Metrics* metrics) {
   }
 }
 
+// Leaves out unused methods, because a histogram has 17 series.
+void AddCallDurations(const CallCountsList& counts, Metrics* metrics) {
+  for (const etcd::Method& method : etcd::Methods()) {
+    if (counts[method.number].started == 0) continue;
+    metrics->push_back({.name = "grpc_server_handling_seconds",
+                        .help = "Duration of completed gRPC calls.",
+                        .kind = Metric::Kind::kHistogram,
+                        .labels = LabelsOf(method),
+                        .histogram = counts[method.number].durations});
+  }
+}
+
+void AddClientTraffic(const CallCountsList& counts, Metrics* metrics) {
+  uint64_t received = 0;
+  uint64_t sent = 0;
+  for (const CallCounts& method : counts) {
+    received += method.received_bytes;
+    sent += method.sent_bytes;
+  }
+  AddCounter("etcd_network_client_grpc_received_bytes_total",
+             "Bytes of requests from etcd clients.", received, metrics);
+  AddCounter("etcd_network_client_grpc_sent_bytes_total",
+             "Bytes of responses to etcd clients.", sent, metrics);
+}
+
 }  // namespace
 
 void CollectEtcdMetrics(const EtcdContext& context,
@@ -91,11 +117,6 @@ void CollectEtcdMetrics(const EtcdContext& context,
         cluster.leader() != 0 ? 1 : 0);
   gauge("etcd_server_is_leader", "1 if this server is the leader, otherwise 0.",
         cluster.leader() != 0 && cluster.leader() == cluster.self() ? 1 : 0);
-  // The term approximates the number of leader changes, because few terms have
-  // no leader.
-  AddEtcdMetric("etcd_server_leader_changes_seen_total",
-                "Number of leader changes seen.", Metric::Kind::kCounter,
-                static_cast<double>(raft.term), metrics);
   gauge("etcd_server_proposals_committed_total",
         "Index of the last committed log entry.",
         static_cast<double>(raft.commit_index));
@@ -111,6 +132,8 @@ void CollectEtcdMetrics(const EtcdContext& context,
         "Bytes of the key store that are in use.",
         static_cast<double>(context.storage->used_bytes()));
   AddCalls(counts, metrics);
+  AddCallDurations(counts, metrics);
+  AddClientTraffic(counts, metrics);
 }
 
 }  // namespace jaco::server

@@ -120,6 +120,8 @@ TEST(MetricsTest, HasEtcdsNames) {
   EXPECT_EQ(value("grpc_server_handled_total", "OK"), 1);
   EXPECT_EQ(value("grpc_server_handled_total", "InvalidArgument"), 1);
   EXPECT_EQ(value("grpc_server_started_total"), 2);
+  EXPECT_EQ(value("etcd_network_client_grpc_received_bytes_total"), 3);
+  EXPECT_EQ(value("etcd_network_client_grpc_sent_bytes_total"), 10);
 }
 
 }  // namespace

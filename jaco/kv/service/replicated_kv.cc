@@ -241,10 +241,15 @@ void ReplicatedKv::Propose(kv::Command command, Done<kv::Response> done) {
   DropUnknownFields(command);
   std::string bytes = fsm::BeginKeysCommand(command.ByteSizeLong());
   command.AppendToString(&bytes);
+  ++proposals_pending_;
   node_->ProposeToSecond(
       std::move(bytes),
       [this, done = std::move(done)](absl::StatusOr<Applied> applied) mutable {
-        if (!applied.ok()) return done(EtcdErrorOrStopped(applied.status()));
+        --proposals_pending_;
+        if (!applied.ok()) {
+          ++proposals_failed_;
+          return done(EtcdErrorOrStopped(applied.status()));
+        }
         absl::StatusOr<KeysReply> reply = DecodeReply(applied->result.reply);
         if (!reply.ok()) return done(reply.status());
         RespondOnceApplied(applied->index, ResponseIn(*std::move(reply)),
@@ -344,7 +349,9 @@ ReplicatedKv::Counts ReplicatedKv::counts() const {
           .watch_streams = store_.watches().size(),
           .watchers = store_.watchers(),
           .backlog = store_.cursor().backlog(),
-          .leases = leases_.count()};
+          .leases = leases_.count(),
+          .proposals_pending = proposals_pending_,
+          .proposals_failed = proposals_failed_};
 }
 
 void ReplicatedKv::Defragment(absl::AnyInvocable<void(absl::Status)> done) {

@@ -104,6 +104,8 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
     size_t watchers = 0;
     size_t backlog = 0;  // Commands that the state machine has not applied yet.
     std::optional<size_t> leases;  // Known only on the leader.
+    uint64_t proposals_pending = 0;
+    uint64_t proposals_failed = 0;
   };
   Counts counts() const;
 
@@ -181,6 +183,8 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   KeyLeases leases_;
   LeaseEndpoint lease_endpoint_;
   AutoCompaction compaction_;
+  uint64_t proposals_pending_ = 0;
+  uint64_t proposals_failed_ = 0;
   SnapshotExports exports_;
   StoreRecovery recovery_;
   RecoveryFence recovery_fence_;

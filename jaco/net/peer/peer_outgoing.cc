@@ -1,5 +1,9 @@
 #include "jaco/net/peer/peer_outgoing.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/connect.hpp>
@@ -56,7 +60,7 @@ PeerOutgoing::PeerOutgoing(asio::io_context& context, env::PeerAddress address,
 void PeerOutgoing::Send(env::FramePtr frame) {
   if (queue_.size() >= options_.queue_frames_max ||
       queue_bytes_ + frame->size() > options_.queue_bytes_max) {
-    return;
+    return callbacks_.dropped(1);
   }
   queue_bytes_ += frame->size();
   queue_.push_back(std::move(frame));
@@ -281,7 +285,21 @@ void PeerOutgoing::TakeBatch(Link& link) {
   queue_bytes_ -= bytes;
 }
 
+// Uses TCP's own measurement, which needs no extra messages.
+void PeerOutgoing::SampleRoundTrip(Link& link) {
+  const auto now = Clock::now();
+  if (now < next_sample_) return;
+  next_sample_ = now + std::chrono::seconds(1);
+  tcp_info info = {};
+  socklen_t size = sizeof(info);
+  if (getsockopt(link.stream.socket().native_handle(), IPPROTO_TCP, TCP_INFO,
+                 &info, &size) == 0) {
+    callbacks_.round_trip(Microseconds(info.tcpi_rtt));
+  }
+}
+
 void PeerOutgoing::WriteQueued(const LinkPtr& link) {
+  SampleRoundTrip(*link);
   TakeBatch(*link);
   std::vector<asio::const_buffer> buffers;
   size_t begin = 0;
@@ -336,6 +354,7 @@ void PeerOutgoing::OnEnd(const LinkPtr& link, absl::string_view reason,
   CloseReplaced();
   timer_.cancel();
   renew_timer_.cancel();
+  callbacks_.dropped(queue_.size());
   queue_.clear();
   queue_bytes_ = 0;
   if (evidence) callbacks_.down();

@@ -45,6 +45,10 @@ class PeerOutgoing : public std::enable_shared_from_this<PeerOutgoing> {
     absl::AnyInvocable<void()> stranger;
     // What people call the peer.
     absl::AnyInvocable<std::string()> name;
+    // Reports frames that could not be sent.
+    absl::AnyInvocable<void(size_t)> dropped;
+    // Reports the round-trip time, at most once a second.
+    absl::AnyInvocable<void(Duration)> round_trip;
   };
 
   PeerOutgoing(boost::asio::io_context& context, env::PeerAddress address,
@@ -99,6 +103,7 @@ class PeerOutgoing : public std::enable_shared_from_this<PeerOutgoing> {
   void OnLastWord(const LinkPtr& link, absl::string_view text);
   void WriteQueued(const LinkPtr& link);
   void TakeBatch(Link& link);
+  void SampleRoundTrip(Link& link);
   void OnEnd(const LinkPtr& link, absl::string_view reason, bool evidence);
   void OnError(const LinkPtr& link, boost::system::error_code error);
   bool GoOnWithReplaced(absl::string_view reason);
@@ -125,6 +130,7 @@ class PeerOutgoing : public std::enable_shared_from_this<PeerOutgoing> {
   Duration backoff_;
   Clock::time_point last_dial_;
   Clock::time_point not_before_;
+  Clock::time_point next_sample_;
 };
 
 }  // namespace jaco::net

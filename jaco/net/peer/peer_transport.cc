@@ -369,6 +369,14 @@ PeerOutgoing& PeerTransport::Impl::OutgoingTo(const env::PeerAddress& to) {
               [this, id = to.id] {
                 return receiver_ == nullptr ? absl::StrCat("server ", id)
                                             : receiver_->NameOf(id);
+              },
+          .dropped =
+              [this, id = to.id](size_t frames) {
+                traffic_[id].dropped_frames += frames;
+              },
+          .round_trip =
+              [this, id = to.id](Duration time) {
+                traffic_[id].round_trips.Add(time);
               }});
   return *outgoing;
 }

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/logger.h"
+#include "jaco/base/metrics.h"
 #include "jaco/base/prng.h"
 #include "jaco/env/network.h"
 #include "jaco/net/peer/frame_reader.h"
@@ -53,6 +54,8 @@ class PeerTransport final : public env::Network {
     uint64_t sent_bytes = 0;  // of frames, whether they got there or not
     uint64_t received_bytes = 0;
     uint64_t disconnects = 0;  // connections that were reset or refused
+    uint64_t dropped_frames = 0;
+    DurationHistogram round_trips;
   };
   const std::map<env::PeerId, Traffic>& traffic() const;
 

@@ -50,6 +50,12 @@ void CollectKeys(const ReplicatedKv& keys, const fsm::ClusterState& state,
            metrics);
   AddGauge("etcd_debugging_mvcc_watcher_total",
            "Number of watches on this server.", counts.watchers, metrics);
+  AddGauge("etcd_server_proposals_pending",
+           "Key store writes through this server that await their result.",
+           counts.proposals_pending, metrics);
+  AddCounter("etcd_server_proposals_failed_total",
+             "Key store writes through this server that got no result.",
+             counts.proposals_failed, metrics);
   AddGauge("jaco_keys_backlog",
            "Number of commands that the key store has not applied yet.",
            counts.backlog, metrics);
@@ -87,9 +93,11 @@ void OverviewService::Collect(Metrics* metrics) {
       std::ranges::count_if(
           ids, [&members](raft::NodeId id) { return members.IsVoter(id); }),
       metrics);
-  AddCounter("jaco_raft_leader_changes_total",
-             "Number of leader changes seen by this server.",
-             node.elections_seen(), metrics);
+  for (const char* name : {"jaco_raft_leader_changes_total",
+                           "etcd_server_leader_changes_seen_total"}) {
+    AddCounter(name, "Number of leader changes seen by this server.",
+               node.elections_seen(), metrics);
+  }
   AddGauge("jaco_raft_open_requests",
            "Number of writes and reads that are waiting for Raft.",
            node.open_requests(), metrics);
