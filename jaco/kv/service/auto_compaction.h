@@ -4,6 +4,9 @@
 #ifndef JACO_KV_SERVICE_AUTO_COMPACTION_H_
 #define JACO_KV_SERVICE_AUTO_COMPACTION_H_
 
+#include <optional>
+#include <string>
+
 #include "absl/functional/any_invocable.h"
 #include "jaco/base/time.h"
 #include "jaco/env/environment.h"
@@ -13,15 +16,18 @@
 namespace jaco::server {
 
 // Runs on the event loop thread. Every server samples the revision with its own
-// monotonic clock, so that a new leader knows the age of the history. A server
-// that has just started has no samples, so it keeps history for a full
-// retention period again.
+// monotonic clock, so that a new leader knows the age of the history. The
+// samples are saved in a file, so history ages for as long as the server runs,
+// however often it restarts. Losing the file only keeps history for longer.
 class AutoCompaction {
  public:
   // Later writes normally reclaim the space of compacted history. If the store
   // is idle for this long and nothing is left to compact, it is defragmented
   // once.
   static constexpr Duration kDefragmentAfter = Seconds(3600);
+  // The first check comes at most this long after the start. The delay then
+  // doubles up to the retention's interval.
+  static constexpr Duration kFirstCheckAfter = Seconds(60);
 
   struct Hooks {
     // Returns true if this server is the leader and no corruption alarm is
@@ -30,9 +36,12 @@ class AutoCompaction {
     // Proposes a compaction. If that fails, the next periodic check retries.
     absl::AnyInvocable<void(kv::Revision)> compact;
     absl::AnyInvocable<void()> defragment;
+    // Returns the ID of the store's history.
+    absl::AnyInvocable<std::string()> history;
   };
 
-  AutoCompaction(const env::Environment& environment, Hooks hooks);
+  AutoCompaction(const env::Environment& environment, std::string data_dir,
+                 Hooks hooks);
   ~AutoCompaction();
   AutoCompaction(const AutoCompaction&) = delete;
   AutoCompaction& operator=(const AutoCompaction&) = delete;
@@ -51,11 +60,18 @@ class AutoCompaction {
   // Returns true if some history can be compacted now or once it is old enough.
   bool HasHistoryToCompact() const;
   void Arm();
+  void LoadSamplesAndLook();
   void Look();
+  void SaveSamples(Instant now);
   void Defragment(Instant now);
 
   const env::Environment env_;
+  const std::string data_dir_;
   Hooks hooks_;
+  // The time from which saved samples continue to age. nullopt once the file
+  // has been read or is obsolete.
+  std::optional<Instant> started_;
+  Duration delay_ = kFirstCheckAfter;
   RetentionOptions options_;
   Retention retention_;
   kv::Revision revision_ = 0;

@@ -56,7 +56,7 @@ ReplicatedKv::ReplicatedKv(Node* node, const kv::RocksDbStoreOptions& disk)
       store_(node, BackendFor(node->options(), disk), &space_, StoreHooks()),
       leases_(env_, node->options().raft.election_timeout, LeaseHooks()),
       lease_endpoint_(node, &store_, &leases_),
-      compaction_(env_, CompactionHooks()),
+      compaction_(env_, node->options().data_dir, CompactionHooks()),
       exports_(node, &store_, &on_corruption_),
       recovery_(node, &store_),
       recovery_fence_(node, &store_,
@@ -141,6 +141,7 @@ AutoCompaction::Hooks ReplicatedKv::CompactionHooks() {
             Write(std::move(command), [](const auto&) {});
           },
       .defragment = [this] { Defragment([](const absl::Status&) {}); },
+      .history = [this] { return store_.HistoryId(); },
   };
 }
 

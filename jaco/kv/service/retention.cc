@@ -1,6 +1,10 @@
 #include "jaco/kv/service/retention.h"
 
 #include <algorithm>
+#include <cstdint>
+
+#include "jaco/base/crc32c.h"
+#include "jaco/kv/service/revision_ages.pb.h"
 
 namespace jaco::server {
 namespace {
@@ -30,12 +34,40 @@ kv::Revision Retention::Look(kv::Revision revision, Instant now) {
   if (options_.revisions != 0) {
     return std::max<kv::Revision>(revision - options_.revisions, 0);
   }
-  if (seen_.empty() || seen_.back().revision < revision) {
+  if (seen_.empty() || (seen_.back().revision < revision &&
+                        now - seen_.back().at >= Interval())) {
     seen_.push_back({revision, now});
   }
   const Instant old = now - options_.time;
   while (seen_.size() > 1 && seen_[1].at <= old) seen_.pop_front();
-  return seen_.front().at <= old ? seen_.front().revision : 0;
+  if (seen_.front().at > old) return 0;
+  // After a restart, the store may still be behind a restored sample.
+  return std::min(seen_.front().revision, revision);
+}
+
+std::string Retention::Encode(absl::string_view history, Instant now) const {
+  RevisionAges ages;
+  for (const Seen& seen : seen_) {
+    RevisionAges::Sample* sample = ages.add_samples();
+    sample->set_revision(seen.revision);
+    sample->set_age_nanoseconds((now - seen.at).nanoseconds());
+  }
+  ages.set_checksum(Crc32c(ages.SerializeAsString(), Crc32c(history)));
+  return ages.SerializeAsString();
+}
+
+void Retention::Restore(absl::string_view bytes, absl::string_view history,
+                        Instant now) {
+  RevisionAges ages;
+  if (!ages.ParseFromString(std::string(bytes))) return;
+  const uint32_t checksum = ages.checksum();
+  ages.clear_checksum();
+  if (checksum != Crc32c(ages.SerializeAsString(), Crc32c(history))) return;
+  seen_.clear();
+  for (const RevisionAges::Sample& sample : ages.samples()) {
+    seen_.push_back(
+        {sample.revision(), now - Nanoseconds(sample.age_nanoseconds())});
+  }
 }
 
 }  // namespace jaco::server

@@ -5,7 +5,9 @@
 #define JACO_KV_SERVICE_RETENTION_H_
 
 #include <deque>
+#include <string>
 
+#include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/store/store.h"
 
@@ -35,6 +37,13 @@ class Retention {
   // only on earlier samples, so it errs on the side of keeping history. `now`
   // must come from one monotonic clock, and neither argument may decrease.
   kv::Revision Look(kv::Revision revision, Instant now);
+
+  // Returns the samples with their ages at `now`. `history` identifies the
+  // store that the revisions belong to.
+  std::string Encode(absl::string_view history, Instant now) const;
+  // Replaces the samples with encoded ones, as if they were encoded at `now`.
+  // Ignores `bytes` if they are corrupt or belong to another history.
+  void Restore(absl::string_view bytes, absl::string_view history, Instant now);
 
  private:
   struct Seen {

@@ -35,6 +35,25 @@ TEST(RetentionTest, FirstCheckCompactsNothing) {
   EXPECT_EQ(retention.Look(1'000'000, At(1'000'000)), 0);
 }
 
+TEST(RetentionTest, RestoresOnlyIntactSamplesOfTheSameHistory) {
+  Retention before({.time = Seconds(100)});
+  before.Look(5, At(1000));
+  std::string bytes = before.Encode("one", At(1070));
+  const auto oldest = [&](const char* history, int64_t seconds) {
+    Retention after({.time = Seconds(100)});
+    after.Restore(bytes, history, At(0));
+    return after.Look(9, At(seconds));
+  };
+  EXPECT_EQ(oldest("one", 29), 0);
+  EXPECT_EQ(oldest("one", 30), 5);
+  EXPECT_EQ(oldest("two", 30), 0);
+  for (char& byte : bytes) {
+    byte ^= 2;
+    EXPECT_EQ(oldest("one", 30), 0);
+    byte ^= 2;
+  }
+}
+
 TEST(RetentionTest, LongRetentionsAreLookedAtRarely) {
   EXPECT_EQ(Retention({.time = Seconds(86'400)}).Interval(), Seconds(360));
   EXPECT_EQ(Retention({.time = Seconds(36'000'000)}).Interval(),

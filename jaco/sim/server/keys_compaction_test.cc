@@ -121,6 +121,16 @@ TEST_F(CompactionTest, ANewLeaderKnowsHowOldHistoryIs) {
   ExpectForgets();
 }
 
+TEST_F(CompactionTest, AServerThatRestartsOftenStillCompacts) {
+  FoundWithRetention(1, {.time = kKept});
+  for (int i = 0; i < 8; ++i) {
+    Restart(1);
+    WriteFor(kKept / 3);
+    ExpectKeepsItsPromise();
+  }
+  EXPECT_GE(Compacted(1), RevisionAgo(kKept * 2));
+}
+
 TEST_F(CompactionTest, NothingMakesHistoryOlderThanItIs) {
   overwritten_ = true;
   FoundWithRetention(3, {.time = kKept});
@@ -153,7 +163,7 @@ TEST_F(CompactionTest, NothingMakesHistoryOlderThanItIs) {
 
 TEST_F(CompactionTest, ACountOfRevisionsMayBeKeptInstead) {
   FoundWithRetention(1, {.time = kKept, .revisions = 20});
-  WriteFor(Seconds(300));
+  WriteFor(AutoCompaction::kFirstCheckAfter);
   EXPECT_EQ(Compacted(1), 0);
   WriteFor(Seconds(40));
   const kv::Revision revision = At(1).keys().header().revision();

@@ -96,6 +96,8 @@ class LocalStore {
   kv::Revision revision() const { return revision_; }
   kv::Revision compacted() const { return compacted_; }
   size_t watchers() const { return watchers_; }
+  // Identifies the history of the keys. Empty before the first write.
+  std::string HistoryId() const;
 
  private:
   ReadQueue::Hooks ReadHooks();
@@ -104,7 +106,6 @@ class LocalStore {
   bool HasWork() const;
   // Returns true if neither the log nor another member can rebuild the store.
   bool IsOnlyCopy() const;
-  std::string HistoryId() const;
   void StartOpening();
   void StartBatch();
   void RunOnDiskLane(const std::shared_ptr<ApplyBatch>& batch);
