@@ -2,25 +2,22 @@
 
 namespace jaco::server {
 
-void CatchUpPacer::OnWatchResumed() {
-  resumed_in_tick_ = true;
-  if (timer_.armed()) return;
-  ticks_left_ = kPauseTicksMax;
-  StartTick();
-}
-
-void CatchUpPacer::StartTick() {
-  resumed_in_tick_ = false;
-  timer_.Start(kTick, [this] { EndTick(); });
-}
-
-void CatchUpPacer::EndTick() {
-  if (--ticks_left_ > 0 && resumed_in_tick_) return StartTick();
-  // Catching up gets the same share of the time after a short pause.
-  const int ticks = kPauseTicksMax - ticks_left_;
-  timer_.Start(kRunTime * ticks / kPauseTicksMax, [] {});
-  ticks_left_ = 0;
-  on_pause_ended_();
+// The timers start with a batch and not with a request, because they would
+// otherwise run out while the request waits behind a long batch.
+bool CatchUpPacer::BeginBatch(size_t writes) {
+  if (std::exchange(resumed_, false)) {
+    pause_.Start(kQuietTime, [this] { on_pause_ended_(); });
+  }
+  writes_ += writes;
+  if (pause_.armed() && !is_turn_due_ && writes_ < kTurnAfterWrites) {
+    if (!turn_.armed())
+      turn_.Start(kTurnAfter, [this] { is_turn_due_ = true; });
+    return false;
+  }
+  if (turn_.armed()) turn_.Cancel();
+  is_turn_due_ = false;
+  writes_ = 0;
+  return true;
 }
 
 }  // namespace jaco::server

@@ -7,6 +7,7 @@
 #ifndef JACO_KV_SERVICE_APPLY_CATCH_UP_PACER_H_
 #define JACO_KV_SERVICE_APPLY_CATCH_UP_PACER_H_
 
+#include <cstddef>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
@@ -18,28 +19,29 @@ namespace jaco::server {
 
 class CatchUpPacer {
  public:
-  // A pause ends after a tick in which no watch was resumed.
-  static constexpr Duration kTick = Milliseconds(10);
-  // If watches never stop resuming, pauses of this many ticks alternate with
-  // kRunTime of catching up.
-  static constexpr int kPauseTicksMax = 10;
-  static constexpr Duration kRunTime = Milliseconds(20);
+  // A pause ends this long after the last batch that resumed a watch.
+  static constexpr Duration kQuietTime = Milliseconds(20);
+  // During a pause, one batch may catch up after this much time or this many
+  // writes. So watchers gain on the writers even if watches keep resuming.
+  static constexpr Duration kTurnAfter = Milliseconds(200);
+  static constexpr size_t kTurnAfterWrites = 500;
 
   // `on_pause_ended` is called from a timer.
   CatchUpPacer(env::EventLoop* loop, absl::AnyInvocable<void()> on_pause_ended)
-      : on_pause_ended_(std::move(on_pause_ended)), timer_(loop) {}
+      : on_pause_ended_(std::move(on_pause_ended)), pause_(loop), turn_(loop) {}
 
-  void OnWatchResumed();
-  bool is_paused() const { return ticks_left_ > 0; }
+  // Reports that the next batch resumes a watch.
+  void OnWatchResumed() { resumed_ = true; }
+  // Call this once for each batch. Returns true if the batch may catch up.
+  bool BeginBatch(size_t writes);
 
  private:
-  void StartTick();
-  void EndTick();
-
   absl::AnyInvocable<void()> on_pause_ended_;
-  int ticks_left_ = 0;
-  bool resumed_in_tick_ = false;
-  OneShotTimer timer_;  // No new pause starts while this is armed.
+  bool resumed_ = false;
+  bool is_turn_due_ = false;
+  size_t writes_ = 0;  // Since the last batch that could catch up.
+  OneShotTimer pause_;
+  OneShotTimer turn_;
 };
 
 }  // namespace jaco::server

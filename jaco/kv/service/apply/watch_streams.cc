@@ -76,7 +76,7 @@ void WatchStreams::Deliver(kv::WatchStreamId id,
 void WatchStreams::Feed(ApplyBatch& batch) {
   batch.watch_ops = std::exchange(ops_, {});
   batch.notify_progress = std::exchange(notify_progress_, false);
-  batch.catch_up = !pacer_.is_paused();
+  batch.catch_up = pacer_.BeginBatch(batch.entries.size());
   pause_ended_ = false;
 }
 

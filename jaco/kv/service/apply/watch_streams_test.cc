@@ -58,21 +58,26 @@ TEST_F(WatchStreamsTest, PausesCatchUpWhileAClientResumesItsWatches) {
   WatchDuringReplay(3);
   EXPECT_TRUE(CatchesUp());
   WatchDuringReplay(3);
+  loop_.Advance(Seconds(1));  // The previous batch takes long.
   EXPECT_FALSE(CatchesUp());
   EXPECT_FALSE(streams_.HasWork());
-  loop_.Advance(CatchUpPacer::kTick);
+  loop_.Advance(CatchUpPacer::kQuietTime);
   EXPECT_TRUE(streams_.HasWork());
   EXPECT_TRUE(CatchesUp());
 }
 
 TEST_F(WatchStreamsTest, CatchesUpEvenIfWatchesKeepResuming) {
   int batches = 0;
-  for (int i = 0; i < 1200; ++i) {
+  for (int i = 0; i < 1100; ++i) {
     WatchDuringReplay(3);
     if (CatchesUp()) ++batches;
     loop_.Advance(Milliseconds(1));
   }
-  EXPECT_NEAR(batches, 200, 20);
+  EXPECT_EQ(batches, 6);
+  ApplyBatch writes;
+  writes.entries.resize(CatchUpPacer::kTurnAfterWrites);
+  streams_.Feed(writes);
+  EXPECT_TRUE(writes.catch_up);
 }
 
 TEST_F(WatchStreamsTest, ReportsEachChangeOfBackpressureOnce) {
