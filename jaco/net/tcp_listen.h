@@ -14,6 +14,9 @@ namespace jaco::net {
 using TcpAcceptor =
     boost::asio::basic_socket_acceptor<boost::asio::ip::tcp,
                                        boost::asio::io_context::executor_type>;
+using TcpSocket =
+    boost::asio::basic_stream_socket<boost::asio::ip::tcp,
+                                     boost::asio::io_context::executor_type>;
 
 // Where `host_port` is, whose host is numeric; kInvalidArgument.
 absl::StatusOr<boost::asio::ip::tcp::endpoint> ParseListener(

@@ -63,6 +63,7 @@ class PeerTransport::Impl final : public PeerIncoming::Owner,
   }
 
   absl::Status Listen(absl::string_view host_port);
+  void OnAccepted(PeerSocket socket);
   uint16_t port() const { return port_; }
   const std::map<env::PeerId, Traffic>& traffic() const { return traffic_; }
   uint64_t refused() const {
@@ -89,7 +90,6 @@ class PeerTransport::Impl final : public PeerIncoming::Owner,
 
  private:
   void Accept();
-  void OnAccepted(PeerSocket socket);
   void MakeRoomForAStranger();
   absl::Status CheckHello(PeerIncoming& connection, const PeerHello& hello);
   absl::Status CheckTime(PeerIncoming& connection, env::PeerId peer);
@@ -409,6 +409,10 @@ PeerTransport::~PeerTransport() { impl_->Close(); }
 
 absl::Status PeerTransport::Listen(absl::string_view host_port) {
   return impl_->Listen(host_port);
+}
+
+void PeerTransport::Adopt(TcpSocket socket) {
+  impl_->OnAccepted(std::move(socket));
 }
 
 uint16_t PeerTransport::port() const { return impl_->port(); }

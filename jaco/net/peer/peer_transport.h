@@ -15,6 +15,7 @@
 #include "jaco/env/network.h"
 #include "jaco/net/peer/frame_reader.h"
 #include "jaco/net/peer/peer_transport_options.h"
+#include "jaco/net/tcp_listen.h"
 
 namespace boost::asio {
 class io_context;
@@ -44,6 +45,8 @@ class PeerTransport final : public env::Network {
   // port 0 any free one. kFailedPrecondition, naming the address and the
   // system's reason.
   absl::Status Listen(absl::string_view host_port);
+  // Takes a peer's connection that was accepted elsewhere.
+  void Adopt(TcpSocket socket);
   // The one that Listen got.
   uint16_t port() const;
   // Connections that were refused or closed before they were a peer's, or for
