@@ -340,6 +340,10 @@ class TlsChannel final : public Channel {
       : connection_(connection), name_(name) {}
 
   absl::Status Open(const HttpRemote& remote) {
+    if (remote.tls_context != nullptr) {
+      ssl_.reset(SSL_new(remote.tls_context));
+      return Handshake();
+    }
     if (remote.bootstrap_psk != nullptr) {
       return OpenWithPsk(*remote.bootstrap_psk);
     }

@@ -12,6 +12,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 
+struct ssl_ctx_st;
+
 namespace jaco::net {
 
 class BootstrapPsk;
@@ -59,6 +61,8 @@ struct HttpRemote {
   const BootstrapPsk* bootstrap_psk = nullptr;
   // Borrowed; if any, ends a call with kUnavailable when it is raised.
   const Interrupt* interrupt = nullptr;
+  // Borrowed; if any, it alone decides what is presented and who is trusted.
+  ssl_ctx_st* tls_context = nullptr;
 };
 
 // The same over TCP. Nothing is sent before the server has shown a certificate

@@ -87,6 +87,22 @@ class HttpServer::Impl final : public HttpSessionOwner,
     return port;
   }
 
+  void Adopt(TcpSocket socket, Security security) {
+    error_code error;
+    const auto remote = socket.remote_endpoint(error);
+    if (error) return;
+    const std::string address = SourceOf(remote.address().to_string());
+    if (security.tls == nullptr) {
+      return OnTurnedAway(address, "this server has no certificate yet");
+    }
+    // The session's pointer to the TLS context also keeps `authenticate` alive.
+    const auto kept = std::make_shared<Security>(std::move(security));
+    OnAccepted(HttpSocket(std::move(socket)),
+               {.authenticate = &kept->authenticate,
+                .tls = {kept, kept->tls.get()},
+                .address = address});
+  }
+
   void Finish(absl::AnyInvocable<void()> done) {
     StopListening();
     sessions_.Finish();
@@ -388,6 +404,10 @@ void HttpServer::ShareArchivePlace(const HttpServer& other) {
 absl::Status HttpServer::ListenUnix(absl::string_view path,
                                     absl::string_view group) {
   return impl_->ListenUnix(path, group);
+}
+
+void HttpServer::Adopt(TcpSocket socket, Security security) {
+  impl_->Adopt(std::move(socket), std::move(security));
 }
 
 void HttpServer::OpenTo(IsOpen is_open) { impl_->OpenTo(std::move(is_open)); }

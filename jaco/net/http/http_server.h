@@ -14,6 +14,7 @@
 #include "jaco/base/logger.h"
 #include "jaco/net/api/http_types.h"
 #include "jaco/net/http/http_server_options.h"
+#include "jaco/net/tcp_listen.h"
 #include "jaco/net/tls/tls_identity.h"
 #include "jaco/server/api.h"
 
@@ -79,6 +80,14 @@ class HttpServer {
   // loopback.
   absl::StatusOr<uint16_t> ListenLoopback(absl::string_view host_port,
                                           Authenticate authenticate);
+
+  // How one connection is secured and how its callers are identified.
+  struct Security {
+    std::shared_ptr<boost::asio::ssl::context> tls;  // null: it is closed
+    Authenticate authenticate;
+  };
+  // Serves HTTPS on a connection that was accepted elsewhere.
+  void Adopt(TcpSocket socket, Security security);
 
   // Requests over TCP that need no token are anonymous, whatever they say of
   // themselves. Before listening.
