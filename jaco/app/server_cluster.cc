@@ -1,5 +1,6 @@
 #include "jaco/app/server_cluster.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -9,12 +10,13 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "jaco/app/etcd_member_service.h"
 #include "jaco/auth/role/role_service.h"
-#include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
 #include "jaco/cluster/membership/leave_service.h"
 #include "jaco/cluster/operator_api.h"
 #include "jaco/fsm/cluster_state.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/etcd/methods/member_url.h"
@@ -31,6 +33,15 @@ using etcdserverpb::Member;
 
 Caller Nobody() {
   return Caller{.identity = std::string(RoleService::kNobody)};
+}
+
+fsm::MemberChange ChangeOf(fsm::MemberChange::Kind kind, const Member& member) {
+  fsm::MemberChange change;
+  change.set_kind(kind);
+  change.set_id(member.id());
+  *change.mutable_peer_urls() = member.peerurls();
+  change.set_learner(member.islearner());
+  return change;
 }
 
 }  // namespace
@@ -91,12 +102,16 @@ EtcdUrls ServerCluster::UrlsOf(const RaftPeer& peer) const {
   EtcdUrls urls;
   const auto& nodes = server_->state().nodes();
   const auto node = nodes.find(peer.id);
-  if (peer.id == self()) {
-    urls = server_->etcd_urls();
-  } else if (node != nodes.end()) {
+  const bool is_self = peer.id == self();
+  if (is_self) urls = server_->etcd_urls();
+  if (node != nodes.end()) {
     const fsm::Node& row = node->second;
-    urls.clients = {row.client_urls().begin(), row.client_urls().end()};
-    urls.peers = {row.peer_urls().begin(), row.peer_urls().end()};
+    if (!is_self) {
+      urls.clients = {row.client_urls().begin(), row.client_urls().end()};
+    }
+    if (!is_self || row.peer_urls_assigned()) {
+      urls.peers = {row.peer_urls().begin(), row.peer_urls().end()};
+    }
   }
   if (urls.clients.empty()) urls.clients = GuessClientUrls(peer);
   if (urls.peers.empty()) {
@@ -110,11 +125,12 @@ Member ServerCluster::MemberOf(const RaftPeer& peer) const {
   member.set_id(peer.id);
   const EtcdUrls urls = UrlsOf(peer);
   for (const std::string& url : urls.peers) member.add_peerurls(url);
-  member.set_islearner(!peer.voter);
-  // A member that has never started has no name and no client URLs.
   const auto& nodes = server_->state().nodes();
   const auto node = nodes.find(peer.id);
+  member.set_islearner(node != nodes.end() && node->second.learner());
+  // A member that has never started has no name and no client URLs.
   const bool has_started = peer.id == self() || node == nodes.end() ||
+                           !node->second.client_urls().empty() ||
                            node->second.status() != fsm::NODE_STATUS_JOINING;
   if (!has_started) return member;
   member.set_name(peer.node);
@@ -128,6 +144,16 @@ EtcdCluster::Members ServerCluster::members() const {
        server_->Get<OperatorApi>().Agent().configuration.peers) {
     members.push_back(MemberOf(peer));
   }
+  // Added members enter the Raft configuration only after they have started.
+  for (const auto& [id, node] : server_->state().nodes()) {
+    if (node.status() == fsm::NODE_STATUS_JOINING &&
+        node.leaving() == fsm::NODE_LEAVING_NO &&
+        std::ranges::count(members, id, &Member::id) == 0) {
+      members.push_back(
+          MemberOf({.id = id, .node = node.name(), .address = node.address()}));
+    }
+  }
+  std::ranges::sort(members, {}, &Member::id);
   return members;
 }
 
@@ -137,54 +163,73 @@ void ServerCluster::ReadMembers(Reply<Members> reply) {
       [this, reply = std::move(reply)](
           const absl::StatusOr<RaftPeers>& peers) mutable {
         if (!peers.ok()) return reply(EtcdErrorOf(peers.status()));
-        Members members;
-        for (const RaftPeer& peer : peers->peers) {
-          members.push_back(MemberOf(peer));
-        }
-        reply(std::move(members));
+        reply(members());
       });
 }
 
-// The leader adds the member as a non-voter and promotes it once it has caught
-// up.
 void ServerCluster::AddMember(Member member, Reply<Member> reply) {
+  member.set_id(NewNodeId(*entropy_));
+  Done done = [member,
+               reply = std::move(reply)](const absl::Status& added) mutable {
+    if (!added.ok()) return reply(EtcdErrorOf(added));
+    reply(std::move(member));
+  };
+  // A server that has just started may not know the feature level yet.
+  ReadMembers([this, member = std::move(member), done = std::move(done)](
+                  const absl::StatusOr<Members>& read) mutable {
+    if (!read.ok()) return done(read.status());
+    if (!server_->state().Has(fsm::Feature::kEtcdMembers)) {
+      return AddPlaceholder(member, std::move(done));
+    }
+    server_->Get<EtcdMemberService>().Change(
+        ChangeOf(fsm::MemberChange::ADD, member), std::move(done));
+  });
+}
+
+// Adds a member in a way that older builds understand. The new server joins
+// with another id and then removes the placeholder.
+void ServerCluster::AddPlaceholder(const Member& member, Done done) {
   const std::string address = AddressOfUrl(member.peerurls(0));
   for (const Member& other : members()) {
     for (const std::string& url : other.peerurls()) {
       if (AddressOfUrl(url) != address) continue;
-      return reply(etcd::MakeError(etcd::Error::kPeerUrlsExist));
+      return done(etcd::MakeError(etcd::Error::kPeerUrlsExist));
     }
   }
-  const raft::NodeId id(NewNodeId(*entropy_));
-  member.set_id(id.value());
   server_->Get<LeaveService>().Add(
-      id, absl::StrCat("member-", absl::Hex(id.value())), address,
-      [member = std::move(member),
-       reply = std::move(reply)](const absl::Status& added) mutable {
-        if (!added.ok()) return reply(EtcdErrorOf(added));
-        reply(std::move(member));
-      });
+      raft::NodeId(member.id()),
+      absl::StrCat("member-", absl::Hex(member.id())), address,
+      std::move(done));
+}
+
+void ServerCluster::UpdateMember(const Member& member, Done done) {
+  ReadMembers([this, member, done = std::move(done)](
+                  const absl::StatusOr<Members>& members) mutable {
+    if (!members.ok()) return done(members.status());
+    const auto known = std::ranges::find(*members, member.id(), &Member::id);
+    if (known == members->end()) {
+      return done(etcd::MakeError(etcd::Error::kMemberNotFound));
+    }
+    // An update that changes nothing succeeds at any feature level.
+    if (std::equal(known->peerurls().begin(), known->peerurls().end(),
+                   member.peerurls().begin(), member.peerurls().end())) {
+      return done(absl::OkStatus());
+    }
+    server_->Get<EtcdMemberService>().Change(
+        ChangeOf(fsm::MemberChange::UPDATE, member), std::move(done));
+  });
+}
+
+void ServerCluster::PromoteMember(uint64_t id, Done done) {
+  server_->Get<EtcdMemberService>().Promote(id, std::move(done));
 }
 
 void ServerCluster::RemoveMember(uint64_t id, Done done) {
-  server_->Get<OperatorApi>().RemovePeer(
-      Nobody(), {.id = id},
-      [done =
-           std::move(done)](const absl::StatusOr<RaftPeer>& removed) mutable {
-        if (removed.ok()) return done(absl::OkStatus());
-        const bool is_needed = CodeOf(removed.status()) == ErrorCode::kConflict;
-        done(is_needed ? etcd::MakeError(etcd::Error::kNotEnoughStartedMembers)
-                       : EtcdErrorOf(removed.status()));
-      });
+  server_->Get<EtcdMemberService>().Remove(id, std::move(done));
 }
 
 void ServerCluster::MoveLeader(uint64_t target, Done done) {
-  server_->Get<OperatorApi>().TransferLeadership(
-      Nobody(), {.id = target},
-      [done = std::move(done)](
-          const absl::StatusOr<TransferResponse>& moved) mutable {
-        done(EtcdErrorOf(moved.status()));
-      });
+  server_->Get<EtcdMemberService>().MoveLeader(target, std::move(done));
 }
 
 // ---- Alarms.

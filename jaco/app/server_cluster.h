@@ -40,6 +40,8 @@ class ServerCluster final : public EtcdCluster {
   void ReadMembers(Reply<Members> reply) override;
   void AddMember(etcdserverpb::Member member,
                  Reply<etcdserverpb::Member> reply) override;
+  void UpdateMember(const etcdserverpb::Member& member, Done done) override;
+  void PromoteMember(uint64_t id, Done done) override;
   void RemoveMember(uint64_t id, Done done) override;
   void MoveLeader(uint64_t target, Done done) override;
 
@@ -48,6 +50,7 @@ class ServerCluster final : public EtcdCluster {
                 Done done) override;
 
  private:
+  void AddPlaceholder(const etcdserverpb::Member& member, Done done);
   etcdserverpb::Member MemberOf(const RaftPeer& peer) const;
   EtcdUrls UrlsOf(const RaftPeer& peer) const;
   std::vector<std::string> GuessClientUrls(const RaftPeer& peer) const;

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/app/etcd_member_service.h"
 #include "jaco/app/server_gate.h"
 #include "jaco/auth/acl/acl_service.h"
 #include "jaco/auth/role/role_service.h"
@@ -89,6 +90,7 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   auto& peers = services->Add<PeerMonitor>(node, &autopilot);
   auto& operators = services->Add<OperatorService>(node, &leaves, &autopilot,
                                                    &peers, &certificates);
+  services->Add<EtcdMemberService>(node, &autopilot, &leaves, &operators);
 
   auto& backups =
       services->Add<BackupService>(node, &certificates, &bootstrap, keys);

@@ -61,6 +61,12 @@ void ClusterService::Found(InitRequest request, std::optional<fsm::User> user,
   env::Entropy& entropy = *node_->env().entropy;
   InitResponse response;
   response.cluster_id = NewUuid(entropy);
+  // etcd clients see this hash. etcdctl pads one of less than 16 hex digits
+  // with spaces, which breaks programs that match its output.
+  while (node_->options().etcd_membership &&
+         Murmur3(response.cluster_id).low >> 60 == 0) {
+    response.cluster_id = NewUuid(entropy);
+  }
   response.operator_token = NewToken(entropy);
 
   Founding founding;

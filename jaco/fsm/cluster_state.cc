@@ -260,6 +260,8 @@ absl::StatusOr<std::string> ClusterState::Execute(raft::LogIndex index) {
       return TakeArchive(index);
     case Command::kNodeAnnounce:
       return AnnounceNode(index);
+    case Command::kMemberChange:
+      return ChangeMember(index);
     case Command::kLeadershipTransfer:
       return NoteTransfer(index);
     default:

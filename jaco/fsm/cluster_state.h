@@ -183,6 +183,9 @@ class ClusterState final : public StateMachine {
   absl::Status CheckGood(const JoinToken& token) const;
   void ForgetJoinTokens();
 
+  // cluster_state_members.cc.
+  absl::StatusOr<std::string> ChangeMember(raft::LogIndex index);
+
   // cluster_state_archive.cc.
   absl::StatusOr<std::string> TakeArchive(raft::LogIndex index);
   absl::StatusOr<std::string> RestoreState(raft::LogIndex index);

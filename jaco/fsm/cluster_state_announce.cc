@@ -54,7 +54,10 @@ absl::StatusOr<std::string> ClusterState::AnnounceNode(raft::LogIndex index) {
   node.set_authority_fingerprint(announce.authority_fingerprint());
   if (keeps_urls) {
     *node.mutable_client_urls() = announce.client_urls();
-    *node.mutable_peer_urls() = announce.peer_urls();
+    if (known->address() != node.address()) node.clear_peer_urls_assigned();
+    if (!node.peer_urls_assigned()) {
+      *node.mutable_peer_urls() = announce.peer_urls();
+    }
   }
   // Also when it says the same again: that is news to a new leader.
   node.set_announce_index(index.value());

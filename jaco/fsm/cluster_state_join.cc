@@ -59,6 +59,7 @@ absl::StatusOr<std::string> ClusterState::IssueJoinToken(raft::LogIndex index) {
   token.set_issued_at_unix_ms(command_.time_unix_ms());
   token.set_expires_at_unix_ms(command_.time_unix_ms() + issue.life_ms());
   token.set_node_name(issue.node_name());
+  token.set_node_id(issue.node_id());
   token.set_create_index(index.value());
   token.set_modify_index(index.value());
   std::string reply = tables_.PutJoinToken(std::move(token));
@@ -86,14 +87,16 @@ absl::StatusOr<std::string> ClusterState::JoinNode(raft::LogIndex index) {
   if (!token.ok()) return token.status();
   if (absl::Status status = CheckNode(join.node()); !status.ok()) return status;
   const Node* known = tables_.FindNode(join.node().id());
-  if (known != nullptr && known->name() != join.node().name()) {
+  const bool joins = known == nullptr ||
+                     (known->unstarted() && (*token)->node_id() == known->id());
+  if (!joins && known->name() != join.node().name()) {
     return MakeError(
         ErrorCode::kNodeAlreadyMember,
         absl::StrCat("node ", known->id(), " is a member already, as \"",
                      known->name(), "\""));
   }
   // Ids are drawn with the token: another one must not take a node over.
-  if (known != nullptr && (*token)->consumed_by() != known->id()) {
+  if (!joins && (*token)->consumed_by() != known->id()) {
     return MakeError(
         ErrorCode::kNodeAlreadyMember,
         absl::StrCat("node \"", known->name(), "\" joined with another token"));
@@ -113,8 +116,12 @@ absl::StatusOr<std::string> ClusterState::JoinNode(raft::LogIndex index) {
       !status.ok()) {
     return status;
   }
-  const bool joins = known == nullptr;
   Node node = join.node();
+  if (known != nullptr) node.set_learner(known->learner());
+  if (known != nullptr && known->peer_urls_assigned()) {
+    *node.mutable_peer_urls() = known->peer_urls();
+    node.set_peer_urls_assigned(true);
+  }
   // Whoever asks again may be elsewhere by now.
   node.set_announce_index(index.value());
   node.set_status(joins ? NODE_STATUS_JOINING : known->status());
@@ -153,6 +160,15 @@ absl::StatusOr<const JoinToken*> ClusterState::CheckJoinToken(
         known->status() != NODE_STATUS_JOINING) {
       return MakeError(ErrorCode::kJoinTokenConsumed,
                        "the join token has been used");
+    }
+  } else if (token->node_id() != 0) {
+    const Node* added = tables_.FindNode(token->node_id());
+    if (added == nullptr || !added->unstarted() ||
+        added->id() != join.node().id()) {
+      return MakeError(
+          ErrorCode::kJoinTokenInvalid,
+          "the join token is for another member, or for one that has since "
+          "started or been removed");
     }
   }
   if (absl::Status status = CheckGood(*token); !status.ok()) return status;

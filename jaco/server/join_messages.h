@@ -12,6 +12,7 @@ namespace jaco::server {
 
 struct IssueJoinTokenRequest {
   std::string node_name;  // if set, only this node may use the token
+  uint64_t node_id = 0;   // if set, the unstarted node that the token starts
 };
 struct IssueJoinTokenResponse {
   std::string join_token;  // secret, never shown again; see JoinToken

@@ -59,6 +59,11 @@ struct BootstrapOptions {
   BootstrapPeer* peer = nullptr;
   // Whether clients on other hosts may start an action of BootstrapApi.
   bool remote = false;
+  // Set if there is no secret bootstrap key. Other servers then take part only
+  // if they are in `retry_join` or were added through etcd's API.
+  bool listed_only = false;
+  // More peer URLs under which the other servers may list this one.
+  std::vector<std::string> listed_as;
 };
 
 // The URLs that a server advertises to etcd clients, as http://host:port.
@@ -108,6 +113,9 @@ struct NodeOptions {
   ReplicaLimits limits;
   StoreOptions store;
   AutopilotOptions autopilot;
+  // Follows etcd's rules: a member may vote as soon as it has caught up, and
+  // no removal may leave a majority of the full members unreachable.
+  bool etcd_membership = false;
   JobOptions jobs;
   fsm::ClusterState::Limits state;
   // A snapshot restore is replicated through the log in chunks of this size.

@@ -42,6 +42,10 @@ class BootstrapContacts {
   // The same of a server that has just spoken to us, and perhaps said that it
   // is a member now.
   bool Met(const std::string& address, bool member, Instant now);
+  // Like Met, but never learns a new address.
+  bool MetListed(const std::string& address, bool member, Instant now) {
+    return contacts_.contains(address) && Met(address, member, now);
+  }
   void Heard(const std::string& address, const HelloResponse& answer,
              Instant now);
   void Missed(const std::string& address, const absl::Status& why, Instant now);

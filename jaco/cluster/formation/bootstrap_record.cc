@@ -1,5 +1,6 @@
 #include "jaco/cluster/formation/bootstrap_record.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -90,11 +91,16 @@ absl::Status ValidateHello(const HelloRequest& request) {
   absl::Status status = fsm::ValidateName("node name", request.node_name());
   if (status.ok()) status = fsm::ValidateAddress(request.address());
   if (!status.ok()) return status;
-  if (request.addresses_size() > static_cast<int>(kBootstrapAddressesMax)) {
+  if (std::max(request.addresses_size(), request.peer_urls_size()) >
+      static_cast<int>(kBootstrapAddressesMax)) {
     return Invalid("too many addresses");
   }
   for (const std::string& address : request.addresses()) {
     status = fsm::ValidateAddress(address);
+    if (!status.ok()) return status;
+  }
+  for (const std::string& url : request.peer_urls()) {
+    status = fsm::ValidateAddress(url);
     if (!status.ok()) return status;
   }
   const bool votes = request.ask() == HelloRequest::PROMISE ||

@@ -12,6 +12,7 @@
 #include "jaco/cluster/formation/bootstrap_peer.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/cluster/formation/bootstrap_service.h"
+#include "jaco/cluster/membership/etcd_urls.h"
 #include "jaco/cluster/membership/join_api.h"
 
 namespace jaco::server {
@@ -111,6 +112,9 @@ HelloRequest BootstrapService::Request(HelloRequest::Ask ask) const {
   request.set_address(described.address());
   request.set_member(described.member());
   request.set_ask(ask);
+  const EtcdUrls urls = EtcdUrlsOf(*node_);
+  request.mutable_peer_urls()->Assign(urls.peers.begin(), urls.peers.end());
+  for (const std::string& url : options().listed_as) request.add_peer_urls(url);
   return request;
 }
 
@@ -136,6 +140,7 @@ void BootstrapService::Hear(const std::string& address,
   const Instant now = node_->env().clock->Now();
   if (!answer.ok()) return contacts_.Missed(address, answer.status(), now);
   contacts_.Heard(address, *answer, now);
+  if (options().listed_only) return;
   // Also under the name that its certificate is for.
   again_ |= contacts_.Learn(answer->address(), now);
   for (const std::string& learned : answer->addresses()) {
@@ -166,6 +171,17 @@ void BootstrapService::Decide() {
     return Rest();
   }
   DecideWhoFounds(complete_since);
+}
+
+// Any two majorities of one fixed list intersect, which is all that Paxos
+// needs.
+size_t BootstrapService::needed() const {
+  const bool has_waited =
+      majority_since_.has_value() &&
+      node_->env().clock->Now() - *majority_since_ >= kWaitForAll;
+  const size_t expected = options().expect;
+  return std::max(has_waited ? expected / 2 + 1 : expected,
+                  contacts_.known() / 2 + 1);
 }
 
 std::string BootstrapService::Waiting(size_t here) const {
@@ -204,6 +220,11 @@ void BootstrapService::DecideWhoFounds(std::optional<Instant> complete_since) {
             ", which was chosen to bootstrap the cluster but is unreachable"),
         LogLevel::kWarning);
     return Rest();
+  }
+  if (options().listed_only && (fresh.size() + 1) * 2 > options().expect) {
+    majority_since_ = majority_since_.value_or(node_->env().clock->Now());
+  } else {
+    majority_since_.reset();
   }
   if (options().expect == 0 || fresh.size() + 1 < needed()) {
     Report(Waiting(fresh.size() + 1));

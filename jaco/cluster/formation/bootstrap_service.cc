@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/formation/admission.h"
 #include "jaco/cluster/formation/bootstrap_peer.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/fsm/validate.h"
@@ -166,9 +167,21 @@ void BootstrapService::Hello(const Caller& caller, HelloRequest request,
         std::move(reply));
   }
   const Instant now = node_->env().clock->Now();
-  bool news = contacts_.Met(request.address(), request.member(), now);
-  for (const std::string& address : request.addresses()) {
-    news |= contacts_.Learn(address, now);
+  bool news = false;
+  if (!MustBeListed(options(), caller)) {
+    news = contacts_.Met(request.address(), request.member(), now);
+    for (const std::string& address : request.addresses()) {
+      news |= contacts_.Learn(address, now);
+    }
+  } else if (IsInitialPeer(options(), request)) {
+    news = contacts_.MetListed(request.address(), request.member(), now);
+  } else {
+    return node_->Refuse(
+        MakeError(
+            ErrorCode::kPermissionDenied,
+            absl::StrCat(request.address(),
+                         " is not in the initial cluster of ", node_->name())),
+        std::move(reply));
   }
   if (news) Wake();
   AnswerAsFresh(request, std::move(reply));
@@ -219,13 +232,14 @@ void BootstrapService::AnswerAsMember(const Caller& caller,
                        "this member does not know its cluster yet");
   }
   const bool wants_token = request.ask() == HelloRequest::JOIN_TOKEN;
-  if (status.ok() && wants_token) status = CountToken(caller);
+  const bool wants_part = status.ok() && wants_token && parts_.IsFor(request);
+  if (wants_part) status = CountToken(caller);
   if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
   node_->replica()->HearAddress(raft::NodeId(request.server_id()),
                                 request.peer_address());
   HelloResponse response = Describe();
   response.set_cluster_id(cluster->id());
-  if (wants_token && parts_.IsFor(request)) {
+  if (wants_part) {
     auto part = parts_.Give(request);
     if (!part.ok()) return node_->Refuse(part.status(), std::move(reply));
     response.set_granted(true);
@@ -237,9 +251,30 @@ void BootstrapService::AnswerAsMember(const Caller& caller,
           reply(std::move(response));
         });
   }
+  if (request.peer_urls().empty() && !MustBeListed(options(), caller)) {
+    return GiveJoinToken(caller, request, std::move(response),
+                         std::move(reply));
+  }
+  // The member may just have been added or removed through another server.
+  node_->Read([this, caller, request, response = std::move(response),
+               reply = std::move(reply)](const absl::Status& read) mutable {
+    if (!read.ok()) return reply(read);
+    GiveJoinToken(caller, request, std::move(response), std::move(reply));
+  });
+}
+
+void BootstrapService::GiveJoinToken(const Caller& caller,
+                                     const HelloRequest& request,
+                                     HelloResponse response,
+                                     Reply<HelloResponse> reply) {
+  const auto id = ChooseJoiningNode(node_->state(), options(), caller, request);
+  absl::Status status = id.ok() ? CountToken(caller) : id.status();
+  if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
+  const bool has_certificate = caller.identity == kPeerCertificateIdentity;
   joins_->IssueToken(
-      Caller{.identity = std::string(kIdentity)},
-      {.node_name = request.node_name()},
+      Caller{.identity =
+                 has_certificate ? caller.identity : std::string(kIdentity)},
+      {.node_name = request.node_name(), .node_id = *id},
       [response = std::move(response), reply = std::move(reply)](
           absl::StatusOr<IssueJoinTokenResponse> issued) mutable {
         if (!issued.ok()) return reply(issued.status());

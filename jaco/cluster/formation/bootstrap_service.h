@@ -5,7 +5,6 @@
 #ifndef JACO_CLUSTER_FORMATION_BOOTSTRAP_SERVICE_H_
 #define JACO_CLUSTER_FORMATION_BOOTSTRAP_SERVICE_H_
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -44,6 +43,9 @@ class BootstrapService final : public FormationApi {
   // So many pauses between rounds those with the next id wait for the one with
   // the lowest to found, and so on.
   static constexpr int kTurnRounds = 5;
+  // With `listed_only`, a majority of the servers bootstraps the cluster after
+  // it has waited this long for the others.
+  static constexpr Duration kWaitForAll = Seconds(5);
 
   BootstrapService(Node* node, ClusterService* cluster, JoinService* joins,
                    Certificates* certificates);
@@ -89,6 +91,8 @@ class BootstrapService final : public FormationApi {
   // As the one that is asked.
   void AnswerAsMember(const Caller& caller, const HelloRequest& request,
                       Reply<HelloResponse> reply);
+  void GiveJoinToken(const Caller& caller, const HelloRequest& request,
+                     HelloResponse response, Reply<HelloResponse> reply);
   absl::Status CountToken(const Caller& caller);
   void AnswerAsFresh(const HelloRequest& request, Reply<HelloResponse> reply);
   absl::Status CheckMayVote(const HelloRequest& request) const;
@@ -116,9 +120,7 @@ class BootstrapService final : public FormationApi {
   // `then` runs when what is known is durable; else the round ends.
   void Remember(absl::AnyInvocable<void()> then);
   // How many servers have to agree, this one included.
-  size_t needed() const {
-    return std::max<size_t>(options().expect, contacts_.known() / 2 + 1);
-  }
+  size_t needed() const;
   std::string Waiting(size_t here) const;
   void Propose();
   void OnPromises(std::shared_ptr<Attempt> attempt, const Answers& answers);
@@ -149,6 +151,8 @@ class BootstrapService final : public FormationApi {
   size_t joins_tried_ = 0;
   // Since when enough servers have been here, and nobody is accepted.
   std::optional<Instant> complete_since_;
+  // Since when a majority of the listed servers has been reachable.
+  std::optional<Instant> majority_since_;
   // What of `contacts_` is on disk.
   std::map<std::string, uint64_t> remembered_;
   std::vector<std::string> durable_;

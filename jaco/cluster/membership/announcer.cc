@@ -21,7 +21,24 @@ bool AreEqual(const Urls& a, const Urls& b) {
 
 }  // namespace
 
-void Announcer::Start() { Review(); }
+void Announcer::Start() {
+  Review();
+  if (node_->options().etcd_membership) AnnounceEarly();
+}
+
+// Programs that start etcd expect a member's URLs in the member list as soon as
+// it serves clients, which can be well before the next review.
+void Announcer::AnnounceEarly() {
+  constexpr Duration kPollInterval = Milliseconds(10);
+  const raft::Raft* raft = node_->raft();
+  if (node_->lifecycle() != Lifecycle::kMember || !node_->HasCaughtUp() ||
+      !node_->state().nodes().contains(raft->id().value())) {
+    node_->env().loop->After(kPollInterval, [this] { AnnounceEarly(); });
+    return;
+  }
+  fsm::NodeAnnounce present = Present();
+  if (!announcing_ && !IsKnown(present)) Announce(std::move(present));
+}
 
 void Announcer::Review() {
   node_->env().loop->After(kReviewEvery, [this] { Review(); });
@@ -88,7 +105,8 @@ bool Announcer::IsKnown(const fsm::NodeAnnounce& present) const {
          node.feature_level() == present.feature_level() &&
          node.authority_fingerprint() == present.authority_fingerprint() &&
          AreEqual(node.client_urls(), present.client_urls()) &&
-         AreEqual(node.peer_urls(), present.peer_urls());
+         (node.peer_urls_assigned() ||
+          AreEqual(node.peer_urls(), present.peer_urls()));
 }
 
 void Announcer::ReleaseStandIns() {
@@ -97,6 +115,10 @@ void Announcer::ReleaseStandIns() {
   for (const auto& [id, node] : node_->state().nodes()) {
     if (id == node_->raft()->id().value() || !IsPlaceholder(node, urls))
       continue;
+    // After `member update`, the former URL may be given to a new member.
+    const fsm::Node& own =
+        node_->state().nodes().at(node_->raft()->id().value());
+    if (own.peer_urls_assigned()) return;
     fsm::Command command;
     command.mutable_node_leave()->set_id(id);
     command.mutable_node_leave()->set_leaving(fsm::NODE_LEAVING_FORCED);

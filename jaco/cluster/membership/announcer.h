@@ -31,6 +31,7 @@ class Announcer final : public Service {
 
  private:
   void Review();
+  void AnnounceEarly();
   // As this server has it now.
   fsm::NodeAnnounce Present() const;
   bool IsKnown(const fsm::NodeAnnounce& present) const;

@@ -93,7 +93,10 @@ const std::vector<MemberHealth>& Autopilot::Judge() {
 void Autopilot::Watch(Instant now) {
   const bool anew = task_.TakeNewLeadership();
   const Duration gap = node_->options().autopilot.tick * kGapTicks;
-  if (anew) records_.clear();
+  if (anew) {
+    records_.clear();
+    voter_request_.reset();
+  }
   if (anew || now - judged_ > gap) {
     watching_since_ = now;
     leaving_since_.clear();
@@ -136,7 +139,8 @@ MemberHealth Autopilot::JudgePeer(const raft::Progress& peer, Instant now) {
                       .silence = std::min(silent, now - watching_since_),
                       .match = peer.match};
   const Duration election = node_->options().raft.election_timeout;
-  if (healthy && now - record.stable_since >= settle_time()) {
+  if (healthy && (node_->options().etcd_membership ||
+                  now - record.stable_since >= settle_time())) {
     result.health = Health::kEligible;
   } else if (silent <= std::max(contact_threshold(), election)) {
     result.health = caught_up ? Health::kLive : Health::kLagging;
@@ -159,14 +163,15 @@ void Autopilot::Act() {
       raft.configuration_index() > raft.commit()) {
     return;
   }
-  if (!Bury() && !Leave() && !CleanUp() && !TakeIn()) Steer();
+  if (Bury() || Leave() || CleanUp() || TakeIn()) return;
+  if (!PromoteVotingLearner() && !SwapInRequestedVoter()) Steer();
 }
 
 // The nodes that were admitted since, and those that have moved.
 bool Autopilot::TakeIn() {
   for (const auto& [id, node] : node_->state().nodes()) {
     const raft::NodeId member(id);
-    if (node.leaving() != fsm::NODE_LEAVING_NO) continue;
+    if (node.leaving() != fsm::NODE_LEAVING_NO || node.unstarted()) continue;
     const bool joins = node.status() == fsm::NODE_STATUS_JOINING &&
                        !node_->raft()->configuration().Contains(member);
     if (!joins && !HasMoved(node)) continue;
@@ -262,6 +267,7 @@ void Autopilot::Steer() {
 std::vector<PolicyMember> Autopilot::PolicyMembers() const {
   std::vector<PolicyMember> members;
   for (const MemberHealth& member : health_) {
+    if (IsLearner(member)) continue;
     members.push_back({.id = member.id,
                        .name = member.name,
                        .voter = member.voter,

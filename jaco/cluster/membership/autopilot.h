@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -66,6 +67,11 @@ class Autopilot final : public Service {
   void AddNonvoter(raft::NodeId id, std::string address,
                    absl::AnyInvocable<void(absl::Status)> done);
 
+  // Tries until `deadline` to give the nonvoter `id` the vote of another
+  // member, so that it can lead. If this server is the only voter, that also
+  // transfers leadership.
+  void RequestVoter(raft::NodeId id, Instant deadline);
+
  private:
   struct Record {
     bool healthy = false;
@@ -85,6 +91,9 @@ class Autopilot final : public Service {
   bool Resign(bool give_up);
   bool HasKeys(raft::NodeId heir, raft::LogIndex upto);
   bool IsLeaving(raft::NodeId id) const;
+  bool IsLearner(const MemberHealth& member) const;
+  bool PromoteVotingLearner();
+  bool SwapInRequestedVoter();
   std::vector<raft::NodeId> VotersWithout(raft::NodeId id) const;
   bool HasMoved(const fsm::Node& node) const;
   bool IsTaken(const fsm::Node& node) const;
@@ -121,6 +130,13 @@ class Autopilot final : public Service {
   std::map<raft::NodeId, Instant> leaving_since_;
   // No new leadership transfer starts before this time.
   Instant transfer_deadline_;
+  // The arguments of RequestVoter, and the log's last index at that time.
+  struct VoterRequest {
+    raft::NodeId id;
+    Instant deadline;
+    raft::LogIndex last;
+  };
+  std::optional<VoterRequest> voter_request_;
   bool changing_ = false;
   // This member has shown that it has the keys as of that entry.
   std::pair<raft::NodeId, raft::LogIndex> has_keys_;

@@ -81,6 +81,60 @@ std::vector<raft::NodeId> Autopilot::VotersWithout(raft::NodeId id) const {
   return ChooseVoters(std::move(members), raft.id());
 }
 
+// ---- Learners and requested voters.
+
+bool Autopilot::IsLearner(const MemberHealth& member) const {
+  const auto& nodes = node_->state().nodes();
+  const auto it = nodes.find(member.id.value());
+  return !member.voter && it != nodes.end() && it->second.learner();
+}
+
+// Only peers.json makes a learner a voter, and that counts as a promotion.
+bool Autopilot::PromoteVotingLearner() {
+  for (const auto& [id, node] : node_->state().nodes()) {
+    if (!node.learner() || node.unstarted() ||
+        !node_->raft()->configuration().IsVoter(raft::NodeId(id))) {
+      continue;
+    }
+    fsm::Command command;
+    command.mutable_member_change()->set_kind(fsm::MemberChange::PROMOTE);
+    command.mutable_member_change()->set_id(id);
+    return Decide(std::move(command));
+  }
+  return false;
+}
+
+void Autopilot::RequestVoter(raft::NodeId id, Instant deadline) {
+  if (Judge().empty()) return;
+  voter_request_ = {id, deadline, node_->raft()->last().index};
+  task_.Wake();
+}
+
+bool Autopilot::SwapInRequestedVoter() {
+  if (!voter_request_.has_value()) return false;
+  const VoterRequest request = *voter_request_;
+  const auto target = std::ranges::find(health_, request.id, &MemberHealth::id);
+  if (target == health_.end() || target->voter || IsLearner(*target) ||
+      IsLeaving(request.id) || node_->env().clock->Now() >= request.deadline) {
+    voter_request_.reset();
+    return false;
+  }
+  if (!target->healthy || target->match < request.last) return false;
+  // The least healthy follower gives up its vote.
+  const raft::Raft& raft = *node_->raft();
+  const MemberHealth* donor = nullptr;
+  for (const MemberHealth& member : health_) {
+    if (!member.voter || member.id == raft.id()) continue;
+    if (donor == nullptr || member.health > donor->health) donor = &member;
+  }
+  if (donor == nullptr && !HasKeys(request.id, request.last)) return false;
+  std::vector<raft::NodeId> voters = raft.configuration().voters;
+  std::ranges::replace(voters, donor == nullptr ? raft.id() : donor->id,
+                       request.id);
+  Change(voters, {});
+  return true;
+}
+
 // ---- Nodes that are to leave.
 
 // Whoever is no member and does not join is gone, for whatever reason: who made
@@ -155,7 +209,7 @@ bool Autopilot::Resign(bool give_up) {
   const MemberHealth* heir = nullptr;
   for (const MemberHealth& member : health_) {
     if (member.health != Health::kEligible || IsLeaving(member.id)) continue;
-    if (member.match < told) continue;
+    if (member.match < told || IsLearner(member)) continue;
     if (heir == nullptr || member.name < heir->name) heir = &member;
   }
   if (heir == nullptr) return false;

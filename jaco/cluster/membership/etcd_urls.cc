@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/host_port.h"
+#include "jaco/fsm/peer_url.h"
 #include "jaco/server/node/advertise_address.h"
 
 namespace jaco::server {
@@ -31,9 +33,24 @@ bool IsPlaceholder(const fsm::Node& node, const EtcdUrls& urls) {
          node.leaving() == fsm::NODE_LEAVING_NO && node.version().empty() &&
          std::any_of(urls.peers.begin(), urls.peers.end(),
                      [&node](const std::string& url) {
-                       return absl::EndsWith(
-                           url, absl::StrCat("://", node.address()));
+                       return fsm::HasPeerUrl(node, url);
                      });
+}
+
+bool IsPlaceholderConflict(const absl::Status& refusal) {
+  return absl::StrContains(refusal.message(), "address of node \"member-");
+}
+
+std::string RespelledAddress(const std::string& address) {
+  constexpr int kFiveDigits = 10'000;
+  const auto parsed = ParseHostPort(address);
+  if (!parsed.ok()) return address;
+  if (parsed->port < kFiveDigits) {
+    return std::string(address).insert(address.rfind(':') + 1, "0");
+  }
+  std::string upper = absl::AsciiStrToUpper(address);
+  if (upper != address) return upper;
+  return absl::StrCat("[", parsed->host, "]:", parsed->port);
 }
 
 }  // namespace jaco::server

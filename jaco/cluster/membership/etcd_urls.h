@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/server/node/node.h"
 #include "jaco/server/options.h"
@@ -22,6 +23,13 @@ EtcdUrls EtcdUrlsOf(const Node& node);
 // Returns true if etcd's MemberAdd created `node` as a placeholder for the
 // server with `urls`. That server has since joined as a different node.
 bool IsPlaceholder(const fsm::Node& node, const EtcdUrls& urls);
+
+// Below Feature::kEtcdMembers, a placeholder has the address of its peer URL,
+// and members refuse a server whose Raft address is the same text. A server
+// that shares its peer port with Raft therefore joins with another spelling of
+// its address, and announces the usual one afterwards.
+bool IsPlaceholderConflict(const absl::Status& refusal);
+std::string RespelledAddress(const std::string& address);
 
 }  // namespace jaco::server
 

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/cluster/membership/etcd_urls.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/net/api/source.h"
 #include "jaco/server/crypto/token.h"
@@ -19,8 +21,10 @@ namespace {
 
 // Always the same for a token and a name: whoever repeats a join after a crash
 // is the same node.
-raft::NodeId NodeIdOf(absl::string_view secret, absl::string_view name) {
-  const std::string hash = HashToken(absl::StrCat("node id ", secret, name));
+raft::NodeId NodeIdOf(const JoinToken& token, absl::string_view name) {
+  if (token.node_id != 0) return raft::NodeId(token.node_id);
+  const std::string hash =
+      HashToken(absl::StrCat("node id ", token.secret, name));
   uint64_t id = 0;
   const bool parsed =
       absl::SimpleHexAtoi(absl::string_view(hash).substr(0, 16), &id);
@@ -31,20 +35,24 @@ raft::NodeId NodeIdOf(absl::string_view secret, absl::string_view name) {
 }  // namespace
 
 std::string JoinToken::Text() const {
-  return absl::StrCat(secret, ".", fingerprint);
+  std::string text = absl::StrCat(secret, ".", fingerprint);
+  if (node_id != 0) absl::StrAppend(&text, ".", node_id);
+  return text;
 }
 
 absl::StatusOr<JoinToken> JoinToken::Parse(absl::string_view text) {
-  const std::pair<absl::string_view, absl::string_view> parts =
-      absl::StrSplit(text, absl::MaxSplits('.', 1));
+  const std::vector<std::string> parts =
+      absl::StrSplit(text, absl::MaxSplits('.', 2));
+  uint64_t node_id = 0;
   // Both look as the hash of a token does.
-  if (!fsm::ValidateTokenHash(parts.first).ok() ||
-      !fsm::ValidateTokenHash(parts.second).ok()) {
+  if (parts.size() < 2 || !fsm::ValidateTokenHash(parts[0]).ok() ||
+      !fsm::ValidateTokenHash(parts[1]).ok() ||
+      (parts.size() > 2 && !absl::SimpleAtoi(parts[2], &node_id))) {
     return MakeError(ErrorCode::kJoinTokenInvalid,
                      "invalid join token; run `jaco node issue-join-token` on "
                      "a member to get one");
   }
-  return JoinToken{std::string(parts.first), std::string(parts.second)};
+  return JoinToken{parts[0], parts[1], node_id};
 }
 
 bool JoinToken::IsSpent(const absl::Status& refusal) {
@@ -77,12 +85,14 @@ void JoinService::IssueToken(const Caller& caller,
   if (!fingerprint.ok()) {
     return node_->Refuse(fingerprint.status(), std::move(reply));
   }
-  const JoinToken token{NewToken(*env.entropy), *std::move(fingerprint)};
+  const JoinToken token{NewToken(*env.entropy), *std::move(fingerprint),
+                        request.node_id};
   fsm::Command command;
   fsm::JoinTokenIssue& issue = *command.mutable_join_token_issue();
   issue.set_token_hash(HashToken(token.secret));
   issue.set_life_ms(absl::ToInt64Milliseconds(kTokenLife));
   issue.set_node_name(std::move(request.node_name));
+  issue.set_node_id(request.node_id);
   node_->Propose(
       caller, std::move(command),
       [this, text = token.Text(), reply = std::move(reply)](
@@ -112,6 +122,7 @@ absl::Status JoinService::CheckPlace(const Caller& caller,
   const bool elsewhere = !IsHere(caller.address);
   for (const auto& [id, node] : node_->state().nodes()) {
     if (id == request.node_id || node.name() == request.node_name) continue;
+    if (node.unstarted()) continue;
     if (elsewhere && IsLoopbackHost(HostOf(node.address()))) {
       return MakeError(
           ErrorCode::kConflict,
@@ -265,9 +276,9 @@ bool JoinService::IsSelf(raft::NodeId id) const {
 void JoinService::Ask(const std::string& peer, JoinToken token,
                       Reply<JoinResponse> reply) {
   const NodeOptions& options = node_->options();
-  const bool again = IsSelf(NodeIdOf(token.secret, node_->name()));
+  const bool again = IsSelf(NodeIdOf(token, node_->name()));
   std::string name = again ? node_->name() : options.node_name;
-  const raft::NodeId id = NodeIdOf(token.secret, name);
+  const raft::NodeId id = NodeIdOf(token, name);
   // The cluster's id is not known yet; the issuer puts it in.
   auto made = node_->env().pki->CreateRequest(
       {"joining", id.value(), name, {HostOf(node_->address())}});
@@ -277,8 +288,10 @@ void JoinService::Ask(const std::string& peer, JoinToken token,
               "", std::move(reply)});
   options.join_peer->Admit(
       peer, joining->token.fingerprint, joining->token.secret,
-      {id.value(), joining->name, node_->address(), std::move(made->request),
-       options.version, options.feature_level},
+      {id.value(), joining->name,
+       respells_address_ ? RespelledAddress(node_->address())
+                         : node_->address(),
+       std::move(made->request), options.version, options.feature_level},
       [this, joining](absl::StatusOr<AdmitResponse> admitted) {
         OnAdmitted(joining, std::move(admitted));
       });
@@ -286,6 +299,7 @@ void JoinService::Ask(const std::string& peer, JoinToken token,
 
 void JoinService::OnAdmitted(std::shared_ptr<Joining> joining,
                              absl::StatusOr<AdmitResponse> admitted) {
+  if (IsPlaceholderConflict(admitted.status())) respells_address_ = true;
   if (!admitted.ok()) return joining->reply(admitted.status());
   absl::StatusOr<Secrets> secrets = Accept(*joining, *admitted);
   if (!secrets.ok()) return joining->reply(secrets.status());

@@ -3,6 +3,7 @@
 #ifndef JACO_CLUSTER_MEMBERSHIP_JOIN_SERVICE_H_
 #define JACO_CLUSTER_MEMBERSHIP_JOIN_SERVICE_H_
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -26,10 +27,12 @@ namespace jaco::server {
 // What an operator carries from a member to the joining server, as
 // "<secret>.<fingerprint>": the secret as an operator's token, and the
 // fingerprint of the cluster's authority, by which the joining server knows
-// whom to tell the secret.
+// whom to tell the secret. A token for a member that etcd's API has added ends
+// with ".<node id>".
 struct JoinToken {
   std::string secret;
   std::string fingerprint;
+  uint64_t node_id = 0;
 
   std::string Text() const;
   // join_token_invalid, without a word of the text.
@@ -107,6 +110,8 @@ class JoinService final : public JoinApi {
   bool joining_ = false;             // somebody else asked for it
   bool asking_ = false;              // by ourselves, once more
   absl::AnyInvocable<void()> next_;  // what came meanwhile
+  // A placeholder has this server's address; see RespelledAddress.
+  bool respells_address_ = false;
   // How this server was admitted, until it has heard from a leader.
   std::optional<BootstrapRecord> record_;
   Duration pause_;

@@ -1,5 +1,6 @@
 #include "jaco/cluster/transport/https_bootstrap_peer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -36,28 +37,6 @@ absl::StatusOr<server::HelloResponse> ReadHelloResponse(
   return MakeError(
       ErrorCodeFromName(error->code).value_or(ErrorCode::kInternal),
       error->message);
-}
-
-absl::StatusOr<server::HelloResponse> AskHello(
-    const BootstrapPsk& psk, const std::string& address,
-    const server::HelloRequest& request, const Interrupt& interrupt) {
-  const auto target = ParseHostPort(address);
-  if (!target.ok()) {
-    return MakeError(ErrorCode::kValidationFailed, target.status().message());
-  }
-  const HttpRemote remote{.host = target->host,
-                          .port = target->port,
-                          .bootstrap_psk = &psk,
-                          .interrupt = &interrupt};
-  const bool slow = request.ask() == server::HelloRequest::JOIN_TOKEN;
-  const auto answer = CallRemote(remote, "POST", "/v1/server/hello",
-                                 request.SerializeAsString(),
-                                 slow ? kJoinTokenTimeout : kTimeout);
-  if (answer.ok()) return ReadHelloResponse(*answer);
-  if (CodeOf(answer.status()) == ErrorCode::kPeerUntrusted) {
-    return answer.status();
-  }
-  return HelloUnreachable(answer.status().message());
 }
 
 absl::StatusOr<std::vector<std::string>> AddressesOf(
@@ -108,12 +87,48 @@ void HttpsBootstrapPeer::Start(Call call, server::Reply<Answer> reply) {
   });
 }
 
+absl::StatusOr<server::HelloResponse> HttpsBootstrapPeer::AskHello(
+    const std::string& address, std::vector<std::string> hosts,
+    const server::HelloRequest& request) const {
+  const auto target = ParseHostPort(address);
+  if (!target.ok()) {
+    return MakeError(ErrorCode::kValidationFailed, target.status().message());
+  }
+  const bool slow = request.ask() == server::HelloRequest::JOIN_TOKEN;
+  const auto call = [&](SSL_CTX* context) {
+    return CallRemote({.host = target->host,
+                       .port = target->port,
+                       .bootstrap_psk = context == nullptr ? &*psk_ : nullptr,
+                       .interrupt = &interrupt_,
+                       .tls_context = context},
+                      "POST", "/v1/server/hello", request.SerializeAsString(),
+                      slow ? kJoinTokenTimeout : kTimeout);
+  };
+  absl::StatusOr<HttpAnswer> answer;
+  const auto is_untrusted = [&answer] {
+    return !answer.ok() && CodeOf(answer.status()) == ErrorCode::kPeerUntrusted;
+  };
+  if (psk_.has_value()) answer = call(nullptr);
+  if (with_certificate_ != nullptr && (!psk_.has_value() || is_untrusted())) {
+    hosts.push_back(target->host);
+    answer = with_certificate_(std::move(hosts), call);
+  }
+  if (answer.ok()) return ReadHelloResponse(*answer);
+  if (is_untrusted()) return answer.status();
+  return HelloUnreachable(answer.status().message());
+}
+
 void HttpsBootstrapPeer::Hello(const std::string& address,
                                server::HelloRequest request,
                                server::Reply<server::HelloResponse> reply) {
+  std::vector<std::string> hosts;
+  for (const auto& [name, addresses] : resolved_) {
+    if (std::ranges::count(addresses, address) == 0) continue;
+    hosts.push_back(ParseHostPort(name)->host);
+  }
   Start<server::HelloResponse>(
-      [this, address, request = std::move(request)] {
-        return AskHello(psk_, address, request, interrupt_);
+      [this, address, hosts = std::move(hosts), request = std::move(request)] {
+        return AskHello(address, hosts, request);
       },
       std::move(reply));
 }
@@ -122,7 +137,11 @@ void HttpsBootstrapPeer::LookUp(const std::string& address,
                                 server::Reply<std::vector<std::string>> reply) {
   Start<std::vector<std::string>>(
       [this, address] { return AddressesOf(address, interrupt_); },
-      std::move(reply));
+      [this, address, reply = std::move(reply)](
+          absl::StatusOr<std::vector<std::string>> found) mutable {
+        if (found.ok()) resolved_[address] = *found;
+        reply(std::move(found));
+      });
 }
 
 }  // namespace jaco::net

@@ -51,9 +51,13 @@ class EtcdCluster {
   // including its new id.
   virtual void AddMember(etcdserverpb::Member member,
                          Reply<etcdserverpb::Member> reply) = 0;
+  // Replaces the peer URLs of the member with the id of `member`.
+  virtual void UpdateMember(const etcdserverpb::Member& member, Done done) = 0;
+  // Makes a learner that is in sync with the leader a full member.
+  virtual void PromoteMember(uint64_t id, Done done) = 0;
   virtual void RemoveMember(uint64_t id, Done done) = 0;
   // Transfers leadership from this server, which must be the leader, to another
-  // voter.
+  // member that is not a learner.
   virtual void MoveLeader(uint64_t target, Done done) = 0;
 
   // Returns the active alarms, which apply to every member.

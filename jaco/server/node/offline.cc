@@ -156,6 +156,10 @@ std::string SummarizeCommand(const fsm::Command& command) {
     case fsm::Command::kTokenRotate:
       return absl::StrCat("rotate token of ",
                           Quoted(command.token_rotate().identity()));
+    case fsm::Command::kMemberChange:
+      return absl::StrCat(
+          "change member ", command.member_change().id(), ": ",
+          fsm::MemberChange::Kind_Name(command.member_change().kind()));
     case fsm::Command::kTokenUpdate:
       return absl::StrCat("update token of ",
                           Quoted(command.token_update().identity()));

@@ -51,19 +51,15 @@ void AnswerWithMembers(const EtcdContext& context, Reply<Response> reply) {
       });
 }
 
-// Calls `next` with the member `id`, or replies that the member does not exist.
+// Returns a callback that responds with the members once a change is done.
 template <typename Response>
-void WithMember(const EtcdContext& context, uint64_t id, Reply<Response> reply,
-                absl::AnyInvocable<void(const Member&, Reply<Response>)> next) {
-  context.cluster->ReadMembers(
-      [id, reply = std::move(reply), next = std::move(next)](
-          const absl::StatusOr<EtcdCluster::Members>& members) mutable {
-        if (!members.ok()) return reply(members.status());
-        for (const Member& member : *members) {
-          if (member.id() == id) return next(member, std::move(reply));
-        }
-        reply(MakeError(Error::kMemberNotFound));
-      });
+EtcdCluster::Done AnswerAfterChange(const EtcdContext& context,
+                                    Reply<Response> reply) {
+  return
+      [context, reply = std::move(reply)](const absl::Status& changed) mutable {
+        if (!changed.ok()) return reply(changed);
+        reply(MembersAnswer<Response>(context, context.cluster->members()));
+      };
 }
 
 void AddList(const EtcdContext& context, MethodTable* table) {
@@ -129,50 +125,32 @@ void AddRemove(const EtcdContext& context, MethodTable* table) {
            [context](const MemberRemoveRequest& request,
                      Reply<MemberRemoveResponse> reply) {
              context.cluster->RemoveMember(
-                 request.id(), [context, reply = std::move(reply)](
-                                   const absl::Status& removed) mutable {
-                   if (!removed.ok()) return reply(removed);
-                   reply(MembersAnswer<MemberRemoveResponse>(
-                       context, context.cluster->members()));
-                 });
+                 request.id(), AnswerAfterChange(context, std::move(reply)));
            },
        .is_long = true});
 }
 
-// Servers announce their own addresses, so an update succeeds only if it
-// changes nothing.
 void AddUpdate(const EtcdContext& context, MethodTable* table) {
   table->Add<MemberUpdateRequest, MemberUpdateResponse>(
       "/etcdserverpb.Cluster/MemberUpdate",
       {.check = CheckPeerUrls<MemberUpdateRequest>,
        .serve = [context](const MemberUpdateRequest& request,
                           Reply<MemberUpdateResponse> reply) {
-         const std::string& url = request.peerurls(0);
-         WithMember<MemberUpdateResponse>(
-             context, request.id(), std::move(reply),
-             [context, url](const Member& member,
-                            Reply<MemberUpdateResponse> reply) {
-               const auto& known = member.peerurls();
-               if (std::find(known.begin(), known.end(), url) == known.end()) {
-                 return reply(MakeError(Error::kNotCapable));
-               }
-               AnswerWithMembers(context, std::move(reply));
-             });
+         Member member;
+         member.set_id(request.id());
+         *member.mutable_peerurls() = request.peerurls();
+         context.cluster->UpdateMember(
+             member, AnswerAfterChange(context, std::move(reply)));
        }});
 }
 
-// The leader promotes learners automatically as soon as they have caught up.
 void AddPromote(const EtcdContext& context, MethodTable* table) {
   table->Add<MemberPromoteRequest, MemberPromoteResponse>(
       "/etcdserverpb.Cluster/MemberPromote",
       {.serve = [context](const MemberPromoteRequest& request,
                           Reply<MemberPromoteResponse> reply) {
-        WithMember<MemberPromoteResponse>(
-            context, request.id(), std::move(reply),
-            [](const Member& member, Reply<MemberPromoteResponse> reply) {
-              reply(MakeError(member.islearner() ? Error::kLearnerNotReady
-                                                 : Error::kNotALearner));
-            });
+        context.cluster->PromoteMember(
+            request.id(), AnswerAfterChange(context, std::move(reply)));
       }});
 }
 

@@ -62,6 +62,25 @@ class FakeCluster final : public EtcdCluster {
     members_.push_back(member);
     reply(std::move(member));
   }
+  void UpdateMember(const etcdserverpb::Member& member, Done done) override {
+    const auto known =
+        std::ranges::find(members_, member.id(), &etcdserverpb::Member::id);
+    if (known == members_.end()) {
+      return done(etcd::MakeError(etcd::Error::kMemberNotFound));
+    }
+    *known->mutable_peerurls() = member.peerurls();
+    done(absl::OkStatus());
+  }
+  // No learner is ever in sync.
+  void PromoteMember(uint64_t id, Done done) override {
+    const auto known =
+        std::ranges::find(members_, id, &etcdserverpb::Member::id);
+    if (known == members_.end()) {
+      return done(etcd::MakeError(etcd::Error::kMemberNotFound));
+    }
+    done(etcd::MakeError(known->islearner() ? etcd::Error::kLearnerNotReady
+                                            : etcd::Error::kNotALearner));
+  }
   void RemoveMember(uint64_t id, Done done) override {
     const auto removed = std::erase_if(
         members_, [id](const auto& member) { return member.id() == id; });

@@ -1,0 +1,80 @@
+#include "jaco/cluster/formation/admission.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/cluster/membership/etcd_urls.h"
+#include "jaco/fsm/peer_url.h"
+
+namespace jaco::server {
+namespace {
+
+// Older builds send only the address of their peer port.
+std::vector<std::string> SenderUrls(const HelloRequest& request) {
+  std::vector<std::string> urls = {request.peer_urls().begin(),
+                                   request.peer_urls().end()};
+  urls.push_back(request.address());
+  return urls;
+}
+
+}  // namespace
+
+bool MustBeListed(const BootstrapOptions& options, const Caller& caller) {
+  return options.listed_only || caller.identity == kPeerCertificateIdentity;
+}
+
+bool IsInitialPeer(const BootstrapOptions& options,
+                   const HelloRequest& request) {
+  return std::ranges::any_of(SenderUrls(request), [&](const std::string& url) {
+    return std::ranges::count(options.retry_join,
+                              fsm::CanonicalPeerAddress(url),
+                              fsm::CanonicalPeerAddress) > 0;
+  });
+}
+
+absl::StatusOr<uint64_t> ChooseJoiningNode(const fsm::ClusterState& state,
+                                           const BootstrapOptions& options,
+                                           const Caller& caller,
+                                           const HelloRequest& request) {
+  const bool must_be_listed = MustBeListed(options, caller);
+  const auto has_name = [&request](const auto& row) {
+    return row.second.name() == request.node_name();
+  };
+  if (must_be_listed && std::ranges::any_of(state.nodes(), has_name)) {
+    return MakeError(
+        ErrorCode::kNodeAlreadyMember,
+        absl::StrCat("member ", request.node_name(),
+                     " has already been bootstrapped; if it lost its data, run "
+                     "`etcdctl member remove` and `etcdctl member add`"));
+  }
+  const EtcdUrls urls = {.peers = SenderUrls(request)};
+  for (const auto& [id, node] : state.nodes()) {
+    if (IsPlaceholder(node, urls)) return node.unstarted() ? id : 0;
+  }
+  if (!must_be_listed) return 0;
+  // The initial cluster lets each of its members in only once.
+  const bool was_member =
+      std::ranges::any_of(state.removed(), [&](const auto& row) {
+        return has_name(row) ||
+               std::ranges::count(
+                   urls.peers, fsm::CanonicalPeerAddress(row.second.address()),
+                   fsm::CanonicalPeerAddress) > 0;
+      });
+  // Once all initial members have joined, the list admits no server.
+  const bool is_complete =
+      std::ranges::count_if(
+          state.nodes(),
+          [](const auto& row) { return !row.second.unstarted(); }) +
+          state.removed().size() >=
+      options.expect;
+  if (!is_complete && !was_member && IsInitialPeer(options, request)) return 0;
+  return MakeError(
+      ErrorCode::kPermissionDenied,
+      absl::StrCat("no member with the peer URL ", urls.peers.front(),
+                   " is waiting to start; run `etcdctl member add` first"));
+}
+
+}  // namespace jaco::server

@@ -1,0 +1,40 @@
+// Decides which member a server becomes when it asks for a join token. See
+// docs/decisions/0039-etcd-members.md.
+
+#ifndef JACO_CLUSTER_FORMATION_ADMISSION_H_
+#define JACO_CLUSTER_FORMATION_ADMISSION_H_
+
+#include <cstdint>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/cluster/formation/bootstrap.pb.h"
+#include "jaco/fsm/cluster_state.h"
+#include "jaco/server/api.h"
+#include "jaco/server/options.h"
+
+namespace jaco::server {
+
+// The identity of a bootstrap peer that presented an etcd peer certificate.
+inline constexpr absl::string_view kPeerCertificateIdentity =
+    "peer_certificate";
+
+// Returns true unless `caller` has proved that it knows a secret bootstrap key.
+bool MustBeListed(const BootstrapOptions& options, const Caller& caller);
+
+// Returns true if `options.retry_join` lists the sender of `request`.
+bool IsInitialPeer(const BootstrapOptions& options,
+                   const HelloRequest& request);
+
+// Returns the id of the unstarted node that was added for the sender of
+// `request`, or 0 if the sender joins as a new node. Returns permission_denied
+// if the sender must be listed and is not, and node_already_member if it must
+// be listed and a node has its name.
+absl::StatusOr<uint64_t> ChooseJoiningNode(const fsm::ClusterState& state,
+                                           const BootstrapOptions& options,
+                                           const Caller& caller,
+                                           const HelloRequest& request);
+
+}  // namespace jaco::server
+
+#endif  // JACO_CLUSTER_FORMATION_ADMISSION_H_
