@@ -1,7 +1,5 @@
 // Starts jacod with etcd's flags, for programs that expect to start etcd.
 
-#include <netinet/in.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -37,8 +35,10 @@
 #include "jaco/cmd/config/etcd_flags.h"
 #include "jaco/cmd/config/etcd_flags_text.h"
 #include "jaco/cmd/config/etcd_translation.h"
+#include "jaco/env/posix/posix_file_system.h"
 #include "jaco/kv/etcd/etcd_version.h"
 #include "jaco/net/http/http_client.h"
+#include "jaco/storage/identity.h"
 
 namespace jaco::cmd {
 namespace {
@@ -56,7 +56,7 @@ int Fail(const absl::Status& status) {
 }
 
 void Log(const std::string& line) {
-  std::cerr << "jaco-etcd: " << line << "\n";
+  std::cerr << absl::StrCat("jaco-etcd: ", line, "\n");
 }
 
 std::vector<std::string> Environment() {
@@ -67,21 +67,7 @@ std::vector<std::string> Environment() {
   return items;
 }
 
-bool IsFree(uint16_t port) {
-  const int probe = socket(AF_INET, SOCK_STREAM, 0);
-  if (probe < 0) return false;
-  sockaddr_in address = {};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  const int one = 1;
-  setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-  const bool is_free =
-      bind(probe, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0;
-  close(probe);
-  return is_free;
-}
-
-// Returns the Raft port of the previous start, which the other servers know.
+// Returns the separate Raft port that release 0.2.0 or the operator has chosen.
 std::optional<uint16_t> SavedRaftPort(const std::string& directory) {
   uint16_t port = 0;
   if (std::ifstream(directory + "/raft_port") >> port) return port;
@@ -113,8 +99,13 @@ absl::Status ForceNewCluster(const std::string& raft_address,
                              const std::string& directory) {
   const std::string raft = absl::StrCat(directory, "/jaco/raft");
   if (!fs::exists(absl::StrCat(raft, "/peers.info"))) return absl::OkStatus();
+  // The directory may come from another host, so the address is no identifier.
+  env::PosixFileSystem files;
+  const auto identity = storage::LoadIdentity(files, directory + "/jaco");
+  if (!identity.ok() || !identity->has_value()) return identity.status();
   return WriteFile(raft + "/peers.json",
-                   absl::StrCat("[\"", raft_address, "\"]\n"));
+                   absl::StrCat(R"([{"id": ")", (*identity)->node_id.value(),
+                                R"(", "address": ")", raft_address, "\"}]\n"));
 }
 
 absl::StatusOr<GivenEtcdFlags> ReadConfigFile(const std::string& path) {
@@ -166,23 +157,13 @@ absl::Status CheckSettings(const std::string& yaml) {
   return CheckSettingConflicts(&*config);
 }
 
-void WarnOfPublicKey(const EtcdFlags& flags, const EtcdAddresses& addresses) {
-  const char* const key = std::getenv("JACO_BOOTSTRAP_KEY");
-  if (!IsLoopbackCluster(addresses) || (key != nullptr && *key != '\0')) return;
-  if (flags.Get("peer-client-cert-auth") == "true" ||
-      !flags.Get("peer-trusted-ca-file").empty()) {
-    Log("warning: any process on this host can join the cluster without a peer "
-        "certificate; set JACO_BOOTSTRAP_KEY to a secret on all members");
-  }
-}
-
-// Writes the Raft port and jacod's configuration file into `directory`.
+// Writes jacod's configuration file into `directory`.
 absl::Status PrepareDirectory(const EtcdFlags& flags,
                               const std::string& directory) {
   const auto addresses = ParseEtcdAddresses(flags);
   if (!addresses.ok()) return addresses.status();
   const std::optional<uint16_t> saved = SavedRaftPort(directory);
-  const uint16_t port = ChooseRaftPort(*addresses, saved, IsFree);
+  const uint16_t port = ChooseRaftPort(*addresses, saved);
   const auto settings = SettingsOf(flags, {.data_dir = directory + "/jaco",
                                            .socket = SocketPath(directory),
                                            .raft_port = port});
@@ -190,36 +171,37 @@ absl::Status PrepareDirectory(const EtcdFlags& flags,
   absl::Status status = CheckSettings(settings->yaml);
   if (!status.ok()) return status;
   for (const std::string& line : settings->log) Log(line);
-  WarnOfPublicKey(flags, *addresses);
   if (saved.has_value() && saved != port) {
     Log(absl::StrCat("warning: Raft moves from port ", *saved,
-                     ", which the flags now use, to port ", port,
-                     "; the other members must be able to reach it"));
+                     ", which the flags now use, to the peer port"));
   }
   std::error_code ignored;
   fs::create_directories(directory, ignored);
-  if (saved != port) {
-    status = WriteFile(directory + "/raft_port", absl::StrCat(port, "\n"));
-  }
-  // The settings may contain a key.
+  if (saved != port) fs::remove(directory + "/raft_port", ignored);
   umask(S_IRWXG | S_IRWXO);
   status.Update(WriteFile(directory + kSettingsFile, settings->yaml));
   if (!status.ok() || flags.Get("force-new-cluster") != "true") return status;
-  return ForceNewCluster(
-      JoinHostPort(addresses->advertised_peers.front().host, port), directory);
+  const Config config = *ParseConfig(settings->yaml, "the flags");
+  return ForceNewCluster(config.advertise_peers.empty()
+                             ? JoinHostPort(config.advertise, port)
+                             : config.advertise_peers,
+                         directory);
 }
 
-// Waits until the server knows a leader, then prints the line that programs
+// Waits until the server knows a leader, then prints the lines that programs
 // which start etcd wait for. Returns early if the process `server` exits.
 void Announce(const EtcdFlags& flags, const std::string& socket, pid_t server) {
   while (kill(server, 0) == 0) {
     const auto answer = net::CallUnixSocket(socket, "GET", "/v1/agent/health",
                                             "", absl::Seconds(1));
     if (answer.ok() && answer->status == 200) {
-      std::cerr << "jaco-etcd: published {Name:" << flags.Get("name")
-                << " ClientURLs:[" << flags.Get("advertise-client-urls")
-                << "]}, ready to serve client requests\n"
-                << std::flush;
+      // Meanwhile the server announces its URLs to the other members.
+      absl::SleepFor(kPollInterval);
+      Log(absl::StrCat("enabled capabilities for version ",
+                       server::kEtcdVersion));
+      Log(absl::StrCat("published {Name:", flags.Get("name"), " ClientURLs:[",
+                       flags.Get("advertise-client-urls"),
+                       "]}, ready to serve client requests"));
       return;
     }
     absl::SleepFor(kPollInterval);

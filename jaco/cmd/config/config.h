@@ -38,6 +38,11 @@ struct DnsConfig {
 
 // jacod's settings, valid as they stand. settings.h has their table.
 struct Config {
+  // Returns true if Raft has no port of its own.
+  bool shares_peer_port() const {
+    return etcd.peers.membership && cluster_addr == listen_addr;
+  }
+
   std::string node_name;  // empty: the name of the host
   std::string data_dir = "/var/lib/jaco";
   std::string unix_socket = std::string(kDefaultSocket);

@@ -34,8 +34,10 @@ absl::string_view ListenSettingOf(const net::EtcdEndpoint& endpoint) {
 }
 
 std::vector<Place> PlacesOf(const Config& config) {
-  std::vector<Place> places = {{"listen_addr", config.listen_addr},
-                               {"cluster_addr", config.cluster_addr}};
+  std::vector<Place> places = {{"listen_addr", config.listen_addr}};
+  if (!config.shares_peer_port()) {
+    places.push_back({"cluster_addr", config.cluster_addr});
+  }
   for (const ApiListener& listener : config.api_listeners) {
     places.push_back({"api_listeners", listener.host_port});
   }
@@ -90,10 +92,43 @@ absl::Status CheckBootstrap(const Config& config) {
     return InvalidValue("bootstrap_key and bootstrap_key_file are both set");
   }
   if ((config.bootstrap_expect > 1 || !config.retry_join.empty()) && !key &&
-      !key_file) {
+      !key_file && config.etcd.peers.cert_file.empty() &&
+      !config.etcd.peers.allow_unauthenticated) {
     return InvalidValue(
         "bootstrap_expect and retry_join need a bootstrap_key, which must be "
         "the same on all servers so that they can authenticate each other");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckEtcdPeers(const EtcdPeerConfig& peers) {
+  const bool has_certificate = !peers.cert_file.empty();
+  if (!peers.membership && (has_certificate || peers.allow_unauthenticated)) {
+    return InvalidValue(
+        "etcd_peer_cert_file and etcd_peer_allow_unauthenticated need "
+        "etcd_membership");
+  }
+  if (has_certificate == peers.key_file.empty() ||
+      peers.client_cert_file.empty() != peers.client_key_file.empty()) {
+    return InvalidValue("a peer certificate and its key must be set together");
+  }
+  if (!has_certificate &&
+      (peers.verifies_clients() || !peers.client_cert_file.empty())) {
+    return InvalidValue(
+        "authentication by peer certificates needs an etcd_peer_cert_file");
+  }
+  if (peers.verifies_clients()) return absl::OkStatus();
+  if (!peers.crl_file.empty() || !peers.allowed_common_names.empty() ||
+      !peers.allowed_hostnames.empty()) {
+    return InvalidValue(
+        "etcd_peer_crl_file, etcd_peer_common_names and etcd_peer_hostnames "
+        "need an etcd_peer_trusted_ca_file: without it, peers present no "
+        "certificate");
+  }
+  if (has_certificate && !peers.allow_unauthenticated) {
+    return InvalidValue(
+        "etcd_peer_cert_file needs an etcd_peer_trusted_ca_file to verify "
+        "joining servers");
   }
   return absl::OkStatus();
 }
@@ -197,6 +232,7 @@ absl::Status CheckAgent(const AgentConfig& agent) {
 absl::Status CheckSettingConflicts(Config* config) {
   absl::Status status = CheckAddresses(*config);
   if (status.ok()) status = CheckBootstrap(*config);
+  if (status.ok()) status = CheckEtcdPeers(config->etcd.peers);
   if (status.ok()) status = CheckAgent(config->agent);
   return status.ok() ? CheckEtcd(config) : status;
 }

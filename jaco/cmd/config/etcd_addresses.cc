@@ -1,7 +1,6 @@
 #include "jaco/cmd/config/etcd_addresses.h"
 
 #include <algorithm>
-#include <set>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -15,11 +14,7 @@
 namespace jaco::cmd {
 namespace {
 
-// The number of ports after the highest known port that are left free for other
-// servers on this host.
-constexpr int kReservedClientPorts = 20;
-
-enum class UrlUse { kClients, kPeers };
+enum class UrlUse { kClients, kPeers, kOnlyMember };
 
 absl::Status ParseEtcdUrl(absl::string_view text, UrlUse use, EtcdUrl* url) {
   const std::pair<std::string, std::string> parts =
@@ -29,6 +24,10 @@ absl::Status ParseEtcdUrl(absl::string_view text, UrlUse use, EtcdUrl* url) {
   if ((scheme == "unix" || scheme == "unixs") && !rest.empty()) {
     url->path = rest;
     if (use == UrlUse::kClients) return absl::OkStatus();
+    if (use == UrlUse::kOnlyMember) {
+      *url = {.scheme = "http", .host = "127.0.0.1", .port = 0};
+      return absl::OkStatus();
+    }
     return InvalidValue(
         "members connect to each other only by TCP; use a URL such as "
         "http://127.0.0.1:2380");
@@ -60,27 +59,6 @@ bool ListensAt(const EtcdAddresses& addresses, const std::string& host,
   return addresses.peers.front().port == port;
 }
 
-// The Raft port must avoid the client ports of the other members. No flag gives
-// those ports, so assume the common choice: the peer port minus one. Members
-// whose preferred Raft port is taken each search from a different port, so that
-// they do not pick the same one when they start together.
-uint16_t FirstRaftPort(const EtcdAddresses& addresses) {
-  const int peer_port = addresses.peers.front().port;
-  std::set<int> taken = {peer_port};
-  int rank = 0;
-  for (const auto& [name, url] : addresses.members) {
-    if (url.host != addresses.advertised_peers.front().host) continue;
-    taken.insert({url.port - 1, url.port});
-    if (url.port < peer_port) ++rank;
-  }
-  for (const EtcdUrl& url : addresses.clients) taken.insert(url.port);
-  const auto next = static_cast<uint16_t>(peer_port + 1);
-  if (!taken.contains(next) && !ListensAt(addresses, "0.0.0.0", next)) {
-    return next;
-  }
-  return static_cast<uint16_t>(*taken.rbegin() + kReservedClientPorts + rank);
-}
-
 }  // namespace
 
 std::string EtcdUrl::ToString() const {
@@ -90,6 +68,9 @@ std::string EtcdUrl::ToString() const {
 
 absl::StatusOr<EtcdAddresses> ParseEtcdAddresses(const EtcdFlags& flags) {
   EtcdAddresses all;
+  const UrlUse peers = flags.List("initial-cluster").size() == 1
+                           ? UrlUse::kOnlyMember
+                           : UrlUse::kPeers;
   const struct {
     const char* flag;
     UrlUse use;
@@ -99,8 +80,8 @@ absl::StatusOr<EtcdAddresses> ParseEtcdAddresses(const EtcdFlags& flags) {
       {"listen-client-http-urls", UrlUse::kClients, &all.http},
       {"listen-metrics-urls", UrlUse::kClients, &all.metrics},
       {"advertise-client-urls", UrlUse::kClients, &all.advertised_clients},
-      {"listen-peer-urls", UrlUse::kPeers, &all.peers},
-      {"initial-advertise-peer-urls", UrlUse::kPeers, &all.advertised_peers},
+      {"listen-peer-urls", peers, &all.peers},
+      {"initial-advertise-peer-urls", peers, &all.advertised_peers},
   };
   for (const auto& [flag, use, urls] : lists) {
     for (const std::string& text : flags.List(flag)) {
@@ -113,8 +94,7 @@ absl::StatusOr<EtcdAddresses> ParseEtcdAddresses(const EtcdFlags& flags) {
     const std::pair<std::string, std::string> parts =
         absl::StrSplit(text, absl::MaxSplits('=', 1));
     EtcdUrl url;
-    const absl::Status status =
-        ParseEtcdUrl(parts.second, UrlUse::kPeers, &url);
+    const absl::Status status = ParseEtcdUrl(parts.second, peers, &url);
     if (!status.ok()) return flags.Invalid("initial-cluster", status.message());
     all.members.emplace_back(parts.first, std::move(url));
   }
@@ -136,16 +116,10 @@ std::string PeerListenHost(const EtcdAddresses& addresses) {
 }
 
 uint16_t ChooseRaftPort(const EtcdAddresses& addresses,
-                        std::optional<uint16_t> saved,
-                        absl::FunctionRef<bool(uint16_t)> is_free) {
-  const std::string host = PeerListenHost(addresses);
-  if (saved.has_value() && !ListensAt(addresses, host, *saved)) return *saved;
-  const uint16_t first = FirstRaftPort(addresses);
-  uint16_t port = first;
-  while (port == 0 || ListensAt(addresses, host, port) || !is_free(port)) {
-    if (++port == first) break;
-  }
-  return port;
+                        std::optional<uint16_t> saved) {
+  const bool keeps = saved.has_value() &&
+                     !ListensAt(addresses, PeerListenHost(addresses), *saved);
+  return keeps ? *saved : addresses.peers.front().port;
 }
 
 }  // namespace jaco::cmd

@@ -1,4 +1,4 @@
-// The URLs in etcd's flags, and the Raft port that jacod needs in addition.
+// The URLs in etcd's flags, and the port that Raft uses.
 
 #ifndef JACO_CMD_CONFIG_ETCD_ADDRESSES_H_
 #define JACO_CMD_CONFIG_ETCD_ADDRESSES_H_
@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "jaco/cmd/config/etcd_flags.h"
 
@@ -26,7 +25,7 @@ struct EtcdUrl {
 };
 
 // Only `http` and `metrics` may be empty. The URLs of peers and members are
-// never Unix sockets.
+// never Unix sockets: that of a single member becomes port 0 on loopback.
 struct EtcdAddresses {
   std::vector<EtcdUrl> clients;
   std::vector<EtcdUrl> http;
@@ -48,12 +47,10 @@ bool IsLoopbackCluster(const EtcdAddresses& addresses);
 // wildcard is replaced by loopback to keep other hosts out.
 std::string PeerListenHost(const EtcdAddresses& addresses);
 
-// Returns the Raft port. A `saved` port is kept unless the flags now use it. A
-// new port is the peer port plus one, unless it is not free or a server on this
-// host is likely to use it.
+// Returns the Raft port: the peer port, unless the data directory has a `saved`
+// port that the flags do not use.
 uint16_t ChooseRaftPort(const EtcdAddresses& addresses,
-                        std::optional<uint16_t> saved,
-                        absl::FunctionRef<bool(uint16_t)> is_free);
+                        std::optional<uint16_t> saved);
 
 }  // namespace jaco::cmd
 

@@ -20,6 +20,30 @@ inline constexpr int64_t kEtcdTxnOperationsLimit = 128;
 
 enum class TlsVersion { k12, k13 };
 
+// How members find and authenticate each other. settings_etcd_peers.cc
+// describes each field.
+struct EtcdPeerConfig {
+  // As in etcd, a trusted CA implies that clients must present a certificate.
+  bool verifies_clients() const {
+    return client_cert_auth || !trusted_ca_file.empty();
+  }
+
+  bool membership = false;
+  std::vector<std::string> initial_urls;
+  bool allow_unauthenticated = false;
+
+  std::string cert_file;  // If empty, peer certificates are not used.
+  std::string key_file;
+  std::string client_cert_file;
+  std::string client_key_file;
+  std::string trusted_ca_file;
+  bool client_cert_auth = false;
+  std::string crl_file;
+  std::vector<std::string> allowed_common_names;
+  std::vector<std::string> allowed_hostnames;
+  bool skip_address_check = false;
+};
+
 struct EtcdConfig {
   std::vector<net::EtcdEndpoint> listeners;  // If empty, the API is off.
   std::vector<std::string> advertise_urls;
@@ -35,6 +59,8 @@ struct EtcdConfig {
   TlsVersion tls_min_version = TlsVersion::k12;
   TlsVersion tls_max_version = TlsVersion::k13;
   std::vector<std::string> cipher_suites;
+
+  EtcdPeerConfig peers;
 
   bool gateway = true;
   std::vector<std::string> cors_origins;

@@ -40,9 +40,9 @@ peer-transport-security:
   EXPECT_EQ(flags->Get("cipher-suites"), "A,B");
   EXPECT_EQ(flags->Get("client-cert-allowed-hostname"), "h");
   EXPECT_EQ(flags->Get("watch-progress-notify-interval"), "5000000000ns");
+  EXPECT_EQ(flags->Get("peer-cert-file"), "/p.crt");
   EXPECT_THAT(flags->log,
               ElementsAre(HasSubstr("colour"), HasSubstr("set twice"),
-                          HasSubstr("peer-transport-security.cert-file"),
                           HasSubstr("proxy"), HasSubstr("snapshot-count")));
 }
 

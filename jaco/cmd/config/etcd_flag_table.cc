@@ -69,14 +69,8 @@ constexpr char kNoteLogSize[] =
 constexpr char kNoteLogging[] = "jaco logs text to standard error";
 constexpr char kNoteNoV2[] = "jaco does not serve the v2 API";
 constexpr char kNoteObsolete[] = "etcd ignores it too";
-constexpr char kNotePeerRule[] =
-    "jaco does not authenticate members by etcd's peer certificates, so it "
-    "cannot enforce this. Remove it, and give `JACO_BOOTSTRAP_KEY` only to "
-    "members";
 constexpr char kNotePeerTls[] =
-    "Peer certificates are not used. Members use mutual TLS with certificates "
-    "from the cluster's own CA, and a new member proves that it knows "
-    "`JACO_BOOTSTRAP_KEY`";
+    "Applies when a member joins through `https` peer URLs";
 constexpr char kNoteProxy[] = "It applies only to the v2 proxy";
 constexpr char kNoteSlow[] = "It only sets when etcd logs a slow request";
 constexpr char kNoteTimeouts[] =
@@ -97,21 +91,19 @@ constexpr EtcdFlag kEtcdFlags[] = {
     Works("listen-metrics-urls"),
     Works("advertise-client-urls"),
     Works("listen-peer-urls",
-          "Only the first URL is used, and it cannot be a Unix socket. Raft "
-          "uses a second port"),
+          "Only the first URL is used. Only a single member may give a Unix "
+          "socket, and it gets a free loopback port instead"),
     Works("initial-advertise-peer-urls"),
     Works("initial-cluster"),
     Works("initial-cluster-state"),
     Harmless("initial-cluster-token",
-             "`JACO_BOOTSTRAP_KEY` keeps clusters apart instead"),
+             "Each cluster gets a random ID and its own CA instead"),
     Works("force-new-cluster").Switch(),
     Harmless("strict-reconfig-check",
-             "Membership changes follow jaco's rules, which keep the number of "
-             "voters odd")
+             "jaco always refuses a removal that would lose the quorum, and an "
+             "unstarted member never counts toward it")
         .Switch(),
-    Harmless("max-learners",
-             "jaco chooses the voters itself, and a second or fourth member "
-             "stays a learner")
+    Harmless("max-learners", "jaco does not limit the number of learners")
         .WasExperimental(),
     Harmless("socket-reuse-address", "jaco always sets `SO_REUSEADDR`")
         .Switch(),
@@ -213,22 +205,27 @@ constexpr EtcdFlag kEtcdFlags[] = {
             "jaco hashes passwords with Argon2id at a fixed cost"),
 
     // Security of members.
-    Differs("peer-cert-file", kNotePeerTls),
-    Differs("peer-key-file", kNotePeerTls),
-    Differs("peer-client-cert-file", kNotePeerTls),
-    Differs("peer-client-key-file", kNotePeerTls),
-    Differs("peer-trusted-ca-file", kNotePeerTls),
-    Differs("peer-client-cert-auth", kNotePeerTls).Switch(),
+    Works("peer-cert-file", kNotePeerTls),
+    Works("peer-key-file", kNotePeerTls),
+    Works("peer-client-cert-file", kNotePeerTls),
+    Works("peer-client-key-file", kNotePeerTls),
+    Works("peer-trusted-ca-file", kNotePeerTls).Security(),
+    Works("peer-client-cert-auth",
+          "As in etcd, `--peer-trusted-ca-file` implies it")
+        .Switch()
+        .Security(),
     Harmless("peer-auto-tls",
              "Members always use TLS 1.3 with generated certificates")
         .Switch(),
-    Harmless("peer-skip-client-san-verification",
-             "It only relaxes a check of etcd's peer certificates")
+    Sets("peer-skip-client-san-verification", "etcd_peer_skip_address_check")
         .Switch()
         .WasExperimental(),
-    Refused("peer-crl-file", kNotePeerRule).Security(),
-    Refused("peer-cert-allowed-cn", kNotePeerRule).Security(),
-    Refused("peer-cert-allowed-hostname", kNotePeerRule).Security(),
+    Differs("peer-crl-file",
+            "The list is checked only when a member joins. Use `etcdctl member "
+            "remove` to expel a member")
+        .Security(),
+    Works("peer-cert-allowed-cn", kNotePeerTls).Security(),
+    Works("peer-cert-allowed-hostname", kNotePeerTls).Security(),
 
     // Logs, metrics and traces.
     Works("log-level", "`dpanic`, `panic` and `fatal` mean `error`"),

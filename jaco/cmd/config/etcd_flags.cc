@@ -187,8 +187,10 @@ absl::StatusOr<GivenEtcdFlags> PreferConfigFile(GivenEtcdFlags file,
     if (name == "config-file") continue;
     const EtcdFlag& flag = *FindEtcdFlag(name);
     const auto in_file = file.values.find(name);
-    const bool is_implied =
-        name == "client-cert-auth" && file.values.contains("trusted-ca-file");
+    const bool is_implied = (name == "client-cert-auth" &&
+                             file.values.contains("trusted-ca-file")) ||
+                            (name == "peer-client-cert-auth" &&
+                             file.values.contains("peer-trusted-ca-file"));
     if (flag.is_security && !is_implied && !IsNeutral(flag, value.text) &&
         (in_file == file.values.end() ||
          IsNeutral(flag, in_file->second.text))) {

@@ -71,28 +71,14 @@ TEST(EtcdFlagsTest, UnknownFlagsAreNamed) {
   EXPECT_THAT(Parse({"start"}).status().message(), HasSubstr("start"));
 }
 
-// Returns the first Raft port for the member with the given client and peer
-// ports.
-uint16_t RaftPort(int client, int peer, const std::string& members) {
-  const std::string own = absl::StrCat("http://127.0.0.1:", peer);
-  const auto flags = Parse(
-      {absl::StrCat("--listen-client-urls=http://127.0.0.1:", client),
-       "--listen-peer-urls=" + own, "--initial-advertise-peer-urls=" + own,
-       "--initial-cluster=" + members});
-  return ChooseRaftPort(ParseEtcdAddresses(flags.value()).value(), std::nullopt,
-                        [](uint16_t) { return true; });
-}
-
-TEST(EtcdFlagsTest, RaftKeepsClearOfThePortsOfItsHost) {
+TEST(EtcdFlagsTest, ASharedPeerPortMayBeMapped) {
+  const Config config =
+      ConfigOf({"--listen-peer-urls=http://0.0.0.0:2381",
+                "--initial-advertise-peer-urls=http://a.test:80"});
+  EXPECT_TRUE(config.shares_peer_port());
+  EXPECT_EQ(config.advertise_peers, "a.test:80");
   EXPECT_EQ(
-      RaftPort(2379, 2380, "a=http://127.0.0.1:2380,b=http://127.0.0.2:2381"),
-      2381);
-  EXPECT_EQ(RaftPort(2381, 2380, "a=http://127.0.0.1:2380"), 2401);
-  const std::string in_a_row =
-      "a=http://127.0.0.1:2380,b=http://localhost:2382,c=http://127.0.0.1:2384";
-  EXPECT_EQ(RaftPort(2379, 2380, in_a_row), 2404);
-  EXPECT_EQ(RaftPort(2381, 2382, in_a_row), 2405);
-  EXPECT_EQ(RaftPort(2383, 2384, in_a_row), 2385);
+      ConfigOf({"--listen-peer-urls=http://0.0.0.0:2381"}).advertise_peers, "");
 }
 
 TEST(EtcdFlagsTest, SingleServerBootstraps) {
@@ -114,10 +100,9 @@ TEST(EtcdFlagsTest, ServersOfOneHostKnowEachOther) {
   const Config config = ConfigOf(flags);
   EXPECT_EQ(config.bootstrap_expect, 2U);
   EXPECT_THAT(config.retry_join, ElementsAre("127.0.0.1:2"));
-  EXPECT_NE(config.bootstrap_key, "");
-  // A server that joins later may have a different cluster token, so the
-  // bootstrap key must not depend on that token.
-  EXPECT_EQ(config.bootstrap_key, ConfigOf({}).bootstrap_key);
+  EXPECT_THAT(config.etcd.peers.initial_urls,
+              ElementsAre("http://127.0.0.1:1"));
+  EXPECT_TRUE(config.etcd.peers.allow_unauthenticated);
 }
 
 TEST(EtcdFlagsTest, ServersWithoutSecretAreLocalOnly) {
@@ -169,7 +154,7 @@ TEST(EtcdFlagsTest, RejectsInvalidRetention) {
               HasSubstr("\"2h\" is not a number"));
 }
 
-TEST(EtcdFlagsTest, ServersOfSeveralHostsNeedAKeyOfTheirOwn) {
+TEST(EtcdFlagsTest, AnAddedServerOnlyJoins) {
   const Config config = ConfigOf(
       {"--name=a", "--initial-cluster=a=http://10.0.0.1:1,b=http://10.0.0.2:1",
        "--initial-cluster-state=existing"});
@@ -177,9 +162,19 @@ TEST(EtcdFlagsTest, ServersOfSeveralHostsNeedAKeyOfTheirOwn) {
   EXPECT_EQ(config.bootstrap_key, "");
 }
 
-TEST(EtcdFlagsTest, TheWellKnownKeyNeverFacesTheNetwork) {
-  EXPECT_EQ(ConfigOf({"--listen-peer-urls=http://10.0.0.1:2380"}).bootstrap_key,
-            "");
+TEST(EtcdFlagsTest, PeersAreUnauthenticatedOnlyWhereEtcdsAre) {
+  const std::string https = "--listen-peer-urls=https://10.0.0.1:2380";
+  EXPECT_FALSE(Config().etcd.peers.allow_unauthenticated);
+  EXPECT_FALSE(ConfigOf({https}).etcd.peers.allow_unauthenticated);
+  EXPECT_TRUE(
+      ConfigOf({https, "--peer-auto-tls"}).etcd.peers.allow_unauthenticated);
+  EXPECT_TRUE(
+      ConfigOf({https, "--peer-cert-file=/c", "--peer-trusted-ca-file=/a"})
+          .etcd.peers.verifies_clients());
+  EXPECT_THAT(SettingsOf(*Parse({"--peer-cert-file=/c"}), {"/d", "/s", 1})->log,
+              ElementsAre(HasSubstr("only to https://")));
+  EXPECT_FALSE(
+      SettingsOf(*Parse({"--peer-cert-allowed-cn=a"}), {"/d", "/s", 1}).ok());
 }
 
 TEST(EtcdFlagsTest, EverySourceGetsTheTreatmentOfTheTable) {
@@ -212,11 +207,13 @@ TEST(EtcdFlagsTest, EverySourceGetsTheTreatmentOfTheTable) {
 
 TEST(EtcdFlagsTest, EveryFlagThatWorksReachesTheSettings) {
   const EtcdServerLayout layout = {"/d", "/s", 1};
-  const std::string plain = SettingsOf(*Parse({}), layout)->yaml;
+  const std::vector<std::string> peers = {
+      "ETCD_LISTEN_PEER_URLS=https://127.0.0.1:2380", "ETCD_PEER_CERT_FILE=/c"};
+  const std::string plain = SettingsOf(*Parse({}, peers), layout)->yaml;
   std::vector<std::string> others;
   for (const EtcdFlag& flag : EtcdFlagTable()) {
     if (flag.treatment != EtcdFlag::Treatment::kWorks) continue;
-    const auto flags = Parse({absl::StrCat("--", flag.name, "=1")});
+    const auto flags = Parse({absl::StrCat("--", flag.name, "=1")}, peers);
     if (!flags.ok()) continue;
     const auto settings = SettingsOf(*flags, layout);
     if (settings.ok() && settings->yaml == plain) {
@@ -257,14 +254,11 @@ TEST(EtcdFlagsTest, RaftYieldsItsPortToMetrics) {
                        std::optional<uint16_t> saved) {
     const auto flags = Parse({"--listen-peer-urls=https://10.0.0.1:2380",
                               "--listen-metrics-urls=" + metrics});
-    return ChooseRaftPort(ParseEtcdAddresses(*flags).value(), saved,
-                          [](uint16_t) { return true; });
+    return ChooseRaftPort(ParseEtcdAddresses(*flags).value(), saved);
   };
-  EXPECT_EQ(port("", std::nullopt), 2381);
-  EXPECT_EQ(port("http://127.0.0.1:2381", std::nullopt), 2400);
+  EXPECT_EQ(port("", std::nullopt), 2380);
   EXPECT_EQ(port("http://127.0.0.1:2381", 2381), 2381);
-  EXPECT_EQ(port("http://0.0.0.0:2381", 2381), 2400);
-  EXPECT_EQ(port("http://:2381,http://:2400", 2381), 2401);
+  EXPECT_EQ(port("http://0.0.0.0:2381", 2381), 2380);
   EXPECT_EQ(port("", 2400), 2400);
 }
 

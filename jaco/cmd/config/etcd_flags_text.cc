@@ -72,8 +72,8 @@ std::string EtcdHelp() {
   return text +
          "\n"
          "Each option can also be set by a variable, such as $ETCD_NAME. "
-         "Servers on\n"
-         "different hosts authenticate each other with the secret in "
+         "Members\n"
+         "authenticate each other with peer certificates or "
          "$JACO_BOOTSTRAP_KEY.\n";
 }
 

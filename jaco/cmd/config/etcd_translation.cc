@@ -28,10 +28,6 @@
 namespace jaco::cmd {
 namespace {
 
-// A well-known bootstrap key for clusters that listen only on loopback. Other
-// clusters need a secret in $JACO_BOOTSTRAP_KEY, which jacod reads itself.
-constexpr char kLocalKey[] = "servers-on-loopback";
-
 std::string AbsolutePathOf(const std::string& path) {
   std::error_code error;
   const std::filesystem::path absolute = std::filesystem::absolute(path, error);
@@ -101,19 +97,22 @@ class SettingsWriter {
                                  "Overwritten at every start.\n"};
 };
 
+// Copies a flag's value to the setting `key`.
+void AddFlag(const EtcdFlags& flags, const std::string& name,
+             absl::string_view key, SettingsWriter* settings) {
+  const Setting* const setting = FindSetting(key);
+  JACO_CHECK_MSG(setting != nullptr, key);
+  if (setting->list) return settings->AddList(name, key, flags.List(name));
+  const std::string& text = flags.Get(name);
+  settings->Add(name, key, setting->path ? AbsolutePathOf(text) : text);
+}
+
 // Translates the flags for which the table names a setting.
 void AddPlainFlags(const EtcdFlags& flags, SettingsWriter* settings) {
   for (const auto& [name, value] : flags.values) {
     const absl::string_view key = FindEtcdFlag(name)->setting;
     if (key.empty() || value.text.empty()) continue;
-    const Setting* const setting = FindSetting(key);
-    JACO_CHECK_MSG(setting != nullptr, key);
-    if (setting->list) {
-      settings->AddList(name, key, flags.List(name));
-    } else {
-      settings->Add(name, key,
-                    setting->path ? AbsolutePathOf(value.text) : value.text);
-    }
+    AddFlag(flags, name, key, settings);
   }
 }
 
@@ -132,8 +131,66 @@ void AddPeers(const EtcdAddresses& addresses, uint16_t raft_port,
   }
   settings->Add(kAdvertise, "advertise",
                 addresses.advertised_peers.front().host);
+  if (addresses.peers.front().port == 0) {
+    return settings->Warn(
+        kListen, "using any free TCP port, so no other member can join");
+  }
   settings->AddList(kAdvertise, "etcd_advertise_peer_urls",
                     UrlTexts(addresses.advertised_peers));
+  // A proxy or a container may map the advertised port to another one. The
+  // default URL says nothing about that.
+  const EtcdUrl& advertised = addresses.advertised_peers.front();
+  if (raft_port == addresses.peers.front().port &&
+      raft_port != advertised.port &&
+      advertised.ToString() != "http://127.0.0.1:2380" &&
+      std::ranges::count(addresses.peers, advertised.port, &EtcdUrl::port) ==
+          0) {
+    for (const char* key : {"advertise_api", "advertise_peers"}) {
+      settings->Add(kAdvertise, key,
+                    JoinHostPort(advertised.host, advertised.port));
+    }
+  }
+}
+
+// As in etcd, peer certificates apply only to https:// peer URLs, and members
+// that present none are not authenticated.
+void AddPeerSecurity(const EtcdFlags& flags, const EtcdAddresses& addresses,
+                     SettingsWriter* settings) {
+  const struct {
+    const char* flag;
+    const char* key;
+    bool restricts = false;
+  } rows[] = {
+      {"peer-cert-file", "etcd_peer_cert_file"},
+      {"peer-key-file", "etcd_peer_key_file"},
+      {"peer-client-cert-file", "etcd_peer_client_cert_file"},
+      {"peer-client-key-file", "etcd_peer_client_key_file"},
+      {"peer-trusted-ca-file", "etcd_peer_trusted_ca_file"},
+      {"peer-client-cert-auth", "etcd_peer_client_cert_auth"},
+      {"peer-crl-file", "etcd_peer_crl_file", true},
+      {"peer-cert-allowed-cn", "etcd_peer_common_names", true},
+      {"peer-cert-allowed-hostname", "etcd_peer_hostnames", true},
+  };
+  constexpr char kWhy[] =
+      "it applies only to https:// peer URLs with a --peer-cert-file";
+  const bool is_https = addresses.peers.front().scheme == "https";
+  const bool has_certificate = is_https && !flags.Get("peer-cert-file").empty();
+  for (const auto& [flag, key, restricts] : rows) {
+    if (flags.Get(flag).empty() || flags.Get(flag) == "false") continue;
+    if (has_certificate) {
+      AddFlag(flags, flag, key, settings);
+    } else if (restricts) {
+      settings->Fail(flag, kWhy);
+    } else {
+      settings->Warn(flag, kWhy);
+    }
+  }
+  // etcd does not start with https:// but without any certificate.
+  if (!is_https || has_certificate || flags.Get("peer-auto-tls") == "true" ||
+      IsLoopbackCluster(addresses)) {
+    settings->Add("listen-peer-urls", "etcd_peer_allow_unauthenticated",
+                  "true");
+  }
 }
 
 void AddClients(const EtcdAddresses& addresses, SettingsWriter* settings) {
@@ -158,11 +215,15 @@ void AddCluster(const EtcdFlags& flags, const EtcdAddresses& addresses,
                 SettingsWriter* settings) {
   constexpr char kFlag[] = "initial-cluster";
   std::set<std::string> names;
+  std::vector<std::string> own;
   std::vector<std::string> others;
   for (const auto& [name, url] : addresses.members) {
     names.insert(name);
-    if (name == flags.Get("name")) continue;
-    others.push_back(JoinHostPort(url.host, url.port));
+    if (name == flags.Get("name")) {
+      own.push_back(url.ToString());
+    } else {
+      others.push_back(JoinHostPort(url.host, url.port));
+    }
   }
   const std::string& state = flags.Get("initial-cluster-state");
   if (state == "new") {
@@ -171,9 +232,8 @@ void AddCluster(const EtcdFlags& flags, const EtcdAddresses& addresses,
     settings->Fail("initial-cluster-state", "must be new or existing");
   }
   settings->AddList(kFlag, "retry_join", std::move(others));
-  if (IsLoopbackCluster(addresses)) {
-    settings->Add(kFlag, "bootstrap_key", kLocalKey);
-  }
+  settings->AddList(kFlag, "etcd_initial_peer_urls", std::move(own));
+  settings->Add(kFlag, "etcd_membership", "true");
 }
 
 // ---- Other flags.
@@ -308,6 +368,7 @@ absl::StatusOr<EtcdTranslation> SettingsOf(const EtcdFlags& flags,
   SettingsWriter settings(&flags);
   AddPlainFlags(flags, &settings);
   AddPeers(*addresses, layout.raft_port, &settings);
+  AddPeerSecurity(flags, *addresses, &settings);
   AddClients(*addresses, &settings);
   AddCluster(flags, *addresses, &settings);
   AddAuth(flags, &settings);

@@ -17,8 +17,7 @@ namespace jaco::cmd {
 struct EtcdServerLayout {
   std::string data_dir;
   std::string socket;
-  // The port for Raft. It differs from the port of --listen-peer-urls, where
-  // jacod serves the API that servers use to find each other.
+  // The result of ChooseRaftPort.
   uint16_t raft_port = 0;
 };
 

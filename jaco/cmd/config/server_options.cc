@@ -143,6 +143,11 @@ absl::StatusOr<server::ServerOptions> ServerOptionsOf(const Config& config,
   options.jobs.heartbeat_ttl = config.heartbeat_ttl;
   options.jobs.heartbeat_grace = config.heartbeat_grace;
   options.integrity = config.integrity;
+  options.etcd_membership = config.etcd.peers.membership;
+  // In etcd, only an operator removes members.
+  if (options.etcd_membership) {
+    options.autopilot.config.set_cleanup_dead_servers(false);
+  }
   FitKeys(config.data_dir, &options.keys);
   return options;
 }
@@ -153,6 +158,13 @@ server::BootstrapOptions BootstrapOptionsOf(const Config& config) {
   options.retry_join = config.retry_join;
   options.remote = config.remote_bootstrap;
   options.api_address = ApiAddressOf(config);
+  if (config.etcd.peers.membership) {
+    options.listed_only =
+        config.bootstrap_key.empty() && config.bootstrap_key_file.empty();
+    options.listed_as = config.etcd.peers.initial_urls;
+    // Notice a late member before the others stop waiting for it.
+    options.retry_max = options.retry;
+  }
   return options;
 }
 

@@ -11,6 +11,7 @@
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/cmd/config/setting_values.h"
 #include "jaco/cmd/config/settings_etcd.h"
+#include "jaco/cmd/config/settings_etcd_peers.h"
 #include "jaco/cmd/config/settings_jobs.h"
 
 namespace jaco::cmd {
@@ -401,6 +402,8 @@ absl::Span<const Setting> Settings() {
     auto* const all =
         new std::vector<Setting>(std::begin(kSettings), std::end(kSettings));
     all->insert(all->end(), EtcdSettings().begin(), EtcdSettings().end());
+    all->insert(all->end(), EtcdPeerSettings().begin(),
+                EtcdPeerSettings().end());
     all->insert(all->end(), JobSettings().begin(), JobSettings().end());
     return all;
   }();

@@ -38,6 +38,8 @@
 #include "jaco/cmd/daemon/etcd_api.h"
 #include "jaco/cmd/daemon/log_ring.h"
 #include "jaco/cmd/daemon/measured_disk.h"
+#include "jaco/cmd/daemon/peer_authenticator.h"
+#include "jaco/cmd/daemon/peer_tls.h"
 #include "jaco/cmd/daemon/sd_notify.h"
 #include "jaco/env/draw_seed.h"
 #include "jaco/env/posix/posix_clock.h"
@@ -49,8 +51,8 @@
 #include "jaco/env/posix/spdlog_logger.h"
 #include "jaco/net/http/http_server.h"
 #include "jaco/net/peer/peer_transport.h"
+#include "jaco/net/peer/shared_port.h"
 #include "jaco/net/pki/openssl_pki.h"
-#include "jaco/net/tls/bootstrap_psk.h"
 #include "jaco/net/tls/tls_identity.h"
 #include "jaco/ops/redis/bootstrap_api.h"
 #include "jaco/server/crypto/secrets.h"
@@ -71,6 +73,8 @@ constexpr Duration kHandOverLook = Milliseconds(1);
 // Of leave_on_terminate: how long it is tried while there is no leader.
 constexpr Duration kLeaveTimeout = Seconds(10);
 constexpr Duration kLeaveAgain = Milliseconds(250);
+constexpr Duration kRemovalPoll = Milliseconds(250);
+constexpr Duration kRemovalExitDelay = Seconds(1);
 
 void ExitAtOnce(int) { _exit(kExitAtOnce); }
 
@@ -194,14 +198,17 @@ class Daemon {
     if (mode_ == DaemonMode::kDev) return absl::OkStatus();
     const auto key = ReadBootstrapKey(config_, files_);
     if (!key.ok()) return key.status();
-    if (key->empty()) return absl::OkStatus();
-    bootstrap_psk_.emplace(*key);
-    bootstrap_peer_.emplace(*bootstrap_psk_, PostToLoop());
-    return absl::OkStatus();
+    peer_auth_.emplace(config_.etcd.peers, *key, &clock_, &log_);
+    if (peer_auth_->psk() || peer_auth_->uses_certificates()) {
+      bootstrap_peer_.emplace(peer_auth_->psk(), PostToLoop(),
+                              peer_auth_->ForOutgoing());
+    }
+    return CheckPeerFiles(config_.etcd.peers);
   }
 
   void AllowBootstrap() {
-    if (bootstrap_psk_) tls_.AllowBootstrap(*bootstrap_psk_);
+    if (peer_auth_ && peer_auth_->psk())
+      tls_.AllowBootstrap(*peer_auth_->psk());
   }
 
   // From other threads.
@@ -228,7 +235,28 @@ class Daemon {
     network_.emplace(
         loop_.io_context(), &log_, Prng(env::DrawSeed(entropy_)),
         [this] { return Hello(); }, net::PeerTransportOptions{.tls = &tls_});
-    return AsConflict(network_->Listen(config_.cluster_addr));
+    if (config_.etcd.peers.membership && mode_ != DaemonMode::kDev) {
+      shared_port_.emplace(loop_.io_context(), &log_,
+                           std::bind_front(&Daemon::OnSharedPort, this));
+      const auto port = shared_port_->Listen(config_.listen_addr);
+      if (!port.ok()) return AsConflict(port.status());
+      raft_port_ = *port;
+      if (config_.shares_peer_port()) return absl::OkStatus();
+    }
+    const absl::Status status = network_->Listen(config_.cluster_addr);
+    raft_port_ = network_->port();
+    return AsConflict(status);
+  }
+
+  void OnSharedPort(net::PortProtocol protocol, net::TcpSocket socket) {
+    if (protocol == net::PortProtocol::kRaft)
+      return network_->Adopt(std::move(socket));
+    if (finishing_) return;
+    if (protocol == net::PortProtocol::kApi) {
+      remote_http_->Adopt(std::move(socket), {tls_.api(), Authenticator()});
+    } else if (auto security = peer_auth_->ForIncoming(socket)) {
+      remote_http_->Adopt(std::move(socket), *std::move(security));
+    }
   }
 
   env::Environment Environment() {
@@ -243,7 +271,7 @@ class Daemon {
   }
 
   absl::Status OpenServer() {
-    auto options = ServerOptionsOf(config_, network_->port(), files_);
+    auto options = ServerOptionsOf(config_, raft_port_, files_);
     if (!options.ok()) return options.status();
     options->use_rocksdb = mode_ != DaemonMode::kDev;
     options->keys.db.threads = storage::RocksDbThreads::kSystem;
@@ -332,9 +360,11 @@ class Daemon {
     absl::Status status = AsConflict(
         local_http_->ListenUnix(config_.unix_socket, config_.socket_group));
     if (!status.ok()) return status;
-    status = mode_ == DaemonMode::kDev
-                 ? ListenForDev()
-                 : ListenOn({.host_port = config_.listen_addr});
+    if (mode_ == DaemonMode::kDev) {
+      status = ListenForDev();
+    } else if (!shared_port_) {
+      status = ListenOn({.host_port = config_.listen_addr});
+    }
     for (const ApiListener& listener : config_.api_listeners) {
       if (status.ok()) status = ListenOn(listener);
     }
@@ -373,15 +403,19 @@ class Daemon {
                            : status;
   }
 
-  absl::Status ListenOn(const ApiListener& listener) {
-    const auto authenticate = [this](absl::string_view token, bool stale,
-                                     server::Reply<server::Caller> reply) {
+  net::HttpServer::Authenticate Authenticator() {
+    return [this](absl::string_view token, bool stale,
+                  server::Reply<server::Caller> reply) {
       app_->Authenticate(token, stale, std::move(reply));
     };
+  }
+
+  absl::Status ListenOn(const ApiListener& listener) {
     const auto port =
         listener.tls
-            ? remote_http_->ListenTls(listener.host_port, &tls_, authenticate)
-            : remote_http_->ListenLoopback(listener.host_port, authenticate);
+            ? remote_http_->ListenTls(listener.host_port, &tls_,
+                                      Authenticator())
+            : remote_http_->ListenLoopback(listener.host_port, Authenticator());
     if (!port.ok()) return AsConflict(port.status());
     port_ = *port;
     return absl::OkStatus();
@@ -392,7 +426,7 @@ class Daemon {
     if (!server_ || server_->raft() == nullptr) return {};
     net::PeerHello hello{.sender = server_->raft()->id().value(),
                          .start = start_,
-                         .port = network_->port()};
+                         .port = raft_port_};
     const auto& cluster = server_->state().cluster();
     if (cluster) hello.cluster = Murmur3(cluster->id()).low;
     return hello;
@@ -453,6 +487,20 @@ class Daemon {
                     [this](const absl::Status& why) { Fail(why); });
     }
     LaunchAgent();
+    if (config_.etcd.peers.membership) ExitWhenRemoved();
+  }
+
+  // The delay lets the response to `member remove` out, and lets a former
+  // leader tell the others that its removal is committed.
+  void ExitWhenRemoved() {
+    if (server_->lifecycle() != server::Lifecycle::kRemoved) {
+      loop_.After(kRemovalPoll, [this] { ExitWhenRemoved(); });
+      return;
+    }
+    log_.Write(LogLevel::kWarning, "jacod",
+               "the member has been permanently removed from the cluster; "
+               "delete its data directory before you add it again");
+    loop_.After(kRemovalExitDelay, [this] { FinishAnswers(); });
   }
 
   // Under systemd a unit of its own starts the agent.
@@ -503,6 +551,7 @@ class Daemon {
 
   // A token is told once, by an answer.
   void FinishAnswers() {
+    if (std::exchange(finishing_, true)) return;
     app_->EndWaits();
     loop_.After(kLastAnswers, [this] { loop_.Stop(); });
     const auto finished = [this] {
@@ -553,6 +602,8 @@ class Daemon {
   uint16_t port_ = 0;        // of the listener that was opened last
   std::string dev_address_;  // of the API in plain HTTP
   Instant leave_until_;
+  uint16_t raft_port_ = 0;
+  bool finishing_ = false;
 
   env::SpdlogLogger logger_;
   env::PosixClock clock_;
@@ -569,13 +620,14 @@ class Daemon {
   net::OpenSslPki pki_{&entropy_};
   net::TlsIdentity tls_;
   net::HttpsJoinPeer join_peer_{PostToLoop()};
-  std::optional<net::BootstrapPsk> bootstrap_psk_;
+  std::optional<PeerAuthenticator> peer_auth_;
   std::optional<net::HttpsBootstrapPeer> bootstrap_peer_;
   std::optional<net::PeerTransport> network_;
   std::unique_ptr<app::App> app_;
   server::Server* server_ = nullptr;  // of that, for looks
   std::optional<net::HttpServer> local_http_, remote_http_;
   int answering_ = 2;  // of these, when it stops
+  std::optional<net::SharedPort> shared_port_;
   std::optional<DaemonMetrics> metrics_;
   std::optional<server::Credentials> credentials_;  // those in force
   std::optional<EtcdApi> etcd_;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/error.h"
+#include "jaco/cmd/daemon/peer_tls.h"
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/kv/etcd/transport/client_verifier.h"
 #include "jaco/kv/etcd/transport/etcd_tls.h"
@@ -76,7 +77,8 @@ absl::StatusOr<std::shared_ptr<boost::asio::ssl::context>> ReadEtcdTls(
 }
 
 absl::Status CheckEtcdFiles(const EtcdConfig& config) {
-  if (config.listeners.empty()) return absl::OkStatus();
+  const absl::Status peers = CheckPeerFiles(config.peers);
+  if (!peers.ok() || config.listeners.empty()) return peers;
   const absl::Status policy = net::CheckTlsPolicy(TlsPolicyOf(config));
   if (!policy.ok()) return In("etcd_cipher_suites", policy);
   return ReadEtcdTls(config, std::nullopt).status();

@@ -85,7 +85,7 @@ class MemberTest(unittest.TestCase):
 class CleartextTest(MemberTest):
 
   def test_refused_settings_write_nothing(self):
-    self.assert_refused('ETCD_PEER_CRL_FILE is not', ETCD_PEER_CRL_FILE='crl')
+    self.assert_refused('ETCD_PEER_CRL_FILE: ', ETCD_PEER_CRL_FILE='crl')
     self.assert_refused('ETCD_TLS_MIN_VERSION: ', ETCD_TLS_MIN_VERSION='1.3')
     self.assert_refused('no certificate', ETCD_CLIENT_CRL_FILE='crl')
     self.assertFalse(os.path.exists('a'))
@@ -97,6 +97,8 @@ class CleartextTest(MemberTest):
     self.start(ETCD_DISCOVERY_SRV='a.test')
 
   def test_metrics_take_the_raft_port_and_expose_no_keys(self):
+    os.mkdir('a', 0o700)
+    pathlib.Path('a/raft_port').write_text(str(free_port()))
     self.start()
     self.client.do('put', 'k', 'v')
     self.member.stop()

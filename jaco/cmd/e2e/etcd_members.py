@@ -66,10 +66,11 @@ class Member:
     self._log = os.path.join(root, name + '.log')
     self.process: Optional[subprocess.Popen] = None
 
-  def start(self, *flags: str, scheme: str = 'http') -> None:
+  def start(self, *flags: str, scheme: str = 'http',
+            peer_scheme: str = 'http') -> None:
     """Starts the server with the additional `flags`."""
     client = '%s://127.0.0.1:%d' % (scheme, self.client_port)
-    peer = 'http://127.0.0.1:%d' % self.peer_port
+    peer = '%s://127.0.0.1:%d' % (peer_scheme, self.peer_port)
     command = [self._program, '--name', self.name,
                '--data-dir=' + self._directory,
                '--listen-client-urls', client,
