@@ -132,22 +132,19 @@ HealthCheck CorruptionCheck(const EtcdContext& context) {
           }};
 }
 
-// Fails for a learner that has not caught up. Unlike in etcd, other learners
-// serve all requests, and a second or fourth member is never promoted.
+// Fails for a learner until it is promoted.
 HealthCheck LearnerCheck(const EtcdContext& context) {
-  return {
-      .name = "non_learner",
-      .run = [cluster = context.cluster](
-                 absl::AnyInvocable<void(absl::Status)> done) {
-        const bool is_learner =
-            cluster->is_starting() &&
-            std::ranges::any_of(
+  return {.name = "non_learner",
+          .run = [cluster = context.cluster](
+                     absl::AnyInvocable<void(absl::Status)> done) {
+            const bool is_learner = std::ranges::any_of(
                 cluster->members(), [cluster](const auto& member) {
                   return member.id() == cluster->self() && member.islearner();
                 });
-        done(is_learner ? absl::UnavailableError("not supported for learner")
-                        : absl::OkStatus());
-      }};
+            done(is_learner
+                     ? absl::UnavailableError("not supported for learner")
+                     : absl::OkStatus());
+          }};
 }
 
 std::vector<HealthCheck> LiveChecks(const EtcdContext& context) {

@@ -97,7 +97,7 @@ TEST(PagesTest, ALearnerIsReadyOnceItHasCaughtUp) {
   EXPECT_EQ(get("/livez"), "200 ok");
   EXPECT_EQ(get("/livez/non_learner"), "404 404 page not found\n");
   world.cluster().SetStarting(false);
-  EXPECT_EQ(get("/readyz"), "200 ok");
+  EXPECT_THAT(get("/readyz"), ::testing::StartsWith("503"));
 }
 
 TEST(MetricsTest, HasEtcdsNames) {
