@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "jaco/base/hash.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/server/crypto/token.h"
 
