@@ -79,6 +79,9 @@ struct Options {
   // If there are more learners than this, each server relays entries to this
   // many of them (raft_relay.cc). Must be at least 1. See Raft::AllowRelays.
   size_t relay_fanout = 4;
+  // If true, a write also needs a majority of the members, including those that
+  // do not vote. The driver names them with Raft::SetMemberQuorum.
+  bool member_quorum = false;
 };
 
 // The state recovered from stable storage and the state machine at a restart.

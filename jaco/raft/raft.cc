@@ -63,6 +63,20 @@ const std::vector<Progress>* Raft::progress() const {
   return leader == nullptr ? nullptr : &leader->peers;
 }
 
+const Progress* Raft::ProgressOf(NodeId node) const {
+  const std::vector<Progress>* peers = progress();
+  if (peers == nullptr) return nullptr;
+  const auto it = std::partition_point(
+      peers->begin(), peers->end(),
+      [node](const Progress& peer) { return peer.id < node; });
+  return it == peers->end() || it->id != node ? nullptr : &*it;
+}
+
+bool Raft::IsResponsive(NodeId node) const {
+  const Progress* peer = ProgressOf(node);
+  return node == id() || (peer != nullptr && !peer->silent);
+}
+
 const std::vector<NodeId>* Raft::granted() const {
   const auto* candidate = std::get_if<Candidate>(&state_);
   return candidate == nullptr ? nullptr : &candidate->granted;

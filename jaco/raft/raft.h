@@ -35,6 +35,7 @@
 #include "jaco/raft/configurations.h"
 #include "jaco/raft/durability.h"
 #include "jaco/raft/log.h"
+#include "jaco/raft/member_quorum.h"
 #include "jaco/raft/message.h"
 #include "jaco/raft/options.h"
 #include "jaco/raft/progress.h"
@@ -145,11 +146,17 @@ class Raft {
   // All members know Relay, from now on.
   void AllowRelays() { may_relay_ = true; }
 
+  // Makes this leader commit only entries that `quorum` has too. Holds until
+  // the next call, also in later terms. Requires Options::member_quorum.
+  void SetMemberQuorum(Instant now, MemberQuorum quorum);
+  const MemberQuorum& member_quorum() const { return member_quorum_; }
+
   // False when TakeReady would return nothing to do and the same deadline.
   bool HasReady() const { return dirty_; }
   Ready TakeReady();
 
   NodeId id() const { return options_.id; }
+  const Options& options() const { return options_; }
   // In place of Options::address.
   void SetAddress(std::string address) { address_ = std::move(address); }
   Term term() const { return hard_state_.term; }
@@ -196,6 +203,11 @@ class Raft {
   bool HoldsLease(Instant now) const;
   // What the leader knows of the others; nullptr for other roles.
   const std::vector<Progress>* progress() const;
+  // Returns the leader's record of the peer `node`, or null if there is none.
+  const Progress* ProgressOf(NodeId node) const;
+  // Returns true for this server, and for a peer that has responded to this
+  // leader within an election timeout. A new leader assumes that all have.
+  bool IsResponsive(NodeId node) const;
   // This server leads, and a quorum without it has written all of the log: so
   // they have room for votes as well, and one of them could be elected.
   bool CanDoWithoutUs() const;
@@ -337,6 +349,7 @@ class Raft {
   bool BeginBatch();
   void SendUrgentAppends();
   bool IsUrgent(const Progress& peer) const;
+  bool IsInFastestMemberQuorum(const Progress& peer) const;
   void NoteQuickAnswer(Progress& peer, const AppendEntriesResponse& response);
   template <typename Predicate>
   bool IsQuorumWith(Predicate counts) const;
@@ -427,6 +440,7 @@ class Raft {
   Instant election_deadline_;
   bool is_needed_ = false;
   bool may_relay_ = false;
+  MemberQuorum member_quorum_;
   int quick_campaigns_ = 0;  // that are left
   // After a restart the one that may have been right before it.
   std::optional<Contact> contact_;

@@ -86,6 +86,14 @@ bool Raft::IsQuorumWith(Predicate counts) const {
   });
 }
 
+bool Raft::IsInFastestMemberQuorum(const Progress& peer) const {
+  return member_quorum_.Counts(peer.id) &&
+         !member_quorum_.IsMet(configuration(), [&](NodeId other) {
+           return other == id() ||
+                  ProgressOf(other)->quick_answer > peer.quick_answer;
+         });
+}
+
 bool Raft::IsUrgent(const Progress& peer) const {
   if (peer.state != Progress::State::kReplicate || peer.departing ||
       now_ < peer.hurried_until) {
@@ -95,6 +103,7 @@ bool Raft::IsUrgent(const Progress& peer) const {
   constexpr size_t kUnsentMax = 128;
   const uint64_t unsent = log_.last().index.Next() - peer.next;
   if (unsent >= std::min(kUnsentMax, options_.append_entries_max)) return true;
+  if (unsent > 0 && IsInFastestMemberQuorum(peer)) return true;
   const bool has_news =
       unsent > 0 || peer.round_sent < std::get<Leader>(state_).round;
   return has_news && configuration().IsVoter(peer.id) &&

@@ -68,6 +68,8 @@ bool Raft::UsesRelays() const {
 // to know the other learners' addresses. A learner that falls behind gets no
 // more relays, which bounds the data queued for it.
 bool Raft::TakesRelays(const Progress& peer) const {
+  // Relays carry committed entries, so they cannot help to commit one.
+  if (member_quorum_.Counts(peer.id)) return false;
   const Relays& relays = std::get<Leader>(state_).relays;
   return !peer.silent && !peer.departing && !configuration().IsVoter(peer.id) &&
          peer.match >= configurations_.index() &&

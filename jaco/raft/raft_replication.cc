@@ -228,7 +228,7 @@ void Raft::OnRejected(Progress& peer, const AppendEntriesResponse& response) {
 
 void Raft::AdvanceCommit() {
   const auto& leader = std::get<Leader>(state_);
-  const LogIndex reached =
+  const LogIndex on_voters =
       ReachedByQuorum<LogIndex>(configuration(), [&](NodeId voter) {
         if (voter == id()) return durability_.index();
         for (const Progress& peer : leader.peers) {
@@ -236,9 +236,28 @@ void Raft::AdvanceCommit() {
         }
         JACO_CHECK_MSG(false, "no progress for voter ", voter.value());
       });
+  const LogIndex reached =
+      member_quorum_.Reached(configuration(), on_voters, [this](NodeId member) {
+        return member == id() ? durability_.index() : ProgressOf(member)->match;
+      });
   // Only entries of the own term are committed by counting (figure 3.7); they
   // take all before them along.
   if (reached >= leader.first_of_term) SetCommit(reached);
+}
+
+void Raft::SetMemberQuorum(Instant now, MemberQuorum quorum) {
+  JACO_CHECK(options_.member_quorum && role() == Role::kLeader);
+  if (quorum == member_quorum_) return;
+  JACO_CHECK(std::ranges::is_sorted(quorum.members) &&
+             std::ranges::is_sorted(quorum.joining));
+  member_quorum_ = std::move(quorum);
+  dirty_ = true;
+  now_ = now;
+  for (Progress& peer : std::get<Leader>(state_).peers) {
+    if (member_quorum_.Counts(peer.id)) ServeDirectly(peer);
+  }
+  AdvanceCommit();
+  OnCommitAdvanced(now);
 }
 
 bool Raft::CanDoWithoutUs() const {

@@ -15,8 +15,10 @@ LearnerCluster::LearnerCluster(size_t learners, bool may_relay) {
     (id < kFirstLearner ? members.voters : members.learners).emplace_back(id);
   }
   for (const NodeId id : members.Members()) {
-    const Options options{
-        .id = id, .linger = Milliseconds(5), .asks_at_start = id == NodeId(1)};
+    const Options options{.id = id,
+                          .linger = Milliseconds(5),
+                          .asks_at_start = id == NodeId(1),
+                          .member_quorum = true};
     servers_.push_back(
         {.raft = Raft(options, restored, Prng(id.value()), now_)});
     if (may_relay) servers_.back().raft.AllowRelays();
