@@ -14,6 +14,7 @@
 #include "jaco/server/node/data_dir.h"
 #include "jaco/server/node/founding.h"
 #include "jaco/server/node/known_state.h"
+#include "jaco/server/node/quorum_members.h"
 #include "jaco/server/post_error.h"
 
 namespace jaco::server {
@@ -164,6 +165,10 @@ absl::Status Node::Resume(Opened& opened) {
   parts.limits = options_.limits;
   parts.snapshots_named = [this] {
     return state_.Has(fsm::Feature::kSnapshotNames);
+  };
+  // After a restart, the applied state may not list the members yet.
+  parts.member_quorum = [this] {
+    return ChooseMemberQuorum(KnownState(), replica_->raft());
   };
   parts.failed = [this](const absl::Status& failure) { Fail(failure); };
   parts.role_changed = [this](const raft::RoleChange& change) {

@@ -20,6 +20,10 @@ absl::string_view DescribeTransferReason(TransferReason reason) {
       return "this server has no disk space";
     case TransferReason::kLostKeys:
       return "this server has lost its key-value store";
+    case TransferReason::kLowDisk:
+      return "this server is low on disk space";
+    case TransferReason::kNoMemberQuorum:
+      return "this server cannot reach a majority of the members";
   }
   return "";
 }

@@ -16,7 +16,14 @@
 
 namespace jaco::server {
 
-enum class TransferReason { kShutdown, kLeaving, kDiskFull, kLostKeys };
+enum class TransferReason {
+  kShutdown,
+  kLeaving,
+  kDiskFull,
+  kLostKeys,
+  kLowDisk,
+  kNoMemberQuorum,
+};
 
 // Returns a clause for the log, such as "this server is shutting down".
 absl::string_view DescribeTransferReason(TransferReason reason);

@@ -54,6 +54,7 @@ Replica::Replica(const env::Environment& environment, Parts parts)
       role_changed_(std::move(parts.role_changed)),
       may_go_on_(std::move(parts.may_go_on)),
       snapshots_named_(std::move(parts.snapshots_named)),
+      member_quorum_(std::move(parts.member_quorum)),
       applied_(std::move(parts.applied)),
       serve_(std::move(parts.serve)),
       removed_(std::move(parts.removed)),
@@ -77,8 +78,8 @@ Replica::~Replica() {
 }
 
 void Replica::CancelTimers() {
-  for (env::TimerId timer :
-       {timer_, expiry_timer_, retry_timer_, read_timer_}) {
+  for (env::TimerId timer : {timer_, expiry_timer_, retry_timer_, read_timer_,
+                             member_quorum_timer_}) {
     env_.loop->Cancel(timer);
   }
 }
@@ -113,6 +114,7 @@ void Replica::Pump() {
         forwarder_.OnLeader(ready.role_change->term);
       }
       role_changed_(*ready.role_change);
+      UpdateMemberQuorum();
     }
     if (more) {
       // There is much to apply: others get their turn in between.
@@ -285,6 +287,7 @@ void Replica::ApplyCommitted(const std::vector<raft::EntryPtr>& entries) {
   raft_.OnApplied(env_.clock->Now(), entries.back()->id.index);
   mirror_.OnApplied();
   applied_();
+  UpdateMemberQuorum();
   FinishReads();
   // What they wait for goes to members only.
   if (absl::Status status = CheckMembership(); !status.ok()) EndReads(status);

@@ -59,6 +59,8 @@ class Replica final : public env::FrameReceiver {
     ReplicaLimits limits;
     // Whether all members know fsm::Feature::kSnapshotNames; null: no.
     std::function<bool()> snapshots_named;
+    // Returns the quorum for this leader. Needed with options.member_quorum.
+    std::function<raft::MemberQuorum()> member_quorum;
     // Runs once when the replica has to stop; no callback runs after it.
     absl::AnyInvocable<void(absl::Status)> failed;
     // Runs after every change of role, term or leader.
@@ -201,6 +203,8 @@ class Replica final : public env::FrameReceiver {
   }
   // The second machine needs less of the log than it said.
   void OnReleased() { snapshots_.OnReleased(); }
+  // See Snapshots::OnKeysSent.
+  void OnKeysSent(uint64_t bytes) { snapshots_.OnKeysSent(bytes); }
   // This server has to stop.
   void Fail(const absl::Status& status);
 
@@ -257,6 +261,12 @@ class Replica final : public env::FrameReceiver {
 
   StateStoreWriter::Hooks MirrorHooks();
 
+  // replica_member_quorum.cc.
+  void UpdateMemberQuorum();
+  void ReviewMemberQuorum();
+  bool ReachesMemberQuorum() const;
+  absl::Status CheckMemberQuorum(absl::string_view command) const;
+
   // replica_snapshot.cc.
   Snapshots::Hooks SnapshotHooks();
   absl::Status InstallSnapshot(const storage::Snapshot& snapshot);
@@ -273,6 +283,7 @@ class Replica final : public env::FrameReceiver {
   absl::AnyInvocable<void(const raft::RoleChange&)> role_changed_;
   const std::function<absl::Status()> may_go_on_;
   const std::function<bool()> snapshots_named_;
+  const std::function<raft::MemberQuorum()> member_quorum_;
   absl::AnyInvocable<void()> applied_;
   absl::AnyInvocable<void(std::string, ProposeDone)> serve_;
   const std::function<std::optional<std::string>(raft::NodeId)> removed_;
@@ -302,6 +313,10 @@ class Replica final : public env::FrameReceiver {
   bool disk_full_ = false;
   LeadershipTransfer transfer_;
   env::TimerId retry_timer_ = 0;
+
+  env::TimerId member_quorum_timer_ = 0;
+  // The number of consecutive reviews that found too few responsive members.
+  uint64_t failed_quorum_reviews_ = 0;
 
   std::map<raft::LogIndex, Waiting> proposals_;
   env::TimerId expiry_timer_ = 0;

@@ -18,6 +18,8 @@ namespace jaco::server {
 // beat.
 class SnapshotRhythm {
  public:
+  static constexpr uint64_t kEntryOverhead = 128;  // in memory
+
   // Both are at least 1.
   SnapshotRhythm(uint64_t entries, uint64_t bytes)
       : entries_(entries), bytes_max_(bytes) {}
@@ -43,7 +45,6 @@ class SnapshotRhythm {
 
  private:
   static constexpr uint64_t kLargeState = uint64_t{16} << 20;
-  static constexpr uint64_t kEntryOverhead = 128;  // in memory
 
   const uint64_t entries_;
   const uint64_t bytes_max_;

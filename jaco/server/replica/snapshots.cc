@@ -110,6 +110,7 @@ void Snapshots::Stop() {
 // ---- Taking one.
 
 void Snapshots::OnApplied(const raft::Entry& entry) {
+  LimitTransfers(entry);
   const bool beat = rhythm_.Pass(entry.id.index, entry.data.size()) &&
                     rhythm_.IsWorthTaking();
   if ((beat || IsOverdue()) && entry.id.index > newest_) Take(entry.id);

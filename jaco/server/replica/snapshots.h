@@ -75,6 +75,9 @@ class Snapshots {
   // An error for a frame that cannot be read.
   absl::Status OnFrame(raft::NodeId from, absl::string_view frame);
   void Send(const std::vector<raft::SnapshotToSend>& wanted);
+  // Reports that the first `bytes` of a key store snapshot have been sent.
+  // Transfers that wait for the keys may hold back that much more of the log.
+  void OnKeysSent(uint64_t bytes);
   // Transfers of an earlier leadership are over.
   void OnRoleChange();
   // Nothing is done any more.
@@ -84,6 +87,8 @@ class Snapshots {
   struct Transfer {
     raft::LogIndex session;
     std::unique_ptr<SnapshotSender> sender;  // nullptr: the file is being read
+    uint64_t log_bytes = 0;                  // applied since the transfer began
+    uint64_t keys_bytes = 0;                 // see OnKeysSent
   };
 
   // A state as it was, not yet in bytes.
@@ -125,6 +130,7 @@ class Snapshots {
   void Handle(raft::NodeId from, const raft::SnapshotChunkAck& ack);
   void Answer(raft::NodeId to, const raft::SnapshotChunkAck& ack);
   void Advance(raft::NodeId to);
+  void LimitTransfers(const raft::Entry& applied);
   void ArmTimer();
   void OnTimer();
 

@@ -20,6 +20,9 @@ struct SnapshotOptions {
   // `log_bytes` in size. The log keeps kTrailingForLive times as many if a
   // reachable follower needs them.
   uint64_t trailing_entries = 1024;
+  // A transfer starts over if the log that it holds back has grown by this much
+  // more than the transfer has sent.
+  uint64_t transfer_log_bytes = uint64_t{256} << 20;
   SnapshotSender::Options sending;
 };
 

@@ -10,7 +10,10 @@
 namespace jaco::server {
 
 void KvSnapshotReceiver::Want(raft::LogIndex least) {
-  if (in_progress_) return;
+  if (in_progress_) {
+    least_ = std::max(least_, least);
+    return;
+  }
   in_progress_ = true;
   least_ = least;
   copy_ = 0;
@@ -101,6 +104,8 @@ void KvSnapshotReceiver::OnOutOfSpace(const absl::Status& status) {
 
 void KvSnapshotReceiver::Ask() {
   lacks_space_ = false;
+  // The leader no longer has the log that follows this snapshot.
+  if (copy_ != 0 && applied_ < least_) return StartOver();
   FetchCall call;
   call.set_copy(copy_);
   call.set_position(target_->position);

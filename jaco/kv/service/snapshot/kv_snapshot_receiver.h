@@ -52,8 +52,8 @@ class KvSnapshotReceiver {
         hooks_(std::move(hooks)) {}
   ~KvSnapshotReceiver() { Stop(); }
 
-  // Starts downloading a snapshot that includes at least log index `least`,
-  // unless a transfer is already in progress.
+  // Starts downloading a snapshot that includes at least log index `least`.
+  // A transfer in progress continues unless its snapshot is older than that.
   void Want(raft::LogIndex least);
   void Stop();
   bool in_progress() const { return in_progress_; }

@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "jaco/base/error.h"
+#include "jaco/base/hash.h"
 #include "jaco/env/draw_seed.h"
 
 namespace jaco::server {
@@ -35,6 +36,11 @@ void KvSnapshotSender::Serve(FetchCall call, Done done) {
         });
 }
 
+uint64_t KvSnapshotSender::BytesRead(uint64_t id) const {
+  const auto kept = kept_.find(id);
+  return kept == kept_.end() ? 0 : kept->second.bytes_read;
+}
+
 // Registers `copy` and returns its ID. The ID is random, so that it differs
 // from the IDs that other servers assign.
 uint64_t KvSnapshotSender::Add(std::shared_ptr<kv::KvSnapshot> copy) {
@@ -59,6 +65,7 @@ void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
   auto reply = std::make_shared<FetchReply>();
   reply->set_copy(id);
   reply->set_applied(kept->second.copy->applied().value());
+  const uint64_t position = Murmur3(call.position()).low;
   env_.disk->Submit(
       env::Lane::kSnapshot,
       [copy = kept->second.copy, call = std::move(call),
@@ -68,7 +75,7 @@ void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
         reply->set_chunk(*std::move(chunk));
         return absl::OkStatus();
       },
-      [this, generation = generation_, reply,
+      [this, generation = generation_, reply, position,
        done = std::move(done)](const absl::Status& status) mutable {
         // An invalid position may belong to a different snapshot. Report
         // not_found, so that the receiver requests a new snapshot.
@@ -78,6 +85,11 @@ void KvSnapshotSender::Read(uint64_t id, FetchCall call, Done done) {
           done(status);
           if (generation == generation_) failed_(status);
         } else {
+          const auto source = kept_.find(reply->copy());
+          if (source != kept_.end() &&
+              source->second.positions.insert(position).second) {
+            source->second.bytes_read += reply->chunk().size();
+          }
           done(std::move(*reply));
         }
       });

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
@@ -44,6 +45,9 @@ class KvSnapshotSender {
   // Reads the requested chunk. Fails with not_found if the snapshot was
   // released; the receiver should then request a new one.
   void Serve(FetchCall call, Done done);
+  // Returns the total size of the distinct chunks that were read from snapshot
+  // `id`, or 0 if it was released.
+  uint64_t BytesRead(uint64_t id) const;
   // Releases all snapshots. A snapshot that is being read stays alive until
   // that read finishes.
   void Clear();
@@ -52,6 +56,8 @@ class KvSnapshotSender {
   struct Kept {
     std::shared_ptr<kv::KvSnapshot> copy;
     Instant used;
+    std::set<uint64_t> positions;  // Hashes, one for each chunk that was read.
+    uint64_t bytes_read = 0;
   };
 
   void Read(uint64_t id, FetchCall call, Done done);

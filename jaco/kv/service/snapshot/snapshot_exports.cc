@@ -29,9 +29,12 @@ SnapshotExports::SnapshotExports(Node* node, LocalStore* store,
           [this](const absl::Status& status) { OnUnreadable(status); }) {}
 
 void SnapshotExports::ServeFetch(FetchCall call, ProposeDone done) {
-  sender_.Serve(std::move(call), [done = std::move(done)](
+  sender_.Serve(std::move(call), [this, done = std::move(done)](
                                      absl::StatusOr<FetchReply> chunk) mutable {
     if (!chunk.ok()) return done(chunk.status());
+    if (Replica* replica = node_->replica()) {
+      replica->OnKeysSent(sender_.BytesRead(chunk->copy()));
+    }
     KeysReply reply;
     *reply.mutable_fetch() = *std::move(chunk);
     done(AnswerWith(reply.SerializeAsString()));
