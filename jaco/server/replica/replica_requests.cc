@@ -81,6 +81,7 @@ absl::StatusOr<raft::EntryId> Replica::Enter(std::string command) {
     if (disk_full_) {
       return DiskFullError("nothing is written until there is disk space");
     }
+    if (absl::Status s = CheckMemberQuorum(command); !s.ok()) return s;
     if (second_ != nullptr) {
       if (absl::Status s = second_->Admit(command); !s.ok()) return s;
     }
