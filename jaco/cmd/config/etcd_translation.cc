@@ -379,6 +379,7 @@ absl::StatusOr<EtcdTranslation> SettingsOf(const EtcdFlags& flags,
   AddLogLevel(flags, &settings);
   settings.Add("data-dir", "data_dir", layout.data_dir);
   settings.Add("data-dir", "unix_socket", layout.socket);
+  settings.Add("initial-cluster", "member_quorum", "true");
   return settings.Finish();
 }
 

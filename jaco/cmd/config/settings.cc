@@ -393,6 +393,14 @@ constexpr Setting kSettings[] = {
      .fallback = "`100000`",
      .help = "Maximum clock drift of any server, in parts per million, 0 to "
              "500000. It is used for leases"},
+    {.key = "member_quorum",
+     .parse =
+         [](const std::string& value, Config* config) {
+           return ParseBool(value, &config->raft.member_quorum);
+         },
+     .fallback = "`false`",
+     .help = "Whether a write needs a [majority of all "
+             "members](voting.md#member-quorum), including non-voters"},
 };
 
 }  // namespace
