@@ -21,6 +21,7 @@
 #include "jaco/cluster/membership/join_service.h"
 #include "jaco/cluster/membership/leave_service.h"
 #include "jaco/cluster/membership/peer_monitor.h"
+#include "jaco/cluster/membership/removal_guard.h"
 #include "jaco/cluster/operator_service.h"
 #include "jaco/jobs/service/job_service.h"
 #include "jaco/jobs/state/job_state.h"
@@ -82,7 +83,10 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
   auto& cluster = services->Add<ClusterService>(node, &certificates);
   auto& joins = services->Add<JoinService>(node, &certificates);
   auto& leaves = services->Add<LeaveService>(node);
-  auto& autopilot = services->Add<Autopilot>(node, KeyStoreProbe);
+  auto& autopilot = services->Add<Autopilot>(
+      node, KeyStoreProbe, RemovalGuard(node, [keys] {
+        return keys->CanRebuildFromLog() || keys->HasRows();
+      }));
   auto& bootstrap =
       services->Add<BootstrapService>(node, &cluster, &joins, &certificates);
   services->Add<Announcer>(node, &certificates);

@@ -22,9 +22,10 @@ bool Has(const std::vector<raft::NodeId>& ids, raft::NodeId id) {
 
 }  // namespace
 
-Autopilot::Autopilot(Node* node, KeyProbe key_probe)
+Autopilot::Autopilot(Node* node, KeyProbe key_probe, RemovalGuard guard)
     : node_(node),
       key_probe_(key_probe),
+      guard_(std::move(guard)),
       task_(node, node->options().autopilot.tick, [this] { return Look(); }) {
   node_->Watch([this] {
     if (node_->options().autopilot.enabled) task_.Wake();
@@ -230,7 +231,7 @@ bool Autopilot::MarkReady() {
 // Nomad's rule: voters only while those that are left are a majority of those
 // that were, and at least MinQuorum.
 bool Autopilot::CleanUp() {
-  if (!config().cleanup_dead_servers()) return false;
+  if (!config().cleanup_dead_servers() || !guard_.AllowsCleanup()) return false;
   std::vector<raft::NodeId> dead;
   size_t voters = 0;
   size_t dead_voters = 0;

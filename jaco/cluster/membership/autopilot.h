@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
+#include "jaco/cluster/membership/removal_guard.h"
 #include "jaco/cluster/membership/voter_policy.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/raft/raft.h"
@@ -55,7 +56,7 @@ class Autopilot final : public Service {
   using KeyProbe = std::string (*)(raft::LogIndex upto);
 
   // `node` outlives this.
-  Autopilot(Node* node, KeyProbe key_probe);
+  Autopilot(Node* node, KeyProbe key_probe, RemovalGuard guard);
   Autopilot(const Autopilot&) = delete;
   Autopilot& operator=(const Autopilot&) = delete;
 
@@ -121,6 +122,7 @@ class Autopilot final : public Service {
 
   Node* const node_;
   const KeyProbe key_probe_;
+  const RemovalGuard guard_;
   LeaderTask task_;
   Instant judged_;          // the last time ...
   Instant watching_since_;  // ... of an unbroken series

@@ -178,9 +178,12 @@ bool Autopilot::TakeOut(const fsm::Node& node) {
   const Instant since = leaving_since_.try_emplace(id, now).first->second;
   const bool give_up = node.leaving() != fsm::NODE_LEAVING_FORCED &&
                        now - since >= node_->options().autopilot.leave_timeout;
+  const bool is_safe =
+      guard_.AllowsRemoval(id, raft::LogIndex(node.modify_index()));
   if (id == node_->raft()->id()) {
-    if (Resign(give_up)) return true;
+    if (is_safe && Resign(give_up)) return true;
   } else if (const auto voters = VotersWithout(id);
+             is_safe &&
              std::find(voters.begin(), voters.end(), id) == voters.end()) {
     Change(voters, {id});
     return true;

@@ -129,7 +129,8 @@ std::optional<absl::StatusOr<RemoveNodeResponse>> LeaveService::OutcomeOf(
           ErrorCode::kConflict,
           absl::StrCat("node \"", waiting.name,
                        "\" cannot be removed now: no other server is ready to "
-                       "lead, or the remaining reachable voters would not form "
+                       "lead, the leader is still receiving keys, "
+                       "or the remaining reachable voters would not form "
                        "a quorum. Start the other servers, or use --force to "
                        "remove it as soon as possible"));
     }
