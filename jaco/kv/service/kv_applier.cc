@@ -153,11 +153,14 @@ void KvApplier::Flush(ApplyBatch& batch) {
   batch.flush_job = backend_->BeginFlush();
 }
 
+uint64_t KvApplier::DiskReserve(const kv::BackendFactory& factory) {
+  return kReserve * factory.free_bytes_to_open;
+}
+
 // Detects a nearly full disk early, because on a completely full disk even
 // deletions would block.
 absl::Status KvApplier::CheckFreeSpace(env::FileSystem& fs, ApplyBatch& batch) {
-  const absl::Status room =
-      dir_.CheckSpace(fs, kReserve * factory_.free_bytes_to_open);
+  const absl::Status room = dir_.CheckSpace(fs, DiskReserve(factory_));
   batch.lacks_space = absl::IsResourceExhausted(room);
   return batch.lacks_space ? absl::OkStatus() : room;
 }

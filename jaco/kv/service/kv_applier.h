@@ -150,6 +150,9 @@ class KvApplier {
   KvApplier(kv::StoreDir dir, kv::BackendFactory factory);
   ~KvApplier();
 
+  // Returns the number of free bytes below which the disk is nearly full.
+  static uint64_t DiskReserve(const kv::BackendFactory& factory);
+
   // Runs a batch. An error means that the server must stop. Corruption is
   // reported in ApplyBatch::damage instead, because another server may have an
   // intact store.
