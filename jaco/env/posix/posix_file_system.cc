@@ -41,6 +41,17 @@ bool OverwritesInPlace(const Descriptor& fd) {
          (info.f_type == EXT4_SUPER_MAGIC || info.f_type == XFS_SUPER_MAGIC);
 }
 
+// On ext4, an allocation that fails first takes all free blocks, which makes
+// concurrent writes to other files fail too.
+bool WouldExhaustExt4(const Descriptor& fd, uint64_t bytes) {
+  struct statfs info = {};
+  if (fstatfs(fd.get(), &info) != 0 || info.f_type != EXT4_SUPER_MAGIC) {
+    return false;
+  }
+  const uint64_t blocks = geteuid() == 0 ? info.f_bfree : info.f_bavail;
+  return bytes > blocks * static_cast<uint64_t>(info.f_bsize);
+}
+
 class PosixFile final : public File {
  public:
   PosixFile(Descriptor fd, std::string path,
@@ -98,6 +109,9 @@ class PosixFile final : public File {
   absl::Status Preallocate(uint64_t size) override {
     if (size == 0) return absl::OkStatus();
     const uint64_t before = Size().value_or(size);
+    if (size > before && WouldExhaustExt4(fd_, size - before)) {
+      return ErrnoStatus("preallocate", path_, ENOSPC);
+    }
     int error = EINTR;  // Returned, not left in errno.
     while (error == EINTR) {
       error = posix_fallocate(fd_.get(), 0, static_cast<off_t>(size));
