@@ -17,7 +17,9 @@ void AlarmService::Set(fsm::KeyAlarm alarm, bool raised,
   *set.mutable_alarm() = std::move(alarm);
   set.set_raised(raised);
   fsm::Command command;
-  command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kKeys));
+  command.set_needs_level(static_cast<uint32_t>(set.alarm().low_disk()
+                                                    ? fsm::Feature::kSpaceQuorum
+                                                    : fsm::Feature::kKeys));
   node_->Propose(
       Caller{.identity = "system"},
       CommandWith(std::move(command), fsm::AlarmState::kCommand, set),

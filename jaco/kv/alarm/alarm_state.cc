@@ -22,8 +22,11 @@ absl::StatusOr<std::string> AlarmState::Set(const CommandContext& context,
                      "cannot change alarms: the cluster is not initialized");
   }
   const std::string key = RowTraits<KeyAlarm>::KeyOf(set.alarm());
-  const bool is_raised = alarms_.Find(key) != nullptr;
-  if (is_raised == set.raised()) return std::string();
+  const KeyAlarm* const active = alarms_.Find(key);
+  if ((active != nullptr) == set.raised()) return std::string();
+  if (active != nullptr && set.alarm().low_disk() && !active->low_disk()) {
+    return std::string();
+  }
   if (set.raised() && alarms().size() >= kAlarmsMax) {
     return MakeError(ErrorCode::kConflict,
                      absl::StrCat("there are ", kAlarmsMax, " alarms already"));

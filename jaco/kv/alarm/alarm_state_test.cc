@@ -39,6 +39,16 @@ TEST_F(AlarmStateTest, KeepsAlarmsUntilTheyAreCleared) {
   EXPECT_EQ(state_.Get<AlarmState>().alarms().size(), 2);
 }
 
+TEST_F(AlarmStateTest, ClearingALowDiskAlarmKeepsAQuotaAlarm) {
+  Set(7, 1, true);
+  KeyAlarmSet clear;
+  *clear.mutable_alarm() = state_.Get<AlarmState>().alarms().begin()->second;
+  clear.mutable_alarm()->set_low_disk(true);
+  testing::ApplyNext(
+      state_, CommandWith(testing::FromLocal(), AlarmState::kCommand, clear));
+  EXPECT_EQ(state_.Get<AlarmState>().alarms().size(), 1);
+}
+
 TEST_F(AlarmStateTest, AuditsOnlyChanges) {
   Set(7, 1, true);
   const auto digest = state_.digest();

@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
-#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/feature.h"
-#include "jaco/fsm/resource.h"
+#include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/mvcc/growth.h"
 #include "jaco/kv/proto/admin.pb.h"
@@ -53,26 +53,35 @@ absl::Status SpaceGuard::Admit(absl::string_view payload) {
   if (added == 0) return absl::OkStatus();
   if (!has_alarm && bytes_ + added <= quota_bytes_) return absl::OkStatus();
   // An import that does not fit must not stop the writes of other clients.
-  if (!has_alarm && !command.has_import_step()) RaiseAlarm();
+  if (!has_alarm && !command.has_import_step()) {
+    RaiseAlarm("the key store has reached its quota");
+  }
   return MakeError(ErrorCode::kDiskFull,
                    etcd::ErrorText(etcd::Error::kNoSpace));
 }
 
-void SpaceGuard::RaiseAlarm() {
+void SpaceGuard::OnLowDisk() {
+  disk_.OnLowDisk();
+  if (!node_->KnownState().Has(fsm::Feature::kSpaceQuorum)) {
+    RaiseAlarm("it is low on disk space");
+  }
+}
+
+void SpaceGuard::RaiseAlarm(std::string reason) {
   if (raising_ || HasAlarm() || node_->raft() == nullptr) return;
   raising_ = true;
-  fsm::KeyAlarmSet set;
-  set.set_raised(true);
-  set.mutable_alarm()->set_node_id(node_->raft()->id().value());
-  set.mutable_alarm()->set_type(etcdserverpb::AlarmType::NOSPACE);
-  fsm::Command command;
-  command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kKeys));
-  // If this proposal fails, the next rejected command retries it.
-  node_->Propose(
-      Caller{.identity = "system"},
-      CommandWith(std::move(command), fsm::AlarmState::kCommand, set),
-      [this](const absl::StatusOr<std::string>&, raft::LogIndex) {
+  fsm::KeyAlarm alarm;
+  alarm.set_node_id(node_->raft()->id().value());
+  alarm.set_type(etcdserverpb::AlarmType::NOSPACE);
+  AlarmService(node_).Set(
+      std::move(alarm), /*raised=*/true,
+      [this, reason = std::move(reason)](const absl::Status& status) {
         raising_ = false;
+        if (!status.ok()) return;  // The next rejected command tries again.
+        node_->env().logger->Write(
+            LogLevel::kError, "keys",
+            absl::StrCat("raised the NOSPACE alarm for ", node_->name(), ": ",
+                         reason, "; free space, then run `jaco alarm disarm`"));
       });
 }
 

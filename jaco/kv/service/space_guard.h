@@ -1,14 +1,16 @@
 // Enforces the key store's quota. Rejects commands that would exceed it, and
 // raises the NOSPACE alarm, which makes every member reject commands that add
-// data until an operator clears it.
+// data until an operator clears it. DiskSpaceMonitor handles full disks.
 
 #ifndef JACO_KV_SERVICE_SPACE_GUARD_H_
 #define JACO_KV_SERVICE_SPACE_GUARD_H_
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "jaco/kv/service/disk_space_monitor.h"
 #include "jaco/server/node/node.h"
 
 namespace jaco::server {
@@ -21,7 +23,7 @@ class SpaceGuard {
   static constexpr uint64_t kQuotaBytes = uint64_t{32} << 30;
 
   // `node` must outlive this object.
-  explicit SpaceGuard(Node* node) : node_(node) {}
+  explicit SpaceGuard(Node* node) : node_(node), disk_(node) {}
 
   // Sets the quota; 0 means unlimited. Only the leader's quota is enforced.
   void SetQuota(uint64_t bytes) { quota_bytes_ = bytes; }
@@ -42,14 +44,19 @@ class SpaceGuard {
   // Returns true if the CORRUPT alarm is active for any member.
   bool IsCorrupt() const;
 
-  // Raises the NOSPACE alarm for this server, unless it is already active.
-  void RaiseAlarm();
+  // See DiskSpaceMonitor. Below Feature::kSpaceQuorum, OnLowDisk raises an
+  // alarm that an operator must clear.
+  void SetDiskReserve(uint64_t bytes) { disk_.SetReserve(bytes); }
+  void OnLowDisk();
 
  private:
+  // Raises the NOSPACE alarm for this server, unless it is already active.
+  void RaiseAlarm(std::string reason);
   // Returns true if the NOSPACE alarm is active for any member.
   bool HasAlarm() const;
 
   Node* const node_;
+  DiskSpaceMonitor disk_;
   uint64_t quota_bytes_ = kQuotaBytes;
   uint64_t bytes_ = 0;
   bool raising_ = false;

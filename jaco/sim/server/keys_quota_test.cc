@@ -127,8 +127,10 @@ TEST_F(DiskQuotaTest, DefragmentFreesSpace) {
   EXPECT_GT(Fill(1), 10);
 }
 
-// The alarm is raised while there is still disk space for deletes.
-TEST_F(DiskQuotaTest, ADiskThatIsNearlyFullRaisesTheAlarm) {
+// The alarm is raised while there is still disk space for deletes. Older
+// leaders do not track who has space, so one server is enough.
+TEST_F(DiskQuotaTest, ADiskThatIsNearlyFullRaisesTheAlarmInAMixedCluster) {
+  levels_[3] = 7;
   FoundWithKeys(3);
   Put(1, "k", "v");
   const auto full = static_cast<NodeNumber>(1 + Leader() % 3);

@@ -31,7 +31,9 @@ LocalStore::LocalStore(Node* node, kv::BackendFactory factory,
       writes_(env_),
       reads_(env_, ReadHooks()),
       watches_(env_.loop, [this] { MaybeScheduleBatch(); }),
-      flushes_(env_, FlushHooks()) {}
+      flushes_(env_, FlushHooks()) {
+  space_->SetDiskReserve(KvApplier::DiskReserve(factory_));
+}
 
 ReadQueue::Hooks LocalStore::ReadHooks() {
   return {
@@ -220,7 +222,7 @@ void LocalStore::OnApplied(ApplyBatch& batch) {
   watchers_ = batch.watchers;
   hooks_.revisions(revision_, compacted_);
   space_->SetSize(batch.bytes);
-  if (batch.lacks_space) space_->RaiseAlarm();
+  if (batch.lacks_space) space_->OnLowDisk();
   flushes_.StartJob(batch);
   if (batch.broken) lifecycle_.OnFlushFailed();
   OnDurable(batch.durable);
