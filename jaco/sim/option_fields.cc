@@ -174,6 +174,14 @@ constexpr OptionField kOptionFields[] = {
         "asks_at_start", 0, 1, 0,
         [](Options& o) -> auto& { return o.asks_at_start; }),
     Field(
+        "member_quorum", 0, 1, 0,
+        [](Options& o) -> auto& { return o.member_quorum; }),
+    Field(
+        "lose_keys", 0, 1, 0, [](Options& o) -> auto& { return o.lose_keys; }),
+    Field(
+        "transfer_log_bytes", 1, 1 << 30, 256 << 20,
+        [](Options& o) -> auto& { return o.transfer_log_bytes; }),
+    Field(
         "relay_fanout", 1, kNodesMax, 4,
         [](Options& o) -> auto& { return o.relay_fanout; }),
     Field(

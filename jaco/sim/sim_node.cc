@@ -8,6 +8,7 @@
 #include "jaco/base/error.h"
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/cluster_api.h"
+#include "jaco/kv/store/store_dir.h"
 #include "jaco/server/node/advertise_address.h"
 #include "jaco/server/node/founding.h"
 #include "jaco/sim/checkers/state_limits.h"
@@ -71,6 +72,8 @@ server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
         raft::kPriorityMax - kPriorityStep * static_cast<int>(number));
   }
   SetDrawnLimits(options, result.raft, result.limits);
+  result.raft.member_quorum = options.member_quorum && options.voter_policy;
+  result.snapshots.transfer_log_bytes = options.transfer_log_bytes;
   result.snapshots.entries = options.snapshot_entries;
   result.snapshots.trailing_entries = options.snapshot_trailing;
   result.snapshots.log_bytes = options.snapshot_log_bytes;
@@ -281,7 +284,16 @@ bool SimNode::Damage(DamageKind kind, bool may_rot_keys, Prng prng) {
   JACO_CHECK(!up());
   if (!founded_) return false;
   std::string what;
-  if (may_rot_keys && kind == DamageKind::kBitRot && Prng(prng).Chance(1, 2)) {
+  const kv::StoreDir keys{kDataDirectory};
+  if (context_.options.lose_keys && context_.options.voter_policy &&
+      kind == DamageKind::kBitRot) {
+    // An injected disk error may leave a part of the store, which is damage
+    // too.
+    keys.ClearRows(files_).IgnoreError();
+    files_.SyncDirectory(kDataDirectory).IgnoreError();
+    what = keys.rows();
+  } else if (may_rot_keys && kind == DamageKind::kBitRot &&
+             Prng(prng).Chance(1, 2)) {
     what = RotKeys(files_, kDataDirectory, prng);
   }
   if (what.empty()) what = DamageFiles(files_, kDataDirectory, kind, prng);

@@ -9,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/prng.h"
 #include "jaco/cluster/membership/voter_policy.h"
+#include "jaco/kv/alarm/alarm_state.h"
+#include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/faults/loss.h"
@@ -75,6 +77,7 @@ class Simulation {
   bool JobsAreWell();
   bool RunJobsUntil(std::string (JobWorkload::*why_not)());
   bool NothingLeaks();
+  bool SpaceAlarmsClear();
   bool AllHaveKeys();
   bool RunFaultFreeChecks();
   bool Settled();
@@ -238,6 +241,7 @@ bool Simulation::GetWell() {
       !CorruptionIsRepaired()) {
     return false;
   }
+  if (lost_.servers.empty() && !SpaceAlarmsClear()) return false;
   if (jobs_.has_value() && !JobsAreWell()) return false;
   // A server that hears and is not heard keeps its callers waiting.
   const Instant deadline = world_.now() + world_.options().liveness_time *
@@ -281,6 +285,19 @@ bool Simulation::GetWell() {
                   "the servers' storage use is back within its limits",
                   [this] { return Small() && Settled(); }) &&
          NothingLeaks() && (!world_.options().wishes || RunFaultFreeChecks());
+}
+
+// All disks have space again, and no run reaches the quota.
+bool Simulation::SpaceAlarmsClear() {
+  return RunUntil(world_.now() + world_.options().liveness_time,
+                  "space alarms are cleared", [this] {
+                    const auto& state = world_.checkers().state().machine();
+                    return std::ranges::none_of(
+                        state.Get<fsm::AlarmState>().alarms(),
+                        [](const auto& row) {
+                          return row.second.type() == etcdserverpb::NOSPACE;
+                        });
+                  });
 }
 
 // Counters say what is there: when nobody asks for anything, that is nothing.

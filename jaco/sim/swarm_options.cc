@@ -26,6 +26,7 @@ constexpr uint64_t kFiles = 4;
 constexpr uint64_t kLimits = 5;
 constexpr uint64_t kWishes = 6;
 constexpr uint64_t kPace = 7;
+constexpr uint64_t kDurability = 40;
 // The first golden seeds have no keys by this one.
 constexpr uint64_t kHasKeys = 33;
 // The first seeds, which examples and tests name, have no jobs by this one.
@@ -189,6 +190,17 @@ void DrawMoves(uint64_t seed, SwarmOptions& options) {
   if (!options.HostsMove()) return;
   options.voter_policy = true;
   options.remove_dead_after = Seconds(100'000);
+}
+
+void DrawDurability(uint64_t seed, SwarmOptions& options) {
+  if (!options.voter_policy) return;
+  Prng prng = MakeStream(seed, Stream::kSwarm, kDurability);
+  options.member_quorum = prng.Chance(1, 2);
+  options.lose_keys = prng.Chance(2, 3) && options.keys && !options.integrity &&
+                      options.MembersChange();
+  if (prng.Chance(1, 2)) {
+    options.transfer_log_bytes = uint64_t{1024} << prng.Below(6);
+  }
 }
 
 SwarmOptions DrawWorld(uint64_t seed) {
@@ -380,6 +392,7 @@ SwarmOptions DrawSwarmOptions(uint64_t seed) {
       MakeStream(seed, Stream::kVariables, 0, kHasVariables).Chance(1, 8);
   options.integrity = options.keys && options.rocksdb &&
                       MakeStream(seed, Stream::kIntegrity).Chance(2, 3);
+  DrawDurability(seed, options);
   return options;
 }
 
@@ -431,6 +444,7 @@ void MakeWalk(uint64_t seed, SwarmOptions& options) {
   options.client_pause = options.client_pause * 2;
   // The state grows for longer, and has to arrive within the same time.
   options.snapshot_chunk_bytes *= 8;
+  DrawDurability(seed, options);
 }
 
 namespace {

@@ -122,6 +122,7 @@ struct SwarmOptions {
   uint64_t snapshot_log_bytes = uint64_t{16} << 20;
   uint64_t snapshot_chunk_bytes = uint64_t{128} << 10;
   uint64_t snapshot_window = 4;
+  uint64_t transfer_log_bytes = uint64_t{256} << 20;
 
   // Limits of servers, with the values of production: see raft::Options and
   // server::ReplicaLimits. Drawn small, so that what is full, split or refused
@@ -148,6 +149,11 @@ struct SwarmOptions {
   // is removed for good.
   Duration settle_time = Milliseconds(500);
   Duration remove_dead_after = Seconds(5);
+  // See raft::Options. Has no effect without `voter_policy`.
+  bool member_quorum = false;
+  // kBitRot deletes a server's whole key store, also while members change. Has
+  // no effect without `voter_policy`.
+  bool lose_keys = false;
 
   // kReconfigure has one server after the other join the first by a token until
   // there are nine, and then removes any, until there is one. Never drawn:

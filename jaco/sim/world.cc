@@ -57,7 +57,7 @@ World::World(uint64_t seed, const SwarmOptions& options, Trace& trace)
                [this](const std::string& address) { return NodeAt(address); },
                tls_,
                skipped_},
-      checkers_(options.voter_policy) {
+      checkers_(options.voter_policy, options.member_quorum) {
   trace.SetFrameText(DescribeFrame);
   fabric_.SetSendObserver(
       [this](NodeNumber from, NodeNumber to, absl::string_view frame) {

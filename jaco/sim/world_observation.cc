@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/raft/describe.h"
 #include "jaco/sim/checkers/ready_disk.h"
@@ -27,6 +28,25 @@ bool HasKeys(server::Server& server) {
   const raft::LogIndex start = server.raft()->log().start().index;
   return since.value() == 0 || since > start ||
          server.keys().durable() >= start;
+}
+
+// Checks a configuration that `leader` has just appended. A leader without the
+// keys cannot know whether the member that it removes has the last copy.
+void CheckRemovalKeepsKeys(server::Server& leader, Findings& findings) {
+  const raft::Raft& raft = *leader.raft();
+  const raft::LogIndex index = raft.configuration_index();
+  if (index <= raft.log().start().index || HasKeys(leader)) return;
+  const raft::Configuration& before = raft.ConfigurationAt(index.Previous());
+  if (before.IsJoint()) return;
+  raft::Configuration after = raft.configuration();
+  after.outgoing.clear();
+  for (const raft::NodeId member : before.Members()) {
+    if (member == raft.id() || after.Contains(member)) continue;
+    findings.Report(
+        "removal_keeps_keys",
+        absl::StrCat("server ", raft.id().value(),
+                     " lacks the keys but removes server ", member.value()));
+  }
 }
 
 bool LeadsNewMembers(const std::optional<raft::Observation>& seen,
@@ -116,6 +136,7 @@ void World::Check(SimNode& node, const NodeView& view) {
   }
   CheckMayBeRepaired(view, node.disk(), SimNode::kDataDirectory, findings_);
   if (!LeadsNewMembers(node.last_seen(), view.at)) return;
+  if (options_.voter_policy) CheckRemovalKeepsKeys(*node.server(), findings_);
   const auto own = server.state().nodes().find(view.at.id.value());
   if (own != server.state().nodes().end() &&
       own->second.leaving() != fsm::NODE_LEAVING_NO) {

@@ -15,11 +15,16 @@ void ClusterCheckers::Check(const NodeView& view, Findings& findings) {
   committed_.Check(view, findings);
   if (committed_.last() > before) {
     durable_log_.CheckQuorum(view, before.Next(), findings);
+    if (member_quorum_) {
+      member_copies_.CheckCommit(view, state_digest_.machine(), durable_log_,
+                                 findings);
+    }
     for (raft::LogIndex i = before.Next(); i <= committed_.last(); ++i) {
       state_digest_.Apply(*committed_.At(i).entry, findings);
       members_in_force_.OnCommitted(*committed_.At(i).entry);
     }
   }
+  if (member_quorum_) member_copies_.Observe(view, committed_);
   members_in_force_.Check(view, findings);
   message_promises_.Check(view, findings);
   state_digest_.Check(view, findings);

@@ -12,6 +12,7 @@
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/checkers/leader_completeness.h"
 #include "jaco/sim/checkers/log_matching.h"
+#include "jaco/sim/checkers/member_copies.h"
 #include "jaco/sim/checkers/message_promises.h"
 #include "jaco/sim/checkers/monotonicity.h"
 #include "jaco/sim/checkers/node_view.h"
@@ -24,7 +25,9 @@ class ClusterCheckers {
  public:
   // Whether the voters are chosen by the servers themselves: then their number
   // is never even.
-  explicit ClusterCheckers(bool voter_policy) : voter_policy_(voter_policy) {}
+  explicit ClusterCheckers(bool voter_policy, bool member_quorum = false)
+      : voter_policy_(voter_policy),
+        member_quorum_(voter_policy && member_quorum) {}
 
   void Check(const NodeView& view, Findings& findings);
 
@@ -37,6 +40,7 @@ class ClusterCheckers {
 
  private:
   const bool voter_policy_;
+  const bool member_quorum_;
   ElectionSafety election_safety_;
   ConfigurationRules configuration_rules_;
   VoterCount voter_count_;
@@ -45,6 +49,7 @@ class ClusterCheckers {
   LogMatching log_matching_;
   LeaderCompleteness leader_completeness_;
   DurableLog durable_log_;
+  MemberCopies member_copies_;
   CommittedLog committed_;
   StateDigest state_digest_;
   ActiveConfiguration members_in_force_;

@@ -27,10 +27,12 @@ class DurableLog {
   void CheckQuorum(const NodeView& view, raft::LogIndex from,
                    Findings& findings);
 
- private:
-  bool Holds(raft::NodeId node, const raft::EntryId& id) const;
+  // Returns how many of `voters` have the entry on disk.
   size_t CountHolders(const std::vector<raft::NodeId>& voters,
                       const raft::EntryId& id) const;
+
+ private:
+  bool Holds(raft::NodeId node, const raft::EntryId& id) const;
   void CheckSurvived(const NodeView& view, Findings& findings) const;
   void CheckRepair(const NodeView& view, Findings& findings);
 

@@ -124,6 +124,8 @@ SwarmOptions ProcessSubject::DrawOptions(uint64_t seed) const {
   options.remove_dead_after = first.remove_dead_after;
   options.lease_reads = options.lease_mixed = options.priorities = false;
   options.lose_some = false;
+  options.member_quorum = options.lose_keys = false;
+  options.transfer_log_bytes = first.transfer_log_bytes;
   for (int i = 0; i < kFaultKinds; ++i) {
     const auto kind = static_cast<FaultKind>(i);
     if (!ProcessFaults::Includes(kind)) options.FaultsOf(kind) = {};

@@ -82,6 +82,9 @@ constexpr Sentence kSentences[] = {
     {"lock", "A lock has one holder at a time."},
     {"log_matching",
      "Logs that agree on an entry agree on everything before it."},
+    {"member_quorum",
+     "With member_quorum, a majority of all members has every committed "
+     "entry."},
     {"members_in_force",
      "The active configuration is the last one in the log."},
     {"message_promises",
@@ -89,6 +92,8 @@ constexpr Sentence kSentences[] = {
     {"monotonicity",
      "Terms, commit indexes and applied indexes never decrease."},
     {"removal", "A node that was removed is no longer a member."},
+    {"removal_keeps_keys",
+     "A leader that lacks the keys removes no other member."},
     {"repair", "Only a corrupt log is repaired from other servers."},
     {"replied_once", "Every call gets at most one response."},
     {"server_failed", "A server stops only because of a disk fault."},
