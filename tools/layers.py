@@ -70,7 +70,7 @@ LIBRARIES: list[tuple[str, list[str]]] = [
     ('jaco/hcl/**', ['yaml-cpp/*'] + _JSON),
     ('jaco/storage/**', ['rocksdb/**']),
     ('jaco/fsm/**', _PROTOBUF),
-    ('jaco/server/crypto/**', ['sodium.h', 'zlib.h'] + _PROTOBUF),
+    ('jaco/server/crypto/**', ['crypt.h', 'sodium.h', 'zlib.h'] + _PROTOBUF),
     ('jaco/net/grpc/**', ['nghttp2/*', 'zlib.h'] + _PROTOBUF),
     ('jaco/kv/rocksdb/**', ['rocksdb/**'] + _PROTOBUF),
     ('jaco/jobs/model/**', ['re2/re2.h'] + _PROTOBUF),
@@ -167,7 +167,8 @@ def _check_include(path: str, included: str, quoted: bool) -> Optional[str]:
     return 'must not include <%s>: use jaco/env' % included
   allowed = next(libraries for pattern, libraries in LIBRARIES
                  if _matches(path, [pattern]))
-  is_library = quoted or '/' in included or included in ('sodium.h', 'zlib.h')
+  is_library = (quoted or '/' in included or
+                included in ('crypt.h', 'sodium.h', 'zlib.h'))
   if is_library and not _matches(included, ['absl/**', 'sys/*'] + allowed):
     return 'must not use the library of <%s>' % included
   return None
