@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "jaco/auth/role/role_state.h"
+#include "jaco/auth/user/bcrypt.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/fsm/resource.h"
 
@@ -16,7 +17,11 @@ void RoleService::Read(Done done) { node_->Read(std::move(done)); }
 void RoleService::Change(const std::string& identity,
                          fsm::KeyAccessChange change, Done done) {
   fsm::Command command;
-  command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kKeys));
+  const bool uses_bcrypt =
+      (change.has_add_user() && fsm::UsesBcrypt(change.add_user())) ||
+      (change.has_set_password() && fsm::UsesBcrypt(change.set_password()));
+  command.set_needs_level(static_cast<uint32_t>(
+      uses_bcrypt ? fsm::Feature::kEtcdPasswords : fsm::Feature::kKeys));
   const Caller caller{.identity =
                           identity.empty() ? std::string(kNobody) : identity};
   node_->Propose(

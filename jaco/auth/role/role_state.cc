@@ -1,6 +1,7 @@
 #include "jaco/auth/role/role_state.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,7 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/auth/role/role_state_audit.h"
+#include "jaco/auth/user/bcrypt.h"
 #include "jaco/base/error.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/fsm/validate.h"
 
 namespace jaco::fsm {
@@ -39,6 +42,37 @@ bool IsBefore(const KeyPermission& a, const KeyPermission& b) {
   return std::pair(a.key(), a.range_end()) < std::pair(b.key(), b.range_end());
 }
 
+absl::Status ValidateKeyUser(const CommandContext& context, const User& user) {
+  const bool allows_bcrypt =
+      context.feature_level >= static_cast<uint32_t>(Feature::kEtcdPasswords);
+  return allows_bcrypt && UsesBcrypt(user) ? ValidateBcryptUser(user)
+                                           : ValidateUser(user);
+}
+
+absl::Status ValidateAccessSet(const KeyAccessSet& set) {
+  const auto invalid = [](const auto&... problem) {
+    return MakeError(
+        ErrorCode::kValidationFailed,
+        absl::StrCat("cannot import users and roles: ", problem...));
+  };
+  if (std::cmp_greater(set.users_size(), RoleState::kUsersMax) ||
+      std::cmp_greater(set.roles_size(), RoleState::kRolesMax)) {
+    return invalid("the limits are ", RoleState::kUsersMax, " users and ",
+                   RoleState::kRolesMax, " roles");
+  }
+  for (const KeyUser& row : set.users()) {
+    if (absl::Status s = ValidateBcryptUser(row.user()); !s.ok()) return s;
+  }
+  for (const KeyRole& role : set.roles()) {
+    if (role.name().empty() ||
+        role.permissions_size() > RoleState::kPermissionsMax) {
+      return invalid("a role needs a name and at most ",
+                     RoleState::kPermissionsMax, " permissions");
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void RoleState::AddCommands(Commands* commands) {
@@ -56,10 +90,15 @@ absl::StatusOr<std::string> RoleState::Change(const CommandContext& context,
         ErrorCode::kClusterUninitialized,
         "cannot change users or roles: the cluster is not initialized");
   }
+  if (change.replace_all().only_if_unchanged() && revision() != 0) {
+    return std::string();
+  }
   if (absl::Status status = Run(context, change); !status.ok()) return status;
   KeyAccess access = access_.row().value_or(KeyAccess());
   if (change.change_case() == KeyAccessChange::kEnable) {
     access.set_enabled(change.enable());
+  } else if (change.has_replace_all()) {
+    access.set_enabled(change.replace_all().enabled());
   }
   access.set_revision(access.revision() + 1);
   AuditEvent event = AuditOf(change);
@@ -93,16 +132,40 @@ absl::Status RoleState::Run(const CommandContext& context,
       return SetPermission(change.grant_permission(), true);
     case KeyAccessChange::kRevokePermission:
       return SetPermission(change.revoke_permission(), false);
+    case KeyAccessChange::kReplaceAll:
+      return ReplaceAll(context, change.replace_all());
     case KeyAccessChange::CHANGE_NOT_SET:
       break;
   }
   return MakeError(ErrorCode::kValidationFailed, "the change is empty");
 }
 
+absl::Status RoleState::ReplaceAll(const CommandContext& context,
+                                   const KeyAccessSet& set) {
+  if (absl::Status status = ValidateAccessSet(set); !status.ok()) return status;
+  while (!users().empty()) users_.Remove(std::string(users().begin()->first));
+  while (!roles().empty()) roles_.Remove(std::string(roles().begin()->first));
+  for (KeyUser row : set.users()) {
+    row.mutable_user()->set_create_index(context.index.value());
+    row.mutable_user()->set_modify_index(context.index.value());
+    auto& held = *row.mutable_roles();
+    std::sort(held.begin(), held.end());
+    held.erase(std::unique(held.begin(), held.end()), held.end());
+    users_.Put(std::move(row));
+  }
+  for (KeyRole row : set.roles()) {
+    auto& permissions = *row.mutable_permissions();
+    std::stable_sort(permissions.begin(), permissions.end(), IsBefore);
+    roles_.Put(std::move(row));
+  }
+  return absl::OkStatus();
+}
+
 // ---- Users.
 
 absl::Status RoleState::AddUser(const CommandContext& context, User user) {
-  if (absl::Status status = ValidateUser(user); !status.ok()) return status;
+  if (absl::Status status = ValidateKeyUser(context, user); !status.ok())
+    return status;
   if (users_.Find(user.name()) != nullptr) return Exists("user", user.name());
   if (users().size() >= kUsersMax) return TooMany("users", kUsersMax);
   user.set_create_index(context.index.value());
@@ -114,7 +177,8 @@ absl::Status RoleState::AddUser(const CommandContext& context, User user) {
 }
 
 absl::Status RoleState::SetPassword(const CommandContext& context, User user) {
-  if (absl::Status status = ValidateUser(user); !status.ok()) return status;
+  if (absl::Status status = ValidateKeyUser(context, user); !status.ok())
+    return status;
   const KeyUser* known = users_.Find(user.name());
   if (known == nullptr) return NotFound("user", user.name());
   KeyUser row = *known;
@@ -197,7 +261,9 @@ absl::Status RoleState::SetPermission(const RolePermission& change,
         return IsForSameKeys(other, change.permission());
       });
   if (known != permissions.end()) {
-    permissions.erase(known);
+    // A role from etcd may have several permissions for the same keys.
+    permissions.erase(known, std::upper_bound(known, permissions.end(),
+                                              change.permission(), IsBefore));
   } else if (!granted) {
     return NotFound("permission of the role", change.role());
   } else if (permissions.size() >= kPermissionsMax) {

@@ -84,6 +84,8 @@ class RoleState final : public Resource {
   absl::Status AddRole(const std::string& name);
   absl::Status RemoveRole(const std::string& name);
   absl::Status SetPermission(const RolePermission& change, bool granted);
+  absl::Status ReplaceAll(const CommandContext& context,
+                          const KeyAccessSet& set);
 
   Table<KeyUser> users_;
   Table<KeyRole> roles_;

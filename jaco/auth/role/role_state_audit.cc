@@ -91,6 +91,11 @@ Details DetailsOf(const KeyAccessChange& change) {
       details = role("revoked a permission", change.revoke_permission().role());
       AddKeys(change.revoke_permission().permission(), &details);
       return details;
+    case KeyAccessChange::kReplaceAll:
+      return {{"change", "imported users and roles"},
+              {"enabled", change.replace_all().enabled() ? "true" : "false"},
+              {"roles", absl::StrCat(change.replace_all().roles_size())},
+              {"users", absl::StrCat(change.replace_all().users_size())}};
     case KeyAccessChange::CHANGE_NOT_SET:
       break;
   }

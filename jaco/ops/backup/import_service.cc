@@ -7,11 +7,15 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/auth/role/role_state.h"
+#include "jaco/auth/user/password_join.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/feature.h"
+#include "jaco/fsm/resource.h"
 #include "jaco/kv/mvcc/importer.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/error_cause.h"
+#include "jaco/raft/types.h"
 
 namespace jaco::server {
 namespace {
@@ -28,7 +32,7 @@ absl::Status ImportErrorOf(const absl::Status& status) {
 
 }  // namespace
 
-absl::Status ImportService::CheckStep(const kv::ImportStep& step) const {
+absl::Status ImportService::CheckLevel() const {
   if (absl::Status s = node_->CheckServing(); !s.ok()) return s;
   if (!node_->state().Has(fsm::Feature::kRevisionJumps)) {
     return MakeError(
@@ -38,6 +42,11 @@ absl::Status ImportService::CheckStep(const kv::ImportStep& step) const {
                      ", but the cluster is at ", node_->state().feature_level(),
                      ": upgrade all servers"));
   }
+  return absl::OkStatus();
+}
+
+absl::Status ImportService::CheckStep(const kv::ImportStep& step) const {
+  if (absl::Status s = CheckLevel(); !s.ok()) return s;
   if (!step.abort() && keys_->space().IsCorrupt()) {
     return MakeError(ErrorCode::kDataLoss,
                      "cannot import keys while the corruption alarm is active");
@@ -73,6 +82,32 @@ void ImportService::Apply(kv::ImportStep step,
                      return reply(ImportErrorOf(response.status()));
                    reply(std::get<etcdserverpb::TxnResponse>(*response));
                  });
+  });
+}
+
+void ImportService::ReplaceUsers(const Caller& caller, fsm::KeyAccessSet users,
+                                 Reply<etcdserverpb::TxnResponse> reply) {
+  for (fsm::KeyUser& row : *users.mutable_users()) {
+    row.mutable_user()->set_server_key(NewPasswordNonce(*node_->env().entropy));
+  }
+  fsm::KeyAccessChange change;
+  *change.mutable_replace_all() = std::move(users);
+  node_->Read([this, caller, change = std::move(change),
+               reply = std::move(reply)](absl::Status status) mutable {
+    if (status.ok()) status = CheckLevel();
+    if (!status.ok()) return reply(std::move(status));
+    fsm::Command command;
+    command.set_needs_level(
+        static_cast<uint32_t>(fsm::Feature::kEtcdPasswords));
+    node_->Propose(
+        caller,
+        CommandWith(std::move(command), fsm::RoleState::kCommand, change),
+        [reply = std::move(reply)](const auto& result, raft::LogIndex) mutable {
+          if (!result.ok()) return reply(result.status());
+          etcdserverpb::TxnResponse response;
+          response.set_succeeded(true);
+          reply(std::move(response));
+        });
   });
 }
 

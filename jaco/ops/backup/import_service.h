@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "jaco/auth/role/role_state.pb.h"
 #include "jaco/base/time.h"
 #include "jaco/env/event_loop.h"
 #include "jaco/kv/proto/command.pb.h"
@@ -36,8 +37,13 @@ class ImportService final : public Service {
   // server is too old, with disk_full above the quota, with data_loss during a
   // corruption alarm, or with the errors of any write.
   void Apply(kv::ImportStep step, Reply<etcdserverpb::TxnResponse> reply);
+  // Replaces all users and roles of the key store atomically. Fails with
+  // validation_failed, config_mismatch or the errors of any write.
+  void ReplaceUsers(const Caller& caller, fsm::KeyAccessSet users,
+                    Reply<etcdserverpb::TxnResponse> reply);
 
  private:
+  absl::Status CheckLevel() const;
   absl::Status CheckStep(const kv::ImportStep& step) const;
   void AbortWhenIdle(uint64_t id);
 

@@ -9,6 +9,7 @@
 #include "jaco/base/endian.h"
 #include "jaco/base/error.h"
 #include "jaco/fsm/validate.h"
+#include "jaco/server/crypto/bcrypt_hash.h"
 #include "jaco/server/crypto/token.h"
 
 namespace jaco::server {
@@ -46,6 +47,10 @@ PasswordKeys::~PasswordKeys() {
 absl::StatusOr<PasswordKeys> DerivePasswordKeys(absl::string_view password,
                                                 absl::string_view salt,
                                                 const PasswordCost& cost) {
+  // See fsm::UsesBcrypt. Such a password cannot be used for proofs.
+  if (cost.passes == 0 && IsBcryptSetting(salt)) {
+    return PasswordKeys{.stored = BcryptHash(password, salt)};
+  }
   if (salt.size() != fsm::kPasswordSaltBytes || cost.passes == 0 ||
       cost.passes > fsm::kPasswordPassesMax ||
       cost.memory_kib < fsm::kPasswordMemoryKibMin ||
