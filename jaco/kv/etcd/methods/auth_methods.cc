@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "jaco/auth/role/accounts.h"
 #include "jaco/auth/role/role_state.h"
+#include "jaco/auth/user/key_user.h"
 #include "jaco/auth/user/password_hasher.h"
 #include "jaco/auth/user/user_state.h"
 #include "jaco/base/error.h"
@@ -99,12 +100,9 @@ void AddPassword(absl::string_view path,
   const auto serve = [context = table->context(), plan](
                          const CallMetadata& caller, Request request,
                          Reply<Response> reply) {
-    // A user without a password gets a random one that is never revealed.
-    std::string password = request.password().empty()
-                               ? NewToken(*context.entropy)
-                               : std::move(*request.mutable_password());
-    context.passwords->MakeUser(
-        request.name(), std::move(password), *context.entropy,
+    MakeKeyUser(
+        context.accounts->state(), *context.passwords, request.name(),
+        std::move(*request.mutable_password()), *context.entropy,
         [context, caller, plan,
          reply = std::move(reply)](absl::StatusOr<fsm::User> user) mutable {
           if (!user.ok()) return reply(EtcdErrorOf(user.status()));
