@@ -5,17 +5,16 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/endian.h"
-#include "jaco/base/hash.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 
 namespace jaco::kv {
 
 void MetadataDigest::Add(absl::string_view name, absl::string_view value) {
-  sum_.Add(Murmur3(value, Murmur3(name)));
+  sum_.Add(HashOf(name, value));
 }
 
 void MetadataDigest::Remove(absl::string_view name, absl::string_view value) {
-  sum_.Remove(Murmur3(value, Murmur3(name)));
+  sum_.Remove(HashOf(name, value));
 }
 
 std::string MetadataDigest::Encode(const Header& header) const {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "jaco/base/hash.h"
 #include "jaco/kv/mvcc/hash_sum.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 
@@ -19,6 +20,11 @@ class MetadataDigest {
 
   void Add(absl::string_view name, absl::string_view value);
   void Remove(absl::string_view name, absl::string_view value);
+  // Removes a record whose value is not in memory, given its HashOf.
+  void Remove(const Hash128& hash) { sum_.Remove(hash); }
+  static Hash128 HashOf(absl::string_view name, absl::string_view value) {
+    return Murmur3(value, Murmur3(name));
+  }
 
   // Returns the value of the row kMetadataDigestKey for a store at `header`.
   std::string Encode(const Header& header) const;

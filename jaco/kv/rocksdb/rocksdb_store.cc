@@ -47,10 +47,14 @@ absl::StatusOr<std::unique_ptr<RocksDbStore>> RocksDbStore::Open(
   if (!db.ok()) return db.status();
   const absl::StatusOr<Header> header = (*db)->ReadHeader();
   if (!header.ok()) return header.status();
-  auto notes = (*db)->ReadAllMetadata();
-  if (!notes.ok()) return notes.status();
-  auto rows = absl::WrapUnique(
-      new RocksDbStore(options, *std::move(db), *header, *std::move(notes)));
+  auto rows =
+      absl::WrapUnique(new RocksDbStore(options, *std::move(db), *header));
+  const absl::Status read = rows->db_->ReadAllMetadata(
+      [&](absl::string_view name, absl::string_view value) {
+        rows->EditNote({std::string(name), std::string(value)});
+        return true;
+      });
+  if (!read.ok()) return read;
   const absl::Status verified = rows->VerifyNotes();
   if (!verified.ok()) return verified;
   return rows;
@@ -67,15 +71,8 @@ absl::Status RocksDbStore::VerifyNotes() {
 }
 
 RocksDbStore::RocksDbStore(const RocksDbStoreOptions& options,
-                           std::shared_ptr<KvDatabase> db, const Header& header,
-                           std::map<std::string, std::string> notes)
-    : options_(options),
-      db_(std::move(db)),
-      header_(header),
-      stored_(header),
-      metadata_(std::move(notes)) {
-  for (const auto& [name, value] : metadata_) metadata_digest_.Add(name, value);
-}
+                           std::shared_ptr<KvDatabase> db, const Header& header)
+    : options_(options), db_(std::move(db)), header_(header), stored_(header) {}
 
 RocksDbStore::~RocksDbStore() = default;
 
@@ -241,9 +238,30 @@ absl::Status RocksDbStore::ScanMetadata(absl::string_view prefix,
   for (auto note = metadata_.lower_bound(std::string(prefix));
        note != metadata_.end(); ++note) {
     if (!absl::StartsWith(note->first, prefix)) break;
-    if (!visit(note->first, note->second)) break;
+    if (!bulk_.contains(note->first)) {
+      if (!visit(note->first, note->second)) break;
+      continue;
+    }
+    const absl::StatusOr<std::string> value = ReadBulkNote(note->first);
+    if (!value.ok() || !visit(note->first, *value)) return value.status();
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> RocksDbStore::ReadBulkNote(
+    const std::string& name) const {
+  for (const MemoryLayer* layer : Layers()) {
+    if (layer == nullptr) continue;
+    const auto note = layer->notes().find(name);
+    if (note != layer->notes().end()) return note->second.value();
+  }
+  auto value = db_->ReadMeta(kMetadataPrefix + name);
+  if (!value.ok()) return value.status();
+  if (!value->has_value() ||
+      MetadataDigest::HashOf(name, **value) != bulk_.at(name).hash) {
+    return db_->Damage("a metadata record does not match its digest");
+  }
+  return **std::move(value);
 }
 
 absl::Status RocksDbStore::Write(Batch batch) {
@@ -268,7 +286,25 @@ absl::Status RocksDbStore::Write(Batch batch) {
   return absl::OkStatus();
 }
 
+void RocksDbStore::EditBulkNote(const MetadataEdit& edit) {
+  if (const auto old = bulk_.extract(edit.name)) {
+    metadata_.erase(edit.name);
+    metadata_digest_.Remove(old.mapped().hash);
+    bulk_bytes_ -= old.mapped().bytes;
+    has_deleted_bulk_ = true;
+  }
+  if (!edit.value.has_value()) return;
+  metadata_.try_emplace(edit.name);
+  metadata_digest_.Add(edit.name, *edit.value);
+  bulk_[edit.name] = {MetadataDigest::HashOf(edit.name, *edit.value),
+                      edit.value->size()};
+  bulk_bytes_ += edit.value->size();
+}
+
 void RocksDbStore::EditNote(const MetadataEdit& edit) {
+  if (absl::StartsWith(edit.name, kBulkMetadataPrefix)) {
+    return EditBulkNote(edit);
+  }
   const auto [note, is_new] = metadata_.try_emplace(edit.name);
   if (!is_new) metadata_digest_.Remove(note->first, note->second);
   if (edit.value.has_value()) {
@@ -309,21 +345,29 @@ RocksDbStore::FlushJob RocksDbStore::BeginFlush() {
   active_ = std::make_unique<MemoryLayer>();
   expected_.clear();
   cache_.Trim();
+  reclaims_bulk_ = bulk_.empty() && std::exchange(has_deleted_bulk_, false);
   return [db = db_, layer = frozen_, header = header_, notes = metadata_digest_,
           old = std::move(flushed_), exports = TakeEndedExports(),
-          oldest = OldestNeededRevision(),
+          oldest = OldestNeededRevision(), reclaims = reclaims_bulk_,
           tidy = std::exchange(defragment_, false)]() mutable -> absl::Status {
     old.reset();  // Freeing a layer is slow, so it is done in the job.
     exports.clear();
     absl::Status status = WriteLayer(*layer, header, notes, *db);
     if (status.ok()) status = db->Drop(oldest);
+    if (status.ok() && reclaims) status = db->ReclaimMetadata();
     return status.ok() && tidy ? db->Defragment() : status;
   };
 }
 
 uint64_t RocksDbStore::bytes() const {
   const uint64_t frozen = frozen_ == nullptr ? 0 : frozen_->bytes();
-  return db_->bytes() + active_->bytes() + frozen;
+  const uint64_t all = db_->bytes() + active_->bytes() + frozen;
+  if (!has_deleted_bulk_ && !reclaims_bulk_) return all;
+  // Leave out deleted bulk records, or an import would count twice against the
+  // quota until they are reclaimed.
+  const uint64_t bulk = db_->metadata_bytes() + active_->bulk_bytes() +
+                        (frozen_ == nullptr ? 0 : frozen_->bulk_bytes());
+  return all - std::min(all, bulk) + bulk_bytes_;
 }
 
 std::shared_ptr<StoreExport> RocksDbStore::BeginExport() {
@@ -356,6 +400,7 @@ absl::Status RocksDbStore::EndFlush(absl::Status status) {
   flushed_ = std::move(frozen_);
   frozen_ = nullptr;
   stored_ = frozen_header_;
+  reclaims_bulk_ = false;
   return status;
 }
 

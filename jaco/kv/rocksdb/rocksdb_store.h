@@ -30,6 +30,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "jaco/base/hash.h"
 #include "jaco/env/file_system.h"
 #include "jaco/kv/rocksdb/metadata_digest.h"
 #include "jaco/kv/rocksdb/range_index.h"
@@ -118,12 +119,13 @@ class RocksDbStore final : public Store {
 
  private:
   RocksDbStore(const RocksDbStoreOptions& options,
-               std::shared_ptr<KvDatabase> db, const Header& header,
-               std::map<std::string, std::string> notes);
+               std::shared_ptr<KvDatabase> db, const Header& header);
 
   // Checks the metadata that was read at startup against its stored digest.
   absl::Status VerifyNotes();
   void EditNote(const MetadataEdit& edit);
+  void EditBulkNote(const MetadataEdit& edit);
+  absl::StatusOr<std::string> ReadBulkNote(const std::string& name) const;
 
   // Returns the layers, newest first. Some may be nullptr.
   std::array<const MemoryLayer*, 3> Layers() const {
@@ -150,6 +152,17 @@ class RocksDbStore final : public Store {
   Header stored_;
   std::map<std::string, std::string> metadata_;
   MetadataDigest metadata_digest_;
+  // Describes the bulk records, whose values are empty in `metadata_`.
+  struct BulkNote {
+    Hash128 hash;
+    size_t bytes = 0;
+  };
+  std::map<std::string, BulkNote> bulk_;
+  uint64_t bulk_bytes_ = 0;
+  // Whether the space of deleted bulk records has yet to be reclaimed, and
+  // whether the flush in progress does that.
+  bool has_deleted_bulk_ = false;
+  bool reclaims_bulk_ = false;
   RangeIndex index_{header_};
 
   std::unique_ptr<MemoryLayer> active_ = std::make_unique<MemoryLayer>();

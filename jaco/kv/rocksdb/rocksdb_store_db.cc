@@ -22,7 +22,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -261,20 +260,27 @@ absl::StatusOr<Header> KvDatabase::ReadHeader() {
       absl::StrCat(directory_, ": the import is incomplete"));
 }
 
-absl::StatusOr<std::map<std::string, std::string>>
-KvDatabase::ReadAllMetadata() {
-  std::map<std::string, std::string> notes;
+absl::Status KvDatabase::ReadAllMetadata(Store::VisitMetadata visit) {
   const auto meta = Iterate(Family::kMeta);
   for (meta->Seek(kMetadataPrefix); meta->Valid(); meta->Next()) {
     absl::string_view name = meta->key();
     if (!absl::ConsumePrefix(&name, kMetadataPrefix)) {
       return Damage("it contains rows that jaco did not write");
     }
-    notes.emplace_hint(notes.end(), name, meta->value());
+    if (!visit(name, meta->value())) break;
   }
-  const absl::Status status = StatusOf(*meta);
-  if (!status.ok()) return status;
-  return notes;
+  return StatusOf(*meta);
+}
+
+// CompactRange needs RocksDB's background threads.
+absl::Status KvDatabase::ReclaimMetadata() {
+  const absl::Status status =
+      threads_ == RocksDbThreads::kSystem
+          ? Finish(
+                db_->CompactRange({}, handle(Family::kMeta), nullptr, nullptr))
+          : Rewrite(Family::kMeta);
+  CountBytes(*db_);
+  return status;
 }
 
 absl::StatusOr<std::optional<Row>> KvDatabase::Get(absl::string_view key) {
@@ -410,6 +416,9 @@ void KvDatabase::CountBytes(rocksdb::DB& db) {
   if (db.GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize,
                                   &bytes)) {
     bytes_ = bytes;
+  }
+  if (db.GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes)) {
+    metadata_bytes_ = bytes;
   }
 }
 

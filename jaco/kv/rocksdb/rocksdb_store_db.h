@@ -7,7 +7,6 @@
 #include <array>
 #include <atomic>
 #include <cstddef>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -74,7 +73,12 @@ class KvDatabase {
   absl::StatusOr<Header> ReadHeader();
   // Returns the value of `key` in Family::kMeta, or nullopt if it is absent.
   absl::StatusOr<std::optional<std::string>> ReadMeta(const std::string& key);
-  absl::StatusOr<std::map<std::string, std::string>> ReadAllMetadata();
+  absl::Status ReadAllMetadata(Store::VisitMetadata visit);
+  // Frees the space of deleted metadata. Few writes go to its column family, so
+  // RocksDB would take very long to do that by itself.
+  absl::Status ReclaimMetadata();
+  // Returns the part of bytes() that is metadata.
+  uint64_t metadata_bytes() const { return metadata_bytes_; }
   absl::StatusOr<std::optional<Row>> Get(absl::string_view key);
   // Like `Get`, but never reads a file. Returns false if the result is not
   // cached.
@@ -150,6 +154,7 @@ class KvDatabase {
   storage::RocksDbEnv env_;  // Must outlive `db_`.
   storage::ErrorSlot background_error_;
   std::unique_ptr<DropOld> drop_old_;
+  std::atomic<uint64_t> metadata_bytes_ = 0;
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kFamilies> handles_ = {};
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
@@ -28,6 +29,10 @@ void MemoryLayer::Add(Place place, Change change) {
 void MemoryLayer::AddMetadata(MetadataEdit edit) {
   bytes_ +=
       edit.name.size() + (edit.value.has_value() ? edit.value->size() : 0);
+  if (edit.value.has_value() &&
+      absl::StartsWith(edit.name, kBulkMetadataPrefix)) {
+    bulk_bytes_ += edit.value->size();
+  }
   metadata_[std::move(edit.name)] = std::move(edit.value);
 }
 

@@ -49,6 +49,10 @@ struct MetadataEdit {
   std::optional<std::string> value;
 };
 
+// Records whose names start with this prefix are large and short-lived. A store
+// on disk does not keep their values in memory.
+inline constexpr absl::string_view kBulkMetadataPrefix = "bulk/";
+
 // The keys k with begin <= k < end.
 struct KeyRange {
   std::string begin;
