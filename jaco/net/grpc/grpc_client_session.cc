@@ -31,6 +31,7 @@ struct GrpcClientSession::Stream {
   GrpcOutbox outbox;
   bool half_closed = false;
   bool paused = false;
+  absl::Status invalid;  // Set if the response is not gRPC.
 };
 
 struct GrpcClientSession::Callbacks {
@@ -106,9 +107,10 @@ GrpcClientSession::Stream* GrpcClientSession::Find(int32_t stream) {
 }
 
 void GrpcClientSession::OnData(Stream* stream, absl::string_view piece) {
-  while (true) {
+  while (stream->invalid.ok()) {
     auto message = stream->reader.Next(&piece);
-    JACO_CHECK_MSG(message.ok(), message.status().message());
+    stream->invalid = message.status();
+    if (!message.ok()) return Cancel(stream->id);
     if (!message->has_value()) return;
     events_.push_back({.kind = GrpcClientEvent::Kind::kMessage,
                        .stream = stream->id,
@@ -126,6 +128,8 @@ void GrpcClientSession::OnClose(Stream* stream, uint32_t error) {
     end.status = absl::UnknownError(
         absl::StrCat("HTTP status \"", ValueOf(stream->fields, ":status"),
                      "\", error ", error, ", no grpc-status"));
+  } else if (!stream->invalid.ok()) {
+    end.status = stream->invalid;
   } else {
     end.status = MakeGrpcStatus(code, ValueOf(stream->fields, "grpc-message"));
   }

@@ -1,5 +1,5 @@
 // The client side of one gRPC connection, the counterpart of GrpcSession. Used
-// by tests and by the simulator's clients.
+// by `jaco kv import`, by tests and by the simulator's clients.
 
 #ifndef JACO_NET_GRPC_GRPC_CLIENT_SESSION_H_
 #define JACO_NET_GRPC_GRPC_CLIENT_SESSION_H_

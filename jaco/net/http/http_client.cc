@@ -2,6 +2,8 @@
 
 #include <errno.h>
 #include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -28,6 +30,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/base/version.h"
 #include "jaco/net/http/beast_limits.h"
+#include "jaco/net/http/http2_socket.h"
 #include "jaco/net/interrupt.h"
 #include "jaco/net/name_lookup.h"
 #include "jaco/net/pki/names.h"
@@ -88,6 +91,10 @@ class Connection final : public Channel {
         interrupt_fd_(interrupt == nullptr ? -1 : interrupt->fd()) {}
   ~Connection() override { close(fd_); }
 
+  void DisableNagle() const {
+    const int on = 1;
+    setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  }
   void SetDeadline(absl::Time deadline) { deadline_ = deadline; }
   // From now on the deadline is so far behind the last bytes.
   void SetTimeout(absl::Duration patience) { patience_ = patience; }
@@ -339,7 +346,7 @@ class TlsChannel final : public Channel {
   TlsChannel(Connection& connection, absl::string_view name)
       : connection_(connection), name_(name) {}
 
-  absl::Status Open(const HttpRemote& remote) {
+  absl::Status Open(const HttpRemote& remote, bool http2 = false) {
     if (remote.tls_context != nullptr) {
       ssl_.reset(SSL_new(remote.tls_context));
       return Handshake();
@@ -352,6 +359,12 @@ class TlsChannel final : public Channel {
                                  : ParseCertificates(remote.authorities);
     if (!authorities.ok()) return authorities.status();
     Prepare();
+    if (http2) {
+      static constexpr unsigned char kProtocols[] = {2, 'h', '2'};
+      SSL_CTX_set_alpn_protos(context_.get(), kProtocols, sizeof(kProtocols));
+      // Many releases of etcd 3.4 and 3.5 do not have TLS 1.3.
+      SSL_CTX_set_min_proto_version(context_.get(), TLS1_2_VERSION);
+    }
     if (remote.host_authorities) {
       SSL_CTX_set_default_verify_paths(context_.get());
     }
@@ -591,14 +604,16 @@ namespace {
 // `name` outlives it.
 absl::StatusOr<std::unique_ptr<OpenRemote>> Open(const HttpRemote& remote,
                                                  const std::string& name,
-                                                 absl::Time deadline) {
+                                                 absl::Time deadline,
+                                                 bool http2 = false) {
   auto open = std::make_unique<OpenRemote>();
   const absl::Status opened = AtEachAddress(
       remote, name, deadline, [&](std::unique_ptr<Connection> connection) {
         open->tls.reset();
         open->connection = std::move(connection);
+        if (http2) open->connection->DisableNagle();
         if (!remote.tls) return absl::OkStatus();
-        return open->tls.emplace(*open->connection, name).Open(remote);
+        return open->tls.emplace(*open->connection, name).Open(remote, http2);
       });
   if (!opened.ok()) return opened;
   return open;
@@ -679,6 +694,32 @@ absl::StatusOr<HttpAnswer> HttpConversation::Send(const std::string& request,
   auto answer = Exchange(open_->channel(), name_, request);
   if (!answer.ok()) open_.reset();
   return answer;
+}
+
+Http2Socket::Http2Socket(HttpRemote remote)
+    : remote_(std::move(remote)),
+      name_(JoinHostPort(remote_.host, remote_.port)) {}
+
+Http2Socket::~Http2Socket() = default;
+
+absl::StatusOr<std::string> Http2Socket::Exchange(absl::string_view bytes,
+                                                  absl::Duration timeout) {
+  const absl::Time deadline = absl::Now() + timeout;
+  if (open_ == nullptr) {
+    auto opened = Open(remote_, name_, deadline, /*http2=*/true);
+    if (!opened.ok()) return opened.status();
+    open_ = *std::move(opened);
+  }
+  open_->connection->SetDeadline(deadline);
+  if (!bytes.empty()) {
+    if (absl::Status s = open_->channel().Write(bytes); !s.ok()) return s;
+  }
+  char received[64 << 10];
+  const auto size = open_->channel().Read(received, sizeof(received));
+  if (!size.ok()) return size.status();
+  if (*size > 0) return std::string(received, *size);
+  return absl::UnavailableError(
+      absl::StrCat(name_, " closed the connection without a response"));
 }
 
 absl::Status TalkToAnybody(
