@@ -58,6 +58,7 @@ ErrorCode CodeFor(etcd::Error error) {
       return ErrorCode::kNotFound;
     case Error::kLeaseExists:
     case Error::kRoleExists:
+    case Error::kFollowing:
       return ErrorCode::kConflict;
     case Error::kPermissionDenied:
       return ErrorCode::kPermissionDenied;

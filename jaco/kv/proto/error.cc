@@ -124,6 +124,9 @@ constexpr ErrorRow kErrors[] = {
      "etcdserver: not capable"},
     {Error::kNotSupportedForLearner, absl::StatusCode::kFailedPrecondition,
      "etcdserver: rpc not supported for learner"},
+    {Error::kFollowing, absl::StatusCode::kFailedPrecondition,
+     "etcdserver: this cluster follows another one and is read-only until "
+     "`jaco kv import --switch`"},
     {Error::kCompacted, absl::StatusCode::kOutOfRange,
      "etcdserver: mvcc: required revision has been compacted"},
     {Error::kFutureRevision, absl::StatusCode::kOutOfRange,

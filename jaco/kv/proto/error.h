@@ -70,6 +70,7 @@ enum class Error {
   kClusterVersionUnavailable,
   kNotCapable,
   kNotSupportedForLearner,
+  kFollowing,  // jaco only
   // Out of range.
   kCompacted,
   kFutureRevision,
