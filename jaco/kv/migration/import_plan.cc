@@ -1,8 +1,10 @@
 #include "jaco/kv/migration/import_plan.h"
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -21,7 +23,7 @@ namespace {
 // With these limits, the JSON form of a piece fits into one API request.
 constexpr int64_t kPieceBytes = 512 << 10;
 constexpr int kPieceItemsMax = 4096;
-constexpr int64_t kEventBytesMax = 2 << 20;
+constexpr size_t kKeyBytesMax = 2 << 20;
 
 int64_t SizeOf(const mvccpb::Event& event) {
   return static_cast<int64_t>(event.ByteSizeLong());
@@ -59,13 +61,12 @@ absl::Status ImportPlan::Survey(absl::string_view prefix) {
     const mvccpb::KeyValue& kv = event.kv();
     if (!absl::StartsWith(kv.key(), prefix)) continue;
     const int64_t bytes = SizeOf(event);
-    if (bytes > kEventBytesMax) {
-      return MakeError(
-          ErrorCode::kTooLarge,
-          absl::StrCat("key \"", absl::CHexEscape(kv.key().substr(0, 200)),
-                       "\" has ", bytes, " bytes at revision ",
-                       kv.mod_revision(), ", but the limit is ",
-                       kEventBytesMax));
+    if (kv.key().size() > kKeyBytesMax) {
+      return MakeError(ErrorCode::kTooLarge,
+                       absl::StrCat("the name of key \"",
+                                    absl::CHexEscape(kv.key().substr(0, 200)),
+                                    "\" has ", kv.key().size(),
+                                    " bytes, but the limit is ", kKeyBytesMax));
     }
     bytes_ += bytes;
     if (event.type() == mvccpb::Event::PUT) {
@@ -94,6 +95,11 @@ absl::StatusOr<ImportPiece> ImportPlan::NextPiece() {
   ImportPiece piece;
   piece.set_number(commit_.pieces());
   commit_.set_pieces(piece.number() + 1);
+  if (!rest_.empty()) {
+    piece.set_continued_value(std::move(rest_.front()));
+    rest_.pop_front();
+    return piece;
+  }
   const int64_t limit = bytes_taken_ + kPieceBytes;
   for (int items = 0; items < kPieceItemsMax; ++items) {
     if (leases_taken_ < leases_.size()) {
@@ -108,8 +114,22 @@ absl::StatusOr<ImportPiece> ImportPlan::NextPiece() {
     if (done_ || (items > 0 && bytes_taken_ + SizeOf(*next_) > limit)) break;
     bytes_taken_ += SizeOf(*next_);
     *piece.add_events() = *std::exchange(next_, std::nullopt);
+    SplitLastValue(piece);
+    if (!rest_.empty()) break;
   }
   return piece;
+}
+
+void ImportPlan::SplitLastValue(ImportPiece& piece) {
+  constexpr size_t kPartBytes = kPieceBytes;
+  std::string& value =
+      *piece.mutable_events()->rbegin()->mutable_kv()->mutable_value();
+  if (value.size() <= kPartBytes) return;
+  for (size_t at = kPartBytes; at < value.size(); at += kPartBytes) {
+    rest_.push_back(value.substr(at, kPartBytes));
+  }
+  value.resize(kPartBytes);
+  piece.set_continuations(static_cast<uint32_t>(rest_.size()));
 }
 
 absl::StatusOr<bool> ImportPlan::Peek() {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,8 +30,8 @@ class ImportPlan {
     bool with_history = false;
   };
 
-  // Reads all of `history`, which must outlive the plan. Returns too_large if a
-  // key and its value do not fit into a piece.
+  // Reads all of `history`, which must outlive the plan. Returns too_large if
+  // the name of a key does not fit into a piece.
   static absl::StatusOr<ImportPlan> Make(History* history,
                                          const Options& options);
 
@@ -63,6 +64,8 @@ class ImportPlan {
 
   absl::Status Survey(absl::string_view prefix);
   void SelectLeases(bool all);
+  // Moves the end of a large value in `piece` to `rest_`.
+  void SplitLastValue(ImportPiece& piece);
   // Sets `next_` to the next selected event. Returns false if there is none.
   absl::StatusOr<bool> Peek();
 
@@ -77,6 +80,7 @@ class ImportPlan {
   int64_t bytes_taken_ = 0;
   int64_t events_read_ = 0;
   std::optional<mvccpb::Event> next_;
+  std::deque<std::string> rest_;  // The contents of the next pieces.
   bool done_ = false;
 };
 

@@ -13,6 +13,7 @@
 #include "jaco/kv/migration/archive_decoder.h"
 #include "jaco/kv/migration/import_plan.h"
 #include "jaco/kv/migration/sorted_history.h"
+#include "jaco/kv/migration/testing/busy_source.h"
 #include "jaco/kv/mvcc/testing.h"
 #include "jaco/kv/store/rows_image.h"
 #include "jaco/server/crypto/parted_archive.h"
@@ -60,28 +61,6 @@ class MigrationTest : public ::testing::Test {
 
   env::PosixFileSystem fs_;
 };
-
-std::string RandomRequest(Prng& prng, Revision revision) {
-  const std::string key = absl::StrCat("key: 'k", prng.Between(0, 5), "' ");
-  const auto lease = prng.Between(0, 2);
-  switch (prng.Between(0, 8)) {
-    case 0:
-      return absl::StrCat("lease_grant { TTL: 9 ID: ", lease, " }");
-    case 1:
-      return absl::StrCat("lease_revoke { ID: ", lease, " }");
-    case 2:
-      return absl::StrCat("delete_range { ", key, "range_end: 'k4' }");
-    case 3:
-      return absl::StrCat("compact { revision: ", prng.Between(1, revision),
-                          " }");
-    case 4:
-      return absl::StrCat("txn { success { request_put { key: 'z' } } ",
-                          "success { request_delete_range { ", key, "} } }");
-    default:
-      return absl::StrCat("put { ", key, "value: '", revision,
-                          "' lease: ", lease, " }");
-  }
-}
 
 TEST_F(MigrationTest, RandomStoresSurviveAnEtcdSnapshot) {
   for (uint64_t seed = 0; seed < 200; ++seed) {
@@ -137,9 +116,10 @@ TEST_F(MigrationTest, LimitsTheSizeOfPieces) {
   for (int i = 0; i < 5000; ++i) source.Put(2, absl::StrCat(i), "");
   source.Put(3, "large", std::string(1'600'000, 'x'));
   TestKvStore target;
-  EXPECT_EQ(Import(source, {.with_history = true}, target), 3);
+  EXPECT_EQ(Import(source, {.with_history = true}, target), 7);
   EXPECT_EQ(target.rows().revision(), 3);
-  source.Put(4, "huge", std::string(3'000'000, 'x'));
+  EXPECT_EQ(target.rows().Get("large").value()->value.size(), 1'600'000u);
+  source.Put(4, std::string(3'000'000, 'x'), "");
   EXPECT_EQ(CodeOf(ImportPlan::Make(&source, {}).status()),
             ErrorCode::kTooLarge);
 }

@@ -45,7 +45,10 @@ int64_t BytesToAdd(const etcdserverpb::LeaseGrantRequest& /*request*/) {
 int64_t BytesToAdd(const Command& command) {
   if (command.has_put()) return BytesToAdd(command.put());
   if (command.has_txn()) return BytesToAdd(command.txn());
-  if (command.import_step().has_piece()) {
+  // An empty piece must pass a full quota, because every commit needs a piece.
+  const ImportPiece& piece = command.import_step().piece();
+  if (!piece.events().empty() || !piece.leases().empty() ||
+      !piece.continued_value().empty()) {
     return static_cast<int64_t>(command.ByteSizeLong());
   }
   return command.has_lease_grant() ? BytesToAdd(command.lease_grant()) : 0;

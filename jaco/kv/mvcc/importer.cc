@@ -15,7 +15,6 @@
 #include "absl/strings/string_view.h"
 #include "google/protobuf/message.h"
 #include "jaco/base/check.h"
-#include "jaco/base/endian.h"
 #include "jaco/base/error.h"
 #include "jaco/kv/mvcc/check.h"
 #include "jaco/kv/mvcc/machine.h"
@@ -35,9 +34,8 @@ constexpr int64_t kPlaceholderTtlSeconds = 1;
 static_assert(kPlaceholderTtlSeconds < kLeaseTtlSecondsMin);
 
 std::string ImportPieceName(int64_t number) {
-  std::string name = "import/piece/";
-  AppendLittleEndian(number, &name);
-  return name;
+  return absl::StrCat(kBulkMetadataPrefix, "import/",
+                      absl::Dec(number, absl::kZeroPad20));
 }
 
 // Parses the metadata record `name`. A record that does not exist is an error
@@ -69,9 +67,9 @@ bool IsImportable(const mvccpb::Event& event) {
 }
 
 // Returns true if `row` is the result of an earlier import of `kv`.
-bool WasImported(const mvccpb::KeyValue& kv, const Row& row) {
+bool WasImported(const mvccpb::KeyValue& kv, const Row& row, bool renumber) {
   return row.mod_revision >= kv.mod_revision() &&
-         row.create_revision == kv.create_revision() &&
+         (renumber || row.create_revision == kv.create_revision()) &&
          row.version == kv.version() && row.lease == kv.lease() &&
          row.value == kv.value();
 }
@@ -86,19 +84,29 @@ bool HasTrueCreateRevision(const Change& change) {
 
 }  // namespace
 
+bool IsClientWrite(const Command& command) {
+  return command.has_put() || command.has_delete_range() || command.has_txn() ||
+         command.has_compact() || command.has_lease_grant() ||
+         command.has_lease_revoke() || command.has_leases_expired();
+}
+
 absl::Status CheckImportStep(const ImportStep& step) {
   const auto invalid = [](const auto&... problem) {
     return jaco::MakeError(ErrorCode::kValidationFailed,
                            absl::StrCat("invalid import: ", problem...));
   };
-  if (step.id() == 0 ||
-      !(step.has_piece() || step.has_commit() || step.abort())) {
-    return invalid("an id and one of piece, commit and abort are required");
+  if (step.id() == 0 || !(step.has_piece() || step.has_commit() ||
+                          step.abort() || step.follow() != 0)) {
+    return invalid(
+        "an id and one of piece, commit, abort and follow are required");
   }
   if (!IsImportable(step.piece().number(), 0) ||
       !IsImportable(step.commit().revision(), 0) ||
       !IsImportable(step.commit().compact_revision(), 0)) {
     return invalid("a piece number or a revision is out of range");
+  }
+  if (step.piece().continuations() > 0 && step.piece().events().empty()) {
+    return invalid("a piece without events cannot be continued");
   }
   for (const auto& lease : step.piece().leases()) {
     if (lease.id() == 0 || lease.ttl() > kLeaseTtlSecondsMax) {
@@ -128,7 +136,14 @@ absl::StatusOr<ImportWrite> Importer::Apply(const ImportStep& step) {
     write.outcome = step.abort() ? Outcome::kRefused : Outcome::kAccepted;
     return write;
   }
-  if (step.has_piece()) {
+  if (step.has_follow()) {
+    if (step.follower() == state_.follower() ||
+        step.id() == state_.follower()) {
+      write.outcome = Follow(step.id(), step.follow(), write);
+    }
+  } else if (!step.abort() && step.follower() != state_.follower()) {
+    write.outcome = Outcome::kRefused;
+  } else if (step.has_piece()) {
     write.outcome = Stage(step.id(), step.piece(), write);
   } else if (step.has_commit()) {
     const absl::StatusOr<Outcome> outcome =
@@ -143,6 +158,20 @@ absl::StatusOr<ImportWrite> Importer::Apply(const ImportStep& step) {
     write.notes.push_back({kImportStateName, state_.SerializeAsString()});
   }
   return write;
+}
+
+// Discarding the pieces makes any delayed commit fail.
+Importer::Outcome Importer::Follow(uint64_t follower, uint64_t source,
+                                   ImportWrite& write) {
+  const bool is_new = store_.revision() == kFirstRevision &&
+                      leases_.leases().empty() && state_.source() == 0;
+  if (following() ? source != state_.source() : !is_new) {
+    return Outcome::kRefused;
+  }
+  DiscardPieces(write);
+  state_.set_follower(follower);
+  state_.set_source(source);
+  return Outcome::kAccepted;
 }
 
 Importer::Outcome Importer::Stage(uint64_t id, const ImportPiece& piece,
@@ -179,20 +208,16 @@ absl::StatusOr<Importer::Outcome> Importer::Commit(uint64_t id,
                              commit.expected_revision() == store_.revision();
     if (!is_staged || !is_expected) return Outcome::kRefused;
     state_.set_installing(true);
+    renewed_.clear();
   }
-  auto events = TakeRevision(write);
+  auto events = TakeRevision(commit.renumber(), write);
   if (!events.ok()) return events.status();
   if (events->empty()) {
-    write.compact_revision =
-        std::max(commit.compact_revision(), state_.compact_min());
-    state_.Clear();
-    state_.set_id(id);
-    state_.set_installed_id(id);
+    FinishCommit(commit, write);
     return Outcome::kInstalled;
   }
   for (mvccpb::Event& event : *events) {
-    const absl::Status status =
-        AddChange(std::move(event), commit.compact_revision(), write);
+    const absl::Status status = AddChange(std::move(event), commit, write);
     if (!status.ok()) return status;
   }
   // Readable history must look as if clients had written it to this store.
@@ -205,10 +230,25 @@ absl::StatusOr<Importer::Outcome> Importer::Commit(uint64_t id,
   return Outcome::kInstalling;
 }
 
+void Importer::FinishCommit(const ImportCommit& commit, ImportWrite& write) {
+  write.compact_revision =
+      std::max(commit.compact_revision(), state_.compact_min());
+  if (following() && commit.following() == ImportCommit::SWITCH) {
+    state_.set_switched_at(store_.revision());
+  }
+  if (commit.following() != ImportCommit::CONTINUE) state_.clear_follower();
+  state_.set_installed_id(state_.id());
+  state_.clear_pieces();
+  state_.clear_installing();
+  state_.clear_next_piece();
+  state_.clear_granted_pieces();
+  state_.clear_compact_min();
+}
+
 // An event keeps its revision unless the store has already used that number. It
 // then joins the store's next revision, so no key's revision ever decreases.
 absl::StatusOr<std::vector<mvccpb::Event>> Importer::TakeRevision(
-    ImportWrite& write) {
+    bool renumber, ImportWrite& write) {
   std::vector<mvccpb::Event> events;
   absl::btree_map<std::string, size_t> positions;
   size_t bytes = 0;
@@ -218,10 +258,14 @@ absl::StatusOr<std::vector<mvccpb::Event>> Importer::TakeRevision(
     if (*next == nullptr) return events;
     const mvccpb::KeyValue& kv = (*next)->kv();
     if (events.empty()) {
-      write.revision = std::max(kv.mod_revision(), store_.revision() + 1);
-    }
-    if (kv.mod_revision() > write.revision ||
-        (kv.mod_revision() < write.revision && bytes >= kRenumberedBytesMax)) {
+      write.revision =
+          std::max(renumber ? 0 : kv.mod_revision(), store_.revision() + 1);
+    } else if (renumber) {
+      // Separate revisions preserve the order of the keys of a lock.
+      if (kv.mod_revision() != events[0].kv().mod_revision()) return events;
+    } else if (kv.mod_revision() > write.revision ||
+               (kv.mod_revision() < write.revision &&
+                bytes >= kRenumberedBytesMax)) {
       return events;
     }
     bytes += kv.key().size() + kv.value().size();
@@ -253,36 +297,76 @@ absl::StatusOr<mvccpb::Event*> Importer::PeekEvent(ImportWrite& write) {
 // After a restart, this runs a second time for the same piece. Its leases are
 // granted only the first time, so that all servers end up with the same leases.
 absl::Status Importer::LoadPiece(ImportWrite& write) {
-  const absl::Status status =
+  absl::Status status =
       ReadImportRecord(store_, ImportPieceName(state_.next_piece()),
                        /*required=*/true, &piece_.emplace());
-  if (!status.ok() || state_.granted_pieces() > state_.next_piece())
+  if (status.ok()) status = AppendContinuations();
+  if (!status.ok() || state_.granted_pieces() > state_.next_piece()) {
     return status;
+  }
   state_.set_granted_pieces(state_.next_piece() + 1);
   for (const auto& lease : piece_->leases()) {
-    if (leases_.Find(lease.id()) != nullptr) continue;
-    leases_.Grant(lease.id(), std::max(lease.ttl(), kLeaseTtlSecondsMin),
-                  &write.notes);
+    ImportLease(lease.id(), lease.ttl(), write);
   }
   return absl::OkStatus();
 }
 
-absl::Status Importer::AddChange(mvccpb::Event event, Revision compacted,
+absl::Status Importer::AppendContinuations() {
+  const int64_t last = std::min(state_.next_piece() + piece_->continuations(),
+                                state_.pieces() - 1);
+  for (int64_t number = state_.next_piece() + 1; number <= last; ++number) {
+    ImportPiece rest;
+    const absl::Status status = ReadImportRecord(
+        store_, ImportPieceName(number), /*required=*/true, &rest);
+    if (!status.ok()) return status;
+    mvccpb::Event& event = *piece_->mutable_events()->rbegin();
+    event.mutable_kv()->mutable_value()->append(rest.continued_value());
+  }
+  return absl::OkStatus();
+}
+
+void Importer::ImportLease(LeaseId id, int64_t ttl_seconds,
+                           ImportWrite& write) {
+  const Lease* const known = leases_.Find(id);
+  if (following() && ttl_seconds == 0) {
+    if (known == nullptr) return;
+    if (known->keys.empty()) return leases_.End(id, &write.notes);
+    // The deletions of its keys have yet to arrive.
+    return leases_.SetTtl(id, kPlaceholderTtlSeconds, &write.notes);
+  }
+  ttl_seconds = std::max(ttl_seconds, kLeaseTtlSecondsMin);
+  renewed_.insert(id);
+  if (known == nullptr) {
+    leases_.Grant(id, ttl_seconds, &write.notes);
+  } else if (following() || known->ttl_seconds == kPlaceholderTtlSeconds) {
+    leases_.SetTtl(id, ttl_seconds, &write.notes);
+  }
+}
+
+absl::Status Importer::AddChange(mvccpb::Event event,
+                                 const ImportCommit& commit,
                                  ImportWrite& write) {
   mvccpb::KeyValue& kv = *event.mutable_kv();
   absl::StatusOr<std::optional<Row>> before = store_.Get(kv.key());
   if (!before.ok()) return before.status();
   Change change{.key = kv.key(), .before = *std::move(before)};
   if (event.type() == mvccpb::Event::PUT) {
-    if (change.before.has_value() && WasImported(kv, *change.before)) {
+    if (change.before.has_value() &&
+        WasImported(kv, *change.before, commit.renumber())) {
       return absl::OkStatus();
+    }
+    if (commit.renumber()) {
+      kv.set_create_revision(change.before.has_value()
+                                 ? change.before->create_revision
+                                 : write.revision);
     }
     change.now = Row{.create_revision = kv.create_revision(),
                      .mod_revision = write.revision,
                      .version = kv.version(),
                      .lease = kv.lease(),
                      .value = std::move(*kv.mutable_value())};
-  } else if (!change.before.has_value() && write.revision != compacted) {
+  } else if (!change.before.has_value() &&
+             write.revision != commit.compact_revision()) {
     // Only at the compacted revision can a watcher see a deletion whose
     // previous value is gone.
     return absl::OkStatus();

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -20,6 +21,9 @@ namespace jaco::kv {
 // Returns validation_failed if `step` is malformed. Like the checks in check.h,
 // this must never change its result for a command.
 absl::Status CheckImportStep(const ImportStep& step);
+
+// Returns true for the commands that clients cause, including lease expiry.
+bool IsClientWrite(const Command& command);
 
 // One write to the store, which the state machine makes for the importer.
 struct ImportWrite {
@@ -52,26 +56,38 @@ class Importer {
 
   // Returns true while the store has only part of a committed import.
   bool installing() const { return state_.installing(); }
+  // Returns true while the store is a read-only copy of another cluster.
+  bool following() const { return state_.follower() != 0; }
+  const ImportState& state() const { return state_; }
+  // Returns true if the latest commit included the lease, which must therefore
+  // get its full TTL again.
+  bool HasRenewed(LeaseId id) const { return renewed_.contains(id); }
 
  private:
   using Outcome = ImportWrite::Outcome;
 
+  Outcome Follow(uint64_t follower, uint64_t source, ImportWrite& write);
   Outcome Stage(uint64_t id, const ImportPiece& piece, ImportWrite& write);
   void DiscardPieces(ImportWrite& write);
   absl::StatusOr<Outcome> Commit(uint64_t id, const ImportCommit& commit,
                                  ImportWrite& write);
+  void FinishCommit(const ImportCommit& commit, ImportWrite& write);
   // Returns the events of the next revision, or none after the last revision.
-  absl::StatusOr<std::vector<mvccpb::Event>> TakeRevision(ImportWrite& write);
+  absl::StatusOr<std::vector<mvccpb::Event>> TakeRevision(bool renumber,
+                                                          ImportWrite& write);
   // Returns the next staged event, or null after the last one.
   absl::StatusOr<mvccpb::Event*> PeekEvent(ImportWrite& write);
   absl::Status LoadPiece(ImportWrite& write);
-  absl::Status AddChange(mvccpb::Event event, Revision compacted,
+  absl::Status AppendContinuations();
+  void ImportLease(LeaseId id, int64_t ttl_seconds, ImportWrite& write);
+  absl::Status AddChange(mvccpb::Event event, const ImportCommit& commit,
                          ImportWrite& write);
   void MoveToLease(const Change& change, ImportWrite& write);
 
   Store& store_;
   LeaseTable& leases_;
   ImportState state_;
+  std::set<LeaseId> renewed_;
   std::optional<ImportPiece> piece_;  // The piece that is being installed.
 };
 

@@ -77,7 +77,7 @@ class ImporterTest : public ::testing::Test {
     const auto add = [&](absl::string_view, absl::string_view) {
       return ++count > 0;
     };
-    EXPECT_TRUE(store_.rows().ScanMetadata("import/piece", add).ok());
+    EXPECT_TRUE(store_.rows().ScanMetadata(kBulkMetadataPrefix, add).ok());
     return count;
   }
 
@@ -149,6 +149,40 @@ TEST_F(ImporterTest, ALateLeaseHasTheSameEffectAfterARestart) {
   EXPECT_TRUE(Stage(
       1, 1, "leases { ID: 5 TTL: 60 } " + DeleteAt(4, "a") + PutAt(5, "b")));
   EXPECT_TRUE(Apply(1, "commit { pieces: 2 }"));
+}
+
+TEST_F(ImporterTest, RenumberingKeepsTheOwnHistory) {
+  for (int i = 0; i < 5; ++i) Do("put { key: 'a' }");
+  EXPECT_TRUE(Stage(1, 0, PutAt(3, "b") + PutAt(4, "a") + PutAt(4, "c")));
+  EXPECT_TRUE(Apply(1, "commit { pieces: 1 revision: 4 renumber: true }"));
+  EXPECT_EQ(store_.rows().compacted(), 0);
+  EXPECT_THAT(KeysAt(8), ElementsAre("a 8/7", "b 7/7", "c 8/7"));
+}
+
+TEST_F(ImporterTest, AValueMaySpanPieces) {
+  EXPECT_FALSE(Stage(1, 0, "continuations: 1"));
+  EXPECT_TRUE(Stage(1, 0, PutAt(2, "a") + PutAt(3, "b") + "continuations: 9"));
+  EXPECT_TRUE(Stage(1, 1, "continued_value: 'w'"));
+  EXPECT_TRUE(Stage(1, 2, "continued_value: 'x'"));
+  EXPECT_TRUE(Apply(1, "commit { pieces: 3 }"));
+  EXPECT_EQ(store_.rows().Get("b").value()->value, "vwx");
+}
+
+TEST_F(ImporterTest, OnlyTheFollowerWritesToAFollowingStore) {
+  EXPECT_TRUE(Apply(9, "follow: 7"));
+  EXPECT_FALSE(Apply(8, "follow: 7"));
+  EXPECT_FALSE(Apply(8, "follow: 6 follower: 9"));
+  EXPECT_TRUE(Apply(1, "follower: 9 piece { " + PutAt(2, "a", 5) + "}"));
+  EXPECT_FALSE(Stage(2, 0, PutAt(2, "b")));
+  EXPECT_TRUE(Apply(1, "follower: 9 commit { pieces: 1 }"));
+  const auto digest = store_.machine().digest();
+  for (const char* request :
+       {"put { key: 'a' }", "delete_range { key: 'a' }",
+        "txn { success { request_put { key: 'a' } } }", "lease_grant { ID: 1 }",
+        "lease_revoke { ID: 5 }", "leases_expired { term: 1 ids: 5 }"}) {
+    Do(request);
+    EXPECT_EQ(store_.machine().digest(), digest) << request;
+  }
 }
 
 TEST(LostRevisionsTest, AreSkippedOncePerEpoch) {

@@ -105,6 +105,14 @@ void LeaseTable::Grant(LeaseId id, int64_t ttl_seconds,
   notes->push_back({.name = LeaseMetadataName(id), .value = std::move(value)});
 }
 
+void LeaseTable::SetTtl(LeaseId id, int64_t ttl_seconds,
+                        std::vector<MetadataEdit>* notes) {
+  auto keys = std::exchange(leases_.at(id).keys, {});
+  End(id, notes);
+  Grant(id, ttl_seconds, notes);
+  leases_.at(id).keys = std::move(keys);
+}
+
 void LeaseTable::End(LeaseId id, std::vector<MetadataEdit>* notes) {
   const auto lease = leases_.find(id);
   JACO_CHECK_MSG(lease != leases_.end() && lease->second.keys.empty(), "lease ",

@@ -53,6 +53,9 @@ class LeaseTable {
 
   // Adds a lease. `id` must not be in use.
   void Grant(LeaseId id, int64_t ttl_seconds, std::vector<MetadataEdit>* notes);
+  // Changes the TTL of an existing lease.
+  void SetTtl(LeaseId id, int64_t ttl_seconds,
+              std::vector<MetadataEdit>* notes);
   // Removes a lease, which must have no keys attached.
   void End(LeaseId id, std::vector<MetadataEdit>* notes);
   // Moves the changed key from its previous lease, if any, to its new lease, if

@@ -140,6 +140,9 @@ std::optional<Hash128> Machine::digest() const {
 
 absl::StatusOr<MachineStep> Machine::Run(int64_t rows_max) {
   if (absl::Status s = Check(*command_); !s.ok()) return s;
+  if (importer_.following() && IsClientWrite(*command_)) {
+    return MakeError(Error::kFollowing);
+  }
   switch (command_->payload_case()) {
     case Command::kPut:
       return Put(command_->put());

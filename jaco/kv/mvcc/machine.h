@@ -97,6 +97,7 @@ class Machine {
   // Returns true while an import is partly applied, even if the machine was
   // reopened in that state. Clients must not see the store during that time.
   bool installing() const { return importer_.installing(); }
+  const Importer& importer() const { return importer_; }
 
   // Returns a hash of the keys, leases and revision that does not depend on
   // compaction. Returns nullopt while a command with several revisions is

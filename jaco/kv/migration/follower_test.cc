@@ -1,0 +1,172 @@
+#include "jaco/kv/migration/follower.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/base/prng.h"
+#include "jaco/kv/migration/testing/busy_source.h"
+#include "jaco/kv/mvcc/testing.h"
+#include "jaco/kv/proto/kv.pb.h"
+
+namespace jaco::kv::testing {
+namespace {
+
+using ::testing::HasSubstr;
+
+// Some steps time out, and are applied later, twice or never.
+class UnreliableTarget final : public FollowTarget {
+ public:
+  explicit UnreliableTarget(uint64_t seed) : prng_(seed) {}
+
+  absl::StatusOr<etcdserverpb::RangeResponse> Range(
+      const etcdserverpb::RangeRequest& request) override {
+    auto response = store.Range(request).value();
+    for (mvccpb::KeyValue& kv : *response.mutable_kvs()) {
+      if (kv.key() == corrupt_key) kv.set_version(99);
+    }
+    return response;
+  }
+  absl::StatusOr<etcdserverpb::LeaseLeasesResponse> Leases() override {
+    return LeasesOf(store);
+  }
+  absl::StatusOr<ImportStatus> ReadStatus() override {
+    ImportStatus status;
+    status.mutable_header()->set_revision(store.rows().revision());
+    status.set_compact_revision(store.rows().compacted());
+    status.set_has_users(users > 0);
+    *status.mutable_state() = store.machine().importer().state();
+    return status;
+  }
+  absl::StatusOr<etcdserverpb::TxnResponse> Apply(
+      const ImportStep& step) override {
+    if (!late_.empty() && prng_.Between(0, 5) == 0) {
+      store.Apply(late_[prng_.Between(0, late_.size() - 1)]);
+    }
+    Command command;
+    *command.mutable_import_step() = step;
+    if (prng_.Between(0, 15) != 0) {
+      return std::get<etcdserverpb::TxnResponse>(store.Apply(command).response);
+    }
+    late_.push_back(command);
+    if (prng_.Between(0, 1) == 0) store.Apply(command);
+    store.Reopen();
+    return absl::UnavailableError("injected");
+  }
+  absl::Status ReplaceUsers(const EtcdAuth& auth) override {
+    users = auth.users.size();
+    return absl::OkStatus();
+  }
+
+  TestKvStore store;
+  size_t users = 0;
+  std::string corrupt_key;
+
+ private:
+  Prng prng_;
+  std::vector<Command> late_;
+};
+
+struct Migration {
+  explicit Migration(uint64_t seed) : source(seed), target(~seed) {}
+
+  Follower Start(bool switch_over) {
+    return Follower(&source, &target,
+                    {.id = ++commands << 32, .switch_over = switch_over},
+                    [this](const std::string& line) { output += line; });
+  }
+  // Runs until the follower is done or has failed permanently.
+  static absl::Status Run(Follower& follower, uint64_t steps = 1000) {
+    for (; steps > 0 && !follower.done(); --steps) {
+      const absl::Status status = follower.Step(/*poll=*/steps % 3 == 0);
+      if (!status.ok() && !absl::IsUnavailable(status)) return status;
+    }
+    return absl::OkStatus();
+  }
+  std::string ErrorOfSwitch() {
+    Follower follower = Start(/*switch_over=*/true);
+    const absl::Status status = Run(follower);
+    EXPECT_FALSE(source.frozen());
+    return std::string(status.message());
+  }
+
+  BusySource source;
+  UnreliableTarget target;
+  uint64_t commands = 0;
+  std::string output;
+};
+
+TEST(FollowerTest, MakesAnExactCopyDespiteFaultsAndRestarts) {
+  int overtaken = 0;
+  for (uint64_t seed = 0; seed < 150; ++seed) {
+    SCOPED_TRACE(seed);
+    Migration run(seed);
+    for (const bool switch_over : {false, false, true}) {
+      run.source.Work(seed % 30);
+      run.source.AddUser(absl::StrCat(run.commands));
+      Follower killed = run.Start(switch_over);
+      ASSERT_EQ(Migration::Run(killed, seed % 7), absl::OkStatus());
+    }
+    Follower follower = run.Start(/*switch_over=*/true);
+    ASSERT_EQ(Migration::Run(follower), absl::OkStatus());
+    ASSERT_EQ(follower.phase(), Follower::Phase::kSwitched);
+    TestKvStore& source = run.source.store();
+    TestKvStore& target = run.target.store;
+    ASSERT_TRUE(run.source.frozen());
+    ASSERT_EQ(target.machine().digest(), source.machine().digest());
+    for (Revision at = 1; at <= source.rows().revision(); ++at) {
+      const std::string range =
+          absl::StrCat("range { key: 'a' range_end: '~' revision: ", at, " }");
+      ASSERT_EQ(target.Do(range), source.Do(range));
+    }
+    EXPECT_EQ(run.target.users, 3u);
+    EXPECT_EQ(target.Do("put { key: 'a' }"), source.Do("put { key: 'a' }"));
+    overtaken += absl::StrContains(run.output, "new snapshot") ? 1 : 0;
+  }
+  EXPECT_GT(overtaken, 20);
+}
+
+TEST(FollowerTest, ALaterCommandTakesOver) {
+  Migration run(1);
+  Follower first = run.Start(/*switch_over=*/false);
+  Follower second = run.Start(/*switch_over=*/false);
+  for (Follower* follower : {&first, &second, &first, &second}) {
+    EXPECT_EQ(Migration::Run(*follower, 20), absl::OkStatus());
+  }
+  EXPECT_EQ(first.phase(), Follower::Phase::kReplaced);
+  EXPECT_FALSE(second.done());
+  run.source.set_id(8);
+  EXPECT_THAT(run.ErrorOfSwitch(), HasSubstr("is a copy of cluster 7"));
+}
+
+TEST(FollowerTest, ADifferencePreventsTheSwitch) {
+  Migration run(1);
+  for (int i = 0; i < 40; ++i) {
+    run.source.store().Do(absl::StrCat("put { key: 'a", i, "' }"));
+  }
+  run.target.corrupt_key = "a9";
+  EXPECT_THAT(run.ErrorOfSwitch(), HasSubstr("key \"a9\" differs"));
+}
+
+TEST(FollowerTest, RefusesATargetThatIsInUse) {
+  for (const char* use : {"put { key: 'a' }", "lease_grant { ID: 1 }"}) {
+    Migration run(1);
+    run.target.store.Do(use);
+    EXPECT_THAT(run.ErrorOfSwitch(), HasSubstr("only a new cluster"));
+  }
+  Migration run(1);
+  run.target.users = 1;
+  EXPECT_THAT(run.ErrorOfSwitch(), HasSubstr("--replace-users"));
+}
+
+}  // namespace
+
+}  // namespace jaco::kv::testing
