@@ -150,6 +150,7 @@ void KvApplier::Flush(ApplyBatch& batch) {
     return;
   batch.defragments = std::exchange(defragment_, false);
   if (batch.defragments) backend_->Defragment();
+  if (machine_->installing()) split_import_ = last_import_;
   batch.flush_job = backend_->BeginFlush();
 }
 
@@ -274,6 +275,7 @@ absl::Status KvApplier::BeginNext() {
   }
   ending_ = EndedBy(command);
   if (command.import_step().has_commit()) last_import_ = entry.id.index;
+  if (machine_->installing()) split_import_ = last_import_;
   machine_->Begin(entry.id.index, entry.id.term, std::move(command));
   return absl::OkStatus();
 }
@@ -307,9 +309,11 @@ void KvApplier::ReportLeaseChanges(raft::LogIndex index,
     batch.leases.push_back(
         {.id = granted->id(), .ttl_seconds = granted->ttl()});
   }
-  if (index == last_import_) {
+  const kv::Importer& importer = machine_->importer();
+  if (index == last_import_ && !importer.following()) {
     for (const auto& [id, lease] : machine_->leases().leases()) {
-      batch.leases.push_back({id, lease.ttl_seconds, /*may_be_known=*/true});
+      batch.leases.push_back(
+          {id, lease.ttl_seconds, /*may_be_known=*/!importer.HasRenewed(id)});
     }
   }
   for (const kv::LeaseId id : ending_) {
@@ -342,7 +346,7 @@ absl::Status KvApplier::Answer(ApplyBatch& batch) {
   for (std::unique_ptr<PendingRead>& read : batch.reads) {
     // A backup must not be taken from a flush in the middle of an import.
     if (read->durable.value() != 0) {
-      read->durable = std::max(read->durable, last_import_);
+      read->durable = std::max(read->durable, split_import_);
     }
     if (!status.ok() || steps == kStepsPerBatch || !MayAnswer(*read)) {
       waiting.push_back(std::move(read));

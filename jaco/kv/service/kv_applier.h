@@ -214,6 +214,8 @@ class KvApplier {
   bool must_set_aside_ = false;
   raft::LogIndex highest_;
   raft::LogIndex last_import_;  // The latest entry that commits an import.
+  // The latest such entry of which a flush may have written only a part.
+  raft::LogIndex split_import_;
   DigestHistory digests_;
 
   std::deque<KeyEntry> entries_;

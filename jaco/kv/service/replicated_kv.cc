@@ -113,6 +113,9 @@ KeyLeases::Hooks ReplicatedKv::LeaseHooks() {
                 [](ReadContext store,
                    int64_t) -> absl::StatusOr<std::optional<Granted>> {
                   Granted all;
+                  // Only the source expires the leases of a store that follows
+                  // it.
+                  if (store.machine.importer().following()) return all;
                   for (const auto& [id, lease] :
                        store.machine.leases().leases()) {
                     all.push_back({id, lease.ttl_seconds});
@@ -175,6 +178,10 @@ absl::Status ReplicatedKv::Admit(absl::string_view command) {
   if (!fence_.Passes(*node_->raft(), *payload)) {
     return MakeError(ErrorCode::kConflict,
                      etcd::ErrorText(etcd::Error::kAuthRevisionOld));
+  }
+  if (!alarm_fence_.Passes(*node_->raft(), space_.IsCorrupt(), *payload)) {
+    return MakeError(ErrorCode::kConflict,
+                     etcd::ErrorText(etcd::Error::kCorrupt));
   }
   absl::Status admitted = space_.Admit(*payload);
   // Run a batch to refresh the size, because space may have been freed.

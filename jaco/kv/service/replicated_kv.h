@@ -23,6 +23,7 @@
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/rocksdb/rocksdb_store.h"
 #include "jaco/kv/service/access_fence.h"
+#include "jaco/kv/service/alarm_fence.h"
 #include "jaco/kv/service/apply/flush_scheduler.h"
 #include "jaco/kv/service/apply/local_store.h"
 #include "jaco/kv/service/apply/read_queue.h"
@@ -125,6 +126,9 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
     return std::make_shared<KvRestorer>(store_.dir(), store_.factory());
   }
 
+  // Reads the status linearizably. Does not set `has_users`.
+  void ReadImportStatus(Done<kv::ImportStatus> done);
+
   // For integrity checks (jaco/ops/integrity).
 
   // Returns true if the store is open and not about to be replaced.
@@ -179,6 +183,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   CorruptionHandler on_corruption_ = [](const absl::Status&, bool) {};
   SpaceGuard space_;
   AccessFence fence_;
+  AlarmFence alarm_fence_;
   LocalStore store_;
   KeyLeases leases_;
   LeaseEndpoint lease_endpoint_;

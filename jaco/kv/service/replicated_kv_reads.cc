@@ -136,6 +136,23 @@ void ReplicatedKv::Leases(Done<etcdserverpb::LeaseLeasesResponse> done) {
       /*serializable=*/false);
 }
 
+void ReplicatedKv::ReadImportStatus(Done<kv::ImportStatus> done) {
+  using Response = kv::ImportStatus;
+  SubmitKeyRead(MakePendingRead<Response>(
+                    [](ReadContext store,
+                       int64_t) -> absl::StatusOr<std::optional<Response>> {
+                      const kv::Store& rows = store.backend.rows();
+                      Response response;
+                      response.mutable_header()->set_revision(rows.revision());
+                      response.set_compact_revision(rows.compacted());
+                      *response.mutable_state() =
+                          store.machine.importer().state();
+                      return response;
+                    },
+                    WithHeader<Response>(store_, std::move(done))),
+                /*serializable=*/false);
+}
+
 void ReplicatedKv::Probe(absl::AnyInvocable<void(absl::Status)> done) {
   store_.reads().Submit(
       MakePendingRead<bool>(
