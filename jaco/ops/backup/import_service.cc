@@ -15,6 +15,7 @@
 #include "jaco/kv/mvcc/importer.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/error_cause.h"
+#include "jaco/raft/raft.h"
 #include "jaco/raft/types.h"
 
 namespace jaco::server {
@@ -51,16 +52,6 @@ absl::Status ImportService::CheckStep(const kv::ImportStep& step) const {
     return MakeError(ErrorCode::kDataLoss,
                      "cannot import keys while the corruption alarm is active");
   }
-  // Leave room for other clients, whose writes would otherwise raise the alarm.
-  const uint64_t quota = keys_->space().quota_bytes();
-  if (!step.piece().events().empty() && quota != 0 &&
-      keys_->space().bytes() + step.ByteSizeLong() > quota - quota / 4) {
-    return MakeError(
-        ErrorCode::kDiskFull,
-        absl::StrCat(
-            "the import would fill more than three quarters of the quota of ",
-            quota, " bytes: raise keys_quota_bytes"));
-  }
   return kv::CheckImportStep(step);
 }
 
@@ -72,7 +63,6 @@ void ImportService::Apply(kv::ImportStep step,
                reply = std::move(reply)](absl::Status status) mutable {
     if (status.ok()) status = CheckStep(step);
     if (!status.ok()) return reply(std::move(status));
-    if (step.has_piece()) AbortWhenIdle(step.id());
     kv::Command command;
     *command.mutable_import_step() = std::move(step);
     keys_->Write(std::move(command),
@@ -111,17 +101,46 @@ void ImportService::ReplaceUsers(const Caller& caller, fsm::KeyAccessSet users,
   });
 }
 
-// Aborting an import that has already ended has no effect.
-void ImportService::AbortWhenIdle(uint64_t id) {
-  env::EventLoop& loop = *node_->env().loop;
-  loop.Cancel(idle_timer_);
-  idle_timer_ = loop.After(kIdleTimeout, [this, id] {
-    idle_timer_ = 0;
-    kv::ImportStep step;
-    step.set_id(id);
-    step.set_abort(true);
-    Apply(std::move(step), [](const auto&) {});
+void ImportService::ReadStatus(Reply<kv::ImportStatus> reply) {
+  node_->Read([this, reply = std::move(reply)](absl::Status read) mutable {
+    if (read.ok()) read = CheckLevel();
+    if (!read.ok()) return reply(std::move(read));
+    keys_->ReadImportStatus(
+        [this, reply = std::move(reply)](
+            absl::StatusOr<kv::ImportStatus> status) mutable {
+          if (!status.ok()) return reply(ImportErrorOf(status.status()));
+          const auto& roles = node_->state().Get<fsm::RoleState>();
+          status->set_has_users(roles.enabled() || !roles.users().empty() ||
+                                !roles.roles().empty());
+          reply(std::move(status));
+        });
   });
+}
+
+void ImportService::Start() {
+  idle_timer_ = node_->env().loop->After(kIdleTimeout, [this] {
+    Start();
+    const raft::Raft* const raft = node_->raft();
+    if (raft == nullptr || raft->role() != raft::Role::kLeader ||
+        node_->state().keys_since().value() == 0) {
+      return;
+    }
+    ReadStatus([this](const absl::StatusOr<kv::ImportStatus>& status) {
+      if (status.ok()) AbortIfIdle(status->state());
+    });
+  });
+}
+
+void ImportService::AbortIfIdle(const kv::ImportState& state) {
+  const kv::ImportState before = std::exchange(last_seen_, state);
+  if (state.pieces() == 0 || state.id() != before.id() ||
+      state.pieces() != before.pieces()) {
+    return;
+  }
+  kv::ImportStep step;
+  step.set_id(state.id());
+  step.set_abort(true);
+  Apply(std::move(step), [](const auto&) {});
 }
 
 }  // namespace jaco::server

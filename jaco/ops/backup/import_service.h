@@ -1,8 +1,6 @@
 #ifndef JACO_OPS_BACKUP_IMPORT_SERVICE_H_
 #define JACO_OPS_BACKUP_IMPORT_SERVICE_H_
 
-#include <cstdint>
-
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/auth/role/role_state.pb.h"
@@ -22,7 +20,8 @@ namespace jaco::server {
 class ImportService final : public Service {
  public:
   static constexpr absl::string_view kName = "import";
-  // An import is aborted if this server receives no step of it for this long.
+  // The leader looks at the staged pieces at this interval, and aborts an
+  // import that has made no progress.
   static constexpr Duration kIdleTimeout = Seconds(600);
 
   // Both arguments must outlive the service.
@@ -33,6 +32,9 @@ class ImportService final : public Service {
   ImportService(const ImportService&) = delete;
   ImportService& operator=(const ImportService&) = delete;
 
+  void Start() override;
+
+  void ReadStatus(Reply<kv::ImportStatus> reply);
   // Applies `step`. Fails with validation_failed, with config_mismatch if a
   // server is too old, with disk_full above the quota, with data_loss during a
   // corruption alarm, or with the errors of any write.
@@ -45,11 +47,12 @@ class ImportService final : public Service {
  private:
   absl::Status CheckLevel() const;
   absl::Status CheckStep(const kv::ImportStep& step) const;
-  void AbortWhenIdle(uint64_t id);
+  void AbortIfIdle(const kv::ImportState& state);
 
   NodeHandle* const node_;
   ReplicatedKv* const keys_;
   env::TimerId idle_timer_ = 0;
+  kv::ImportState last_seen_;
 };
 
 }  // namespace jaco::server
