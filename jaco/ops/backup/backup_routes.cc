@@ -8,12 +8,11 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
-#include "jaco/kv/proto/gateway_json.h"
 #include "jaco/net/api/nomad_paths.h"
 #include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_json.h"
 #include "jaco/ops/backup/gathering.h"
-#include "jaco/ops/backup/import_service.h"
+#include "jaco/ops/backup/import_routes.h"
 
 namespace jaco::net {
 namespace {
@@ -119,28 +118,6 @@ void RestoreSnapshot(RouteCall call) {
               }));
 }
 
-void ImportKeys(RouteCall call) {
-  auto* const service = call.services().Find<server::ImportService>();
-  if (service == nullptr) {
-    return call.answer.Fail(
-        MakeError(ErrorCode::kNotFound, "this server has no key store"));
-  }
-  kv::ImportStep step;
-  const absl::Status parsed = etcd::ParseGatewayJson(&call.body, &step);
-  if (!parsed.ok()) {
-    return call.answer.Fail(
-        MakeError(ErrorCode::kParseFailed, parsed.message()));
-  }
-  const auto encode = [](const etcdserverpb::TxnResponse& response) {
-    HttpResponse http;
-    etcd::AppendGatewayJson(response, &http.body);
-    return http;
-  };
-  service->Apply(
-      std::move(step),
-      std::move(call.answer).Then<etcdserverpb::TxnResponse>(encode));
-}
-
 constexpr RouteTraits kArchive = {.archive = true};
 
 constexpr Route kBackupRoutes[] = {
@@ -157,6 +134,14 @@ constexpr Route kBackupRoutes[] = {
      Access::kOperator,
      ReadFrom::kNothing,
      ImportKeys,
+     {.has_value = true}},
+    {"POST", "/v1/etcd/kv/import/status", Access::kOperator, ReadFrom::kNothing,
+     ReadImportStatus},
+    {"POST",
+     "/v1/etcd/kv/import/users",
+     Access::kPrivileged,
+     ReadFrom::kNothing,
+     ImportUsers,
      {.has_value = true}},
 };
 
