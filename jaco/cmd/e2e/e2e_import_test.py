@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import shutil
+import subprocess
 import sys
 import unittest
 
@@ -53,7 +54,7 @@ class ImportTest(unittest.TestCase):
             host, client = self.new_cluster()
             said = host.command('kv', 'import', str(SAVED / name))
             self.assertIn('Imported 2 keys as of revision 7 and 1 lease', said)
-            self.assertIn('users and roles were not imported', said)
+            self.assertIn('Users: 1, roles: 1', said)
             revision, keys = state(client)
             self.assertEqual(revision, 7)
             self.assertEqual(keys[0], {
@@ -103,8 +104,62 @@ class ImportTest(unittest.TestCase):
             self.assertEqual(state(client)[1], keys)
             seen = state(client)[0]
 
+    def test_history_that_exceeds_the_quota_is_left_out(self):
+        _, original = self.new_source()
+        host, client = self.new_cluster(keys_quota_bytes=600_000)
+        self.assertIn('Old revisions were not imported',
+                      host.command('kv', 'import', original.urls[0]))
+        self.assertEqual(state(client)[1], state(original)[1])
+        host.command('kv', 'put', 'still', 'writable')
+
+    def test_a_cluster_with_later_revisions_keeps_its_history(self):
+        host, client = self.new_source()
+        before = state(client, 5)[1]
+        for flags in ([], ['--incremental']):
+            self.assertIn('Imported 2 keys', host.command(
+                'kv', 'import', str(SAVED / 'etcd-3.5'), '--force', *flags))
+            self.assertEqual(state(client, 5)[1], before)
+
+    def follow(self, host, url):
+        """Returns the process of --follow once it is ready to switch."""
+        process = self.enterContext(subprocess.Popen(
+            [JACO, '--socket', host.socket, 'kv', 'import', url, '--follow'],
+            stdout=subprocess.PIPE, text=True))
+        self.addCleanup(process.kill)
+        self.assertTrue(any('ready to' in line for line in process.stdout))
+        return process
+
+    def test_follow_and_switch(self):
+        source, original = self.new_source()
+        host, client = self.new_cluster()
+        follower = self.follow(host, original.urls[0])
+        self.assertIn('read-only', host.jaco('kv', 'put', 'a', 'b').stderr)
+        source.command('kv', 'put', 'late', 'x')
+        login = {'name': 'root', 'password': 'secret'}
+        original.post('/v3/auth/user/add', login)
+        original.post('/v3/auth/user/grant', {'user': 'root', 'role': 'root'})
+        for _ in range(2):
+            self.assertIn('Switched at revision 15', host.command(
+                'kv', 'import', original.urls[0], '--switch'))
+        self.assertEqual(follower.wait(20), 0)
+        self.assertEqual(source.jaco('kv', 'del', 'late').returncode, 1)
+        for revision in (5, 0):
+            self.assertEqual(state(client, revision), state(original, revision))
+        host.command('kv', 'put', 'a', 'b')
+        client.post('/v3/auth/enable', {})
+        self.assertIn('token', client.post('/v3/auth/authenticate', login))
+
+    def test_unfollow_skips_the_revisions_that_may_be_lost(self):
+        source, original = self.new_source()
+        host, client = self.new_cluster()
+        self.follow(host, original.urls[0])
+        source.kill()
+        self.assertIn('up to revision 14', host.command('kv', 'unfollow'))
+        host.command('kv', 'put', 'a', 'b')
+        self.assertGreater(state(client)[0], 10**9)
+
     def test_a_failed_import_changes_nothing(self):
-        host, client = self.new_cluster(keys_quota_bytes=1 << 20)
+        host, client = self.new_cluster(keys_quota_bytes=200_000)
 
         def expect_error(error, *arguments):
             done = host.jaco('kv', 'import', *arguments)
@@ -121,7 +176,8 @@ class ImportTest(unittest.TestCase):
             expect_error(error, str(path))
             self.assertEqual(path.read_bytes(), contents)
         url = self.new_source()[1].urls[0]
-        expect_error('too_large', url, '--max-mib', '0')
+        expect_error('exact copy', url, '--follow', '--prefix', 'k')
+        expect_error('cluster itself', client.urls[0], '--switch')
         expect_error('Nothing was imported', url)
         status, _ = host.call('POST', '/v1/etcd/kv/import', json.dumps(
             {'id': 1, 'piece': {'events': [{}]}}))

@@ -1,7 +1,7 @@
 #include "jaco/ops/cli/atomic_import.h"
 
 #include <algorithm>
-#include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -19,6 +19,7 @@
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/proto/kv.pb.h"
 #include "jaco/ops/cli/command_clash.h"
+#include "jaco/ops/cli/import_client.h"
 #include "jaco/ops/cli/import_upload.h"
 
 namespace jaco::cmd {
@@ -34,49 +35,87 @@ class AtomicImport {
         etcd_(etcd),
         options_(*options),
         target_(session),
-        upload_(session) {}
+        client_(session) {}
 
   int Run() {
-    absl::StatusOr<kv::ImportPlan> plan = MakePlan();
+    const absl::StatusOr<kv::ImportStatus> before = client_.ReadStatus();
+    if (!before.ok()) return Fail(session_, before.status());
+    before_ = *before;
+    if (before_.state().follower() != 0) {
+      return Fail(
+          session_,
+          MakeError(
+              ErrorCode::kConflict,
+              "this cluster follows another one: add --follow or --switch"));
+    }
+    if (!is_new()) {
+      absl::StrAppend(
+          &source_.notes, "This cluster had already used the revisions up to ",
+          before_.header().revision(),
+          ", so imported keys from those revisions got later ones.\n");
+    }
+    return Import(is_new() && options_.prefix.empty() &&
+                  !options_.bump_revision);
+  }
+
+ private:
+  bool is_new() const {
+    return before_.header().revision() == kv::kFirstRevision;
+  }
+
+  int Import(bool with_history) {
+    absl::StatusOr<kv::ImportPlan> plan = kv::ImportPlan::Make(
+        source_.history.get(),
+        {.prefix = options_.prefix, .with_history = with_history});
     absl::Status status = plan.status();
-    if (status.ok()) status = CheckSize(*plan);
     if (status.ok() && !options_.force) status = CheckOverlap(*plan);
     if (!status.ok()) return Fail(session_, status);
     RememberInterruption();
+    upload_.emplace(&session_);
     status = StagePieces(*plan);
     if (session_.world().err_is_terminal) session_.Tell("\n");
+    if (with_history && !status.ok() &&
+        CodeOf(status) == ErrorCode::kDiskFull && upload_->Abort()) {
+      source_.notes +=
+          "Old revisions were not imported, because they exceed the quota or "
+          "the disk space.\n";
+      return Import(/*with_history=*/false);
+    }
+    if (status.ok()) status = ImportUsers();
     if (!status.ok()) return Abort(status);
     const absl::StatusOr<kv::Revision> revision = Commit(plan->commit());
     return revision.ok() ? Report(*plan, *revision) : Abort(revision.status());
   }
 
- private:
-  absl::StatusOr<kv::ImportPlan> MakePlan() {
-    const auto revision = ReadRevision(target_, options_.prefix);
-    if (!revision.ok()) return revision.status();
-    const bool is_new = *revision == kv::kFirstRevision;
-    if (!is_new) {
-      absl::StrAppend(
-          &source_.notes, "This cluster had already used the revisions up to ",
-          *revision,
-          ", so imported keys from those revisions got later ones.\n");
+  // Runs before the commit, so that the keys are never readable without a
+  // password. By default, leaves a cluster alone that may have its own clients.
+  absl::Status ImportUsers() {
+    const kv::EtcdAuth& auth = source_.auth;
+    if (options_.skip_users || (auth.users.empty() && auth.roles.empty())) {
+      return absl::OkStatus();
     }
-    return kv::ImportPlan::Make(
-        source_.history.get(),
-        {.prefix = options_.prefix,
-         .with_history =
-             is_new && options_.prefix.empty() && !options_.bump_revision});
-  }
-
-  absl::Status CheckSize(const kv::ImportPlan& plan) const {
-    const int64_t mib = (plan.bytes() + (1 << 20) - 1) >> 20;
-    if (mib <= options_.max_mib) return absl::OkStatus();
-    return MakeError(
-        ErrorCode::kTooLarge,
-        absl::StrCat("every server would hold ", mib,
-                     " MiB in memory during the import, but --max-mib is ",
-                     options_.max_mib,
-                     ": raise it, compact the source, or use --incremental"));
+    if (!options_.replace_users &&
+        (!is_new() || before_.has_users() || !options_.prefix.empty())) {
+      source_.notes +=
+          "The source's users and roles were not imported. To replace those of "
+          "this cluster, add --replace-users.\n";
+      return absl::OkStatus();
+    }
+    const absl::Status status = client_.ReplaceUsers(auth);
+    const bool is_refused = !status.ok() && !absl::IsUnavailable(status) &&
+                            !absl::IsCancelled(status);
+    sent_users_ = !is_refused;
+    if (is_refused && !options_.replace_users) {
+      session_.Tell(
+          absl::StrCat("Warning: users and roles were not imported, and "
+                       "authentication was not enabled: ",
+                       status.message(), "\n"));
+      return absl::OkStatus();
+    }
+    absl::StrAppend(&source_.notes, "Users: ", auth.users.size(),
+                    ", roles: ", auth.roles.size(), ". Authentication is ",
+                    auth.enabled ? "enabled" : "disabled", ".\n");
+    return status;
   }
 
   absl::Status CheckOverlap(const kv::ImportPlan& plan) {
@@ -102,7 +141,7 @@ class AtomicImport {
     while (!plan.done()) {
       absl::StatusOr<kv::ImportPiece> piece = plan.NextPiece();
       if (!piece.ok()) return piece.status();
-      const absl::Status status = upload_.Stage(*std::move(piece));
+      const absl::Status status = upload_->Stage(*std::move(piece));
       if (!status.ok()) return status;
       if (session_.world().err_is_terminal) {
         session_.Tell(absl::StrCat("\rSent ", plan.bytes_taken() >> 10, " of ",
@@ -122,10 +161,15 @@ class AtomicImport {
     if (has_changed) {
       absl::StrAppend(&source_.notes, "The source has since reached revision ",
                       *latest,
-                      ". Those writes were not imported, so the revision was "
-                      "raised to make clients read the keys again.\n");
+                      ". Those writes were not imported; use --follow to copy "
+                      "a source that is in use.\n");
     }
-    if (has_changed || options_.bump_revision) {
+    if (!options_.bump_revision && !is_new() &&
+        before_.header().revision() >= std::max(*latest, commit.revision())) {
+      // No revision goes back, so the cluster can keep its own history.
+      commit.set_renumber(true);
+      commit.clear_compact_revision();
+    } else if (has_changed || options_.bump_revision) {
       commit.set_revision(
           kv::RevisionAfterLoss(std::max(*latest, commit.revision()),
                                 absl::ToUnixMicros(absl::Now())));
@@ -135,16 +179,26 @@ class AtomicImport {
           "If clients have seen revisions that are newer than the file, repeat "
           "the command with --force --bump-revision before they connect.\n";
     }
-    return upload_.Commit(commit);
+    return upload_->Commit(commit);
   }
 
   int Abort(const absl::Status& why) {
     constexpr int kSignalExitBase = 128;
     const int code = absl::IsCancelled(why) ? kSignalExitBase + Interruption()
                                             : Fail(session_, why);
-    session_.Tell(upload_.Abort() ? "Nothing was imported.\n"
-                                  : "Either all keys were imported or none: "
-                                    "check with `jaco kv get`.\n");
+    const bool is_aborted = upload_->Abort();
+    if (sent_users_ && is_aborted && !before_.has_users()) {
+      sent_users_ = !client_.ReplaceUsers({}).ok();
+    }
+    if (!is_aborted) {
+      session_.Tell(
+          "Either all keys were imported or none: check with `jaco kv get`.\n");
+    } else if (sent_users_) {
+      session_.Tell(
+          "No key was imported, but the users and roles may have been.\n");
+    } else {
+      session_.Tell("Nothing was imported.\n");
+    }
     return code;
   }
 
@@ -166,7 +220,10 @@ class AtomicImport {
   KvClient* const etcd_;
   const ImportOptions& options_;
   SessionKvClient target_;
-  ImportUpload upload_;
+  ImportClient client_;
+  std::optional<ImportUpload> upload_;
+  kv::ImportStatus before_;
+  bool sent_users_ = false;
 };
 
 }  // namespace

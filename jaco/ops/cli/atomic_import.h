@@ -1,7 +1,6 @@
 #ifndef JACO_OPS_CLI_ATOMIC_IMPORT_H_
 #define JACO_OPS_CLI_ATOMIC_IMPORT_H_
 
-#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
@@ -16,7 +15,8 @@ struct ImportOptions {
   std::string prefix;
   bool force = false;
   bool bump_revision = false;
-  uint32_t max_mib = 2048;
+  bool skip_users = false;
+  bool replace_users = false;
 };
 
 // Imports all selected keys of `source` or none, prints the result and returns

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -24,7 +25,10 @@
 #include "jaco/ops/cli/command_clash.h"
 #include "jaco/ops/cli/command_copy.h"
 #include "jaco/ops/cli/etcd_client.h"
+#include "jaco/ops/cli/history_kv_client.h"
+#include "jaco/ops/cli/import_client.h"
 #include "jaco/ops/cli/import_source.h"
+#include "jaco/ops/cli/live_import.h"
 
 namespace jaco::cmd {
 namespace {
@@ -38,6 +42,8 @@ struct CopyOptions : ImportOptions {
   std::string password_file;
   std::string resume;
   bool incremental = false;
+  bool follow = false;
+  bool switch_over = false;
   PassphraseOptions seal;
 };
 
@@ -53,6 +59,36 @@ std::string Bar(const KeyCopy::Progress& progress) {
                       progress.all, " keys");
 }
 
+// Returns the address with the user's password.
+absl::StatusOr<EtcdAddress> AddressOf(const CopyOptions& options,
+                                      const CliWorld& world) {
+  EtcdAddress address = options.etcd;
+  if (address.user.empty()) return address;
+  auto password = FindSecret(kPassword, options.password_file,
+                             absl::StrCat("Password of ", address.user), world);
+  if (!password.ok()) return password.status();
+  address.password = *std::move(password);
+  return address;
+}
+
+absl::Status CheckCopyOptions(const CopyOptions& options) {
+  const bool is_incremental = options.incremental || !options.resume.empty();
+  if (options.replace_users && (options.skip_users || is_incremental)) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "--replace-users cannot be used with --skip-users, "
+                     "--incremental or --resume");
+  }
+  if ((options.follow || options.switch_over) &&
+      (is_incremental || options.force || options.bump_revision ||
+       !options.prefix.empty())) {
+    return MakeError(
+        ErrorCode::kValidationFailed,
+        "--follow and --switch make an exact copy, so they cannot be used with "
+        "--prefix, --force, --bump-revision, --incremental or --resume");
+  }
+  return absl::OkStatus();
+}
+
 class CopyCommand {
  public:
   // `session` and `options` must outlive this object. `name` is "import" or
@@ -64,6 +100,10 @@ class CopyCommand {
         ours_(session) {}
 
   int Run() {
+    if (absl::Status s = CheckCopyOptions(options_); !s.ok()) {
+      return Fail(*session_, s);
+    }
+    if (options_.follow || options_.switch_over) return Follow();
     if (is_import()) ProbeTarget();
     if (is_import() && !absl::StrContains(options_.etcd.url, "://")) {
       if (!is_atomic()) return CopyFile();
@@ -83,15 +123,19 @@ class CopyCommand {
 
  private:
   absl::StatusOr<std::unique_ptr<EtcdClient>> OpenEtcd() {
-    EtcdAddress address = options_.etcd;
-    if (!address.user.empty()) {
-      auto password = FindSecret(kPassword, options_.password_file,
-                                 absl::StrCat("Password of ", address.user),
-                                 session_->world());
-      if (!password.ok()) return password.status();
-      address.password = *std::move(password);
-    }
-    return EtcdClient::Create(address);
+    const auto address = AddressOf(options_, session_->world());
+    if (!address.ok()) return address.status();
+    return EtcdClient::Create(*address);
+  }
+
+  int Follow() {
+    const auto address = AddressOf(options_, session_->world());
+    if (!address.ok()) return Fail(*session_, address.status());
+    return FollowCluster(*session_, *address,
+                         {.id = NewImportId(),
+                          .switch_over = options_.switch_over,
+                          .skip_users = options_.skip_users,
+                          .replace_users = options_.replace_users});
   }
 
   // Selects the incremental copy if the servers are too old for an import or
@@ -115,11 +159,21 @@ class CopyCommand {
   }
 
   // Moves this cluster beyond the source's revision, so that the source's
-  // clients notice the switch.
-  absl::Status PassRevisionOf(KvClient* from) {
+  // clients notice the switch. That compacts the cluster's history, so a
+  // cluster that has one waits until the copy `has_ended`.
+  absl::Status PassRevisionOf(KvClient* from, bool has_ended) {
     if (!is_import() || !can_raise_revision_) return absl::OkStatus();
+    if (!has_ended) {
+      const auto ours = ReadRevision(ours_, options_.prefix);
+      if (!ours.ok()) return ours.status();
+      first_revision_ = *ours;
+      if (first_revision_ != kv::kFirstRevision) return absl::OkStatus();
+    }
     const auto revision = ReadRevision(*from, options_.prefix);
     if (!revision.ok()) return revision.status();
+    if (first_revision_ > *revision && !options_.bump_revision) {
+      return absl::OkStatus();
+    }
     return RaiseRevision(
         *session_,
         options_.bump_revision
@@ -127,9 +181,16 @@ class CopyCommand {
             : *revision + 1);
   }
 
-  // A file can only be read sequentially, so it is opened twice: once to
+  // An archive can only be read sequentially, so it is opened twice: once to
   // compare keys and once to copy them.
   int CopyFile() {
+    const auto snapshot = OpenEtcdSnapshot(options_.etcd.url);
+    if (!snapshot.ok()) return Fail(*session_, snapshot.status());
+    if (*snapshot != nullptr) {
+      HistoryKvClient rows;
+      const absl::Status loaded = rows.Load(**snapshot, session_->world());
+      return loaded.ok() ? Copy(&rows, &ours_, &rows) : Fail(*session_, loaded);
+    }
     const auto open = [this] {
       return ArchiveKvClient::Open(options_.etcd.url, options_.seal,
                                    session_->world());
@@ -152,7 +213,7 @@ class CopyCommand {
     } else if (absl::Status room = CheckSpace(same, to); !room.ok()) {
       return Fail(*session_, room);
     }
-    if (absl::Status s = PassRevisionOf(from); !s.ok()) {
+    if (absl::Status s = PassRevisionOf(from, /*has_ended=*/false); !s.ok()) {
       return Fail(*session_, s);
     }
     RememberInterruption();
@@ -162,7 +223,7 @@ class CopyCommand {
                                  : absl::CancelledError("interrupted");
     });
     absl::Status copied = copy.Run(options_.prefix, std::move(begin));
-    if (copied.ok()) copied = PassRevisionOf(from);
+    if (copied.ok()) copied = PassRevisionOf(from, /*has_ended=*/true);
     if (session_->world().err_is_terminal && copy.progress().copied > 0) {
       session_->Tell("\n");
     }
@@ -226,7 +287,40 @@ class CopyCommand {
   const std::string name_;
   SessionKvClient ours_;
   bool can_raise_revision_ = true;
+  kv::Revision first_revision_ = 0;  // Of this cluster, before the copy.
 };
+
+void AddEtcdCredentials(Command& command, CopyOptions* options) {
+  command
+      .Option(
+          "--etcd-ca-cert", &options->etcd.ca_cert,
+          "CA certificate file for verifying etcd (default: the system's CAs)")
+      .Option("--etcd-cert", &options->etcd.cert,
+              "Client certificate file to present to etcd")
+      .Option("--etcd-key", &options->etcd.key,
+              "Private key file for --etcd-cert")
+      .Option("--etcd-user", &options->etcd.user,
+              "User name for logging in to etcd")
+      .Option("--password-file", &options->password_file,
+              "File with the etcd user's password (or $JACO_PASSWORD); - is "
+              "standard input");
+}
+
+void AddFreeze(CommandLine& line) {
+  const auto options = std::make_shared<CopyOptions>();
+  Command command = line.Add(
+      "kv freeze",
+      "Make an etcd or jaco cluster read-only for a migration, until its alarm "
+      "is disarmed",
+      "kv freeze http://10.0.0.9:2379", [options](CliSession& session) {
+        const auto address = AddressOf(*options, session.world());
+        return address.ok() ? FreezeCluster(session, *address)
+                            : Fail(session, address.status());
+      });
+  command.Required("etcd", &options->etcd.url,
+                   "Client URLs of the cluster, separated by commas");
+  AddEtcdCredentials(command, options.get());
+}
 
 void AddCopy(CommandLine& line, const std::string& name,
              const std::string& help) {
@@ -243,12 +337,20 @@ void AddCopy(CommandLine& line, const std::string& name,
         .Flag("--bump-revision", &options->bump_revision,
               "Continue far above the source's revision; use this if clients "
               "have seen newer data")
-        .Option("--max-mib", &options->max_mib,
-                "Size limit of the import, which every server holds in memory "
-                "(default: 2048)")
-        .Flag("--incremental", &options->incremental,
-              "Write the keys one by one, without their revisions and versions "
-              "and without a size limit");
+        .Flag("--follow", &options->follow,
+              "Keep copying a running source, whose URLs may be separated by "
+              "commas; this cluster is read-only until --switch")
+        .Flag("--switch", &options->switch_over,
+              "Follow the source, verify the copy, stop the source's writes "
+              "with an alarm, and make this cluster writable")
+        .Flag("--skip-users", &options->skip_users,
+              "Do not import users and roles")
+        .Flag("--replace-users", &options->replace_users,
+              "Import users and roles even if this cluster is in use, and "
+              "delete its own")
+        .Flag(
+            "--incremental", &options->incremental,
+            "Write the keys one by one, without their revisions and versions");
   }
   command
       .Required("etcd", &options->etcd.url,
@@ -258,19 +360,8 @@ void AddCopy(CommandLine& line, const std::string& name,
       .Option("--prefix", &options->prefix, "Copy only keys with this prefix")
       .Flag("--force", &options->force, "Overwrite keys that already exist")
       .Option("--resume", &options->resume,
-              "Resume an interrupted copy at the position that it printed")
-      .Option(
-          "--etcd-ca-cert", &options->etcd.ca_cert,
-          "CA certificate file for verifying etcd (default: the system's CAs)")
-      .Option("--etcd-cert", &options->etcd.cert,
-              "Client certificate file to present to etcd")
-      .Option("--etcd-key", &options->etcd.key,
-              "Private key file for --etcd-cert")
-      .Option("--etcd-user", &options->etcd.user,
-              "User name for logging in to etcd")
-      .Option("--password-file", &options->password_file,
-              "File with the etcd user's password (or $JACO_PASSWORD); - is "
-              "standard input");
+              "Resume an interrupted copy at the position that it printed");
+  AddEtcdCredentials(command, options.get());
 }
 
 }  // namespace
@@ -279,6 +370,11 @@ void AddCopyCommands(CommandLine& line) {
   AddCopy(line, "import",
           "Import keys from a running etcd or a file into this cluster");
   AddCopy(line, "export", "Export the keys of this cluster to a running etcd");
+  AddFreeze(line);
+  line.Add("kv unfollow",
+           "Make this cluster writable after the source of `kv import "
+           "--follow` was lost",
+           "kv unfollow", StopFollowing);
 }
 
 }  // namespace jaco::cmd

@@ -128,19 +128,33 @@ absl::Status TakeSnapshotLine(std::string line, EtcdClient::TakeBytes take) {
 
 }  // namespace
 
+absl::StatusOr<net::HttpRemote> EtcdRemoteOf(const EtcdAddress& address) {
+  net::HttpRemote remote;
+  absl::Status status = SetTarget(address.url, &remote);
+  if (status.ok()) status = SetCertificates(address, &remote);
+  if (!status.ok()) return status;
+  return remote;
+}
+
+absl::string_view EtcdAdviceFor(absl::string_view message,
+                                const net::HttpRemote& remote) {
+  if (absl::StrContains(message, "is not trusted")) {
+    return "pass its CA certificate with `--etcd-ca-cert`";
+  }
+  return AdviceFor(message, remote.tls, !remote.certificates.empty());
+}
+
 EtcdClient::EtcdClient(net::HttpRemote remote)
     : remote_(std::move(remote)),
       conversation_(std::make_unique<net::HttpConversation>(remote_)) {}
 
 absl::StatusOr<std::unique_ptr<EtcdClient>> EtcdClient::Create(
     const EtcdAddress& address) {
-  net::HttpRemote remote;
-  absl::Status status = SetTarget(address.url, &remote);
-  if (status.ok()) status = SetCertificates(address, &remote);
-  if (!status.ok()) return status;
-  std::unique_ptr<EtcdClient> client(new EtcdClient(std::move(remote)));
+  auto remote = EtcdRemoteOf(address);
+  if (!remote.ok()) return remote.status();
+  std::unique_ptr<EtcdClient> client(new EtcdClient(*std::move(remote)));
   if (address.user.empty()) return client;
-  if (status = client->LogIn(address); !status.ok()) return status;
+  if (absl::Status s = client->LogIn(address); !s.ok()) return s;
   return client;
 }
 

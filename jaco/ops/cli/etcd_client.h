@@ -26,6 +26,14 @@ struct EtcdAddress {
   std::string password;  // A secret.
 };
 
+// Parses the URL and reads the certificates. Returns validation_failed or a
+// file system error.
+absl::StatusOr<net::HttpRemote> EtcdRemoteOf(const EtcdAddress& address);
+
+// Returns advice for an error from etcd, or an empty string if there is none.
+absl::string_view EtcdAdviceFor(absl::string_view message,
+                                const net::HttpRemote& remote);
+
 class EtcdClient final : public KvClient {
  public:
   // Creates a client, and logs in if `address` has a user. Returns

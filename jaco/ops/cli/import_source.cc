@@ -56,11 +56,7 @@ ImportSource SourceOf(std::unique_ptr<kv::EtcdSnapshotReader> snapshot) {
         "The file has no checksum, so only its structure was verified. Unless "
         "etcd was stopped cleanly, its database lacks the latest writes.\n";
   }
-  if (!snapshot->auth().users.empty() || !snapshot->auth().roles.empty()) {
-    source.notes +=
-        "The source's users and roles were not imported, and authentication "
-        "was not enabled: set them up with etcdctl.\n";
-  }
+  source.auth = snapshot->auth();
   source.history = std::move(snapshot);
   return source;
 }
@@ -82,36 +78,6 @@ absl::StatusOr<ImportSource> DecodeArchiveSource(
   }
   const kv::Revision revision = history->summary().revision;
   return ImportSource{std::move(history), revision};
-}
-
-absl::StatusOr<ImportSource> DownloadSource(EtcdClient& etcd,
-                                            const CliWorld& world) {
-  auto file = kv::OpenTemporaryFile(LocalFiles(), NewTemporaryPath(world));
-  if (!file.ok()) return file.status();
-  uint64_t size = 0;
-  const absl::Status status =
-      etcd.DownloadSnapshot([&](absl::string_view bytes) {
-        return (*file)->WriteAt(std::exchange(size, size + bytes.size()),
-                                bytes);
-      });
-  if (!status.ok()) return status;
-  const auto begin = kv::bolt::ReadExactly(**file, 0, kSignatureBytes);
-  if (!begin.ok()) return begin.status();
-  if (server::IsPartedArchive(*begin)) {  // From an older version of jaco.
-    uint64_t at = 0;
-    const auto next = [&] {
-      const uint64_t bytes = std::min<uint64_t>(size - at, 1 << 20);
-      return kv::bolt::ReadExactly(**file, std::exchange(at, at + bytes),
-                                   bytes);
-    };
-    return DecodeArchiveSource("the snapshot", next, world);
-  }
-  auto snapshot = kv::EtcdSnapshotReader::Open(*std::move(file));
-  if (!snapshot.ok()) return snapshot.status();
-  if (!(*snapshot)->has_checksum()) {
-    return MakeError(ErrorCode::kDataLoss, "the snapshot is truncated");
-  }
-  return SourceOf(*std::move(snapshot));
 }
 
 // Reads the latest rows of a running etcd with range requests.
@@ -194,6 +160,40 @@ class LatestRows {
 
 }  // namespace
 
+absl::StatusOr<std::unique_ptr<env::File>> NewImportFile(
+    const CliWorld& world) {
+  return kv::OpenTemporaryFile(LocalFiles(), NewTemporaryPath(world));
+}
+
+absl::StatusOr<ImportSource> DownloadSource(
+    absl::FunctionRef<absl::Status(EtcdClient::TakeBytes)> download,
+    const CliWorld& world) {
+  auto file = NewImportFile(world);
+  if (!file.ok()) return file.status();
+  uint64_t size = 0;
+  const absl::Status status = download([&](absl::string_view bytes) {
+    return (*file)->WriteAt(std::exchange(size, size + bytes.size()), bytes);
+  });
+  if (!status.ok()) return status;
+  const auto begin = kv::bolt::ReadExactly(**file, 0, kSignatureBytes);
+  if (!begin.ok()) return begin.status();
+  if (server::IsPartedArchive(*begin)) {  // From an older version of jaco.
+    uint64_t at = 0;
+    const auto next = [&] {
+      const uint64_t bytes = std::min<uint64_t>(size - at, 1 << 20);
+      return kv::bolt::ReadExactly(**file, std::exchange(at, at + bytes),
+                                   bytes);
+    };
+    return DecodeArchiveSource("the snapshot", next, world);
+  }
+  auto snapshot = kv::EtcdSnapshotReader::Open(*std::move(file));
+  if (!snapshot.ok()) return snapshot.status();
+  if (!(*snapshot)->has_checksum()) {
+    return MakeError(ErrorCode::kDataLoss, "the snapshot is truncated");
+  }
+  return SourceOf(*std::move(snapshot));
+}
+
 absl::StatusOr<std::unique_ptr<kv::EtcdSnapshotReader>> OpenEtcdSnapshot(
     const std::string& path) {
   std::error_code error;
@@ -235,10 +235,12 @@ absl::StatusOr<ImportSource> ReadEtcdSource(EtcdClient& etcd,
   if (!revision.ok()) return revision.status();
   std::string notes;
   if (prefix.empty()) {
-    absl::StatusOr<ImportSource> source = DownloadSource(etcd, world);
+    absl::StatusOr<ImportSource> source = DownloadSource(
+        [&](auto take) { return etcd.DownloadSnapshot(take); }, world);
     if (source.ok()) return source;
     notes = absl::StrCat(
-        "Old revisions were not imported, because downloading a snapshot "
+        "Old revisions, users and roles were not imported, because downloading "
+        "a snapshot "
         "failed: ",
         source.status().message(), "\n");
   }

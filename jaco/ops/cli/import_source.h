@@ -7,8 +7,11 @@
 #include <memory>
 #include <string>
 
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "jaco/cli/cli_world.h"
+#include "jaco/env/file_system.h"
 #include "jaco/kv/cli/kv_client.h"
 #include "jaco/kv/etcd_snapshot/history.h"
 #include "jaco/kv/etcd_snapshot/snapshot_reader.h"
@@ -22,7 +25,16 @@ struct ImportSource {
   std::unique_ptr<kv::History> history;
   kv::Revision revision = 0;  // The source's revision when it was read.
   std::string notes;          // Lines for the operator.
+  kv::EtcdAuth auth;          // Only etcd's format has users and roles.
 };
+
+// Creates a file in $TMPDIR that disappears when it is closed.
+absl::StatusOr<std::unique_ptr<env::File>> NewImportFile(const CliWorld& world);
+
+// Saves and verifies the snapshot whose bytes `download` produces.
+absl::StatusOr<ImportSource> DownloadSource(
+    absl::FunctionRef<absl::Status(EtcdClient::TakeBytes)> download,
+    const CliWorld& world);
 
 // Opens and verifies an etcd snapshot. Returns null if `path` is not a regular
 // file that starts like one.

@@ -1,14 +1,15 @@
 #ifndef JACO_OPS_CLI_IMPORT_UPLOAD_H_
 #define JACO_OPS_CLI_IMPORT_UPLOAD_H_
 
+#include <cstdint>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "jaco/cli/cli_session.h"
-#include "jaco/kv/cli/kv_client.h"
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/store/store.h"
+#include "jaco/ops/cli/import_client.h"
 
 namespace jaco::cmd {
 
@@ -16,8 +17,8 @@ namespace jaco::cmd {
 // transient error. Returns kCancelled after an interrupt.
 class ImportUpload {
  public:
-  // `session` must outlive this object.
-  explicit ImportUpload(CliSession* session);
+  // `session` must outlive this object. For `follower`, see kv::ImportStep.
+  explicit ImportUpload(CliSession* session, uint64_t follower = 0);
 
   // Returns conflict if another import has replaced this one.
   absl::Status Stage(kv::ImportPiece piece);
@@ -29,10 +30,8 @@ class ImportUpload {
   bool Abort();
 
  private:
-  absl::StatusOr<etcdserverpb::TxnResponse> Send(absl::Duration retry_for);
-
   CliSession* const session_;
-  SessionKvClient client_;
+  ImportClient client_;
   kv::ImportStep step_;
   bool sent_commit_ = false;
 };

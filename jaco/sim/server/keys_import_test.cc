@@ -183,10 +183,36 @@ TEST_F(KeysImportTest, WatchesContinueAndLeasesExpire) {
   EXPECT_EQ(responses[2].events(0).type(), mvccpb::Event::DELETE);
 }
 
+TEST_F(KeysImportTest, RenewsOnlyTheImportedLeases) {
+  FoundWithKeys(1);
+  for (const int64_t id : {kLease, kLease + 1}) Grant(1, id, 20);
+  Run(Seconds(15));
+  for (int number = 0; number <= kPieces; ++number) ApplyWithRetries(number);
+  Run(Seconds(10));
+  EXPECT_EQ(KeepAlive(1, kLease), 20);
+  EXPECT_EQ(KeepAlive(1, kLease + 1), 0);
+}
+
+TEST_F(KeysImportTest, DiscardedPiecesFreeTheirSpace) {
+  FoundWithKeys(1);
+  for (int number = 0; number < kPieces; ++number) ApplyWithRetries(number);
+  RunPastFlush();
+  const uint64_t staged = At(1).keys().space().bytes();
+  kv::Command command;
+  command.mutable_import_step()->set_id(1);
+  command.mutable_import_step()->set_abort(true);
+  ASSERT_TRUE(Write(1, command).ok());
+  EXPECT_LT(At(1).keys().space().bytes(), staged / 4);
+  RunPastFlush();
+  EXPECT_LT(At(1).keys().space().bytes(), staged / 4);
+}
+
 TEST_F(KeysImportTest, AnAbandonedImportIsAborted) {
   FoundWithKeys(1);
   EXPECT_TRUE(Apply(1, 0).value().succeeded());
-  Run(ImportService::kIdleTimeout + Seconds(1));
+  PowerLoss(1);
+  Start(1);
+  Run(ImportService::kIdleTimeout + ImportService::kIdleTimeout + Seconds(9));
   EXPECT_FALSE(Apply(1, 1).value().succeeded());
 }
 
