@@ -16,6 +16,7 @@
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/cluster_tables.h"
 #include "jaco/fsm/command.pb.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/fsm/snapshot.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/raft/types.h"
@@ -30,6 +31,12 @@ absl::Status NoCluster() {
 
 absl::Status NoSnapshot(const absl::Status& why) {
   return MakeError(ErrorCode::kValidationFailed, why.message());
+}
+
+// Servers below feature level 8 refuse a snapshot above the limit.
+bool IsTooLargeToRestore(uint64_t bytes, uint32_t feature_level) {
+  return bytes > ClusterState::kRestoreBytesMax &&
+         feature_level < static_cast<uint32_t>(Feature::kRevisionJumps);
 }
 
 }  // namespace
@@ -87,7 +94,8 @@ absl::Status ClusterState::CheckPiece(const RestorePiece& piece) const {
       !status.ok()) {
     return status;
   }
-  if (piece.total() > kRestoreBytesMax || piece.offset() > piece.total() ||
+  if (IsTooLargeToRestore(piece.total(), feature_level()) ||
+      piece.offset() > piece.total() ||
       piece.data().size() > piece.total() - piece.offset() ||
       (piece.data().empty() && piece.total() > 0)) {
     return MakeError(ErrorCode::kValidationFailed,
@@ -114,10 +122,11 @@ absl::Status ClusterState::CheckPiece(const RestorePiece& piece) const {
 
 ClusterState::RestoreCheck ClusterState::CheckRestore() const {
   return [base = TakeRestoreBase()](absl::string_view snapshot) {
-    if (snapshot.size() > kRestoreBytesMax) {
+    if (IsTooLargeToRestore(snapshot.size(), base.feature_level)) {
       return MakeError(ErrorCode::kTooLarge,
                        absl::StrCat("a snapshot of ", snapshot.size(),
-                                    " bytes, the limit is ", kRestoreBytesMax));
+                                    " bytes, the limit is ", kRestoreBytesMax,
+                                    " until all servers are upgraded"));
     }
     return base.cluster.has_value() ? Merge(base, snapshot).status()
                                     : NoCluster();

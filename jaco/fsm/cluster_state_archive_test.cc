@@ -122,6 +122,21 @@ TEST_F(ArchiveTest, ASnapshotOfAHigherLevelIsRefused) {
       ErrorCode::kConfigMismatch);
 }
 
+TEST_F(ArchiveTest, ASnapshotMayHaveAnySizeFromLevel8) {
+  for (const uint32_t level : {7, 8}) {
+    Command init = Init();
+    for (Node& node : *init.mutable_cluster_init()->mutable_nodes()) {
+      node.set_feature_level(level);
+    }
+    ClusterState state = NewClusterState();
+    ApplyTo(state, init);
+    Command first = Piece("a", "data", 0, 4);
+    first.mutable_state_restore()->mutable_piece()->set_total(
+        ClusterState::kRestoreBytesMax + 1);
+    EXPECT_EQ(ApplyTo(state, first), level == 8 ? "ok" : "validation_failed");
+  }
+}
+
 TEST_F(ArchiveTest, PiecesThatDoNotFollowAreRefused) {
   Apply(Init());
   const std::string snapshot = state_.TakeSnapshot()();

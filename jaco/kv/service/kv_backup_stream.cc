@@ -26,8 +26,14 @@ struct KvBackupStream::Made {
       : head(std::move(first)), copy(std::move(rows)) {}
 
   absl::Status MakeNext() {
+    // A client must be able to receive each piece before its connection times
+    // out.
+    constexpr size_t kHeadPieceBytes = size_t{4} << 20;
     if (!head.empty()) {
-      piece = writer.Add(std::exchange(head, ""));
+      if (head_sent == 0) head = writer.Add(head);
+      piece = head.substr(head_sent, kHeadPieceBytes);
+      head_sent += piece.size();
+      if (head_sent == head.size()) std::string().swap(head);
     } else if (copy != nullptr) {
       const absl::StatusOr<std::string> chunk = copy->Read(position);
       if (!chunk.ok()) return chunk.status();
@@ -41,6 +47,7 @@ struct KvBackupStream::Made {
   }
 
   std::string head;
+  size_t head_sent = 0;
   std::shared_ptr<kv::KvSnapshot> copy;
   PartedArchiveWriter writer;
   std::string position;

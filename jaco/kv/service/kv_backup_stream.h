@@ -64,7 +64,7 @@ class KvRestorer {
   // Marks the end of the input. Returns data_loss if the archive is incomplete.
   absl::Status Finish();
   // Returns the first part of the archive.
-  const std::string& head() const { return head_; }
+  std::string TakeHead() { return std::move(head_); }
 
   // Installs the restored store where the server opens it, and skips the
   // revisions that clients may have seen since the backup. Call this after

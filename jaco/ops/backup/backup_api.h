@@ -26,7 +26,7 @@ struct ArchiveResponse {
 
 struct RestoreRequest {
   std::string archive;
-  // A multi-part archive may be uploaded in several requests. `offset` is the
+  // An archive may be uploaded in several requests. `offset` is the
   // number of bytes that the earlier requests sent.
   uint64_t offset = 0;
   bool more = false;  // Whether another request follows.
@@ -43,7 +43,9 @@ struct RestoreResponse {
 };
 
 struct RestoreSnapshotResponse {
-  uint64_t index = 0;  // The log index of the write that applied the snapshot.
+  // The log index of the write that applied the snapshot, or 0 if the upload is
+  // incomplete.
+  uint64_t index = 0;
 };
 
 // Only one call runs at a time; others fail with rate_limited. Callers that are
@@ -52,7 +54,7 @@ class BackupApi : public Service {
  public:
   static constexpr absl::string_view kName = "backup";
 
-  // Takes a linearizable backup on any member. Fails with too_large.
+  // Takes a linearizable backup on any member.
   virtual void Backup(const Caller& caller, Reply<ArchiveResponse> reply) = 0;
 
   // Takes a snapshot. With `stale`, it needs no leader, uses this server's

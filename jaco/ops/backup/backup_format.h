@@ -11,12 +11,14 @@
 #ifndef JACO_OPS_BACKUP_BACKUP_FORMAT_H_
 #define JACO_OPS_BACKUP_BACKUP_FORMAT_H_
 
+#include <cstddef>
 #include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/ops/backup/archive_meta.h"
+#include "jaco/server/crypto/archive.h"
 
 namespace jaco::server {
 
@@ -28,8 +30,13 @@ struct BackupContent {
   bool keys_only = false;
 };
 
-// too_large.
-absl::StatusOr<std::string> EncodeBackup(BackupContent content);
+// A state above `packed_bytes_max` follows the gzipped tar file instead of
+// being in it. This is called a large archive, and has no size limit.
+absl::StatusOr<std::string> EncodeBackup(
+    BackupContent content, size_t packed_bytes_max = kArchiveBytesMax);
+
+// Returns true if `begin` is the start of a large archive.
+bool IsLargeArchive(absl::string_view begin);
 
 // The keys of an archive in parts are looked over and left out.
 // data_loss for what is no such archive, or says two things; validation_failed

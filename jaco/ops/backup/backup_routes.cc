@@ -83,16 +83,21 @@ void Backup(RouteCall call) {
       Archived(std::move(call.answer), "application/octet-stream"));
 }
 
-void Restore(RouteCall call) {
+absl::StatusOr<server::RestoreRequest> RestoreRequestOf(const RouteCall& call) {
   const auto offset = call.query.Number("offset");
   const auto more = call.query.Flag("more");
-  if (!offset.ok()) return call.answer.Fail(offset.status());
-  if (!more.ok()) return call.answer.Fail(more.status());
+  if (!offset.ok()) return offset.status();
+  if (!more.ok()) return more.status();
+  return server::RestoreRequest{.archive = std::string(call.body),
+                                .offset = offset->value_or(0),
+                                .more = *more};
+}
+
+void Restore(RouteCall call) {
+  auto request = RestoreRequestOf(call);
+  if (!request.ok()) return call.answer.Fail(request.status());
   call.Get<server::BackupApi>().Restore(
-      call.caller,
-      {.archive = std::string(call.body),
-       .offset = offset->value_or(0),
-       .more = *more},
+      call.caller, *std::move(request),
       std::move(call.answer).Json(EncodeRestoreResponse));
 }
 
@@ -109,8 +114,10 @@ void SaveSnapshot(RouteCall call) {
 
 // As in Nomad, the response is empty on success.
 void RestoreSnapshot(RouteCall call) {
+  auto request = RestoreRequestOf(call);
+  if (!request.ok()) return call.answer.Fail(request.status());
   call.Get<server::BackupApi>().RestoreSnapshot(
-      call.caller, {.archive = std::string(call.body)},
+      call.caller, *std::move(request),
       std::move(call.answer)
           .Then<server::RestoreSnapshotResponse>(
               [](const server::RestoreSnapshotResponse&) {

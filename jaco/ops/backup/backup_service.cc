@@ -10,6 +10,7 @@
 #include "jaco/base/version.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/fsm/validate.h"
+#include "jaco/kv/etcd_snapshot/bolt_reader.h"
 #include "jaco/kv/service/kv_applier.h"
 #include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/etcd_snapshot_stream.h"
@@ -36,6 +37,14 @@ absl::Status LacksState() {
   return MakeError(ErrorCode::kValidationFailed,
                    "this file contains only keys: use `jaco kv import` to load "
                    "them into a cluster");
+}
+
+bool IsWhole(const RestoreRequest& request) {
+  return request.offset == 0 && !request.more;
+}
+
+bool HasKeys(absl::string_view file) {
+  return IsPartedArchive(file) || kv::bolt::HasMagic(file);
 }
 
 // The node's own word for itself in the cluster that it brings back.
@@ -232,12 +241,6 @@ struct BackupService::Restoring {
   Reply<RestoreResponse> reply;
 };
 
-// An archive in parts, as far as it has come.
-struct BackupService::Incoming {
-  std::shared_ptr<KvRestorer> keys;
-  uint64_t received = 0;
-};
-
 absl::Status BackupService::CheckMayRestore(const Caller& caller) const {
   if (!caller.privileged) return NotPrivileged();
   if (node_->lifecycle() != Lifecycle::kUninitialized) {
@@ -258,70 +261,19 @@ void BackupService::Restore(const Caller& caller, RestoreRequest request,
   absl::Status may = CheckMayRestore(caller);
   if (!may.ok()) return node_->Refuse(std::move(may), std::move(reply));
   reply = Occupy(std::move(reply));
-  if (request.offset > 0 || IsPartedArchive(request.archive)) {
-    return TakePart(std::move(request), std::move(reply));
+  if (IsWhole(request) && !HasKeys(request.archive)) {
+    return RestoreFrom(std::move(request.archive), nullptr, std::move(reply));
   }
-  RestoreFrom(std::move(request.archive), nullptr, std::move(reply));
-}
-
-void BackupService::TakePart(RestoreRequest request,
-                             Reply<RestoreResponse> reply) {
-  if (request.offset == 0) {
-    incoming_ =
-        std::make_shared<Incoming>(Incoming{.keys = keys_->NewRestorer()});
-  }
-  const uint64_t expected = incoming_ == nullptr ? 0 : incoming_->received;
-  if (request.offset != expected) {
-    return node_->Refuse(
-        MakeError(ErrorCode::kConflict,
-                  absl::StrCat("the archive continues at offset ", expected,
-                               ", not at ", request.offset)),
-        std::move(reply));
-  }
-  auto shared = std::make_shared<RestoreRequest>(std::move(request));
-  node_->env().disk->Submit(
-      env::Lane::kSnapshot,
-      [shared, keys = incoming_->keys](env::FileSystem& fs) {
-        absl::Status status = keys->Add(fs, shared->archive);
-        return status.ok() && !shared->more ? keys->Finish() : status;
-      },
-      [this, shared, reply = std::move(reply)](absl::Status taken) mutable {
-        OnPart(std::move(*shared), std::move(taken), std::move(reply));
+  backup_upload_.Add(
+      std::move(request), keys_->NewRestorer(),
+      [this, reply = std::move(reply)](const auto& added) mutable {
+        if (!added.ok()) return reply(added.status());
+        ArchiveUpload& upload = **added;
+        if (!upload.is_complete) {
+          return reply(RestoreResponse{.received = upload.received});
+        }
+        RestoreFrom(std::move(upload.head), upload.keys, std::move(reply));
       });
-}
-
-void BackupService::OnPart(RestoreRequest request, absl::Status taken,
-                           Reply<RestoreResponse> reply) {
-  env::EventLoop& loop = *node_->env().loop;
-  loop.Cancel(std::exchange(patience_, 0));
-  if (taken.ok() && request.more) {
-    incoming_->received += request.archive.size();
-    patience_ = loop.After(kPatience, [this] {
-      patience_ = 0;
-      Forget(std::exchange(incoming_, nullptr)->keys, [] {});
-    });
-    return reply(RestoreResponse{.received = incoming_->received});
-  }
-  const auto keys = std::exchange(incoming_, nullptr)->keys;
-  if (!taken.ok()) {
-    return Forget(
-        keys, [taken = std::move(taken), reply = std::move(reply)]() mutable {
-          reply(std::move(taken));
-        });
-  }
-  RestoreFrom(keys->head(), keys, std::move(reply));
-}
-
-// A server that has become a member has begun to use what is there.
-void BackupService::Forget(std::shared_ptr<KvRestorer> keys,
-                           absl::AnyInvocable<void()> done) {
-  if (keys == nullptr || node_->lifecycle() != Lifecycle::kUninitialized) {
-    return done();
-  }
-  node_->env().disk->Submit(
-      env::Lane::kSnapshot,
-      [keys = std::move(keys)](env::FileSystem& fs) { return keys->Clear(fs); },
-      [done = std::move(done)](const absl::Status&) mutable { done(); });
 }
 
 void BackupService::RestoreFrom(std::string archive,
@@ -332,10 +284,11 @@ void BackupService::RestoreFrom(std::string archive,
   restoring->reply = [this, keys = std::move(keys), reply = std::move(reply)](
                          absl::StatusOr<RestoreResponse> response) mutable {
     if (response.ok()) return reply(std::move(response));
-    Forget(std::move(keys), [response = std::move(response),
-                             reply = std::move(reply)]() mutable {
-      reply(std::move(response));
-    });
+    DiscardRestoredKeys(
+        *node_, std::move(keys),
+        [response = std::move(response), reply = std::move(reply)]() mutable {
+          reply(std::move(response));
+        });
   };
   restoring->state =
       std::make_unique<fsm::ClusterState>(node_->state().MakeEmpty());
@@ -464,20 +417,35 @@ void BackupService::RestoreSnapshot(const Caller& caller,
   if (may.ok() && !caller.privileged) may = NotPrivileged();
   if (may.ok() && busy_) may = Busy();
   if (!may.ok()) return node_->Refuse(std::move(may), std::move(reply));
-  if (IsPartedArchive(request.archive)) {
+  if (request.offset == 0 && HasKeys(request.archive)) {
     return node_->Refuse(
         MakeError(ErrorCode::kValidationFailed,
                   "this snapshot contains key store data, which is restored "
                   "key by key: use `jaco operator snapshot restore`"),
         std::move(reply));
   }
+  reply = Occupy(std::move(reply));
+  if (IsWhole(request)) {
+    return RollBack(caller, std::move(request.archive), std::move(reply));
+  }
+  snapshot_upload_.Add(
+      std::move(request), /*keys=*/nullptr,
+      [this, caller, reply = std::move(reply)](const auto& added) mutable {
+        if (!added.ok()) return reply(added.status());
+        if (!(*added)->is_complete) return reply(RestoreSnapshotResponse());
+        RollBack(caller, std::move((*added)->head), std::move(reply));
+      });
+}
+
+void BackupService::RollBack(const Caller& caller, std::string archive,
+                             Reply<RestoreSnapshotResponse> reply) {
   auto uploading = std::make_shared<Uploading>();
   uploading->caller = caller;
   uploading->id = NewUuid(*node_->env().entropy);
-  uploading->reply = Occupy(std::move(reply));
+  uploading->reply = std::move(reply);
   // What is refused at the end of the log is refused here.
   Decode(
-      std::move(request.archive),
+      std::move(archive),
       [check = node_->state().CheckRestore()](BackupContent& content) {
         return check(content.state);
       },

@@ -11,6 +11,7 @@
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/formation/bootstrap_service.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/ops/backup/archive_upload.h"
 #include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_format.h"
 #include "jaco/server/api.h"
@@ -29,16 +30,12 @@ class BackupService final : public BackupApi {
   static constexpr uint64_t kRestoredTerms = 1'000'000'000;
   static constexpr uint64_t kRestoredIndexes = 1'000'000'000;
 
-  // An archive of which no more comes is forgotten after so long.
-  static constexpr Duration kPatience = Seconds(300);
-
   BackupService(Node* node, Certificates* certificates,
                 const BootstrapService* bootstrap, ReplicatedKv* keys)
       : node_(node),
         certificates_(certificates),
         bootstrap_(bootstrap),
         keys_(keys) {}
-  ~BackupService() override { node_->env().loop->Cancel(patience_); }
 
   BackupService(const BackupService&) = delete;
   BackupService& operator=(const BackupService&) = delete;
@@ -60,7 +57,6 @@ class BackupService final : public BackupApi {
 
  private:
   struct Restoring;
-  struct Incoming;
   struct Uploading;
 
   net::ArchiveMeta MetaOf(const fsm::ClusterState& state) const;
@@ -80,17 +76,14 @@ class BackupService final : public BackupApi {
   using Look = absl::AnyInvocable<absl::Status(BackupContent&)>;
   using Decoded = absl::AnyInvocable<void(absl::StatusOr<BackupContent>)>;
   void Decode(std::string archive, Look look, Decoded done);
-  void TakePart(RestoreRequest request, Reply<RestoreResponse> reply);
-  void OnPart(RestoreRequest request, absl::Status taken,
-              Reply<RestoreResponse> reply);
-  void Forget(std::shared_ptr<KvRestorer> keys,
-              absl::AnyInvocable<void()> done);
   void RestoreFrom(std::string archive, std::shared_ptr<KvRestorer> keys,
                    Reply<RestoreResponse> reply);
   absl::Status PrepareRestore(BackupContent content, Restoring* restoring);
   static absl::Status EncodeRestored(env::FileSystem& fs, Restoring& restoring);
   void FoundRestored(std::shared_ptr<Restoring> restoring,
                      absl::Status prepared);
+  void RollBack(const Caller& caller, std::string archive,
+                Reply<RestoreSnapshotResponse> reply);
   void UploadNext(std::shared_ptr<Uploading> uploading);
   void GiveUp(std::shared_ptr<Uploading> uploading, absl::Status why);
 
@@ -99,8 +92,8 @@ class BackupService final : public BackupApi {
   const BootstrapService* const bootstrap_;
   ReplicatedKv* const keys_;
   bool busy_ = false;
-  std::shared_ptr<Incoming> incoming_;  // the rest of it is awaited
-  env::TimerId patience_ = 0;
+  UploadReceiver backup_upload_{node_};
+  UploadReceiver snapshot_upload_{node_};
 };
 
 }  // namespace jaco::server

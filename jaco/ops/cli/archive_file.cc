@@ -48,6 +48,11 @@ absl::Status VerifyPart(const server::PartedArchiveReader& reader,
 
 }  // namespace
 
+size_t UploadChunkBytes(absl::string_view archive) {
+  return archive.size() <= server::kArchiveBytesMax ? archive.size()
+                                                    : 16 * kPieceBytes;
+}
+
 Command& AddPassphraseFlags(Command& command, PassphraseOptions* options) {
   return command
       .Option("--passphrase-file", &options->passphrase_file,
@@ -126,7 +131,8 @@ absl::Status ArchiveInput::ReadHead(std::string begin) {
             "kv import`, from a regular file and without --incremental"));
   }
   has_keys_ = server::IsPartedArchive(begin);
-  if (!has_keys_ && !absl::StartsWith(begin, kGzipMagic)) {
+  const bool is_large = server::IsLargeArchive(begin);
+  if (!has_keys_ && !is_large && !absl::StartsWith(begin, kGzipMagic)) {
     return MakeError(
         ErrorCode::kDataLoss,
         absl::StrCat(path_, begin.empty()
@@ -143,7 +149,7 @@ absl::Status ArchiveInput::ReadHead(std::string begin) {
     absl::StrAppend(&begin_, begin);
     absl::Status status =
         has_keys_ ? reader.Add(begin, take)
-        : begin_.size() > server::kArchiveBytesMax
+        : !is_large && begin_.size() > server::kArchiveBytesMax
             ? MakeError(ErrorCode::kTooLarge,
                         "the file exceeds the maximum archive size")
             : absl::OkStatus();
@@ -162,7 +168,11 @@ absl::Status ArchiveInput::ReadHead(std::string begin) {
 }
 
 absl::StatusOr<std::string> ArchiveInput::Next() {
-  return begin_.empty() ? ReadNextChunk() : std::exchange(begin_, "");
+  if (begin_.empty()) return ReadNextChunk();
+  std::string chunk = begin_.substr(begin_taken_, UploadChunkBytes(begin_));
+  begin_taken_ += chunk.size();
+  if (begin_taken_ == begin_.size()) std::string().swap(begin_);
+  return chunk;
 }
 
 absl::Status ArchiveInput::Verify() {

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cli/command_line.h"
@@ -25,6 +26,10 @@ namespace jaco::cmd {
 // The timeout for transferring an archive. It allows for a large archive on a
 // slow connection.
 inline constexpr absl::Duration kArchiveTimeout = absl::Minutes(5);
+
+// Returns how many bytes of `archive` to upload per request. An archive that
+// fits into one request is not split, because older servers need it whole.
+size_t UploadChunkBytes(absl::string_view archive);
 
 // The source of the secret that encrypts a file.
 struct PassphraseOptions {
@@ -72,8 +77,9 @@ class ArchiveInput {
   std::unique_ptr<InputFile> file_;
   // Null if the file is not encrypted.
   std::unique_ptr<server::FileOpener> opener_;
-  // Bytes that were read but not yet returned by `Next`.
+  // The bytes that `Open` read, and how many of them `Next` has returned.
   std::string begin_;
+  size_t begin_taken_ = 0;
   bool has_keys_ = false;
   std::string head_;
   server::BackupContent content_;

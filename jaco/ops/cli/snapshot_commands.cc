@@ -56,6 +56,21 @@ absl::Status RestoreKeys(CliSession& session, ArchiveKvClient* from) {
   return copy.Run(/*prefix=*/"", CopyPosition());
 }
 
+CliSession::Outcome UploadState(CliSession& session,
+                                const std::string& archive) {
+  const size_t step = UploadChunkBytes(archive);
+  for (size_t offset = 0;; offset += step) {
+    const bool more = offset + step < archive.size();
+    std::string target = "/v1/operator/snapshot";
+    if (more || offset > 0) {
+      absl::StrAppend(&target, "?offset=", offset, more ? "&more" : "");
+    }
+    auto outcome = session.CallLeader(
+        {"PUT", target, archive.substr(offset, step), kArchiveTimeout});
+    if (outcome.error || !more) return outcome;
+  }
+}
+
 int RestoreSnapshotFile(CliSession& session,
                         const SnapshotCommandOptions& options) {
   const auto archive =
@@ -69,8 +84,7 @@ int RestoreSnapshotFile(CliSession& session,
     if (!file.ok()) return session.Fail(file.status());
     keys = *std::move(file);
   }
-  const auto outcome = session.CallLeader(
-      {"PUT", "/v1/operator/snapshot", (*archive)->head(), kArchiveTimeout});
+  const auto outcome = UploadState(session, (*archive)->head());
   if (outcome.error) return session.Fail(*outcome.error);
   const absl::Status status =
       keys == nullptr ? absl::OkStatus() : RestoreKeys(session, keys.get());

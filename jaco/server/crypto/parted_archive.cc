@@ -14,6 +14,8 @@ namespace {
 
 constexpr absl::string_view kPartedMagic = "JACOARCH";
 constexpr uint32_t kPartedVersion = 1;
+// Used only if the first part is too large for version 1.
+constexpr uint32_t kLongPartVersion = 2;
 constexpr size_t kPartedHeadBytes = kPartedMagicBytes + sizeof(uint32_t);
 constexpr size_t kDigestBytes = 32;
 // `etcdctl snapshot save` appends zeros up to a whole block, and another
@@ -38,14 +40,19 @@ std::string PartedArchiveWriter::Vouched(std::string bytes) {
 }
 
 std::string PartedArchiveWriter::Add(absl::string_view part) {
-  JACO_CHECK(!part.empty() &&
-             part.size() <= (begun_ ? kArchivePartBytesMax : kArchiveBytesMax));
+  JACO_CHECK(!part.empty() && (!begun_ || part.size() <= kArchivePartBytesMax));
+  const bool is_long = part.size() > kArchiveBytesMax;
   std::string bytes;
   if (!std::exchange(begun_, true)) {
     absl::StrAppend(&bytes, kPartedMagic);
-    AppendLittleEndian(kPartedVersion, &bytes);
+    AppendLittleEndian(is_long ? kLongPartVersion : kPartedVersion, &bytes);
   }
-  AppendSized(part, &bytes);
+  if (is_long) {
+    AppendLittleEndian(uint64_t{part.size()}, &bytes);
+    absl::StrAppend(&bytes, part);
+  } else {
+    AppendSized(part, &bytes);
+  }
   return Vouched(std::move(bytes));
 }
 
@@ -60,7 +67,7 @@ size_t PartedArchiveReader::Wanted() const {
     case At::kMagic:
       return kPartedHeadBytes;
     case At::kSize:
-      return sizeof(uint32_t);
+      return has_long_size_ ? sizeof(uint64_t) : sizeof(uint32_t);
     case At::kPart:
       return part_bytes_;
     case At::kDigest:
@@ -107,13 +114,22 @@ absl::Status PartedArchiveReader::OnMagic() {
   const auto version =
       LoadLittleEndian<uint32_t>(pending_.data() + kPartedMagicBytes);
   at_ = At::kSize;
-  if (version == kPartedVersion) return absl::OkStatus();
-  return MakeError(ErrorCode::kValidationFailed,
-                   absl::StrCat("the archive has format version ", version,
-                                "; this build knows version ", kPartedVersion));
+  has_long_size_ = version == kLongPartVersion;
+  if (version == kPartedVersion || has_long_size_) return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kValidationFailed,
+      absl::StrCat("the archive has format version ", version,
+                   "; this build knows versions up to ", kLongPartVersion));
 }
 
 absl::Status PartedArchiveReader::OnSize() {
+  if (std::exchange(has_long_size_, false)) {
+    part_bytes_ = LoadLittleEndian<uint64_t>(pending_.data());
+    at_ = At::kPart;
+    return part_bytes_ > kArchiveBytesMax
+               ? absl::OkStatus()
+               : CorruptParts("a part has an invalid size");
+  }
   part_bytes_ = LoadLittleEndian<uint32_t>(pending_.data());
   if (part_bytes_ == 0 && parts_ == 0) return CorruptParts("it is empty");
   const size_t bytes_max =

@@ -1,5 +1,5 @@
 // A streaming archive of any size, written and read one part at a time. The
-// first part is an archive as in archive.h; the others are chunks of the key
+// first part holds the cluster state; the others are chunks of the key
 // store's rows. docs/formats.md describes the format.
 
 #ifndef JACO_SERVER_CRYPTO_PARTED_ARCHIVE_H_
@@ -17,7 +17,7 @@
 
 namespace jaco::server {
 
-// Maximum size of every part except the first, whose limit is kArchiveBytesMax.
+// Maximum size of every part except the first, which has no limit.
 inline constexpr size_t kArchivePartBytesMax = size_t{64} << 20;
 
 // The number of leading bytes that IsPartedArchive needs.
@@ -63,7 +63,8 @@ class PartedArchiveReader {
   absl::Status CheckTail() const;
 
   At at_ = At::kMagic;
-  uint32_t part_bytes_ = 0;
+  bool has_long_size_ = false;  // Whether the next size field has 64 bits.
+  uint64_t part_bytes_ = 0;
   std::string pending_;
   uint64_t parts_ = 0;
   uint64_t bytes_ = 0;  // bytes up to and including the digest
