@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "jaco/base/hash.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/server/crypto/token.h"
@@ -94,17 +95,36 @@ void ClusterService::Found(InitRequest request, std::optional<fsm::User> user,
     founding.secrets = certificates_->Encode(created->secrets);
     secrets = std::move(created->secrets);
   }
-  node_->Found(
-      self, std::move(founding),
-      [this, response = std::move(response), secrets = std::move(secrets),
-       reply = std::move(reply)](absl::Status status) mutable {
-        if (!status.ok()) {
-          reply(std::move(status));
-          return;
-        }
-        if (secrets) certificates_->Adopt(*std::move(secrets));
-        reply(std::move(response));
-      });
+  Create(self, std::move(founding),
+         [this, response = std::move(response), secrets = std::move(secrets),
+          reply = std::move(reply)](absl::Status status) mutable {
+           if (!status.ok()) {
+             reply(std::move(status));
+             return;
+           }
+           if (secrets) certificates_->Adopt(*std::move(secrets));
+           reply(std::move(response));
+         });
+}
+
+void ClusterService::Create(raft::NodeId self, Founding founding,
+                            absl::AnyInvocable<void(absl::Status)> done) {
+  if (initial_data_.bootstrap == nullptr) {
+    return node_->Found(self, std::move(founding), std::move(done));
+  }
+  if (!initial_data_.cluster_name.empty()) {
+    founding.cluster_name = initial_data_.cluster_name;
+  }
+  initial_data_.bootstrap(self, std::move(founding), std::move(done));
+}
+
+std::string ClusterService::RestoredFrom() const {
+  if (node_->raft() == nullptr) return initial_data_.cluster_name;
+  const auto& cluster = node_->KnownState().cluster();
+  return cluster.has_value() &&
+                 absl::StartsWith(cluster->name(), kRestoredClusterPrefix)
+             ? cluster->name()
+             : "";
 }
 
 absl::Status ClusterService::CheckInit(const InitRequest& request) const {

@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/cluster_api.h"
+#include "jaco/cluster/formation/initial_data.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/server/api.h"
 #include "jaco/server/node/founding.h"
@@ -43,12 +44,19 @@ class ClusterService final : public Service {
   // Whether Init could take these words.
   absl::Status CheckInit(const InitRequest& request) const;
   StatusResponse Status() const;
+  // The data that later calls of Init and Found start the cluster with.
+  InitialData& initial_data() { return initial_data_; }
+  // Returns the value of HelloResponse.restored_from.
+  std::string RestoredFrom() const;
 
  private:
+  void Create(raft::NodeId self, Founding founding,
+              absl::AnyInvocable<void(absl::Status)> done);
   std::string SuffrageOf(raft::NodeId id) const;
 
   Node* const node_;
   Certificates* const certificates_;
+  InitialData initial_data_;
 };
 
 }  // namespace jaco::server

@@ -12,6 +12,7 @@
 #include "jaco/cluster/formation/bootstrap_peer.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/cluster/formation/bootstrap_service.h"
+#include "jaco/cluster/formation/initial_data.h"
 #include "jaco/cluster/membership/etcd_urls.h"
 #include "jaco/cluster/membership/join_api.h"
 
@@ -128,6 +129,17 @@ void BootstrapService::AskAll(const std::vector<std::string>& addresses,
     options().peer->Hello(
         address, request,
         [this, address, poll](absl::StatusOr<HelloResponse> answer) {
+          if (answer.ok()) {
+            const absl::Status same =
+                CheckSameInitialData(cluster_->RestoredFrom(),
+                                     answer->restored_from(), answer->member());
+            if (!same.ok() && Active()) {
+              node_->env().logger->Write(
+                  LogLevel::kError, "bootstrap",
+                  absl::StrCat(address, ": ", same.message()));
+              answer = same;
+            }
+          }
           Hear(address, answer);
           if (answer.ok()) poll->answers.push_back(*std::move(answer));
           if (--poll->waiting == 0) poll->then(poll->answers);

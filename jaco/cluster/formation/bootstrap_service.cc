@@ -196,6 +196,7 @@ HelloResponse BootstrapService::Describe() const {
   response.set_node_name(node_->name());
   response.set_address(node_->api_address());
   response.set_expect(options().expect);
+  response.set_restored_from(cluster_->RestoredFrom());
   if (raft != nullptr) {
     response.set_peer_address(node_->address());
     return response;

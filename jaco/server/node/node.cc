@@ -13,6 +13,7 @@
 #include "jaco/server/leader_call.pb.h"
 #include "jaco/server/node/data_dir.h"
 #include "jaco/server/node/founding.h"
+#include "jaco/server/node/founding_write.h"
 #include "jaco/server/node/known_state.h"
 #include "jaco/server/node/quorum_members.h"
 #include "jaco/server/post_error.h"
@@ -41,6 +42,8 @@ FoundingWrite FoundingWriteOf(std::string configuration, std::string command) {
                                                       std::move(command)}));
   return {.log = std::move(write)};
 }
+
+}  // namespace
 
 // The log that a cluster begins with. It is the same on every founding member,
 // so it may be treated as replicated, and the first leader commits it.
@@ -74,8 +77,6 @@ FoundingWrite FoundingWriteOf(const Founding& founding) {
   return FoundingWriteOf(raft::EncodeConfiguration(configuration),
                          command.SerializeAsString());
 }
-
-}  // namespace
 
 struct Node::Opened {
   std::optional<DataDir> dir;
