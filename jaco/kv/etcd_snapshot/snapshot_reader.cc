@@ -69,6 +69,7 @@ absl::StatusOr<std::unique_ptr<EtcdSnapshotReader>> EtcdSnapshotReader::Open(
   absl::Status status = reader->VerifyChecksum();
   if (status.ok()) status = reader->ReadBuckets();
   if (status.ok()) status = reader->ReadCompactedRevision();
+  if (status.ok()) status = reader->ReadDescription();
   if (status.ok()) status = reader->ReadLeases();
   if (status.ok()) status = reader->ReadAuth();
   if (status.ok()) status = reader->VerifyKeys();
@@ -106,6 +107,13 @@ absl::Status EtcdSnapshotReader::VerifyChecksum() {
   return absl::OkStatus();
 }
 
+absl::Status EtcdSnapshotReader::RequireChecksum() const {
+  if (has_checksum_) return absl::OkStatus();
+  return MakeError(ErrorCode::kDataLoss,
+                   "the etcd snapshot has no checksum: it is truncated, or is "
+                   "a copy of member/snap/db, which `jaco kv import` can read");
+}
+
 absl::Status EtcdSnapshotReader::ReadBuckets() {
   auto buckets = bolt::ReadBuckets(*file_, meta_);
   if (!buckets.ok()) return buckets.status();
@@ -134,6 +142,20 @@ absl::Status EtcdSnapshotReader::ReadCompactedRevision() {
     summary_.compacted = std::max(summary_.compacted, place->revision);
     return true;
   });
+}
+
+// etcd keeps the record, so its later snapshots have an outdated description.
+// Only etcd writes the consistent index, which sorts first.
+absl::Status EtcdSnapshotReader::ReadDescription() {
+  bool is_from_etcd = false;
+  return Scan(schema::kMetaBucket,
+              [&](const std::string& key, absl::string_view value) {
+                is_from_etcd |= key == schema::kConsistentIndex;
+                if (key == schema::kDescription && !is_from_etcd) {
+                  description_ = std::string(value);
+                }
+                return true;
+              });
 }
 
 absl::Status EtcdSnapshotReader::ReadLeases() {
@@ -185,6 +207,22 @@ absl::Status EtcdSnapshotReader::VerifyKeys() {
   if (!has_gap) return status;
   return bolt::CorruptionError(absl::StrCat(
       "revision ", latest + 1, " is missing, but was not compacted"));
+}
+
+absl::StatusOr<std::string> EtcdSnapshotReader::HashContents() {
+  server::Sha256 digest;
+  const auto add = [&digest](absl::string_view key, absl::string_view value) {
+    digest.Add(absl::StrCat(key.size(), " ", value.size(), " ", key));
+    digest.Add(value);
+    return true;
+  };
+  add(schema::EncodeNumber(summary_.revision), auth_.enabled ? "auth" : "");
+  for (const char* bucket : {schema::kKeyBucket, schema::kLeaseBucket,
+                             schema::kUserBucket, schema::kRoleBucket}) {
+    add("", bucket);
+    if (absl::Status s = Scan(bucket, add); !s.ok()) return s;
+  }
+  return digest.Finish();
 }
 
 absl::Status EtcdSnapshotReader::CheckUnchanged() {

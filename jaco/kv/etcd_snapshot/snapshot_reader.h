@@ -37,6 +37,14 @@ class EtcdSnapshotReader final : public History {
   const EtcdAuth& auth() const { return auth_; }
   // Returns false for a bare database, in which corrupt values go unnoticed.
   bool has_checksum() const { return has_checksum_; }
+  // Returns data_loss for a bare database, which may be a truncated snapshot.
+  absl::Status RequireChecksum() const;
+  // Returns the description that was given to EtcdSnapshotWriter. It is empty
+  // if etcd has written to the database.
+  const std::string& description() const { return description_; }
+  // Returns a SHA-256 of the keys, history, leases, users and roles, which does
+  // not depend on the members or the page layout.
+  absl::StatusOr<std::string> HashContents();
 
  private:
   // Returns false if the record is invalid.
@@ -49,6 +57,7 @@ class EtcdSnapshotReader final : public History {
   absl::Status VerifyChecksum();
   absl::Status ReadBuckets();
   absl::Status ReadCompactedRevision();
+  absl::Status ReadDescription();
   absl::Status ReadLeases();
   absl::Status ReadAuth();
   absl::Status VerifyKeys();
@@ -61,6 +70,7 @@ class EtcdSnapshotReader final : public History {
   bool has_checksum_ = false;
   HistorySummary summary_;
   EtcdAuth auth_;
+  std::string description_;
   std::optional<bolt::Cursor> keys_;
 };
 

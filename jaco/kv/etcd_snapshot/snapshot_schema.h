@@ -32,6 +32,8 @@ inline constexpr char kRoleBucket[] = "authRoles";
 
 inline constexpr char kFinishedCompaction[] = "finishedCompactRev";
 inline constexpr char kScheduledCompaction[] = "scheduledCompactRev";
+inline constexpr char kConsistentIndex[] = "consistent_index";
+inline constexpr char kDescription[] = "jacoMeta";
 inline constexpr char kAuthEnabled[] = "authEnabled";
 inline constexpr char kAuthRevision[] = "authRevision";
 

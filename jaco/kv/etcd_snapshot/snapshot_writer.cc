@@ -15,8 +15,11 @@
 
 namespace jaco::kv {
 
-EtcdSnapshotWriter::EtcdSnapshotWriter(History* history, EtcdAuth auth)
-    : history_(history), auth_(std::move(auth)) {
+EtcdSnapshotWriter::EtcdSnapshotWriter(History* history, EtcdAuth auth,
+                                       std::string description)
+    : history_(history),
+      auth_(std::move(auth)),
+      description_(std::move(description)) {
   history_->Rewind();
 }
 
@@ -75,12 +78,12 @@ absl::StatusOr<std::string> EtcdSnapshotWriter::EndPass() {
 
 void EtcdSnapshotWriter::AddMetadata() {
   const HistorySummary& summary = history_->summary();
-  if (summary.compacted > 0) {
-    const std::string value =
-        schema::EncodeRevisionKey({.revision = summary.compacted});
-    writer_.Add(schema::kFinishedCompaction, value);
-    writer_.Add(schema::kScheduledCompaction, value);
-  }
+  const bool is_compacted = summary.compacted > 0;
+  const std::string compacted =
+      schema::EncodeRevisionKey({.revision = summary.compacted});
+  if (is_compacted) writer_.Add(schema::kFinishedCompaction, compacted);
+  if (!description_.empty()) writer_.Add(schema::kDescription, description_);
+  if (is_compacted) writer_.Add(schema::kScheduledCompaction, compacted);
   writer_.EndBucket(schema::kMetaBucket);
   // Negative IDs sort last in the bucket.
   const std::map<uint64_t, int64_t> leases(summary.leases.begin(),

@@ -18,8 +18,10 @@ namespace jaco::kv {
 // twice: once to find the layout, and once to produce the pages.
 class EtcdSnapshotWriter {
  public:
-  // `history` must outlive the writer.
-  EtcdSnapshotWriter(History* history, EtcdAuth auth);
+  // `history` must outlive the writer. `description` is stored in a record that
+  // etcd ignores.
+  EtcdSnapshotWriter(History* history, EtcdAuth auth,
+                     std::string description = "");
 
   // Processes about 1 MiB of the history and returns the next bytes, of which
   // there are none during the first pass. Propagates errors from the history.
@@ -35,6 +37,7 @@ class EtcdSnapshotWriter {
 
   History* const history_;
   const EtcdAuth auth_;
+  const std::string description_;
   bolt::Writer writer_;
   schema::RevisionKey last_;
   std::string head_;  // The first pages. Empty during the first pass.

@@ -43,6 +43,9 @@ class SortedHistory final : public History {
   // Ends the input. The history is readable only after this call.
   void Finish(HistorySummary summary);
 
+  // Returns the size of the temporary file.
+  uint64_t file_bytes() const { return file_bytes_; }
+
   const HistorySummary& summary() const override { return summary_; }
   absl::StatusOr<bool> Next(mvccpb::Event* event) override;
   void Rewind() override;

@@ -8,12 +8,10 @@
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/base/version.h"
-#include "jaco/fsm/feature.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/kv/etcd_snapshot/bolt_reader.h"
 #include "jaco/kv/service/kv_applier.h"
 #include "jaco/ops/backup/backup_api.h"
-#include "jaco/ops/backup/etcd_snapshot_stream.h"
 #include "jaco/server/crypto/archive.h"
 #include "jaco/server/crypto/parted_archive.h"
 #include "jaco/server/crypto/token.h"
@@ -142,31 +140,6 @@ net::ArchiveMeta BackupService::MetaOf(const fsm::ClusterState& state) const {
           .node_name = node_->name(),
           .jaco_version = std::string(kVersion),
           .taken_at = node_->env().clock->WallNow()};
-}
-
-void BackupService::CopyKeys(Reply<std::shared_ptr<ByteSource>> reply) {
-  absl::Status serving = node_->CheckServing();
-  if (!serving.ok()) return node_->Refuse(std::move(serving), std::move(reply));
-  node_->ReadSoon([this, reply = std::move(reply)](absl::Status read) mutable {
-    if (!node_->state().cluster().has_value()) {
-      return reply(
-          MakeError(ErrorCode::kNoLeader, read.ok() ? "" : read.message()));
-    }
-    auto head =
-        EncodeBackup({.meta = MetaOf(node_->state()), .keys_only = true});
-    if (!head.ok()) return reply(head.status());
-    keys_->Archive(
-        *std::move(head),
-        [this, reply = std::move(reply)](
-            absl::StatusOr<std::shared_ptr<ByteSource>> archive) mutable {
-          if (!archive.ok()) return reply(archive.status());
-          // A cluster with older servers could not import etcd's format.
-          if (!node_->state().Has(fsm::Feature::kRevisionJumps)) {
-            return reply(std::move(archive));
-          }
-          reply(ConvertToEtcdDatabase(*node_, *std::move(archive)));
-        });
-  });
 }
 
 void BackupService::Pack(fsm::ArchiveKind kind, const fsm::ClusterState& state,

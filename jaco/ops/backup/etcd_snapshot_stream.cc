@@ -1,5 +1,7 @@
 #include "jaco/ops/backup/etcd_snapshot_stream.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,48 +12,30 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/auth/role/role_state.h"
+#include "jaco/base/logger.h"
 #include "jaco/env/environment.h"
 #include "jaco/env/file_system.h"
+#include "jaco/env/host.h"
 #include "jaco/kv/etcd_snapshot/snapshot_schema.h"
 #include "jaco/kv/etcd_snapshot/snapshot_writer.h"
 #include "jaco/kv/migration/archive_decoder.h"
+#include "jaco/kv/migration/etcd_users.h"
 #include "jaco/kv/migration/sorted_history.h"
 #include "jaco/server/crypto/token.h"
 
 namespace jaco::server {
 namespace {
 
-kv::EtcdAuth EtcdAuthOf(const fsm::RoleState& state) {
-  // etcd cannot verify Argon2id hashes. No password matches this value.
-  constexpr char kLockedPassword[] = "*";
-  kv::EtcdAuth auth{.enabled = state.enabled(),
-                    .revision = state.revision() + 1};
-  for (const auto& [name, row] : state.users()) {
-    kv::EtcdUser& user = auth.users[name];
-    user.set_name(name);
-    user.set_password(kLockedPassword);
-    *user.mutable_roles() = row.roles();
-    user.mutable_options()->set_no_password(false);
-  }
-  for (const auto& [name, row] : state.roles()) {
-    kv::EtcdRole& role = auth.roles[name];
-    role.set_name(name);
-    for (const fsm::KeyPermission& granted : row.permissions()) {
-      authpb::Permission& permission = *role.add_permissions();
-      permission.set_permtype(
-          static_cast<authpb::Permission::Type>(granted.access()));
-      permission.set_key(granted.key());
-      permission.set_range_end(granted.range_end());
-    }
-  }
-  return auth;
-}
-
 // The blocking part of the conversion.
 class EtcdConversion {
  public:
-  EtcdConversion(std::string temporary_path, kv::EtcdAuth auth)
-      : path_(std::move(temporary_path)), auth_(std::move(auth)) {}
+  EtcdConversion(const NodeHandle& node, std::string description)
+      : host_(node.env().host),
+        data_dir_(node.options().data_dir),
+        path_(absl::StrCat(data_dir_, "/keys.sort-",
+                           NewUuid(*node.env().entropy))),
+        auth_(kv::EtcdAuthOf(node.state().Get<fsm::RoleState>())),
+        description_(std::move(description)) {}
 
   bool needs_input() const { return !done_ && !writer_.has_value(); }
   bool done() const { return done_; }
@@ -63,13 +47,34 @@ class EtcdConversion {
     if (done_) return absl::OkStatus();
     if (writer_.has_value()) return Write();
     if (!history_.has_value()) decoder_.emplace(&history_.emplace(&fs, path_));
-    if (!input.empty()) return decoder_->Add(input);
-    const absl::Status status = decoder_->Finish();
-    if (status.ok()) writer_.emplace(&*history_, auth_);
+    const uint64_t file_bytes = history_->file_bytes();
+    absl::Status status =
+        input.empty() ? decoder_->Finish() : decoder_->Add(input);
+    if (status.ok() && history_->file_bytes() > file_bytes) {
+      status = CheckFreeSpace();
+    }
+    if (!status.ok()) {
+      history_.reset();
+    } else if (input.empty()) {
+      writer_.emplace(&*history_, auth_, description_);
+    }
     return status;
   }
 
  private:
+  // Leaves twice the space below which a server refuses writes.
+  absl::Status CheckFreeSpace() const {
+    constexpr uint64_t kReservedBytes = uint64_t{512} << 20;
+    if (host_ == nullptr) return absl::OkStatus();
+    const env::HostFacts facts = host_->Facts(data_dir_);
+    if (facts.storage_free_bytes >=
+        std::min(kReservedBytes, facts.storage_bytes / 4)) {
+      return absl::OkStatus();
+    }
+    return absl::ResourceExhaustedError(absl::StrCat(
+        data_dir_, " has ", facts.storage_free_bytes >> 20, " MiB left"));
+  }
+
   absl::Status Write() {
     absl::StatusOr<std::string> bytes = writer_->Step();
     if (!bytes.ok()) return bytes.status();
@@ -80,8 +85,11 @@ class EtcdConversion {
     return absl::OkStatus();
   }
 
+  env::Host* const host_;
+  const std::string data_dir_;
   const std::string path_;
   const kv::EtcdAuth auth_;
+  const std::string description_;
   std::optional<kv::SortedHistory> history_;
   std::optional<kv::ArchiveDecoder> decoder_;
   std::optional<kv::EtcdSnapshotWriter> writer_;
@@ -93,16 +101,17 @@ class EtcdDatabaseStream final
     : public ByteSource,
       public std::enable_shared_from_this<EtcdDatabaseStream> {
  public:
-  EtcdDatabaseStream(const NodeHandle& node,
-                     std::shared_ptr<ByteSource> archive)
+  EtcdDatabaseStream(const NodeHandle& node, std::string description,
+                     std::shared_ptr<ByteSource> archive,
+                     OpenKeysArchive fallback)
       : env_(node.env()),
         archive_(std::move(archive)),
-        conversion_(std::make_shared<EtcdConversion>(
-            absl::StrCat(node.options().data_dir, "/keys.sort-",
-                         NewUuid(*env_.entropy)),
-            EtcdAuthOf(node.state().Get<fsm::RoleState>()))) {}
+        fallback_(std::move(fallback)),
+        conversion_(
+            std::make_shared<EtcdConversion>(node, std::move(description))) {}
 
   void Next(Reply<std::string> reply) override {
+    if (conversion_ == nullptr) return archive_->Next(std::move(reply));
     if (!conversion_->needs_input()) return Step("", std::move(reply));
     archive_->Next([weak = weak_from_this(), reply = std::move(reply)](
                        absl::StatusOr<std::string> input) mutable {
@@ -121,9 +130,13 @@ class EtcdDatabaseStream final
             env::FileSystem& fs) { return conversion->Step(fs, input); },
         [weak = weak_from_this(),
          reply = std::move(reply)](const absl::Status& status) mutable {
-          if (!status.ok()) return reply(status);
           const auto self = weak.lock();
           if (self == nullptr) return reply(absl::CancelledError());
+          if (absl::IsResourceExhausted(status) &&
+              self->conversion_->needs_input()) {
+            return self->FallBack(status, std::move(reply));
+          }
+          if (!status.ok()) return reply(status);
           std::string output = self->conversion_->TakeOutput();
           if (output.empty() && !self->conversion_->done()) {
             return self->Next(std::move(reply));
@@ -132,16 +145,39 @@ class EtcdDatabaseStream final
         });
   }
 
+  // A backup matters most when the disk is filling up, so it must not fail.
+  void FallBack(const absl::Status& why, Reply<std::string> reply) {
+    env_.logger->Write(
+        LogLevel::kWarning, "backup",
+        absl::StrCat(
+            "not enough disk space to write a snapshot in etcd's format (",
+            why.message(),
+            "); sending jaco's format, which has no users and which `jaco "
+            "restore` reads, but etcdutl does not"));
+    conversion_ = nullptr;
+    fallback_([weak = weak_from_this(), reply = std::move(reply)](
+                  absl::StatusOr<std::shared_ptr<ByteSource>> archive) mutable {
+      if (!archive.ok()) return reply(archive.status());
+      const auto self = weak.lock();
+      if (self == nullptr) return reply(absl::CancelledError());
+      self->archive_ = *std::move(archive);
+      self->Next(std::move(reply));
+    });
+  }
+
   const env::Environment env_;
-  const std::shared_ptr<ByteSource> archive_;
-  const std::shared_ptr<EtcdConversion> conversion_;
+  std::shared_ptr<ByteSource> archive_;
+  OpenKeysArchive fallback_;
+  std::shared_ptr<EtcdConversion> conversion_;  // Null after `FallBack`.
 };
 
 }  // namespace
 
 std::shared_ptr<ByteSource> ConvertToEtcdDatabase(
-    const NodeHandle& node, std::shared_ptr<ByteSource> archive) {
-  return std::make_shared<EtcdDatabaseStream>(node, std::move(archive));
+    const NodeHandle& node, std::string description,
+    std::shared_ptr<ByteSource> archive, OpenKeysArchive fallback) {
+  return std::make_shared<EtcdDatabaseStream>(
+      node, std::move(description), std::move(archive), std::move(fallback));
 }
 
 }  // namespace jaco::server
