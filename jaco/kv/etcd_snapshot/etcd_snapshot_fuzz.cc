@@ -1,5 +1,5 @@
-// Input: an etcd snapshot. Whatever the reader accepts must survive being
-// written and read again.
+// Input: an etcd snapshot or write-ahead log. Whatever the reader accepts must
+// survive being written and read again.
 
 #include <cstddef>
 #include <cstdint>
@@ -7,6 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/kv/etcd_snapshot/restored_wal.h"
 #include "jaco/kv/etcd_snapshot/testing/in_memory.h"
 
 namespace jaco::kv::testing {
@@ -30,5 +31,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   jaco::kv::testing::ReadAndRewrite(bytes);
   // Without the checksum, mutations reach the pages.
   jaco::kv::testing::ReadAndRewrite(bytes.substr(0, size - size % 512));
+  jaco::kv::ParseRestoredWal(bytes).IgnoreError();
   return 0;
 }

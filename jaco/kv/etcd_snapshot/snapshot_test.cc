@@ -12,6 +12,7 @@
 #include "jaco/base/endian.h"
 #include "jaco/base/error.h"
 #include "jaco/kv/etcd_snapshot/bolt_writer.h"
+#include "jaco/kv/etcd_snapshot/restored_wal.h"
 #include "jaco/kv/etcd_snapshot/testing/in_memory.h"
 #include "jaco/kv/proto/kv.pb.h"
 
@@ -121,6 +122,35 @@ TEST(EtcdSnapshotTest, RejectsABranchThatPointsToItself) {
   StoreLittleEndian(uint16_t{1}, page + 10);
   StoreLittleEndian(bolt::PageId{3}, page + 24);
   EXPECT_THAT(ErrorOf(bytes), HasSubstr("uses pages twice"));
+}
+
+TEST(EtcdSnapshotTest, HashesOnlyTheContents) {
+  const auto hash = [](absl::string_view bytes) {
+    return OpenSnapshot(bytes).value()->HashContents().value();
+  };
+  const std::string bytes = SavedBy("3.5");
+  const auto reader = OpenSnapshot(bytes).value();
+  EtcdAuth auth = reader->auth();
+  EXPECT_EQ(hash(DatabaseOf(*reader, auth)), hash(bytes));
+  auth.users.erase("ann");
+  EXPECT_NE(hash(DatabaseOf(*reader, auth)), hash(bytes));
+}
+
+TEST(EtcdSnapshotTest, AcceptsOnlyTheLogOfAFinishedRestore) {
+  constexpr size_t kLastRecord = 0x160;
+  constexpr size_t kEnd = 0x190;
+  std::string wal = SavedBy("3.5.wal");
+  const RestoredMembers members = ParseRestoredWal(wal).value();
+  EXPECT_EQ(members.self.name(), "m1");
+  ASSERT_EQ(members.others.size(), 1u);
+  EXPECT_THAT(members.others[0].peer_urls(), ElementsAre("http://127.0.0.1:2"));
+  for (size_t size = 0; size < kEnd; size += 4) {
+    EXPECT_FALSE(ParseRestoredWal(wal.substr(0, size)).ok()) << size;
+  }
+  EXPECT_FALSE(
+      ParseRestoredWal(wal.substr(0, kEnd) + wal.substr(kLastRecord)).ok());
+  wal[wal.find("m2")] = 'x';
+  EXPECT_EQ(CodeOf(ParseRestoredWal(wal).status()), ErrorCode::kDataLoss);
 }
 
 TEST(EtcdSnapshotTest, NoticesThatTheFileHasChanged) {
