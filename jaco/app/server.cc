@@ -10,6 +10,7 @@
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/membership/etcd_urls.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/ops/backup/backup_service.h"
 #include "jaco/server/basic_scheme.h"
 #include "jaco/server/node/node.h"
 #include "jaco/server/service.h"
@@ -27,6 +28,7 @@ struct Server::Impl {
 Server::Server(ServerOptions options, env::Environment environment)
     : impl_(std::make_unique<Impl>(options, environment)) {
   AddServerServices(&impl_->node, &impl_->keys, options.integrity, this);
+  Get<BackupService>().BootstrapFrom(options.etcd_restore);
 }
 
 // The services use `impl_`, which is destroyed before the base class.

@@ -13,6 +13,7 @@
 #include "jaco/env/environment.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/kv/rocksdb/rocksdb_store.h"
+#include "jaco/ops/backup/etcd_restore_options.h"
 #include "jaco/ops/integrity/integrity_options.h"
 #include "jaco/raft/raft.h"
 #include "jaco/server/api.h"
@@ -28,6 +29,7 @@ class ReplicatedKv;
 struct ServerOptions : NodeOptions {
   kv::RocksDbStoreOptions keys;  // Used if use_rocksdb is set.
   IntegrityOptions integrity;
+  EtcdRestoreOptions etcd_restore;
 };
 
 // The methods here manage the server as a whole. Requests go to its services,

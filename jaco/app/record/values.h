@@ -82,6 +82,7 @@ class Packer {
       Put(static_cast<const server::NodeOptions&>(value));
       Put(value.keys);
       Put(value.integrity);
+      Put(value.etcd_restore);
     } else if constexpr (std::is_aggregate_v<T>) {
       boost::pfr::for_each_field(
           value, [this](const auto& field) { this->Put(field); });
@@ -154,6 +155,7 @@ class Unpacker {
       Get(static_cast<server::NodeOptions&>(value));
       Get(value.keys);
       Get(value.integrity);
+      Get(value.etcd_restore);
     } else if constexpr (std::is_aggregate_v<T>) {
       boost::pfr::for_each_field(value,
                                  [this](auto& field) { this->Get(field); });

@@ -1,11 +1,13 @@
 #include "jaco/kv/service/kv_backup_stream.h"
 
+#include <cstddef>
 #include <utility>
 
 #include "jaco/base/error.h"
 #include "jaco/kv/mvcc/lost_revisions.h"
 #include "jaco/kv/service/kv_applier.h"
 #include "jaco/kv/service/recovery_fence.h"
+#include "jaco/storage/atomic_file.h"
 #include "jaco/storage/damage.h"
 
 namespace jaco::server {
@@ -112,14 +114,26 @@ absl::Status KvRestorer::Finish() {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::unique_ptr<kv::Backend>> KvRestorer::OpenEmpty(
+    env::FileSystem& fs) {
+  uses_scratch_ = true;
+  absl::Status status = storage::MakeDirectory(fs, scratch_.parent);
+  if (status.ok()) status = scratch_.ClearRows(fs);
+  if (!status.ok()) return status;
+  return format_.open(fs, scratch_.rows());
+}
+
 absl::Status KvRestorer::Adopt(env::FileSystem& fs, const Start& start) {
-  auto kept = format_.open(fs, place_.received());
+  auto kept =
+      format_.open(fs, uses_scratch_ ? scratch_.rows() : place_.received());
   if (!kept.ok()) return kept.status();
   absl::Status status = Renew(**kept, fs, start);
   kept->reset();
   if (!status.ok()) return status;
   adopted_ = true;
-  return place_.Adopt(fs);
+  if (!uses_scratch_) return place_.Adopt(fs);
+  status = scratch_.MoveRows(fs, place_.parent);
+  return status.ok() ? fs.RemoveDirectory(scratch_.parent) : status;
 }
 
 // Prepares the store for a new Raft log. No entry of the old log is needed.
@@ -132,12 +146,12 @@ absl::Status KvRestorer::Renew(kv::Backend& kept, env::FileSystem& fs,
     return Damaged("its key store does not match its cluster state");
   }
   absl::Status status =
-      rows.Write({.applied = rows.applied(),
+      rows.Write({.applied = start.keep_revision ? applied : rows.applied(),
                   .revision = rows.revision(),
                   .notes = {{.name = std::string(kHistoryMetadataName),
                              .value = start.history},
                             kv::EpochMetadata(EpochOf(start.entry.term))}});
-  if (status.ok()) {
+  if (status.ok() && !start.keep_revision) {
     status = rows.SkipTo(
         applied,
         kv::RevisionAfterLoss(rows.revision(), absl::ToUnixMicros(start.time)));
@@ -147,7 +161,8 @@ absl::Status KvRestorer::Renew(kv::Backend& kept, env::FileSystem& fs,
 
 absl::Status KvRestorer::Clear(env::FileSystem& fs) {
   receiver_ = nullptr;
-  absl::Status status = place_.ClearReceived(fs);
+  absl::Status status =
+      uses_scratch_ ? scratch_.ClearRows(fs) : place_.ClearReceived(fs);
   return status.ok() && adopted_ ? place_.ClearRows(fs) : status;
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/env/environment.h"
@@ -53,6 +54,8 @@ class KvRestorer {
     raft::EntryId entry;  // The entry after which its log begins.
     std::string history;  // The history ID.
     absl::Time time;
+    // Set if no client has seen a later revision than the store's.
+    bool keep_revision = false;
   };
 
   KvRestorer(kv::StoreDir place, kv::BackendFactory format)
@@ -65,6 +68,10 @@ class KvRestorer {
   absl::Status Finish();
   // Returns the first part of the archive.
   std::string TakeHead() { return std::move(head_); }
+
+  // Opens an empty store for the caller to fill, instead of `Add` and `Finish`.
+  // The caller must flush and close it before `Adopt`.
+  absl::StatusOr<std::unique_ptr<kv::Backend>> OpenEmpty(env::FileSystem& fs);
 
   // Installs the restored store where the server opens it, and skips the
   // revisions that clients may have seen since the backup. Call this after
@@ -79,10 +86,14 @@ class KvRestorer {
                      const Start& start) const;
 
   const kv::StoreDir place_;
+  // Holds the store of `OpenEmpty`, which must not be taken for a received
+  // snapshot after a crash.
+  const kv::StoreDir scratch_{place_.parent + "/keys.restore"};
   const kv::BackendFactory format_;
   PartedArchiveReader reader_;
   std::string head_;
   std::unique_ptr<kv::KvSnapshotSink> receiver_;
+  bool uses_scratch_ = false;
   bool adopted_ = false;
 };
 

@@ -40,6 +40,9 @@ struct RestoreResponse {
   // If not 0, the upload is incomplete and the next request must use this
   // offset. The other fields are then unset.
   uint64_t received = 0;
+  // Set if the file had only keys, so that the cluster is a new one. It is
+  // secret.
+  std::string operator_token = {};
 };
 
 struct RestoreSnapshotResponse {
@@ -65,7 +68,8 @@ class BackupApi : public Service {
   // Makes this uninitialized server the only member of the backup's cluster,
   // and responds once that is durable. Fails with cluster_already_initialized,
   // or with conflict if a part is out of order. A bad archive changes nothing
-  // and fails with data_loss or validation_failed.
+  // and fails with data_loss or validation_failed. The file of `etcdctl
+  // snapshot save` gives a new cluster with the file's keys.
   virtual void Restore(const Caller& caller, RestoreRequest request,
                        Reply<RestoreResponse> reply) = 0;
 

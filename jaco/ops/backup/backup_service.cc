@@ -192,7 +192,6 @@ void BackupService::Decode(std::string archive, Look look, Decoded done) {
         auto decoded = DecodeBackup(archive);
         if (!decoded.ok()) return decoded.status();
         *content = *std::move(decoded);
-        if (content->keys_only) return LacksState();
         return look(*content);
       },
       [content, done = std::move(done)](absl::Status status) mutable {
@@ -245,6 +244,9 @@ void BackupService::Restore(const Caller& caller, RestoreRequest request,
         if (!upload.is_complete) {
           return reply(RestoreResponse{.received = upload.received});
         }
+        if (upload.etcd_snapshot != nullptr) {
+          return RestoreEtcdSnapshot(*added, std::move(reply));
+        }
         RestoreFrom(std::move(upload.head), upload.keys, std::move(reply));
       });
 }
@@ -268,10 +270,17 @@ void BackupService::RestoreFrom(std::string archive,
   Decode(
       std::move(archive),
       [restoring](BackupContent& content) {
+        if (content.keys_only) {
+          return restoring->keys == nullptr ? LacksState() : absl::OkStatus();
+        }
         return restoring->state->RestoreSnapshot(content.state);
       },
       [this, restoring](absl::StatusOr<BackupContent> content) {
         absl::Status status = content.status();
+        if (status.ok() && content->keys_only) {
+          return RestoreKeysOnly(content->meta, restoring->keys,
+                                 std::move(restoring->reply));
+        }
         if (status.ok()) {
           status = PrepareRestore(*std::move(content), restoring.get());
         }
@@ -420,7 +429,7 @@ void BackupService::RollBack(const Caller& caller, std::string archive,
   Decode(
       std::move(archive),
       [check = node_->state().CheckRestore()](BackupContent& content) {
-        return check(content.state);
+        return content.keys_only ? LacksState() : check(content.state);
       },
       [this, uploading](absl::StatusOr<BackupContent> content) {
         absl::Status status = content.status();

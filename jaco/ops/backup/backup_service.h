@@ -9,15 +9,19 @@
 #include <string>
 
 #include "jaco/cluster/ca/certificates.h"
+#include "jaco/cluster/cluster_service.h"
 #include "jaco/cluster/formation/bootstrap_service.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/ops/backup/archive_upload.h"
 #include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_format.h"
+#include "jaco/ops/backup/etcd_restore_options.h"
 #include "jaco/server/api.h"
 #include "jaco/server/node/node.h"
 
 namespace jaco::server {
+
+struct InitialKeys;
 
 // One archive at a time is made or taken in, whoever asks; others get
 // rate_limited: each may be as large as the state, several times.
@@ -30,10 +34,11 @@ class BackupService final : public BackupApi {
   static constexpr uint64_t kRestoredTerms = 1'000'000'000;
   static constexpr uint64_t kRestoredIndexes = 1'000'000'000;
 
-  BackupService(Node* node, Certificates* certificates,
+  BackupService(Node* node, Certificates* certificates, ClusterService* cluster,
                 const BootstrapService* bootstrap, ReplicatedKv* keys)
       : node_(node),
         certificates_(certificates),
+        cluster_(cluster),
         bootstrap_(bootstrap),
         keys_(keys) {}
 
@@ -51,6 +56,9 @@ class BackupService final : public BackupApi {
   // Creates an etcd database, for `etcdctl snapshot save`. It has all
   // acknowledged writes or, without a leader, this server's keys.
   void CopyKeys(Reply<std::shared_ptr<ByteSource>> reply);
+  // Makes any cluster that this server bootstraps start from an etcd database.
+  // Call this before the server starts.
+  void BootstrapFrom(const EtcdRestoreOptions& options);
   // An archive is on its way: where there is no cluster, a backup that makes
   // one.
   bool busy() const { return busy_; }
@@ -78,6 +86,12 @@ class BackupService final : public BackupApi {
   void Decode(std::string archive, Look look, Decoded done);
   void RestoreFrom(std::string archive, std::shared_ptr<KvRestorer> keys,
                    Reply<RestoreResponse> reply);
+  void RestoreEtcdSnapshot(const std::shared_ptr<ArchiveUpload>& upload,
+                           Reply<RestoreResponse> reply);
+  void RestoreKeysOnly(const net::ArchiveMeta& meta,
+                       std::shared_ptr<KvRestorer> keys,
+                       Reply<RestoreResponse> reply);
+  void InitWithKeys(InitialKeys keys, Reply<RestoreResponse> reply);
   absl::Status PrepareRestore(BackupContent content, Restoring* restoring);
   static absl::Status EncodeRestored(env::FileSystem& fs, Restoring& restoring);
   void FoundRestored(std::shared_ptr<Restoring> restoring,
@@ -89,6 +103,7 @@ class BackupService final : public BackupApi {
 
   Node* const node_;
   Certificates* const certificates_;
+  ClusterService* const cluster_;
   const BootstrapService* const bootstrap_;
   ReplicatedKv* const keys_;
   bool busy_ = false;

@@ -257,7 +257,12 @@ void BootstrapActions::ReadBackup(BootstrapRequest request,
         auto opened = OpenBackup(files, request);
         if (!opened.ok()) return opened.status();
         *archive = *std::move(opened);
-        const absl::Status decoded = DecodeBackup(*archive).status();
+        const auto content = DecodeBackup(*archive);
+        const absl::Status decoded =
+            content.ok() && content->keys_only
+                ? MakeError(ErrorCode::kValidationFailed,
+                            "this file contains only keys: use `jaco restore`")
+                : content.status();
         return decoded.ok() ? decoded
                             : BootstrapError(CodeOf(decoded), "config_error",
                                              decoded.message());
