@@ -96,8 +96,8 @@ void AddServerServices(Node* node, ReplicatedKv* keys,
                                                    &peers, &certificates);
   services->Add<EtcdMemberService>(node, &autopilot, &leaves, &operators);
 
-  auto& backups =
-      services->Add<BackupService>(node, &certificates, &bootstrap, keys);
+  auto& backups = services->Add<BackupService>(node, &certificates, &cluster,
+                                               &bootstrap, keys);
   services->Add<ImportService>(node, keys);
   auto& users = services->Add<UserService>(
       node, std::bind_front(&JoinService::IssueToken, &joins));
