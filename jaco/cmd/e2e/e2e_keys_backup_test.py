@@ -135,6 +135,7 @@ class KeysBackupTest(unittest.TestCase):
   @unittest.skipUnless(shutil.which('etcdctl'), 'etcdctl is not installed')
   def test_etcdctl_saves_them(self) -> None:
     values = self.values()
+    keys = self.keys()
     snapshot = self.path('etcd.snap')
     subprocess.run(
         ['etcdctl', '--endpoints', 'http://127.0.0.1:%d' % self.port,
@@ -147,8 +148,30 @@ class KeysBackupTest(unittest.TestCase):
     self.command('kv', 'del', '', '--prefix')
     self.assertIn('Imported 21 keys', self.command('kv', 'import', snapshot))
     self.assertEqual(self.values(), values)
+    self.assertRegex(self.command('operator', 'snapshot', 'inspect', snapshot),
+                     r'ID +\d+-\d+-\d+\nSize +0\nIndex +[1-9]')
+    with open(snapshot, 'rb') as file:
+      whole = file.read()
+    subprocess.run([JACO, 'operator', 'snapshot', 'inspect', '-'], input=whole,
+                   check=True, capture_output=True)
+
+    def refuses_damage(*command: str) -> None:
+      for damaged in (whole[:-32], whole[:9000], whole.replace(b'29', b'92')):
+        with open(snapshot + '.bad', 'wb') as file:
+          file.write(damaged)
+        self.assertIn('data_loss', self.refused(*command, snapshot + '.bad'))
+
+    self.put('z', 'new')
+    self.put('k/07', 'other')
+    changed = self.keys()
+    refuses_damage('operator', 'snapshot', 'restore')
+    self.assertEqual(self.keys(), changed)
+    self.command('operator', 'snapshot', 'restore', snapshot)
+    self.assertEqual(self.values(), values)
     self.wipe()
-    self.assertIn('`jaco kv import`', self.refused('restore', snapshot))
+    refuses_damage('restore')
+    self.assertIn('operator_token', self.command('restore', snapshot))
+    self.assertEqual(self.keys(), keys)
 
 
 if __name__ == '__main__':

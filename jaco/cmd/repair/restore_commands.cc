@@ -27,6 +27,17 @@ struct RestoreCommandOptions {
 };
 
 std::string FormatRestored(const server::RestoreResponse& response) {
+  if (!response.operator_token.empty()) {
+    return absl::StrCat(
+        "Cluster restored.\n  cluster_id:     ", response.cluster_id,
+        "\n  operator_token: ", response.operator_token,
+        "\n\n"
+        "The file has only the key-value store, so this is a new cluster. Save "
+        "the\n"
+        "operator token now. This server is the only member: wipe the other "
+        "servers\n"
+        "and join them again.\n");
+  }
   return absl::StrCat("Cluster restored.\n  cluster_id:   ",
                       response.cluster_id, "\n  taken_at:     ",
                       absl::FormatTime(absl::RFC3339_sec, response.taken_at,
@@ -105,7 +116,11 @@ class Upload {
       absl::StrAppend(&target, "?offset=", sent_, more ? "&more" : "");
     }
     sent_ += bytes.size();
-    return session_->Call({"POST", target, bytes, kArchiveTimeout});
+    // The server converts an etcd snapshot before it responds to the last
+    // request.
+    const bool is_slow = !more && archive_->is_etcd_snapshot();
+    return session_->Call(
+        {"POST", target, bytes, is_slow ? absl::Hours(1) : kArchiveTimeout});
   }
 
   CliSession* const session_;
@@ -122,8 +137,13 @@ int Restore(CliSession& session, const RestoreCommandOptions& command) {
   }
   // Check the archive before sending it to a server.
   const auto archive =
-      ArchiveInput::Open(command.file, command.seal, session.world());
+      ArchiveInput::OpenAny(command.file, command.seal, session.world());
   if (!archive.ok()) return session.Fail(archive.status());
+  if ((*archive)->content().keys_only) {
+    session.Tell(
+        "Warning: the file has no users or roles, so authentication of etcd "
+        "clients will be off.\n");
+  }
   if (!options.data_dir.empty()) {
     return RestoreHere(options, session, **archive);
   }
@@ -152,7 +172,8 @@ void AddRestoreCommands(CommandLine& line) {
       "member",
       "restore demo.backup --passphrase-file passphrase",
       [restore](CliSession& session) { return Restore(session, *restore); });
-  read.Required("file,-i,--input", &restore->file, "Backup file")
+  read.Required("file,-i,--input", &restore->file,
+                "Backup file, or the file of `etcdctl snapshot save`")
       .Option("--name", &restore->restore.name,
               "Check that this is the server's node_name")
       .Option("--data-dir", &restore->restore.data_dir,

@@ -1,15 +1,21 @@
 #include "jaco/ops/cli/archive_file.h"
 
+#include <filesystem>
 #include <optional>
+#include <random>
+#include <system_error>
 #include <utility>
 
 #include "absl/memory/memory.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/secret_input.h"
+#include "jaco/env/posix/posix_file_system.h"
 #include "jaco/kv/etcd_snapshot/bolt_reader.h"
+#include "jaco/kv/migration/sorted_history.h"
 #include "jaco/kv/rocksdb/export_verifier.h"
 #include "jaco/server/crypto/parted_archive.h"
 #include "jaco/server/crypto/sha256.h"
@@ -62,6 +68,17 @@ Command& AddPassphraseFlags(Command& command, PassphraseOptions* options) {
 }
 
 absl::StatusOr<std::unique_ptr<ArchiveInput>> ArchiveInput::Open(
+    const std::string& path, const PassphraseOptions& options,
+    const CliWorld& world) {
+  auto input = OpenAny(path, options, world);
+  if (!input.ok() || !(*input)->is_etcd_snapshot()) return input;
+  return MakeError(ErrorCode::kValidationFailed,
+                   absl::StrCat(path,
+                                " is an etcd snapshot, which this command "
+                                "reads only from a regular file"));
+}
+
+absl::StatusOr<std::unique_ptr<ArchiveInput>> ArchiveInput::OpenAny(
     const std::string& path, const PassphraseOptions& options,
     const CliWorld& world) {
   auto input = absl::WrapUnique(new ArchiveInput(path));
@@ -122,13 +139,10 @@ absl::StatusOr<std::string> ArchiveInput::ReadNextChunk() {
 // Reads and validates the first part. An archive without keys has only that
 // part.
 absl::Status ArchiveInput::ReadHead(std::string begin) {
-  if (kv::bolt::HasMagic(begin)) {
-    return MakeError(
-        ErrorCode::kValidationFailed,
-        absl::StrCat(
-            path_,
-            " is an etcd snapshot: load it into a running cluster with `jaco "
-            "kv import`, from a regular file and without --incremental"));
+  is_etcd_snapshot_ = kv::bolt::HasMagic(begin);
+  if (is_etcd_snapshot_) {
+    begin_ = std::move(begin);
+    return absl::OkStatus();
   }
   has_keys_ = server::IsPartedArchive(begin);
   const bool is_large = server::IsLargeArchive(begin);
@@ -173,6 +187,39 @@ absl::StatusOr<std::string> ArchiveInput::Next() {
   begin_taken_ += chunk.size();
   if (begin_taken_ == begin_.size()) std::string().swap(begin_);
   return chunk;
+}
+
+absl::StatusOr<std::unique_ptr<env::File>> ArchiveInput::OpenSeekable(
+    const CliWorld& world) {
+  static auto& files = *new env::PosixFileSystem();
+  std::error_code error;
+  if (path_ != "-" && opener_ == nullptr &&
+      std::filesystem::is_regular_file(path_, error)) {
+    return files.Open(path_, env::OpenMode::kRead);
+  }
+  auto file = kv::OpenTemporaryFile(
+      files, absl::StrCat(world.environment("TMPDIR").value_or("/tmp"),
+                          "/jaco-snapshot-", std::random_device()()));
+  if (!file.ok()) return file;
+  for (uint64_t size = 0;;) {
+    const absl::StatusOr<std::string> bytes = Next();
+    if (!bytes.ok()) return bytes.status();
+    if (bytes->empty()) return file;
+    if (absl::Status s = (*file)->WriteAt(size, *bytes); !s.ok()) return s;
+    size += bytes->size();
+  }
+}
+
+absl::StatusOr<std::unique_ptr<kv::EtcdSnapshotReader>>
+ArchiveInput::ReadEtcdSnapshot(const CliWorld& world) {
+  JACO_CHECK(is_etcd_snapshot_ && begin_taken_ == 0);
+  auto file = OpenSeekable(world);
+  if (!file.ok()) return file.status();
+  auto snapshot = kv::EtcdSnapshotReader::Open(*std::move(file));
+  const absl::Status status =
+      snapshot.ok() ? (*snapshot)->RequireChecksum() : snapshot.status();
+  if (!status.ok()) return WithFilePath(path_, status);
+  return snapshot;
 }
 
 absl::Status ArchiveInput::Verify() {

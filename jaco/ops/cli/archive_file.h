@@ -17,6 +17,8 @@
 #include "jaco/cli/command_line.h"
 #include "jaco/cli/io/input_file.h"
 #include "jaco/cli/io/output_file.h"
+#include "jaco/env/file_system.h"
+#include "jaco/kv/etcd_snapshot/snapshot_reader.h"
 #include "jaco/ops/backup/backup_format.h"
 #include "jaco/server/crypto/archive.h"
 #include "jaco/server/crypto/sealed_file.h"
@@ -48,7 +50,18 @@ class ArchiveInput {
   static absl::StatusOr<std::unique_ptr<ArchiveInput>> Open(
       const std::string& path, const PassphraseOptions& options,
       const CliWorld& world);
+  // Like `Open`, but also accepts an etcd snapshot, which has no head or
+  // content.
+  static absl::StatusOr<std::unique_ptr<ArchiveInput>> OpenAny(
+      const std::string& path, const PassphraseOptions& options,
+      const CliWorld& world);
   ~ArchiveInput();
+
+  bool is_etcd_snapshot() const { return is_etcd_snapshot_; }
+  // Verifies the etcd snapshot and returns a reader. Copies a pipe to $TMPDIR
+  // first. REQUIRES: is_etcd_snapshot(), and `Next` was not called.
+  absl::StatusOr<std::unique_ptr<kv::EtcdSnapshotReader>> ReadEtcdSnapshot(
+      const CliWorld& world);
 
   // Returns the next chunk, or an empty string at the end of the archive.
   absl::StatusOr<std::string> Next();
@@ -71,6 +84,8 @@ class ArchiveInput {
                              const PassphraseOptions& options,
                              const CliWorld& world);
   absl::StatusOr<std::string> ReadNextChunk();
+  absl::StatusOr<std::unique_ptr<env::File>> OpenSeekable(
+      const CliWorld& world);
   absl::Status ReadHead(std::string begin);
 
   const std::string path_;
@@ -80,6 +95,7 @@ class ArchiveInput {
   // The bytes that `Open` read, and how many of them `Next` has returned.
   std::string begin_;
   size_t begin_taken_ = 0;
+  bool is_etcd_snapshot_ = false;
   bool has_keys_ = false;
   std::string head_;
   server::BackupContent content_;

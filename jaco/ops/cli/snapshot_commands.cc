@@ -18,7 +18,7 @@
 #include "jaco/ops/cli/archive_file.h"
 #include "jaco/ops/cli/archive_kv_client.h"
 #include "jaco/ops/cli/command_copy.h"
-#include "jaco/ops/cli/import_source.h"
+#include "jaco/ops/cli/history_kv_client.h"
 
 namespace jaco::cmd {
 namespace {
@@ -48,7 +48,7 @@ int Save(CliSession& session, std::string path) {
 
 // Restores the keys as ordinary writes, so that clients watching the running
 // cluster see the changes.
-absl::Status RestoreKeys(CliSession& session, ArchiveKvClient* from) {
+absl::Status RestoreKeys(CliSession& session, KvClient* from) {
   SessionKvClient ours(&session);
   KeyCopy copy(from, &ours,
                [](const KeyCopy::Progress&) { return absl::OkStatus(); });
@@ -71,11 +71,35 @@ CliSession::Outcome UploadState(CliSession& session,
   }
 }
 
+// Restores the file of `etcdctl snapshot save`, which has no cluster state.
+int RestoreOnlyKeys(CliSession& session, KvClient* keys) {
+  const absl::Status status = RestoreKeys(session, keys);
+  if (!status.ok()) {
+    session.Tell("Not all keys were restored: repeat the command\n");
+    return Fail(session, status);
+  }
+  session.Tell(
+      "Only keys were restored. Users, roles and all other state are "
+      "unchanged.\n");
+  return session.Say("Snapshot Restored\n");
+}
+
+int RestoreEtcdKeys(CliSession& session, ArchiveInput& archive) {
+  auto snapshot = archive.ReadEtcdSnapshot(session.world());
+  if (!snapshot.ok()) return session.Fail(snapshot.status());
+  HistoryKvClient keys;
+  const absl::Status loaded = keys.Load(**snapshot, session.world());
+  return loaded.ok() ? RestoreOnlyKeys(session, &keys) : session.Fail(loaded);
+}
+
 int RestoreSnapshotFile(CliSession& session,
                         const SnapshotCommandOptions& options) {
   const auto archive =
-      ArchiveInput::Open(options.file, options.seal, session.world());
+      ArchiveInput::OpenAny(options.file, options.seal, session.world());
   if (!archive.ok()) return session.Fail(archive.status());
+  if ((*archive)->is_etcd_snapshot()) {
+    return RestoreEtcdKeys(session, **archive);
+  }
   std::unique_ptr<ArchiveKvClient> keys;
   if ((*archive)->has_keys()) {
     // Verify the whole file before changing anything.
@@ -83,6 +107,9 @@ int RestoreSnapshotFile(CliSession& session,
         ArchiveKvClient::Open(options.file, options.seal, session.world());
     if (!file.ok()) return session.Fail(file.status());
     keys = *std::move(file);
+    if ((*archive)->content().keys_only) {
+      return RestoreOnlyKeys(session, keys.get());
+    }
   }
   const auto outcome = UploadState(session, (*archive)->head());
   if (outcome.error) return session.Fail(*outcome.error);
@@ -107,28 +134,37 @@ std::string FormatMeta(const net::ArchiveMeta& meta, absl::string_view kind,
       has_keys ? "\nKeys     yes\n" : "\n");
 }
 
-int ShowEtcdSnapshot(CliSession& session, const kv::HistorySummary& summary) {
+// A file that jaco saved also has the fields of any other snapshot.
+int InspectEtcdSnapshot(CliSession& session, ArchiveInput& archive) {
+  const auto snapshot = archive.ReadEtcdSnapshot(session.world());
+  if (!snapshot.ok()) return session.Fail(snapshot.status());
+  const kv::HistorySummary& summary = (*snapshot)->summary();
+  const auto meta = net::DecodeArchiveMeta((*snapshot)->description());
   if (session.output() == "table") {
-    return session.Say(absl::StrCat(
-        "Format   etcd\nRevision ", summary.revision, "\nLeases   ",
-        summary.leases.size(), "\nKind     keys\nKeys     yes\n"));
+    return session.Say(
+        absl::StrCat(meta.ok() ? FormatMeta(*meta, "keys", /*has_keys=*/true)
+                               : "Kind     keys\nKeys     yes\n",
+                     "Format   etcd\nRevision ", summary.revision,
+                     "\nLeases   ", summary.leases.size(), "\n"));
   }
-  return session.PrintBody(boost::json::serialize(
-      boost::json::object{{"format", "etcd"},
-                          {"revision", summary.revision},
-                          {"leases", summary.leases.size()},
-                          {"kind", "keys"},
-                          {"keys", true}}));
+  auto json =
+      boost::json::parse(meta.ok() ? net::EncodeArchiveMeta(*meta) : "{}");
+  json.as_object().insert({{"kind", "keys"},
+                           {"keys", true},
+                           {"format", "etcd"},
+                           {"revision", summary.revision},
+                           {"leases", summary.leases.size()}});
+  return session.PrintBody(boost::json::serialize(json));
 }
 
 // Reads only the file and contacts no server.
 int Inspect(CliSession& session, const SnapshotCommandOptions& options) {
-  const auto etcd = OpenEtcdSnapshot(options.file);
-  if (!etcd.ok()) return session.Fail(etcd.status());
-  if (*etcd != nullptr) return ShowEtcdSnapshot(session, (*etcd)->summary());
   const auto archive =
-      ArchiveInput::Open(options.file, options.seal, session.world());
+      ArchiveInput::OpenAny(options.file, options.seal, session.world());
   if (!archive.ok()) return session.Fail(archive.status());
+  if ((*archive)->is_etcd_snapshot()) {
+    return InspectEtcdSnapshot(session, **archive);
+  }
   const absl::Status sound = (*archive)->Verify();
   if (!sound.ok()) return session.Fail(sound);
   const server::BackupContent& content = (*archive)->content();
@@ -166,7 +202,7 @@ void AddSnapshotCommands(CommandLine& line) {
       "operator snapshot restore demo.snap", [options](CliSession& session) {
         return RestoreSnapshotFile(session, *options);
       });
-  restore.Required("file", &options->file, "Snapshot file");
+  restore.Required("file", &options->file, "Snapshot file of jaco or etcd");
   AddPassphraseFlags(restore, &options->seal);
   Command inspect = line.Add(
       "operator snapshot inspect",
