@@ -35,6 +35,7 @@
 #include "jaco/cmd/config/etcd_flags.h"
 #include "jaco/cmd/config/etcd_flags_text.h"
 #include "jaco/cmd/config/etcd_translation.h"
+#include "jaco/cmd/etcd_restore/etcd_directory.h"
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/kv/etcd/etcd_version.h"
 #include "jaco/net/http/http_client.h"
@@ -140,12 +141,12 @@ absl::StatusOr<EtcdFlags> ReadFlags(const std::vector<std::string>& arguments) {
   if (!given.ok()) return given.status();
   const auto path = given->values.find("config-file");
   if (path == given->values.end() || path->second.text.empty()) {
-    return CompleteForMember(*given);
+    return CompleteForMember(WithRestoredMembers(*given));
   }
   auto file = ReadConfigFile(path->second.text);
   if (file.ok()) file = PreferConfigFile(*file, *given);
   if (!file.ok()) return file.status();
-  return CompleteForMember(*file);
+  return CompleteForMember(WithRestoredMembers(*file));
 }
 
 // Finds flags that contradict each other, before anything is written.
@@ -235,26 +236,6 @@ int ExecServer(const std::string& settings) {
                    "/jaco-etcd or in PATH")));
 }
 
-// Rejects the data directory of a real etcd: jacod does not read etcd's files,
-// so clients would find an empty store. A directory that already has a `jaco`
-// subdirectory is accepted.
-absl::Status CheckNotEtcdDataDir(const std::string& directory) {
-  std::error_code ignored;
-  const std::string member = absl::StrCat(directory, "/member");
-  if (!fs::exists(member, ignored) ||
-      fs::exists(absl::StrCat(directory, "/jaco"), ignored)) {
-    return absl::OkStatus();
-  }
-  return MakeError(
-      ErrorCode::kConflict,
-      absl::StrCat(
-          member,
-          " contains etcd data, which jacod cannot read. Start this server "
-          "next to that etcd with another --data-dir and port, then copy the "
-          "keys: `jaco kv import http://HOST:2379 --socket ",
-          "DATA_DIR/jaco.sock`"));
-}
-
 int Run(const std::vector<std::string>& arguments) {
   const auto has = [&arguments](const char* flag) {
     return std::ranges::count(arguments, flag) > 0;
@@ -273,8 +254,10 @@ int Run(const std::vector<std::string>& arguments) {
   for (const std::string& line : flags->log) Log(line);
   const std::string directory =
       fs::absolute(flags->Get("data-dir")).lexically_normal();
-  const absl::Status free = CheckNotEtcdDataDir(directory);
-  if (!free.ok()) return Fail(free);
+  const auto restore =
+      PrepareEtcdRestore(directory, std::getenv(kKeepRevisionVariable));
+  if (!restore.ok()) return Fail(restore.status());
+  if (!restore->empty()) Log(*restore);
   const absl::Status prepared = PrepareDirectory(*flags, directory);
   if (!prepared.ok()) return Fail(prepared);
   AnnounceLater(*flags, SocketPath(directory));

@@ -41,6 +41,7 @@
 #include "jaco/cmd/daemon/peer_authenticator.h"
 #include "jaco/cmd/daemon/peer_tls.h"
 #include "jaco/cmd/daemon/sd_notify.h"
+#include "jaco/cmd/etcd_restore/restore_record.h"
 #include "jaco/env/draw_seed.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_disk.h"
@@ -273,6 +274,9 @@ class Daemon {
   absl::Status OpenServer() {
     auto options = ServerOptionsOf(config_, raft_port_, files_);
     if (!options.ok()) return options.status();
+    const auto restore = LoadEtcdRestore(files_, config_.data_dir);
+    if (!restore.ok()) return restore.status();
+    options->etcd_restore = *restore;
     options->use_rocksdb = mode_ != DaemonMode::kDev;
     options->keys.db.threads = storage::RocksDbThreads::kSystem;
     options->join_peer = &join_peer_;
