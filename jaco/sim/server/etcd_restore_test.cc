@@ -81,7 +81,7 @@ class EtcdRestoreTest : public BootstrapCluster {
 TEST_F(EtcdRestoreTest, SurvivesAPowerLossAtAnyPoint) {
   for (const uint32_t servers : {1, 3}) {
     expect_ = servers;
-    const uint64_t step = servers == 1 ? 3 : 11;
+    const uint64_t step = servers == 1 ? 1 : 7;
     for (uint64_t operation = 1; !HasFailure(); operation += step) {
       SCOPED_TRACE(absl::StrCat(servers, " servers, operation ", operation));
       NewDisks(operation);
