@@ -22,9 +22,10 @@ class CatchUpPacer {
   // A pause ends this long after the last batch that resumed a watch.
   static constexpr Duration kQuietTime = Milliseconds(20);
   // During a pause, one batch may catch up after this much time or this many
-  // writes. So watchers gain on the writers even if watches keep resuming.
+  // bytes of writes. So watchers gain on the writers even if watches keep
+  // resuming.
   static constexpr Duration kTurnAfter = Milliseconds(200);
-  static constexpr size_t kTurnAfterWrites = 500;
+  static constexpr size_t kTurnAfterBytes = size_t{128} << 10;
 
   // `on_pause_ended` is called from a timer.
   CatchUpPacer(env::EventLoop* loop, absl::AnyInvocable<void()> on_pause_ended)
@@ -33,13 +34,13 @@ class CatchUpPacer {
   // Reports that the next batch resumes a watch.
   void OnWatchResumed() { resumed_ = true; }
   // Call this once for each batch. Returns true if the batch may catch up.
-  bool BeginBatch(size_t writes);
+  bool BeginBatch(size_t written_bytes);
 
  private:
   absl::AnyInvocable<void()> on_pause_ended_;
   bool resumed_ = false;
   bool is_turn_due_ = false;
-  size_t writes_ = 0;  // Since the last batch that could catch up.
+  size_t written_bytes_ = 0;  // Since the last batch that could catch up.
   OneShotTimer pause_;
   OneShotTimer turn_;
 };

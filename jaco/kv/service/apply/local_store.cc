@@ -220,6 +220,7 @@ void LocalStore::OnApplied(ApplyBatch& batch) {
   revision_ = std::max(revision_, batch.revision);
   compacted_ = batch.compacted;
   watchers_ = batch.watchers;
+  watches_.SetRevision(revision_);
   hooks_.revisions(revision_, compacted_);
   space_->SetSize(batch.bytes);
   if (batch.lacks_space) space_->OnLowDisk();

@@ -31,7 +31,8 @@ void WatchStreams::Request(kv::WatchStreamId id,
   const bool is_from_now = request.has_create_request() &&
                            request.create_request().start_revision() == 0;
   if (request.has_create_request() &&
-      std::exchange(streams_[id].has_had_watch, true) && !is_from_now) {
+      std::exchange(streams_[id].has_had_watch, true) && !is_from_now &&
+      request.create_request().start_revision() <= revision_) {
     pacer_.OnWatchResumed();
   }
   WatchOp op{
@@ -76,7 +77,10 @@ void WatchStreams::Deliver(kv::WatchStreamId id,
 void WatchStreams::Feed(ApplyBatch& batch) {
   batch.watch_ops = std::exchange(ops_, {});
   batch.notify_progress = std::exchange(notify_progress_, false);
-  batch.catch_up = pacer_.BeginBatch(batch.entries.size());
+  size_t written_bytes = 0;
+  for (const KeyEntry& entry : batch.entries)
+    written_bytes += entry.entry->data.size();
+  batch.catch_up = pacer_.BeginBatch(written_bytes);
   pause_ended_ = false;
 }
 

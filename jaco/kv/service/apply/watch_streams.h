@@ -28,6 +28,8 @@ class WatchStreams {
 
   // Sets the time between progress notifications to watchers that request them.
   void SetProgressInterval(Duration interval) { progress_interval_ = interval; }
+  // Reports the revision of the store.
+  void SetRevision(kv::Revision revision) { revision_ = revision; }
 
   // `sink` must outlive the stream.
   kv::WatchStreamId Open(kv::WatchSink* sink);
@@ -73,6 +75,7 @@ class WatchStreams {
   bool notify_progress_ = false;
   Duration progress_interval_ = Seconds(600);
   OneShotTimer progress_timer_;
+  kv::Revision revision_ = 0;
   CatchUpPacer pacer_;
   bool pause_ended_ = false;  // Since the last batch.
 };

@@ -1,6 +1,7 @@
 #include "jaco/kv/service/apply/watch_streams.h"
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -55,7 +56,9 @@ TEST_F(WatchStreamsTest, HoldsAWatchFromNowAndLaterRequests) {
 }
 
 TEST_F(WatchStreamsTest, PausesCatchUpWhileAClientResumesItsWatches) {
+  streams_.SetRevision(3);
   WatchDuringReplay(3);
+  WatchDuringReplay(4);
   EXPECT_TRUE(CatchesUp());
   WatchDuringReplay(3);
   loop_.Advance(Seconds(1));  // The previous batch takes long.
@@ -67,6 +70,7 @@ TEST_F(WatchStreamsTest, PausesCatchUpWhileAClientResumesItsWatches) {
 }
 
 TEST_F(WatchStreamsTest, CatchesUpEvenIfWatchesKeepResuming) {
+  streams_.SetRevision(3);
   int batches = 0;
   for (int i = 0; i < 1100; ++i) {
     WatchDuringReplay(3);
@@ -75,7 +79,9 @@ TEST_F(WatchStreamsTest, CatchesUpEvenIfWatchesKeepResuming) {
   }
   EXPECT_EQ(batches, 6);
   ApplyBatch writes;
-  writes.entries.resize(CatchUpPacer::kTurnAfterWrites);
+  auto entry = std::make_shared<raft::Entry>();
+  entry->data.resize(CatchUpPacer::kTurnAfterBytes);
+  writes.entries.emplace_back().entry = entry;
   streams_.Feed(writes);
   EXPECT_TRUE(writes.catch_up);
 }
