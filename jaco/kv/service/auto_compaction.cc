@@ -35,6 +35,13 @@ void AutoCompaction::Reset() {
   started_.reset();
   needs_defragment_ = false;
   SetRetention(options_);
+  if (retention_.KeepsAll()) return;
+  env_.disk->Submit(
+      env::Lane::kSnapshot,
+      [path = data_dir_ + "/" + kAgesFile](env::FileSystem& fs) {
+        return fs.Remove(path);
+      },
+      [](const absl::Status&) {});
 }
 
 void AutoCompaction::OnRows(kv::Revision revision, kv::Revision compacted) {

@@ -8,7 +8,7 @@
 
 namespace jaco::server {
 
-// Clients fall back to KV/Range on these errors, which etcd also returns.
+// Chunks must follow in key order. The error texts are etcd's.
 absl::Status RangeStreamCall::CheckForm(
     const etcdserverpb::RangeRequest& request) {
   if (absl::Status s = kv::Check(request); !s.ok()) return s;
