@@ -96,8 +96,10 @@ constexpr EtcdFlag kEtcdFlags[] = {
     Works("initial-advertise-peer-urls"),
     Works("initial-cluster"),
     Works("initial-cluster-state"),
-    Harmless("initial-cluster-token",
-             "Each cluster gets a random ID and its own CA instead"),
+    Differs("initial-cluster-token",
+            "The token is not compared. Only peer URLs, peer certificates and "
+            "`JACO_BOOTSTRAP_KEY` decide which servers form a cluster")
+        .Neutral("etcd-cluster"),
     Works("force-new-cluster").Switch(),
     Harmless("strict-reconfig-check",
              "jaco always refuses a removal that would lose the quorum, and an "

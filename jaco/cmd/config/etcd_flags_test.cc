@@ -164,6 +164,10 @@ TEST(EtcdFlagsTest, AnAddedServerOnlyJoins) {
 
 TEST(EtcdFlagsTest, PeersAreUnauthenticatedOnlyWhereEtcdsAre) {
   const std::string https = "--listen-peer-urls=https://10.0.0.1:2380";
+  EXPECT_TRUE(
+      ConfigOf({"--listen-peer-urls=http://10.0.0.1:1,https://10.0.0.1:2",
+                "--peer-cert-file=/c", "--peer-trusted-ca-file=/a"})
+          .etcd.peers.verifies_clients());
   EXPECT_FALSE(Config().etcd.peers.allow_unauthenticated);
   EXPECT_FALSE(ConfigOf({https}).etcd.peers.allow_unauthenticated);
   EXPECT_TRUE(

@@ -173,7 +173,10 @@ void AddPeerSecurity(const EtcdFlags& flags, const EtcdAddresses& addresses,
   };
   constexpr char kWhy[] =
       "it applies only to https:// peer URLs with a --peer-cert-file";
-  const bool is_https = addresses.peers.front().scheme == "https";
+  const bool is_https =
+      std::ranges::count(addresses.peers, "https", &EtcdUrl::scheme) > 0 ||
+      std::ranges::count(addresses.advertised_peers, "https",
+                         &EtcdUrl::scheme) > 0;
   const bool has_certificate = is_https && !flags.Get("peer-cert-file").empty();
   for (const auto& [flag, key, restricts] : rows) {
     if (flags.Get(flag).empty() || flags.Get(flag) == "false") continue;
