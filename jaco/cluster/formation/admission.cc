@@ -52,7 +52,13 @@ absl::StatusOr<uint64_t> ChooseJoiningNode(const fsm::ClusterState& state,
   }
   const EtcdUrls urls = {.peers = SenderUrls(request)};
   for (const auto& [id, node] : state.nodes()) {
-    if (IsPlaceholder(node, urls)) return node.unstarted() ? id : 0;
+    if (!IsPlaceholder(node, urls)) continue;
+    if (node.unstarted() && !request.peer_urls().empty()) return id;
+    if (!node.unstarted() || !must_be_listed) return 0;
+    return MakeError(ErrorCode::kConfigMismatch,
+                     absl::StrCat(request.node_name(),
+                                  " sent no peer URLs: it needs a newer jacod "
+                                  "that serves etcd clients"));
   }
   if (!must_be_listed) return 0;
   // The initial cluster lets each of its members in only once.

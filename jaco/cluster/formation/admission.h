@@ -29,7 +29,8 @@ bool IsInitialPeer(const BootstrapOptions& options,
 // Returns the id of the unstarted node that was added for the sender of
 // `request`, or 0 if the sender joins as a new node. Returns permission_denied
 // if the sender must be listed and is not, and node_already_member if it must
-// be listed and a node has its name.
+// be listed and a node has its name. Returns config_mismatch if its build is
+// too old to take the id.
 absl::StatusOr<uint64_t> ChooseJoiningNode(const fsm::ClusterState& state,
                                            const BootstrapOptions& options,
                                            const Caller& caller,

@@ -61,6 +61,8 @@ void BootstrapContacts::Missed(const std::string& address,
   contact.pause = std::clamp(contact.pause * 2, retry_, retry_max_);
   contact.next = now + contact.pause;
   contact.reachable = false;
+  contact.refused = CodeOf(why) != ErrorCode::kPeerUnreachable &&
+                    CodeOf(why) != ErrorCode::kPeerUntrusted;
   contact.failure = absl::StrCat(address, ": ", ErrorCodeName(CodeOf(why)),
                                  ": ", why.message());
 }
@@ -137,6 +139,12 @@ std::vector<std::string> BootstrapContacts::Members() const {
     if (contact.reachable && contact.heard.member()) members.push_back(address);
   }
   return members;
+}
+
+bool BootstrapContacts::HasRefusal() const {
+  return std::ranges::any_of(contacts_, [](const auto& known) {
+    return !known.second.failure.empty() && known.second.refused;
+  });
 }
 
 bool BootstrapContacts::KnowsAMember() const {

@@ -74,6 +74,9 @@ class BootstrapContacts {
   std::vector<std::string> Members() const;
   // Whether there is a cluster, even if no member of it answers now.
   bool KnowsAMember() const;
+  // Returns true if a trusted server's last response was an error. That server
+  // is not absent: it may have data, or another configuration.
+  bool HasRefusal() const;
   // Of the member at `address`.
   std::string ClusterOf(const std::string& address) const {
     return contacts_.at(address).heard.cluster_id();
@@ -99,7 +102,8 @@ class BootstrapContacts {
     Instant next;
     Duration pause;
     bool reachable = false;
-    HelloResponse heard;  // server_id 0: nothing yet
+    bool refused = false;  // only meaningful while not reachable
+    HelloResponse heard;   // server_id 0: nothing yet
     std::string failure;
     std::set<std::string> addresses;  // that a name has led to
   };

@@ -233,7 +233,8 @@ void BootstrapService::DecideWhoFounds(std::optional<Instant> complete_since) {
         LogLevel::kWarning);
     return Rest();
   }
-  if (options().listed_only && (fresh.size() + 1) * 2 > options().expect) {
+  if (options().listed_only && !contacts_.HasRefusal() &&
+      (fresh.size() + 1) * 2 > options().expect) {
     majority_since_ = majority_since_.value_or(node_->env().clock->Now());
   } else {
     majority_since_.reset();

@@ -241,6 +241,26 @@ TEST_F(EtcdMembersTest, AMajorityOfTheInitialClusterIsEnough) {
   EXPECT_EQ(ClusterIds().size(), 1);
 }
 
+TEST_F(EtcdMembersTest, AMajorityDoesNotIgnoreAServerThatRefuses) {
+  retry_join_ = {3, 4, 5};
+  Launch(3);
+  retry_join_ = {1, 2, 3};
+  Launch(1);
+  Launch(2);
+  Pass(Seconds(20));
+  EXPECT_EQ(Members(), 0);
+}
+
+TEST_F(EtcdMembersTest, AStoppedLearnerDoesNotBlockWrites) {
+  Form(1, 1);
+  ASSERT_EQ(Add(2, /*learner=*/true), kDone);
+  Join(2);
+  PowerLoss(2);
+  Issue(1);
+  Pass(Seconds(1));
+  EXPECT_EQ(acknowledged_.size(), 1);
+}
+
 TEST_F(EtcdMembersTest, AClusterWithAnOlderBuildUsesAPlaceholder) {
   levels_[1] = 7;
   Form(1, 1);
