@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/fsm/keys_command.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/raft/codec.h"
 #include "jaco/raft/describe.h"
@@ -22,6 +23,11 @@ size_t BytesOf(const raft::Persist& write) {
   size_t bytes = 0;
   for (const raft::EntryPtr& entry : write.entries) bytes += entry->data.size();
   return bytes;
+}
+
+bool IsKeyCommandEntry(const raft::EntryPtr& entry) {
+  return entry->kind == raft::EntryKind::kCommand &&
+         fsm::KeysPayload(entry->data).has_value();
 }
 
 std::string IdOnly(raft::NodeId id) {
@@ -287,7 +293,7 @@ void Replica::ApplyCommitted(const std::vector<raft::EntryPtr>& entries) {
   raft_.OnApplied(env_.clock->Now(), entries.back()->id.index);
   mirror_.OnApplied();
   applied_();
-  UpdateMemberQuorum();
+  if (!std::ranges::all_of(entries, IsKeyCommandEntry)) UpdateMemberQuorum();
   FinishReads();
   // What they wait for goes to members only.
   if (absl::Status status = CheckMembership(); !status.ok()) EndReads(status);

@@ -191,6 +191,8 @@ class Replica final : public env::FrameReceiver {
   // not_a_member when the committed configuration is without this server: it
   // left, or has yet to learn that it joined.
   absl::Status CheckMembership() const;
+  // Returns no_leader if this server leads but has lost its member quorum.
+  absl::Status CheckMemberQuorum() const;
   // A member has told that this server was removed, whatever its log says.
   bool dismissed() const { return dismissed_; }
   // `member`, who knows, says that.

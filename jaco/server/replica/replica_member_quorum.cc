@@ -76,8 +76,13 @@ void Replica::ReviewMemberQuorum() {
 // Rejects key commands that cannot be committed. They would use up the limit on
 // uncommitted entries and so block the request to remove a dead member.
 absl::Status Replica::CheckMemberQuorum(absl::string_view command) const {
-  if (failed_quorum_reviews_ == 0 || ReachesMemberQuorum() ||
-      !fsm::KeysPayload(command).has_value()) {
+  return fsm::KeysPayload(command).has_value() ? CheckMemberQuorum()
+                                               : absl::OkStatus();
+}
+
+absl::Status Replica::CheckMemberQuorum() const {
+  if (failed_quorum_reviews_ == 0 || raft_.role() != raft::Role::kLeader ||
+      ReachesMemberQuorum()) {
     return absl::OkStatus();
   }
   return MakeError(ErrorCode::kNoLeader,

@@ -150,6 +150,11 @@ TEST_F(KeyDurabilityTest, OperatorRemovesTheDeadOneOfTwo) {
   const raft::EntryId last = At(leader_).raft()->last();
   ExpectNoWrites();
   EXPECT_EQ(At(leader_).raft()->last(), last);
+  etcdserverpb::RangeRequest read;
+  read.set_key("first");
+  const auto response = Await<etcdserverpb::RangeResponse>(
+      [&](auto done) { At(leader_).keys().Range(read, std::move(done)); });
+  EXPECT_FALSE(response.ok());
   EXPECT_TRUE(Remove(dead).ok());
   Put(leader_, "k", "v");
 }

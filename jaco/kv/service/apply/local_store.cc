@@ -43,6 +43,9 @@ ReadQueue::Hooks LocalStore::ReadHooks() {
             node_->Read([this, done = std::move(done)](
                             const absl::Status& status) mutable {
               if (!status.ok()) return done(status);
+              // Health checks take a read as proof that writes work too.
+              const absl::Status quorum = node_->replica()->CheckMemberQuorum();
+              if (!quorum.ok()) return done(quorum);
               cursor_.Scan();
               done(cursor_.last_command());
             });
