@@ -94,9 +94,6 @@ class Process:
       self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL,
                                        stdout=output, stderr=output)
 
-  def output(self) -> str:
-    return self._log.read_bytes()[self._log_offset:].decode(errors='replace')
-
   def expect_running(self) -> None:
     status = self._process.poll()
     expect(status is None, f'{self._log.stem} exited with status {status}')
@@ -108,6 +105,11 @@ class Process:
       self.expect_running()
       return condition()
     wait_until(description, holds)
+
+  def wait_for_output(self, text: str) -> None:
+    self.wait_until(
+        f'{self._log.stem} prints "{text}"',
+        lambda: text.encode() in self._log.read_bytes()[self._log_offset:])
 
   def wait_for_exit(self) -> int:
     try:

@@ -95,8 +95,10 @@ def migrate_to_etcd(plane: ControlPlane, _: Workload) -> None:
                   plane.client_urls(), *_SOURCE_TLS)
   _restore_snapshot(plane, _save_snapshot(plane))
   _switch_data_directories(plane)
+  # etcd members that start together wait 14 s for each other in their initial
+  # corruption checks, which costs the controllers their leases.
   for host in plane.hosts:
-    plane.start_member(host)
+    plane.start_member(host).process.wait_for_output('serving peer traffic')
 
 
 def migrate_to_jaco(plane: ControlPlane, workload: Workload) -> None:
@@ -107,8 +109,7 @@ def migrate_to_jaco(plane: ControlPlane, workload: Workload) -> None:
       plane.programs.jaco / 'jaco', 'kv', 'import', plane.client_urls(),
       *_SOURCE_TLS, f'--socket={_NEXT_DATA}/jaco.sock']
   follow = plane.first.start('import', *command, '--follow')
-  follow.wait_until('the import has caught up',
-                    lambda: 'ready to switch' in follow.output())
+  follow.wait_for_output('ready to switch')
   workload.wait_for_writes()
 
   plane.first.run(*command, '--switch')
@@ -150,8 +151,7 @@ def _start_import_target(plane: ControlPlane) -> list[StaticPod]:
           'listen-metrics-urls': ''})
       for host in plane.hosts]
   for target in targets:
-    process = target.process
-    process.wait_until('jaco serves', lambda: 'published' in process.output())
+    target.process.wait_for_output('published')
   return targets
 
 
