@@ -54,7 +54,9 @@ class ImportTest(unittest.TestCase):
             host, client = self.new_cluster()
             said = host.command('kv', 'import', str(SAVED / name))
             self.assertIn('Imported 2 keys as of revision 7 and 1 lease', said)
-            self.assertIn('Users: 1, roles: 1', said)
+            self.assertIn('Users: 2, roles: 2', said)
+            self.assertNotIn('header', client.post('/v3/auth/disable', {}))
+            host.call('POST', '/v1/etcd/kv/import/users', '{"replace_all": {}}')
             revision, keys = state(client)
             self.assertEqual(revision, 7)
             self.assertEqual(keys[0], {
@@ -92,7 +94,8 @@ class ImportTest(unittest.TestCase):
 
     def test_a_repeated_import_never_lowers_a_revision(self):
         host, client = self.new_cluster()
-        command = ('kv', 'import', str(SAVED / 'etcd-3.5'), '--force')
+        command = ('kv', 'import', str(SAVED / 'etcd-3.5'), '--force',
+                   '--skip-users')
         host.command(*command)
         host.command('kv', 'put', 'a', 'newer')
         host.command(*command)
@@ -183,7 +186,7 @@ class ImportTest(unittest.TestCase):
             {'id': 1, 'piece': {'events': [{}]}}))
         self.assertEqual(status, 400)
         self.assertNotIn('leases', client.post('/v3/lease/leases', {}))
-        host.command('kv', 'import', str(SAVED / 'etcd-3.5'))
+        host.command('kv', 'import', str(SAVED / 'etcd-3.5'), '--skip-users')
         self.assertEqual(state(client)[0], 7)
 
     @unittest.skipUnless(shutil.which('etcdctl'), 'etcdctl is not installed')

@@ -50,6 +50,7 @@ class FollowSource : public StoreReader {
   // Makes the source refuse all writes and stop expiring leases, even after it
   // restarts. May be repeated.
   virtual absl::Status Freeze() = 0;
+  virtual absl::StatusOr<bool> IsFrozen() = 0;
 };
 
 class FollowTarget : public StoreReader {

@@ -110,8 +110,10 @@ absl::Status Follower::CheckTarget(const ImportStatus& status) const {
 absl::Status Follower::ReadTargetLeases() {
   const auto leases = target_.Leases();
   if (!leases.ok()) return leases.status();
-  ttls_.clear();
-  for (const auto& lease : leases->leases()) ttls_[lease.id()] = 0;
+  auto known = std::exchange(ttls_, {});
+  for (const auto& lease : leases->leases()) {
+    ttls_[lease.id()] = known[lease.id()];
+  }
   return absl::OkStatus();
 }
 
@@ -157,7 +159,8 @@ absl::Status Follower::Attach() {
 absl::Status Follower::Send(const ImportStep& step) {
   const auto response = target_.Apply(step);
   if (!response.ok() || response->succeeded()) return response.status();
-  return absl::UnavailableError("this cluster has discarded the import");
+  return absl::UnavailableError(
+      "another command or a timeout has discarded the last changes");
 }
 
 absl::StatusOr<size_t> Follower::Append(History& history,
@@ -202,8 +205,9 @@ absl::Status Follower::CopySnapshot() {
         snapshot->auth.roles.empty()) {
       return CannotFollow(
           "the source's snapshot lacks its users and roles: upgrade the "
-          "source, or add --skip-users");
+          "source, free disk space there, or add --skip-users");
     }
+    if (absl::Status s = CheckUsersAreProtected(); !s.ok()) return s;
     users_version_.reset();
     if (auto s = target_.ReplaceUsers(snapshot->auth); !s.ok()) return s;
     users_version_ = *users;
@@ -273,6 +277,8 @@ absl::Status Follower::CopyLeases() {
     changes.leases[lease.id()] = *ttl;
   }
   if (changes.leases.empty()) return absl::OkStatus();
+  // These TTLs are unknown until the commit is acknowledged.
+  for (const auto& [id, ttl] : changes.leases) ttls_[id] = 0;
   HistoryTail tail(std::move(changes), {});
   return Append(tail).status();
 }
@@ -298,11 +304,22 @@ absl::Status Follower::CopyCompaction() {
   return Append(tail).status();
 }
 
+// During an alarm, etcd 3.4 and 3.5 let any client change users and roles.
+absl::Status Follower::CheckUsersAreProtected() {
+  const absl::StatusOr<bool> frozen = source_.IsFrozen();
+  if (!frozen.ok() || !*frozen) return frozen.status();
+  return CannotFollow(
+      "users and roles may have changed while the source was read-only: run "
+      "`etcdctl alarm disarm` there, check them, and repeat the command; or "
+      "add --skip-users to keep those that were copied earlier");
+}
+
 // Only a snapshot has the password hashes.
 absl::Status Follower::CopyUsers() {
   if (options_.skip_users) return absl::OkStatus();
   const absl::StatusOr<std::string> users = source_.UsersVersion();
   if (!users.ok() || users_version_ == *users) return users.status();
+  if (absl::Status s = CheckUsersAreProtected(); !s.ok()) return s;
   return CopySnapshot();
 }
 
@@ -328,6 +345,9 @@ absl::Status Follower::Advance() {
     HistoryTail nothing({.revision = revision_}, {});
     if (absl::Status s = Append(nothing).status(); !s.ok()) return s;
     phase_ = Phase::kFreezing;
+    report_(
+        "Stopping the source's writes. To go back, stop this command, delete "
+        "this cluster, and run `etcdctl alarm disarm` on the source");
   } else if (phase_ == Phase::kFreezing) {
     return Switch();
   }

@@ -79,6 +79,7 @@ class Follower {
   absl::Status CopyEvents();
   absl::Status CopyLeases();
   absl::Status CopyCompaction();
+  absl::Status CheckUsersAreProtected();
   absl::Status CopyUsers();
   absl::Status Advance();
   absl::Status Switch();

@@ -116,7 +116,11 @@ TEST(FollowerTest, MakesAnExactCopyDespiteFaultsAndRestarts) {
       ASSERT_EQ(Migration::Run(killed, seed % 7), absl::OkStatus());
     }
     Follower follower = run.Start(/*switch_over=*/true);
-    ASSERT_EQ(Migration::Run(follower), absl::OkStatus());
+    if (!Migration::Run(follower).ok()) {
+      ASSERT_TRUE(run.source.frozen());
+      run.source.Disarm();
+      ASSERT_EQ(Migration::Run(follower), absl::OkStatus());
+    }
     ASSERT_EQ(follower.phase(), Follower::Phase::kSwitched);
     TestKvStore& source = run.source.store();
     TestKvStore& target = run.target.store;
@@ -138,8 +142,9 @@ TEST(FollowerTest, ALaterCommandTakesOver) {
   Migration run(1);
   Follower first = run.Start(/*switch_over=*/false);
   Follower second = run.Start(/*switch_over=*/false);
+  // Each run starts with a poll, because the two share the source's one watch.
   for (Follower* follower : {&first, &second, &first, &second}) {
-    EXPECT_EQ(Migration::Run(*follower, 20), absl::OkStatus());
+    EXPECT_EQ(Migration::Run(*follower, 21), absl::OkStatus());
   }
   EXPECT_EQ(first.phase(), Follower::Phase::kReplaced);
   EXPECT_FALSE(second.done());
@@ -154,6 +159,17 @@ TEST(FollowerTest, ADifferencePreventsTheSwitch) {
   }
   run.target.corrupt_key = "a9";
   EXPECT_THAT(run.ErrorOfSwitch(), HasSubstr("key \"a9\" differs"));
+}
+
+TEST(FollowerTest, DoesNotCopyUsersFromAFrozenSource) {
+  Migration run(1);
+  Follower follower = run.Start(/*switch_over=*/true);
+  while (follower.phase() != Follower::Phase::kFreezing) {
+    ASSERT_EQ(Migration::Run(follower, 1), absl::OkStatus());
+  }
+  run.source.AddUser("late");
+  EXPECT_THAT(Migration::Run(follower).ToString(), HasSubstr("alarm disarm"));
+  EXPECT_EQ(run.target.users, 0u);
 }
 
 TEST(FollowerTest, RefusesATargetThatIsInUse) {

@@ -73,8 +73,8 @@ int FollowCluster(CliSession& session, const EtcdAddress& address,
   const int code = Fail(session, status);
   if (follower.phase() == Phase::kFreezing) {
     session.Tell(
-        "The source may be read-only. Repeat this command, or keep the clients "
-        "on the source and run `etcdctl alarm disarm` there.\n");
+        "The source may be read-only. Repeat this command, or delete this "
+        "cluster and run `etcdctl alarm disarm` on the source.\n");
   }
   return code;
 }

@@ -46,10 +46,17 @@ absl::Status LiveSource::Open() {
 
 absl::Status LiveSource::FailOver(const absl::Status& error) {
   const net::HttpRemote& remote = members_[member_];
-  const absl::string_view advice = EtcdAdviceFor(error.message(), remote);
+  // Once the source has responded, the options are known to be right.
+  const absl::string_view advice =
+      cluster_id_ != 0 ? "" : EtcdAdviceFor(error.message(), remote);
+  // The HTTP client takes a demand for a certificate for a sign of a peer port.
+  const absl::string_view reason =
+      absl::StrContains(error.message(), "port for servers")
+          ? "the TLS handshake failed"
+          : error.message();
   const std::string message =
       absl::StrCat("source ", JoinHostPort(remote.host, remote.port), ": ",
-                   error.message(), advice.empty() ? "" : "; ", advice);
+                   reason, advice.empty() ? "" : "; ", advice);
   // A login may help if authentication has just been enabled.
   const bool is_denied = absl::IsPermissionDenied(error) ||
                          absl::StrContains(message, "authentication failed") ||
@@ -210,9 +217,26 @@ absl::Status LiveSource::Freeze() {
   request.set_alarm(etcdserverpb::CORRUPT);
   const auto response =
       Ask<etcdserverpb::AlarmResponse>("Maintenance/Alarm", request);
-  if (!response.ok() || !response->alarms().empty()) return response.status();
+  if (!response.ok()) return response.status();
+  // In etcd 3.4 and 3.5, a later NOSPACE alarm cancels the effect of this one,
+  // so try a harmless write. No lease has the ID 0.
+  etcdserverpb::LeaseRevokeResponse revoked;
+  const absl::Status write =
+      Call("Lease/LeaseRevoke", etcdserverpb::LeaseRevokeRequest(), &revoked);
+  if (absl::IsDataLoss(write)) return absl::OkStatus();
+  if (!write.ok() && !absl::IsNotFound(write)) return FailOver(write);
   return MakeError(ErrorCode::kConflict,
-                   "the source did not raise the alarm that stops its writes");
+                   "the source accepts writes despite its CORRUPT alarm: run "
+                   "`etcdctl alarm disarm` there, and repeat the command");
+}
+
+absl::StatusOr<bool> LiveSource::IsFrozen() {
+  etcdserverpb::AlarmRequest request;
+  request.set_alarm(etcdserverpb::CORRUPT);
+  const auto response =
+      Ask<etcdserverpb::AlarmResponse>("Maintenance/Alarm", request);
+  if (!response.ok()) return response.status();
+  return !response->alarms().empty();
 }
 
 }  // namespace jaco::cmd

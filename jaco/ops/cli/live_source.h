@@ -42,6 +42,7 @@ class LiveSource final : public kv::FollowSource {
   absl::StatusOr<int64_t> GrantedTtl(int64_t lease) override;
   absl::StatusOr<std::string> UsersVersion() override;
   absl::Status Freeze() override;
+  absl::StatusOr<bool> IsFrozen() override;
 
   // Makes a linearizable read and returns its header.
   absl::StatusOr<etcdserverpb::ResponseHeader> ReadHeader();

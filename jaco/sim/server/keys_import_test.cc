@@ -184,7 +184,7 @@ TEST_F(KeysImportTest, WatchesContinueAndLeasesExpire) {
 }
 
 TEST_F(KeysImportTest, RenewsOnlyTheImportedLeases) {
-  FoundWithKeys(1);
+  FoundWithKeys(3);
   for (const int64_t id : {kLease, kLease + 1}) Grant(1, id, 20);
   Run(Seconds(15));
   for (int number = 0; number <= kPieces; ++number) ApplyWithRetries(number);
@@ -194,7 +194,7 @@ TEST_F(KeysImportTest, RenewsOnlyTheImportedLeases) {
 }
 
 TEST_F(KeysImportTest, DiscardedPiecesFreeTheirSpace) {
-  FoundWithKeys(1);
+  FoundWithKeys(3);
   for (int number = 0; number < kPieces; ++number) ApplyWithRetries(number);
   RunPastFlush();
   const uint64_t staged = At(1).keys().space().bytes();

@@ -121,6 +121,8 @@ class BusySource final : public FollowSource {
     frozen_ = true;
     return OnCall();
   }
+  absl::StatusOr<bool> IsFrozen() override { return frozen_; }
+  void Disarm() { frozen_ = false; }
 
  private:
   absl::Status OnCall() {
