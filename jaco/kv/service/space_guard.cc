@@ -62,7 +62,7 @@ absl::Status SpaceGuard::Admit(absl::string_view payload) {
 
 void SpaceGuard::OnLowDisk() {
   disk_.OnLowDisk();
-  if (!node_->KnownState().Has(fsm::Feature::kSpaceQuorum)) {
+  if (node_->HasCaughtUp() && !node_->state().Has(fsm::Feature::kSpaceQuorum)) {
     RaiseAlarm("it is low on disk space");
   }
 }

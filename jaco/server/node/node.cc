@@ -1,6 +1,7 @@
 #include "jaco/server/node/node.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -167,9 +168,19 @@ absl::Status Node::Resume(Opened& opened) {
   parts.snapshots_named = [this] {
     return state_.Has(fsm::Feature::kSnapshotNames);
   };
-  // After a restart, the applied state may not list the members yet.
-  parts.member_quorum = [this] {
-    return ChooseMemberQuorum(KnownState(), replica_->raft());
+  // After a restart, the applied state may not list the members yet. KnownState
+  // will not do, because it may reflect the log of an earlier term.
+  parts.member_quorum = [this, term = raft::Term(),
+                         of_log =
+                             std::shared_ptr<fsm::ClusterState>()]() mutable {
+    const raft::Raft& raft = replica_->raft();
+    if (caught_up_) {
+      of_log.reset();
+    } else if (std::exchange(term, raft.term()) != raft.term()) {
+      of_log =
+          std::make_shared<fsm::ClusterState>(StateOfLog(state_, raft.log()));
+    }
+    return ChooseMemberQuorum(of_log != nullptr ? *of_log : state_, raft);
   };
   parts.failed = [this](const absl::Status& failure) { Fail(failure); };
   parts.role_changed = [this](const raft::RoleChange& change) {

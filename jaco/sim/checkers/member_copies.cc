@@ -11,16 +11,18 @@
 namespace jaco::sim {
 namespace {
 
-// Returns true if an entry after `index` is about the removal of `member`.
-bool HasLeaveAfter(const raft::Log& log, raft::LogIndex index,
-                   raft::NodeId member) {
+// Returns true if an entry after `index` removes `member` or makes it join
+// again.
+bool ChangesAfter(const raft::Log& log, raft::LogIndex index,
+                  raft::NodeId member) {
   index = std::max(index, log.start().index);
   fsm::Command command;
   while (index < log.last().index) {
     const raft::Entry& entry = *log.At(++index);
     if (entry.kind == raft::EntryKind::kCommand &&
         command.ParseFromString(entry.data) &&
-        command.node_leave().id() == member.value()) {
+        (command.node_leave().id() == member.value() ||
+         command.node_upsert().node().id() == member.value())) {
       return true;
     }
   }
@@ -47,7 +49,7 @@ void MemberCopies::CheckCommit(const NodeView& leader,
     return node.status() == fsm::NODE_STATUS_JOINING ||
            node.leaving() != fsm::NODE_LEAVING_NO ||
            node.modify_index() > known.value() ||
-           HasLeaveAfter(*leader.log, applied, id);
+           ChangesAfter(*leader.log, applied, id);
   });
   if (copies > members.size() / 2) return;
   findings.Report(
