@@ -40,6 +40,7 @@ raft::MemberQuorum ChooseMemberQuorum(const fsm::ClusterState& state,
   for (const auto& [id, node] : state.nodes()) {
     const raft::NodeId member(id);
     if (std::ranges::binary_search(configuration.voters, member)) continue;
+    if (node.learner()) continue;
     const bool is_joining = node.status() == fsm::NODE_STATUS_JOINING;
     (is_joining ? quorum.joining : quorum.members).push_back(member);
   }

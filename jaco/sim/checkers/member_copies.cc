@@ -46,7 +46,7 @@ void MemberCopies::CheckCommit(const NodeView& leader,
     const auto row = state.nodes().find(id.value());
     if (row == state.nodes().end()) return true;
     const fsm::Node& node = row->second;
-    return node.status() == fsm::NODE_STATUS_JOINING ||
+    return node.status() == fsm::NODE_STATUS_JOINING || node.learner() ||
            node.leaving() != fsm::NODE_LEAVING_NO ||
            node.modify_index() > known.value() ||
            ChangesAfter(*leader.log, applied, id);
