@@ -43,12 +43,10 @@ enum class Feature : uint32_t {
   kEtcdPasswords = 8,
   // Members keep the IDs, URLs and learner status that etcd's API gave them.
   kEtcdMembers = 8,
-  // A write may need copies on more members than a majority of the voters.
-  kMemberQuorum = 8,
   // A server that lacks disk space does not stop the writes of a quorum.
   kSpaceQuorum = 8,
-  // A proposal whose outcome is unknown can be settled after a leader change.
-  kSettledProposals = 8,
+  // Key store commands may have more operations and bytes.
+  kLargeKeyCommands = 8,
 };
 
 }  // namespace jaco::fsm

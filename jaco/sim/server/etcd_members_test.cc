@@ -39,6 +39,7 @@ class EtcdMembersTest : public BootstrapCluster {
   void Adjust(NodeNumber node, ServerOptions* options) override {
     BootstrapCluster::Adjust(node, options);
     options->etcd_membership = true;
+    options->raft.member_quorum = true;
     options->bootstrap.listed_only = true;
     options->bootstrap.retry_max = Seconds(1);
   }
