@@ -9,6 +9,7 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/metrics.h"
+#include "jaco/kv/etcd/etcd_version.h"
 #include "jaco/kv/proto/methods.h"
 
 namespace jaco::server {
@@ -131,6 +132,14 @@ void CollectEtcdMetrics(const EtcdContext& context,
   gauge("etcd_mvcc_db_total_size_in_use_in_bytes",
         "Bytes of the key store that are in use.",
         static_cast<double>(context.storage->used_bytes()));
+  AddGauge("etcd_server_version",
+           "Always 1; its label is the etcd version that the server reports.",
+           1, metrics, {{"server_version", std::string(kEtcdVersion)}});
+  AddGauge("etcd_cluster_version",
+           "Always 1; its label is the etcd version that the cluster reports.",
+           1, metrics,
+           {{"cluster_version", std::string(kEtcdClusterVersion.substr(
+                                    0, kEtcdClusterVersion.rfind('.')))}});
   AddCalls(counts, metrics);
   AddCallDurations(counts, metrics);
   AddClientTraffic(counts, metrics);

@@ -116,6 +116,7 @@ TEST(MetricsTest, HasEtcdsNames) {
     return std::nullopt;
   };
   EXPECT_EQ(value("etcd_server_has_leader"), 1);
+  EXPECT_EQ(value("etcd_cluster_version", "3.6"), 1);
   EXPECT_EQ(value("etcd_mvcc_db_total_size_in_bytes"), 20'000);
   EXPECT_EQ(value("grpc_server_handled_total", "OK"), 1);
   EXPECT_EQ(value("grpc_server_handled_total", "InvalidArgument"), 1);
