@@ -272,15 +272,25 @@ absl::Status KvDatabase::ReadAllMetadata(Store::VisitMetadata visit) {
   return StatusOf(*meta);
 }
 
-// CompactRange needs RocksDB's background threads.
+// CompactRange needs RocksDB's background threads. One pass can leave deleted
+// values behind, so it is repeated while the metadata is large.
 absl::Status KvDatabase::ReclaimMetadata() {
-  const absl::Status status =
-      threads_ == RocksDbThreads::kSystem
-          ? Finish(
-                db_->CompactRange({}, handle(Family::kMeta), nullptr, nullptr))
-          : Rewrite(Family::kMeta);
-  CountBytes(*db_);
-  return status;
+  constexpr int kPassesMax = 4;
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = true;
+  options.bottommost_level_compaction =
+      rocksdb::BottommostLevelCompaction::kForceOptimized;
+  for (int pass = 1;; ++pass) {
+    const absl::Status status =
+        threads_ == RocksDbThreads::kSystem
+            ? Finish(db_->CompactRange(options, handle(Family::kMeta), nullptr,
+                                       nullptr))
+            : Rewrite(Family::kMeta);
+    CountBytes(*db_);
+    if (!status.ok() || metadata_bytes_ < kFileBytes || pass == kPassesMax) {
+      return status;
+    }
+  }
 }
 
 absl::StatusOr<std::optional<Row>> KvDatabase::Get(absl::string_view key) {
