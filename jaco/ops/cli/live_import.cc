@@ -26,13 +26,16 @@ absl::Status RunFollower(CliSession& session, kv::Follower& follower) {
   absl::Time next_poll = absl::InfinitePast();
   absl::Time next_warning = absl::InfinitePast();
   std::string shown;
+  int failures = 0;
   while (true) {
     const bool poll = absl::Now() >= next_poll;
     const absl::Status status = follower.Step(poll);
     if (follower.done()) return status;
+    failures = status.ok() ? 0 : failures + 1;
     if (!status.ok()) {
       if (!absl::IsUnavailable(status)) return status;
-      if (absl::Now() >= next_warning) {
+      // One failure is normal, for example when another command takes over.
+      if (failures > 1 && absl::Now() >= next_warning) {
         session.Tell(absl::StrCat("Retrying: ", status.message(), "\n"));
         next_warning = absl::Now() + kPollEvery;
       }
