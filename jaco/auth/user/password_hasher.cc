@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "jaco/auth/user/password_join.h"
 #include "jaco/base/error.h"
 #include "jaco/env/disk.h"
@@ -21,13 +22,19 @@ namespace jaco::server {
 void PasswordHasher::Derive(std::string password, std::string salt,
                             const PasswordCost& cost,
                             Reply<PasswordKeys> reply) {
-  if (pending_ >= kPendingMax) {
+  const std::string digest =
+      Mac(salt, absl::StrCat(cost.passes, " ", cost.memory_kib, " ", password));
+  // A full queue refuses every password, so that it does not confirm guesses.
+  if (pending_.size() >= kPendingMax ||
+      pending_[digest].size() >= kRepliesMax) {
     return PostError(*loop_,
                      MakeError(ErrorCode::kRateLimited,
                                "too many passwords are being checked"),
                      std::move(reply));
   }
-  ++pending_;
+  auto& replies = pending_[digest];
+  replies.push_back(std::move(reply));
+  if (replies.size() > 1) return;
   auto keys = std::make_shared<PasswordKeys>();
   disk_->Submit(
       env::Lane::kCompute,
@@ -39,10 +46,11 @@ void PasswordHasher::Derive(std::string password, std::string salt,
         *keys = *std::move(derived);
         return absl::OkStatus();
       },
-      [this, keys, reply = std::move(reply)](absl::Status status) mutable {
-        --pending_;
-        if (!status.ok()) return reply(std::move(status));
-        reply(std::move(*keys));
+      [this, keys, digest](const absl::Status& status) {
+        auto finished = pending_.extract(digest);
+        for (Reply<PasswordKeys>& waiter : finished.mapped()) {
+          status.ok() ? waiter(*keys) : waiter(status);
+        }
       });
 }
 

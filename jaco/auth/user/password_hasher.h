@@ -2,7 +2,9 @@
 #define JACO_AUTH_USER_PASSWORD_HASHER_H_
 
 #include <cstddef>
+#include <map>
 #include <string>
+#include <vector>
 
 #include "jaco/env/disk.h"
 #include "jaco/env/entropy.h"
@@ -17,9 +19,10 @@ namespace jaco::server {
 // ms.
 class PasswordHasher {
  public:
-  // Maximum number of queued passwords. Further requests fail with
-  // rate_limited.
+  // Maximum number of different queued passwords, and of requests for each.
+  // Further requests fail with rate_limited.
   static constexpr size_t kPendingMax = 32;
+  static constexpr size_t kRepliesMax = 4096;
 
   // `cost` applies to new passwords. `disk` and `loop` must outlive this
   // object.
@@ -29,7 +32,8 @@ class PasswordHasher {
 
   const PasswordCost& cost() const { return cost_; }
 
-  // Runs DerivePasswordKeys and replies with its result or error.
+  // Runs DerivePasswordKeys and replies with its result or error. Concurrent
+  // requests with the same arguments share one run.
   void Derive(std::string password, std::string salt, const PasswordCost& cost,
               Reply<PasswordKeys> reply);
   // Replies with the row for a user with a new password. Also fails with
@@ -41,7 +45,8 @@ class PasswordHasher {
   env::Disk* const disk_;
   env::EventLoop* const loop_;
   const PasswordCost cost_;
-  size_t pending_ = 0;
+  // The waiting requests, by a digest of their arguments.
+  std::map<std::string, std::vector<Reply<PasswordKeys>>> pending_;
 };
 
 }  // namespace jaco::server

@@ -233,6 +233,7 @@ void UserService::OnDerived(Asked& asked,
       !EqualInConstantTime(keys->stored, user->stored_key())) {
     return asked.Refuse();
   }
+  if (IsKnown(asked.mac, *user)) return asked.Accept();
   if (known_.size() >= kKnownMax) known_.pop_front();
   known_.push_back(
       {asked.mac, state.cluster()->id(), asked.name, asked.modify_index});

@@ -9,14 +9,13 @@
 
 #include "jaco/kv/etcd/etcd_endpoint.h"
 #include "jaco/kv/etcd/etcd_options.h"
+#include "jaco/kv/proto/limits.h"
 
 namespace jaco::cmd {
 
-// The highest value of etcd_max_request_bytes: Raft's limit for one command.
-inline constexpr int64_t kEtcdRequestBytesLimit = 4 << 20;
-// The highest value of etcd_max_txn_ops, which every member checks again when
-// it applies a transaction.
-inline constexpr int64_t kEtcdTxnOperationsLimit = 128;
+// The highest values of etcd_max_request_bytes and etcd_max_txn_ops.
+inline constexpr int64_t kEtcdRequestBytesLimit = kv::kRequestBytesLimit;
+inline constexpr int64_t kEtcdTxnOperationsLimit = INT32_MAX;
 
 enum class TlsVersion { k12, k13 };
 
@@ -67,6 +66,8 @@ struct EtcdConfig {
   std::vector<std::string> allowed_hosts;
 
   uint32_t streams_max = 16'384;
+  // If true, streams_max also limits all calls of the JSON gateway together.
+  bool limits_gateway = false;
   server::EtcdOptions options;
 };
 

@@ -130,9 +130,8 @@ constexpr EtcdFlag kEtcdFlags[] = {
 
     // Requests.
     Works("max-request-bytes",
-          "A value above 4 MiB is reduced to that, with a warning"),
-    Works("max-txn-ops",
-          "A value above 128 is reduced to that, with a warning"),
+          "A value above 10 MiB is reduced to that, with a warning"),
+    Works("max-txn-ops", "A value above 128 needs feature level 8"),
     Works("max-concurrent-streams", "The default is 16,384"),
     Works("watch-progress-notify-interval").TakesDuration().WasExperimental(),
     Harmless("grpc-keepalive-min-time", kNoteKeepalive),

@@ -18,6 +18,7 @@
 #include "jaco/cmd/config/etcd_config_file.h"
 #include "jaco/cmd/config/etcd_flag_table.h"
 #include "jaco/cmd/config/etcd_translation.h"
+#include "jaco/server/command_limit.h"
 
 namespace jaco::cmd {
 namespace {
@@ -246,11 +247,12 @@ TEST(EtcdFlagsTest, LimitsAreReducedToJacosOwn) {
                                           "--max-txn-ops=1000",
                                           "--auth-token=jwt,ttl=10m"};
   const server::EtcdOptions options = ConfigOf(flags).etcd.options;
-  EXPECT_EQ(options.request_bytes_max, Config().raft.command_bytes_max);
-  EXPECT_EQ(options.txn_operations_max, 128);
+  EXPECT_EQ(options.request_bytes_max, 10 << 20);
+  EXPECT_LT(options.request_bytes_max, server::kLogCommandBytesMax);
+  EXPECT_EQ(options.txn_operations_max, 1000);
   EXPECT_EQ(options.auth_token_ttl, Seconds(600));
   EXPECT_THAT(SettingsOf(*Parse(flags), {"/d", "/s", 1})->log,
-              ElementsAre(HasSubstr("using 4194304"), HasSubstr("using 128")));
+              ElementsAre(HasSubstr("using 10485760")));
 }
 
 TEST(EtcdFlagsTest, RaftYieldsItsPortToMetrics) {

@@ -16,7 +16,6 @@
 #include "jaco/cmd/config/setting_values.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/kv/etcd/etcd_endpoint.h"
-#include "jaco/kv/mvcc/check.h"
 #include "jaco/net/unix_socket.h"
 
 namespace jaco::cmd {
@@ -25,7 +24,6 @@ namespace {
 using Serves = net::EtcdEndpoint::Serves;
 
 constexpr uint16_t kEtcdPort = 2379;
-static_assert(kEtcdTxnOperationsLimit == kv::kTxnOperationsMax);
 
 bool IsUnixUrl(const std::string& url) {
   return url.starts_with("unix://") || url.starts_with("unixs://");
@@ -276,7 +274,7 @@ constexpr Setting kEtcdSettings[] = {
                              &config->etcd.options.request_bytes_max);
          },
      .fallback = "`1572864`",
-     .help = "Maximum size in bytes of an etcd client's write, up to 4194304"},
+     .help = "Maximum size in bytes of an etcd client's write, up to 10485760"},
     {.key = "etcd_max_txn_ops",
      .parse =
          [](const std::string& value, Config* config) {
@@ -284,11 +282,11 @@ constexpr Setting kEtcdSettings[] = {
                              &config->etcd.options.txn_operations_max);
          },
      .fallback = "`128`",
-     .help = "Maximum number of operations in an etcd client's transaction, up "
-             "to 128"},
+     .help = "Maximum number of operations in an etcd client's transaction"},
     {.key = "etcd_max_concurrent_streams",
      .parse =
          [](const std::string& value, Config* config) {
+           config->etcd.limits_gateway = true;
            return ParseLimit(value, UINT32_MAX, &config->etcd.streams_max);
          },
      .fallback = "`16384`",

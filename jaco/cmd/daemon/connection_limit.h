@@ -24,6 +24,10 @@ inline net::HttpServerOptions ApiLimits(bool serves_etcd) {
   const rlim_t left = files.rlim_cur - std::min(files.rlim_cur, taken);
   options.connections_max = std::clamp<rlim_t>(
       left / 2, options.connections_max, Etcd::kConnectionsMax);
+  // After a restart, all agents are unauthenticated at the same time.
+  options.strangers_max =
+      std::max(options.strangers_max, options.connections_max / 8);
+  options.strangers_of_one_max = options.strangers_max / 4;
   return options;
 }
 

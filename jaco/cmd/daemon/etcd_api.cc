@@ -17,6 +17,7 @@
 #include "jaco/env/disk.h"
 #include "jaco/env/file_system.h"
 #include "jaco/kv/etcd/grpc_calls.h"
+#include "jaco/kv/etcd/transport/call_slots.h"
 #include "jaco/net/api/metrics_text.h"
 #include "jaco/ops/monitor/raft_metrics.h"
 
@@ -49,10 +50,14 @@ net::GrpcSessionOptions SessionOptionsOf(const EtcdConfig& config) {
   return options;
 }
 
-net::GatewayOptions GatewayOptionsOf(const EtcdConfig& config) {
+net::GatewayOptions GatewayOptionsOf(const EtcdConfig& config,
+                                     env::EventLoop* loop) {
   net::GatewayOptions options = {.serves_calls = config.gateway,
                                  .origins = config.cors_origins,
                                  .hosts = config.allowed_hosts};
+  if (config.limits_gateway) {
+    options.slots = std::make_shared<net::CallSlots>(loop, config.streams_max);
+  }
   // Base64 and JSON make a request larger.
   options.body_bytes_max =
       std::max(options.body_bytes_max,
@@ -96,7 +101,7 @@ net::EtcdBackend BackendOf(const EtcdConfig& config,
                   done();
                 });
           },
-      .gateway = GatewayOptionsOf(config)};
+      .gateway = GatewayOptionsOf(config, environment.loop)};
 }
 
 }  // namespace

@@ -1,10 +1,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstddef>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/fsm/testing.h"
+#include "jaco/kv/etcd/login_queue.h"
 #include "jaco/kv/etcd/testing/etcd_world.h"
 #include "jaco/kv/proto/error.h"
 
@@ -99,6 +103,57 @@ TEST_F(AuthTest, RequiresCredentials) {
 }
 
 // The leader refuses a write if permissions changed after it was authorized.
+TEST_F(AuthTest, ServesABurstOfLogins) {
+  std::vector<std::unique_ptr<testing::TestCall>> calls;
+  for (int i = 0; i < 50; ++i) {
+    AsRoot("Auth/UserAdd", absl::StrCat("name: 'u", i, "' password: 'p'"));
+  }
+  for (int i = 0; i < 1000; ++i) {
+    calls.push_back(world_.Open("Auth/Authenticate"));
+    calls.back()->Send(absl::StrCat("name: 'u", i % 50, "' password: 'p'"));
+  }
+  for (const auto& call : calls) ASSERT_EQ(call->Take().back(), "end");
+}
+
+TEST_F(AuthTest, EqualPasswordsShareOnePlaceInTheHasher) {
+  PasswordHasher& hasher = *world_.context().passwords;
+  size_t hashed = 0;
+  for (int i = 0; i < 200; ++i) {
+    hasher.Derive(i < 100 ? "same" : absl::StrCat(i), std::string(16, 's'),
+                  hasher.cost(),
+                  [&hashed](const auto& keys) { hashed += keys.ok(); });
+  }
+  world_.loop().Run();
+  EXPECT_EQ(hashed, 100 + PasswordHasher::kPendingMax - 1);
+}
+
+TEST_F(AuthTest, ForgetsAChangedPassword) {
+  AsRoot("Auth/UserChangePassword", "name: 'ann' password: 'new'");
+  EXPECT_THAT(LogIn("ann", "q"), HasSubstr("authentication failed"));
+  AsRoot("Auth/UserDelete", "name: 'ann'");
+  EXPECT_THAT(LogIn("ann", "q"), HasSubstr("authentication failed"));
+}
+
+TEST_F(AuthTest, LimitsWrongPasswordsPerUser) {
+  LoginQueue logins(world_.context());
+  absl::Status last = absl::UnknownError("no result");
+  const auto note = [&last](const absl::Status& status) { last = status; };
+  logins.Check("ann", "q", note);
+  logins.Check("root", "p", note);
+  world_.loop().Run();
+  for (size_t i = 0; i < LoginQueue::kChecksPerUserMax; ++i) {
+    logins.Check("ann", absl::StrCat(i), note);
+  }
+  logins.Check("ann", "q", note);
+  EXPECT_EQ(etcd::ErrorOf(last), etcd::Error::kTimeout);
+  logins.Check("root", "p", note);
+  EXPECT_TRUE(last.ok());
+  world_.loop().Run();
+  EXPECT_EQ(etcd::ErrorOf(last), etcd::Error::kAuthenticationFailed);
+  logins.Check("ann", "q", note);
+  EXPECT_TRUE(last.ok());
+}
+
 TEST_F(AuthTest, ReauthorizesAfterPermissionChange) {
   const auto call = world_.Open("KV/Put", ann_);
   world_.keys().FailNextWith(etcd::MakeError(etcd::Error::kAuthRevisionOld));

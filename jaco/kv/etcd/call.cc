@@ -1,5 +1,6 @@
 #include "jaco/kv/etcd/call.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -59,13 +60,20 @@ void Call::EndAfter(Duration time_limit, etcd::Error error) {
   deadline_error_ = error;
 }
 
+// A held call is known to have had no effect, which a timeout would not tell.
+absl::Status Call::DeadlineError() const {
+  return is_held() && deadline_error_ == etcd::Error::kTimeout
+             ? held_->error
+             : etcd::MakeError(deadline_error_);
+}
+
 // Each method below holds a shared_ptr to the call while it runs, because the
 // transport may drop its own pointer when the call finishes.
 
 void Call::Receive(google::protobuf::Message&& request) {
   const std::shared_ptr<Call> self = shared_from_this();
   if (!IsOpen()) return;
-  if (!refusal_.ok()) return End(refusal_);
+  if (!refusal_.ok()) return Finish(refusal_);
   if (is_held()) return Keep(request);
   counts_->received_bytes += request.ByteSizeLong();
   OnMessage(std::move(request));
@@ -74,7 +82,7 @@ void Call::Receive(google::protobuf::Message&& request) {
 void Call::Keep(google::protobuf::Message& request) {
   const size_t bytes = request.SpaceUsedLong();
   if (open_->held_bytes + bytes > kHeldBytesMax) {
-    return End(etcd::MakeError(etcd::Error::kTooManyRequests));
+    return Finish(etcd::MakeError(etcd::Error::kTooManyRequests));
   }
   open_->held_bytes += bytes;
   held_->bytes += bytes;
@@ -82,14 +90,48 @@ void Call::Keep(google::protobuf::Message& request) {
   request.GetReflection()->Swap(&request, kept.get());
 }
 
+void Call::Hold(Instant until, absl::Status error) {
+  JACO_CHECK(IsOpen() && !is_held());
+  was_held_ = true;
+  held_ = Held{.until = until,
+               .error = std::move(error),
+               .place = open_->held.insert(open_->held.end(), this)};
+  open_->on_hold();
+}
+
+bool Call::HoldForRetry(const absl::Status& error, size_t bytes) {
+  // Compare the text, because the Lock and Election services change the code.
+  const auto is = [&error](etcd::Error other) {
+    return error.message() == etcd::ErrorText(other);
+  };
+  // The backlog of an election may overflow the queues that lead to the log.
+  const bool is_transient = is(etcd::Error::kNoLeader) ||
+                            is(etcd::Error::kLeaderChanged) ||
+                            (was_held_ && is(etcd::Error::kTooManyRequests));
+  if (!is_transient || open_->held_bytes + bytes > kHeldBytesMax) return false;
+  const Instant now = open_->clock->Now();
+  retry_until_ = std::min(retry_until_, now + open_->retry_timeout);
+  if (now >= retry_until_) return false;
+  Hold(retry_until_, error);
+  held_->is_retry = true;
+  held_->bytes = bytes;
+  open_->held_bytes += bytes;
+  return true;
+}
+
 Call::Held Call::TakeHeld() {
-  Held held = std::exchange(held_, std::nullopt).value_or(Held());
+  JACO_CHECK(is_held());
+  Held held = *std::exchange(held_, std::nullopt);
+  open_->held.erase(held.place);
   open_->held_bytes -= held.bytes;
   return held;
 }
 
 void Call::Release() {
+  // A write must not start after its client has given up.
+  if (deadline_ <= open_->clock->Now()) return Finish(DeadlineError());
   const Held held = TakeHeld();
+  if (held.is_retry) OnRetry();
   for (const auto& message : held.messages) Receive(std::move(*message));
   if (held.is_half_closed) HalfClose();
 }
@@ -117,11 +159,17 @@ void Call::Cancel() {
 
 void Call::Send(const google::protobuf::Message& message) {
   if (!IsOpen()) return;
+  has_sent_ = true;
   counts_->sent_bytes += message.ByteSizeLong();
   responder_->Send(message);
 }
 
 void Call::End(const absl::Status& status) {
+  const bool may_recover = !status.ok() && IsOpen() && !is_held() && !has_sent_;
+  if (!may_recover || !Recover(status)) Finish(status);
+}
+
+void Call::Finish(const absl::Status& status) {
   const std::shared_ptr<Call> self = shared_from_this();
   if (!IsOpen()) return;
   Responder* const responder = responder_;

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <memory>
 #include <optional>
@@ -34,8 +35,7 @@ struct CallMetadata {
   // The common name of the client certificate, which is used as a user name.
   // Empty if there is no certificate or the call came through the gateway.
   std::string certificate_name;
-  // If set, the call is refused when there is no leader, and is terminated when
-  // there has been no leader for a while.
+  // If set, the call fails when there has been no leader for a while.
   bool has_leader = false;
   std::optional<Duration> timeout;  // nullopt: no deadline
   // Set only for calls through jaco's own API, never by a transport: the
@@ -68,7 +68,11 @@ class Call;
 struct OpenCalls {
   const env::Clock* clock = nullptr;
   std::list<Call*> calls;
-  size_t held_bytes = 0;  // size of buffered messages; see Call::Hold
+  std::list<Call*> held;  // the calls that wait for a leader, oldest first
+  size_t held_bytes = 0;  // size of their messages
+  std::function<void()> on_hold;  // runs when a call is added to `held`
+  // How long a call is retried while there is no leader. 0 disables retries.
+  Duration retry_timeout;
 };
 
 // Receives the responses of one call. Must outlive the call.
@@ -120,23 +124,29 @@ class Call : public std::enable_shared_from_this<Call> {
              Responder* responder, OpenCalls* open, CallCounts* counts);
   // Makes the call fail with `status` when the next message arrives.
   void Refuse(absl::Status status) { refusal_ = std::move(status); }
-  // Buffers incoming messages until `Release`. The caller of `Release` must
-  // keep the call alive.
-  void Hold(Instant until) { held_ = Held{.until = until}; }
+  // Buffers incoming messages until `Release`. The service fails the call with
+  // `error` if it is still held at `until`. The caller of `Release` must keep
+  // the call alive.
+  void Hold(Instant until, absl::Status error);
   void Release();
+  // Requires is_held().
+  const absl::Status& held_error() const { return held_->error; }
   // Returns the time at which a held call times out.
   Instant held_until() const { return held_ ? held_->until : Instant::Never(); }
   bool is_held() const { return held_.has_value(); }
-  // `Send` and `End` do nothing if the call is not open.
+  // These three do nothing if the call is not open.
   void Send(const google::protobuf::Message& message);
+  // Finishes the call, unless `status` is an error that it can recover from.
   void End(const absl::Status& status);
+  // Finishes the call in any case.
+  void Finish(const absl::Status& status);
 
   const etcd::Method& method() const { return *method_; }
   const CallMetadata& metadata() const { return metadata_; }
   // Return the call's deadline and the error that it fails with at the
   // deadline.
   Instant deadline() const { return deadline_; }
-  etcd::Error deadline_error() const { return deadline_error_; }
+  absl::Status DeadlineError() const;
 
  protected:
   virtual void OnMessage(google::protobuf::Message&& request) = 0;
@@ -145,6 +155,17 @@ class Call : public std::enable_shared_from_this<Call> {
   // Called when the call has finished or was cancelled. Must stop all work for
   // the call.
   virtual void OnClose() {}
+  // Called by `End` if no response was sent yet. Returns true if the call
+  // continues despite `error`.
+  virtual bool Recover(const absl::Status& /*error*/) { return false; }
+  virtual void OnRetry() {}
+
+  // Holds the call until there is a leader, and then calls `OnRetry`. `bytes`
+  // is the size of the request. Returns false if a retry after `error` is
+  // unsafe or useless, or if the retry timeout has passed.
+  bool HoldForRetry(const absl::Status& error, size_t bytes);
+  // Gives the next failure a full retry timeout.
+  void ResetRetryTimeout() { retry_until_ = Instant::Never(); }
 
   bool HasRoom() const { return IsOpen() && responder_->HasRoom(); }
   // Makes the call fail with `error` after `time_limit`, unless it finishes
@@ -154,6 +175,9 @@ class Call : public std::enable_shared_from_this<Call> {
  private:
   struct Held {
     Instant until;
+    absl::Status error;
+    std::list<Call*>::iterator place;  // position in OpenCalls::held
+    bool is_retry = false;
     std::vector<std::unique_ptr<google::protobuf::Message>> messages;
     size_t bytes = 0;
     bool is_half_closed = false;
@@ -174,6 +198,9 @@ class Call : public std::enable_shared_from_this<Call> {
   etcd::Error deadline_error_ = etcd::Error::kDeadlineExceeded;
   absl::Status refusal_;
   std::optional<Held> held_;
+  Instant retry_until_ = Instant::Never();
+  bool was_held_ = false;
+  bool has_sent_ = false;
 };
 
 class CallSource {

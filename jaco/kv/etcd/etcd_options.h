@@ -7,20 +7,21 @@
 #include <cstdint>
 
 #include "jaco/base/time.h"
+#include "jaco/kv/proto/limits.h"
 
 namespace jaco::server {
 
 struct EtcdOptions {
   // The maximum size of a write request.
-  int64_t request_bytes_max = 1'572'864;
-  // The maximum length of each list in a transaction. The state machine rejects
-  // more than kv::kTxnOperationsMax in any case.
-  int txn_operations_max = 128;
+  int64_t request_bytes_max = kv::kDefaultRequestBytes;
+  // The maximum length of each list in a transaction. A value above the default
+  // applies to writes only from feature level 8.
+  int txn_operations_max = kv::kDefaultTxnOperations;
   // The lifetime of the auth tokens that this server issues. The default is
   // long because some clients log in only once.
   Duration auth_token_ttl = Seconds(int64_t{30} * 24 * 3600);
   // The time between progress notifications to watchers that request them.
-  Duration watch_progress_interval = Seconds(600);
+  Duration watch_progress_interval = kv::kDefaultProgressInterval;
 };
 
 }  // namespace jaco::server

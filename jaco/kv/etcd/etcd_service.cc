@@ -1,5 +1,7 @@
 #include "jaco/kv/etcd/etcd_service.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -40,7 +42,11 @@ EtcdService::EtcdService(const EtcdContext& context)
     : context_(context),
       methods_(context),
       counts_(etcd::Methods().size()),
-      open_{.clock = context.clock} {
+      open_{.clock = context.clock, .on_hold = [this] { ScheduleRelease(); }} {
+  if (context.waits_for_leader) {
+    open_.retry_timeout =
+        kRequestTimeout + context.cluster->election_timeout() * 2;
+  }
   AddKvMethods(&methods_);
   AddWatchMethods(&methods_);
   AddLeaseMethods(&methods_);
@@ -52,7 +58,10 @@ EtcdService::EtcdService(const EtcdContext& context)
   AddHealthMethods(&methods_);
 }
 
-EtcdService::~EtcdService() { context_.loop->Cancel(timer_); }
+EtcdService::~EtcdService() {
+  context_.loop->Cancel(timer_);
+  context_.loop->Cancel(release_timer_);
+}
 
 std::shared_ptr<Call> EtcdService::Begin(const etcd::Method& method,
                                          CallMetadata metadata,
@@ -76,20 +85,53 @@ std::shared_ptr<Call> EtcdService::Begin(const etcd::Method& method,
 }
 
 // Holds calls while the server is starting, because it may not know the
-// permissions yet. A watch is held without a time limit, because clients do not
-// retry a refused watch.
+// permissions yet.
 void EtcdService::Admit(const etcd::Method& method, Call& call) const {
   const EtcdCluster& cluster = *context_.cluster;
   const bool has_leader = call.metadata().has_leader;
   if (cluster.is_starting() && !IsAboutServer(method)) {
-    call.Hold(method.grpc_path == kWatch && !has_leader
-                  ? Instant::Never()
-                  : context_.clock->Now() +
-                        cluster.election_timeout() * kLeaderlessMax);
+    const Instant until = context_.clock->Now() +
+                          std::max(open_.retry_timeout,
+                                   cluster.election_timeout() * kLeaderlessMax);
+    // Some clients never reopen a watch, so it waits without a limit. etcd's Go
+    // client reopens one that requires a leader, except after "no leader".
+    const bool is_watch = method.grpc_path == kWatch;
+    call.Hold(is_watch && !has_leader ? Instant::Never() : until,
+              etcd::MakeError(is_watch && context_.waits_for_leader
+                                  ? etcd::Error::kTimeout
+                                  : etcd::Error::kNoLeader));
   } else if (has_leader && cluster.leader() == 0) {
-    call.Refuse(etcd::MakeError(etcd::Error::kNoLeader));
+    // etcd admits these calls until it misses its leader, which takes an
+    // election timeout. This server notices a closed connection immediately.
+    const Instant now = context_.clock->Now();
+    const Instant until =
+        leaderless_since_.value_or(now) + cluster.election_timeout();
+    const absl::Status error = etcd::MakeError(etcd::Error::kNoLeader);
+    const bool waits =
+        context_.waits_for_leader && cluster.has_self() && now < until;
+    waits ? call.Hold(until, error) : call.Refuse(error);
   } else if (!cluster.has_self() && method.grpc_path == kWatch) {
     call.Refuse(etcd::MakeError(etcd::Error::kStopped));
+  }
+}
+
+void EtcdService::ScheduleRelease() {
+  if (release_timer_ != 0 || open_.held.empty()) return;
+  release_timer_ = context_.loop->After(kReleaseInterval, [this] {
+    ReleaseHeld();
+    release_timer_ = 0;
+    ScheduleRelease();
+  });
+}
+
+void EtcdService::ReleaseHeld() {
+  const EtcdCluster& cluster = *context_.cluster;
+  if (cluster.is_starting() || cluster.leader() == 0) return;
+  leaderless_since_ = std::nullopt;
+  // A released call may be held again, or finish other calls.
+  for (size_t left = std::min(open_.held.size(), kReleasedMax);
+       left > 0 && !open_.held.empty(); --left) {
+    open_.held.front()->shared_from_this()->Release();
   }
 }
 
@@ -102,22 +144,18 @@ void EtcdService::Review() {
   }
   const bool has_left = HasLeft();
   // Collect the calls first, because finishing one call may finish others.
-  std::vector<std::pair<std::shared_ptr<Call>, etcd::Error>> ends;
-  std::vector<std::shared_ptr<Call>> released;
+  std::vector<std::pair<std::shared_ptr<Call>, absl::Status>> ends;
   for (Call* call : open_.calls) {
-    const std::optional<etcd::Error> error =
-        has_left ? etcd::Error::kStopped : EndOf(*call, now);
-    if (error.has_value()) {
-      ends.emplace_back(call->shared_from_this(), *error);
-    } else if (call->is_held() && !context_.cluster->is_starting()) {
-      released.push_back(call->shared_from_this());
+    absl::Status error =
+        has_left ? etcd::MakeError(etcd::Error::kStopped) : EndOf(*call, now);
+    if (!error.ok()) {
+      ends.emplace_back(call->shared_from_this(), std::move(error));
     }
   }
-  for (const auto& [call, error] : ends) call->End(etcd::MakeError(error));
-  for (const auto& call : released) call->Release();
+  for (const auto& [call, error] : ends) call->Finish(error);
   timer_ = 0;
-  if (open_.calls.empty()) {
-    leaderless_since_ = std::nullopt;  // not tracked while no call is open
+  if (open_.calls.empty() && (has_left || !leaderless_since_.has_value())) {
+    leaderless_since_ = std::nullopt;
     return;
   }
   timer_ = context_.loop->After(kReviewInterval, [this] { Review(); });
@@ -131,10 +169,12 @@ bool EtcdService::HasLeft() {
   return !context_.cluster->has_self() || (before != 0 && before != self_);
 }
 
-std::optional<etcd::Error> EtcdService::EndOf(const Call& call,
-                                              Instant now) const {
-  if (call.deadline() <= now) return call.deadline_error();
-  if (call.held_until() <= now) return etcd::Error::kNoLeader;
+absl::Status EtcdService::EndOf(const Call& call, Instant now) const {
+  if (call.deadline() <= now) return call.DeadlineError();
+  if (call.held_until() <= now) return call.held_error();
+  if (call.is_held() && context_.cluster->is_starting()) {
+    return absl::OkStatus();
+  }
   const bool is_leaderless =
       leaderless_since_.has_value() &&
       now - *leaderless_since_ >=
@@ -145,10 +185,10 @@ std::optional<etcd::Error> EtcdService::EndOf(const Call& call,
     // instead.
     const bool may_have_written =
         !call.is_held() && !call.method().descriptor->server_streaming();
-    return may_have_written ? etcd::Error::kTimeoutLeaderFailure
-                            : etcd::Error::kNoLeader;
+    return etcd::MakeError(may_have_written ? etcd::Error::kTimeoutLeaderFailure
+                                            : etcd::Error::kNoLeader);
   }
-  return std::nullopt;
+  return absl::OkStatus();
 }
 
 }  // namespace jaco::server

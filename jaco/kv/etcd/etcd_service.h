@@ -8,17 +8,18 @@
 #ifndef JACO_KV_ETCD_ETCD_SERVICE_H_
 #define JACO_KV_ETCD_ETCD_SERVICE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 
+#include "absl/status/status.h"
 #include "jaco/base/metrics.h"
 #include "jaco/base/time.h"
 #include "jaco/env/event_loop.h"
 #include "jaco/kv/etcd/call.h"
 #include "jaco/kv/etcd/etcd_metrics.h"
 #include "jaco/kv/etcd/method_table.h"
-#include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/methods.h"
 
 namespace jaco::server {
@@ -44,21 +45,27 @@ class EtcdService final : public CallSource {
   // without a leader the calls that require one fail.
   static constexpr Duration kReviewInterval = Milliseconds(100);
   static constexpr int kLeaderlessMax = 3;
+  // How often held calls are retried, and how many at a time.
+  static constexpr Duration kReleaseInterval = Milliseconds(10);
+  static constexpr size_t kReleasedMax = 512;
 
+  void ScheduleRelease();
+  void ReleaseHeld();
   void Admit(const etcd::Method& method, Call& call) const;
   void Review();
   // Returns true if this server has left the cluster in which the open calls
   // began.
   bool HasLeft();
-  // Returns the error that `call` must fail with now, or nullopt if it may
+  // Returns the error that `call` must fail with now, or OK if it may
   // continue.
-  std::optional<etcd::Error> EndOf(const Call& call, Instant now) const;
+  absl::Status EndOf(const Call& call, Instant now) const;
 
   const EtcdContext context_;
   MethodTable methods_;
   CallCountsList counts_;
   OpenCalls open_;
-  env::TimerId timer_ = 0;  // set while calls are open
+  env::TimerId timer_ = 0;  // set while calls are open or there is no leader
+  env::TimerId release_timer_ = 0;  // set while calls are held
   std::optional<Instant> leaderless_since_;
   uint64_t self_ = 0;  // this server's member id at the last `Review`
 };

@@ -64,6 +64,12 @@ TEST(CallTest, NoResponseAfterCancellation) {
 TEST(CallTest, NeedsALeaderIfItSaysSo) {
   EtcdWorld world;
   world.cluster().SetLeader(0);
+  const auto first = world.Open("KV/Range", WithLeader());
+  first->Send("key: 'k'");
+  world.Advance(Milliseconds(900));
+  EXPECT_THAT(first->Take(), IsEmpty());
+  world.Advance(Milliseconds(300));
+  EXPECT_THAT(first->Take(), ElementsAre("error 14 etcdserver: no leader"));
   EXPECT_EQ(world.Do("KV/Range", "key: 'k'", WithLeader()),
             "error 14 etcdserver: no leader");
   EXPECT_EQ(world.Do("KV/Range", "key: 'k' serializable: true"),
@@ -96,6 +102,42 @@ TEST(CallTest, AWriteThatLosesItsLeaderHasAnUnknownOutcome) {
   world.Advance(Milliseconds(4'100));
   EXPECT_EQ(world.keys().writes(), 1);
   EXPECT_EQ(put->status(), etcd::MakeError(etcd::Error::kTimeoutLeaderFailure));
+}
+
+TEST(CallTest, RetriesOnlyWhileTheClientWaits) {
+  EtcdWorld world;
+  world.cluster().SetLeader(0);
+  world.keys().FailWith(etcd::MakeError(etcd::Error::kNoLeader));
+  const auto waiting = world.Open("KV/Put");
+  const auto expired = world.Open("KV/Put", {.timeout = Seconds(1)});
+  const auto cancelled = world.Open("KV/Put");
+  for (auto* put : {waiting.get(), expired.get(), cancelled.get()}) {
+    put->Send("key: 'k'");
+  }
+  world.Advance(Seconds(2));
+  cancelled->Cancel();
+  world.cluster().SetLeader(1);
+  world.keys().FailWith(absl::OkStatus());
+  world.keys().FailNextWith(etcd::MakeError(etcd::Error::kTooManyRequests));
+  world.Advance(Milliseconds(30));
+  EXPECT_THAT(waiting->Take(), ElementsAre("header { revision: 2 }", "end"));
+  EXPECT_EQ(world.keys().header().revision(), 2);
+}
+
+TEST(CallTest, DoesNotRetryAnUnknownOutcome) {
+  EtcdWorld world;
+  world.keys().FailNextWith(etcd::MakeError(etcd::Error::kTimeout));
+  EXPECT_EQ(world.Do("KV/Put", "key: 'k'"),
+            "error 14 etcdserver: request timed out");
+}
+
+TEST(CallTest, AStartingServerLetsTheClientReopenItsWatch) {
+  EtcdWorld world;
+  world.cluster().SetStarting(true);
+  world.cluster().SetLeader(0);
+  const auto watch = world.Open("Watch/Watch", WithLeader());
+  world.Advance(Seconds(8));
+  EXPECT_EQ(watch->status(), etcd::MakeError(etcd::Error::kTimeout));
 }
 
 TEST(CallTest, WaitsWhileItsServerStarts) {

@@ -88,10 +88,6 @@ GrpcCalls::~GrpcCalls() {
   for (const auto& [id, stream] : streams_) stream->call()->Cancel();
 }
 
-void GrpcCalls::Serve() {
-  for (const GrpcEvent& event : session_->TakeEvents()) Serve(event);
-}
-
 void GrpcCalls::Serve(const GrpcEvent& event) {
   if (event.kind == GrpcEvent::Kind::kCall) return Begin(event);
   const auto stream = streams_.find(event.stream);

@@ -1,7 +1,7 @@
 // Connects the calls of one gRPC connection to the service.
 //
 //   session.Feed(bytes);
-//   calls.Serve();
+//   for (const GrpcEvent& event : session.TakeEvents()) calls.Serve(event);
 //   session.Drain(limit, &out);  // once per loop iteration with responses
 //   calls.OnDrained();
 
@@ -43,8 +43,6 @@ class GrpcCalls {
   GrpcCalls(const GrpcCalls&) = delete;
   GrpcCalls& operator=(const GrpcCalls&) = delete;
 
-  // Handles all pending events of the session.
-  void Serve();
   // Handles one event. Ignores events of streams that are not gRPC calls.
   void Serve(const net::GrpcEvent& event);
   // Resumes streams that were paused by backpressure. Call it after the session

@@ -31,7 +31,7 @@ class GrpcCallsTest : public ::testing::Test {
       bytes.clear();
       client_.Drain(kTurnBytes, &bytes);
       EXPECT_TRUE(session_.Feed(bytes).ok());
-      calls_.Serve();
+      for (const auto& event : session_.TakeEvents()) calls_.Serve(event);
       world_.loop().Run();
       bytes.clear();
       session_.Drain(kTurnBytes, &bytes);

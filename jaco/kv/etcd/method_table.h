@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -44,6 +45,8 @@ struct EtcdContext {
   AccountStore* accounts = nullptr;
   PasswordHasher* passwords = nullptr;
   EtcdOptions options = {};
+  // If false, calls fail during an election, for clients that retry themselves.
+  bool waits_for_leader = true;
 };
 
 // A call times out after this duration plus two election timeouts. Whether it
@@ -89,7 +92,8 @@ class MethodTable {
   std::vector<MakeCall> calls_;  // indexed by method number
 };
 
-// A call that takes exactly one request.
+// A call that takes exactly one request. If it ends with "no leader" before its
+// first response, `Serve` runs again when there is a leader.
 template <typename Request>
 class RequestCall : public Call {
  public:
@@ -110,9 +114,9 @@ class RequestCall : public Call {
   // changed between its authorization and its execution. Returns false for any
   // other status, or after too many attempts.
   bool Reauthorize(const absl::Status& status) {
-    constexpr int kJudgementsMax = 8;
+    constexpr int kAuthorizationsMax = 8;
     if (etcd::ErrorOf(status) != etcd::Error::kAuthRevisionOld ||
-        kept_ == nullptr || judgements_ >= kJudgementsMax || !IsOpen()) {
+        kept_ == nullptr || !IsOpen() || ++rejections_ >= kAuthorizationsMax) {
       return false;
     }
     Authorize();
@@ -121,17 +125,35 @@ class RequestCall : public Call {
 
  private:
   void OnMessage(google::protobuf::Message&& message) final {
-    if (has_request_) return;
-    has_request_ = true;
-    auto& request = static_cast<Request&>(message);
-    if (absl::Status form = CheckForm(request); !form.ok()) return End(form);
-    if (context_.access->IsOpenToAll()) return Serve(std::move(request));
+    if (std::exchange(has_request_, true)) return;
+    Start(std::move(static_cast<Request&>(message)));
+  }
+
+  void Start(Request&& request) {
+    if (absl::Status form = CheckForm(request); !form.ok()) return Finish(form);
+    if (context_.access->IsOpenToAll()) {
+      kept_ = nullptr;
+      request.SerializeToString(&serialized_);
+      return Serve(std::move(request));
+    }
     kept_ = std::make_shared<const Request>(std::move(request));
     Authorize();
   }
 
+  bool Recover(const absl::Status& error) final {
+    return has_request_ &&
+           HoldForRetry(error, kept_ == nullptr ? serialized_.size()
+                                                : kept_->ByteSizeLong());
+  }
+
+  void OnRetry() final {
+    if (kept_ != nullptr) return Start(Request(*kept_));
+    Request request;
+    const absl::Status parsed = etcd::ParseRequest(serialized_, &request);
+    parsed.ok() ? Start(std::move(request)) : Finish(parsed);
+  }
+
   void Authorize() {
-    ++judgements_;
     context_.access->Check(metadata(), *kept_,
                            [self = self()](const absl::Status& may) {
                              if (!may.ok()) return self->End(may);
@@ -142,7 +164,9 @@ class RequestCall : public Call {
   const EtcdContext context_;
   bool has_request_ = false;
   std::shared_ptr<const Request> kept_;  // null if auth is disabled
-  int judgements_ = 0;
+  // The request if `kept_` is null. Serializing is cheaper than copying.
+  std::string serialized_;
+  int rejections_ = 0;
 };
 
 // ---- Implementation.

@@ -228,10 +228,12 @@ void EtcdOperatorCalls::OpenStorage::Export(
 EtcdContext EtcdOperatorCalls::With(EtcdContext context, Access* access) {
   context.access = access;
   context.storage = &storage_;
+  context.waits_for_leader = false;
   // Lower limits apply only to etcd clients, because restores and imports fill
   // their transactions up to the defaults.
   const EtcdOptions defaults;
-  context.options.txn_operations_max = defaults.txn_operations_max;
+  context.options.txn_operations_max =
+      std::max(context.options.txn_operations_max, defaults.txn_operations_max);
   context.options.request_bytes_max =
       std::max(context.options.request_bytes_max, defaults.request_bytes_max);
   return context;

@@ -119,7 +119,9 @@ absl::Status Check(const Command& command) {
     case Command::kDeleteRange:
       return Check(command.delete_range());
     case Command::kTxn:
-      return Check(command.txn());
+      return Check(command.txn(), command.unlimited_operations()
+                                      ? INT32_MAX
+                                      : kTxnOperationsMax);
     case Command::kLeaseGrant:
       return Check(command.lease_grant());
     default:

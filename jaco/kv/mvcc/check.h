@@ -12,17 +12,19 @@
 
 #include "absl/status/status.h"
 #include "jaco/kv/proto/command.pb.h"
+#include "jaco/kv/proto/limits.h"
 #include "jaco/kv/proto/rpc.pb.h"
 
 namespace jaco::kv {
 
 // The maximum length of each of the three lists in a transaction. For a nested
 // transaction, the limit is reduced by the longest list of the outer one.
-inline constexpr int kTxnOperationsMax = 128;
+inline constexpr int kTxnOperationsMax = kDefaultTxnOperations;
 // The default maximum size of a command, leaving a few bytes for the log
 // entry's framing.
 inline constexpr int64_t kCommandFramingBytes = 16;
-inline constexpr int64_t kCommandBytesMax = 1'572'864 - kCommandFramingBytes;
+inline constexpr int64_t kCommandBytesMax =
+    kDefaultRequestBytes - kCommandFramingBytes;
 inline constexpr int64_t kLeaseTtlSecondsMax = 9'000'000'000;
 
 // Each overload returns the error that etcd returns for an invalid request.

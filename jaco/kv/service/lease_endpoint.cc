@@ -6,10 +6,14 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "jaco/base/error.h"
 #include "jaco/base/time.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/error_cause.h"
 #include "jaco/kv/service/etcd_errors.h"
 #include "jaco/kv/service/keys_reply.h"
 #include "jaco/kv/service/pending_read.h"
+#include "jaco/raft/raft.h"
 #include "jaco/raft/types.h"
 #include "jaco/server/leader_call.pb.h"
 
@@ -33,6 +37,11 @@ void LeaseEndpoint::AskLeader(
       request.SerializeAsString(),
       [done = std::move(done)](const absl::StatusOr<std::string>& reply,
                                raft::LogIndex) mutable {
+        // The leader's response was lost. These calls are safe to repeat.
+        if (!reply.ok() && CodeOf(reply.status()) == ErrorCode::kTimeout) {
+          return done(
+              etcd::MakeError(etcd::Error::kLeaderChanged, reply.status()));
+        }
         done(reply.ok() ? DecodeReply(*reply)
                         : absl::StatusOr<KeysReply>(reply.status()));
       });
@@ -52,23 +61,25 @@ void LeaseEndpoint::KeepAlive(
 
 // Confirms leadership first: a deposed leader must not renew a lease.
 void LeaseEndpoint::ServeKeepAlive(kv::LeaseId id, ProposeDone done) {
-  node_->Read(
-      [this, id, done = std::move(done)](const absl::Status& status) mutable {
-        if (!status.ok()) return done(status);
-        leases_->KeepAlive(
-            id, [this, id, done = std::move(done)](
-                    absl::StatusOr<std::optional<Duration>> left) mutable {
-              if (!left.ok())
-                return done(AnswerWith(EncodeError(left.status())));
-              KeysReply reply;
-              etcdserverpb::LeaseKeepAliveResponse& answer =
-                  *reply.mutable_keep_alive();
-              answer.mutable_header()->set_revision(store_->revision());
-              answer.set_id(id);
-              answer.set_ttl(WholeSeconds(left->value_or(Duration())));
-              done(AnswerWith(reply.SerializeAsString()));
-            });
-      });
+  node_->Read([this, id,
+               done = std::move(done)](const absl::Status& status) mutable {
+    if (!status.ok()) return done(status);
+    if (node_->raft()->role() != raft::Role::kLeader) {
+      return done(MakeError(ErrorCode::kNoLeader, "the leader has changed"));
+    }
+    leases_->KeepAlive(
+        id, [this, id, done = std::move(done)](
+                absl::StatusOr<std::optional<Duration>> left) mutable {
+          if (!left.ok()) return done(AnswerWith(EncodeError(left.status())));
+          KeysReply reply;
+          etcdserverpb::LeaseKeepAliveResponse& answer =
+              *reply.mutable_keep_alive();
+          answer.mutable_header()->set_revision(store_->revision());
+          answer.set_id(id);
+          answer.set_ttl(WholeSeconds(left->value_or(Duration())));
+          done(AnswerWith(reply.SerializeAsString()));
+        });
+  });
 }
 
 void LeaseEndpoint::TimeToLive(
@@ -104,6 +115,11 @@ void LeaseEndpoint::ServeTimeToLive(
                     absl::StatusOr<Response> response) mutable {
     if (!response.ok()) {
       return done(AnswerWith(EncodeError(response.status())));
+    }
+    // A server that is not tracking leases must not report one as expired.
+    if (response->grantedttl() != 0 && !leases_->count().has_value()) {
+      return done(AnswerWith(
+          EncodeError(etcd::MakeError(etcd::Error::kLeaderChanged))));
     }
     const auto left = leases_->TimeLeft(response->id());
     if (left.has_value() && response->grantedttl() != 0) {

@@ -10,18 +10,22 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "google/protobuf/message.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/fsm/keys_command.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/rocksdb/rocksdb_backend.h"
+#include "jaco/kv/service/command_limits.h"
 #include "jaco/kv/service/etcd_errors.h"
 #include "jaco/kv/service/keys_call.pb.h"
 #include "jaco/kv/service/keys_reply.h"
 #include "jaco/kv/store/backend.h"
 #include "jaco/kv/store/memory_backend.h"
 #include "jaco/raft/raft.h"
+#include "jaco/server/post_error.h"
 
 namespace jaco::server {
 namespace {
@@ -31,6 +35,10 @@ kv::BackendFactory BackendFor(const NodeOptions& options,
   return options.use_rocksdb
              ? kv::RocksDbBackendFactory(disk)
              : kv::MemoryBackendFactory(options.store.flush_entries);
+}
+
+bool AllowsLargeRequests(const Node& node) {
+  return node.state().Has(fsm::Feature::kLargeKeyCommands);
 }
 
 bool HasUnknownFields(const google::protobuf::Message& message) {
@@ -54,6 +62,7 @@ ReplicatedKv::ReplicatedKv(Node* node, const kv::RocksDbStoreOptions& disk)
       env_(node->env()),
       space_(node),
       store_(node, BackendFor(node->options(), disk), &space_, StoreHooks()),
+      proposals_(node, &store_.writes()),
       leases_(env_, node->options().raft.election_timeout, LeaseHooks()),
       lease_endpoint_(node, &store_, &leases_),
       compaction_(env_, node->options().data_dir, CompactionHooks()),
@@ -152,6 +161,7 @@ AutoCompaction::Hooks ReplicatedKv::CompactionHooks() {
 
 void ReplicatedKv::OnStateChange() {
   if (node_->state().keys_since().value() != 0) store_.Use();
+  proposals_.OnCommitted();
   store_.cursor().Scan();
   store_.cursor().UpdateReplayTarget();
   leases_.OnApplied();
@@ -165,6 +175,13 @@ void ReplicatedKv::OnStateChange() {
 
 absl::Status ReplicatedKv::Admit(absl::string_view command) {
   const auto payload = fsm::KeysPayload(command);
+  if (command.size() > kOrdinaryCommandBytesMax &&
+      !(payload.has_value() && AllowsLargeRequests(*node_))) {
+    return MakeError(
+        ErrorCode::kTooLarge,
+        absl::StrCat("a command of ", command.size(), " bytes; the limit is ",
+                     kOrdinaryCommandBytesMax));
+  }
   if (!payload.has_value()) return absl::OkStatus();
   if (store_.writes().size() >= kAwaitedMax ||
       store_.cursor().backlog_bytes() >= kBacklogBytesMax) {
@@ -225,6 +242,7 @@ void ReplicatedKv::Serve(const std::string& bytes, ProposeDone done) {
 
 void ReplicatedKv::Leave(bool keep, absl::AnyInvocable<void()> closed) {
   leases_.Resign();
+  proposals_.Reset();
   compaction_.Reset();
   recovery_.Reset();
   recovery_fence_.Reset();
@@ -246,23 +264,27 @@ void ReplicatedKv::Write(kv::Command command, Done<kv::Response> done) {
 }
 
 void ReplicatedKv::Propose(kv::Command command, Done<kv::Response> done) {
+  if (absl::Status status = CheckFixedLimits(command); !status.ok()) {
+    return PostError(*env_.loop, std::move(status), std::move(done));
+  }
   DropUnknownFields(command);
-  std::string bytes = fsm::BeginKeysCommand(command.ByteSizeLong());
-  command.AppendToString(&bytes);
+  // The etcd API has applied this server's limit.
+  command.set_unlimited_operations(command.has_txn() &&
+                                   AllowsLargeRequests(*node_));
   ++proposals_pending_;
-  node_->ProposeToSecond(
-      std::move(bytes),
-      [this, done = std::move(done)](absl::StatusOr<Applied> applied) mutable {
-        --proposals_pending_;
-        if (!applied.ok()) {
-          ++proposals_failed_;
-          return done(EtcdErrorOrStopped(applied.status()));
-        }
-        absl::StatusOr<KeysReply> reply = DecodeReply(applied->result.reply);
-        if (!reply.ok()) return done(reply.status());
-        RespondOnceApplied(applied->index, ResponseIn(*std::move(reply)),
-                           std::move(done));
-      });
+  proposals_.Propose(command, [this, done = std::move(done)](
+                                  absl::StatusOr<Applied> applied) mutable {
+    --proposals_pending_;
+    if (!applied.ok()) {
+      // A call retries this error many times, and usually succeeds.
+      if (CodeOf(applied.status()) != ErrorCode::kNoLeader) ++proposals_failed_;
+      return done(EtcdErrorOrStopped(applied.status()));
+    }
+    absl::StatusOr<KeysReply> reply = DecodeReply(applied->result.reply);
+    if (!reply.ok()) return done(reply.status());
+    RespondOnceApplied(applied->index, ResponseIn(*std::move(reply)),
+                       std::move(done));
+  });
 }
 
 // Delays the response until this server has applied the write. The leader may

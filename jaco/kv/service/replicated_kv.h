@@ -33,6 +33,7 @@
 #include "jaco/kv/service/kv_service.h"
 #include "jaco/kv/service/lease_endpoint.h"
 #include "jaco/kv/service/pending_read.h"
+#include "jaco/kv/service/proposal_tracker.h"
 #include "jaco/kv/service/recovery_fence.h"
 #include "jaco/kv/service/retention.h"
 #include "jaco/kv/service/snapshot/snapshot_exports.h"
@@ -185,6 +186,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   AccessFence fence_;
   AlarmFence alarm_fence_;
   LocalStore store_;
+  ProposalTracker proposals_;
   KeyLeases leases_;
   LeaseEndpoint lease_endpoint_;
   AutoCompaction compaction_;

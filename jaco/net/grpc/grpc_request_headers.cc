@@ -45,7 +45,6 @@ void GrpcRequestHeaders::AddPseudo(absl::string_view name,
     bit = kScheme;
   } else if (name == ":authority") {
     bit = kAuthority;
-    authority_.assign(value.data(), value.size());
   }
   if (bit == 0 || regular_ || !MarkSeen(bit)) malformed_ = true;
 }

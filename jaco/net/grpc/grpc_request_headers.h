@@ -41,7 +41,6 @@ class GrpcRequestHeaders {
   bool uses_gzip() const { return uses_gzip_; }
 
   const std::string& method() const { return method_; }
-  const std::string& authority() const { return authority_; }
   const std::string& path() const { return path_; }
   // Returns the client's timeout, or nullopt if it has none.
   std::optional<Duration> timeout() const { return timeout_; }
@@ -59,7 +58,6 @@ class GrpcRequestHeaders {
   bool is_grpc_ = false;
   size_t bytes_ = 0;
   std::string method_;
-  std::string authority_;
   std::string path_;
   std::optional<Duration> timeout_;
   GrpcMetadata metadata_;

@@ -3,6 +3,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -22,6 +23,16 @@ const nghttp2_nv kResponseFields[] = {
 // refused.
 constexpr size_t kLargeBytes = 64 << 10;
 
+struct ReleaseBuffer {
+  void operator()(nghttp2_rcbuf* buffer) const { nghttp2_rcbuf_decref(buffer); }
+};
+
+absl::string_view BufferText(nghttp2_rcbuf* buffer) {
+  if (buffer == nullptr) return "";
+  const nghttp2_vec bytes = nghttp2_rcbuf_get_buf(buffer);
+  return BytesText(bytes.base, bytes.len);
+}
+
 }  // namespace
 
 struct GrpcSession::Call {
@@ -31,6 +42,8 @@ struct GrpcSession::Call {
   const int32_t stream;
   std::list<Call>::iterator self;
   GrpcRequestHeaders headers;
+  // Shared with nghttp2 instead of copied, because only plain HTTP needs it.
+  std::unique_ptr<nghttp2_rcbuf, ReleaseBuffer> authority;
   GrpcMethod method;
   bool begun = false;        // all header fields were received
   bool is_http = false;      // a plain HTTP request, whose body is `request`
@@ -71,20 +84,27 @@ struct GrpcSession::Callbacks {
   }
 
   static int OnHeader(nghttp2_session* /*session*/, const nghttp2_frame* frame,
-                      const uint8_t* name, size_t name_size,
-                      const uint8_t* value, size_t value_size,
+                      nghttp2_rcbuf* name, nghttp2_rcbuf* value,
                       uint8_t /*flags*/, void* owner) {
     GrpcSession* self = Self(owner);
     Call* call = self->Find(frame->hd.stream_id);
     // Ignore trailers from the client.
     if (call == nullptr || call->begun) return 0;
-    call->headers.Add(BytesText(name, name_size), BytesText(value, value_size),
-                      self->options_->metadata_names);
+    const absl::string_view field = BufferText(name);
+    if (field == ":authority") {
+      nghttp2_rcbuf_incref(value);
+      call->authority.reset(value);
+    }
+    call->headers.Add(field, BufferText(value), self->options_->metadata_names);
     return 0;
   }
 
   static int OnFrame(nghttp2_session* /*session*/, const nghttp2_frame* frame,
                      void* owner) {
+    if (frame->hd.type == NGHTTP2_PING &&
+        (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0) {
+      Self(owner)->OnPingAck();
+    }
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) {
       return 0;
     }
@@ -123,6 +143,7 @@ struct GrpcSession::Callbacks {
   // otherwise overtake the response.
   static int OnFrameSent(nghttp2_session* session, const nghttp2_frame* frame,
                          void* owner) {
+    if (frame->hd.type == NGHTTP2_GOAWAY) Self(owner)->OnGoAwaySent();
     if (frame->hd.type != NGHTTP2_HEADERS ||
         (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) == 0) {
       return 0;
@@ -149,7 +170,7 @@ struct GrpcSession::Callbacks {
     nghttp2_session_callbacks* all = callbacks.get();
     nghttp2_session_callbacks_set_on_begin_headers_callback(all,
                                                             OnBeginHeaders);
-    nghttp2_session_callbacks_set_on_header_callback(all, OnHeader);
+    nghttp2_session_callbacks_set_on_header_callback2(all, OnHeader);
     nghttp2_session_callbacks_set_on_frame_recv_callback(all, OnFrame);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(all, OnDataChunk);
     nghttp2_session_callbacks_set_on_stream_close_callback(all, OnStreamClose);
@@ -257,7 +278,7 @@ void GrpcSession::ReportHttpRequest(Call* call) {
   fields = call->headers.TakeMetadata();
   fields.emplace_back(":method", call->headers.method());
   fields.emplace_back(":path", call->headers.path());
-  fields.emplace_back("host", call->headers.authority());
+  fields.emplace_back("host", BufferText(call->authority.get()));
 }
 
 void GrpcSession::OnMessage(Call* call, std::string message) {
@@ -451,6 +472,36 @@ bool GrpcSession::HasUnreadAnswers() const {
 size_t GrpcSession::UnreadBytes(int32_t stream) const {
   const Call* call = Find(stream);
   return call == nullptr ? 0 : call->outbox.bytes();
+}
+
+// ---- Graceful shutdown (RFC 9113, section 6.8).
+
+bool GrpcSession::HasUnansweredCalls() const {
+  return std::any_of(calls_.begin(), calls_.end(), [](const Call& call) {
+    return !call.method.client_streams && !call.answering;
+  });
+}
+
+// The first GOAWAY still accepts every call, because some may be in transit.
+void GrpcSession::Shutdown() {
+  if (phase_ != Phase::kServing || done()) return;
+  phase_ = Phase::kAnnouncing;
+  JACO_CHECK(nghttp2_submit_shutdown_notice(http2_.session()) == 0);
+}
+
+// The PING is submitted only now, because it would overtake the GOAWAY.
+void GrpcSession::OnGoAwaySent() {
+  if (phase_ != Phase::kAnnouncing) return;
+  phase_ = Phase::kAwaitingAck;
+  JACO_CHECK(
+      nghttp2_submit_ping(http2_.session(), NGHTTP2_FLAG_NONE, nullptr) == 0);
+}
+
+// The client has read the first GOAWAY, so all of its calls have arrived.
+void GrpcSession::OnPingAck() {
+  if (phase_ != Phase::kAwaitingAck) return;
+  phase_ = Phase::kDraining;
+  http2_.Shutdown();
 }
 
 }  // namespace jaco::net

@@ -129,12 +129,17 @@ class GrpcSession {
   void Drain(size_t limit, std::string* out) { http2_.Drain(limit, out); }
   bool wants_to_send() const { return http2_.wants_to_send(); }
   bool done() const { return http2_.done(); }
-  // Refuses new calls. done() becomes true when the open calls have finished.
-  void Shutdown() { http2_.Shutdown(); }
+  // Tells the client to start no more calls, but serves those that it has
+  // already sent. done() becomes true when the client has acknowledged this and
+  // the open calls have finished.
+  void Shutdown();
+  // Returns true if a call with a single request awaits its first response.
+  bool HasUnansweredCalls() const;
 
  private:
   struct Call;
   struct Callbacks;
+  enum class Phase { kServing, kAnnouncing, kAwaitingAck, kDraining };
 
   Call* Find(int32_t stream) const;
   // Handlers for input from the client.
@@ -156,8 +161,12 @@ class GrpcSession {
   void SubmitTrailers(const Call& call, bool alone);
   void Resume(Call* call);
   ptrdiff_t ReadData(Call* call, char* out, size_t size, uint32_t* flags);
+  // Shutdown.
+  void OnGoAwaySent();
+  void OnPingAck();
 
   const GrpcSessionOptions* const options_;
+  Phase phase_ = Phase::kServing;
   std::list<Call> calls_;
   size_t unfinished_bytes_ = 0;
   size_t unread_bytes_ = 0;

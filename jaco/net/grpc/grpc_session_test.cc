@@ -432,11 +432,29 @@ TEST(GrpcSessionTest, OpenCallsSurviveAShutdown) {
   pair.ToServer();
   pair.server.Shutdown();
   pair.ToClient();
+  pair.ToServer();
   EXPECT_FALSE(pair.server.done());
   pair.server.Answer(stream, "y");
   const auto answers = pair.ToClient();
   ASSERT_THAT(answers, SizeIs(2));
   EXPECT_EQ(answers[0].message, "y");
+  EXPECT_TRUE(pair.server.done());
+}
+
+TEST(GrpcSessionTest, ShutdownServesCallsInTransit) {
+  GrpcPair pair;
+  const int32_t stream = pair.client.Call("/test.Service/Unary", "x");
+  std::string in_transit;
+  pair.client.Drain(1 << 20, &in_transit);
+  pair.server.Shutdown();
+  EXPECT_THAT(pair.ToClient(), SizeIs(0));
+  EXPECT_FALSE(pair.server.done());
+  ASSERT_TRUE(pair.server.Feed(in_transit).ok());
+  EXPECT_THAT(pair.ToServer(), SizeIs(1));
+  EXPECT_TRUE(pair.server.HasUnansweredCalls());
+  pair.server.Answer(stream, "y");
+  EXPECT_FALSE(pair.server.HasUnansweredCalls());
+  EXPECT_EQ(pair.ToClient().at(0).message, "y");
   EXPECT_TRUE(pair.server.done());
 }
 

@@ -59,8 +59,8 @@ class TlsHandshakes::Handshake final
     SSL_set_fd(ssl_.get(), descriptor_.native_handle());
   }
 
-  void Start() {
-    timer_.expires_after(kTimeout);
+  void Start(std::chrono::milliseconds timeout) {
+    timer_.expires_after(timeout);
     timer_.async_wait([self = shared_from_this()](error_code error) {
       if (!error) self->End(false);
     });
@@ -117,13 +117,14 @@ TlsHandshakes::~TlsHandshakes() {
   thread_.join();
 }
 
-void TlsHandshakes::Begin(HttpSocket socket, asio::ssl::context& tls,
-                          Done done) {
+void TlsHandshakes::Begin(HttpSocket socket, asio::ssl::context& tls, Done done,
+                          std::chrono::milliseconds extra_time) {
   SslPtr ssl(SSL_new(tls.native_handle()));
   auto handshake = std::make_shared<Handshake>(
       context_, loop_, std::move(socket), std::move(ssl), std::move(done));
-  asio::post(context_,
-             [handshake = std::move(handshake)] { handshake->Start(); });
+  asio::post(context_, [handshake = std::move(handshake), extra_time] {
+    handshake->Start(kTimeout + extra_time);
+  });
 }
 
 }  // namespace jaco::net

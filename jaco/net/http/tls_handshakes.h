@@ -8,6 +8,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ssl/context.hpp>
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -36,7 +37,9 @@ class TlsHandshakes {
   TlsHandshakes(const TlsHandshakes&) = delete;
   TlsHandshakes& operator=(const TlsHandshakes&) = delete;
 
-  void Begin(HttpSocket socket, boost::asio::ssl::context& tls, Done done);
+  // Starts a handshake that times out after five seconds plus `extra_time`.
+  void Begin(HttpSocket socket, boost::asio::ssl::context& tls, Done done,
+             std::chrono::milliseconds extra_time = {});
 
  private:
   class Handshake;

@@ -11,6 +11,7 @@
 #include "jaco/env/draw_seed.h"
 #include "jaco/raft/codec.h"
 #include "jaco/raft/describe.h"
+#include "jaco/server/command_limit.h"
 #include "jaco/server/leader_call.pb.h"
 #include "jaco/server/node/data_dir.h"
 #include "jaco/server/node/founding.h"
@@ -144,6 +145,7 @@ absl::Status Node::Resume(Opened& opened) {
   TakeName(dir.identity);
   Replica::Parts parts{.snapshots = SnapshotsIn(options_.data_dir)};
   parts.options = options_.raft;
+  parts.options.command_bytes_max = kLogCommandBytesMax;
   parts.options.id = dir.identity.node_id;
   parts.restored = {.hard_state = dir.recovered.hard_state,
                     .log_start = dir.recovered.log_start,

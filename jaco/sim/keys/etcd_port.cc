@@ -22,14 +22,15 @@ constexpr server::PasswordCost kCheap = {.passes = 1, .memory_kib = 8};
 // ---- EtcdCall.
 
 EtcdCall::EtcdCall(EtcdPort* port, absl::string_view method,
-                   OnMessage on_message, OnEnd on_end)
+                   OnMessage on_message, OnEnd on_end,
+                   server::CallMetadata metadata)
     : port_(port),
       place_(port->calls_.insert(port->calls_.end(), this)),
       on_message_(std::move(on_message)),
       on_end_(std::move(on_end)) {
   const auto found = etcd::FindGrpcMethod(method);
   JACO_CHECK_MSG(found.ok(), method);
-  call_ = port->service_.Begin(**found, {}, this);
+  call_ = port->service_.Begin(**found, std::move(metadata), this);
 }
 
 EtcdCall::~EtcdCall() {

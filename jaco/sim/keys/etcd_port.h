@@ -38,7 +38,7 @@ class EtcdCall final : private server::Responder {
 
   // `method` is a gRPC path such as "/etcdserverpb.KV/Range".
   EtcdCall(EtcdPort* port, absl::string_view method, OnMessage on_message,
-           OnEnd on_end);
+           OnEnd on_end, server::CallMetadata metadata = {});
   ~EtcdCall() override;
 
   // Sends `request`, which must have the method's request type.

@@ -67,7 +67,8 @@ void KeyCaller::Make(uint32_t attempt, const std::string& method,
   call_ = std::make_unique<EtcdCall>(
       port, method,
       [this](const Message& message) { End(&message, absl::OkStatus()); },
-      [this](const absl::Status& status) { End(nullptr, status); });
+      [this](const absl::Status& status) { End(nullptr, status); },
+      server::CallMetadata{.has_leader = attempt % 3 == 0});
   call_->Send(std::move(request));
 }
 

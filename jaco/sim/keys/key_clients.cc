@@ -51,7 +51,14 @@ bool IsRefusal(const absl::Status& status) {
   const auto error = etcd::ErrorOf(status);
   if (!error.has_value()) return false;
   const absl::StatusCode code = etcd::ErrorStatusCode(*error);
-  return code == absl::StatusCode::kInvalidArgument ||
+  return error == etcd::Error::kNoLeader ||
+         error == etcd::Error::kLeaderChanged ||
+         error == etcd::Error::kTooManyRequests ||
+         error == etcd::Error::kNoSpace ||
+         code == absl::StatusCode::kFailedPrecondition ||
+         code == absl::StatusCode::kPermissionDenied ||
+         code == absl::StatusCode::kUnauthenticated ||
+         code == absl::StatusCode::kInvalidArgument ||
          code == absl::StatusCode::kNotFound ||
          code == absl::StatusCode::kOutOfRange;
 }

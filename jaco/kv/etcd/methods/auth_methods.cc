@@ -18,6 +18,7 @@
 #include "jaco/fsm/validate.h"
 #include "jaco/kv/etcd/account.h"
 #include "jaco/kv/etcd/account_change.h"
+#include "jaco/kv/etcd/login_queue.h"
 #include "jaco/kv/etcd/method_table.h"
 #include "jaco/kv/etcd/methods/methods.h"
 #include "jaco/kv/proto/admin.pb.h"
@@ -242,29 +243,15 @@ void AddAuthQueries(MethodTable* table) {
 
 // ---- Passwords.
 
-void CheckPassword(const EtcdContext& context, pb::AuthenticateRequest request,
-                   Reply<pb::AuthenticateResponse> reply) {
-  const Account account =
-      FindAccount(context.accounts->state(), request.name());
-  // Hash the password even for an unknown user, so that the response time does
-  // not reveal which users exist.
-  const std::string salt = account.user == nullptr
-                               ? std::string(fsm::kPasswordSaltBytes, 's')
-                               : account.user->salt();
-  const PasswordCost cost =
-      account.user == nullptr
-          ? context.passwords->cost()
-          : PasswordCost{account.user->passes(), account.user->memory_kib()};
-  context.passwords->Derive(
-      std::move(*request.mutable_password()), salt, cost,
-      [context, name = request.name(), reply = std::move(reply)](
-          const absl::StatusOr<PasswordKeys>& keys) mutable {
-        if (!keys.ok()) return reply(EtcdErrorOf(keys.status()));
+void LogIn(const EtcdContext& context, LoginQueue& logins,
+           pb::AuthenticateRequest request,
+           Reply<pb::AuthenticateResponse> reply) {
+  logins.Check(
+      request.name(), std::move(*request.mutable_password()),
+      [context, name = request.name(),
+       reply = std::move(reply)](const absl::Status& checked) mutable {
+        if (!checked.ok()) return reply(checked);
         const Account account = FindAccount(context.accounts->state(), name);
-        if (account.user == nullptr ||
-            !EqualInConstantTime(keys->stored, account.user->stored_key())) {
-          return reply(MakeError(Error::kAuthenticationFailed));
-        }
         auto response = Headed<pb::AuthenticateResponse>(context);
         const absl::Duration ttl =
             absl::Nanoseconds(context.options.auth_token_ttl.nanoseconds());
@@ -277,17 +264,18 @@ void CheckPassword(const EtcdContext& context, pb::AuthenticateRequest request,
 void AddAuthenticate(MethodTable* table) {
   table->Add<pb::AuthenticateRequest, pb::AuthenticateResponse>(
       "/etcdserverpb.Auth/Authenticate",
-      {.serve = [context = table->context()](
+      {.serve = [context = table->context(),
+                 logins = std::make_shared<LoginQueue>(table->context())](
                     pb::AuthenticateRequest request,
                     Reply<pb::AuthenticateResponse> reply) {
         context.accounts->Read(
-            [context, request = std::move(request),
+            [context, logins, request = std::move(request),
              reply = std::move(reply)](const absl::Status& read) mutable {
               if (!read.ok()) return reply(EtcdErrorOf(read));
               if (!context.accounts->state().Get<RoleState>().enabled()) {
                 return reply(MakeError(Error::kAuthNotEnabled));
               }
-              CheckPassword(context, std::move(request), std::move(reply));
+              LogIn(context, *logins, std::move(request), std::move(reply));
             });
       }});
 }

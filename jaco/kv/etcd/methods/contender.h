@@ -52,6 +52,8 @@ class Contender : public std::enable_shared_from_this<Contender> {
              Done done);
   // Withdraws the contender and deletes its key, if any. `done` is not called.
   void Stop();
+  // Returns the lease of the contender's key, or 0 if none is granted yet.
+  int64_t lease() const { return place_.lease; }
 
  private:
   void GrantLease();

@@ -40,8 +40,11 @@ class CampaignCall final : public RequestCall<CampaignRequest> {
 
  private:
   void Serve(CampaignRequest request) override {
+    // A retry keeps the lease, and with it the key's place in line.
+    const int64_t lease =
+        contender_ == nullptr ? request.lease() : contender_->lease();
+    ResetRetryTimeout();
     contender_ = std::make_shared<Contender>(context());
-    const int64_t lease = request.lease();
     std::string value = std::move(*request.mutable_value());
     const std::string name = request.name();
     contender_->Start(

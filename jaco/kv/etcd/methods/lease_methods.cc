@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -44,41 +45,66 @@ class KeepAliveCall final : public Call {
  private:
   // The call fails if more requests than this are awaiting a response.
   static constexpr size_t kPendingMax = 100'000;
+  // A client renews all its leases when it reconnects. Only this many renewals
+  // run at a time, so that they fit in the queues that lead to the leader.
+  static constexpr size_t kRunningMax = 1024;
+
+  struct Renewal {
+    int64_t lease = 0;
+    std::optional<LeaseKeepAliveResponse> response;
+  };
 
   void OnMessage(google::protobuf::Message&& message) override {
-    if (answers_.size() >= kPendingMax) {
+    if (renewals_.size() >= kPendingMax) {
       return End(etcd::MakeError(etcd::Error::kTooManyRequests));
     }
-    answers_.emplace_back();
-    const uint64_t number = first_ + answers_.size() - 1;
-    const int64_t lease = static_cast<LeaseKeepAliveRequest&>(message).id();
-    keys_->KeepAlive(lease,
-                     [this, self = shared_from_this(),
-                      number](absl::StatusOr<LeaseKeepAliveResponse> response) {
-                       if (!IsOpen()) return;
-                       if (!response.ok()) return End(response.status());
-                       answers_[number - first_] = *std::move(response);
-                       SendAnswers();
-                     });
+    renewals_.push_back({static_cast<LeaseKeepAliveRequest&>(message).id()});
+    StartRenewals();
   }
 
-  void SendAnswers() {
-    while (!answers_.empty() && answers_.front().has_value()) {
-      Send(*answers_.front());
-      answers_.pop_front();
-      ++first_;
+  void StartRenewals() {
+    for (; running_ < std::min(renewals_.size(), kRunningMax); ++running_) {
+      keys_->KeepAlive(
+          renewals_[running_].lease,
+          [this, self = shared_from_this(), number = first_ + running_](
+              absl::StatusOr<LeaseKeepAliveResponse> response) {
+            if (!IsOpen() || number < first_) return;
+            if (!response.ok()) return OnError(response.status());
+            renewals_[number - first_].response = *std::move(response);
+            SendResponses();
+          });
     }
-    if (answers_.empty() && is_half_closed_) End(absl::OkStatus());
+  }
+
+  // Renumbers the renewals, so that responses to this attempt are ignored.
+  void OnError(const absl::Status& error) {
+    for (size_t i = 0; i < running_; ++i) renewals_[i].response.reset();
+    first_ += std::exchange(running_, 0);
+    if (!HoldForRetry(error, 0)) End(error);
+  }
+  void OnRetry() override { StartRenewals(); }
+
+  void SendResponses() {
+    while (!renewals_.empty() && renewals_.front().response.has_value()) {
+      Send(*renewals_.front().response);
+      renewals_.pop_front();
+      ++first_;
+      --running_;
+      ResetRetryTimeout();
+    }
+    if (renewals_.empty() && is_half_closed_) End(absl::OkStatus());
+    if (IsOpen()) StartRenewals();
   }
 
   void OnHalfClose() override {
     is_half_closed_ = true;
-    SendAnswers();
+    SendResponses();
   }
 
   KvService* const keys_;
-  std::deque<std::optional<LeaseKeepAliveResponse>> answers_;
-  uint64_t first_ = 0;  // sequence number of the first entry of answers_
+  std::deque<Renewal> renewals_;
+  size_t running_ = 0;  // how many of renewals_ have started
+  uint64_t first_ = 0;  // sequence number of the first entry of renewals_
   bool is_half_closed_ = false;
 };
 

@@ -1,3 +1,4 @@
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -28,9 +29,13 @@ class LockCall final : public RequestCall<LockRequest> {
 
  private:
   void Serve(LockRequest request) override {
+    // A retry keeps the lease, and with it the key's place in line.
+    const int64_t lease =
+        contender_ == nullptr ? request.lease() : contender_->lease();
+    ResetRetryTimeout();
     contender_ = std::make_shared<Contender>(context());
     contender_->Start(
-        request.name(), request.lease(), "",
+        request.name(), lease, "",
         [this, self = self()](absl::StatusOr<Contender::Place> place) {
           if (!place.ok()) return End(place.status());
           LockResponse response;

@@ -78,7 +78,7 @@ void EtcdConnection::OnRead(absl::string_view bytes) {
   const absl::Status status = wire_->Feed(bytes);
   begin_.clear();
   if (!status.ok()) return End();
-  if (wire_->wants_to_send() || wire_->done()) MarkDirty();
+  if (wire_->wants_to_send() || wire_->done() || cuts_streams_) MarkDirty();
   // Keep reading if more input is allowed. Otherwise reading pauses until
   // `Flush` resumes it.
   if (fed_ < kFedBytesMax && wire_->WantsBytes()) return Read();
@@ -121,7 +121,8 @@ void EtcdConnection::Flush() {
   fed_ = 0;
   if (!is_reading_ && wire_->WantsBytes()) Read();
   if (out_.empty()) {
-    if (wire_->done()) Linger();
+    if (wire_->done()) return Linger();
+    if (IsDrained()) End();
     return;
   }
   is_writing_ = true;
@@ -153,7 +154,10 @@ void EtcdConnection::OnWritten() {
   }
   wire_->OnWritten();
   // Also flush if reading is paused, because `Flush` resumes it.
-  if (wire_->wants_to_send() || wire_->done() || !is_reading_) MarkDirty();
+  if (wire_->wants_to_send() || wire_->done() || !is_reading_ ||
+      cuts_streams_) {
+    MarkDirty();
+  }
 }
 
 // ---- Shutdown.
@@ -164,13 +168,24 @@ void EtcdConnection::Finish() {
   MarkDirty();
 }
 
+void EtcdConnection::CutStreams() {
+  if (is_ending_) return End();
+  cuts_streams_ = true;
+  MarkDirty();
+}
+
+bool EtcdConnection::IsDrained() const {
+  return cuts_streams_ && !wire_->HasUnansweredCalls() &&
+         !wire_->HasUnreadAnswers();
+}
+
 // Keeps reading before closing. Closing a socket with unread bytes resets it,
 // and the client could lose the last response.
 void EtcdConnection::Linger() {
   is_ending_ = true;
   deadline_ = owner_->Now() + kLingerTimeout;
   if (!stream_.secure()) return ShutDown();
-  if (is_reading_) return End();
+  if (is_reading_) return ShutDown();
   // The TLS shutdown tells the client that the response is complete. Further
   // input is discarded.
   stream_.async_shutdown([self = shared_from_this()](error_code) {

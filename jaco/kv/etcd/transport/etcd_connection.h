@@ -45,6 +45,9 @@ class EtcdConnection final
   // Refuses new calls and closes the connection when the open calls have
   // finished.
   void Finish();
+  // Closes the connection after its pending output, as soon as only streams
+  // such as watches remain. Requires `Finish`.
+  void CutStreams();
   // Closes the connection immediately, without notifying the owner.
   void Close();
   // Returns true if the client has taken too long to read, or to send its first
@@ -60,6 +63,7 @@ class EtcdConnection final
   void MarkDirty();
   void Write();
   void OnWritten();
+  bool IsDrained() const;
   void Linger();
   void ShutDown();
   void Discard();
@@ -79,6 +83,7 @@ class EtcdConnection final
   bool is_reading_ = false;
   bool is_writing_ = false;
   bool is_ending_ = false;
+  bool cuts_streams_ = false;
 };
 
 }  // namespace jaco::net

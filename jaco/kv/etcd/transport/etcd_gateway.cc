@@ -48,6 +48,7 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
   }
   void OnWritten() override { handler_.OnWritten(); }
   bool wants_to_send() const override { return http_.output_bytes() > 0; }
+  bool HasUnansweredCalls() const override { return is_unanswered_; }
   bool done() const override { return http_.closed() && !wants_to_send(); }
   void Shutdown() override {
     ahead_.empty() ? http_.CloseWhenIdle() : http_.CloseAfterResponse();
@@ -88,6 +89,7 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
   }
 
   void OnHeader() {
+    is_unanswered_ = true;
     http_.AcceptBody(body_bytes_max_);
     if (!http_.IsBodyBuffered() && http_.SendContinue()) on_answer_();
   }
@@ -116,6 +118,7 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
     OnAnswered();
   }
   void BeginStream(absl::Span<const HttpField> fields) override {
+    is_unanswered_ = false;
     http_.BeginStream(200, fields);
   }
   // Sends each message as its own chunk, because clients parse chunk by chunk.
@@ -130,6 +133,7 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
   size_t UnreadBytes() const override { return http_.output_bytes(); }
 
   void OnAnswered() {
+    is_unanswered_ = false;
     http_.NextRequest();
     on_answer_();
     ProcessInput();
@@ -140,6 +144,7 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
   HttpConnection http_;
   std::string ahead_;  // input not yet passed to http_
   bool is_processing_ = false;
+  bool is_unanswered_ = false;
   GatewayHandler handler_;
 };
 

@@ -66,6 +66,25 @@ TEST_F(EtcdGatewayTest, CallsAreAnsweredOneAfterTheOther) {
   EXPECT_THAT(answers, HasSubstr(R"("value":"YQ==")"));
 }
 
+TEST_F(EtcdGatewayTest, CallsOfAllConnectionsShareTheSlots) {
+  backend_.gateway.slots = std::make_shared<CallSlots>(&world_.loop(), 1);
+  auto watcher = MakeEtcdGateway(&backend_, [] {});
+  auto impatient = MakeEtcdGateway(&backend_, [] {});
+  const std::string watch =
+      Post("/v3/watch", R"({"create_request":{"key":"Zg=="}})");
+  ASSERT_TRUE(watcher->Feed(watch).ok());
+  ASSERT_TRUE(impatient->Feed(watch).ok());
+  const std::string range = Post("/v3/kv/range", R"({"key":"Zg=="})");
+  EXPECT_EQ(Ask(range), "");
+  impatient.reset();
+  EXPECT_EQ(Take(), "");
+  EXPECT_TRUE(wire_->HasUnansweredCalls());
+  EXPECT_FALSE(watcher->HasUnansweredCalls());
+  watcher.reset();
+  EXPECT_THAT(Take(), StartsWith("HTTP/1.1 200 OK"));
+  EXPECT_THAT(Ask(range), StartsWith("HTTP/1.1 200 OK"));
+}
+
 // Encoding JSON must not delay Raft's timers.
 TEST_F(EtcdGatewayTest, EncodesLargeResponsesOffTheLoop) {
   const std::string value(100 << 10, 'x');

@@ -40,6 +40,9 @@ class EtcdGrpc final : public EtcdProtocol {
   }
   bool wants_to_send() const override { return session_.wants_to_send(); }
   bool HasUnreadAnswers() const override { return session_.HasUnreadAnswers(); }
+  bool HasUnansweredCalls() const override {
+    return session_.HasUnansweredCalls();
+  }
   bool done() const override { return session_.done(); }
   void Shutdown() override { session_.Shutdown(); }
 

@@ -46,8 +46,13 @@ constexpr int kQuestionAfterSeconds = 60;
 constexpr int kQuestionEverySeconds = 10;
 constexpr int kKeepAliveProbesMax = 6;
 constexpr auto kReviewEvery = std::chrono::seconds(1);
-// The grace period for calls that are in progress when the server stops.
-constexpr auto kLastAnswers = std::chrono::milliseconds(500);
+// When the server stops, streams continue for the first period, and calls that
+// await a response for both. That is enough for an election.
+constexpr auto kStreamGrace = std::chrono::milliseconds(500);
+constexpr auto kResponseGrace = std::chrono::seconds(2);
+// Handshakes share one thread, so each one in progress extends the timeout of
+// the next by this much.
+constexpr auto kTimePerHandshake = std::chrono::milliseconds(4);
 // Requests for metrics and health checks need no body.
 constexpr size_t kProbeBodyBytesMax = 4 << 10;
 
@@ -134,10 +139,9 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
     finished_ = std::move(done);
     StopListening();
     for (const auto& connection : Connections()) connection->Finish();
-    timer_.expires_after(kLastAnswers);
-    timer_.async_wait([self = shared_from_this()](error_code) {
-      self->CloseAll();
-      self->TellWhenFinished();
+    timer_.expires_after(kStreamGrace);
+    timer_.async_wait([self = shared_from_this()](error_code error) {
+      if (!error) self->CutStreams();
     });
     TellWhenFinished();
   }
@@ -231,13 +235,15 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
     if (!port->socket_file.has_value()) SetOptions(socket);
     if (!port->tls) return Serve(*port, std::move(socket), nullptr);
     ++handshakes_;
-    secure_->Begin(std::move(socket), *tls_,
-                   [self = shared_from_this(), port](auto secured) {
-                     --self->handshakes_;
-                     if (!secured || self->secure_ == nullptr) return;
-                     self->Serve(*port, std::move(secured->socket),
-                                 std::move(secured->ssl));
-                   });
+    secure_->Begin(
+        std::move(socket), *tls_,
+        [self = shared_from_this(), port](auto secured) {
+          --self->handshakes_;
+          if (!secured || self->secure_ == nullptr) return;
+          self->Serve(*port, std::move(secured->socket),
+                      std::move(secured->ssl));
+        },
+        kTimePerHandshake * handshakes_);
   }
 
   void Serve(const Port& port, HttpSocket socket, SslPtr ssl) {
@@ -268,7 +274,7 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
   void AwaitReview() {
     timer_.expires_after(kReviewEvery);
     timer_.async_wait([self = shared_from_this()](error_code error) {
-      if (error) return;
+      if (error || self->finished_ != nullptr) return;
       for (const auto& connection : self->Connections()) {
         if (!connection->IsStuck(self->Now())) continue;
         connection->Close();
@@ -287,6 +293,16 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
       port->timer.cancel();
       port->socket_file.reset();
     }
+  }
+
+  void CutStreams() {
+    for (const auto& connection : Connections()) connection->CutStreams();
+    if (connections_.empty()) return;
+    timer_.expires_after(kResponseGrace);
+    timer_.async_wait([self = shared_from_this()](error_code) {
+      self->CloseAll();
+      self->TellWhenFinished();
+    });
   }
 
   void CloseAll() {

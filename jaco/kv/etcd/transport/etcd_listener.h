@@ -49,9 +49,9 @@ class EtcdListener {
   // are closed.
   void UseTls(std::shared_ptr<boost::asio::ssl::context> tls);
 
-  // Stops accepting connections and calls. Calls that are still open shortly
-  // afterwards, such as watches, are cut off so that their clients switch to
-  // another server. Calls `done` when no connection is left. Call it only once.
+  // Stops accepting connections and calls, and finishes the accepted calls.
+  // Streams such as watches are cut off so that their clients switch to another
+  // server. Calls `done` when no connection is left. Call it only once.
   void Finish(absl::AnyInvocable<void()> done);
 
  private:

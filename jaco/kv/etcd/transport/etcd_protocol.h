@@ -18,6 +18,7 @@
 #include "jaco/kv/etcd/etcd_service.h"
 #include "jaco/kv/etcd/method_table.h"
 #include "jaco/kv/etcd/pages.h"
+#include "jaco/kv/etcd/transport/call_slots.h"
 #include "jaco/net/grpc/grpc_session.h"
 
 namespace jaco::net {
@@ -43,6 +44,8 @@ class EtcdProtocol {
   // Returns true if a complete response cannot be drained until the client
   // reads.
   virtual bool HasUnreadAnswers() const { return false; }
+  // Returns true if a call with a single request awaits its first response.
+  virtual bool HasUnansweredCalls() const = 0;
   // Returns true if nothing more will be read or sent.
   virtual bool done() const = 0;
   // Refuses new calls. done() becomes true when the open calls have finished.
@@ -58,6 +61,8 @@ struct GatewayOptions {
   // Host header. An empty list or "*" allows all.
   std::vector<std::string> origins;
   std::vector<std::string> hosts;
+  // Limits the calls of all connections together. Null if there is no limit.
+  std::shared_ptr<CallSlots> slots = nullptr;
 };
 
 // The components that serve the calls. Must outlive every EtcdProtocol.

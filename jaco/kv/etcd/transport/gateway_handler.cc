@@ -8,6 +8,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/host_port.h"
 #include "jaco/base/metrics.h"
+#include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/gateway_json.h"
 #include "jaco/net/api/metrics_text.h"
 #include "jaco/net/api/query.h"
@@ -108,6 +109,7 @@ GatewayHandler::GatewayHandler(const EtcdBackend* backend,
 
 GatewayHandler::~GatewayHandler() {
   if (call_ != nullptr) call_->Cancel();
+  ReleaseSlot();
 }
 
 void GatewayHandler::Handle(const GatewayRequest& request) {
@@ -188,11 +190,22 @@ void GatewayHandler::OnCall(const GatewayRequest& request,
     return Answer(etcd::GatewayHttpStatus(parsed.code()), kJson,
                   etcd::GatewayError(parsed));
   }
-  const std::shared_ptr<server::Call> call =
-      backend_->service->Begin(*method_, MetadataOf(request), this);
-  call_ = call;
-  for (const auto& message : messages) call->Receive(std::move(*message));
-  call->HalfClose();
+  auto start = [this, metadata = MetadataOf(request),
+                messages = std::move(messages)]() mutable {
+    const std::shared_ptr<server::Call> call =
+        backend_->service->Begin(*method_, std::move(metadata), this);
+    call_ = call;
+    for (const auto& message : messages) call->Receive(std::move(*message));
+    call->HalfClose();
+  };
+  if (backend_->gateway.slots == nullptr) return start();
+  ticket_ =
+      backend_->gateway.slots->Acquire(request.body.size(), std::move(start));
+  if (ticket_ == 0) End(etcd::MakeError(etcd::Error::kTooManyRequests));
+}
+
+void GatewayHandler::ReleaseSlot() {
+  if (ticket_ != 0) backend_->gateway.slots->Release(std::exchange(ticket_, 0));
 }
 
 // ---- Responses of calls.
@@ -232,6 +245,7 @@ void GatewayHandler::OnEncoded(std::string& text) {
 
 void GatewayHandler::End(const absl::Status& status) {
   call_ = nullptr;
+  ReleaseSlot();
   const int http_status = etcd::GatewayHttpStatus(status.code());
   if (!method_->descriptor->server_streaming()) {
     if (!is_encoding_) return AnswerCall(status);

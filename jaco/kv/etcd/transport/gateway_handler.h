@@ -5,6 +5,7 @@
 #define JACO_KV_ETCD_TRANSPORT_GATEWAY_HANDLER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -72,6 +73,7 @@ class GatewayHandler final : private server::Responder {
   bool OnPage(absl::string_view target, absl::string_view path);
   void AnswerPage(const server::EtcdPage& page);
   void OnCall(const GatewayRequest& request, absl::string_view path);
+  void ReleaseSlot();
 
   bool HasRoom() const override;
   void Send(const google::protobuf::Message& message) override;
@@ -94,6 +96,7 @@ class GatewayHandler final : private server::Responder {
   bool is_encoding_ = false;            // body_ is being encoded off the loop
   // The call's final status, if the call ended while body_ was being encoded.
   std::optional<absl::Status> ended_;
+  uint64_t ticket_ = 0;  // from CallSlots, or 0
   bool is_streaming_ = false;
   mutable bool is_full_ = false;
 };

@@ -11,6 +11,7 @@
 #include "absl/functional/any_invocable.h"
 #include "jaco/base/time.h"
 #include "jaco/env/event_loop.h"
+#include "jaco/kv/proto/limits.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/service/apply/catch_up_pacer.h"
 #include "jaco/kv/service/apply/one_shot_timer.h"
@@ -73,7 +74,7 @@ class WatchStreams {
   std::vector<WatchOp> ops_;
   std::map<kv::WatchStreamId, std::vector<WatchOp>> held_;
   bool notify_progress_ = false;
-  Duration progress_interval_ = Seconds(600);
+  Duration progress_interval_ = kv::kDefaultProgressInterval;
   OneShotTimer progress_timer_;
   kv::Revision revision_ = 0;
   CatchUpPacer pacer_;
