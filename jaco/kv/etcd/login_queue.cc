@@ -19,8 +19,7 @@ namespace jaco::server {
 void LoginQueue::Check(const std::string& name, std::string password,
                        Done done) {
   // A full queue also refuses remembered passwords. Otherwise a client could
-  // test guesses against them without waiting for a hash. etcd's clients retry
-  // after a timeout, but give up after "too many requests".
+  // test guesses against them without waiting for a hash.
   if (IsFull(name)) return done(etcd::MakeError(etcd::Error::kTimeout));
   const std::string digest = DigestOf(name, password);
   const auto known = remembered_.find(name);

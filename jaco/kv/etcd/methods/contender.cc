@@ -59,8 +59,14 @@ void Contender::Start(absl::string_view name, int64_t lease, std::string value,
   name_ = std::string(name);
   value_ = std::move(value);
   done_ = std::move(done);
-  place_.lease = lease;
-  lease == 0 ? GrantLease() : PutKey();
+  if (lease != 0) place_.lease = lease;
+  place_.lease == 0 ? GrantLease() : PutKey();
+}
+
+std::shared_ptr<Contender> Contender::Successor() const {
+  auto successor = std::make_shared<Contender>(context_);
+  successor->place_ = place_;
+  return successor;
 }
 
 void Contender::Finish(absl::StatusOr<Place> place) {
@@ -69,11 +75,12 @@ void Contender::Finish(absl::StatusOr<Place> place) {
   context_.loop->Cancel(timer_);
   Done done = std::exchange(done_, nullptr);
   if (place.ok()) return done(std::move(place));
+  has_failed_ = true;
   done(WrappedError(place.status()));
 }
 
 void Contender::Stop() {
-  if (IsOver()) return;
+  if (IsOver() && !std::exchange(has_failed_, false)) return;
   done_ = nullptr;
   watch_ = nullptr;
   context_.loop->Cancel(timer_);
@@ -127,6 +134,7 @@ void Contender::PutKey() {
 }
 
 void Contender::OnPut(const TxnResponse& response) {
+  has_put_ = true;
   place_.header = response.header();
   place_.revision = response.header().revision();
   const mvccpb::KeyValue* present = nullptr;

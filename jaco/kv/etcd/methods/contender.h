@@ -52,8 +52,11 @@ class Contender : public std::enable_shared_from_this<Contender> {
              Done done);
   // Withdraws the contender and deletes its key, if any. `done` is not called.
   void Stop();
-  // Returns the lease of the contender's key, or 0 if none is granted yet.
-  int64_t lease() const { return place_.lease; }
+  // Returns a contender that continues after this one has failed. It keeps the
+  // lease and the key, and so the place in line.
+  std::shared_ptr<Contender> Successor() const;
+  // Returns true if this contender's own put has succeeded.
+  bool has_put() const { return has_put_; }
 
  private:
   void GrantLease();
@@ -72,6 +75,8 @@ class Contender : public std::enable_shared_from_this<Contender> {
   std::string name_;
   std::string value_;
   Place place_;
+  bool has_put_ = false;
+  bool has_failed_ = false;
   Done done_;
   std::unique_ptr<KeyWatch> watch_;
   env::TimerId timer_ = 0;

@@ -40,16 +40,15 @@ class CampaignCall final : public RequestCall<CampaignRequest> {
 
  private:
   void Serve(CampaignRequest request) override {
-    // A retry keeps the lease, and with it the key's place in line.
-    const int64_t lease =
-        contender_ == nullptr ? request.lease() : contender_->lease();
-    ResetRetryTimeout();
-    contender_ = std::make_shared<Contender>(context());
+    contender_ = contender_ == nullptr ? std::make_shared<Contender>(context())
+                                       : contender_->Successor();
+    const int64_t lease = request.lease();
     std::string value = std::move(*request.mutable_value());
     const std::string name = request.name();
     contender_->Start(
         name, lease, std::move(value),
         [this, self = self(), name](absl::StatusOr<Contender::Place> place) {
+          if (contender_->has_put()) ResetRetryTimeout();
           if (!place.ok()) return End(place.status());
           CampaignResponse response;
           *response.mutable_header() = std::move(place->header);

@@ -29,14 +29,13 @@ class LockCall final : public RequestCall<LockRequest> {
 
  private:
   void Serve(LockRequest request) override {
-    // A retry keeps the lease, and with it the key's place in line.
-    const int64_t lease =
-        contender_ == nullptr ? request.lease() : contender_->lease();
-    ResetRetryTimeout();
-    contender_ = std::make_shared<Contender>(context());
+    contender_ = contender_ == nullptr ? std::make_shared<Contender>(context())
+                                       : contender_->Successor();
+    const int64_t lease = request.lease();
     contender_->Start(
         request.name(), lease, "",
         [this, self = self()](absl::StatusOr<Contender::Place> place) {
+          if (contender_->has_put()) ResetRetryTimeout();
           if (!place.ok()) return End(place.status());
           LockResponse response;
           *response.mutable_header() = std::move(place->header);
