@@ -54,12 +54,15 @@ class EtcdDirectory {
       : root_(root), etcd_(root + "/member"), jaco_(root + "/jaco") {}
 
   absl::StatusOr<std::string> Prepare(const char* keep_revision) {
-    if (!MayExist(etcd_)) return ForgetRestore();
+    const bool is_member = MayExist(jaco_ + "/raft/peers.info");
+    if (!MayExist(etcd_)) {
+      if (!is_member && HasRestoreRecord()) return Unfinished();
+      return ForgetRestore();
+    }
     const absl::Status restored = ReadMembers(root_).status();
     const auto stamp = storage::ReadWholeFile(files_, root_ + "/" + kStampName);
     if (!stamp.ok()) return stamp.status();
     const bool has_jaco = MayExist(jaco_);
-    const bool is_member = MayExist(jaco_ + "/raft/peers.info");
     if (!restored.ok()) {
       if (has_jaco && !stamp->has_value()) {
         return absl::StrCat("warning: ignoring etcd's data in ", etcd_,
@@ -71,8 +74,8 @@ class EtcdDirectory {
     if (is_member && !is_same) {
       return Diverged("it was restored or copied after jaco had started here");
     }
-    if (is_member) return "";
-    if (is_same && !has_jaco) return AlreadyUsed();
+    if (is_member) return ForgetRestore();
+    if (is_same && !HasRestoreRecord()) return AlreadyUsed();
     return BeginRestore(keep_revision == nullptr ? "" : keep_revision);
   }
 
@@ -87,9 +90,13 @@ class EtcdDirectory {
     return absl::StrCat(info.st_size, " ", info.st_mtime, "\n");
   }
 
-  absl::StatusOr<std::string> ForgetRestore() {
+  bool HasRestoreRecord() {
     const auto options = LoadEtcdRestore(files_, jaco_);
-    if (!options.ok() || options->path.empty()) return "";
+    return options.ok() && !options->path.empty();
+  }
+
+  absl::StatusOr<std::string> ForgetRestore() {
+    if (!HasRestoreRecord()) return "";
     const absl::Status status = StoreEtcdRestore(files_, jaco_, {});
     if (!status.ok()) return status;
     return "";
@@ -146,6 +153,14 @@ class EtcdDirectory {
                      ". To continue with jaco's data, move ", etcd_,
                      " away. To use etcd's data, move ", jaco_,
                      " away on all members"));
+  }
+
+  absl::Status Unfinished() const {
+    return MakeError(ErrorCode::kConflict,
+                     absl::StrCat("the restore from ", etcd_,
+                                  " has not finished, but that directory is "
+                                  "gone. Put it back, or delete ",
+                                  jaco_, " to start without its keys"));
   }
 
   absl::Status AlreadyUsed() const {

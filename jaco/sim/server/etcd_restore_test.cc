@@ -23,6 +23,7 @@ class EtcdRestoreTest : public BootstrapCluster {
   void Adjust(NodeNumber node, ServerOptions* options) override {
     BootstrapCluster::Adjust(node, options);
     options->etcd_restore = restores_[node];
+    options->use_rocksdb = expect_ == 1;
   }
 
   void GiveSnapshot(NodeNumber node, const std::string& value,
