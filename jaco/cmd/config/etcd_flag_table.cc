@@ -202,8 +202,7 @@ constexpr EtcdFlag kEtcdFlags[] = {
             "A token expires this long after the login, even if it is in use. "
             "The default is 30 days")
         .Security(),
-    Differs("bcrypt-cost",
-            "jaco hashes passwords with Argon2id at a fixed cost"),
+    Differs("bcrypt-cost", "jaco hashes passwords at a fixed cost"),
 
     // Security of members.
     Works("peer-cert-file", kNotePeerTls),
