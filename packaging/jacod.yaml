@@ -119,6 +119,9 @@
 # used for leases.
 #clock_drift_ppm_max: 100000
 
+# Whether a write needs a majority of all members, including non-voters.
+#member_quorum: false
+
 # List of addresses on which to serve etcd clients. Each is `https://HOST:PORT`,
 # `http://HOST:PORT` on loopback, or a Unix socket: `unix:///PATH`, or
 # `unixs:///PATH` with TLS.
@@ -185,10 +188,10 @@
 # requests without TLS. This prevents DNS rebinding.
 #etcd_allowed_hosts: [localhost, 127.0.0.1]   # example
 
-# Maximum size in bytes of an etcd client's write, up to 4194304.
+# Maximum size in bytes of an etcd client's write, up to 10485760.
 #etcd_max_request_bytes: 1572864
 
-# Maximum number of operations in an etcd client's transaction, up to 128.
+# Maximum number of operations in an etcd client's transaction.
 #etcd_max_txn_ops: 128
 
 # Maximum number of open calls on one HTTP/2 connection of an etcd client.
@@ -197,6 +200,51 @@
 # Time between progress notifications to idle watches that request them, at
 # least `100ms`.
 #etcd_watch_progress_interval: 10m
+
+# Whether the server follows etcd's membership rules. `cluster_addr` may then
+# equal `listen_addr`.
+#etcd_membership: false
+
+# List of additional peer URLs under which the other servers may expect this
+# one.
+#etcd_initial_peer_urls: [https://a.example.com:2380]   # example
+
+# Whether an expected member may join without authentication. It has no effect
+# with a `bootstrap_key` or an `etcd_peer_trusted_ca_file`.
+#etcd_peer_allow_unauthenticated: false
+
+# PEM file with the peer certificate that authenticates this server during a
+# join.
+#etcd_peer_cert_file: /etc/jaco/peer.crt   # example
+
+# File with the private key for `etcd_peer_cert_file`.
+#etcd_peer_key_file: /etc/jaco/peer.key   # example
+
+# PEM file that replaces `etcd_peer_cert_file` for outgoing connections.
+#etcd_peer_client_cert_file: /etc/jaco/peer-client.crt   # example
+
+# File with the private key for `etcd_peer_client_cert_file`.
+#etcd_peer_client_key_file: /etc/jaco/peer-client.key   # example
+
+# File with the CA certificates for verifying peer certificates. Without it, the
+# host's CAs are used.
+#etcd_peer_trusted_ca_file: /etc/jaco/peer-ca.crt   # example
+
+# Whether a joining server must present a peer certificate.
+# `etcd_peer_trusted_ca_file` implies it.
+#etcd_peer_client_cert_auth: false
+
+# File with the revocation lists for peer certificates.
+#etcd_peer_crl_file: /etc/jaco/peers.crl   # example
+
+# List of common names, one of which a peer certificate must have.
+#etcd_peer_common_names: [etcd-peer]   # example
+
+# List of hosts, for one of which a peer certificate must be valid.
+#etcd_peer_hostnames: [peers.example.com]   # example
+
+# Whether a peer certificate is accepted from an address that it does not name.
+#etcd_peer_skip_address_check: false
 
 # Whether to run an agent, which runs the tasks of jobs on this node.
 #agent: true
