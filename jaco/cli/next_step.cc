@@ -239,8 +239,8 @@ constexpr Row kRows[] = {
      "The bearer token was revoked. A revocation applies on all servers as "
      "soon as it is acknowledged"},
     {ErrorCode::kTooLarge, "", "",
-     "The request body exceeds 1 MiB, the header exceeds 16 KiB, or an archive "
-     "exceeds 256 MiB",
+     "The request body exceeds 1 MiB, the header exceeds 16 KiB, or another "
+     "limit that the message names was exceeded",
      "Send a smaller request"},
     {ErrorCode::kRateLimited, "", "",
      "A limit was reached: all connections are busy (503); 16,384 writes are "

@@ -184,6 +184,9 @@ class KvPageTest(PageTest):
                 replaced = {'jaco': FOR_TWO_SECONDS + 'jaco'}
             if 'http://10.0.0.9:2379' in command:
                 replaced = {'http://10.0.0.9:2379': etcd}
+            if '--rev 1' in command:
+                # The fake etcd serves no snapshot, so no history is imported.
+                replaced['--rev 1'] = '--rev 2'
             if '--rev 42' in command:
                 keys = json.loads(host.command('kv', 'get', 'services/web/port',
                                                '-o', 'json'))

@@ -126,7 +126,7 @@ TEST_F(LeaderChangeTest, WritesSurviveAnAbortedTransfer) {
   const raft::Term term = At(leader_).raft()->term();
   for (const NodeNumber node : {follower_, other_}) {
     fabric_.KeepBack(leader_, node,
-                     raft::EncodeMessage(raft::TimeoutNow()).substr(0, 3));
+                     raft::EncodeMessage(raft::TimeoutNow()).substr(0, 2));
   }
   ASSERT_TRUE(At(leader_).HandOver());
   SendPut(follower_);
