@@ -64,6 +64,9 @@ struct BootstrapOptions {
   bool listed_only = false;
   // More peer URLs under which the other servers may list this one.
   std::vector<std::string> listed_as;
+  // Servers with different tokens do not form a cluster. An empty token matches
+  // every other.
+  std::string initial_cluster_token;
 };
 
 // The URLs that a server advertises to etcd clients, as http://host:port.

@@ -35,6 +35,18 @@ bool IsInitialPeer(const BootstrapOptions& options,
   });
 }
 
+absl::Status CheckInitialClusterToken(const BootstrapOptions& options,
+                                      const HelloRequest& request) {
+  const std::string& ours = options.initial_cluster_token;
+  const std::string& theirs = request.initial_cluster_token();
+  if (ours.empty() || theirs.empty() || ours == theirs) return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kConfigMismatch,
+      absl::StrCat("its --initial-cluster-token differs from that of ",
+                   request.node_name(),
+                   "; all members of a new cluster need the same token"));
+}
+
 absl::StatusOr<uint64_t> ChooseJoiningNode(const fsm::ClusterState& state,
                                            const BootstrapOptions& options,
                                            const Caller& caller,

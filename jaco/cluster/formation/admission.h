@@ -6,6 +6,7 @@
 
 #include <cstdint>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/cluster/formation/bootstrap.pb.h"
@@ -25,6 +26,11 @@ bool MustBeListed(const BootstrapOptions& options, const Caller& caller);
 // Returns true if `options.retry_join` lists the sender of `request`.
 bool IsInitialPeer(const BootstrapOptions& options,
                    const HelloRequest& request);
+
+// Returns config_mismatch if this server and the sender of `request` both have
+// an initial cluster token, and the tokens differ.
+absl::Status CheckInitialClusterToken(const BootstrapOptions& options,
+                                      const HelloRequest& request);
 
 // Returns the id of the unstarted node that was added for the sender of
 // `request`, or 0 if the sender joins as a new node. Returns permission_denied

@@ -113,6 +113,11 @@ HelloRequest BootstrapService::Request(HelloRequest::Ask ask) const {
   request.set_address(described.address());
   request.set_member(described.member());
   request.set_ask(ask);
+  // As in etcd, a server that has data or only joins ignores its token.
+  if (options().expect > 0 && !described.member() &&
+      described.restored_from().empty()) {
+    request.set_initial_cluster_token(options().initial_cluster_token);
+  }
   const EtcdUrls urls = EtcdUrlsOf(*node_);
   request.mutable_peer_urls()->Assign(urls.peers.begin(), urls.peers.end());
   for (const std::string& url : options().listed_as) request.add_peer_urls(url);
@@ -139,6 +144,11 @@ void BootstrapService::AskAll(const std::vector<std::string>& addresses,
                   absl::StrCat(address, ": ", same.message()));
               answer = same;
             }
+          } else if (Active() && !options().initial_cluster_token.empty() &&
+                     CodeOf(answer.status()) == ErrorCode::kConfigMismatch) {
+            // The progress message shows only one server's failure.
+            Report(absl::StrCat(address, ": ", answer.status().message()),
+                   LogLevel::kError);
           }
           Hear(address, answer);
           if (answer.ok()) poll->answers.push_back(*std::move(answer));

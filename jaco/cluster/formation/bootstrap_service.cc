@@ -155,9 +155,9 @@ void BootstrapService::Hello(const Caller& caller, HelloRequest request,
                                    "the bootstrap key is required"),
                          std::move(reply));
   }
-  if (absl::Status status = ValidateHello(request); !status.ok()) {
-    return node_->Refuse(std::move(status), std::move(reply));
-  }
+  absl::Status status = ValidateHello(request);
+  if (status.ok()) status = CheckInitialClusterToken(options(), request);
+  if (!status.ok()) return node_->Refuse(std::move(status), std::move(reply));
   if (node_->lifecycle() == Lifecycle::kMember) {
     return AnswerAsMember(caller, request, std::move(reply));
   }

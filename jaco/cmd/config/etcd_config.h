@@ -29,6 +29,7 @@ struct EtcdPeerConfig {
 
   bool membership = false;
   std::vector<std::string> initial_urls;
+  std::string initial_cluster_token;
   bool allow_unauthenticated = false;
 
   std::string cert_file;  // If empty, peer certificates are not used.

@@ -96,10 +96,8 @@ constexpr EtcdFlag kEtcdFlags[] = {
     Works("initial-advertise-peer-urls"),
     Works("initial-cluster"),
     Works("initial-cluster-state"),
-    Differs("initial-cluster-token",
-            "The token is not compared. Only peer URLs, peer certificates and "
-            "`JACO_BOOTSTRAP_KEY` decide which servers form a cluster")
-        .Neutral("etcd-cluster"),
+    Works("initial-cluster-token",
+          "It keeps new clusters apart, but does not determine their IDs"),
     Works("force-new-cluster").Switch(),
     Harmless("strict-reconfig-check",
              "jaco always refuses a removal that would lose the quorum, and an "

@@ -142,6 +142,10 @@ void SetDefaults(EtcdFlags* flags) {
       absl::StrCat(flags->Get("name"), "=",
                    flags->Get("initial-advertise-peer-urls")));
   set("initial-cluster-state", "new");
+  // A member that was added later may not know its cluster's token.
+  if (flags->Get("initial-cluster-state") == "new") {
+    set("initial-cluster-token", "etcd-cluster");
+  }
   set("auto-compaction-mode", "periodic");
   set("auto-compaction-retention", "0");
 }

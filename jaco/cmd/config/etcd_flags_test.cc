@@ -106,6 +106,18 @@ TEST(EtcdFlagsTest, ServersOfOneHostKnowEachOther) {
   EXPECT_TRUE(config.etcd.peers.allow_unauthenticated);
 }
 
+TEST(EtcdFlagsTest, OnlyANewClusterHasADefaultToken) {
+  const auto token_of = [](const std::vector<std::string>& flags) {
+    return ConfigOf(flags).etcd.peers.initial_cluster_token;
+  };
+  EXPECT_EQ(token_of({}), "etcd-cluster");
+  EXPECT_EQ(token_of({"--initial-cluster-token=a: b"}), "a: b");
+  EXPECT_EQ(
+      token_of({"--name=a", "--initial-cluster-state=existing",
+                "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2"}),
+      "");
+}
+
 TEST(EtcdFlagsTest, ServersWithoutSecretAreLocalOnly) {
   const Config config = ConfigOf({"--listen-peer-urls=http://0.0.0.0:2380"});
   EXPECT_EQ(config.listen_addr, "127.0.0.1:2380");

@@ -234,6 +234,10 @@ void AddCluster(const EtcdFlags& flags, const EtcdAddresses& addresses,
   } else if (state != "existing") {
     settings->Fail("initial-cluster-state", "must be new or existing");
   }
+  if (!flags.Get("initial-cluster-token").empty()) {
+    AddFlag(flags, "initial-cluster-token", "etcd_initial_cluster_token",
+            settings);
+  }
   settings->AddList(kFlag, "retry_join", std::move(others));
   settings->AddList(kFlag, "etcd_initial_peer_urls", std::move(own));
   settings->Add(kFlag, "etcd_membership", "true");

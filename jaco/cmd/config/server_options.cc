@@ -158,6 +158,7 @@ server::BootstrapOptions BootstrapOptionsOf(const Config& config) {
   options.retry_join = config.retry_join;
   options.remote = config.remote_bootstrap;
   options.api_address = ApiAddressOf(config);
+  options.initial_cluster_token = config.etcd.peers.initial_cluster_token;
   if (config.etcd.peers.membership) {
     options.listed_only =
         config.bootstrap_key.empty() && config.bootstrap_key_file.empty();

@@ -26,6 +26,13 @@ absl::Status ParsePeerList(const std::string& value, Config* config) {
   return absl::OkStatus();
 }
 
+absl::Status ParseInitialClusterToken(const std::string& value,
+                                      Config* config) {
+  if (value.empty()) return InvalidValue("the token is empty");
+  config->etcd.peers.initial_cluster_token = value;
+  return absl::OkStatus();
+}
+
 constexpr Setting kEtcdPeerSettings[] = {
     {.key = "etcd_membership",
      .parse = ParsePeerSwitch<&EtcdPeerConfig::membership>,
@@ -39,6 +46,11 @@ constexpr Setting kEtcdPeerSettings[] = {
      .example = "[https://a.example.com:2380]",
      .help = "List of additional peer URLs under which the other servers may "
              "expect this one"},
+    {.key = "etcd_initial_cluster_token",
+     .parse = ParseInitialClusterToken,
+     .example = "production-1",
+     .help = "Token that identifies a new cluster. Servers with different "
+             "tokens do not bootstrap a cluster together"},
     {.key = "etcd_peer_allow_unauthenticated",
      .parse = ParsePeerSwitch<&EtcdPeerConfig::allow_unauthenticated>,
      .fallback = "`false`",

@@ -42,6 +42,7 @@ class EtcdMembersTest : public BootstrapCluster {
     options->raft.member_quorum = true;
     options->bootstrap.listed_only = true;
     options->bootstrap.retry_max = Seconds(1);
+    options->bootstrap.initial_cluster_token = cluster_tokens_[node];
   }
 
   void Launch(NodeNumber node) {
@@ -157,10 +158,51 @@ class EtcdMembersTest : public BootstrapCluster {
 
   NodeNumber via_ = 1;
   bool has_faults_ = false;
+  std::map<NodeNumber, std::string> cluster_tokens_;
   std::set<uint64_t> learners_;  // Members that must not vote.
   env::SeededEntropy entropy_;
   std::map<NodeNumber, std::unique_ptr<ServerCluster>> clusters_;
 };
+
+TEST_F(EtcdMembersTest, ServersWithDifferentTokensFormNoCluster) {
+  cluster_tokens_ = {{1, "a"}, {2, "a"}, {3, "b"}};
+  retry_join_ = {1, 2, 3};
+  for (const NodeNumber node : retry_join_) Launch(node);
+  Pass(Seconds(12));
+  EXPECT_EQ(Members(), 0U);
+  for (const NodeNumber node : retry_join_) {
+    EXPECT_TRUE(absl::StrContains(Progress(node), "--initial-cluster-token"))
+        << AllProgress();
+  }
+  PowerLoss(3);
+  cluster_tokens_[3] = "a";
+  Launch(3);
+  Pass(Seconds(12));
+  EXPECT_EQ(Members(), 3U) << AllProgress();
+}
+
+TEST_F(EtcdMembersTest, ALateServerWithAnotherTokenDoesNotJoin) {
+  cluster_tokens_ = {{1, "a"}, {2, "a"}, {3, "b"}};
+  Form(3, 2);
+  Launch(3);
+  Pass(Seconds(12));
+  EXPECT_EQ(Members(), 2U);
+  EXPECT_TRUE(absl::StrContains(Progress(3), "--initial-cluster-token"))
+      << AllProgress();
+}
+
+TEST_F(EtcdMembersTest, AServerWithoutATokenMatchesAnyToken) {
+  cluster_tokens_ = {{1, "a"}, {2, "a"}};
+  Form(3, 3);
+}
+
+TEST_F(EtcdMembersTest, TheTokenOfAnAddedMemberIsNotCompared) {
+  cluster_tokens_ = {{1, "a"}, {2, "a"}, {3, "b"}};
+  Form(2, 2);
+  ASSERT_EQ(Add(3), kDone);
+  Join(3);
+  EXPECT_EQ(Members(), 3U) << AllProgress();
+}
 
 TEST_F(EtcdMembersTest, ALearnerKeepsItsIdAndVotesOnlyAfterItsPromotion) {
   Form(2, 2);
