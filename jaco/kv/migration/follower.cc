@@ -45,6 +45,7 @@ absl::Status Follower::Run(bool poll) {
   // The revision that is read after freezing is the source's last one.
   if (phase_ == Phase::kFreezing) status = source_.Freeze();
   if (status.ok()) status = ReadSourceRevision();
+  if (status.ok()) status = ChooseHowToCatchUp();
   if (status.ok()) status = needs_snapshot_ ? CopySnapshot() : CopyEvents();
   if (status.ok() && poll) status = CopyLeases();
   if (status.ok() && poll) status = CopyCompaction();
@@ -191,6 +192,40 @@ absl::StatusOr<size_t> Follower::Append(History& history,
   return plan->keys();
 }
 
+void Follower::RequestSnapshot(const std::string& reason) {
+  report_(absl::StrCat(reason, "; reading a new snapshot"));
+  needs_snapshot_ = true;
+  comparison_ = {};
+  if (phase_ != Phase::kFreezing) phase_ = Phase::kVerifying;
+}
+
+// etcd sends a watch that is behind 1,000 revisions at a time. For each batch,
+// it reads the whole backlog again while its writes wait. That makes a snapshot
+// cheaper for a long backlog, even if a record of it costs ten such reads.
+absl::Status Follower::ChooseHowToCatchUp() {
+  constexpr Revision kEtcdBatchRevisions = 1000;
+  constexpr int64_t kReadsPerSnapshotRecord = 10;
+  if (is_watching_ || needs_snapshot_) return absl::OkStatus();
+  const Revision lag = source_revision_ - revision_;
+  // Only a watch can close the gap, so stop once snapshots no longer halve it.
+  const Revision before = std::exchange(lag_before_snapshot_, 0);
+  if (before != 0 && lag > before / 2) return absl::OkStatus();
+  const int64_t reads_per_revision = lag / kEtcdBatchRevisions / 2;
+  if (reads_per_revision <= kReadsPerSnapshotRecord) return absl::OkStatus();
+  etcdserverpb::RangeRequest request;
+  request.set_key(std::string(1, '\0'));
+  request.set_range_end(request.key());
+  request.set_count_only(true);
+  const auto keys = target_.Range(request);
+  if (!keys.ok()) return keys.status();
+  const int64_t records = keys->count() + (source_revision_ - compacted_);
+  if (records / reads_per_revision < lag / kReadsPerSnapshotRecord) {
+    lag_before_snapshot_ = lag;
+    RequestSnapshot(absl::StrCat("The source is ", lag, " revisions ahead"));
+  }
+  return absl::OkStatus();
+}
+
 // The users go first, so that the keys are never readable without a password.
 absl::Status Follower::CopySnapshot() {
   const absl::StatusOr<std::string> users = source_.UsersVersion();
@@ -244,11 +279,8 @@ absl::Status Follower::CopyEvents() {
       events.push_back(std::move(event));
     }
     if (needs_snapshot_) {
-      report_(
-          absl::StrCat("The source no longer has all changes after revision ",
-                       revision_, "; reading a new snapshot"));
-      comparison_ = {};
-      if (phase_ != Phase::kFreezing) phase_ = Phase::kVerifying;
+      RequestSnapshot(absl::StrCat(
+          "The source no longer has all changes after revision ", revision_));
       return absl::OkStatus();
     }
     if (response->canceled()) {
@@ -341,16 +373,27 @@ absl::Status Follower::Advance() {
     if (absl::Status s = CopyLeases(); !s.ok()) return s;
     phase_ = Phase::kPrepared;
   } else if (phase_ == Phase::kPrepared) {
-    // Do not stop the source's writes unless the target still accepts ours.
-    HistoryTail nothing({.revision = revision_}, {});
-    if (absl::Status s = Append(nothing).status(); !s.ok()) return s;
-    phase_ = Phase::kFreezing;
-    report_(
-        "Stopping the source's writes. To go back, stop this command, delete "
-        "this cluster, and run `etcdctl alarm disarm` on the source");
+    return DecideToFreeze();
   } else if (phase_ == Phase::kFreezing) {
     return Switch();
   }
+  return absl::OkStatus();
+}
+
+// The previous steps may have been slow. Whatever clients did in that time
+// would add to the pause.
+absl::Status Follower::DecideToFreeze() {
+  constexpr Revision kLagMax = 5000;
+  if (absl::Status s = CopyLeases(); !s.ok()) return s;
+  // Do not stop the source's writes unless the target still accepts ours.
+  HistoryTail nothing({.revision = revision_}, {});
+  if (absl::Status s = Append(nothing).status(); !s.ok()) return s;
+  if (absl::Status s = ReadSourceRevision(); !s.ok()) return s;
+  if (source_revision_ - revision_ > kLagMax) return absl::OkStatus();
+  phase_ = Phase::kFreezing;
+  report_(
+      "Stopping the source's writes. To go back, stop this command, delete "
+      "this cluster, and run `etcdctl alarm disarm` on the source");
   return absl::OkStatus();
 }
 

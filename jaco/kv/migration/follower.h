@@ -75,6 +75,8 @@ class Follower {
   absl::Status Attach();
   absl::Status CheckTarget(const ImportStatus& status) const;
   absl::Status ReadTargetLeases();
+  void RequestSnapshot(const std::string& reason);
+  absl::Status ChooseHowToCatchUp();
   absl::Status CopySnapshot();
   absl::Status CopyEvents();
   absl::Status CopyLeases();
@@ -82,6 +84,7 @@ class Follower {
   absl::Status CheckUsersAreProtected();
   absl::Status CopyUsers();
   absl::Status Advance();
+  absl::Status DecideToFreeze();
   absl::Status Switch();
   void OnSwitched();
   // Reads the source's header, and fails if revision `at` is compacted.
@@ -103,6 +106,8 @@ class Follower {
   Revision source_revision_ = 0;
   bool is_watching_ = false;
   bool needs_snapshot_ = false;
+  // The lag that caused the last snapshot, or 0 if a watch has started since.
+  Revision lag_before_snapshot_ = 0;
 
   bool was_attached_ = false;
   // If false, the following fields may not match the target.

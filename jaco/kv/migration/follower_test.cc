@@ -2,7 +2,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -48,6 +50,7 @@ class UnreliableTarget final : public FollowTarget {
   }
   absl::StatusOr<etcdserverpb::TxnResponse> Apply(
       const ImportStep& step) override {
+    if (on_next_step) std::exchange(on_next_step, nullptr)();
     if (!late_.empty() && prng_.Between(0, 5) == 0) {
       store.Apply(late_[prng_.Between(0, late_.size() - 1)]);
     }
@@ -69,6 +72,7 @@ class UnreliableTarget final : public FollowTarget {
   TestKvStore store;
   size_t users = 0;
   std::string corrupt_key;
+  std::function<void()> on_next_step;
 
  private:
   Prng prng_;
@@ -90,6 +94,18 @@ struct Migration {
       if (!status.ok() && !absl::IsUnavailable(status)) return status;
     }
     return absl::OkStatus();
+  }
+  static void RunUntil(Follower& follower, Follower::Phase phase) {
+    while (follower.phase() < phase) {
+      ASSERT_EQ(Run(follower, 1), absl::OkStatus());
+    }
+  }
+  void WriteToSource(int revisions) {
+    Command command;
+    for (int i = 0; i < revisions; ++i) {
+      command.mutable_put()->set_key(absl::StrCat("a", i % 100));
+      source.store().Apply(command);
+    }
   }
   std::string ErrorOfSwitch() {
     Follower follower = Start(/*switch_over=*/true);
@@ -150,6 +166,30 @@ TEST(FollowerTest, ALaterCommandTakesOver) {
   EXPECT_FALSE(second.done());
   run.source.set_id(8);
   EXPECT_THAT(run.ErrorOfSwitch(), HasSubstr("is a copy of cluster 7"));
+}
+
+TEST(FollowerTest, ReadsALongBacklogFromASnapshot) {
+  Migration run(1);
+  run.WriteToSource(1);
+  Follower stopped = run.Start(/*switch_over=*/false);
+  Migration::RunUntil(stopped, Follower::Phase::kVerified);
+  run.WriteToSource(22'000);
+  Follower follower = run.Start(/*switch_over=*/true);
+  Migration::RunUntil(follower, Follower::Phase::kSwitched);
+  EXPECT_THAT(run.output, HasSubstr("revisions ahead; reading a new snapshot"));
+  EXPECT_EQ(run.target.store.machine().digest(),
+            run.source.store().machine().digest());
+}
+
+TEST(FollowerTest, CatchesUpBeforeItStopsTheWritesOfTheSource) {
+  Migration run(1);
+  Follower follower = run.Start(/*switch_over=*/true);
+  Migration::RunUntil(follower, Follower::Phase::kPrepared);
+  run.source.store().Do("lease_grant { ID: 77 TTL: 9 }");
+  run.target.on_next_step = [&run] { run.WriteToSource(6000); };
+  Migration::RunUntil(follower, Follower::Phase::kFreezing);
+  EXPECT_GT(follower.revision(), 6000);
+  EXPECT_NE(run.target.store.machine().leases().Find(77), nullptr);
 }
 
 TEST(FollowerTest, ADifferencePreventsTheSwitch) {
