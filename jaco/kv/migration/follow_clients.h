@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -42,8 +43,9 @@ class FollowSource : public StoreReader {
   // Waits for the next response of the watch, which has whole revisions.
   virtual absl::StatusOr<etcdserverpb::WatchResponse> NextEvents() = 0;
 
-  // Returns the TTL that the lease was granted, or 0 if it has ended.
-  virtual absl::StatusOr<int64_t> GrantedTtl(int64_t lease) = 0;
+  // Returns the TTL that each lease was granted, or 0 if it has ended.
+  virtual absl::StatusOr<std::vector<int64_t>> GrantedTtls(
+      const std::vector<int64_t>& leases) = 0;
   // Returns a value that changes with the users and roles. It is empty if there
   // are none.
   virtual absl::StatusOr<std::string> UsersVersion() = 0;

@@ -298,15 +298,20 @@ absl::Status Follower::CopyLeases() {
   if (!leases.ok()) return leases.status();
   HistorySummary changes{.revision = revision_};
   for (const auto& [id, ttl] : ttls_) changes.leases[id] = 0;
+  std::vector<int64_t> unknown;
   for (const auto& lease : leases->leases()) {
     const auto known = ttls_.find(lease.id());
     if (known != ttls_.end() && known->second != 0) {
       changes.leases.erase(lease.id());
-      continue;
+    } else {
+      unknown.push_back(lease.id());
     }
-    const absl::StatusOr<int64_t> ttl = source_.GrantedTtl(lease.id());
-    if (!ttl.ok()) return ttl.status();
-    changes.leases[lease.id()] = *ttl;
+  }
+  const auto ttls = source_.GrantedTtls(unknown);
+  if (!ttls.ok()) return ttls.status();
+  JACO_CHECK(ttls->size() == unknown.size());
+  for (size_t i = 0; i < unknown.size(); ++i) {
+    changes.leases[unknown[i]] = (*ttls)[i];
   }
   if (changes.leases.empty()) return absl::OkStatus();
   // These TTLs are unknown until the commit is acknowledged.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -16,7 +17,7 @@
 
 namespace jaco::cmd {
 
-// A blocking gRPC connection to etcd for one call at a time.
+// A blocking gRPC connection to etcd for one call or batch at a time.
 class GrpcChannel {
  public:
   explicit GrpcChannel(const net::HttpRemote& remote)
@@ -32,8 +33,14 @@ class GrpcChannel {
   // `timeout`.
   absl::StatusOr<bool> Next(google::protobuf::Message* response,
                             absl::Duration timeout);
+  // Makes concurrent unary calls with the serialized `requests`. Returns their
+  // responses in the same order, or the first error.
+  absl::StatusOr<std::vector<std::string>> CallAll(
+      absl::string_view method, const std::vector<std::string>& requests,
+      const std::string& token, absl::Duration timeout);
 
  private:
+  int32_t OpenStream(absl::string_view method, const std::string& token);
   absl::Status Receive(absl::Duration timeout);
 
   net::Http2Socket socket_;

@@ -1,8 +1,10 @@
 #include "jaco/ops/cli/live_source.h"
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -137,13 +139,33 @@ absl::StatusOr<etcdserverpb::LeaseLeasesResponse> LiveSource::Leases() {
       "Lease/LeaseLeases", etcdserverpb::LeaseLeasesRequest());
 }
 
-absl::StatusOr<int64_t> LiveSource::GrantedTtl(int64_t lease) {
-  etcdserverpb::LeaseTimeToLiveRequest request;
-  request.set_id(lease);
-  const auto response = Ask<etcdserverpb::LeaseTimeToLiveResponse>(
-      "Lease/LeaseTimeToLive", request);
-  if (!response.ok()) return response.status();
-  return response->grantedttl();
+// With one call at a time, clients could grant leases faster than this reads.
+absl::StatusOr<std::vector<int64_t>> LiveSource::GrantedTtls(
+    const std::vector<int64_t>& leases) {
+  constexpr size_t kBatchCalls = 100;
+  std::vector<int64_t> ttls;
+  while (ttls.size() < leases.size()) {
+    // This connects, or replaces an expired token.
+    if (absl::Status s = ReadHeader().status(); !s.ok()) return s;
+    std::vector<std::string> requests;
+    for (size_t i = ttls.size();
+         i < leases.size() && requests.size() < kBatchCalls; ++i) {
+      etcdserverpb::LeaseTimeToLiveRequest request;
+      request.set_id(leases[i]);
+      requests.push_back(request.SerializeAsString());
+    }
+    const auto responses = calls_->CallAll("Lease/LeaseTimeToLive", requests,
+                                           token_, kSourceTimeout);
+    if (!responses.ok()) return FailOver(responses.status());
+    for (const std::string& bytes : *responses) {
+      etcdserverpb::LeaseTimeToLiveResponse response;
+      if (!response.ParseFromString(bytes)) {
+        return FailOver(absl::UnavailableError("a response cannot be parsed"));
+      }
+      ttls.push_back(response.grantedttl());
+    }
+  }
+  return ttls;
 }
 
 absl::StatusOr<LiveSource::Snapshot> LiveSource::Download() {

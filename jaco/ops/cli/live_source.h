@@ -39,7 +39,8 @@ class LiveSource final : public kv::FollowSource {
   absl::StatusOr<Snapshot> Download() override;
   absl::Status Watch(kv::Revision from) override;
   absl::StatusOr<etcdserverpb::WatchResponse> NextEvents() override;
-  absl::StatusOr<int64_t> GrantedTtl(int64_t lease) override;
+  absl::StatusOr<std::vector<int64_t>> GrantedTtls(
+      const std::vector<int64_t>& leases) override;
   absl::StatusOr<std::string> UsersVersion() override;
   absl::Status Freeze() override;
   absl::StatusOr<bool> IsFrozen() override;

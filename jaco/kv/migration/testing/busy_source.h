@@ -108,10 +108,15 @@ class BusySource final : public FollowSource {
     for (const auto& event : EventsOf(next_++)) *response.add_events() = event;
     return response;
   }
-  absl::StatusOr<int64_t> GrantedTtl(int64_t id) override {
-    if (absl::Status s = OnCall(); !s.ok()) return s;
-    const Lease* const lease = store_.machine().leases().Find(id);
-    return lease == nullptr ? 0 : lease->ttl_seconds;
+  absl::StatusOr<std::vector<int64_t>> GrantedTtls(
+      const std::vector<int64_t>& leases) override {
+    std::vector<int64_t> ttls;
+    for (const int64_t id : leases) {
+      if (absl::Status s = OnCall(); !s.ok()) return s;
+      const Lease* const lease = store_.machine().leases().Find(id);
+      ttls.push_back(lease == nullptr ? 0 : lease->ttl_seconds);
+    }
+    return ttls;
   }
   absl::StatusOr<std::string> UsersVersion() override {
     return std::string(auth_.users.size(), 'u');
