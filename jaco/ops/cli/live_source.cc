@@ -142,7 +142,8 @@ absl::StatusOr<etcdserverpb::LeaseLeasesResponse> LiveSource::Leases() {
 // With one call at a time, clients could grant leases faster than this reads.
 absl::StatusOr<std::vector<int64_t>> LiveSource::GrantedTtls(
     const std::vector<int64_t>& leases) {
-  constexpr size_t kBatchCalls = 100;
+  // The HTTP/2 session queues calls beyond the limit of the server.
+  constexpr size_t kBatchCalls = 1000;
   std::vector<int64_t> ttls;
   while (ttls.size() < leases.size()) {
     // This connects, or replaces an expired token.
