@@ -17,6 +17,7 @@
 #include "jaco/kv/etcd_snapshot/bolt_reader.h"
 #include "jaco/kv/migration/sorted_history.h"
 #include "jaco/kv/rocksdb/export_verifier.h"
+#include "jaco/ops/cli/packed_file.h"
 #include "jaco/server/crypto/parted_archive.h"
 #include "jaco/server/crypto/sha256.h"
 
@@ -95,9 +96,10 @@ absl::StatusOr<std::unique_ptr<ArchiveInput>> ArchiveInput::OpenAny(
     if (begin->empty()) begin = input->ReadNextChunk();
     if (!begin.ok()) return begin.status();
   }
-  absl::Status head = input->ReadHead(*std::move(begin));
-  if (!head.ok()) return head;
-  return input;
+  absl::Status head = input->ReadHead(*begin);
+  if (head.ok()) return input;
+  const absl::Status packed = CheckNotPacked(*begin);
+  return packed.ok() ? head : WithFilePath(path, packed);
 }
 
 ArchiveInput::~ArchiveInput() = default;

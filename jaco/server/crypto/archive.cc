@@ -216,4 +216,18 @@ absl::StatusOr<std::vector<ArchiveMember>> DecodeArchive(
   return members;
 }
 
+std::string GunzipPrefix(absl::string_view begin, size_t size) {
+  z_stream stream = {};
+  JACO_CHECK(inflateInit2(&stream, kGzip) == Z_OK);
+  const absl::Cleanup end = [&stream] { inflateEnd(&stream); };
+  std::string out(size, '\0');
+  stream.next_in = Input(begin);
+  stream.avail_in = static_cast<uInt>(begin.size());
+  stream.next_out = reinterpret_cast<Bytef*>(out.data());
+  stream.avail_out = static_cast<uInt>(size);
+  inflate(&stream, Z_SYNC_FLUSH);
+  out.resize(size - stream.avail_out);
+  return out;
+}
+
 }  // namespace jaco::server

@@ -39,6 +39,10 @@ absl::StatusOr<std::string> EncodeArchive(
 absl::StatusOr<std::vector<ArchiveMember>> DecodeArchive(
     absl::string_view bytes);
 
+// Decompresses up to `size` bytes from the start of a gzip stream. The result
+// ends early where `begin` ends or is invalid, and is not verified.
+std::string GunzipPrefix(absl::string_view begin, size_t size);
+
 }  // namespace jaco::server
 
 #endif  // JACO_SERVER_CRYPTO_ARCHIVE_H_
