@@ -20,6 +20,8 @@ struct Row {
 
 constexpr absl::string_view kAnotherJoinToken =
     "run `jaco node issue-join-token` on a member to get a new token";
+constexpr absl::string_view kAnotherCopy =
+    "create or download it again, or use another copy";
 constexpr absl::string_view kAnotherToken =
     "run `jaco token issue --name NAME` on the host of a member to get a new "
     "token";
@@ -126,9 +128,14 @@ constexpr Row kRows[] = {
      "and `status` keep working while the disk is full. \"database space "
      "exceeded\" means that the [key-value store has reached its "
      "quota](kv.md#limits)"},
-    {ErrorCode::kDataLoss, "the archive",
-     "create or download it again, or use another copy",
+    {ErrorCode::kDataLoss, "the archive", kAnotherCopy,
      "A backup or snapshot is corrupt, or was corrupted in transit"},
+    {ErrorCode::kDataLoss, "etcd snapshot", kAnotherCopy},
+    {ErrorCode::kDataLoss, "the file is truncated: it has", kAnotherCopy},
+    {ErrorCode::kDataLoss, "the file is truncated: it ends", kAnotherCopy},
+    {ErrorCode::kDataLoss, "corrupt cluster",
+     "the CORRUPT alarm is active, which `jaco kv freeze` also raises; run "
+     "`jaco doctor`"},
     {ErrorCode::kDataLoss, "the sealed file", "use another copy of the file",
      "An encrypted backup is corrupt"},
     {ErrorCode::kDataLoss, "",

@@ -24,8 +24,13 @@ TEST(NextStepTest, EveryCodeOfTheListHasANextStep) {
   // These errors have no single next step that always applies.
   EXPECT_EQ(NextStep("permission_denied", "the bootstrap key is needed"), "");
   EXPECT_EQ(NextStep("no such code", ""), "");
-  EXPECT_THAT(std::string(NextStep("data_loss", "the archive is corrupt")),
-              testing::Not(testing::HasSubstr("SMART")));
+  for (const char* message :
+       {"the archive is corrupt", "s.db: the etcd snapshot is corrupt",
+        "s.db: the file is truncated: it has 2 of 5 pages",
+        "corrupt cluster"}) {
+    EXPECT_THAT(std::string(NextStep("data_loss", message)),
+                testing::Not(testing::HasSubstr("SMART")));
+  }
 }
 
 TEST(NextStepTest, EveryCauseOfDistrustHasItsNextStep) {

@@ -198,6 +198,8 @@ void AddStores(const ClusterView& view, Problems& problems) {
     problems.push_back(
         {Severity::kBroken, "keys_corrupt",
          "an alarm reports that the key store of a member is corrupt",
+         "after `jaco kv freeze` or a migration to another cluster, the data "
+         "is intact and the alarm is intended. Otherwise "
          "copy all data directories, and follow \"If there is no majority\" in "
          "the manual's integrity page"});
   }
