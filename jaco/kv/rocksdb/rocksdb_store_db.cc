@@ -472,6 +472,12 @@ absl::Status KvDatabase::Rewrite(Family family) {
     }
     const auto done = CompactFiles(family, names, files.levels.back().level);
     if (!done.ok() || *done) return done.status();
+    if (threads_ != RocksDbThreads::kSystem) continue;
+    // CompactFiles fails at once while that compaction runs, but CompactRange
+    // waits for it. One starts after many deletions or after a backup.
+    const absl::Status waited =
+        Finish(db_->CompactRange({}, handle(family), nullptr, nullptr));
+    if (!waited.ok()) return waited;
   }
   return absl::OkStatus();
 }
