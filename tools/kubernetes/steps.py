@@ -40,6 +40,11 @@ def rolling_restart(plane: ControlPlane, workload: Workload) -> None:
     plane.members[host].process.terminate()
     plane.start_member(host).wait_for_probes()
     workload.wait_for_writes()
+  # jaco finishes its requests before it exits, and the API server holds new
+  # ones until its member is back. etcd does not promise to finish them.
+  if plane.runs_jaco(plane.first):
+    errors = workload.writes.errors
+    expect(not errors, f'{len(errors)} writes failed, for example {errors[:3]}')
 
 
 def kill_leaders(plane: ControlPlane, workload: Workload) -> None:
