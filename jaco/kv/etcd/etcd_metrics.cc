@@ -57,6 +57,13 @@ Labels LabelsOf(const etcd::Method& method) {
           {"grpc_type", std::string(type)}};
 }
 
+// A sum over no series is empty, not zero. etcd's dashboard therefore needs a
+// series per method to show open streams, and one with an error code to show
+// the failure rate. Reporting every code would take 17 series per method.
+bool IsReportedAtZero(absl::string_view code) {
+  return code == "OK" || code == "Unavailable";
+}
+
 void AddCalls(const CallCountsList& counts, Metrics* metrics) {
   for (const etcd::Method& method : etcd::Methods()) {
     AddEtcdMetric("grpc_server_started_total", "Number of gRPC calls started.",
@@ -67,7 +74,7 @@ void AddCalls(const CallCountsList& counts, Metrics* metrics) {
   for (const etcd::Method& method : etcd::Methods()) {
     const auto& handled = counts[method.number].handled;
     for (size_t code = 0; code < handled.size(); ++code) {
-      if (handled[code] == 0) continue;
+      if (handled[code] == 0 && !IsReportedAtZero(kCodeNames[code])) continue;
       Labels labels = LabelsOf(method);
       labels.emplace(labels.begin(), "grpc_code", kCodeNames[code]);
       AddEtcdMetric("grpc_server_handled_total",

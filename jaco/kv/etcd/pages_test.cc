@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/metrics.h"
@@ -123,6 +124,23 @@ TEST(MetricsTest, HasEtcdsNames) {
   EXPECT_EQ(value("grpc_server_started_total"), 2);
   EXPECT_EQ(value("etcd_network_client_grpc_received_bytes_total"), 3);
   EXPECT_EQ(value("etcd_network_client_grpc_sent_bytes_total"), 10);
+}
+
+TEST(MetricsTest, ReportsHandledCallsBeforeAnyHasEnded) {
+  EtcdWorld world;
+  Metrics metrics;
+  world.service().Collect(&metrics);
+  for (const char* method : {"Put", "Watch", "LeaseKeepAlive"}) {
+    std::vector<std::string> codes;
+    for (const Metric& metric : metrics) {
+      if (metric.name == "grpc_server_handled_total" &&
+          metric.labels[1].second == method) {
+        EXPECT_EQ(metric.value, 0);
+        codes.push_back(metric.labels[0].second);
+      }
+    }
+    EXPECT_THAT(codes, ::testing::ElementsAre("OK", "Unavailable")) << method;
+  }
 }
 
 }  // namespace
