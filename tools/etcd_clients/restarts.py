@@ -102,7 +102,8 @@ def check_watchers(servers: Servers, count: int) -> None:
       return sum(watcher.poll() is not None for watcher in watchers)
 
     wait('all watchers print ' + value,
-         lambda: output.read_text('utf-8').count(value) + exited() >= count, 180)
+         lambda: output.read_text('utf-8').count(value) + exited() >= count,
+         180)
     print('%s: %d of %d watchers exited' % (value, exited(), count))
     check(exited() == 0, 'watchers exited')
 

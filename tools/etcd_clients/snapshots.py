@@ -53,7 +53,8 @@ class RoundTrip(contextlib.ExitStack):
         super().__init__()
         self._jaco = jaco
         self._etcd, self._etcdctl, self._restorer = (
-            os.path.join(tools, name) for name in ('etcd', 'etcdctl', 'etcdutl'))
+            os.path.join(tools, name)
+            for name in ('etcd', 'etcdctl', 'etcdutl'))
         if not os.path.exists(self._restorer):  # etcd 3.4
             self._restorer = self._etcdctl
 
@@ -122,7 +123,8 @@ class RoundTrip(contextlib.ExitStack):
         cluster.start_all()
         source = cluster.all[0]
         fill(source)
-        for words in (f'user add {ROOT}', 'user add ann:hers', 'role add reader',
+        for words in (f'user add {ROOT}', 'user add ann:hers',
+                      'role add reader',
                       'role grant-permission reader read k --prefix',
                       'user grant-role ann reader', 'auth enable'):
             self._ctl(source, words, user='')

@@ -95,8 +95,9 @@ absl::Status CheckImportStep(const ImportStep& step) {
     return jaco::MakeError(ErrorCode::kValidationFailed,
                            absl::StrCat("invalid import: ", problem...));
   };
-  if (step.id() == 0 || !(step.has_piece() || step.has_commit() ||
-                          step.abort() || step.follow() != 0)) {
+  const bool has_action = step.has_piece() || step.has_commit() ||
+                          step.abort() || step.follow() != 0;
+  if (step.id() == 0 || !has_action) {
     return invalid(
         "an id and one of piece, commit, abort and follow are required");
   }

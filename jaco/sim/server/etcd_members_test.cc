@@ -111,9 +111,10 @@ class EtcdMembersTest : public BootstrapCluster {
     member.add_peerurls(UrlOf(node));
     member.set_islearner(learner);
     return Ask(via_, [&](EtcdCluster& cluster, Done done) {
-      cluster.AddMember(member, [done = std::move(done)](auto added) mutable {
-        done(added.status());
-      });
+      cluster.AddMember(member,
+                        [done = std::move(done)](const auto& added) mutable {
+                          done(added.status());
+                        });
     });
   }
   Outcome Promote(uint64_t id) {
@@ -144,7 +145,8 @@ class EtcdMembersTest : public BootstrapCluster {
   Member Listed(NodeNumber node) {
     Member found;
     Ask(via_, [&](EtcdCluster& cluster, Done done) {
-      cluster.ReadMembers([&, done = std::move(done)](auto members) mutable {
+      cluster.ReadMembers([&, done = std::move(done)](
+                              const auto& members) mutable {
         for (const Member& member : members.value_or(EtcdCluster::Members())) {
           if (member.peerurls(0) == UrlOf(node)) found = member;
         }

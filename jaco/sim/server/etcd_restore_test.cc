@@ -61,7 +61,8 @@ class EtcdRestoreTest : public BootstrapCluster {
     bool crashed = false;
     revisions_.clear();
     for (int i = 0; i < 600 && revisions_.size() < expect_; ++i) {
-      for (NodeNumber node = 1; node <= expect_; ++node) {
+      for (NodeNumber node = 1; node <= static_cast<NodeNumber>(expect_);
+           ++node) {
         if (files_[node]->crashed()) {
           crashed = true;
           PowerLoss(node);
@@ -88,7 +89,8 @@ TEST_F(EtcdRestoreTest, SurvivesAPowerLossAtAnyPoint) {
       NewDisks(operation);
       Run(Seconds(2));
       const bool keep = operation % 2 == 0;
-      for (NodeNumber node = 1; node <= servers; ++node) {
+      for (NodeNumber node = 1; node <= static_cast<NodeNumber>(servers);
+           ++node) {
         GiveSnapshot(node, "value", keep);
         files_[node]->FailAt(files_[node]->operations() + operation,
                              sim::SimFileSystem::Fault::kCrash);

@@ -28,7 +28,8 @@ void CallSlots::Release(uint64_t ticket) {
 
 void CallSlots::PostStart() {
   if (free_ == 0 || waiters_.empty()) return;
-  loop_->Post([self = shared_from_this()] { self->StartWaiters(); });
+  // A destructor calls this, so avoid shared_from_this(), which can throw.
+  loop_->Post([self = weak_from_this().lock()] { self->StartWaiters(); });
 }
 
 void CallSlots::StartWaiters() {
