@@ -209,6 +209,10 @@
 # one.
 #etcd_initial_peer_urls: [https://a.example.com:2380]   # example
 
+# Token that identifies a new cluster. Servers with different tokens do not
+# bootstrap a cluster together.
+#etcd_initial_cluster_token: production-1   # example
+
 # Whether an expected member may join without authentication. It has no effect
 # with a `bootstrap_key` or an `etcd_peer_trusted_ca_file`.
 #etcd_peer_allow_unauthenticated: false
