@@ -47,7 +47,8 @@ def writing(program: str, name: str, urls: List[str],
       results = json.loads(process.communicate(timeout=60)[0])
     finally:
       process.kill()
-  errors = collections.Counter(filter(None, results['Errors'].values()))
+  errors = collections.Counter(
+      str(error) for error in results['Errors'].values() if error)
   print('%s: %d of %d writes failed, and the slowest took %.2f s' % (
       name, sum(errors.values()), len(results['Errors']), results['Slowest']))
   for error, count in errors.most_common():
