@@ -146,7 +146,9 @@ class RoundTrip(contextlib.ExitStack):
     def _check_repeated(self, snapshot: str, contents: List[Any],
                         seen: int) -> None:
         bump = ['--bump-revision=1000000000', '--mark-compacted']
-        for flags in [[], [] if self._restorer == self._etcdctl else bump]:
+        rounds: List[List[str]] = [
+            [], [] if self._restorer == self._etcdctl else bump]
+        for flags in rounds:
             cluster = self._restore(snapshot, self._jaco, 1, *flags)
             server = cluster.all[0]
             check(self._contents(server) == contents, 'jaco has other data')
