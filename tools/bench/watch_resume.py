@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Compares how fast watches catch up in jaco and in etcd.
 
-Each server gets a history of changes to other keys, then one put for each
-watched key, and is restarted. etcdctl then creates the watches at the first
-revision, one at a time as after a lost connection. The time ends when every
-watch has its event.
+Each server gets --keys keys, a history of changes to other keys and one put for
+each watched key, and is restarted. etcdctl then creates the watches at the
+start of that history, one at a time as after a lost connection. The time ends
+when every watch has its event.
 """
 
 import concurrent.futures
@@ -42,13 +42,14 @@ def cpu_seconds(pid: int) -> float:
   return (int(fields[13]) + int(fields[14])) / os.sysconf('SC_CLK_TCK')
 
 
-def watch_all(url: str, keys: List[str]) -> None:
+def watch_all(url: str, keys: List[str], first: int) -> None:
   """Watches `keys` with one etcdctl, and returns once each has an event."""
   with tempfile.TemporaryFile() as output, subprocess.Popen(
       ['etcdctl', '--endpoints', url, 'watch', '--interactive'],
       stdin=subprocess.PIPE, stdout=output, text=True) as client:
     assert client.stdin is not None
-    client.stdin.writelines('watch --rev=1 %s\n' % key for key in keys)
+    client.stdin.writelines('watch --rev=%d %s\n' % (first, key)
+                            for key in keys)
     client.stdin.flush()
     size = sum(len('PUT\n%s\n\n' % key) + VALUE_BYTES for key in keys)
     while os.fstat(output.fileno()).st_size < size:
@@ -57,13 +58,16 @@ def watch_all(url: str, keys: List[str]) -> None:
     client.kill()
 
 
-def measure(program: str, changes: int, watches: int,
+def measure(program: str, idle_keys: int, changes: int, watches: int,
             clients: int) -> Tuple[float, float]:
   """Returns the elapsed seconds and the server's CPU seconds."""
   keys = ['quiet/%d' % i for i in range(watches)]
   with Servers(program, 1) as servers:
     server = servers.all[0]
     servers.start_all()
+    put_all(server.url, ['idle/%07d' % i for i in range(idle_keys)])
+    status = call(server.url, '/v3/maintenance/status', {})
+    first = int(status['header']['revision']) + 1
     put_all(server.url, ['busy/%d' % (i % BUSY_KEYS) for i in range(changes)])
     put_all(server.url, keys)
     server.stop(signal.SIGTERM)
@@ -72,7 +76,7 @@ def measure(program: str, changes: int, watches: int,
     assert server.process is not None
     began, used = time.monotonic(), cpu_seconds(server.process.pid)
     with concurrent.futures.ThreadPoolExecutor(clients) as threads:
-      list(threads.map(lambda i: watch_all(server.url, keys[i::clients]),
+      list(threads.map(lambda i: watch_all(server.url, keys[i::clients], first),
                        range(clients)))
     return time.monotonic() - began, cpu_seconds(server.process.pid) - used
 
@@ -81,11 +85,13 @@ def main() -> None:
   """Measures both servers and prints the results."""
   arguments = parser(__doc__)
   arguments.add_argument('reference', help='the etcd program to compare with')
+  arguments.add_argument('--keys', type=int, default=1000000)
   arguments.add_argument('--changes', type=int, default=100000)
   arguments.add_argument('--watches', type=int, default=10000)
   arguments.add_argument('--clients', type=int, default=1)
   options = arguments.parse_args()
-  results = [measure(program, options.changes, options.watches, options.clients)
+  results = [measure(program, options.keys, options.changes, options.watches,
+                     options.clients)
              for program in (program_of(options), options.reference)]
   for name, jaco, etcd in zip(('elapsed', 'server CPU'), *results):
     print('%-10s  jaco %.2f s  etcd %.2f s  %.1fx' % (
