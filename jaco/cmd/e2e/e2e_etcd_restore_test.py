@@ -77,6 +77,18 @@ class EtcdRestoreTest(unittest.TestCase):
         for member in members:
             wait('authentication is on', lambda m=member: needs_user(m))
 
+    def test_an_unfinished_restore_is_not_dropped(self):
+        member, absent = self.member('a'), self.member('b')
+        directory = self.restore(
+            WITH_AUTH, member, '--name=a',
+            f'--initial-cluster=a={peer_url(member)},b={peer_url(absent)}',
+            '--initial-advertise-peer-urls', peer_url(member))
+        member.start()
+        wait('the restore begins', (directory / 'restored_from').exists)
+        member.stop(signal.SIGKILL)
+        shutil.rmtree(directory / 'member')
+        self.refuses(member, 'has not finished')
+
     def test_a_directory_is_restored_once(self):
         member = self.member('a')
         client = Client(member.client_port)
@@ -108,6 +120,8 @@ class EtcdRestoreTest(unittest.TestCase):
         self.assertEqual(client.get('k'), '3')
         member.stop()
 
+        shutil.rmtree(directory / 'jaco/raft')
+        self.refuses(member, 'has already started from')
         shutil.rmtree(directory / 'jaco')
         self.refuses(member, 'has already started from')
         (directory / 'restored_from').unlink()

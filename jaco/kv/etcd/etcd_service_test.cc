@@ -390,5 +390,28 @@ TEST(SnapshotTest, WaitsForItsReader) {
   EXPECT_EQ(call->Take().size(), 3);
 }
 
+TEST(LockRetryTest, EndsIfTheLeaderKeepsRefusing) {
+  EtcdWorld world;
+  world.keys().FailWith(etcd::MakeError(etcd::Error::kNoLeader));
+  const auto lock = world.Open("Lock/Lock");
+  lock->Send("name: 'l'");
+  world.Advance(Seconds(1));
+  EXPECT_FALSE(lock->status().has_value());
+  world.Advance(Seconds(10));
+  EXPECT_TRUE(lock->status().has_value());
+}
+
+TEST(LockRetryTest, CancellingBetweenAttemptsDeletesTheKey) {
+  EtcdWorld world;
+  world.Do("Lease/LeaseGrant", "ID: 7 TTL: 60");
+  const auto lock = world.Open("Lock/Lock");
+  lock->Send("name: 'l' lease: 7");
+  world.keys().FailWith(etcd::MakeError(etcd::Error::kNoLeader));
+  world.Advance(Milliseconds(55));
+  world.keys().FailWith(absl::OkStatus());
+  lock->Cancel();
+  EXPECT_EQ(world.Do("KV/Range", "key: 'l/7'"), "header { revision: 3 }");
+}
+
 }  // namespace
 }  // namespace jaco::server
