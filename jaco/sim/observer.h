@@ -24,6 +24,9 @@ struct TraceLine {
   // frame.
   uint64_t frame = 0;
   absl::string_view text;
+  // The client or object that the line is about, such as "client 3". Empty for
+  // lines about servers.
+  absl::string_view track = {};
 };
 
 // The protocol state of a server.

@@ -24,10 +24,11 @@ bool TraceFilter::Wants(const TraceLine& line) const {
 
 std::string Describe(const TraceLine& line) {
   const int64_t micros = line.at.nanoseconds() / 1000;
-  return absl::StrFormat("%9u %6d.%06d %-10s %2u %2u %8u  %s", line.event,
+  return absl::StrFormat("%9u %6d.%06d %-10s %2u %2u %8u  %s%s%s", line.event,
                          micros / 1'000'000, micros % 1'000'000,
                          EventKindName(line.label.kind), line.label.node,
-                         line.label.peer, line.label.amount, line.text);
+                         line.label.peer, line.label.amount, line.track,
+                         line.track.empty() ? "" : ": ", line.text);
 }
 
 TextTrace::TextTrace(std::FILE* out, TraceFilter filter)

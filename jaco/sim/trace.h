@@ -92,6 +92,16 @@ class Trace {
     observer_->OnLine({events_, now_, label, frame, text});
   }
 
+  // Tells observers what happened to a client or an object. `kind` is kInvoke
+  // or a later kind, and `server` may be kWorld. A track has at most one
+  // operation in progress. For objects, the first word of `text` is the new
+  // status.
+  void ShowOn(absl::string_view track, EventKind kind, NodeNumber server,
+              absl::string_view text) {
+    if (!watched_) return;
+    observer_->OnLine({events_, now_, {kind, server}, 0, text, track});
+  }
+
   // A node's file operation.
   void File(NodeNumber node, absl::string_view operation,
             absl::string_view path, uint64_t size);

@@ -6,22 +6,37 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/string_view.h"
+#include "jaco/base/time.h"
 
 namespace jaco::sim {
+
+// One of the few operations or changes that together prove a violation.
+struct Evidence {
+  std::string track;  // As in Trace::ShowOn.
+  Instant from;
+  // Equal to `from` for a single moment. Unset if the operation got no
+  // response.
+  std::optional<Instant> until;
+  std::string text;
+};
 
 struct Violation {
   std::string invariant;  // as "election_safety"
   std::string detail;     // names nodes and values
+  std::vector<Evidence> evidence = {};
 };
 
 // Keeps the first violation: what comes after it is mostly its consequence.
 class Findings {
  public:
-  void Report(absl::string_view invariant, std::string detail) {
+  void Report(absl::string_view invariant, std::string detail,
+              std::vector<Evidence> evidence = {}) {
     if (first_.has_value()) return;
-    first_ = Violation{std::string(invariant), std::move(detail)};
+    first_ = Violation{std::string(invariant), std::move(detail),
+                       std::move(evidence)};
   }
 
   const std::optional<Violation>& first() const { return first_; }

@@ -64,6 +64,22 @@ absl::string_view EventKindName(EventKind kind) {
       return "send";
     case EventKind::kAsk:
       return "disk-ask";
+    case EventKind::kStream:
+      return "stream";
+    case EventKind::kInvoke:
+      return "invoke";
+    case EventKind::kReturn:
+      return "return";
+    case EventKind::kWatch:
+      return "watch";
+    case EventKind::kLease:
+      return "lease";
+    case EventKind::kHost:
+      return "node";
+    case EventKind::kAllocation:
+      return "allocation";
+    case EventKind::kDeployment:
+      return "deployment";
   }
   JACO_CHECK_MSG(false, "event kind ", static_cast<int>(kind));
 }

@@ -48,11 +48,20 @@ enum class EventKind : uint8_t {
   kLog,
   kTransmit,  // of the world: a frame leaves a narrow link
   // For observers only.
-  kSend,  // a node hands a frame to a link
-  kAsk,   // a node asks for a disk job
+  kSend,    // a node hands a frame to a link
+  kAsk,     // a node asks for a disk job
+  kStream,  // An event: bytes or a close arrive on a byte stream.
+  // For observers only. Each of these lines belongs to a track.
+  kInvoke,      // A client starts an operation.
+  kReturn,      // The operation ends.
+  kWatch,       // A watch is created, receives a response or ends.
+  kLease,       // A lease or lock is granted, renewed or lost.
+  kHost,        // The status of a node that runs tasks changes.
+  kAllocation,  // The status of an allocation changes.
+  kDeployment,  // The status of a deployment changes.
 };
 
-inline constexpr int kEventKinds = static_cast<int>(EventKind::kAsk) + 1;
+inline constexpr int kEventKinds = static_cast<int>(EventKind::kDeployment) + 1;
 
 // As "disk-done".
 absl::string_view EventKindName(EventKind kind);
