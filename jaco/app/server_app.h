@@ -17,14 +17,16 @@
 #include "jaco/kv/etcd/etcd_service.h"
 #include "jaco/kv/etcd/operator_service.h"
 #include "jaco/net/api/api_router.h"
+#include "jaco/server/crypto/password.h"
 
 namespace jaco::app {
 
 // The log and metrics of the enclosing program, which the API exposes. Either
-// may be null.
+// may be null. Only the simulator lowers the cost of password hashes.
 struct ProgramContext {
   net::LogTail* log = nullptr;
   std::function<void(Metrics*)> collect = nullptr;
+  server::PasswordCost password_cost = {};
 };
 
 class ServerApp final : public App, public MetricsSource {

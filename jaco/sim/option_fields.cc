@@ -226,6 +226,34 @@ constexpr OptionField kOptionFields[] = {
         "lose_some", 0, 1, 0, [](Options& o) -> auto& { return o.lose_some; }),
     Field(
         "wishes", 0, 1, 0, [](Options& o) -> auto& { return o.wishes; }),
+    Field(
+        "peer_streams", 0, 1, 0,
+        [](Options& o) -> auto& { return o.peer_streams; }),
+    Field(
+        "client_streams", 0, 1, 0,
+        [](Options& o) -> auto& { return o.client_streams; }),
+    Field(
+        "key_api", 0, 1, 0, [](Options& o) -> auto& { return o.key_api; }),
+    Field(
+        "key_auth", 0, 1, 0, [](Options& o) -> auto& { return o.key_auth; }),
+    Field(
+        "bulk_keys", 0, 100000, 0,
+        [](Options& o) -> auto& { return o.bulk_keys; }),
+    Field(
+        "small_tables", 0, 1, 0,
+        [](Options& o) -> auto& { return o.small_tables; }),
+    Field(
+        "job_files", 0, 1, 0, [](Options& o) -> auto& { return o.job_files; }),
+    Field(
+        "http_api", 0, 1, 0, [](Options& o) -> auto& { return o.http_api; }),
+    Field(
+        "upgrade_from", 0, 8, 0,
+        [](Options& o) -> auto& { return o.upgrade_from; }),
+    Field(
+        "restore", 0, 1, 0, [](Options& o) -> auto& { return o.restore; }),
+    Field(
+        "idle_days", 0, 365, 0,
+        [](Options& o) -> auto& { return o.idle_days; }),
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/app/server_app.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/cluster/ca/certificates.h"
@@ -122,18 +123,20 @@ struct SimNode::Incarnation {
       : hardware(computer.hardware()),
         network(NetworkOf(context, computer.number())),
         pki(&hardware.entropy),
-        server(OptionsOf(context, computer.number(),
-                         MakeStream(context.seed, Stream::kOptions,
-                                    computer.number(), computer.starts())),
-               {.clock = &hardware.clock,
-                .loop = &hardware.loop,
-                .network = network.get(),
-                .disk = &hardware.disk,
-                .entropy = &hardware.entropy,
-                .logger = &hardware.logger,
-                .pki = context.join_peer == nullptr ? nullptr : &pki,
-                .host = context.options.HostsMove() ? &host : nullptr}) {
-    if (context.options.keys) OpenEtcd(context.options.election_timeout);
+        app({.server =
+                 OptionsOf(context, computer.number(),
+                           MakeStream(context.seed, Stream::kOptions,
+                                      computer.number(), computer.starts()))},
+            {.clock = &hardware.clock,
+             .loop = &hardware.loop,
+             .network = network.get(),
+             .disk = &hardware.disk,
+             .entropy = &hardware.entropy,
+             .logger = &hardware.logger,
+             .pki = context.join_peer == nullptr ? nullptr : &pki,
+             .host = context.options.HostsMove() ? &host : nullptr},
+            {.password_cost = {.passes = 1, .memory_kib = 8}}) {
+    if (context.options.keys) etcd.emplace(&app);
     if (context.join_peer == nullptr) return;
     side.emplace(
         context.tls, computer.number(), pki, hardware.clock,
@@ -146,20 +149,13 @@ struct SimNode::Incarnation {
         });
   }
 
-  void OpenEtcd(Duration election_timeout) {
-    etcd.emplace(env::Environment{.clock = &hardware.clock,
-                                  .loop = &hardware.loop,
-                                  .disk = &hardware.disk,
-                                  .entropy = &hardware.entropy},
-                 &server, election_timeout);
-  }
-
   SimComputer::Hardware& hardware;
   std::unique_ptr<env::Network> network;
   SimPki pki;
   std::optional<SimTls::Side> side;  // where there are certificates
   SimHost host{""};
-  server::Server server;
+  app::ServerApp app;
+  server::Server& server = app.server();
   std::optional<EtcdPort> etcd;  // where there are keys
 };
 
@@ -193,6 +189,10 @@ SimNode::~SimNode() {
 
 server::Server* SimNode::server() const {
   return up() ? &incarnation_->server : nullptr;
+}
+
+app::ServerApp* SimNode::app() const {
+  return up() ? &incarnation_->app : nullptr;
 }
 
 EtcdPort* SimNode::etcd() const {

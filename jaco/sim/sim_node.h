@@ -25,6 +25,10 @@
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
 
+namespace jaco::app {
+class ServerApp;
+}  // namespace jaco::app
+
 namespace jaco::sim {
 
 class EtcdPort;
@@ -67,6 +71,7 @@ class SimNode {
   bool up() const { return incarnation_ != nullptr; }
   // nullptr while it is down.
   server::Server* server() const;
+  app::ServerApp* app() const;
   // Its port for clients of the keys. nullptr while it is down, and in worlds
   // without keys.
   EtcdPort* etcd() const;

@@ -1,9 +1,11 @@
 #include "jaco/sim/simulation.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
@@ -20,11 +22,13 @@
 #include "jaco/sim/keys/integrity_workload.h"
 #include "jaco/sim/keys/key_workload.h"
 #include "jaco/sim/node_table.h"
+#include "jaco/sim/runner.h"
 #include "jaco/sim/text_trace.h"
 #include "jaco/sim/trace.h"
 #include "jaco/sim/variables/variable_workload.h"
 #include "jaco/sim/workload/bearer.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
+#include "jaco/sim/workload/extra_workload.h"
 #include "jaco/sim/workload/fault_free_checks.h"
 #include "jaco/sim/workload/growth.h"
 #include "jaco/sim/workload/workload.h"
@@ -41,7 +45,7 @@ constexpr int64_t kSteadyTimeouts = 6;
 constexpr Duration kKeysFlushed =
     server::ReplicatedKv::kFlushEvery + Seconds(1);
 
-class Simulation {
+class Simulation final : public Runner {
  public:
   Simulation(const Scenario& scenario, Observer* observer, uint64_t last_event)
       : last_event_(last_event),
@@ -63,10 +67,8 @@ class Simulation {
   RunResult Run();
 
  private:
-  // Steps until `done`. False, with a finding, when something is violated or
-  // that is not so by `deadline`; an empty `goal` is no finding.
   bool RunUntil(Instant deadline, absl::string_view goal,
-                absl::FunctionRef<bool()> done);
+                absl::FunctionRef<bool()> done) override;
   bool RunFaults();
   bool RunLiveness();
   bool RunWithoutSome();
@@ -98,6 +100,7 @@ class Simulation {
   std::optional<IntegrityWorkload> integrity_;
   std::optional<JobWorkload> jobs_;
   std::optional<VariableWorkload> variables_;
+  std::vector<std::unique_ptr<ExtraWorkload>> extras_;
   Prng loss_;
   Loss lost_;
   // Who leads in which term, and since when.
@@ -166,6 +169,7 @@ bool Simulation::RunUntil(Instant deadline, absl::string_view goal,
     if (integrity_.has_value()) integrity_->AfterEvent();
     if (jobs_.has_value()) jobs_->AfterEvent();
     if (variables_.has_value()) variables_->AfterEvent();
+    for (const auto& extra : extras_) extra->AfterEvent();
     if (findings.first().has_value()) return false;
   }
   return true;
@@ -187,6 +191,7 @@ bool Simulation::RunLiveness() {
   if (integrity_.has_value()) integrity_->Finish();
   if (jobs_.has_value()) jobs_->Finish();
   if (variables_.has_value()) variables_->Finish();
+  for (const auto& extra : extras_) extra->Finish();
   return (!world_.options().lose_some || RunWithoutSome()) && GetWell() &&
          (!integrity_.has_value() || DivergenceIsRepaired());
 }
@@ -242,6 +247,9 @@ bool Simulation::GetWell() {
     return false;
   }
   if (lost_.servers.empty() && !SpaceAlarmsClear()) return false;
+  for (const auto& extra : extras_) {
+    if (lost_.servers.empty() && !extra->Recover(*this)) return false;
+  }
   if (jobs_.has_value() && !JobsAreWell()) return false;
   // A server that hears and is not heard keeps its callers waiting.
   const Instant deadline = world_.now() + world_.options().liveness_time *

@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -173,6 +174,34 @@ struct SwarmOptions {
   // flip in their table files while they run. Needs `keys` and `rocksdb`.
   bool integrity = false;
 
+  // Servers talk to each other through byte streams and the peer protocol.
+  bool peer_streams = false;
+  // Clients talk to servers through byte streams: HTTP, gRPC and the JSON
+  // gateway.
+  bool client_streams = false;
+  // Clients use all of etcd's API rather than its basic calls. Needs `keys`.
+  bool key_api = false;
+  // The etcd API requires users, whose permissions change. Needs `keys`.
+  bool key_auth = false;
+  // The number of keys of the client that lists pages and resumes watches under
+  // a bound on work. Needs `keys`.
+  int bulk_keys = 0;
+  // The key store flushes early into small files on several levels. Needs
+  // `rocksdb`.
+  bool small_tables = false;
+  // Operators submit job files over HTTP and use all job features. Needs
+  // `hosts`.
+  bool job_files = false;
+  // Clients use the remaining routes of the HTTP API, under ACL policies.
+  bool http_api = false;
+  // The feature level of the servers before a rolling upgrade. 0 means no
+  // upgrade.
+  int upgrade_from = 0;
+  // At the end, operators move the data to a new cluster.
+  bool restore = false;
+  // The days for which the recovered cluster is left idle.
+  int idle_days = 0;
+
   int clients = 3;
   Duration client_pause = Milliseconds(100);  // between operations, on average
   Duration client_timeout = Seconds(2);
@@ -186,6 +215,8 @@ struct SwarmOptions {
   // In the end, operators ask for what a calm cluster does at once.
   bool wishes = false;
   std::array<FaultOptions, kFaultKinds> faults = {};
+  // The options that a subject other than jaco's cluster has declared.
+  std::map<std::string, int64_t> custom = {};
 
   FaultOptions& FaultsOf(FaultKind kind) {
     return faults[static_cast<size_t>(kind)];

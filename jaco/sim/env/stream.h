@@ -32,6 +32,12 @@ enum class Stream : uint64_t {
   kJobs,       // whether there are jobs; what hosts and tasks do
   kVariables,  // whether there are any
   kIntegrity,  // whether servers check their data; which bits flip
+  kBytes,      // how byte streams split and delay their bytes
+  kEtcdWire,   // which protocol and windows etcd clients use
+  kKeyAuth,    // what users of the etcd API do
+  kBulkKeys,   // which pages are listed
+  kHttpApi,    // what clients of the HTTP API do
+  kLifecycle,  // upgrades, restores and idle time
 };
 
 constexpr uint64_t StreamSeed(uint64_t seed, Stream stream, uint64_t a = 0,

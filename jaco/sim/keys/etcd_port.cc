@@ -5,19 +5,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "jaco/auth/role/role_service.h"
 #include "jaco/base/check.h"
 #include "jaco/kv/proto/methods.h"
-#include "jaco/kv/service/replicated_kv.h"
-#include "jaco/server/crypto/password.h"
 
 namespace jaco::sim {
-namespace {
-
-// Simulated clients have no passwords, so use the cheapest hashing cost.
-constexpr server::PasswordCost kCheap = {.passes = 1, .memory_kib = 8};
-
-}  // namespace
 
 // ---- EtcdCall.
 
@@ -68,30 +59,8 @@ void EtcdCall::Break() {
 
 // ---- EtcdPort.
 
-EtcdPort::EtcdPort(const env::Environment& environment, server::Server* server,
-                   Duration election_timeout)
-    : cluster_(server, environment.entropy,
-               {.election_timeout = election_timeout}),
-      passwords_(environment.disk, environment.loop, kCheap),
-      access_(&server->Get<server::RoleService>(), &server->keys(),
-              environment.clock),
-      service_({.loop = environment.loop,
-                .clock = environment.clock,
-                .entropy = environment.entropy,
-                .keys = &server->keys(),
-                .cluster = &cluster_,
-                .storage = &storage_,
-                .access = &access_,
-                .accounts = &server->Get<server::RoleService>(),
-                .passwords = &passwords_}) {}
-
 EtcdPort::~EtcdPort() {
   while (!calls_.empty()) calls_.front()->Break();
-}
-
-void EtcdPort::Storage::Export(
-    server::Reply<std::unique_ptr<server::KeyExport>> reply) {
-  reply(absl::UnimplementedError("a simulated server exports nothing"));
 }
 
 }  // namespace jaco::sim

@@ -12,15 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "google/protobuf/message.h"
-#include "jaco/app/server.h"
-#include "jaco/app/server_cluster.h"
-#include "jaco/auth/user/password_hasher.h"
-#include "jaco/base/time.h"
-#include "jaco/env/environment.h"
 #include "jaco/kv/etcd/call.h"
-#include "jaco/kv/etcd/etcd_access.h"
-#include "jaco/kv/etcd/etcd_service.h"
-#include "jaco/kv/etcd/key_storage.h"
 
 namespace jaco::sim {
 
@@ -65,9 +57,8 @@ class EtcdCall final : private server::Responder {
 
 class EtcdPort {
  public:
-  // `server` and the objects in `environment` must outlive the port.
-  EtcdPort(const env::Environment& environment, server::Server* server,
-           Duration election_timeout);
+  // `service` must outlive the port.
+  explicit EtcdPort(server::CallSource* service) : service_(*service) {}
   // Ends all calls. The server must already be stopped, as after a crash.
   ~EtcdPort();
   EtcdPort(const EtcdPort&) = delete;
@@ -76,21 +67,7 @@ class EtcdPort {
  private:
   friend class EtcdCall;
 
-  // A KeyStorage that has no quota and does not support export.
-  class Storage final : public server::KeyStorage {
-   public:
-    int64_t size_bytes() const override { return 0; }
-    int64_t used_bytes() const override { return 0; }
-    int64_t quota_bytes() const override { return 0; }
-    void Export(
-        server::Reply<std::unique_ptr<server::KeyExport>> reply) override;
-  };
-
-  Storage storage_;
-  server::ServerCluster cluster_;
-  server::PasswordHasher passwords_;
-  server::EtcdAccess access_;
-  server::EtcdService service_;
+  server::CallSource& service_;
   std::list<EtcdCall*> calls_;
 };
 
