@@ -20,6 +20,7 @@
 #include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/random_limits.h"
+#include "jaco/sim/store/small_tables.h"
 
 namespace jaco::sim {
 namespace {
@@ -74,6 +75,7 @@ server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
   }
   SetDrawnLimits(options, result.raft, result.limits);
   result.raft.member_quorum = options.member_quorum && options.voter_policy;
+  if (options.small_tables) result.keys = DrawSmallTables(incarnation);
   result.snapshots.transfer_log_bytes = options.transfer_log_bytes;
   result.snapshots.entries = options.snapshot_entries;
   result.snapshots.trailing_entries = options.snapshot_trailing;

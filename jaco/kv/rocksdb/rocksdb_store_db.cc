@@ -36,6 +36,7 @@
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
 #include "jaco/base/check.h"
+#include "jaco/base/rare.h"
 #include "jaco/env/file_system.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
 #include "jaco/kv/rocksdb/rocksdb_store_iterator.h"
@@ -56,15 +57,7 @@ constexpr const char* kNames[kFamilies] = {"default", "latest", "history",
                                            "index"};
 
 constexpr int kOpenFilesMax = 512;
-constexpr size_t kBlockBytes = size_t{8} << 10;
 constexpr double kBloomBits = 10;
-constexpr uint64_t kFileBytes = uint64_t{32} << 20;
-constexpr uint64_t kLevelBytes = uint64_t{256} << 20;
-// The size of index files. While the index is being pruned, one file is
-// rewritten after each flush.
-constexpr uint64_t kIndexFileBytes = uint64_t{8} << 20;
-// The number of compacted revisions that starts a pruning pass over the index.
-constexpr Revision kThinEvery = 100'000;
 // The size of a sliding window, in rows. RocksDB compacts a file if half of the
 // rows in any such window are deletions.
 constexpr size_t kDeletionWindow = size_t{2} * kManyDeletions;
@@ -81,14 +74,15 @@ constexpr int kLevel0Files = 8;
 constexpr int kLevel0Slowdown = 20;
 constexpr int kLevel0Stop = 36;
 
-rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads) {
+rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads,
+                             const KvDatabaseSizes& sizes) {
   rocksdb::Options options = storage::RepeatableOptions(env);
   options.create_missing_column_families = true;
   options.atomic_flush = true;
   options.max_open_files = kOpenFilesMax;
   options.level_compaction_dynamic_level_bytes = true;
-  options.target_file_size_base = kFileBytes;
-  options.max_bytes_for_level_base = kLevelBytes;
+  options.target_file_size_base = sizes.file_bytes;
+  options.max_bytes_for_level_base = sizes.level_bytes;
   if (threads == RocksDbThreads::kSystem) {
     options.max_background_jobs = kBackgroundJobs;
     options.level0_file_num_compaction_trigger = kLevel0Files;
@@ -104,7 +98,6 @@ rocksdb::Options MakeOptions(rocksdb::Env* env, RocksDbThreads threads) {
 // only its lookups may be for missing keys.
 void SetTables(rocksdb::BlockBasedTableOptions tables, Family family,
                rocksdb::ColumnFamilyOptions& options) {
-  tables.block_size = kBlockBytes;
   // Keep index and filter blocks in the block cache, which bounds their memory.
   tables.cache_index_and_filter_blocks = true;
   if (family == Family::kLatest) {
@@ -129,7 +122,10 @@ class KvDatabase::Listener final : public rocksdb::EventListener {
     db_.CountBytes(*db);
   }
   void OnCompactionCompleted(rocksdb::DB* db,
-                             const rocksdb::CompactionJobInfo&) override {
+                             const rocksdb::CompactionJobInfo& job) override {
+    if (job.base_input_level > 0 && job.base_input_level < job.output_level) {
+      JACO_RARE("store: a compaction merges two levels below level 0");
+    }
     db_.CountBytes(*db);
   }
 
@@ -173,6 +169,7 @@ KvDatabase::KvDatabase(env::FileSystem& fs, std::string directory,
                        const KvDatabaseOptions& options)
     : directory_(std::move(directory)),
       threads_(options.threads),
+      sizes_(options.sizes),
       env_(fs, options.threads),
       drop_old_(std::make_unique<DropOld>()) {}
 
@@ -199,10 +196,11 @@ absl::StatusOr<std::unique_ptr<KvDatabase>> KvDatabase::Open(
 }
 
 absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
-  rocksdb::Options options = MakeOptions(env_.get(), threads_);
+  rocksdb::Options options = MakeOptions(env_.get(), threads_, sizes_);
   options.create_if_missing = !read_only;
   options.listeners.push_back(std::make_shared<Listener>(*this));
-  const auto tables = storage::RepeatableTableOptions(cache_bytes);
+  auto tables = storage::RepeatableTableOptions(cache_bytes);
+  tables.block_size = sizes_.block_bytes;
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   for (int i = 0; i < kFamilies; ++i) {
     const auto family = static_cast<Family>(i);
@@ -212,7 +210,7 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
       of_family.compaction_filter = drop_old_.get();
     }
     if (family == Family::kIndex) {
-      of_family.target_file_size_base = kIndexFileBytes;
+      of_family.target_file_size_base = sizes_.index_file_bytes;
     }
     if (family == Family::kLatest) {
       // Compact files with many deletions. Otherwise their space is not
@@ -287,7 +285,8 @@ absl::Status KvDatabase::ReclaimMetadata() {
                                        nullptr))
             : Rewrite(Family::kMeta);
     CountBytes(*db_);
-    if (!status.ok() || metadata_bytes_ < kFileBytes || pass == kPassesMax) {
+    if (!status.ok() || metadata_bytes_ < sizes_.file_bytes ||
+        pass == kPassesMax) {
       return status;
     }
   }
@@ -487,7 +486,7 @@ absl::StatusOr<bool> KvDatabase::CompactFiles(
   rocksdb::CompactionOptions options;
   options.compression = rocksdb::kDisableCompressionOption;
   options.output_file_size_limit =
-      family == Family::kIndex ? kIndexFileBytes : kFileBytes;
+      family == Family::kIndex ? sizes_.index_file_bytes : sizes_.file_bytes;
   const rocksdb::Status status =
       db_->CompactFiles(options, handle(family), names, level);
   const bool taken = status.IsAborted() || status.IsInvalidArgument();
@@ -501,7 +500,8 @@ absl::StatusOr<bool> KvDatabase::CompactFiles(
 // keys that are no longer written.
 absl::Status KvDatabase::PruneIndex(Revision revision) {
   if (!thin_from_.has_value()) {
-    if (revision - thinned_for_ < kThinEvery) return absl::OkStatus();
+    if (revision - thinned_for_ < sizes_.prune_revisions)
+      return absl::OkStatus();
     thinned_for_ = revision;
     thin_from_ = "";
   }
@@ -518,6 +518,7 @@ absl::Status KvDatabase::PruneIndex(Revision revision) {
     return absl::OkStatus();
   }
   thin_from_ = next->largestkey;
+  JACO_RARE("store: a file of the index is pruned");
   return CompactFiles(Family::kIndex, {next->relative_filename}, last.level)
       .status();
 }

@@ -42,9 +42,29 @@ inline constexpr int kFamilies = 4;
 // The minimum number of deletions that can trigger a RocksDB compaction.
 inline constexpr int kManyDeletions = 512;
 
+// The sizes at which the store splits its data. The simulator lowers them, so
+// that a few keys fill several blocks, files, levels and chunks.
+struct KvDatabaseSizes {
+  size_t block_bytes = size_t{8} << 10;
+  uint64_t file_bytes = uint64_t{32} << 20;
+  uint64_t level_bytes = uint64_t{256} << 20;
+  // While the index is being pruned, one of its files is rewritten after each
+  // flush.
+  uint64_t index_file_bytes = uint64_t{8} << 20;
+  // The number of compacted revisions that starts a pruning pass over the
+  // index.
+  Revision prune_revisions = 100'000;
+  // The minimum size of a layer that is written with NewTableWriter. For a
+  // smaller layer, that writer's extra syncs outweigh its benefit.
+  size_t ingest_bytes = size_t{4} << 20;
+  // A chunk of an export ends with the row that reaches this size.
+  size_t export_chunk_bytes = size_t{1} << 20;
+};
+
 struct KvDatabaseOptions {
   size_t cache_bytes = size_t{512} << 20;
   storage::RocksDbThreads threads = storage::RocksDbThreads::kCaller;
+  KvDatabaseSizes sizes = {};
 };
 
 // One thread at a time may write, while other threads read.
@@ -68,6 +88,8 @@ class KvDatabase {
 
   // Reads. These methods return kDataLoss for corruption, and file system
   // errors.
+
+  const KvDatabaseSizes& sizes() const { return sizes_; }
 
   // Returns the header, or kFailedPrecondition if an import is unfinished.
   absl::StatusOr<Header> ReadHeader();
@@ -151,6 +173,7 @@ class KvDatabase {
 
   const std::string directory_;
   const storage::RocksDbThreads threads_;
+  const KvDatabaseSizes sizes_;
   storage::RocksDbEnv env_;  // Must outlive `db_`.
   storage::ErrorSlot background_error_;
   std::unique_ptr<DropOld> drop_old_;

@@ -16,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/endian.h"
+#include "jaco/base/rare.h"
 #include "jaco/env/file_system.h"
 #include "jaco/kv/mvcc/key_range.h"
 #include "jaco/kv/rocksdb/export_verifier.h"
@@ -136,7 +137,8 @@ absl::StatusOr<std::string> StoreExport::Scan(
     for (; rows->Valid(); rows->Next()) {
       if (!IsOfUse(family, rows->key(), header_)) continue;
       chunk.Add({family, rows->key(), rows->value()});
-      if (chunk.size() >= kExportChunkBytes) {
+      if (chunk.size() >= db_->sizes().export_chunk_bytes) {
+        JACO_RARE("store: an export takes several chunks");
         return chunk.Finish(chunk.position());
       }
     }

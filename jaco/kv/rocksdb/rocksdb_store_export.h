@@ -37,10 +37,6 @@ namespace jaco::kv {
 
 class SortedRowWriter;
 
-// The target size of a chunk. The chunk ends after the row that brings it to
-// this size.
-inline constexpr size_t kExportChunkBytes = size_t{1} << 20;
-
 // Returns the position after `chunk`, which must have come from a StoreExport.
 std::string EndOfChunk(absl::string_view chunk);
 

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/base/rare.h"
 #include "jaco/kv/rocksdb/metadata_digest.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
 #include "jaco/kv/rocksdb/rocksdb_store_format.h"
@@ -19,10 +20,6 @@
 
 namespace jaco::kv {
 namespace {
-
-// The minimum size of a layer that is written with NewTableWriter. For a
-// smaller layer, that writer's extra syncs outweigh its benefit.
-constexpr size_t kTablesFromBytes = size_t{4} << 20;
 
 using Entry = MemoryLayer::Entry;
 
@@ -157,11 +154,12 @@ bool CompactionsLag(KvDatabase& db) {
 
 absl::Status WriteLayer(const MemoryLayer& layer, const Header& header,
                         const MetadataDigest& notes, KvDatabase& db) {
-  if (layer.bytes() >= kTablesFromBytes) {
+  if (layer.bytes() >= db.sizes().ingest_bytes) {
     // Create the table writer even if it will not be used, because creating it
     // removes leftover files.
     const auto tables = NewTableWriter(db);
     if (!DeletesMuch(layer) && !CompactionsLag(db)) {
+      JACO_RARE("store: a flush ingests table files");
       return WriteAll(layer, header, notes, *tables);
     }
   }

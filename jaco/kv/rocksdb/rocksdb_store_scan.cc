@@ -8,6 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "jaco/base/rare.h"
 #include "jaco/kv/rocksdb/key_index.h"
 #include "jaco/kv/rocksdb/merged_keys.h"
 #include "jaco/kv/rocksdb/rocksdb_store_db.h"
@@ -112,6 +113,7 @@ absl::Status ScanRows(const LayeredView& view, const KeyRange& range,
     const absl::StatusOr<bool> found = keys.Next();
     if (!found.ok() || !*found) return found.status();
     if (const ChangedKeys* changes = keys.stored_changes()) {
+      JACO_RARE("store: an old revision is read before the index is loaded");
       const auto row = view.db.GetBefore(changes->change());
       if (!row.ok()) return row.status();
       if (row->has_value() && !visit(keys.key(), **row)) break;
@@ -127,6 +129,7 @@ absl::Status ScanRows(const LayeredView& view, const KeyRange& range,
 absl::Status ReplayChanges(const LayeredView& view, Revision from,
                            Store::VisitChange visit) {
   if (from <= view.stored) {
+    JACO_RARE("store: history is replayed from table files");
     const absl::StatusOr<bool> more = Replay(view).Database(from, visit);
     if (!more.ok() || !*more) return more.status();
   }

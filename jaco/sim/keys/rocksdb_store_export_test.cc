@@ -36,8 +36,9 @@ class RocksDbStoreExportTest : public ::testing::Test {
     const Revision revision = rows_->revision() + 1;
     Batch batch{.applied = rows_->applied() + 1, .revision = revision};
     Change change{.key = absl::StrCat("large", i)};
-    change.now = Row{.mod_revision = revision,
-                     .value = std::string(kExportChunkBytes / 20, 'x')};
+    change.now = Row{
+        .mod_revision = revision,
+        .value = std::string(KvDatabaseSizes().export_chunk_bytes / 20, 'x')};
     batch.changes.push_back(std::move(change));
     ASSERT_TRUE(rows_->Write(std::move(batch)).ok());
   }
