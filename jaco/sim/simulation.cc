@@ -23,6 +23,7 @@
 #include "jaco/sim/keys/key_workload.h"
 #include "jaco/sim/node_table.h"
 #include "jaco/sim/runner.h"
+#include "jaco/sim/store/bulk_workload.h"
 #include "jaco/sim/text_trace.h"
 #include "jaco/sim/trace.h"
 #include "jaco/sim/variables/variable_workload.h"
@@ -55,7 +56,10 @@ class Simulation final : public Runner {
         bearer_(world_, workload_, scenario.operations),
         nemesis_(world_, scenario.faults),
         loss_(MakeStream(scenario.seed, Stream::kLoss)) {
-    if (scenario.options.keys) {
+    if (scenario.options.keys && scenario.options.bulk_keys > 0) {
+      extras_.push_back(
+          std::make_unique<BulkWorkload>(world_, scenario.operations));
+    } else if (scenario.options.keys) {
       keys_.emplace(world_, scenario.seed, scenario.operations);
     }
     if (scenario.options.integrity) integrity_.emplace(world_);
@@ -289,9 +293,10 @@ bool Simulation::GetWell() {
   }
   if (!lost_.servers.empty()) return true;
   // The lead may be going to a preferred server meanwhile.
-  return RunUntil(keys_.has_value() ? deadline + kKeysFlushed * 2 : deadline,
-                  "the servers' storage use is back within its limits",
-                  [this] { return Small() && Settled(); }) &&
+  return RunUntil(
+             world_.options().keys ? deadline + kKeysFlushed * 2 : deadline,
+             "the servers' storage use is back within its limits",
+             [this] { return Small() && Settled(); }) &&
          NothingLeaks() && (!world_.options().wishes || RunFaultFreeChecks());
 }
 
@@ -343,7 +348,7 @@ bool Simulation::AllHaveKeys() {
 // A server that started lately does not know yet what it promised, and takes
 // over from nobody.
 bool Simulation::RunFaultFreeChecks() {
-  if (keys_.has_value() &&
+  if (world_.options().keys &&
       !RunUntil(world_.now() + world_.options().liveness_time,
                 "all members have the keys",
                 [this] { return AllHaveKeys(); })) {
@@ -417,7 +422,7 @@ bool Simulation::Small() {
   if (what.empty()) return true;
   if (world_.now() < next_write_) return false;
   trace_.Note({EventKind::kPhase}, what);
-  const bool has_keys = keys_.has_value() || jobs_.has_value();
+  const bool has_keys = world_.options().keys || jobs_.has_value();
   if (has_keys && ++writes_ % world_.options().snapshot_entries == 0) {
     next_write_ = world_.now() + kKeysFlushed;
   }

@@ -183,8 +183,8 @@ struct SwarmOptions {
   bool key_api = false;
   // The etcd API requires users, whose permissions change. Needs `keys`.
   bool key_auth = false;
-  // The number of keys of the client that lists pages and resumes watches under
-  // a bound on work. Needs `keys`.
+  // If not 0, the usual clients of `keys` are replaced by clients that write,
+  // list and watch this many keys.
   int bulk_keys = 0;
   // The key store flushes early into small files on several levels. Needs
   // `rocksdb`.

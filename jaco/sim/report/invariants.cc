@@ -14,6 +14,9 @@ struct Sentence {
 constexpr Sentence kSentences[] = {
     {"acknowledged_durable", "An acknowledged write is never lost."},
     {"backup_is_whole", "A backup can be read and has every token."},
+    {"bulk_page", "A page has exactly the keys of its revision."},
+    {"bulk_watch", "A resumed watch gets every change, once and in order."},
+    {"work_bound", "A request reads no more than its result justifies."},
     {"commit_quorum",
      "An entry is committed only when a majority has it on disk."},
     {"committed_immutable", "A committed entry never changes."},

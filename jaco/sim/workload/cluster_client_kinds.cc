@@ -13,7 +13,17 @@ constexpr Duration kWatch = Seconds(4);
 
 ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options) {
   const Duration pause = options.client_pause;
-  const int with_keys = options.keys ? 1 : 0;
+  const int with_keys = options.keys && options.bulk_keys == 0 ? 1 : 0;
+  const int with_bulk = options.keys && options.bulk_keys > 0 ? 1 : 0;
+  bulk_writes = {
+      "bulk writes",
+      with_bulk,
+      Milliseconds(400),
+      {{"bulk-write", 40}, {"bulk-compact", 3}, {"bulk-defragment", 1}}};
+  bulk_reads = {"bulk reads",
+                with_bulk,
+                Milliseconds(400),
+                {{"bulk-list", 3}, {"bulk-watch", 1}}};
   // Backups are rare because one costs as much as hundreds of other operations.
   tokens = {"tokens",
             options.clients,
