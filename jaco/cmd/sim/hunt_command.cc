@@ -56,6 +56,7 @@ class HuntCommand final : public Command {
   int jobs_ = 1;
   bool keep_going_ = false;
   bool guided_ = false;
+  bool situations_ = false;
   std::string format_ = "text";
 
   HuntOptions options_;
@@ -80,8 +81,10 @@ cmd::CommandParser HuntCommand::AddTo(cmd::CommandParser& program) {
       .Between(1, 1024);
   parser.AddFlag("--keep-going", &keep_going_, "Continue after a failure");
   parser.AddFlag("--guided", &guided_,
-                 "Mutate the runs that reach new states (coverage-guided); "
+                 "Mutate the runs that reach rare situations or new states; "
                  "requires --save");
+  parser.AddFlag("--situations", &situations_,
+                 "List the rare situations and how many runs reached each");
   parser.Add("--save", &save_,
              "Save the scenario of each failure in this directory");
   parser.Add("-o,--output", &format_, "Set the output format: text or json")
@@ -271,6 +274,8 @@ void HuntCommand::PrintEnd(const HuntResult& result) {
     std::printf("%s\n", ResultJson(result, again).c_str());
     return;
   }
+  if (situations_)
+    std::fputs(SituationsText(result.situations).c_str(), stdout);
   if (result.failures.size() > 1) PrintCauses(GroupByCause(result.failures));
   PrintRates(result, stdout);
   const std::string shrink =

@@ -4,6 +4,8 @@
 
 #include <chrono>
 #include <deque>
+#include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -23,7 +25,7 @@ namespace {
 // The number of scenarios kept for mutation. The oldest are dropped first.
 constexpr size_t kParentsMax = 200;
 // One in this many runs uses a fresh seed, regardless of coverage.
-constexpr uint64_t kFreshOneIn = 3;
+constexpr uint64_t kFreshOneIn = 2;
 
 // One run in a separate process.
 struct GuidedTrial {
@@ -52,6 +54,8 @@ class GuidedHunter {
  private:
   bool Begin(GuidedTrial& trial);
   Scenario Draw();
+  const Scenario* RareParent();
+  void LearnSituations(const Scenario& scenario, const SituationCounts& hits);
   void Poll();
   void Read(GuidedTrial& trial);
   void OnEnd(GuidedTrial& trial);
@@ -66,6 +70,8 @@ class GuidedHunter {
   Prng prng_;
   std::set<uint64_t> states_;
   std::deque<Scenario> parents_;
+  // For each rare situation, a scenario that reached it.
+  std::map<size_t, std::shared_ptr<const Scenario>> rare_parents_;
   std::vector<GuidedTrial> trials_;
   bool stopping_ = false;
   HuntResult result_;
@@ -101,18 +107,47 @@ bool GuidedHunter::Begin(GuidedTrial& trial) {
     for (const uint64_t state : coverage.states()) {
       absl::StrAppend(&states, state, " ");
     }
-    Child::Write(fd, absl::StrCat(states, "\n",
-                                  Encode(MakeReport(trial.number, result))));
+    SeedReport report = MakeReport(trial.number, result);
+    report.situations = TakeSituationHits();
+    Child::Write(fd, absl::StrCat(states, "\n", Encode(report)));
   });
   return true;
 }
 
 Scenario GuidedHunter::Draw() {
   const bool fresh = parents_.empty() || prng_.Chance(1, kFreshOneIn);
-  const Scenario drawn = options_.scenario_of(options_.first + fresh_);
-  ++fresh_;
-  if (fresh) return drawn;
-  return Vary(parents_[prng_.Below(parents_.size())], drawn, prng_);
+  if (fresh) return options_.scenario_of(options_.first + fresh_++);
+  const Scenario* rare = prng_.Chance(3, 4) ? RareParent() : nullptr;
+  const Scenario& parent =
+      rare != nullptr ? *rare : parents_[prng_.Below(parents_.size())];
+  // The options and the seed select the features that clients use. Keeping them
+  // with new faults and operations reaches the same situation in other ways.
+  Scenario sibling = subject_.Draw(prng_.Next(), parent.options);
+  sibling.seed = parent.seed;
+  return prng_.Chance(1, 2) ? sibling : Vary(parent, sibling, prng_);
+}
+
+// Chooses a situation with a probability that is inverse to the number of runs
+// that have reached it, and returns its parent. Returns null if there is none.
+const Scenario* GuidedHunter::RareParent() {
+  const Scenario* chosen = nullptr;
+  uint64_t total = 0;
+  for (const auto& [situation, parent] : rare_parents_) {
+    const uint64_t weight = result_.seeds / result_.situations[situation];
+    total += weight;
+    if (prng_.Below(total) < weight) chosen = parent.get();
+  }
+  return chosen;
+}
+
+// The latest run replaces earlier ones, so that one unusual world cannot take
+// over the hunt.
+void GuidedHunter::LearnSituations(const Scenario& scenario,
+                                   const SituationCounts& hits) {
+  const auto shared = std::make_shared<const Scenario>(scenario);
+  for (size_t i = 0; i < hits.size(); ++i) {
+    if (hits[i] > 0) rare_parents_[i] = shared;
+  }
 }
 
 void GuidedHunter::Poll() {
@@ -145,6 +180,7 @@ void GuidedHunter::OnEnd(GuidedTrial& trial) {
     trial.child.Kill();  // The report is complete.
     report = DecodeReport(absl::StripSuffix(parts.second, "\n"));
     Learn(trial.scenario, parts.first);
+    LearnSituations(trial.scenario, report.situations);
   }
   Add(report, &result_);
   result_.states = states_.size();

@@ -1,5 +1,5 @@
-// A coverage-guided hunt. It mutates scenarios that reached new states, instead
-// of generating every run from scratch.
+// A coverage-guided hunt. It mutates scenarios that reached rare situations or
+// new states, instead of generating every run from scratch.
 
 #ifndef JACO_CMD_SIM_RUNNER_GUIDED_HUNT_H_
 #define JACO_CMD_SIM_RUNNER_GUIDED_HUNT_H_

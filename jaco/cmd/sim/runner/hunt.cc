@@ -34,6 +34,7 @@ class FirstMissing {
 
 void Add(const SeedReport& report, HuntResult* result) {
   ++result->seeds;
+  CountRun(report.situations, result->situations);
   result->events += report.events;
   result->operations += report.operations;
   result->crashes += report.crashes;
@@ -57,8 +58,10 @@ HuntResult Hunt(const Subject& subject, const HuntOptions& options,
                              options.last - options.first + 1)),
       .seconds_max = options.seconds_max,
       .run = [&](uint64_t seed) {
-        return MakeReport(seed, subject.Run(options.scenario_of(seed),
-                                            /*observer=*/nullptr));
+        SeedReport report = MakeReport(
+            seed, subject.Run(options.scenario_of(seed), /*observer=*/nullptr));
+        report.situations = TakeSituationHits();
+        return report;
       }};
   FirstMissing missing(options.first, runs.jobs);
   const auto take = [&](const SeedReport& report) {

@@ -42,6 +42,7 @@ struct HuntResult {
   uint64_t next = 0;         // The lowest seed that has not been run.
   bool interrupted = false;  // Whether the hunt stopped before its last seed.
   std::vector<SeedReport> failures;  // `Hunt` sorts these by seed.
+  SituationCounts situations;        // The number of runs that reached each.
 };
 
 // Adds one run to the totals.

@@ -56,8 +56,11 @@ std::string ResultJson(const HuntResult& result, const Reproduction& again) {
       ",\"wall_seconds\":", SecondsText(result.wall_ns), ",\"failures\":[",
       failures, "],\"causes\":[", causes,
       "],\"finished\":", result.interrupted ? "false" : "true",
-      ",\"next\":", result.next, ",\"states\":", result.states, ",\"hash\":\"",
-      absl::Hex(result.hash, absl::kZeroPad16), "\"}");
+      ",\"next\":", result.next, ",\"states\":", result.states,
+      result.situations.empty()
+          ? ""
+          : ",\"situations\":" + SituationsJson(result.situations),
+      ",\"hash\":\"", absl::Hex(result.hash, absl::kZeroPad16), "\"}");
 }
 
 void PrintFailure(const SeedReport& report, const std::string& again,

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "jaco/base/check.h"
 
@@ -170,17 +171,23 @@ std::string Encode(const SeedReport& report) {
                       report.hash, "\t", report.operations, "\t",
                       report.crashes, "\t", report.installs, "\t",
                       report.repairs, "\t", report.steps, "\t", report.walks,
-                      "\t", report.invariant, "\t", report.detail, "\n");
+                      "\t", absl::StrJoin(report.situations, " "), "\t",
+                      report.invariant, "\t", report.detail, "\n");
 }
 
 SeedReport DecodeReport(absl::string_view line) {
   const std::vector<std::string> fields =
-      absl::StrSplit(line, absl::MaxSplits('\t', 12));
-  JACO_CHECK(fields.size() == 13);
+      absl::StrSplit(line, absl::MaxSplits('\t', 13));
+  JACO_CHECK(fields.size() == 14);
+  SituationCounts situations;
+  for (const absl::string_view hits :
+       absl::StrSplit(fields[11], ' ', absl::SkipEmpty())) {
+    situations.push_back(std::stoull(std::string(hits)));
+  }
   return {.seed = std::stoull(fields[0]),
           .outcome = static_cast<Outcome>(std::stoi(fields[1])),
-          .invariant = fields[11],
-          .detail = fields[12],
+          .invariant = fields[12],
+          .detail = fields[13],
           .events = std::stoull(fields[2]),
           .simulated_ns = std::stoll(fields[3]),
           .hash = std::stoull(fields[4]),
@@ -189,7 +196,8 @@ SeedReport DecodeReport(absl::string_view line) {
           .installs = std::stoull(fields[7]),
           .repairs = std::stoull(fields[8]),
           .steps = std::stoull(fields[9]),
-          .walks = std::stoull(fields[10])};
+          .walks = std::stoull(fields[10]),
+          .situations = std::move(situations)};
 }
 
 }  // namespace jaco::sim

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "jaco/cmd/sim/runner/situations.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/run_result.h"
 
@@ -32,6 +33,7 @@ struct SeedReport {
   uint64_t walks = 0;     // Walks that finished within the fault phase.
   // The event during which a crash happened. `Encode` omits this field.
   EventLabel label;
+  SituationCounts situations = {};  // Set only in hunts.
 };
 SeedReport MakeReport(uint64_t seed, const RunResult& result);
 
