@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/sim/store/bulk_checks.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
@@ -182,6 +183,12 @@ void BulkWorkload::OnWatchResponse(
 bool BulkWorkload::Recover(Runner& runner) {
   constexpr int kWatches = 32;
   stream_ = nullptr;
+  // Without the voter policy, a server may be removed before it has announced
+  // its feature level. The cluster then never enables the key store.
+  if (world_.options().MembersChange() && !world_.options().voter_policy &&
+      !world_.checkers().state().machine().Has(fsm::Feature::kKeys)) {
+    return true;
+  }
   const auto write = [this] { Write(); };
   do {
     if (!Repeat(runner, write)) return false;
