@@ -56,13 +56,15 @@ class Simulation final : public Runner {
         bearer_(world_, workload_, scenario.operations),
         nemesis_(world_, scenario.faults),
         loss_(MakeStream(scenario.seed, Stream::kLoss)) {
-    if (scenario.options.keys && scenario.options.bulk_keys > 0) {
-      extras_.push_back(
-          std::make_unique<BulkWorkload>(world_, scenario.operations));
-    } else if (scenario.options.keys) {
+    if (scenario.options.keys && scenario.options.bulk_keys == 0) {
       keys_.emplace(world_, scenario.seed, scenario.operations);
     }
     if (scenario.options.integrity) integrity_.emplace(world_);
+    if (scenario.options.keys && scenario.options.bulk_keys > 0) {
+      extras_.push_back(std::make_unique<BulkWorkload>(
+          world_, scenario.operations,
+          integrity_.has_value() ? &*integrity_ : nullptr));
+    }
     if (scenario.options.hosts > 0) jobs_.emplace(world_, scenario.operations);
     if (scenario.options.variables)
       variables_.emplace(world_, scenario.operations);

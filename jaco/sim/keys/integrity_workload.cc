@@ -44,6 +44,11 @@ void IntegrityWorkload::FlipBit() {
   const auto number =
       static_cast<NodeNumber>(prng_.Between(1, world_.servers()));
   const absl::string_view store = prng_.Chance(2, 3) ? "keys" : "state";
+  Corrupt(number, store, prng_);
+}
+
+void IntegrityWorkload::Corrupt(NodeNumber number, absl::string_view store,
+                                Prng& prng) {
   // Corrupt only a store that can be repaired. The state store is rebuilt from
   // a snapshot, so no earlier fault may have corrupted the node's disk.
   const bool can_be_repaired = store == "keys"
@@ -51,7 +56,7 @@ void IntegrityWorkload::FlipBit() {
                                    : !ever_damaged_.contains(number);
   SimNode& node = world_.node(number);
   if (!can_be_repaired || !node.up() || node.doomed()) return;
-  const std::string path = FlipBitInTable(node.disk(), DataPath(store), prng_);
+  const std::string path = FlipBitInTable(node.disk(), DataPath(store), prng);
   if (path.empty()) return;
   false_alarms_.OnCorrupted(number, store);
   world_.trace().Show({EventKind::kLog, number},

@@ -38,6 +38,10 @@ class IntegrityWorkload {
   // it has been repaired.
   std::string Unrepaired();
 
+  // Flips a bit in a table file of `store`, "keys" or "state", if the node
+  // could repair that store.
+  void Corrupt(NodeNumber number, absl::string_view store, Prng& prng);
+
  private:
   void FlipBitLater();
   void FlipBit();

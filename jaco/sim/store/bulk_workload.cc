@@ -32,8 +32,10 @@ uint64_t BytesFromRocksDb() {
 }  // namespace
 
 BulkWorkload::BulkWorkload(World& world,
-                           const std::vector<Operation>& operations)
+                           const std::vector<Operation>& operations,
+                           IntegrityWorkload* integrity)
     : world_(world),
+      integrity_(integrity),
       model_(world.options().bulk_keys),
       writes_(operations, ClusterClientKinds(world.options()).bulk_writes),
       reads_(operations, ClusterClientKinds(world.options()).bulk_reads),
@@ -60,6 +62,12 @@ void BulkWorkload::AwaitRead() {
     Prng& prng = reader_.prng();
     reader_.TurnTo(static_cast<NodeNumber>(prng.Between(1, world_.servers())));
     if (operation.what == "bulk-list") return List(DrawPage());
+    if (operation.what == "bulk-corrupt" && integrity_ != nullptr) {
+      // Read the flipped bit before a scrub finds it.
+      integrity_->Corrupt(/*number=*/1, "keys", prng);
+      Watch(/*server=*/1, /*count=*/1, compacted_);
+      return AwaitRead();
+    }
     const int count = 1 << prng.Below(3);
     Watch(reader_.server(), count, DrawRevision(prng));
     AwaitRead();

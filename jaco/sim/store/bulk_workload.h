@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/sim/keys/etcd_port.h"
+#include "jaco/sim/keys/integrity_workload.h"
 #include "jaco/sim/keys/key_caller.h"
 #include "jaco/sim/runner.h"
 #include "jaco/sim/store/bulk_model.h"
@@ -24,8 +25,9 @@ namespace jaco::sim {
 
 class BulkWorkload final : public ExtraWorkload {
  public:
-  // No other client may write keys in `world`.
-  BulkWorkload(World& world, const std::vector<Operation>& operations);
+  // No other client may write keys in `world`. `integrity` may be null.
+  BulkWorkload(World& world, const std::vector<Operation>& operations,
+               IntegrityWorkload* integrity);
 
   void Finish() override { finishing_ = true; }
   bool Recover(Runner& runner) override;
@@ -55,6 +57,7 @@ class BulkWorkload final : public ExtraWorkload {
   bool Pause(Runner& runner, Duration time);
 
   World& world_;
+  IntegrityWorkload* const integrity_;
   BulkModel model_;
   OperationQueue writes_;
   OperationQueue reads_;

@@ -23,7 +23,7 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options) {
   bulk_reads = {"bulk reads",
                 with_bulk,
                 Milliseconds(400),
-                {{"bulk-list", 3}, {"bulk-watch", 1}}};
+                {{"bulk-list", 6}, {"bulk-watch", 2}, {"bulk-corrupt", 1}}};
   // Backups are rare because one costs as much as hundreds of other operations.
   tokens = {"tokens",
             options.clients,
