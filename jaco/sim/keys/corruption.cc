@@ -56,7 +56,10 @@ std::string FlipBitInTable(SimFileSystem& files, const std::string& directory,
   });
   if (tables.empty()) return "";
   const std::string& path = tables[prng.Below(tables.size())];
-  const uint64_t offset = prng.Below(files.Contents(path).size());
+  uint64_t offset = prng.Below(files.Contents(path).size());
+  // A scan reads the first block as it moves on from the previous file, where
+  // an error is easily lost.
+  if (offset % 3 == 0) offset %= 256;
   files.FlipBit(path, offset, static_cast<int>(prng.Below(8)));
   return path;
 }

@@ -56,6 +56,9 @@ void IntegrityWorkload::Corrupt(NodeNumber number, absl::string_view store,
                                    : !ever_damaged_.contains(number);
   SimNode& node = world_.node(number);
   if (!can_be_repaired || !node.up() || node.doomed()) return;
+  // Before the first write, there are no keys to lose and none are scrubbed.
+  if (store == "keys" && node.server()->state().keys_since().value() == 0)
+    return;
   const std::string path = FlipBitInTable(node.disk(), DataPath(store), prng);
   if (path.empty()) return;
   false_alarms_.OnCorrupted(number, store);

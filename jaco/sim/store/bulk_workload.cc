@@ -63,15 +63,30 @@ void BulkWorkload::AwaitRead() {
     reader_.TurnTo(static_cast<NodeNumber>(prng.Between(1, world_.servers())));
     if (operation.what == "bulk-list") return List(DrawPage());
     if (operation.what == "bulk-corrupt" && integrity_ != nullptr) {
-      // Read the flipped bit before a scrub finds it.
-      integrity_->Corrupt(/*number=*/1, "keys", prng);
-      Watch(/*server=*/1, /*count=*/1, compacted_);
-      return AwaitRead();
+      return WatchCorruptFiles();
     }
     const int count = 1 << prng.Below(3);
     Watch(reader_.server(), count, DrawRevision(prng));
     AwaitRead();
   });
+}
+
+// Defragmenting leaves one level of many files, none of them cached. The watch
+// then reads the flipped bit before a scrub finds it.
+void BulkWorkload::WatchCorruptFiles() {
+  constexpr NodeNumber kServer = 1;  // See World::MayRotKeys.
+  reader_.TurnTo(kServer);
+  reader_.Call("/etcdserverpb.Maintenance/Defragment",
+               etcdserverpb::DefragmentRequest(),
+               world_.options().client_timeout,
+               [this](const Message*, const absl::Status&) {
+                 reader_.Sleep(Duration(), [this] {
+                   if (finishing_) return;
+                   integrity_->Corrupt(kServer, "keys", reader_.prng());
+                   Watch(kServer, /*count=*/1, compacted_);
+                   AwaitRead();
+                 });
+               });
 }
 
 void BulkWorkload::Write() {

@@ -35,6 +35,7 @@ class BulkWorkload final : public ExtraWorkload {
  private:
   void AwaitWrite();
   void AwaitRead();
+  void WatchCorruptFiles();
   void Write();
   void Compact();
   void Defragment();
