@@ -8,20 +8,13 @@
 
 namespace jaco::raft {
 
-Log::Log(EntryId start, std::vector<EntryPtr> entries) : start_(start) {
+Log::Log(EntryId start, std::vector<EntryPtr> entries)
+    : start_(start), last_(start) {
   for (EntryPtr& entry : entries) Append(std::move(entry));
 }
 
-std::optional<Term> Log::TermAt(LogIndex index) const {
-  if (index == start_.index) return start_.term;
-  if (index < start_.index || index > start_.index + entries_.size()) {
-    return std::nullopt;
-  }
-  return entries_[index - start_.index - 1]->id.term;
-}
-
 const EntryPtr& Log::At(LogIndex index) const {
-  JACO_CHECK(index > start_.index && index <= start_.index + entries_.size());
+  JACO_CHECK(index > start_.index && index <= last_.index);
   return entries_[index - start_.index - 1];
 }
 
@@ -29,12 +22,14 @@ void Log::Append(EntryPtr entry) {
   const EntryId end = last();
   JACO_CHECK(entry->id.index == end.index.Next());
   JACO_CHECK(entry->id.term >= end.term);
+  last_ = entry->id;
   entries_.push_back(std::move(entry));
 }
 
 void Log::TruncateFrom(LogIndex index) {
   JACO_CHECK(index > start_.index && index <= last().index);
   entries_.resize(index - start_.index - 1);
+  last_ = entries_.empty() ? start_ : entries_.back()->id;
 }
 
 void Log::CompactTo(LogIndex index, std::vector<EntryPtr>* dropped) {
@@ -51,7 +46,7 @@ void Log::CompactTo(LogIndex index, std::vector<EntryPtr>* dropped) {
 }
 
 void Log::Reset(EntryId start) {
-  start_ = start;
+  start_ = last_ = start;
   entries_.clear();
 }
 

@@ -20,12 +20,15 @@ class Log {
   Log(EntryId start, std::vector<EntryPtr> entries);
 
   EntryId start() const { return start_; }
-  EntryId last() const {
-    return entries_.empty() ? start_ : entries_.back()->id;
-  }
+  EntryId last() const { return last_; }
 
   // The term of the entry at `index`; nullopt outside [start, last].
-  std::optional<Term> TermAt(LogIndex index) const;
+  std::optional<Term> TermAt(LogIndex index) const {
+    if (index == last_.index) return last_.term;
+    if (index < start_.index || index > last_.index) return std::nullopt;
+    if (index == start_.index) return start_.term;
+    return entries_[index - start_.index - 1]->id.term;
+  }
   bool Contains(const EntryId& id) const { return TermAt(id.index) == id.term; }
   // `index` in (start, last].
   const EntryPtr& At(LogIndex index) const;
@@ -52,6 +55,7 @@ class Log {
 
  private:
   EntryId start_;
+  EntryId last_;  // Equal to `start_` if there are no entries.
   std::deque<EntryPtr> entries_;
 };
 
