@@ -189,8 +189,9 @@ void TokenService::List(const Caller& /*caller*/,
 ListTokensResponse TokenService::All() const {
   ListTokensResponse response;
   response.index = node_->state().applied().value();
-  for (const auto& [identity, token] :
-       node_->state().Get<fsm::TokenState>().tokens()) {
+  const auto& tokens = node_->state().Get<fsm::TokenState>().tokens();
+  response.tokens.reserve(tokens.size());
+  for (const auto& [identity, token] : tokens) {
     response.tokens.push_back(
         {.identity = identity,
          .issued_at = absl::FromUnixMillis(token.issued_at_unix_ms()),

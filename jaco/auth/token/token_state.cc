@@ -65,8 +65,18 @@ const Token* TokenTable::FindByHash(absl::string_view hash) const {
   return it == by_hash_.end() ? nullptr : it->second;
 }
 
+const std::map<std::string, const Token*>& TokenTable::by_accessor() const {
+  if (by_accessor_.has_value()) return *by_accessor_;
+  by_accessor_.emplace();
+  for (const auto& [identity, token] : rows()) {
+    if (token.revoked_at_unix_ms() != 0) continue;
+    by_accessor_->emplace(AccessorOf(token), &token);
+  }
+  return *by_accessor_;
+}
+
 const Token* TokenTable::FirstRevoked() const {
-  return revoked_.empty() ? nullptr : Find(revoked_.begin()->second);
+  return revoked_.empty() ? nullptr : revoked_.begin()->second;
 }
 
 const Token* TokenTable::FirstToExpire() const {
@@ -95,10 +105,10 @@ void TokenTable::OnPut(const Token& token) {
   by_hash_.emplace(token.hash(), &token);
   if (!token.former_hash().empty())
     by_hash_.emplace(token.former_hash(), &token);
-  if (token.revoked_at_unix_ms() == 0)
-    by_accessor_.emplace(AccessorOf(token), &token);
+  if (by_accessor_.has_value() && token.revoked_at_unix_ms() == 0)
+    by_accessor_->emplace(AccessorOf(token), &token);
   if (token.revoked_at_unix_ms() != 0) {
-    revoked_.emplace(token.modify_index(), token.identity());
+    revoked_.emplace(std::pair(token.modify_index(), token.identity()), &token);
   } else if (token.expires_at_unix_ms() != 0) {
     ends_.emplace(token.expires_at_unix_ms(), token.identity());
   }
@@ -107,7 +117,7 @@ void TokenTable::OnPut(const Token& token) {
 void TokenTable::OnRemove(const Token& token) {
   by_hash_.erase(token.hash());
   by_hash_.erase(token.former_hash());
-  by_accessor_.erase(AccessorOf(token));
+  if (by_accessor_.has_value()) by_accessor_->erase(AccessorOf(token));
   revoked_.erase({token.modify_index(), token.identity()});
   ends_.erase({token.expires_at_unix_ms(), token.identity()});
 }

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -38,9 +39,7 @@ class TokenTable final : public Table<Token> {
 
   // Returns the token whose current or previous secret has `hash`, or null.
   const Token* FindByHash(absl::string_view hash) const;
-  const std::map<std::string, const Token*>& by_accessor() const {
-    return by_accessor_;
-  }
+  const std::map<std::string, const Token*>& by_accessor() const;
   // Returns the token that was revoked first, or null if none is revoked.
   const Token* FirstRevoked() const;
   size_t revoked() const { return revoked_.size(); }
@@ -58,9 +57,10 @@ class TokenTable final : public Table<Token> {
 
   // Used only for lookups, so its nondeterministic order does not matter.
   absl::flat_hash_map<absl::string_view, const Token*> by_hash_;
-  std::map<std::string, const Token*> by_accessor_;  // omits revoked tokens
+  // Built on first use. Omits revoked tokens.
+  mutable std::optional<std::map<std::string, const Token*>> by_accessor_;
   // Revoked tokens, ordered by the log index of their revocation.
-  std::set<std::pair<uint64_t, std::string>> revoked_;
+  std::map<std::pair<uint64_t, std::string>, const Token*> revoked_;
   // Unrevoked tokens, ordered by expiry time.
   std::set<std::pair<int64_t, std::string>> ends_;
 };
