@@ -287,7 +287,10 @@ void ClusterState::NotifyWatchers(size_t first) const {
   const absl::Span<const RowChange> all(tables_.rows().changes());
   for (const Watch& watch : watches_) {
     const auto is_seen = [&watch](const RowChange& change) {
-      return absl::StartsWith(change.key(), watch.prefix);
+      // Most keys differ in the first byte, which is cheaper to compare.
+      return watch.prefix.empty() ||
+             (change.key()[0] == watch.prefix[0] &&
+              absl::StartsWith(change.key(), watch.prefix));
     };
     absl::Span<const RowChange> seen = all.subspan(first);
     std::vector<RowChange> some;

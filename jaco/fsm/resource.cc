@@ -5,7 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/descriptor.h"
+#include "google/protobuf/io/coded_stream.h"
 #include "google/protobuf/unknown_field_set.h"
+#include "google/protobuf/wire_format_lite.h"
 #include "jaco/base/check.h"
 
 namespace jaco::fsm {
@@ -53,6 +55,46 @@ bool HasKnownContent(const Message& message) {
                      [&message](const FieldDescriptor* field) {
                        return IsKnownField(message, field);
                      });
+}
+
+// Returns true if `bytes`, which parse as `type`, certainly have only known
+// content. This is several times faster than HasKnownContent, which decides all
+// other cases.
+bool IsPlainlyKnown(absl::string_view bytes,
+                    const google::protobuf::Descriptor& type) {
+  using Wire = google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::CodedInputStream input(
+      reinterpret_cast<const uint8_t*>(bytes.data()),
+      static_cast<int>(bytes.size()));
+  while (const uint32_t tag = input.ReadTag()) {
+    const FieldDescriptor* field =
+        type.FindFieldByNumber(Wire::GetTagFieldNumber(tag));
+    if (field == nullptr) return false;
+    const auto kind = static_cast<Wire::FieldType>(field->type());
+    if (Wire::GetTagWireType(tag) != Wire::WireTypeForFieldType(kind))
+      return false;
+    int number = 0;
+    bool is_known = false;
+    if (kind == Wire::TYPE_MESSAGE) {
+      is_known = input.ReadVarintSizeAsInt(&number) &&
+                 IsPlainlyKnown(bytes.substr(input.CurrentPosition(), number),
+                                *field->message_type()) &&
+                 input.Skip(number);
+    } else if (kind == Wire::TYPE_ENUM) {
+      is_known = input.ReadVarintSizeAsInt(&number) &&
+                 field->enum_type()->FindValueByNumber(number) != nullptr;
+    } else {
+      is_known = Wire::SkipField(&input, tag);
+    }
+    if (!is_known) return false;
+  }
+  return input.ConsumedEntireMessage();
+}
+
+// `message` must have been parsed from `bytes`.
+bool IsKnownCommand(absl::string_view bytes, const Message& message) {
+  return IsPlainlyKnown(bytes, *message.GetDescriptor()) ||
+         HasKnownContent(message);
 }
 
 // Returns the payload that is not declared in command.proto, or null if there
@@ -103,7 +145,7 @@ absl::Status Commands::Read(absl::string_view bytes, Command* command) const {
     return absl::FailedPreconditionError("does not parse");
   }
   if (command->payload_case() != Command::PAYLOAD_NOT_SET) {
-    return HasKnownContent(*command) ? absl::OkStatus() : newer();
+    return IsKnownCommand(bytes, *command) ? absl::OkStatus() : newer();
   }
   const UnknownField* foreign = ForeignPayload(*command);
   if (foreign == nullptr) return newer();
@@ -113,7 +155,9 @@ absl::Status Commands::Read(absl::string_view bytes, Command* command) const {
   if (!Parse(foreign->length_delimited(), payload.get())) {
     return absl::FailedPreconditionError("does not parse");
   }
-  return HasKnownContent(*payload) ? absl::OkStatus() : newer();
+  return IsKnownCommand(foreign->length_delimited(), *payload)
+             ? absl::OkStatus()
+             : newer();
 }
 
 absl::StatusOr<std::string> Commands::Run(const CommandContext& context,

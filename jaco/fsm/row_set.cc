@@ -65,7 +65,8 @@ RowSet::View RowSet::TakeView() const {
 
 RowSet::Chunks::iterator RowSet::OpenChunk(absl::string_view key) {
   if (chunks_.empty()) chunks_[""] = {std::make_shared<Chunk>(), views_};
-  const auto it = std::prev(chunks_.upper_bound(key));
+  auto it = std::prev(chunks_.end());
+  if (key < it->first) it = std::prev(chunks_.upper_bound(key));
   Holder& holder = it->second;
   if (holder.views != views_) {
     holder.chunk = std::make_shared<Chunk>(*holder.chunk);
@@ -150,11 +151,13 @@ Digest RowSet::digest() const {
 std::vector<RowEdit> RowSet::TakeEdits() {
   std::vector<RowEdit> edits;
   edits.reserve(changes_.size());
-  for (const RowChange& change : std::exchange(changes_, {})) {
+  for (const RowChange& change : changes_) {
     std::optional<std::string> value;
     if (change.after != nullptr) value = change.after->second;
     edits.emplace_back(change.key(), std::move(value));
   }
+  changes_.clear();
+  if (changes_.capacity() > kChunkRows) changes_.shrink_to_fit();
   return edits;
 }
 

@@ -132,7 +132,9 @@ class Table : public AnyTable {
     if (status.ok()) status = CheckLoaded(message);
     if (!status.ok()) return status;
     Key key = RowTraits<Row>::KeyOf(message);
-    OnPut(rows_.emplace(std::move(key), std::move(message)).first->second);
+    // Rows are loaded in ascending order.
+    OnPut(rows_.emplace_hint(rows_.end(), std::move(key), std::move(message))
+              ->second);
     return absl::OkStatus();
   }
 

@@ -42,7 +42,8 @@ bool IsNameByte(char c) {
 }
 
 bool IsLowerHex(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+  const auto byte = static_cast<unsigned char>(c);
+  return absl::ascii_isxdigit(byte) && !absl::ascii_isupper(byte);
 }
 
 }  // namespace
