@@ -17,6 +17,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -47,6 +48,8 @@ constexpr char kRowPrefix = 'r';
 
 // Flushed by itself once this much is waiting.
 constexpr uint64_t kUnflushedBytesMax = uint64_t{4} << 20;
+// Counted for each write, even if it only advances the applied index.
+constexpr uint64_t kWriteOverheadBytes = 40;
 constexpr size_t kCacheBytes = size_t{1} << 20;
 
 // Flushes fail in the background, where no caller sees their status.
@@ -143,6 +146,7 @@ class RocksDbStateStore final : public StateStore {
   // Completes Open and OpenReadOnly, given RocksDB's result.
   absl::Status FinishOpening(rocksdb::Status status);
   absl::Status ReadApplied();
+  absl::Status WritePending();
   // Checks that a scan has returned all rows, and starts to track them.
   absl::Status Verify(const StoredState& state);
   absl::Status Translate(const rocksdb::Status& status) const;
@@ -156,6 +160,9 @@ class RocksDbStateStore final : public StateStore {
   absl::Status failed_;
   std::optional<StateChecksumTracker> tracker_;  // nullopt before Load
 
+  // The latest change to each row that RocksDB does not have yet. Nothing is
+  // durable before a flush, and one sorted batch is much cheaper than many.
+  std::map<std::string, std::optional<std::string>> pending_;
   raft::LogIndex applied_;
   raft::LogIndex durable_;
   uint64_t unflushed_bytes_ = 0;
@@ -204,6 +211,7 @@ absl::Status RocksDbStateStore::ReadApplied() {
 
 absl::StatusOr<StoredState> RocksDbStateStore::Load() {
   if (!failed_.ok()) return failed_;
+  if (absl::Status written = WritePending(); !written.ok()) return written;
   rocksdb::ReadOptions options = ScanOptions();
   options.fill_cache = false;
   std::unique_ptr<rocksdb::Iterator> iterator(db_->NewIterator(options));
@@ -267,34 +275,44 @@ absl::Status RocksDbStateStore::Write(absl::Span<const RowChange> changes,
   if (!tracker_.has_value()) {
     if (absl::Status loaded = Load().status(); !loaded.ok()) return loaded;
   }
-  rocksdb::WriteBatch batch;
-  rocksdb::Status status = batch.Put(kMetaKey, EncodeAppliedRow(applied));
-  std::string key;
   for (const RowChange& change : changes) {
+    pending_[change.key] = change.value;
+    unflushed_bytes_ += change.key.size() +
+                        (change.value.has_value() ? change.value->size() : 0);
+  }
+  unflushed_bytes_ += kWriteOverheadBytes;
+  applied_ = applied;
+  return unflushed_bytes_ < kUnflushedBytesMax ? absl::OkStatus() : Flush();
+}
+
+absl::Status RocksDbStateStore::WritePending() {
+  if (unflushed_bytes_ == 0) return absl::OkStatus();
+  rocksdb::WriteBatch batch;
+  rocksdb::Status status = batch.Put(kMetaKey, EncodeAppliedRow(applied_));
+  std::string key;
+  for (const auto& [name, value] : std::exchange(pending_, {})) {
     if (!status.ok()) break;
     key.assign(1, kRowPrefix);
-    key += change.key;
-    if (change.value.has_value()) {
-      status = batch.Put(key, *change.value);
-      tracker_->Put(change.key, *change.value);
+    key += name;
+    if (value.has_value()) {
+      status = batch.Put(key, *value);
+      tracker_->Put(name, *value);
     } else {
       status = batch.Delete(key);
-      tracker_->Remove(change.key);
+      tracker_->Remove(name);
     }
   }
   rocksdb::WriteOptions options;
   options.disableWAL = true;
   options.no_slowdown = true;
   if (status.ok()) status = db_->Write(options, &batch);
-  if (absl::Status done = Finish(status); !done.ok()) return done;
-  applied_ = applied;
-  unflushed_bytes_ += batch.GetDataSize();
-  return unflushed_bytes_ < kUnflushedBytesMax ? absl::OkStatus() : Flush();
+  return Finish(status);
 }
 
 absl::Status RocksDbStateStore::Flush() {
   if (!failed_.ok()) return failed_;
   if (durable_ == applied_ && unflushed_bytes_ == 0) return absl::OkStatus();
+  if (absl::Status written = WritePending(); !written.ok()) return written;
   recorded_ = tracker_->At(applied_);
   rocksdb::FlushOptions options;
   options.wait = false;  // for the queue that Finish runs
