@@ -20,8 +20,9 @@ SimClock::SimClock(const EventQueue& queue, const ClockError& error)
 
 Instant SimClock::Now() const {
   const int64_t world = queue_.now().nanoseconds();
-  const int64_t drift = static_cast<int64_t>(static_cast<__int128>(world) *
-                                             error_.drift_ppm / kMillion);
+  // Split to avoid both an overflow and a slow 128-bit division.
+  const int64_t drift = world / kMillion * error_.drift_ppm +
+                        world % kMillion * error_.drift_ppm / kMillion;
   return Instant::FromNanoseconds(world + drift) + error_.origin;
 }
 

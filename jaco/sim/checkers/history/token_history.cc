@@ -20,7 +20,12 @@ bool IsRevoked(const server::TokenInfo& info) {
 
 TokenHistory::Identity TokenHistory::NewIdentity(std::string name) {
   const auto identity = static_cast<Identity>(tokens_.size());
-  by_name_.emplace(name, identity);
+  const auto is_before = [&](Identity other) {
+    return tokens_[other].name < name;
+  };
+  by_name_.insert(
+      std::partition_point(by_name_.begin(), by_name_.end(), is_before),
+      identity);
   tokens_.push_back({.name = std::move(name)});
   return identity;
 }
@@ -110,12 +115,16 @@ void TokenHistory::OnListed(const server::ListTokensResponse& list,
   }
   CheckMemory(memory, findings);
   auto shown = list.tokens.begin();
-  for (const auto& [name, identity] : by_name_) {
-    // Both are in the order of names. What is not ours is the founding's.
-    while (shown != list.tokens.end() && shown->identity < name) ++shown;
+  for (const Identity identity : by_name_) {
     Token& token = tokens_[identity];
-    if (shown != list.tokens.end() && shown->identity == name) {
-      CheckListed(token, *shown, list.index, called, now, findings);
+    // Both are in the order of names. What is not ours is the founding's.
+    int order = 1;
+    for (; shown != list.tokens.end(); ++shown) {
+      order = shown->identity.compare(token.name);
+      if (order >= 0) break;
+    }
+    if (order == 0) {
+      CheckListed(token, *shown++, list.index, called, now, findings);
     } else {
       CheckMissing(token, memory, list.index, called, findings);
     }

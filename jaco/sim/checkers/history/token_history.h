@@ -22,7 +22,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -151,7 +150,7 @@ class TokenHistory {
   uint64_t revocations_ = 0;    // that there may have been, of all tokens
   uint64_t known_revoked_ = 0;  // tokens that surely were
   std::vector<Token> tokens_;
-  std::map<std::string, Identity> by_name_;
+  std::vector<Identity> by_name_;  // sorted
   std::vector<Mark> marks_;
 };
 
