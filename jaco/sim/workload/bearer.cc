@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "jaco/base/error.h"
 #include "jaco/base/prng.h"
@@ -54,6 +55,42 @@ void Bearer::Begin(const Operation& operation) {
                           });
 }
 
+TokenCall Bearer::BeginCall(TokenHistory::Identity identity,
+                            NodeNumber server) {
+  const auto idle =
+      absl::c_find_if(tracks_, [this](const std::optional<Instant>& since) {
+        return !since.has_value() ||
+               *since + world_.options().client_timeout < world_.now();
+      });
+  const TokenCall call{.client_kind = "token bearer",
+                       .client = static_cast<uint32_t>(idle - tracks_.begin()),
+                       .verb = "authenticate with",
+                       .identity = identity,
+                       .from = world_.now()};
+  if (idle == tracks_.end()) tracks_.emplace_back();
+  Trace& trace = world_.trace();
+  if (trace.watched()) {
+    if (tracks_[call.client].has_value()) {
+      trace.ShowOn(call.Track(), EventKind::kReturn, kWorld, "no response");
+    }
+    trace.ShowOn(call.Track(), EventKind::kInvoke, server,
+                 workload_.history().RequestText(call));
+  }
+  tracks_[call.client] = call.from;
+  return call;
+}
+
+void Bearer::EndCall(TokenCall call, NodeNumber server,
+                     absl::string_view outcome) {
+  call.until = world_.now();
+  call.outcome = outcome;
+  workload_.history().BeginResponse(call);
+  if (tracks_[call.client] != call.from) return;
+  tracks_[call.client].reset();
+  if (!world_.trace().watched()) return;
+  world_.trace().ShowOn(call.Track(), EventKind::kReturn, server, outcome);
+}
+
 void Bearer::Show(size_t secret, NodeNumber server, bool stale) {
   if (!world_.node(server).up()) return;
   const uint32_t number = ++shows_;
@@ -61,15 +98,17 @@ void Bearer::Show(size_t secret, NodeNumber server, bool stale) {
   const Workload::Secret& shown = workload_.secrets()[secret];
   world_.trace().Note({EventKind::kCall, server, kWorld, number},
                       stale ? "show stale" : "show");
+  const TokenCall call = BeginCall(shown.identity, server);
   server::Server& shown_to = *world_.node(server).server();
   const uint64_t applied = shown_to.state().applied().value();
   shown_to.Authenticate(
       shown.token, stale,
-      [this, identity = shown.identity, number, server, stale, applied,
-       called](const absl::StatusOr<server::Caller>& caller) {
+      [this, identity = shown.identity, number, server, stale, applied, called,
+       call](const absl::StatusOr<server::Caller>& caller) {
         const absl::string_view said =
             caller.ok() ? "ok" : ErrorCodeName(CodeOf(caller.status()));
         world_.trace().Note({EventKind::kReply, server, kWorld, number}, said);
+        EndCall(call, server, said);
         Shown result = Shown::kAccepted;
         if (said == ErrorCodeName(ErrorCode::kTokenRevoked)) {
           result = Shown::kRevoked;

@@ -5,8 +5,12 @@
 #define JACO_SIM_WORKLOAD_BEARER_H_
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
+#include "absl/strings/string_view.h"
+#include "jaco/base/time.h"
+#include "jaco/sim/checkers/history/token_call.h"
 #include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/workload/workload.h"
@@ -33,6 +37,9 @@ class Bearer {
   void Rest();
   void Begin(const Operation& operation);
   void Show(size_t secret, NodeNumber server, bool stale);
+  // These show a call on a track that has no other call in progress.
+  TokenCall BeginCall(TokenHistory::Identity identity, NodeNumber server);
+  void EndCall(TokenCall call, NodeNumber server, absl::string_view outcome);
 
   World& world_;
   Workload& workload_;
@@ -40,6 +47,9 @@ class Bearer {
   OperationQueue agenda_;
   uint32_t shows_ = 0;
   uint64_t answers_ = 0;
+  // For each track, the start of its call in progress. A track is reused after
+  // the client timeout, because a server that crashes never responds.
+  std::vector<std::optional<Instant>> tracks_;
 };
 
 }  // namespace jaco::sim

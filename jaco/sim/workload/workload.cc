@@ -142,8 +142,15 @@ void Workload::MakeCall(CallNumber number) {
   const bool wanted = clients_[call.client].call == number;
   if (!wanted) return;
   if (!world_.node(call.server).up()) return Retry(call.client);
-  world_.trace().NoteAs({EventKind::kCall, call.server, kWorld, number}, {},
-                        world_.trace().watched() ? Describe(call) : "");
+  Trace& trace = world_.trace();
+  const std::string request =
+      trace.watched() ? history_.RequestText(Describe(call)) : "";
+  trace.NoteAs({EventKind::kCall, call.server, kWorld, number}, {}, request);
+  if (trace.watched()) {
+    trace.ShowOn(Describe(call).Track(), EventKind::kInvoke, call.server,
+                 request);
+  }
+  call.called_at = world_.now();
   call.called = Now();
   call.open = true;
   ++open_calls_;
@@ -159,18 +166,38 @@ void Workload::MakeCall(CallNumber number) {
   }
 }
 
-std::string Workload::Describe(const Call& call) const {
-  switch (call.kind) {
-    case OpKind::kIssue:
-      return "issue " + history_.name(call.identity);
-    case OpKind::kRevoke:
-      return "revoke " + history_.name(call.identity);
-    case OpKind::kList:
-      return "list";
-    case OpKind::kBackup:
-      return "backup";
+TokenCall Workload::Describe(const Call& call) {
+  static constexpr absl::string_view kVerbs[] = {"issue", "revoke", "list",
+                                                 "backup"};
+  TokenCall described{.client_kind = "token client",
+                      .client = call.client,
+                      .verb = kVerbs[static_cast<size_t>(call.kind)],
+                      .from = call.called_at};
+  if (call.kind == OpKind::kIssue || call.kind == OpKind::kRevoke) {
+    described.identity = call.identity;
   }
-  return "";
+  return described;
+}
+
+void Workload::BeginResponse(const Call& call, absl::string_view outcome,
+                             uint64_t index) {
+  TokenCall described = Describe(call);
+  described.until = world_.now();
+  described.outcome = outcome;
+  described.index = index;
+  history_.BeginResponse(described);
+  const CallNumber awaited = clients_[call.client].call;
+  if (world_.trace().watched() && awaited != kNoCall &&
+      &calls_[awaited] == &call) {
+    world_.trace().ShowOn(described.Track(), EventKind::kReturn, call.server,
+                          described.ResponseText());
+  }
+}
+
+void Workload::ShowNoResponse(const Call& call) {
+  if (!call.open || !world_.trace().watched()) return;
+  world_.trace().ShowOn(Describe(call).Track(), EventKind::kReturn, call.server,
+                        "no response");
 }
 
 void Workload::CallIssue(CallNumber number) {
@@ -260,18 +287,21 @@ void Workload::OnReply(CallNumber number,
 void Workload::OnResponse(const Call& call,
                           const server::IssueTokenResponse& response) {
   secrets_.push_back({call.identity, response.token});
+  BeginResponse(call, "ok", response.index);
   history_.OnIssued(call.identity, response.index, call.called, Now(),
                     world_.findings());
 }
 
 void Workload::OnResponse(const Call& call,
                           const server::RevokeTokenResponse& response) {
+  BeginResponse(call, "ok", response.index);
   history_.OnRevoked(call.identity, response.index, call.called, Now(),
                      world_.findings());
 }
 
 void Workload::OnResponse(const Call& call,
                           const server::ListTokensResponse& response) {
+  BeginResponse(call, "ok", response.index);
   history_.OnListed(response, call.called, Now(), world_.findings());
 }
 
@@ -279,6 +309,7 @@ void Workload::OnResponse(const Call& call,
 void Workload::OnResponse(const Call& call,
                           const server::ArchiveResponse& response) {
   const auto list = TokensIn(response.archive);
+  BeginResponse(call, "ok", list.ok() ? list->index : 0);
   if (!list.ok()) {
     world_.findings().Report(
         "backup_is_whole",
@@ -289,6 +320,7 @@ void Workload::OnResponse(const Call& call,
 }
 
 bool Workload::OnError(const Call& call, const absl::Status& status) {
+  BeginResponse(call, ErrorCodeName(CodeOf(status)));
   switch (CodeOf(status)) {
     case ErrorCode::kTokenExists:
       history_.OnTokenExists(call.identity, Now(), world_.findings());
@@ -303,6 +335,7 @@ bool Workload::OnError(const Call& call, const absl::Status& status) {
 
 void Workload::Retry(uint32_t number) {
   Client& client = clients_[number];
+  if (client.call != kNoCall) ShowNoResponse(calls_[client.call]);
   client.call = kNoCall;
   world_.queue().Cancel(client.timeout);
   if (client.attempts >= kAttemptsMax && !finishing_) {
@@ -332,9 +365,9 @@ void Workload::OnDown(NodeNumber server) {
   for (CallNumber i = 0; i < calls_.size(); ++i) {
     Call& call = calls_[i];
     if (!call.open || call.server != server) continue;
+    if (clients_[call.client].call == i) Retry(call.client);
     call.open = false;
     --open_calls_;
-    if (clients_[call.client].call == i) Retry(call.client);
   }
 }
 

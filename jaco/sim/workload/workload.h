@@ -9,11 +9,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "jaco/auth/token/tokens.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
 #include "jaco/ops/backup/backup_api.h"
 #include "jaco/server/api.h"
+#include "jaco/sim/checkers/history/token_call.h"
 #include "jaco/sim/checkers/history/token_history.h"
 #include "jaco/sim/checkers/state_limits.h"
 #include "jaco/sim/env/event_queue.h"
@@ -79,10 +81,15 @@ class Workload {
     TokenHistory::Identity identity;
     bool open = false;  // a server owes an answer
     Moment called = 0;
+    Instant called_at;
   };
 
-  // As "issue t5".
-  std::string Describe(const Call& call) const;
+  static TokenCall Describe(const Call& call);
+  // Describes a response to the history and, if the client still waits for it,
+  // on the client's track.
+  void BeginResponse(const Call& call, absl::string_view outcome,
+                     uint64_t index = 0);
+  void ShowNoResponse(const Call& call);
   void Rest(uint32_t client);
   void BeginOperation(uint32_t client, const Operation& operation);
   void Begin(uint32_t client);

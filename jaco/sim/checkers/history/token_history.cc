@@ -30,6 +30,40 @@ TokenHistory::Identity TokenHistory::NewIdentity(std::string name) {
   return identity;
 }
 
+std::string TokenHistory::RequestText(const TokenCall& call) const {
+  if (!call.identity.has_value()) return std::string(call.verb);
+  return absl::StrCat(call.verb, " ", name(*call.identity));
+}
+
+void TokenHistory::Prove(Change& change, Moment now) const {
+  if (change.since <= now) return;
+  change.since = now;
+  change.proof = responses_.size();
+}
+
+std::vector<Evidence> TokenHistory::Cite(ResponseNumber response,
+                                         absl::string_view remark) const {
+  if (response == kNoResponse) return {};
+  const TokenCall& call = responses_[response - 1];
+  return {{call.Track(), call.from, call.until,
+           absl::StrCat(RequestText(call), " -> ", call.ResponseText(),
+                        remark.empty() ? "" : ", ", remark)}};
+}
+
+std::vector<Evidence> TokenHistory::Cite(const Token& token,
+                                         const Change& change) const {
+  return Cite(change.proof, absl::StrCat("which shows that ", token.name,
+                                         " was ", change.verb));
+}
+
+std::vector<Evidence> TokenHistory::Contradict(std::vector<Evidence> earlier,
+                                               absl::string_view remark) const {
+  for (Evidence& current : Cite(responses_.size(), remark)) {
+    earlier.push_back(std::move(current));
+  }
+  return earlier;
+}
+
 void TokenHistory::OnIssueCall(Identity identity) {
   Token& token = tokens_[identity];
   revocations_ -= token.Revocations();
@@ -52,7 +86,7 @@ void TokenHistory::OnLongTime() {
 
 void TokenHistory::LearnRevoked(Token& token, Moment now) {
   if (token.revocation.since == kNever) ++known_revoked_;
-  token.revocation.since = std::min(token.revocation.since, now);
+  Prove(token.revocation, now);
 }
 
 void TokenHistory::OnIssued(Identity identity, uint64_t index, Moment called,
@@ -63,7 +97,8 @@ void TokenHistory::OnIssued(Identity identity, uint64_t index, Moment called,
     findings.Report(
         kLinearizability,
         absl::StrCat("token ", token.name,
-                     " was issued a second time, at index ", index));
+                     " was issued a second time, at index ", index),
+        Contradict(Cite(token, token.issue), "although the token exists"));
   }
   token.issued = true;
   Learn(token, token.issue, index, now, findings);
@@ -74,22 +109,24 @@ void TokenHistory::OnTokenExists(Identity identity, Moment now,
                                  Findings& findings) {
   // The call that is answered did not issue it; some other has to.
   Token& token = tokens_[identity];
-  token.issue.since = std::min(token.issue.since, now);
+  Prove(token.issue, now);
   if (token.issue.calls > 1) return;
   findings.Report(
       kLinearizability,
-      absl::StrCat("token ", token.name, " exists before it was issued"));
+      absl::StrCat("token ", token.name, " exists before it was issued"),
+      Contradict({}, "although no other call issued it"));
 }
 
 void TokenHistory::OnRevoked(Identity identity, uint64_t index, Moment called,
                              Moment now, Findings& findings) {
   Token& token = tokens_[identity];
   if (token.issue.calls == 0) {
-    findings.Report(kLinearizability,
-                    absl::StrCat("token ", token.name,
-                                 " was revoked before it was issued"));
+    findings.Report(
+        kLinearizability,
+        absl::StrCat("token ", token.name, " was revoked before it was issued"),
+        Contradict({}, "although no call issued it"));
   }
-  token.issue.since = std::min(token.issue.since, now);
+  Prove(token.issue, now);
   LearnRevoked(token, now);
   token.revocation.by_index = std::min(token.revocation.by_index, index);
   // Revoking again changes nothing, so `index` is not that of the change.
@@ -103,7 +140,8 @@ void TokenHistory::OnTokenNotFound(Identity identity, Moment called,
   findings.Report(kLinearizability,
                   absl::StrCat("token ", token.name, " existed at event ",
                                token.issue.since, "; a call made at event ",
-                               called, " did not find it"));
+                               called, " did not find it"),
+                  Contradict(Cite(token, token.issue), ""));
 }
 
 void TokenHistory::OnListed(const server::ListTokensResponse& list,
@@ -149,7 +187,11 @@ void TokenHistory::CheckListed(Token& token, const server::TokenInfo& info,
         kLinearizability,
         absl::StrCat("the list of index ", list_index, ", called at event ",
                      called, ", shows token ", token.name, " as of index ",
-                     info.modify_index, IsRevoked(info) ? "" : ", active"));
+                     info.modify_index, IsRevoked(info) ? "" : ", active"),
+        Contradict(Cite(token, token.revocation),
+                   absl::StrCat("with ", token.name,
+                                IsRevoked(info) ? " revoked" : " active",
+                                " since index ", info.modify_index)));
   }
 }
 
@@ -164,20 +206,23 @@ void TokenHistory::CheckMissing(const Token& token, const Memory& memory,
       kLinearizability,
       absl::StrCat("the list of index ", list_index, ", called at event ",
                    called, ", lacks token ", token.name, ", issued at index ",
-                   token.issue.index, " and seen at event ",
-                   token.issue.since));
+                   token.issue.index, " and seen at event ", token.issue.since),
+      Contradict(Cite(token, token.issue), "without " + token.name));
 }
 
 void TokenHistory::Learn(const Token& token, Change& change, uint64_t index,
-                         Moment now, Findings& findings) {
-  change.since = std::min(change.since, now);
+                         Moment now, Findings& findings) const {
+  Prove(change, now);
   change.by_index = std::min(change.by_index, index);
   if (change.index == 0) change.index = index;
   if (change.calls > 0 && change.index == index) return;
   findings.Report(kLinearizability,
                   absl::StrCat("token ", token.name, " was ", change.verb,
                                " at index ", change.index, " and at ", index,
-                               " by ", change.calls, " calls"));
+                               " by ", change.calls, " calls"),
+                  Contradict(Cite(token, change),
+                             absl::StrCat("with ", token.name, " ", change.verb,
+                                          " at index ", index)));
 }
 
 void TokenHistory::CheckIndex(uint64_t index, Moment called, Moment now,
@@ -191,10 +236,12 @@ void TokenHistory::CheckIndex(uint64_t index, Moment called, Moment now,
         absl::StrCat("a call made at event ", called,
                      " was answered from index ", index, " after index ",
                      std::prev(after)->index, " had been seen at event ",
-                     std::prev(after)->at));
+                     std::prev(after)->at),
+        Contradict(Cite(std::prev(after)->proof, ""),
+                   "an older state although the call started later"));
   }
   if (marks_.empty() || index > marks_.back().index) {
-    marks_.push_back({now, index});
+    marks_.push_back({now, index, responses_.size()});
   }
 }
 
@@ -217,7 +264,7 @@ void TokenHistory::Judge(Identity identity, Shown shown, bool too_late,
                          Moment called, Moment now, Findings& findings) {
   Token& token = tokens_[identity];
   if (shown != Shown::kUnknown) {
-    token.issue.since = std::min(token.issue.since, now);
+    Prove(token.issue, now);
   }
   const Moment revoked_since = token.revocation.since;
   if (shown == Shown::kRevoked) LearnRevoked(token, now);
@@ -233,7 +280,10 @@ void TokenHistory::Judge(Identity identity, Shown shown, bool too_late,
       "token_shown",
       absl::StrCat("token ", token.name, ", seen at event ", token.issue.since,
                    " and revoked at event ", revoked_since, ", shown at event ",
-                   called, ", was ", kSaid[static_cast<size_t>(shown)]));
+                   called, ", was ", kSaid[static_cast<size_t>(shown)]),
+      Contradict(Cite(token, shown == Shown::kAccepted ? token.revocation
+                                                       : token.issue),
+                 ""));
 }
 
 void TokenHistory::CheckMemory(const Memory& memory, Findings& findings) const {
@@ -278,12 +328,15 @@ void TokenHistory::CheckFinal(const fsm::ClusterState& state,
     if (token.issue.since != kNever && !exists && !forgotten) {
       findings.Report(kAcknowledged,
                       absl::StrCat("token ", token.name, ", seen at event ",
-                                   token.issue.since, ", is gone"));
+                                   token.issue.since, ", is gone"),
+                      Cite(token, token.issue));
     }
     if (token.revocation.since != kNever && !revoked && !forgotten &&
         !MayBeAnew(token)) {
-      findings.Report(kAcknowledged, absl::StrCat("the revocation of token ",
-                                                  token.name, " is gone"));
+      findings.Report(
+          kAcknowledged,
+          absl::StrCat("the revocation of token ", token.name, " is gone"),
+          Cite(token, token.revocation));
     }
     if ((exists && token.issue.calls == 0) ||
         (revoked && token.revocation.calls == 0)) {

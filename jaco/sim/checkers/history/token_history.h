@@ -25,10 +25,12 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "jaco/auth/token/tokens.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/server/api.h"
 #include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/checkers/history/token_call.h"
 
 namespace jaco::sim {
 
@@ -54,6 +56,12 @@ class TokenHistory {
   // The call was made, and may take effect from now on.
   void OnIssueCall(Identity identity);
   void OnRevokeCall(Identity identity);
+
+  // Returns a text such as "issue t5".
+  std::string RequestText(const TokenCall& call) const;
+  // Describes the call whose response is reported next. Violations have
+  // evidence only if the caller does this for every response.
+  void BeginResponse(const TokenCall& call) { responses_.push_back(call); }
 
   // Answers to the call made at `called`; calls without a definite answer may
   // have taken effect, or may yet.
@@ -87,13 +95,18 @@ class TokenHistory {
  private:
   static constexpr Moment kNever = ~Moment{0};
 
+  // A position in `responses_`, counted from 1.
+  using ResponseNumber = size_t;
+  static constexpr ResponseNumber kNoResponse = 0;
+
   // What can happen to a token once.
   struct Change {
     const char* verb;
-    uint32_t calls = 0;          // that asked for it
-    uint64_t index = 0;          // 0: not known
-    uint64_t by_index = kNever;  // it has happened when this is applied
-    Moment since = kNever;       // the first answer that proved it
+    uint32_t calls = 0;                  // that asked for it
+    uint64_t index = 0;                  // 0: not known
+    uint64_t by_index = kNever;          // it has happened when this is applied
+    Moment since = kNever;               // the first answer that proved it
+    ResponseNumber proof = kNoResponse;  // The response at `since`.
   };
   struct Token {
     std::string name;
@@ -123,14 +136,26 @@ class TokenHistory {
   struct Mark {
     Moment at;
     uint64_t index;  // the highest in any answer so far
+    ResponseNumber proof;
   };
+
+  // Notes that the current response proves `change`.
+  void Prove(Change& change, Moment now) const;
+  // These return evidence: one response, the proof of a change, and `earlier`
+  // followed by the current response. `remark` says what matters in the
+  // response.
+  std::vector<Evidence> Cite(ResponseNumber response,
+                             absl::string_view remark) const;
+  std::vector<Evidence> Cite(const Token& token, const Change& change) const;
+  std::vector<Evidence> Contradict(std::vector<Evidence> earlier,
+                                   absl::string_view remark) const;
 
   void CheckIndex(uint64_t index, Moment called, Moment now,
                   Findings& findings);
   void Judge(Identity identity, Shown shown, bool too_late, Moment called,
              Moment now, Findings& findings);
-  static void Learn(const Token& token, Change& change, uint64_t index,
-                    Moment now, Findings& findings);
+  void Learn(const Token& token, Change& change, uint64_t index, Moment now,
+             Findings& findings) const;
   void LearnRevoked(Token& token, Moment now);
   void CheckListed(Token& token, const server::TokenInfo& info,
                    uint64_t list_index, Moment called, Moment now,
@@ -152,6 +177,7 @@ class TokenHistory {
   std::vector<Token> tokens_;
   std::vector<Identity> by_name_;  // sorted
   std::vector<Mark> marks_;
+  std::vector<TokenCall> responses_;
 };
 
 }  // namespace jaco::sim

@@ -83,6 +83,24 @@ TEST_F(TokenHistoryTest, AnOverlappingListMayShowEither) {
   EXPECT_EQ(Found(), "");
 }
 
+TEST_F(TokenHistoryTest, CitesTheTwoCallsThatCannotBeOrdered) {
+  const Instant start;
+  const Instant end = start + Seconds(1);
+  // Both tokens are acknowledged in the same event.
+  history_.BeginResponse({"client", 0, "issue", a_, start, end, "ok", 5});
+  Issue(a_, 5);
+  history_.BeginResponse({"client", 1, "issue", b_, start, end, "ok", 6});
+  Issue(b_, 6);
+  history_.BeginResponse({"client", 2, "list", {}, end, end, "ok", 7});
+  List(7, 21, 30, {Active("b", 6)});
+  ASSERT_EQ(Found(), "linearizability");
+  const std::vector<Evidence>& evidence = findings_.first()->evidence;
+  ASSERT_EQ(evidence.size(), 2u);
+  EXPECT_EQ(evidence[0].track, "client 1");
+  EXPECT_EQ(evidence[0].until, end);
+  EXPECT_EQ(evidence[1].text, "list -> ok at index 7, without a");
+}
+
 TEST_F(TokenHistoryTest, AListLacksAnAcknowledgedToken) {
   Issue(a_, 5);
   List(6, 21, 30, {});
