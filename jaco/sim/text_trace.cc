@@ -1,7 +1,10 @@
 #include "jaco/sim/text_trace.h"
 
+#include <cstddef>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
@@ -15,9 +18,25 @@ std::string Describe(const Standing& standing) {
       standing.members.empty() ? "" : " members=", standing.members);
 }
 
+bool ContainsWords(absl::string_view text, absl::string_view words) {
+  const auto in_word = [text](size_t i) {
+    return i < text.size() &&
+           absl::ascii_isalnum(static_cast<unsigned char>(text[i]));
+  };
+  for (size_t i = text.find(words); i != absl::string_view::npos;
+       i = text.find(words, i + 1)) {
+    if ((i == 0 || !in_word(i - 1)) && !in_word(i + words.size())) return true;
+  }
+  return false;
+}
+
 bool TraceFilter::Wants(const TraceLine& line) const {
   if (line.at < from || line.at > until) return false;
   if (!kinds.empty() && !kinds.contains(line.label.kind)) return false;
+  const auto names_track = [&line](const std::string& words) {
+    return ContainsWords(line.track, words);
+  };
+  if (!tracks.empty() && absl::c_none_of(tracks, names_track)) return false;
   return nodes.empty() || nodes.contains(line.label.node) ||
          nodes.contains(line.label.peer);
 }

@@ -7,7 +7,9 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/observer.h"
@@ -23,6 +25,9 @@ std::string Describe(const TraceLine& line);
 inline constexpr char kTraceHeader[] =
     "#   event     seconds kind      node peer  amount  what";
 
+// Returns true if `words` occurs in `text` with no letter or digit next to it.
+bool ContainsWords(absl::string_view text, absl::string_view words);
+
 // Selects the trace lines to print.
 struct TraceFilter {
   // The nodes whose lines are printed; empty means all nodes. A line about a
@@ -31,6 +36,9 @@ struct TraceFilter {
   std::set<EventKind> kinds;  // Empty means all kinds.
   Instant from;
   Instant until = Instant::Never();
+  // If not empty, a line matches only if the name of its track contains one of
+  // these as whole words.
+  std::vector<std::string> tracks;
 
   bool Wants(const TraceLine& line) const;
 };

@@ -12,39 +12,50 @@
 #include "jaco/cmd/sim/runner/watched_run.h"
 #include "jaco/cmd/sim/trace_arguments.h"
 #include "jaco/cmd/sim/world_arguments.h"
+#include "jaco/sim/report/explanation.h"
+#include "jaco/sim/report/explanation_text.h"
+#include "jaco/sim/report/recorder.h"
 #include "jaco/sim/text_trace.h"
 
 namespace jaco::sim {
 namespace {
 
-// Keeps the last lines that pass a filter.
+// Keeps the last lines that pass a filter, and records landmarks and tracks.
 class LastLines final : public Observer {
  public:
   LastLines(size_t count, TraceFilter filter)
       : count_(count), filter_(std::move(filter)) {}
 
   void OnLine(const TraceLine& line) override {
+    recorder_.OnLine(line);
     if (!filter_.Wants(line)) return;
     if (lines_.size() == count_) lines_.pop_front();
     lines_.push_back(Describe(line));
   }
+  void OnStanding(NodeNumber node, const Standing& now) override {
+    recorder_.OnStanding(node, now);
+  }
+  RunRecord TakeRecord() { return recorder_.Take(); }
   const std::deque<std::string>& lines() const { return lines_; }
 
  private:
   const size_t count_;
   const TraceFilter filter_;
   std::deque<std::string> lines_;
+  Recorder recorder_{{.events_max = 1}};
 };
 
-// Returns the kinds of trace lines shown by default: faults and messages, but
-// not file operations. --kind selects other kinds.
+// Returns the kinds of trace lines shown by default: faults, messages and
+// tracks, but not file operations. --kind selects other kinds.
 std::set<EventKind> TellingKinds() {
-  return {EventKind::kFrame,   EventKind::kPeerDown, EventKind::kState,
-          EventKind::kDrop,    EventKind::kStart,    EventKind::kStarted,
-          EventKind::kFounded, EventKind::kFailed,   EventKind::kCrash,
-          EventKind::kPause,   EventKind::kResume,   EventKind::kStrike,
-          EventKind::kCall,    EventKind::kReply,    EventKind::kPhase,
-          EventKind::kLog,     EventKind::kUndo};
+  return {EventKind::kFrame,   EventKind::kPeerDown,   EventKind::kState,
+          EventKind::kDrop,    EventKind::kStart,      EventKind::kStarted,
+          EventKind::kFounded, EventKind::kFailed,     EventKind::kCrash,
+          EventKind::kPause,   EventKind::kResume,     EventKind::kStrike,
+          EventKind::kCall,    EventKind::kReply,      EventKind::kPhase,
+          EventKind::kLog,     EventKind::kUndo,       EventKind::kInvoke,
+          EventKind::kReturn,  EventKind::kWatch,      EventKind::kLease,
+          EventKind::kHost,    EventKind::kAllocation, EventKind::kDeployment};
 }
 
 class ExplainCommand final : public Command {
@@ -54,7 +65,8 @@ class ExplainCommand final : public Command {
 
   cmd::CommandParser AddTo(cmd::CommandParser& program) override {
     cmd::CommandParser parser = program.AddCommand(
-        "explain", "Show the state of all nodes at one event of a run");
+        "explain",
+        "Show the cause of a failure, or all nodes at one event of a run");
     scenario_.AddTo(parser);
     parser
         .Add("--at", &at_,
@@ -99,7 +111,9 @@ int ExplainCommand::Run() {
               SecondsText(result.simulated.nanoseconds()).c_str(),
               result.nodes.c_str());
   if (result.violation.has_value()) {
-    std::printf("\n");
+    const Explanation explanation =
+        ExplainViolation(*result.violation, last.TakeRecord());
+    std::printf("\n%s", ExplanationText(explanation).c_str());
     PrintFailure(report, scenario_.Reproduction(), stdout, scenario_.Name());
   } else if (!at_.has_value()) {
     std::printf("passed: use --at to show a specific event\n");

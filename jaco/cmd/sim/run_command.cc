@@ -15,6 +15,9 @@
 #include "jaco/cmd/sim/runner/watched_run.h"
 #include "jaco/cmd/sim/trace_arguments.h"
 #include "jaco/cmd/sim/world_arguments.h"
+#include "jaco/sim/report/explanation.h"
+#include "jaco/sim/report/explanation_text.h"
+#include "jaco/sim/report/recorder.h"
 #include "jaco/sim/shrink/search.h"
 #include "jaco/sim/text_trace.h"
 
@@ -84,7 +87,8 @@ int RunCommand::Run() {
       filter_.Filter(scenario->options.servers + scenario->options.spares);
   if (!filter.ok()) return UsageError(filter.status().message());
   if (filter_.given() && !trace_) {
-    return UsageError("--node, --kind, --from and --until need --trace");
+    return UsageError(
+        "--track, --node, --kind, --from and --until need --trace");
   }
   if (!save_.empty()) {
     const absl::Status saved = SaveText(ScenarioText(*scenario), save_);
@@ -187,6 +191,11 @@ void RunCommand::PrintResult(const SeedReport& report,
     return;
   }
   std::fputs(result.nodes.c_str(), out);
+  if (result.violation.has_value()) {
+    const Explanation explanation =
+        ExplainViolation(*result.violation, RunRecord());
+    std::fputs(ExplanationText(explanation).c_str(), out);
+  }
   PrintFailure(report, scenario_.Reproduction(), out, scenario_.Name());
 }
 

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -33,6 +34,9 @@ void TraceArguments::AddTo(cmd::CommandParser& parser) {
   parser.Add("--node", &nodes_, "Trace only these nodes, such as 1,3");
   parser.Add("--kind", &kinds_,
              "Trace only these kinds of lines, such as frame,state");
+  parser.Add("--track", &tracks_,
+             "Trace only clients and objects with these words in their names, "
+             "such as 'client 2,lease'");
   parser.Add("--from", &from_,
              "Start the trace at this simulated second, such as 3.25");
   parser.Add("--until", &until_, "End the trace at this simulated second");
@@ -59,6 +63,10 @@ absl::StatusOr<TraceFilter> TraceArguments::Filter(int nodes) const {
                        "; valid kinds:", AllKinds()));
     }
     filter.kinds.insert(*kind);
+  }
+  for (const absl::string_view text :
+       absl::StrSplit(tracks_, ',', absl::SkipWhitespace())) {
+    filter.tracks.emplace_back(absl::StripAsciiWhitespace(text));
   }
   absl::Status status = ParseMoment("--from", from_, &filter.from);
   status.Update(ParseMoment("--until", until_, &filter.until));

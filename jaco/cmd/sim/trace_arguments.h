@@ -17,11 +17,14 @@ class TraceArguments {
   // Returns the filter, or an error that names an option that is invalid for a
   // simulation with `nodes` nodes.
   absl::StatusOr<TraceFilter> Filter(int nodes) const;
-  bool given() const { return !(nodes_ + kinds_ + from_ + until_).empty(); }
+  bool given() const {
+    return !(nodes_ + kinds_ + tracks_ + from_ + until_).empty();
+  }
 
  private:
   std::string nodes_;
   std::string kinds_;
+  std::string tracks_;
   std::string from_;
   std::string until_;
 };

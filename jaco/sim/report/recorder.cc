@@ -63,7 +63,8 @@ void Recorder::OnLine(const TraceLine& line) {
                     .label = line.label,
                     .frame = line.frame,
                     .text = "",
-                    .standing = std::exchange(standing_, std::nullopt)};
+                    .standing = std::exchange(standing_, std::nullopt),
+                    .track = std::string(line.track)};
   if (line.at > limits_.until) {
     cut_after_ = true;
     return;
@@ -88,7 +89,16 @@ bool Recorder::IsFull(uint64_t event) const {
 void Recorder::Leave(RecordedLine line) {
   cut_before_ = true;
   if (line.standing.has_value()) return LeaveStanding(std::move(line));
+  if (!line.track.empty()) return LeaveTrackLine(std::move(line));
   if (IsLandmark(line.label)) AddLandmark(std::move(line));
+}
+
+void Recorder::LeaveTrackLine(RecordedLine line) {
+  track_lines_.push_back(std::move(line));
+  if (track_lines_.size() <= limits_.track_lines_max) return;
+  RecordedLine& status = track_status_[track_lines_.front().track];
+  status = std::move(track_lines_.front());
+  track_lines_.pop_front();
 }
 
 // Handles a state line that leaves the fully recorded window. Each node's
@@ -120,6 +130,10 @@ RunRecord Recorder::Take() {
     lines.clear();
   };
   move_all(landmarks_);
+  move_all(track_lines_);
+  for (auto& [track, line] : std::exchange(track_status_, {})) {
+    record.lines.push_back(std::move(line));
+  }
   for (auto& [node, line] : std::exchange(stood_, {})) {
     record.lines.push_back(std::move(line));
   }

@@ -1,6 +1,6 @@
 // Records a run for a report. The last part of the run is kept line by line.
 // From earlier parts only landmarks are kept, which are the events that explain
-// later ones.
+// later ones, and the lines of tracks.
 
 #ifndef JACO_SIM_REPORT_RECORDER_H_
 #define JACO_SIM_REPORT_RECORDER_H_
@@ -32,6 +32,9 @@ struct RecordLimits {
   // leaders. The oldest are dropped first.
   size_t landmarks_max = 20'000;
   size_t text_bytes_max = 1'000;  // The maximum size of one line's text.
+  // The maximum number of earlier lines of tracks. Each track also keeps the
+  // last line before those, which gives its status.
+  size_t track_lines_max = 50'000;
 };
 
 struct RecordedLine {
@@ -42,11 +45,13 @@ struct RecordedLine {
   uint64_t frame = 0;
   std::string text;                  // Empty if `standing` is set.
   std::optional<Standing> standing;  // Set for kState lines.
+  std::string track;
 };
 
 struct RunRecord {
   std::vector<RecordedLine> lines;  // In trace order.
-  // All lines from this event on are present. Earlier lines are landmarks.
+  // All lines from this event on are present. Earlier lines are landmarks or
+  // belong to tracks.
   uint64_t first_event = 0;
   Instant since;  // The time of first_event.
   // True if lines were dropped before or after the fully recorded part.
@@ -69,6 +74,7 @@ class Recorder final : public Observer {
   bool IsFull(uint64_t event) const;
   void Leave(RecordedLine line);
   void LeaveStanding(RecordedLine line);
+  void LeaveTrackLine(RecordedLine line);
   void AddLandmark(RecordedLine line);
 
   const RecordLimits limits_;
@@ -79,6 +85,9 @@ class Recorder final : public Observer {
   std::deque<RecordedLine> landmarks_;
   // Each node's last kState line that has left the window.
   std::map<NodeNumber, RecordedLine> stood_;
+  std::deque<RecordedLine> track_lines_;
+  // Each track's last line that has left `track_lines_`.
+  std::map<std::string, RecordedLine> track_status_;
   bool cut_before_ = false;
   bool cut_after_ = false;
 };

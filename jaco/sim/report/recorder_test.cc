@@ -68,6 +68,18 @@ TEST(RecorderTest, KnowsWhereNodesStoodBeforeTheWindow) {
   EXPECT_THAT(Events(recorder.Take()), ElementsAre(1, 2, 4, 5));
 }
 
+TEST(RecorderTest, KeepsTheStatusOfEveryTrackFromBeforeTheWindow) {
+  Recorder recorder({.events_max = 1, .track_lines_max = 2});
+  for (uint64_t event = 1; event <= 8; ++event) {
+    TraceLine line = Line(event, EventKind::kLease, "renewed");
+    line.track = event <= 2 ? "lease 1" : "lease 2";
+    recorder.OnLine(line);
+  }
+  const RunRecord record = recorder.Take();
+  ASSERT_THAT(Events(record), ElementsAre(2, 5, 6, 7, 8));
+  EXPECT_EQ(record.lines[0].track, "lease 1");
+}
+
 TEST(RecorderTest, TellsServersInRepairFromFollowers) {
   Recorder recorder({});
   recorder.OnLine(Line(1, EventKind::kLog,

@@ -1,11 +1,15 @@
 #include "jaco/sim/report/run_json.h"
 
 #include <cstdint>
+#include <map>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/report/explanation.h"
 #include "jaco/sim/report/invariants.h"
 #include "jaco/sim/report/json_text.h"
 #include "jaco/sim/report/text_table.h"
@@ -83,6 +87,9 @@ class LineColumns {
   Column event_, micros_, kind_, node_, peer_, amount_, frame_, text_;
   Column numbers_;    // The numbers of all texts, concatenated.
   Column standings_;  // Seven numbers for each `Standing`.
+  Column track_;      // Indexes into `tracks_`.
+  std::vector<std::string> tracks_;
+  std::map<std::string, size_t> track_indexes_;
   TextTable texts_;
   std::set<uint64_t> sent_;  // Frames whose text is already stored.
 };
@@ -95,6 +102,10 @@ void LineColumns::Add(const RecordedLine& line) {
   peer_.Add(line.label.peer);
   amount_.Add(line.label.amount);
   frame_.Add(line.frame);
+  const auto [track, is_new] =
+      track_indexes_.try_emplace(line.track, tracks_.size());
+  if (is_new) tracks_.push_back(line.track);
+  track_.Add(track->second);
   // Store a frame's text only once, because it is the same on arrival.
   const bool known = line.frame != 0 && !sent_.insert(line.frame).second;
   text_.Add(AddText(known ? "" : line.text));
@@ -127,6 +138,8 @@ void LineColumns::AppendTo(std::string& json) const {
   amount_.AppendTo(json, "amount");
   frame_.AppendTo(json, "frame");
   text_.AppendTo(json, "text");
+  track_.AppendTo(json, "track");
+  AppendTexts(json, "tracks", tracks_);
   numbers_.AppendTo(json, "numbers");
   standings_.AppendTo(json, "standings");
   AppendTexts(json, "patterns", texts_.patterns());
@@ -142,7 +155,25 @@ void AppendHeading(std::string& json, const RunHeading& heading,
   AppendText(json, "options", Describe(scenario.options));
 }
 
-void AppendResult(std::string& json, const RunResult& result) {
+void AppendEvidence(std::string& json, absl::string_view name,
+                    const std::vector<Evidence>& items) {
+  AppendName(json, name);
+  json += '[';
+  for (const Evidence& item : items) {
+    json += json.back() == '[' ? "{" : ",{";
+    AppendText(json, "track", item.track);
+    AppendNumber(json, "from", item.from.nanoseconds() / 1000);
+    if (item.until.has_value()) {
+      AppendNumber(json, "until", item.until->nanoseconds() / 1000);
+    }
+    AppendText(json, "text", item.text);
+    json += '}';
+  }
+  json += ']';
+}
+
+void AppendResult(std::string& json, const RunResult& result,
+                  const RunRecord& record) {
   AppendNumber(json, "events", result.events);
   AppendNumber(json, "endMicros", result.simulated.microseconds());
   if (!result.violation.has_value()) return;
@@ -151,6 +182,10 @@ void AppendResult(std::string& json, const RunResult& result) {
   AppendText(json, "invariant", result.violation->invariant);
   AppendText(json, "sentence", InvariantSentence(result.violation->invariant));
   AppendText(json, "detail", result.violation->detail);
+  const Explanation explanation = ExplainViolation(*result.violation, record);
+  AppendEvidence(json, "evidence", explanation.evidence);
+  AppendEvidence(json, "history", explanation.history);
+  AppendTexts(json, "tracks", explanation.tracks);
   json += '}';
 }
 
@@ -174,7 +209,7 @@ std::string RunJson(const RunHeading& heading, const Scenario& scenario,
                     const RunResult& result, const RunRecord& record) {
   std::string json = "{";
   AppendHeading(json, heading, scenario);
-  AppendResult(json, result);
+  AppendResult(json, result, record);
   AppendNames(json);
   AppendNumber(json, "firstEvent", record.first_event);
   AppendNumber(json, "sinceMicros", record.since.nanoseconds() / 1000);

@@ -78,6 +78,21 @@ TEST(RunJsonTest, HasLinesAsColumns) {
                               "\"leader\",\"\\u0001 \\u0001\"]"));
 }
 
+TEST(RunJsonTest, HasTracksAndEvidence) {
+  RunRecord record = TwoLines();
+  const Instant at = Instant() + Milliseconds(7);
+  record.lines.push_back(
+      {.at = at, .label = {EventKind::kInvoke}, .text = "put", .track = "c"});
+  RunResult result;
+  result.violation = {"lock", "", {{"c", at, at, "late"}}};
+  const std::string json = RunJson({}, {}, result, record);
+  EXPECT_THAT(json, HasSubstr(R"("track":[0,0,1],"tracks":["","c"])"));
+  EXPECT_THAT(json, HasSubstr(R"("evidence":[{"track":"c","from":7000,)"
+                              R"("until":7000,"text":"late"}])"));
+  EXPECT_THAT(
+      json, HasSubstr(R"("history":[{"track":"c","from":7000,"text":"put"}])"));
+}
+
 TEST(RunJsonTest, NamesTheViolation) {
   RunResult result;
   EXPECT_THAT(RunJson({}, {}, result, {}), Not(HasSubstr("violation")));

@@ -8,7 +8,7 @@ const KEYS = [
   ['+ \u2212', 'zoom in or out (or use the mouse wheel)'],
   ['a d', 'scroll left or right (or drag, or use Shift and the wheel)'],
   ['0', 'show the whole run'],
-  ['/', 'go to an event number, or filter by text'],
+  ['/', 'go to an event number, or filter messages and tracks by text'],
   ['1 \u2026 9', 'show only this node and its messages (or click its name)'],
   ['h', 'hide or show heartbeats'],
   ['Esc', 'clear all filters'],
@@ -34,6 +34,7 @@ class Report {
     };
     this.moments = readMoments(run);
     this.story = storyOf(run, this.moments);
+    this.tracks = new TrackList(run);
     this.drawing = 0;
     showSpan(run, this.view, ...firstSpan(run, this.story));
     /** @type {Layout} */
@@ -68,6 +69,7 @@ class Report {
     this.drawing = 0;
     this.layout = drawChart(this.chart, this.run, this.view);
     this.overviewLayout = drawOverview(this.overview, this.run, this.view);
+    this.tracks.draw(this.layout, this.view);
     const {dataset} = this.chart.canvas;
     dataset['from'] = `${Math.round(this.view.from)}`;
     dataset['until'] = `${Math.round(this.view.until)}`;
@@ -104,10 +106,33 @@ class Report {
     this.choose(nextOf(places, this.view.line, direction));
   }
 
+  /**
+   * Lists the history of `track`, or the story of the run if there is no track.
+   * @param {Track} [track]
+   */
+  tell(track) {
+    const choose = (/** @type {number} */ line) => this.choose(line);
+    if (track !== undefined) {
+      const title = `History of ${track.name} (Esc to go back)`;
+      showStory(title, trackStory(track, this.view), choose);
+    } else if (this.run.data.violation === undefined) {
+      showStory('Moments', this.story, choose);
+    } else {
+      showStory('Events leading to the violation', this.story, choose);
+    }
+  }
+
+  /** @param {Evidence} item */
+  zoomTo(item) {
+    showSpan(this.run, this.view, ...spanAround(timesOf([item])));
+    this.choose(lineOfEvidence(this.run, item));
+  }
+
   showViolation() {
     if (this.run.data.violation === undefined) return;
-    showSpan(this.run, this.view, ...firstSpan(this.run, this.story));
+    this.tell();
     this.choose(this.run.lines.length - 1);
+    showSpan(this.run, this.view, ...firstSpan(this.run, this.story));
   }
 
   /**
@@ -178,12 +203,23 @@ class Report {
     for (const family of [...this.view.hidden]) this.toggleFamily(family);
     searchField().value = '';
     this.search('');
+    this.tell();
   }
 }
 
 /**
- * Returns the time range to show first: the moments leading to the violation,
- * or else the whole part that was recorded in full.
+ * Returns the start and length of a range around `times`, which are ascending.
+ * @param {number[]} times @returns {[number, number]}
+ */
+function spanAround(times) {
+  const last = times[times.length - 1];
+  const length = Math.max(last - times[0], 20_000);
+  return [last - length * 1.15, length * 1.4];
+}
+
+/**
+ * Returns the time range to show first: the evidence, the moments leading to
+ * the violation, or else the whole part that was recorded in full.
  * @param {Run} run @param {Moment[]} story @returns {[number, number]}
  */
 function firstSpan(run, story) {
@@ -191,6 +227,13 @@ function firstSpan(run, story) {
   const [first, last] = wholeSpan(run);
   if (violation === undefined || cutAfter === 1) {
     return [wholeFrom(run), last - wholeFrom(run)];
+  }
+  const times = timesOf(violation.evidence);
+  if (times.length > 0) {
+    // A single moment needs the steps before it.
+    const earlier = story.filter(({at}) => at < times[0]).slice(-3);
+    if (times.length === 1) times.unshift(...earlier.map(({at}) => at));
+    return spanAround(times);
   }
   const before = story[Math.max(story.length - 5, 0)]?.at ?? first;
   const length = Math.max(run.end - before, 50_000);

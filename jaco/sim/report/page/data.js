@@ -1,13 +1,29 @@
 // The data embedded in the page, and its decoding into trace lines.
 
 /**
+ * An operation or a change on a track. An operation without a response has no
+ * `until`.
+ * @typedef {{
+ *   track: string, from: number, until?: number, text: string,
+ * }} Evidence
+ */
+
+/**
+ * explanation.h describes the last three fields.
+ * @typedef {{
+ *   invariant: string, sentence: string, detail: string,
+ *   evidence: Evidence[], tracks: string[], history: Evidence[],
+ * }} Violation
+ */
+
+/**
  * Each column has one number for each line. `event` and `micros` hold the
  * difference from the previous line. A pattern is a text with \u0001 in place
  * of each number.
  * @typedef {{
  *   name: string, version: string, command: string, nodes: number,
  *   options: string, events: number, endMicros: number,
- *   violation?: {invariant: string, sentence: string, detail: string},
+ *   violation?: Violation, tracks: string[], track: number[],
  *   kinds: string[], faults: string[],
  *   firstEvent: number, sinceMicros: number,
  *   cutBefore: number, cutAfter: number,
@@ -31,7 +47,7 @@
  * @typedef {{
  *   index: number, event: number, at: number, kind: string, node: number,
  *   peer: number, amount: number, frame: number, text: string,
- *   standing: Standing | null,
+ *   standing: Standing | null, track: string,
  * }} Line
  */
 
@@ -109,6 +125,7 @@ function readLines(data) {
       frame,
       text,
       standing,
+      track: data.tracks[data.track[index]],
       node: data.node[index],
       peer: data.peer[index],
       amount: data.amount[index],

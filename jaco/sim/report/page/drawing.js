@@ -125,6 +125,7 @@ function drawViolation(brush, run, layout) {
   brush.context.fillStyle = brush.colours['bad'];
   brush.context.fill();
   brush.cross('paper', x, y, 4, 2.2);
+  if (violation.evidence.length > 0) return;
   const below = lane.end + 8;
   const room = layout.height - below;
   drawCallout(
@@ -190,7 +191,8 @@ function drawOverview(brush, run, view) {
  */
 function drawWindow(brush, layout, view, height) {
   const x = xOf(layout, view.from);
-  const width = Math.max(xOf(layout, view.until) - x, 3);
+  const width =
+      Math.max(Math.min(xOf(layout, view.until), layout.right) - x, 3);
   brush.context.globalAlpha = 0.62;
   brush.box('paper', layout.left, 0, x - layout.left, height);
   brush.box('paper', x + width, 0, layout.right - x - width, height);

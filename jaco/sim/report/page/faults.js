@@ -145,7 +145,8 @@ function readFaults(data, lines, end) {
     if (line.kind === 'undo') reader.undo(line);
     if (line.kind === 'phase' && line.text === 'liveness') calm = line.at;
     const last = reader.faults[reader.faults.length - 1];
-    if (line.kind === 'log' && line.node === 0 && last !== undefined) {
+    if (line.kind === 'log' && line.node === 0 && last !== undefined &&
+        line.text.startsWith('cuts')) {
       last.cuts = readCuts(line.text);
     }
   }

@@ -20,6 +20,7 @@
 const AXIS = 24;
 const ROW = 17;
 const GUTTER = 92;
+const GUTTER_MAX = 230;
 
 /**
  * Returns the heights of the role, members, log and disk rows in a lane of the
@@ -60,6 +61,17 @@ function laneAt(run, top, height, node) {
 }
 
 /**
+ * Returns the width of the column of names. Tracks have longer names than
+ * nodes.
+ * @param {Run} run @param {number} width @returns {number}
+ */
+function gutterWidth(run, width) {
+  const longest =
+      run.data.tracks.reduce((most, {length}) => Math.max(most, length), 0);
+  return Math.max(GUTTER, Math.min(30 + longest * 7, GUTTER_MAX, width / 4));
+}
+
+/**
  * @param {Run} run @param {View} view @param {number} width
  * @param {number} height @returns {Layout}
  */
@@ -74,7 +86,7 @@ function layOut(run, view, width, height) {
   return {
     width,
     height,
-    left: GUTTER,
+    left: gutterWidth(run, width),
     right: width - 14,
     axis: AXIS,
     faults,

@@ -178,20 +178,40 @@ function connectOverview(report) {
   overview.addEventListener('pointermove', move);
 }
 
+/** @param {Report} report */
+function connectTracks(report) {
+  const list = element('tracks');
+  list.addEventListener('scroll', () => report.redraw());
+  // The toggle event does not bubble.
+  list.addEventListener('toggle', () => report.redraw(), {capture: true});
+  list.addEventListener('click', ({target}) => {
+    const part = /** @type {Element} */ (target).closest('button, .step');
+    if (!(part instanceof HTMLElement)) return;
+    const {track, line} = part.dataset;
+    if (track !== undefined) report.tell(report.run.tracks.get(track));
+    if (line !== undefined) report.choose(Number(line));
+  });
+}
+
 function main() {
   const run = readRun(JSON.parse(element('run').textContent ?? ''));
   const report = new Report(run);
   showHeading(run.data);
   showMissing(run);
   showLegend();
-  showStory(run, report.story, (line) => report.choose(line));
+  showEvidence(run, (item) => report.zoomTo(item));
+  report.tell();
   addFamilies(report);
   connectButtons(report);
   connectKeys(report);
   connectWheel(report);
   connectMouse(report);
   connectOverview(report);
+  connectTracks(report);
   const redraw = () => report.redraw();
+  // Drawing hides tracks, which resizes the chart. That must not happen for the
+  // first time inside the observer.
+  report.draw();
   new ResizeObserver(() => report.draw()).observe(element('chart'));
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', redraw);
   matchMedia('print').addEventListener('change', () => report.draw());

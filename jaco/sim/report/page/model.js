@@ -45,7 +45,7 @@
  *   data: RunData, lines: Line[], messages: Message[], periods: Period[][],
  *   pauses: Period[], faults: FaultSpan[], calls: Call[], jobs: Job[],
  *   standings: Line[][], elections: Line[], members: MemberSpan[][],
- *   end: number,
+ *   tracks: Map<string, Track>, end: number,
  * }} Run
  */
 
@@ -233,6 +233,17 @@ function readCalls(lines, end) {
   return calls;
 }
 
+/**
+ * Returns the calls that no client's track shows.
+ * @param {Line[]} lines @param {number} end @returns {Call[]}
+ */
+function untrackedCalls(lines, end) {
+  const tracked = new Set(
+      lines.filter(({kind}) => kind === 'invoke').map(({event}) => event));
+  return readCalls(lines, end)
+      .filter(({line}) => !tracked.has(lines[line].event));
+}
+
 const DISK_LANES = 16;
 
 /**
@@ -300,7 +311,8 @@ function readRun(data) {
     members: readMembers(lines, data.nodes, end),
     pauses: readPauses(lines, end),
     faults: readFaults(data, lines, end),
-    calls: readCalls(lines, end),
+    calls: untrackedCalls(lines, end),
+    tracks: readTracks(data, lines, end),
     jobs: readJobs(lines),
   };
 }

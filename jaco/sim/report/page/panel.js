@@ -45,6 +45,8 @@ function showHeading(data) {
   const {violation} = data;
   document.title = `${data.name}: ${violation?.invariant ?? 'passed'}`;
   document.body.classList.toggle('failed', violation !== undefined);
+  document.body.classList.toggle('involved', Boolean(violation?.tracks.length));
+  document.body.style.setProperty('--nodes', `${data.nodes}`);
   element('badge').textContent =
       violation === undefined ? 'Passed' : 'Violated';
   element('title').textContent = violation === undefined ?
@@ -118,17 +120,17 @@ function showLegend() {
 }
 
 /**
- * @param {Run} run @param {Moment[]} story
+ * @param {string} title @param {Moment[]} story
  * @param {(line: number) => void} choose
  */
-function showStory(run, story, choose) {
-  element('story-title').textContent = run.data.violation === undefined ?
-      'Moments' :
-      'Events leading to the violation';
+function showStory(title, story, choose) {
+  element('story-title').textContent = title;
   const items = story.slice(-MOMENTS_MAX).map((moment) => {
     const button = make('button', '');
     const time = make('time', `${(moment.at / 1e6).toFixed(3)} s`);
-    button.append(time, make('span', moment.text, moment.bad ? 'bad' : ''));
+    const text = make('span', withArrows(moment.text), moment.bad ? 'bad' : '');
+    if (moment.track !== undefined) text.prepend(make('b', moment.track), ' ');
+    button.append(time, text);
     button.dataset['line'] = `${moment.line}`;
     button.addEventListener('click', () => choose(moment.line));
     const item = make('li', '');
@@ -222,14 +224,15 @@ function showNodes(run, line) {
 const LINES_MAX = 300;
 
 /** @param {Line} line @returns {HTMLElement} */
-function lineItem({kind, node, peer, amount, text}) {
+function lineItem({kind, node, peer, amount, text, track}) {
   const item = make('li', '');
   const ends = kind === 'send' ? `${node} \u2192 ${peer}` :
       peer !== 0 ? `${peer} \u2192 ${node}` :
       node === 0 ? '' :
                    `${node}`;
   const size = amount !== 0 && kind === 'file' ? ` (${amount})` : '';
-  item.append(make('b', kind), ` ${ends} ${text}${size}`);
+  const owner = track === '' ? '' : `${track}: `;
+  item.append(make('b', kind), ` ${ends} ${owner}${text}${size}`);
   return item;
 }
 

@@ -99,7 +99,7 @@ function callSpan({from, until, what, answer, node}) {
  */
 function drawCalls(brush, run, layout, view) {
   if (layout.clientRows === 0) return;
-  drawRowName(brush, 'Clients', layout.clients);
+  drawRowName(brush, 'Calls', layout.clients);
   const calls = run.calls.filter(
       ({node, what, answer}) =>
           (view.nodes.size === 0 || view.nodes.has(node)) &&

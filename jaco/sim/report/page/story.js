@@ -3,6 +3,7 @@
 /**
  * @typedef {{
  *   at: number, line: number, text: string, nodes: number[], bad: boolean,
+ *   track?: string,
  * }} Moment
  */
 
@@ -194,18 +195,41 @@ const STORY_MAX = 7;
 const STORY_OF_SERVERS_MAX = 4;
 
 /**
+ * Returns the history of the tracks that the violation involves, with the last
+ * faults and elections before the end of the evidence.
+ * @param {Run} run @param {Moment[]} moments @param {Violation} violation
+ * @returns {Moment[]}
+ */
+function involvedStory(run, moments, {evidence, history}) {
+  const end = timesOf(evidence).pop() ?? run.end;
+  const servers = moments.filter(
+      ({at, line}) => at <= end &&
+          !['call', 'reply', 'phase'].includes(run.lines[line].kind));
+  const steps = history.map((item) => {
+    const {track, from: at, text} = item;
+    const line = lineOfEvidence(run, item);
+    return {at, line, track, text, nodes: [], bad: false};
+  });
+  return [...servers.slice(-STORY_OF_SERVERS_MAX), ...steps];
+}
+
+/**
+ * Returns the steps of one track up to the end of the view.
+ * @param {Track} track @param {View} view @returns {Moment[]}
+ */
+function trackStory(track, view) {
+  const steps = track.steps.filter(({from}) => from <= view.until);
+  return steps.map(
+      ({from: at, line, text}) =>
+          ({at, line: line.index, text, nodes: [], bad: false}));
+}
+
+/**
  * Returns the last relevant moments before the violation: first those of the
  * nodes that it names, then faults and elections.
  * @param {Run} run @param {Moment[]} moments @returns {Moment[]}
  */
-function storyOf(run, moments) {
-  const {violation} = run.data;
-  if (violation === undefined) {
-    // Omit faults if the list would be too long. The chart still shows them.
-    return moments.length <= MOMENTS_MAX ?
-        moments :
-        moments.filter(({text}) => text.startsWith('Node '));
-  }
+function serverStory(run, moments) {
   const accused = accusedNodes(run);
   const own =
       moments.filter(({nodes}) => nodes.some((node) => accused.includes(node)));
@@ -216,13 +240,30 @@ function storyOf(run, moments) {
     return !servers.includes(moment) && (concerns || own.includes(moment));
   });
   const room = STORY_MAX - servers.length;
-  const story = [...servers, ...others.slice(-room)].sort(
-      (a, b) => a.at - b.at || a.line - b.line);
+  return [...servers, ...others.slice(-room)];
+}
+
+/**
+ * Returns the moments that the page lists when it opens.
+ * @param {Run} run @param {Moment[]} moments @returns {Moment[]}
+ */
+function storyOf(run, moments) {
+  const {violation} = run.data;
+  if (violation === undefined) {
+    // Omit faults if the list would be too long. The chart still shows them.
+    return moments.length <= MOMENTS_MAX ?
+        moments :
+        moments.filter(({text}) => text.startsWith('Node '));
+  }
+  const story = violation.tracks.length > 0 ?
+      involvedStory(run, moments, violation) :
+      serverStory(run, moments);
+  story.sort((a, b) => a.at - b.at || a.line - b.line);
   const last = run.lines[run.lines.length - 1];
   const end = {
     at: run.data.endMicros,
     line: last?.index ?? 0,
-    nodes: accused,
+    nodes: accusedNodes(run),
     bad: true,
     text: `Violated: ${violation.invariant}`,
   };

@@ -32,7 +32,9 @@ function wholeSpan(run) {
  *     span
  */
 function showSpan(run, view, from, span) {
-  const [first, last] = wholeSpan(run);
+  const [first, end] = wholeSpan(run);
+  // Leave room for the labels of the last steps of tracks.
+  const last = end + (run.tracks.size > 0 ? Math.min(span, end) * 0.2 : 0);
   const width = Math.min(Math.max(span, SPAN_MIN), last - first);
   view.from = Math.min(Math.max(from, first), last - width);
   view.until = view.from + width;
@@ -70,7 +72,8 @@ function wants(view, line) {
 
 /** @param {Line} line @param {string} text in lower case */
 function matchesText(line, text) {
-  return line.text.toLowerCase().includes(text) || line.kind.includes(text);
+  return line.text.toLowerCase().includes(text) || line.kind.includes(text) ||
+      line.track.toLowerCase().includes(text);
 }
 
 /** @param {View} view @param {Message} message @returns {boolean} */

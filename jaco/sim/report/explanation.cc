@@ -1,0 +1,188 @@
+#include "jaco/sim/report/explanation.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/functional/function_ref.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/time.h"
+#include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/env/event.h"
+#include "jaco/sim/report/recorder.h"
+#include "jaco/sim/text_trace.h"
+
+namespace jaco::sim {
+namespace {
+
+// A run with at most this many steps, such as a shrunk one, is told in full.
+constexpr size_t kShortRunSteps = 12;
+constexpr size_t kStepsPerEvidence = 2;
+constexpr size_t kStepsPerObject = 4;
+constexpr size_t kMentionsPerObject = 3;
+constexpr size_t kServerEventsMax = 4;
+
+// An operation with its response, or a change of an object.
+struct TrackStep {
+  Evidence what;
+  bool is_operation = false;
+};
+
+std::vector<TrackStep> ReadTrackSteps(const RunRecord& record) {
+  std::vector<TrackStep> steps;
+  std::map<std::string, size_t> in_progress;
+  for (const RecordedLine& line : record.lines) {
+    if (line.track.empty()) continue;
+    const bool invokes = line.label.kind == EventKind::kInvoke;
+    const bool returns = line.label.kind == EventKind::kReturn;
+    const auto open = in_progress.find(line.track);
+    if (returns && open != in_progress.end()) {
+      Evidence& operation = steps[open->second].what;
+      operation.until = line.at;
+      absl::StrAppend(&operation.text, " -> ", line.text);
+      in_progress.erase(open);
+      continue;
+    }
+    if (invokes) in_progress[line.track] = steps.size();
+    const auto until = invokes ? std::nullopt : std::optional(line.at);
+    steps.push_back(
+        {{line.track, line.at, until, line.text}, invokes || returns});
+  }
+  return steps;
+}
+
+// Returns the words by which operations refer to an object: "web" for the track
+// "allocation web.api[0] 5f0c", but "lease 7" for "lease 7".
+absl::string_view ObjectNameOf(absl::string_view track) {
+  const std::pair<absl::string_view, absl::string_view> words =
+      absl::StrSplit(track, absl::ByAnyChar(" ."));
+  return absl::c_all_of(words.second, absl::ascii_isdigit) ? track
+                                                           : words.second;
+}
+
+class HistorySelection {
+ public:
+  explicit HistorySelection(const RunRecord& record)
+      : steps_(ReadTrackSteps(record)) {
+    for (size_t i = 0; i < steps_.size(); ++i) {
+      first_steps_.try_emplace(steps_[i].what.track, i);
+    }
+  }
+
+  std::vector<std::string> TracksNamedBy(const std::vector<Evidence>& evidence,
+                                         absl::string_view detail) const {
+    std::vector<std::string> tracks;
+    const auto add = [&tracks](const std::string& track) {
+      if (!absl::c_linear_search(tracks, track)) tracks.push_back(track);
+    };
+    for (const Evidence& item : evidence) {
+      if (first_steps_.contains(item.track)) add(item.track);
+    }
+    for (const auto& [track, first] : first_steps_) {
+      if (ContainsWords(detail, track)) add(track);
+    }
+    return tracks;
+  }
+
+  // Selects the last `count` steps of `track` that start no later than `end`.
+  void AddSteps(const std::string& track, size_t count, Instant end) {
+    AddLast(count, end, [&track](const TrackStep& step) {
+      return step.what.track == track;
+    });
+  }
+
+  // Selects the last step of a client. For an object, selects its creation, its
+  // last changes and the last operations that name it.
+  void AddTrack(const std::string& track, Instant end) {
+    const size_t first = first_steps_.at(track);
+    if (steps_[first].is_operation) return AddSteps(track, 1, end);
+    selected_.insert(first);
+    AddSteps(track, kStepsPerObject, end);
+    AddLast(kMentionsPerObject, end,
+            [name = ObjectNameOf(track)](const TrackStep& step) {
+              return step.is_operation && ContainsWords(step.what.text, name);
+            });
+  }
+
+  std::vector<Evidence> Selected() const {
+    std::vector<Evidence> history;
+    for (size_t i = 0; i < steps_.size(); ++i) {
+      if (steps_.size() <= kShortRunSteps || selected_.contains(i)) {
+        history.push_back(steps_[i].what);
+      }
+    }
+    return history;
+  }
+
+ private:
+  void AddLast(size_t count, Instant end,
+               absl::FunctionRef<bool(const TrackStep&)> matches) {
+    for (size_t i = steps_.size(); i > 0 && count > 0; --i) {
+      const TrackStep& step = steps_[i - 1];
+      if (step.what.from > end || !matches(step)) continue;
+      selected_.insert(i - 1);
+      --count;
+    }
+  }
+
+  const std::vector<TrackStep> steps_;
+  std::map<std::string, size_t> first_steps_;
+  std::set<size_t> selected_;
+};
+
+std::vector<Evidence> LastServerEvents(const RunRecord& record, Instant end) {
+  std::vector<Evidence> events;
+  std::set<std::pair<NodeNumber, uint64_t>> leaders;
+  for (const RecordedLine& line : record.lines) {
+    if (line.at > end) break;
+    const NodeNumber node = line.label.node;
+    const auto add = [&](std::string text) {
+      events.push_back(
+          {absl::StrCat("node ", node), line.at, line.at, std::move(text)});
+    };
+    if (line.label.kind == EventKind::kStrike) {
+      add("fault: " + line.text);
+    } else if (line.label.kind == EventKind::kCrash) {
+      add("goes down");
+    } else if (line.standing.has_value() && line.standing->role == "leader" &&
+               leaders.emplace(node, line.standing->term).second) {
+      add(absl::StrCat("leads term ", line.standing->term));
+    }
+    if (events.size() > kServerEventsMax) events.erase(events.begin());
+  }
+  return events;
+}
+
+}  // namespace
+
+Explanation ExplainViolation(const Violation& violation,
+                             const RunRecord& record) {
+  Explanation result{.evidence = violation.evidence};
+  std::ranges::stable_sort(result.evidence, {}, &Evidence::from);
+  HistorySelection selection(record);
+  result.tracks = selection.TracksNamedBy(result.evidence, violation.detail);
+  if (result.tracks.empty()) return result;
+
+  // Some checkers run long after the operations that they reject.
+  Instant end = result.evidence.empty() ? Instant::Never() : Instant();
+  for (const Evidence& item : result.evidence) {
+    selection.AddSteps(item.track, kStepsPerEvidence, item.from);
+    end = std::max(end, item.until.value_or(item.from));
+  }
+  for (const std::string& track : result.tracks) selection.AddTrack(track, end);
+  result.history = selection.Selected();
+  result.server_events = LastServerEvents(record, end);
+  return result;
+}
+
+}  // namespace jaco::sim

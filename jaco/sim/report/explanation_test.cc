@@ -1,0 +1,100 @@
+#include "jaco/sim/report/explanation.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "jaco/base/time.h"
+#include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/env/event.h"
+#include "jaco/sim/report/explanation_text.h"
+#include "jaco/sim/report/recorder.h"
+#include "jaco/sim/text_trace.h"
+
+namespace jaco::sim {
+namespace {
+
+class ExplanationTest : public ::testing::Test {
+ protected:
+  // Adds unrelated operations, so that the run is not told in full.
+  ExplanationTest() {
+    for (int i = 0; i < 20; ++i) Call(0, "client 9", "renew lease 70");
+  }
+
+  static Instant At(int second) { return Instant() + Seconds(second); }
+
+  void Add(int second, EventKind kind, std::string track, std::string text) {
+    record_.lines.push_back({.at = At(second),
+                             .label = {kind, 1},
+                             .text = std::move(text),
+                             .track = std::move(track)});
+  }
+  void Call(int second, const std::string& track, std::string text) {
+    Add(second, EventKind::kInvoke, track, std::move(text));
+    Add(second, EventKind::kReturn, track, "ok");
+  }
+  std::string Text(const Violation& violation) const {
+    return ExplanationText(ExplainViolation(violation, record_));
+  }
+
+  RunRecord record_;
+};
+
+TEST_F(ExplanationTest, IsEmptyIfNoTrackIsInvolved) {
+  Add(1, EventKind::kCrash, "", "");
+  EXPECT_EQ(Text({"election_safety", "node 1 and node 2 lead term 9"}), "");
+}
+
+TEST_F(ExplanationTest, DrawsOrderAndOverlapButNotDuration) {
+  EXPECT_EQ(Text({.evidence = {{"b", At(900), At(901), "get -> 0"},
+                               {"a", At(1), At(3), "put\n1 -> ok"},
+                               {"c", At(2), std::nullopt, "put 2"},
+                               {"dd", At(3), At(3), "expired"}}}),
+            "Evidence (time is not to scale):\n"
+            "   1.000000 s  a   [---]      put 1 -> ok\n"
+            "   2.000000 s  c     [------> put 2 (no response)\n"
+            "   3.000000 s  dd      *      expired\n"
+            " 900.000000 s  b         [-]  get -> 0\n");
+}
+
+TEST_F(ExplanationTest, TellsTheHistoryOfAnObjectUpToTheEvidence) {
+  Add(1, EventKind::kLease, "lease 7", "granted");
+  Call(2, "client 1", "renew lease 7");
+  Add(3, EventKind::kCrash, "", "");
+  Add(4, EventKind::kLease, "lease 7", "expired");
+  Call(5, "client 1", "revoke lease 7");
+  Add(6, EventKind::kCrash, "", "");
+  EXPECT_EQ(Text({.evidence = {{"lease 7", At(4), At(4), "expired early"}}}),
+            "History:\n"
+            "   1.000000 s  lease 7   granted\n"
+            "   2.000000 s  client 1  renew lease 7 -> ok\n"
+            "   3.000000 s  node 1    goes down\n"
+            "   4.000000 s  lease 7   expired\n"
+            "Evidence:\n"
+            "   4.000000 s  lease 7  expired early\n");
+}
+
+TEST_F(ExplanationTest, FindsTracksInTheDetail) {
+  Call(1, "operator 1", "run job web");
+  Add(2, EventKind::kDeployment, "deployment web v1", "cancelled");
+  Add(3, EventKind::kDeployment, "deployment web v12", "running");
+  const Violation violation{"liveness", "deployment web v12 does not finish"};
+  EXPECT_THAT(ExplainViolation(violation, record_).tracks,
+              ::testing::ElementsAre("deployment web v12"));
+  EXPECT_THAT(Text(violation), ::testing::HasSubstr("run job web -> ok"));
+}
+
+TEST(TrackFilterTest, MatchesWholeWords) {
+  const TraceFilter filter{.tracks = {"client 1", "web"}};
+  EXPECT_TRUE(filter.Wants({.track = "token client 1"}));
+  EXPECT_TRUE(filter.Wants({.track = "allocation cobweb.web[0]"}));
+  EXPECT_FALSE(filter.Wants({.track = "allocation cobweb.api[0]"}));
+  EXPECT_FALSE(filter.Wants({.track = "client 12"}));
+  EXPECT_FALSE(filter.Wants({.text = "client 1"}));
+}
+
+}  // namespace
+}  // namespace jaco::sim
