@@ -70,10 +70,10 @@ const jobs::JobVersion* FallbackOf(const jobs::JobTables& tables,
 void DeploymentRules::Fail(absl::string_view invariant,
                            const Deployment& deployment,
                            absl::string_view what) {
-  findings_.Report(
-      invariant,
-      absl::StrCat("the deployment of ", deployment.job_id(), ", version ",
-                   deployment.version_number(), ", ", what));
+  findings_.Report(invariant,
+                   absl::StrCat("the deployment of ", deployment.job_id(),
+                                ", version ", deployment.version_number(), " (",
+                                deployment.id(), "), ", what));
 }
 
 void DeploymentRules::OnEntry(const jobs::JobTables& tables, uint64_t index,

@@ -129,8 +129,8 @@ std::string UnmetGoal(const jobs::JobTables& tables) {
   for (const auto& [id, deployment] : tables.deployments()) {
     if (deployment.status() == jobs::DEPLOYMENT_STATUS_RUNNING &&
         !MayRunOn(tables, deployment)) {
-      return absl::StrCat("the deployment of ", deployment.job_id(),
-                          " does not finish");
+      return absl::StrCat("the deployment of ", deployment.job_id(), " (", id,
+                          ") does not finish");
     }
   }
   for (const auto& [id, job] : tables.jobs()) {

@@ -4,14 +4,19 @@
 #include <map>
 #include <utility>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/state/job_tables.h"
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/sim/jobs/job_tracks.h"
 #include "jaco/sim/jobs/random_jobs.h"
+#include "jaco/sim/jobs/sim_processes.h"
 
 namespace jaco::sim {
 namespace {
@@ -181,10 +186,14 @@ void JobOperator::Change(jobs::Command command, Prng prng, int tries) {
     world_.trace().NoteAs(
         {EventKind::kCall, server}, "jobs",
         world_.trace().watched() ? command.ShortDebugString() : "");
+    const size_t handle = tracks_.Invoke(
+        server, world_.trace().watched() ? DescribeJobCommand(command) : "");
     jobs.Change(
         server::Caller::Local(), command,
-        [this, command, prng,
+        [this, command, prng, handle, server,
          tries](const absl::StatusOr<jobs::Outcome>& outcome) {
+          tracks_.Return(handle, server,
+                         outcome.ok() ? "ok" : outcome.status().message());
           if (outcome.ok()) return;
           if (CodeOf(outcome.status()) == ErrorCode::kValidationFailed) {
             // These commands may legitimately be rejected because of their
@@ -211,6 +220,7 @@ void JobOperator::AgentRequest(const std::string& what, Prng& prng) {
     agent_request.mutable_log()->set_bytes_max(1 << 16);
   } else {
     agent_request.set_restart(true);
+    tracks_.Note(allocation->id(), "an operator requests a restart");
     rules_.AllowStops(allocation->id());
   }
   const bool has_run =

@@ -11,6 +11,8 @@
 #include "jaco/base/prng.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/service/jobs.h"
+#include "jaco/jobs/state/job_tables.h"
+#include "jaco/sim/jobs/job_tracks.h"
 #include "jaco/sim/jobs/process_rules.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
@@ -23,10 +25,12 @@ class JobOperator {
  public:
   // All arguments must outlive the operator. `tables` reflect all committed
   // entries.
-  JobOperator(World& world, const jobs::JobTables& tables, ProcessRules& rules)
+  JobOperator(World& world, const jobs::JobTables& tables, ProcessRules& rules,
+              JobTracks& tracks)
       : world_(world),
         tables_(tables),
         rules_(rules),
+        tracks_(tracks),
         owner_(world.queue().NewOwner()) {}
   ~JobOperator() { world_.queue().CancelAll(owner_); }
   JobOperator(const JobOperator&) = delete;
@@ -68,6 +72,7 @@ class JobOperator {
   World& world_;
   const jobs::JobTables& tables_;
   ProcessRules& rules_;
+  JobTracks& tracks_;
   const EventOwner owner_;
   uint64_t configs_ = 0;  // Count of values written, which makes each unique.
   std::optional<std::string> config_;

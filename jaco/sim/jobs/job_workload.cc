@@ -5,21 +5,30 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
 #include "jaco/app/state_resources.h"
+#include "jaco/env/processes.h"
 #include "jaco/fsm/cluster_state.h"
+#include "jaco/fsm/row_set.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/job_state.h"
+#include "jaco/jobs/state/job_tables.h"
+#include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/checkers/state_limits.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/jobs/agent_host.h"
+#include "jaco/sim/jobs/agent_route.h"
 #include "jaco/sim/jobs/job_goals.h"
 #include "jaco/sim/jobs/job_operator.h"
 #include "jaco/sim/jobs/job_rows.h"
 #include "jaco/sim/jobs/job_rules.h"
 #include "jaco/sim/jobs/job_times.h"
+#include "jaco/sim/jobs/job_tracks.h"
 #include "jaco/sim/jobs/process_rules.h"
 #include "jaco/sim/jobs/random_jobs.h"
 #include "jaco/sim/jobs/service_rules.h"
+#include "jaco/sim/jobs/sim_processes.h"
+#include "jaco/sim/swarm_options.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
 
 namespace jaco::sim {
@@ -63,7 +72,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
         rules_(world.findings(), ClocksAreRight(world.options())),
         processes_(tables(), rules_, world.findings()),
         services_(tables(), processes_, world.findings()),
-        operator_(world, tables(), processes_) {
+        tracks_(world, tables()),
+        operator_(world, tables(), processes_, tracks_) {
     state_.OnChange(
         std::string(jobs::kRowPrefix),
         [this](raft::LogIndex index, absl::Span<const fsm::RowChange> changes) {
@@ -126,16 +136,18 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   std::string WhyNotConverged() {
     if (std::string why = WhyStillLaunching(); !why.empty()) return why;
     if (services_.NeedsConfig()) operator_.ReadConfig();
-    size_t ready = 0;
-    for (const auto& [id, host] : tables().hosts())
-      ready += jobs::IsReady(host);
+    std::set<std::string> with_agent;
     for (const auto& host : hosts_) {
       const jobs::Host* row = tables().FindHost(host->host_id());
       if (row == nullptr || !jobs::IsReady(*row)) {
         return absl::StrCat("host ", host->host_id(), " is not ready");
       }
+      with_agent.insert(row->id());
     }
-    if (ready != hosts_.size()) return "a host without an agent is not down";
+    for (const auto& [id, host] : tables().hosts()) {
+      if (!jobs::IsReady(host) || with_agent.contains(id)) continue;
+      return absl::StrCat("host ", id, " has no agent but is not down");
+    }
     std::string unmet = UnmetGoal(tables());
     if (unmet.empty()) unmet = processes_.Mismatch();
     return unmet.empty() ? services_.Mismatch(operator_.config().value_or(""))
@@ -151,7 +163,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     const jobs::Host* host = tables().FindHost(canarys_host_);
     if (host == nullptr || host->ineligible()) return WhyNotConverged();
     operator_.Drain(canarys_host_);
-    return "the host of a canary does not drain";
+    return absl::StrCat("host ", canarys_host_, " does not drain");
   }
 
   std::string WhyNotStopped() {
@@ -173,6 +185,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   }
 
   uint64_t tasks() const { return processes_.starts(); }
+  const JobTracks& tracks() const { return tracks_; }
 
  private:
   const jobs::JobTables& tables() const {
@@ -180,6 +193,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   }
 
   void OnChanges(uint64_t index, absl::Span<const fsm::RowChange> changes) {
+    tracks_.OnChanges(changes);
     rules_.OnEntry(tables(), index, changes);
     for (const fsm::RowChange& change : changes) {
       const auto allocation = RowIn<jobs::Allocation>(change.after);
@@ -200,38 +214,6 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
       processes_.OnDown(host, world_.now(),
                         timeout - timeout / 1'000'000 * drift_ppm);
     }
-    if (!world_.trace().watched()) return;
-    for (const fsm::RowChange& change : changes) Show(change.key());
-  }
-
-  void Show(absl::string_view key) {
-    const std::string id(
-        key.substr(fsm::RowTraits<jobs::Host>::kPrefix.size()));
-    std::string text;
-    if (const jobs::Allocation* one = tables().FindAllocation(id)) {
-      text = absl::StrCat(
-          jobs::NameOf(*one), " ", id, " on ", one->host_id().substr(0, 8), " ",
-          jobs::ClientStatus_Name(one->status()), " ",
-          jobs::StopReason_Name(one->stop()), one->held() ? " held" : "",
-          one->healthy() ? " healthy" : "", " v",
-          tables().VersionOf(*one).number(), one->canary() ? " canary" : "",
-          one->fence_ns() > 0 ? " fenced" : "");
-    } else if (const jobs::Evaluation* evaluation =
-                   tables().FindEvaluation(id)) {
-      text = absl::StrCat(evaluation->job_id(), " ", evaluation->trigger(), " ",
-                          id, " ",
-                          jobs::EvaluationStatus_Name(evaluation->status()));
-    } else if (const jobs::Deployment* deployment =
-                   tables().FindDeployment(id)) {
-      text =
-          absl::StrCat(deployment->job_id(), " v", deployment->version_number(),
-                       " ", deployment->description());
-    } else if (const jobs::Host* host = tables().FindHost(id)) {
-      text = absl::StrCat(host->facts().name(), " ", id, " ",
-                          host->events().rbegin()->message());
-    }
-    if (text.empty()) return;
-    world_.trace().Show({EventKind::kLog}, absl::StrCat("jobs: ", text));
   }
 
   // Injects a host fault. About half of the outages outlast the heartbeat
@@ -245,6 +227,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     world_.trace().NoteAs(
         {EventKind::kCall}, what,
         absl::StrCat(what, " h", number + 1, " ", length.milliseconds(), "ms"));
+    tracks_.Note(host.host_id(), absl::StrCat("fault: ", what));
     if (what == "agent-crash" || what == "host-crash") {
       processes_.OnAgentGone(host.host_id());
     }
@@ -270,6 +253,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
         DrawProgramBehavior(spec, healed_, programs_);
     world_.trace().NoteAs({EventKind::kCall}, "start",
                           absl::StrCat("start ", id.allocation, " ", id.task));
+    tracks_.Note(id.allocation,
+                 absl::StrCat("task ", id.task,
+                              conduct.starts ? " starts" : " cannot start"));
     if (conduct.starts) {
       processes_.OnStart(id, spec);
       services_.OnStart(id, spec, world_.now());
@@ -282,6 +268,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   // If the disk is too full for a task's record, that task fails and its
   // sibling is stopped, so such stops are not checked.
   void OnStop(const env::ProcessId& id) override {
+    tracks_.Note(id.allocation,
+                 absl::StrCat("task ", id.task, " gets its kill signal"));
     const jobs::Allocation* allocation = tables().FindAllocation(id.allocation);
     if (disks_fail_ && allocation != nullptr &&
         tables().GroupOf(*allocation).tasks_size() > 1) {
@@ -311,6 +299,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     world_.trace().NoteAs({EventKind::kReply}, "end",
                           absl::StrCat("end ", id.allocation, " ", id.task,
                                        " with ", end.exit_code));
+    tracks_.Note(id.allocation,
+                 absl::StrCat("task ", id.task, " exits with ", end.exit_code));
     processes_.OnEnd(id, end);
     services_.OnEnd(id);
   }
@@ -327,6 +317,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   JobRules rules_;
   ProcessRules processes_;
   ServiceRules services_;
+  JobTracks tracks_;
   JobOperator operator_;
   std::vector<std::unique_ptr<AgentHost>> hosts_;
   std::set<std::string> down_;  // IDs of the hosts that are down.
@@ -355,5 +346,10 @@ std::string JobWorkload::WhyNotStopped() { return impl_->WhyNotStopped(); }
 std::string JobWorkload::WhyNotCollected() { return impl_->WhyNotCollected(); }
 
 uint64_t JobWorkload::tasks() const { return impl_->tasks(); }
+
+void JobWorkload::AddEvidence(Violation& violation) const {
+  if (!violation.evidence.empty()) return;
+  violation.evidence = impl_->tracks().EvidenceFor(violation.detail);
+}
 
 }  // namespace jaco::sim

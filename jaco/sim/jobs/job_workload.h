@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
@@ -42,6 +43,9 @@ class JobWorkload {
 
   // Returns the number of processes that were started.
   uint64_t tasks() const;
+  // Adds the latest changes of the nodes, allocations and deployments that the
+  // violation mentions, unless it already has evidence.
+  void AddEvidence(Violation& violation) const;
 
  private:
   class Impl;

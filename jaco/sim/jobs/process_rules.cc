@@ -148,8 +148,13 @@ std::string ProcessRules::Mismatch() const {
     }
   }
   if (wanted == running_.size()) return "";
-  return absl::StrCat(running_.size() - wanted,
-                      " running processes belong to no allocation");
+  std::string text = "running processes belong to no allocation:";
+  for (const auto& [task, process] : running_) {
+    const jobs::Allocation* allocation = tables_.FindAllocation(task.first);
+    if (allocation != nullptr && !jobs::IsFinished(*allocation)) continue;
+    absl::StrAppend(&text, " ", process.name, " (", task.first, ")");
+  }
+  return text;
 }
 
 }  // namespace jaco::sim
