@@ -128,8 +128,11 @@ RunResult Simulation::Run() {
   }
   // Servers that end with their world have not crashed.
   trace_.SetObserver(nullptr);
+  std::optional<Violation> violation = world_.findings().first();
+  if (violation.has_value() && jobs_.has_value())
+    jobs_->AddEvidence(*violation);
   return {
-      .violation = world_.findings().first(),
+      .violation = std::move(violation),
       .liveness = liveness_,
       .events = trace_.events(),
       .simulated = world_.now() - Instant(),
