@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/sim/checkers/history/key_text.h"
 
 namespace jaco::sim {
 
@@ -10,6 +11,10 @@ using google::protobuf::Message;
 
 KeyCaller::KeyCaller(World& world, uint32_t number)
     : world_(world), number_(number), owner_(world.queue().NewOwner()) {}
+
+std::string KeyCaller::track() const {
+  return absl::StrCat("key client ", number_);
+}
 
 void KeyCaller::Rest(Duration pause, env::Task task) {
   Sleep(prng_.Tail(pause), std::move(task));
@@ -38,6 +43,10 @@ void KeyCaller::Call(std::string method, std::unique_ptr<Message> request,
                      Duration timeout, Done done) {
   JACO_CHECK(!busy());
   done_ = std::move(done);
+  if (world_.trace().watched()) {
+    world_.trace().ShowOn(track(), EventKind::kInvoke, server_,
+                          RequestText(method, *request));
+  }
   const uint32_t attempt = ++attempts_;
   world_.queue().Schedule(
       world_.now(), owner_, {EventKind::kClient, server_, kWorld, number_},
@@ -74,6 +83,12 @@ void KeyCaller::Make(uint32_t attempt, const std::string& method,
 
 void KeyCaller::End(const Message* message, const absl::Status& status) {
   world_.queue().Cancel(timeout_);
+  if (world_.trace().watched()) {
+    world_.trace().ShowOn(track(), EventKind::kReturn, server_,
+                          message == nullptr
+                              ? absl::StrCat("error ", status.message())
+                              : absl::StrCat("ok ", MessageText(*message)));
+  }
   call_ = nullptr;
   world_.trace().Note({EventKind::kReply, server_, kWorld, number_},
                       message == nullptr ? status.message() : "ok");

@@ -60,6 +60,8 @@ class KeyCaller {
   void SetPrng(Prng prng) { prng_ = prng; }
   Prng& prng() { return prng_; }
   NodeNumber server() const { return server_; }
+  // Returns the name of the client in traces and evidence.
+  std::string track() const;
   // Directs the next call to `server`.
   void TurnTo(NodeNumber server) { server_ = server; }
 

@@ -143,7 +143,7 @@ void KeyClients::Read(Client& client) {
 void KeyClients::Send(Client& client, TxnRequest request) {
   auto [method, message] = CallOf(request);
   const KeyHistory::CallNumber call =
-      history_.OnCall(std::move(request), Now());
+      history_.OnCall(std::move(request), Now(), client.caller.track());
   client.caller.Call(
       std::move(method), std::move(message), world_.options().client_timeout,
       [this, &client, call](const Message* answer, const absl::Status& status) {

@@ -63,9 +63,10 @@ void KeyLockers::Lock(Locker& locker) {
         history_.OnSeen(answer.header().revision(), world_.trace().events());
         locker.key = answer.key();
         locker.work = locker.caller.prng().Between(1, kWritesMax);
-        locker.tenure = locks_.OnAcquired(answer.header().revision(),
-                                          leases_.UntilOf(locker.lease.id()),
-                                          world_.now(), world_.findings());
+        locker.tenure = locks_.OnAcquired(
+            answer.header().revision(), leases_.UntilOf(locker.lease.id()),
+            world_.now(), world_.findings(), locker.caller.track());
+        locker.lease.Show("locked");
         Work(locker);
       });
 }
@@ -92,7 +93,8 @@ void KeyLockers::Write(Locker& locker) {
   etcdserverpb::PutRequest& put = *request.add_success()->mutable_request_put();
   put.set_key(kFenced);
   put.set_value(absl::StrCat(locker.name, "/", ++locker.puts));
-  const auto call = history_.OnCall(request, world_.trace().events());
+  const auto call =
+      history_.OnCall(request, world_.trace().events(), locker.caller.track());
   locker.caller.Call("/etcdserverpb.KV/Txn", request,
                      world_.options().client_timeout,
                      [this, &locker, call](const Message* message,
@@ -123,6 +125,7 @@ void KeyLockers::OnWritten(Locker& locker, KeyHistory::CallNumber call,
 
 void KeyLockers::Unlock(Locker& locker) {
   locks_.OnRelease(locker.tenure);
+  locker.lease.Show("unlocking");
   v3lockpb::UnlockRequest request;
   request.set_key(locker.key);
   locker.caller.Call(

@@ -38,6 +38,7 @@ void LeaseHolder::Grant(absl::AnyInvocable<void(bool)> done) {
             static_cast<const etcdserverpb::LeaseGrantResponse&>(*message);
         ttl_ = Seconds(answer.ttl());
         leases_.OnTtlReported(id_, ttl_, called);
+        Show("granted");
         done(true);
       });
 }
@@ -58,8 +59,16 @@ void LeaseHolder::Renew(absl::AnyInvocable<void(bool)> done) {
           return done(false);
         }
         leases_.OnTtlReported(id_, Seconds(answer.ttl()), called);
+        Show("renewed");
         done(true);
       });
+}
+
+void LeaseHolder::Show(absl::string_view status) {
+  if (!world_.trace().watched()) return;
+  world_.trace().ShowOn(absl::StrCat("lease ", id_), EventKind::kLease,
+                        caller_.server(),
+                        absl::StrCat(status, " by ", caller_.track()));
 }
 
 void LeaseHolder::OnEnded(absl::string_view witness) {
@@ -106,8 +115,8 @@ void KeySessions::Put(Session& session) {
   put.set_lease(session.lease.id());
   etcdserverpb::TxnRequest request;
   *request.add_success()->mutable_request_put() = put;
-  const auto call =
-      history_.OnCall(std::move(request), world_.trace().events());
+  const auto call = history_.OnCall(std::move(request), world_.trace().events(),
+                                    session.caller.track());
   session.caller.Call("/etcdserverpb.KV/Put", put,
                       world_.options().client_timeout,
                       [this, &session, call](const Message* message,
@@ -152,6 +161,7 @@ void KeySessions::Hold(Session& session) {
 void KeySessions::Revoke(Session& session) {
   if (finishing_) return;
   leases_.OnRevocation(session.lease.id());
+  session.lease.Show("revoking");
   etcdserverpb::LeaseRevokeRequest request;
   request.set_id(session.lease.id());
   session.caller.Call(

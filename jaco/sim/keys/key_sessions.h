@@ -40,6 +40,8 @@ class LeaseHolder {
   Duration ttl() const { return ttl_; }
   // Reports that a response, described by `witness`, showed the lease is gone.
   void OnEnded(absl::string_view witness);
+  // Shows the lease's new `status` in the trace.
+  void Show(absl::string_view status);
 
  private:
   World& world_;

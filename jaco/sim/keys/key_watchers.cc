@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/sim/checkers/history/key_text.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/keys/key_requests.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
@@ -99,12 +100,18 @@ void KeyWatchers::Connect(Watcher& watcher, NodeNumber server) {
   wanted.set_range_end(watcher.range_end);
   wanted.set_prev_kv(watcher.prev_kv);
   if (watcher.begun) wanted.set_start_revision(watcher.seen.next());
+  if (world_.trace().watched()) {
+    world_.trace().ShowOn(watcher.seen.name(), EventKind::kWatch, server,
+                          absl::StrCat("requested ", MessageText(wanted)));
+  }
   watcher.call = std::make_unique<EtcdCall>(
       port, "/etcdserverpb.Watch/Watch",
       [this, &watcher](const google::protobuf::Message& message) {
         OnAnswer(watcher, message);
       },
       [this, &watcher](const absl::Status&) {
+        world_.trace().ShowOn(watcher.seen.name(), EventKind::kWatch, kWorld,
+                              "closed");
         MoveOn(watcher, kWatchRetryPause);
       });
   if (finishing_) MoveOn(watcher, kStayAtEnd);
@@ -115,6 +122,10 @@ void KeyWatchers::OnAnswer(Watcher& watcher,
                            const google::protobuf::Message& message) {
   const auto& response =
       static_cast<const etcdserverpb::WatchResponse&>(message);
+  if (world_.trace().watched()) {
+    world_.trace().ShowOn(watcher.seen.name(), EventKind::kWatch, kWorld,
+                          DeliveryText(response));
+  }
   if (response.canceled()) {
     // Changes up to the compacted revision can no longer be delivered.
     watcher.seen.OnStart(
@@ -124,7 +135,7 @@ void KeyWatchers::OnAnswer(Watcher& watcher,
   if (response.created() && !std::exchange(watcher.begun, true)) {
     watcher.seen.OnStart(response.header().revision() + 1);
   }
-  watcher.seen.OnResponse(response, world_.findings());
+  watcher.seen.OnResponse(response, world_.findings(), world_.now());
 }
 
 void KeyWatchers::Read(Watcher& watcher, bool reads) {

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/fsm/keys_command.h"
 #include "jaco/kv/proto/command.pb.h"
@@ -22,6 +23,7 @@ KeyWorkload::KeyWorkload(World& world, uint64_t seed,
     : world_(world),
       owner_(world.queue().NewOwner()),
       prng_(MakeStream(seed, Stream::kKeys, 6)),
+      history_([&world] { return world.now(); }),
       leases_(world.options().drift_ppm_max),
       auditor_(world, history_, seed),
       clients_(world, history_, operations),
@@ -66,6 +68,10 @@ void KeyWorkload::OnCommitted(const raft::Entry& entry) {
   JACO_CHECK(parsed);
   if (command.leases_expired().term() != entry.id.term.value()) return;
   for (const int64_t lease : command.leases_expired().ids()) {
+    if (world_.trace().watched()) {
+      world_.trace().ShowOn(absl::StrCat("lease ", lease), EventKind::kLease,
+                            kWorld, "expired");
+    }
     leases_.OnEnded(lease, world_.now(), "the log", world_.findings());
   }
 }

@@ -1,12 +1,14 @@
 #include "jaco/sim/checkers/history/key_history.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
+#include "jaco/sim/checkers/history/key_text.h"
 
 namespace jaco::sim {
 namespace {
@@ -79,7 +81,8 @@ bool SameMessage(const Message& a, const Message& b) {
 
 // ---- Recording of client calls.
 
-KeyHistory::CallNumber KeyHistory::OnCall(TxnRequest request, Moment now) {
+KeyHistory::CallNumber KeyHistory::OnCall(TxnRequest request, Moment now,
+                                          std::string track) {
   const auto number = static_cast<CallNumber>(calls_.size());
   VisitOps(request, [this, number](const RequestOp& op) {
     if (!op.has_request_put()) return;
@@ -87,7 +90,9 @@ KeyHistory::CallNumber KeyHistory::OnCall(TxnRequest request, Moment now) {
         writers_.emplace(op.request_put().value(), number).second;
     JACO_CHECK(is_new);
   });
-  calls_.push_back({.request = std::move(request), .called = now});
+  calls_.push_back({.request = std::move(request),
+                    .called = now,
+                    .span = {std::move(track), clock_(), std::nullopt, ""}});
   return number;
 }
 
@@ -95,6 +100,7 @@ void KeyHistory::OnAnswer(CallNumber number, TxnResponse response, Moment now,
                           Findings& findings) {
   Call& call = calls_[number];
   call.fate = Fate::kAnswered;
+  call.span.until = clock_();
   call.revision = response.header().revision();
   ClearHeaders(&response);
   call.writes = Writes(response);
@@ -107,23 +113,26 @@ void KeyHistory::OnAnswer(CallNumber number, TxnResponse response, Moment now,
         absl::StrCat("call ", number, " got a response at revision ",
                      call.revision, ", but ", seen,
                      " had been seen before the call: ",
-                     call.request.ShortDebugString()));
+                     call.request.ShortDebugString()),
+        Conflict(seen, call));
   }
   OnSeen(call.revision, now);
 }
 
 void KeyHistory::OnRefused(CallNumber call) {
   calls_[call].fate = Fate::kRefused;
+  calls_[call].span.until = clock_();
 }
 
 void KeyHistory::OnChanges(int64_t revision, KeyChanges changes, Moment now,
                            Findings& findings) {
   if (revision != told() + 1) {
     findings.Report(kKeyInvariant,
-                    absl::StrCat("revision ", revision, " follows ", told()));
+                    absl::StrCat("revision ", revision, " follows ", told()),
+                    WriteOf(told() + 1));
     return;
   }
-  changes_.push_back({std::move(changes), now});
+  changes_.push_back({std::move(changes), now, clock_()});
   OnSeen(revision, now);
 }
 
@@ -136,6 +145,48 @@ int64_t KeyHistory::SeenBefore(Moment moment) const {
       marks_.begin(), marks_.end(), moment,
       [](const Mark& mark, Moment at) { return mark.at < at; });
   return after == marks_.begin() ? 1 : std::prev(after)->revision;
+}
+
+// ---- Evidence.
+
+Evidence KeyHistory::EvidenceOf(const Call& call) const {
+  Evidence evidence = call.span;
+  const bool is_single =
+      call.request.compare().empty() && call.request.success_size() == 1;
+  evidence.text = is_single ? MessageText(call.request.success(0))
+                            : MessageText(call.request);
+  if (call.fate == Fate::kRefused) evidence.text += " -> rejected";
+  if (call.fate == Fate::kAnswered) {
+    absl::StrAppend(&evidence.text, " -> revision: ", call.revision, " ",
+                    is_single && call.response.responses_size() == 1
+                        ? MessageText(call.response.responses(0))
+                        : MessageText(call.response));
+  }
+  return evidence;
+}
+
+std::vector<Evidence> KeyHistory::WriteOf(int64_t revision) const {
+  for (const Call& call : calls_) {
+    if (call.writes && call.revision == revision) return {EvidenceOf(call)};
+  }
+  if (revision < 2 || revision > told()) return {};
+  const Told& told = changes_[static_cast<size_t>(revision - 2)];
+  return {{"auditor", told.time, told.time,
+           absl::StrCat("revision ", revision, ":", TextOf(told.changes))}};
+}
+
+std::vector<Evidence> KeyHistory::Conflict(int64_t revision,
+                                           const Call& call) const {
+  std::vector<Evidence> evidence = WriteOf(revision);
+  // If the write was still in progress, a read may have seen it first.
+  if (evidence.empty() || evidence.back().until > call.span.from) {
+    const auto reader = std::ranges::find_if(calls_, [&](const Call& other) {
+      return other.revision == revision && other.span.until <= call.span.from;
+    });
+    if (reader != calls_.end()) evidence.push_back(EvidenceOf(*reader));
+  }
+  evidence.push_back(EvidenceOf(call));
+  return evidence;
 }
 
 // ---- Verification, from the first revision to the last.
@@ -157,7 +208,15 @@ class KeyHistory::Sweep {
   bool MayBeDeletion(const Told& told) const;
   void Report(int64_t revision, const std::string& what) {
     findings_.Report(kKeyInvariant,
-                     absl::StrCat("revision ", revision, ": ", what));
+                     absl::StrCat("revision ", revision, ": ", what),
+                     history_.WriteOf(revision));
+  }
+  // Reports that `call` does not fit the write of `other`.
+  void Report(int64_t revision, const std::string& what, const Call& call,
+              int64_t other) {
+    findings_.Report(kKeyInvariant,
+                     absl::StrCat("revision ", revision, ": ", what),
+                     history_.Conflict(other, call));
   }
 
   const KeyHistory& history_;
@@ -182,8 +241,10 @@ void KeyHistory::Sweep::Sort() {
       reads_.emplace(old == 0 ? call.revision : old, i);
     } else if (const auto [other, is_new] = writes_.emplace(call.revision, i);
                !is_new) {
-      Report(call.revision, absl::StrCat("was written by both calls ",
-                                         other->second, " and ", i));
+      Report(
+          call.revision,
+          absl::StrCat("was written by both calls ", other->second, " and ", i),
+          call, call.revision);
     }
   }
 }
@@ -214,7 +275,8 @@ void KeyHistory::Sweep::CheckRead(CallNumber number) {
   Report(call.revision,
          absl::StrCat("call ", number, " {", call.request.ShortDebugString(),
                       "} returned {", call.response.ShortDebugString(),
-                      "}, not {", expected.ShortDebugString(), "}"));
+                      "}, not {", expected.ShortDebugString(), "}"),
+         call, call.revision);
 }
 
 void KeyHistory::Sweep::CheckWrite(CallNumber number, int64_t revision,
@@ -226,7 +288,8 @@ void KeyHistory::Sweep::CheckWrite(CallNumber number, int64_t revision,
     Report(revision,
            absl::StrCat("call ", number, " {", call.request.ShortDebugString(),
                         "} returned {", call.response.ShortDebugString(),
-                        "}, not {", expected.ShortDebugString(), "}"));
+                        "}, not {", expected.ShortDebugString(), "}"),
+           call, revision - 1);
   }
   if (!SameChanges(made, told.changes)) {
     Report(revision, absl::StrCat("call ", number, " makes", TextOf(made),
@@ -260,7 +323,8 @@ void KeyHistory::Sweep::ExplainPut(CallNumber number, int64_t revision,
                      call.fate == Fate::kRefused ? " although it was rejected"
                      : call.called > told.at     ? " before it was made"
                                                  : " for the second time",
-                     ":", TextOf(told.changes)));
+                     ":", TextOf(told.changes)),
+        call, revision);
   }
   KeyChanges made;
   state_.Run(call.request, revision, &made);

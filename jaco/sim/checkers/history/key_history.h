@@ -21,11 +21,14 @@
 #define JACO_SIM_CHECKERS_HISTORY_KEY_HISTORY_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "jaco/base/time.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/checkers/history/key_state.h"
@@ -40,10 +43,15 @@ class KeyHistory {
   // The prefix of all lock names.
   static constexpr absl::string_view kLocks = "lock";
 
+  // `clock` supplies the times in the evidence of violations.
+  explicit KeyHistory(std::function<Instant()> clock = [] { return Instant(); })
+      : clock_(std::move(clock)) {}
+
   // Records a client call, which may take effect from `now` on, and returns its
   // number. A single put, delete or read is passed as a transaction with one
   // operation. A read of an old revision must be alone in its transaction.
-  CallNumber OnCall(etcdserverpb::TxnRequest request, Moment now);
+  CallNumber OnCall(etcdserverpb::TxnRequest request, Moment now,
+                    std::string track = "client");
   // Records the response to `call`. The header of `response` holds the
   // revision.
   void OnAnswer(CallNumber call, etcdserverpb::TxnResponse response, Moment now,
@@ -67,6 +75,10 @@ class KeyHistory {
     return changes_[static_cast<size_t>(revision - 2)].changes;
   }
 
+  // Returns the call that wrote `revision`, or else the changes of that
+  // revision. Returns nothing if neither is known yet.
+  std::vector<Evidence> WriteOf(int64_t revision) const;
+
   // Compares all responses with all changes. Requires told() >= seen().
   void Check(Findings& findings) const;
 
@@ -79,6 +91,7 @@ class KeyHistory {
     Moment called = 0;
     Fate fate = Fate::kUnknown;
     bool writes = false;  // True if the response shows a write.
+    Evidence span = {};   // Has no text.
   };
   struct Mark {
     Moment at;
@@ -87,11 +100,16 @@ class KeyHistory {
   struct Told {
     KeyChanges changes;
     Moment at;
+    Instant time;
   };
   class Sweep;
 
   int64_t SeenBefore(Moment moment) const;
+  Evidence EvidenceOf(const Call& call) const;
+  // Returns the write of `revision`, followed by `call`.
+  std::vector<Evidence> Conflict(int64_t revision, const Call& call) const;
 
+  std::function<Instant()> clock_;
   std::vector<Call> calls_;
   // Maps each value to the call that put it.
   std::map<std::string, CallNumber> writers_;

@@ -41,7 +41,11 @@ class LeaseHistory {
         "lease_time",
         absl::StrCat(
             "lease ", lease, " ended ", (UntilOf(lease) - now).microseconds(),
-            " us before the expiry time promised to a client: ", witness));
+            " us before the expiry time promised to a client: ", witness),
+        {{absl::StrCat("lease ", lease), now, now,
+          absl::StrCat("expired according to ", witness)},
+         {absl::StrCat("lease ", lease), UntilOf(lease), UntilOf(lease),
+          "promised to last until now"}});
   }
 
   // Returns the earliest time at which `lease` may end. Returns a time in the

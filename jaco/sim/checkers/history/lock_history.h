@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -23,8 +24,13 @@ class LockHistory {
   // Records that a client acquired the lock in a response at `revision`, and
   // returns the new tenure. The client's lease lasts at least until `until`.
   Tenure OnAcquired(int64_t revision, Instant until, Instant now,
-                    Findings& findings) {
+                    Findings& findings, std::string track = "locker") {
     const auto tenure = static_cast<Tenure>(tenures_.size());
+    tenures_.push_back({.acquired = revision,
+                        .until = until,
+                        .fenced = 0,
+                        .since = now,
+                        .track = std::move(track)});
     for (Tenure other = 0; other < tenure; ++other) {
       const Holder& holder = tenures_[other];
       if (now < holder.until) {
@@ -35,7 +41,6 @@ class LockHistory {
         Report(tenure, other, "the earlier holder wrote later", findings);
       }
     }
-    tenures_.push_back({.acquired = revision, .until = until, .fenced = 0});
     return tenure;
   }
   // OnRenewed records a lease renewal. OnRelease records that the client is
@@ -62,12 +67,22 @@ class LockHistory {
     int64_t acquired;  // Revision of the response.
     Instant until;     // No other client may hold the lock before this time.
     int64_t fenced;    // Revision of the last fenced write.
+    Instant since;
+    std::string track;
   };
 
-  static void Report(Tenure tenure, Tenure other, const std::string& what,
-                     Findings& findings) {
-    findings.Report("lock", absl::StrCat("holder ", tenure, " after holder ",
-                                         other, ": ", what));
+  Evidence EvidenceOf(Tenure tenure) const {
+    const Holder& holder = tenures_[tenure];
+    return {holder.track, holder.since, std::max(holder.since, holder.until),
+            absl::StrCat("holds the lock from revision ", holder.acquired)};
+  }
+
+  void Report(Tenure tenure, Tenure other, const std::string& what,
+              Findings& findings) const {
+    findings.Report(
+        "lock",
+        absl::StrCat("holder ", tenure, " after holder ", other, ": ", what),
+        {EvidenceOf(other), EvidenceOf(tenure)});
   }
 
   std::vector<Holder> tenures_;

@@ -1,6 +1,9 @@
 #include "jaco/sim/checkers/history/watch_history.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -8,9 +11,23 @@
 namespace jaco::sim {
 
 void WatchHistory::Report(int64_t revision, const std::string& what,
-                          Findings& findings) const {
+                          Findings& findings,
+                          std::vector<Evidence> evidence) const {
+  // Add the deliveries that span `revision`, or lie next to it.
+  for (size_t i = 0; i < deliveries_.size(); ++i) {
+    const auto& [at, first, last] = deliveries_[i];
+    const bool is_early = last < revision && i + 1 < deliveries_.size() &&
+                          deliveries_[i + 1].last < revision;
+    const bool is_late =
+        first > revision && i > 0 && deliveries_[i - 1].first > revision;
+    if (is_early || is_late) continue;
+    evidence.push_back(
+        {name_, at, at,
+         absl::StrCat("events of revisions ", first, " to ", last)});
+  }
   findings.Report("watch",
-                  absl::StrCat(name_, ", revision ", revision, ": ", what));
+                  absl::StrCat(name_, ", revision ", revision, ": ", what),
+                  std::move(evidence));
 }
 
 void WatchHistory::OnStart(int64_t revision) {
@@ -21,7 +38,10 @@ void WatchHistory::OnStart(int64_t revision) {
 }
 
 void WatchHistory::OnResponse(const etcdserverpb::WatchResponse& response,
-                              Findings& findings) {
+                              Findings& findings, Instant now) {
+  if (response.events().empty()) return;
+  deliveries_.push_back({now, response.events(0).kv().mod_revision(),
+                         response.events().rbegin()->kv().mod_revision()});
   const int64_t first = next_;
   for (const mvccpb::Event& event : response.events()) {
     const int64_t revision = event.kv().mod_revision();
@@ -69,7 +89,7 @@ bool WatchHistory::HasAll(const KeyHistory& history, Findings& findings) {
     if (!SameChanges(changes, expected)) {
       Report(revision,
              absl::StrCat("saw", TextOf(changes), ", not", TextOf(expected)),
-             findings);
+             findings, history.WriteOf(revision));
     }
     compared_ = revision;
   }

@@ -9,7 +9,9 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "jaco/base/time.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/checkers/history/key_history.h"
@@ -32,8 +34,9 @@ class WatchHistory {
   void OnStart(int64_t revision);
   // Records and checks the next response of the watch.
   void OnResponse(const etcdserverpb::WatchResponse& response,
-                  Findings& findings);
+                  Findings& findings, Instant now = {});
 
+  const std::string& name() const { return name_; }
   // Returns the revision at which the client resumes after a disconnect.
   int64_t next() const { return next_; }
 
@@ -42,10 +45,17 @@ class WatchHistory {
   bool HasAll(const KeyHistory& history, Findings& findings);
 
  private:
+  // The first and last revision of a response.
+  struct Delivery {
+    Instant at;
+    int64_t first;
+    int64_t last;
+  };
+
   bool Concerns(const std::string& key) const;
   KeyChanges Expected(const KeyHistory& history, int64_t revision) const;
-  void Report(int64_t revision, const std::string& what,
-              Findings& findings) const;
+  void Report(int64_t revision, const std::string& what, Findings& findings,
+              std::vector<Evidence> evidence = {}) const;
 
   const std::string name_;
   const std::string key_;
@@ -55,6 +65,7 @@ class WatchHistory {
   int64_t compared_ = 1;  // Last revision compared.
   // Received changes that have not been compared yet, by revision.
   std::map<int64_t, KeyChanges> events_;
+  std::vector<Delivery> deliveries_;
 };
 
 }  // namespace jaco::sim
