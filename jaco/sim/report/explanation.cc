@@ -14,6 +14,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
@@ -25,8 +26,9 @@
 namespace jaco::sim {
 namespace {
 
-// A run with at most this many steps, such as a shrunk one, is told in full.
-constexpr size_t kShortRunSteps = 12;
+// A shorter number is too common to identify an object.
+constexpr size_t kIdDigitsMin = 6;
+constexpr size_t kStepBytesMax = 120;
 constexpr size_t kStepsPerEvidence = 2;
 constexpr size_t kStepsPerObject = 4;
 constexpr size_t kMentionsPerObject = 3;
@@ -37,6 +39,18 @@ struct TrackStep {
   Evidence what;
   bool is_operation = false;
 };
+
+// Shortens the request and the response separately, so that both stay visible.
+std::string AbbreviateStep(absl::string_view text) {
+  std::vector<std::string> parts = absl::StrSplit(text, " -> ");
+  const size_t bytes_max = kStepBytesMax / parts.size();
+  for (std::string& part : parts) {
+    if (part.size() <= bytes_max) continue;
+    part.resize(std::min(part.rfind(' ', bytes_max), bytes_max));
+    part += " ...";
+  }
+  return absl::StrJoin(parts, " -> ");
+}
 
 std::vector<TrackStep> ReadTrackSteps(const RunRecord& record) {
   std::vector<TrackStep> steps;
@@ -66,8 +80,9 @@ std::vector<TrackStep> ReadTrackSteps(const RunRecord& record) {
 absl::string_view ObjectNameOf(absl::string_view track) {
   const std::pair<absl::string_view, absl::string_view> words =
       absl::StrSplit(track, absl::ByAnyChar(" ."));
-  return absl::c_all_of(words.second, absl::ascii_isdigit) ? track
-                                                           : words.second;
+  const bool ambiguous = words.second.size() < kIdDigitsMin &&
+                         absl::c_all_of(words.second, absl::ascii_isdigit);
+  return ambiguous ? track : words.second;
 }
 
 class HistorySelection {
@@ -116,10 +131,10 @@ class HistorySelection {
 
   std::vector<Evidence> Selected() const {
     std::vector<Evidence> history;
-    for (size_t i = 0; i < steps_.size(); ++i) {
-      if (steps_.size() <= kShortRunSteps || selected_.contains(i)) {
-        history.push_back(steps_[i].what);
-      }
+    history.reserve(selected_.size());
+    for (const size_t i : selected_) {
+      Evidence& step = history.emplace_back(steps_[i].what);
+      step.text = AbbreviateStep(step.text);
     }
     return history;
   }
@@ -139,6 +154,27 @@ class HistorySelection {
   std::map<std::string, size_t> first_steps_;
   std::set<size_t> selected_;
 };
+
+// Adds the objects that changed in the last event and refer to one of `tracks`,
+// such as the allocations on an overloaded node. Returns true if there are any.
+bool AddObjectsChangedLast(const RunRecord& record,
+                           std::vector<std::string>& tracks) {
+  if (record.cut_after) return false;
+  const std::vector<std::string> named = tracks;
+  for (const RecordedLine& line : record.lines) {
+    if (line.event != record.lines.back().event || line.track.empty() ||
+        line.label.kind == EventKind::kInvoke ||
+        line.label.kind == EventKind::kReturn ||
+        absl::c_linear_search(tracks, line.track)) {
+      continue;
+    }
+    const auto is_mentioned = [&line](const std::string& track) {
+      return ContainsWords(line.text, ObjectNameOf(track));
+    };
+    if (absl::c_any_of(named, is_mentioned)) tracks.push_back(line.track);
+  }
+  return tracks.size() > named.size();
+}
 
 std::vector<Evidence> LastServerEvents(const RunRecord& record, Instant end) {
   std::vector<Evidence> events;
@@ -179,6 +215,7 @@ Explanation ExplainViolation(const Violation& violation,
     selection.AddSteps(item.track, kStepsPerEvidence, item.from);
     end = std::max(end, item.until.value_or(item.from));
   }
+  if (AddObjectsChangedLast(record, result.tracks)) end = Instant::Never();
   for (const std::string& track : result.tracks) selection.AddTrack(track, end);
   result.history = selection.Selected();
   result.server_events = LastServerEvents(record, end);

@@ -16,8 +16,9 @@ namespace jaco::sim {
 struct Explanation {
   // What the checker reported.
   std::vector<Evidence> evidence;
-  // The recorded tracks that the evidence or the violation's detail names. If
-  // there are none, the remaining lists are empty too.
+  // The recorded tracks that the evidence or the violation's detail names, and
+  // the objects that refer to them in the last event. If there are none, the
+  // remaining lists are empty too.
   std::vector<std::string> tracks;
   // What led up to the evidence on those tracks, and the operations of other
   // clients that name the same objects.

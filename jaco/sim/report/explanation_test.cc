@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,15 +20,11 @@ namespace {
 
 class ExplanationTest : public ::testing::Test {
  protected:
-  // Adds unrelated operations, so that the run is not told in full.
-  ExplanationTest() {
-    for (int i = 0; i < 20; ++i) Call(0, "client 9", "renew lease 70");
-  }
-
   static Instant At(int second) { return Instant() + Seconds(second); }
 
   void Add(int second, EventKind kind, std::string track, std::string text) {
-    record_.lines.push_back({.at = At(second),
+    record_.lines.push_back({.event = static_cast<uint64_t>(second),
+                             .at = At(second),
                              .label = {kind, 1},
                              .text = std::move(text),
                              .track = std::move(track)});
@@ -63,6 +60,7 @@ TEST_F(ExplanationTest, DrawsOrderAndOverlapButNotDuration) {
 TEST_F(ExplanationTest, TellsTheHistoryOfAnObjectUpToTheEvidence) {
   Add(1, EventKind::kLease, "lease 7", "granted");
   Call(2, "client 1", "renew lease 7");
+  Call(2, "client 9", "renew lease 70");
   Add(3, EventKind::kCrash, "", "");
   Add(4, EventKind::kLease, "lease 7", "expired");
   Call(5, "client 1", "revoke lease 7");
@@ -85,6 +83,22 @@ TEST_F(ExplanationTest, FindsTracksInTheDetail) {
   EXPECT_THAT(ExplainViolation(violation, record_).tracks,
               ::testing::ElementsAre("deployment web v12"));
   EXPECT_THAT(Text(violation), ::testing::HasSubstr("run job web -> ok"));
+}
+
+TEST_F(ExplanationTest, InvolvesTheAllocationsThatWereJustPlacedOnANode) {
+  Add(1, EventKind::kHost, "node h1", "ready");
+  Add(2, EventKind::kAllocation, "allocation a", "complete on h1");
+  Add(3, EventKind::kAllocation, "allocation b", "pending on h1");
+  Add(3, EventKind::kAllocation, "allocation c", "pending on h2");
+  const Violation violation{.evidence = {{"node h1", At(1), At(1), "ready"}}};
+  EXPECT_THAT(ExplainViolation(violation, record_).tracks,
+              ::testing::ElementsAre("node h1", "allocation b"));
+}
+
+TEST_F(ExplanationTest, KeepsTheResponseToALongRequest) {
+  Call(1, "client 1", "put " + std::string(500, 'x'));
+  EXPECT_THAT(Text({"lock", "client 1"}),
+              ::testing::EndsWith("put ... -> ok\n"));
 }
 
 TEST(TrackFilterTest, MatchesWholeWords) {

@@ -120,6 +120,9 @@ class Report {
     } else {
       showStory('Events leading to the violation', this.story, choose);
     }
+    if (track !== undefined || this.run.data.violation !== undefined) {
+      element('story').scrollTop = element('story').scrollHeight;
+    }
   }
 
   /** @param {Evidence} item */
@@ -213,8 +216,22 @@ class Report {
  */
 function spanAround(times) {
   const last = times[times.length - 1];
-  const length = Math.max(last - times[0], 20_000);
+  const length = Math.max(last - times[0], 2000);
   return [last - length * 1.15, length * 1.4];
+}
+
+/**
+ * Returns the times that the first view must include. Operations speak for
+ * themselves, but a single moment needs the step that came before it.
+ * @param {Violation} violation @returns {number[]}
+ */
+function causeTimes({evidence, history, tracks}) {
+  const own = history.filter(({track}) => tracks.includes(track));
+  if (evidence.length === 0) return timesOf(own);
+  const [first] = evidence;
+  const earlier = own.filter(({from}) => from < first.from);
+  const before = first.until === first.from ? earlier.slice(-1) : [];
+  return timesOf([...before, ...evidence, ...own.slice(-1)]);
 }
 
 /**
@@ -228,13 +245,8 @@ function firstSpan(run, story) {
   if (violation === undefined || cutAfter === 1) {
     return [wholeFrom(run), last - wholeFrom(run)];
   }
-  const times = timesOf(violation.evidence);
-  if (times.length > 0) {
-    // A single moment needs the steps before it.
-    const earlier = story.filter(({at}) => at < times[0]).slice(-3);
-    if (times.length === 1) times.unshift(...earlier.map(({at}) => at));
-    return spanAround(times);
-  }
+  const times = causeTimes(violation);
+  if (times.length > 0) return spanAround(times);
   const before = story[Math.max(story.length - 5, 0)]?.at ?? first;
   const length = Math.max(run.end - before, 50_000);
   return [run.end - length * 1.08, length * 1.14];

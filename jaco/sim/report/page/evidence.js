@@ -4,6 +4,18 @@
 /** With more distinct times, the gaps between them have no room for labels. */
 const LABELLED_TIMES_MAX = 7;
 
+const REQUEST_LENGTH_MAX = 100;
+
+/**
+ * Shortens a long request, which would bury the response.
+ * @param {string} text @returns {string}
+ */
+function withShortRequest(text) {
+  const end = text.indexOf(' -> ');
+  if (end <= REQUEST_LENGTH_MAX) return text;
+  return `${text.slice(0, REQUEST_LENGTH_MAX)}\u2026${text.slice(end)}`;
+}
+
 /** @param {Run} run @returns {Evidence[]} */
 function evidenceOf(run) {
   return run.data.violation?.evidence ?? [];
@@ -63,7 +75,8 @@ function evidenceRow(run, times, item, number) {
   bar.classList.toggle('instant', until === from);
   const axis = make('span', '', 'axis');
   axis.append(placeOnAxis(bar, times, from, until));
-  const text = make('span', withArrows(item.text));
+  const text = make('span', withArrows(withShortRequest(item.text)));
+  text.title = withArrows(item.text);
   const server = stepOfEvidence(run, item)?.line.node ?? 0;
   if (until === undefined) text.append(make('small', ' \u00b7 no response'));
   if (server !== 0) text.append(make('small', ` \u00b7 node\u00a0${server}`));

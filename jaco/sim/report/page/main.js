@@ -200,7 +200,6 @@ function main() {
   showMissing(run);
   showLegend();
   showEvidence(run, (item) => report.zoomTo(item));
-  report.tell();
   addFamilies(report);
   connectButtons(report);
   connectKeys(report);
@@ -217,6 +216,7 @@ function main() {
   matchMedia('print').addEventListener('change', () => report.draw());
   const chosen = run.lines[report.view.line];
   if (chosen !== undefined) showEvent(run, chosen);
+  report.tell();
   report.followLink(location.hash);
   addEventListener('hashchange', () => report.followLink(location.hash));
 }

@@ -311,7 +311,8 @@ function readRun(data) {
     members: readMembers(lines, data.nodes, end),
     pauses: readPauses(lines, end),
     faults: readFaults(data, lines, end),
-    calls: untrackedCalls(lines, end),
+    // Other calls would distract from the tracks that explain a violation.
+    calls: data.violation?.tracks.length ? [] : untrackedCalls(lines, end),
     tracks: readTracks(data, lines, end),
     jobs: readJobs(lines),
   };

@@ -56,7 +56,7 @@ function showHeading(data) {
   element('detail').title = violation?.detail ?? '';
   const facts = [
     data.name,
-    `${data.nodes} nodes`,
+    data.nodes === 1 ? '1 node' : `${data.nodes} nodes`,
     `${data.events.toLocaleString('en')} events`,
     `${(data.endMicros / 1e6).toFixed(1)} s`,
     `version ${data.version}`,

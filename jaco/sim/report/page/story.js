@@ -201,7 +201,9 @@ const STORY_OF_SERVERS_MAX = 4;
  * @returns {Moment[]}
  */
 function involvedStory(run, moments, {evidence, history}) {
-  const end = timesOf(evidence).pop() ?? run.end;
+  const end = evidence.length === 0 ?
+      run.end :
+      Math.max(...timesOf([...evidence, ...history]));
   const servers = moments.filter(
       ({at, line}) => at <= end &&
           !['call', 'reply', 'phase'].includes(run.lines[line].kind));

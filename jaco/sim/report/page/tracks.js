@@ -26,7 +26,9 @@ const TRACK_GROUPS = new Map([
 
 /** @type {[string, RegExp][]} The first word of a status selects its tone. */
 const STATUS_TONES = [
-  ['waiting', /^(pending|held|paused|draining|ineligible|stopping|waiting)\b/],
+  [
+    'waiting', /^(pending|held|paused|draining|ineligible|stopping|requested)\b/
+  ],
   ['failed', /^(down|failed|lost|unhealthy|broken)\b/],
   ['ended', /^(removed|complete|successful|cancell?ed|ended|closed)\b/],
   ['ended', /^(expired|revoked|released|compacted)\b/],

@@ -24,7 +24,8 @@ function wholeFrom({data}) {
  */
 function wholeSpan(run) {
   const margin = Math.max(run.end * 0.01, SPAN_MIN);
-  return [0, run.end + margin];
+  // Evidence may lie in the future, such as the promised end of a lease.
+  return [0, Math.max(run.end, ...timesOf(evidenceOf(run))) + margin];
 }
 
 /**
