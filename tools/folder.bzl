@@ -51,6 +51,10 @@ def _library(name, files, deps, **kwargs):
         **kwargs
     )
 
+def library_sources(patterns, exclude = []):
+    """Returns the files that match `patterns`, except tests and their support."""
+    return native.glob(patterns, exclude = _NOT_LIBRARY + exclude)
+
 def jaco_folder_library(
         name,
         deps = [],
@@ -71,7 +75,7 @@ def jaco_folder_library(
       **kwargs: passed on to cc_library.
     """
     if srcs == None:
-        srcs = native.glob(["**/*.cc", "**/*.h"], exclude = _NOT_LIBRARY + exclude)
+        srcs = library_sources(["**/*.cc", "**/*.h"], exclude)
     _library(name, srcs + extra_srcs, deps, visibility = visibility, **kwargs)
 
 def jaco_folder_testing(name, deps = [], exclude = [], extra_srcs = []):
