@@ -7,6 +7,7 @@
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -36,6 +37,27 @@ operation { at_us: 600000 what: "issue" draw: 1 }
 """
 
 
+def add_leases_and_evidence(run):
+  """Replaces the trace with 500 leases, and reports a violation by the last."""
+  count = 500
+  for column in ('node', 'peer', 'amount', 'frame', 'text'):
+    run[column] = [0] * count
+  run.update(event=[1] * count, micros=[10] * count, patterns=['granted <img>'],
+             kind=[run['kinds'].index('lease')] * count,
+             track=list(range(count)),
+             tracks=[f'lease {i + 1}' for i in range(count)])
+  granted = {'track': 'lease 500', 'from': 5000, 'until': 5000,
+             'text': 'granted <img>'}
+  run['violation'] = {
+      'invariant': 'linearizability', 'sentence': '', 'detail': '',
+      'tracks': ['lease 500'], 'history': [granted],
+      'evidence': [
+          granted,
+          {'track': 'a', 'from': 6000, 'until': 6001, 'text': 'put -> ok'},
+          {'track': 'b', 'from': 6002, 'until': 900000, 'text': 'get -> none'},
+          {'track': 'c', 'from': 7000, 'text': 'delete'}]}
+
+
 class ReportTest(unittest.TestCase):
 
   @classmethod
@@ -52,10 +74,18 @@ class ReportTest(unittest.TestCase):
                    timeout=120)
     return page
 
-  def open(self, *arguments):
+  def open(self, *arguments, edit=None):
+    """Opens a report, after `edit` has changed its data."""
     for log in ('browser', 'performance'):
       self.browser.get_log(log)
-    self.browser.get(pathlib.Path(self.make(*arguments)).as_uri())
+    page = pathlib.Path(self.make(*arguments))
+    if edit is not None:
+      html = page.read_text(encoding='utf-8')
+      data = re.search('id="run">(.*)</script>', html)[1]
+      run = json.loads(data)
+      edit(run)
+      page.write_text(html.replace(data, json.dumps(run)), encoding='utf-8')
+    self.browser.get(page.as_uri())
     self.addCleanup(self.check_quiet)
 
   def check_quiet(self):
@@ -154,6 +184,59 @@ class ReportTest(unittest.TestCase):
     self.assertEqual(self.shown('event'), 100)
     self.click('violation')
     self.assertEqual(self.shown('event'), last)
+
+  def select(self, selector):
+    self.browser.find_element(By.CSS_SELECTOR, selector).click()
+    self.shown('from')
+
+  def test_operations_before_the_recorded_events_are_on_tracks(self):
+    self.open('--scenario', self.short_scenario(), '--last', '5')
+    self.assertEqual(self.text('#cause'), '')
+    self.select('#zoom-all')
+    self.select('.step[title*="issue t0 \u2192 ok"] span')
+    self.assertIn('token client 1: issue t0', self.text('#lines'))
+    self.select('.track button')
+    self.assertIn('History of token client 1', self.text('#story-title'))
+    self.assertIn('issue t0 \u2192 ok at index', self.text('#moments'))
+    self.press(Keys.ESCAPE)
+    self.assertEqual(self.text('#story-title'), 'Moments')
+
+  def test_the_trace_can_be_limited_to_a_track(self):
+    output = subprocess.check_output(
+        [JACO_SIM, 'run', '--scenario', self.short_scenario(), '--trace',
+         '--track', 'lease, client 1'], text=True, timeout=60)
+    kinds = re.findall(r'^ +\d+ +[\d.]+ (\S+)', output, re.MULTILINE)
+    self.assertEqual(set(kinds), {'invoke', 'return'})
+
+  def test_evidence_shows_order_and_overlap(self):
+    self.open('--scenario', self.short_scenario(), edit=add_leases_and_evidence)
+    self.assertIn('No order of these operations', self.text('#cause'))
+    self.assertIn('delete \u00b7 no response', self.text('#evidence'))
+    _, put, get, delete = [bar.rect for bar in self.browser.find_elements(
+        By.CSS_SELECTOR, '#evidence i')]
+    # The put and the gap after it each last one microsecond.
+    self.assertGreater(put['width'], 20)
+    self.assertGreater(get['x'], put['x'] + put['width'] + 20)
+    self.assertLess(delete['x'], get['x'] + get['width'])
+    self.assertIn('lease 500 granted <img>', self.text('#moments'))
+    self.assertEqual(self.count('img'), 0)
+    self.assertGreater(self.span(), 900000)
+    self.select('#evidence button')
+    self.assertLess(self.span(), 10000)
+
+  def test_hundreds_of_tracks(self):
+    self.open('--scenario', self.short_scenario(), edit=add_leases_and_evidence)
+    self.assertEqual(self.text('.track button'), 'lease 500')
+    self.assertEqual(self.count('.step'), 1)
+    self.select('#tracks details:not([open]) summary')
+    self.browser.execute_script(
+        'document.getElementById("tracks").scrollTop = 1e6')
+    self.shown('from')
+    self.assertEqual(self.count('[data-track="lease 499"] + div .step'), 1)
+    self.assertLess(self.count('.step'), 30)
+    self.search('lease 123')
+    self.shown('from')
+    self.assertIn('1 of 499 in view', self.text('#tracks'))
 
   def test_steps_jumps_and_zooms(self):
     self.open('--seed', '5', '--lying-disk', '1')

@@ -246,6 +246,7 @@ function firstSpan(run, story) {
     return [wholeFrom(run), last - wholeFrom(run)];
   }
   const times = causeTimes(violation);
+  if (times.length === 1 && times[0] < run.end) times.push(run.end);
   if (times.length > 0) return spanAround(times);
   const before = story[Math.max(story.length - 5, 0)]?.at ?? first;
   const length = Math.max(run.end - before, 50_000);

@@ -91,7 +91,7 @@ function showEvidence(run, choose) {
   const times = timesOf(items);
   element('cause').hidden = items.length === 0;
   element('cause-title').textContent =
-      run.data.violation?.invariant.includes('linearizab') ?
+      run.data.violation?.invariant === 'linearizability' ?
       'No order of these operations explains their responses' :
       'Evidence';
   const rows = items.map((item, i) => {

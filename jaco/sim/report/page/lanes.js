@@ -9,6 +9,7 @@ const ROLE_COLOURS = {
   'candidate': ['candidate', 'candidate-ink'],
   'pre-candidate': ['candidate', 'candidate-ink'],
   'follower': ['follower', 'follower-ink'],
+  'running': ['follower', 'follower-ink'],
   'in repair': ['repair', 'repair-ink'],
   'down': ['down', 'down-ink'],
   'waiting': ['soft', 'dim'],
@@ -21,6 +22,7 @@ const ROLE_COLOURS = {
 function periodTexts({role, term, why}) {
   if (role === 'down') return [`down: ${why}`, 'down'];
   if (role === 'waiting') return ['not a member yet', 'waits'];
+  if (role === 'running') return [role];
   if (role === 'in repair') return ['log in repair', 'repair'];
   return [`${role} \u00b7 term ${term}`, `term ${term}`, `${term}`];
 }

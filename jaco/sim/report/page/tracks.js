@@ -59,7 +59,7 @@ function readSteps(lines, end) {
     if (line.kind === 'return' && call !== undefined) {
       call.until = line.at;
       call.text += ` -> ${line.text}`;
-      if (!line.text.startsWith('no response')) call.tone = 'call';
+      if (!/^(no response|unknown)/.test(line.text)) call.tone = 'call';
       open.delete('invoke');
       continue;
     }
