@@ -549,6 +549,19 @@ absl::Status ClusterSubject::Check(const Scenario& scenario) const {
                          ClusterClientKinds(scenario.options).All());
 }
 
+std::string ClusterSubject::MissingOption(const SwarmOptions& options,
+                                          const std::string& what) const {
+  const ClusterClientKinds kinds(options);
+  if (kinds.tokens.Includes(what) || kinds.bearer.Includes(what)) return "";
+  if (kinds.jobs.Includes(what) || kinds.mishaps.Includes(what)) {
+    return options.hosts > 0 ? "" : "hosts";
+  }
+  if (kinds.variables.Includes(what)) {
+    return options.variables ? "" : "variables: true";
+  }
+  return options.keys ? "" : "keys: true";
+}
+
 RunResult ClusterSubject::Run(const Scenario& scenario, Observer* observer,
                               uint64_t last_event) const {
   return Simulation(scenario, observer, last_event).Run();

@@ -26,6 +26,8 @@ class ClusterSubject final : public Subject {
   void MakeWalk(uint64_t seed, SwarmOptions& options) const override;
   Scenario Draw(uint64_t seed, const SwarmOptions& options) const override;
   absl::Status Check(const Scenario& scenario) const override;
+  std::string MissingOption(const SwarmOptions& options,
+                            const std::string& what) const override;
   RunResult Run(const Scenario& scenario, Observer* observer,
                 uint64_t last_event = kNoEvent) const override;
 };

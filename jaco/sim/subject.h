@@ -37,6 +37,13 @@ class Subject {
   // does not support.
   virtual absl::Status Check(const Scenario& scenario) const = 0;
 
+  // Returns the option that operations named `what` need, if `options` lacks
+  // it. Otherwise returns an empty string.
+  virtual std::string MissingOption(const SwarmOptions& /*options*/,
+                                    const std::string& /*what*/) const {
+    return "";
+  }
+
   // `Run` runs a scenario that passed `Check` until its end, its first
   // violation or event number `last_event`. The result depends only on the
   // scenario. `observer` may be nullptr.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <set>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -13,7 +14,6 @@
 #include "jaco/cmd/sim/setting.h"
 #include "jaco/sim/option_fields.h"
 #include "jaco/sim/shrink/settings.h"
-#include "jaco/sim/workload/cluster_client_kinds.h"
 
 namespace jaco::sim {
 namespace {
@@ -58,20 +58,13 @@ void WarnOfMisplaced(const Subject& subject, const Scenario& scenario) {
   if (fault != scenario.faults.end() && !scenario.options.walk) {
     WarnNever(FaultKindName(fault->kind), "it needs a walk");
   }
-  const ClusterClientKinds trades(scenario.options);
+  std::set<std::string> checked;
   for (const Operation& operation : scenario.operations) {
     const std::string& what = operation.what;
-    if (trades.tokens.Includes(what) || trades.bearer.Includes(what)) continue;
-    if (trades.jobs.Includes(what) || trades.mishaps.Includes(what)) {
-      if (scenario.options.hosts > 0) continue;
-      return WarnNever(what, "it needs the option hosts");
-    }
-    if (trades.variables.Includes(what)) {
-      if (scenario.options.variables) continue;
-      return WarnNever(what, "it needs the option variables: true");
-    }
-    if (scenario.options.keys) continue;
-    return WarnNever(what, "it needs the option keys: true");
+    if (!checked.insert(what).second) continue;
+    const std::string option = subject.MissingOption(scenario.options, what);
+    if (!option.empty())
+      return WarnNever(what, "it needs the option " + option);
   }
 }
 
