@@ -84,10 +84,13 @@ void KeyCaller::Make(uint32_t attempt, const std::string& method,
 void KeyCaller::End(const Message* message, const absl::Status& status) {
   world_.queue().Cancel(timeout_);
   if (world_.trace().watched()) {
-    world_.trace().ShowOn(track(), EventKind::kReturn, server_,
-                          message == nullptr
-                              ? absl::StrCat("error ", status.message())
-                              : absl::StrCat("ok ", MessageText(*message)));
+    world_.trace().ShowOn(
+        track(), EventKind::kReturn, server_,
+        message == nullptr
+            ? absl::StrCat(
+                  absl::IsDeadlineExceeded(status) ? "no response: " : "error ",
+                  status.message())
+            : absl::StrCat("ok ", MessageText(*message)));
   }
   call_ = nullptr;
   world_.trace().Note({EventKind::kReply, server_, kWorld, number_},

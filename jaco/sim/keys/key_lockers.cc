@@ -60,7 +60,8 @@ void KeyLockers::Lock(Locker& locker) {
         const auto& answer =
             static_cast<const v3lockpb::LockResponse&>(*message);
         ++acquired_;
-        history_.OnSeen(answer.header().revision(), world_.trace().events());
+        history_.OnSeen(answer.header().revision(), world_.trace().events(),
+                        locker.caller.track());
         locker.key = answer.key();
         locker.work = locker.caller.prng().Between(1, kWritesMax);
         locker.tenure = locks_.OnAcquired(

@@ -139,6 +139,8 @@ void KeyWatchers::OnAnswer(Watcher& watcher,
 }
 
 void KeyWatchers::Read(Watcher& watcher, bool reads) {
+  world_.trace().ShowOn(watcher.seen.name(), EventKind::kWatch, kWorld,
+                        reads || finishing_ ? "resumed" : "paused");
   if (watcher.call != nullptr) watcher.call->SetWritable(reads || finishing_);
   if (finishing_) return;
   world_.queue().Schedule(world_.now() + watcher.prng.Tail(kNap), owner_,

@@ -116,7 +116,7 @@ void KeyHistory::OnAnswer(CallNumber number, TxnResponse response, Moment now,
                      call.request.ShortDebugString()),
         Conflict(seen, call));
   }
-  OnSeen(call.revision, now);
+  OnSeen(call.revision, now, call.span.track);
 }
 
 void KeyHistory::OnRefused(CallNumber call) {
@@ -136,8 +136,9 @@ void KeyHistory::OnChanges(int64_t revision, KeyChanges changes, Moment now,
   OnSeen(revision, now);
 }
 
-void KeyHistory::OnSeen(int64_t revision, Moment now) {
-  if (revision > seen()) marks_.push_back({now, revision});
+void KeyHistory::OnSeen(int64_t revision, Moment now,
+                        const std::string& track) {
+  if (revision > seen()) marks_.push_back({now, revision, clock_(), track});
 }
 
 int64_t KeyHistory::SeenBefore(Moment moment) const {
@@ -166,24 +167,33 @@ Evidence KeyHistory::EvidenceOf(const Call& call) const {
 }
 
 std::vector<Evidence> KeyHistory::WriteOf(int64_t revision) const {
-  for (const Call& call : calls_) {
-    if (call.writes && call.revision == revision) return {EvidenceOf(call)};
+  const auto writer = std::ranges::find_if(calls_, [&](const Call& call) {
+    return call.writes && call.revision == revision;
+  });
+  if (revision < 2 || revision > told()) {
+    if (writer == calls_.end()) return {};
+    return {EvidenceOf(*writer)};
   }
-  if (revision < 2 || revision > told()) return {};
   const Told& told = changes_[static_cast<size_t>(revision - 2)];
-  return {{"auditor", told.time, told.time,
-           absl::StrCat("revision ", revision, ":", TextOf(told.changes))}};
+  Evidence write = writer != calls_.end()
+                       ? writer->span
+                       : Evidence{"auditor", told.time, told.time, ""};
+  write.text = absl::StrCat("write -> revision ", revision, ":");
+  for (const auto& [key, event] : told.changes) {
+    absl::StrAppend(&write.text, " ", EventText(event));
+  }
+  return {write};
 }
 
 std::vector<Evidence> KeyHistory::Conflict(int64_t revision,
                                            const Call& call) const {
   std::vector<Evidence> evidence = WriteOf(revision);
-  // If the write was still in progress, a read may have seen it first.
-  if (evidence.empty() || evidence.back().until > call.span.from) {
-    const auto reader = std::ranges::find_if(calls_, [&](const Call& other) {
-      return other.revision == revision && other.span.until <= call.span.from;
-    });
-    if (reader != calls_.end()) evidence.push_back(EvidenceOf(*reader));
+  // Another client may have seen the revision before its writer did.
+  const auto mark = std::ranges::find(marks_, revision, &Mark::revision);
+  if (mark != marks_.end() && mark->at < call.called &&
+      (evidence.empty() || evidence.back().until > call.span.from)) {
+    evidence.push_back({mark->track, mark->time, mark->time,
+                        absl::StrCat("sees revision ", revision)});
   }
   evidence.push_back(EvidenceOf(call));
   return evidence;

@@ -65,7 +65,8 @@ class KeyHistory {
                  Findings& findings);
 
   // Records that a client has observed `revision`.
-  void OnSeen(int64_t revision, Moment now);
+  void OnSeen(int64_t revision, Moment now,
+              const std::string& track = "auditor");
 
   // seen() returns the highest revision that any client has observed. told()
   // returns the highest revision passed to OnChanges.
@@ -96,6 +97,8 @@ class KeyHistory {
   struct Mark {
     Moment at;
     int64_t revision;  // Highest revision seen by `at`.
+    Instant time;
+    std::string track;
   };
   struct Told {
     KeyChanges changes;

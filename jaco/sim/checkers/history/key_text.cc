@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 
 namespace jaco::sim {
 
@@ -27,6 +28,14 @@ std::string MessageText(const google::protobuf::Message& message) {
     text.replace(0, text.find('}') + 1,
                  absl::StrCat("revision: ", header.revision()));
   }
+  absl::StrReplaceAll({{"request_", ""},
+                       {"response_", ""},
+                       {"_revision: ", "_rev="},
+                       {": true", ""},
+                       {": ", "="},
+                       {" { ", "{"},
+                       {" }", "}"}},
+                      &text);
   absl::StripTrailingAsciiWhitespace(&text);
   if (text.size() > kTextBytesMax)
     text.replace(kTextBytesMax, text.size(), "...");
@@ -37,6 +46,17 @@ std::string RequestText(absl::string_view method,
                         const google::protobuf::Message& request) {
   return absl::StrCat(method.substr(method.rfind('/') + 1), " ",
                       MessageText(request));
+}
+
+std::string EventText(const mvccpb::Event& event) {
+  const mvccpb::KeyValue& kv = event.kv();
+  const std::string key = absl::CEscape(kv.key());
+  if (event.type() == mvccpb::Event::DELETE) {
+    return absl::StrCat("delete ", key, "@", kv.mod_revision());
+  }
+  return absl::StrCat("put ", key, "=\"",
+                      absl::CEscape(kv.value().substr(0, 16)), "\"@",
+                      kv.mod_revision());
 }
 
 std::string DeliveryText(const etcdserverpb::WatchResponse& response) {
@@ -54,10 +74,7 @@ std::string DeliveryText(const etcdserverpb::WatchResponse& response) {
       if (i == kEventsShown) text += " ...";
       continue;
     }
-    const mvccpb::Event& event = response.events(i);
-    absl::StrAppend(
-        &text, event.type() == mvccpb::Event::PUT ? " put " : " delete ",
-        absl::CEscape(event.kv().key()), "@", event.kv().mod_revision());
+    absl::StrAppend(&text, " ", EventText(response.events(i)));
   }
   return text;
 }

@@ -18,6 +18,8 @@ std::string MessageText(const google::protobuf::Message& message);
 // Returns the last part of the gRPC path `method`, followed by `request`.
 std::string RequestText(absl::string_view method,
                         const google::protobuf::Message& request);
+// Returns a text such as `put a="1"@7` or `delete a@8`.
+std::string EventText(const mvccpb::Event& event);
 // Returns a text whose first word is "created", "canceled", "progress" or
 // "events".
 std::string DeliveryText(const etcdserverpb::WatchResponse& response);

@@ -6,7 +6,6 @@
 #ifndef JACO_SIM_CHECKERS_HISTORY_LEASE_HISTORY_H_
 #define JACO_SIM_CHECKERS_HISTORY_LEASE_HISTORY_H_
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 
@@ -24,13 +23,13 @@ class LeaseHistory {
 
   // Records that a call made at `called` reported `ttl` remaining for `lease`.
   void OnTtlReported(int64_t lease, Duration ttl, Instant called) {
-    Instant& until = until_[lease];
-    until = std::max(until,
-                     called + Nanoseconds(ttl.nanoseconds() /
-                                          (kMillion + drift_ppm_) * kMillion));
+    const Instant until =
+        called +
+        Nanoseconds(ttl.nanoseconds() / (kMillion + drift_ppm_) * kMillion);
+    if (until > UntilOf(lease)) promises_[lease] = {called, until};
   }
   // Records a revoke request. The lease may end at any time after this call.
-  void OnRevocation(int64_t lease) { until_.erase(lease); }
+  void OnRevocation(int64_t lease) { promises_.erase(lease); }
 
   // Reports a violation if `lease` ended early. `witness` describes how the end
   // was observed.
@@ -44,22 +43,27 @@ class LeaseHistory {
             " us before the expiry time promised to a client: ", witness),
         {{absl::StrCat("lease ", lease), now, now,
           absl::StrCat("expired according to ", witness)},
-         {absl::StrCat("lease ", lease), UntilOf(lease), UntilOf(lease),
-          "promised to last until now"}});
+         {absl::StrCat("lease ", lease), promises_.at(lease).from,
+          UntilOf(lease), "granted or renewed: must last this long"}});
   }
 
   // Returns the earliest time at which `lease` may end. Returns a time in the
   // past if no client was promised anything.
   Instant UntilOf(int64_t lease) const {
-    const auto it = until_.find(lease);
-    return it == until_.end() ? Instant() : it->second;
+    const auto it = promises_.find(lease);
+    return it == promises_.end() ? Instant() : it->second.until;
   }
 
  private:
+  struct Promise {
+    Instant from;
+    Instant until;
+  };
+
   static constexpr int64_t kMillion = 1'000'000;
 
   const int64_t drift_ppm_;
-  std::map<int64_t, Instant> until_;
+  std::map<int64_t, Promise> promises_;
 };
 
 }  // namespace jaco::sim

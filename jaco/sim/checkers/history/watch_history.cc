@@ -23,7 +23,9 @@ void WatchHistory::Report(int64_t revision, const std::string& what,
     if (is_early || is_late) continue;
     evidence.push_back(
         {name_, at, at,
-         absl::StrCat("events of revisions ", first, " to ", last)});
+         first == last
+             ? absl::StrCat("receives revision ", first)
+             : absl::StrCat("receives revisions ", first, " to ", last)});
   }
   findings.Report("watch",
                   absl::StrCat(name_, ", revision ", revision, ": ", what),
@@ -88,7 +90,10 @@ bool WatchHistory::HasAll(const KeyHistory& history, Findings& findings) {
     const KeyChanges& changes = seen.empty() ? none : seen.mapped();
     if (!SameChanges(changes, expected)) {
       Report(revision,
-             absl::StrCat("saw", TextOf(changes), ", not", TextOf(expected)),
+             absl::StrCat("received",
+                          changes.empty() ? " nothing" : TextOf(changes),
+                          ", expected",
+                          expected.empty() ? " nothing" : TextOf(expected)),
              findings, history.WriteOf(revision));
     }
     compared_ = revision;
