@@ -189,6 +189,10 @@ std::string ScenarioText(const Scenario& scenario) {
   file::Scenario head;
   head.set_seed(scenario.seed);
   head.set_violates(scenario.violates);
+  head.set_exec(scenario.exec);
+  // The text format sorts the keys of a map.
+  head.mutable_custom()->insert(scenario.options.custom.begin(),
+                                scenario.options.custom.end());
   *head.mutable_options() = ToFile(scenario.options);
   google::protobuf::TextFormat::Printer printer;
   std::string text;
@@ -235,6 +239,10 @@ absl::StatusOr<Scenario> ParseScenario(absl::string_view text) {
   auto options = FromFile(read.options());
   if (!options.ok()) return options.status();
   scenario.options = *std::move(options);
+  for (const auto& option : read.custom()) {
+    scenario.options.custom[option.first] = option.second;
+  }
+  scenario.exec = read.exec();
   const int nodes = scenario.options.servers + scenario.options.spares;
   for (const file::Fault& item : read.fault()) {
     auto fault = FromFile(item, nodes);

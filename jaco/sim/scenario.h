@@ -25,6 +25,7 @@ struct Scenario {
   std::vector<Fault> faults;          // Sorted by time.
   std::vector<Operation> operations;  // Sorted by time.
   std::string violates;               // The check known to fail, or empty.
+  bool exec = false;                  // The servers come from `--exec`.
 };
 
 // Limits on the size of a scenario file and on its total number of faults and

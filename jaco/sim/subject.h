@@ -8,6 +8,8 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "jaco/sim/custom_options.h"
 #include "jaco/sim/observer.h"
 #include "jaco/sim/run_result.h"
 #include "jaco/sim/scenario.h"
@@ -24,6 +26,9 @@ class Subject {
   // Returns true if the servers are jaco's own. Some options apply only to
   // those.
   virtual bool IsCluster() const { return false; }
+
+  // Returns the options that this subject adds to those of the simulator.
+  virtual absl::Span<const CustomOption> custom_options() const { return {}; }
 
   // Returns the options generated from `seed`.
   virtual SwarmOptions DrawOptions(uint64_t seed) const = 0;

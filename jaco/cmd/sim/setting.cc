@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -41,8 +42,12 @@ absl::Status ApplyFaults(const std::string& text, const std::string& value,
   return absl::OkStatus();
 }
 
-absl::Status UnknownOption(const std::string& text, const std::string& name) {
+absl::Status UnknownOption(const std::string& text, const std::string& name,
+                           absl::Span<const CustomOption> custom) {
   std::string names;
+  for (const CustomOption& known : custom) {
+    absl::StrAppend(&names, " ", known.name);
+  }
   for (const OptionField& known : OptionFields()) {
     absl::StrAppend(&names, " ", known.name);
   }
@@ -51,31 +56,44 @@ absl::Status UnknownOption(const std::string& text, const std::string& name) {
                    "; valid options:", names, " ", FaultKindNames()));
 }
 
+absl::StatusOr<int64_t> ParseOptionValue(const std::string& text,
+                                         const std::string& word, int64_t min,
+                                         int64_t max) {
+  if (min == 0 && max == 1 && (word == "true" || word == "false")) {
+    return word == "true" ? 1 : 0;
+  }
+  int64_t value = 0;
+  if (absl::SimpleAtoi(word, &value) && value >= min && value <= max) {
+    return value;
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("--set ", text, ": not a number from ", min, " to ", max));
+}
+
 }  // namespace
 
-absl::Status ApplySetting(const std::string& text, SwarmOptions& options) {
+absl::Status ApplySetting(const std::string& text, SwarmOptions& options,
+                          absl::Span<const CustomOption> custom) {
   const TextPair parts = absl::StrSplit(text, absl::MaxSplits('=', 1));
   if (const auto kind = FaultKindOf(parts.first); kind.has_value()) {
     return ApplyFaults(text, parts.second, options.FaultsOf(*kind));
   }
+  if (const CustomOption* option = FindCustomOption(custom, parts.first)) {
+    const auto value =
+        ParseOptionValue(text, parts.second, option->min, option->max);
+    if (value.ok()) option->Set(options, *value);
+    return value.status();
+  }
   const OptionField* field = FindOptionField(parts.first);
-  if (field == nullptr) return UnknownOption(text, parts.first);
+  if (field == nullptr) return UnknownOption(text, parts.first, custom);
   if (field->name == "walk") {
     return absl::InvalidArgumentError(absl::StrCat(
         "--set ", text, ": use --walk, which also sets related options"));
   }
-  int64_t value = 0;
-  const bool is_switch = field->min == 0 && field->max == 1;
-  if (is_switch && (parts.second == "true" || parts.second == "false")) {
-    value = parts.second == "true" ? 1 : 0;
-  } else if (!absl::SimpleAtoi(parts.second, &value) || value < field->min ||
-             value > field->max) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("--set ", text, ": not a number from ", field->min, " to ",
-                     field->max));
-  }
-  field->set(options, value);
-  return absl::OkStatus();
+  const auto value =
+      ParseOptionValue(text, parts.second, field->min, field->max);
+  if (value.ok()) field->set(options, *value);
+  return value.status();
 }
 
 }  // namespace jaco::sim

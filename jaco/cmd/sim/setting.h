@@ -6,6 +6,8 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "jaco/sim/custom_options.h"
 #include "jaco/sim/swarm_options.h"
 
 namespace jaco::sim {
@@ -13,8 +15,9 @@ namespace jaco::sim {
 // Applies one setting to `options`. "servers=5" sets an option named in
 // option_fields.h. "crash=500ms/2s" injects that kind of fault every 500 ms for
 // 2 s, both on average, and "crash=off" disables it. Returns kInvalidArgument
-// for an invalid setting.
-absl::Status ApplySetting(const std::string& text, SwarmOptions& options);
+// for an invalid setting. `custom` lists the subject's own options.
+absl::Status ApplySetting(const std::string& text, SwarmOptions& options,
+                          absl::Span<const CustomOption> custom = {});
 
 }  // namespace jaco::sim
 

@@ -132,7 +132,7 @@ absl::Status WorldArguments::Check(uint64_t seed) const {
   any.servers = servers_.value_or(1);
   absl::Status status;
   for (const std::string& text : set_) {
-    if (status.ok()) status = ApplySetting(text, any);
+    status.Update(ApplySetting(text, any, program_.subject.custom_options()));
   }
   if (!status.ok()) return status;
   if (any.servers + any.spares > kNodesMax) return CheckOptions(any);
@@ -160,7 +160,9 @@ SwarmOptions WorldArguments::OptionsOf(uint64_t seed) const {
   options.lying_disk_one_in = lying_disk_.value_or(0);
   if (seconds_.has_value()) options.fault_time = Seconds(*seconds_);
   for (const std::string& text : set_) {
-    ApplySetting(text, options).IgnoreError();  // Already validated.
+    // Already validated.
+    ApplySetting(text, options, program_.subject.custom_options())
+        .IgnoreError();
   }
   options.spares = std::min(options.spares, kNodesMax - options.servers);
   return options;
@@ -236,6 +238,14 @@ absl::StatusOr<Scenario> ScenarioArguments::Load() const {
   if (!text.ok()) return text.status();
   auto scenario = ParseScenario(*text);
   absl::Status status = scenario.status();
+  if (status.ok() && scenario->exec && program_.subject.IsCluster()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        file_, ": it is for an external server; name the server with --exec"));
+  }
+  if (status.ok()) {
+    status =
+        CheckCustomValues(program_.subject.custom_options(), scenario->options);
+  }
   if (status.ok()) status = program_.subject.Check(*scenario);
   if (status.ok()) {
     WarnOfUnfair(program_.subject, *scenario, file_);

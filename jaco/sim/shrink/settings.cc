@@ -77,6 +77,10 @@ bool IsPossible(const Fault& fault, const SwarmOptions& options) {
 }  // namespace
 
 void Setting::Calm(SwarmOptions& options) const {
+  if (custom) {
+    options.custom.erase(name);
+    return;
+  }
   for (const OptionField* field : fields) field->set(options, field->calm);
   if (fields.empty()) options.FaultsOf(rate) = {};
 }
@@ -91,6 +95,9 @@ std::vector<Setting> SettingsOf(const SwarmOptions& options) {
     const auto kind = static_cast<FaultKind>(i);
     settings.push_back(
         {.name = absl::StrCat("rate ", FaultKindName(kind)), .rate = kind});
+  }
+  for (const auto& [name, value] : options.custom) {
+    settings.push_back({.name = name, .custom = true});
   }
   return settings;
 }

@@ -18,6 +18,7 @@ struct Setting {
   std::string name;  // For example "loss_ppm" or "rate readdress".
   std::vector<const OptionField*> fields;
   FaultKind rate = FaultKind::kCrash;  // Used if `fields` is empty.
+  bool custom = false;  // `name` is a key of SwarmOptions::custom instead.
 
   void Calm(SwarmOptions& options) const;
 };
