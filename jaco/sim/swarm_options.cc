@@ -465,6 +465,9 @@ std::string Describe(const SwarmOptions& options) {
     if (value == field.get(first) || field.name == "servers") continue;
     absl::StrAppend(&text, " ", field.name, "=", value);
   }
+  for (const auto& [name, value] : options.custom) {
+    absl::StrAppend(&text, " ", name, "=", value);
+  }
   for (int i = 0; i < kFaultKinds; ++i) {
     const FaultOptions& faults = options.faults[static_cast<size_t>(i)];
     if (faults.interval == Duration()) continue;
