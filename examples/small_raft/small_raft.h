@@ -59,6 +59,7 @@ class SmallRaft final : public jaco::sim::Process,
   // the value may or may not be committed then.
   void Propose(uint64_t value, Done done);
 
+  uint64_t id() const { return context_.self; }
   Role role() const { return role_; }
   uint64_t term() const { return term_; }
   uint64_t commit() const { return commit_; }
