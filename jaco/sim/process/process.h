@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "jaco/env/environment.h"
+#include "jaco/env/file_system.h"
 #include "jaco/env/network.h"
 #include "jaco/sim/observer.h"
 #include "jaco/sim/swarm_options.h"
@@ -26,12 +27,20 @@ struct ProcessContext {
   // The absolute path of a directory that exists and is durable.
   std::string data_dir;
   // Options generated from the seed, such as the election timeout.
+  // `options.custom` has a value for each of Plan::options.
   const SwarmOptions& options;
   // Call this where the real program would call exit(1) because it cannot
   // continue. The process is destroyed after the current event and then
   // restarted. The failure is a violation unless a disk fault caused it, so
   // pass file system errors on unchanged.
   std::function<void(const absl::Status&)> fail;
+  // A blocking view of the files behind `env.disk`. Calls take no simulated
+  // time, but are subject to disk errors and crashes. After a crash in a call,
+  // all calls fail and nothing that the process sends is delivered.
+  env::FileSystem* files = nullptr;
+  // Servers 1 to `initial_members` bootstrap the cluster. The others wait to be
+  // added. Equal to `servers` unless Plan::membership is set.
+  env::PeerId initial_members = 0;
 };
 
 // A server from its start until it crashes. It may be destroyed between any two

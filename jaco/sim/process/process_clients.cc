@@ -17,8 +17,12 @@ constexpr Duration kRetryPause = Milliseconds(40);
 
 ProcessClients::ProcessClients(ProcessWorld& world,
                                const std::vector<ClientKind>& trades,
-                               const std::vector<Operation>& operations)
-    : world_(world), owner_(world.queue().NewOwner()), client_kinds_(trades) {
+                               const std::vector<Operation>& operations,
+                               bool roaming)
+    : world_(world),
+      owner_(world.queue().NewOwner()),
+      client_kinds_(trades),
+      roaming_(roaming) {
   JACO_CHECK_MSG(!trades.empty() && !trades[0].shares.empty(),
                  "Plan::trades defines no client operations");
   world.SetDownObserver([this](NodeNumber server) { OnDown(server); });
@@ -67,6 +71,10 @@ void ProcessClients::Begin(size_t index, const std::string& what,
   Client& client = clients_[index];
   client.busy = true;
   client.prng = Prng(draw);
+  if (roaming_ && client.prng.Chance(1, 3)) {
+    client.server =
+        static_cast<NodeNumber>(client.prng.Between(1, world_.servers()));
+  }
   client.call = {.operation = ++operations_,
                  .what = what,
                  .client = client.number,
@@ -79,6 +87,7 @@ void ProcessClients::Attempt(size_t index) {
   Client& client = clients_[index];
   ++client.call.attempt;
   client.attempt = ++calls_;
+  client.delivered = false;
   const auto label = static_cast<uint32_t>(index);
   // The call is scheduled as an event of the server, so that a paused server
   // does not receive it.
@@ -89,14 +98,15 @@ void ProcessClients::Attempt(size_t index) {
   client.timeout = world_.queue().Schedule(
       world_.now() + world_.options().client_timeout, owner_,
       {EventKind::kClient, kWorld, kWorld, label},
-      [this, index] { Retry(index); });
+      [this, index] { Abandon(index); });
 }
 
 void ProcessClients::Arrive(size_t index, uint64_t attempt) {
-  const Client& client = clients_[index];
+  Client& client = clients_[index];
   if (client.attempt != attempt) return;
   Process* const server = world_.process(client.server);
   if (server == nullptr) return Retry(index);
+  client.delivered = true;
   world_.trace().Note(
       {EventKind::kCall, client.server, kWorld, static_cast<uint32_t>(attempt)},
       client.call.what);
@@ -105,6 +115,11 @@ void ProcessClients::Arrive(size_t index, uint64_t attempt) {
   const NodeNumber asked = client.server;
   world_.trial().Handle(
       call, *server, [this, index, attempt, asked](bool over) {
+        // The server has crashed in a blocking file operation.
+        if (world_.process(asked) != nullptr &&
+            world_.computer(asked).cut_off().has_value()) {
+          return false;
+        }
         world_.trace().Note(
             {EventKind::kReply, asked, kWorld, static_cast<uint32_t>(attempt)},
             over ? "over" : "again");
@@ -127,6 +142,12 @@ bool ProcessClients::OnAnswer(size_t index, uint64_t attempt, bool over) {
   return true;
 }
 
+void ProcessClients::Abandon(size_t index) {
+  const Client& client = clients_[index];
+  Retry(index);
+  if (client.delivered) world_.trial().OnAbandoned(client.call);
+}
+
 void ProcessClients::Retry(size_t index) {
   Client& client = clients_[index];
   client.attempt = 0;
@@ -141,7 +162,7 @@ void ProcessClients::Retry(size_t index) {
 
 void ProcessClients::OnDown(NodeNumber server) {
   for (size_t i = 0; i < clients_.size(); ++i) {
-    if (clients_[i].attempt != 0 && clients_[i].server == server) Retry(i);
+    if (clients_[i].attempt != 0 && clients_[i].server == server) Abandon(i);
   }
 }
 

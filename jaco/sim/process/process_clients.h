@@ -21,7 +21,8 @@ class ProcessClients {
  public:
   // The clients perform `operations`. `world` must outlive this object.
   ProcessClients(ProcessWorld& world, const std::vector<ClientKind>& trades,
-                 const std::vector<Operation>& operations);
+                 const std::vector<Operation>& operations,
+                 bool roaming = false);
   ~ProcessClients();
   ProcessClients(const ProcessClients&) = delete;
   ProcessClients& operator=(const ProcessClients&) = delete;
@@ -31,6 +32,9 @@ class ProcessClients {
   bool Idle() const;
   // Makes the first client perform one more operation.
   void DoOneMore();
+  void Perform(const Operation& operation) {
+    Begin(0, operation.what, operation.draw);
+  }
 
   uint64_t calls() const { return calls_; }
   // Returns the number of operations that got a response.
@@ -45,6 +49,7 @@ class ProcessClients {
     Prng prng{0};         // Reseeded for each operation.
     NodeNumber server = 1;
     bool busy = false;
+    bool delivered = false;  // The current attempt has reached its server.
     Call call;
     uint64_t attempt = 0;  // Unique number of the current attempt, or 0.
     EventId timeout = 0;
@@ -56,12 +61,14 @@ class ProcessClients {
   void Arrive(size_t index, uint64_t attempt);
   // Returns true if the client was still waiting for this attempt.
   bool OnAnswer(size_t index, uint64_t attempt, bool over);
+  void Abandon(size_t index);
   void Retry(size_t index);
   void OnDown(NodeNumber server);
 
   ProcessWorld& world_;
   const EventOwner owner_;
   const std::vector<ClientKind> client_kinds_;
+  const bool roaming_;                   // See Plan::roaming_clients.
   std::vector<OperationQueue> agendas_;  // One for each kind of client.
   std::vector<Client> clients_;
   uint64_t operations_ = 0;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "jaco/base/prng.h"
+#include "jaco/sim/process/file_corruption.h"
 
 namespace jaco::sim {
 namespace {
@@ -57,6 +58,10 @@ void ProcessFaults::Strike(const Fault& fault) {
                       FaultKindName(fault.kind));
   if (LinkFaults::Includes(fault.kind)) {
     links_.Strike(fault, target);
+  } else if (fault.kind == FaultKind::kReconfigure) {
+    RequestMembershipChange(fault, target);
+  } else if (IsFileCorruption(fault.kind)) {
+    world_.Corrupt(target.node, fault.kind, fault.draw, fault.length);
   } else if (world_.computer(target.node).on()) {
     StrikeServer(fault, target.node);
   }
@@ -100,6 +105,23 @@ void ProcessFaults::StrikeServer(const Fault& fault, NodeNumber number) {
     default:
       return;
   }
+}
+
+void ProcessFaults::RequestMembershipChange(const Fault& fault,
+                                            const FaultTarget& target) {
+  const NodeNumber leader = world_.Leader();
+  const NodeNumber asked = leader == kWorld ? target.peer : leader;
+  if (!world_.computer(asked).on()) return;
+  // Additions are more common, so that the cluster does not stay tiny.
+  const MembershipRequest request{.node = target.node,
+                                  .add = Prng(fault.draw).Chance(2, 3)};
+  world_.computer(asked).hardware().loop.Post(
+      [&world = world_, asked, request] {
+        world.trace().Note(
+            {EventKind::kLog, asked, request.node},
+            request.add ? "operator: add member" : "operator: remove member");
+        world.trial().ChangeMembership(request, *world.process(asked));
+      });
 }
 
 void ProcessFaults::Undo(const Fault& fault, const FaultTarget& target) {

@@ -20,8 +20,8 @@ class ProcessFaults {
   ProcessFaults(const ProcessFaults&) = delete;
   ProcessFaults& operator=(const ProcessFaults&) = delete;
 
-  // Returns true if faults of this kind are supported. The other kinds are
-  // specific to jaco's own servers or their files.
+  // Returns true if faults of this kind apply to every server. `Plan` enables
+  // some more.
   static bool Includes(FaultKind kind);
 
   // Cancels all pending faults and the events that would undo active faults.
@@ -31,6 +31,7 @@ class ProcessFaults {
  private:
   void Strike(const Fault& fault);
   void StrikeServer(const Fault& fault, NodeNumber number);
+  void RequestMembershipChange(const Fault& fault, const FaultTarget& target);
   void Undo(const Fault& fault, const FaultTarget& target);
 
   ProcessWorld& world_;

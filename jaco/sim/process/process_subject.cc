@@ -5,6 +5,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/sim/faults/schedule.h"
+#include "jaco/sim/process/file_corruption.h"
 #include "jaco/sim/process/process_clients.h"
 #include "jaco/sim/process/process_faults.h"
 #include "jaco/sim/process/process_world.h"
@@ -22,7 +23,8 @@ class ProcessRun {
       : last_event_(last_event),
         trace_(observer),
         world_(scenario.seed, scenario.options, plan, trace_),
-        clients_(world_, plan.trades(scenario.options), scenario.operations),
+        clients_(world_, plan.trades(scenario.options), scenario.operations,
+                 plan.roaming_clients),
         faults_(world_, scenario.faults) {}
   // Stops the servers first, because they may respond to clients as they stop.
   ~ProcessRun() { world_.StopAll(); }
@@ -102,14 +104,32 @@ bool ProcessRun::GetWell() {
   world_.CalmNetwork();
   world_.HealAll();
   clients_.Finish();
-  const Instant deadline = world_.now() + world_.options().liveness_time;
+  Instant deadline = world_.now() + world_.options().liveness_time;
   LetTimePassUntil(deadline);
   const auto idle = [this] { return clients_.Idle(); };
   if (!RunUntil(deadline, "every operation ends", idle)) return false;
   clients_.DoOneMore();
-  return RunUntil(deadline, "a new operation ends", idle) &&
-         RunUntil(deadline, "the servers settle",
+  if (!RunUntil(deadline, "a new operation ends", idle)) return false;
+  while (const auto operation = world_.trial().NextFinalOperation()) {
+    deadline = world_.now() + world_.options().liveness_time;
+    LetTimePassUntil(deadline);
+    clients_.Perform(*operation);
+    if (!RunUntil(deadline, "the final operations end", idle)) return false;
+  }
+  return RunUntil(deadline, "the servers settle",
                   [this] { return world_.trial().IsSettled(); });
+}
+
+bool PlanSupports(const Plan& plan, FaultKind kind) {
+  if (kind == FaultKind::kReconfigure) return plan.membership;
+  if (IsFileCorruption(kind)) return plan.corruption;
+  return ProcessFaults::Includes(kind);
+}
+
+absl::string_view WhoSupports(FaultKind kind) {
+  if (kind == FaultKind::kReconfigure) return "servers that enable membership";
+  if (IsFileCorruption(kind)) return "servers that enable corruption";
+  return "jaco's own clusters";
 }
 
 }  // namespace
@@ -117,7 +137,7 @@ bool ProcessRun::GetWell() {
 SwarmOptions ProcessSubject::DrawOptions(uint64_t seed) const {
   SwarmOptions options = DrawSwarmOptions(seed);
   const SwarmOptions first;
-  options.spares = 0;
+  if (!plan_.membership) options.spares = 0;
   options.rocksdb = options.keys = options.voter_policy = false;
   options.store_flush_entries = first.store_flush_entries;
   options.settle_time = first.settle_time;
@@ -128,8 +148,9 @@ SwarmOptions ProcessSubject::DrawOptions(uint64_t seed) const {
   options.transfer_log_bytes = first.transfer_log_bytes;
   for (int i = 0; i < kFaultKinds; ++i) {
     const auto kind = static_cast<FaultKind>(i);
-    if (!ProcessFaults::Includes(kind)) options.FaultsOf(kind) = {};
+    if (!PlanSupports(plan_, kind)) options.FaultsOf(kind) = {};
   }
+  DrawCustomValues(seed, plan_.options, options);
   if (plan_.adjust != nullptr) plan_.adjust(options);
   return options;
 }
@@ -145,15 +166,18 @@ Scenario ProcessSubject::Draw(uint64_t seed,
 }
 
 absl::Status ProcessSubject::Check(const Scenario& scenario) const {
-  if (scenario.options.spares > 0) {
+  absl::Status custom = CheckCustomDeclarations(plan_.options);
+  custom.Update(CheckCustomValues(plan_.options, scenario.options));
+  if (!custom.ok()) return custom;
+  if (scenario.options.spares > 0 && !plan_.membership) {
     return absl::InvalidArgumentError(
-        "spares is only supported for jaco's own clusters");
+        "spares is only supported for servers that enable membership");
   }
   for (const Fault& fault : scenario.faults) {
-    if (ProcessFaults::Includes(fault.kind)) continue;
+    if (PlanSupports(plan_, fault.kind)) continue;
     return absl::InvalidArgumentError(
         absl::StrCat("\"", FaultKindName(fault.kind),
-                     "\" is only supported for jaco's own clusters"));
+                     "\" is only supported for ", WhoSupports(fault.kind)));
   }
   return CheckOperations(scenario.operations, plan_.trades(scenario.options));
 }

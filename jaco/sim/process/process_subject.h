@@ -25,6 +25,9 @@ class ProcessSubject final : public Subject {
   explicit ProcessSubject(Plan plan) : plan_(std::move(plan)) {}
 
   std::string name() const override { return plan_.name; }
+  absl::Span<const CustomOption> custom_options() const override {
+    return plan_.options;
+  }
   SwarmOptions DrawOptions(uint64_t seed) const override;
   Scenario Draw(uint64_t seed, const SwarmOptions& options) const override;
   absl::Status Check(const Scenario& scenario) const override;

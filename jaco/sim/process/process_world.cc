@@ -1,10 +1,12 @@
 #include "jaco/sim/process/process_world.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/sim/env/stream.h"
+#include "jaco/sim/process/file_corruption.h"
 #include "jaco/sim/text_trace.h"
 
 namespace jaco::sim {
@@ -13,6 +15,32 @@ namespace {
 constexpr char kDataDirectory[] = "/data";
 // The delay before restarting a server that stopped by itself.
 constexpr Duration kRestartDelay = Milliseconds(100);
+// The same for a server with corrupt files, which will probably stop again.
+constexpr Duration kCorruptedRestartDelay = Seconds(1);
+
+// Drops what a process sends after it has crashed in a blocking file operation.
+// Its code keeps running until the end of the event.
+class ProcessNetwork final : public env::Network {
+ public:
+  ProcessNetwork(Fabric& fabric, const SimComputer& computer)
+      : network_(fabric, computer.number()), computer_(computer) {}
+
+  void Send(const env::PeerAddress& to, env::FramePtr frame) override {
+    if (!computer_.cut_off().has_value()) network_.Send(to, std::move(frame));
+  }
+  void Bind(env::FrameReceiver* receiver) override { network_.Bind(receiver); }
+
+ private:
+  SimNetwork network_;
+  const SimComputer& computer_;
+};
+
+SwarmOptions WithCustomDefaults(SwarmOptions options, const Plan& plan) {
+  for (const CustomOption& option : plan.options) {
+    options.custom.try_emplace(option.name, option.default_value);
+  }
+  return options;
+}
 
 bool IsSame(const Standing& a, const Standing& b) {
   return a.term == b.term && a.last == b.last && a.durable == b.durable &&
@@ -24,14 +52,15 @@ bool IsSame(const Standing& a, const Standing& b) {
 ProcessWorld::ProcessWorld(uint64_t seed, const SwarmOptions& options,
                            const Plan& plan, Trace& trace)
     : seed_(seed),
-      options_(options),
+      options_(WithCustomDefaults(options, plan)),
       trace_(trace),
       fabric_(queue_, trace, seed, options.link),
       trial_(plan.begin(*this)) {
   trace.SetFrameText(plan.frame_text);
-  JACO_CHECK(options.servers >= 1 && options.servers <= kNodesMax);
+  const int count = options.servers + options.spares;
+  JACO_CHECK(options.servers >= 1 && count <= kNodesMax);
   const SimComputer::Site site{queue_, trace_, options_, seed};
-  for (int i = 1; i <= options.servers; ++i) {
+  for (int i = 1; i <= count; ++i) {
     nodes_.push_back(std::make_unique<Node>(site, static_cast<NodeNumber>(i)));
     SimFileSystem& files = nodes_.back()->computer.files();
     JACO_CHECK(files.CreateDirectory(kDataDirectory).ok());
@@ -56,7 +85,9 @@ void ProcessWorld::Start(Node& node) {
   node.standing = {};
   node.computer.Start();
   SimComputer::Hardware& hardware = node.computer.hardware();
-  node.network = std::make_unique<SimNetwork>(fabric_, number);
+  node.network = std::make_unique<ProcessNetwork>(fabric_, node.computer);
+  env::FileSystem* files = &node.computer.files();
+  if (options_.lying_disk_one_in > 0) files = &hardware.liar;
   node.context = std::make_unique<ProcessContext>(ProcessContext{
       .env = {.clock = &hardware.clock,
               .loop = &hardware.loop,
@@ -65,10 +96,12 @@ void ProcessWorld::Start(Node& node) {
               .entropy = &hardware.entropy,
               .logger = &hardware.logger},
       .self = number,
-      .servers = static_cast<env::PeerId>(options_.servers),
+      .servers = servers(),
       .data_dir = kDataDirectory,
       .options = options_,
-      .fail = [this, &node](const absl::Status& s) { OnFailed(node, s); }});
+      .fail = [this, &node](const absl::Status& s) { OnFailed(node, s); },
+      .files = files,
+      .initial_members = static_cast<env::PeerId>(options_.servers)});
   node.process = trial_->Start(*node.context);
 }
 
@@ -80,6 +113,7 @@ void ProcessWorld::OnFailed(Node& node, const absl::Status& status) {
   // A process may fail in its constructor, outside any event of its own. Post
   // an event so that the failure is handled.
   node.computer.hardware().loop.Post([] {});
+  if (node.corrupted && absl::IsDataLoss(status)) return;
   if (node.computer.IsExplainedByDiskFault(status, /*waits_for_space=*/false))
     return;
   findings_.Report("server_failed",
@@ -132,8 +166,9 @@ void ProcessWorld::AfterEvent(Node& node) {
   const std::optional<StopKind> cut_off = node.computer.cut_off();
   if (cut_off.has_value() || node.failed) {
     Stop(node, cut_off.value_or(StopKind::kKill));
-    return RestartAfter(node,
-                        cut_off.has_value() ? node.down_for : kRestartDelay);
+    if (cut_off.has_value()) return RestartAfter(node, node.down_for);
+    return RestartAfter(
+        node, node.corrupted ? kCorruptedRestartDelay : kRestartDelay);
   }
   const NodeNumber number = node.computer.number();
   trial_->Check(number, *node.process);
@@ -166,6 +201,21 @@ void ProcessWorld::CrashInJob(NodeNumber number, uint64_t operations,
   if (!computer(number).on()) return;
   node(number).down_for = down_for;
   computer(number).CutOffAt(operations, kind);
+}
+
+void ProcessWorld::Corrupt(NodeNumber number, FaultKind kind, uint64_t draw,
+                           Duration down_for) {
+  const auto affected =
+      std::count_if(nodes_.begin(), nodes_.end(), [number](const auto& other) {
+        return other->corrupted || other->computer.number() == number;
+      });
+  if (options_.MembersChange() || 2 * affected >= options_.servers) return;
+  Crash(number, StopKind::kPowerLoss, down_for);
+  Prng prng(draw);
+  const auto what = CorruptRandomFile(computer(number).files(), kind, prng);
+  if (!what.has_value()) return;
+  node(number).corrupted = true;
+  trace_.Note({EventKind::kLog, number}, absl::StrCat("fault: ", *what));
 }
 
 void ProcessWorld::Pause(NodeNumber number) {

@@ -63,6 +63,15 @@ class ProcessWorld {
   // Like `Crash`, but at the server's `operations`-th file operation from now.
   void CrashInJob(NodeNumber number, uint64_t operations, StopKind kind,
                   Duration down_for);
+  // Crashes a server and corrupts one of its files. From then on, the server
+  // may fail with kDataLoss. Does nothing if members change in this run, or if
+  // the intact servers would no longer be a majority.
+  void Corrupt(NodeNumber number, FaultKind kind, uint64_t draw,
+               Duration down_for);
+  // Returns true if one of the server's files was corrupted in this run.
+  bool corrupted(NodeNumber number) const {
+    return nodes_[number - 1]->corrupted;
+  }
   void Pause(NodeNumber number);
   void Resume(NodeNumber number);
   // Restarts all crashed servers, resumes paused servers, and heals all links
@@ -96,11 +105,12 @@ class ProcessWorld {
 
     SimComputer computer;
     // This order ensures that the process is destroyed before its environment.
-    std::unique_ptr<SimNetwork> network;
+    std::unique_ptr<env::Network> network;
     std::unique_ptr<ProcessContext> context;
     std::unique_ptr<Process> process;
     Standing standing;
     bool failed = false;
+    bool corrupted = false;
     Duration down_for;  // Downtime after the crash armed by CrashInJob.
     EventId restart = 0;
   };

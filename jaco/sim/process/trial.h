@@ -7,10 +7,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "jaco/sim/custom_options.h"
 #include "jaco/sim/process/process.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
@@ -32,6 +34,12 @@ struct Call {
   int attempt = 1;
 };
 
+// An operator's request to add a server to the cluster or to remove it.
+struct MembershipRequest {
+  NodeNumber node = 1;
+  bool add = true;
+};
+
 // The state of one run. It is destroyed after all processes and before the
 // world.
 class Trial {
@@ -51,6 +59,20 @@ class Trial {
   // Handles a client call to `server`, which `Start` created. `done` may be
   // called immediately, later or never.
   virtual void Handle(const Call& call, Process& server, Done done) = 0;
+
+  // Called when a client stops waiting for the response to a call.
+  virtual void OnAbandoned(const Call& /*call*/) {}
+
+  // Passes a request to the leader, or to any server if there is no leader.
+  // Requests are random, so the server must ignore those that make no sense,
+  // such as removing the last member. Needs Plan::membership.
+  virtual void ChangeMembership(const MembershipRequest& /*request*/,
+                                Process& /*server*/) {}
+
+  // Returns an operation that the first client must finish after the faults,
+  // such as a read that would reveal a lost write. Only `what` and `draw` are
+  // used. Called repeatedly until it returns nullopt.
+  virtual std::optional<Operation> NextFinalOperation() { return std::nullopt; }
 
   // Checks invariants after each event of a server. Report violations to
   // ProcessWorld::findings().
@@ -77,6 +99,14 @@ struct Plan {
   std::function<void(SwarmOptions&)> adjust;
   // Returns a human-readable description of a frame. May be null.
   Trace::FrameText frame_text = nullptr;
+  // Your own options. Their values are in SwarmOptions::custom.
+  std::vector<CustomOption> options = {};
+  // Enables spare servers and the fault "reconfigure".
+  bool membership = false;
+  // Enables the faults that corrupt files; see ProcessWorld::Corrupt.
+  bool corruption = false;
+  // Makes clients also switch servers between operations, not only to retry.
+  bool roaming_clients = false;
 };
 
 }  // namespace jaco::sim
