@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "jaco/cmd/sim/exec/exec_main.h"
 #include "jaco/cmd/sim/history_command.h"
 #include "jaco/cmd/sim/main.h"
 #include "jaco/cmd/sim/replay_command.h"
@@ -20,6 +21,6 @@ int main(int argc, char** argv) {
   std::vector<std::unique_ptr<jaco::sim::Command>> more;
   more.push_back(jaco::sim::MakeHistoryCommand());
   more.push_back(jaco::sim::MakeReplayCommand());
-  return jaco::sim::Main(argc, argv, jaco::sim::ClusterSubject(),
-                         std::move(more));
+  return jaco::sim::MainWithExec(argc, argv, jaco::sim::ClusterSubject(),
+                                 std::move(more));
 }

@@ -52,13 +52,6 @@ std::string NamesOf(const cmd::CommandParser& program) {
   return names;
 }
 
-// Changes to `directory` unless it is null. Errors count as usage errors.
-absl::Status Enter(const char* directory) {
-  if (directory == nullptr || chdir(directory) == 0) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat(directory, ": cannot change to this directory"));
-}
-
 // Parses the arguments. Returns text to print instead of running a command, if
 // any. Checks the command name first, because the parser would answer --help
 // even after an unknown command.
@@ -86,6 +79,13 @@ int CodeWithOutput(int code, int refusal) {
 
 }  // namespace
 
+absl::Status EnterUserDirectory() {
+  const char* const directory = std::getenv("BUILD_WORKING_DIRECTORY");
+  if (directory == nullptr || chdir(directory) == 0) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat(directory, ": cannot change to this directory"));
+}
+
 int UsageExitCode(int argc, char** argv) {
   for (int i = 1; i < argc; ++i) {
     const absl::string_view argument = argv[i];
@@ -96,23 +96,27 @@ int UsageExitCode(int argc, char** argv) {
 }
 
 int Main(int argc, char** argv, const Subject& subject,
-         std::vector<std::unique_ptr<Command>> more) {
+         std::vector<std::unique_ptr<Command>> more,
+         const SubjectArguments& arguments) {
   const int refusal = UsageExitCode(argc, argv);
   Child::SetUsageExitCode(refusal);
   const auto refuse = [refusal](const absl::Status& status) {
     UsageError(status.message());
     return refusal;
   };
-  // `bazel run` changes the working directory, so change it back.
-  const absl::Status entered = Enter(std::getenv("BUILD_WORKING_DIRECTORY"));
+  const absl::Status entered = EnterUserDirectory();
   if (!entered.ok()) return refuse(entered);
-  const Program program{ShellWord(NameOf(argv[0])), subject};
+  const Program program{ShellWord(NameOf(argv[0])) + arguments.text, subject};
   const Commands commands = CommandsOf(program, std::move(more));
   cmd::CommandParser parser("Deterministic simulation of " + subject.name());
   parser.RequireCommand();
   parser.SetVersion(absl::StrCat(program.name, " ", kVersion));
   std::vector<cmd::CommandParser> parts;
   for (const auto& command : commands) parts.push_back(command->AddTo(parser));
+  for (cmd::CommandParser& part : parts) {
+    const bool simulates = part.HasOption("--set");
+    if (simulates && arguments.describe != nullptr) arguments.describe(part);
+  }
   const auto answer = Parse(parser, argc, argv);
   if (!answer.ok()) return refuse(answer.status());
   std::fputs(answer->c_str(), stdout);
