@@ -88,7 +88,8 @@ class RaftTrial final : public sim::Trial {
                 {.leader = server.role() == SmallRaft::Role::kLeader,
                  .term = server.term(),
                  .commit = server.commit(),
-                 .last_index = log.size() - 1},
+                 .last_index = log.size() - 1,
+                 .voters = world_.servers()},
                 [&log](uint64_t index) {
                   return sim::RaftLogEntry{log[index].term, log[index].value};
                 });

@@ -24,6 +24,7 @@ void RaftChecker::Check(uint64_t node, const RaftNodeState& state,
   }
   CheckLog(node, seen, state, entry_at);
   CheckCounters(node, seen.state, state);
+  if (state.leader && state.voters > 0) CheckCommitRule(node, state, entry_at);
   const uint64_t first = std::max(seen.state.commit, state.snapshot_index) + 1;
   for (uint64_t i = first; i <= std::min(state.commit, state.last_index); ++i) {
     CheckCommitted(i, {node, entry_at(i), state.term});
@@ -125,6 +126,7 @@ void RaftChecker::CheckRemoval(uint64_t node, const RaftNodeState& before,
 void RaftChecker::CheckMatching(uint64_t index, uint64_t term,
                                 const KnownEntry& entry) {
   KnownEntry& first = entries_.try_emplace({index, term}, entry).first->second;
+  first.holders.insert(entry.node);
   if (!first.previous_term.has_value()) {
     first.previous_term = entry.previous_term;
   }
@@ -136,6 +138,29 @@ void RaftChecker::CheckMatching(uint64_t index, uint64_t term,
       absl::StrCat("the logs of nodes ", first.node, " and ", entry.node,
                    " differ ", same_prefix ? "in" : "before", " entry ", index,
                    " of term ", term));
+}
+
+// Finds a wrong commit at once. Losing the entry would take several more
+// faults.
+void RaftChecker::CheckCommitRule(uint64_t node, const RaftNodeState& state,
+                                  EntryAt entry_at) {
+  const uint64_t index = state.commit;
+  if (index <= state.snapshot_index || index > state.last_index ||
+      committed_.lower_bound(index) != committed_.end()) {
+    return;
+  }
+  const uint64_t term = entry_at(index).term;
+  const auto known = entries_.find({index, term});
+  const uint64_t copies =
+      known == entries_.end() ? 1 : known->second.holders.size();
+  const bool majority = 2 * copies > state.voters;
+  // Section 5.4.2 of the paper: a majority suffices only in the current term.
+  if (copies >= state.voters || (majority && term == state.term)) return;
+  findings_.Report(majority ? "commit_term" : "commit_quorum",
+                   absl::StrCat("node ", node, " leads in term ", state.term,
+                                " and commits entry ", index, " of term ", term,
+                                ", which has reached ", copies, " of ",
+                                state.voters, " voters"));
 }
 
 void RaftChecker::CheckCommitted(uint64_t index,

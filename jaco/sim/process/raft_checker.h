@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -34,11 +35,14 @@ struct RaftNodeState {
   // The checker reads the log backwards until it finds an unchanged entry. If
   // this is set, it reads at least back to this index.
   std::optional<uint64_t> changed_from = {};
+  // The number of voters that this node counts as a leader, or 0 if unknown.
+  // Requires that each node shows an entry before it acknowledges the entry.
+  uint64_t voters = 0;
 };
 
 // Reports election_safety, durable_vote, leader_append_only, log_matching,
-// leader_completeness, committed_immutable and monotonicity. None of them
-// depends on the membership.
+// leader_completeness, committed_immutable and monotonicity. With
+// RaftNodeState::voters, also reports commit_quorum and commit_term.
 class RaftChecker {
  public:
   using EntryAt = absl::FunctionRef<RaftLogEntry(uint64_t index)>;
@@ -62,6 +66,7 @@ class RaftChecker {
     uint64_t node = 0;
     uint64_t digest = 0;
     std::optional<uint64_t> previous_term;
+    std::set<uint64_t> holders = {};  // The nodes that have ever had it.
   };
   struct CommittedEntry {
     uint64_t node = 0;
@@ -79,6 +84,8 @@ class RaftChecker {
   void CheckRemoval(uint64_t node, const RaftNodeState& before,
                     const RaftNodeState& state, uint64_t index);
   void CheckMatching(uint64_t index, uint64_t term, const KnownEntry& entry);
+  void CheckCommitRule(uint64_t node, const RaftNodeState& state,
+                       EntryAt entry_at);
   void CheckCommitted(uint64_t index, const CommittedEntry& committed);
 
   Findings& findings_;

@@ -168,7 +168,8 @@ RaftStateLine ParseRaftState(const LineField& body) {
                 .term = body["term"].Unsigned(),
                 .commit = body["commit"].UnsignedOrZero(),
                 .applied = body["applied"].UnsignedOrZero(),
-                .snapshot_index = body["snapshot_index"].UnsignedOrZero()};
+                .snapshot_index = body["snapshot_index"].UnsignedOrZero(),
+                .voters = body["voters"].UnsignedOrZero()};
   if (const LineField vote = body["vote"]; vote.present()) {
     line.state.vote = NumberOfId(vote.String(), "n");
     vote.Require(line.state.vote != 0, "a node ID");
