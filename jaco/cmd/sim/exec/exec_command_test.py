@@ -1,0 +1,126 @@
+#!/usr/bin/python3
+"""Tests jaco-sim --exec. Usage: exec_command_test.py JACO_SIM"""
+
+import os
+import pathlib
+import select
+import shlex
+import subprocess
+import sys
+import tempfile
+import unittest
+
+SIM = os.path.abspath(sys.argv.pop(1))
+EXAMPLE = os.path.abspath('examples/exec/python')
+SCRIPTED = os.path.abspath('jaco/cmd/sim/exec/testing/scripted_node.py')
+REGISTER = shlex.join([sys.executable, '-S', EXAMPLE + '/register.py'])
+OPERATIONS = 'kv-write kv-cas kv-read log-send log-send log-poll'.split()
+SCENARIO = 'seed: 1 exec: true options { servers: 1 }\n' + ''.join(
+    f'operation {{ at_us: {1000 * i} what: "{what}" }}\n'
+    for i, what in enumerate(OPERATIONS))
+
+
+def scripted(code):
+  return shlex.join([sys.executable, '-S', SCRIPTED,
+                     'import os, time\n' + code]).replace('\n', ';')
+
+
+class ExecCommandTest(unittest.TestCase):
+
+  def setUp(self):
+    os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
+    pathlib.Path('one').write_text(SCENARIO)
+
+  def sim(self, code, words, *more):
+    run = subprocess.run([SIM, *shlex.split(words), *more], text=True,
+                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    self.assertEqual(run.returncode, code, run.stdout[-3000:])
+    return run.stdout
+
+  def fails(self, code, pattern, exit_code=3, flags=''):
+    output = self.sim(exit_code, f'run --scenario one {flags} --exec',
+                      scripted(code))
+    self.assertRegex(output, '(?s)' + pattern)
+
+  def replay(self, output):
+    line, = (x for x in output.splitlines() if x.startswith('  jaco-sim '))
+    return self.sim(3, line.removeprefix('  jaco-sim '))
+
+  def test_example_passes(self):
+    self.sim(0, 'hunt --seeds 1..12 --seconds 4 --exec', REGISTER)
+
+  def test_example_mistakes_are_found(self):
+    for option, text in (('skip_write_back', 'explains 3 responses'),
+                         ('skip_fsync', 'the register file is corrupt')):
+      output = self.sim(3, f'hunt --seeds 3..200 --set {option}=1 --exec',
+                        REGISTER)
+      self.assertIn(text, self.replay(output))
+
+  def test_workloads_and_services(self):
+    self.fails('', 'passed', 0)
+    self.fails('self.use_services()', 'code 1: all services work')
+    self.fails('self.data.pop(1, 0)', 'linearizability')
+    self.fails('self.data["a"] = []', 'log_history')
+    self.fails('body["offsets"] = {}', 'acknowledged message', 4)
+    error = 'send(src, "error", in_reply_to=body["msg_id"], code=%d)'
+    self.fails(error % 13, 'liveness', 4)
+    # The first compare-and-set takes effect in spite of the error.
+    self.fails('body["msg_id"] == 2 and ' + error % 13, 'passed', 0)
+    self.fails('body["msg_id"] == 2 and ' + error % 11, 'linearizability')
+
+  def test_analysis_commands(self):
+    pathlib.Path('one').write_text(
+        SCENARIO + 'custom { key: "needed" value: 1 }'
+        'custom { key: "needless" value: 5 }')
+    server = '--exec=' + scripted('assert not self.options["needed"], "oh"')
+    self.replay(self.sim(0, 'shrink --scenario one --out bug', server))
+    self.assertNotIn('needless', pathlib.Path('bug').read_text())
+    self.assertIn('needed', self.sim(0, 'bisect --scenario bug', server))
+    self.assertIn('stderr: AssertionError: oh',
+                  self.sim(0, 'explain --scenario bug', server))
+    self.assertIn('server_failed',
+                  self.sim(0, 'report --scenario bug --out page', server))
+    self.assertIn('with --exec', self.sim(1, 'run --scenario bug'))
+    self.assertIn('from 0 to 9',
+                  self.sim(1, 'run --seed 1 --set needless=10', server))
+
+  def test_server_that_cannot_start(self):
+    for server, text in (('./missing', 'not found'), ('', 'must name'),
+                         ('one', 'Permission denied'), ('echo hi', 'JSON')):
+      self.assertIn(text, self.sim(1, 'run --seed 1 --exec', server))
+    self.assertIn('has not read its input', self.sim(
+        1, 'run --seed 1 --exec-timeout 100ms --exec "sleep 60"'))
+
+  def test_misbehaving_nodes(self):
+    self.fails('sys.stdin.readline()', 'node_hung.*flushes stdout',
+               flags='--exec-timeout 2s')
+    self.fails('os.kill(os.getpid(), 9)', 'server_failed.*signal 9')
+    self.fails('print("hi")', 'node_protocol.*stderr.*hi')
+    self.fails('send("n2", "x")', 'node_protocol.*last node is n1')
+    self.fails('send("sim", "done")', 'node_protocol.*already ended')
+    self.fails('os.write(1, bytes(20 << 20))', 'node_flood.*stdout')
+    self.fails('os.write(2, bytes(20 << 20))', 'node_flood.*stderr')
+    self.fails('[send("sim", "init_ok") for _ in range(200000)]',
+               'node_flood.*100,000 lines')
+    self.fails('send("sim", "init_ok", at=time.time())', 'not deterministic')
+    self.fails('send("sim", "raft_state", role="leader", term=9 - len(body))',
+               'monotonicity')
+
+  def test_killed_simulator_leaves_no_process(self):
+    # The node and its child hold the FIFO open for as long as they live.
+    os.mkfifo('fifo')
+    server = scripted('fd = os.open("fifo", os.O_WRONLY)\n'
+                      'os.fork() or os.write(fd, b"x")\ntime.sleep(100)')
+    with subprocess.Popen([SIM, 'hunt', '--seeds', '1..', '--exec', server],
+                          stdout=subprocess.DEVNULL) as sim:
+      with open('fifo', 'rb', buffering=0) as fifo:
+        self.assertEqual(fifo.read(1), b'x')
+        sim.kill()
+        self.assertTrue(select.select([fifo], [], [], 30)[0])
+        self.assertEqual(fifo.read(1), b'')
+
+
+if __name__ == '__main__':
+  os.environ.update(PYTHONPATH=EXAMPLE, PYTHONDONTWRITEBYTECODE='1')
+  os.environ.pop('PYTHONUNBUFFERED', None)
+  unittest.main(verbosity=2)
