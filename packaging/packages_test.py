@@ -158,6 +158,12 @@ class PackagesTest(unittest.TestCase):
     self.assertIn('passed', _output(self.root / 'usr/bin/jaco-sim', 'run',
                                     '--seed', '1', '--seconds', '1'))
 
+  def test_simulates_the_installed_example(self) -> None:
+    examples = self.root / 'usr/share/doc/jaco-sim/examples/exec'
+    self.assertIn('passed', _output(self.root / 'usr/bin/jaco-sim', 'run',
+                                    '--exec', examples / 'python/register.py',
+                                    '--seed', '1', '--seconds', '1'))
+
 
 if __name__ == '__main__':
   os.environ.setdefault('HOME', '/tmp')
