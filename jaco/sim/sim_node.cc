@@ -21,6 +21,7 @@
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/random_limits.h"
 #include "jaco/sim/store/small_tables.h"
+#include "jaco/sim/wire/http_port.h"
 
 namespace jaco::sim {
 namespace {
@@ -159,6 +160,7 @@ struct SimNode::Incarnation {
   app::ServerApp app;
   server::Server& server = app.server();
   std::optional<EtcdPort> etcd;  // where there are keys
+  std::optional<HttpPort> http;  // created for the first client
 };
 
 SimNode::SimNode(const NodeContext& context, NodeNumber number)
@@ -200,6 +202,15 @@ app::ServerApp* SimNode::app() const {
 EtcdPort* SimNode::etcd() const {
   return up() && incarnation_->etcd.has_value() ? &*incarnation_->etcd
                                                 : nullptr;
+}
+
+HttpPort* SimNode::http() const {
+  if (!up()) return nullptr;
+  std::optional<HttpPort>& port = incarnation_->http;
+  if (!port.has_value()) {
+    port.emplace(context_, incarnation_->hardware, incarnation_->app);
+  }
+  return &*port;
 }
 
 void SimNode::Start() {

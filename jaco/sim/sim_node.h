@@ -32,6 +32,7 @@ class ServerApp;
 namespace jaco::sim {
 
 class EtcdPort;
+class HttpPort;
 
 // What the nodes of a world share; outlives them.
 struct NodeContext {
@@ -75,6 +76,8 @@ class SimNode {
   // Its port for clients of the keys. nullptr while it is down, and in worlds
   // without keys.
   EtcdPort* etcd() const;
+  // Returns its HTTP API, or nullptr while it is down.
+  HttpPort* http() const;
   // Where its host is reached now, as host:port; empty: nowhere.
   const std::string& address() const { return address_; }
   void SetAddress(std::string address);
