@@ -18,7 +18,12 @@
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "jaco/base/time.h"
+#include "jaco/env/byte_stream.h"
+#include "jaco/env/event_loop.h"
 #include "jaco/net/pki/openssl_handles.h"
 #include "jaco/net/tls/bootstrap_psk.h"
 
@@ -30,7 +35,7 @@ using HttpSocket =
                                      boost::asio::io_context::executor_type>;
 
 // Plain or TLS; the time limits are those of the plain stream.
-class HttpStream {
+class HttpStream final : public env::ClientStream {
  public:
   using Plain =
       boost::beast::basic_stream<boost::asio::generic::stream_protocol,
@@ -50,14 +55,14 @@ class HttpStream {
 
   Plain* operator->() { return &plain_; }
   executor_type get_executor() { return plain_.get_executor(); }
-  bool secure() const { return ssl_.has_value(); }
+  bool secure() const override { return ssl_.has_value(); }
   // Null without TLS.
   SSL* ssl() { return ssl_ ? ssl_->native_handle() : nullptr; }
   // After a handshake that failed: whether the client has not begun one. What
   // is written from then on is plain text.
   bool GoesOnWithoutTls(boost::system::error_code error);
   // RFC 9266: of no other connection. Empty without TLS.
-  std::string channel_binding() {
+  std::string channel_binding() override {
     constexpr absl::string_view kLabel = "EXPORTER-Channel-Binding";
     std::string binding(32, '\0');
     if (!ssl_ || SSL_export_keying_material(
@@ -74,9 +79,19 @@ class HttpStream {
     return !ssl_ || BIO_number_read(SSL_get_rbio(ssl_->native_handle())) > 0;
   }
   // Whether the client has shown the bootstrap key.
-  bool bootstrap_peer() {
+  bool bootstrap_peer() override {
     return ssl_ && BootstrapPsk::IsUsedBy(ssl_->native_handle());
   }
+
+  void Read(absl::Span<char> space, Done done) override;
+  void Write(absl::Span<const absl::string_view> pieces, Done done) override;
+  void Close() override;
+  void SetTimeout(Duration timeout) override;
+  void ClearTimeout() override;
+  void Cancel() override;
+  bool HasHungUp() override;
+  void ShutDown(bool close_notify, env::Task done) override;
+  void Handshake(absl::AnyInvocable<void(const absl::Status&)> done) override;
 
   // Handlers run on the executor. They are type-erased, so that the templates
   // of Asio, TLS and Beast are compiled once, in http_stream.cc.
@@ -97,6 +112,7 @@ class HttpStream {
  private:
   Plain plain_;
   std::optional<boost::asio::ssl::stream<Plain&>> ssl_;
+  bool shut_down_ = false;
 };
 
 }  // namespace jaco::net
