@@ -72,6 +72,10 @@ LIBRARIES: list[tuple[str, list[str]]] = [
     ('jaco/fsm/**', _PROTOBUF),
     ('jaco/server/crypto/**', ['crypt.h', 'sodium.h', 'zlib.h'] + _PROTOBUF),
     ('jaco/net/grpc/**', ['nghttp2/*', 'zlib.h'] + _PROTOBUF),
+    ('jaco/net/http1/**', [
+        'boost/beast/core/flat_buffer.hpp', 'boost/beast/http/*',
+        'boost/system/*',
+    ]),
     ('jaco/kv/rocksdb/**', ['rocksdb/**'] + _PROTOBUF),
     ('jaco/jobs/model/**', ['re2/re2.h'] + _PROTOBUF),
     ('jaco/ops/redis/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),

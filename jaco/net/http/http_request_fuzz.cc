@@ -15,8 +15,8 @@
 #include "jaco/base/check.h"
 #include "jaco/net/api/api_json.h"
 #include "jaco/net/api/route_table.h"
-#include "jaco/net/http/http_connection.h"
-#include "jaco/net/http/http_messages.h"
+#include "jaco/net/http1/http_connection.h"
+#include "jaco/net/http1/http_messages.h"
 
 namespace jaco::net {
 namespace {

@@ -22,9 +22,9 @@
 #include "jaco/net/api/body_stream.h"
 #include "jaco/net/api/http_error.h"
 #include "jaco/net/api/route_table.h"
-#include "jaco/net/http/http_connection.h"
-#include "jaco/net/http/http_messages.h"
 #include "jaco/net/http/http_stream.h"
+#include "jaco/net/http1/http_connection.h"
+#include "jaco/net/http1/http_messages.h"
 
 namespace jaco::net {
 namespace {

@@ -1,7 +1,7 @@
 // Converts between an HttpConnection and the API's requests and responses.
 
-#ifndef JACO_NET_HTTP_HTTP_MESSAGES_H_
-#define JACO_NET_HTTP_HTTP_MESSAGES_H_
+#ifndef JACO_NET_HTTP1_HTTP_MESSAGES_H_
+#define JACO_NET_HTTP1_HTTP_MESSAGES_H_
 
 #include <memory>
 
@@ -10,7 +10,7 @@
 #include "jaco/net/api/body_stream.h"
 #include "jaco/net/api/http_types.h"
 #include "jaco/net/api/route.h"
-#include "jaco/net/http/http_connection.h"
+#include "jaco/net/http1/http_connection.h"
 
 namespace jaco::net {
 
@@ -33,4 +33,4 @@ std::unique_ptr<BodyStream> SendApiResponse(HttpResponse response,
 
 }  // namespace jaco::net
 
-#endif  // JACO_NET_HTTP_HTTP_MESSAGES_H_
+#endif  // JACO_NET_HTTP1_HTTP_MESSAGES_H_

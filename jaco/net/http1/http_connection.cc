@@ -1,4 +1,4 @@
-#include "jaco/net/http/http_connection.h"
+#include "jaco/net/http1/http_connection.h"
 
 #include <algorithm>
 #include <boost/beast/core/flat_buffer.hpp>
@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
-#include "jaco/net/http/beast_limits.h"
+#include "jaco/net/http1/beast_limits.h"
 
 namespace jaco::net {
 namespace {

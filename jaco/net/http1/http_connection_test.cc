@@ -1,4 +1,4 @@
-#include "jaco/net/http/http_connection.h"
+#include "jaco/net/http1/http_connection.h"
 
 #include <string>
 #include <utility>

@@ -1,7 +1,7 @@
 // What a parser of Beast 1.81 has to be spared, whose bytes are a stranger's.
 
-#ifndef JACO_NET_HTTP_BEAST_LIMITS_H_
-#define JACO_NET_HTTP_BEAST_LIMITS_H_
+#ifndef JACO_NET_HTTP1_BEAST_LIMITS_H_
+#define JACO_NET_HTTP1_BEAST_LIMITS_H_
 
 #include <cstddef>
 
@@ -18,4 +18,4 @@ constexpr size_t kUnparsedBytesMax = 32 << 10;
 
 }  // namespace jaco::net
 
-#endif  // JACO_NET_HTTP_BEAST_LIMITS_H_
+#endif  // JACO_NET_HTTP1_BEAST_LIMITS_H_

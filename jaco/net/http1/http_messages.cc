@@ -1,4 +1,4 @@
-#include "jaco/net/http/http_messages.h"
+#include "jaco/net/http1/http_messages.h"
 
 #include <algorithm>
 #include <string>

@@ -1,8 +1,8 @@
 // The server side of one HTTP/1.1 connection, as a state machine without
 // sockets, clocks or callbacks. The API server and etcd's JSON gateway use it.
 
-#ifndef JACO_NET_HTTP_HTTP_CONNECTION_H_
-#define JACO_NET_HTTP_HTTP_CONNECTION_H_
+#ifndef JACO_NET_HTTP1_HTTP_CONNECTION_H_
+#define JACO_NET_HTTP1_HTTP_CONNECTION_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -165,4 +165,4 @@ class HttpConnection {
 
 }  // namespace jaco::net
 
-#endif  // JACO_NET_HTTP_HTTP_CONNECTION_H_
+#endif  // JACO_NET_HTTP1_HTTP_CONNECTION_H_
