@@ -10,8 +10,8 @@
 #include "absl/types/span.h"
 #include "jaco/kv/etcd/transport/etcd_protocol.h"
 #include "jaco/kv/etcd/transport/gateway_handler.h"
-#include "jaco/net/http/http_connection.h"
-#include "jaco/net/http/http_messages.h"
+#include "jaco/net/http1/http_connection.h"
+#include "jaco/net/http1/http_messages.h"
 
 namespace jaco::net {
 namespace {

@@ -20,7 +20,7 @@
 #include "jaco/kv/etcd/pages.h"
 #include "jaco/kv/etcd/transport/etcd_protocol.h"
 #include "jaco/kv/proto/methods.h"
-#include "jaco/net/http/http_connection.h"
+#include "jaco/net/http1/http_connection.h"
 
 namespace jaco::net {
 

@@ -10,7 +10,7 @@
 #include "absl/types/span.h"
 #include "jaco/base/check.h"
 #include "jaco/kv/etcd/transport/gateway_handler.h"
-#include "jaco/net/http/http_connection.h"
+#include "jaco/net/http1/http_connection.h"
 
 namespace jaco::net {
 
