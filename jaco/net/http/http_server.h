@@ -1,8 +1,6 @@
 #ifndef JACO_NET_HTTP_HTTP_SERVER_H_
 #define JACO_NET_HTTP_HTTP_SERVER_H_
 
-#include <array>
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -13,7 +11,9 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/logger.h"
 #include "jaco/net/api/http_types.h"
-#include "jaco/net/http/http_server_options.h"
+#include "jaco/net/http1/http_server_options.h"
+#include "jaco/net/http1/http_service.h"
+#include "jaco/net/http1/http_session.h"
 #include "jaco/net/tcp_listen.h"
 #include "jaco/net/tls/tls_identity.h"
 #include "jaco/server/api.h"
@@ -23,12 +23,6 @@ class io_context;
 }  // namespace boost::asio
 
 namespace jaco::net {
-
-struct HttpServerCounts {
-  size_t connections = 0;  // now
-  // Since the start: answers of status 100 to 199, 200 to 299, ...
-  std::array<uint64_t, 5> answers = {};
-};
 
 // HTTP/1.1 with keep-alive and pipelining on the loop's io_context. Requests of
 // one connection are answered one after the other. What a connection does wrong
@@ -41,15 +35,13 @@ struct HttpServerCounts {
 class HttpServer {
  public:
   // Whether a request needs no token now.
-  using IsOpen = absl::AnyInvocable<bool(absl::string_view method,
-                                         absl::string_view target)>;
+  using IsOpen = HttpService::NeedsNoToken;
 
   // Resolves a bearer token, or "Basic ..." as in the header, once, at once or
   // later: token_invalid, token_revoked, or why that cannot be told now; with
   // `stale` by what this server knows. An empty one is no token: what is wrong
   // with that.
-  using Authenticate = absl::AnyInvocable<void(
-      absl::string_view token, bool stale, server::Reply<server::Caller>)>;
+  using Authenticate = HttpAuthenticate;
 
   // `context` and `logger` are borrowed; they outlive the server.
   HttpServer(boost::asio::io_context& context, Logger* logger,
@@ -96,7 +88,7 @@ class HttpServer {
   // Whether a token or password is good, as far as can be told at once; false
   // when in doubt. Those are heard although others at their address have shown
   // too many bad ones. Before listening.
-  using Recognize = absl::AnyInvocable<bool(absl::string_view token)>;
+  using Recognize = HttpService::Recognize;
   void HearAnyway(Recognize recognize);
 
   // This server and `other` take one archive at a time between them. Before

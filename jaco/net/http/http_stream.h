@@ -43,10 +43,9 @@ class HttpStream final : public env::ClientStream {
                                  boost::beast::unlimited_rate_policy>;
   using executor_type = boost::asio::io_context::executor_type;
 
-  HttpStream(HttpSocket socket,
-             const std::shared_ptr<boost::asio::ssl::context>& tls)
-      : plain_(std::move(socket)) {
-    if (tls != nullptr) ssl_.emplace(plain_, *tls);
+  HttpStream(HttpSocket socket, std::shared_ptr<boost::asio::ssl::context> tls)
+      : context_(std::move(tls)), plain_(std::move(socket)) {
+    if (context_ != nullptr) ssl_.emplace(plain_, *context_);
   }
   // Goes on after a handshake that was made elsewhere; plain text without one.
   HttpStream(HttpSocket socket, SslPtr secured) : plain_(std::move(socket)) {
@@ -110,6 +109,7 @@ class HttpStream final : public env::ClientStream {
   void async_write_some(const WriteBuffers& buffers, TransferHandler handler);
 
  private:
+  std::shared_ptr<boost::asio::ssl::context> context_;  // has TLS callbacks
   Plain plain_;
   std::optional<boost::asio::ssl::stream<Plain&>> ssl_;
   bool shut_down_ = false;

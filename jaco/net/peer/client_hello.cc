@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "jaco/net/peer/frame_reader.h"
+#include "jaco/net/peer_protocol/frame_reader.h"
 
 namespace jaco::net {
 namespace {

@@ -21,8 +21,8 @@ absl::StatusOr<PeerEndpoints> EndpointsOf(const NameLookup::Result& found,
   PeerEndpoints endpoints;
   for (const std::string& text : *found) {
     error_code error;
-    const auto address = boost::asio::ip::make_address(text, error);
-    if (!error) endpoints.emplace_back(address, port);
+    boost::asio::ip::make_address(text, error);
+    if (!error) endpoints.push_back({text, port});
   }
   return endpoints;
 }
@@ -33,8 +33,8 @@ void LookUpPeer(
     boost::asio::io_context& context, const std::string& host, uint16_t port,
     absl::AnyInvocable<void(const absl::StatusOr<PeerEndpoints>&)> done) {
   error_code not_numeric;
-  const auto address = boost::asio::ip::make_address(host, not_numeric);
-  if (!not_numeric) return done(PeerEndpoints{{address, port}});
+  boost::asio::ip::make_address(host, not_numeric);
+  if (!not_numeric) return done(PeerEndpoints{HostPort{host, port}});
   const NameLookup lookup(host);
   // Duplicate the descriptor, because the lookup keeps its own until it
   // finishes.

@@ -2,17 +2,14 @@
 #define JACO_NET_PEER_PEER_LOOKUP_H_
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <cstdint>
-#include <deque>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "jaco/net/peer_protocol/peer_link.h"
 
 namespace jaco::net {
-
-using PeerEndpoints = std::deque<boost::asio::ip::tcp::endpoint>;
 
 // Resolves `host`, a name or an IP address, and calls `done` with its endpoints
 // at `port` or with an error. `done` runs on the event loop, possibly before

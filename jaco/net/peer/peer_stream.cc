@@ -5,11 +5,14 @@
 #include <openssl/err.h>
 #include <sys/socket.h>
 
-#include <boost/asio/error.hpp>
+#include <boost/asio/ip/address.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/ssl/error.hpp>
+#include <cstddef>
+#include <utility>
 
+#include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/net/asio_reactor.h"
 
 namespace jaco::net {
 namespace {
@@ -22,7 +25,7 @@ void SetOption(int fd, int level, int option, int value) {
 }
 
 // Best effort: a socket that refuses an option still works.
-void Configure(PeerSocket& socket) {
+void Configure(TcpSocket& socket) {
   constexpr int kSilenceSeconds = 10;
   const int fd = socket.native_handle();
   SetOption(fd, IPPROTO_TCP, TCP_NODELAY, 1);
@@ -33,20 +36,72 @@ void Configure(PeerSocket& socket) {
   SetOption(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, kSilenceSeconds * 1000);
 }
 
+struct PeerTransferHandler {
+  void operator()(error_code error, size_t size) {
+    error ? done(StreamError(error)) : done(size);
+  }
+
+  env::ByteStream::Done done;
+};
+
 }  // namespace
 
-bool IsPeerGone(const error_code& error) {
-  namespace asio_error = boost::asio::error;
-  return error == asio_error::eof || error == asio_error::connection_reset ||
-         error == asio_error::connection_refused ||
-         error == asio_error::broken_pipe ||
-         // The process died, or closed without a farewell, as ours do.
-         error == ssl::error::stream_truncated;
+PeerStream::PeerStream(TcpSocket socket, const TlsIdentity* identity)
+    : socket_(std::move(socket)),
+      identity_(identity),
+      tls_(identity == nullptr ? nullptr : identity->current()) {
+  if (tls_ != nullptr) ssl_.emplace(socket_, tls_->peers());
 }
 
-PeerStream::PeerStream(PeerSocket socket, std::shared_ptr<TlsSetup> tls)
-    : socket_(std::move(socket)), tls_(std::move(tls)) {
-  if (tls_ != nullptr) ssl_.emplace(socket_, tls_->peers());
+void PeerStream::Connect(const HostPort& to, StepDone done) {
+  error_code not_numeric;
+  const auto address = boost::asio::ip::make_address(to.host, not_numeric);
+  JACO_CHECK(!not_numeric);
+  socket_.async_connect({address, to.port},
+                        [done = std::move(done)](error_code error) mutable {
+                          done(error ? StreamError(error) : absl::OkStatus());
+                        });
+}
+
+void PeerStream::Read(absl::Span<char> space, Done done) {
+  const boost::asio::mutable_buffer buffer(space.data(), space.size());
+  if (ssl_) {
+    ssl_->async_read_some(buffer, PeerTransferHandler{std::move(done)});
+  } else {
+    socket_.async_read_some(buffer, PeerTransferHandler{std::move(done)});
+  }
+}
+
+void PeerStream::Write(absl::Span<const absl::string_view> pieces, Done done) {
+  size_t count = 0;
+  for (const absl::string_view piece : pieces) {
+    if (piece.empty() || count == writing_.size()) continue;
+    writing_[count++] = {piece.data(), piece.size()};
+  }
+  const auto buffers = absl::MakeConstSpan(writing_.data(), count);
+  if (ssl_) {
+    ssl_->async_write_some(buffers, PeerTransferHandler{std::move(done)});
+  } else {
+    socket_.async_write_some(buffers, PeerTransferHandler{std::move(done)});
+  }
+}
+
+std::string PeerStream::remote() {
+  error_code error;
+  const auto endpoint = socket_.remote_endpoint(error);
+  if (error) return "unknown";
+  return JoinHostPort(endpoint.address().to_string(), endpoint.port());
+}
+
+// Uses TCP's own measurement, which needs no extra messages.
+std::optional<Duration> PeerStream::RoundTrip() {
+  tcp_info info = {};
+  socklen_t size = sizeof(info);
+  if (getsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_INFO, &info,
+                 &size) != 0) {
+    return std::nullopt;
+  }
+  return Microseconds(info.tcpi_rtt);
 }
 
 void PeerStream::AskFor(const std::string& name) {
@@ -64,13 +119,12 @@ bool PeerStream::heard() {
   return !ssl_ || BIO_number_read(SSL_get_rbio(ssl_->native_handle())) > 0;
 }
 
-void PeerStream::Handshake(Side side,
-                           absl::AnyInvocable<void(absl::Status)> done) {
+void PeerStream::Handshake(Side side, StepDone done) {
   Configure(socket_);
   if (!ssl_) {
-    boost::asio::post(get_executor(), [done = std::move(done)]() mutable {
-      done(absl::OkStatus());
-    });
+    boost::asio::post(
+        socket_.get_executor(),
+        [done = std::move(done)]() mutable { done(absl::OkStatus()); });
     return;
   }
   ssl_->async_handshake(
@@ -81,8 +135,7 @@ void PeerStream::Handshake(Side side,
       });
 }
 
-void PeerStream::OnHandshake(error_code error,
-                             absl::AnyInvocable<void(absl::Status)> done) {
+void PeerStream::OnHandshake(error_code error, StepDone done) {
   // What this connection did wrong is not to be found by another's.
   ERR_clear_error();
   if (error) {
@@ -99,8 +152,10 @@ void PeerStream::OnHandshake(error_code error,
   done(absl::OkStatus());
 }
 
-absl::Status PeerStream::CheckPeer(TlsSetup& tls) {
-  return ssl_ ? tls.CheckPeer(ssl_->native_handle()) : absl::OkStatus();
+absl::Status PeerStream::CheckPeer() {
+  const std::shared_ptr<TlsSetup> tls = ssl_ ? identity_->current() : nullptr;
+  return tls != nullptr ? tls->CheckPeer(ssl_->native_handle())
+                        : absl::OkStatus();
 }
 
 absl::Status PeerStream::CheckTime() {

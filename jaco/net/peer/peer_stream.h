@@ -1,99 +1,64 @@
-// The stream that peers talk over: TLS with certificates on both sides.
+// A PeerLink over TCP and mutual TLS.
 
 #ifndef JACO_NET_PEER_PEER_STREAM_H_
 #define JACO_NET_PEER_PEER_STREAM_H_
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
+#include <array>
+#include <boost/asio/buffer.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/system/error_code.hpp>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "jaco/base/host_port.h"
+#include "jaco/base/time.h"
 #include "jaco/env/pki.h"
+#include "jaco/net/peer_protocol/peer_link.h"
+#include "jaco/net/tcp_listen.h"
 #include "jaco/net/tls/tls_identity.h"
 
 namespace jaco::net {
 
-using LoopExecutor = boost::asio::io_context::executor_type;
-using PeerSocket =
-    boost::asio::basic_stream_socket<boost::asio::ip::tcp, LoopExecutor>;
-
-// Whether `error` says that the peer's process has ended the connection: it is
-// gone, or it has restarted. Silence says nothing, nor does a broken message.
-bool IsPeerGone(const boost::system::error_code& error);
-
-class PeerStream {
+class PeerStream final : public PeerLink {
  public:
-  using executor_type = LoopExecutor;
-  enum class Side { kDialled, kAccepted };
-
-  // `tls` is null for plain text, which only tests speak.
-  PeerStream(PeerSocket socket, std::shared_ptr<TlsSetup> tls);
+  // `identity` must live until Close. It is null for plain text, which only
+  // tests use.
+  PeerStream(TcpSocket socket, const TlsIdentity* identity);
   PeerStream(const PeerStream&) = delete;
   PeerStream& operator=(const PeerStream&) = delete;
 
-  PeerSocket& socket() { return socket_; }
-  executor_type get_executor() { return socket_.get_executor(); }
+  void Connect(const HostPort& to, StepDone done) override;
+  void AskFor(const std::string& name) override;
+  // Also turns on TCP's keep-alive probes and turns off Nagle's algorithm.
+  void Handshake(Side side, StepDone done) override;
+  void Read(absl::Span<char> space, Done done) override;
+  void Write(absl::Span<const absl::string_view> pieces, Done done) override;
+  // Sends no TLS alert.
+  void Close() override;
 
-  // Proves who both sides are. `done` runs later, with peer_untrusted or, when
-  // the connection broke, peer_unreachable. The stream outlives it: `done` owns
-  // it. Socket options are set: no delay, keep-alive, and an end to waiting for
-  // a host that is gone.
-  void Handshake(Side side, absl::AnyInvocable<void(absl::Status)> done);
-
-  // Before the handshake of a connection that we dial: the name that we ask
-  // for.
-  void AskFor(const std::string& name);
-  // The name that the other side has asked for; empty before the handshake, and
-  // in plain text.
-  std::string asked_for();
-
-  // Whether the other side has sent anything; true in plain text.
-  bool heard();
-
-  // What the peer's certificate says; null before the handshake, and in plain
-  // text.
-  const env::NodeNames* peer() const { return peer_ ? &*peer_ : nullptr; }
-
-  // Whether `tls` trusts the peer of an established connection: peer_untrusted.
-  absl::Status CheckPeer(TlsSetup& tls);
-  // Whether the peer's certificate is valid now: peer_untrusted.
-  absl::Status CheckTime();
-
-  // As of Asio's streams.
-  template <typename Buffers, typename Handler>
-  void async_read_some(const Buffers& buffers, Handler&& handler) {
-    if (ssl_) {
-      ssl_->async_read_some(buffers, std::forward<Handler>(handler));
-    } else {
-      socket_.async_read_some(buffers, std::forward<Handler>(handler));
-    }
+  std::string asked_for() override;
+  bool heard() override;
+  const env::NodeNames* peer() const override {
+    return peer_ ? &*peer_ : nullptr;
   }
-  template <typename Buffers, typename Handler>
-  void async_write_some(const Buffers& buffers, Handler&& handler) {
-    if (ssl_) {
-      ssl_->async_write_some(buffers, std::forward<Handler>(handler));
-    } else {
-      socket_.async_write_some(buffers, std::forward<Handler>(handler));
-    }
-  }
-
-  // At once, without a farewell.
-  void Close();
+  std::string remote() override;
+  absl::Status CheckPeer() override;
+  absl::Status CheckTime() override;
+  std::optional<Duration> RoundTrip() override;
 
  private:
-  void OnHandshake(boost::system::error_code error,
-                   absl::AnyInvocable<void(absl::Status)> done);
+  void OnHandshake(boost::system::error_code error, StepDone done);
 
-  PeerSocket socket_;
-  std::shared_ptr<TlsSetup> tls_;
-  std::optional<boost::asio::ssl::stream<PeerSocket&>> ssl_;
+  TcpSocket socket_;
+  const TlsIdentity* const identity_;
+  std::shared_ptr<TlsSetup> tls_;  // The credentials of the handshake.
+  std::optional<boost::asio::ssl::stream<TcpSocket&>> ssl_;
   std::optional<env::NodeNames> peer_;
+  std::array<boost::asio::const_buffer, 16> writing_;
 };
 
 }  // namespace jaco::net

@@ -10,11 +10,11 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/logger.h"
-#include "jaco/base/metrics.h"
 #include "jaco/base/prng.h"
 #include "jaco/env/network.h"
-#include "jaco/net/peer/frame_reader.h"
-#include "jaco/net/peer/peer_transport_options.h"
+#include "jaco/net/peer_protocol/frame_reader.h"
+#include "jaco/net/peer_protocol/peer_network.h"
+#include "jaco/net/peer_protocol/peer_transport_options.h"
 #include "jaco/net/tcp_listen.h"
 
 namespace boost::asio {
@@ -32,7 +32,7 @@ class PeerTransport final : public env::Network {
  public:
   // What a connection tells the other side about us. Asked for when needed,
   // because a server learns its id and cluster only when it joins one.
-  using Self = absl::AnyInvocable<PeerHello()>;
+  using Self = PeerNetwork::Self;
 
   // `context` and `logger` are borrowed; they outlive the transport. `prng`
   // jitters reconnects.
@@ -53,13 +53,7 @@ class PeerTransport final : public env::Network {
   // what they sent.
   uint64_t refused() const;
 
-  struct Traffic {
-    uint64_t sent_bytes = 0;  // of frames, whether they got there or not
-    uint64_t received_bytes = 0;
-    uint64_t disconnects = 0;  // connections that were reset or refused
-    uint64_t dropped_frames = 0;
-    DurationHistogram round_trips;
-  };
+  using Traffic = PeerTraffic;
   const std::map<env::PeerId, Traffic>& traffic() const;
 
   // The credentials in force have changed. Connections to peers are made anew;

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "jaco/net/peer/frame_reader.h"
+#include "jaco/net/peer_protocol/frame_reader.h"
 #include "jaco/net/pki/openssl_handles.h"
 
 namespace jaco::net {

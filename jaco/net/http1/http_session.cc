@@ -1,65 +1,45 @@
-#include "jaco/net/http/http_session.h"
-
-#include <openssl/err.h>
-#include <poll.h>
+#include "jaco/net/http1/http_session.h"
 
 #include <algorithm>
 #include <array>
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/beast/core/error.hpp>
-#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
 #include "absl/types/span.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/net/api/body_stream.h"
 #include "jaco/net/api/http_error.h"
 #include "jaco/net/api/route_table.h"
-#include "jaco/net/http/http_stream.h"
 #include "jaco/net/http1/http_connection.h"
 #include "jaco/net/http1/http_messages.h"
 
 namespace jaco::net {
 namespace {
 
-namespace asio = boost::asio;
-using boost::system::error_code;
-
 // When to ask again who was told that there is another archive.
 constexpr int64_t kArchiveRetrySeconds = 5;
 // How old a request may be that a client has sent before it heard of the end.
-constexpr auto kRequestOnItsWay = std::chrono::milliseconds(100);
+constexpr Duration kRequestOnItsWay = Milliseconds(100);
 
 using DiscardBuffer = std::array<char, 64 << 10>;
-
-std::chrono::nanoseconds Chrono(Duration duration) {
-  return std::chrono::nanoseconds(duration.nanoseconds());
-}
-
-// This reads nothing, so that a request which follows stays where it is.
-bool HasHungUp(HttpStream& stream) {
-  pollfd socket = {stream->socket().native_handle(), POLLRDHUP, 0};
-  return poll(&socket, 1, /*timeout=*/0) > 0;
-}
 
 class Session final : public HttpSession,
                       public std::enable_shared_from_this<Session> {
  public:
-  Session(HttpSocket socket, HttpSessionOwner* owner, HttpListener listener,
+  Session(std::unique_ptr<env::ClientStream> stream, env::Reactor* reactor,
+          HttpSessionOwner* owner, HttpListener listener,
           absl::AnyInvocable<void(HttpSession*)> on_end)
       : options_(owner->options()),
         owner_(owner),
         listener_(std::move(listener)),
         on_end_(std::move(on_end)),
-        stream_(std::move(socket), listener_.tls),
-        reply_timer_(stream_.get_executor()),
+        stream_(std::move(stream)),
+        reactor_(reactor),
+        reply_timer_(reactor->NewTimer()),
         known_(listener_.authenticate == nullptr) {}
 
   void Start() override {
@@ -80,42 +60,37 @@ class Session final : public HttpSession,
     if (streaming_) return End();
     http_.CloseAfterResponse();
     if (!AwaitsRequest()) return;
-    reply_timer_.expires_after(kRequestOnItsWay);
-    reply_timer_.async_wait([self = shared_from_this()](error_code error) {
-      if (!error && self->owner_ && self->AwaitsRequest()) self->End();
+    reply_timer_->Set(kRequestOnItsWay, [self = shared_from_this()] {
+      if (self->owner_ && self->AwaitsRequest()) self->End();
     });
   }
 
   void Close() override {
     owner_ = nullptr;
-    listener_.authenticate = nullptr;
     on_end_ = nullptr;
-    reply_timer_.cancel();
+    reply_timer_->Cancel();
     body_.reset();
     streaming_ = false;
-    stream_->close();
+    stream_->Close();
     archive_place_.reset();
   }
 
  private:
   void Handshake(void (*next)(Session&)) {
-    if (!stream_.secure()) return next(*this);
-    stream_->expires_after(Chrono(options_.handshake_timeout));
-    stream_.async_handshake(
-        [self = shared_from_this(), next](error_code error) {
-          ERR_clear_error();
+    if (!stream_->secure()) return next(*this);
+    stream_->SetTimeout(options_.handshake_timeout);
+    stream_->Handshake(
+        [self = shared_from_this(), next](const absl::Status& status) {
           if (self->owner_ == nullptr) return;
-          error ? self->OnNoHandshake(error) : next(*self);
+          status.ok() ? next(*self) : self->OnNoHandshake(status);
         });
   }
 
-  void OnNoHandshake(error_code error) {
+  void OnNoHandshake(const absl::Status& error) {
     // Load balancers look whether somebody listens, and say nothing.
-    if (!stream_.heard()) return End();
-    const bool plain = stream_.GoesOnWithoutTls(error);
-    owner_->OnTurnedAway(listener_.address,
-                         plain ? "it does not use TLS" : error.message());
-    if (!plain) return End();
+    if (absl::IsOutOfRange(error)) return End();
+    owner_->OnTurnedAway(listener_.address, error.message());
+    if (stream_->secure()) return End();
     Write(ErrorResponse(MakeError(ErrorCode::kValidationFailed,
                                   "this port speaks HTTPS: use https://")));
   }
@@ -135,15 +110,15 @@ class Session final : public HttpSession,
   // ---- Requests.
 
   // Reads once, and passes the result to `next` unless the session is closed.
-  void Receive(void (*next)(Session&, error_code)) {
-    const absl::Span<char> space = http_.InputSpace();
-    stream_.async_read_some(
-        asio::buffer(space.data(), space.size()),
-        [self = shared_from_this(), next](error_code error, size_t size) {
-          if (self->owner_ == nullptr) return;
-          if (!error) self->http_.CommitInput(size);
-          next(*self, error);
-        });
+  // `next` has no captures, so that the callback needs no allocation.
+  template <typename Next>
+  void Receive(Next /*next*/) {
+    stream_->Read(http_.InputSpace(), [self = shared_from_this()](
+                                          const absl::StatusOr<size_t>& size) {
+      if (self->owner_ == nullptr) return;
+      if (size.ok()) self->http_.CommitInput(*size);
+      Next()(*self, size.status());
+    });
   }
 
   // Applies the long idle timeout until the first byte of a request arrives.
@@ -151,16 +126,16 @@ class Session final : public HttpSession,
     if (http_.has_unparsed_input()) return ReadHeader();
     if (finishing_) return End();
     SetIdle(true);
-    stream_->expires_after(Chrono(options_.idle_timeout));
-    Receive([](Session& self, error_code error) {
-      if (error) return self.End();
+    stream_->SetTimeout(options_.idle_timeout);
+    Receive([](Session& self, const absl::Status& status) {
+      if (!status.ok()) return self.End();
       self.SetIdle(false);
       self.ReadHeader();
     });
   }
 
   void ReadHeader() {
-    stream_->expires_after(Chrono(options_.header_timeout));
+    stream_->SetTimeout(options_.header_timeout);
     Read();
   }
 
@@ -172,8 +147,8 @@ class Session final : public HttpSession,
     if (event == Event::kRequest) return Dispatch();
     if (event == Event::kError) return Reject(http_.error());
     JACO_CHECK(event == Event::kNeedInput);
-    Receive([](Session& self, error_code error) {
-      error ? self.OnReadError(error) : self.Read();
+    Receive([](Session& self, const absl::Status& status) {
+      status.ok() ? self.Read() : self.OnReadError(status);
     });
   }
 
@@ -214,8 +189,8 @@ class Session final : public HttpSession,
   }
 
   // `limit`, unless an archive takes longer.
-  std::chrono::nanoseconds TimeLimit(Duration limit) const {
-    return Chrono(archive_ ? options_.archive_timeout : limit);
+  Duration TimeLimit(Duration limit) const {
+    return archive_ ? options_.archive_timeout : limit;
   }
 
   size_t BodyBytesMax() const {
@@ -226,19 +201,19 @@ class Session final : public HttpSession,
 
   void OnWelcome() {
     http_.AcceptBody(BodyBytesMax());
-    stream_->expires_after(TimeLimit(options_.request_timeout));
+    stream_->SetTimeout(TimeLimit(options_.request_timeout));
     http_.SendContinue() ? Flush(&Session::ReadBody) : ReadBody();
   }
 
   // Not at once: whoever calls may be in the midst of telling who asks.
   void ReadBody() {
-    asio::post(stream_.get_executor(), [self = shared_from_this()] {
+    reactor_->Post([self = shared_from_this()] {
       if (self->owner_ != nullptr) self->Read();
     });
   }
 
-  void OnReadError(error_code error) {
-    if (error == boost::beast::error::timeout) {
+  void OnReadError(const absl::Status& error) {
+    if (absl::IsDeadlineExceeded(error)) {
       owner_->OnTurnedAway(listener_.address, "its request took too long");
     }
     End();
@@ -268,7 +243,7 @@ class Session final : public HttpSession,
     if (listener_.authenticate == nullptr) {
       return next(*this, server::Caller::Local(), 0);
     }
-    if (stream_.bootstrap_peer()) {
+    if (stream_->bootstrap_peer()) {
       SetKnown(true);
       return next(*this,
                   server::Caller{.identity = "bootstrap_key",
@@ -309,11 +284,10 @@ class Session final : public HttpSession,
 
   void IdentifyLater(Identified next, Duration held) {
     static constexpr Duration kPause = Milliseconds(50);
-    reply_timer_.expires_after(Chrono(kPause));
-    reply_timer_.async_wait([self = shared_from_this(), request = requests_,
-                             next, held](error_code error) {
-      if (!error && self->Awaits(request)) self->Identify(next, held + kPause);
-    });
+    reply_timer_->Set(
+        kPause, [self = shared_from_this(), request = requests_, next, held] {
+          if (self->Awaits(request)) self->Identify(next, held + kPause);
+        });
   }
 
   // Anybody may read. Those who have failed too often to prove something have
@@ -333,23 +307,22 @@ class Session final : public HttpSession,
     next(*this,
          server::Caller{.identity = "anonymous",
                         .anonymous = true,
-                        .channel_binding = stream_.channel_binding(),
+                        .channel_binding = stream_->channel_binding(),
                         .address = listener_.address},
          0);
   }
 
   void AwaitReply(uint64_t request) {
     // The handler has its own limit: the stream's must not end the wait.
-    stream_->expires_never();
+    stream_->ClearTimeout();
     awaiting_reply_ = true;
     LimitReply(request);
   }
 
   void LimitReply(uint64_t request) {
-    reply_timer_.expires_after(TimeLimit(options_.reply_timeout));
-    reply_timer_.async_wait(
-        [self = shared_from_this(), request](error_code error) {
-          if (error) return;
+    reply_timer_->Set(
+        TimeLimit(options_.reply_timeout),
+        [self = shared_from_this(), request] {
           self->OnReply(request, self->Worded(MakeError(
                                      ErrorCode::kTimeout,
                                      "the server did not respond in time; the "
@@ -361,13 +334,12 @@ class Session final : public HttpSession,
   // client that goes meanwhile.
   void AllowWait(uint64_t request, Duration left) {
     if (left <= Duration()) return LimitReply(request);
-    reply_timer_.expires_after(Chrono(options_.heartbeat_interval));
-    reply_timer_.async_wait(
-        [self = shared_from_this(), request, left](error_code error) {
-          if (error || !self->Awaits(request)) return;
-          if (HasHungUp(self->stream_)) return self->End();
-          self->AllowWait(request, left - self->options_.heartbeat_interval);
-        });
+    reply_timer_->Set(options_.heartbeat_interval, [self = shared_from_this(),
+                                                    request, left] {
+      if (!self->Awaits(request)) return;
+      if (self->stream_->HasHungUp()) return self->End();
+      self->AllowWait(request, left - self->options_.heartbeat_interval);
+    });
   }
 
   // As the API has it that the path belongs to.
@@ -412,7 +384,7 @@ class Session final : public HttpSession,
 
   void StopWaiting() {
     awaiting_reply_ = false;
-    reply_timer_.cancel();
+    reply_timer_->Cancel();
   }
 
   // ---- Responses.
@@ -420,7 +392,7 @@ class Session final : public HttpSession,
   void Write(HttpResponse response) {
     SetIdle(false);
     owner_->OnAnswer(response.status);
-    body_ = SendApiResponse(std::move(response), absl::Now(), &http_);
+    body_ = SendApiResponse(std::move(response), reactor_->WallNow(), &http_);
     if (body_ != nullptr && http_.method() == "HEAD") EndBody();
     if (body_ == nullptr) return Send(&Session::OnResponseSent);
     streaming_ = true;
@@ -429,8 +401,8 @@ class Session final : public HttpSession,
   }
 
   void Send(void (Session::*next)()) {
-    reply_timer_.cancel();
-    stream_->expires_after(TimeLimit(options_.write_timeout));
+    reply_timer_->Cancel();
+    stream_->SetTimeout(TimeLimit(options_.write_timeout));
     Flush(next);
   }
 
@@ -438,22 +410,26 @@ class Session final : public HttpSession,
   void Flush(void (Session::*next)()) {
     JACO_CHECK(!sending_.has_value());
     sending_ = http_.TakeOutput();
-    WriteFrom(0, next);
+    sent_ = 0;
+    after_send_ = next;
+    WriteRest();
   }
 
-  void WriteFrom(size_t offset, void (Session::*next)()) {
-    if (offset == sending_->size()) {
+  void WriteRest() {
+    JACO_CHECK(sent_ <= sending_->size());
+    if (sent_ == sending_->size()) {
       sending_.reset();
-      return (this->*next)();
+      return (this->*after_send_)();
     }
-    const size_t in_front = std::min(offset, sending_->front.size());
-    stream_.async_write_some(
-        {asio::buffer(sending_->front) + in_front,
-         asio::buffer(sending_->body) + (offset - in_front)},
-        [self = shared_from_this(), offset, next](error_code error,
-                                                  size_t size) {
+    const size_t in_front = std::min(sent_, sending_->front.size());
+    stream_->Write(
+        {absl::string_view(sending_->front).substr(in_front),
+         absl::string_view(sending_->body).substr(sent_ - in_front)},
+        [self = shared_from_this()](const absl::StatusOr<size_t>& size) {
           if (self->owner_ == nullptr) return;
-          error ? self->End() : self->WriteFrom(offset + size, next);
+          if (!size.ok()) return self->End();
+          self->sent_ += *size;
+          self->WriteRest();
         });
   }
 
@@ -470,11 +446,11 @@ class Session final : public HttpSession,
   void WatchClient() {
     watching_ = !http_.InputSpace().empty();
     if (!watching_) return;
-    stream_->expires_never();
-    Receive([](Session& self, error_code error) {
+    stream_->ClearTimeout();
+    Receive([](Session& self, const absl::Status& status) {
       self.watching_ = false;
       if (!self.streaming_) return self.OnResponseSent();
-      error ? self.End() : self.WatchClient();
+      status.ok() ? self.WatchClient() : self.End();
     });
   }
 
@@ -494,9 +470,8 @@ class Session final : public HttpSession,
     if (bytes->empty() && heartbeat) bytes = body_->Heartbeat();
     http_.SendChunk(*bytes);
     if (!bytes->empty()) return Send(&Session::SendMore);
-    reply_timer_.expires_after(Chrono(options_.heartbeat_interval));
-    reply_timer_.async_wait([self = shared_from_this()](error_code error) {
-      if (!error) self->PullBody(/*heartbeat=*/true);
+    reply_timer_->Set(options_.heartbeat_interval, [self = shared_from_this()] {
+      self->PullBody(/*heartbeat=*/true);
     });
   }
 
@@ -508,7 +483,7 @@ class Session final : public HttpSession,
   void OnStreamSent() {
     streaming_ = false;
     // The handler of the cancelled read calls OnResponseSent.
-    watching_ ? stream_->cancel() : OnResponseSent();
+    watching_ ? stream_->Cancel() : OnResponseSent();
   }
 
   // ---- The end.
@@ -517,29 +492,20 @@ class Session final : public HttpSession,
   // the answer that says why.
   void Linger() {
     SetIdle(true);
-    stream_->expires_after(Chrono(options_.linger_timeout));
-    if (!stream_.secure()) return ShutDown();
-    // Says that the answer is whole; then goes on as without TLS, because what
-    // the client still sends need not be understood.
-    stream_.async_shutdown([self = shared_from_this()](error_code) {
-      ERR_clear_error();
-      if (self->owner_ != nullptr) self->ShutDown();
+    stream_->SetTimeout(options_.linger_timeout);
+    stream_->ShutDown(/*close_notify=*/true, [self = shared_from_this()] {
+      if (self->owner_ == nullptr) return;
+      self->discarded_ = std::make_unique_for_overwrite<DiscardBuffer>();
+      self->Drain();
     });
   }
 
-  void ShutDown() {
-    error_code ignored;
-    stream_->socket().shutdown(asio::socket_base::shutdown_send, ignored);
-    discarded_ = std::make_unique_for_overwrite<DiscardBuffer>();
-    Drain();
-  }
-
   void Drain() {
-    stream_.async_read_raw(
-        asio::buffer(*discarded_),
-        [self = shared_from_this()](error_code error, size_t) {
+    stream_->Read(
+        absl::MakeSpan(*discarded_),
+        [self = shared_from_this()](const absl::StatusOr<size_t>& size) {
           if (self->owner_ == nullptr) return;
-          error ? self->End() : self->Drain();
+          size.ok() ? self->Drain() : self->End();
         });
   }
 
@@ -553,14 +519,17 @@ class Session final : public HttpSession,
   HttpSessionOwner* owner_;  // nullptr once closed
   HttpListener listener_;
   absl::AnyInvocable<void(HttpSession*)> on_end_;
-  HttpStream stream_;
-  asio::steady_timer reply_timer_;
+  const std::unique_ptr<env::ClientStream> stream_;
+  env::Reactor* const reactor_;
+  const std::unique_ptr<env::Timer> reply_timer_;
   const RouteTable& routes_ = RouteTable::OrEmpty(options_.routes);
   HttpConnection http_{{.header_bytes_max = options_.header_bytes_max,
                         .body_bytes_max = options_.archive_bytes_max}};
   HttpResponse refusal_;
   std::optional<HttpOutput> sending_;  // set during a write
-  std::unique_ptr<BodyStream> body_;   // null after its end
+  size_t sent_ = 0;                    // bytes of sending_
+  void (Session::*after_send_)() = nullptr;
+  std::unique_ptr<BodyStream> body_;  // null after its end
   std::unique_ptr<DiscardBuffer> discarded_;
   std::shared_ptr<void> archive_place_;  // while an archive takes room here
   uint64_t requests_ = 0;
@@ -577,9 +546,10 @@ class Session final : public HttpSession,
 }  // namespace
 
 std::shared_ptr<HttpSession> MakeHttpSession(
-    HttpSocket socket, HttpSessionOwner* owner, HttpListener listener,
+    std::unique_ptr<env::ClientStream> stream, env::Reactor* reactor,
+    HttpSessionOwner* owner, HttpListener listener,
     absl::AnyInvocable<void(HttpSession*)> on_end) {
-  return std::make_shared<Session>(std::move(socket), owner,
+  return std::make_shared<Session>(std::move(stream), reactor, owner,
                                    std::move(listener), std::move(on_end));
 }
 

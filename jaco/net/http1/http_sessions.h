@@ -1,7 +1,7 @@
-// The connections of one HTTP server. Internal to http_server.
+// The connections of one HTTP server. Internal to HttpService.
 
-#ifndef JACO_NET_HTTP_HTTP_SESSIONS_H_
-#define JACO_NET_HTTP_HTTP_SESSIONS_H_
+#ifndef JACO_NET_HTTP1_HTTP_SESSIONS_H_
+#define JACO_NET_HTTP1_HTTP_SESSIONS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -11,9 +11,8 @@
 #include <string>
 #include <unordered_map>
 #include <utility>
-#include <vector>
 
-#include "jaco/net/http/http_session.h"
+#include "jaco/net/http1/http_session.h"
 
 namespace jaco::net {
 
@@ -52,6 +51,7 @@ class HttpSessions {
   using Queue = std::list<const HttpSession*>;
   struct Entry {
     std::shared_ptr<HttpSession> session;
+    uint64_t number = 0;  // in the order of Add
     Standing standing = Standing::kBusy;
     uint64_t turn = 0;      // of a stranger, in its crowd
     Queue::iterator place;  // of an idle one
@@ -66,7 +66,8 @@ class HttpSessions {
   void File(Entry& entry);
   void Unfile(Entry& entry);
   void Close(const HttpSession* session);
-  std::vector<std::shared_ptr<HttpSession>> All() const;
+  // Returns the sessions by number, so that their order is reproducible.
+  std::map<uint64_t, std::shared_ptr<HttpSession>> All() const;
 
   const size_t sessions_max_, strangers_max_, strangers_of_one_max_;
   std::unordered_map<const HttpSession*, Entry> entries_;
@@ -74,9 +75,10 @@ class HttpSessions {
   std::map<std::string, Crowd> crowds_;  // by address; none is empty
   std::map<Rank, const HttpSession*> oldest_;  // of each crowd
   size_t strangers_ = 0;
+  uint64_t added_ = 0;
   uint64_t turns_ = 0;
 };
 
 }  // namespace jaco::net
 
-#endif  // JACO_NET_HTTP_HTTP_SESSIONS_H_
+#endif  // JACO_NET_HTTP1_HTTP_SESSIONS_H_

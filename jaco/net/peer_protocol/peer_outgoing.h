@@ -1,11 +1,7 @@
-#ifndef JACO_NET_PEER_PEER_OUTGOING_H_
-#define JACO_NET_PEER_PEER_OUTGOING_H_
+#ifndef JACO_NET_PEER_PROTOCOL_PEER_OUTGOING_H_
+#define JACO_NET_PEER_PROTOCOL_PEER_OUTGOING_H_
 
 #include <array>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/system/error_code.hpp>
-#include <chrono>
 #include <deque>
 #include <memory>
 #include <string>
@@ -15,13 +11,15 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "jaco/base/host_port.h"
 #include "jaco/base/logger.h"
 #include "jaco/base/prng.h"
+#include "jaco/base/time.h"
 #include "jaco/env/network.h"
-#include "jaco/net/peer/frame_reader.h"
-#include "jaco/net/peer/peer_lookup.h"
-#include "jaco/net/peer/peer_stream.h"
-#include "jaco/net/peer/peer_transport_options.h"
+#include "jaco/env/reactor.h"
+#include "jaco/net/peer_protocol/frame_reader.h"
+#include "jaco/net/peer_protocol/peer_link.h"
+#include "jaco/net/peer_protocol/peer_transport_options.h"
 
 namespace jaco::net {
 
@@ -51,9 +49,10 @@ class PeerOutgoing : public std::enable_shared_from_this<PeerOutgoing> {
     absl::AnyInvocable<void(Duration)> round_trip;
   };
 
-  PeerOutgoing(boost::asio::io_context& context, env::PeerAddress address,
-               const PeerTransportOptions& options, Prng prng, Logger* logger,
-               Callbacks callbacks);
+  // `reactor`, `dialer` and `logger` must live until Close.
+  PeerOutgoing(env::Reactor& reactor, PeerDialer& dialer,
+               env::PeerAddress address, const PeerTransportOptions& options,
+               Prng prng, Logger* logger, Callbacks callbacks);
 
   const env::PeerAddress& address() const { return address_; }
 
@@ -68,20 +67,17 @@ class PeerOutgoing : public std::enable_shared_from_this<PeerOutgoing> {
   void Close();
 
  private:
-  using Clock = std::chrono::steady_clock;
-
   // One connection. Shared by its handlers, so that a late one finds the stream
   // and the buffers it was given.
   struct Link {
-    Link(boost::asio::io_context& context, std::shared_ptr<TlsSetup> tls)
-        : stream(PeerSocket(context), std::move(tls)) {}
-    PeerStream stream;
+    std::unique_ptr<PeerLink> stream;
     bool connected = false;
     bool writing = false;
-    Clock::time_point connected_at;
+    Instant connected_at;
     std::string staging;               // headers and small frames
     std::vector<env::FramePtr> large;  // sent from where they are
     std::vector<size_t> cuts;          // large[i] goes at staging[cuts[i]]
+    std::vector<absl::string_view> unwritten;  // views of staging and large
     // Of the same name, yet to be tried.
     PeerEndpoints others;
     // Peers do not answer on this stream, but for a last word.
@@ -91,25 +87,28 @@ class PeerOutgoing : public std::enable_shared_from_this<PeerOutgoing> {
 
   void ScheduleFlush();
   void Flush();
-  void WaitToDial(Clock::duration wait);
+  void WaitToDial(Duration wait);
   void Dial();
   LinkPtr NewLink();
   bool TryNextAddress(Link& failed);
-  void Connect(const LinkPtr& link, const boost::asio::ip::tcp::endpoint& to);
+  void Connect(const LinkPtr& link, const HostPort& to);
   void Handshake(const LinkPtr& link);
   void OnHandshake(const LinkPtr& link, const absl::Status& status);
   void OnConnected(const LinkPtr& link);
   void WatchForEnd(const LinkPtr& link);
   void OnLastWord(const LinkPtr& link, absl::string_view text);
   void WriteQueued(const LinkPtr& link);
+  void WriteRest(const LinkPtr& link);
+  void OnWritten(const LinkPtr& link, const absl::Status& status);
   void TakeBatch(Link& link);
   void SampleRoundTrip(Link& link);
   void OnEnd(const LinkPtr& link, absl::string_view reason, bool evidence);
-  void OnError(const LinkPtr& link, boost::system::error_code error);
+  void OnError(const LinkPtr& link, const absl::Status& error);
   bool GoOnWithReplaced(absl::string_view reason);
   void CloseReplaced();
 
-  boost::asio::io_context& context_;
+  env::Reactor& reactor_;
+  PeerDialer& dialer_;
   const env::PeerAddress address_;
   const PeerTransportOptions options_;
   Prng prng_;
@@ -124,15 +123,15 @@ class PeerOutgoing : public std::enable_shared_from_this<PeerOutgoing> {
 
   LinkPtr link_;
   LinkPtr replaced_;  // by link_; nothing is written to it meanwhile
-  boost::asio::steady_timer timer_;  // of the dial that waits or runs
-  boost::asio::steady_timer renew_timer_;
+  const std::unique_ptr<env::Timer> timer_;  // of the dial that waits or runs
+  const std::unique_ptr<env::Timer> renew_timer_;
   bool waiting_ = false;
   Duration backoff_;
-  Clock::time_point last_dial_;
-  Clock::time_point not_before_;
-  Clock::time_point next_sample_;
+  Instant last_dial_;
+  Instant not_before_;
+  Instant next_sample_;
 };
 
 }  // namespace jaco::net
 
-#endif  // JACO_NET_PEER_PEER_OUTGOING_H_
+#endif  // JACO_NET_PEER_PROTOCOL_PEER_OUTGOING_H_

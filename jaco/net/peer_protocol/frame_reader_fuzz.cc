@@ -7,7 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
-#include "jaco/net/peer/frame_reader.h"
+#include "jaco/net/peer_protocol/frame_reader.h"
 
 namespace jaco::net {
 namespace {

@@ -1,4 +1,4 @@
-#include "jaco/net/http/http_sessions.h"
+#include "jaco/net/http1/http_sessions.h"
 
 #include <utility>
 
@@ -22,6 +22,7 @@ bool HttpSessions::MakeRoom(const std::string& address) {
 void HttpSessions::Add(std::shared_ptr<HttpSession> session) {
   Entry& entry = entries_[session.get()];
   entry.session = std::move(session);
+  entry.number = ++added_;
   File(entry);
 }
 
@@ -47,11 +48,11 @@ void HttpSessions::Forget(const HttpSession* session) {
 
 // Sessions that end at once are forgotten meanwhile.
 void HttpSessions::Finish() {
-  for (const auto& session : All()) session->Finish();
+  for (const auto& [number, session] : All()) session->Finish();
 }
 
 void HttpSessions::CloseAll() {
-  for (const auto& session : All()) Close(session.get());
+  for (const auto& [number, session] : All()) Close(session.get());
 }
 
 HttpSessions::Standing HttpSessions::StandingOf(const HttpSession& session) {
@@ -99,10 +100,9 @@ void HttpSessions::Close(const HttpSession* session) {
   closed->Close();
 }
 
-std::vector<std::shared_ptr<HttpSession>> HttpSessions::All() const {
-  std::vector<std::shared_ptr<HttpSession>> all;
-  all.reserve(entries_.size());
-  for (const auto& [key, entry] : entries_) all.push_back(entry.session);
+std::map<uint64_t, std::shared_ptr<HttpSession>> HttpSessions::All() const {
+  std::map<uint64_t, std::shared_ptr<HttpSession>> all;
+  for (const auto& [key, entry] : entries_) all[entry.number] = entry.session;
   return all;
 }
 

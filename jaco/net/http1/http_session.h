@@ -1,22 +1,29 @@
-// Runs an HttpConnection of the API on a socket, and adds TLS, timeouts and
-// authentication. Internal to http_server.
+// Runs an HttpConnection of the API on a stream, and adds the TLS handshake,
+// timeouts and authentication. Internal to HttpService.
 
-#ifndef JACO_NET_HTTP_HTTP_SESSION_H_
-#define JACO_NET_HTTP_HTTP_SESSION_H_
+#ifndef JACO_NET_HTTP1_HTTP_SESSION_H_
+#define JACO_NET_HTTP1_HTTP_SESSION_H_
 
-#include <boost/asio/ssl/context.hpp>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/env/byte_stream.h"
+#include "jaco/env/reactor.h"
 #include "jaco/net/api/http_types.h"
-#include "jaco/net/http/http_server.h"
-#include "jaco/net/http/http_stream.h"
+#include "jaco/net/http1/http_server_options.h"
+#include "jaco/server/api.h"
 
 namespace jaco::net {
 
 class HttpSession;
+
+// See HttpServer::Authenticate.
+using HttpAuthenticate = absl::AnyInvocable<void(
+    absl::string_view token, bool stale, server::Reply<server::Caller>)>;
 
 // What a session needs of the server; the server outlives it or closes it.
 class HttpSessionOwner {
@@ -28,7 +35,7 @@ class HttpSessionOwner {
   // whole seconds.
   using Identified = absl::AnyInvocable<void(absl::StatusOr<server::Caller>,
                                              int64_t wait_seconds)>;
-  virtual void Identify(HttpServer::Authenticate& authenticate,
+  virtual void Identify(HttpAuthenticate& authenticate,
                         const std::string& address, absl::string_view token,
                         bool stale, Identified done) = 0;
   // Whether `request` needs no token.
@@ -76,17 +83,17 @@ class HttpSession {
 
 // Where a connection came in.
 struct HttpListener {
-  // Null where the socket is the trust boundary; borrowed from the owner.
-  HttpServer::Authenticate* authenticate = nullptr;
-  std::shared_ptr<boost::asio::ssl::context> tls;  // null: plain HTTP
+  // Null where the socket is the trust boundary.
+  std::shared_ptr<HttpAuthenticate> authenticate;
   std::string address;  // of the client, see SourceOf
 };
 
 // `on_end` runs once, unless Close was called.
 std::shared_ptr<HttpSession> MakeHttpSession(
-    HttpSocket socket, HttpSessionOwner* owner, HttpListener listener,
+    std::unique_ptr<env::ClientStream> stream, env::Reactor* reactor,
+    HttpSessionOwner* owner, HttpListener listener,
     absl::AnyInvocable<void(HttpSession*)> on_end);
 
 }  // namespace jaco::net
 
-#endif  // JACO_NET_HTTP_HTTP_SESSION_H_
+#endif  // JACO_NET_HTTP1_HTTP_SESSION_H_

@@ -1,4 +1,4 @@
-#include "jaco/net/peer/frame_reader.h"
+#include "jaco/net/peer_protocol/frame_reader.h"
 
 #include <algorithm>
 #include <cstring>

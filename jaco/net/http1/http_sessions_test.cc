@@ -1,4 +1,4 @@
-#include "jaco/net/http/http_sessions.h"
+#include "jaco/net/http1/http_sessions.h"
 
 #include <memory>
 #include <string>

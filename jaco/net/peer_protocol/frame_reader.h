@@ -7,8 +7,8 @@
 //
 // Integers are little-endian.
 
-#ifndef JACO_NET_PEER_FRAME_READER_H_
-#define JACO_NET_PEER_FRAME_READER_H_
+#ifndef JACO_NET_PEER_PROTOCOL_FRAME_READER_H_
+#define JACO_NET_PEER_PROTOCOL_FRAME_READER_H_
 
 #include <cstdint>
 #include <optional>
@@ -79,4 +79,4 @@ class FrameReader {
 
 }  // namespace jaco::net
 
-#endif  // JACO_NET_PEER_FRAME_READER_H_
+#endif  // JACO_NET_PEER_PROTOCOL_FRAME_READER_H_

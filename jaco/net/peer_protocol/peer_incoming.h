@@ -1,8 +1,7 @@
-#ifndef JACO_NET_PEER_PEER_INCOMING_H_
-#define JACO_NET_PEER_PEER_INCOMING_H_
+#ifndef JACO_NET_PEER_PROTOCOL_PEER_INCOMING_H_
+#define JACO_NET_PEER_PROTOCOL_PEER_INCOMING_H_
 
-#include <boost/asio/steady_timer.hpp>
-#include <boost/system/error_code.hpp>
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <utility>
@@ -11,8 +10,9 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/env/network.h"
-#include "jaco/net/peer/frame_reader.h"
-#include "jaco/net/peer/peer_stream.h"
+#include "jaco/env/reactor.h"
+#include "jaco/net/peer_protocol/frame_reader.h"
+#include "jaco/net/peer_protocol/peer_link.h"
 
 namespace jaco::net {
 
@@ -35,17 +35,16 @@ class PeerIncoming : public std::enable_shared_from_this<PeerIncoming> {
   };
 
   // `owner` is borrowed until OnClosed or Close.
-  // `tls` as of PeerStream.
-  PeerIncoming(PeerSocket socket, std::shared_ptr<TlsSetup> tls, Owner* owner);
+  PeerIncoming(std::unique_ptr<PeerLink> stream, env::Reactor& reactor,
+               Owner* owner);
 
   void Start(Duration handshake_timeout);
-  // Whether `tls` trusts the peer, whose handshake is done.
-  absl::Status CheckPeer(TlsSetup& tls) { return stream_.CheckPeer(tls); }
-  // See PeerStream.
-  absl::Status CheckTime() { return stream_.CheckTime(); }
-  // Ends the connection of a peer whom `tls` does not trust. Before its hello
+  // See PeerLink.
+  absl::Status CheckPeer() { return stream_->CheckPeer(); }
+  absl::Status CheckTime() { return stream_->CheckTime(); }
+  // Ends the connection of a peer that is no longer trusted. Before its hello
   // the owner has yet to ask.
-  void Recheck(TlsSetup& tls);
+  void Recheck();
   // Ends the connection without a call of OnClosed.
   void Close();
   // The connection ends soon because its peer is refused, who reads `last_word`
@@ -61,9 +60,9 @@ class PeerIncoming : public std::enable_shared_from_this<PeerIncoming> {
   // All of it unknown before the hello.
   const env::PeerStart& start() const { return start_; }
   // Whether the other side has never sent a byte.
-  bool silent() { return !stream_.heard(); }
-  // See PeerStream.
-  const env::NodeNames* peer() const { return stream_.peer(); }
+  bool silent() { return !stream_->heard(); }
+  // See PeerLink.
+  const env::NodeNames* peer() const { return stream_->peer(); }
   const std::string& remote() const { return remote_; }
 
  private:
@@ -74,12 +73,13 @@ class PeerIncoming : public std::enable_shared_from_this<PeerIncoming> {
   void OnBytes();
   absl::Status OnHello();
   void SayLastWord();
+  void WriteLastWord(size_t offset);
   void End(absl::string_view reason, bool evidence);
 
-  PeerStream stream_;
+  const std::unique_ptr<PeerLink> stream_;
   Owner* owner_;  // nullptr once closed
   std::string remote_;
-  boost::asio::steady_timer handshake_timer_;
+  const std::unique_ptr<env::Timer> handshake_timer_;
   bool greeted_ = false;
   bool refused_ = false;
   env::PeerStart start_;
@@ -89,4 +89,4 @@ class PeerIncoming : public std::enable_shared_from_this<PeerIncoming> {
 
 }  // namespace jaco::net
 
-#endif  // JACO_NET_PEER_PEER_INCOMING_H_
+#endif  // JACO_NET_PEER_PROTOCOL_PEER_INCOMING_H_

@@ -1,7 +1,7 @@
 // The limits of an HTTP server.
 
-#ifndef JACO_NET_HTTP_HTTP_SERVER_OPTIONS_H_
-#define JACO_NET_HTTP_HTTP_SERVER_OPTIONS_H_
+#ifndef JACO_NET_HTTP1_HTTP_SERVER_OPTIONS_H_
+#define JACO_NET_HTTP1_HTTP_SERVER_OPTIONS_H_
 
 #include <cstddef>
 
@@ -51,4 +51,4 @@ struct HttpServerOptions {
 
 }  // namespace jaco::net
 
-#endif  // JACO_NET_HTTP_HTTP_SERVER_OPTIONS_H_
+#endif  // JACO_NET_HTTP1_HTTP_SERVER_OPTIONS_H_

@@ -1,28 +1,17 @@
-#include "jaco/net/peer/peer_outgoing.h"
-
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
+#include "jaco/net/peer_protocol/peer_outgoing.h"
 
 #include <algorithm>
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/connect.hpp>
-#include <boost/asio/ip/address.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/write.hpp>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
 
 namespace jaco::net {
 namespace {
-
-namespace asio = boost::asio;
-using boost::system::error_code;
-using Tcp = asio::ip::tcp;
 
 // One write: enough for a burst, little enough that a slow peer's batch does
 // not pin much memory on top of its queue.
@@ -31,30 +20,39 @@ constexpr size_t kBatchBytes = 1 << 20;
 constexpr size_t kCopyBytesMax = 16 << 10;
 // Until a connection that could not be replaced is tried again: what a clock
 // does not allow yet, it does in minutes.
-constexpr auto kRenewPause = std::chrono::seconds(60);
+constexpr Duration kRenewPause = Seconds(60);
 // A connection that lasted this long was a good one.
-constexpr auto kGoodLink = std::chrono::seconds(1);
+constexpr Duration kGoodLink = Seconds(1);
 // However much a peer encourages: two peers that refuse each other must not
 // dial in a tight loop.
-constexpr auto kDialPause = std::chrono::milliseconds(100);
+constexpr Duration kDialPause = Milliseconds(100);
 
-std::chrono::nanoseconds Chrono(Duration duration) {
-  return std::chrono::nanoseconds(duration.nanoseconds());
+// Removes the first `bytes` from `pieces`, and any empty pieces that follow.
+void ConsumePieces(size_t bytes, std::vector<absl::string_view>& pieces) {
+  auto rest = pieces.begin();
+  for (; rest != pieces.end() && rest->size() <= bytes; ++rest) {
+    bytes -= rest->size();
+  }
+  JACO_CHECK(rest != pieces.end() || bytes == 0);
+  if (bytes > 0) rest->remove_prefix(bytes);
+  pieces.erase(pieces.begin(), rest);
 }
 
 }  // namespace
 
-PeerOutgoing::PeerOutgoing(asio::io_context& context, env::PeerAddress address,
+PeerOutgoing::PeerOutgoing(env::Reactor& reactor, PeerDialer& dialer,
+                           env::PeerAddress address,
                            const PeerTransportOptions& options, Prng prng,
                            Logger* logger, Callbacks callbacks)
-    : context_(context),
+    : reactor_(reactor),
+      dialer_(dialer),
       address_(std::move(address)),
       options_(options),
       prng_(prng),
       logger_(logger),
       callbacks_(std::move(callbacks)),
-      timer_(context),
-      renew_timer_(context),
+      timer_(reactor.NewTimer()),
+      renew_timer_(reactor.NewTimer()),
       backoff_(options.backoff_min) {}
 
 void PeerOutgoing::Send(env::FramePtr frame) {
@@ -72,7 +70,7 @@ void PeerOutgoing::Send(env::FramePtr frame) {
 void PeerOutgoing::ScheduleFlush() {
   if (flush_scheduled_) return;
   flush_scheduled_ = true;
-  asio::post(context_, [self = shared_from_this()] {
+  reactor_.Post([self = shared_from_this()] {
     self->flush_scheduled_ = false;
     self->Flush();
   });
@@ -84,17 +82,15 @@ void PeerOutgoing::Flush() {
     if (link_->connected && !link_->writing) WriteQueued(link_);
     return;
   }
-  const auto now = Clock::now();
+  const Instant now = reactor_.Now();
   if (now < not_before_) return WaitToDial(not_before_ - now);
   Dial();
 }
 
-void PeerOutgoing::WaitToDial(Clock::duration wait) {
+void PeerOutgoing::WaitToDial(Duration wait) {
   if (waiting_) return;
   waiting_ = true;
-  timer_.expires_after(wait);
-  timer_.async_wait([self = shared_from_this()](error_code error) {
-    if (error) return;
+  timer_->Set(wait, [self = shared_from_this()] {
     self->waiting_ = false;
     self->Flush();
   });
@@ -104,14 +100,14 @@ void PeerOutgoing::Encourage() {
   not_before_ = std::min(not_before_, last_dial_ + kDialPause);
   if (!waiting_) return;
   waiting_ = false;
-  timer_.cancel();
+  timer_->Cancel();
   Flush();
 }
 
 void PeerOutgoing::Renew() {
   if (closed_ || link_ == nullptr) return;
   CloseReplaced();
-  renew_timer_.cancel();
+  renew_timer_->Cancel();
   replaced_ = std::exchange(link_, nullptr);
   if (!replaced_->connected) CloseReplaced();
   Dial();
@@ -121,91 +117,88 @@ void PeerOutgoing::Renew() {
 // take its peer for what it is: servers whose clocks differ may refuse each
 // other's new certificates, and are no less themselves.
 bool PeerOutgoing::GoOnWithReplaced(absl::string_view reason) {
-  if (replaced_ == nullptr || options_.tls == nullptr) return false;
-  const std::shared_ptr<TlsSetup> tls = options_.tls->current();
-  if (tls == nullptr || !replaced_->stream.CheckPeer(*tls).ok()) return false;
+  if (replaced_ == nullptr || !dialer_.ready() ||
+      !replaced_->stream->CheckPeer().ok()) {
+    return false;
+  }
   if (logger_->Enabled(LogLevel::kInfo)) {
     logger_->Write(LogLevel::kInfo, "net",
                    absl::StrCat("cannot open a new connection to ",
                                 callbacks_.name(), " at ", address_.host_port,
                                 ": ", reason, "; keeping the old connection"));
   }
-  link_->stream.Close();
+  link_->stream->Close();
   link_ = std::exchange(replaced_, nullptr);
-  timer_.cancel();
-  renew_timer_.expires_after(kRenewPause);
-  renew_timer_.async_wait([self = shared_from_this()](error_code error) {
-    if (!error) self->Renew();
-  });
+  timer_->Cancel();
+  renew_timer_->Set(kRenewPause,
+                    [self = shared_from_this()] { self->Renew(); });
   ScheduleFlush();
   return true;
 }
 
 void PeerOutgoing::CloseReplaced() {
-  if (replaced_ != nullptr) replaced_->stream.Close();
+  if (replaced_ != nullptr) replaced_->stream->Close();
   replaced_ = nullptr;
 }
 
 PeerOutgoing::LinkPtr PeerOutgoing::NewLink() {
-  link_ = std::make_shared<Link>(
-      context_, options_.tls == nullptr ? nullptr : options_.tls->current());
-  timer_.expires_after(Chrono(options_.connect_timeout));
-  timer_.async_wait(
-      [self = shared_from_this(), link = link_](error_code error) {
-        if (error || link->connected) return;
-        self->OnEnd(link, "no response", /*evidence=*/false);
-      });
+  link_ = std::make_shared<Link>();
+  link_->stream = dialer_.NewLink();
+  timer_->Set(options_.connect_timeout,
+              [self = shared_from_this(), link = link_] {
+                if (link->connected) return;
+                self->OnEnd(link, "no response", /*evidence=*/false);
+              });
   return link_;
 }
 
 void PeerOutgoing::Dial() {
-  last_dial_ = Clock::now();
+  last_dial_ = reactor_.Now();
   const LinkPtr link = NewLink();
-  if (!options_.plaintext_for_tests && options_.tls->current() == nullptr) {
+  if (!dialer_.ready()) {
     return OnEnd(link, "this server has no certificate yet", false);
   }
   const auto target = ParseHostPort(address_.host_port);
   if (!target.ok()) {
     return OnEnd(link, std::string(target.status().message()), false);
   }
-  LookUpPeer(context_, target->host, target->port,
-             [self = shared_from_this(),
-              link](const absl::StatusOr<PeerEndpoints>& found) {
-               if (self->link_ != link) return;
-               if (!found.ok()) {
-                 return self->OnEnd(link, found.status().message(), false);
-               }
-               link->others = *found;
-               self->TryNextAddress(*link);
-             });
+  dialer_.Resolve(*target, [self = shared_from_this(),
+                            link](const absl::StatusOr<PeerEndpoints>& found) {
+    if (self->link_ != link) return;
+    if (!found.ok()) {
+      return self->OnEnd(link, found.status().message(), false);
+    }
+    link->others = *found;
+    self->TryNextAddress(*link);
+  });
 }
 
 // One name may lead to several servers, of which one is the peer.
 bool PeerOutgoing::TryNextAddress(Link& failed) {
   if (closed_ || failed.connected || failed.others.empty()) return false;
   PeerEndpoints others = std::move(failed.others);
-  const Tcp::endpoint to = others.front();
+  const HostPort to = others.front();
   others.pop_front();
-  failed.stream.Close();
+  failed.stream->Close();
   const LinkPtr next = NewLink();
   next->others = std::move(others);
   Connect(next, to);
   return true;
 }
 
-void PeerOutgoing::Connect(const LinkPtr& link, const Tcp::endpoint& to) {
-  link->stream.socket().async_connect(
-      to, [self = shared_from_this(), link](error_code error) {
+void PeerOutgoing::Connect(const LinkPtr& link, const HostPort& to) {
+  link->stream->Connect(
+      to, [self = shared_from_this(), link](const absl::Status& status) {
         if (self->link_ != link) return;
-        if (error) return self->OnError(link, error);
+        if (!status.ok()) return self->OnError(link, status);
         self->Handshake(link);
       });
 }
 
 void PeerOutgoing::Handshake(const LinkPtr& link) {
-  link->stream.AskFor(EncodeStart(callbacks_.self()));
-  link->stream.Handshake(
-      PeerStream::Side::kDialled,
+  link->stream->AskFor(EncodeStart(callbacks_.self()));
+  link->stream->Handshake(
+      PeerLink::Side::kDialled,
       [self = shared_from_this(), link](const absl::Status& status) {
         if (self->link_ == link) self->OnHandshake(link, status);
       });
@@ -220,14 +213,14 @@ void PeerOutgoing::OnHandshake(const LinkPtr& link,
     if (stranger && !closed_) callbacks_.stranger();
     return;
   }
-  const env::NodeNames* const peer = link->stream.peer();
+  const env::NodeNames* const peer = link->stream->peer();
   if (peer != nullptr && peer->node_id != address_.id) {
     return OnEnd(link,
                  absl::StrCat("its certificate belongs to ", peer->node_name,
                               ", ", peer->node_id),
                  false);
   }
-  const absl::Status in_time = link->stream.CheckTime();
+  const absl::Status in_time = link->stream->CheckTime();
   if (!in_time.ok() && !callbacks_.is_member()) {
     return OnEnd(link, std::string(in_time.message()), false);
   }
@@ -235,9 +228,9 @@ void PeerOutgoing::OnHandshake(const LinkPtr& link,
 }
 
 void PeerOutgoing::OnConnected(const LinkPtr& link) {
-  timer_.cancel();
+  timer_->Cancel();
   link->connected = true;
-  link->connected_at = Clock::now();
+  link->connected_at = reactor_.Now();
   link->staging = EncodeHello(callbacks_.self());
   if (logger_->Enabled(LogLevel::kDebug)) {
     logger_->Write(LogLevel::kDebug, "net",
@@ -250,13 +243,13 @@ void PeerOutgoing::OnConnected(const LinkPtr& link) {
 
 // The only way to learn at once that the peer's process has gone.
 void PeerOutgoing::WatchForEnd(const LinkPtr& link) {
-  link->stream.async_read_some(
-      asio::buffer(link->last_word),
-      [self = shared_from_this(), link](error_code error, size_t size) {
+  link->stream->Read(
+      absl::MakeSpan(link->last_word),
+      [self = shared_from_this(), link](const absl::StatusOr<size_t>& size) {
         if (self->replaced_ == link) self->CloseReplaced();
         if (self->link_ != link) return;
-        if (error) return self->OnError(link, error);
-        self->OnLastWord(link, {link->last_word.data(), size});
+        if (!size.ok()) return self->OnError(link, size.status());
+        self->OnLastWord(link, {link->last_word.data(), *size});
       });
 }
 
@@ -283,49 +276,56 @@ void PeerOutgoing::TakeBatch(Link& link) {
     }
   }
   queue_bytes_ -= bytes;
+  JACO_CHECK(!queue_.empty() || queue_bytes_ == 0);
 }
 
-// Uses TCP's own measurement, which needs no extra messages.
 void PeerOutgoing::SampleRoundTrip(Link& link) {
-  const auto now = Clock::now();
+  const Instant now = reactor_.Now();
   if (now < next_sample_) return;
-  next_sample_ = now + std::chrono::seconds(1);
-  tcp_info info = {};
-  socklen_t size = sizeof(info);
-  if (getsockopt(link.stream.socket().native_handle(), IPPROTO_TCP, TCP_INFO,
-                 &info, &size) == 0) {
-    callbacks_.round_trip(Microseconds(info.tcpi_rtt));
-  }
+  next_sample_ = now + Seconds(1);
+  const std::optional<Duration> round_trip = link.stream->RoundTrip();
+  if (round_trip.has_value()) callbacks_.round_trip(*round_trip);
 }
 
 void PeerOutgoing::WriteQueued(const LinkPtr& link) {
+  JACO_CHECK(link->connected && !link->writing);
   SampleRoundTrip(*link);
   TakeBatch(*link);
-  std::vector<asio::const_buffer> buffers;
+  const absl::string_view staging = link->staging;
   size_t begin = 0;
   for (size_t i = 0; i < link->cuts.size(); ++i) {
     const size_t end = link->cuts[i];
-    buffers.push_back(asio::buffer(link->staging.data() + begin, end - begin));
-    buffers.push_back(asio::buffer(*link->large[i]));
+    link->unwritten.push_back(staging.substr(begin, end - begin));
+    link->unwritten.emplace_back(*link->large[i]);
     begin = end;
   }
-  buffers.push_back(
-      asio::buffer(link->staging.data() + begin, link->staging.size() - begin));
+  if (begin < staging.size()) link->unwritten.push_back(staging.substr(begin));
   link->writing = true;
-  asio::async_write(
-      link->stream, std::move(buffers),
-      [self = shared_from_this(), link](error_code error, size_t) {
-        link->writing = false;
-        link->staging.clear();
-        link->large.clear();
-        link->cuts.clear();
-        if (self->link_ != link) return;
-        if (error) return self->OnError(link, error);
-        self->Flush();
-      });
+  WriteRest(link);
 }
 
-void PeerOutgoing::OnError(const LinkPtr& link, error_code error) {
+// A link that is being replaced still finishes its batch.
+void PeerOutgoing::WriteRest(const LinkPtr& link) {
+  link->stream->Write(link->unwritten, [self = shared_from_this(), link](
+                                           const absl::StatusOr<size_t>& size) {
+    if (size.ok()) ConsumePieces(*size, link->unwritten);
+    if (size.ok() && !link->unwritten.empty()) return self->WriteRest(link);
+    self->OnWritten(link, size.status());
+  });
+}
+
+void PeerOutgoing::OnWritten(const LinkPtr& link, const absl::Status& status) {
+  link->writing = false;
+  link->unwritten.clear();
+  link->staging.clear();
+  link->large.clear();
+  link->cuts.clear();
+  if (link_ != link) return;
+  if (!status.ok()) return OnError(link, status);
+  Flush();
+}
+
+void PeerOutgoing::OnError(const LinkPtr& link, const absl::Status& error) {
   OnEnd(link, error.message(), IsPeerGone(error));
 }
 
@@ -334,12 +334,12 @@ void PeerOutgoing::OnEnd(const LinkPtr& link, absl::string_view reason,
   if (link_ != link || TryNextAddress(*link) || GoOnWithReplaced(reason)) {
     return;
   }
-  const auto now = Clock::now();
+  const Instant now = reactor_.Now();
   if (link->connected && now - link->connected_at >= kGoodLink) {
     backoff_ = options_.backoff_min;
     reported_ = false;
   }
-  not_before_ = now + Chrono(prng_.Between(backoff_ / 2, backoff_));
+  not_before_ = now + prng_.Between(backoff_ / 2, backoff_);
   backoff_ = std::min(backoff_ * 2, options_.backoff_max);
   // Once an outage: a dead peer must not fill the log.
   const LogLevel level = reported_ ? LogLevel::kDebug : LogLevel::kInfo;
@@ -349,11 +349,11 @@ void PeerOutgoing::OnEnd(const LinkPtr& link, absl::string_view reason,
                                 address_.host_port, ": ", reason));
   }
   reported_ = true;
-  link->stream.Close();
+  link->stream->Close();
   link_ = nullptr;
   CloseReplaced();
-  timer_.cancel();
-  renew_timer_.cancel();
+  timer_->Cancel();
+  renew_timer_->Cancel();
   callbacks_.dropped(queue_.size());
   queue_.clear();
   queue_bytes_ = 0;
@@ -362,9 +362,9 @@ void PeerOutgoing::OnEnd(const LinkPtr& link, absl::string_view reason,
 
 void PeerOutgoing::Close() {
   closed_ = true;
-  timer_.cancel();
-  renew_timer_.cancel();
-  if (link_ != nullptr) link_->stream.Close();
+  timer_->Cancel();
+  renew_timer_->Cancel();
+  if (link_ != nullptr) link_->stream->Close();
   link_ = nullptr;
   CloseReplaced();
   queue_.clear();
