@@ -7,7 +7,7 @@
 
 #include "jaco/app/server_routes.h"
 #include "jaco/kv/etcd/transport/etcd_listener.h"
-#include "jaco/net/http/http_server_options.h"
+#include "jaco/net/http1/http_server_options.h"
 
 namespace jaco::cmd {
 

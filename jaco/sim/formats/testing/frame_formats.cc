@@ -6,7 +6,7 @@
 
 #include "jaco/base/error.h"
 #include "jaco/base/time.h"
-#include "jaco/net/peer/frame_reader.h"
+#include "jaco/net/peer_protocol/frame_reader.h"
 #include "jaco/raft/codec.h"
 #include "jaco/server/leader_call.pb.h"
 #include "jaco/server/replica/forward_codec.h"
