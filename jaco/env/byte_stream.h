@@ -45,8 +45,9 @@ class ByteStream {
 // A client's connection to a server. Twins: net's HttpStream, SimStream.
 class ClientStream : public ByteStream {
  public:
-  // Sets a deadline for the operations that start from now on. If one of them
-  // is pending at the deadline, it fails and the stream closes.
+  // Sets or clears the deadline of each direction that has no pending
+  // operation, of which there must be one. An operation that reaches its
+  // deadline fails, and the stream closes.
   virtual void SetTimeout(Duration timeout) = 0;
   virtual void ClearTimeout() = 0;
   // Fails the pending operations, unless they have just completed.
