@@ -29,12 +29,17 @@ struct SimStream::End {
     Instant event_time;
   };
 
+  void SetDeadline(std::optional<Instant> deadline) {
+    JACO_CHECK(read.done == nullptr || write.done == nullptr);
+    if (read.done == nullptr) read.deadline = deadline;
+    if (write.done == nullptr) write.deadline = deadline;
+  }
+
   NodeNumber node = kWorld;
   End* other = nullptr;
   bool closed = false;
   bool sent_fin = false;
   bool sent_reset = false;
-  std::optional<Instant> deadline;
 
   Operation read;
   absl::Span<char> space;
@@ -73,7 +78,8 @@ class SimStream::Connection : public std::enable_shared_from_this<Connection> {
 
   void Start(End& end, Operation& operation, Done done) {
     JACO_CHECK(operation.done == nullptr);
-    operation = {.done = std::move(done), .deadline = end.deadline};
+    operation.done = std::move(done);
+    operation.result.reset();
     if (end.closed) return Cancel(end);
     // As with a socket, the bytes leave before the callback runs.
     if (&operation == &end.write) operation.result = TryWrite(end);
@@ -168,13 +174,16 @@ class SimStream::Connection : public std::enable_shared_from_this<Connection> {
     Schedule(end, end.write);
   }
 
+  // Like a kernel, wakes a writer only when it can write a good amount.
+  bool IsWritable(const End& end) const {
+    return end.buffered <= options_.buffer_bytes / 2;
+  }
+
   // Returns the earliest time at which `operation` can finish, if it is known.
   std::optional<Instant> DueTime(const End& end,
                                  const Operation& operation) const {
     const bool reads = &operation == &end.read;
-    // Like a kernel, wake a writer only when it can write a good amount.
-    if (operation.result.has_value() ||
-        (!reads && end.buffered <= options_.buffer_bytes / 2)) {
+    if (operation.result.has_value() || (!reads && IsWritable(end))) {
       return now();
     }
     std::optional<Instant> due = operation.deadline;
@@ -201,8 +210,10 @@ class SimStream::Connection : public std::enable_shared_from_this<Connection> {
   }
 
   void Complete(End& end, Operation& operation) {
-    if (!operation.result.has_value()) {
-      operation.result = &operation == &end.read ? TryRead(end) : TryWrite(end);
+    const bool reads = &operation == &end.read;
+    if (!operation.result.has_value() &&
+        (reads || IsWritable(end) || HasFailed(end))) {
+      operation.result = reads ? TryRead(end) : TryWrite(end);
     }
     if (!operation.result.has_value() && operation.deadline.has_value() &&
         *operation.deadline <= now()) {
@@ -277,6 +288,12 @@ StreamHost::~StreamHost() {
   while (!streams_.empty()) streams_.begin()->second->Detach();
 }
 
+size_t StreamHost::abandoned() const {
+  return static_cast<size_t>(std::ranges::count_if(
+      streams_,
+      [](const auto& entry) { return entry.second->end_.other->closed; }));
+}
+
 void StreamHost::ResetStreamsWith(NodeNumber peer) {
   for (const auto& [number, stream] : streams_) {
     if (stream->end_.other->node == peer) stream->Reset();
@@ -341,10 +358,10 @@ void SimStream::Write(absl::Span<const absl::string_view> pieces, Done done) {
 void SimStream::Close() { connection_->Close(end_); }
 
 void SimStream::SetTimeout(Duration timeout) {
-  end_.deadline = connection_->now() + timeout;
+  end_.SetDeadline(connection_->now() + timeout);
 }
 
-void SimStream::ClearTimeout() { end_.deadline.reset(); }
+void SimStream::ClearTimeout() { end_.SetDeadline(std::nullopt); }
 
 void SimStream::Cancel() { connection_->Cancel(end_); }
 

@@ -37,6 +37,8 @@ class StreamHost {
 
   // Returns the number of streams that have not been destroyed.
   size_t streams() const { return streams_.size(); }
+  // Returns how many of them the other side has closed.
+  size_t abandoned() const;
   // Resets all connections with `peer`.
   void ResetStreamsWith(NodeNumber peer);
 
