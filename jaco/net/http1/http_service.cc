@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/net/api/http_error.h"
 #include "jaco/server/basic_scheme.h"
 
@@ -56,6 +57,7 @@ void HttpService::Serve(std::unique_ptr<env::ClientStream> stream,
     JACO_CHECK(sessions_.size() <= options_.connections_max);
     return session->Start();
   }
+  JACO_RARE("http: all connections are busy");
   refused_.Add(session);
   HttpResponse response = ErrorResponse(MakeError(
       ErrorCode::kRateLimited, absl::StrCat("all ", options_.connections_max,
@@ -88,6 +90,7 @@ void HttpService::Identify(HttpAuthenticate& authenticate,
   const bool basic = server::IsBasic(token);
   const int64_t wait_seconds = Wait(basic ? passwords_ : tokens_, address);
   if (wait_seconds > 0 && !Recognizes(token)) {
+    JACO_RARE("http: an address is throttled");
     return done(MakeError(ErrorCode::kRateLimited,
                           absl::StrCat("too many bad tokens from ", address,
                                        "; wait ", wait_seconds, " s")),

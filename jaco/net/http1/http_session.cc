@@ -11,6 +11,7 @@
 #include "absl/types/span.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/net/api/body_stream.h"
 #include "jaco/net/api/http_error.h"
 #include "jaco/net/api/route_table.h"
@@ -56,6 +57,9 @@ class Session final : public HttpSession,
   const std::string& address() const override { return listener_.address; }
 
   void Finish() override {
+    if (awaiting_reply_) {
+      JACO_RARE("http: shutdown during a request");
+    }
     finishing_ = true;
     if (streaming_) return End();
     http_.CloseAfterResponse();
@@ -181,6 +185,7 @@ class Session final : public HttpSession,
   bool TakeArchivePlace() {
     archive_place_ = owner_->TakeArchivePlace();
     if (archive_place_ != nullptr) return true;
+    JACO_RARE("http: a second archive is refused");
     Deny(MakeError(ErrorCode::kRateLimited,
                    "another backup, snapshot or restore is in progress on this "
                    "server; retry when it has finished"),
@@ -214,6 +219,7 @@ class Session final : public HttpSession,
 
   void OnReadError(const absl::Status& error) {
     if (absl::IsDeadlineExceeded(error)) {
+      JACO_RARE("http: a request times out while it is read");
       owner_->OnTurnedAway(listener_.address, "its request took too long");
     }
     End();
@@ -283,6 +289,7 @@ class Session final : public HttpSession,
   }
 
   void IdentifyLater(Identified next, Duration held) {
+    JACO_RARE("http: authentication waits for a leader");
     static constexpr Duration kPause = Milliseconds(50);
     reply_timer_->Set(
         kPause, [self = shared_from_this(), request = requests_, next, held] {

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/net/peer_protocol/peer_probe.h"
 
 namespace jaco::net {
@@ -63,6 +64,7 @@ void PeerNetwork::MakeRoomForAStranger() {
   if (strangers < options_.strangers_max) return;
   const auto oldest =
       std::find_if(incoming_.begin(), incoming_.end(), is_stranger);
+  JACO_RARE("peer: too many handshakes are pending");
   (*oldest)->Close();
   constexpr absl::string_view kWhy =
       "too many connections have not completed the handshake";
@@ -91,6 +93,9 @@ absl::Status PeerNetwork::OnHello(PeerIncoming* connection,
   for (auto it = incoming_.begin(); it != incoming_.end();) {
     const bool older =
         it->get() != connection && (*it)->sender() == hello.sender;
+    if (older) {
+      JACO_RARE("peer: a new connection replaces an open one");
+    }
     if (older) (*it)->Close();
     if ((*it)->sender() != 0 && !older) ++peers;
     it = older ? incoming_.erase(it) : std::next(it);
@@ -141,6 +146,7 @@ absl::Status PeerNetwork::CheckTime(PeerIncoming& connection,
                                     env::PeerId peer) {
   const absl::Status in_time = connection.CheckTime();
   if (in_time.ok() || !IsMember(peer)) return in_time;
+  JACO_RARE("peer: a member has an expired certificate");
   const env::NodeNames& names = *connection.peer();
   late_.Write(
       reactor_->Now(), names.node_name,

@@ -9,6 +9,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
+#include "jaco/base/rare.h"
 
 namespace jaco::net {
 namespace {
@@ -58,6 +59,7 @@ PeerOutgoing::PeerOutgoing(env::Reactor& reactor, PeerDialer& dialer,
 void PeerOutgoing::Send(env::FramePtr frame) {
   if (queue_.size() >= options_.queue_frames_max ||
       queue_bytes_ + frame->size() > options_.queue_bytes_max) {
+    JACO_RARE("peer: a full queue drops a frame");
     return callbacks_.dropped(1);
   }
   queue_bytes_ += frame->size();
@@ -99,6 +101,7 @@ void PeerOutgoing::WaitToDial(Duration wait) {
 void PeerOutgoing::Encourage() {
   not_before_ = std::min(not_before_, last_dial_ + kDialPause);
   if (!waiting_) return;
+  JACO_RARE("peer: a hello cuts the backoff short");
   waiting_ = false;
   timer_->Cancel();
   Flush();
@@ -108,6 +111,9 @@ void PeerOutgoing::Renew() {
   if (closed_ || link_ == nullptr) return;
   CloseReplaced();
   renew_timer_->Cancel();
+  if (link_->writing) {
+    JACO_RARE("peer: credentials change during a write");
+  }
   replaced_ = std::exchange(link_, nullptr);
   if (!replaced_->connected) CloseReplaced();
   Dial();
@@ -127,6 +133,7 @@ bool PeerOutgoing::GoOnWithReplaced(absl::string_view reason) {
                                 callbacks_.name(), " at ", address_.host_port,
                                 ": ", reason, "; keeping the old connection"));
   }
+  JACO_RARE("peer: the old connection outlives its replacement");
   link_->stream->Close();
   link_ = std::exchange(replaced_, nullptr);
   timer_->Cancel();
@@ -347,6 +354,9 @@ void PeerOutgoing::OnEnd(const LinkPtr& link, absl::string_view reason,
     logger_->Write(level, "net",
                    absl::StrCat("lost ", callbacks_.name(), " at ",
                                 address_.host_port, ": ", reason));
+  }
+  if (link->writing) {
+    JACO_RARE("peer: a connection ends during a write");
   }
   reported_ = true;
   link->stream->Close();
