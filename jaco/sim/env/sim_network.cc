@@ -32,6 +32,7 @@ Fabric::Fabric(EventQueue& queue, Trace& trace, uint64_t seed,
 }
 
 void Fabric::Calm() {
+  calm_ = true;
   options_.loss = 0;
   options_.duplicate = 0;
   options_.reorder = 0;
@@ -74,6 +75,7 @@ void Fabric::SetBandwidth(NodeNumber from, NodeNumber to,
                           const Bandwidth& bandwidth) {
   Link& link = LinkBetween(from, to);
   link.bandwidth = bandwidth;
+  link.busy_until = Instant();
   if (bandwidth.bytes_per_second > 0) return;
   queue_.Cancel(std::exchange(link.transmission, 0));
   if (link.clogs == 0) LetGo(link, from, to);
@@ -88,6 +90,10 @@ void Fabric::LetPass(NodeNumber from, NodeNumber to) {
   Link& link = LinkBetween(from, to);
   link.kept_head.clear();
   for (Parcel& parcel : std::exchange(link.kept, {})) {
+    if (stream_ports_[from] != nullptr) {
+      stream_ports_[from]->Carry(to, std::move(parcel));
+      continue;
+    }
     const Instant arrival = ArrivalTime(link);
     Launch(link, from, to, std::move(parcel), arrival);
   }
@@ -124,6 +130,9 @@ void Fabric::ResetConnections(NodeNumber node, bool drop_in_flight) {
   }
   for (NodeNumber peer = 1; peer <= kNodesMax; ++peer) {
     if (peer != node) TellDown(node, peer);
+    if (drop_in_flight && stream_ports_[peer] != nullptr) {
+      stream_ports_[peer]->ResetStreams(node);
+    }
   }
 }
 
@@ -144,6 +153,7 @@ void Fabric::ResetConnection(NodeNumber a, NodeNumber b) {
   LoseHeld(b, a);
   TellDown(a, b);
   TellDown(b, a);
+  if (stream_ports_[a] != nullptr) stream_ports_[a]->ResetStreams(b);
 }
 
 void Fabric::LoseFlights(absl::FunctionRef<bool(const Flight&)> lost) {
@@ -180,7 +190,8 @@ void Fabric::TellDown(NodeNumber node, NodeNumber peer) {
                   {EventKind::kPeerDown, peer, node}, tell);
 }
 
-void Fabric::Send(NodeNumber from, NodeNumber to, env::FramePtr frame) {
+Fabric::Parcel Fabric::Announce(NodeNumber from, NodeNumber to,
+                                env::FramePtr frame) {
   if (send_observer_ != nullptr) send_observer_(from, to, *frame);
   Parcel parcel{std::move(frame), ++sent_};
   const uint32_t size = SizeOf(parcel.frame);
@@ -188,6 +199,51 @@ void Fabric::Send(NodeNumber from, NodeNumber to, env::FramePtr frame) {
     trace_.Show({EventKind::kSend, from, to, size},
                 trace_.TextOf(*parcel.frame), parcel.number);
   }
+  return parcel;
+}
+
+bool Fabric::KeepsBack(const Link& link, const Parcel& parcel) {
+  return !link.kept_head.empty() && link.kept.size() < kCloggedMax &&
+         absl::StartsWith(*parcel.frame, link.kept_head);
+}
+
+void Fabric::SendOverStream(NodeNumber from, NodeNumber to,
+                            env::FramePtr frame) {
+  Parcel parcel = Announce(from, to, std::move(frame));
+  Link& link = LinkBetween(from, to);
+  if (KeepsBack(link, parcel)) return link.kept.push_back(std::move(parcel));
+  stream_ports_[from]->Carry(to, std::move(parcel));
+}
+
+void Fabric::ShowDrop(NodeNumber from, NodeNumber to, const Parcel& parcel) {
+  if (parcel.number == 0) return;
+  trace_.Show({EventKind::kDrop, to, from, SizeOf(parcel.frame)}, {},
+              parcel.number);
+}
+
+std::optional<Instant> Fabric::TransmitPacket(NodeNumber from, NodeNumber to,
+                                              size_t bytes) {
+  // A narrow link lets through a burst that occupies it for this long.
+  constexpr Duration kBurst = Milliseconds(20);
+  Link& link = LinkBetween(from, to);
+  if (!IsOpen(from, to) || link.busy_until > queue_.now() + kBurst ||
+      (options_.loss > 0 && link.prng.Chance(options_.loss, kCertainPpm))) {
+    return std::nullopt;
+  }
+  if (link.bandwidth.bytes_per_second > 0) {
+    link.busy_until =
+        std::max(link.busy_until, queue_.now()) +
+        Seconds(static_cast<int64_t>(bytes)) / link.bandwidth.bytes_per_second;
+  }
+  // A stream is ordered, so even a reordered packet holds up the later ones.
+  const Instant arrival = ArrivalTime(link);
+  link.last_arrival = std::max(link.last_arrival, arrival);
+  return arrival;
+}
+
+void Fabric::Send(NodeNumber from, NodeNumber to, env::FramePtr frame) {
+  Parcel parcel = Announce(from, to, std::move(frame));
+  const uint32_t size = SizeOf(parcel.frame);
   Link& link = LinkBetween(from, to);
   const bool lost =
       options_.loss > 0 && link.prng.Chance(options_.loss, kCertainPpm);
@@ -196,8 +252,7 @@ void Fabric::Send(NodeNumber from, NodeNumber to, env::FramePtr frame) {
   const bool late =
       options_.late > 0 && link.prng.Chance(options_.late, kCertainPpm);
   if (link.cuts > 0 || lost) return Drop(from, to, parcel);
-  if (!link.kept_head.empty() && link.kept.size() < kCloggedMax &&
-      absl::StartsWith(*parcel.frame, link.kept_head)) {
+  if (KeepsBack(link, parcel)) {
     link.kept.push_back(std::move(parcel));
     return;
   }

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -57,6 +58,7 @@ class Fabric {
 
   // No frame is lost, repeated, overtaken or late by chance any more.
   void Calm();
+  bool calm() const { return calm_; }
 
   // Called with every frame as it leaves its sender, whatever the link does to
   // it then.
@@ -95,9 +97,14 @@ class Fabric {
   // link that was slow holds up what follows until then.
   Instant LastArrival() const;
   // Whether somebody on `node` uses the network.
-  bool IsUp(NodeNumber node) const { return ports_[node] != nullptr; }
+  bool IsUp(NodeNumber node) const {
+    return ports_[node] != nullptr || stream_ports_[node] != nullptr;
+  }
   // The server on `node` is about to go, and sends nothing any more.
-  void Silence(NodeNumber node) { ports_[node] = nullptr; }
+  void Silence(NodeNumber node) {
+    ports_[node] = nullptr;
+    stream_ports_[node] = nullptr;
+  }
   // No link is cut, clogged, slow or narrow any more.
   void HealAll();
 
@@ -113,14 +120,37 @@ class Fabric {
   // delay, that the other is gone. Who cannot be reached hears nothing.
   void ResetConnection(NodeNumber a, NodeNumber b);
 
- private:
-  friend class SimNetwork;
+  // ---- For servers that talk through byte streams instead of a SimNetwork.
 
-  // A frame with its number in the trace.
+  // A frame with its number in the trace, or with 0 if the trace omits it.
   struct Parcel {
     env::FramePtr frame;
     uint64_t number = 0;
   };
+  class StreamPort {
+   public:
+    virtual ~StreamPort() = default;
+    // Queues a frame for a connection to `to`.
+    virtual void Carry(NodeNumber to, Parcel parcel) = 0;
+    // Resets all connections with `peer`.
+    virtual void ResetStreams(NodeNumber peer) = 0;
+  };
+
+  // `port` must live until Silence.
+  void Attach(NodeNumber node, StreamPort* port) { stream_ports_[node] = port; }
+  StreamPort* stream_port(NodeNumber node) const { return stream_ports_[node]; }
+  // Shows a frame to the observers, and passes it to the sender's port as soon
+  // as KeepBack allows.
+  void SendOverStream(NodeNumber from, NodeNumber to, env::FramePtr frame);
+  // Shows in the trace that a frame will not arrive.
+  void ShowDrop(NodeNumber from, NodeNumber to, const Parcel& parcel);
+  // Returns when a packet of a stream arrives, or nullopt if the link loses it.
+  std::optional<Instant> TransmitPacket(NodeNumber from, NodeNumber to,
+                                        size_t bytes);
+
+ private:
+  friend class SimNetwork;
+
   struct Link {
     explicit Link(uint64_t seed) : prng(seed) {}
     Prng prng;
@@ -130,6 +160,7 @@ class Fabric {
     uint32_t in_flight = 0;
     Instant last_arrival;
     Bandwidth bandwidth;
+    Instant busy_until;       // with the packets of streams, while narrow
     std::deque<Parcel> held;  // while clogged or narrow
     size_t held_bytes = 0;
     EventId transmission = 0;  // of the first of them; 0: none
@@ -147,6 +178,9 @@ class Fabric {
     return links_[static_cast<size_t>(from) * (kNodesMax + 1) + to];
   }
   void Send(NodeNumber from, NodeNumber to, env::FramePtr frame);
+  // Numbers a frame and shows it to the observers.
+  Parcel Announce(NodeNumber from, NodeNumber to, env::FramePtr frame);
+  static bool KeepsBack(const Link& link, const Parcel& parcel);
   void Hold(Link& link, NodeNumber from, NodeNumber to, Parcel parcel);
   // Starts the transmission of the first frame that is held, unless one runs.
   void Transmit(NodeNumber from, NodeNumber to);
@@ -172,9 +206,11 @@ class Fabric {
   SendObserver send_observer_;
   std::vector<Link> links_;
   std::array<SimNetwork*, kNodesMax + 1> ports_ = {};
+  std::array<StreamPort*, kNodesMax + 1> stream_ports_ = {};
   std::vector<Flight> flights_;
   std::vector<uint32_t> free_flights_;
   uint64_t sent_ = 0;
+  bool calm_ = false;
 };
 
 // One incarnation's access to the fabric. PeerIds are node numbers.

@@ -1,6 +1,7 @@
 #include "jaco/sim/wire/api_client.h"
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -10,6 +11,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/wire/api_call.h"
+#include "jaco/sim/wire/http_caller.h"
 #include "jaco/sim/wire/http_port.h"
 #include "jaco/sim/world.h"
 
@@ -40,7 +42,13 @@ class ApiClient::Impl {
     }
     FailAfter(request.timeout, absl::DeadlineExceededError("timed out"));
     ApiCall call = MakeCall(std::move(request));
-    pending_->disconnect = port->direct().Begin(std::move(call), delay);
+    if (world_.options().client_streams) {
+      if (!http_.has_value()) http_.emplace(world_, track_, Prng(prng_.Next()));
+      http_->Begin(server, std::move(call));
+      pending_->disconnect = [this] { http_->Abort(); };
+    } else {
+      pending_->disconnect = port->direct().Begin(std::move(call), delay);
+    }
   }
 
   void Cancel() {
@@ -113,6 +121,7 @@ class ApiClient::Impl {
   World& world_;
   const std::string track_;
   Prng prng_;
+  std::optional<HttpCaller> http_;
   std::shared_ptr<Pending> pending_;
 };
 
