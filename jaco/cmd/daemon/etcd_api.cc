@@ -1,25 +1,16 @@
 #include "jaco/cmd/daemon/etcd_api.h"
 
-#include <algorithm>
-#include <cstddef>
 #include <filesystem>
-#include <memory>
 #include <system_error>
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/app/server_app.h"
+#include "jaco/app/make_etcd_backend.h"
 #include "jaco/base/error.h"
-#include "jaco/cluster/operator_api.h"
 #include "jaco/cmd/config/server_options.h"
 #include "jaco/cmd/daemon/etcd_files.h"
-#include "jaco/env/disk.h"
-#include "jaco/env/file_system.h"
-#include "jaco/kv/etcd/grpc_calls.h"
-#include "jaco/kv/etcd/transport/call_slots.h"
-#include "jaco/net/api/metrics_text.h"
-#include "jaco/ops/monitor/raft_metrics.h"
+#include "jaco/kv/etcd/wire/etcd_backend.h"
 
 namespace jaco::cmd {
 namespace {
@@ -40,68 +31,13 @@ std::string StampOf(const EtcdConfig& config) {
   return stamp;
 }
 
-net::GrpcSessionOptions SessionOptionsOf(const EtcdConfig& config) {
-  // As in etcd, a slightly oversized request gets the service's clearer error.
-  constexpr size_t kOverheadBytes = 512 << 10;
-  net::GrpcSessionOptions options = server::EtcdSessionOptions();
-  options.message_bytes_max =
-      static_cast<size_t>(config.options.request_bytes_max) + kOverheadBytes;
-  options.streams_max = config.streams_max;
-  return options;
-}
-
-net::GatewayOptions GatewayOptionsOf(const EtcdConfig& config,
-                                     env::EventLoop* loop) {
-  net::GatewayOptions options = {.serves_calls = config.gateway,
-                                 .origins = config.cors_origins,
-                                 .hosts = config.allowed_hosts};
-  if (config.limits_gateway) {
-    options.slots = std::make_shared<net::CallSlots>(loop, config.streams_max);
-  }
-  // Base64 and JSON make a request larger.
-  options.body_bytes_max =
-      std::max(options.body_bytes_max,
-               2 * static_cast<size_t>(config.options.request_bytes_max));
-  return options;
-}
-
-net::EtcdBackend BackendOf(const EtcdConfig& config,
-                           const env::Environment& environment, app::App* app) {
-  return {
-      .clock = environment.clock,
-      .cluster = &app->inside().cluster(),
-      .service = app,
-      .health =
-          [app](absl::string_view path, const server::HealthRequest& request,
-                server::PageDone done) {
-            app->AskHealth(path, request, std::move(done));
-          },
-      .collect =
-          [&inside = app->inside()](Metrics* metrics) {
-            net::AppendRaftMetrics(
-                inside.server().Get<server::OperatorApi>().Agent(), metrics);
-            inside.Collect(metrics);
-            // This port requires no token, so omit the metrics that contain
-            // job names.
-            std::erase_if(*metrics, [](const Metric& metric) {
-              return metric.name.starts_with("nomad_");
-            });
-          },
-      .grpc = SessionOptionsOf(config),
-      .compute =
-          [disk = environment.disk](net::EtcdBackend::Work job,
-                                    net::EtcdBackend::Work done) {
-            disk->Submit(
-                env::Lane::kCompute,
-                [job = std::move(job)](env::FileSystem&) mutable {
-                  job();
-                  return absl::OkStatus();
-                },
-                [done = std::move(done)](const absl::Status&) mutable {
-                  done();
-                });
-          },
-      .gateway = GatewayOptionsOf(config, environment.loop)};
+net::EtcdWireSettings WireSettingsOf(const EtcdConfig& config) {
+  return {.request_bytes_max = config.options.request_bytes_max,
+          .streams_max = config.streams_max,
+          .gateway = config.gateway,
+          .limits_gateway = config.limits_gateway,
+          .cors_origins = config.cors_origins,
+          .allowed_hosts = config.allowed_hosts};
 }
 
 }  // namespace
@@ -114,8 +50,9 @@ EtcdApi::EtcdApi(const Config& config, boost::asio::io_context& context,
       logger_(environment.logger),
       loop_(environment.loop),
       app_(app),
-      listener_(context, environment.logger,
-                BackendOf(config_, environment, app)) {}
+      listener_(
+          context, environment.logger,
+          app::MakeEtcdBackend(WireSettingsOf(config_), environment, app)) {}
 
 absl::Status EtcdApi::Listen() {
   absl::Status status = CheckEtcdFiles(config_);

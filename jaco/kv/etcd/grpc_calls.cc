@@ -53,7 +53,8 @@ class GrpcCalls::Stream final : public Responder {
   }
 
   bool HasRoom() const override {
-    const bool has_room = calls_->session_->UnreadBytes(id_) < kUnreadBytesMax;
+    const bool has_room = calls_->session_->UnreadBytes(id_) <
+                          calls_->session_->options().unread_bytes_max;
     if (!has_room && !std::exchange(is_full_, true))
       calls_->full_.push_back(id_);
     return has_room;

@@ -8,7 +8,6 @@
 #ifndef JACO_KV_ETCD_GRPC_CALLS_H_
 #define JACO_KV_ETCD_GRPC_CALLS_H_
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -28,10 +27,6 @@ net::GrpcSessionOptions EtcdSessionOptions();
 // Must be used on the event loop thread.
 class GrpcCalls {
  public:
-  // A stream gets no more events while this many bytes are waiting for its
-  // client.
-  static constexpr size_t kUnreadBytesMax = size_t{1} << 20;
-
   // `session` and `service` must outlive this object. `certificate_name` is the
   // common name of the client certificate, or empty. `on_answer` is called
   // whenever the session has new data to send.

@@ -99,7 +99,8 @@ TEST_F(GrpcCallsTest, HoldsEventsBackForAClientThatReadsNothing) {
     world_.Do("KV/Put", "key: 'key' value: '" + value + "'");
     ExchangeBytes();
   }
-  EXPECT_LT(session_.UnreadBytes(watch), 3 * GrpcCalls::kUnreadBytesMax);
+  EXPECT_LT(session_.UnreadBytes(watch),
+            3 * session_.options().unread_bytes_max);
 }
 
 }  // namespace

@@ -58,7 +58,8 @@ struct GrpcSessionOptions {
   // silently at the limit, and some use one connection for a whole program.
   uint32_t streams_max = 16'384;
   // While more response bytes than this are unread, a stream's window is not
-  // reopened, so its client cannot send more requests.
+  // reopened, so its client cannot send more requests. Handlers pause their
+  // streams at the same limit.
   size_t unread_bytes_max = 1 << 20;
   // While a connection has more unread bytes than this in total, a call without
   // client streaming gets kResourceExhausted instead of a large message.
@@ -96,6 +97,8 @@ class GrpcSession {
   // `options` must outlive the session.
   explicit GrpcSession(const GrpcSessionOptions* options);
   ~GrpcSession();
+
+  const GrpcSessionOptions& options() const { return *options_; }
 
   // See Http2Connection::Feed. Feed at most 64 KiB between two calls of
   // `Drain`.

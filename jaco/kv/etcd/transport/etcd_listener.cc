@@ -2,6 +2,8 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <openssl/ssl.h>
+#include <openssl/x509.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 
@@ -9,10 +11,8 @@
 #include <boost/asio/basic_socket_acceptor.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
-#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -22,8 +22,8 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/counted_log.h"
 #include "jaco/base/host_port.h"
-#include "jaco/kv/etcd/transport/etcd_connection.h"
-#include "jaco/kv/etcd/transport/gateway_handler.h"
+#include "jaco/kv/etcd/wire/etcd_connections.h"
+#include "jaco/net/asio_reactor.h"
 #include "jaco/net/http/http_stream.h"
 #include "jaco/net/http/tls_handshakes.h"
 #include "jaco/net/pki/openssl_handles.h"
@@ -45,16 +45,9 @@ constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 constexpr int kQuestionAfterSeconds = 60;
 constexpr int kQuestionEverySeconds = 10;
 constexpr int kKeepAliveProbesMax = 6;
-constexpr auto kReviewEvery = std::chrono::seconds(1);
-// When the server stops, streams continue for the first period, and calls that
-// await a response for both. That is enough for an election.
-constexpr auto kStreamGrace = std::chrono::milliseconds(500);
-constexpr auto kResponseGrace = std::chrono::seconds(2);
 // Handshakes share one thread, so each one in progress extends the timeout of
 // the next by this much.
 constexpr auto kTimePerHandshake = std::chrono::milliseconds(4);
-// Requests for metrics and health checks need no body.
-constexpr size_t kProbeBodyBytesMax = 4 << 10;
 
 size_t ConnectionsMax() {
   rlimit files = {};
@@ -79,40 +72,31 @@ void SetOptions(HttpSocket& socket) {
   socket.set_option(asio::socket_base::keep_alive(true), ignored);
 }
 
-// Returns `backend` restricted to what `endpoint` serves.
-EtcdBackend BackendFor(const EtcdEndpoint& endpoint, EtcdBackend backend) {
-  const bool is_metrics = endpoint.serves == EtcdEndpoint::Serves::kMetrics;
-  if (is_metrics) {
-    backend.gateway.serves_calls = false;
-    backend.gateway.body_bytes_max = kProbeBodyBytesMax;
-  }
-  // The whitelist prevents DNS rebinding, which TLS already rules out. As in
-  // etcd, it does not apply to the probes of a metrics endpoint either.
-  if (is_metrics || endpoint.tls) backend.gateway.hosts.clear();
-  if (endpoint.serves != EtcdEndpoint::Serves::kAll) {
-    backend.grpc.find_method =
-        [](absl::string_view) -> absl::StatusOr<GrpcMethod> {
-      return absl::UnimplementedError(
-          "this address does not serve gRPC; use a client URL");
-    };
-  }
-  backend.grpc.http_body_bytes_max = backend.gateway.body_bytes_max;
-  for (std::string& name : GatewayFieldNames()) {
-    backend.grpc.metadata_names.push_back(std::move(name));
-  }
-  return backend;
+// Returns the common name of the client's verified certificate, or an empty
+// string.
+std::string CommonNameOf(SSL* connection) {
+  constexpr int kNameBytesMax = 256;
+  if (connection == nullptr) return "";
+  const CertificatePtr certificate(SSL_get1_peer_certificate(connection));
+  if (certificate == nullptr) return "";
+  std::string name(kNameBytesMax, '\0');
+  const int size =
+      X509_NAME_get_text_by_NID(X509_get_subject_name(certificate.get()),
+                                NID_commonName, name.data(), kNameBytesMax);
+  name.resize(size < 0 ? 0 : static_cast<size_t>(size));
+  return name;
 }
 
 }  // namespace
 
-class EtcdListener::Impl final : public EtcdConnectionOwner,
-                                 public std::enable_shared_from_this<Impl> {
+class EtcdListener::Impl final : public std::enable_shared_from_this<Impl> {
  public:
   Impl(asio::io_context& context, Logger* logger, EtcdBackend backend)
       : context_(context),
         backend_(std::move(backend)),
         refusals_(logger, LogLevel::kWarning, "etcd"),
-        timer_(context) {}
+        reactor_(context),
+        connections_(&reactor_) {}
 
   absl::StatusOr<std::string> Listen(EtcdEndpoint endpoint) {
     auto port = std::make_unique<Port>(context_);
@@ -125,7 +109,6 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
     if (port->tls && !secure_) {
       secure_ = std::make_unique<TlsHandshakes>(context_);
     }
-    if (ports_.empty()) AwaitReview();
     ports_.push_back(std::move(port));
     Accept(ports_.back().get());
     return endpoint.Url();
@@ -136,39 +119,13 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
   }
 
   void Finish(absl::AnyInvocable<void()> done) {
-    finished_ = std::move(done);
     StopListening();
-    for (const auto& connection : Connections()) connection->Finish();
-    timer_.expires_after(kStreamGrace);
-    timer_.async_wait([self = shared_from_this()](error_code error) {
-      if (!error) self->CutStreams();
-    });
-    TellWhenFinished();
+    connections_.Finish(std::move(done));
   }
 
   void Close() {
-    finished_ = nullptr;
     StopListening();
-    CloseAll();
-  }
-
-  Instant Now() const override { return backend_.clock->Now(); }
-
-  // Batches all responses of one event loop iteration, because a write per
-  // response would cost several times more than producing the responses.
-  void OnDirty(EtcdConnection* connection) override {
-    dirty_.push_back(connection->shared_from_this());
-    if (dirty_.size() > 1) return;
-    asio::post(context_, [self = shared_from_this()] {
-      for (const auto& flushed : std::exchange(self->dirty_, {})) {
-        flushed->Flush();
-      }
-    });
-  }
-
-  void OnEnd(EtcdConnection* connection) override {
-    connections_.erase(connection);
-    TellWhenFinished();
+    connections_.Close();
   }
 
  private:
@@ -247,45 +204,18 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
   }
 
   void Serve(const Port& port, HttpSocket socket, SslPtr ssl) {
-    const auto connection = std::make_shared<EtcdConnection>(
-        std::move(socket), std::move(ssl), &port.backend, this);
-    connections_.emplace(connection.get(), connection);
-    connection->Start();
+    std::string name = CommonNameOf(ssl.get());
+    connections_.Serve(
+        std::make_unique<HttpStream>(std::move(socket), std::move(ssl)),
+        std::move(name), &port.backend);
   }
 
   void Refuse(absl::string_view why) {
-    refusals_.Write(Now(), why,
+    refusals_.Write(reactor_.Now(), why,
                     absl::StrCat("closed the connection of a client: ", why));
   }
 
-  // ---- Closing connections.
-
-  std::vector<std::shared_ptr<EtcdConnection>> Connections() const {
-    std::vector<std::shared_ptr<EtcdConnection>> connections;
-    connections.reserve(connections_.size());
-    for (const auto& [key, connection] : connections_) {
-      connections.push_back(connection);
-    }
-    return connections;
-  }
-
-  // Checks all connections with one timer, which is cheaper than a timer per
-  // write.
-  void AwaitReview() {
-    timer_.expires_after(kReviewEvery);
-    timer_.async_wait([self = shared_from_this()](error_code error) {
-      if (error || self->finished_ != nullptr) return;
-      for (const auto& connection : self->Connections()) {
-        if (!connection->IsStuck(self->Now())) continue;
-        connection->Close();
-        self->OnEnd(connection.get());
-      }
-      self->AwaitReview();
-    });
-  }
-
   void StopListening() {
-    timer_.cancel();
     secure_.reset();
     error_code ignored;
     for (const auto& port : ports_) {
@@ -293,26 +223,6 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
       port->timer.cancel();
       port->socket_file.reset();
     }
-  }
-
-  void CutStreams() {
-    for (const auto& connection : Connections()) connection->CutStreams();
-    if (connections_.empty()) return;
-    timer_.expires_after(kResponseGrace);
-    timer_.async_wait([self = shared_from_this()](error_code) {
-      self->CloseAll();
-      self->TellWhenFinished();
-    });
-  }
-
-  void CloseAll() {
-    for (const auto& connection : Connections()) connection->Close();
-    connections_.clear();
-  }
-
-  void TellWhenFinished() {
-    if (finished_ == nullptr || !connections_.empty()) return;
-    std::exchange(finished_, nullptr)();
   }
 
   asio::io_context& context_;
@@ -323,10 +233,8 @@ class EtcdListener::Impl final : public EtcdConnectionOwner,
   std::vector<std::unique_ptr<Port>> ports_;
   std::unique_ptr<TlsHandshakes> secure_;  // null unless a port uses TLS
   size_t handshakes_ = 0;                  // TLS handshakes in progress
-  std::map<EtcdConnection*, std::shared_ptr<EtcdConnection>> connections_;
-  std::vector<std::shared_ptr<EtcdConnection>> dirty_;
-  asio::steady_timer timer_;  // for the next check or for shutdown
-  absl::AnyInvocable<void()> finished_;
+  AsioReactor reactor_;
+  EtcdConnections connections_;
 };
 
 EtcdListener::EtcdListener(asio::io_context& context, Logger* logger,

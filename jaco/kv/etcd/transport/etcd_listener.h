@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "jaco/base/logger.h"
 #include "jaco/kv/etcd/etcd_endpoint.h"
-#include "jaco/kv/etcd/transport/etcd_protocol.h"
+#include "jaco/kv/etcd/wire/etcd_backend.h"
 
 namespace boost::asio {
 class io_context;

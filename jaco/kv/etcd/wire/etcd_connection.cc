@@ -1,22 +1,17 @@
-#include "jaco/kv/etcd/transport/etcd_connection.h"
+#include "jaco/kv/etcd/wire/etcd_connection.h"
 
-#include <openssl/err.h>
-#include <openssl/ssl.h>
-#include <openssl/x509.h>
-
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/socket_base.hpp>
 #include <optional>
 #include <utility>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "jaco/base/check.h"
 #include "jaco/net/grpc/wire_protocol.h"
-#include "jaco/net/pki/openssl_handles.h"
 
 namespace jaco::net {
 namespace {
-
-namespace asio = boost::asio;
 
 // How long a client may keep reading after the last response.
 constexpr Duration kLingerTimeout = Seconds(2);
@@ -32,43 +27,32 @@ constexpr size_t kWriteBytes = 64 << 10;
 // buffer is freed after the write.
 constexpr size_t kKeptBytes = 16 << 10;
 
-// Returns the common name of the client's verified certificate, or an empty
-// string.
-std::string CommonNameOf(SSL* connection) {
-  constexpr int kNameBytesMax = 256;
-  if (connection == nullptr) return "";
-  const CertificatePtr certificate(SSL_get1_peer_certificate(connection));
-  if (certificate == nullptr) return "";
-  std::string name(kNameBytesMax, '\0');
-  const int size =
-      X509_NAME_get_text_by_NID(X509_get_subject_name(certificate.get()),
-                                NID_commonName, name.data(), kNameBytesMax);
-  name.resize(size < 0 ? 0 : static_cast<size_t>(size));
-  return name;
-}
-
 }  // namespace
 
-EtcdConnection::EtcdConnection(HttpSocket socket, SslPtr ssl,
+EtcdConnection::EtcdConnection(uint64_t id,
+                               std::unique_ptr<env::ClientStream> stream,
+                               std::string certificate_name,
                                const EtcdBackend* backend,
                                EtcdConnectionOwner* owner)
-    : backend_(backend),
+    : id_(id),
+      backend_(backend),
       owner_(owner),
-      stream_(std::move(socket), std::move(ssl)),
+      stream_(std::move(stream)),
+      certificate_name_(std::move(certificate_name)),
       deadline_(owner->Now() + kStuckAfter) {}
 
 // ---- Input.
 
 void EtcdConnection::Read() {
+  JACO_CHECK(!is_reading_);
   is_reading_ = true;
-  stream_.async_read_some(
-      asio::buffer(in_),
-      [self = shared_from_this()](error_code error, size_t size) {
-        self->is_reading_ = false;
-        if (self->owner_ == nullptr) return;
-        if (error) return self->End();
-        self->OnRead(absl::string_view(self->in_.data(), size));
-      });
+  stream_->Read(absl::MakeSpan(in_), [self = shared_from_this()](
+                                         const absl::StatusOr<size_t>& size) {
+    self->is_reading_ = false;
+    if (self->owner_ == nullptr) return;
+    if (!size.ok()) return self->End();
+    self->OnRead(absl::string_view(self->in_.data(), *size));
+  });
 }
 
 void EtcdConnection::OnRead(absl::string_view bytes) {
@@ -96,7 +80,7 @@ bool EtcdConnection::FindProtocol(absl::string_view* bytes) {
   }
   const auto on_answer = [this] { MarkDirty(); };
   if (*protocol == WireProtocol::kHttp2) {
-    wire_ = MakeEtcdGrpc(backend_, CommonNameOf(stream_.ssl()), on_answer);
+    wire_ = MakeEtcdGrpc(backend_, certificate_name_, on_answer);
   } else if (*protocol == WireProtocol::kHttp1) {
     wire_ = MakeEtcdGateway(backend_, on_answer);
   } else {
@@ -133,13 +117,14 @@ void EtcdConnection::Flush() {
 // Resets the deadline for each partial write, so that a slow client is not
 // disconnected as long as it makes progress.
 void EtcdConnection::Write() {
+  JACO_CHECK(is_writing_ && written_ < out_.size());
   deadline_ = owner_->Now() + kStuckAfter;
-  stream_.async_write_some(
-      {asio::buffer(out_) + written_, {}},
-      [self = shared_from_this()](error_code error, size_t size) {
+  stream_->Write(
+      {absl::string_view(out_).substr(written_)},
+      [self = shared_from_this()](const absl::StatusOr<size_t>& size) {
         if (self->owner_ == nullptr) return;
-        if (error) return self->End();
-        self->written_ += size;
+        if (!size.ok()) return self->End();
+        self->written_ += *size;
         if (self->written_ < self->out_.size()) return self->Write();
         self->is_writing_ = false;
         self->OnWritten();
@@ -184,28 +169,18 @@ bool EtcdConnection::IsDrained() const {
 void EtcdConnection::Linger() {
   is_ending_ = true;
   deadline_ = owner_->Now() + kLingerTimeout;
-  if (!stream_.secure()) return ShutDown();
-  if (is_reading_) return ShutDown();
-  // The TLS shutdown tells the client that the response is complete. Further
-  // input is discarded.
-  stream_.async_shutdown([self = shared_from_this()](error_code) {
-    ERR_clear_error();
-    if (self->owner_ != nullptr) self->ShutDown();
+  // The TLS alert tells the client that the response is complete.
+  stream_->ShutDown(/*close_notify=*/!is_reading_, [self = shared_from_this()] {
+    if (self->owner_ != nullptr && !self->is_reading_) self->Discard();
   });
 }
 
-void EtcdConnection::ShutDown() {
-  error_code ignored;
-  stream_->socket().shutdown(asio::socket_base::shutdown_send, ignored);
-  if (!is_reading_) Discard();
-}
-
 void EtcdConnection::Discard() {
-  stream_.async_read_raw(asio::buffer(in_),
-                         [self = shared_from_this()](error_code error, size_t) {
-                           if (self->owner_ == nullptr) return;
-                           error ? self->End() : self->Discard();
-                         });
+  stream_->Read(absl::MakeSpan(in_), [self = shared_from_this()](
+                                         const absl::StatusOr<size_t>& size) {
+    if (self->owner_ == nullptr) return;
+    size.ok() ? self->Discard() : self->End();
+  });
 }
 
 bool EtcdConnection::IsStuck(Instant now) const {
@@ -225,7 +200,7 @@ void EtcdConnection::End() {
 void EtcdConnection::Close() {
   owner_ = nullptr;
   wire_.reset();
-  stream_->close();
+  stream_->Close();
 }
 
 }  // namespace jaco::net

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "jaco/kv/etcd/grpc_calls.h"
-#include "jaco/kv/etcd/transport/etcd_protocol.h"
-#include "jaco/kv/etcd/transport/http2_gateway.h"
+#include "jaco/kv/etcd/wire/etcd_protocol.h"
+#include "jaco/kv/etcd/wire/http2_gateway.h"
 
 namespace jaco::net {
 namespace {

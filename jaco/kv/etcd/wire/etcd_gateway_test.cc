@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/kv/etcd/testing/etcd_world.h"
-#include "jaco/kv/etcd/transport/etcd_protocol.h"
+#include "jaco/kv/etcd/wire/etcd_protocol.h"
 
 namespace jaco::net {
 namespace {
@@ -41,7 +41,6 @@ class EtcdGatewayTest : public testing::Test {
   EtcdBackend::Work computed_;
   server::testing::EtcdWorld world_;
   EtcdBackend backend_{
-      .clock = world_.context().clock,
       .cluster = world_.context().cluster,
       .service = &world_.service(),
       .health =

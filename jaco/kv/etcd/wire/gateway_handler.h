@@ -1,8 +1,8 @@
 // The JSON gateway and the version, health and metrics endpoints, independent
 // of the HTTP version.
 
-#ifndef JACO_KV_ETCD_TRANSPORT_GATEWAY_HANDLER_H_
-#define JACO_KV_ETCD_TRANSPORT_GATEWAY_HANDLER_H_
+#ifndef JACO_KV_ETCD_WIRE_GATEWAY_HANDLER_H_
+#define JACO_KV_ETCD_WIRE_GATEWAY_HANDLER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +18,7 @@
 #include "google/protobuf/message.h"
 #include "jaco/kv/etcd/call.h"
 #include "jaco/kv/etcd/pages.h"
-#include "jaco/kv/etcd/transport/etcd_protocol.h"
+#include "jaco/kv/etcd/wire/etcd_protocol.h"
 #include "jaco/kv/proto/methods.h"
 #include "jaco/net/http1/http_connection.h"
 
@@ -103,4 +103,4 @@ class GatewayHandler final : private server::Responder {
 
 }  // namespace jaco::net
 
-#endif  // JACO_KV_ETCD_TRANSPORT_GATEWAY_HANDLER_H_
+#endif  // JACO_KV_ETCD_WIRE_GATEWAY_HANDLER_H_

@@ -1,4 +1,4 @@
-#include "jaco/kv/etcd/transport/gateway_handler.h"
+#include "jaco/kv/etcd/wire/gateway_handler.h"
 
 #include <algorithm>
 #include <utility>
@@ -18,14 +18,6 @@ namespace {
 
 constexpr char kJson[] = "application/json";
 constexpr char kText[] = "text/plain; charset=utf-8";
-
-// The size of the largest response that is encoded on the event loop thread.
-// Larger responses use another thread, because each MiB takes about ten
-// milliseconds.
-constexpr size_t kLoopBytesMax = 64 << 10;
-// A stream gets no more events while this many bytes are waiting for its
-// client.
-constexpr size_t kUnreadBytesMax = 1 << 20;
 
 // A header field with this prefix carries gRPC metadata.
 constexpr char kMetadataPrefix[] = "grpc-metadata-";
@@ -211,14 +203,17 @@ void GatewayHandler::ReleaseSlot() {
 // ---- Responses of calls.
 
 bool GatewayHandler::HasRoom() const {
-  const bool has_room = output_->UnreadBytes() < kUnreadBytesMax;
+  const bool has_room =
+      output_->UnreadBytes() < backend_->gateway.unread_bytes_max;
   if (!has_room) is_full_ = true;
   return has_room;
 }
 
 void GatewayHandler::Send(const google::protobuf::Message& message) {
   if (!method_->descriptor->server_streaming()) {
-    if (message.ByteSizeLong() > kLoopBytesMax) return Encode(message);
+    if (message.ByteSizeLong() > backend_->gateway.loop_bytes_max) {
+      return Encode(message);
+    }
     return etcd::AppendGatewayJson(message, &body_);
   }
   BeginStream();

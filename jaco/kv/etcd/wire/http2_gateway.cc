@@ -1,4 +1,4 @@
-#include "jaco/kv/etcd/transport/http2_gateway.h"
+#include "jaco/kv/etcd/wire/http2_gateway.h"
 
 #include <cstddef>
 #include <string>
@@ -9,7 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "jaco/base/check.h"
-#include "jaco/kv/etcd/transport/gateway_handler.h"
+#include "jaco/kv/etcd/wire/gateway_handler.h"
 #include "jaco/net/http1/http_connection.h"
 
 namespace jaco::net {

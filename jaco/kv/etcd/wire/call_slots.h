@@ -1,7 +1,7 @@
 // Limits the number of calls that run at a time. Further calls wait in order.
 
-#ifndef JACO_KV_ETCD_TRANSPORT_CALL_SLOTS_H_
-#define JACO_KV_ETCD_TRANSPORT_CALL_SLOTS_H_
+#ifndef JACO_KV_ETCD_WIRE_CALL_SLOTS_H_
+#define JACO_KV_ETCD_WIRE_CALL_SLOTS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +17,9 @@ class CallSlots : public std::enable_shared_from_this<CallSlots> {
  public:
   static constexpr size_t kWaitingBytesMax = size_t{64} << 20;
 
-  CallSlots(env::EventLoop* loop, size_t slots) : loop_(loop), free_(slots) {}
+  CallSlots(env::EventLoop* loop, size_t slots,
+            size_t waiting_bytes_max = kWaitingBytesMax)
+      : loop_(loop), waiting_bytes_max_(waiting_bytes_max), free_(slots) {}
 
   // Runs `start` in a later task, once a slot is free. `bytes` is the size of
   // the request. Returns a ticket, or 0 if too many bytes are waiting.
@@ -35,6 +37,7 @@ class CallSlots : public std::enable_shared_from_this<CallSlots> {
   void StartWaiters();
 
   env::EventLoop* const loop_;
+  const size_t waiting_bytes_max_;
   size_t free_;
   uint64_t last_ticket_ = 0;
   std::map<uint64_t, Waiter> waiters_;  // by ticket
@@ -43,4 +46,4 @@ class CallSlots : public std::enable_shared_from_this<CallSlots> {
 
 }  // namespace jaco::net
 
-#endif  // JACO_KV_ETCD_TRANSPORT_CALL_SLOTS_H_
+#endif  // JACO_KV_ETCD_WIRE_CALL_SLOTS_H_

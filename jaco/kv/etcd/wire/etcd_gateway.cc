@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "jaco/kv/etcd/transport/etcd_protocol.h"
-#include "jaco/kv/etcd/transport/gateway_handler.h"
+#include "jaco/kv/etcd/wire/etcd_protocol.h"
+#include "jaco/kv/etcd/wire/gateway_handler.h"
 #include "jaco/net/http1/http_connection.h"
 #include "jaco/net/http1/http_messages.h"
 

@@ -1,20 +1,19 @@
-// One etcd client connection: a socket, optional TLS, and the protocol detected
-// from the first bytes. Internal to etcd_listener.
+// One etcd client connection: a byte stream, and the protocol detected from its
+// first bytes. Internal to EtcdConnections.
 
-#ifndef JACO_KV_ETCD_TRANSPORT_ETCD_CONNECTION_H_
-#define JACO_KV_ETCD_TRANSPORT_ETCD_CONNECTION_H_
+#ifndef JACO_KV_ETCD_WIRE_ETCD_CONNECTION_H_
+#define JACO_KV_ETCD_WIRE_ETCD_CONNECTION_H_
 
 #include <array>
-#include <boost/system/error_code.hpp>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
-#include "jaco/kv/etcd/transport/etcd_protocol.h"
-#include "jaco/net/http/http_stream.h"
-#include "jaco/net/pki/openssl_handles.h"
+#include "jaco/env/byte_stream.h"
+#include "jaco/kv/etcd/wire/etcd_protocol.h"
 
 namespace jaco::net {
 
@@ -34,11 +33,12 @@ class EtcdConnectionOwner {
 class EtcdConnection final
     : public std::enable_shared_from_this<EtcdConnection> {
  public:
-  // `backend` and `owner` must live until the connection is closed. `ssl` is
-  // null for plain text; otherwise its handshake must be complete.
-  EtcdConnection(HttpSocket socket, SslPtr ssl, const EtcdBackend* backend,
+  // `backend` and `owner` must live until the connection is closed.
+  EtcdConnection(uint64_t id, std::unique_ptr<env::ClientStream> stream,
+                 std::string certificate_name, const EtcdBackend* backend,
                  EtcdConnectionOwner* owner);
 
+  uint64_t id() const { return id_; }
   void Start() { Read(); }
   // Writes all responses of this event loop iteration together.
   void Flush();
@@ -55,8 +55,6 @@ class EtcdConnection final
   bool IsStuck(Instant now) const;
 
  private:
-  using error_code = boost::system::error_code;
-
   void Read();
   void OnRead(absl::string_view bytes);
   bool FindProtocol(absl::string_view* bytes);
@@ -65,13 +63,14 @@ class EtcdConnection final
   void OnWritten();
   bool IsDrained() const;
   void Linger();
-  void ShutDown();
   void Discard();
   void End();
 
+  const uint64_t id_;
   const EtcdBackend* const backend_;
   EtcdConnectionOwner* owner_;  // null once closed
-  HttpStream stream_;
+  const std::unique_ptr<env::ClientStream> stream_;
+  const std::string certificate_name_;
   std::unique_ptr<EtcdProtocol> wire_;  // set once the protocol is known
   std::string begin_;                   // input received before wire_ is set
   std::array<char, 16 << 10> in_;
@@ -88,4 +87,4 @@ class EtcdConnection final
 
 }  // namespace jaco::net
 
-#endif  // JACO_KV_ETCD_TRANSPORT_ETCD_CONNECTION_H_
+#endif  // JACO_KV_ETCD_WIRE_ETCD_CONNECTION_H_

@@ -1,7 +1,7 @@
 // Serves the requests of one HTTP/2 connection that are not gRPC calls.
 
-#ifndef JACO_KV_ETCD_TRANSPORT_HTTP2_GATEWAY_H_
-#define JACO_KV_ETCD_TRANSPORT_HTTP2_GATEWAY_H_
+#ifndef JACO_KV_ETCD_WIRE_HTTP2_GATEWAY_H_
+#define JACO_KV_ETCD_WIRE_HTTP2_GATEWAY_H_
 
 #include <cstdint>
 #include <functional>
@@ -9,7 +9,7 @@
 #include <memory>
 #include <vector>
 
-#include "jaco/kv/etcd/transport/etcd_protocol.h"
+#include "jaco/kv/etcd/wire/etcd_protocol.h"
 #include "jaco/net/grpc/grpc_session.h"
 
 namespace jaco::net {
@@ -46,4 +46,4 @@ class Http2Gateway {
 
 }  // namespace jaco::net
 
-#endif  // JACO_KV_ETCD_TRANSPORT_HTTP2_GATEWAY_H_
+#endif  // JACO_KV_ETCD_WIRE_HTTP2_GATEWAY_H_

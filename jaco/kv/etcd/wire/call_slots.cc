@@ -1,4 +1,4 @@
-#include "jaco/kv/etcd/transport/call_slots.h"
+#include "jaco/kv/etcd/wire/call_slots.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -9,7 +9,7 @@
 namespace jaco::net {
 
 uint64_t CallSlots::Acquire(size_t bytes, env::Task start) {
-  if (waiting_bytes_ + bytes > kWaitingBytesMax) return 0;
+  if (waiting_bytes_ + bytes > waiting_bytes_max_) return 0;
   waiting_bytes_ += bytes;
   waiters_[++last_ticket_] = {bytes, std::move(start)};
   PostStart();

@@ -1,0 +1,55 @@
+#include "jaco/app/make_etcd_backend.h"
+
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "jaco/app/server_app.h"
+#include "jaco/base/metrics.h"
+#include "jaco/cluster/operator_api.h"
+#include "jaco/env/disk.h"
+#include "jaco/env/file_system.h"
+#include "jaco/ops/monitor/raft_metrics.h"
+
+namespace jaco::app {
+
+net::EtcdBackend MakeEtcdBackend(const net::EtcdWireSettings& settings,
+                                 const env::Environment& environment,
+                                 App* app) {
+  return {
+      .cluster = &app->inside().cluster(),
+      .service = app,
+      .health =
+          [app](absl::string_view path, const server::HealthRequest& request,
+                server::PageDone done) {
+            app->AskHealth(path, request, std::move(done));
+          },
+      .collect =
+          [&inside = app->inside()](Metrics* metrics) {
+            net::AppendRaftMetrics(
+                inside.server().Get<server::OperatorApi>().Agent(), metrics);
+            inside.Collect(metrics);
+            // This port requires no token, so omit the metrics that contain
+            // job names.
+            std::erase_if(*metrics, [](const Metric& metric) {
+              return metric.name.starts_with("nomad_");
+            });
+          },
+      .grpc = net::SessionOptionsOf(settings),
+      .compute =
+          [disk = environment.disk](net::EtcdBackend::Work job,
+                                    net::EtcdBackend::Work done) {
+            disk->Submit(
+                env::Lane::kCompute,
+                [job = std::move(job)](env::FileSystem&) mutable {
+                  job();
+                  return absl::OkStatus();
+                },
+                [done = std::move(done)](const absl::Status&) mutable {
+                  done();
+                });
+          },
+      .gateway = net::GatewayOptionsOf(settings, environment.loop)};
+}
+
+}  // namespace jaco::app
