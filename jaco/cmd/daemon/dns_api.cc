@@ -1,36 +1,20 @@
 #include "jaco/cmd/daemon/dns_api.h"
 
-#include <utility>
+#include <string>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/host_port.h"
-#include "jaco/jobs/service/jobs.h"
-#include "jaco/jobs/state/catalog.h"
 
 namespace jaco::cmd {
-namespace {
-
-constexpr size_t kCacheEntriesMax = 4096;
-// The lifetime of a cache entry. Entries must expire because CacheEntry::marks
-// does not reveal a change of a node's address.
-constexpr Duration kCacheTtl = Seconds(1);
-
-}  // namespace
 
 DnsApi::DnsApi(const DnsConfig& config, server::Server* server,
                const env::Clock* clock, Prng prng)
-    : config_(config),
-      server_(*server),
-      clock_(*clock),
-      zone_(
-          config.domain, [this](const std::string& name) { return Find(name); },
-          prng) {}
+    : config_(config), zone_(config.domain, server, clock, prng) {}
 
 absl::Status DnsApi::Listen(boost::asio::io_context& io, Logger* logger) {
   for (const std::string& address : config_.listeners) {
-    const auto port = listeners_.emplace_back(io, &zone_).Listen(address);
+    const auto port =
+        listeners_.emplace_back(io, &zone_.zone()).Listen(address);
     if (!port.ok()) return port.status();
     logger->Write(
         LogLevel::kInfo, "dns",
@@ -38,42 +22,6 @@ absl::Status DnsApi::Listen(boost::asio::io_context& io, Logger* logger) {
                      JoinHostPort(ParseHostPort(address)->host, *port)));
   }
   return absl::OkStatus();
-}
-
-// Returns the healthy instances of the service, or nullptr if this server
-// cannot answer yet. The result is cached until the service changes.
-const std::vector<net::DnsInstance>* DnsApi::Find(const std::string& name) {
-  if (server_.lifecycle() != server::Lifecycle::kMember ||
-      !server_.HasCaughtUp()) {
-    return nullptr;
-  }
-  const jobs::JobTables& tables = server_.Get<server::Jobs>().tables();
-  std::vector<const std::string*> spellings;
-  std::vector<uint64_t> marks;
-  const auto& services = tables.index().services;
-  auto [it, end] = services.equal_range(name);
-  // Upper case sorts first, so every spelling of the name lies between its
-  // upper-case and lower-case forms.
-  if (it == end) it = services.lower_bound(absl::AsciiStrToUpper(name));
-  for (; it != end; ++it) {
-    if (!absl::EqualsIgnoreCase(it->first, name)) continue;
-    spellings.push_back(&it->first);
-    marks.push_back(it->second.mark);
-  }
-  if (known_.size() >= kCacheEntriesMax) known_.clear();
-  CacheEntry& known = known_[spellings.empty() ? "" : name];
-  const Instant now = clock_.Now();
-  if (known.marks == marks && now < known.until) return &known.instances;
-  known = {std::move(marks), now + kCacheTtl};
-  for (const std::string* spelling : spellings) {
-    for (const jobs::Instance& one : jobs::InstancesOf(tables, *spelling)) {
-      if (!one.healthy()) continue;
-      known.instances.push_back({one.address(),
-                                 static_cast<uint16_t>(one.port()),
-                                 {one.tags().begin(), one.tags().end()}});
-    }
-  }
-  return &known.instances;
 }
 
 }  // namespace jaco::cmd

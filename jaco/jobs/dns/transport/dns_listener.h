@@ -1,5 +1,5 @@
-#ifndef JACO_JOBS_DNS_DNS_LISTENER_H_
-#define JACO_JOBS_DNS_DNS_LISTENER_H_
+#ifndef JACO_JOBS_DNS_TRANSPORT_DNS_LISTENER_H_
+#define JACO_JOBS_DNS_TRANSPORT_DNS_LISTENER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -42,4 +42,4 @@ class DnsListener {
 
 }  // namespace jaco::net
 
-#endif  // JACO_JOBS_DNS_DNS_LISTENER_H_
+#endif  // JACO_JOBS_DNS_TRANSPORT_DNS_LISTENER_H_

@@ -1,4 +1,4 @@
-#include "jaco/jobs/dns/dns_listener.h"
+#include "jaco/jobs/dns/transport/dns_listener.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>
