@@ -46,7 +46,7 @@ FEATURES = ['ops', 'jobs', 'kv', 'auth', 'cluster', 'variables']
 # jaco/env, so it may not include these folders either.
 IMPURE = [
     'jaco/app/record/**', 'jaco/cli/**', 'jaco/*/cli/**', 'jaco/cmd/**',
-    'jaco/**/transport/**', 'jaco/env/posix/**', 'jaco/jobs/dns/**',
+    'jaco/**/transport/**', 'jaco/env/posix/**',
     'jaco/jobs/isolation/**', 'jaco/jobs/runtime/**', 'jaco/net/*',
     'jaco/net/http/**', 'jaco/net/peer/**', 'jaco/net/pki/**',
     'jaco/net/tls/**',
@@ -77,6 +77,9 @@ LIBRARIES: list[tuple[str, list[str]]] = [
         'boost/system/*',
     ]),
     ('jaco/kv/rocksdb/**', ['rocksdb/**'] + _PROTOBUF),
+    ('jaco/jobs/dns/**', ['arpa/*']),
+    ('jaco/sim/dns/**', ['arpa/*'] + _PROTOBUF),
+    ('jaco/sim/etcd_wire/**', ['nghttp2/*', 'zlib.h'] + _PROTOBUF + _JSON),
     ('jaco/jobs/model/**', ['re2/re2.h'] + _PROTOBUF),
     ('jaco/ops/redis/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
     ('jaco/net/api/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
