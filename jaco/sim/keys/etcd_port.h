@@ -12,14 +12,32 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "google/protobuf/message.h"
+#include "jaco/base/prng.h"
+#include "jaco/env/environment.h"
 #include "jaco/kv/etcd/call.h"
+#include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/env/event.h"
+#include "jaco/sim/env/event_queue.h"
+
+namespace jaco::app {
+class App;
+}  // namespace jaco::app
 
 namespace jaco::sim {
+
+namespace etcd_wire {
+class Channel;
+class WireCall;
+}  // namespace etcd_wire
 
 class EtcdPort;
 
 // One client call. Destroying the object cancels the call, and is allowed from
 // within its own callbacks.
+//
+// If the port uses byte streams, messages take time. A request may then take
+// effect after its call is gone, and a fault may end any call with
+// kUnavailable.
 class EtcdCall final : private server::Responder {
  public:
   using OnMessage =
@@ -35,7 +53,13 @@ class EtcdCall final : private server::Responder {
 
   // Sends `request`, which must have the method's request type.
   void Send(google::protobuf::Message&& request);
+  // Signals that the client will send no more requests.
+  void HalfClose();
+  // Sends `request` and half-closes. If this happens in the event that created
+  // the call, even a stream of requests may use the JSON gateway.
+  void SendLast(google::protobuf::Message&& request);
   // Sets whether the client accepts more messages, to simulate a slow reader.
+  // Messages that are in flight still arrive.
   void SetWritable(bool has_room);
 
  private:
@@ -52,22 +76,33 @@ class EtcdCall final : private server::Responder {
   OnMessage on_message_;
   OnEnd on_end_;
   bool has_room_ = true;
+  // An open call has exactly one of these.
   std::shared_ptr<server::Call> call_;
+  std::unique_ptr<etcd_wire::WireCall> wire_call_;
 };
 
 class EtcdPort {
  public:
   // `service` must outlive the port.
-  explicit EtcdPort(server::CallSource* service) : service_(*service) {}
+  explicit EtcdPort(server::CallSource* service);
   // Ends all calls. The server must already be stopped, as after a crash.
   ~EtcdPort();
   EtcdPort(const EtcdPort&) = delete;
   EtcdPort& operator=(const EtcdPort&) = delete;
 
+  // Makes later calls travel as bytes through the production connection code.
+  // `app` is the port's service, and runs in `environment`.
+  void UseByteStreams(app::App* app, const env::Environment& environment,
+                      EventQueue& queue, NodeNumber node, Findings& findings,
+                      Prng prng);
+  // Returns null unless the port uses byte streams.
+  etcd_wire::Channel* channel() const { return channel_.get(); }
+
  private:
   friend class EtcdCall;
 
   server::CallSource& service_;
+  std::unique_ptr<etcd_wire::Channel> channel_;
   std::list<EtcdCall*> calls_;
 };
 

@@ -11,9 +11,16 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "jaco/app/etcd_storage.h"
+#include "jaco/app/server_cluster.h"
+#include "jaco/auth/role/role_service.h"
+#include "jaco/auth/user/password_hasher.h"
+#include "jaco/kv/etcd/etcd_access.h"
+#include "jaco/kv/etcd/etcd_service.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/lock.pb.h"
 #include "jaco/kv/service/command_limits.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/raft/codec.h"
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/server/testing/keys_cluster.h"
@@ -51,6 +58,33 @@ TEST_F(KeysTest, ANewLeaderDoesNotDenyTheKeyStore) {
 // Calls the etcd API of three servers.
 class LeaderChangeTest : public KeysTest {
  protected:
+  // The etcd service on top of one server.
+  struct NodeApi {
+    explicit NodeApi(Process& process)
+        : cluster(&process.server, &process.entropy,
+                  {.election_timeout = Milliseconds(300)}),
+          storage(&process.server),
+          passwords(&process.disk, &process.loop, {}),
+          access(&process.server.Get<RoleService>(), &process.server.keys(),
+                 &process.clock),
+          service({.loop = &process.loop,
+                   .clock = &process.clock,
+                   .entropy = &process.entropy,
+                   .keys = &process.server.keys(),
+                   .cluster = &cluster,
+                   .storage = &storage,
+                   .access = &access,
+                   .accounts = &process.server.Get<RoleService>(),
+                   .passwords = &passwords}) {}
+
+    ServerCluster cluster;
+    app::EtcdStorage storage;
+    PasswordHasher passwords;
+    EtcdAccess access;
+    EtcdService service;
+    sim::EtcdPort port{&service};
+  };
+
   void SetUp() override {
     FoundWithKeys(3);
     Put(1, "first", "v");
@@ -60,17 +94,9 @@ class LeaderChangeTest : public KeysTest {
   }
   template <typename Request>
   void Send(NodeNumber node, const char* method, Request request) {
-    Process& process = *processes_.at(node);
-    const env::Environment environment = {.clock = &process.clock,
-                                          .loop = &process.loop,
-                                          .disk = &process.disk,
-                                          .entropy = &process.entropy};
-    const auto port =
-        ports_
-            .try_emplace(node, environment, &process.server, Milliseconds(300))
-            .first;
+    NodeApi& api = ports_.try_emplace(node, *processes_.at(node)).first->second;
     calls_.emplace_back(
-        &port->second, method, [this](const auto&) { ++responses_; },
+        &api.port, method, [this](const auto&) { ++responses_; },
         [this](const absl::Status& status) {
           if (!status.ok()) errors_.push_back(status);
         });
@@ -96,7 +122,7 @@ class LeaderChangeTest : public KeysTest {
 
   using Errors = std::vector<absl::Status>;
   NodeNumber leader_ = 0, follower_ = 0, other_ = 0;
-  std::map<NodeNumber, sim::EtcdPort> ports_;
+  std::map<NodeNumber, NodeApi> ports_;
   std::list<sim::EtcdCall> calls_;
   size_t responses_ = 0;
   Errors errors_;
