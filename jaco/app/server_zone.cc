@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "jaco/base/rare.h"
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/state/catalog.h"
 
@@ -50,6 +51,9 @@ const std::vector<net::DnsInstance>* ServerZone::Find(const std::string& name) {
   CacheEntry& known = known_[spellings.empty() ? "" : name];
   const Instant now = clock_.Now();
   if (known.marks == marks && now < known.until) return &known.instances;
+  if (now < known.until) {
+    JACO_RARE("dns: a cached service has changed");
+  }
   known = {std::move(marks), now + kCacheTtl};
   for (const std::string* spelling : spellings) {
     for (const jobs::Instance& one : jobs::InstancesOf(tables, *spelling)) {

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/base/rare.h"
 
 namespace jaco::net {
 namespace {
@@ -122,6 +123,7 @@ std::string WriteDnsAnswer(const DnsQuery& query, const DnsAnswer& answer,
   }
   if (!over_tcp && (answers < answer.answers.size() ||
                     authorities < answer.authorities.size())) {
+    JACO_RARE("dns: a response is truncated");
     flags |= kIsTruncatedFlag;
   }
   return absl::StrCat(DnsNumber(query.id), DnsNumber(flags),

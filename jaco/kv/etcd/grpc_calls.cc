@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "google/protobuf/message.h"
+#include "jaco/base/rare.h"
 #include "jaco/kv/etcd/call.h"
 #include "jaco/kv/proto/methods.h"
 #include "jaco/net/grpc/grpc_session.h"
@@ -135,6 +136,7 @@ void GrpcCalls::OnDrained() {
   for (const int32_t id : std::exchange(full_, {})) {
     const auto stream = streams_.find(id);
     if (stream == streams_.end() || !stream->second->TakeWritable()) continue;
+    JACO_RARE("grpc: a stream resumes after backpressure");
     ready.push_back(stream->second->call());
   }
   for (const std::shared_ptr<Call>& call : ready) call->Resume();

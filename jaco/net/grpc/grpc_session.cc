@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
+#include "jaco/base/rare.h"
 #include "jaco/net/grpc/grpc_status.h"
 #include "jaco/net/grpc/http2_fields.h"
 
@@ -150,6 +151,7 @@ struct GrpcSession::Callbacks {
     }
     const Call* call = Self(owner)->Find(frame->hd.stream_id);
     if (call != nullptr && !call->client_done) {
+      JACO_RARE("grpc: a call ends while its client still sends");
       nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, call->stream,
                                 NGHTTP2_NO_ERROR);
     }
@@ -207,6 +209,9 @@ void GrpcSession::Report(Call* call, GrpcEvent::Kind kind,
 }
 
 void GrpcSession::OnHeaders(Call* call) {
+  if (phase_ != Phase::kServing) {
+    JACO_RARE("grpc: a call arrives during a shutdown");
+  }
   call->begun = true;
   const GrpcRequestHeaders& headers = call->headers;
   if (headers.malformed()) {
@@ -253,6 +258,7 @@ void GrpcSession::OnData(Call* call, absl::string_view piece) {
   }
   CountUnfinished(call);
   if (unfinished_bytes_ > options_->unfinished_bytes_max) {
+    JACO_RARE("grpc: a connection has too many unfinished requests");
     Fail(call, absl::ResourceExhaustedError(
                    "too many unfinished messages on one connection"));
   }
@@ -327,6 +333,9 @@ void GrpcSession::OnClose(Call* call) {
     Report(call, GrpcEvent::Kind::kCancelled);
   }
   unfinished_bytes_ -= call->unfinished_bytes;
+  if (!call->outbox.empty()) {
+    JACO_RARE("grpc: a stream closes with unread responses");
+  }
   unread_bytes_ -= call->outbox.bytes();
   nghttp2_session_set_stream_user_data(http2_.session(), call->stream, nullptr);
   calls_.erase(call->self);
@@ -443,6 +452,7 @@ void GrpcSession::Send(int32_t stream, std::string message) {
   if (call == nullptr || call->end.has_value()) return;
   if (unread_bytes_ > options_->all_unread_bytes_max &&
       message.size() > kLargeBytes && !call->method.client_streams) {
+    JACO_RARE("grpc: a connection has too many unread responses");
     return Finish(call, absl::ResourceExhaustedError(
                             "too many unread responses on one connection"));
   }

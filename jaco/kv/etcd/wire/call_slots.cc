@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "jaco/base/check.h"
+#include "jaco/base/rare.h"
 
 namespace jaco::net {
 
@@ -19,6 +20,7 @@ uint64_t CallSlots::Acquire(size_t bytes, env::Task start) {
 void CallSlots::Release(uint64_t ticket) {
   JACO_CHECK(ticket != 0 && ticket <= last_ticket_);
   if (const auto waiter = waiters_.extract(ticket); !waiter.empty()) {
+    JACO_RARE("gateway: the client leaves while it waits for a slot");
     waiting_bytes_ -= waiter.mapped().bytes;
     return;
   }

@@ -8,6 +8,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/host_port.h"
 #include "jaco/base/metrics.h"
+#include "jaco/base/rare.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/gateway_json.h"
 #include "jaco/net/api/metrics_text.h"
@@ -100,6 +101,9 @@ GatewayHandler::GatewayHandler(const EtcdBackend* backend,
       self_(std::make_shared<GatewayHandler*>(this)) {}
 
 GatewayHandler::~GatewayHandler() {
+  if (is_encoding_) {
+    JACO_RARE("gateway: the client leaves while its response is encoded");
+  }
   if (call_ != nullptr) call_->Cancel();
   ReleaseSlot();
 }
@@ -132,6 +136,7 @@ void GatewayHandler::Reject(int status, absl::string_view type,
 
 void GatewayHandler::OnWritten() {
   if (is_full_ && HasRoom()) {
+    JACO_RARE("gateway: a stream resumes after backpressure");
     is_full_ = false;
     const std::shared_ptr<server::Call> call = call_;
     if (call != nullptr) call->Resume();
