@@ -1,5 +1,7 @@
 #include "jaco/sim/etcd_wire/wire_client.h"
 
+#include <iterator>
+
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
