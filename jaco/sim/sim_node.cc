@@ -140,6 +140,15 @@ struct SimNode::Incarnation {
              .host = context.options.HostsMove() ? &host : nullptr},
             {.password_cost = {.passes = 1, .memory_kib = 8}}) {
     if (context.options.keys) etcd.emplace(&app);
+    if (context.options.keys && context.options.client_streams) {
+      etcd->UseByteStreams(&app,
+                           {.clock = &hardware.clock,
+                            .loop = &hardware.loop,
+                            .disk = &hardware.disk},
+                           context.queue, computer.number(), context.findings,
+                           MakeStream(context.seed, Stream::kEtcdWire,
+                                      computer.number(), computer.starts()));
+    }
     if (context.join_peer == nullptr) return;
     side.emplace(
         context.tls, computer.number(), pki, hardware.clock,

@@ -14,7 +14,9 @@
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/sim/dns/dns_workload.h"
 #include "jaco/sim/env/stream.h"
+#include "jaco/sim/etcd_wire/etcd_wire_workload.h"
 #include "jaco/sim/faults/loss.h"
 #include "jaco/sim/faults/nemesis.h"
 #include "jaco/sim/faults/schedule.h"
@@ -68,6 +70,12 @@ class Simulation final : public Runner {
     if (scenario.options.hosts > 0) jobs_.emplace(world_, scenario.operations);
     if (scenario.options.variables)
       variables_.emplace(world_, scenario.operations);
+    if (scenario.options.client_streams && scenario.options.keys) {
+      extras_.push_back(MakeEtcdWireWorkload(world_, scenario.operations));
+    }
+    if (scenario.options.client_streams && scenario.options.hosts > 0) {
+      extras_.push_back(MakeDnsWorkload(world_, scenario.operations));
+    }
   }
 
   RunResult Run();

@@ -1,5 +1,8 @@
 #include "jaco/sim/workload/cluster_client_kinds.h"
 
+#include "jaco/sim/dns/dns_workload.h"
+#include "jaco/sim/etcd_wire/etcd_wire_workload.h"
+
 namespace jaco::sim {
 namespace {
 
@@ -84,6 +87,8 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options) {
                 {"var-lock", 8},
                 {"var-rotate", 1},
                 {"var-events", 2}}};
+  etcd_wire = EtcdWireClientKind(options);
+  dns = DnsClientKind(options);
 }
 
 std::vector<Operation> DrawClusterOperations(uint64_t seed,
