@@ -113,6 +113,26 @@ void ProbeBackpressure(Rig& rig) {
   }
 }
 
+void ProbeBlockedWrite(Rig& rig) {
+  rig.link().buffer_bytes = 2048;
+  WireClient& client = rig.ConnectHttp2();
+  const auto watch = rig.Ask(client, Rig::WatchRequest(Protocol::kGrpc));
+  if (!rig.ExpectCalls(1)) return;
+  ScriptedCall& call = *rig.calls()[0];
+  client.SetReading(false);
+  SendValue(call, Pick<size_t>(rig.prng(), {10'000, 80'000}));
+  rig.Settle();
+  watch->request += Framed(MessageOfSize(70'000));
+  client.Update();
+  rig.Settle();
+  rig.Expect(call.requests.size() == 1,
+             "the server stops reading while it cannot write");
+  client.SetReading(true);
+  rig.Settle();
+  rig.Expect(call.requests.size() == 2 && TakeFramed(watch->body).has_value(),
+             "the server reads again when it has written", *watch);
+}
+
 void ProbeStuckClients(Rig& rig) {
   const Protocol protocol = rig.DrawProtocol();
   rig.link().buffer_bytes = 512;

@@ -53,6 +53,7 @@ TEST(EtcdProbeTest, Pipelining) { ExpectProbePasses(ProbePipelining, 20); }
 TEST(EtcdProbeTest, Slots) { ExpectProbePasses(ProbeSlots, 20); }
 TEST(EtcdProbeTest, BadBytes) { ExpectProbePasses(ProbeBadBytes, 20); }
 TEST(EtcdProbeTest, Backpressure) { ExpectProbePasses(ProbeBackpressure, 20); }
+TEST(EtcdProbeTest, BlockedWrite) { ExpectProbePasses(ProbeBlockedWrite, 20); }
 TEST(EtcdProbeTest, StuckClients) { ExpectProbePasses(ProbeStuckClients, 20); }
 TEST(EtcdProbeTest, Shutdown) { ExpectProbePasses(ProbeShutdown, 20); }
 
@@ -64,7 +65,7 @@ TEST(EtcdWireWorldTest, PassesWithKeysAndJobs) {
   options.fault_time = Seconds(3);
   const RunResult result = sim::Run(1, options, nullptr);
   ASSERT_FALSE(result.violation.has_value()) << result.violation->detail;
-  EXPECT_GT(result.key_calls, 0);
+  EXPECT_GT(result.key_calls, 0u);
   EXPECT_EQ(sim::Run(1, options, nullptr).hash, result.hash);
 }
 

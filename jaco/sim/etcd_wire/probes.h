@@ -28,6 +28,7 @@ void ProbeSlots(Rig& rig);
 // connection_probes.cc
 void ProbeBadBytes(Rig& rig);
 void ProbeBackpressure(Rig& rig);
+void ProbeBlockedWrite(Rig& rig);
 void ProbeStuckClients(Rig& rig);
 void ProbeShutdown(Rig& rig);
 
