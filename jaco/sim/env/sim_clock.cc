@@ -1,5 +1,7 @@
 #include "jaco/sim/env/sim_clock.h"
 
+#include <algorithm>
+
 #include "jaco/base/check.h"
 
 namespace jaco::sim {
@@ -35,8 +37,11 @@ Instant SimClock::WorldTimeAfter(Duration delay) const {
   if (delay <= Duration()) return queue_.now();
   const int64_t rate = kMillion + error_.drift_ppm;
   // One nanosecond more than the quotient covers the rounding here and in Now.
-  const auto world = static_cast<int64_t>(
-      static_cast<__int128>(delay.nanoseconds()) * kMillion / rate + 2);
+  // On a slow clock, the timer of the longest lease would overflow.
+  constexpr int64_t kLongest = Seconds(9'000'000'000).nanoseconds();
+  const auto world = static_cast<int64_t>(std::min<__int128>(
+      static_cast<__int128>(delay.nanoseconds()) * kMillion / rate + 2,
+      kLongest));
   return queue_.now() + Nanoseconds(world);
 }
 
