@@ -1,5 +1,6 @@
 #include "jaco/sim/keys/key_workload.h"
 
+#include <memory>
 #include <optional>
 
 #include "absl/status/statusor.h"
@@ -9,6 +10,8 @@
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/env/stream.h"
+#include "jaco/sim/keys/clients/etcd_workload.h"
+#include "jaco/sim/keys/clients/profile.h"
 
 namespace jaco::sim {
 namespace {
@@ -24,30 +27,67 @@ KeyWorkload::KeyWorkload(World& world, uint64_t seed,
       owner_(world.queue().NewOwner()),
       prng_(MakeStream(seed, Stream::kKeys, 6)),
       history_([&world] { return world.now(); }),
-      leases_(world.options().drift_ppm_max),
-      auditor_(world, history_, seed),
-      clients_(world, history_, operations),
-      watchers_(world, history_, clients_, seed, operations),
-      sessions_(world, history_, leases_, operations),
-      lockers_(world, history_, leases_, operations) {
+      leases_(world.options().drift_ppm_max) {
+  if (key_api::IsEnabled(world.options())) {
+    full_ = std::make_unique<key_api::EtcdWorkload>(world, operations);
+  } else {
+    basic_.emplace(world, seed, operations, history_, leases_);
+  }
   Rest();
 }
 
+KeyWorkload::BasicClients::BasicClients(
+    World& world, uint64_t seed, const std::vector<Operation>& operations,
+    KeyHistory& history, LeaseHistory& leases)
+    : auditor(world, history, seed),
+      clients(world, history, operations),
+      watchers(world, history, clients, seed, operations),
+      sessions(world, history, leases, operations),
+      lockers(world, history, leases, operations) {}
+
+KeyWorkload::~KeyWorkload() { world_.queue().CancelAll(owner_); }
+
 void KeyWorkload::Finish() {
-  auditor_.Finish();
-  clients_.Finish();
-  watchers_.Finish();
-  sessions_.Finish();
-  lockers_.Finish();
+  if (full_ != nullptr) return full_->Finish();
+  basic_->auditor.Finish();
+  basic_->clients.Finish();
+  basic_->watchers.Finish();
+  basic_->sessions.Finish();
+  basic_->lockers.Finish();
 }
 
 bool KeyWorkload::Idle() const {
-  return clients_.Idle() && sessions_.Idle() && lockers_.Idle();
+  if (full_ != nullptr) return full_->HasRead();
+  return basic_->clients.Idle() && basic_->sessions.Idle() &&
+         basic_->lockers.Idle();
+}
+
+void KeyWorkload::ReadAll() {
+  full_ != nullptr ? full_->ReadAll() : basic_->clients.ReadAll();
+}
+
+bool KeyWorkload::AllTold() {
+  return full_ != nullptr ||
+         (history_.told() >= history_.seen() && basic_->watchers.HaveAll());
+}
+
+bool KeyWorkload::Recover(Runner& runner) {
+  return full_ == nullptr || full_->Recover(runner);
+}
+
+uint64_t KeyWorkload::answered() const {
+  return full_ != nullptr ? full_->responses() : basic_->clients.answered();
+}
+
+uint64_t KeyWorkload::revisions() const {
+  return static_cast<uint64_t>(full_ != nullptr ? full_->revision()
+                                                : history_.told());
 }
 
 // ---- The committed log.
 
 void KeyWorkload::AfterEvent() {
+  if (full_ != nullptr) full_->AfterEvent();
   const CommittedLog& log = world_.checkers().committed();
   while (looked_at_ < log.last()) {
     looked_at_ = looked_at_.Next();
@@ -62,6 +102,7 @@ void KeyWorkload::OnCommitted(const raft::Entry& entry) {
   const auto payload = fsm::KeysPayload(entry.data);
   if (!payload.has_value()) return;
   digests_.OnCommand(entry.id.index);
+  if (full_ != nullptr) return;
   kv::Command command;
   const bool parsed = command.ParseFromArray(payload->data(),
                                              static_cast<int>(payload->size()));

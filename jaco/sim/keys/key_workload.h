@@ -4,6 +4,8 @@
 #define JACO_SIM_KEYS_KEY_WORKLOAD_H_
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "jaco/base/prng.h"
@@ -17,16 +19,21 @@
 #include "jaco/sim/keys/key_lockers.h"
 #include "jaco/sim/keys/key_sessions.h"
 #include "jaco/sim/keys/key_watchers.h"
+#include "jaco/sim/runner.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
+
+namespace key_api {
+class EtcdWorkload;
+}  // namespace key_api
 
 class KeyWorkload {
  public:
   // `world` must outlive this object and must have options().keys set.
   KeyWorkload(World& world, uint64_t seed,
               const std::vector<Operation>& operations);
-  ~KeyWorkload() { world_.queue().CancelAll(owner_); }
+  ~KeyWorkload();
   KeyWorkload(const KeyWorkload&) = delete;
   KeyWorkload& operator=(const KeyWorkload&) = delete;
 
@@ -37,12 +44,13 @@ class KeyWorkload {
   void Finish();
   bool Idle() const;
   // Makes one client read all keys. The read has finished when Idle() is true.
-  void ReadAll() { clients_.ReadAll(); }
+  void ReadAll();
   // Returns true if the auditor and all watchers have received every revision
   // that any client has seen.
-  bool AllTold() {
-    return history_.told() >= history_.seen() && watchers_.HaveAll();
-  }
+  bool AllTold();
+  // Makes the final checks of key_api and key_auth. Call this once, when all
+  // servers are back. Returns false if the run must end.
+  bool Recover(Runner& runner);
   // Compares the keys of all running members. The comparison has finished when
   // Compared() is true.
   void Compare();
@@ -55,11 +63,26 @@ class KeyWorkload {
 
   // Statistics: the number of calls that got a response, the latest revision,
   // and the number of lock acquisitions.
-  uint64_t answered() const { return clients_.answered(); }
-  uint64_t revisions() const { return static_cast<uint64_t>(history_.told()); }
-  uint64_t locks() const { return lockers_.acquired(); }
+  uint64_t answered() const;
+  uint64_t revisions() const;
+  uint64_t locks() const {
+    return basic_.has_value() ? basic_->lockers.acquired() : 0;
+  }
 
  private:
+  // The clients of worlds without key_api and key_auth.
+  struct BasicClients {
+    BasicClients(World& world, uint64_t seed,
+                 const std::vector<Operation>& operations, KeyHistory& history,
+                 LeaseHistory& leases);
+
+    KeyAuditor auditor;
+    KeyClients clients;
+    KeyWatchers watchers;
+    KeySessions sessions;
+    KeyLockers lockers;
+  };
+
   void Rest();
   void AskDigest(NodeNumber node);
   void OnCommitted(const raft::Entry& entry);
@@ -70,11 +93,9 @@ class KeyWorkload {
   KeyHistory history_;
   LeaseHistory leases_;
   KeyDigests digests_;
-  KeyAuditor auditor_;
-  KeyClients clients_;
-  KeyWatchers watchers_;
-  KeySessions sessions_;
-  KeyLockers lockers_;
+  // Exactly one of these two is set.
+  std::optional<BasicClients> basic_;
+  std::unique_ptr<key_api::EtcdWorkload> full_;
   raft::LogIndex looked_at_;  // The last committed index that was processed.
   uint32_t comparing_ = 0;    // Members that have not responded yet.
 };

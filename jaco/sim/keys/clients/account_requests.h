@@ -1,0 +1,30 @@
+// Generates requests for users and roles.
+
+#ifndef JACO_SIM_KEYS_CLIENTS_ACCOUNT_REQUESTS_H_
+#define JACO_SIM_KEYS_CLIENTS_ACCOUNT_REQUESTS_H_
+
+#include <string>
+
+#include "jaco/base/prng.h"
+#include "jaco/sim/keys/clients/profile.h"
+#include "jaco/sim/keys/model/etcd_model.h"
+#include "jaco/sim/keys/model/messages.h"
+
+namespace jaco::sim::key_api {
+
+MessagePtr LoginOf(const std::string& user, const std::string& password);
+
+// Returns the next step towards a cluster with users and with auth enabled, or
+// nullptr once auth is enabled.
+MessagePtr DrawAccountSetup(const EtcdModel& model, const Profile& profile,
+                            Prng& prng);
+MessagePtr DrawAccountChange(const EtcdModel& model, const Profile& profile,
+                             Prng& prng);
+// `lists_users` must be false if the cluster may have operator users.
+MessagePtr DrawAccountRead(bool lists_users, Prng& prng);
+// The password is often wrong.
+MessagePtr DrawAccountLogin(const Profile& profile, Prng& prng);
+
+}  // namespace jaco::sim::key_api
+
+#endif  // JACO_SIM_KEYS_CLIENTS_ACCOUNT_REQUESTS_H_

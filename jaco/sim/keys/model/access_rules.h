@@ -1,0 +1,63 @@
+// Predicts the results of authentication and authorization.
+
+#ifndef JACO_SIM_KEYS_MODEL_ACCESS_RULES_H_
+#define JACO_SIM_KEYS_MODEL_ACCESS_RULES_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "jaco/base/time.h"
+#include "jaco/kv/proto/auth.pb.h"
+#include "jaco/kv/proto/error.h"
+#include "jaco/sim/keys/model/accounts.h"
+#include "jaco/sim/keys/model/call_record.h"
+#include "jaco/sim/keys/model/etcd_model.h"
+#include "jaco/sim/keys/model/messages.h"
+
+namespace jaco::sim::key_api {
+
+class AccessRules {
+ public:
+  // A call that overlaps a change can have several correct results.
+  struct Verdict {
+    bool may_pass = false;
+    bool is_checked = false;  // The server certainly had auth enabled.
+    std::set<Error> errors;
+  };
+
+  AccessRules(const EtcdModel& model, Duration token_ttl)
+      : model_(model), token_ttl_(token_ttl) {}
+
+  // `call` must have ended.
+  Verdict Authorize(const CallRecord& call) const;
+  // Returns true if `user` may make `request`, apart from the keys of leases.
+  static bool Permits(const Accounts& accounts, const std::string& user,
+                      const Message& request);
+
+  // The log has only password hashes. Until a response ties an entry to its
+  // request, the entry may hold any password that was ever sent for the user.
+  void OnRequest(const Message& request);
+  void OnApplied(const Message& request, uint64_t index);
+  std::set<std::string> PasswordsOf(const std::string& user,
+                                    const Accounts& accounts) const;
+
+  bool IsLoginCorrect(const CallRecord& login) const;
+  // Returns the token from a successful Authenticate call.
+  Token TokenOf(const CallRecord& login) const;
+
+ private:
+  // Adds the effect of the keys that are attached to `lease`.
+  void AuthorizeLease(const CallRecord& call, int64_t lease,
+                      authpb::Permission::Type use, Verdict& verdict) const;
+
+  const EtcdModel& model_;
+  const Duration token_ttl_;
+  std::map<std::string, std::set<std::string>> sent_;  // By user.
+  std::map<uint64_t, std::string> passwords_;          // By log index.
+};
+
+}  // namespace jaco::sim::key_api
+
+#endif  // JACO_SIM_KEYS_MODEL_ACCESS_RULES_H_

@@ -1,0 +1,103 @@
+// Checks one watch stream. It predicts the response to each request and the
+// exact events of each watch.
+
+#ifndef JACO_SIM_KEYS_MODEL_WATCH_CHECKER_H_
+#define JACO_SIM_KEYS_MODEL_WATCH_CHECKER_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "jaco/base/time.h"
+#include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/keys/model/call_checker.h"
+#include "jaco/sim/keys/model/etcd_model.h"
+#include "jaco/sim/keys/model/messages.h"
+
+namespace jaco::sim::key_api {
+
+class WatchChecker {
+ public:
+  struct Watch {
+    CallPtr creation;
+    pb::WatchCreateRequest request;
+    int64_t next = 0;  // The first revision that is not accounted for.
+    bool starts_compacted = false;
+    std::vector<mvccpb::Event> fragments;
+    std::deque<std::pair<Instant, MessagePtr>> deliveries;  // The last few.
+    int silent_rounds = 0;
+  };
+
+  // A server must send what it owes within this many calls of OnRoundTrip.
+  static constexpr int kRoundsMax = 8;
+
+  WatchChecker(std::string track, const CallChecker& calls, Findings& findings)
+      : track_(std::move(track)),
+        calls_(calls),
+        model_(calls.model()),
+        findings_(findings) {}
+
+  // `call` holds a create, cancel or progress request.
+  void OnRequest(const CallPtr& call);
+  // Returns the create request that gets the next response, or nullptr.
+  CallPtr NextCreation() const;
+  // `message` is a WatchResponse.
+  void OnResponse(const MessagePtr& message, Instant now);
+
+  // Records that the key store has responded to a request, which was sent a
+  // while after the previous such response. Unlike a timeout, a count of round
+  // trips is not affected by pauses and stalled disks.
+  void OnRoundTrip();
+  // Restarts the count of round trips, because the client is not reading.
+  void OnBackpressure();
+
+  // Returns true if all events and responses have arrived.
+  bool IsUpToDate() const;
+  // Reports what is missing. Requires !IsUpToDate().
+  void ReportMissing() const;
+
+  const std::map<int64_t, Watch>& watches() const { return watches_; }
+
+ private:
+  void OnCreated(const MessagePtr& message, Instant now);
+  absl::string_view RefusalOf(const pb::WatchCreateRequest& request) const;
+  void OnCanceled(const pb::WatchResponse& response, const Watch& watch);
+  // Drops the leading cancel requests, which must have been for unknown IDs.
+  // Returns true if it stops after one for `id`.
+  bool SkipCancels(std::optional<int64_t> id);
+  void OnEvents(const pb::WatchResponse& response, Watch& watch);
+  void OnProgress(int64_t revision, Watch& watch);
+  // Returns the first revision up to `last` that `watch` is owed, or 0.
+  int64_t FirstOwed(const Watch& watch, int64_t last) const;
+  bool OwesProgress(int64_t revision) const;
+  void Report(const Watch& watch, int64_t revision,
+              absl::string_view problem) const;
+  void Report(absl::string_view problem,
+              std::vector<Evidence> evidence = {}) const;
+
+  const std::string track_;
+  const CallChecker& calls_;
+  const EtcdModel& model_;
+  Findings& findings_;
+  std::deque<CallPtr> requests_;  // Creates and cancels, in order.
+  std::map<int64_t, Watch> watches_;
+  int64_t next_id_ = 0;
+  int64_t revision_ = 0;  // From the last header.
+  // One response may serve several progress requests.
+  int progress_credit_ = 0;
+  CallPtr progress_request_;  // Sent since the last progress response.
+  int progress_rounds_ = 0;
+};
+
+// Returns true if `response` rejects a watch for lack of permission.
+bool IsDenial(const pb::WatchResponse& response);
+
+}  // namespace jaco::sim::key_api
+
+#endif  // JACO_SIM_KEYS_MODEL_WATCH_CHECKER_H_
