@@ -18,6 +18,7 @@
 #include "jaco/sim/env/sim_pki.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/jobs/job_times.h"
+#include "jaco/sim/keys/clients/profile.h"
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/random_limits.h"
 #include "jaco/sim/store/small_tables.h"
@@ -50,6 +51,13 @@ server::IntegrityOptions IntegrityOptionsOf(const SwarmOptions& options) {
           .scrub_bytes_per_second = uint64_t{1} << 30,
           .digest_interval = Seconds(1),
           .retry = Milliseconds(500)};
+}
+
+server::EtcdOptions EtcdOptionsOf(const SwarmOptions& options) {
+  server::EtcdOptions etcd;
+  if (options.keys && options.key_auth)
+    etcd.auth_token_ttl = key_api::kTokenTtl;
+  return etcd;
 }
 
 // `incarnation` draws what may differ from start to start.
@@ -129,7 +137,8 @@ struct SimNode::Incarnation {
         app({.server =
                  OptionsOf(context, computer.number(),
                            MakeStream(context.seed, Stream::kOptions,
-                                      computer.number(), computer.starts()))},
+                                      computer.number(), computer.starts())),
+             .etcd = EtcdOptionsOf(context.options)},
             {.clock = &hardware.clock,
              .loop = &hardware.loop,
              .network = network.get(),

@@ -264,6 +264,9 @@ bool Simulation::GetWell() {
     return false;
   }
   if (lost_.servers.empty() && !SpaceAlarmsClear()) return false;
+  if (lost_.servers.empty() && keys_.has_value() && !keys_->Recover(*this)) {
+    return false;
+  }
   for (const auto& extra : extras_) {
     if (lost_.servers.empty() && !extra->Recover(*this)) return false;
   }

@@ -14,9 +14,13 @@ constexpr Duration kWatch = Seconds(4);
 
 }  // namespace
 
-ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options) {
+ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
+    : etcd(options) {
   const Duration pause = options.client_pause;
-  const int with_keys = options.keys && options.bulk_keys == 0 ? 1 : 0;
+  const int with_keys =
+      options.keys && options.bulk_keys == 0 && !key_api::IsEnabled(options)
+          ? 1
+          : 0;
   const int with_bulk = options.keys && options.bulk_keys > 0 ? 1 : 0;
   bulk_writes = {
       "bulk writes",

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "jaco/sim/keys/clients/profile.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/workload/operations.h"
 
@@ -15,8 +16,13 @@ struct ClusterClientKinds {
   explicit ClusterClientKinds(const SwarmOptions& options);
 
   std::vector<ClientKind> All() const {
-    return {tokens, bearer,  keys,      sessions,    lockers,   watchers,
-            jobs,   mishaps, variables, bulk_writes, bulk_reads};
+    return {tokens,        bearer,       keys,         sessions,
+            lockers,       watchers,     jobs,         mishaps,
+            variables,     bulk_writes,  bulk_reads,   etcd.keys,
+            etcd.leases,   etcd.locks,   etcd.watches, etcd.operators,
+            etcd.accounts, wire,         etcd_wire,    dns,
+            api,           api_watchers, upgrades,     backups,
+            drill};
   }
 
   ClientKind tokens;       // Issue, revoke and list tokens, and take backups.
@@ -30,6 +36,17 @@ struct ClusterClientKinds {
   ClientKind variables;    // Write, read and lock variables; rotate their key.
   ClientKind bulk_writes;  // Writes many keys at a time, and compacts.
   ClientKind bulk_reads;   // Lists and watches those keys.
+  // Replace the four kinds of key store clients with key_api or key_auth.
+  key_api::ClientKinds etcd;
+  ClientKind wire;       // Checks the HTTP layer.
+  ClientKind etcd_wire;  // Probes the etcd port and breaks its connections.
+  ClientKind dns;        // Looks up services.
+  ClientKind api;        // Call the routes of the HTTP API.
+  // Wait in blocking queries, and read streams of events and logs.
+  ClientKind api_watchers;
+  ClientKind upgrades;  // Upgrades servers and rolls them back.
+  ClientKind backups;   // Takes backups for the drill.
+  ClientKind drill;     // Rehearses procedures after the final checks.
 };
 
 // Returns all client operations of the cluster simulation for `seed`.
