@@ -1,9 +1,13 @@
 #include "jaco/kv/service/key_leases.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
+#include <vector>
 
+#include "jaco/fsm/keys_command.h"
 #include "jaco/kv/proto/error.h"
+#include "jaco/kv/service/batch_keys.h"
 
 namespace jaco::server {
 namespace {
@@ -13,6 +17,26 @@ using etcd::Error;
 // The delay before a failed expiry proposal is retried, and the interval at
 // which waiting keep-alives are checked.
 constexpr Duration kRetry = Milliseconds(500);
+
+// Removes the leases that the log revokes after `applied`. Their expiry would
+// come later in the log, where it could end a new lease with the same ID.
+void DropRevokedLeases(const raft::Raft& raft, raft::LogIndex applied,
+                       std::vector<kv::LeaseId>& ids) {
+  // Larger entries are not revocations, and would be slow to parse.
+  constexpr size_t kRevocationBytesMax = 64;
+  raft::LogIndex index = std::max(applied, raft.log().start().index);
+  while (!ids.empty() && index < raft.last().index) {
+    index = index.Next();
+    const raft::Entry& entry = *raft.log().At(index);
+    kv::Command command;
+    if (entry.kind == raft::EntryKind::kCommand &&
+        entry.data.size() <= kRevocationBytesMax &&
+        fsm::KeysPayload(entry.data).has_value() &&
+        ParseKeysEntry(entry, &command) && command.has_lease_revoke()) {
+      std::erase(ids, command.lease_revoke().id());
+    }
+  }
+}
 
 }  // namespace
 
@@ -152,6 +176,9 @@ void KeyLeases::EndLeases() {
   const Instant now = env_.clock->Now();
   if (now < retry_at_) return;
   std::vector<kv::LeaseId> ids = lessor_.TakeEnded(now);
+  if (const raft::Raft* raft = hooks_.core()) {
+    DropRevokedLeases(*raft, machine_, ids);
+  }
   if (ids.empty()) return;
   kv::Command command;
   command.mutable_leases_expired()->set_term(term_.value());

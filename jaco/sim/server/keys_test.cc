@@ -491,6 +491,21 @@ TEST_F(DiskKeysTest, ReopensStoreDuringSnapshotTransfer) {
   EXPECT_EQ(All(1).size(), 1u);
 }
 
+// The old lease runs out while its revocation and a new grant of the same ID
+// are in the log, but not applied yet.
+TEST_F(KeysTest, AnExpiryDoesNotHitTheNextLeaseWithTheSameId) {
+  FoundWithKeys(1);
+  Grant(1, 7, 2);
+  Run(Milliseconds(1900));
+  processes_.at(1)->disk.StallUntil(queue_.now() + Milliseconds(200));
+  kv::Command command;
+  command.mutable_lease_revoke()->set_id(7);
+  At(1).keys().Write(command, [](const auto&) {});
+  ASSERT_EQ(Grant(1, 7, 60), 60);
+  Run(Seconds(1));
+  EXPECT_EQ(KeepAlive(1, 7), 60);
+}
+
 // ---- Permissions.
 
 // A command records the log index at which its caller was authorized.
