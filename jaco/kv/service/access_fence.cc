@@ -1,6 +1,5 @@
 #include "jaco/kv/service/access_fence.h"
 
-#include <algorithm>
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
@@ -49,7 +48,10 @@ void AccessFence::Look(const raft::Raft& raft) {
     term_ = raft.term();
     seen_ = changed_ = raft.applied();
   }
-  seen_ = std::max(seen_, raft.log().start().index);
+  // Entries that were compacted before the scan may have changed permissions.
+  if (seen_ < raft.log().start().index) {
+    seen_ = changed_ = raft.log().start().index;
+  }
   while (seen_ < raft.last().index) {
     seen_ = seen_.Next();
     const raft::Entry& entry = *raft.log().At(seen_);

@@ -508,6 +508,30 @@ TEST_F(KeysTest, AnExpiryDoesNotHitTheNextLeaseWithTheSameId) {
 
 // ---- Permissions.
 
+class CompactedLogKeysTest : public KeysTest {
+ protected:
+  void Adjust(NodeNumber /*node*/, ServerOptions* options) override {
+    options->snapshots.entries = 4;
+    options->snapshots.trailing_entries = 0;
+  }
+};
+
+TEST_F(CompactedLogKeysTest, RechecksPermissionsThatChangedBeforeTheLogStarts) {
+  FoundWithKeys(1);
+  kv::Command delayed = PutOf("k", "v");
+  delayed.set_authorized_at(At(1).state().applied().value());
+  ASSERT_TRUE(Write(1, delayed).ok());
+  Issue(1);
+  const raft::LogIndex changed = At(1).state().applied();
+  for (int round = 0; round < 2; ++round) {
+    for (int i = 0; i < 10; ++i) Put(1, "other", "v");
+    RunPastFlush();
+  }
+  ASSERT_GE(At(1).raft()->log().start().index, changed);
+  EXPECT_EQ(etcd::ErrorOf(Write(1, delayed).status()),
+            etcd::Error::kAuthRevisionOld);
+}
+
 // A command records the log index at which its caller was authorized.
 TEST_F(KeysTest, RechecksChangedPermissions) {
   FoundWithKeys(3);
