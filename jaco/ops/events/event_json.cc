@@ -302,10 +302,12 @@ constexpr absl::string_view kSilentTopics[] = {
 bool Wants(const Subscription& wanted, absl::string_view topic,
            const Event* event) {
   return std::ranges::any_of(wanted, [&](const auto& one) {
+    const auto matches = [&one](const std::string& key) {
+      return server::GlobDistance(one.second, key) >= 0;
+    };
     return (one.first == "*" || one.first == topic) &&
-           (event == nullptr ||
-            server::GlobDistance(one.second, event->key) >= 0 ||
-            std::ranges::count(event->other_keys, one.second) > 0);
+           (event == nullptr || matches(event->key) ||
+            std::ranges::any_of(event->other_keys, matches));
   });
 }
 
