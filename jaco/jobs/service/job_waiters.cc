@@ -60,15 +60,6 @@ ChangedRow Describe(const jobs::JobTables& tables,
     row.host_id = allocation.host_id();
     row.services.assign(allocation.services().begin(),
                         allocation.services().end());
-    // An in-place update may have removed a service, so include the old names
-    // too.
-    jobs::Allocation before;
-    if (change.before != nullptr && change.after != nullptr &&
-        allocation.order_index() == allocation.modify_index() &&
-        before.ParseFromString(change.before->second)) {
-      row.services.insert(row.services.end(), before.services().begin(),
-                          before.services().end());
-    }
   }
   return row;
 }
@@ -86,33 +77,44 @@ uint64_t JobWaiters::FindOfAll(Kind kind) {
 uint64_t JobWaiters::Find(const JobTopic& topic) {
   const jobs::JobTables& tables = JobTablesOf(*node_);
   const std::string& id = topic.id;
+  // Indexes start over when the server joins another cluster.
+  if (deleted_ > node_->state().applied().value()) deleted_ = 0;
   if (topic.kind == Kind::kJob) {
     if (const jobs::JobRecord* job = tables.FindJob(id)) {
-      uint64_t index =
-          std::max(job->modify_index(), tables.IndexOfJob(id).changed);
+      uint64_t index = std::max(
+          {job->modify_index(), tables.IndexOfJob(id).changed, deleted_});
       for (const std::string& child : tables.ChildrenOf(id)) {
-        index = std::max(index, tables.IndexOfJob(child).changed);
+        index = std::max({index, tables.FindJob(child)->modify_index(),
+                          tables.IndexOfJob(child).changed});
       }
       return index;
     }
   } else if (topic.kind == Kind::kEvaluation) {
     if (const jobs::Evaluation* evaluation = tables.FindEvaluation(id)) {
-      return tables.IndexOfJob(evaluation->job_id()).changed;
+      return std::max(tables.IndexOfJob(evaluation->job_id()).changed,
+                      deleted_);
     }
   } else if (topic.kind == Kind::kDeployment) {
     if (const jobs::Deployment* deployment = tables.FindDeployment(id)) {
-      return tables.IndexOfJob(deployment->job_id()).changed;
+      return std::max(tables.IndexOfJob(deployment->job_id()).changed,
+                      deleted_);
     }
   } else if (topic.kind == Kind::kService) {
     const auto service = tables.index().service_changes.find(id);
+    // A snapshot does not say when an allocation gave up the service.
     if (service != tables.index().service_changes.end())
-      return service->second.second;
+      return std::max(service->second.second,
+                      node_->state().taken_at().value());
   } else if (topic.kind == Kind::kAllocation) {
     if (const jobs::Allocation* allocation = tables.FindAllocation(id)) {
       return allocation->modify_index();
     }
-  } else if (const jobs::Host* host = tables.FindHost(id)) {
-    uint64_t index = host->modify_index();
+  } else if (!id.empty()) {
+    // The allocations of a purged node can still be listed.
+    const jobs::Host* const host = tables.FindHost(id);
+    uint64_t index =
+        std::max(host != nullptr ? host->modify_index() : FindOfAll(topic.kind),
+                 deleted_);
     for (const auto& [serial, allocation] : tables.IndexOfHost(id).all) {
       index = std::max(index, allocation->modify_index());
     }
@@ -131,7 +133,35 @@ void JobWaiters::OnChange(raft::LogIndex index, const fsm::RowChange& change) {
   }
   if (kind == Kind::kAllocation) {
     changed_[static_cast<size_t>(Kind::kService)] = index.value();
+    if (size() > 0 && change.before != nullptr) WakeFormerOwners(index, change);
   }
+  if (change.after == nullptr) deleted_ = index.value();
+  // A job's summary counts its children.
+  if (size() > 0 && IsRowOf<jobs::JobRecord>(change.key())) {
+    std::optional<jobs::JobRecord> job;
+    Wake(
+        {Kind::kJob, RowOf<jobs::JobRecord>(nullptr, change, job).parent_id()});
+  }
+}
+
+void JobWaiters::WakeFormerOwners(raft::LogIndex index,
+                                  const fsm::RowChange& change) {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const jobs::Allocation* const now = tables.FindAllocation(
+      change.key().substr(fsm::RowTraits<jobs::Allocation>::kPrefix.size()));
+  // Most changes are reports from agents, which move nothing.
+  if (now != nullptr && now->order_index() != index.value() &&
+      index != node_->state().taken_at()) {
+    return;
+  }
+  jobs::Allocation before;
+  before.ParseFromString(change.before->second);
+  Wake({Kind::kEvaluation, before.evaluation_id()});
+  Wake({Kind::kDeployment, before.deployment_id()});
+  for (const std::string& name : before.services()) {
+    Wake({Kind::kService, name});
+  }
+  if (!before.services().empty()) Wake({Kind::kService});
 }
 
 void JobWaiters::WakeAllOf(const ChangedRow& row) {

@@ -43,10 +43,17 @@ class JobWaiters : public Waiters<JobTopic> {
   uint64_t Find(const JobTopic& topic);
   uint64_t FindOfAll(JobTopic::Kind kind);
 
+  // Wakes the evaluation, deployment and services that an allocation may have
+  // left. `change.before` must not be null.
+  void WakeFormerOwners(raft::LogIndex index, const fsm::RowChange& change);
+
   NodeHandle* const node_;
   // The log index of the last change of each kind that this server has seen, or
   // 0.
   std::array<uint64_t, 6> changed_ = {};
+  // A row that leaves a list leaves no newer index behind in it. This is the
+  // log index at which this server last saw a row deleted.
+  uint64_t deleted_ = 0;
 };
 
 }  // namespace jaco::server

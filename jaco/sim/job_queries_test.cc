@@ -1,0 +1,66 @@
+// Tests that blocking queries notice rows that leave their results.
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/service/jobs.h"
+#include "jaco/jobs/testing/job_rig.h"
+#include "jaco/sim/jobs/testing/site.h"
+
+namespace jaco::sim {
+namespace {
+
+class JobQueriesTest : public ::testing::Test {
+ protected:
+  using Kind = server::JobTopic::Kind;
+
+  // Starts a query that waits for the next change of the topic.
+  void Block(Kind kind, std::string id) {
+    const server::JobTopic topic{kind, std::move(id)};
+    auto& service = site_.Leader().Get<server::Jobs>();
+    service.Await(
+        topic, 0, Duration(), /*stale=*/true,
+        [this, &service, topic](const absl::StatusOr<uint64_t>& index) {
+          service.Await(topic, *index, Seconds(60), /*stale=*/true,
+                        [this](const auto&) { ++woken_; });
+        });
+    site_.Run(Milliseconds(10));
+    EXPECT_EQ(woken_, 0);
+  }
+
+  int woken_ = 0;
+  Site site_;
+};
+
+TEST_F(JobQueriesTest, GarbageCollectionWakesQueries) {
+  site_.Submit(jobs::testing::JobOf("web", 2));
+  site_.Run(Seconds(1));
+  const jobs::Allocation extra = *site_.tables().AllocationsOf("web").at(1);
+  site_.Submit(jobs::testing::JobOf("web", 1));
+  site_.Run(Seconds(2));
+  Block(Kind::kJob, "web");
+  Block(Kind::kHost, extra.host_id());
+  Block(Kind::kEvaluation, extra.evaluation_id());
+  site_.Run(Seconds(10));
+  ASSERT_EQ(site_.tables().FindAllocation(extra.id()), nullptr);
+  EXPECT_EQ(woken_, 3);
+}
+
+TEST_F(JobQueriesTest, AnInPlaceUpdateThatDropsAServiceWakesItsQueries) {
+  for (const char* id : {"a", "b"}) {
+    site_.Submit(jobs::testing::JobOf(id, 1, "services { name: 'web' }"));
+  }
+  site_.Run(Seconds(2));
+  Block(Kind::kService, "web");
+  site_.Submit(jobs::testing::JobOf("a", 1));
+  site_.Run(Seconds(1));
+  ASSERT_EQ(site_.starts, 2);
+  ASSERT_EQ(site_.Passing("web"), 1);
+  EXPECT_EQ(woken_, 1);
+}
+
+}  // namespace
+}  // namespace jaco::sim
