@@ -93,6 +93,37 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
                 {"var-events", 2}}};
   etcd_wire = EtcdWireClientKind(options);
   dns = DnsClientKind(options);
+  const int with_api = options.http_api ? 1 : 0;
+  const uint64_t job_reads = options.hosts > 0 ? 1 : 0;
+  api = {"api",
+         3 * with_api,
+         Milliseconds(150),
+         {{"api-policy", 6},
+          {"api-issue", 7},
+          {"api-token", 6},
+          {"api-user", 3},
+          {"api-acl", 6},
+          {"api-audit", 2},
+          {"api-var-write", 16},
+          {"api-var", 10},
+          {"api-keyring", 2},
+          {"api-jobs", 30 * job_reads},
+          {"api-services", 8 * job_reads},
+          {"api-cluster", 5},
+          {"api-metrics", 1},
+          {"api-key", 1},
+          {"api-invalid", 5},
+          {"api-probe", 30}}};
+  api_watchers = {"api-watchers",
+                  3 * with_api,
+                  Milliseconds(200),
+                  {{"api-acl-wait", 3},
+                   {"api-var-wait", 6},
+                   {"api-jobs-wait", 20 * job_reads},
+                   {"api-services-wait", 6 * job_reads},
+                   {"api-events", 7},
+                   {"api-task-log", 3 * job_reads},
+                   {"api-server-log", 1}}};
 }
 
 std::vector<Operation> DrawClusterOperations(uint64_t seed,

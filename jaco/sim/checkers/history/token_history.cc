@@ -298,7 +298,8 @@ bool TokenHistory::MayBeForgotten(const Token& token,
                                   const Memory& memory) const {
   if (token.long_ago) return true;
   const uint64_t revoked = token.revocation.index;  // 0: not known
-  return token.revocation.calls > 0 && memory.tokens >= remembered_ &&
+  return token.revocation.calls > 0 &&
+         memory.tokens + other_reissues_ >= remembered_ &&
          revoked < memory.first;
 }
 

@@ -56,6 +56,11 @@ class TokenHistory {
   // The call was made, and may take effect from now on.
   void OnIssueCall(Identity identity);
   void OnRevokeCall(Identity identity);
+  // The tokens of other clients count against the same limit of revoked tokens.
+  // Reissuing one of them frees its place.
+  void OnOtherRevokeCall() { ++revocations_; }
+  void OnOtherRevoked() { ++known_revoked_; }
+  void OnOtherReissueCall() { ++other_reissues_; }
 
   // Returns a text such as "issue t5".
   std::string RequestText(const TokenCall& call) const;
@@ -172,6 +177,7 @@ class TokenHistory {
   bool MayBeAnew(const Token& token) const;
 
   size_t remembered_;
+  size_t other_reissues_ = 0;
   uint64_t revocations_ = 0;    // that there may have been, of all tokens
   uint64_t known_revoked_ = 0;  // tokens that surely were
   std::vector<Token> tokens_;
