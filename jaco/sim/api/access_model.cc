@@ -1,0 +1,201 @@
+#include "jaco/sim/api/access_model.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "jaco/auth/acl/acl_state.h"
+#include "jaco/auth/token/token_state.h"
+#include "jaco/auth/user/user_state.h"
+#include "jaco/server/crypto/token.h"
+#include "jaco/sim/api/state_history.h"
+
+namespace jaco::sim::api {
+namespace {
+
+// Each capability or namespace policy, and the capabilities that it includes.
+constexpr std::pair<absl::string_view, absl::string_view> kImplied[] = {
+    {"write", "read submit-job read-logs alloc-lifecycle"},
+    {"read", "list-jobs parse-job read-job"},
+    {"scale", "scale-job read-job-scaling"},
+    {"submit-job",
+     "parse-job register-job plan-job evaluate-job purge-job revert-job "
+     "stable-job scale-job dispatch-job force-periodic-job fail-deployment "
+     "pause-deployment promote-deployment set-alloc-health-deployment"},
+    {"purge-job", "deregister-job"},
+    {"read-job", "read-job-scaling"},
+    {"read-fs", "read-logs"}};
+
+void Grant(absl::string_view word, std::set<std::string>& capabilities) {
+  if (!capabilities.emplace(word).second) return;
+  for (const auto& [whole, parts] : kImplied) {
+    if (whole != word) continue;
+    for (const absl::string_view part : absl::StrSplit(parts, ' ')) {
+      Grant(part, capabilities);
+    }
+  }
+}
+
+// Ranks a pattern that matches `text`. The more characters its stars stand for,
+// the less specific it is. An exact name beats a star that stands for nothing.
+size_t Distance(absl::string_view pattern, absl::string_view text) {
+  if (pattern == text) return 0;
+  const size_t literal = absl::StrReplaceAll(pattern, {{"*", ""}}).size();
+  return 2 * (text.size() - literal) + 1;
+}
+
+void GrantNamespace(Principal& principal) {
+  size_t closest = SIZE_MAX;
+  for (const auto& [distance, block] : principal.namespaces) {
+    closest = std::min(closest, distance);
+  }
+  if (principal.roles.contains("jobs")) Grant("write", principal.capabilities);
+  for (const auto& [distance, block] : principal.namespaces) {
+    if (distance != closest) continue;
+    Grant(block->policy, principal.capabilities);
+    for (const std::string& word : block->capabilities) {
+      Grant(word, principal.capabilities);
+    }
+  }
+  principal.namespace_denied = principal.capabilities.contains("deny");
+  if (principal.namespace_denied) principal.capabilities.clear();
+}
+
+Principal::Status StatusOfSecret(const fsm::Token* token,
+                                 const std::string& hash, int64_t unix_ms) {
+  using Status = Principal::Status;
+  if (token == nullptr) return Status::kUnknown;
+  if (token->hash() != hash) {
+    if (token->former_hash() != hash) return Status::kUnknown;
+    if (unix_ms >= token->former_until_unix_ms()) return Status::kExpired;
+  }
+  if (token->revoked_at_unix_ms() != 0) return Status::kRevoked;
+  const int64_t expiry = token->expires_at_unix_ms();
+  return expiry != 0 && unix_ms >= expiry ? Status::kExpired : Status::kValid;
+}
+
+}  // namespace
+
+bool GlobMatches(absl::string_view pattern, absl::string_view text) {
+  if (pattern.empty()) return text.empty();
+  if (pattern[0] == '*') {
+    return GlobMatches(pattern.substr(1), text) ||
+           (!text.empty() && GlobMatches(pattern, text.substr(1)));
+  }
+  return !text.empty() && pattern[0] == text[0] &&
+         GlobMatches(pattern.substr(1), text.substr(1));
+}
+
+Principal Principal::Local() {
+  Principal principal;
+  principal.identity = "local";
+  principal.local = principal.is_operator = principal.privileged = true;
+  principal.index = UINT64_MAX;
+  return principal;
+}
+
+bool Principal::MayUse(const std::string& use, const std::string& path) const {
+  if (is_operator) return true;
+  if (namespace_denied) return false;
+  std::map<std::pair<size_t, std::string>, std::set<std::string>> ranked;
+  for (const auto& [distance, block] : namespaces) {
+    for (const auto& [pattern, uses] : block->paths) {
+      if (!GlobMatches(pattern, path)) continue;
+      ranked[{distance + Distance(pattern, path), pattern}].insert(uses.begin(),
+                                                                   uses.end());
+    }
+  }
+  if (ranked.empty()) return roles.contains("variables");
+  const std::set<std::string>& uses = ranked.begin()->second;
+  return !uses.contains("deny") &&
+         (roles.contains("variables") || uses.contains(use) ||
+          (use == "list" && uses.contains("read")));
+}
+
+void AccessModel::AddPolicy(const std::string& text, PolicySpec spec) {
+  policies_.emplace(text, std::move(spec));
+}
+
+void AccessModel::AddSecret(const std::string& secret,
+                            const fsm::Token& token) {
+  owners_[secret] = {
+      token.identity(), server::HashToken(secret),
+      token.allow_privileged() || MayBecomePrivileged(token.identity())};
+  secrets_.push_back(secret);
+}
+
+void AccessModel::AddLogin(const std::string& header, const std::string& user,
+                           uint64_t index) {
+  logins_[header] = {user, index};
+}
+
+bool AccessModel::IsNeverPrivileged(const std::string& secret) const {
+  const auto owner = owners_.find(secret);
+  return owner == owners_.end() || !owner->second.may_be_privileged;
+}
+
+Principal AccessModel::Identify(const std::string& secret, const StateAt& state,
+                                int64_t unix_ms) const {
+  Principal principal;
+  principal.index = state.index();
+  if (const auto login = logins_.find(secret); login != logins_.end()) {
+    const auto& [name, index] = login->second;
+    const auto* const user = state.Find<fsm::User>(name);
+    principal.identity = "user:" + name;
+    principal.is_operator = user != nullptr && user->modify_index() == index;
+    if (principal.is_operator) return principal;
+  }
+  const auto owner = owners_.find(secret);
+  if (owner == owners_.end()) {
+    principal.status = secret.empty() ? Principal::Status::kNoToken
+                                      : Principal::Status::kUnknown;
+    return principal;
+  }
+  const auto* const token = state.Find<fsm::Token>(owner->second.identity);
+  principal.status = StatusOfSecret(token, owner->second.hash, unix_ms);
+  if (!principal.valid()) return principal;
+  principal.identity = token->identity();
+  principal.agent = token->agent();
+  principal.is_operator = !token->has_scope() && !token->agent();
+  principal.privileged = token->allow_privileged();
+  principal.read_only = token->read_only();
+  const fsm::TokenScope& scope = token->scope();
+  principal.roles.insert(scope.roles().begin(), scope.roles().end());
+  principal.policies.insert(scope.policies().begin(), scope.policies().end());
+  AddPermissions(state, principal);
+  return principal;
+}
+
+void AccessModel::AddPermissions(const StateAt& state,
+                                 Principal& principal) const {
+  std::map<std::string, std::set<std::string>> blocks;
+  if (principal.roles.contains("jobs")) blocks["node"].insert("read");
+  for (const std::string& name : principal.policies) {
+    const auto* const row = state.Find<fsm::Policy>(name);
+    const auto policy = policies_.find(row == nullptr ? "" : row->source());
+    if (policy == policies_.end()) continue;
+    for (const auto& [pattern, block] : policy->second.namespaces) {
+      if (!GlobMatches(pattern, "default")) continue;
+      principal.namespaces.emplace_back(Distance(pattern, "default"), &block);
+    }
+    for (const auto& [block, word] : policy->second.blocks) {
+      blocks[block].insert(word);
+    }
+  }
+  GrantNamespace(principal);
+  for (const auto& [block, words] : blocks) {
+    if (words.contains("deny")) continue;
+    principal.capabilities.insert(block + ":read");
+    if (words.contains("write"))
+      principal.capabilities.insert(block + ":write");
+  }
+}
+
+}  // namespace jaco::sim::api

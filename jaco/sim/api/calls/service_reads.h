@@ -1,0 +1,41 @@
+// Reads of services and health checks, in the formats of Nomad and Consul.
+
+#ifndef JACO_SIM_API_CALLS_SERVICE_READS_H_
+#define JACO_SIM_API_CALLS_SERVICE_READS_H_
+
+#include <boost/json.hpp>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "jaco/base/prng.h"
+#include "jaco/jobs/state/job_tables.h"
+#include "jaco/sim/api/call_plan.h"
+#include "jaco/sim/api/json_pattern.h"
+#include "jaco/sim/api/state_history.h"
+
+namespace jaco::sim::api {
+
+struct ServiceInstance {
+  std::string id;
+  std::string name;
+  std::string datacenter;
+  std::vector<std::string> tags;
+  std::string address;
+  uint32_t port = 0;
+  bool healthy = false;
+  json::array checks;  // Patterns.
+};
+
+// Returns the instances that `allocation` provides. A tag or address that
+// contains a variable is kAny.
+std::vector<ServiceInstance> InstancesAt(const StateAt& state,
+                                         const jobs::Allocation& allocation);
+// Returns the members of an instance whose change registers it again.
+json::object RegistrationPattern(const ServiceInstance& instance);
+
+CallPlan DrawServiceRead(const StateAt& now, Prng& prng);
+
+}  // namespace jaco::sim::api
+
+#endif  // JACO_SIM_API_CALLS_SERVICE_READS_H_
