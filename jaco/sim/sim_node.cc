@@ -12,6 +12,7 @@
 #include "jaco/kv/store/store_dir.h"
 #include "jaco/server/node/advertise_address.h"
 #include "jaco/server/node/founding.h"
+#include "jaco/sim/api/sim_log_tail.h"
 #include "jaco/sim/checkers/state_limits.h"
 #include "jaco/sim/env/addressed_network.h"
 #include "jaco/sim/env/sim_host.h"
@@ -100,6 +101,7 @@ server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
   result.jobs = JobOptionsOf(options);
   result.integrity = IntegrityOptionsOf(options);
   result.state = kStateLimits;
+  result.password_cost = {.passes = 1, .memory_kib = 8};
   result.join_peer = context.join_peer;
   return result;
 }
@@ -147,7 +149,7 @@ struct SimNode::Incarnation {
              .logger = &hardware.logger,
              .pki = context.join_peer == nullptr ? nullptr : &pki,
              .host = context.options.HostsMove() ? &host : nullptr},
-            {.password_cost = {.passes = 1, .memory_kib = 8}}) {
+            {.log = &log, .password_cost = {.passes = 1, .memory_kib = 8}}) {
     if (context.options.keys) etcd.emplace(&app);
     if (context.options.keys && context.options.client_streams) {
       etcd->UseByteStreams(&app,
@@ -175,6 +177,7 @@ struct SimNode::Incarnation {
   SimPki pki;
   std::optional<SimTls::Side> side;  // where there are certificates
   SimHost host{""};
+  api::SimLogTail log{&hardware.clock, &hardware.loop};
   app::ServerApp app;
   server::Server& server = app.server();
   std::optional<EtcdPort> etcd;  // where there are keys

@@ -14,6 +14,7 @@
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/sim/api/api_workload.h"
 #include "jaco/sim/dns/dns_workload.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/etcd_wire/etcd_wire_workload.h"
@@ -75,6 +76,10 @@ class Simulation final : public Runner {
     }
     if (scenario.options.client_streams && scenario.options.hosts > 0) {
       extras_.push_back(MakeDnsWorkload(world_, scenario.operations));
+    }
+    if (scenario.options.http_api) {
+      extras_.push_back(api::NewApiWorkload(world_, scenario.operations,
+                                            workload_.history()));
     }
   }
 

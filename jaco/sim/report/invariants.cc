@@ -13,6 +13,18 @@ struct Sentence {
 
 constexpr Sentence kSentences[] = {
     {"acknowledged_durable", "An acknowledged write is never lost."},
+    {"api_access",
+     "A request is allowed exactly if its caller has permission."},
+    {"api_blocking",
+     "A blocking query returns when its result changes or its wait ends."},
+    {"api_errors", "An invalid request gets the documented error."},
+    {"api_events",
+     "An event stream has the selected and permitted events, in order."},
+    {"api_read", "A response shows a state from during the request."},
+    {"api_refused",
+     "A refused write changes nothing, and no write takes effect twice."},
+    {"api_status", "Status and metrics match the server that reports them."},
+    {"api_write", "A write over HTTP has the requested effect."},
     {"backup_is_whole", "A backup can be read and has every token."},
     {"bulk_page", "A page has exactly the keys of its revision."},
     {"bulk_watch", "A resumed watch gets every change, once and in order."},
