@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/server/crypto/token.h"
 
@@ -128,6 +129,7 @@ void VariableService::Try(Attempt attempt) {
               absl::StatusOr<VariableChange> change) mutable {
             if (change.ok() &&
                 change->outcome.verdict() == fsm::VariableOutcome::OLD_KEY) {
+              JACO_RARE("variables: a rotation overtakes a write");
               return TryAfterRead(std::move(attempt));
             }
             attempt.reply(std::move(change));

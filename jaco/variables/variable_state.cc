@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/base/time.h"
 
 namespace jaco::fsm {
@@ -191,6 +192,9 @@ absl::StatusOr<VariableState::Verdict> VariableState::Write(
   variables_.Put(std::move(variable));
   if (write.has_acquire()) {
     const VariableLock* held = locks_.Find(write.path());
+    if (held != nullptr) {
+      JACO_RARE("variables: a holder acquires its lock again");
+    }
     VariableLock lock = held != nullptr ? *held : write.acquire();
     lock.set_path(write.path());
     lock.set_renew_index(context.index.value());
@@ -264,12 +268,18 @@ void VariableState::KeepUp(const CommandContext& context,
                            const VariableUpkeep& upkeep) {
   for (const VariableLock& lapsed : upkeep.lapsed()) {
     const VariableLock* lock = locks_.Find(lapsed.path());
+    if (lock != nullptr && lock->renew_index() != lapsed.renew_index()) {
+      JACO_RARE("variables: a renewal overtakes an expiry");
+    }
     if (lock != nullptr && lock->renew_index() == lapsed.renew_index()) {
       Unlock(context, lapsed.path());
     }
   }
   for (const Variable& resealed : upkeep.resealed()) {
     const Variable* known = variables_.Find(resealed.path());
+    if (known == nullptr || known->modify_index() != resealed.modify_index()) {
+      JACO_RARE("variables: a write overtakes re-encryption");
+    }
     if (known != nullptr && known->modify_index() == resealed.modify_index() &&
         !keys().empty() && resealed.key_id() == newest_key()->id()) {
       variables_.Put(resealed);

@@ -9,6 +9,7 @@
 #include "jaco/auth/token/token_state.h"
 #include "jaco/auth/user/user_state.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/server/crypto/token.h"
@@ -223,6 +224,7 @@ void TokenService::Authenticate(absl::string_view token, bool stale,
     if (read.ok()) return reply(BearerOf(hash, node_->state()));
     if (!stale || !node_->MayDoWithout(read)) return reply(std::move(read));
     if (auto bearer = BearerOf(hash, node_->KnownState()); bearer.ok()) {
+      JACO_RARE("token: is accepted without a leader");
       bearer->unconfirmed = true;
       return reply(std::move(bearer));
     }

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/hash.h"
+#include "jaco/base/rare.h"
 #include "jaco/base/uuid.h"
 #include "jaco/fsm/validate.h"
 
@@ -213,6 +214,9 @@ absl::Status TokenState::CheckNew(const std::string& identity,
                            " issues a new token in its place")
             : absl::StrCat("identity \"", identity, "\" has a token"));
   }
+  if (replaced) {
+    JACO_RARE("token: an identity is issued again");
+  }
   return CheckHash(hash);
 }
 
@@ -273,6 +277,7 @@ absl::StatusOr<Token> TokenState::Unchanged(const std::string& identity,
                      absl::StrCat("the token of ", identity, " was revoked"));
   }
   if (token->modify_index() == modify_index) return *token;
+  JACO_RARE("token: two changes race");
   return MakeError(ErrorCode::kConflict,
                    absl::StrCat("the token of ", identity,
                                 " was changed concurrently; try again"));
@@ -296,6 +301,9 @@ absl::StatusOr<std::string> TokenState::Rotate(const CommandContext& context,
     until = std::min(until, token->expires_at_unix_ms());
   }
   const bool stays = until > context.time_unix_ms;
+  if (token->former_until_unix_ms() > context.time_unix_ms) {
+    JACO_RARE("token: is rotated during a grace period");
+  }
   token->set_former_hash(stays ? token->hash() : "");
   token->set_former_until_unix_ms(stays ? until : 0);
   token->set_hash(rotate.token_hash());

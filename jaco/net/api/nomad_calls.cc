@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/go_duration.h"
+#include "jaco/base/rare.h"
 #include "jaco/base/unicode.h"
 #include "jaco/net/api/nomad_paths.h"
 #include "jaco/net/api/route_table.h"
@@ -136,6 +137,9 @@ server::Reply<uint64_t> AfterWait(
     const auto now = gate->Reauthenticate(caller);
     const absl::Status may =
         now.ok() ? CheckAccess(access, *now) : now.status();
+    if (!may.ok()) {
+      JACO_RARE("api: a caller loses access during a query");
+    }
     if (!may.ok()) return answer.Fail(may);
     Shown shown = show(*now);
     HttpResponse response = shown.ok()

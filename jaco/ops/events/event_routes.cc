@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/auth/token/tokens.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/net/api/body_stream.h"
 #include "jaco/net/api/nomad_calls.h"
 #include "jaco/ops/events/event_json.h"
@@ -44,6 +45,12 @@ class EventStream final : public BodyStream {
     if (!caller.ok() || !events_.CheckServing().ok()) return std::nullopt;
     std::string piece = std::exchange(begun_, true) ? "" : kNothingNew;
     if (const uint64_t lost = events_.lost_until(); next_ <= lost) {
+      if (next_ == lost) {
+        JACO_RARE("events: a stream starts at the last lost index");
+      }
+      if (piece.empty()) {
+        JACO_RARE("events: an open stream gets a gap");
+      }
       piece += EncodeGap(next_, lost);
       next_ = lost + 1;
     }
