@@ -204,7 +204,7 @@ class ApiWorkload final : public ExtraWorkload {
     // Most tokens lack most permissions, so many calls use the socket.
     const bool local = plan.rule->probe_status != 0 &&
                        prng.Chance(what == "api-probe" ? 1 : 5, 10);
-    if (plan.request.local && !plan.needs_socket && !local) {
+    if (plan.request.local && !plan.misses_route && !local) {
       plan.request.local = false;
       plan.request.token = secret;
       plan.request.as_nomad = !secret.empty() && prng.Chance(1, 2);

@@ -57,7 +57,8 @@ struct CallPlan {
   absl::string_view invariant = "api_read";
   bool stale = false;      // The response may come from the server's own state.
   bool can_block = false;  // The route takes `index`, `wait` and `stale`.
-  bool needs_socket = false;
+  // The method or the path is wrong, so no access rule applies.
+  bool misses_route = false;
   // The response depends on the server's term, leader and members.
   bool shows_raft = false;
   // For a write, the name of the object that it may change. See ChangeLedger.

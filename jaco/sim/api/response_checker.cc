@@ -70,7 +70,8 @@ std::optional<Expected> RefusalOf(const Exchange& exchange,
                                   const Principal& caller) {
   using Status = Principal::Status;
   const RouteRule& rule = *exchange.plan.rule;
-  if (rule.access == "anybody") return std::nullopt;
+  if (rule.access == "anybody" || exchange.plan.misses_route)
+    return std::nullopt;
   if (caller.valid()) {
     return rule.Allows(caller) ? std::nullopt : std::optional(Denied(rule));
   }

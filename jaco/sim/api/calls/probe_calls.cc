@@ -53,6 +53,10 @@ constexpr BadRequest kBadRequests[] = {
      R"({"LastContactThreshold":"1s"})"},
     {"PUT /v1/operator/autopilot/configuration", "", "",
      R"({"enableRedundancyZones":true})"},
+    {"PUT /v1/agent/force-leave", "", "node=missing.global", "", 200},
+    {"PUT /v1/agent/join", "", "address=:x"},
+    {"PUT /v1/operator/raft/transfer-leadership", "", "id=999"},
+    {"PUT /v1/operator/raft/transfer-leadership", "", "id=998&id=999"},
     {"PUT /v1/operator/keyring/rotate", "", "publish_time=1"},
     {"POST /v1/token", "", "", "[]"},
     {"POST /v1/token", "", "", "{}"},
@@ -157,11 +161,10 @@ CallPlan BadPolicy(Prng& prng) {
        json::serialize(json::object{{"Name", "aclx"}, {"Rules", rules}})});
 }
 
-// These errors come before the permission check, so the calls use the socket.
 CallPlan WrongMethodOrPath(Prng& prng) {
   const RouteRule rule = Pick(prng, AllRouteRules());
   CallPlan plan = PlanOf({rule.route, "x", "", "", 405});
-  plan.needs_socket = true;
+  plan.misses_route = true;
   plan.request.method = "PATCH";
   if (prng.Chance(1, 4)) {
     plan.request.target.insert(0, "/v0");
@@ -209,6 +212,15 @@ CallPlan DrawProbe(bool unprivileged, bool with_sizes, Prng& prng) {
       return {ok ? 200 : 500,
               json::object{{"client", json::object{{"ok", ok}}}}};
     };
+  } else if (rule.route == "PUT /v1/operator/autopilot/configuration") {
+    plan.AddQuery("cas", UINT32_MAX);
+    plan.request.body = R"({"LastContactThreshold":1000000000})";
+    plan.Expect(200, false);
+  } else if (rule.route == "GET /v1/namespace/{}" ||
+             rule.route == "GET /v1/node/pool/{}") {
+    if (prng.Chance(1, 2)) return plan;
+    plan = CallPlan(rule.route, "default");
+    plan.Expect(200, json::object{{"Name", "default"}});
   } else if (absl::StartsWith(rule.path(), "/ui/")) {
     // With GET, an edit of the web UI would change how many bytes a run sends.
     plan.request.method = "HEAD";
