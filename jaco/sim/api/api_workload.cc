@@ -169,14 +169,16 @@ class ApiWorkload final : public ExtraWorkload {
     });
   }
 
-  // Prefers members, because other servers refuse almost every request.
+  // Prefers members that know a leader, because most other calls fail.
   NodeNumber DrawServer(Prng& prng) {
     for (int attempt = 0;; ++attempt) {
       const auto number =
           static_cast<NodeNumber>(prng.Between(1, world_.servers()));
       const server::Server* const server = world_.node(number).server();
-      if (attempt == 3 || (server != nullptr &&
-                           server->lifecycle() == server::Lifecycle::kMember)) {
+      if (attempt == 3 ||
+          (server != nullptr && server->raft() != nullptr &&
+           server->lifecycle() == server::Lifecycle::kMember &&
+           (server->raft()->leader() != raft::kNoNode || prng.Chance(1, 3)))) {
         return number;
       }
     }

@@ -23,7 +23,7 @@ CallPlan::CallPlan(absl::string_view route, absl::string_view argument)
     : rule(&RouteRuleOf(route)), stale(rule->Is(RouteRule::kLocalRead)) {
   request.method = std::string(rule->method());
   request.target = absl::StrReplaceAll(rule->path(), {{"{}", argument}});
-  request.timeout = Seconds(2);
+  request.timeout = Seconds(1);
 }
 
 void CallPlan::AddQuery(absl::string_view name, const absl::AlphaNum& value) {
