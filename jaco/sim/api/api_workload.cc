@@ -243,14 +243,20 @@ class ApiWorkload final : public ExtraWorkload {
     if (what == "api-keyring") return VariableCalls::DrawKeyCall(now, prng);
     if (what == "api-jobs") return DrawJobRead(now, prng);
     if (what == "api-services") return DrawServiceRead(now, prng);
-    if (what == "api-events") return DrawEventStream(now, prng);
+    if (what == "api-events") {
+      const auto* const target = world_.node(server).server();
+      return DrawEventStream(
+          now, target == nullptr ? 0 : target->state().taken_at().value(),
+          prng);
+    }
     if (what == "api-task-log") return DrawTaskLog(now, prng);
     if (what == "api-server-log") return DrawServerLog(prng);
     if (what == "api-cluster") return DrawClusterRead(with_sizes, prng);
     if (what == "api-metrics" && with_sizes) return metrics_.Draw(server, prng);
     if (what == "api-key" && options.keys) return ReadMissingKey();
     if (what == "api-invalid") return DrawBadRequest(prng);
-    return DrawProbe(access_.IsNeverPrivileged(secret), with_sizes, prng);
+    return DrawProbe(access_.Identify(secret, now, /*unix_ms=*/0),
+                     access_.IsNeverPrivileged(secret), with_sizes, prng);
   }
 
   World& world_;

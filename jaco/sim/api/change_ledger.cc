@@ -12,11 +12,36 @@
 
 namespace jaco::sim::api {
 
+namespace {
+
+// Describes a change that neither a request nor background work may make.
+std::string ForbiddenChange(const RowVersion& change) {
+  const auto* const before = change.Before<fsm::Variable>();
+  const auto* const after = change.As<fsm::Variable>();
+  if (after != nullptr && after->modify_index() != change.index() &&
+      (before == nullptr || before->modify_index() != after->modify_index())) {
+    return absl::StrCat("the variable ", after->path(),
+                        " went back to its value of index ",
+                        after->modify_index());
+  }
+  const auto* const token = change.Before<fsm::Token>();
+  if (token != nullptr && change.As<fsm::Token>() == nullptr &&
+      token->revoked_at_unix_ms() == 0 && token->expires_at_unix_ms() == 0) {
+    return absl::StrCat("the valid token ", token->identity(), " was purged");
+  }
+  return "";
+}
+
+}  // namespace
+
 void ChangeLedger::OnResponse(const std::string& object, uint64_t index) {
   if (!ObjectsChangedAt(index).contains(object)) Settle(object);
 }
 
 void ChangeLedger::OnCommit(uint64_t index) {
+  for (const RowVersion* change : history_.ChangesAt(index)) {
+    if (violation_.empty()) violation_ = ForbiddenChange(*change);
+  }
   for (const std::string& object : ObjectsChangedAt(index)) Settle(object);
 }
 

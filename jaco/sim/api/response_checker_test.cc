@@ -197,6 +197,16 @@ TEST_F(ResponseCheckerTest, AnEmptySuccessSatisfiesNoModel) {
   }
 }
 
+TEST_F(ResponseCheckerTest, ReencryptionMustNotUndoAWrite) {
+  ChangeLedger ledger(history_);
+  Put(6, VariableAt(4));
+  ledger.OnCommit(6);
+  EXPECT_EQ(ledger.violation(), "");
+  Put(7, VariableAt(3));
+  ledger.OnCommit(7);
+  EXPECT_NE(ledger.violation(), "");
+}
+
 TEST_F(ResponseCheckerTest, ARefusedWriteMustChangeNothing) {
   ChangeLedger ledger(history_);
   const std::string object = ChangeLedger::VariableObject("api/a");

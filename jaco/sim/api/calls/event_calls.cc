@@ -201,7 +201,7 @@ CallPlan Subscribe(const Subscription& subscription) {
   return plan;
 }
 
-CallPlan DrawEventStream(const StateAt& now, Prng& prng) {
+CallPlan DrawEventStream(const StateAt& now, uint64_t snapshot, Prng& prng) {
   Subscription subscription;
   do {
     subscription.filters.push_back(DrawEventFilter(now, prng));
@@ -209,6 +209,9 @@ CallPlan DrawEventStream(const StateAt& now, Prng& prng) {
   if (prng.Chance(2, 3)) {
     subscription.from =
         now.index() + 3 - prng.Below(std::min<uint64_t>(now.index() + 3, 40));
+  }
+  if (snapshot != 0 && snapshot + 60 > now.index() && prng.Chance(1, 2)) {
+    subscription.from = snapshot + prng.Below(2);
   }
   CallPlan plan = Subscribe(subscription);
   plan.listen = prng.Between(Milliseconds(1), Seconds(2));

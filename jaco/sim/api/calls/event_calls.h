@@ -23,7 +23,8 @@ struct Subscription {
 // Returns a plan that checks order, completeness, filters and permissions.
 CallPlan Subscribe(const Subscription& subscription);
 
-CallPlan DrawEventStream(const StateAt& now, Prng& prng);
+// `snapshot` is the index at which the server last loaded its state.
+CallPlan DrawEventStream(const StateAt& now, uint64_t snapshot, Prng& prng);
 
 }  // namespace jaco::sim::api
 

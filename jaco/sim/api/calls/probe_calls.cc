@@ -1,13 +1,16 @@
 #include "jaco/sim/api/calls/probe_calls.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/prng.h"
+#include "jaco/sim/api/access_model.h"
 #include "jaco/sim/api/call_plan.h"
 #include "jaco/sim/api/json_pattern.h"
 #include "jaco/sim/api/random_choice.h"
@@ -178,6 +181,23 @@ CallPlan WrongMethodOrPath(Prng& prng) {
   return plan;
 }
 
+// Prefers routes that the caller's policies name, even in blocks that do not
+// apply, because mistakes in precedence show only there.
+RouteRule DrawRouteFor(const Principal& caller, Prng& prng) {
+  std::vector<RouteRule> named;
+  if (prng.Chance(1, 2)) {
+    for (const auto& [distance, block] : caller.namespaces) {
+      for (const std::string& word : block->capabilities) {
+        const auto rules = AllRouteRules();
+        const auto* const rule = std::ranges::find(
+            rules, absl::string_view(word), &RouteRule::access);
+        if (rule != rules.end()) named.push_back(*rule);
+      }
+    }
+  }
+  return named.empty() ? Pick(prng, AllRouteRules()) : Pick(prng, named);
+}
+
 Expected UiFile(const View& view) {
   const Exchange& exchange = view.exchange;
   const std::string& path = exchange.plan.request.target;
@@ -191,8 +211,9 @@ Expected UiFile(const View& view) {
 
 }  // namespace
 
-CallPlan DrawProbe(bool unprivileged, bool with_sizes, Prng& prng) {
-  RouteRule rule = Pick(prng, AllRouteRules());
+CallPlan DrawProbe(const Principal& caller, bool unprivileged, bool with_sizes,
+                   Prng& prng) {
+  RouteRule rule = DrawRouteFor(caller, prng);
   while ((rule.probe_status == 0 && !unprivileged) ||
          (!with_sizes && (absl::EndsWith(rule.route, "/metrics") ||
                           absl::EndsWith(rule.route, "/overview")))) {

@@ -4,6 +4,7 @@
 #define JACO_SIM_API_CALLS_PROBE_CALLS_H_
 
 #include "jaco/base/prng.h"
+#include "jaco/sim/api/access_model.h"
 #include "jaco/sim/api/call_plan.h"
 
 namespace jaco::sim::api {
@@ -11,7 +12,8 @@ namespace jaco::sim::api {
 // Calls a random route. Routes on which any request has an effect are called
 // only if `unprivileged` is set, which means that the request will be refused.
 // See DrawClusterRead for `with_sizes`.
-CallPlan DrawProbe(bool unprivileged, bool with_sizes, Prng& prng);
+CallPlan DrawProbe(const Principal& caller, bool unprivileged, bool with_sizes,
+                   Prng& prng);
 
 // Sends an invalid query or body, an unsupported method or an unknown path.
 CallPlan DrawBadRequest(Prng& prng);
