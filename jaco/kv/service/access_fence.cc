@@ -5,6 +5,7 @@
 #include "absl/strings/string_view.h"
 #include "google/protobuf/io/coded_stream.h"
 #include "google/protobuf/wire_format_lite.h"
+#include "jaco/base/rare.h"
 #include "jaco/fsm/keys_command.h"
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/raft/raft.h"
@@ -50,6 +51,7 @@ void AccessFence::Look(const raft::Raft& raft) {
   }
   // Entries that were compacted before the scan may have changed permissions.
   if (seen_ < raft.log().start().index) {
+    JACO_RARE("auth: the log is compacted past the last scan");
     seen_ = changed_ = raft.log().start().index;
   }
   while (seen_ < raft.last().index) {

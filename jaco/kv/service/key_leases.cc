@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "jaco/base/rare.h"
 #include "jaco/fsm/keys_command.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/service/batch_keys.h"
@@ -33,6 +34,7 @@ void DropRevokedLeases(const raft::Raft& raft, raft::LogIndex applied,
         entry.data.size() <= kRevocationBytesMax &&
         fsm::KeysPayload(entry.data).has_value() &&
         ParseKeysEntry(entry, &command) && command.has_lease_revoke()) {
+      JACO_RARE("lease: an expiry is due while a revocation is pending");
       std::erase(ids, command.lease_revoke().id());
     }
   }
@@ -138,6 +140,7 @@ void KeyLeases::AnswerWaiting() {
     } else if (now - waiting.since >= kWaitTimeout) {
       waiting.done(etcd::MakeError(Error::kTimeout));
     } else {
+      JACO_RARE("lease: a renewal waits for an expiry or a new leader");
       waiting_.push_back(std::move(waiting));
     }
   }
@@ -188,6 +191,7 @@ void KeyLeases::EndLeases() {
                                          const absl::Status& status) mutable {
     const raft::Raft* raft = hooks_.core();
     if (status.ok() || term != term_ || raft == nullptr) return;
+    JACO_RARE("lease: the outcome of an expiry is unknown");
     undecided_.push_back({raft->last().index, std::move(ids)});
     retry_at_ = env_.clock->Now() + kRetry;
     Arm();

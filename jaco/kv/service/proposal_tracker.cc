@@ -9,6 +9,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/endian.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/env/draw_seed.h"
 #include "jaco/fsm/keys_command.h"
 #include "jaco/raft/raft.h"
@@ -94,6 +95,7 @@ void ProposalTracker::OnCommitted() {
   const raft::Raft& raft = *node_->raft();
   if (scanned_ < raft.log().start().index) {
     scanned_ = raft.log().start().index;
+    JACO_RARE("kv: a snapshot hides the outcome of a write");
     for (auto& [id, proposal] : proposals_) proposal.may_be_committed = true;
   }
   while (scanned_ < raft.applied()) {
@@ -141,6 +143,7 @@ void ProposalTracker::FailLostBefore(raft::Term term) {
               MakeError(ErrorCode::kNoLeader,
                         "the write was lost in a leader change"),
               std::move(it->second.done));
+    JACO_RARE("kv: a write is lost in a leader change");
     it = proposals_.erase(it);
   }
 }
@@ -160,6 +163,7 @@ void ProposalTracker::Review() {
       results.emplace_back(id, UnknownOutcomeError());
     } else if (proposal.local_result.has_value() &&
                *raft->log().TermAt(raft->applied()) > proposal.term) {
+      JACO_RARE("lease: a member responds in place of a lost leader");
       results.emplace_back(id, *proposal.local_result);
     } else {
       ArmTimer();

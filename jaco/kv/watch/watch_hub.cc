@@ -8,6 +8,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/base/rare.h"
 #include "jaco/kv/mvcc/key_range.h"
 #include "jaco/kv/mvcc/machine.h"
 #include "jaco/kv/proto/error.h"
@@ -93,6 +94,9 @@ void WatchHub::Create(WatchStreamId stream_id,
     }
     watch_id = stream.next_watch_id++;
   }
+  if (rows_.compacted() > 0 && request.start_revision() == rows_.compacted()) {
+    JACO_RARE("watch: starts at the compacted revision");
+  }
   const WatcherId id = next_watcher_++;
   stream.watchers[watch_id] = id;
   if (request.progress_notify()) to_notify_.insert(id);
@@ -171,6 +175,9 @@ void WatchHub::CancelAsCompacted(WatcherId id, Revision compacted) {
   const Watcher& watcher = watchers_.at(id);
   WatchResponse response = ResponseFor(watcher.watch_id);
   response.set_canceled(true);
+  if (watcher.had_events) {
+    JACO_RARE("watch: compaction overtakes a watcher");
+  }
   response.set_compact_revision(compacted);
   streams_.at(watcher.stream).sink->Send(std::move(response));
   Remove(id);
@@ -217,6 +224,7 @@ void WatchHub::OnStoreReplaced() {
   window_.reset();
   for (auto& [id, watcher] : watchers_) {
     Leave(id, watcher);
+    JACO_RARE("watch: a snapshot replaces the store of a watcher");
     if (watcher.state == State::kLive) watcher.next = revision_ + 1;
   }
   revision_ = rows_.revision();
@@ -244,6 +252,9 @@ void WatchHub::SendEvents(Watcher& watcher, WatchResponse response) {
 
 void WatchHub::RequestProgress(WatchStreamId id) {
   Stream& stream = streams_.at(id);
+  if (!stream.behind.empty() && stream.future > 0) {
+    JACO_RARE("watch: progress waits for past and future watchers");
+  }
   stream.wants_progress = true;
   AnswerProgress(stream);
 }

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "jaco/base/rare.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/etcd/method_table.h"
 #include "jaco/kv/etcd/methods/key_watch.h"
@@ -64,6 +65,7 @@ void Contender::Start(absl::string_view name, int64_t lease, std::string value,
 }
 
 std::shared_ptr<Contender> Contender::Successor() const {
+  JACO_RARE("lock: a waiter starts again after an election");
   auto successor = std::make_shared<Contender>(context_);
   successor->place_ = place_;
   return successor;
@@ -145,6 +147,7 @@ void Contender::OnPut(const TxnResponse& response) {
   if (IsOver()) {
     // `Stop` ran before the key was known. Run it again to delete the key.
     done_ = [](const absl::StatusOr<Place>&) {};
+    JACO_RARE("lock: the key is written after its client has left");
     return Stop();
   }
   RenewLease();
@@ -222,6 +225,7 @@ void Contender::CheckOwnKey() {
         if (!response.ok()) return self->Finish(response.status());
         if (response->kvs().empty() ||
             response->kvs(0).create_revision() != self->place_.revision) {
+          JACO_RARE("lock: the next waiter has lost its key");
           return self->Finish(absl::UnknownError("mutex: session is expired"));
         }
         self->place_.header = response->header();
