@@ -78,7 +78,9 @@ Profile::Profile(uint64_t seed, const SwarmOptions& options) {
   alarms = prng.Chance(1, 3) && options.hosts == 0 && options.bulk_keys == 0;
   disables_auth = prng.Chance(1, 2);
   bcrypt = prng.Chance(1, 6);
-  large_values = prng.Chance(1, 16);
+  // Byte streams may split megabytes into too many events.
+  large_values =
+      prng.Chance(1, 16) && !options.client_streams && !options.peer_streams;
   many_keys = prng.Chance(1, 16);
 }
 
