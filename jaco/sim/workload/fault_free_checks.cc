@@ -15,6 +15,11 @@ constexpr int64_t kStepsMax = 60;
 // The number of leaders that are crashed in turn.
 constexpr int kFailuresMax = 6;
 
+bool ToleratesOneFailure(const raft::Configuration& members) {
+  return members.voters.size() >= 3 &&
+         (!members.IsJoint() || members.outgoing.size() >= 3);
+}
+
 }  // namespace
 
 // Returns the time allowed for a request: two election timeouts plus network
@@ -59,7 +64,12 @@ bool FaultFreeChecks::LeadersAreReplaced() {
     const NodeNumber leader = world_.Leader();
     // In every other round the crashed leader restarts before the election. In
     // the other rounds it stays down, and the remaining voters must agree.
-    const bool is_missed = i % 2 == 0;
+    // That needs a quorum without it, which autopilot may have given up by
+    // removing the leaders that failed earlier.
+    const bool is_missed =
+        i % 2 == 0 &&
+        ToleratesOneFailure(
+            world_.node(leader).server()->raft()->configuration());
     world_.Crash(leader, StopKind::kKill,
                  is_missed ? timeout * 4 : timeout / 8);
     if (!run_for_(timeout * 4, "a leader that failed is replaced",

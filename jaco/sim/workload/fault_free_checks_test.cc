@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "jaco/sim/simulation.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
 
@@ -61,6 +62,19 @@ TEST_F(FaultFreeChecksTest,
   }
   EXPECT_EQ(Missed(&FaultFreeChecks::LeadersAreReplaced),
             "a leader that failed is replaced");
+}
+
+TEST(FaultFreeChecksWithAutopilotTest, RestartsALeaderThatIsTheOnlyVoter) {
+  SwarmOptions options;
+  options.election_timeout = Seconds(40);
+  options.heartbeat_interval = Seconds(5);
+  options.liveness_time = Seconds(4000);
+  options.fault_time = Milliseconds(1);
+  options.lose_some = false;
+  options.wishes = true;
+  options.voter_policy = true;
+  const RunResult result = sim::Run(/*seed=*/1, options, nullptr);
+  EXPECT_FALSE(result.violation.has_value()) << result.violation->detail;
 }
 
 }  // namespace
