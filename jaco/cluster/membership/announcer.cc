@@ -19,6 +19,14 @@ bool AreEqual(const Urls& a, const Urls& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end());
 }
 
+// A repeated join can change the last old node's level, but does not raise the
+// cluster's. Only an announcement does that on servers of all releases.
+bool IsLevelOverdue(const fsm::ClusterState& state) {
+  return std::ranges::all_of(state.nodes(), [&state](const auto& row) {
+    return row.second.feature_level() > state.feature_level();
+  });
+}
+
 }  // namespace
 
 void Announcer::Start() {
@@ -103,6 +111,7 @@ bool Announcer::IsKnown(const fsm::NodeAnnounce& present) const {
   return node.address() == present.address() &&
          node.version() == present.version() &&
          node.feature_level() == present.feature_level() &&
+         !IsLevelOverdue(node_->state()) &&
          node.authority_fingerprint() == present.authority_fingerprint() &&
          AreEqual(node.client_urls(), present.client_urls()) &&
          (node.peer_urls_assigned() ||

@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "jaco/base/error.h"
+#include "jaco/base/version.h"
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/membership/join_api.h"
 #include "jaco/cluster/membership/leave_api.h"
@@ -36,6 +37,28 @@ TEST_F(JoinTest, ThreeServersBecomeThreeVoters) {
   }
   EXPECT_EQ(At(3).state().nodes().size(), 3u);
   EXPECT_EQ(fingerprint_.size(), 64u);
+}
+
+TEST_F(TokenJoinTest, AJoinThatIsRepeatedAfterAnUpgradeRaisesTheLevel) {
+  levels_[1] = levels_[2] = kFeatureLevel - 1;
+  Start(1);
+  At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
+  Run(Seconds(2));
+  const std::string token = NewJoinToken();
+  Start(2);
+  BeginJoin(2, 1, token, std::make_shared<std::string>());
+  PowerLoss(2);
+  Run(Seconds(1));
+  ASSERT_EQ(At(1).state().nodes().size(), 2u);
+
+  levels_.clear();
+  PowerLoss(1);
+  Start(1);
+  Start(2);
+  Run(Seconds(3));
+  EXPECT_EQ(Join(2, 1, token), "ok");
+  Run(Seconds(3));
+  EXPECT_EQ(At(1).state().feature_level(), kFeatureLevel);
 }
 
 TEST_F(JoinTest, AJoinThatGoesOnIsSeen) {
