@@ -456,6 +456,12 @@ void Node::OnNotFounded(absl::Status why,
   Open([this, why = std::move(why),
         done = std::move(done)](const absl::Status& opened) mutable {
     if (!opened.ok()) Fail(opened);
+    // The caller discards the new secrets after an error, so only a restart can
+    // give this member its keyring and certificate.
+    if (opened.ok() && replica_ != nullptr && env_.pki != nullptr &&
+        CodeOf(why) == ErrorCode::kDataLoss) {
+      Fail(why);
+    }
     const bool founded = opened.ok() && replica_ != nullptr &&
                          CodeOf(why) == ErrorCode::kDiskFull;
     done(founded ? absl::OkStatus() : std::move(why));

@@ -94,6 +94,29 @@ TEST_F(JoinTest, OfTwoRacersOneWins) {
   EXPECT_EQ(Join(3, 1, NewJoinToken()), "ok");
 }
 
+TEST_F(TokenJoinTest, AnIoErrorLeavesNoMemberWithoutSecrets) {
+  bool has_struck = true;
+  for (uint64_t operation = 1; has_struck; ++operation) {
+    SCOPED_TRACE(operation);
+    NewDisks(operation);
+    Start(1);
+    const uint64_t at = files_[1]->operations() + operation;
+    files_[1]->FailAt(at, sim::SimFileSystem::Fault::kIoError);
+    At(1).Get<ClusterApi>().Init({}, {}, [](const auto&) {});
+    Run(Seconds(1));
+    has_struck = files_[1]->operations() >= at;
+    files_[1]->FailAt(0, sim::SimFileSystem::Fault::kIoError);
+    if (At(1).lifecycle() == Lifecycle::kFailed) {
+      PowerLoss(1);
+      Start(1);
+      Run(Seconds(1));
+    }
+    if (At(1).lifecycle() == Lifecycle::kMember) {
+      EXPECT_NE(NewJoinToken(), "");
+    }
+  }
+}
+
 TEST_F(JoinTest, BadTokensAreRefused) {
   Start(2);
   EXPECT_EQ(Join(2, 1, "hello"), "join_token_invalid");
