@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/cluster/ca/authorities.h"
 #include "jaco/cluster/ca/issuer.h"
 #include "jaco/server/join_messages.h"
@@ -90,6 +91,7 @@ void Certificates::RenewAlone() {
                absl::StrCat("the certificate of this server was valid ",
                             DescribeValidity(*old),
                             "; the server has issued itself a new one"));
+  JACO_RARE("ca: a server renews an expired certificate alone");
   secrets_->credentials = *renewed;
   Store(*std::move(renewed));
 }

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/cluster/formation/bootstrap_peer.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
@@ -176,6 +177,7 @@ void BootstrapService::Decide() {
   const std::vector<std::string> members = contacts_.Members();
   if (!members.empty()) return JoinCluster(members);
   if (!record_.join_token().empty()) {
+    JACO_RARE("bootstrap: a server with a token reaches no member");
     Report(absl::StrCat("waiting for a member of cluster ",
                         record_.cluster_id(), ", which this server joins; ",
                         contacts_.LastFailure()));
@@ -236,6 +238,7 @@ void BootstrapService::DecideWhoFounds(std::optional<Instant> complete_since) {
   const Founder founder = contacts_.Accepted(record_.vote());
   const uint64_t id = founder.server_id();
   if (id != 0 && id != self && !fresh.contains(id)) {
+    JACO_RARE("bootstrap: the chosen server is unreachable");
     Report(
         absl::StrCat(
             "waiting for ", founder.node_name(),
@@ -369,6 +372,7 @@ void BootstrapService::FoundAlone() {
 
 void BootstrapService::OnFounded(const absl::Status& status) {
   if (!status.ok()) {
+    JACO_RARE("bootstrap: the chosen server fails to create the cluster");
     Report(absl::StrCat("cannot bootstrap the cluster: ", status.message()),
            LogLevel::kError);
     return Rest();
@@ -386,6 +390,7 @@ void BootstrapService::JoinCluster(const std::vector<std::string>& members) {
   const std::string member = members[joins_tried_++ % members.size()];
   joining_ = true;
   if (record_.cluster_id() == contacts_.ClusterOf(member)) {
+    JACO_RARE("bootstrap: a join is repeated with a stored token");
     return JoinThrough(member);
   }
   HelloRequest request = Request(HelloRequest::JOIN_TOKEN);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/cluster/membership/etcd_urls.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/net/api/source.h"
@@ -264,6 +265,7 @@ void JoinService::BeginJoin(const std::string& peer, JoinToken token,
     return node_->Refuse(std::move(status), std::move(reply));
   }
   if (node_->IsNewcomer()) {
+    JACO_RARE("join: an admitted server joins again");
     return JoinAgain(peer, std::move(token), std::move(reply));
   }
   Ask(peer, std::move(token), std::move(reply));

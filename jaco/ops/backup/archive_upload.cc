@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/env/file_system.h"
 #include "jaco/kv/etcd_snapshot/bolt_reader.h"
 #include "jaco/kv/migration/sorted_history.h"
@@ -83,6 +84,7 @@ void UploadReceiver::OnAdded(const absl::Status& status,
   if (upload_->is_complete) return reply(std::exchange(upload_, nullptr));
   idle_timer_ = node_->env().loop->After(kIdleTimeout, [this] {
     idle_timer_ = 0;
+    JACO_RARE("backup: an upload is abandoned");
     DiscardRestoredKeys(*node_, std::exchange(upload_, nullptr)->keys, [] {});
   });
   reply(upload_);

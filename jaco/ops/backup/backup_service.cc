@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/base/version.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/kv/etcd_snapshot/bolt_reader.h"
@@ -105,6 +106,7 @@ void BackupService::TakeStaleSnapshot(const Caller& caller, absl::Status read,
       LogLevel::kWarning, "backup",
       absl::StrCat(caller.identity, " takes a snapshot without a leader, at ",
                    "index ", state.applied().value()));
+  JACO_RARE("backup: a snapshot is taken without a leader");
   Pack(fsm::ARCHIVE_KIND_SNAPSHOT, state, Occupy(std::move(reply)));
 }
 
@@ -278,6 +280,7 @@ void BackupService::RestoreFrom(std::string archive,
       [this, restoring](absl::StatusOr<BackupContent> content) {
         absl::Status status = content.status();
         if (status.ok() && content->keys_only) {
+          JACO_RARE("backup: an archive with only keys is restored");
           return RestoreKeysOnly(content->meta, restoring->keys,
                                  std::move(restoring->reply));
         }
@@ -475,6 +478,7 @@ void BackupService::GiveUp(std::shared_ptr<Uploading> uploading,
     node_->Propose(uploading->caller, std::move(command),
                    [](const absl::StatusOr<std::string>&, raft::LogIndex) {});
   }
+  JACO_RARE("backup: a rollback is interrupted");
   uploading->reply(std::move(why));
 }
 

@@ -10,6 +10,7 @@
 #include "jaco/auth/role/role_state.h"
 #include "jaco/auth/user/password_join.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/fsm/resource.h"
 #include "jaco/kv/mvcc/importer.h"
@@ -139,6 +140,7 @@ void ImportService::AbortIfIdle(const kv::ImportState& state) {
   }
   kv::ImportStep step;
   step.set_id(state.id());
+  JACO_RARE("import: the leader discards an idle import");
   step.set_abort(true);
   Apply(std::move(step), [](const auto&) {});
 }

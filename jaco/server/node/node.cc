@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/env/draw_seed.h"
 #include "jaco/raft/codec.h"
 #include "jaco/raft/describe.h"
@@ -461,6 +462,9 @@ void Node::OnNotFounded(absl::Status why,
     if (opened.ok() && replica_ != nullptr && env_.pki != nullptr &&
         CodeOf(why) == ErrorCode::kDataLoss) {
       Fail(why);
+    }
+    if (replica_ != nullptr) {
+      JACO_RARE("node: becomes a member despite a disk error");
     }
     const bool founded = opened.ok() && replica_ != nullptr &&
                          CodeOf(why) == ErrorCode::kDiskFull;

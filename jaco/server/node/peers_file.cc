@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/raft/codec.h"
 #include "jaco/server/node/peers_json.h"
 #include "jaco/storage/damage.h"
@@ -197,6 +198,7 @@ absl::Status ReplaceInSnapshots(env::FileSystem& fs,
     if (last.index >= log.log_start.index && !storage::Holds(log, last)) {
       status = snapshots.Remove(fs, last);
     } else if (auto snapshot = snapshots.Read(fs, last); snapshot.ok()) {
+      JACO_RARE("recovery: a snapshot gets the new members");
       snapshot->configuration = configuration;
       status = snapshots.Write(fs, *snapshot);
     } else if (!storage::IsDamage(snapshot.status())) {
