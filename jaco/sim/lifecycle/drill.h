@@ -1,0 +1,48 @@
+// After a World has passed its final checks, an operator rehearses the manual's
+// procedures on a Site. README.md lists the steps and what they check.
+
+#ifndef JACO_SIM_LIFECYCLE_DRILL_H_
+#define JACO_SIM_LIFECYCLE_DRILL_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "jaco/base/time.h"
+#include "jaco/sim/lifecycle/backup_client.h"
+#include "jaco/sim/lifecycle/drill_context.h"
+#include "jaco/sim/swarm_options.h"
+#include "jaco/sim/workload/operations.h"
+#include "jaco/sim/world.h"
+
+namespace jaco::sim {
+
+// The times of these operations determine only the order of the steps.
+ClientKind DrillClientKind(const SwarmOptions& options);
+
+class Drill {
+ public:
+  // `world` must outlive the drill.
+  Drill(World& world, const std::vector<Operation>& operations);
+
+  // Called when the world's faults end.
+  void Finish();
+  // Runs the drill, at most until `last_event`. The world must not run
+  // afterwards. Violations go to its findings.
+  void Run(uint64_t last_event);
+  // Returns the time of the last event of the world or the drill.
+  Instant now() const {
+    return context_ == nullptr ? world_.now() : context_->site.now();
+  }
+
+ private:
+  World& world_;
+  std::vector<Operation> steps_;
+  std::optional<BackupClient> backups_;
+  std::unique_ptr<DrillContext> context_;
+};
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_LIFECYCLE_DRILL_H_

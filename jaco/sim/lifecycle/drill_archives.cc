@@ -1,0 +1,89 @@
+#include "jaco/sim/lifecycle/drill_archives.h"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/check.h"
+#include "jaco/kv/etcd_snapshot/history.h"
+#include "jaco/kv/etcd_snapshot/snapshot_reader.h"
+#include "jaco/kv/migration/archive_decoder.h"
+#include "jaco/kv/migration/sorted_history.h"
+#include "jaco/kv/proto/admin.pb.h"
+#include "jaco/ops/backup/backup_format.h"
+#include "jaco/server/crypto/parted_archive.h"
+#include "jaco/sim/env/event.h"
+#include "jaco/sim/env/sim_file_system.h"
+#include "jaco/sim/lifecycle/drill_context.h"
+#include "jaco/sim/lifecycle/drill_data.h"
+#include "jaco/sim/lifecycle/site_client.h"
+
+namespace jaco::sim {
+
+std::string DownloadArchive(DrillContext& drill, const DrillCluster& cluster,
+                            const std::string& route) {
+  std::string archive;
+  drill.site.Repeat(route + " returns a complete archive", [&] {
+    archive =
+        drill.client.HttpUntilDone(cluster.servers, {.target = route}).body;
+    return server::DecodeBackup(archive).ok();
+  });
+  return archive;
+}
+
+std::string DownloadEtcdSnapshot(DrillContext& drill,
+                                 const DrillCluster& cluster) {
+  std::string bytes;
+  drill.site.Repeat("an etcd snapshot is saved", [&] {
+    const NodeNumber server = drill.client.Pick(cluster.servers);
+    // As in etcd, a snapshot is only as new as the server that sends it.
+    const uint64_t starts = drill.site.at(server).computer().starts();
+    if (!drill.client.Etcd(server, "KV/Range", AllKeysRequest()).ok())
+      return false;
+    SiteStream stream(drill.site, server, "Maintenance/Snapshot",
+                      etcdserverpb::SnapshotRequest());
+    bytes.clear();
+    etcdserverpb::SnapshotResponse response;
+    absl::Status status = stream.Read(&response);
+    for (; status.ok(); status = stream.Read(&response))
+      bytes += response.blob();
+    // A server sends jaco's format below feature level 8, and may do so if it
+    // has trouble with its disk.
+    return absl::IsAborted(status) &&
+           server::IsPartedArchive(bytes) ==
+               (cluster.setup.feature_level < 8) &&
+           starts == drill.site.at(server).computer().starts();
+  });
+  return bytes;
+}
+
+std::unique_ptr<kv::EtcdSnapshotReader> OpenEtcdFile(DrillContext& drill,
+                                                     const std::string& bytes) {
+  auto file =
+      drill.operator_files.Open(absl::StrCat("/snapshot", drill.NextNumber()),
+                                env::OpenMode::kCreateTruncate);
+  JACO_CHECK(file.ok() && (*file)->WriteAt(0, bytes).ok());
+  auto reader = kv::EtcdSnapshotReader::Open(*std::move(file));
+  if (!drill.Expect(
+          reader.ok(), "backup_is_whole",
+          "an etcd snapshot cannot be read: ", reader.status().message()))
+    return nullptr;
+  return *std::move(reader);
+}
+
+absl::StatusOr<std::unique_ptr<kv::History>> ReadArchiveKeys(
+    SimFileSystem& files, const std::string& archive) {
+  auto history = std::make_unique<kv::SortedHistory>(&files, "/sorted",
+                                                     /*buffer_bytes=*/1024);
+  kv::ArchiveDecoder decoder(history.get());
+  absl::Status status = decoder.Add(archive);
+  if (status.ok()) status = decoder.Finish();
+  if (!status.ok()) return status;
+  return std::unique_ptr<kv::History>(std::move(history));
+}
+
+}  // namespace jaco::sim

@@ -1,0 +1,34 @@
+// Downloads and opens backups and snapshots, as the commands do.
+
+#ifndef JACO_SIM_LIFECYCLE_DRILL_ARCHIVES_H_
+#define JACO_SIM_LIFECYCLE_DRILL_ARCHIVES_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "jaco/kv/etcd_snapshot/history.h"
+#include "jaco/kv/etcd_snapshot/snapshot_reader.h"
+#include "jaco/sim/env/sim_file_system.h"
+#include "jaco/sim/lifecycle/drill_context.h"
+
+namespace jaco::sim {
+
+// Downloads one of jaco's archives from `route`, and retries until it is
+// complete.
+std::string DownloadArchive(DrillContext& drill, const DrillCluster& cluster,
+                            const std::string& route);
+// Does the same for the file of `etcdctl snapshot save`.
+std::string DownloadEtcdSnapshot(DrillContext& drill,
+                                 const DrillCluster& cluster);
+
+// Returns nullptr and reports a violation if the file is invalid.
+std::unique_ptr<kv::EtcdSnapshotReader> OpenEtcdFile(DrillContext& drill,
+                                                     const std::string& bytes);
+// Returns the keys of a multi-part archive. `files` must outlive the result.
+absl::StatusOr<std::unique_ptr<kv::History>> ReadArchiveKeys(
+    SimFileSystem& files, const std::string& archive);
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_LIFECYCLE_DRILL_ARCHIVES_H_
