@@ -7,6 +7,7 @@
 #include "jaco/app/server_app.h"
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
+#include "jaco/base/version.h"
 #include "jaco/cluster/ca/certificates.h"
 #include "jaco/cluster/cluster_api.h"
 #include "jaco/kv/store/store_dir.h"
@@ -21,6 +22,7 @@
 #include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/keys/clients/profile.h"
 #include "jaco/sim/keys/etcd_port.h"
+#include "jaco/sim/lifecycle/rolling_upgrade.h"
 #include "jaco/sim/random_limits.h"
 #include "jaco/sim/store/small_tables.h"
 #include "jaco/sim/wire/http_port.h"
@@ -63,11 +65,12 @@ server::EtcdOptions EtcdOptionsOf(const SwarmOptions& options) {
 
 // `incarnation` draws what may differ from start to start.
 server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
-                                Prng incarnation) {
+                                uint32_t feature_level, Prng incarnation) {
   const SwarmOptions& options = context.options;
   const server::InitialMember member = MemberOf(number);
   server::ServerOptions result;
   result.node_name = member.name;
+  result.feature_level = feature_level;
   result.data_dir = SimNode::kDataDirectory;
   result.peer_address = options.HostsMove()
                             ? absl::StrCat("0.0.0.0", kAddressTail)
@@ -132,12 +135,13 @@ server::InitialMember MemberOf(NodeNumber number) {
 // Members are destroyed from the last to the first: the server before what it
 // runs on.
 struct SimNode::Incarnation {
-  Incarnation(const NodeContext& context, SimComputer& computer)
+  Incarnation(const NodeContext& context, SimComputer& computer,
+              uint32_t feature_level)
       : hardware(computer.hardware()),
         network(NetworkOf(context, computer.number())),
         pki(&hardware.entropy),
         app({.server =
-                 OptionsOf(context, computer.number(),
+                 OptionsOf(context, computer.number(), feature_level,
                            MakeStream(context.seed, Stream::kOptions,
                                       computer.number(), computer.starts())),
              .etcd = EtcdOptionsOf(context.options)},
@@ -193,7 +197,8 @@ SimNode::SimNode(const NodeContext& context, NodeNumber number)
                  .seed = context.seed},
                 number),
       files_(computer_.files()),
-      address_(MemberOf(number).address) {
+      address_(MemberOf(number).address),
+      feature_level_(InitialFeatureLevel(context.options)) {
   MakeDataDirectory();
   computer_.TraceFiles();
 }
@@ -238,7 +243,8 @@ void SimNode::Start() {
   failed_ = false;
   last_seen_.reset();
   computer_.Start(context_.skipped);
-  incarnation_ = std::make_unique<Incarnation>(context_, computer_);
+  incarnation_ =
+      std::make_unique<Incarnation>(context_, computer_, feature_level_);
   incarnation_->host.SetAddress(server::HostOf(address_));
   incarnation_->server.Start(
       [this](const absl::Status& status) { OnStarted(status); },
@@ -297,6 +303,12 @@ void SimNode::OnFailed(const absl::Status& status) {
 void SimNode::Doom(absl::string_view what, const absl::Status& status,
                    bool runs) {
   failed_ = true;
+  // The operator upgrades a server that is too old for its cluster.
+  if (CodeOf(status) == ErrorCode::kConfigMismatch &&
+      server()->state().feature_level() > feature_level_) {
+    feature_level_ = kFeatureLevel;
+    return;
+  }
   // A disk that is full may keep a server from starting. One that runs waits.
   if (computer_.IsExplainedByDiskFault(status, /*waits_for_room=*/runs)) return;
   context_.findings.Report(

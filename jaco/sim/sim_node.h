@@ -82,6 +82,10 @@ class SimNode {
   const std::string& address() const { return address_; }
   void SetAddress(std::string address);
 
+  // The feature level of the installed build. Set it while the node is down.
+  uint32_t feature_level() const { return feature_level_; }
+  void SetFeatureLevel(uint32_t level) { feature_level_ = level; }
+
   // How often it was started.
   uint64_t starts() const { return computer_.starts(); }
 
@@ -186,6 +190,7 @@ class SimNode {
   bool failed_ = false;
   bool wiped_ = false;  // and not joined since
   std::string address_;
+  uint32_t feature_level_;
   raft::NodeId id_;
   std::optional<raft::Observation> last_seen_;
   std::unique_ptr<Incarnation> incarnation_;

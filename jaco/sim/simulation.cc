@@ -24,6 +24,8 @@
 #include "jaco/sim/jobs/job_workload.h"
 #include "jaco/sim/keys/integrity_workload.h"
 #include "jaco/sim/keys/key_workload.h"
+#include "jaco/sim/lifecycle/drill.h"
+#include "jaco/sim/lifecycle/rolling_upgrade.h"
 #include "jaco/sim/node_table.h"
 #include "jaco/sim/runner.h"
 #include "jaco/sim/store/bulk_workload.h"
@@ -81,6 +83,12 @@ class Simulation final : public Runner {
       extras_.push_back(api::NewApiWorkload(world_, scenario.operations,
                                             workload_.history()));
     }
+    if (scenario.options.upgrade_from > 0) {
+      upgrade_.emplace(world_, scenario.operations);
+    }
+    if (scenario.options.restore || scenario.options.idle_days > 0) {
+      drill_.emplace(world_, scenario.operations);
+    }
   }
 
   RunResult Run();
@@ -120,6 +128,8 @@ class Simulation final : public Runner {
   std::optional<JobWorkload> jobs_;
   std::optional<VariableWorkload> variables_;
   std::vector<std::unique_ptr<ExtraWorkload>> extras_;
+  std::optional<RollingUpgrade> upgrade_;
+  std::optional<Drill> drill_;
   Prng loss_;
   Loss lost_;
   // Who leads in which term, and since when.
@@ -139,6 +149,15 @@ RunResult Simulation::Run() {
                                    world_.findings());
     if (keys_.has_value()) keys_->CheckFinal();
   }
+  const bool passed = settled && !world_.findings().first().has_value();
+  Instant end = world_.now();
+  if (passed && drill_.has_value()) {
+    drill_->Run(last_event_);
+    const auto& violation = world_.findings().first();
+    liveness_ = violation.has_value() && violation->invariant == "liveness";
+    // The years that drills skip would distort the speed of a hunt.
+    if (violation.has_value()) end = drill_->now();
+  }
   // Servers that end with their world have not crashed.
   trace_.SetObserver(nullptr);
   std::optional<Violation> violation = world_.findings().first();
@@ -148,11 +167,9 @@ RunResult Simulation::Run() {
       .violation = std::move(violation),
       .liveness = liveness_,
       .events = trace_.events(),
-      .simulated = world_.now() - Instant(),
+      .simulated = end - Instant(),
       .hash = trace_.hash(),
-      .nodes = settled && !world_.findings().first().has_value()
-                   ? ""
-                   : DescribeNodes(world_),
+      .nodes = passed ? "" : DescribeNodes(world_),
       .calls = workload_.calls(),
       .operations = workload_.completed(),
       .committed = world_.checkers().committed().last().value(),
@@ -191,6 +208,7 @@ bool Simulation::RunUntil(Instant deadline, absl::string_view goal,
     if (integrity_.has_value()) integrity_->AfterEvent();
     if (jobs_.has_value()) jobs_->AfterEvent();
     if (variables_.has_value()) variables_->AfterEvent();
+    if (upgrade_.has_value()) upgrade_->AfterEvent();
     for (const auto& extra : extras_) extra->AfterEvent();
     if (findings.first().has_value()) return false;
   }
@@ -214,6 +232,8 @@ bool Simulation::RunLiveness() {
   if (jobs_.has_value()) jobs_->Finish();
   if (variables_.has_value()) variables_->Finish();
   for (const auto& extra : extras_) extra->Finish();
+  if (drill_.has_value()) drill_->Finish();
+  if (upgrade_.has_value() && !upgrade_->Complete(*this)) return false;
   return (!world_.options().lose_some || RunWithoutSome()) && GetWell() &&
          (!integrity_.has_value() || DivergenceIsRepaired());
 }

@@ -10,6 +10,7 @@
 #include "jaco/sim/env/sim_clock.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/frame_text.h"
+#include "jaco/sim/lifecycle/rolling_upgrade.h"
 
 namespace jaco::sim {
 namespace {
@@ -30,8 +31,9 @@ server::Founding MakeFounding(const SwarmOptions& options) {
   founding.time_unix_ms = absl::ToUnixMillis(SimClock::WallOrigin());
   for (int i = 1; i <= options.servers; ++i) {
     founding.members.push_back(MemberOf(static_cast<NodeNumber>(i)));
-    if (options.hosts > 0)
-      founding.members.back().feature_level = kFeatureLevel;
+    if (options.hosts > 0 || options.upgrade_from > 0) {
+      founding.members.back().feature_level = InitialFeatureLevel(options);
+    }
   }
   return founding;
 }
@@ -61,6 +63,7 @@ World::World(uint64_t seed, const SwarmOptions& options, Trace& trace)
   trace.SetFrameText(DescribeFrame);
   fabric_.SetSendObserver(
       [this](NodeNumber from, NodeNumber to, absl::string_view frame) {
+        if (frame_observer_ != nullptr) frame_observer_(from, to, frame);
         if (raft::IsShortMessage(frame)) {
           OnSend(from, to, frame);
         } else if (raft::IsSnapshotFrame(frame)) {

@@ -117,6 +117,10 @@ class World : SimJoinPeer::Place {
   void SetOccasionObserver(OccasionObserver observer) {
     occasion_observer_ = std::move(observer);
   }
+  // Called with every frame that a server sends.
+  void SetFrameObserver(Fabric::SendObserver observer) {
+    frame_observer_ = std::move(observer);
+  }
   // Called after a node went down: its callbacks will not run.
   void SetDownObserver(absl::AnyInvocable<void(NodeNumber)> observer) {
     down_observer_ = std::move(observer);
@@ -139,6 +143,8 @@ class World : SimJoinPeer::Place {
   uint64_t wipes() const { return wipes_; }
   // How often time was skipped.
   uint64_t skips() const { return skips_; }
+  // How far that has put the calendar ahead of now().
+  Duration skipped() const { return skipped_; }
   // Snapshots that followers took over from a leader.
   uint64_t installs() const { return installs_; }
   // How often a node was seen to hold one.
@@ -190,6 +196,7 @@ class World : SimJoinPeer::Place {
   Trace& trace_;
   EventQueue queue_;
   Fabric fabric_;
+  Fabric::SendObserver frame_observer_;
   Findings findings_;
   SimJoinPeer join_peer_;
   SimTls tls_;

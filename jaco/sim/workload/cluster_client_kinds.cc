@@ -2,6 +2,9 @@
 
 #include "jaco/sim/dns/dns_workload.h"
 #include "jaco/sim/etcd_wire/etcd_wire_workload.h"
+#include "jaco/sim/lifecycle/backup_client.h"
+#include "jaco/sim/lifecycle/drill.h"
+#include "jaco/sim/lifecycle/rolling_upgrade.h"
 
 namespace jaco::sim {
 namespace {
@@ -124,6 +127,9 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
                    {"api-events", 7},
                    {"api-task-log", 3 * job_reads},
                    {"api-server-log", 1}}};
+  upgrades = UpgradeClientKind(options);
+  backups = BackupClientKind(options);
+  drill = DrillClientKind(options);
 }
 
 std::vector<Operation> DrawClusterOperations(uint64_t seed,
