@@ -53,15 +53,16 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
   lockers = {"lockers", kLockers * with_keys, pause, {{"lock"}}};
   watchers = {"watchers", kWatchers * with_keys, kWatch, {{"watch"}}};
   const int with_jobs = options.hosts > 0 ? 1 : 0;
+  const uint64_t with_files = options.job_files ? 1 : 0;
   jobs = {"jobs",
           with_jobs,
-          Milliseconds(350),
+          Milliseconds(options.job_files ? 250 : 350),
           {{"job-run", 40},
            {"job-stop", 6},
            {"job-evaluate", 2},
            {"job-revert", 3},
            {"job-scale", 3},
-           {"job-dispatch", 3},
+           {"job-dispatch", 3 + 5 * with_files},
            {"job-steer", 12},
            {"job-configure", 2},
            {"job-key", 5},
@@ -69,11 +70,18 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
            {"job-watch", 8},
            {"task-move", 5},
            {"task-logs", 8},
-           {"task-restart", 3},
+           {"task-restart", 3 + 3 * with_files},
            {"host-drain", 5},
            {"host-undrain", 10},
            {"host-eligibility", 4},
-           {"host-purge", 1}}};
+           {"host-purge", 1},
+           {"host-evaluate", with_files},
+           {"job-stable", 2 * with_files},
+           {"job-draft", 2 * with_files},
+           {"job-invalid", 8 * with_files},
+           {"job-calendar", 6 * with_files},
+           {"job-app-key", 20 * with_files},
+           {"task-signal", 3 * with_files}}};
   mishaps = {"mishaps",
              with_jobs,
              Milliseconds(1500),
