@@ -3,14 +3,18 @@
 #include <limits>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
+#include "jaco/env/processes.h"
+#include "jaco/jobs/agent/servers.h"
 #include "jaco/sim/env/sim_clock.h"
 #include "jaco/sim/env/sim_computer.h"
 #include "jaco/sim/env/sim_disk.h"
 #include "jaco/sim/env/sim_entropy.h"
 #include "jaco/sim/env/sim_event_loop.h"
 #include "jaco/sim/env/stream.h"
+#include "jaco/sim/jobs/agent/agent_monitor.h"
 
 namespace jaco::sim {
 namespace {
@@ -36,13 +40,21 @@ struct AgentHost::Incarnation {
         entropy(prng.Next()),
         logger(host.world_.trace(), kWorld),
         processes(host.supervisors_, loop, Prng(prng.Next())),
-        agent(host.options_, {.clock = &clock,
-                              .loop = &loop,
-                              .disk = &disk,
-                              .entropy = &entropy,
-                              .logger = &logger,
-                              .processes = &processes,
-                              .servers = &host.route_}) {}
+        agent(host.options_,
+              {.clock = &clock,
+               .loop = &loop,
+               .disk = &disk,
+               .entropy = &entropy,
+               .logger = &logger,
+               .processes = host.monitor_ != nullptr
+                                ? static_cast<env::Processes*>(host.monitor_)
+                                : &processes,
+               .servers = host.monitor_ != nullptr
+                              ? static_cast<agent::Servers*>(host.monitor_)
+                              : &host.route_}) {
+    if (host.monitor_ != nullptr)
+      host.monitor_->OnAgentStart(clock, processes, host.route_);
+  }
 
   SimClock clock;
   SimEventLoop loop;
@@ -55,10 +67,11 @@ struct AgentHost::Incarnation {
 
 AgentHost::AgentHost(World& world, ProcessObserver& processes,
                      PollObserver& polls, uint32_t number,
-                     agent::AgentOptions options)
+                     agent::AgentOptions options, AgentMonitor* monitor)
     : world_(world),
       number_(number),
       options_(std::move(options)),
+      monitor_(monitor),
       owner_(world.queue().NewOwner()),
       files_(StreamOfHost(world, number, 0)),
       supervisors_(world.queue(), processes),
@@ -99,6 +112,7 @@ void AgentHost::Start() {
 
 void AgentHost::Stop(Outage outage) {
   world_.queue().CancelAll(owner_);
+  if (monitor_ != nullptr) monitor_->OnAgentExit();
   incarnation_.reset();
   route_.HangUp();
   files_.FailAt(std::numeric_limits<uint64_t>::max(),
@@ -109,6 +123,7 @@ void AgentHost::Stop(Outage outage) {
   files_.Crash(prng);
   if (outage == Outage::kPower) return;
   supervisors_.Wipe();
+  if (monitor_ != nullptr) monitor_->OnDiskLost();
   files_.Replace();
   MakeDirectory();
 }
@@ -121,6 +136,7 @@ void AgentHost::Interrupt(Outage outage, Duration down_for) {
 
 void AgentHost::FailDisk(uint64_t operations) {
   disk_may_fail_ = true;
+  if (monitor_ != nullptr) monitor_->OnDiskFault();
   files_.FailAt(files_.operations() + operations,
                 SimFileSystem::Fault::kNoSpace);
 }

@@ -10,6 +10,7 @@
 
 #include "jaco/jobs/agent/agent.h"
 #include "jaco/sim/env/sim_file_system.h"
+#include "jaco/sim/jobs/agent/agent_monitor.h"
 #include "jaco/sim/jobs/agent_route.h"
 #include "jaco/sim/jobs/sim_processes.h"
 #include "jaco/sim/world.h"
@@ -25,9 +26,12 @@ class AgentHost {
   };
 
   // `world`, `processes` and `polls` must outlive the host. The agent is not
-  // started yet. `number` starts at 1 and selects the host's random streams.
+  // started yet. `number` starts at 1 and selects the host's random streams. If
+  // there is a
+  // `monitor`, it must outlive the host too.
   AgentHost(World& world, ProcessObserver& processes, PollObserver& polls,
-            uint32_t number, agent::AgentOptions options);
+            uint32_t number, agent::AgentOptions options,
+            AgentMonitor* monitor = nullptr);
   ~AgentHost();
   AgentHost(const AgentHost&) = delete;
   AgentHost& operator=(const AgentHost&) = delete;
@@ -56,6 +60,7 @@ class AgentHost {
   World& world_;
   const uint32_t number_;
   const agent::AgentOptions options_;
+  AgentMonitor* const monitor_;
   const EventOwner owner_;
   SimFileSystem files_;
   Supervisors supervisors_;

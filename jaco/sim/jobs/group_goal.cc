@@ -4,12 +4,15 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/sim/jobs/deployment_rules.h"
+#include "jaco/sim/jobs/models/job_models.h"
+#include "jaco/sim/jobs/models/node_conditions.h"
+#include "jaco/sim/jobs/models/slot_model.h"
 
 namespace jaco::sim {
 namespace {
@@ -25,26 +28,21 @@ struct Need {
   const jobs::Host* only = nullptr;
 };
 
-bool HasConstraint(const jobs::Group& group, absl::string_view operand) {
-  return std::any_of(
-      group.constraints().begin(), group.constraints().end(),
-      [operand](const auto& one) { return one.operand() == operand; });
-}
-
-// Returns true if the host's rack already has the two allocations that the
-// generated distinct_property constraint allows.
-bool IsRackFull(const jobs::JobTables& tables, const jobs::Host& host,
-                const jobs::Job& job, const jobs::Group& group,
-                const Allocation* leaving) {
+// Returns true if another allocation on `host` would exceed the limit.
+bool IsLimitReached(const jobs::JobTables& tables, const jobs::Host& host,
+                    const jobs::Job& job, const jobs::Group& group,
+                    const DistinctLimit& limit, const Allocation* leaving) {
   int count = 0;
   for (const Allocation* other : tables.AllocationsOf(job.id())) {
-    if (other == leaving || other->group() != group.name() ||
+    if (other == leaving ||
+        (!limit.whole_job && other->group() != group.name()) ||
         !jobs::IsLive(*other))
       continue;
-    const jobs::HostFacts& facts = tables.FindHost(other->host_id())->facts();
-    count += facts.meta(0).value() == host.facts().meta(0).value() ? 1 : 0;
+    if (NodeProperty(limit.attribute, *tables.FindHost(other->host_id())) ==
+        NodeProperty(limit.attribute, host))
+      ++count;
   }
-  return count >= 2;
+  return count >= limit.limit;
 }
 
 // Returns true if `host` has capacity for `need`. If `preempts` is set,
@@ -57,19 +55,19 @@ bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
   if (host.down_index() != 0 || host.ineligible() || !Meets(job, group, host))
     return false;
   if (need.only != nullptr && need.only != &host) return false;
-  if (HasConstraint(group, jobs::kDistinctProperty) &&
-      IsRackFull(tables, host, job, group, need.leaving)) {
-    return false;
+  const Allocation* gone =
+      !preempts || need.only != nullptr ? need.leaving : nullptr;
+  for (const DistinctLimit& limit : DistinctLimitsOf(job, group)) {
+    if (IsLimitReached(tables, host, job, group, limit,
+                       limit.attribute.empty() ? gone : need.leaving))
+      return false;
   }
   jobs::Resources sum = jobs::ResourcesOf(group);
   for (const auto& [id, other] : tables.allocations()) {
     if (other.host_id() != host.id() || jobs::IsFinished(other)) continue;
-    if (&other == need.leaving && (!preempts || need.only != nullptr)) continue;
+    if (&other == gone) continue;
     if (preempts && jobs::MayPreempt(tables, job, other)) continue;
-    if (HasConstraint(group, jobs::kDistinctHosts) &&
-        other.job_id() == job.id() && other.group() == name) {
-      return false;
-    }
+    sum.set_disk_mb(sum.disk_mb() + other.resources().disk_mb());
     sum.set_cpu_mhz(sum.cpu_mhz() + other.resources().cpu_mhz());
     sum.set_memory_mb(sum.memory_mb() + other.resources().memory_mb());
     for (const jobs::Port& wanted : group.ports()) {
@@ -78,7 +76,8 @@ bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
       }
     }
   }
-  return sum.cpu_mhz() <= host.facts().capacity().cpu_mhz() &&
+  return sum.disk_mb() <= host.facts().capacity().disk_mb() &&
+         sum.cpu_mhz() <= host.facts().capacity().cpu_mhz() &&
          sum.memory_mb() <= host.facts().capacity().memory_mb();
 }
 
@@ -192,10 +191,7 @@ class GroupGoal {
       NoteVerdict(*newest);
       const jobs::ReschedulePolicy& policy =
           tables_.GroupOf(*newest).reschedule();
-      const auto had = std::count_if(
-          newest->reschedules().begin(), newest->reschedules().end(),
-          [](const jobs::Reschedule& event) { return !event.of_move(); });
-      if (!policy.unlimited() && had >= policy.attempts()) {
+      if (!PredictRescheduleDelay(policy, *newest).has_value()) {
         given_up_ += IsCurrent(*newest) && !newest->canary() ? 1 : 0;
         return;
       }
@@ -238,7 +234,11 @@ class GroupGoal {
   void LookAtBalance() {
     if (active_ != nullptr || held_back_ != nullptr ||
         tables_.config().binpack() || !group_.affinities().empty() ||
-        !group_.spreads().empty()) {
+        !group_.spreads().empty() || !version_.job().affinities().empty() ||
+        !version_.job().spreads().empty() ||
+        absl::c_any_of(group_.tasks(), [](const jobs::Task& task) {
+          return !task.affinities().empty();
+        })) {
       return;
     }
     const auto count_on = [this](const std::string& host_id) {
@@ -281,12 +281,11 @@ class GroupGoal {
 
 bool Meets(const jobs::Job& job, const jobs::Group& group,
            const jobs::Host& host) {
-  const std::string& datacenter = job.datacenters(0);
-  return (datacenter == "*" || datacenter == host.facts().datacenter()) &&
-         std::all_of(group.constraints().begin(), group.constraints().end(),
-                     [&host](const jobs::Constraint& constraint) {
-                       return jobs::Holds(constraint, host);
-                     });
+  return MeetsConstraints(job, group, host) &&
+         absl::c_all_of(group.tasks(), [&host](const jobs::Task& task) {
+           return jobs::FindValue(host.facts().attributes(),
+                                  "driver." + task.driver()) != nullptr;
+         });
 }
 
 GroupGoalResult CheckGroupGoal(const jobs::JobTables& tables,

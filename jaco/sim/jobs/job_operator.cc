@@ -14,7 +14,10 @@
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/sim/jobs/agent/template_model.h"
+#include "jaco/sim/jobs/files/draw_from.h"
 #include "jaco/sim/jobs/job_tracks.h"
+#include "jaco/sim/jobs/models/job_models.h"
 #include "jaco/sim/jobs/random_jobs.h"
 #include "jaco/sim/jobs/sim_processes.h"
 
@@ -131,16 +134,19 @@ void JobOperator::Do(const Operation& operation) {
   if (what == "job-watch") return Watch(prng);
   if (what == "task-logs" || what == "task-restart")
     return AgentRequest(what, prng);
-  if (std::optional<jobs::Command> command = CommandFor(what, prng)) {
+  if (what == "job-app-key") return ChangeAppKey(prng);
+  std::string id = DrawJobId(prng);
+  if (what == "job-dispatch") id = prng.Chance(3, 4) ? "param" : "cron";
+  if (std::optional<jobs::Command> command = CommandFor(what, id, prng)) {
     Change(*std::move(command), prng, kOperatorTries);
   }
 }
 
 std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
+                                                     const std::string& id,
                                                      Prng& prng) {
   jobs::Command command;
-  std::string id = DrawJobId(prng);
-  if (what == "job-dispatch") id = prng.Chance(3, 4) ? "param" : "cron";
+
   const jobs::JobVersion* current = tables_.FindCurrent(id);
   const jobs::Allocation* allocation = DrawRow(tables_.allocations(), prng);
   const jobs::Host* host = DrawRow(tables_.hosts(), prng);
@@ -171,6 +177,8 @@ std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
   } else if (what == "host-eligibility" && host != nullptr) {
     command.mutable_host_eligibility()->set_host_id(host->id());
     command.mutable_host_eligibility()->set_eligible(prng.Chance(3, 4));
+  } else if (what == "host-evaluate" && host != nullptr) {
+    command.mutable_host_evaluate()->set_host_id(host->id());
   } else if (what == "host-purge" && host != nullptr) {
     command.mutable_host_purge()->set_host_id(host->id());
   } else {
@@ -308,6 +316,62 @@ void JobOperator::ReadConfig() {
           config_ = found->kvs(0).value();
         });
   });
+}
+
+void JobOperator::WriteKey(NodeNumber server, std::string key,
+                           std::optional<std::string> value) {
+  if (!WithKeys()) return;
+  kv::Command command;
+  if (value.has_value()) {
+    command.mutable_put()->set_key(std::move(key));
+    command.mutable_put()->set_value(*std::move(value));
+  } else {
+    command.mutable_delete_range()->set_key(std::move(key));
+  }
+  At(server, [this, server, command](server::Jobs& /*jobs*/) {
+    world_.node(server).server()->keys().Write(command, [](const auto&) {});
+  });
+}
+
+void JobOperator::ChangeAppKey(Prng& prng) {
+  const std::string key = DrawWord(
+      {"app/a", "app/a", "app/b", "app/b", kNumberKey, "app/sub/c", "apple"},
+      prng);
+  std::optional<std::string> value;
+  if (prng.Chance(4, 5)) value = DrawWord({"", "1", "2", "3", "x"}, prng);
+  WriteKey(DrawServer(prng), key, value);
+}
+
+void JobOperator::RepairKeys() {
+  if (!WithKeys()) return;
+  const NodeNumber server = world_.Leader();
+  At(server, [this, server](server::Jobs& /*jobs*/) {
+    etcdserverpb::RangeRequest range;
+    range.set_key(kAppKeyPrefix);
+    range.set_range_end(absl::StrCat(kConfigKey, "0"));
+    world_.node(server).server()->keys().Range(
+        std::move(range), [this, server](const auto& found) {
+          if (!found.ok()) return;
+          keys_.clear();
+          for (const auto& pair : found->kvs())
+            keys_[pair.key()] = pair.value();
+          for (const char* key : {"app/a", kNumberKey, kConfigKey}) {
+            if (keys_.contains(key) && keys_[key] != "x") continue;
+            DisarmAlarms(server);
+            WriteKey(server, key, absl::StrCat(++configs_));
+          }
+        });
+  });
+}
+
+void JobOperator::RescheduleSystemJobs() {
+  for (const jobs::Evaluation* delayed : tables_.index().delayed) {
+    if (delayed->job_type() != jobs::JOB_TYPE_SYSTEM) continue;
+    jobs::Command command;
+    command.mutable_job_evaluate()->set_job_id(delayed->job_id());
+    command.mutable_job_evaluate()->set_force_reschedule(true);
+    Change(std::move(command), Prng(0), /*tries=*/0);
+  }
 }
 
 void JobOperator::StopLaunches() {

@@ -4,6 +4,7 @@
 #define JACO_SIM_JOBS_JOB_OPERATOR_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -13,6 +14,7 @@
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/jobs/job_tracks.h"
+#include "jaco/sim/jobs/models/job_models.h"
 #include "jaco/sim/jobs/process_rules.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
@@ -37,6 +39,13 @@ class JobOperator {
   JobOperator& operator=(const JobOperator&) = delete;
 
   void Do(const Operation& operation);
+  // Returns a random command for an operation, or nullopt if the operation has
+  // no target. A command about a job is about the job `id`.
+  std::optional<jobs::Command> CommandFor(const std::string& what,
+                                          const std::string& id, Prng& prng);
+  // Returns true if the operator may write keys. The key-value checkers assume
+  // that their own clients are the only writers.
+  bool WithKeys() const { return !world_.options().keys; }
 
   // StopLaunches and the five functions after it send their requests to the
   // leader once, without retries.
@@ -52,17 +61,24 @@ class JobOperator {
   // missing.
   void ReadConfig();
   const std::optional<std::string>& config() const { return config_; }
+  // Reads all keys that the templates of job files use into keys(), and
+  // rewrites those that keep tasks from starting.
+  void RepairKeys();
+  const std::map<std::string, std::string>& keys() const { return keys_; }
+  // Skips the reschedule delays of system jobs, which a job file cannot
+  // shorten.
+  void RescheduleSystemJobs();
 
  private:
   using Call = absl::AnyInvocable<void(server::Jobs&)>;
 
-  std::optional<jobs::Command> CommandFor(const std::string& what, Prng& prng);
   void Change(jobs::Command command, Prng prng, int tries);
   void WriteConfig(NodeNumber server);
   void DisarmAlarms(NodeNumber server);
-  // Returns true if the operator may write keys. The key-value checkers assume
-  // that their own clients are the only writers.
-  bool WithKeys() const { return !world_.options().keys; }
+  // Deletes the key if there is no value.
+  void WriteKey(NodeNumber server, std::string key,
+                std::optional<std::string> value);
+  void ChangeAppKey(Prng& prng);
   void AgentRequest(const std::string& what, Prng& prng);
   void Watch(Prng& prng);
   // Runs `call` in an event of `server`, if that server is up.
@@ -76,6 +92,7 @@ class JobOperator {
   const EventOwner owner_;
   uint64_t configs_ = 0;  // Count of values written, which makes each unique.
   std::optional<std::string> config_;
+  std::map<std::string, std::string> keys_;
 };
 
 }  // namespace jaco::sim

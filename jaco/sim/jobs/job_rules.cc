@@ -5,10 +5,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/sim/jobs/job_rows.h"
+#include "jaco/sim/jobs/models/job_models.h"
 
 namespace jaco::sim {
 namespace {
@@ -23,6 +25,7 @@ bool Runs(const Allocation& allocation) {
 // The total resources used by the allocations of one host.
 struct HostUsage {
   void Add(const Allocation& allocation) {
+    allocations.push_back(allocation.id());
     cpu_mhz += allocation.resources().cpu_mhz();
     memory_mb += allocation.resources().memory_mb();
     for (const jobs::Port& port : allocation.ports()) {
@@ -33,6 +36,7 @@ struct HostUsage {
   uint64_t cpu_mhz = 0;
   uint64_t memory_mb = 0;
   std::set<uint32_t> ports;
+  std::vector<absl::string_view> allocations;
   bool clash = false;
 };
 
@@ -136,14 +140,15 @@ void JobRules::OnPlaced(const jobs::JobTables& tables,
   }
 }
 
-// Checks the reschedule policy. The workload's reschedule intervals are longer
-// than any run, so the count of attempts never resets.
+// Checks the reschedule policy. The count of attempts never resets if the
+// interval is longer than any run. The slot model checks shorter intervals.
 void JobRules::OnRescheduled(const jobs::JobTables& tables,
                              const Allocation& placed) {
   if (tables.FindEvaluation(placed.evaluation_id())->force_reschedule()) return;
   const jobs::ReschedulePolicy& policy = tables.GroupOf(placed).reschedule();
   const uint32_t count = ++reschedules_[TurnOf(placed)];
-  if (!policy.unlimited() && count > policy.attempts()) {
+  if (!policy.unlimited() && count > policy.attempts() &&
+      Nanoseconds(policy.interval_ns()) > Seconds(3600)) {
     Fail("job_reschedule", placed, "exceeds the allowed number of reschedules");
   }
   const int64_t waited_ms =
@@ -254,8 +259,13 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
         continue;
       }
       findings_.Report(
-          "job_fit", absl::StrCat(host.facts().name(),
-                                  " is over capacity or assigns a port twice"));
+          "job_fit",
+          absl::StrCat(
+              host.facts().name(),
+              burden->clash ? " assigns a port twice" : " is over capacity",
+              ": ", burden->cpu_mhz, " of ", capacity.cpu_mhz(), " MHz and ",
+              burden->memory_mb, " of ", capacity.memory_mb(),
+              " MB are used by ", absl::StrJoin(burden->allocations, ", ")));
     }
     if (taken_mb[id] != tables.IndexOfHost(id).used.memory_mb) {
       findings_.Report(

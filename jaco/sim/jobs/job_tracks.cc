@@ -1,32 +1,21 @@
 #include "jaco/sim/jobs/job_tracks.h"
 
-#include <cstddef>
 #include <set>
-#include <string>
-#include <utility>
-#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "absl/types/span.h"
-#include "jaco/fsm/row_set.h"
-#include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
-#include "jaco/jobs/state/job_tables.h"
-#include "jaco/sim/checkers/findings.h"
-#include "jaco/sim/env/event.h"
 
 namespace jaco::sim {
 namespace {
 
-constexpr size_t kChangesPerObject = 6;
+constexpr size_t kChangesPerObject = 4;
 constexpr size_t kEvidenceLinesMax = 14;
 
 // Turns "STOP_REASON_NOT_NEEDED" into "not_needed".

@@ -1,9 +1,12 @@
 #include "jaco/sim/jobs/job_workload.h"
 
+#include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "jaco/app/state_resources.h"
@@ -16,14 +19,19 @@
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/checkers/state_limits.h"
 #include "jaco/sim/env/stream.h"
+#include "jaco/sim/jobs/agent/agent_monitor.h"
 #include "jaco/sim/jobs/agent_host.h"
 #include "jaco/sim/jobs/agent_route.h"
+#include "jaco/sim/jobs/http/file_operator.h"
 #include "jaco/sim/jobs/job_goals.h"
 #include "jaco/sim/jobs/job_operator.h"
 #include "jaco/sim/jobs/job_rows.h"
 #include "jaco/sim/jobs/job_rules.h"
 #include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/jobs/job_tracks.h"
+#include "jaco/sim/jobs/models/job_models.h"
+#include "jaco/sim/jobs/models/node_conditions.h"
+#include "jaco/sim/jobs/outage_drill.h"
 #include "jaco/sim/jobs/process_rules.h"
 #include "jaco/sim/jobs/random_jobs.h"
 #include "jaco/sim/jobs/service_rules.h"
@@ -58,6 +66,10 @@ agent::AgentOptions DrawAgent(const World& world, uint32_t number) {
   }
   options.token = std::string(AgentRoute::kToken);
   options.ended_kept = prng.Between(0, 4);
+  if (world.options().job_files) {
+    AddNodeAttributes(number, options.facts);
+    options.task_env = {"MODE=agent"};
+  }
   return options;
 }
 
@@ -79,21 +91,30 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
         [this](raft::LogIndex index, absl::Span<const fsm::RowChange> changes) {
           OnChanges(index.value(), changes);
         });
+    if (world.options().job_files) {
+      models_.emplace(world, tables(), ClocksAreRight(world.options()));
+      file_operator_.emplace(world, *models_, operator_, processes_);
+    }
     for (int i = 1; i <= world.options().hosts; ++i) {
+      const agent::AgentOptions agent = DrawAgent(world, i);
+      AgentMonitor* monitor =
+          models_.has_value()
+              ? &monitors_.emplace_back(world.findings(), *models_, agent.facts)
+              : nullptr;
       hosts_.push_back(std::make_unique<AgentHost>(
           world, static_cast<ProcessObserver&>(*this),
-          static_cast<PollObserver&>(*this), i, DrawAgent(world, i)));
+          static_cast<PollObserver&>(*this), i, agent, monitor));
       hosts_.back()->Start();
     }
+    if (models_.has_value() && programs_.Chance(1, 4))
+      drill_.emplace(world, tables(), *hosts_[programs_.Below(hosts_.size())]);
     const ClusterClientKinds trades(world.options());
     for (const Operation& operation : operations) {
       const bool is_fault = trades.mishaps.Includes(operation.what);
       if (!is_fault && !trades.jobs.Includes(operation.what)) continue;
-      world.queue().Schedule(operation.at, owner_, {EventKind::kClient},
-                             [this, operation, is_fault] {
-                               is_fault ? Strike(operation)
-                                        : operator_.Do(operation);
-                             });
+      world.queue().Schedule(
+          operation.at, owner_, {EventKind::kClient},
+          [this, operation, is_fault] { Do(operation, is_fault); });
     }
   }
   ~Impl() override { world_.queue().CancelAll(owner_); }
@@ -102,17 +123,21 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     const CommittedLog& log = world_.checkers().committed();
     while (state_.applied() < log.last()) {
       const raft::Entry& entry = *log.At(state_.applied().Next()).entry;
-      if (entry.kind != raft::EntryKind::kCommand ||
-          !state_.Apply(entry.id.index, entry.data).ok()) {
-        state_.AdvanceTo(entry.id.index);
-      }
+      absl::StatusOr<fsm::ApplyResult> result;
+      if (entry.kind == raft::EntryKind::kCommand)
+        result = state_.Apply(entry.id.index, entry.data);
+      if (!result.ok()) state_.AdvanceTo(entry.id.index);
       state_.TakeRowEdits();
+      if (!models_.has_value()) continue;
+      models_->OnEntry(entry, result.ok() ? &*result : nullptr,
+                       last_change_ == entry.id.index.value());
     }
   }
 
   void Finish() {
     world_.queue().CancelAll(owner_);
     healed_ = true;
+    if (file_operator_.has_value()) file_operator_->Finish();
     for (const auto& host : hosts_) host->Heal();
   }
 
@@ -134,6 +159,11 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   }
 
   std::string WhyNotConverged() {
+    if (models_.has_value() && world_.now() >= next_repair_) {
+      next_repair_ = world_.now() + Seconds(1);
+      operator_.RepairKeys();
+      operator_.RescheduleSystemJobs();
+    }
     if (std::string why = WhyStillLaunching(); !why.empty()) return why;
     if (services_.NeedsConfig()) operator_.ReadConfig();
     std::set<std::string> with_agent;
@@ -150,11 +180,17 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     }
     std::string unmet = UnmetGoal(tables());
     if (unmet.empty()) unmet = processes_.Mismatch();
+    for (const AgentMonitor& monitor : monitors_) {
+      if (unmet.empty()) unmet = monitor.StaleInput(operator_.keys());
+    }
     return unmet.empty() ? services_.Mismatch(operator_.config().value_or(""))
                          : unmet;
   }
 
   std::string WhyNotDrained() {
+    if (drill_.has_value()) {
+      if (std::string why = drill_->WhyNotDone(); !why.empty()) return why;
+    }
     for (const auto& [id, one] : tables().allocations()) {
       if (canarys_host_.empty() && one.canary() && jobs::IsLive(one)) {
         canarys_host_ = one.host_id();
@@ -192,7 +228,15 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     return state_.Get<fsm::JobState>().tables();
   }
 
+  void Do(const Operation& operation, bool is_fault) {
+    if (file_operator_.has_value() && file_operator_->Skips(operation)) return;
+    if (is_fault) return Strike(operation);
+    file_operator_.has_value() ? file_operator_->Do(operation)
+                               : operator_.Do(operation);
+  }
+
   void OnChanges(uint64_t index, absl::Span<const fsm::RowChange> changes) {
+    last_change_ = index;
     tracks_.OnChanges(changes);
     rules_.OnEntry(tables(), index, changes);
     for (const fsm::RowChange& change : changes) {
@@ -287,8 +331,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   }
 
   void OnWrite(const env::ProcessId& id, const env::TaskFile& file) override {
-    services_.At(id).file = file;
-    services_.At(id).has_read_it = false;
+    services_.OnWrite(id, file);
   }
 
   void OnSignal(const env::ProcessId& id) override {
@@ -319,7 +362,14 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   ServiceRules services_;
   JobTracks tracks_;
   JobOperator operator_;
+  // The next four members are used only with job files.
+  std::optional<JobModels> models_;
+  std::optional<FileOperator> file_operator_;
+  std::deque<AgentMonitor> monitors_;
+  std::optional<OutageDrill> drill_;
   std::vector<std::unique_ptr<AgentHost>> hosts_;
+  uint64_t last_change_ = 0;
+  Instant next_repair_;
   std::set<std::string> down_;  // IDs of the hosts that are down.
   std::map<std::string, int64_t>
       launched_;  // The last launch time of each job when the faults stopped.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/jobs/model/facts.h"
@@ -10,12 +11,18 @@
 namespace jaco::sim {
 namespace {
 
-// A generated group has at most one check and one template, both on its first
-// task.
-const jobs::Check* CheckOf(const jobs::Group& group) {
-  if (group.services().empty() || group.services(0).checks().empty())
-    return nullptr;
-  return &group.services(0).checks(0);
+bool HasCheckWithLimit(const jobs::Group& group, uint32_t at_least) {
+  return absl::c_any_of(group.services(), [&](const jobs::Service& service) {
+    return absl::c_any_of(service.checks(), [&](const jobs::Check& check) {
+      return check.restart_limit() >= at_least;
+    });
+  });
+}
+
+// These rules follow only the first template of the first task, and only if it
+// has one of these destinations. RunnerModel checks all templates.
+bool IsFollowedTemplate(const std::string& path) {
+  return path == kConfigKey || path == kWatchedService;
 }
 
 const jobs::Template* TemplateOf(const jobs::Group& group) {
@@ -34,7 +41,18 @@ void ServiceRules::Fail(absl::string_view invariant,
 void ServiceRules::OnAllocation(const jobs::Allocation& allocation,
                                 Instant now) {
   if (!jobs::IsLive(allocation)) withdrawn_.try_emplace(allocation.id(), now);
-  if (allocation.healthy() && CheckOf(tables_.GroupOf(allocation)) != nullptr &&
+  const jobs::Group& group = tables_.GroupOf(allocation);
+  if (group.update().health_check() == jobs::HEALTH_CHECK_TASK_STATES ||
+      group.migrate().health_check() == jobs::HEALTH_CHECK_TASK_STATES)
+    ignored_checks_.insert(allocation.id());
+  for (const jobs::Task& task : group.tasks()) {
+    for (const jobs::Template& one : task.templates()) {
+      if (!IsFollowedTemplate(one.destination()))
+        processes_.AllowStops(allocation.id());
+    }
+  }
+  if (allocation.healthy() && HasCheckWithLimit(group, 0) &&
+      !ignored_checks_.contains(allocation.id()) &&
       !has_passed_.contains(allocation.id())) {
     Fail("task_health", allocation.id(),
          "is healthy, but none of its checks has passed");
@@ -46,7 +64,8 @@ void ServiceRules::OnStart(const env::ProcessId& id,
   const ProcessRules::Task task(id.allocation, id.task);
   Process& process =
       running_[task] = {.program = spec.args.front(), .since = now};
-  if (!spec.files.empty()) process.file = spec.files.front();
+  if (!spec.files.empty() && IsFollowedTemplate(spec.files.front().path))
+    process.file = spec.files.front();
   const auto before = outdated_.extract(task);
   if (!before.empty() && before.mapped() == spec.files.front().bytes) {
     Fail("task_config", id.allocation,
@@ -74,11 +93,18 @@ bool ServiceRules::OnStop(const env::ProcessId& id, Instant now) {
   return false;
 }
 
+void ServiceRules::OnWrite(const env::ProcessId& id,
+                           const env::TaskFile& file) {
+  if (!IsFollowedTemplate(file.path)) return;
+  At(id).file = file;
+  At(id).has_read_it = false;
+}
+
 void ServiceRules::OnAnswer(const env::ProcessId& id, bool passed) {
   if (passed) has_passed_.insert(id.allocation);
   const jobs::Allocation* allocation = tables_.FindAllocation(id.allocation);
   if (!passed && allocation != nullptr &&
-      CheckOf(tables_.GroupOf(*allocation))->restart_limit() > 0) {
+      HasCheckWithLimit(tables_.GroupOf(*allocation), 1)) {
     processes_.AllowStops(id.allocation);
   }
 }

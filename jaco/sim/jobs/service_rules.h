@@ -13,6 +13,7 @@
 #include "jaco/env/processes.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/jobs/models/job_models.h"
 #include "jaco/sim/jobs/process_rules.h"
 
 namespace jaco::sim {
@@ -44,6 +45,7 @@ class ServiceRules {
   void OnEnd(const env::ProcessId& id) {
     running_.erase({id.allocation, id.task});
   }
+  void OnWrite(const env::ProcessId& id, const env::TaskFile& file);
   void OnAnswer(const env::ProcessId& id, bool passed);
   Process& At(const env::ProcessId& id) {
     return running_.at({id.allocation, id.task});
@@ -65,6 +67,8 @@ class ServiceRules {
   Findings& findings_;
   std::map<ProcessRules::Task, Process> running_;
   std::set<std::string> has_passed_;  // Allocations with a passed check.
+  // Allocations whose health has not always depended on their checks.
+  std::set<std::string> ignored_checks_;
   // When each allocation left the service catalog.
   std::map<std::string, Instant> withdrawn_;
   // The template output that each task had before its restart. The key never

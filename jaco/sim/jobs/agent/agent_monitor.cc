@@ -1,0 +1,313 @@
+#include "jaco/sim/jobs/agent/agent_monitor.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "jaco/base/check.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/model/command.pb.h"
+#include "jaco/sim/jobs/agent/launch_model.h"
+#include "jaco/sim/jobs/agent/template_model.h"
+#include "jaco/sim/jobs/models/job_entry.h"
+
+namespace jaco::sim {
+
+void AgentMonitor::OnAgentStart(const env::Clock& clock,
+                                env::Processes& processes,
+                                agent::Servers& servers) {
+  clock_ = &clock;
+  processes_ = &processes;
+  servers_ = &servers;
+}
+
+void AgentMonitor::OnAgentExit() {
+  if (session_.restored) {
+    ReadClock();
+    for (auto& [id, runner] : runners_) runner.OnAgentExit();
+  }
+  session_ = {};
+  view_.inputs.clear();
+  clock_ = nullptr;
+}
+
+void AgentMonitor::OnDiskFault() {
+  session_.disk_may_fail = true;
+  for (auto& [id, runner] : runners_) runner.LoseTrack();
+}
+
+// An agent makes its first call in the event in which it restores its records.
+void AgentMonitor::ReadClock() {
+  JACO_CHECK(clock_ != nullptr);
+  view_.now = clock_->Now();
+  view_.wall_ms = absl::ToUnixMillis(clock_->WallNow());
+  if (std::exchange(session_.restored, true)) return;
+  for (auto& [id, runner] : runners_) runner.OnAgentStart();
+}
+
+void AgentMonitor::BeforeInput() {
+  ReadClock();
+  for (auto& [id, runner] : runners_) {
+    runner.CheckDeadlines();
+    if (session_.registered && session_.free_to_report_since.has_value())
+      runner.CheckReported(*session_.free_to_report_since);
+  }
+}
+
+RunnerModel* AgentMonitor::ForOutput(const std::string& allocation) {
+  ReadClock();
+  const auto runner = runners_.find(allocation);
+  return runner == runners_.end() ? nullptr : &runner->second;
+}
+
+RunnerModel* AgentMonitor::ForInput(const std::string& allocation) {
+  RunnerModel* runner = ForOutput(allocation);
+  if (runner != nullptr) runner->CheckDeadlines();
+  return runner;
+}
+
+// ---- Servers.
+
+void AgentMonitor::Call(const agent::Destination& to,
+                        const jobs::AgentCall& call, Duration timeout,
+                        Done done) {
+  OnCall(call);
+  std::vector<uint64_t> marks(call.poll().marks().begin(),
+                              call.poll().marks().end());
+  servers_->Call(to, call, timeout,
+                 [this, kind = call.call_case(), host_id = call.host_id(),
+                  marks = std::move(marks), asked = view_.now,
+                  change = models_.last_change(), done = std::move(done)](
+                     absl::StatusOr<jobs::Work> work) mutable {
+                   BeforeInput();
+                   if (kind == jobs::AgentCall::kPoll)
+                     work.ok() ? OnWork(*work, marks, asked)
+                               : OnPollError(work.status(), host_id);
+                   if (kind == jobs::AgentCall::kResult)
+                     --session_.open_requests;
+                   if (kind == jobs::AgentCall::kReports && work.ok())
+                     session_.free_to_report_since = view_.now;
+                   if (kind == jobs::AgentCall::kLookup && work.ok())
+                     OnInputs(*work, change == models_.last_change());
+                   done(std::move(work));
+                 });
+}
+
+void AgentMonitor::OnCall(const jobs::AgentCall& call) {
+  ReadClock();
+  for (const jobs::Report& report : call.reports().reports()) {
+    session_.free_to_report_since.reset();
+    if (RunnerModel* runner = ForOutput(report.id())) runner->OnReport(report);
+  }
+  const auto expected = session_.expected_errors.extract(call.result().id());
+  if (!expected.empty() && expected.mapped() != call.result().error_code()) {
+    view_.findings.Report(
+        "task_signal",
+        absl::StrCat(view_.node.name(),
+                     " responds to a restart or signal with \"",
+                     call.result().error_code(), "\" instead of \"",
+                     expected.mapped(), "\""));
+  }
+  if (auto request = session_.requests.extract(call.result().id())) {
+    request.mapped().clear_id();
+    if (call.result().error_code().empty())
+      models_.OnCarriedOut(request.mapped());
+  }
+  if (!call.has_lookup()) return;
+  session_.last_lookup = view_.now;
+  const size_t dropped = std::erase_if(view_.inputs, [&](const auto& cached) {
+    return absl::c_none_of(
+        call.lookup().known(), [&](const jobs::Input& known) {
+          return known.mark() != 0 && known.kind() == cached.first.first &&
+                 known.name() == cached.first.second;
+        });
+  });
+  if (dropped == 0) return;
+  for (auto& [id, runner] : runners_) runner.OnInputs();
+}
+
+void AgentMonitor::OnWork(const jobs::Work& work,
+                          const std::vector<uint64_t>& marks, Instant asked) {
+  if (!std::exchange(session_.registered, true))
+    session_.free_to_report_since.reset();
+  for (const jobs::Assignment& assignment : work.assignments()) {
+    if (const std::string error = CheckAssignment(models_.tables(), assignment);
+        !error.empty()) {
+      view_.findings.Report("task_launch",
+                            absl::StrCat("the assignment of ", assignment.id(),
+                                         " is wrong: ", error));
+    }
+    RunnerModel& runner =
+        runners_.try_emplace(assignment.id(), view_, assignment).first->second;
+    if (runner.mark() != assignment.mark()) runner.OnAssignment(assignment);
+    if (session_.disk_may_fail) runner.LoseTrack();
+  }
+  std::set<absl::string_view> listed;
+  for (const jobs::Listed& one : work.listed()) listed.insert(one.id());
+  for (const auto& [id, runner] : runners_) {
+    if (work.unchanged() && absl::c_linear_search(marks, runner.mark()))
+      listed.insert(id);
+  }
+  const bool has_strays =
+      absl::c_any_of(session_.processes, [&](const env::ProcessId& id) {
+        return !listed.contains(id.allocation);
+      });
+  for (auto& [id, runner] : runners_) {
+    if (!listed.contains(id)) {
+      runner.OnAbandoned();
+    } else if (!has_strays || session_.confirmed.contains(id)) {
+      session_.confirmed.insert(id);
+      runner.OnConfirmed(asked);
+    }
+  }
+  for (const jobs::AgentRequest& request : work.agent_requests())
+    OnRequest(request);
+}
+
+void AgentMonitor::OnPollError(const absl::Status& error,
+                               const std::string& host_id) {
+  const ErrorCode code = CodeOf(error);
+  if ((code != ErrorCode::kNotFound && code != ErrorCode::kConflict) ||
+      !absl::StrContains(error.message(), host_id))
+    return;
+  session_.registered = false;
+  for (auto& [id, runner] : runners_) runner.OnAbandoned();
+}
+
+void AgentMonitor::OnRequest(const jobs::AgentRequest& request) {
+  // The agent reserves three calls, and queues the requests that have none.
+  const bool queued = ++session_.open_requests + 3 > kCallsMax;
+  session_.requests[request.id()] = request;
+  RunnerModel* runner = ForOutput(request.allocation_id());
+  if (runner == nullptr || request.has_log()) return;
+  if (queued) runner->LoseTrack();
+  const std::optional<std::string> error = runner->OnRequest(request);
+  if (error.has_value()) session_.expected_errors[request.id()] = *error;
+}
+
+void AgentMonitor::OnInputs(const jobs::Work& work, bool tables_unchanged) {
+  for (jobs::Input input : work.inputs()) {
+    for (jobs::Instance& instance : *input.mutable_instances()) {
+      instance.clear_id();
+      instance.clear_position();
+    }
+    if (tables_unchanged && input.kind() == jobs::Input::KIND_SERVICE) {
+      const std::string error = FieldDifferences(
+          PredictTemplateInput(input, models_.tables(), {}), input);
+      if (!error.empty())
+        view_.findings.Report(
+            "task_config",
+            absl::StrCat(view_.node.name(), " gets the wrong instances of ",
+                         input.name(), ": ", error));
+    }
+    if (!view_.inputs.insert_or_assign({input.kind(), input.name()}, input)
+             .second)
+      view_.inputs_replaced = view_.now;
+  }
+  if (work.inputs().empty()) return;
+  for (auto& [id, runner] : runners_) runner.OnInputs();
+}
+
+std::string AgentMonitor::StaleInput(
+    const std::map<std::string, std::string>& keys) const {
+  // An agent that needs no inputs drops them without a call.
+  if (view_.now - session_.last_lookup > Seconds(2)) return "";
+  for (const auto& [name, input] : view_.inputs) {
+    const std::string error = FieldDifferences(
+        PredictTemplateInput(input, models_.tables(), keys), input);
+    if (!error.empty())
+      return absl::StrCat(view_.node.name(), " has an old value of ",
+                          input.name(), ": ", error);
+  }
+  return "";
+}
+
+// ---- Processes.
+
+env::Processes::Observer AgentMonitor::Follow(const env::ProcessId& id,
+                                              Observer observer) {
+  session_.processes.insert(id);
+  return {.running =
+              [this, id, running = std::move(observer.running)]() mutable {
+                if (RunnerModel* runner = ForInput(id.allocation))
+                  runner->OnRunning(id.task);
+                running();
+              },
+          .ended =
+              [this, id,
+               ended = std::move(observer.ended)](env::ProcessEnd end) mutable {
+                session_.processes.erase(id);
+                if (RunnerModel* runner = ForInput(id.allocation))
+                  runner->OnEnded(id.task, end);
+                ended(std::move(end));
+              }};
+}
+
+void AgentMonitor::Start(const env::ProcessId& id, env::ProcessSpec spec,
+                         Observer observer) {
+  if (RunnerModel* runner = ForOutput(id.allocation))
+    runner->OnStart(id.task, spec);
+  processes_->Start(id, std::move(spec), Follow(id, std::move(observer)));
+}
+
+void AgentMonitor::Attach(const env::ProcessId& id, Observer observer) {
+  if (RunnerModel* runner = ForOutput(id.allocation)) runner->OnAttach(id.task);
+  processes_->Attach(id, Follow(id, std::move(observer)));
+}
+
+void AgentMonitor::Stop(const env::ProcessId& id,
+                        const env::StopPolicy& policy) {
+  if (RunnerModel* runner = ForOutput(id.allocation))
+    runner->OnStop(id.task, policy);
+  processes_->Stop(id, policy);
+}
+
+void AgentMonitor::Signal(const env::ProcessId& id, absl::string_view signal) {
+  if (RunnerModel* runner = ForOutput(id.allocation))
+    runner->OnSignal(id.task, signal);
+  processes_->Signal(id, signal);
+}
+
+void AgentMonitor::Renew(const env::ProcessId& id, Instant lease) {
+  if (RunnerModel* runner = ForOutput(id.allocation))
+    runner->OnRenew(id.task, lease);
+  processes_->Renew(id, lease);
+}
+
+void AgentMonitor::Write(const env::ProcessId& id,
+                         std::vector<env::TaskFile> files,
+                         absl::AnyInvocable<void(absl::Status)> done) {
+  if (RunnerModel* runner = ForOutput(id.allocation))
+    runner->OnWrite(id.task, files);
+  processes_->Write(
+      id, std::move(files),
+      [this, id, done = std::move(done)](absl::Status status) mutable {
+        if (RunnerModel* runner = ForInput(id.allocation))
+          runner->OnWritten(id.task);
+        done(std::move(status));
+      });
+}
+
+void AgentMonitor::Ask(const env::ProcessId& id, env::Probe probe,
+                       absl::AnyInvocable<void(env::ProbeResult)> done) {
+  if (RunnerModel* runner = ForOutput(id.allocation))
+    runner->OnProbe(id.task, probe);
+  const Duration timeout = probe.timeout;
+  processes_->Ask(id, std::move(probe),
+                  [this, id, timeout,
+                   done = std::move(done)](env::ProbeResult result) mutable {
+                    if (RunnerModel* runner = ForInput(id.allocation))
+                      runner->OnProbeResult(timeout, result.passed);
+                    done(std::move(result));
+                  });
+}
+
+// The agent may delete an allocation just before it handles a request for it.
+void AgentMonitor::Remove(absl::string_view allocation,
+                          absl::AnyInvocable<void()> done) {
+  runners_.erase(std::string(allocation));
+  session_.expected_errors.clear();
+  processes_->Remove(allocation, std::move(done));
+}
+
+}  // namespace jaco::sim

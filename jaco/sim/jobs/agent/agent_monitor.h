@@ -1,0 +1,114 @@
+// Sits between an agent and its servers and processes, and passes everything
+// that it sees to the models of the agent's allocations.
+
+#ifndef JACO_SIM_JOBS_AGENT_AGENT_MONITOR_H_
+#define JACO_SIM_JOBS_AGENT_AGENT_MONITOR_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/base/time.h"
+#include "jaco/env/clock.h"
+#include "jaco/env/processes.h"
+#include "jaco/jobs/agent/servers.h"
+#include "jaco/jobs/model/agent.pb.h"
+#include "jaco/jobs/model/rows.pb.h"
+#include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/jobs/agent/runner_model.h"
+#include "jaco/sim/jobs/models/job_models.h"
+
+namespace jaco::sim {
+
+// One monitor serves all runs of the agent of a node.
+class AgentMonitor final : public env::Processes, public agent::Servers {
+ public:
+  // `findings` and `models` must outlive the monitor.
+  AgentMonitor(Findings& findings, JobModels& models, jobs::HostFacts node)
+      : models_(models), view_{findings, std::move(node)} {}
+
+  // The arguments must be valid until OnAgentExit.
+  void OnAgentStart(const env::Clock& clock, env::Processes& processes,
+                    agent::Servers& servers);
+  void OnAgentExit();
+  void OnDiskLost() { runners_.clear(); }
+  // Called when a write of the current or the next run of the agent may fail.
+  void OnDiskFault();
+
+  // Describes a template input that differs from `keys` or the tables, or
+  // returns an empty string.
+  std::string StaleInput(const std::map<std::string, std::string>& keys) const;
+
+  void Call(const agent::Destination& to, const jobs::AgentCall& call,
+            Duration timeout, Done done) override;
+
+  std::string DirectoryOf(absl::string_view allocation) const override {
+    return processes_->DirectoryOf(allocation);
+  }
+  void Start(const env::ProcessId& id, env::ProcessSpec spec,
+             Observer observer) override;
+  void Attach(const env::ProcessId& id, Observer observer) override;
+  void Stop(const env::ProcessId& id, const env::StopPolicy& policy) override;
+  void Signal(const env::ProcessId& id, absl::string_view signal) override;
+  void Renew(const env::ProcessId& id, Instant lease) override;
+  void Write(const env::ProcessId& id, std::vector<env::TaskFile> files,
+             absl::AnyInvocable<void(absl::Status)> done) override;
+  void Ask(const env::ProcessId& id, env::Probe probe,
+           absl::AnyInvocable<void(env::ProbeResult)> done) override;
+  void ReadLog(
+      absl::string_view allocation, absl::string_view task, env::LogRange range,
+      absl::AnyInvocable<void(absl::StatusOr<env::LogPiece>)> done) override {
+    processes_->ReadLog(allocation, task, range, std::move(done));
+  }
+  void Remove(absl::string_view allocation,
+              absl::AnyInvocable<void()> done) override;
+
+ private:
+  // The state that ends with a run of the agent.
+  struct Session {
+    bool restored = false;
+    bool disk_may_fail = false;
+    bool registered = false;
+    std::set<env::ProcessId> processes;
+    std::set<std::string> confirmed;
+    std::map<uint64_t, std::string> expected_errors;  // By request.
+    std::map<uint64_t, jobs::AgentRequest> requests;
+    size_t open_requests = 0;
+    std::optional<Instant> free_to_report_since;
+    Instant last_lookup;
+  };
+
+  void ReadClock();
+  void BeforeInput();
+  // These return the allocation's model, or null if there is none.
+  RunnerModel* ForOutput(const std::string& allocation);
+  RunnerModel* ForInput(const std::string& allocation);
+  Observer Follow(const env::ProcessId& id, Observer observer);
+  void OnCall(const jobs::AgentCall& call);
+  void OnWork(const jobs::Work& work, const std::vector<uint64_t>& marks,
+              Instant asked);
+  void OnPollError(const absl::Status& error, const std::string& host_id);
+  void OnRequest(const jobs::AgentRequest& request);
+  void OnInputs(const jobs::Work& work, bool tables_unchanged);
+
+  JobModels& models_;
+  AgentView view_;
+  const env::Clock* clock_ = nullptr;
+  env::Processes* processes_ = nullptr;
+  agent::Servers* servers_ = nullptr;
+  Session session_;
+  std::map<std::string, RunnerModel> runners_;
+};
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_JOBS_AGENT_AGENT_MONITOR_H_

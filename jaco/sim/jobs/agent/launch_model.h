@@ -1,0 +1,42 @@
+// Predicts how an agent starts, checks and stops the process of a task. The
+// Check functions return the first difference, or an empty string.
+
+#ifndef JACO_SIM_JOBS_AGENT_LAUNCH_MODEL_H_
+#define JACO_SIM_JOBS_AGENT_LAUNCH_MODEL_H_
+
+#include <cstdint>
+#include <string>
+
+#include "jaco/env/processes.h"
+#include "jaco/jobs/model/agent.pb.h"
+#include "jaco/jobs/model/job.pb.h"
+#include "jaco/jobs/model/rows.pb.h"
+#include "jaco/jobs/state/job_tables.h"
+
+namespace jaco::sim {
+
+// Returns the number of a port that is given by its label or its number.
+uint32_t PredictPort(
+    const std::string& port,
+    const google::protobuf::RepeatedPtrField<jobs::Port>& ports);
+
+// Does not check the contents of rendered templates.
+std::string CheckProcessSpec(const jobs::HostFacts& node,
+                             const jobs::Assignment& assignment,
+                             const jobs::Task& task,
+                             const env::ProcessSpec& spec);
+std::string CheckProbe(const jobs::HostFacts& node,
+                       const jobs::Assignment& assignment,
+                       const jobs::Service& service, const jobs::Check& check,
+                       const env::Probe& probe);
+std::string CheckStopPolicy(const jobs::Task& task,
+                            const env::StopPolicy& policy);
+
+// Checks what the servers tell an agent about an allocation. The assignment may
+// be older than the tables.
+std::string CheckAssignment(const jobs::JobTables& tables,
+                            const jobs::Assignment& assignment);
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_JOBS_AGENT_LAUNCH_MODEL_H_

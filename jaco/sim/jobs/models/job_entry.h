@@ -1,0 +1,82 @@
+// A committed job command, as the reference models see it.
+
+#ifndef JACO_SIM_JOBS_MODELS_JOB_ENTRY_H_
+#define JACO_SIM_JOBS_MODELS_JOB_ENTRY_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "google/protobuf/util/message_differencer.h"
+#include "jaco/jobs/model/command.pb.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/rows.pb.h"
+#include "jaco/jobs/state/job_tables.h"
+
+namespace jaco::sim {
+
+struct JobEntry {
+  const jobs::JobTables& before;
+  const jobs::JobTables& after;
+  jobs::Command command;
+  uint64_t index = 0;
+  uint64_t term = 0;
+  int64_t unix_ms = 0;  // By the clock of the leader.
+  absl::Status status = {};
+  jobs::Outcome outcome = {};
+  bool changed_rows = false;
+};
+
+// Returns true for commands that the leader proposes on its own. It computes
+// each of them after it has applied the previous one.
+inline bool IsLeaderCommand(const jobs::Command& command) {
+  return command.has_plans() || command.has_expiries() ||
+         command.has_garbage() || command.has_launch();
+}
+
+// The models use these in place of the predicates of the code that they check.
+inline bool IsUnfinished(const jobs::Allocation& one) {
+  return one.status() == jobs::CLIENT_STATUS_PENDING ||
+         one.status() == jobs::CLIENT_STATUS_RUNNING;
+}
+inline bool ShouldRun(const jobs::Allocation& one) {
+  return IsUnfinished(one) && one.stop() == jobs::STOP_REASON_NONE;
+}
+inline bool IsInProgress(const jobs::Deployment* one) {
+  return one != nullptr && (one->status() == jobs::DEPLOYMENT_STATUS_RUNNING ||
+                            one->status() == jobs::DEPLOYMENT_STATUS_PAUSED);
+}
+inline bool HasUnpromotedCanaries(const jobs::GroupDeployment& group) {
+  return group.desired_canaries() > 0 && !group.promoted();
+}
+inline bool LacksHealthyAllocations(const jobs::GroupDeployment& group) {
+  return HasUnpromotedCanaries(group)
+             ? group.healthy_canaries() < group.desired_canaries()
+             : group.healthy() <
+                   group.desired_total() + group.healthy_canaries();
+}
+
+// Returns the name and the ID, by which evidence is found.
+inline std::string AllocationLabel(const jobs::Allocation& one) {
+  return absl::StrCat(jobs::NameOf(one), " (", one.id(), ")");
+}
+
+// Returns the fields that differ as "expected -> actual", or an empty string.
+inline std::string FieldDifferences(const google::protobuf::Message& expected,
+                                    const google::protobuf::Message& actual) {
+  std::string text;
+  if (expected.SerializeAsString() == actual.SerializeAsString()) return text;
+  {
+    google::protobuf::util::MessageDifferencer differencer;
+    differencer.ReportDifferencesToString(&text);
+    differencer.Compare(expected, actual);
+  }
+  return "expected -> actual: " +
+         absl::StrReplaceAll(text.substr(0, 600), {{"\n", "; "}});
+}
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_JOBS_MODELS_JOB_ENTRY_H_

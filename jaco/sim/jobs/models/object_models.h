@@ -1,0 +1,28 @@
+// Reference models of nodes, allocations and deployments. Each predicts an
+// object's next state from its previous state and a successful command. The
+// functions return the first difference, or an empty string.
+
+#ifndef JACO_SIM_JOBS_MODELS_OBJECT_MODELS_H_
+#define JACO_SIM_JOBS_MODELS_OBJECT_MODELS_H_
+
+#include <string>
+
+#include "jaco/jobs/model/rows.pb.h"
+#include "jaco/jobs/state/job_tables.h"
+#include "jaco/sim/jobs/models/job_entry.h"
+
+namespace jaco::sim {
+
+std::string CheckNodeChanges(const JobEntry& entry);
+std::string CheckAllocationChanges(const JobEntry& entry);
+std::string CheckDeploymentChanges(const JobEntry& entry);
+
+// Returns true if an allocation that the deployment has marked healthy is no
+// longer healthy and has not been replaced.
+bool HasLostHealth(const jobs::JobTables& tables,
+                   const jobs::Deployment& deployment,
+                   const std::string& group);
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_JOBS_MODELS_OBJECT_MODELS_H_

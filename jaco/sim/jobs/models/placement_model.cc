@@ -1,0 +1,322 @@
+#include "jaco/sim/jobs/models/placement_model.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/sim/jobs/models/job_entry.h"
+
+namespace jaco::sim {
+namespace {
+
+constexpr int64_t kFullScore = 1'000'000;
+constexpr int kPreemptionGap = 10;
+
+struct ResourceSum {
+  void Add(const jobs::Group& group) {
+    disk_mb += group.disk_mb();
+    for (const jobs::Task& task : group.tasks()) {
+      cpu_mhz += task.cpu_mhz();
+      memory_mb += task.memory_mb();
+    }
+  }
+
+  uint64_t cpu_mhz = 0;
+  uint64_t memory_mb = 0;
+  uint64_t disk_mb = 0;
+};
+
+bool PreemptionIsOn(const jobs::SchedulerConfig& config, jobs::JobType type) {
+  switch (type) {
+    case jobs::JOB_TYPE_SERVICE:
+      return config.service_preempts();
+    case jobs::JOB_TYPE_BATCH:
+      return config.batch_preempts();
+    case jobs::JOB_TYPE_SYSBATCH:
+      return config.sysbatch_preempts();
+    default:
+      return !config.system_does_not_preempt();
+  }
+}
+
+}  // namespace
+
+PlacementModel::PlacementModel(const jobs::JobTables& tables)
+    : tables_(tables) {
+  for (const auto& [id, one] : tables.allocations()) {
+    if (!IsUnfinished(one)) continue;
+    tenants_.push_back({.id = id,
+                        .job = &tables.VersionOf(one).job(),
+                        .group = &tables.GroupOf(one),
+                        .host = tables.FindHost(one.host_id()),
+                        .live = ShouldRun(one)});
+    for (const jobs::Port& port : one.ports())
+      tenants_.back().ports.push_back(port.number());
+  }
+}
+
+void PlacementModel::Add(const jobs::Job& job, const jobs::Group& group,
+                         const jobs::Placement& placement) {
+  const jobs::Host* host = tables_.FindHost(placement.host_id());
+  for (Tenant& one : tenants_) {
+    one.replaced |= one.id == placement.previous_id();
+    one.evicted |= absl::c_linear_search(placement.victims(), one.id);
+    if (one.host == host && (one.replaced || one.evicted || !one.live))
+      unranked_.insert(&group);
+  }
+  tenants_.push_back(
+      {.id = placement.id(),
+       .job = &job,
+       .group = &group,
+       .host = host,
+       .ports = {placement.ports().begin(), placement.ports().end()},
+       .planned = true});
+}
+
+PlacementModel::Request PlacementModel::RequestOf(const GroupSlot& slot,
+                                                  const std::string& group) {
+  Request request{slot.version->job(),
+                  *jobs::FindGroup(slot.version->job(), group)};
+  for (const jobs::Allocation* one : slot.history)
+    request.predecessors.insert(one->id());
+  return request;
+}
+
+bool PlacementModel::HasCapacity(const Request& request, const jobs::Host& host,
+                                 const std::set<std::string>& gone) const {
+  ResourceSum sum;
+  sum.Add(request.group);
+  for (const Tenant& one : tenants_) {
+    if (one.host != &host || gone.contains(one.id)) continue;
+    sum.Add(*one.group);
+    for (const jobs::Port& port : request.group.ports()) {
+      if (absl::c_linear_search(one.ports, port.number())) return false;
+    }
+  }
+  const jobs::Resources& capacity = host.facts().capacity();
+  return sum.cpu_mhz <= capacity.cpu_mhz() &&
+         sum.memory_mb <= capacity.memory_mb() &&
+         sum.disk_mb <= capacity.disk_mb();
+}
+
+int PlacementModel::Count(const Request& request, const DistinctLimit& limit,
+                          const jobs::Host& host, bool at_most) const {
+  return static_cast<int>(absl::c_count_if(tenants_, [&](const Tenant& one) {
+    return one.job->id() == request.job.id() &&
+           (limit.whole_job || one.group->name() == request.group.name()) &&
+           (at_most || (one.live && !one.replaced &&
+                        !request.predecessors.contains(one.id))) &&
+           NodeProperty(limit.attribute, *one.host) ==
+               NodeProperty(limit.attribute, host);
+  }));
+}
+
+bool PlacementModel::IsCrowded(const jobs::Job& job, const jobs::Group& group,
+                               const jobs::Host& host) const {
+  return absl::c_any_of(
+      DistinctLimitsOf(job, group), [&](const DistinctLimit& limit) {
+        return Count({job, group}, limit, host, /*at_most=*/true) > limit.limit;
+      });
+}
+
+bool PlacementModel::Fits(const Request& request, const jobs::Host& host,
+                          const std::set<std::string>& gone) const {
+  return AcceptsGroup(request.job, request.group, host) &&
+         HasCapacity(request, host, gone) &&
+         absl::c_all_of(DistinctLimitsOf(request.job, request.group),
+                        [&](const DistinctLimit& limit) {
+                          return Count(request, limit, host, /*at_most=*/true) <
+                                 limit.limit;
+                        });
+}
+
+std::set<std::string> PlacementModel::Evictable(const Request& request,
+                                                const GroupSlot& slot,
+                                                int priority_max) const {
+  std::set<std::string> ids;
+  if (!PreemptionIsOn(tables_.config(), request.job.type())) return ids;
+  if (slot.only != nullptr) ids = request.predecessors;
+  for (const Tenant& one : tenants_) {
+    const bool outranked =
+        one.job->id() != request.job.id() &&
+        static_cast<int>(one.job->priority()) <= priority_max;
+    if (!one.planned && (!one.live || one.evicted || outranked))
+      ids.insert(one.id);
+  }
+  return ids;
+}
+
+const jobs::Host* PlacementModel::FindNode(const GroupSlot& slot,
+                                           const std::string& group) const {
+  const Request request = RequestOf(slot, group);
+  const std::set<std::string> evictable = Evictable(
+      request, slot, static_cast<int>(request.job.priority()) - kPreemptionGap);
+  for (const auto& [id, host] : tables_.hosts()) {
+    if (slot.only != nullptr && slot.only != &host) continue;
+    if (Fits(request, host, request.predecessors) ||
+        (!evictable.empty() && Fits(request, host, evictable)))
+      return &host;
+  }
+  return nullptr;
+}
+
+// Generated spreads have at most one target.
+int64_t PlacementModel::SpreadScore(const Request& request,
+                                    const jobs::Spread& spread,
+                                    const jobs::Host& host) const {
+  std::set<std::string> sharing;
+  for (const auto& [id, other] : tables_.hosts()) {
+    if (AcceptsGroup(request.job, request.group, other))
+      sharing.insert(NodeProperty(spread.attribute(), other));
+  }
+  int64_t percent = 100;
+  for (const jobs::SpreadTarget& target : spread.targets()) {
+    sharing.erase(target.value());
+    percent -= target.percent();
+    if (target.value() != NodeProperty(spread.attribute(), host)) continue;
+    sharing = {target.value()};
+    percent = target.percent();
+  }
+  if (percent == 0) return -kFullScore * kFullScore;
+  const int64_t taken =
+      Count(request, {spread.attribute()}, host, /*at_most=*/false) + 1;
+  const int64_t share = percent * std::max<int64_t>(request.group.count(), 1);
+  return kFullScore - kFullScore * 100 * taken / share *
+                          static_cast<int64_t>(sharing.size());
+}
+
+int64_t PlacementModel::Score(const Request& request,
+                              const jobs::Host& host) const {
+  int64_t matched = 0;
+  int64_t weights = 0;
+  const auto add = [&](const auto& owner) {
+    for (const jobs::Affinity& one : owner.affinities()) {
+      weights += std::abs(one.weight());
+      if (ConditionHolds(one.condition(), host)) matched += one.weight();
+    }
+  };
+  add(request.job);
+  add(request.group);
+  for (const jobs::Task& task : request.group.tasks()) add(task);
+  int64_t spread = 0;
+  int64_t spread_weights = 0;
+  for (const auto* spreads :
+       {&request.job.spreads(), &request.group.spreads()}) {
+    for (const jobs::Spread& one : *spreads) {
+      spread += SpreadScore(request, one, host) * one.weight();
+      spread_weights += one.weight();
+    }
+  }
+  return matched * kFullScore / std::max<int64_t>(weights, 1) +
+         spread / std::max<int64_t>(spread_weights, 1);
+}
+
+PlacementModel::Rank PlacementModel::RankOn(const Request& request,
+                                            const jobs::Host& host) const {
+  ResourceSum sum;
+  int siblings = 0;
+  for (const Tenant& one : tenants_) {
+    if (one.host != &host) continue;
+    sum.Add(*one.group);
+    if (one.live && one.job->id() == request.job.id() &&
+        one.group->name() == request.group.name())
+      ++siblings;
+  }
+  const jobs::Resources& capacity = host.facts().capacity();
+  const auto load = static_cast<int64_t>(
+      std::max(sum.cpu_mhz * kFullScore / capacity.cpu_mhz(),
+               sum.memory_mb * kFullScore / capacity.memory_mb()));
+  if (tables_.config().binpack()) return {Score(request, host), 0, load};
+  return {Score(request, host), -siblings, -load};
+}
+
+std::string PlacementModel::Check(const GroupSlot& slot,
+                                  const std::string& group,
+                                  const jobs::Placement& placement) const {
+  const Request request = RequestOf(slot, group);
+  const jobs::Host& host = *tables_.FindHost(placement.host_id());
+  if (!AcceptsGroup(request.job, request.group, host))
+    return "which must not receive it";
+  std::set<std::string> gone = request.predecessors;
+  gone.insert(placement.victims().begin(), placement.victims().end());
+  if (!HasCapacity(request, host, gone)) return "which lacks the capacity";
+  for (const DistinctLimit& limit :
+       DistinctLimitsOf(request.job, request.group)) {
+    if (Count(request, limit, host, /*at_most=*/false) >= limit.limit)
+      return "against distinct_hosts or distinct_property";
+  }
+  if (placement.ports_size() != request.group.ports_size())
+    return "with the wrong number of ports";
+  for (int i = 0; i < placement.ports_size(); ++i) {
+    const uint32_t wanted = request.group.ports(i).number();
+    const uint32_t port = placement.ports(i);
+    if (wanted == 0 ? port < 20'000 || port > 32'000 : port != wanted)
+      return absl::StrCat("with the port ", port);
+  }
+  const std::string error = CheckVictims(request, slot, placement);
+  return error.empty() ? CheckRank(request, slot, placement) : error;
+}
+
+std::string PlacementModel::CheckVictims(
+    const Request& request, const GroupSlot& slot,
+    const jobs::Placement& placement) const {
+  const jobs::Host& host = *tables_.FindHost(placement.host_id());
+  for (const Tenant& one : tenants_) {
+    if (!one.live || one.evicted ||
+        !absl::c_linear_search(placement.victims(), one.id))
+      continue;
+    if (!Evictable(request, slot,
+                   static_cast<int>(request.job.priority()) - kPreemptionGap)
+             .contains(one.id)) {
+      return absl::StrCat("and evicts ", one.id, ", which it must not preempt");
+    }
+    std::set<std::string> others(placement.victims().begin(),
+                                 placement.victims().end());
+    others.erase(one.id);
+    if (slot.only != nullptr)
+      others.insert(request.predecessors.begin(), request.predecessors.end());
+    if (HasCapacity(request, host, others) ||
+        HasCapacity(request, host,
+                    Evictable(request, slot,
+                              static_cast<int>(one.job->priority()) - 1))) {
+      return absl::StrCat(
+          "and evicts ", one.id,
+          ", although fewer victims or lower priorities suffice");
+    }
+  }
+  return "";
+}
+
+std::string PlacementModel::CheckRank(const Request& request,
+                                      const GroupSlot& slot,
+                                      const jobs::Placement& placement) const {
+  if (slot.only != nullptr || placement.cause() == jobs::CAUSE_REBALANCE)
+    return "";
+  const jobs::Host& chosen = *tables_.FindHost(placement.host_id());
+  const jobs::Allocation* previous = slot.newest();
+  const jobs::Host* old =
+      previous == nullptr ? nullptr : tables_.FindHost(previous->host_id());
+  if (slot.cause == jobs::CAUSE_UPDATE && old == &chosen) return "";
+  const bool avoids_old =
+      slot.cause == jobs::CAUSE_RESCHEDULE ||
+      (previous != nullptr && previous->stop() == jobs::STOP_REASON_REBALANCED);
+  for (const auto& [id, other] : tables_.hosts()) {
+    if (&other == &chosen || (avoids_old && &other == old) ||
+        !Fits(request, other, {}))
+      continue;
+    const std::string& name = other.facts().name();
+    if (!placement.victims().empty())
+      return absl::StrCat("by preemption, although ", name, " has capacity");
+    if (avoids_old && old == &chosen)
+      return absl::StrCat("where it failed, although ", name, " has capacity");
+    if (!unranked_.contains(&request.group) &&
+        RankOn(request, other) > RankOn(request, chosen)) {
+      return absl::StrCat("although ", name, " ranks higher");
+    }
+  }
+  return "";
+}
+
+}  // namespace jaco::sim
