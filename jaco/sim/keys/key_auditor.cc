@@ -63,7 +63,7 @@ void KeyAuditor::Connect(NodeNumber server) {
       [this](const google::protobuf::Message& message) { OnAnswer(message); },
       [this](const absl::Status&) { MoveOn(kAuditRetryPause); });
   MoveOn(finishing_ ? kAuditStayAtEnd : kStay);
-  call_->Send(std::move(request));
+  call_->SendLast(std::move(request));
 }
 
 void KeyAuditor::OnAnswer(const google::protobuf::Message& message) {

@@ -78,7 +78,7 @@ void KeyCaller::Make(uint32_t attempt, const std::string& method,
       [this](const Message& message) { End(&message, absl::OkStatus()); },
       [this](const absl::Status& status) { End(nullptr, status); },
       server::CallMetadata{.has_leader = attempt % 3 == 0});
-  call_->Send(std::move(request));
+  call_->SendLast(std::move(request));
 }
 
 void KeyCaller::End(const Message* message, const absl::Status& status) {

@@ -115,7 +115,7 @@ void KeyWatchers::Connect(Watcher& watcher, NodeNumber server) {
         MoveOn(watcher, kWatchRetryPause);
       });
   if (finishing_) MoveOn(watcher, kStayAtEnd);
-  watcher.call->Send(std::move(request));
+  watcher.call->SendLast(std::move(request));
 }
 
 void KeyWatchers::OnAnswer(Watcher& watcher,
