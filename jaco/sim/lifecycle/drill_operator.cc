@@ -344,7 +344,7 @@ void MoveServers(DrillContext& drill, DrillCluster& cluster) {
       all ? cluster.servers : ServerList{drill.client.Pick(cluster.servers)};
   for (const NodeNumber number : moving) {
     SiteServer& node = site.at(number);
-    site.Narrate("give " + node.name() + " another address");
+    site.Narrate(absl::StrCat("give ", node.name(), " another address"));
     if (cluster.setup.formation == Formation::kEtcd) {
       etcdserverpb::MemberUpdateRequest update;
       update.set_id(node.id());
