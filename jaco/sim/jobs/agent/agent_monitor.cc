@@ -74,23 +74,23 @@ void AgentMonitor::Call(const agent::Destination& to,
   OnCall(call);
   std::vector<uint64_t> marks(call.poll().marks().begin(),
                               call.poll().marks().end());
-  servers_->Call(to, call, timeout,
-                 [this, kind = call.call_case(), host_id = call.host_id(),
-                  marks = std::move(marks), asked = view_.now,
-                  change = models_.last_change(), done = std::move(done)](
-                     absl::StatusOr<jobs::Work> work) mutable {
-                   BeforeInput();
-                   if (kind == jobs::AgentCall::kPoll)
-                     work.ok() ? OnWork(*work, marks, asked)
-                               : OnPollError(work.status(), host_id);
-                   if (kind == jobs::AgentCall::kResult)
-                     --session_.open_requests;
-                   if (kind == jobs::AgentCall::kReports && work.ok())
-                     session_.free_to_report_since = view_.now;
-                   if (kind == jobs::AgentCall::kLookup && work.ok())
-                     OnInputs(*work, change == models_.last_change());
-                   done(std::move(work));
-                 });
+  servers_->Call(
+      to, call, timeout,
+      [this, kind = call.call_case(), host_id = call.host_id(),
+       used_secret = to.token == call.secret(), marks = std::move(marks),
+       asked = view_.now, change = models_.last_change(),
+       done = std::move(done)](absl::StatusOr<jobs::Work> work) mutable {
+        BeforeInput();
+        if (kind == jobs::AgentCall::kPoll)
+          work.ok() ? OnWork(*work, marks, asked)
+                    : OnPollError(work.status(), host_id, used_secret);
+        if (kind == jobs::AgentCall::kResult) --session_.open_requests;
+        if (kind == jobs::AgentCall::kReports && work.ok())
+          session_.free_to_report_since = view_.now;
+        if (kind == jobs::AgentCall::kLookup && work.ok())
+          OnInputs(*work, change == models_.last_change());
+        done(std::move(work));
+      });
 }
 
 void AgentMonitor::OnCall(const jobs::AgentCall& call) {
@@ -165,11 +165,13 @@ void AgentMonitor::OnWork(const jobs::Work& work,
 }
 
 void AgentMonitor::OnPollError(const absl::Status& error,
-                               const std::string& host_id) {
+                               const std::string& host_id, bool used_secret) {
   const ErrorCode code = CodeOf(error);
-  if ((code != ErrorCode::kNotFound && code != ErrorCode::kConflict) ||
-      !absl::StrContains(error.message(), host_id))
-    return;
+  const bool purged = used_secret && code == ErrorCode::kTokenInvalid;
+  const bool refused =
+      (code == ErrorCode::kNotFound || code == ErrorCode::kConflict) &&
+      absl::StrContains(error.message(), host_id);
+  if (!purged && !refused) return;
   session_.registered = false;
   for (auto& [id, runner] : runners_) runner.OnAbandoned();
 }

@@ -96,7 +96,8 @@ class AgentMonitor final : public env::Processes, public agent::Servers {
   void OnCall(const jobs::AgentCall& call);
   void OnWork(const jobs::Work& work, const std::vector<uint64_t>& marks,
               Instant asked);
-  void OnPollError(const absl::Status& error, const std::string& host_id);
+  void OnPollError(const absl::Status& error, const std::string& host_id,
+                   bool used_secret);
   void OnRequest(const jobs::AgentRequest& request);
   void OnInputs(const jobs::Work& work, bool tables_unchanged);
 

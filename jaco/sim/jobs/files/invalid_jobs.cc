@@ -145,7 +145,7 @@ constexpr JobMistake kJobMistakes[] = {
      "}\n}",
      "101"},
     {JobMistake::kGroup, "task \"../x\" {}", "slashes"},
-    {JobMistake::kGroup, "task \"t\" {}", "redefines"},
+    {JobMistake::kGroup, "task \"u\" {}\ntask \"u\" {}", "redefines"},
     {JobMistake::kGroup, "task \"u\" { driver = \"docker\" }", "docker"},
     {JobMistake::kGroup,
      "task \"u\" { leader = true }\ntask \"v\" { leader = true }", "leader"},

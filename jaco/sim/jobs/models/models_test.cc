@@ -1,0 +1,318 @@
+// Tests that each reference model accepts the right result and rejects a wrong
+// one.
+
+#include <boost/json/value.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/base/prng.h"
+#include "jaco/base/time.h"
+#include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/model/agent.pb.h"
+#include "jaco/jobs/model/command.pb.h"
+#include "jaco/jobs/model/cron.h"
+#include "jaco/jobs/model/job.pb.h"
+#include "jaco/jobs/model/rows.pb.h"
+#include "jaco/jobs/model/validate.h"
+#include "jaco/jobs/testing/job_rig.h"
+#include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/jobs/agent/runner_model.h"
+#include "jaco/sim/jobs/files/cron_model.h"
+#include "jaco/sim/jobs/files/invalid_jobs.h"
+#include "jaco/sim/jobs/files/job_document.h"
+#include "jaco/sim/jobs/files/job_features.h"
+#include "jaco/sim/jobs/files/job_text.h"
+#include "jaco/sim/jobs/http/job_requests.h"
+#include "jaco/sim/jobs/models/command_model.h"
+#include "jaco/sim/jobs/models/garbage_model.h"
+#include "jaco/sim/jobs/models/job_entry.h"
+#include "jaco/sim/jobs/models/object_models.h"
+#include "jaco/sim/jobs/models/placement_model.h"
+#include "jaco/sim/jobs/models/plan_model.h"
+#include "jaco/sim/jobs/models/timer_model.h"
+#include "jaco/sim/jobs/random_jobs.h"
+#include "jaco/sim/simulation.h"
+#include "jaco/sim/swarm_options.h"
+
+namespace jaco::sim {
+namespace {
+
+// Keeps the state before and after each command.
+class JobModelsTest : public ::testing::Test {
+ protected:
+  JobModelsTest() {
+    for (jobs::testing::JobRig* rig : {&before_, &after_}) {
+      rig->AddHosts(2);
+      rig->Register(
+          jobs::testing::JobOf("a", 2,
+                               "update { max_parallel: 1 healthy_deadline_ns: "
+                               "1 progress_deadline_ns: 5000000000 }"));
+    }
+  }
+
+  void Place() {
+    before_.Settle();
+    after_.Settle();
+  }
+
+  JobEntry Apply(const std::string& text) {
+    const jobs::Outcome outcome = after_.Do(text);
+    return {.before = before_.tables,
+            .after = after_.tables,
+            .command = jobs::testing::Parsed<jobs::Command>(text),
+            .index = outcome.index(),
+            .unix_ms = after_.now_ms,
+            .outcome = outcome};
+  }
+
+  const jobs::Deployment& deployment() const {
+    return before_.tables.deployments().begin()->second;
+  }
+
+  jobs::testing::JobRig before_;
+  jobs::testing::JobRig after_;
+};
+
+TEST_F(JobModelsTest, Command) {
+  JobEntry entry = Apply("job_stop { job_id: 'a' }");
+  EXPECT_EQ(CheckCommand(entry), "");
+  entry.command.mutable_job_stop()->set_purge(true);
+  EXPECT_EQ(CheckCommand(entry), "the job still exists");
+}
+
+TEST_F(JobModelsTest, Node) {
+  JobEntry entry = Apply("host_eligibility { host_id: '" +
+                         jobs::testing::JobRig::HostId(1) + "' }");
+  EXPECT_EQ(CheckNodeChanges(entry), "");
+  entry.command.mutable_host_eligibility()->set_eligible(true);
+  EXPECT_NE(CheckNodeChanges(entry), "");
+}
+
+TEST_F(JobModelsTest, Allocation) {
+  Place();
+  JobEntry entry =
+      Apply("allocation_stop { id: '" + before_.Newest("a").id() + "' }");
+  EXPECT_EQ(CheckAllocationChanges(entry), "");
+  entry.command.mutable_allocation_stop()->set_id("other");
+  EXPECT_NE(CheckAllocationChanges(entry), "");
+}
+
+TEST_F(JobModelsTest, Deployment) {
+  JobEntry entry = Apply("deployment_change { pause: true id: '" +
+                         deployment().id() + "' }");
+  EXPECT_EQ(CheckDeploymentChanges(entry), "");
+  entry.command.mutable_deployment_change()->set_pause(false);
+  EXPECT_NE(CheckDeploymentChanges(entry), "");
+}
+
+TEST_F(JobModelsTest, Plan) {
+  jobs::Plans plans =
+      before_.PlanFor(**before_.tables.index().due.begin()).plans();
+  EXPECT_EQ(CheckPlans(before_.tables, plans, 0), "");
+  auto& placements = *plans.mutable_plans(0)->mutable_placements();
+  placements[1].set_host_id(placements[0].host_id());
+  EXPECT_THAT(CheckPlans(before_.tables, plans, 0),
+              ::testing::HasSubstr("ranks higher"));
+  placements.RemoveLast();
+  EXPECT_THAT(CheckPlans(before_.tables, plans, 0),
+              ::testing::HasSubstr("is not placed"));
+}
+
+TEST_F(JobModelsTest, UnscheduledWork) {
+  Place();
+  EXPECT_EQ(
+      FindUnscheduledWork(after_.tables, PlacementModel(after_.tables), "a"),
+      "");
+  after_.tables.Remove(after_.Newest("a"));
+  EXPECT_NE(
+      FindUnscheduledWork(after_.tables, PlacementModel(after_.tables), "a"),
+      "");
+}
+
+TEST_F(JobModelsTest, EarlyDeadline) {
+  TimerModel timers(0, /*clocks_are_right=*/true);
+  EXPECT_EQ(timers.OnEntry(Apply("garbage {}"), Instant(), Instant()), "");
+  const JobEntry stall = Apply(absl::StrCat(
+      "expiries { stalls { group: 'g' deployment_id: '", deployment().id(),
+      "' progress_index: ", deployment().create_index(), " } }"));
+  EXPECT_EQ(
+      TimerModel(timers).OnEntry(stall, Instant(), Instant() + Seconds(5)), "");
+  EXPECT_NE(timers.OnEntry(stall, Instant(), Instant() + Seconds(4)), "");
+}
+
+TEST_F(JobModelsTest, LateDeadline) {
+  TimerModel timers(0, /*clocks_are_right=*/true);
+  for (int second = 0; second <= 9; ++second) {
+    const Instant now = Instant() + Seconds(second);
+    EXPECT_EQ(timers.OnEntry(Apply("garbage {}"), now, now).empty(),
+              second < 9);
+  }
+}
+
+TEST_F(JobModelsTest, EarlyGarbage) {
+  const std::string id = jobs::testing::JobRig::HostId(1);
+  before_.Do(Apply("expiries { silent_hosts: '" + id + "' }").command);
+  JobEntry entry = Apply("garbage { hosts: '" + id + "' }");
+  GarbageModel garbage({Seconds(1), Seconds(1), Seconds(1)});
+  EXPECT_NE(garbage.Check(entry, entry.index), "");
+  entry.unix_ms += 1001;
+  EXPECT_EQ(garbage.Check(entry, entry.index), "");
+}
+
+// A running task that may restart once, after a second.
+class RunnerModelTest : public ::testing::Test {
+ protected:
+  RunnerModelTest() {
+    model_.OnConfirmed(view_.now);
+    model_.OnRunning("t");
+  }
+
+  std::string Broken() const {
+    return findings_.first() ? findings_.first()->invariant : "";
+  }
+
+  Findings findings_;
+  AgentView view_{findings_, {}};
+  jobs::Assignment assignment_ = jobs::testing::Parsed<jobs::Assignment>(
+      "job { groups { shutdown_delay_ns: 1000000 tasks { name: 't' restart { "
+      "attempts: 1 delay_ns: 1000000000 interval_ns: 9000000000 } } } }");
+  RunnerModel model_{view_, assignment_};
+};
+
+TEST_F(RunnerModelTest, LateRestart) {
+  model_.OnEnded("t", {});
+  for (const char* broken : {"", "", "task_restart"}) {
+    view_.now = view_.now + Seconds(1);
+    model_.CheckDeadlines();
+    EXPECT_EQ(Broken(), broken);
+  }
+}
+
+TEST_F(RunnerModelTest, RestartTooMany) {
+  model_.OnEnded("t", {});
+  model_.OnReport(jobs::testing::Parsed<jobs::Report>("tasks { restarts: 1 }"));
+  EXPECT_EQ(Broken(), "");
+  model_.OnRunning("t");
+  model_.OnEnded("t", {});
+  model_.OnReport(jobs::testing::Parsed<jobs::Report>("tasks { restarts: 2 }"));
+  EXPECT_EQ(Broken(), "task_restart");
+}
+
+TEST_F(RunnerModelTest, EarlyStop) {
+  assignment_.set_stop(true);
+  model_.OnAssignment(assignment_);
+  model_.OnStop("t", {});
+  EXPECT_EQ(Broken(), "task_delay");
+}
+
+TEST_F(RunnerModelTest, Signal) {
+  model_.OnSignal("t", "SIGHUP");
+  EXPECT_EQ(Broken(), "task_signal");
+}
+
+TEST_F(RunnerModelTest, Probe) {
+  model_.OnProbe("t", {});
+  EXPECT_EQ(Broken(), "task_check");
+}
+
+TEST_F(RunnerModelTest, Environment) {
+  model_.OnStart("t", {});
+  EXPECT_EQ(Broken(), "task_launch");
+}
+
+TEST(GeneratedJobFilesTest, MeanWhatTheGeneratorMeant) {
+  for (uint64_t seed = 0; seed < 120; ++seed) {
+    Prng prng(seed);
+    jobs::Job job = seed % 8 == 0
+                        ? DrawDraftJob(prng)
+                        : DrawFileJob(DrawJobId(prng), true, seed, prng);
+    for (uint64_t i = 0; i < seed % 8 * 3; ++i)
+      VaryFileJob(job, true, seed, prng);
+    ASSERT_THAT(jobs::ValidationErrorsOf(job), ::testing::IsEmpty());
+    const JobSetting document = DrawJobDocument(job, prng);
+    const JobText text = seed % 3 == 0 ? JobText{WriteJobYaml(document, prng)}
+                                       : WriteJobHcl(document, prng);
+    jobs::JobVariables variables;
+    if (!text.variables.empty())
+      variables.files.push_back({"variables", text.variables});
+    const auto read = jobs::ReadJobFile("job", text.source, variables);
+    ASSERT_TRUE(read.ok()) << read.status() << text.source;
+    ASSERT_EQ(FieldDifferences(job, read->job), "") << text.source;
+    ASSERT_EQ(FieldDifferences(
+                  job, jobs::JobFromJson(jobs::JobToJson(job)).value().job),
+              "");
+    VaryFileJob(job, true, seed, prng);
+    const std::string change = FieldDifferences(read->job, job);
+    EXPECT_EQ(jobs::JobDiff(&read->job, &job).at("Type") == "None",
+              change.empty())
+        << change;
+  }
+}
+
+TEST(GeneratedJobFilesTest, InvalidOnesAreRefusedForTheirReason) {
+  for (size_t i = 0; i < InvalidJobCount(); ++i) {
+    const InvalidJob invalid = InvalidJobAt(i);
+    jobs::JobVariables variables;
+    if (!invalid.text.variables.empty())
+      variables.files.push_back({"variables", invalid.text.variables});
+    const auto read =
+        jobs::ReadJobFile("input.hcl", invalid.text.source, variables);
+    EXPECT_THAT(read.ok()
+                    ? absl::StrJoin(jobs::ValidationErrorsOf(read->job), " ")
+                    : std::string(read.status().message()),
+                ::testing::HasSubstr(invalid.reason));
+  }
+}
+
+TEST(CronModelTest, AgreesWithTheServersAcrossClockChanges) {
+  constexpr int64_t kNow = 1'700'000'000;
+  for (uint64_t seed = 0; seed < 1000; ++seed) {
+    Prng prng(seed);
+    const CronModel cron(prng);
+    const auto offset = [seed](int64_t time) {
+      return (time >= kNow + 10'000) == (seed % 2 == 0) ? 7200 : 3600;
+    };
+    const std::optional<int64_t> next = cron.Next(kNow, offset);
+    if (!next.has_value()) continue;
+    jobs::Periodic periodic;
+    periodic.add_crons(cron.expression());
+    periodic.set_time_zone("zone");
+    ASSERT_EQ(jobs::NextMatch(periodic, kNow * 1000,
+                              [&](absl::string_view, absl::Time time) {
+                                return offset(absl::ToUnixSeconds(time));
+                              }),
+              *next * 1000)
+        << cron.expression();
+  }
+}
+
+TEST(JobFileWorldTest, Passes) {
+  for (uint64_t seed = 1; seed <= 3; ++seed) {
+    SwarmOptions options;
+    options.hosts = 3;
+    options.job_files = true;
+    options.client_pause = Seconds(3);
+    options.fault_time = Seconds(15);
+    const RunResult result = sim::Run(seed, options, /*trace=*/nullptr);
+    EXPECT_FALSE(result.violation.has_value()) << result.violation->detail;
+  }
+}
+
+TEST(JobResponsesTest, AWrongMemberIsNamed) {
+  const boost::json::value actual = {{"A", 1}, {"B", 2}, {"C", 3}};
+  EXPECT_EQ(MissingMember({{"A", 1}, {"B", 2}}, actual), "");
+  EXPECT_EQ(MissingMember({{"A", 1}, {"B", 3}}, actual),
+            ".B is 2 instead of 3");
+}
+
+}  // namespace
+
+}  // namespace jaco::sim
