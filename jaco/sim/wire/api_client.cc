@@ -85,8 +85,9 @@ class ApiClient::Impl {
                 [weak](absl::string_view bytes) {
                   const auto pending = weak.lock();
                   if (pending == nullptr) return;
-                  if (pending->on_bytes != nullptr)
+                  if (pending->on_bytes != nullptr) {
                     return pending->on_bytes(bytes);
+                  }
                   absl::StrAppend(&pending->streamed, bytes);
                 },
             .done =

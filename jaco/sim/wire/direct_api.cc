@@ -122,8 +122,9 @@ void DirectApi::Pull(const ExchangePtr& exchange, bool heartbeat) {
   loop_.Cancel(exchange->timer);
   std::optional<std::string> bytes =
       exchange->body->Next(Bind(exchange, &DirectApi::OnBodyReady));
-  if (!bytes.has_value())
+  if (!bytes.has_value()) {
     return Finish(exchange, std::move(exchange->response));
+  }
   if (bytes->empty() && heartbeat) bytes = exchange->body->Heartbeat();
   exchange->sending = !bytes->empty();
   exchange->timer =

@@ -62,10 +62,12 @@ RequestBytes WriteRequest(const ApiRequest& request, uint64_t tag,
     add("Authorization",
         absl::StrCat(unusual ? "bEARER  " : "Bearer ", request.token));
   }
-  if (style.close != style.http10)
+  if (style.close != style.http10) {
     add("Connection", style.close ? "close" : "keep-alive");
-  if (style.expect_continue)
+  }
+  if (style.expect_continue) {
     add("Expect", unusual ? "100-Continue" : "100-continue");
+  }
   if (style.chunked) {
     add("Transfer-Encoding", unusual ? "Chunked" : "chunked");
   } else if (!request.body.empty() || unusual) {

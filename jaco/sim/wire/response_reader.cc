@@ -109,8 +109,9 @@ absl::Status ResponseReader::ParseChunkLine(absl::string_view line) {
     state_ = state_ == State::kChunkEnd ? State::kChunkSize : State::kComplete;
     return absl::OkStatus();
   }
-  if (!absl::SimpleHexAtoi(line, &remaining_))
+  if (!absl::SimpleHexAtoi(line, &remaining_)) {
     return MalformedResponse("bad chunk size", line);
+  }
   state_ = remaining_ == 0 ? State::kLastLine : State::kChunk;
   return absl::OkStatus();
 }

@@ -228,8 +228,9 @@ class SimStream::Connection : public std::enable_shared_from_this<Connection> {
 
   std::optional<absl::StatusOr<size_t>> TryRead(End& end) {
     if (HasFailed(end)) return end.error;
-    if (end.input.empty() || end.input.front().arrival > now())
+    if (end.input.empty() || end.input.front().arrival > now()) {
       return std::nullopt;
+    }
     size_t available = 0;
     for (const Packet& packet : end.input) {
       if (packet.arrival > now() || available >= end.space.size()) break;

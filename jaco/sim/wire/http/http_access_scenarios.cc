@@ -44,8 +44,9 @@ class HttpEvictionModel {
     return std::ranges::find_if(entries_, [&](const Entry& entry) {
       if (total == 0) return full && entry.state == State::kIdle;
       if (entry.state != State::kUnauthenticated) return false;
-      if (counts[address] == options.strangers_of_one_max)
+      if (counts[address] == options.strangers_of_one_max) {
         return entry.client->address == address;
+      }
       return (full || total == options.strangers_max) &&
              counts[entry.client->address] == most;
     });
@@ -135,8 +136,9 @@ void CheckHttpThrottling(HttpTestBed& bed) {
   for (int i = 0; i < 24; ++i) {
     if (prng.Chance(1, 12)) {
       bed.Wait(Seconds(1));
-      for (auto& [bucket, count] : failures)
+      for (auto& [bucket, count] : failures) {
         count = std::max<int64_t>(0, count - 1);
+      }
     }
     const bool varies = i >= kBurst && prng.Chance(1, 2);
     const Attempt& attempt =
@@ -208,8 +210,15 @@ void CheckHttpEviction(HttpTestBed& bed) {
     if (chosen->state != State::kBusy && prng.Chance(active_in_four, 4)) {
       std::rotate(chosen, chosen + 1, entries.end());
       auto& [active, state] = entries.back();
+      // The model assumes that the limits hold between two new connections.
+      const bool may_be_anonymous =
+          state == State::kUnauthenticated ||
+          std::ranges::count(entries, State::kUnauthenticated,
+                             &HttpEvictionModel::Entry::state) < 2;
       state = prng.Chance(1, 2) ? State::kBusy : State::kIdle;
-      if (prng.Chance(1, 6)) state = State::kUnauthenticated;
+      if (may_be_anonymous && prng.Chance(1, 6)) {
+        state = State::kUnauthenticated;
+      }
       if (state == State::kBusy) {
         bed.Send(*active, {.delay = Seconds(20)});
       } else {

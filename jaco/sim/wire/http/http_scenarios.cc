@@ -22,11 +22,13 @@ HttpPlan DrawValidHttpPlan(HttpTestBed& bed) {
   plan.status = kStatuses[prng.Below(std::size(kStatuses))];
   plan.style = RequestStyle::Draw(prng);
   if (prng.Chance(1, 2)) plan.token = absl::StrCat("user", prng.Below(3));
-  if (prng.Chance(1, 2))
+  if (prng.Chance(1, 2)) {
     plan.body_bytes = bed.options().body_bytes_max >> prng.Below(10);
+  }
   if (plan.body_bytes < 100 && prng.Chance(1, 6)) plan.target = "/open";
-  if (prng.Chance(1, 2))
+  if (prng.Chance(1, 2)) {
     plan.delay = prng.Between(Duration(), Microseconds(100));
+  }
   plan.response_bytes = size_t{5000} >> prng.Below(15);
   if (plan.response_bytes > 0 && prng.Chance(1, 6)) plan.pieces = prng.Below(5);
   return plan;
@@ -169,8 +171,9 @@ void CheckHttpHeaderLimit(HttpTestBed& bed) {
   header.resize(header.size() - 2);
   const std::string field = absl::StrCat("A: ", std::string(200, 'a'), "\r\n");
   const bool many_fields = bed.prng().Chance(1, 2);
-  while (many_fields && header.size() + 2 * field.size() < size)
+  while (many_fields && header.size() + 2 * field.size() < size) {
     header += field;
+  }
   header += "B: ";
   header.resize(size - 4, 'b');
   client.io->Send(header + "\r\n\r\n");

@@ -44,8 +44,9 @@ void CheckHttpSlowRequest(HttpTestBed& bed) {
     return !stop;
   };
   bed.Describe("a slow header");
-  if (!trickle(request.bytes.header, options.header_timeout, stops_in == 1))
+  if (!trickle(request.bytes.header, options.header_timeout, stops_in == 1)) {
     return;
+  }
   bed.Describe("a slow body");
   if (trickle(request.bytes.body,
               archive ? options.archive_timeout : options.request_timeout,

@@ -45,8 +45,9 @@ absl::Status FrameLedger::OnWrite(absl::Span<const absl::string_view> pieces,
     batch.remove_prefix(kHelloBytes);
   }
   while (!batch.empty()) {
-    if (backlog.frames.empty())
+    if (backlog.frames.empty()) {
       return absl::DataLossError("a frame is written that is not queued");
+    }
     const std::string& frame = *backlog.frames.front().frame;
     if (batch.size() < kLengthBytes ||
         LoadLittleEndian<uint32_t>(batch.data()) != frame.size() ||

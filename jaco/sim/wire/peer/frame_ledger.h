@@ -40,6 +40,7 @@ class FrameLedger {
   // Called when the receiver asks for more bytes.
   absl::Status OnRead() const;
 
+  size_t received() const { return received_; }
   const std::deque<Fabric::Parcel>& in_flight() const { return in_flight_; }
 
  private:

@@ -64,8 +64,9 @@ class PeerPort::Dialer final : public net::PeerDialer {
   // Sometimes a name first leads to another server, as that of a service does.
   void Resolve(const HostPort& name, Resolved done) override {
     net::PeerEndpoints endpoints = {name};
-    if (port_.prng_.Chance(1, 8))
+    if (port_.prng_.Chance(1, 8)) {
       endpoints.push_front(*ParseHostPort(MemberOf(port_.node_).address));
+    }
     done(endpoints);
   }
 
@@ -84,7 +85,7 @@ PeerPort::PeerPort(const NodeContext& context, SimComputer& computer)
       start_(computer.starts()),
       prng_(MakeStream(context.seed, Stream::kBytes, node_, start_)),
       options_(DrawPeerOptions(context.options, prng_)),
-      sends_filler_(prng_.Chance(1, 3) && !IsSlow(context.options)),
+      misbehaves_(prng_.Chance(1, 3) && !IsSlow(context.options)),
       pki_(&hardware_.entropy),
       host_(context.queue, node_),
       network_(std::make_shared<net::PeerNetwork>(
@@ -145,14 +146,58 @@ void PeerPort::Send(const env::PeerAddress& to, env::FramePtr frame) {
 }
 
 void PeerPort::Carry(NodeNumber to, Fabric::Parcel parcel) {
-  if (!addresses_[to].has_value())
+  if (!addresses_[to].has_value()) {
     return context_.fabric.ShowDrop(node_, to, parcel);
-  const bool filler =
-      sends_filler_ && prng_.Chance(1, 500) && !context_.fabric.calm();
-  for (uint64_t left = filler ? prng_.Between(1, 3) : 0; left > 0; --left) {
-    Enqueue(*addresses_[to], to, {DrawFillerFrame(prng_)});
+  }
+  if (misbehaves_ && !context_.fabric.calm() && prng_.Chance(1, 200)) {
+    InjectFault(to);
   }
   Enqueue(*addresses_[to], to, std::move(parcel));
+}
+
+void PeerPort::InjectFault(NodeNumber to) {
+  if (prng_.Chance(1, 3) && !has_certificates()) {
+    return OpenInvalidConnection(to);
+  }
+  for (uint64_t left = prng_.Below(4); left > 0; --left) {
+    Enqueue(*addresses_[to], to, {DrawFillerFrame(prng_)});
+  }
+  // A reload of the credentials replaces all outgoing connections.
+  if (prng_.Chance(1, 2)) {
+    hardware_.loop.Post([this] { network_->OnCredentials(); });
+  }
+}
+
+void PeerPort::OpenInvalidConnection(NodeNumber to) {
+  enum Defect {
+    kPreamble,
+    kNoId,
+    kOtherId,
+    kOwnId,
+    kOtherCluster,
+    kHugeFrame,
+    kSilence
+  };
+  const auto defect = static_cast<Defect>(prng_.Below(kSilence + 1));
+  if (defect == kOwnId) to = node_;
+  const auto* const remote =
+      static_cast<PeerPort*>(context_.fabric.stream_port(to));
+  if (remote == nullptr || remote->Hello().cluster == 0) return;
+  net::PeerHello hello = Hello();
+  if (defect == kNoId) hello.sender = 0;
+  if (defect == kOtherId) ++hello.sender;
+  if (defect == kOtherCluster) hello.cluster = 1;
+  std::string bytes = net::EncodeHello(hello);
+  if (defect == kPreamble)
+    ++bytes[prng_.Below(9)];  // The magic or the version.
+  if (defect == kHugeFrame) {
+    net::AppendFrameHeader(env::kFrameBytesMax + 1, &bytes);
+  }
+  if (defect == kSilence) bytes.clear();
+  const bool flood = defect == kSilence && prng_.Chance(1, 8);
+  for (size_t i = 0; i <= (flood ? options_.strangers_max : 0); ++i) {
+    SimPeerLink::OpenInvalid(*this, to, bytes);
+  }
 }
 
 void PeerPort::Enqueue(const env::PeerAddress& to, NodeNumber node,
@@ -236,8 +281,9 @@ void PeerPort::OnFrame(env::PeerId from, absl::string_view frame) {
         "a frame was delivered although its sender is not admitted"));
   }
   Check(reading_->remote_node(), status);
-  if (!status.ok() || frame.empty() || absl::StartsWith(frame, kFillerMark))
+  if (!status.ok() || frame.empty() || absl::StartsWith(frame, kFillerMark)) {
     return;
+  }
   Trace& trace = context_.trace;
   if (trace.watched()) {
     trace.Show({EventKind::kFrame, node_, reading_->remote_node(),

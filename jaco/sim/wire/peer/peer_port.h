@@ -91,6 +91,9 @@ class PeerPort final : public env::Network,
   // Without certificates, a server's ID is its node number.
   bool has_certificates() const { return context_.join_peer != nullptr; }
   net::PeerHello Hello() const;
+  // Does something to the transport that simulated servers never do.
+  void InjectFault(NodeNumber to);
+  void OpenInvalidConnection(NodeNumber to);
   void Enqueue(const env::PeerAddress& to, NodeNumber node,
                Fabric::Parcel parcel);
   uint64_t DroppedFrames(env::PeerId peer) const;
@@ -105,7 +108,7 @@ class PeerPort final : public env::Network,
   const uint64_t start_;
   Prng prng_;
   const net::PeerTransportOptions options_;
-  const bool sends_filler_;
+  const bool misbehaves_;
   SimPki pki_;
   server::Credentials credentials_;
   StreamHost host_;

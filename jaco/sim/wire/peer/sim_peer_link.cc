@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "jaco/base/error.h"
+#include "jaco/net/peer_protocol/frame_reader.h"
 #include "jaco/net/peer_protocol/peer_network.h"
 #include "jaco/sim/wire/peer/peer_port.h"
 
@@ -16,8 +17,9 @@ struct SimPeerLink::Shared {
   Shared(Fabric& links, NodeNumber dialer, NodeNumber acceptor)
       : fabric(links), from(dialer), to(acceptor) {}
   ~Shared() {
-    for (const auto& parcel : ledger.in_flight())
+    for (const auto& parcel : ledger.in_flight()) {
       fabric.ShowDrop(from, to, parcel);
+    }
   }
 
   Fabric& fabric;
@@ -26,6 +28,8 @@ struct SimPeerLink::Shared {
   std::string server_name;
   std::string dialer_certificates, acceptor_certificates;
   FrameLedger ledger;
+  std::string invalid_bytes;  // See OpenInvalid.
+  bool acceptor_closed = false;
 };
 
 // ---- Connecting.
@@ -79,6 +83,7 @@ absl::Status SimPeerLink::Establish() {
 
 void SimPeerLink::Close() {
   closed_ = true;
+  if (shared_ != nullptr && !dialled_) shared_->acceptor_closed = true;
   if (stream_ != nullptr) stream_->Close();
 }
 
@@ -86,6 +91,54 @@ std::string SimPeerLink::remote() { return MemberOf(remote_node_).address; }
 
 std::optional<Duration> SimPeerLink::RoundTrip() {
   return port_.context_.options.link.delay_base * 2;
+}
+
+// ---- Invalid connections.
+
+void SimPeerLink::OpenInvalid(PeerPort& port, NodeNumber to,
+                              std::string bytes) {
+  const auto link = std::make_shared<SimPeerLink>(port);
+  link->remote_node_ = to;
+  if (!link->Establish().ok()) return;
+  if (bytes.empty()) {
+    link->ExpectHandshakeTimeout(
+        *static_cast<PeerPort*>(port.context_.fabric.stream_port(to)));
+  }
+  link->shared_->invalid_bytes = std::move(bytes);
+  link->AskFor(
+      net::EncodeStart({.start = port.start_, .port = port.Hello().port}));
+  link->Handshake(Side::kDialled, [link](const absl::Status& status) {
+    if (status.ok()) WriteInvalid(link, 0);
+  });
+}
+
+void SimPeerLink::WriteInvalid(const std::shared_ptr<SimPeerLink>& link,
+                               size_t offset) {
+  const absl::string_view rest =
+      absl::string_view(link->shared_->invalid_bytes).substr(offset);
+  if (rest.empty()) {
+    // The read keeps the link open until the server closes it.
+    return link->stream_->Read(
+        {&link->handshake_byte_, 1},
+        [link](const absl::StatusOr<size_t>& /*size*/) {});
+  }
+  link->stream_->Write({rest},
+                       [link, offset](const absl::StatusOr<size_t>& size) {
+                         if (size.ok()) WriteInvalid(link, offset + *size);
+                       });
+}
+
+// Posts first, so that this timer starts after the server's, even in a pause.
+void SimPeerLink::ExpectHandshakeTimeout(PeerPort& remote) {
+  remote.hardware_.loop.Post([&remote, shared = shared_] {
+    remote.hardware_.loop.After(
+        remote.options_.handshake_timeout * 2, [&remote, shared] {
+          if (shared->acceptor_closed) return;
+          remote.Check(
+              shared->from,
+              absl::InternalError("a connection without a hello stays open"));
+        });
+  });
 }
 
 // ---- The handshake.
@@ -111,9 +164,10 @@ void SimPeerLink::Handshake(Side side, StepDone done) {
 void SimPeerLink::SendHandshake(StepDone done) {
   stream_->Write({"H"}, [this, done = std::move(done)](
                             const absl::StatusOr<size_t>& size) mutable {
-    if (!size.ok())
+    if (!size.ok()) {
       return done(
           MakeError(ErrorCode::kPeerUnreachable, size.status().message()));
+    }
     dialled_ ? ReceiveHandshake(std::move(done)) : done(IdentifyPeer());
   });
 }
@@ -122,9 +176,10 @@ void SimPeerLink::ReceiveHandshake(StepDone done) {
   stream_->Read(
       {&handshake_byte_, 1}, [this, done = std::move(done)](
                                  const absl::StatusOr<size_t>& size) mutable {
-        if (!size.ok())
+        if (!size.ok()) {
           return done(
               MakeError(ErrorCode::kPeerUnreachable, size.status().message()));
+        }
         heard_ = true;
         dialled_ ? done(IdentifyPeer()) : SendHandshake(std::move(done));
       });
@@ -170,6 +225,12 @@ FrameLedger& SimPeerLink::ledger() { return shared_->ledger; }
 void SimPeerLink::Read(absl::Span<char> space, Done done) {
   if (dialled_) return stream_->Read(space, std::move(done));
   port_.Check(remote_node_, ledger().OnRead());
+  if (ledger().received() > 0 &&
+      ledger().received() == shared_->invalid_bytes.size()) {
+    port_.Check(
+        remote_node_,
+        absl::InternalError("an invalid hello or frame length was accepted"));
+  }
   stream_->Read(space, [this, done = std::move(done)](
                            const absl::StatusOr<size_t>& size) mutable {
     ledger().OnReceived(size.value_or(0));

@@ -4,6 +4,7 @@
 #ifndef JACO_SIM_WIRE_PEER_SIM_PEER_LINK_H_
 #define JACO_SIM_WIRE_PEER_SIM_PEER_LINK_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -28,6 +29,11 @@ class SimPeerLink final : public net::PeerLink {
  public:
   // The link may be destroyed, but not used, after `port`.
   explicit SimPeerLink(PeerPort& port) : port_(port) {}
+
+  // Opens a connection to `to` that sends `bytes` after its handshake. Checks
+  // that the server reads no further, or that it times out if there are no
+  // bytes.
+  static void OpenInvalid(PeerPort& port, NodeNumber to, std::string bytes);
 
   void Connect(const HostPort& to, StepDone done) override;
   void AskFor(const std::string& name) override;
@@ -54,6 +60,9 @@ class SimPeerLink final : public net::PeerLink {
  private:
   struct Shared;
 
+  static void WriteInvalid(const std::shared_ptr<SimPeerLink>& link,
+                           size_t offset);
+  void ExpectHandshakeTimeout(PeerPort& remote);
   absl::Status Establish();
   void SendHandshake(StepDone done);
   void ReceiveHandshake(StepDone done);
