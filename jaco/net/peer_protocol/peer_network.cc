@@ -161,8 +161,9 @@ bool PeerNetwork::IsMember(env::PeerId peer) {
 }
 
 absl::Status PeerNetwork::CheckAdmitted(env::PeerId peer) {
-  if (receiver_ == nullptr || receiver_->AcceptsFramesFrom(peer))
+  if (receiver_ == nullptr || receiver_->AcceptsFramesFrom(peer)) {
     return absl::OkStatus();
+  }
   return MakeError(
       ErrorCode::kPeerUntrusted,
       absl::StrCat("peer ", peer, " was removed from the cluster"));
