@@ -26,6 +26,7 @@
 #include "jaco/sim/random_limits.h"
 #include "jaco/sim/store/small_tables.h"
 #include "jaco/sim/wire/http_port.h"
+#include "jaco/sim/wire/peer/peer_port.h"
 
 namespace jaco::sim {
 namespace {
@@ -110,7 +111,11 @@ server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
 }
 
 std::unique_ptr<env::Network> NetworkOf(const NodeContext& context,
-                                        NodeNumber number) {
+                                        SimComputer& computer) {
+  if (context.options.peer_streams) {
+    return std::make_unique<PeerPort>(context, computer);
+  }
+  const NodeNumber number = computer.number();
   if (context.join_peer == nullptr && !context.options.HostsMove()) {
     return std::make_unique<SimNetwork>(context.fabric, number);
   }
@@ -138,7 +143,7 @@ struct SimNode::Incarnation {
   Incarnation(const NodeContext& context, SimComputer& computer,
               uint32_t feature_level)
       : hardware(computer.hardware()),
-        network(NetworkOf(context, computer.number())),
+        network(NetworkOf(context, computer)),
         pki(&hardware.entropy),
         app({.server =
                  OptionsOf(context, computer.number(), feature_level,
@@ -163,6 +168,10 @@ struct SimNode::Incarnation {
                            context.queue, computer.number(), context.findings,
                            MakeStream(context.seed, Stream::kEtcdWire,
                                       computer.number(), computer.starts()));
+    }
+    if (context.options.peer_streams) {
+      static_cast<PeerPort&>(*network).SetServer(&server);
+      return;
     }
     if (context.join_peer == nullptr) return;
     side.emplace(
@@ -319,7 +328,9 @@ void SimNode::Doom(absl::string_view what, const absl::Status& status,
 void SimNode::Stop(StopKind kind) {
   computer_.CutOff(kind);
   // The ends of its clients' calls get nowhere.
-  if (etcd() != nullptr) context_.fabric.Silence(number_);
+  if (etcd() != nullptr || context_.options.peer_streams) {
+    context_.fabric.Silence(number_);
+  }
   incarnation_.reset();
   computer_.Stop(kind);
 }

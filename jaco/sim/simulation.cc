@@ -32,6 +32,7 @@
 #include "jaco/sim/text_trace.h"
 #include "jaco/sim/trace.h"
 #include "jaco/sim/variables/variable_workload.h"
+#include "jaco/sim/wire/http/http_wire_workload.h"
 #include "jaco/sim/workload/bearer.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
 #include "jaco/sim/workload/extra_workload.h"
@@ -88,6 +89,10 @@ class Simulation final : public Runner {
     }
     if (scenario.options.restore || scenario.options.idle_days > 0) {
       drill_.emplace(world_, scenario.operations);
+    }
+    if (scenario.options.client_streams) {
+      extras_.push_back(
+          std::make_unique<HttpWireWorkload>(world_, scenario.operations));
     }
   }
 

@@ -66,6 +66,12 @@ constexpr Sentence kSentences[] = {
      "A node that was down stops its old tasks before it gets new ones."},
     {"idle_growth",
      "An idle cluster does not accumulate timers, files or log entries."},
+    {"http_protocol",
+     "The HTTP server keeps to the protocol, its limits and its timeouts."},
+    {"http_request",
+     "A request reaches the router at most once, and as it was sent."},
+    {"http_response",
+     "A client receives the response that the router produced for it."},
     {"job_canary",
      "A job version that is held back replaces no allocation and gets no new "
      "slot."},
@@ -138,6 +144,9 @@ constexpr Sentence kSentences[] = {
     {"one_cluster", "Servers that belong together form one writable cluster."},
     {"operator_response",
      "An operator's request takes effect, or is refused if it is invalid."},
+    {"peer_frames",
+     "Frames of admitted peers arrive intact and in order; queues are "
+     "bounded."},
     {"removal", "A node that was removed is no longer a member."},
     {"removal_keeps_keys",
      "A leader that lacks the keys removes no other member."},

@@ -5,6 +5,7 @@
 #include "jaco/sim/lifecycle/backup_client.h"
 #include "jaco/sim/lifecycle/drill.h"
 #include "jaco/sim/lifecycle/rolling_upgrade.h"
+#include "jaco/sim/wire/http/http_wire_workload.h"
 
 namespace jaco::sim {
 namespace {
@@ -138,6 +139,7 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
   upgrades = UpgradeClientKind(options);
   backups = BackupClientKind(options);
   drill = DrillClientKind(options);
+  wire = HttpWireClientKind(options);
 }
 
 std::vector<Operation> DrawClusterOperations(uint64_t seed,
