@@ -110,33 +110,4 @@ bool HttpStream::GoesOnWithoutTls(boost::system::error_code error) {
   return true;
 }
 
-void HttpStream::async_handshake(Handler handler) {
-  ssl_->async_handshake(boost::asio::ssl::stream_base::server,
-                        std::move(handler));
-}
-
-void HttpStream::async_shutdown(Handler handler) {
-  ssl_->async_shutdown(std::move(handler));
-}
-
-void HttpStream::async_read_some(boost::asio::mutable_buffer buffer,
-                                 TransferHandler handler) {
-  if (!ssl_) return async_read_raw(buffer, std::move(handler));
-  ssl_->async_read_some(buffer, std::move(handler));
-}
-
-void HttpStream::async_read_raw(boost::asio::mutable_buffer buffer,
-                                TransferHandler handler) {
-  plain_.async_read_some(buffer, std::move(handler));
-}
-
-void HttpStream::async_write_some(const WriteBuffers& buffers,
-                                  TransferHandler handler) {
-  if (ssl_) {
-    ssl_->async_write_some(buffers, std::move(handler));
-  } else {
-    plain_.async_write_some(buffers, std::move(handler));
-  }
-}
-
 }  // namespace jaco::net

@@ -3,15 +3,12 @@
 #ifndef JACO_NET_HTTP_HTTP_STREAM_H_
 #define JACO_NET_HTTP_HTTP_STREAM_H_
 
-#include <array>
-#include <boost/asio/buffer.hpp>
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/beast/core/basic_stream.hpp>
 #include <boost/beast/core/rate_policy.hpp>
 #include <boost/system/error_code.hpp>
-#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -41,7 +38,6 @@ class HttpStream final : public env::ClientStream {
       boost::beast::basic_stream<boost::asio::generic::stream_protocol,
                                  boost::asio::io_context::executor_type,
                                  boost::beast::unlimited_rate_policy>;
-  using executor_type = boost::asio::io_context::executor_type;
 
   HttpStream(HttpSocket socket, std::shared_ptr<boost::asio::ssl::context> tls)
       : context_(std::move(tls)), plain_(std::move(socket)) {
@@ -52,14 +48,9 @@ class HttpStream final : public env::ClientStream {
     if (secured != nullptr) ssl_.emplace(plain_, secured.release());
   }
 
-  Plain* operator->() { return &plain_; }
-  executor_type get_executor() { return plain_.get_executor(); }
   bool secure() const override { return ssl_.has_value(); }
   // Null without TLS.
   SSL* ssl() { return ssl_ ? ssl_->native_handle() : nullptr; }
-  // After a handshake that failed: whether the client has not begun one. What
-  // is written from then on is plain text.
-  bool GoesOnWithoutTls(boost::system::error_code error);
   // RFC 9266: of no other connection. Empty without TLS.
   std::string channel_binding() override {
     constexpr absl::string_view kLabel = "EXPORTER-Channel-Binding";
@@ -72,10 +63,6 @@ class HttpStream final : public env::ClientStream {
       return "";
     }
     return binding;
-  }
-  // Whether the client has sent anything; true in plain text.
-  bool heard() {
-    return !ssl_ || BIO_number_read(SSL_get_rbio(ssl_->native_handle())) > 0;
   }
   // Whether the client has shown the bootstrap key.
   bool bootstrap_peer() override {
@@ -92,23 +79,15 @@ class HttpStream final : public env::ClientStream {
   void ShutDown(bool close_notify, env::Task done) override;
   void Handshake(absl::AnyInvocable<void(const absl::Status&)> done) override;
 
-  // Handlers run on the executor. They are type-erased, so that the templates
-  // of Asio, TLS and Beast are compiled once, in http_stream.cc.
-  using Handler = absl::AnyInvocable<void(boost::system::error_code)>;
-  using TransferHandler =
-      absl::AnyInvocable<void(boost::system::error_code, size_t bytes)>;
-  void async_handshake(Handler handler);
-  void async_shutdown(Handler handler);
-  void async_read_some(boost::asio::mutable_buffer buffer,
-                       TransferHandler handler);
-  // Reads what the client sends without TLS, or the encrypted bytes.
-  void async_read_raw(boost::asio::mutable_buffer buffer,
-                      TransferHandler handler);
-  // Writes a prefix of the concatenated buffers, either of which may be empty.
-  using WriteBuffers = std::array<boost::asio::const_buffer, 2>;
-  void async_write_some(const WriteBuffers& buffers, TransferHandler handler);
-
  private:
+  // After a handshake that failed: whether the client has not begun one. What
+  // is written from then on is plain text.
+  bool GoesOnWithoutTls(boost::system::error_code error);
+  // Whether the client has sent anything; true in plain text.
+  bool heard() {
+    return !ssl_ || BIO_number_read(SSL_get_rbio(ssl_->native_handle())) > 0;
+  }
+
   std::shared_ptr<boost::asio::ssl::context> context_;  // has TLS callbacks
   Plain plain_;
   std::optional<boost::asio::ssl::stream<Plain&>> ssl_;

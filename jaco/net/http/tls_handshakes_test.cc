@@ -98,11 +98,11 @@ class TlsHandshakesTest : public testing::Test {
     std::string buffer(100, '\0');
     bool ended = false;
     while (!ended) {
-      stream.async_read_some(boost::asio::buffer(buffer),
-                             [&](boost::system::error_code error, size_t size) {
-                               text.append(buffer, 0, size);
-                               ended = static_cast<bool>(error);
-                             });
+      stream.Read(absl::MakeSpan(buffer),
+                  [&](const absl::StatusOr<size_t>& size) {
+                    text.append(buffer, 0, size.value_or(0));
+                    ended = !size.ok();
+                  });
       loop_.restart();
       loop_.run();
     }
