@@ -28,6 +28,7 @@
 #include "jaco/sim/lifecycle/rolling_upgrade.h"
 #include "jaco/sim/node_table.h"
 #include "jaco/sim/runner.h"
+#include "jaco/sim/service_options.h"
 #include "jaco/sim/store/bulk_workload.h"
 #include "jaco/sim/text_trace.h"
 #include "jaco/sim/trace.h"
@@ -569,7 +570,7 @@ bool Simulation::KnowsThatItLeft(NodeNumber number, NodeNumber leader) {
 }  // namespace
 
 SwarmOptions ClusterSubject::DrawOptions(uint64_t seed) const {
-  return DrawSwarmOptions(seed);
+  return DrawServiceOptions(seed);
 }
 
 void ClusterSubject::MakeWalk(uint64_t seed, SwarmOptions& options) const {
@@ -593,14 +594,32 @@ absl::Status ClusterSubject::Check(const Scenario& scenario) const {
 std::string ClusterSubject::MissingOption(const SwarmOptions& options,
                                           const std::string& what) const {
   const ClusterClientKinds kinds(options);
-  if (kinds.tokens.Includes(what) || kinds.bearer.Includes(what)) return "";
-  if (kinds.jobs.Includes(what) || kinds.mishaps.Includes(what)) {
-    return options.hosts > 0 ? "" : "hosts";
+  const std::pair<std::vector<ClientKind>, const char*> needs[] = {
+      {{kinds.keys, kinds.sessions, kinds.lockers, kinds.watchers},
+       "keys: true, without key_api, key_auth or bulk_keys"},
+      {{kinds.etcd.keys, kinds.etcd.leases, kinds.etcd.locks,
+        kinds.etcd.watches, kinds.etcd.operators},
+       "key_api: true, with keys"},
+      {{kinds.etcd.accounts}, "key_auth: true, with keys"},
+      {{kinds.bulk_writes, kinds.bulk_reads}, "bulk_keys, with keys"},
+      {{kinds.jobs, kinds.mishaps}, "hosts"},
+      {{kinds.variables}, "variables: true"},
+      {{kinds.wire}, "client_streams: true"},
+      {{kinds.etcd_wire}, "client_streams: true, with keys"},
+      {{kinds.dns}, "client_streams: true, with hosts"},
+      {{kinds.api, kinds.api_watchers}, "http_api: true"},
+      {{kinds.upgrades}, "upgrade_from"},
+      {{kinds.backups, kinds.drill}, "restore: true"}};
+  const auto includes = [&](const ClientKind& kind) {
+    return kind.Includes(what);
+  };
+  const auto runs = [](const ClientKind& kind) { return kind.clients > 0; };
+  for (const auto& [group, option] : needs) {
+    if (std::ranges::any_of(group, includes) &&
+        std::ranges::none_of(group, runs))
+      return option;
   }
-  if (kinds.variables.Includes(what)) {
-    return options.variables ? "" : "variables: true";
-  }
-  return options.keys ? "" : "keys: true";
+  return "";
 }
 
 RunResult ClusterSubject::Run(const Scenario& scenario, Observer* observer,

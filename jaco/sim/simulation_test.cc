@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/sim/service_options.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
@@ -57,6 +58,15 @@ TEST(SimulationTest, SeedsRunAsTheyDidEverywhere) {
     absl::StrAppend(&text, "jobs ");
     const RunResult result = sim::Run(seed, options, nullptr);
     tasks += result.tasks;
+    add(seed, result);
+  }
+  for (uint64_t seed = 8; seed <= kWorldKinds; ++seed) {
+    SwarmOptions options = DrawServiceOptions(seed);
+    options.fault_time = Seconds(10);
+    const RunResult result = sim::Run(seed, options, nullptr);
+    EXPECT_FALSE(result.violation.has_value())
+        << seed << ": " << result.violation->detail;
+    absl::StrAppend(&text, "services ");
     add(seed, result);
   }
   // A single world may be too troubled to start any.
@@ -119,7 +129,7 @@ TEST(SimulationTest, ARunSeesEnoughToProveSomething) {
 
 TEST(SimulationTest, SmokeHunt) {
   for (uint64_t seed = 1000; seed < 1100; ++seed) {
-    SwarmOptions options = DrawSwarmOptions(seed);
+    SwarmOptions options = DrawServiceOptions(seed);
     options.fault_time = Seconds(10);
     const RunResult result = sim::Run(seed, options, nullptr);
     if (!result.violation.has_value()) continue;

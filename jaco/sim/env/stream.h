@@ -38,6 +38,7 @@ enum class Stream : uint64_t {
   kBulkKeys,   // which pages are listed
   kHttpApi,    // what clients of the HTTP API do
   kLifecycle,  // upgrades, restores and idle time
+  kServices,   // which parts of the server a world exercises
 };
 
 constexpr uint64_t StreamSeed(uint64_t seed, Stream stream, uint64_t a = 0,

@@ -1,0 +1,35 @@
+#include "jaco/sim/service_options.h"
+
+#include "gtest/gtest.h"
+#include "jaco/sim/option_fields.h"
+
+namespace jaco::sim {
+namespace {
+
+TEST(ServiceOptionsTest, MostWorldsWithKeysUseRocksDb) {
+  int with_keys = 0;
+  int on_disk = 0;
+  for (uint64_t seed = 1; seed <= 100 * kWorldKinds; ++seed) {
+    const SwarmOptions options = DrawServiceOptions(seed);
+    EXPECT_TRUE(CheckOptions(options).ok()) << seed;
+    with_keys += options.keys ? 1 : 0;
+    on_disk += options.keys && options.rocksdb ? 1 : 0;
+  }
+  EXPECT_GT(2 * on_disk, with_keys);
+}
+
+TEST(ServiceOptionsTest, AShortHuntUsesEveryWorkload) {
+  for (const char* name :
+       {"peer_streams", "client_streams", "key_api", "key_auth", "bulk_keys",
+        "small_tables", "job_files", "http_api", "upgrade_from", "restore",
+        "idle_days", "walk"}) {
+    int64_t sum = 0;
+    for (uint64_t seed = 1; seed <= 100; ++seed) {
+      sum += FindOptionField(name)->get(DrawServiceOptions(seed));
+    }
+    EXPECT_GT(sum, 0) << name;
+  }
+}
+
+}  // namespace
+}  // namespace jaco::sim
