@@ -70,8 +70,17 @@ TEST_F(SimStreamTest, CrashWithUnreadInputResetsAndRunsNoCallback) {
 
 TEST_F(SimStreamTest, TimeoutClosesTheStream) {
   Connect();
+  // The pending read keeps its lack of a deadline.
   server_->stream().SetTimeout(Seconds(1));
   client_->Send("a");
+  RunAll();
+  EXPECT_TRUE(server_->end().ok());
+
+  server_->Pause();
+  client_->Send("b");
+  RunAll();
+  server_->stream().SetTimeout(Seconds(1));
+  server_->Resume();
   RunAll();
   EXPECT_TRUE(absl::IsDeadlineExceeded(server_->end()));
   EXPECT_TRUE(absl::IsOutOfRange(client_->end()));
