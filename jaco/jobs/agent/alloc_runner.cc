@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/jobs/agent/task_spec.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
@@ -195,6 +196,7 @@ Instant AllocRunner::StepTask(int task) {
     // Do not stop a task for a template change if it could not start again.
     if (!live.unhealthy && !record.restart_asked() &&
         !Render(task, /*starts=*/true)) {
+      JACO_RARE("agent: a template restart is called off");
       live.restarts = false;
       live.outdated = true;
       changed_();
@@ -291,6 +293,7 @@ Instant AllocRunner::StepHealth() {
   if (!on_trial || overdue_ || IsOver()) return since;
   if (Now() < version_since_ + timeout)
     return std::min(since, version_since_ + timeout);
+  JACO_RARE("agent: the healthy deadline passes");
   overdue_ = true;
   TrackerFor(0).Note("Alloc Unhealthy",
                      absl::StrCat("Not healthy within healthy_deadline of ",
@@ -321,6 +324,7 @@ void AllocRunner::OnEnded(int task, const env::ProcessEnd& end) {
   live.restart_at.reset();
   ResetChecks(task);
   if (end.kind == env::ProcessEnd::Kind::kLeaseOver && !record_.stopping()) {
+    JACO_RARE("agent: stop_on_client_after stops a task");
     record_.set_lost(true);
   }
   const std::optional<Duration> delay = TrackerFor(task).OnEnd(
@@ -376,6 +380,7 @@ void AllocRunner::OnSaved(uint64_t save, const absl::Status& status) {
           live.save > save) {
         continue;
       }
+      JACO_RARE("agent: a failed save fails a task");
       TrackerFor(i).Fail("Setup Failure", status.message());
     }
   }

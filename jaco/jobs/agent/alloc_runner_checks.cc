@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/base/rare.h"
 #include "jaco/jobs/agent/alloc_runner.h"
 
 namespace jaco::agent {
@@ -147,6 +148,7 @@ void AllocRunner::CountFailure(Watch& watch) {
   if (++watch.failures < check.restart_limit()) return;
   for (int i = 0; i < record_.tasks_size(); ++i) {
     if (watch.task >= 0 && watch.task != i) continue;
+    JACO_RARE("agent: a check restarts a task");
     tasks_[i].unhealthy = true;
     StopForRestart(
         i, absl::StrCat("healthcheck: check \"", check.name(), "\" unhealthy"));

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/hash.h"
+#include "jaco/base/rare.h"
 #include "jaco/jobs/agent/alloc_runner.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
@@ -168,6 +169,7 @@ Duration AllocRunner::WaitForWave() const {
   if (waves < 2 || group().services().empty() || delay == Duration()) {
     return {};
   }
+  JACO_RARE("agent: a template restart waits for its wave");
   const uint64_t number =
       everywhere ? Murmur3(assignment().id(), {0, 0}).low : assignment().slot();
   const Duration length =

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/base/rare.h"
 #include "jaco/base/unicode.h"
 #include "jaco/jobs/model/limits.h"
 
@@ -75,6 +76,7 @@ std::optional<Duration> TaskStateTracker::OnEnd(
   record_.set_begun(false);
   if (end.kind == Kind::kUnknown) {
     record_.mutable_state()->set_phase(jobs::TASK_PHASE_PENDING);
+    JACO_RARE("agent: a saved attempt never started");
     return Duration();
   }
   // Do not retry, because the program would still be missing.
@@ -133,6 +135,7 @@ std::optional<Duration> TaskStateTracker::ByPolicy(
   int64_t passed_ms = now_ms_ - record_.interval_start_unix_ms();
   if (passed_ms < 0 || passed_ms >= interval.milliseconds()) {
     record_.set_interval_start_unix_ms(now_ms_);
+    JACO_RARE("agent: a restart interval starts over");
     record_.set_interval_restarts(0);
     passed_ms = 0;
   }

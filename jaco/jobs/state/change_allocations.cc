@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/base/time.h"
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
@@ -138,6 +139,7 @@ void Change::UndoRebalanceMove(Allocation allocation) {
   event.set_previous_id(allocation.id());
   event.set_previous_host_id(allocation.host_id());
   event.set_version_index(allocation.version_index());
+  JACO_RARE("jobs: a rebalancing move is undone");
   event.set_of_move(true);
   Halt(std::move(allocation), STOP_REASON_REBALANCED);
   Wake(job_id, "alloc-failure");
@@ -242,6 +244,7 @@ void Change::ReleaseSuccessor(const Allocation& from) {
   const Allocation& newest = *predecessors.back();
   if (!newest.held()) return;
   if (from.succeeded() && from.version_index() == newest.version_index()) {
+    JACO_RARE("jobs: a success cancels its replacement");
     return Halt(newest, STOP_REASON_NOT_NEEDED);
   }
   ReleaseIfFree(newest);

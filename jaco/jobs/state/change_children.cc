@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/change.h"
@@ -134,6 +135,7 @@ absl::Status Change::Dispatch(const JobDispatch& request) {
   const auto known =
       by_token.find({request.job_id(), request.idempotency_token()});
   if (known != by_token.end()) {
+    JACO_RARE("jobs: a dispatch repeats its token");
     outcome_.set_child_id(known->second);
     outcome_.set_version_index(tables_.FindJob(known->second)->create_index());
     outcome_.set_unchanged(true);

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/change.h"
@@ -175,6 +176,7 @@ void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
   } else if (reverts) {
     absl::StrAppend(&description, " - rolling back to job version ",
                     stable->number());
+    JACO_RARE("jobs: a failed deployment reverts");
     outcome_.set_reverted_to(stable->number());
     again = *stable;
   }
@@ -350,6 +352,7 @@ void Change::Advance(Deployment& deployment) {
   Recount(tables_, deployment);
   const bool runs = deployment.status() == DEPLOYMENT_STATUS_RUNNING;
   if (runs && PromotesItself(deployment)) {
+    JACO_RARE("jobs: canaries are promoted automatically");
     Promote({}, deployment).IgnoreError();
     Wake(deployment.job_id(), kWatcher);
   }

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
@@ -157,6 +158,7 @@ absl::Status Change::Register(const HostRegister& request) {
                  "disk, or a removed server");
     }
     if (BecomesReady(host, request)) {
+      JACO_RARE("jobs: a down node returns");
       host.set_down_index(0);
       host.set_status_unix_ms(now());
       Note(host, "Cluster", "Node reregistered by heartbeat");

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/rare.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/validate.h"
@@ -107,6 +108,7 @@ void DropOldestVersion(const JobTables& tables, JobRecord& job) {
   auto oldest = job.versions().begin();
   if (is_stable(*oldest) &&
       std::none_of(oldest + 1, job.versions().end(), is_stable)) {
+    JACO_RARE("jobs: the only stable version is the oldest");
     ++oldest;
   }
   job.mutable_versions()->erase(oldest);

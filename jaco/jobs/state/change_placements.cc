@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "jaco/base/rare.h"
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
@@ -283,6 +284,7 @@ void Change::Preempt(const Placement& placement, Allocation& next) {
     Allocation victim = *tables_.FindAllocation(id);
     if (!IsLive(victim)) continue;
     const std::string job_id = victim.job_id();
+    JACO_RARE("jobs: an allocation is preempted");
     victim.set_preempted_by(next.id());
     next.add_victims(id);
     Halt(std::move(victim), STOP_REASON_PREEMPTED);
