@@ -27,9 +27,14 @@ class SimClock final : public env::Clock {
 
   Instant Now() const override;
   absl::Time WallNow() const override;
-  // The one zone, "Sim/Fickle", is an hour ahead for 20 s of every 40.
+  // The zone "Sim/Fickle" is an hour ahead for 20 s of every 40. In the first
+  // night of a run, "Sim/Spring" skips the hour from 2:00 to 3:00, and
+  // "Sim/Autumn" repeats it.
   std::optional<int32_t> ZoneOffset(absl::string_view zone,
                                     absl::Time time) const override {
+    const bool shifted = time >= absl::FromUnixSeconds(1'700'010'000);
+    if (zone == "Sim/Spring") return shifted ? 7200 : 3600;
+    if (zone == "Sim/Autumn") return shifted ? 3600 : 7200;
     if (zone != "Sim/Fickle") return std::nullopt;
     return absl::ToUnixSeconds(time) % 40 < 20 ? 0 : 3600;
   }
