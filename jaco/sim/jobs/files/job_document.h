@@ -37,9 +37,6 @@ struct JobSetting {
 // policies to outer blocks and uses shorthands.
 JobSetting DrawJobDocument(const jobs::Job& job, Prng& prng);
 
-// Returns the default policies that docs/manual/job-files.md gives.
-jobs::Group DefaultGroupOf(jobs::JobType type);
-
 }  // namespace jaco::sim
 
 #endif  // JACO_SIM_JOBS_FILES_JOB_DOCUMENT_H_

@@ -9,7 +9,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/sim/jobs/agent/template_model.h"
 #include "jaco/sim/jobs/files/draw_from.h"
-#include "jaco/sim/jobs/files/job_document.h"
+#include "jaco/sim/jobs/files/job_defaults.h"
 #include "jaco/sim/jobs/models/node_conditions.h"
 #include "jaco/sim/jobs/random_jobs.h"
 

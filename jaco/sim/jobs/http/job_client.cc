@@ -322,7 +322,7 @@ void JobClient::PlanCalendar(Prng prng) {
   do {
     specs.emplace_back(crons.emplace_back(prng).expression());
   } while (crons.size() < 3 && prng.Chance(1, 4));
-  const std::string zone = DrawWord({"UTC", "UTC", "UTC"}, prng);
+  const std::string zone = DrawWord({"UTC", "Sim/Spring", "Sim/Autumn"}, prng);
   // Returns the next launch if the server's clock is off by `skew` seconds.
   const auto predict = [this, crons, zone](int64_t skew) {
     const SimClock clock(world_.queue(), {});
