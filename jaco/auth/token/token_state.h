@@ -82,6 +82,7 @@ class TokenState final : public Resource {
   const std::map<std::string, Token>& tokens() const {  // by identity
     return tokens_.rows();
   }
+  size_t unrevoked() const { return tokens().size() - tokens_.revoked(); }
   // Returns the unrevoked tokens by accessor ID.
   const std::map<std::string, const Token*>& by_accessor() const {
     return tokens_.by_accessor();

@@ -106,7 +106,7 @@ void OverviewService::Collect(Metrics* metrics) {
   CollectAutopilot(parts_.autopilot->Judge(), metrics);
   CollectKeys(*parts_.keys, node.state(), metrics);
   AddGauge("jaco_tokens", "Number of tokens that are not revoked.",
-           node.state().Get<fsm::TokenState>().by_accessor().size(), metrics);
+           node.state().Get<fsm::TokenState>().unrevoked(), metrics);
   AddExpiry("jaco_certificate_expiry_seconds",
             "Expiry of this server's certificate, as Unix time.",
             parts_.certificates->CertificateExpiry(), metrics);
