@@ -245,7 +245,7 @@ class Session final : public HttpSession,
                               int64_t wait_seconds);
   void Identify(Identified next, Duration held = Duration()) {
     const uint64_t request = ++requests_;
-    AwaitReply(request);
+    AwaitReply();
     if (listener_.authenticate == nullptr) {
       return next(*this, server::Caller::Local(), 0);
     }
@@ -319,19 +319,21 @@ class Session final : public HttpSession,
          0);
   }
 
-  void AwaitReply(uint64_t request) {
+  void AwaitReply() {
     // The handler has its own limit: the stream's must not end the wait.
     stream_->ClearTimeout();
     awaiting_reply_ = true;
-    LimitReply(request);
+    LimitReply();
   }
 
-  void LimitReply(uint64_t request) {
+  // The next request replaces the timer's task, so the task needs no request
+  // number, and without it needs no allocation.
+  void LimitReply() {
     reply_timer_->Set(
-        TimeLimit(options_.reply_timeout),
-        [self = shared_from_this(), request] {
-          self->OnReply(request, self->Worded(MakeError(
-                                     ErrorCode::kTimeout,
+        TimeLimit(options_.reply_timeout), [self = shared_from_this()] {
+          self->OnReply(
+              self->requests_,
+              self->Worded(MakeError(ErrorCode::kTimeout,
                                      "the server did not respond in time; the "
                                      "request may still take effect")));
         });
@@ -340,7 +342,7 @@ class Session final : public HttpSession,
   // Gives the handler `left` before its limit begins, and frees the place of a
   // client that goes meanwhile.
   void AllowWait(uint64_t request, Duration left) {
-    if (left <= Duration()) return LimitReply(request);
+    if (left <= Duration()) return LimitReply();
     reply_timer_->Set(options_.heartbeat_interval, [self = shared_from_this(),
                                                     request, left] {
       if (!self->Awaits(request)) return;

@@ -313,12 +313,26 @@ void PeerOutgoing::WriteQueued(const LinkPtr& link) {
 
 // A link that is being replaced still finishes its batch.
 void PeerOutgoing::WriteRest(const LinkPtr& link) {
-  link->stream->Write(link->unwritten, [self = shared_from_this(), link](
-                                           const absl::StatusOr<size_t>& size) {
-    if (size.ok()) ConsumePieces(*size, link->unwritten);
-    if (size.ok() && !link->unwritten.empty()) return self->WriteRest(link);
-    self->OnWritten(link, size.status());
-  });
+  struct Batch {
+    std::shared_ptr<PeerOutgoing> owner;
+    LinkPtr link;
+  };
+  // TLS writes one record at a time. The callback passes its state on, so that
+  // a batch needs only one allocation.
+  struct OnPartWritten {
+    void operator()(const absl::StatusOr<size_t>& size) {
+      Link& to = *batch->link;
+      if (size.ok()) ConsumePieces(*size, to.unwritten);
+      if (!size.ok() || to.unwritten.empty()) {
+        return batch->owner->OnWritten(batch->link, size.status());
+      }
+      to.stream->Write(to.unwritten, OnPartWritten{std::move(batch)});
+    }
+    std::unique_ptr<Batch> batch;
+  };
+  link->stream->Write(
+      link->unwritten,
+      OnPartWritten{std::make_unique<Batch>(Batch{shared_from_this(), link})});
 }
 
 void PeerOutgoing::OnWritten(const LinkPtr& link, const absl::Status& status) {
