@@ -5,6 +5,7 @@
 #include <deque>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -31,6 +32,26 @@ std::unique_ptr<Message> Parsed(const google::protobuf::Descriptor* type,
   std::unique_ptr<Message> message = etcd::NewMessage(type);
   JACO_CHECK_MSG(message->ParseFromString(bytes), "invalid ", type->name());
   return message;
+}
+
+// Returns true if `message` contains more than `depth` levels of messages.
+bool NestsDeeperThan(const Message& message, int depth) {
+  const google::protobuf::Reflection& reflection = *message.GetReflection();
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  reflection.ListFields(message, &fields);
+  for (const auto* field : fields) {
+    if (field->message_type() == nullptr) continue;
+    if (depth == 0) return true;
+    const bool is_list = field->is_repeated();
+    const int count = is_list ? reflection.FieldSize(message, field) : 1;
+    for (int i = 0; i < count; ++i) {
+      const Message& inner =
+          is_list ? reflection.GetRepeatedMessage(message, field, i)
+                  : reflection.GetMessage(message, field);
+      if (NestsDeeperThan(inner, depth - 1)) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -93,8 +114,15 @@ void WireCall::SetReading(bool reads) {
 void WireCall::Start() {
   Prng& prng = channel_.prng_;
   channel_.site_.queue.Cancel(start_);
+  // The gateway and protobuf's JSON printer allow less nesting than gRPC does.
+  const auto is_deep = [this](const std::string& request) {
+    constexpr int kJsonDepthMax = 40;
+    return NestsDeeperThan(*Parsed(method_.input_type(), request),
+                           kJsonDepthMax);
+  };
   std::string path;
-  if (FitsGateway() && channel_.ChoosesGateway()) {
+  if (FitsGateway() && channel_.ChoosesGateway() &&
+      std::ranges::none_of(record_->requests, is_deep)) {
     path = GatewayPath(*record_->method, prng);
   }
   record_->uses_gateway = !path.empty();
