@@ -49,6 +49,28 @@ TEST_F(JobQueriesTest, GarbageCollectionWakesQueries) {
   EXPECT_EQ(woken_, 3);
 }
 
+TEST(JobQueriesRestartTest, TheIndexStillCoversGarbageCollection) {
+  Site site({.snapshot_entries = 1, .hosts = 2});
+  const auto index_of_job = [&site] {
+    uint64_t result = 0;
+    site.world.node(1).server()->Get<server::Jobs>().Await(
+        {server::JobTopic::Kind::kJob, "web"}, 0, Duration(), /*stale=*/true,
+        [&](const absl::StatusOr<uint64_t>& index) { result = *index; });
+    site.Run(Milliseconds(10));
+    return result;
+  };
+  for (const uint32_t count : {2, 1}) {
+    site.Submit(jobs::testing::JobOf("web", count));
+    site.Run(Seconds(10));
+  }
+  const uint64_t before = index_of_job();
+  site.Submit(jobs::testing::JobOf("other", 1));
+  site.Run(Milliseconds(500));
+  site.world.Crash(1, StopKind::kKill, Milliseconds(10));
+  site.Run(Seconds(1));
+  EXPECT_GE(index_of_job(), before);
+}
+
 TEST_F(JobQueriesTest, AnInPlaceUpdateThatDropsAServiceWakesItsQueries) {
   for (const char* id : {"a", "b"}) {
     site_.Submit(jobs::testing::JobOf(id, 1, "services { name: 'web' }"));

@@ -79,6 +79,8 @@ uint64_t JobWaiters::Find(const JobTopic& topic) {
   const std::string& id = topic.id;
   // Indexes start over when the server joins another cluster.
   if (deleted_ > node_->state().applied().value()) deleted_ = 0;
+  // A state that was loaded at startup does not say when rows were deleted.
+  deleted_ = std::max(deleted_, node_->state().taken_at().value());
   if (topic.kind == Kind::kJob) {
     if (const jobs::JobRecord* job = tables.FindJob(id)) {
       uint64_t index = std::max(
