@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -50,6 +51,22 @@
 
 namespace jaco::sim::api {
 namespace {
+
+// Adds parameters whose values must have no effect on a read.
+void AddDefaultParameters(bool blocks, Prng& prng, CallPlan& plan) {
+  constexpr std::pair<absl::string_view, absl::string_view> kDefaults[] = {
+      {"namespace", "default"}, {"namespace", "*"}, {"namespace", ""},
+      {"region", "global"},     {"region", ""},     {"filter", ""},
+      {"prefix", ""},           {"next_token", ""}, {"per_page", "0"},
+      {"index", "0"},           {"index", ""},      {"wait", "1m"}};
+  while (prng.Chance(1, 3)) {
+    const auto [name, value] = Pick(prng, kDefaults);
+    if (blocks && (name == "index" || name == "wait")) continue;
+    if (!absl::StrContains(plan.request.target, absl::StrCat(name, "="))) {
+      plan.AddQuery(name, value);
+    }
+  }
+}
 
 class ApiWorkload final : public ExtraWorkload {
  public:
@@ -184,6 +201,20 @@ class ApiWorkload final : public ExtraWorkload {
     }
   }
 
+  // Returns the member on which a read that is wrongly stale shows most.
+  NodeNumber LaggingServer() {
+    std::pair<uint64_t, NodeNumber> slowest(UINT64_MAX, 1);
+    for (NodeNumber i = 1; i <= world_.servers(); ++i) {
+      const server::Server* const server = world_.node(i).server();
+      if (server != nullptr &&
+          server->lifecycle() == server::Lifecycle::kMember &&
+          server->HasCaughtUp()) {
+        slowest = std::min(slowest, {server->state().applied().value(), i});
+      }
+    }
+    return slowest.second;
+  }
+
   // Prefers recent secrets, which other clients are using and changing.
   std::string DrawSecret(Prng& prng) const {
     const std::vector<std::string>& secrets = access_.secrets();
@@ -200,7 +231,8 @@ class ApiWorkload final : public ExtraWorkload {
     Prng prng(operation.draw);
     absl::string_view what = operation.what;
     const bool blocks = absl::ConsumeSuffix(&what, "-wait");
-    const NodeNumber server = DrawServer(prng);
+    const NodeNumber server =
+        !blocks && prng.Chance(1, 8) ? LaggingServer() : DrawServer(prng);
     const std::string secret = DrawSecret(prng);
     CallPlan plan = DrawPlan(what, server, secret, prng);
     // Most tokens lack most permissions, so many calls use the socket.
@@ -215,7 +247,10 @@ class ApiWorkload final : public ExtraWorkload {
         prng.Chance(1, 2)) {
       plan.request.method = "POST";
     }
-    if (plan.can_block && prng.Chance(blocks ? 3 : 1, 4)) plan.MakeStale();
+    if (plan.can_block) {
+      plan.SetStale(prng.Chance(blocks ? 3 : 1, 4), prng);
+      AddDefaultParameters(blocks, prng, plan);
+    }
     if (!blocks) return client.Call(server, std::move(plan), std::move(done));
     const Duration wait = prng.Chance(1, 4) ? Milliseconds(200) : Seconds(10);
     client.CallAndBlock(server, std::move(plan), wait, std::move(done));

@@ -34,17 +34,21 @@ void CallPlan::AddQuery(absl::string_view name, const absl::AlphaNum& value) {
 
 bool CallPlan::DrawFlag(absl::string_view name, Prng& prng) {
   const bool value = prng.Chance(1, 2);
-  if (value) {
-    AddQuery(name, OneOf(prng, {"true", "true", "1", ""}));
-  } else if (prng.Chance(1, 4)) {
-    AddQuery(name, OneOf(prng, {"false", "0"}));
-  }
+  SetFlag(name, value, prng);
   return value;
 }
 
-void CallPlan::MakeStale() {
-  AddQuery("stale", "");
-  stale = true;
+void CallPlan::SetFlag(absl::string_view name, bool value, Prng& prng) {
+  if (value) {
+    AddQuery(name, OneOf(prng, {"true", "True", "TRUE", "t", "1", ""}));
+  } else if (prng.Chance(1, 2)) {
+    AddQuery(name, OneOf(prng, {"false", "False", "FALSE", "f", "0"}));
+  }
+}
+
+void CallPlan::SetStale(bool value, Prng& prng) {
+  SetFlag("stale", value, prng);
+  stale = value;
 }
 
 void CallPlan::Expect(int status, json::value body) {

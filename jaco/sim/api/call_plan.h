@@ -47,7 +47,9 @@ struct CallPlan {
   void AddQuery(absl::string_view name, const absl::AlphaNum& value);
   // Sets the boolean parameter `name` in half of the calls. Returns its value.
   bool DrawFlag(absl::string_view name, Prng& prng);
-  void MakeStale();
+  // These choose among all spellings of the value. False may also be left out.
+  void SetFlag(absl::string_view name, bool value, Prng& prng);
+  void SetStale(bool value, Prng& prng);
   // Sets a model that always predicts the same response.
   void Expect(int status, json::value body = kAny);
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "jaco/base/prng.h"
 #include "jaco/base/time.h"
 #include "jaco/sim/api/access_model.h"
 #include "jaco/sim/api/call_plan.h"
@@ -35,7 +36,8 @@ std::string ViolationOfQuery(CallPlan plan) {
   ChangeLedger ledger(history);
   CheckedClient client(world, "api", history, access, ledger);
   plan.can_block = true;
-  plan.MakeStale();
+  Prng prng(1);
+  plan.SetStale(true, prng);
   client.CallAndBlock(1, std::move(plan), Seconds(10), [](bool) {});
   run_until(Seconds(6));
   return world.findings().first().value_or(Violation()).invariant;

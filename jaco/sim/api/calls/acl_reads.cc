@@ -268,7 +268,7 @@ CallPlan DrawAuditRead(const StateAt& now, Prng& prng) {
   }
   if (!query.types.empty())
     plan.AddQuery("type", absl::StrJoin(query.types, ","));
-  if (prng.Chance(1, 3)) plan.MakeStale();
+  plan.SetStale(prng.Chance(1, 3), prng);
   plan.model = [query](const View& view) { return AuditPage(query, view); };
   return plan;
 }

@@ -195,8 +195,9 @@ CallPlan DrawClusterRead(bool with_sizes, Prng& prng) {
   plan.invariant = "api_status";
   plan.shows_raft = true;
   plan.model = model;
-  if (absl::EndsWith(route, "/configuration") && prng.Chance(1, 2))
-    plan.MakeStale();
+  if (absl::EndsWith(route, "/configuration")) {
+    plan.SetStale(prng.Chance(1, 2), prng);
+  }
   return plan;
 }
 

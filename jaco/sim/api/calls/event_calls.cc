@@ -214,8 +214,9 @@ CallPlan DrawEventStream(const StateAt& now, uint64_t snapshot, Prng& prng) {
     subscription.from = snapshot + prng.Below(2);
   }
   CallPlan plan = Subscribe(subscription);
+  if (subscription.from == 0 && prng.Chance(1, 2)) plan.AddQuery("index", 0);
   plan.listen = prng.Between(Milliseconds(1), Seconds(2));
-  if (prng.Chance(1, 3)) plan.MakeStale();
+  plan.SetStale(prng.Chance(1, 3), prng);
   return plan;
 }
 

@@ -108,7 +108,7 @@ CallPlan ReadVersions(const StateAt& now, Prng& prng) {
         return json::object{{"Versions", std::move(versions)},
                             {"Diffs", OrNull(changes)}};
       });
-  if (diffs) plan.AddQuery("diffs", "true");
+  plan.SetFlag("diffs", diffs, prng);
   return plan;
 }
 
@@ -172,10 +172,13 @@ CallPlan ListEvaluations(const StateAt& now, Prng& prng) {
 
 CallPlan ReadEvaluation(const StateAt& now, Prng& prng) {
   static constexpr int kRelatedMax = 32;  // In each direction.
+  const bool with_related = prng.Chance(2, 3);
   CallPlan plan = ReadRow<jobs::Evaluation>(
       "GET /v1/evaluation/{}", now, prng,
-      [](const StateAt& state, const jobs::Evaluation& evaluation) {
+      [with_related](const StateAt& state, const jobs::Evaluation& evaluation) {
         json::object pattern = EvaluationPattern(evaluation);
+        pattern["RelatedEvals"] = nullptr;
+        if (!with_related) return pattern;
         json::array& related = pattern["RelatedEvals"].emplace_array();
         for (const auto link :
              {&jobs::Evaluation::previous_id, &jobs::Evaluation::blocked_id}) {
@@ -188,7 +191,7 @@ CallPlan ReadEvaluation(const StateAt& now, Prng& prng) {
         }
         return pattern;
       });
-  plan.AddQuery("related", "true");
+  plan.SetFlag("related", with_related, prng);
   return plan;
 }
 
@@ -197,7 +200,9 @@ CallPlan ListStubs(CallPlan plan, bool sorted_by_id, const StateAt& now,
                    std::function<Allocations(const StateAt&)> select) {
   const bool resources = plan.DrawFlag("resources", prng);
   const bool tasks = prng.Chance(1, 3);
-  if (!tasks) plan.AddQuery("task_states", "false");
+  if (!tasks || prng.Chance(1, 2)) {
+    plan.AddQuery("task_states", tasks ? "true" : "false");
+  }
   return ListRows(
       std::move(plan), sorted_by_id, now, prng, std::move(select),
       [resources, tasks](const StateAt& state, const jobs::Allocation& row) {
@@ -348,6 +353,7 @@ CallPlan SearchIn(const std::string& context, const StateAt& now, Prng& prng) {
   std::string prefix = DrawRowId<Row>(now, prng);
   prefix = prefix.substr(0, prng.Below(3));
   CallPlan plan("PUT /v1/search");
+  plan.SetStale(prng.Chance(1, 4), prng);
   plan.request.body = json::serialize(json::object{
       {"Prefix", prefix}, {"Context", prng.Chance(1, 3) ? "all" : context}});
   plan.model = [context, prefix](const View& view) -> Expected {

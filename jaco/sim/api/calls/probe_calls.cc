@@ -30,6 +30,7 @@ struct BadRequest {
 constexpr BadRequest kBadRequests[] = {
     {"GET /v1/jobs", "", "index=x"},
     {"GET /v1/jobs", "", "wait=5"},
+    {"GET /v1/jobs", "", "stale=x"},
     {"GET /v1/jobs", "", "per_page=-1"},
     {"GET /v1/jobs", "", "reverse=x"},
     {"GET /v1/jobs", "", "filter=x"},

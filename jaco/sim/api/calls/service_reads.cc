@@ -227,14 +227,16 @@ CallPlan ListInstances(const ServiceInstance& sample, const StateAt& now,
   return plan;
 }
 
-CallPlan ListServices(const std::string& datacenter, bool consul) {
+CallPlan ListServices(const std::string& datacenter, const std::string& prefix,
+                      bool consul) {
   CallPlan plan(consul ? "GET /v1/catalog/services" : "GET /v1/services");
-  if (consul) plan.AddQuery("dc", datacenter);
+  plan.AddQuery(consul ? "dc" : "prefix", consul ? datacenter : prefix);
   plan.can_block = true;
-  plan.model = [datacenter, consul](const View& view) -> Expected {
+  plan.model = [datacenter, prefix, consul](const View& view) -> Expected {
     std::map<std::string, std::set<std::string>> services;
     for (const ServiceInstance& one :
          AllInstances(view.state, consul ? datacenter : "")) {
+      if (!consul && !one.name.starts_with(prefix)) continue;
       services[one.name].insert(one.tags.begin(), one.tags.end());
     }
     json::object catalog;
@@ -343,7 +345,9 @@ CallPlan DrawServiceRead(const StateAt& now, Prng& prng) {
       return ListChecks(sample.datacenter,
                         OneOf(prng, {"any", "passing", "warning", "critical"}));
     case 4:
-      return ListServices(sample.datacenter, /*consul=*/prng.Chance(1, 2));
+      sample.name.resize(prng.Below(sample.name.size() + 1));
+      return ListServices(sample.datacenter, sample.name,
+                          /*consul=*/prng.Chance(1, 2));
     default:
       return ListInstances(sample, now, prng);
   }

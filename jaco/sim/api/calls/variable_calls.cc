@@ -295,6 +295,7 @@ CallPlan VariableCalls::DrawKeyCall(const StateAt& now, Prng& prng) {
   }
   if (prng.Chance(2, 3)) {
     CallPlan plan("GET /v1/operator/keyring/keys");
+    plan.SetStale(prng.Chance(1, 4), prng);
     plan.model = KeyList;
     return plan;
   }
