@@ -31,7 +31,9 @@ namespace jaco::sim::key_api {
 
 EtcdWorkload::EtcdWorkload(World& world,
                            const std::vector<Operation>& operations)
-    : context_(world), cleaner_(context_, "cleaner") {
+    : context_(world),
+      cleaner_(context_, "cleaner"),
+      racer_(context_, "racing client") {
   const ClientKinds kinds(world.options());
   const auto add = [&](const ClientKind& kind, absl::string_view name) {
     OperationQueue& queue = queues_.emplace_back(operations, kind);
@@ -137,9 +139,39 @@ void EtcdWorkload::Administer(EtcdClient& client, absl::string_view what,
   } else if (what == "etcd-auth-disable") {
     client.Call(Share(pb::AuthDisableRequest()), finish);
   } else {
-    client.Call(DrawAccountChange(context_.model(), context_.profile(), prng),
-                finish);
+    const MessagePtr change =
+        DrawAccountChange(context_.model(), context_.profile(), prng);
+    client.Call(change, finish);
+    RaceWith(*change, prng);
   }
+}
+
+void EtcdWorkload::RaceWith(const Message& change, Prng prng) {
+  const Accounts& before = *context_.model().latest().accounts;
+  Accounts after = before;
+  if (racer_.busy() || !after.Apply(*AccountChangeOf(change), /*index=*/0)) {
+    return;
+  }
+  for (const auto& [user, account] : before.users) {
+    for (const char* key : {"za", "zb", "zc"}) {
+      if (!before.Permits(user, authpb::Permission::WRITE, {key}) ||
+          after.Permits(user, authpb::Permission::WRITE, {key})) {
+        continue;
+      }
+      racer_.Vary(prng);
+      racer_.settings().user = user;
+      return RepeatPut(key, 4);
+    }
+  }
+}
+
+void EtcdWorkload::RepeatPut(const std::string& key, int times) {
+  ++running_;
+  racer_.Call(Share(PutOf(key, absl::StrCat("race ", revision()))),
+              [this, key, times](const Outcome& outcome) {
+                --running_;
+                if (outcome.ok() && times > 1) RepeatPut(key, times - 1);
+              });
 }
 
 void EtcdWorkload::SetUpAccounts(EtcdClient& client, Prng prng,

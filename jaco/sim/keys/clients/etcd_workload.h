@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -51,6 +52,9 @@ class EtcdWorkload {
   void Administer(EtcdClient& client, absl::string_view what, Prng prng,
                   const Task& done);
   void SetUpAccounts(EtcdClient& client, Prng prng, const Task& done);
+  // Starts puts that race with `change`, if it takes their permission away.
+  void RaceWith(const Message& change, Prng prng);
+  void RepeatPut(const std::string& key, int times);
   void ExceedQuota(EtcdClient& client, const Task& done);
   // Returns the request that clears an alarm which clients caused, or nullptr.
   MessagePtr NextDisarm() const;
@@ -62,6 +66,7 @@ class EtcdWorkload {
   std::deque<EtcdClient> clients_;
   std::deque<WatchClient> watchers_;
   EtcdClient cleaner_;
+  EtcdClient racer_;
   int running_ = 0;  // Operations in progress.
   bool is_cleaning_ = false;
   bool must_read_ = false;

@@ -68,7 +68,8 @@ bool AccessRules::Permits(const Accounts& accounts, const std::string& user,
 
 // A member decides from its own state whether auth is enabled. It then reads
 // the latest permissions, unless the request may be stale.
-AccessRules::Verdict AccessRules::Authorize(const CallRecord& call) const {
+AccessRules::Verdict AccessRules::Authorize(const CallRecord& call,
+                                            uint64_t entry) const {
   const auto local = AccountsIn(model_.Since(call.LocalIndex()));
   Verdict verdict;
   Needs needs = NeedsOf(*call.request);
@@ -84,7 +85,8 @@ AccessRules::Verdict AccessRules::Authorize(const CallRecord& call) const {
   }
 
   const Token& token = *call.token;
-  const Window latest = model_.Since(call.committed);
+  Window latest = model_.Since(call.committed);
+  while (latest.back().index >= entry) latest.remove_suffix(1);
   const bool is_stale = MayBeStale(*call.request) && !needs.root;
   for (const Accounts* accounts : is_stale ? local : AccountsIn(latest)) {
     const bool may_be_valid =
@@ -109,16 +111,15 @@ AccessRules::Verdict AccessRules::Authorize(const CallRecord& call) const {
     }
   }
   for (const int64_t lease : needs.leases) {
-    AuthorizeLease(call, lease, needs.lease_use, verdict);
+    AuthorizeLease(call, latest, lease, needs.lease_use, verdict);
   }
   verdict.may_pass |= !verdict.is_checked;
   return verdict;
 }
 
-void AccessRules::AuthorizeLease(const CallRecord& call, int64_t lease,
-                                 authpb::Permission::Type use,
+void AccessRules::AuthorizeLease(const CallRecord& call, Window window,
+                                 int64_t lease, authpb::Permission::Type use,
                                  Verdict& verdict) const {
-  const Window window = model_.Since(call.committed);
   std::set<std::vector<std::string>> attached;
   for (const State& state : window) {
     attached.insert(model_.keys().AttachedTo(lease, state.revision));

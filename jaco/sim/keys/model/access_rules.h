@@ -30,8 +30,9 @@ class AccessRules {
   AccessRules(const EtcdModel& model, Duration token_ttl)
       : model_(model), token_ttl_(token_ttl) {}
 
-  // `call` must have ended.
-  Verdict Authorize(const CallRecord& call) const;
+  // `call` must have ended. `entry` is the index of its write, if known,
+  // because a write must not be authorized by its own effect.
+  Verdict Authorize(const CallRecord& call, uint64_t entry = UINT64_MAX) const;
   // Returns true if `user` may make `request`, apart from the keys of leases.
   static bool Permits(const Accounts& accounts, const std::string& user,
                       const Message& request);
@@ -49,7 +50,7 @@ class AccessRules {
 
  private:
   // Adds the effect of the keys that are attached to `lease`.
-  void AuthorizeLease(const CallRecord& call, int64_t lease,
+  void AuthorizeLease(const CallRecord& call, Window window, int64_t lease,
                       authpb::Permission::Type use, Verdict& verdict) const;
 
   const EtcdModel& model_;

@@ -237,9 +237,12 @@ void CallChecker::CheckWrite(const CallPtr& call, bool is_authorized) {
   // Another client may have claimed this call's entry if their results are
   // equal, which is impossible for a write that creates a revision.
   const State& before = state_before(*match);
-  if (is_authorized && IsKeyOrLeaseWrite(request) &&
-      call->header.revision() > before.revision &&
-      !AccessRules::Permits(*before.accounts, call->token->user, request)) {
+  if (!is_authorized || call->header.revision() <= before.revision) return;
+  if (!access_.Authorize(*call, (*match)->index).may_pass) {
+    ReportAccess(*call, "the request must be denied");
+  } else if (IsKeyOrLeaseWrite(request) &&
+             !AccessRules::Permits(*before.accounts, call->token->user,
+                                   request)) {
     ReportAccess(*call,
                  "the write was committed after its permission was revoked");
   }

@@ -207,6 +207,17 @@ TEST_F(EtcdCheckerTest, FollowsPermissionsAndPasswords) {
   EXPECT_EQ(Call<pb::RangeRequest>("key: 'a'", served), "key_access");
 }
 
+TEST_F(EtcdCheckerTest, ARevocationNeedsPermissionForTheKeysThatItDeletes) {
+  Change("add_user { name: 'ann' }");
+  token_ = std::make_shared<Token>(Token{"", "ann", {index_}});
+  Change("enable: true");
+  Commit("lease_grant { ID: 0xaaaaa }");
+  Commit("put { key: 'a' lease: 0xaaaaa }");
+  const CallPtr revoke = Invoke<pb::LeaseRevokeRequest>("ID: 0xaaaaa");
+  Commit("lease_revoke { ID: 0xaaaaa }");
+  EXPECT_EQ(Return(revoke, Response<pb::LeaseRevokeResponse>(3)), "key_access");
+}
+
 TEST_F(EtcdCheckerTest, AnAlarmStopsPuts) {
   CommitField(fsm::AlarmState::kCommand,
               Proto<fsm::KeyAlarmSet>("alarm { type: 1 } raised: true"));
