@@ -1,20 +1,22 @@
 #include "jaco/sim/keys/clients/account_requests.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/prng.h"
 #include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/proto/election.pb.h"
 #include "jaco/sim/keys/clients/profile.h"
 #include "jaco/sim/keys/clients/random_requests.h"
 #include "jaco/sim/keys/model/accounts.h"
 #include "jaco/sim/keys/model/call_checker.h"
 #include "jaco/sim/keys/model/etcd_model.h"
 #include "jaco/sim/keys/model/messages.h"
+#include "jaco/sim/keys/model/request_rules.h"
 
 namespace jaco::sim::key_api {
 namespace {
@@ -61,8 +63,8 @@ MessagePtr DrawGrant(const std::string& role, const Span& span, Prng& prng) {
   auto request = Named<pb::AuthRoleGrantPermissionRequest>(role);
   if (prng.Chance(1, 32)) return Share(std::move(request));
   *request.mutable_perm() = RequestFor<authpb::Permission>(span);
-  request.mutable_perm()->set_permtype(static_cast<authpb::Permission::Type>(
-      std::min<uint64_t>(prng.Below(4), 2)));
+  request.mutable_perm()->set_permtype(
+      static_cast<authpb::Permission::Type>(prng.Below(3)));
   return Share(std::move(request));
 }
 
@@ -72,6 +74,63 @@ Span DrawPermittedSpan(const EtcdModel& model, const Profile& profile,
     return {kLockKeys, prng.Chance(1, 2) ? kBulkKeys : NoEnd()};
   }
   return RandomRequests(model, profile, prng).DrawSpan();
+}
+
+// Returns a request with few parts, in any position that needs a permission.
+MessagePtr DrawSmallRequest(RandomRequests& random, Prng& prng) {
+  const uint64_t die = prng.Below(12);
+  if (die < 2) return random.For(die == 0 ? "etcd-revoke" : "etcd-ttl");
+  if (die == 2) {
+    v3electionpb::ProclaimRequest proclaim;
+    proclaim.mutable_leader()->set_key(ContenderKey(kLockKeys, 1));
+    proclaim.mutable_leader()->set_rev(1);  // No key has this revision.
+    proclaim.mutable_leader()->set_lease(random.DrawLease());
+    v3electionpb::ResignRequest resign;
+    *resign.mutable_leader() = proclaim.leader();
+    return prng.Chance(1, 2) ? Share(proclaim) : Share(resign);
+  }
+  MessagePtr part = random.For(die < 8    ? "etcd-put"
+                               : die < 11 ? "etcd-delete"
+                                          : "etcd-range");
+  if (prng.Chance(1, 3)) return part;
+  pb::TxnRequest txn;
+  const auto add_operation = [&prng](pb::TxnRequest& to) {
+    return prng.Chance(1, 2) ? to.add_success() : to.add_failure();
+  };
+  pb::TxnRequest& inner =
+      prng.Chance(1, 3) ? *add_operation(txn)->mutable_request_txn() : txn;
+  if (prng.Chance(1, 6)) {
+    *inner.add_compare() = RequestFor<pb::Compare>(random.DrawSpan());
+  }
+  pb::RequestOp& op = *add_operation(inner);
+  if (Is<pb::PutRequest>(*part)) {
+    op.mutable_request_put()->CopyFrom(*part);
+  } else if (Is<pb::RangeRequest>(*part)) {
+    op.mutable_request_range()->CopyFrom(*part);
+  } else {
+    op.mutable_request_delete_range()->CopyFrom(*part);
+  }
+  return Share(std::move(txn));
+}
+
+// Returns true if `user` has some but not all of what `request` needs.
+bool IsPartlyPermitted(const EtcdModel& model, const std::string& user,
+                       const Message& request) {
+  const Needs needs = NeedsOf(request);
+  std::set<bool> results;
+  const auto test = [&](authpb::Permission::Type use, const Span& span) {
+    results.insert(model.latest().accounts->Permits(user, use, span));
+    results.insert(model.latest().accounts->Permits(user, use, {span.key}));
+  };
+  for (const Span& span : needs.reads) test(authpb::Permission::READ, span);
+  for (const Span& span : needs.writes) test(authpb::Permission::WRITE, span);
+  for (const int64_t lease : needs.leases) {
+    for (const auto& key :
+         model.keys().AttachedTo(lease, model.latest().revision)) {
+      test(needs.lease_use, {key});
+    }
+  }
+  return results.size() == 2;
 }
 
 // Returns a step that gives the ordinary users some permissions, or nullptr.
@@ -153,6 +212,15 @@ MessagePtr DrawAccountChange(const EtcdModel& model, const Profile& profile,
   }
   if (die > 10 && die < 16) return DrawGrant(role, span, prng);
   return WithRole(RequestFor<pb::AuthRoleRevokePermissionRequest>(span), role);
+}
+
+MessagePtr DrawAlmostPermitted(const EtcdModel& model, const Profile& profile,
+                               const std::string& user, Prng& prng) {
+  RandomRequests random(model, profile, prng);
+  for (int tries = 12;; --tries) {
+    MessagePtr request = DrawSmallRequest(random, prng);
+    if (tries == 0 || IsPartlyPermitted(model, user, *request)) return request;
+  }
 }
 
 MessagePtr DrawAccountRead(bool lists_users, Prng& prng) {

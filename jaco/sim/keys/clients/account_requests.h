@@ -20,6 +20,11 @@ MessagePtr DrawAccountSetup(const EtcdModel& model, const Profile& profile,
                             Prng& prng);
 MessagePtr DrawAccountChange(const EtcdModel& model, const Profile& profile,
                              Prng& prng);
+// Tries to return a request for which `user` lacks only a part of the
+// permissions. Most random requests would be denied for several reasons at
+// once.
+MessagePtr DrawAlmostPermitted(const EtcdModel& model, const Profile& profile,
+                               const std::string& user, Prng& prng);
 // `lists_users` must be false if the cluster may have operator users.
 MessagePtr DrawAccountRead(bool lists_users, Prng& prng);
 // The password is often wrong.

@@ -59,8 +59,8 @@ class CalmChecks {
     return WatchesCatchUp() && Do(Share(PutOf("za", "last"))) &&
            WatchesCatchUp() && CloseWatches() &&
            (!profile.large_values || LargeValuesWork()) &&
-           (!profile.many_keys || ManyKeysWork()) && LocksAreHandedOn() &&
-           LeasesExpire() && MembersAgree() &&
+           (!profile.many_keys || ManyKeysWork()) && TimersWork() &&
+           MembersAgree() &&
            (profile.retention == Duration() ||
             Await("old revisions are compacted",
                   [this, revision = latest().revision] {
@@ -88,6 +88,7 @@ class CalmChecks {
   bool CloseWatches();
   bool LargeValuesWork();
   bool ManyKeysWork();
+  bool TimersWork();
   bool LocksAreHandedOn();
   bool LeasesExpire();
   bool MembersAgree();
@@ -234,6 +235,22 @@ bool CalmChecks::ManyKeysWork() {
          (prng_.Chance(1, 2) ||
           Do(LeaseRequest<pb::LeaseRevokeRequest>(kLease))) &&
          DiscardBulkKeys();
+}
+
+// An idle watch stays open while the checks of locks and leases take their
+// time.
+bool CalmChecks::TimersWork() {
+  WatchClient& watcher = watchers_.emplace_back(context_, "idle watcher");
+  watcher.Open(context_.DrawServer(prng_), nullptr, /*require_leader=*/false);
+  auto request = RequestFor<pb::WatchCreateRequest>({kLockKeys, kBulkKeys});
+  request.set_progress_notify(true);
+  request.add_filters(pb::WatchCreateRequest::NOPUT);
+  request.add_filters(pb::WatchCreateRequest::NODELETE);
+  watcher.Send(Share(request));
+  return LocksAreHandedOn() && LeasesExpire() &&
+         Await("an idle watch is notified in every interval",
+               [&] { return !watcher.AwaitsNotifications(); }) &&
+         CloseWatches();
 }
 
 // The contenders never give up, so each must be woken when its turn comes.

@@ -19,15 +19,10 @@
 #include "jaco/sim/keys/model/call_record.h"
 #include "jaco/sim/keys/model/etcd_model.h"
 #include "jaco/sim/keys/model/messages.h"
+#include "jaco/sim/keys/model/watch_checker.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim::key_api {
-namespace {
-
-// Two intervals must fit into WatchChecker::kRoundsMax round trips.
-constexpr Duration kProgressInterval = Milliseconds(400);
-
-}  // namespace
 
 ClientContext::ClientContext(World& world)
     : world_(world),
@@ -86,7 +81,7 @@ void ClientContext::Follow(NodeNumber node) {
     if (world_.Damaged().contains(node)) known.durable = 0;
     known.replayed = known.durable;
     known.revision = 0;
-    host.server()->keys().SetProgressInterval(kProgressInterval);
+    host.server()->keys().SetProgressInterval(WatchChecker::kProgressInterval);
     if (profile_.retention > Duration()) {
       host.server()->keys().SetRetention({.time = profile_.retention});
     }

@@ -1,7 +1,9 @@
 #include "jaco/sim/keys/clients/etcd_workload.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <utility>
@@ -112,6 +114,9 @@ void EtcdWorkload::Perform(EtcdClient& client, const Operation& operation,
         AlarmOf(pb::AlarmRequest::ACTIVATE,
                 prng.Chance(2, 3) ? pb::NOSPACE : pb::CORRUPT, kAlarmMember),
         finish);
+  } else if (what == "etcd-transfer") {
+    TransferUnderLoad(prng);
+    done();
   } else if (what == "etcd-quota") {
     ExceedQuota(client, done);
   } else if (what == "etcd-login" || absl::StartsWith(what, "etcd-auth-")) {
@@ -119,6 +124,12 @@ void EtcdWorkload::Perform(EtcdClient& client, const Operation& operation,
   } else if (const MessagePtr disarm = NextDisarm();
              disarm != nullptr && prng.Chance(1, 16)) {
     client.Call(disarm, finish);
+  } else if (const std::string& user = client.settings().user;
+             context_.model().latest().accounts->enabled && !user.empty() &&
+             user != kRoot && prng.Chance(1, 2)) {
+    client.Call(
+        DrawAlmostPermitted(context_.model(), context_.profile(), user, prng),
+        finish);
   } else {
     client.Call(random.For(what), finish);
   }
@@ -182,6 +193,49 @@ void EtcdWorkload::SetUpAccounts(EtcdClient& client, Prng prng,
   client.Call(step, [this, &client, prng, done](const Outcome& outcome) {
     outcome.ok() ? SetUpAccounts(client, prng, done) : done();
   });
+}
+
+// The key store of the old or the new leader stalls, so that the calls are
+// admitted under one leader and finish under the other.
+void EtcdWorkload::TransferUnderLoad(Prng& prng) {
+  constexpr size_t kClients = 6;
+  constexpr absl::string_view kOperations[] = {
+      "etcd-ttl", "etcd-ttl",   "etcd-grant", "etcd-revoke",  "etcd-leases",
+      "etcd-put", "etcd-range", "etcd-txn",   "etcd-read-txn"};
+  World& world = context_.world();
+  const NodeNumber leader = world.Leader();
+  const NodeNumber target = context_.DrawServer(prng);
+  if (leader == kWorld || !world.node(target).up()) return;
+  const Duration stall = prng.Between(Milliseconds(20), Milliseconds(400));
+  world.node(prng.Chance(1, 2) ? leader : target)
+      .StallLane(env::Lane::kKeys, stall);
+  context_.After(
+      stall / 4,
+      [this, &world, leader, target] {
+        server::Server* server = world.node(leader).server();
+        if (is_finishing_ || world.Leader() != leader || target == leader)
+          return;
+        server->TransferLeadership(world.IdOf(target)).IgnoreError();
+      },
+      leader);
+  while (burst_.size() < kClients) {
+    burst_.emplace_back(context_, absl::StrCat("burst client ", burst_.size()));
+  }
+  RandomRequests random(context_.model(), context_.profile(), prng);
+  for (EtcdClient& client : burst_) {
+    const MessagePtr request =
+        prng.Chance(1, 4)
+            ? LeaseRequest<pb::LeaseKeepAliveRequest>(random.DrawLease())
+            : random.For(kOperations[prng.Below(std::size(kOperations))]);
+    const Duration delay = prng.Between(Duration(), stall / 2);
+    context_.After(delay, [this, &client, request, seed = prng.Next()] {
+      if (is_finishing_ || client.busy()) return;
+      Prng own(seed);
+      client.Vary(own);
+      ++running_;
+      client.Call(request, [this](const Outcome&) { --running_; });
+    });
+  }
 }
 
 // The leader gets a quota of one byte for the time of one put. A realistic

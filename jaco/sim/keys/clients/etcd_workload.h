@@ -55,6 +55,8 @@ class EtcdWorkload {
   // Starts puts that race with `change`, if it takes their permission away.
   void RaceWith(const Message& change, Prng prng);
   void RepeatPut(const std::string& key, int times);
+  // Transfers leadership while calls of every kind are in progress.
+  void TransferUnderLoad(Prng& prng);
   void ExceedQuota(EtcdClient& client, const Task& done);
   // Returns the request that clears an alarm which clients caused, or nullptr.
   MessagePtr NextDisarm() const;
@@ -65,6 +67,7 @@ class EtcdWorkload {
   std::deque<OperationQueue> queues_;
   std::deque<EtcdClient> clients_;
   std::deque<WatchClient> watchers_;
+  std::deque<EtcdClient> burst_;
   EtcdClient cleaner_;
   EtcdClient racer_;
   int running_ = 0;  // Operations in progress.

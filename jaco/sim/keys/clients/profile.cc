@@ -58,7 +58,8 @@ ClientKinds::ClientKinds(const SwarmOptions& options) {
                 {"etcd-defragment", 2},
                 {"etcd-alarm", 2},
                 {"etcd-quota", 1},
-                {"etcd-evict", 4}}};
+                {"etcd-evict", 4},
+                {"etcd-transfer", 3}}};
   accounts = {"etcd-accounts",
               options.key_auth ? 2 * on : 0,
               at_least(300),
@@ -80,7 +81,7 @@ Profile::Profile(uint64_t seed, const SwarmOptions& options) {
   bcrypt = prng.Chance(1, 6);
   // Byte streams may split megabytes into too many events.
   large_values =
-      prng.Chance(1, 16) && !options.client_streams && !options.peer_streams;
+      prng.Chance(1, 6) && !options.client_streams && !options.peer_streams;
   many_keys = prng.Chance(1, 16);
 }
 

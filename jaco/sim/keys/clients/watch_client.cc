@@ -241,6 +241,12 @@ bool WatchClient::IsUpToDate() {
          (outbox_.empty() && checker_->IsUpToDate());
 }
 
+bool WatchClient::AwaitsNotifications() {
+  return server_ != kWorld && context_.IsMember(server_) &&
+         (!IsUpToDate() ||
+          (!checker_->watches().empty() && !checker_->has_kept_pace()));
+}
+
 void WatchClient::ReportMissing() const {
   if (!checker_->IsUpToDate()) checker_->ReportMissing();
 }

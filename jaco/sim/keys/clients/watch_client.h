@@ -47,6 +47,9 @@ class WatchClient {
   // Returns true unless the stream is on a member that still owes something.
   bool IsUpToDate();
   void ReportMissing() const;
+  // Returns true while a member has yet to notify a watch of this stream in two
+  // consecutive intervals.
+  bool AwaitsNotifications();
 
  private:
   void Move(Prng& prng);

@@ -264,6 +264,17 @@ TEST_F(EtcdCheckerTest, AWatchMayStartAtTheCompactedRevision) {
   EXPECT_EQ(Deliver(3, "canceled: true compact_revision: 2"), "watch");
 }
 
+TEST_F(EtcdCheckerTest, NotificationsFollowTheirInterval) {
+  stream_.OnRequest(
+      Invoke<pb::WatchCreateRequest>("key: 'a' progress_notify: true"));
+  ASSERT_EQ(Deliver(1, "created: true"), "");
+  EXPECT_EQ(Deliver(1, ""), "");
+  EXPECT_FALSE(stream_.has_kept_pace());
+  EXPECT_EQ(Deliver(1, ""), "");
+  EXPECT_TRUE(stream_.has_kept_pace());
+  EXPECT_EQ(Deliver(1, ""), "watch");
+}
+
 TEST_F(EtcdCheckerTest, AResponsiveMemberDeliversEvents) {
   WatchTwoWrites();
   for (int i = 0; i < WatchChecker::kRoundsMax; ++i) stream_.OnRoundTrip();

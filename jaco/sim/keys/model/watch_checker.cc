@@ -111,7 +111,7 @@ void WatchChecker::OnResponse(const MessagePtr& message, Instant now) {
   } else if (!response.events().empty()) {
     OnEvents(response, watch);
   } else if (watch.request.progress_notify()) {
-    OnProgress(revision_, watch);
+    OnNotification(now, watch);
   } else {
     Report(watch, 0, "the watch did not ask for progress notifications");
   }
@@ -251,6 +251,19 @@ void WatchChecker::OnEvents(const pb::WatchResponse& response, Watch& watch) {
       ++event;
     }
     watch.next = revision + 1;
+  }
+}
+
+void WatchChecker::OnNotification(Instant now, Watch& watch) {
+  OnProgress(revision_, watch);
+  const Duration gap = now - std::exchange(watch.notified, now);
+  if (++watch.notifications > 1 && gap < kProgressInterval * 3 / 2) {
+    has_kept_pace_ = true;
+  }
+  // A notification may already be due when the watch is created.
+  if (kProgressInterval * (watch.notifications - 2) * 2 / 3 >
+      now - watch.creation->invoked) {
+    Report(watch, 0, "progress notifications come too often");
   }
 }
 

@@ -32,10 +32,14 @@ class WatchChecker {
     std::vector<mvccpb::Event> fragments;
     std::deque<std::pair<Instant, MessagePtr>> deliveries;  // The last few.
     int silent_rounds = 0;
+    int64_t notifications = 0;
+    Instant notified;
   };
 
   // A server must send what it owes within this many calls of OnRoundTrip.
   static constexpr int kRoundsMax = 8;
+  // The servers' setting. Two intervals must fit into kRoundsMax round trips.
+  static constexpr Duration kProgressInterval = Milliseconds(400);
 
   WatchChecker(std::string track, const CallChecker& calls, Findings& findings)
       : track_(std::move(track)),
@@ -62,6 +66,8 @@ class WatchChecker {
   // Reports what is missing. Requires !IsUpToDate().
   void ReportMissing() const;
 
+  // Returns true once a watch was notified in two consecutive intervals.
+  bool has_kept_pace() const { return has_kept_pace_; }
   const std::map<int64_t, Watch>& watches() const { return watches_; }
 
  private:
@@ -72,6 +78,7 @@ class WatchChecker {
   // Returns true if it stops after one for `id`.
   bool SkipCancels(std::optional<int64_t> id);
   void OnEvents(const pb::WatchResponse& response, Watch& watch);
+  void OnNotification(Instant now, Watch& watch);
   void OnProgress(int64_t revision, Watch& watch);
   // Returns the first revision up to `last` that `watch` is owed, or 0.
   int64_t FirstOwed(const Watch& watch, int64_t last) const;
@@ -93,6 +100,7 @@ class WatchChecker {
   int progress_credit_ = 0;
   CallPtr progress_request_;  // Sent since the last progress response.
   int progress_rounds_ = 0;
+  bool has_kept_pace_ = false;
 };
 
 // Returns true if `response` rejects a watch for lack of permission.
