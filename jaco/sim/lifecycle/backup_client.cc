@@ -132,6 +132,7 @@ std::optional<WorldBackup> BackupClient::TakeResult() {
     }
   }
   backup_->rows = RestorableRows(state);
+  backup_->archive = WithoutCompression(backup_->archive);
   return std::exchange(backup_, std::nullopt);
 }
 

@@ -1,5 +1,6 @@
 #include "jaco/sim/lifecycle/drill_archives.h"
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -8,13 +9,16 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/base/endian.h"
 #include "jaco/kv/etcd_snapshot/history.h"
 #include "jaco/kv/etcd_snapshot/snapshot_reader.h"
 #include "jaco/kv/migration/archive_decoder.h"
 #include "jaco/kv/migration/sorted_history.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/ops/backup/backup_format.h"
+#include "jaco/server/crypto/archive.h"
 #include "jaco/server/crypto/parted_archive.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/env/sim_file_system.h"
@@ -24,6 +28,44 @@
 
 namespace jaco::sim {
 
+namespace {
+
+// Replaces the body of a gzip file with the stored blocks of RFC 1951.
+std::string WithStoredBlocks(absl::string_view gzip) {
+  constexpr size_t kHeaderBytes = 10;
+  constexpr size_t kTrailerBytes = 8;  // The checksum and size of the contents.
+  const absl::string_view trailer = gzip.substr(gzip.size() - kTrailerBytes);
+  const std::string contents = server::GunzipPrefix(
+      gzip, LoadLittleEndian<uint32_t>(&trailer[sizeof(uint32_t)]));
+  std::string result(gzip.substr(0, kHeaderBytes));
+  for (absl::string_view rest = contents; !rest.empty();) {
+    const absl::string_view block = rest.substr(0, UINT16_MAX);
+    rest.remove_prefix(block.size());
+    result.push_back(rest.empty() ? '\1' : '\0');
+    AppendLittleEndian(static_cast<uint16_t>(block.size()), &result);
+    AppendLittleEndian(static_cast<uint16_t>(~block.size()), &result);
+    absl::StrAppend(&result, block);
+  }
+  absl::StrAppend(&result, trailer);
+  return result;
+}
+
+}  // namespace
+
+std::string WithoutCompression(absl::string_view archive) {
+  if (!server::IsPartedArchive(archive)) return WithStoredBlocks(archive);
+  server::PartedArchiveWriter writer;
+  std::string result;
+  const absl::Status status =
+      server::PartedArchiveReader().Add(archive, [&](absl::string_view part) {
+        result += result.empty() ? writer.Add(WithStoredBlocks(part))
+                                 : writer.Add(part);
+        return absl::OkStatus();
+      });
+  JACO_CHECK(status.ok());
+  return result + writer.Finish();
+}
+
 std::string DownloadArchive(DrillContext& drill, const DrillCluster& cluster,
                             const std::string& route) {
   std::string archive;
@@ -32,7 +74,7 @@ std::string DownloadArchive(DrillContext& drill, const DrillCluster& cluster,
         drill.client.HttpUntilDone(cluster.servers, {.target = route}).body;
     return server::DecodeBackup(archive).ok();
   });
-  return archive;
+  return drill.site.ok() ? WithoutCompression(archive) : "";
 }
 
 std::string DownloadEtcdSnapshot(DrillContext& drill,
@@ -58,7 +100,11 @@ std::string DownloadEtcdSnapshot(DrillContext& drill,
                (cluster.setup.feature_level < 8) &&
            starts == drill.site.at(server).computer().starts();
   });
-  return bytes;
+  if (!server::IsPartedArchive(bytes)) return bytes;
+  return drill.Expect(server::DecodeBackup(bytes).ok(), "backup_is_whole",
+                      "a snapshot of the keys cannot be read")
+             ? WithoutCompression(bytes)
+             : "";
 }
 
 std::unique_ptr<kv::EtcdSnapshotReader> OpenEtcdFile(DrillContext& drill,

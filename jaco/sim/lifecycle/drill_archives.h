@@ -7,12 +7,18 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "jaco/kv/etcd_snapshot/history.h"
 #include "jaco/kv/etcd_snapshot/snapshot_reader.h"
 #include "jaco/sim/env/sim_file_system.h"
 #include "jaco/sim/lifecycle/drill_context.h"
 
 namespace jaco::sim {
+
+// Returns the same archive with gzip's compression turned off. Compressed sizes
+// depend on the version of zlib, so they must not affect a run. `archive` must
+// be valid.
+std::string WithoutCompression(absl::string_view archive);
 
 // Downloads one of jaco's archives from `route`, and retries until it is
 // complete.

@@ -316,8 +316,8 @@ void RollBackCluster(DrillContext& drill, DrillCluster& cluster) {
                 .HttpUntilDone(cluster.servers, {"PUT", kRoute, archive}, 400)
                 .status == 400,
         "operator_response", "a snapshot with keys was accepted");
-    archive =
-        server::EncodeBackup(server::DecodeBackup(archive).value()).value();
+    archive = WithoutCompression(
+        server::EncodeBackup(server::DecodeBackup(archive).value()).value());
   }
   const std::set<size_t> records = cluster.data.records;
   // Keys and members are not rolled back.
