@@ -42,7 +42,11 @@ class ApiClient::Impl {
     }
     FailAfter(request.timeout, absl::DeadlineExceededError("timed out"));
     ApiCall call = MakeCall(std::move(request));
-    if (world_.options().client_streams) {
+    // The size of an archive depends on the version of zlib, and would change
+    // how a stream is split.
+    const bool gets_archive = call.request.method == "GET" &&
+                              call.request.target == "/v1/cluster/backup";
+    if (world_.options().client_streams && !gets_archive) {
       if (!http_.has_value()) http_.emplace(world_, track_, Prng(prng_.Next()));
       http_->Begin(server, std::move(call));
       pending_->disconnect = [this] { http_->Abort(); };
