@@ -144,6 +144,12 @@ void KeyWorkload::Compare() {
   comparing_ = 0;
   for (NodeNumber node = 1; node <= world_.servers(); ++node) {
     if (!world_.node(node).up() || world_.queue().IsPaused(node)) continue;
+    const NodeNumber leader = world_.Leader();
+    if (members_only_ && leader != kWorld &&
+        !world_.node(leader).server()->raft()->configuration().Contains(
+            world_.IdOf(node))) {
+      continue;
+    }
     AskDigest(node);
     ++comparing_;
   }

@@ -55,7 +55,10 @@ class KeyWorkload {
   // Compared() is true.
   void Compare();
   // Stops the comparisons at random times. `Compare` still works.
-  void StopSampling() { world_.queue().CancelAll(owner_); }
+  void StopSampling() {
+    world_.queue().CancelAll(owner_);
+    members_only_ = true;
+  }
   bool Compared() const { return comparing_ == 0; }
 
   // Checks the complete client history. Call this once AllTold() is true.
@@ -98,6 +101,9 @@ class KeyWorkload {
   std::unique_ptr<key_api::EtcdWorkload> full_;
   raft::LogIndex looked_at_;  // The last committed index that was processed.
   uint32_t comparing_ = 0;    // Members that have not responded yet.
+  // Set before a store is changed on purpose. A removed server may fetch that
+  // store, and is never repaired.
+  bool members_only_ = false;
 };
 
 }  // namespace jaco::sim
