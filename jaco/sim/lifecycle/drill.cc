@@ -85,8 +85,8 @@ void Drill::Finish() {
 
 void Drill::Run(uint64_t last_event) {
   context_ = std::make_unique<DrillContext>(
-      Site::Start{StreamSeed(world_.seed(), Stream::kLifecycle), world_.now(),
-                  world_.skipped(), last_event},
+      DrillSite::Start{StreamSeed(world_.seed(), Stream::kLifecycle),
+                       world_.now(), world_.skipped(), last_event},
       world_.trace(), world_.findings());
   DrillContext& drill = *context_;
   drill.rocksdb = world_.options().rocksdb;

@@ -1,5 +1,5 @@
 // After a World has passed its final checks, an operator rehearses the manual's
-// procedures on a Site. README.md lists the steps and what they check.
+// procedures on a DrillSite. README.md lists the steps and what they check.
 
 #ifndef JACO_SIM_LIFECYCLE_DRILL_H_
 #define JACO_SIM_LIFECYCLE_DRILL_H_

@@ -47,7 +47,7 @@ struct DrillCluster {
 };
 
 struct DrillContext {
-  DrillContext(const Site::Start& start, Trace& trace, Findings& findings)
+  DrillContext(const DrillSite::Start& start, Trace& trace, Findings& findings)
       : site(start, trace, findings), prng(start.seed) {}
 
   void ArmFaults() { faults.Arm(prng.Next()); }
@@ -61,7 +61,7 @@ struct DrillContext {
     return site.ok();
   }
 
-  Site site;
+  DrillSite site;
   Prng prng;
   SiteFaults faults{site};
   SiteClient client{site, faults, prng};

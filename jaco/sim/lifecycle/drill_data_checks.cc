@@ -231,7 +231,7 @@ AtomicityProbe::AtomicityProbe(DrillContext& drill, const ServerList& servers,
 }
 
 void AtomicityProbe::Poll() {
-  Site& site = drill_.site;
+  DrillSite& site = drill_.site;
   etcdserverpb::RangeRequest request = AllKeysRequest();
   request.set_serializable(options_.serializable);
   for (const NodeNumber server : servers_) {

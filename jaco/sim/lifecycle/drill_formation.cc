@@ -84,7 +84,7 @@ void StartMisconfigured(DrillContext& drill, const DrillCluster& cluster) {
 }
 
 void BootstrapTogether(DrillContext& drill, const DrillCluster& cluster) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   const bool is_etcd = cluster.setup.formation == Formation::kEtcd;
   const auto size = static_cast<uint32_t>(cluster.servers.size());
   // Any majority is a safe value.
@@ -136,7 +136,7 @@ ApiResponse RequestJoin(DrillContext& drill, const DrillCluster& cluster,
 
 void JoinWithToken(DrillContext& drill, const DrillCluster& cluster,
                    NodeNumber number) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   const std::string token = IssueDrillJoinToken(
       drill, cluster, drill.prng.Chance(1, 2) ? site.at(number).name() : "");
   // After a restart, a removed server briefly considers itself a member.
@@ -152,7 +152,7 @@ void JoinWithToken(DrillContext& drill, const DrillCluster& cluster,
 
 void JoinWithPassword(DrillContext& drill, const DrillCluster& cluster,
                       NodeNumber number) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   drill.client.HttpUntilDone(
       cluster.servers, {"PUT", "/v1/user/admin", R"({"password":"password"})"});
   // A server that cannot read the token of an interrupted join must be removed
@@ -336,7 +336,7 @@ void FormCluster(DrillContext& drill, DrillCluster& cluster) {
 }
 
 void JoinServer(DrillContext& drill, DrillCluster& cluster, NodeNumber number) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   site.Narrate("add " + site.at(number).name());
   const Formation formation = cluster.setup.formation;
   site.at(number).setup().retry_join = {SiteServer::kGroupAddress};

@@ -177,7 +177,7 @@ class IdlePeriod {
   }
 
   DrillContext& drill_;
-  Site& site_;
+  DrillSite& site_;
   DrillCluster& cluster_;
   const Duration length_;
   const Duration retention_;  // 0 keeps all history.

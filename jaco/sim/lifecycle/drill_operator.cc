@@ -195,7 +195,7 @@ void ExpectUnhealthyRemoval(DrillContext& drill, const ServerList& running) {
 
 void RemoveServer(DrillContext& drill, DrillCluster& cluster) {
   if (cluster.servers.size() == 1) AddServer(drill, cluster);
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   const ServerList before = cluster.servers;
   const NodeNumber number = drill.client.Pick(before);
   SiteServer& node = site.at(number);
@@ -237,7 +237,7 @@ void RemoveServer(DrillContext& drill, DrillCluster& cluster) {
 
 void MoveLeadership(DrillContext& drill, DrillCluster& cluster) {
   if (cluster.servers.size() == 1) AddServer(drill, cluster);
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   SiteServer& target = site.at(drill.client.Pick(cluster.servers));
   site.Narrate("make " + target.name() + " the leader");
   bool has_led = false;
@@ -294,7 +294,7 @@ void ConfigureAutopilot(DrillContext& drill, DrillCluster& cluster) {
 }
 
 void ReplaceAuthority(DrillContext& drill, DrillCluster& cluster) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   site.Narrate("rotate the CA");
   const ApiRequest retire{"POST", "/v1/cluster/retire-ca"};
   NodeNumber absent = cluster.servers.size() > 2 && drill.prng.Chance(1, 2)
@@ -337,7 +337,7 @@ void ReplaceAuthority(DrillContext& drill, DrillCluster& cluster) {
 }
 
 void MoveServers(DrillContext& drill, DrillCluster& cluster) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   const bool all = cluster.setup.formation == Formation::kBootstrapKey &&
                    drill.prng.Chance(1, 2);
   const ServerList moving =
@@ -370,7 +370,7 @@ void RestartCluster(DrillContext& drill, DrillCluster& cluster) {
 
 void OutliveCertificates(DrillContext& drill, DrillCluster& cluster) {
   constexpr Duration kOff = Seconds(int64_t{400} * 86'400);
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   // CAs are valid for ten years.
   if (site.now() + site.skipped() > Instant() + kOff * 5) return;
   site.Narrate("turn all servers off for 400 days");
@@ -382,7 +382,7 @@ void OutliveCertificates(DrillContext& drill, DrillCluster& cluster) {
 }
 
 void MakeMistakes(DrillContext& drill, DrillCluster& cluster) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   site.Narrate("make invalid requests");
   for (const DrillMistake& mistake : kMemberMistakes)
     ExpectRefusal(drill, cluster.servers, mistake);

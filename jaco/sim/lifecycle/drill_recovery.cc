@@ -87,7 +87,7 @@ void TryInvalidPeersFile(DrillContext& drill, NodeNumber number) {
 // Makes the stopped servers of `cluster` a cluster again. The first has the
 // newest log.
 void ForceNewCluster(DrillContext& drill, DrillCluster& cluster) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   // Revisions become the time, and clocks differ by up to two seconds.
   site.Sleep(Seconds(3));
   site.Narrate(absl::StrCat("recover ", cluster.servers.size(),
@@ -152,7 +152,7 @@ void InspectWithoutQuorum(DrillContext& drill, NodeNumber number) {
 }  // namespace
 
 void RecoverQuorum(DrillContext& drill, DrillCluster& cluster) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   while (cluster.servers.size() < 3) AddServer(drill, cluster);
   // A survivor needs the keys, which a new member may still be receiving.
   VerifyData(drill, cluster);

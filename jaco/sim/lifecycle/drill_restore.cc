@@ -83,7 +83,7 @@ void UploadCorruptArchive(DrillContext& drill, NodeNumber server,
 // Restores `archive` on the only server of a planned cluster.
 void RestoreOnServer(DrillContext& drill, const DrillCluster& cluster,
                      const std::string& archive, bool is_backup) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   if (!site.ok()) return;
   const NodeNumber server = cluster.servers[0];
   const bool from_file =
@@ -270,7 +270,7 @@ void RestoreEtcdSnapshot(DrillContext& drill, DrillCluster& cluster) {
 }
 
 void UpgradeFromRelease(DrillContext& drill, DrillCluster& cluster) {
-  Site& site = drill.site;
+  DrillSite& site = drill.site;
   DestroyCluster(drill, cluster);
   site.Narrate("install feature level 7");
   cluster = PlanCluster(drill, drill.prng.Between(1, 2));

@@ -45,7 +45,7 @@ SwarmOptions DrawSiteHardware(uint64_t seed) {
 
 }  // namespace
 
-Site::Site(const Start& start, Trace& trace, Findings& findings)
+DrillSite::DrillSite(const Start& start, Trace& trace, Findings& findings)
     : start_(start),
       options_(DrawSiteHardware(start.seed)),
       trace_(trace),
@@ -57,11 +57,11 @@ Site::Site(const Start& start, Trace& trace, Findings& findings)
   Sleep(start.now - Instant());
 }
 
-Site::~Site() {
+DrillSite::~DrillSite() {
   for (const auto& node : servers_) node->Stop(StopKind::kKill);
 }
 
-NodeNumber Site::Allocate(const ServerSetup& setup) {
+NodeNumber DrillSite::Allocate(const ServerSetup& setup) {
   JACO_CHECK(setup.group != 0);
   NodeNumber number = 1;
   for (; at(number).setup().group != 0; ++number)
@@ -70,14 +70,14 @@ NodeNumber Site::Allocate(const ServerSetup& setup) {
   return number;
 }
 
-void Site::Release(NodeNumber number) {
+void DrillSite::Release(NodeNumber number) {
   at(number).setup() = {};
   if (!ok()) return;
   TurnOff(number);
   at(number).Wipe();
 }
 
-NodeNumber Site::NodeAt(absl::string_view address) const {
+NodeNumber DrillSite::NodeAt(absl::string_view address) const {
   const absl::string_view host = address.substr(0, address.find(':'));
   for (NodeNumber number = 1; number <= kNodesMax; ++number) {
     if (servers_[number - 1]->host() == host) return number;
@@ -85,17 +85,17 @@ NodeNumber Site::NodeAt(absl::string_view address) const {
   return kWorld;
 }
 
-void Site::TurnOn(NodeNumber number) {
+void DrillSite::TurnOn(NodeNumber number) {
   turned_on_.insert(number);
   if (ok() && !at(number).up()) at(number).Start();
 }
 
-void Site::TurnOff(NodeNumber number, StopKind kind) {
+void DrillSite::TurnOff(NodeNumber number, StopKind kind) {
   turned_on_.erase(number);
   if (ok()) at(number).Stop(kind);
 }
 
-void Site::Crash(NodeNumber number, StopKind kind, Duration down_for) {
+void DrillSite::Crash(NodeNumber number, StopKind kind, Duration down_for) {
   if (!ok()) return;
   at(number).Stop(kind);
   queue_.Schedule(now() + down_for, kWorldOwner,
@@ -104,7 +104,7 @@ void Site::Crash(NodeNumber number, StopKind kind, Duration down_for) {
                   });
 }
 
-absl::Status Site::TryStart(NodeNumber number) {
+absl::Status DrillSite::TryStart(NodeNumber number) {
   if (!ok()) return absl::CancelledError("the run has ended");
   SiteServer& node = at(number);
   node.Start();
@@ -113,7 +113,7 @@ absl::Status Site::TryStart(NodeNumber number) {
   return node.failure();
 }
 
-void Site::Step() {
+void DrillSite::Step() {
   Event event;
   JACO_CHECK(queue_.Pop(&event));
   if (trace_.watched() && event.label.kind == EventKind::kFrame) {
@@ -127,7 +127,7 @@ void Site::Step() {
   if (event.label.node != kWorld) AfterEvent(event.label.node);
 }
 
-void Site::AfterEvent(NodeNumber number) {
+void DrillSite::AfterEvent(NodeNumber number) {
   SiteServer& node = at(number);
   if (!node.up()) return;
   const std::optional<StopKind> cut_off = node.computer().cut_off();
@@ -145,7 +145,7 @@ void Site::AfterEvent(NodeNumber number) {
   Crash(number, cut_off.value_or(StopKind::kKill), Milliseconds(300));
 }
 
-void Site::CheckAgreement(SiteServer& node) {
+void DrillSite::CheckAgreement(SiteServer& node) {
   const raft::Raft* const raft = node.server().raft();
   const fsm::ClusterState& state = node.server().state();
   if (node.id() == 0 || raft == nullptr || !state.cluster().has_value()) return;
@@ -173,7 +173,7 @@ void Site::CheckAgreement(SiteServer& node) {
   }
 }
 
-bool Site::RunFor(Duration time, absl::FunctionRef<bool()> done) {
+bool DrillSite::RunFor(Duration time, absl::FunctionRef<bool()> done) {
   bool is_over = false;
   const EventId timer =
       queue_.Schedule(now() + time, kWorldOwner, {EventKind::kClient},
@@ -183,11 +183,12 @@ bool Site::RunFor(Duration time, absl::FunctionRef<bool()> done) {
   return done();
 }
 
-void Site::Sleep(Duration time) {
+void DrillSite::Sleep(Duration time) {
   RunFor(time, [] { return false; });
 }
 
-bool Site::Repeat(absl::string_view goal, absl::FunctionRef<bool()> attempt) {
+bool DrillSite::Repeat(absl::string_view goal,
+                       absl::FunctionRef<bool()> attempt) {
   const Instant deadline = now() + kSiteGoalTimeout;
   Duration pause = Milliseconds(5);
   last_error_.clear();
@@ -203,31 +204,31 @@ bool Site::Repeat(absl::string_view goal, absl::FunctionRef<bool()> attempt) {
   return ok();
 }
 
-void Site::Leap(Duration time) {
+void DrillSite::Leap(Duration time) {
   for (const NodeNumber number : turned_on_) queue_.Pause(number);
   Sleep(time);
   for (const NodeNumber number : turned_on_) queue_.Resume(number);
 }
 
-bool Site::ok() const {
+bool DrillSite::ok() const {
   return !findings_.first().has_value() && trace_.events() < start_.last_event;
 }
 
-void Site::Report(absl::string_view invariant, std::string detail) {
+void DrillSite::Report(absl::string_view invariant, std::string detail) {
   if (!ok()) return;
   if (!steps_.empty())
     absl::StrAppend(&detail, "; last step: ", steps_.back().text);
   findings_.Report(invariant, std::move(detail), steps_);
 }
 
-void Site::Narrate(std::string text) {
+void DrillSite::Narrate(std::string text) {
   if (!ok()) return;
   trace_.Show({EventKind::kPhase}, text);
   if (steps_.size() == kSiteEvidenceMax) steps_.erase(steps_.begin());
   steps_.push_back({"drill", now(), now(), std::move(text)});
 }
 
-absl::Time Site::WallNow() const {
+absl::Time DrillSite::WallNow() const {
   return SimClock::WallOrigin() +
          absl::Nanoseconds((now() + skipped()).nanoseconds());
 }

@@ -34,7 +34,7 @@ namespace jaco::sim {
 
 using ServerList = std::vector<NodeNumber>;
 
-class Site {
+class DrillSite {
  public:
   struct Start {
     uint64_t seed = 0;
@@ -44,10 +44,10 @@ class Site {
   };
 
   // `trace` and `findings` must outlive the site.
-  Site(const Start& start, Trace& trace, Findings& findings);
-  ~Site();
-  Site(const Site&) = delete;
-  Site& operator=(const Site&) = delete;
+  DrillSite(const Start& start, Trace& trace, Findings& findings);
+  ~DrillSite();
+  DrillSite(const DrillSite&) = delete;
+  DrillSite& operator=(const DrillSite&) = delete;
 
   // Returns an unused server with an empty disk, which is still down.
   NodeNumber Allocate(const ServerSetup& setup);

@@ -43,7 +43,8 @@ bool ParseResponseJson(absl::string_view body,
   return etcd::ParseGatewayJson(&body, message).ok();
 }
 
-SiteStream::SiteStream(Site& site, NodeNumber server, absl::string_view method,
+SiteStream::SiteStream(DrillSite& site, NodeNumber server,
+                       absl::string_view method,
                        const google::protobuf::Message& request)
     : site_(site) {
   std::unique_ptr<google::protobuf::Message> copy(request.New());

@@ -1,5 +1,5 @@
-// The operator's client for the HTTP and etcd APIs of a Site. Its calls block:
-// they run the site until the response arrives.
+// The operator's client for the HTTP and etcd APIs of a DrillSite. Its calls
+// block: they run the site until the response arrives.
 
 #ifndef JACO_SIM_LIFECYCLE_SITE_CLIENT_H_
 #define JACO_SIM_LIFECYCLE_SITE_CLIENT_H_
@@ -33,7 +33,7 @@ bool ParseResponseJson(absl::string_view body,
 class SiteStream {
  public:
   // `method` is a name such as "KV/Range".
-  SiteStream(Site& site, NodeNumber server, absl::string_view method,
+  SiteStream(DrillSite& site, NodeNumber server, absl::string_view method,
              const google::protobuf::Message& request);
   ~SiteStream();
   SiteStream(const SiteStream&) = delete;
@@ -46,7 +46,7 @@ class SiteStream {
   absl::Status Read(google::protobuf::Message* response);
 
  private:
-  Site& site_;
+  DrillSite& site_;
   EventId start_ = 0;
   std::vector<std::string> responses_;
   size_t read_ = 0;
@@ -57,7 +57,7 @@ class SiteStream {
 class SiteClient {
  public:
   // The arguments must outlive the client.
-  SiteClient(Site& site, SiteFaults& faults, Prng& prng)
+  SiteClient(DrillSite& site, SiteFaults& faults, Prng& prng)
       : site_(site), faults_(faults), prng_(prng) {}
 
   NodeNumber Pick(const ServerList& servers) {
@@ -82,7 +82,7 @@ class SiteClient {
                      std::optional<etcd::Error> also = std::nullopt);
 
  private:
-  Site& site_;
+  DrillSite& site_;
   SiteFaults& faults_;
   Prng& prng_;
 };

@@ -1,5 +1,5 @@
-// Injects faults into a Site at the moments at which the operator acts. Each
-// fault ends by itself within seconds.
+// Injects faults into a DrillSite at the moments at which the operator acts.
+// Each fault ends by itself within seconds.
 
 #ifndef JACO_SIM_LIFECYCLE_SITE_FAULTS_H_
 #define JACO_SIM_LIFECYCLE_SITE_FAULTS_H_
@@ -17,7 +17,7 @@ namespace jaco::sim {
 class SiteFaults {
  public:
   // `site` must outlive this object.
-  explicit SiteFaults(Site& site)
+  explicit SiteFaults(DrillSite& site)
       : site_(site), owner_(site.queue().NewOwner()) {}
 
   // Allows up to three faults until the next call to `Heal`.
@@ -33,7 +33,7 @@ class SiteFaults {
   void Strike(NodeNumber victim);
   void After(Duration delay, env::Task task);
 
-  Site& site_;
+  DrillSite& site_;
   const EventOwner owner_;
   Prng prng_{0};
   uint64_t remaining_ = 0;

@@ -28,7 +28,7 @@ class SitePeer::Exchange : public std::enable_shared_from_this<Exchange> {
  public:
   using Reply = server::Reply<std::string>;
 
-  Exchange(Site& site, NodeNumber from, NodeNumber to, Request request,
+  Exchange(DrillSite& site, NodeNumber from, NodeNumber to, Request request,
            Duration delay)
       : site_(site),
         from_(from),
@@ -98,7 +98,7 @@ class SitePeer::Exchange : public std::enable_shared_from_this<Exchange> {
     if (const auto reply = std::exchange(reply_, {}).lock()) (*reply)(result);
   }
 
-  Site& site_;
+  DrillSite& site_;
   const NodeNumber from_;
   const NodeNumber to_;
   const Request request_;
@@ -106,7 +106,7 @@ class SitePeer::Exchange : public std::enable_shared_from_this<Exchange> {
   std::weak_ptr<Reply> reply_;
 };
 
-SitePeer::SitePeer(Site& site, NodeNumber self)
+SitePeer::SitePeer(DrillSite& site, NodeNumber self)
     : site_(site),
       self_(self),
       prng_(MakeStream(site.seed(), Stream::kJoin, self,

@@ -18,12 +18,12 @@
 
 namespace jaco::sim {
 
-class Site;
+class DrillSite;
 
 // Belongs to one incarnation of a server.
 class SitePeer final : public server::BootstrapPeer, public server::JoinPeer {
  public:
-  SitePeer(Site& site, NodeNumber self);
+  SitePeer(DrillSite& site, NodeNumber self);
 
   void Hello(const std::string& address, server::HelloRequest request,
              server::Reply<server::HelloResponse> reply) override;
@@ -49,7 +49,7 @@ class SitePeer final : public server::BootstrapPeer, public server::JoinPeer {
   void Post(const std::string& address, Request request,
             server::Reply<std::string> reply);
 
-  Site& site_;
+  DrillSite& site_;
   const NodeNumber self_;
   Prng prng_;
 };

@@ -34,7 +34,7 @@ constexpr server::PasswordCost kSitePasswordCost = {.passes = 1,
 
 // The order of the fields makes the server go before its environment.
 struct SiteServer::Process {
-  Process(Site& site, SiteServer& owner)
+  Process(DrillSite& site, SiteServer& owner)
       : hardware(owner.computer_.hardware()),
         network(
             site.fabric(), owner.number_, site.tls(),
@@ -78,7 +78,7 @@ struct SiteServer::Process {
   EtcdPort etcd;
 };
 
-SiteServer::SiteServer(Site& site, NodeNumber number)
+SiteServer::SiteServer(DrillSite& site, NodeNumber number)
     : site_(site),
       number_(number),
       computer_({.queue = site.queue(),

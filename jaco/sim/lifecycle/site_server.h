@@ -1,4 +1,4 @@
-// One server of a Site.
+// One server of a DrillSite.
 
 #ifndef JACO_SIM_LIFECYCLE_SITE_SERVER_H_
 #define JACO_SIM_LIFECYCLE_SITE_SERVER_H_
@@ -21,7 +21,7 @@
 
 namespace jaco::sim {
 
-class Site;
+class DrillSite;
 
 // How the servers of a cluster find and admit each other.
 enum class Formation : uint8_t {
@@ -55,7 +55,7 @@ class SiteServer {
   static constexpr char kGroupAddress[] = "servers.sim:7000";
 
   // `site` must outlive the server, which is down and belongs to no group.
-  SiteServer(Site& site, NodeNumber number);
+  SiteServer(DrillSite& site, NodeNumber number);
   ~SiteServer();
 
   void Start();
@@ -97,7 +97,7 @@ class SiteServer {
 
   app::Settings MakeSettings(SitePeer& peer) const;
 
-  Site& site_;
+  DrillSite& site_;
   const NodeNumber number_;
   SimComputer computer_;
   ServerSetup setup_;
