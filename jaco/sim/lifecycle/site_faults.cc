@@ -49,6 +49,9 @@ void SiteFaults::Strike(NodeNumber victim) {
       note("crash");
       return After(delay, [=, this] { site_.Crash(victim, stop, length); });
     case 1:
+      // An older build raises an alarm that stays until an operator clears it.
+      // RollingUpgrade covers that.
+      if (site_.at(victim).setup().feature_level < 8) return;
       note("no-room");
       computer.FillDisk(operations * 64);
       return After(length, [&computer] { computer.MakeRoom(); });
