@@ -24,6 +24,8 @@
 #include "jaco/sim/env/sim_file_system.h"
 #include "jaco/sim/lifecycle/drill_context.h"
 #include "jaco/sim/lifecycle/drill_data.h"
+#include "jaco/sim/lifecycle/etcd_file.h"
+#include "jaco/sim/lifecycle/key_model.h"
 #include "jaco/sim/lifecycle/site_client.h"
 
 namespace jaco::sim {
@@ -105,6 +107,15 @@ std::string DownloadEtcdSnapshot(DrillContext& drill,
                       "a snapshot of the keys cannot be read")
              ? WithoutCompression(bytes)
              : "";
+}
+
+std::string SaveEtcdFile(DrillContext& drill, const DrillCluster& cluster,
+                         KeyModel& saved) {
+  std::string file = DownloadEtcdSnapshot(drill, cluster);
+  if (drill.prng.Chance(1, 2)) return file;
+  const auto reader = OpenEtcdFile(drill, file);
+  return reader == nullptr ? ""
+                           : WriteLikeEtcd(saved, reader->auth(), drill.prng);
 }
 
 std::unique_ptr<kv::EtcdSnapshotReader> OpenEtcdFile(DrillContext& drill,

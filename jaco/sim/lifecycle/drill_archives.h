@@ -12,6 +12,7 @@
 #include "jaco/kv/etcd_snapshot/snapshot_reader.h"
 #include "jaco/sim/env/sim_file_system.h"
 #include "jaco/sim/lifecycle/drill_context.h"
+#include "jaco/sim/lifecycle/key_model.h"
 
 namespace jaco::sim {
 
@@ -27,6 +28,11 @@ std::string DownloadArchive(DrillContext& drill, const DrillCluster& cluster,
 // Does the same for the file of `etcdctl snapshot save`.
 std::string DownloadEtcdSnapshot(DrillContext& drill,
                                  const DrillCluster& cluster);
+
+// Returns that file, or half of the time what etcd would have saved instead.
+// `saved` is a copy of the cluster's model, and is updated to match the file.
+std::string SaveEtcdFile(DrillContext& drill, const DrillCluster& cluster,
+                         KeyModel& saved);
 
 // Returns nullptr and reports a violation if the file is invalid.
 std::unique_ptr<kv::EtcdSnapshotReader> OpenEtcdFile(DrillContext& drill,

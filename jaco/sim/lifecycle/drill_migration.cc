@@ -16,6 +16,7 @@
 #include "jaco/base/check.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/etcd_snapshot/history.h"
+#include "jaco/kv/etcd_snapshot/snapshot_schema.h"
 #include "jaco/kv/migration/etcd_users.h"
 #include "jaco/kv/migration/follow_clients.h"
 #include "jaco/kv/migration/follower.h"
@@ -39,6 +40,14 @@
 
 namespace jaco::sim {
 namespace {
+
+absl::StatusOr<kv::FollowSource::Snapshot> OpenForImport(
+    DrillContext& drill, const std::string& file) {
+  auto reader = OpenEtcdFile(drill, file);
+  if (reader == nullptr) return absl::CancelledError("the run has ended");
+  kv::EtcdAuth auth = reader->auth();
+  return kv::FollowSource::Snapshot{std::move(reader), std::move(auth)};
+}
 
 // Implements the reads of `Base`, which is one side of a migration.
 template <typename Base>
@@ -78,10 +87,7 @@ class DrillSource final : public DrillStoreReader<kv::FollowSource> {
   using DrillStoreReader::DrillStoreReader;
 
   absl::StatusOr<Snapshot> Download() override {
-    auto reader = OpenEtcdFile(drill_, DownloadEtcdSnapshot(drill_, cluster_));
-    if (reader == nullptr) return absl::CancelledError("the run has ended");
-    kv::EtcdAuth auth = reader->auth();
-    return Snapshot{std::move(reader), std::move(auth)};
+    return OpenForImport(drill_, DownloadEtcdSnapshot(drill_, cluster_));
   }
 
   absl::Status Watch(kv::Revision from) override {
@@ -233,8 +239,9 @@ void DiscardImport(DrillContext& drill, const DrillCluster& cluster,
 absl::StatusOr<kv::FollowSource::Snapshot> SaveForImport(
     DrillContext& drill, const DrillCluster& cluster, DrillData& saved) {
   saved.records.clear();
-  if (saved.store.keys().empty() || drill.prng.Chance(2, 3))
-    return DrillSource(drill, cluster).Download();
+  if (saved.store.keys().empty() || drill.prng.Chance(2, 3)) {
+    return OpenForImport(drill, SaveEtcdFile(drill, cluster, saved.store));
+  }
   saved = {.store = saved.store};
   auto history =
       ReadArchiveKeys(drill.operator_files,

@@ -254,8 +254,8 @@ void RestoreBackup(DrillContext& drill, DrillCluster& cluster) {
 void RestoreEtcdSnapshot(DrillContext& drill, DrillCluster& cluster) {
   drill.site.Narrate("save an etcd snapshot");
   drill.ArmFaults();
-  const std::string file = DownloadEtcdSnapshot(drill, cluster);
   DrillData saved = cluster.data;
+  const std::string file = SaveEtcdFile(drill, cluster, saved.store);
   saved.records.clear();
   const int times = drill.prng.Chance(1, 4) ? 2 : 1;
   for (int i = 0; i < times; ++i) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/escaping.h"
@@ -74,15 +75,17 @@ void KeyModel::Expire(int64_t lease) {
 void KeyModel::Compact(int64_t revision) {
   oldest_keys_ = KeysAt(revision);
   oldest_ = revision;
-  std::erase_if(events_, [revision](const mvccpb::Event& event) {
-    return event.kv().mod_revision() <= revision;
-  });
+  for (const mvccpb::Event& event : std::exchange(events_, {})) {
+    (event.kv().mod_revision() <= revision ? compacted_events_ : events_)
+        .push_back(event);
+  }
 }
 
 void KeyModel::Jump(int64_t revision) {
   revision_ = oldest_ = revision;
   oldest_keys_ = keys_;
   events_.clear();
+  compacted_events_.clear();
 }
 
 void KeyModel::Merge(const KeyModel& source) {

@@ -25,6 +25,10 @@ class KeyModel {
   Keys KeysAt(int64_t revision) const;
   // Returns the events after oldest().
   const std::vector<mvccpb::Event>& events() const { return events_; }
+  // Returns the events that were compacted since the last jump.
+  const std::vector<mvccpb::Event>& compacted_events() const {
+    return compacted_events_;
+  }
   // Returns the granted TTLs by lease ID.
   const std::map<int64_t, int64_t>& leases() const { return leases_; }
 
@@ -35,6 +39,8 @@ class KeyModel {
   void Grant(int64_t lease, int64_t ttl) { leases_[lease] = ttl; }
   void Expire(int64_t lease);
   void Compact(int64_t revision);
+  // Sets the last revision whose deletions a snapshot of the store shows.
+  void SetLastDeletion(int64_t revision) { last_deletion_ = revision; }
   // Continues at `revision`, without history.
   void Jump(int64_t revision);
   // Imports the latest values of `source` into a store that has had keys, as
@@ -50,6 +56,7 @@ class KeyModel {
   Keys oldest_keys_;
   Keys keys_;
   std::vector<mvccpb::Event> events_;
+  std::vector<mvccpb::Event> compacted_events_;
   std::map<int64_t, int64_t> leases_;
 };
 
