@@ -32,12 +32,14 @@ uint32_t CountHealthy(const jobs::JobTables& tables,
 }
 
 // Returns the job's newest stable version from before the deployment, or null.
+// A version that stops the job is not one to revert to.
 const jobs::JobVersion* StableBefore(const jobs::JobTables& tables,
                                      const Deployment& deployment) {
   const jobs::JobVersion* stable = nullptr;
   for (const uint64_t index : tables.FindJob(deployment.job_id())->versions()) {
     const jobs::JobVersion* version = tables.FindVersion(index);
-    if (index < deployment.version_index() && version->stable())
+    if (index < deployment.version_index() && version->stable() &&
+        !version->stop())
       stable = version;
   }
   return stable;
@@ -97,6 +99,14 @@ void DeploymentRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
          current->index() != deployment.version_index())) {
       Fail("job_deployment", deployment,
            "is active, but its version is not the current one");
+    } else if (jobs::IsActive(deployment)) {
+      const jobs::JobVersion* stable = StableBefore(tables, deployment);
+      jobs::JobVersion& target = revert_targets_[id];
+      if (stable == nullptr) {
+        target.Clear();
+      } else if (stable->index() != target.index()) {
+        target = *stable;
+      }
     }
   }
 }
@@ -164,16 +174,16 @@ void DeploymentRules::OnFailed(const jobs::JobTables& tables, uint64_t index,
   }
   const jobs::JobVersion& current = *tables.FindCurrent(after.job_id());
   const jobs::JobVersion* failed = tables.FindVersion(after.version_index());
-  const jobs::JobVersion* stable = StableBefore(tables, after);
+  const jobs::JobVersion& stable = revert_targets_[after.id()];
   const bool is_due =
-      stable != nullptr &&
-      stable->job().SerializeAsString() != failed->job().SerializeAsString() &&
+      stable.has_job() &&
+      stable.job().SerializeAsString() != failed->job().SerializeAsString() &&
       any([](const GroupDeployment& stage) {
         return stage.update().auto_revert();
       });
   if (is_due != (current.index() == index) ||
-      (is_due && current.job().SerializeAsString() !=
-                     stable->job().SerializeAsString())) {
+      (is_due &&
+       current.job().SerializeAsString() != stable.job().SerializeAsString())) {
     Fail("job_revert", after,
          is_due ? "did not revert to the stable version"
                 : "reverted when it should not have");

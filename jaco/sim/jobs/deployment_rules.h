@@ -4,6 +4,7 @@
 #define JACO_SIM_JOBS_DEPLOYMENT_RULES_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "absl/types/span.h"
@@ -44,6 +45,9 @@ class DeploymentRules {
 
   Findings& findings_;
   const bool clocks_are_right_;
+  // The stable version of each deployment before the current entry. A revert
+  // may drop that version from the tables.
+  std::map<std::string, jobs::JobVersion> revert_targets_;
 };
 
 }  // namespace jaco::sim
