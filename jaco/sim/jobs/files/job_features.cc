@@ -179,12 +179,23 @@ void ChangeSpread(const FeatureTarget& in) {
       in.Coin() ? *in.job.mutable_spreads() : *in.group.mutable_spreads();
   spreads.Clear();
   jobs::Spread& spread = *spreads.Add();
-  const bool by_rack = in.Coin();
-  spread.set_attribute(by_rack ? "${meta.rack}" : "${node.datacenter}");
+  constexpr const char* kAttributesAndValues[][3] = {
+      {"${meta.rack}", "1", "7"},
+      {"${node.datacenter}", "dc1", "dc2"},
+      {"${attr.os}", "debian", "alpine"},
+      {"${node.unique.name}", "h1", "h3"},
+      {"${attr.speed}", "2.5", "3"}};
+  const auto& row = DrawFrom(kAttributesAndValues, in.prng);
+  spread.set_attribute(row[0]);
   spread.set_weight(25 * in.Number(1, 4));
-  if (in.Coin()) return;
-  spread.add_targets()->set_value(by_rack ? in.Word({"1", "7"}) : "dc1");
-  spread.mutable_targets(0)->set_percent(20 * in.Number(0, 5));
+  uint32_t left = 100;
+  for (const char* value : {row[1], row[2]}) {
+    if (in.Coin()) continue;
+    jobs::SpreadTarget& target = *spread.add_targets();
+    target.set_value(value);
+    target.set_percent(10 * in.Number(0, left / 10));
+    left -= target.percent();
+  }
 }
 
 void ChangePriority(const FeatureTarget& in) {
@@ -334,6 +345,34 @@ void AddJobFeature(jobs::Job& job, bool with_keys, uint64_t favorites,
   DrawFrom(kJobFeatures, target.Coin() ? favorite : prng)(target);
 }
 
+void ApplyJobTheme(JobTheme theme, const FeatureTarget& in) {
+  in.group.clear_constraints();
+  for (jobs::Port& port : *in.group.mutable_ports()) port.clear_number();
+  for (jobs::Task& task : *in.group.mutable_tasks()) {
+    task.set_args(0, "sound");
+    task.set_cpu_mhz(in.Coin() ? 50 : 100);
+    task.set_memory_mb(100 / in.group.tasks_size());
+    task.set_kill_timeout_ns(in.Millis(100, 400));
+    task.clear_templates();
+  }
+  if (theme == JobTheme::kPlacement) {
+    in.group.set_count(in.Number(4, 8));
+    if (in.prng.Chance(3, 4)) ChangeSpread(in);
+    for (uint32_t left = in.Number(0, 3); left > 1; --left) ChangeAffinity(in);
+    if (in.prng.Chance(1, 5)) ChangeDistinct(in);
+  }
+  if (theme != JobTheme::kRollouts) return;
+  in.group.set_count(in.Number(1, 3));
+  jobs::Rolling& update = *in.group.mutable_update();
+  update.set_max_parallel(in.Number(1, 2));
+  update.set_healthy_deadline_ns(in.Millis(1500, 2500));
+  update.set_progress_deadline_ns(in.prng.Chance(1, 5) ? 0
+                                                       : in.Millis(2600, 5000));
+  update.set_canaries(in.Number(0, 2));
+  update.set_auto_promote(update.canaries() > 0 && in.Coin());
+  update.set_auto_revert(in.Coin());
+}
+
 void NormalizeTask(jobs::Task& task) {
   if (task.log_files() == 0) {
     task.set_log_files(10);
@@ -398,6 +437,24 @@ jobs::Job DrawFileJob(const std::string& id, bool with_keys, uint64_t favorites,
   if (id == "web1") job.set_name("shop");
   for (uint64_t left = prng.Between(1, 6); left > 0; --left)
     AddJobFeature(job, with_keys, favorites, prng);
+  NormalizeJob(job);
+  return job;
+}
+
+jobs::Job DrawThemedJob(const std::string& id, JobTheme theme, bool with_keys,
+                        uint64_t favorites, Prng& prng) {
+  jobs::Job job = DrawJob(id, with_keys, prng);
+  if (id == "web1") job.set_name("shop");
+  job.set_datacenters(0, "*");
+  if (theme == JobTheme::kRollouts && job.groups_size() == 1 &&
+      prng.Chance(2, 3)) {
+    *job.add_groups() = job.groups(0);
+    job.mutable_groups(1)->set_name("g2");
+  }
+  for (jobs::Group& group : *job.mutable_groups())
+    ApplyJobTheme(theme,
+                  {job, group, *group.mutable_tasks(0), with_keys, prng});
+  AddJobFeature(job, with_keys, favorites, prng);
   NormalizeJob(job);
   return job;
 }

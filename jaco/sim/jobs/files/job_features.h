@@ -17,6 +17,16 @@ namespace jaco::sim {
 jobs::Job DrawFileJob(const std::string& id, bool with_keys, uint64_t favorites,
                       Prng& prng);
 
+enum class JobTheme {
+  kRollouts,   // Two groups with different update policies.
+  kPlacement,  // Many allocations with spreads and affinities.
+  kReruns,     // Jobs other than services.
+};
+
+// Like DrawFileJob, but the job is small enough to fit, and its programs work.
+jobs::Job DrawThemedJob(const std::string& id, JobTheme theme, bool with_keys,
+                        uint64_t favorites, Prng& prng);
+
 // Changes one setting of `job`.
 void VaryFileJob(jobs::Job& job, bool with_keys, uint64_t favorites,
                  Prng& prng);

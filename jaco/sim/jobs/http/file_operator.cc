@@ -58,21 +58,35 @@ FileOperator::FileOperator(World& world, JobModels& models, JobOperator& basic,
       basic_(basic),
       rules_(rules),
       client_(world, models),
-      mix_(MakeStream(world.seed(), Stream::kJobs, kJobMixStream).Next()) {}
+      mix_(MakeStream(world.seed(), Stream::kJobs, kJobMixStream).Next()) {
+  Prng prng(~mix_);
+  if (prng.Chance(2, 5)) return;
+  const JobTheme themes[] = {
+      JobTheme::kRollouts, JobTheme::kReruns,
+      world.options().hosts > 2 ? JobTheme::kPlacement : JobTheme::kRollouts};
+  campaign_.emplace(tables_, DrawFrom(themes, prng), basic.WithKeys(),
+                    Mix64(mix_));
+}
 
 bool FileOperator::Skips(const Operation& operation) const {
   const std::string& what = operation.what;
   if (what == "job-run" && tables_.jobs().size() < 2) return false;
+  if (campaign_.has_value() && (what == "job-run" || what == "job-steer"))
+    return false;
   // The quarters of the operations that are kept.
   constexpr uint64_t kQuarters[] = {0, 1, 4, 4};
   Prng kind(Murmur3(what, {mix_, 0}).low);
   uint64_t kept = DrawFrom(kQuarters, kind);
   if (what == "job-run") kept = std::max<uint64_t>(kept, 1);
   if (what == "job-collect" && kind.Chance(1, 2)) kept = 0;
+  if (campaign_.has_value() && (what == "host-drain" || what == "job-stop"))
+    kept /= 4;
   return Mix64(operation.draw) % 4 >= kept;
 }
 
 std::string FileOperator::DrawId(Prng& prng) const {
+  if (campaign_.has_value() && prng.Chance(3, 4))
+    return campaign_->DrawId(prng);
   Prng job(mix_ + prng.Below(2 + mix_ % 6));
   return DrawJobId(job);
 }
@@ -80,6 +94,15 @@ std::string FileOperator::DrawId(Prng& prng) const {
 void FileOperator::Do(const Operation& operation) {
   Prng prng(operation.draw);
   const std::string& what = operation.what;
+  if (campaign_.has_value()) {
+    if (auto again = campaign_->TakeResubmission())
+      return client_.Change(*std::move(again), prng);
+    if ((what == "job-run" || what == "job-steer") && prng.Chance(7, 8)) {
+      if (auto next = campaign_->Next(prng))
+        client_.Change(*std::move(next), prng);
+      return;
+    }
+  }
   if (what == "job-key" || what == "job-app-key" || what == "job-watch" ||
       what == "task-logs")
     return basic_.Do(operation);

@@ -11,6 +11,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
+#include "jaco/sim/jobs/http/job_campaign.h"
 #include "jaco/sim/jobs/http/job_client.h"
 #include "jaco/sim/jobs/job_operator.h"
 #include "jaco/sim/jobs/models/job_models.h"
@@ -46,6 +47,7 @@ class FileOperator {
   ProcessRules& rules_;
   JobClient client_;
   const uint64_t mix_;  // Selects the seed's jobs, features and operations.
+  std::optional<JobCampaign> campaign_;
 };
 
 }  // namespace jaco::sim

@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/strip.h"
 #include "jaco/base/check.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/sim/jobs/files/draw_from.h"
@@ -161,9 +162,15 @@ bool AcceptsGroup(const jobs::Job& job, const jobs::Group& group,
   return MeetsConstraints(job, group, host);
 }
 
-const std::string& NodeProperty(absl::string_view attribute,
-                                const jobs::Host& host) {
+absl::string_view NodeProperty(absl::string_view attribute,
+                               const jobs::Host& host) {
   if (attribute == "${meta.rack}") return host.facts().meta(0).value();
+  if (attribute == "${node.unique.name}") return host.facts().name();
+  if (absl::ConsumePrefix(&attribute, "${attr.")) {
+    const std::string* value = jobs::FindValue(
+        host.facts().attributes(), absl::StripSuffix(attribute, "}"));
+    return value == nullptr ? absl::string_view() : *value;
+  }
   return attribute == "${node.datacenter}" ? host.facts().datacenter()
                                            : host.id();
 }

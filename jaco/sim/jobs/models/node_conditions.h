@@ -34,9 +34,10 @@ bool MeetsConstraints(const jobs::Job& job, const jobs::Group& group,
 bool AcceptsGroup(const jobs::Job& job, const jobs::Group& group,
                   const jobs::Host& host);
 
-// Returns the node's rack, datacenter or ID.
-const std::string& NodeProperty(absl::string_view attribute,
-                                const jobs::Host& host);
+// Returns the node's value of the attribute, or an empty string if it has none.
+// An empty attribute stands for the node's ID.
+absl::string_view NodeProperty(absl::string_view attribute,
+                               const jobs::Host& host);
 
 // A distinct_hosts or distinct_property constraint.
 struct DistinctLimit {

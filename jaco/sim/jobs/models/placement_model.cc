@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/sim/jobs/models/job_entry.h"
 
@@ -162,15 +163,16 @@ const jobs::Host* PlacementModel::FindNode(const GroupSlot& slot,
   return nullptr;
 }
 
-// Generated spreads have at most one target.
+// Nodes without the attribute, and values with a share of 0, are a last resort.
 int64_t PlacementModel::SpreadScore(const Request& request,
                                     const jobs::Spread& spread,
                                     const jobs::Host& host) const {
-  std::set<std::string> sharing;
+  std::set<absl::string_view> sharing;
   for (const auto& [id, other] : tables_.hosts()) {
     if (AcceptsGroup(request.job, request.group, other))
       sharing.insert(NodeProperty(spread.attribute(), other));
   }
+  sharing.erase("");
   int64_t percent = 100;
   for (const jobs::SpreadTarget& target : spread.targets()) {
     sharing.erase(target.value());
@@ -178,8 +180,10 @@ int64_t PlacementModel::SpreadScore(const Request& request,
     if (target.value() != NodeProperty(spread.attribute(), host)) continue;
     sharing = {target.value()};
     percent = target.percent();
+    break;
   }
-  if (percent == 0) return -kFullScore * kFullScore;
+  if (percent == 0 || NodeProperty(spread.attribute(), host).empty())
+    return -kFullScore * kFullScore;
   const int64_t taken =
       Count(request, {spread.attribute()}, host, /*at_most=*/false) + 1;
   const int64_t share = percent * std::max<int64_t>(request.group.count(), 1);

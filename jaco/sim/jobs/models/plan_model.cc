@@ -128,7 +128,7 @@ class PlanChecker {
     const std::vector<DistinctLimit> limits =
         DistinctLimitsOf(version_->job(), *group_);
     for (const DistinctLimit& limit : limits) {
-      std::map<std::string, int> kept;
+      std::map<absl::string_view, int> kept;
       for (const GroupSlot& slot : slots_) {
         if (slot.need != GroupSlot::kUpdateInPlace &&
             (slot.need != GroupSlot::kKeep || !group_->rebalance()))
