@@ -80,7 +80,13 @@ World::World(uint64_t seed, const SwarmOptions& options, Trace& trace)
   }
 }
 
-World::~World() = default;
+// A server that stops may still look up other nodes, so all stop before any is
+// destroyed.
+World::~World() {
+  for (const auto& node : nodes_) {
+    if (node->up()) node->Stop(StopKind::kKill);
+  }
+}
 
 bool World::Step() {
   Event event;
