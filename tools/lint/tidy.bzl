@@ -13,6 +13,9 @@ _OLD = {path: True for path in OLD_FILES}
 # of 225,000, it spends seconds on most functions that use Abseil or protobuf.
 _ANALYZER_STEPS = 5000
 
+# Larger targets are linted in several units, which run in parallel.
+_UNIT_SOURCES_MAX = 40
+
 def _new_sources(rule):
     files = []
     for target in rule.attr.srcs:
@@ -31,13 +34,13 @@ def _new_headers(rule):
         if file.is_source and file.extension == "h" and file.path not in _OLD
     ]
 
-def _lint(ctx, sources, context, headers):
+def _lint(ctx, name, sources, unpaired, context, headers):
     if len(sources) == 1:
         unit = sources[0]
     else:
-        unit = ctx.actions.declare_file(ctx.rule.attr.name + ".tidy.cc")
+        unit = ctx.actions.declare_file(name + ".tidy.cc")
         join_sources(ctx.actions, sources, unit)
-    stamp = ctx.actions.declare_file(ctx.rule.attr.name + ".tidy")
+    stamp = ctx.actions.declare_file(name + ".tidy")
     own_headers = _new_headers(ctx.rule)
     arguments = ctx.actions.args()
     arguments.add_all([stamp, unit])
@@ -56,13 +59,7 @@ def _lint(ctx, sources, context, headers):
     arguments.add_all(context.includes, before_each = "-I")
     arguments.add_all(context.system_includes, before_each = "-isystem")
     arguments.add_all(context.defines, format_each = "-D%s")
-
-    # A header without a source of its own might not be included by the unit.
-    paired = [source.path[:-len("cc")] + "h" for source in sources]
-    arguments.add_all(
-        [header for header in own_headers if header not in paired],
-        before_each = "-include",
-    )
+    arguments.add_all(unpaired, before_each = "-include")
     ctx.actions.run(
         mnemonic = "ClangTidy",
         progress_message = "Linting %s" % ctx.label,
@@ -88,7 +85,23 @@ def _tidy_impl(target, ctx):
         infos.append(target[CcInfo])
     context = cc_common.merge_cc_infos(cc_infos = infos).compilation_context
     headers = [file for file in ctx.rule.files.srcs if file.extension == "h"]
-    return [OutputGroupInfo(tidy = depset([_lint(ctx, sources, context, headers)]))]
+
+    # A header without a source of its own might not be included by any unit.
+    paired = [source.path[:-len("cc")] + "h" for source in sources]
+    unpaired = [header for header in _new_headers(ctx.rule) if header not in paired]
+    count = len(sources) // _UNIT_SOURCES_MAX + 1
+    stamps = [
+        _lint(
+            ctx,
+            ctx.rule.attr.name + ("_%d" % i if i else ""),
+            sources[i * len(sources) // count:(i + 1) * len(sources) // count],
+            [] if i else unpaired,
+            context,
+            headers,
+        )
+        for i in range(count)
+    ]
+    return [OutputGroupInfo(tidy = depset(stamps))]
 
 tidy = aspect(
     implementation = _tidy_impl,
