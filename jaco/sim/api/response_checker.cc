@@ -81,7 +81,7 @@ std::optional<Expected> RefusalOf(const Exchange& exchange,
   }
   // The node list switches to Nomad's errors after the first token check.
   if (rule.Is(RouteRule::kRedis) &&
-      !(exchange.plan.can_block && exchange.response.status == 403)) {
+      (!exchange.plan.can_block || exchange.response.status != 403)) {
     return Expected{401};
   }
   return Expected{403, caller.status == Status::kNoToken

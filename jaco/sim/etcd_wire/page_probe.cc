@@ -48,7 +48,8 @@ PageProbe::PageProbe(World& world, NodeNumber node, std::string target,
     commit_ = raft->commit().value();
     applied_ = raft->applied().value();
   }
-  for (NodeNumber other = 1; other <= world.options().servers; ++other) {
+  const auto founders = static_cast<NodeNumber>(world.options().servers);
+  for (NodeNumber other = 1; other <= founders; ++other) {
     if (world.node(other).up()) continue;
     starts_of_down_[other] = world.node(other).starts();
   }

@@ -25,7 +25,7 @@ bool Runs(const Allocation& allocation) {
 // The total resources used by the allocations of one host.
 struct HostUsage {
   void Add(const Allocation& allocation) {
-    allocations.push_back(allocation.id());
+    allocations.emplace_back(allocation.id());
     cpu_mhz += allocation.resources().cpu_mhz();
     memory_mb += allocation.resources().memory_mb();
     for (const jobs::Port& port : allocation.ports()) {

@@ -83,7 +83,7 @@ void VerifyRaftPeers(DrillContext& drill, const DrillCluster& cluster) {
     matches = matches && peer != peers.end() &&
               peer->address == node.peer_address() &&
               peer->node == node.name() + ".global" &&
-              !(peer->voter && number == cluster.learner);
+              (!peer->voter || number != cluster.learner);
   }
   drill.Expect(matches, kClusterMembers, "wrong Raft configuration: ", body);
 }

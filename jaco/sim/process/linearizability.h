@@ -62,12 +62,12 @@ class LinearizabilityChecker {
   // `Discard`, it is indeterminate: it may take effect at any later time, or
   // never. `track` names the client. Each partition, such as a key, has its own
   // state and is searched separately.
-  size_t Invoke(std::string track, Instant now, Input input,
+  size_t Invoke(const std::string& track, Instant now, Input input,
                 const std::string& partition = "") {
     partitions_[partition].push_back(records_.size());
     records_.push_back({.operation = {std::move(input), std::nullopt},
                         .call = {.invoked = ++clock_},
-                        .evidence = {.track = std::move(track), .from = now}});
+                        .evidence = {.track = track, .from = now}});
     return records_.size() - 1;
   }
 

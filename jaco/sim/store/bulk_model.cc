@@ -71,8 +71,8 @@ void BulkModel::Delete(const std::string& key) {
 
 const mvccpb::KeyValue* BulkModel::Find(const std::vector<size_t>& changes,
                                         int64_t revision) const {
-  for (auto it = changes.rbegin(); it != changes.rend(); ++it) {
-    const mvccpb::Event& event = events_[*it];
+  for (size_t i = changes.size(); i-- > 0;) {
+    const mvccpb::Event& event = events_[changes[i]];
     if (event.kv().mod_revision() > revision) continue;
     return event.type() == mvccpb::Event::PUT ? &event.kv() : nullptr;
   }

@@ -163,7 +163,7 @@ class SimStream::Connection : public std::enable_shared_from_this<Connection> {
     queue_.Schedule(
         now() + options_.retransmit_after, kWorldOwner,
         {EventKind::kTransmit, kWorld, from.other->node},
-        [self = shared_from_this(), &from] { self->Transmit(from); });
+        [self = weak_from_this().lock(), &from] { self->Transmit(from); });
   }
 
   void Fail(End& end, Instant when, absl::Status error) {

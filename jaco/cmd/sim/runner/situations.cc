@@ -12,7 +12,7 @@ namespace jaco::sim {
 namespace {
 
 const std::vector<const RareSituation*>& SortedSituations() {
-  static const auto sorted = [] {
+  static const auto kSorted = [] {
     std::vector<const RareSituation*> all;
     for (const auto* one = RareSituation::first(); one != nullptr;
          one = one->next()) {
@@ -23,7 +23,7 @@ const std::vector<const RareSituation*>& SortedSituations() {
     });
     return all;
   }();
-  return sorted;
+  return kSorted;
 }
 
 }  // namespace

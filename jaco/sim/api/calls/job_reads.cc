@@ -29,7 +29,7 @@ using Allocations = std::vector<const jobs::Allocation*>;
 // Makes `plan` list the rows that `select` returns for a state.
 template <typename Select, typename Show>
 CallPlan ListRows(CallPlan plan, bool sorted_by_id, const StateAt& now,
-                  Prng& prng, Select select, Show show) {
+                  Prng& prng, const Select& select, const Show& show) {
   const auto known = select(now);
   ListQuery query = ListQuery::Draw(
       known.empty() ? "none" : Pick(prng, known)->id(), prng, plan);

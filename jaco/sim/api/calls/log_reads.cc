@@ -80,7 +80,7 @@ Expected TaskLog(const TaskLogQuery& query, const Exchange& exchange,
       query.from_end ? query.line.size() - query.offset : query.offset;
   std::string expected = query.line.substr(start);
   while (expected.size() < log.bytes.size() &&
-         !(query.from_end && !query.follow)) {
+         (!query.from_end || query.follow)) {
     expected += query.line;
   }
   if (!exchange.complete || may_be_cut) {

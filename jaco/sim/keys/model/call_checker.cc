@@ -299,7 +299,8 @@ void CallChecker::CheckRead(const CallRecord& call) {
         WriteOf(revision + 1));
   }
   std::optional<Outcome> expected;
-  for (auto state = window.rbegin(); state != window.rend(); ++state) {
+  for (auto state = window.end(); state != window.begin();) {
+    --state;
     if (has_revision && state->revision != revision) continue;
     expected = PredictRead(request, *state, model_.keys(), revision);
     JACO_CHECK_MSG(expected.has_value(), call.method);
