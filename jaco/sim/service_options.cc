@@ -22,7 +22,7 @@ void DrawEtcdWorld(Prng& prng, SwarmOptions& options) {
   DrawKeyStore(prng, options);
   options.client_pause = std::min(options.client_pause, Milliseconds(80));
   options.key_api = !prng.Chance(1, 8);
-  options.key_auth = options.key_api && prng.Chance(1, 3);
+  options.key_auth = options.key_api && prng.Chance(1, 2);
   options.http_api = options.key_api && prng.Chance(1, 12);
 }
 
