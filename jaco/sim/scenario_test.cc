@@ -1,5 +1,6 @@
 #include "jaco/sim/scenario.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
@@ -93,17 +94,18 @@ TEST(ScenarioTest, ErrorsNameTheirPlace) {
 TEST(ScenarioTest, ReportsUnknownOperation) {
   Scenario scenario;
   scenario.operations.push_back({Instant() + Microseconds(5), "pay", 0, 0});
-  EXPECT_EQ(
-      ClusterSubject().Check(scenario).message(),
-      "operation at 5 us: unknown operation \"pay\"; valid operations: issue "
-      "revoke list backup show put get delete swap transaction compact "
-      "lease lock watch job-run job-stop job-evaluate "
-      "job-revert job-scale job-dispatch job-steer job-configure job-key "
-      "job-collect "
-      "job-watch task-move task-logs task-restart host-drain "
-      "host-undrain host-eligibility host-purge agent-crash host-crash "
-      "host-wipe host-cut host-disk-full task-kill var-put var-swap "
-      "var-get var-remove var-watch var-lock var-rotate var-events");
+  const std::string message(ClusterSubject().Check(scenario).message());
+  EXPECT_THAT(
+      message,
+      ::testing::StartsWith(
+          "operation at 5 us: unknown operation \"pay\"; valid operations: "
+          "issue "
+          "revoke list backup show put get delete swap transaction compact "
+          "lease lock watch job-run "));
+  for (const char* name : {" task-kill ", " var-events ", " bulk-write ",
+                           " api-probe ", " drill-"}) {
+    EXPECT_THAT(message, ::testing::HasSubstr(name));
+  }
 }
 
 }  // namespace

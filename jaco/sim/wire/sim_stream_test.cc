@@ -87,8 +87,8 @@ TEST_F(SimStreamTest, TimeoutClosesTheStream) {
 }
 
 TEST_F(SimStreamTest, RetransmitsAndFinallyGivesUp) {
-  int attempts = 0;
-  Connect({.transmit = [&](auto...) -> std::optional<Instant> {
+  Connect({.transmit =
+               [this, attempts = 0](auto...) mutable -> std::optional<Instant> {
     if (++attempts != 3) return std::nullopt;
     return queue_.now();
   }});

@@ -72,7 +72,7 @@ TEST(HuntTest, AGuidedHuntGivesTheScenariosThatFail) {
 TEST(HuntTest, LostSyncsDoNotCrashTheSimulator) {
   const ClusterSubject subject;
   for (const uint64_t seed : {2, 8, 67, 84}) {
-    SwarmOptions options = subject.DrawOptions(seed);
+    SwarmOptions options = DrawSwarmOptions(seed);
     options.lying_disk_one_in = 1;
     const SeedReport report = RunInChild(subject, subject.Draw(seed, options));
     EXPECT_EQ(report.outcome, Outcome::kSafety) << report.detail;
