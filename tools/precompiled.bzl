@@ -108,7 +108,7 @@ def precompiled_header(name, header, includes, copts = [], testonly = False):
     cc_library(
         name = name,
         testonly = testonly,
-        textual_hdrs = [":" + name + "_files"],
+        textual_hdrs = [":" + name + "_files", Label("//tools:coverage_list")],
     )
 
 def precompiled_copts(header):
