@@ -10,7 +10,6 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/prng.h"
-#include "jaco/cluster/membership/voter_policy.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/service/replicated_kv.h"
@@ -29,6 +28,7 @@
 #include "jaco/sim/node_table.h"
 #include "jaco/sim/runner.h"
 #include "jaco/sim/service_options.h"
+#include "jaco/sim/settled.h"
 #include "jaco/sim/store/bulk_workload.h"
 #include "jaco/sim/text_trace.h"
 #include "jaco/sim/trace.h"
@@ -115,11 +115,7 @@ class Simulation final : public Runner {
   bool SpaceAlarmsClear();
   bool AllHaveKeys();
   bool RunFaultFreeChecks();
-  bool Settled();
-  bool MemberSettled(NodeNumber number, NodeNumber leader);
-  bool SomebodyIsLeaving(NodeNumber leader);
-  bool TableIsOfMembers(NodeNumber leader);
-  bool KnowsThatItLeft(NodeNumber number, NodeNumber leader);
+  bool Settled() { return IsSettled(world_, lost_.servers); }
   bool Steady();
   bool Small();
 
@@ -489,82 +485,6 @@ bool Simulation::Steady() {
   return leader != kWorld &&
          world_.now() - leads_since_ >=
              world_.options().election_timeout * kSteadyTimeouts;
-}
-
-bool Simulation::Settled() {
-  const NodeNumber leader = world_.Leader();
-  if (leader == kWorld) return false;
-  const raft::Raft& raft = *world_.node(leader).server()->raft();
-  const raft::Configuration& configuration = raft.configuration();
-  if (configuration.IsJoint()) return false;
-  if (world_.options().voter_policy && lost_.servers.empty() &&
-      configuration.voters.size() !=
-          server::VotersFor(configuration.Members().size())) {
-    return false;
-  }
-  if (world_.options().voter_policy && lost_.servers.empty() &&
-      (SomebodyIsLeaving(leader) || !TableIsOfMembers(leader))) {
-    return false;
-  }
-  for (NodeNumber i = 1; i <= world_.servers(); ++i) {
-    if (lost_.servers.contains(i)) continue;
-    const bool member = configuration.Contains(world_.IdOf(i));
-    if (member ? !MemberSettled(i, leader) : !KnowsThatItLeft(i, leader)) {
-      return false;
-    }
-  }
-  // The leader knows it, too.
-  return std::all_of(raft.progress()->begin(), raft.progress()->end(),
-                     [&](const raft::Progress& peer) {
-                       return peer.match == raft.last().index ||
-                              lost_.servers.contains(world_.NumberOf(peer.id));
-                     });
-}
-
-// Whoever can never be spared waits for ever if that was asked for.
-bool Simulation::SomebodyIsLeaving(NodeNumber leader) {
-  const auto& nodes = world_.node(leader).server()->state().nodes();
-  return std::any_of(nodes.begin(), nodes.end(), [](const auto& node) {
-    return node.second.leaving() == fsm::NODE_LEAVING_YES;
-  });
-}
-
-// Nobody is admitted and not taken in, or out and not forgotten.
-bool Simulation::TableIsOfMembers(NodeNumber leader) {
-  const server::Server& server = *world_.node(leader).server();
-  const auto& nodes = server.state().nodes();
-  const auto members = server.raft()->configuration().Members();
-  return std::equal(nodes.begin(), nodes.end(), members.begin(), members.end(),
-                    [](const auto& node, raft::NodeId member) {
-                      return raft::NodeId(node.first) == member;
-                    });
-}
-
-bool Simulation::MemberSettled(NodeNumber number, NodeNumber leader) {
-  const raft::Observation& head = *world_.node(leader).last_seen();
-  const auto& seen = world_.node(number).last_seen();
-  if (!seen.has_value() || seen->leader != world_.IdOf(leader)) return false;
-  if (seen->repairing) return false;
-  if (seen->hard_state.term != head.hard_state.term) return false;
-  if (seen->last != head.last || seen->commit != head.last) return false;
-  // What is applied equals what it should be: StateDigest looked.
-  return seen->applied == seen->commit.index &&
-         seen->durable == seen->last.index;
-}
-
-// Who knows only of others that left has nobody to hear it from.
-bool Simulation::KnowsThatItLeft(NodeNumber number, NodeNumber leader) {
-  if (!world_.node(number).last_seen().has_value()) return true;
-  const server::Server& server = *world_.node(number).server();
-  // A member may have told it.
-  if (server.lifecycle() == server::Lifecycle::kRemoved) return true;
-  // Unless it is just about to put away what it was.
-  if (server.raft() == nullptr) {
-    return server.lifecycle() == server::Lifecycle::kUninitialized;
-  }
-  const raft::Configuration& known = server.raft()->configuration();
-  return !known.IsVoter(world_.IdOf(leader)) ||
-         !known.Contains(world_.IdOf(number));
 }
 
 }  // namespace

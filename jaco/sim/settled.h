@@ -1,0 +1,19 @@
+// The condition that a cluster must reach after the faults have ended.
+
+#ifndef JACO_SIM_SETTLED_H_
+#define JACO_SIM_SETTLED_H_
+
+#include <set>
+
+#include "jaco/sim/env/event.h"
+#include "jaco/sim/world.h"
+
+namespace jaco::sim {
+
+// Whether all members, except the `lost` servers, follow one leader and have
+// applied its whole log, and no membership change is under way.
+bool IsSettled(World& world, const std::set<NodeNumber>& lost);
+
+}  // namespace jaco::sim
+
+#endif  // JACO_SIM_SETTLED_H_
