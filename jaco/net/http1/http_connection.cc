@@ -119,8 +119,11 @@ class HttpConnection::Parser {
     }
     if (!error && beast_->chunked()) fields_before_trailer_.emplace(request());
     // Beast limits only the bytes that it has not consumed, so it would accept
-    // any number of fields that arrive one by one.
-    if (header_bytes_ > limits_.header_bytes_max) {
+    // any number of fields that arrive one by one. Until the header is
+    // complete, all buffered bytes belong to it.
+    const size_t buffered =
+        error == http::error::need_more ? buffer_.size() : 0;
+    if (header_bytes_ + buffered > limits_.header_bytes_max) {
       return http::error::header_limit;
     }
     return error;

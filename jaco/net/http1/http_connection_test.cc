@@ -111,6 +111,44 @@ TEST_F(HttpConnectionTest, CountsEmptyLinesTowardTheHeaderLimit) {
   EXPECT_EQ(Receive("\r\n"), Event::kError);
 }
 
+TEST_F(HttpConnectionTest, LimitsTheHeaderWhereverItIsSplit) {
+  std::string start = "GET /a HTTP/1.0\r\n";
+  for (int i = 0; i < 20; ++i) start += "a: 12345\r\n";
+  start += "b: ";
+  start.resize(kLimits.header_bytes_max - 4, 'x');
+  const std::vector<std::pair<std::string, Event>> cases = {
+      {absl::StrCat(start, "\r\n\r\n", kGet), Event::kHeader},
+      {start + "x\r\n\r\n", Event::kError},
+      {start + "xxxxx", Event::kError}};
+  for (const auto& [input, expected] : cases) {
+    for (size_t split = 0; split < kLimits.header_bytes_max; ++split) {
+      HttpConnection http(kLimits);
+      http.Feed(input.substr(0, split));
+      ASSERT_EQ(http.Poll(), Event::kNeedInput) << split;
+      http.Feed(input.substr(split));
+      ASSERT_EQ(http.Poll(), expected) << split;
+      if (expected == Event::kHeader) continue;
+      ASSERT_EQ(http.error().http_status, 431) << split;
+    }
+  }
+}
+
+TEST_F(HttpConnectionTest, ParsesAChunkedBodyWhereverItIsSplit) {
+  const std::string body = "1\r\n0\r\n03;a=b\r\n\r\n0\r\n0;c\r\nd: e\r\n\r\n";
+  for (size_t second = 0; second < body.size(); ++second) {
+    for (size_t first = 0; first <= second; ++first) {
+      SCOPED_TRACE(absl::StrCat(first, " ", second));
+      ASSERT_EQ(Receive(kChunked), Event::kHeader);
+      http_.AcceptBody(4);
+      ASSERT_EQ(Receive(body.substr(0, first)), Event::kNeedInput);
+      ASSERT_EQ(Receive(body.substr(first, second - first)), Event::kNeedInput);
+      ASSERT_EQ(Receive(body.substr(second)), Event::kRequest);
+      ASSERT_EQ(http_.body(), "0\r\n0");
+      Respond();
+    }
+  }
+}
+
 TEST_F(HttpConnectionTest, ServesPipelinedRequestsInOrder) {
   ReceiveRequest(absl::StrCat(kGet, kGet, "\r\n"));
   EXPECT_EQ(http_.Poll(), Event::kPaused);
