@@ -24,7 +24,8 @@ constexpr size_t kAheadBytesMax = 64 << 10;
 class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
  public:
   EtcdGateway(const EtcdBackend* backend, std::function<void()> on_answer)
-      : body_bytes_max_(backend->gateway.body_bytes_max),
+      : options_(backend->gateway),
+        body_bytes_max_(backend->gateway.body_bytes_max),
         on_answer_(std::move(on_answer)),
         http_({.header_bytes_max = kHeaderBytesMax,
                .body_bytes_max = body_bytes_max_}),
@@ -46,7 +47,10 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
       absl::StrAppend(out, output.front, output.body);
     }
   }
-  void OnWritten() override { handler_.OnWritten(); }
+  void OnWritten() override {
+    handler_.OnWritten();
+    ProcessInput();
+  }
   bool wants_to_send() const override { return http_.output_bytes() > 0; }
   bool HasUnansweredCalls() const override { return is_unanswered_; }
   bool done() const override { return http_.closed() && !wants_to_send(); }
@@ -57,7 +61,7 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
  private:
   // ---- Requests.
 
-  // Parses all buffered requests. Guards against reentry, because a response
+  // Parses the buffered requests. Guards against reentry, because a response
   // may be produced during parsing.
   void ProcessInput() {
     if (std::exchange(is_processing_, true)) return;
@@ -67,7 +71,9 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
 
   void ReadRequests() {
     using Event = HttpConnection::Event;
-    while (true) {
+    // Small pipelined requests can have large responses, so they wait until the
+    // client has read the earlier ones.
+    while (UnreadBytes() < options_.unread_bytes_max) {
       switch (http_.Poll()) {
         case Event::kNeedInput:
           if (ahead_.empty()) return;
@@ -139,6 +145,7 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
     ProcessInput();
   }
 
+  const GatewayOptions& options_;
   const size_t body_bytes_max_;
   const std::function<void()> on_answer_;
   HttpConnection http_;

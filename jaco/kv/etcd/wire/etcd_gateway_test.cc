@@ -65,6 +65,19 @@ TEST_F(EtcdGatewayTest, CallsAreAnsweredOneAfterTheOther) {
   EXPECT_THAT(answers, HasSubstr(R"("value":"YQ==")"));
 }
 
+TEST_F(EtcdGatewayTest, PipelinedRequestsWaitUntilTheClientReads) {
+  world_.Do("KV/Put", "key: 'f'");
+  for (const std::string& request :
+       {Get("/version"), Post("/v3/kv/range", R"({"key":"Zg=="})")}) {
+    const std::string response = Ask(request);
+    backend_.gateway.unread_bytes_max = 2 * response.size();
+    for (int i = 0; i < 5; ++i) ASSERT_TRUE(wire_->Feed(request).ok());
+    EXPECT_EQ(Take(), response + response);
+    EXPECT_EQ(Take(), response + response);
+    EXPECT_EQ(Take(), response);
+  }
+}
+
 TEST_F(EtcdGatewayTest, CallsOfAllConnectionsShareTheSlots) {
   backend_.gateway.slots = std::make_shared<CallSlots>(&world_.loop(), 1);
   auto watcher = MakeEtcdGateway(&backend_, [] {});
