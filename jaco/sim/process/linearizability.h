@@ -14,7 +14,8 @@
 //   };
 //
 // The next state must depend only on the state and the input. A model may also
-// have a `Canonicalize` method that speeds up the search; see RegisterModel.
+// have the methods `IsReadOnly`, `Canonicalize` and `RequiredStates`, which
+// speed up the search; see RegisterModel.
 
 #ifndef JACO_SIM_PROCESS_LINEARIZABILITY_H_
 #define JACO_SIM_PROCESS_LINEARIZABILITY_H_
@@ -86,33 +87,34 @@ class LinearizabilityChecker {
   // effect after their invocation. Reports "linearizability_unknown" if the
   // search reaches its limit.
   void Check(Findings& findings) const {
-    std::string undecided;
-    for (const auto& [name, ids] : partitions_) {
-      std::vector<size_t> completed = ids;
-      std::erase_if(completed, [this](size_t id) {
-        return !records_[id].call.returned.has_value();
-      });
-      const std::string subject = name.empty() ? "" : absl::StrCat(name, ": ");
-      int64_t budget = steps_max_;
-      const OrderResult result = Search(ids, completed, budget);
-      if (result == OrderResult::kImpossible) {
-        return ReportConflict(subject, ids, std::move(completed), findings);
-      }
-      if (result == OrderResult::kLimitReached) {
-        undecided =
-            absl::StrCat(subject, "the search for an order of ", ids.size(),
-                         " operations reached its limit of ", steps_max_,
-                         " steps; use fewer clients or a shorter run");
+    std::vector<const Partition*> undecided;
+    undecided.reserve(partitions_.size());
+    for (const Partition& partition : partitions_) {
+      undecided.push_back(&partition);
+    }
+    // The short first pass keeps a hard partition from delaying the report of
+    // an obvious violation in another one.
+    for (const int64_t steps : {steps_max_ / 64, steps_max_}) {
+      for (const Partition* partition : std::exchange(undecided, {})) {
+        const OrderResult result = CheckPartition(*partition, steps, findings);
+        if (result == OrderResult::kImpossible) return;
+        if (result == OrderResult::kLimitReached)
+          undecided.push_back(partition);
       }
     }
-    if (!undecided.empty()) {
-      findings.Report("linearizability_unknown", undecided);
-    }
+    if (undecided.empty()) return;
+    const auto& [name, ids] = *undecided.back();
+    findings.Report(
+        "linearizability_unknown",
+        absl::StrCat(SubjectOf(name), "the search for an order of ", ids.size(),
+                     " operations reached its limit of ", steps_max_,
+                     " steps; use fewer clients or a shorter run"));
   }
 
  private:
   using State = typename Model::State;
   using Operations = std::vector<ModelOperation<Input, Output>>;
+  using Partition = std::pair<const std::string, std::vector<size_t>>;
 
   struct Record {
     ModelOperation<Input, Output> operation;
@@ -126,6 +128,35 @@ class LinearizabilityChecker {
     JACO_CHECK(!records_[id].discarded &&
                !records_[id].call.returned.has_value());
     return records_[id];
+  }
+
+  static std::string SubjectOf(const std::string& partition) {
+    return partition.empty() ? "" : absl::StrCat(partition, ": ");
+  }
+
+  // Reports a conflict if the result is kImpossible.
+  OrderResult CheckPartition(const Partition& partition, int64_t budget,
+                             Findings& findings) const {
+    const auto& [name, ids] = partition;
+    std::vector<size_t> completed = ids;
+    std::erase_if(completed, [this](size_t id) {
+      return !records_[id].call.returned.has_value();
+    });
+    const OrderResult result = Search(ids, completed, budget);
+    if (result == OrderResult::kImpossible) {
+      ReportConflict(SubjectOf(name), ids, std::move(completed), findings);
+    }
+    return result;
+  }
+
+  bool IsReadOnly(const ModelOperation<Input, Output>& operation) const {
+    if constexpr (requires {
+                    model_.IsReadOnly(operation.input, *operation.output);
+                  }) {
+      return operation.output.has_value() &&
+             model_.IsReadOnly(operation.input, *operation.output);
+    }
+    return false;
   }
 
   // Searches for an order of `ids`. Operations that are not in `completed`
@@ -148,6 +179,7 @@ class LinearizabilityChecker {
     }
     std::map<Input, uint32_t> groups;
     for (size_t i = 0; i < calls.size(); ++i) {
+      calls[i].read_only = IsReadOnly(operations[i]);
       if (calls[i].returned.has_value()) continue;
       calls[i].group = groups
                            .try_emplace(operations[i].input,
@@ -156,15 +188,24 @@ class LinearizabilityChecker {
     }
     std::map<State, uint32_t> numbers = {{State(), 0}};
     std::vector<const State*> states = {&numbers.begin()->first};
+    const auto number_of = [&](const State& value) {
+      const auto [known, added] =
+          numbers.try_emplace(value, static_cast<uint32_t>(states.size()));
+      if (added) states.push_back(&known->first);
+      return known->second;
+    };
+    if constexpr (requires { model_.RequiredStates(operations); }) {
+      for (const auto& [i, required] : model_.RequiredStates(operations)) {
+        calls[i].required_state = number_of(required);
+      }
+    }
+    State state{};  // Reused, so that most steps allocate no memory.
     const auto step = [&](uint32_t from, size_t i) -> std::optional<uint32_t> {
-      State state = *states[from];
+      state = *states[from];
       if (!model_.Step(state, operations[i].input, operations[i].output)) {
         return std::nullopt;
       }
-      const auto [known, added] = numbers.try_emplace(
-          std::move(state), static_cast<uint32_t>(states.size()));
-      if (added) states.push_back(&known->first);
-      return known->second;
+      return number_of(state);
     };
     return FindOrder(calls, step, budget);
   }

@@ -66,6 +66,9 @@ std::vector<TimedOperation> RecordRandomHistory(
     if (operation.input.kind == RegisterKind::kCas && prng.Chance(1, 2)) {
       operation.output->result = RegisterModel::Result::kMismatch;
     }
+    if (operation.input.kind != RegisterKind::kWrite && prng.Chance(1, 8)) {
+      operation.output->result = RegisterModel::Result::kNotFound;
+    }
     operation.returned = time;
     checker.Return(id, Instant(), *operation.output);
   }
@@ -124,6 +127,65 @@ TEST(LinearizabilityTest, FindsAStaleReadAmongManyLostWrites) {
             "write 400 -> ok; c: read -> 399");
 }
 
+// Reads that wait for an election or a disk all overlap.
+TEST(LinearizabilityTest, DoesNotPermuteConcurrentReads) {
+  constexpr size_t kReads = 40;
+  for (const int64_t last : {1, 3}) {
+    LinearizabilityChecker<RegisterModel> checker({}, /*steps_max=*/2000);
+    const Instant now;
+    for (size_t i = 0; i < kReads; ++i) checker.Invoke("a", now, {});
+    const size_t one = checker.Invoke("b", now, {RegisterKind::kWrite, 1});
+    const size_t two = checker.Invoke("c", now, {RegisterKind::kWrite, 2});
+    checker.Return(one, now, {});
+    checker.Return(two, now, {});
+    for (size_t i = 0; i < kReads; ++i) checker.Return(i, now, {.value = 2});
+    checker.Return(checker.Invoke("d", now, {}), now, {.value = last});
+    EXPECT_EQ(ViolationOf(checker).invariant,
+              last == 1 ? "" : "linearizability");
+  }
+}
+
+// Records a correct register with unique values. Each operation is invoked,
+// applied and answered at random times, and some responses are lost.
+void RecordBusyRegister(Prng& prng, size_t clients,
+                        LinearizabilityChecker<RegisterModel>& checker) {
+  using Result = RegisterModel::Result;
+  struct Client {
+    std::optional<size_t> id;
+    RegisterModel::Input input;
+    std::optional<RegisterModel::Output> output;
+  };
+  std::vector<Client> all(clients);
+  RegisterModel::State state;
+  for (int64_t time = 1; time <= 1500; ++time) {
+    Client& client = all[prng.Below(clients)];
+    if (!client.id.has_value()) {
+      client.input = {static_cast<RegisterKind>(prng.Below(3)), time,
+                      state.value_or(0)};
+      client.id = checker.Invoke("a", Instant(), client.input);
+    } else if (!client.output.has_value()) {
+      for (const Result result :
+           {Result::kOk, Result::kNotFound, Result::kMismatch}) {
+        client.output = {result, state.value_or(0)};
+        if (RegisterModel::Step(state, client.input, client.output)) break;
+      }
+    } else {
+      if (prng.Chance(9, 10))
+        checker.Return(*client.id, Instant(), *client.output);
+      client = {};
+    }
+  }
+}
+
+TEST(LinearizabilityTest, AcceptsManyClientsWithUniqueValues) {
+  for (size_t clients = 10; clients <= 40; clients += 10) {
+    Prng prng(clients);
+    LinearizabilityChecker<RegisterModel> checker;
+    RecordBusyRegister(prng, clients, checker);
+    EXPECT_EQ(ViolationOf(checker).detail, "") << clients;
+  }
+}
+
 TEST(LinearizabilityTest, OnlyLiveWritesOfThePartitionExplainARead) {
   LinearizabilityChecker<RegisterModel> checker;
   const Instant now;
@@ -160,6 +222,20 @@ TEST(LinearizabilityTest, ReportsItsLimit) {
     EXPECT_EQ(ViolationOf(checker).invariant,
               result[0] == 'd' ? "" : "linearizability_unknown");
   }
+}
+
+TEST(LinearizabilityTest, ReportsTheCheapestViolationFirst) {
+  // Ruling out all orders of six letters takes 3,913 steps, so this limit also
+  // requires that the search repeats no work.
+  LinearizabilityChecker<TextModel> checker({}, /*steps_max=*/10'000);
+  const Instant now;
+  for (char c = 'a'; c < 'g'; ++c) checker.Invoke("a", now, c, "x");
+  checker.Return(checker.Invoke("b", now, 'z', "x"), now, "wrong");
+  EXPECT_EQ(ViolationOf(checker).detail,
+            "x: no sequential order explains 1 response; b: z");
+  checker.Return(checker.Invoke("c", now, 'z', "y"), now, "wrong");
+  EXPECT_EQ(ViolationOf(checker).detail,
+            "y: no sequential order explains 1 response; c: z");
 }
 
 }  // namespace

@@ -29,8 +29,11 @@ class OrderSearch {
     kFewestIndeterminate,
   };
 
-  OrderSearch(absl::Span<const OrderedCall> calls, OrderStep step);
-  OrderResult Run(Strategy strategy, int64_t& budget);
+  OrderSearch(absl::Span<const OrderedCall> calls, OrderStep step,
+              Strategy strategy);
+  // Searches until `budget` is spent. Another call continues the search.
+  OrderResult Run(int64_t& budget);
+  bool has_indeterminate() const { return !groups_.empty(); }
 
  private:
   // The beginning of an order. Positions refer to `completed_`.
@@ -45,17 +48,25 @@ class OrderSearch {
   uint64_t ReturnOf(size_t position) const {
     return *calls_[completed_[position]].returned;
   }
-  void AppendCompleted(const Prefix& prefix);
+  // Returns false if the operation is ordered already or cannot come next.
+  bool Append(const Prefix& prefix, uint32_t position);
+  bool AppendReadOnly(const Prefix& prefix);
+  void AppendUpdates(const Prefix& prefix);
   void AppendIndeterminate(const Prefix& prefix);
+  // Returns true if an operation outside the prefix requires `state`.
+  bool IsStillRequired(uint32_t state, const Prefix& prefix) const;
   // Queues the prefix and returns true, unless it is redundant.
   bool Visit(Prefix prefix);
 
   const absl::Span<const OrderedCall> calls_;
   const OrderStep step_;
+  const Strategy strategy_;
   std::vector<size_t> completed_;  // Sorted by the time of return.
   // For each position, the operations in progress just before it returns.
   std::vector<SortedNumbers> concurrent_;
   std::vector<std::vector<size_t>> groups_;
+  // Maps a state to the positions that have it as their `required_state`.
+  absl::flat_hash_map<uint32_t, SortedNumbers> required_by_;
 
   std::deque<Prefix> queue_;
   // Multisets of the groups of the indeterminate operations in a prefix.
@@ -67,8 +78,9 @@ class OrderSearch {
   int64_t steps_ = 0;
 };
 
-OrderSearch::OrderSearch(absl::Span<const OrderedCall> calls, OrderStep step)
-    : calls_(calls), step_(step) {
+OrderSearch::OrderSearch(absl::Span<const OrderedCall> calls, OrderStep step,
+                         Strategy strategy)
+    : calls_(calls), step_(step), strategy_(strategy), used_(1) {
   for (size_t i = 0; i < calls.size(); ++i) {
     JACO_CHECK(i == 0 || calls[i - 1].invoked <= calls[i].invoked);
     if (calls[i].returned.has_value()) {
@@ -85,59 +97,82 @@ OrderSearch::OrderSearch(absl::Span<const OrderedCall> calls, OrderStep step)
                    });
   concurrent_.resize(completed_.size());
   for (size_t position = 0; position < completed_.size(); ++position) {
-    const uint64_t invoked = calls[completed_[position]].invoked;
-    for (size_t i = position + 1; i > 0 && ReturnOf(i - 1) >= invoked; --i) {
+    const OrderedCall& call = calls[completed_[position]];
+    if (call.required_state.has_value()) {
+      required_by_[*call.required_state].push_back(
+          static_cast<uint32_t>(position));
+    }
+    for (size_t i = position + 1; i > 0 && ReturnOf(i - 1) >= call.invoked;
+         --i) {
       concurrent_[i - 1].push_back(static_cast<uint32_t>(position));
     }
   }
+  Visit({});
 }
 
-OrderResult OrderSearch::Run(Strategy strategy, int64_t& budget) {
-  queue_.clear();
-  visited_.clear();
-  used_.assign(1, {});
-  Visit({});
+OrderResult OrderSearch::Run(int64_t& budget) {
   while (!queue_.empty()) {
+    if (queue_.front().next == completed_.size()) return OrderResult::kFound;
+    if (budget <= 0) return OrderResult::kLimitReached;
     Prefix prefix = std::move(queue_.front());
     queue_.pop_front();
-    if (prefix.next == completed_.size()) return OrderResult::kFound;
-    if (budget <= 0) return OrderResult::kLimitReached;
     if (std::exchange(prefix.tried_completed, true)) {
       AppendIndeterminate(prefix);
-    } else {
+    } else if (!AppendReadOnly(prefix)) {
       queue_.insert(
-          strategy == Strategy::kDepthFirst ? queue_.begin() : queue_.end(),
+          strategy_ == Strategy::kDepthFirst ? queue_.begin() : queue_.end(),
           prefix);
-      AppendCompleted(prefix);
+      AppendUpdates(prefix);
     }
     budget -= std::exchange(steps_, 0);
   }
   return OrderResult::kImpossible;
 }
 
-void OrderSearch::AppendCompleted(const Prefix& prefix) {
+bool OrderSearch::Append(const Prefix& prefix, uint32_t position) {
+  if (std::binary_search(prefix.ahead.begin(), prefix.ahead.end(), position)) {
+    return false;
+  }
+  ++steps_;
+  const size_t call = completed_[position];
+  const auto state = step_(prefix.state, call);
+  if (!state.has_value()) return false;
+  JACO_CHECK(!calls_[call].read_only || *state == prefix.state);
+  Prefix longer{prefix.next, prefix.ahead, *state, prefix.used};
+  InsertSorted(longer.ahead, position);
+  while (!longer.ahead.empty() && longer.ahead.front() == longer.next) {
+    longer.ahead.erase(longer.ahead.begin());
+    ++longer.next;
+  }
+  if (*state != prefix.state && IsStillRequired(prefix.state, longer)) {
+    return false;
+  }
+  Visit(std::move(longer));
+  return true;
+}
+
+// If a read-only operation can come next, nothing else needs to be tried: any
+// valid continuation stays valid when that operation is moved to its front.
+bool OrderSearch::AppendReadOnly(const Prefix& prefix) {
+  for (const uint32_t position : concurrent_[prefix.next]) {
+    if (calls_[completed_[position]].read_only && Append(prefix, position)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+void OrderSearch::AppendUpdates(const Prefix& prefix) {
   const SortedNumbers& candidates = concurrent_[prefix.next];
   // The operation that returned first ends up at the front of the queue.
   for (size_t i = candidates.size(); i > 0; --i) {
     const uint32_t position = candidates[i - 1];
-    if (std::binary_search(prefix.ahead.begin(), prefix.ahead.end(),
-                           position)) {
-      continue;
-    }
-    ++steps_;
-    const auto state = step_(prefix.state, completed_[position]);
-    if (!state.has_value()) continue;
-    Prefix longer{prefix.next, prefix.ahead, *state, prefix.used};
-    InsertSorted(longer.ahead, position);
-    while (!longer.ahead.empty() && longer.ahead.front() == longer.next) {
-      longer.ahead.erase(longer.ahead.begin());
-      ++longer.next;
-    }
-    Visit(std::move(longer));
+    if (!calls_[completed_[position]].read_only) Append(prefix, position);
   }
 }
 
 void OrderSearch::AppendIndeterminate(const Prefix& prefix) {
+  if (IsStillRequired(prefix.state, prefix)) return;
   const SortedNumbers used = used_[prefix.used];
   for (size_t group = 0; group < groups_.size(); ++group) {
     // Only the earliest unused operation of each group needs to be tried.
@@ -154,6 +189,16 @@ void OrderSearch::AppendIndeterminate(const Prefix& prefix) {
     InsertSorted(used_.emplace_back(used), static_cast<uint32_t>(group));
     if (!Visit({prefix.next, prefix.ahead, *state, index})) used_.pop_back();
   }
+}
+
+bool OrderSearch::IsStillRequired(uint32_t state, const Prefix& prefix) const {
+  const auto found = required_by_.find(state);
+  if (found == required_by_.end()) return false;
+  const SortedNumbers& positions = found->second;
+  return !std::includes(
+      prefix.ahead.begin(), prefix.ahead.end(),
+      std::lower_bound(positions.begin(), positions.end(), prefix.next),
+      positions.end());
 }
 
 // A prefix is redundant if another one reached the same point with a subset of
@@ -186,17 +231,18 @@ OrderResult SearchWithShare(int64_t share, int64_t& budget,
 
 }  // namespace
 
-// Alternates between the strategies with growing shares of the budget.
+// Alternates between the strategies, which differ only if there are
+// indeterminate operations.
 OrderResult FindOrder(absl::Span<const OrderedCall> calls, OrderStep step,
                       int64_t& budget) {
-  OrderSearch search(calls, step);
-  for (auto share = static_cast<int64_t>(16 * (calls.size() + 1)); budget > 0;
-       share *= 4) {
-    for (const auto strategy : {OrderSearch::Strategy::kDepthFirst,
-                                OrderSearch::Strategy::kFewestIndeterminate}) {
+  OrderSearch deep(calls, step, OrderSearch::Strategy::kDepthFirst);
+  if (!deep.has_indeterminate()) return deep.Run(budget);
+  OrderSearch wide(calls, step, OrderSearch::Strategy::kFewestIndeterminate);
+  const auto share = static_cast<int64_t>(16 * calls.size());
+  while (budget > 0) {
+    for (OrderSearch* search : {&deep, &wide}) {
       const OrderResult result = SearchWithShare(
-          share, budget,
-          [&](int64_t& left) { return search.Run(strategy, left); });
+          share, budget, [search](int64_t& left) { return search->Run(left); });
       if (result != OrderResult::kLimitReached) return result;
     }
   }

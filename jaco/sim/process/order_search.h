@@ -24,6 +24,12 @@ struct OrderedCall {
   // Indeterminate operations of one group are interchangeable. Groups are
   // numbered from 0.
   uint32_t group = 0;
+  // True if the operation is completed, and changes no state in which it can
+  // have its result.
+  bool read_only = false;
+  // Set if the operation is completed and can have its result only in this
+  // state, to which no order returns after leaving it.
+  std::optional<uint32_t> required_state = {};
 };
 
 // Returns the state after operation `call`, or nullopt if the operation cannot

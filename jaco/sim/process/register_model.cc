@@ -66,4 +66,27 @@ void RegisterModel::Canonicalize(
   }
 }
 
+std::vector<std::pair<size_t, RegisterModel::State>>
+RegisterModel::RequiredStates(
+    const std::vector<ModelOperation<Input, Output>>& operations) {
+  std::map<State, int> writers;
+  for (const auto& [input, output] : operations) {
+    if (!IsReadOnly(input, output.value_or(Output()))) ++writers[input.value];
+  }
+  std::vector<std::pair<size_t, State>> required;
+  for (size_t i = 0; i < operations.size(); ++i) {
+    const auto& [input, output] = operations[i];
+    if (input.kind == Kind::kWrite || !output.has_value() ||
+        output->result == Result::kMismatch) {
+      continue;
+    }
+    State state;
+    if (output->result == Result::kOk) {
+      state = input.kind == Kind::kRead ? output->value : input.expected;
+    }
+    if (writers[state] <= 1) required.emplace_back(i, state);
+  }
+  return required;
+}
+
 }  // namespace jaco::sim
