@@ -15,6 +15,7 @@
 #include "jaco/sim/report/explanation.h"
 #include "jaco/sim/report/explanation_text.h"
 #include "jaco/sim/report/recorder.h"
+#include "jaco/sim/report/situation_log.h"
 #include "jaco/sim/text_trace.h"
 
 namespace jaco::sim {
@@ -96,9 +97,10 @@ int ExplainCommand::Run() {
   if (!filter.ok()) return UsageError(filter.status().message());
   if (filter->kinds.empty()) filter->kinds = TellingKinds();
   LastLines last(static_cast<size_t>(lines_), *filter);
+  SituationLog observer(last);
   const uint64_t wanted = at_.value_or(Subject::kNoEvent);
   const auto [result, report] = RunWatched(
-      program_.subject, *scenario, scenario_.Reproduction(), last, wanted);
+      program_.subject, *scenario, scenario_.Reproduction(), observer, wanted);
   if (at_.has_value() && result.events < *at_) {
     return UsageError(absl::StrCat("--at ", *at_, ": the run ends with event ",
                                    result.events));

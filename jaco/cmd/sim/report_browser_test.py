@@ -51,6 +51,7 @@ def add_leases_and_evidence(run):
   run['violation'] = {
       'invariant': 'linearizability', 'sentence': '', 'detail': '',
       'tracks': ['lease 500'], 'history': [granted],
+      'context': [{'track': 'node 1', 'from': 6500, 'text': 'loses power'}],
       'evidence': [
           granted,
           {'track': 'a', 'from': 6000, 'until': 6001, 'text': 'put -> ok'},
@@ -218,6 +219,9 @@ class ReportTest(unittest.TestCase):
     self.assertGreater(put['width'], 20)
     self.assertGreater(get['x'], put['x'] + put['width'] + 20)
     self.assertLess(delete['x'], get['x'] + get['width'])
+    self.assertIn('loses power', self.text('#evidence .context'))
+    mark = self.browser.find_element(By.CSS_SELECTOR, '#evidence .mark').rect
+    self.assertTrue(get['x'] < mark['x'] < delete['x'])
     self.assertIn('lease 500 granted <img>', self.text('#moments'))
     self.assertEqual(self.count('img'), 0)
     self.assertGreater(self.span(), 900000)

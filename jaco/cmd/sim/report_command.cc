@@ -16,6 +16,7 @@
 #include "jaco/sim/report/recorder.h"
 #include "jaco/sim/report/report_page.h"
 #include "jaco/sim/report/run_json.h"
+#include "jaco/sim/report/situation_log.h"
 
 namespace jaco::sim {
 namespace {
@@ -87,8 +88,9 @@ int ReportCommand::Run() {
   const absl::Status savable = CheckSavable(out_);
   if (!savable.ok()) return UsageError(savable.message());
   Recorder recorder(*limits);
+  SituationLog observer(recorder);
   const RunResult result = RunWatched(program_.subject, *scenario,
-                                      scenario_.Reproduction(), recorder)
+                                      scenario_.Reproduction(), observer)
                                .result;
   if (limits->from > Instant() + result.simulated) {
     return UsageError(absl::StrCat("--from ", from_, ": the run ends after ",

@@ -20,6 +20,7 @@
 #include "jaco/base/time.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/env/event.h"
+#include "jaco/sim/report/evidence_context.h"
 #include "jaco/sim/report/recorder.h"
 #include "jaco/sim/text_trace.h"
 
@@ -30,6 +31,8 @@ namespace {
 constexpr size_t kIdDigitsMin = 6;
 constexpr size_t kStepBytesMax = 120;
 constexpr size_t kStepsPerEvidence = 2;
+// The last operation may be in progress, and then says little on its own.
+constexpr size_t kStepsPerClient = 3;
 constexpr size_t kStepsPerObject = 4;
 constexpr size_t kMentionsPerObject = 3;
 constexpr size_t kServerEventsMax = 4;
@@ -116,11 +119,11 @@ class HistorySelection {
     });
   }
 
-  // Selects the last step of a client. For an object, selects its creation, its
-  // last changes and the last operations that name it.
-  void AddTrack(const std::string& track, Instant end) {
+  // Selects the last `client_steps` steps of a client. For an object, selects
+  // its creation, its last changes and the last operations that name it.
+  void AddTrack(const std::string& track, size_t client_steps, Instant end) {
     const size_t first = first_steps_.at(track);
-    if (steps_[first].is_operation) return AddSteps(track, 1, end);
+    if (steps_[first].is_operation) return AddSteps(track, client_steps, end);
     selected_.insert(first);
     AddSteps(track, kStepsPerObject, end);
     AddLast(kMentionsPerObject, end,
@@ -216,9 +219,15 @@ Explanation ExplainViolation(const Violation& violation,
     end = std::max(end, item.until.value_or(item.from));
   }
   if (AddObjectsChangedLast(record, result.tracks)) end = Instant::Never();
-  for (const std::string& track : result.tracks) selection.AddTrack(track, end);
+  for (const std::string& track : result.tracks) {
+    // What a client did after its part of the evidence does not explain it.
+    const bool in_evidence =
+        std::ranges::count(result.evidence, track, &Evidence::track) > 0;
+    selection.AddTrack(track, in_evidence ? 0 : kStepsPerClient, end);
+  }
   result.history = selection.Selected();
   result.server_events = LastServerEvents(record, end);
+  result.context = ContextOfEvidence(result.evidence, record);
   return result;
 }
 

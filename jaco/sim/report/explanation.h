@@ -25,6 +25,8 @@ struct Explanation {
   std::vector<Evidence> history;
   // The last faults, crashes and elections before the end of the evidence.
   std::vector<Evidence> server_events;
+  // What happened on the servers during the evidence. See ContextOfEvidence.
+  std::vector<Evidence> context;
 };
 
 Explanation ExplainViolation(const Violation& violation,

@@ -75,6 +75,26 @@ TEST_F(ExplanationTest, TellsTheHistoryOfAnObjectUpToTheEvidence) {
             "   4.000000 s  lease 7  expired early\n");
 }
 
+TEST_F(ExplanationTest, ShowsWhatTheServersDidDuringTheEvidence) {
+  Add(1, EventKind::kLog, "", "rare: too early");
+  Call(2, "client 1", "put");
+  Add(3, EventKind::kCrash, "", "");
+  Add(4, EventKind::kLog, "", "rare: a snapshot");
+  for (const char* text : {"a", "b", "c", "c", "of another server"}) {
+    Add(5, EventKind::kLog, "", text);
+  }
+  record_.lines.back().label.node = 2;
+  Call(6, "client 1", "get");
+  Add(7, EventKind::kLog, "", "too late");
+  EXPECT_THAT(Text({.evidence = {{"client 1", At(2), At(2), "put"},
+                                 {"client 1", At(6), At(6), "get"}}}),
+              ::testing::EndsWith("Meanwhile on the servers:\n"
+                                  "   3.000000 s  node 1  loses power\n"
+                                  "   4.000000 s  node 1  rare: a snapshot\n"
+                                  "   5.000000 s  node 1  b\n"
+                                  "   5.000000 s  node 1  c\n"));
+}
+
 TEST_F(ExplanationTest, FindsTracksInTheDetail) {
   Call(1, "operator 1", "run job web");
   Add(2, EventKind::kDeployment, "deployment web v1", "cancelled");

@@ -71,7 +71,9 @@ std::string ExplanationText(const Explanation& explanation) {
   return EvidenceTable("History", history, /*with_bars=*/false) +
          EvidenceTable(
              with_bars ? "Evidence (time is not to scale)" : "Evidence",
-             explanation.evidence, with_bars);
+             explanation.evidence, with_bars) +
+         EvidenceTable("Meanwhile on the servers", explanation.context,
+                       /*with_bars=*/false);
 }
 
 }  // namespace jaco::sim

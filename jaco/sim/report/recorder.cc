@@ -90,7 +90,10 @@ void Recorder::Leave(RecordedLine line) {
   cut_before_ = true;
   if (line.standing.has_value()) return LeaveStanding(std::move(line));
   if (!line.track.empty()) return LeaveTrackLine(std::move(line));
-  if (IsLandmark(line.label)) AddLandmark(std::move(line));
+  if (IsLandmark(line.label)) return AddLandmark(std::move(line));
+  if (line.label.kind != EventKind::kLog) return;
+  log_lines_.push_back(std::move(line));
+  if (log_lines_.size() > limits_.log_lines_max) log_lines_.pop_front();
 }
 
 void Recorder::LeaveTrackLine(RecordedLine line) {
@@ -130,6 +133,7 @@ RunRecord Recorder::Take() {
     lines.clear();
   };
   move_all(landmarks_);
+  move_all(log_lines_);
   move_all(track_lines_);
   for (auto& [track, line] : std::exchange(track_status_, {})) {
     record.lines.push_back(std::move(line));

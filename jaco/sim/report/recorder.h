@@ -1,6 +1,6 @@
 // Records a run for a report. The last part of the run is kept line by line.
 // From earlier parts only landmarks are kept, which are the events that explain
-// later ones, and the lines of tracks.
+// later ones, the lines of tracks and the last log lines.
 
 #ifndef JACO_SIM_REPORT_RECORDER_H_
 #define JACO_SIM_REPORT_RECORDER_H_
@@ -35,6 +35,8 @@ struct RecordLimits {
   // The maximum number of earlier lines of tracks. Each track also keeps the
   // last line before those, which gives its status.
   size_t track_lines_max = 50'000;
+  // The maximum number of earlier log lines of servers.
+  size_t log_lines_max = 5'000;
 };
 
 struct RecordedLine {
@@ -50,8 +52,8 @@ struct RecordedLine {
 
 struct RunRecord {
   std::vector<RecordedLine> lines;  // In trace order.
-  // All lines from this event on are present. Earlier lines are landmarks or
-  // belong to tracks.
+  // All lines from this event on are present. Earlier lines are landmarks, log
+  // lines or lines of tracks.
   uint64_t first_event = 0;
   Instant since;  // The time of first_event.
   // True if lines were dropped before or after the fully recorded part.
@@ -83,6 +85,7 @@ class Recorder final : public Observer {
   std::set<NodeNumber> repairing_;
   std::deque<RecordedLine> window_;
   std::deque<RecordedLine> landmarks_;
+  std::deque<RecordedLine> log_lines_;
   // Each node's last kState line that has left the window.
   std::map<NodeNumber, RecordedLine> stood_;
   std::deque<RecordedLine> track_lines_;

@@ -185,6 +185,7 @@ void AppendResult(std::string& json, const RunResult& result,
   const Explanation explanation = ExplainViolation(*result.violation, record);
   AppendEvidence(json, "evidence", explanation.evidence);
   AppendEvidence(json, "history", explanation.history);
+  AppendEvidence(json, "context", explanation.context);
   AppendTexts(json, "tracks", explanation.tracks);
   json += '}';
 }

@@ -9,10 +9,11 @@
  */
 
 /**
- * explanation.h describes the last three fields.
+ * explanation.h describes the last four fields.
  * @typedef {{
  *   invariant: string, sentence: string, detail: string,
  *   evidence: Evidence[], tracks: string[], history: Evidence[],
+ *   context: Evidence[],
  * }} Violation
  */
 

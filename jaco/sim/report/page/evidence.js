@@ -85,6 +85,28 @@ function evidenceRow(run, times, item, number) {
   return row;
 }
 
+/**
+ * Returns a row for an event of a server. Its mark lies between the times of
+ * the evidence.
+ * @param {number[]} times @param {Evidence} item @returns {HTMLElement}
+ */
+function contextRow(times, {track, from, text}) {
+  const next = times.findIndex((at) => at >= from);
+  const gapsBefore = times[next] === from ?
+      0 :
+      (times[next] - from) / (times[next] - times[next - 1]);
+  const mark = make('span', '', 'mark');
+  mark.style.left = `${100 * (next + 0.5 - gapsBefore) / times.length}%`;
+  const axis = make('span', '', 'axis');
+  axis.append(mark);
+  const row = make('button', '', 'context');
+  row.title = text;
+  row.append(
+      make('span', `meanwhile, ${track}`),
+      make('time', `${(from / 1e6).toFixed(3)} s`), axis, make('span', text));
+  return row;
+}
+
 /** @param {Run} run @param {(item: Evidence) => void} choose */
 function showEvidence(run, choose) {
   const items = evidenceOf(run);
@@ -94,8 +116,10 @@ function showEvidence(run, choose) {
       run.data.violation?.invariant === 'linearizability' ?
       'No order of these operations explains their responses' :
       'Evidence';
-  const rows = items.map((item, i) => {
-    const row = evidenceRow(run, times, item, i + 1);
+  const context = run.data.violation?.context ?? [];
+  const rows = [...items, ...context].map((item, i) => {
+    const row = i < items.length ? evidenceRow(run, times, item, i + 1) :
+                                   contextRow(times, item);
     row.addEventListener('click', () => choose(item));
     return row;
   });

@@ -203,7 +203,7 @@ const STORY_OF_SERVERS_MAX = 4;
 function involvedStory(run, moments, {evidence, history}) {
   const end = evidence.length === 0 ?
       run.end :
-      Math.max(...timesOf([...evidence, ...history]));
+      Math.max(...timesOf(evidence), ...history.map(({from}) => from));
   const servers = moments.filter(
       ({at, line}) => at <= end &&
           !['call', 'reply', 'phase'].includes(run.lines[line].kind));
