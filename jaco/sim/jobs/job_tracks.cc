@@ -1,12 +1,10 @@
 #include "jaco/sim/jobs/job_tracks.h"
 
-#include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job.pb.h"
@@ -16,7 +14,6 @@ namespace jaco::sim {
 namespace {
 
 constexpr size_t kChangesPerObject = 4;
-constexpr size_t kEvidenceLinesMax = 14;
 
 // Turns "STOP_REASON_NOT_NEEDED" into "not_needed".
 std::string EnumWord(absl::string_view name, absl::string_view prefix) {
@@ -144,38 +141,7 @@ void JobTracks::Return(size_t handle, NodeNumber server,
 }
 
 std::vector<Evidence> JobTracks::EvidenceFor(absl::string_view detail) const {
-  std::set<std::string> named;
-  for (const auto& [id, object] : objects_) {
-    if (absl::StrContains(detail, id)) named.insert(id);
-  }
-  // Many allocations share a name, so names count only if there is no ID.
-  const bool has_ids = !named.empty();
-  const std::set<absl::string_view> words =
-      absl::StrSplit(detail, absl::ByAnyChar(" ,;:()"));
-  for (const auto& [id, object] : objects_) {
-    const std::string job =
-        object.name.substr(0, object.name.find_first_of(". "));
-    if ((!has_ids || object.kind == EventKind::kHost) &&
-        (words.contains(object.name) || words.contains(job)))
-      named.insert(id);
-  }
-  std::vector<Evidence> evidence;
-  std::set<std::string> shown = named;
-  for (const std::string& id : named) {
-    const Object& object = objects_.at(id);
-    for (const auto& [at, text] : object.latest)
-      evidence.push_back({object.track, at, at, text});
-    const auto host = objects_.find(object.host_id);
-    if (host == objects_.end() || !shown.insert(host->first).second) continue;
-    const auto& [at, text] = host->second.latest.back();
-    evidence.push_back({host->second.track, at, at, text});
-  }
-  absl::c_stable_sort(evidence, [](const Evidence& a, const Evidence& b) {
-    return a.from < b.from;
-  });
-  if (evidence.size() > kEvidenceLinesMax)
-    evidence.erase(evidence.begin(), evidence.end() - kEvidenceLinesMax);
-  return evidence;
+  return SelectJobEvidence(objects_, detail, world_.now());
 }
 
 std::string DescribeJobCommand(const jobs::Command& command) {

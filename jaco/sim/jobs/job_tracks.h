@@ -5,20 +5,18 @@
 #define JACO_SIM_JOBS_JOB_TRACKS_H_
 
 #include <cstddef>
-#include <deque>
 #include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "jaco/base/time.h"
 #include "jaco/fsm/row_set.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/env/event.h"
+#include "jaco/sim/jobs/job_evidence.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
@@ -44,14 +42,7 @@ class JobTracks {
   std::vector<Evidence> EvidenceFor(absl::string_view detail) const;
 
  private:
-  struct Object {
-    EventKind kind = EventKind::kHost;
-    std::string track;
-    std::string name;
-    std::string host_id;
-    std::string status;
-    std::deque<std::pair<Instant, std::string>> latest;
-  };
+  using Object = TrackedJobObject;
 
   void OnRow(const std::string& id);
   Object& Find(const std::string& id, EventKind kind, const std::string& name);
