@@ -6,25 +6,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
+#include "jaco/sim/process/lost_writes.h"
 
 namespace jaco::sim {
 namespace {
 
 constexpr uint64_t kCorruptedSectorBytes = 512;
-
-void ListFilesWithContents(SimFileSystem& files, const std::string& directory,
-                           std::vector<std::string>& paths) {
-  const auto names = files.List(directory.empty() ? "/" : directory);
-  JACO_CHECK(names.ok());
-  for (const std::string& name : *names) {
-    const std::string path = absl::StrCat(directory, "/", name);
-    if (!files.HasFile(path)) {
-      ListFilesWithContents(files, path, paths);
-    } else if (files.FileSize(path).value_or(0) > 0) {
-      paths.push_back(path);
-    }
-  }
-}
 
 }  // namespace
 
@@ -36,9 +23,10 @@ bool IsFileCorruption(FaultKind kind) {
 std::optional<std::string> CorruptRandomFile(SimFileSystem& files,
                                              FaultKind kind, Prng& prng) {
   JACO_CHECK(IsFileCorruption(kind));
-  // Operations on a clone are not traced and trigger no pending fault.
   std::vector<std::string> paths;
-  ListFilesWithContents(*files.Clone(), "", paths);
+  for (const auto& [name, bytes] : ContentsOfAllFiles(files)) {
+    if (!bytes.empty()) paths.push_back(name);
+  }
   if (paths.empty()) return std::nullopt;
   const std::string& path = paths[prng.Below(paths.size())];
   const std::string contents = files.Contents(path);

@@ -12,6 +12,8 @@ namespace {
 constexpr Duration kCallDelay = Microseconds(100);
 // The mean pause between attempts.
 constexpr Duration kRetryPause = Milliseconds(40);
+// The number of waiting clients that a liveness violation names.
+constexpr size_t kUnfinishedShownMax = 3;
 
 }  // namespace
 
@@ -168,10 +170,14 @@ void ProcessClients::OnDown(NodeNumber server) {
 
 std::string ProcessClients::Unfinished() const {
   std::string text;
+  size_t count = 0;
   for (const Client& client : clients_) {
-    if (!client.busy) continue;
-    absl::StrAppend(&text, "; \"", client.call.what, "\" is in attempt ",
-                    client.call.attempt);
+    if (!client.busy || ++count > kUnfinishedShownMax) continue;
+    absl::StrAppend(&text, "; \"", client.call.what, "\" of client ",
+                    client.number + 1, " is in attempt ", client.call.attempt);
+  }
+  if (count > kUnfinishedShownMax) {
+    absl::StrAppend(&text, "; and ", count - kUnfinishedShownMax, " more");
   }
   return text;
 }

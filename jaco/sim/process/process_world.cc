@@ -7,6 +7,7 @@
 #include "jaco/base/check.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/process/file_corruption.h"
+#include "jaco/sim/process/lost_writes.h"
 #include "jaco/sim/text_trace.h"
 
 namespace jaco::sim {
@@ -45,6 +46,18 @@ SwarmOptions WithCustomDefaults(SwarmOptions options, const Plan& plan) {
 bool IsSame(const Standing& a, const Standing& b) {
   return a.term == b.term && a.last == b.last && a.durable == b.durable &&
          a.commit == b.commit && a.applied == b.applied && a.role == b.role;
+}
+
+void StopAndShowLosses(SimComputer& computer, StopKind kind, Trace& trace) {
+  if (!trace.watched() || kind != StopKind::kPowerLoss) {
+    return computer.Stop(kind);
+  }
+  const ContentsByPath before = ContentsOfAllFiles(computer.files());
+  computer.Stop(kind);
+  for (const std::string& loss :
+       DescribeLostWrites(before, ContentsOfAllFiles(computer.files()))) {
+    trace.Show({EventKind::kLog, computer.number()}, "fault: " + loss);
+  }
 }
 
 }  // namespace
@@ -128,7 +141,7 @@ void ProcessWorld::Stop(Node& node, StopKind kind) {
   node.process.reset();
   node.context.reset();
   node.network.reset();
-  node.computer.Stop(kind);
+  StopAndShowLosses(node.computer, kind, trace_);
   Prng prng = MakeStream(seed_, Stream::kReset, number, node.computer.starts());
   fabric_.ResetConnections(number, prng.Chance(1, 2));
   if (down_observer_ != nullptr) down_observer_(number);
