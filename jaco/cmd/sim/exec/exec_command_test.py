@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import re
 import select
 import shlex
 import subprocess
@@ -83,6 +84,38 @@ class ExecCommandTest(unittest.TestCase):
     self.assertIn('with --exec', self.sim(1, 'run --scenario bug'))
     self.assertIn('from 0 to 9',
                   self.sim(1, 'run --seed 1 --set needless=10', server))
+
+  def test_explains_what_a_power_loss_destroyed(self):
+    pathlib.Path('one').write_text(
+        SCENARIO + 'fault { at_us: 9000 kind: "crash" node: 1 }')
+    server = '--exec=' + scripted('disk("append", path="j", data=bytes(9000))')
+    self.assertRegex(self.sim(0, 'explain --scenario one', server),
+                     'Meanwhile.*\n.*loses power\n.*/data/j .*synced')
+    plain, traced = (
+        re.findall(r'hash \w+', self.sim(3, 'run --scenario one' + flag, server))
+        for flag in ('', ' --trace'))
+    self.assertEqual(plain, traced)
+
+  def test_explains_why_a_client_waits(self):
+    server = scripted('send(src, "error", in_reply_to=body["msg_id"], code=11,'
+                      'text="no leader")')
+    self.assertRegex(self.sim(0, 'explain --scenario one --exec', server),
+                     'History:\n.*client 1 .*no leader')
+
+  def test_trace_shows_timers_and_disk_errors(self):
+    self.fails('self.use_services()', r'timer[ \d]+moved', flags='--trace')
+    self.assertRegex(
+        self.sim(0, 'run --seed 1 --seconds 1 --set disk-error=100ms/10ms '
+                 '--trace --kind log --exec', REGISTER), r'fault: \w+ fails: ')
+
+  def test_shell_syntax(self):
+    server = scripted('assert os.environ["A"] == "1"')
+    for prefix in 'A=1 ', 'cd "/" && env A=1 ', 'export A=1; ':
+      self.sim(0, 'run --scenario one --exec', prefix + server)
+
+  def test_option_without_effect(self):
+    self.assertIn('snapshot_entries has no effect', self.sim(
+        1, 'run --seed 1 --set snapshot_entries=777 --exec', REGISTER))
 
   def test_server_that_cannot_start(self):
     for server, text in (('./missing', 'not found'), ('', 'must name'),

@@ -7,6 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "jaco/cmd/sim/exec/error_codes.h"
 
 namespace jaco::sim {
 namespace {
@@ -225,22 +226,34 @@ void ExecNode::SetTimer(const TimerLine& timer) {
   timers_[timer.name] =
       context_.env.loop->After(*timer.after, [this, name = timer.name] {
         timers_.erase(name);
+        run_.world.trace().Show({EventKind::kTimer, number()}, Excerpt(name));
         Deliver("sim", {{"type", "timer"}, {"name", name}});
       });
 }
 
 void ExecNode::AccessDisk(const DiskLine& request) {
-  if (!request.async) return Write(Envelope("disk", disk_.Execute(request)));
+  if (!request.async) return Write(Envelope("disk", ExecuteOnDisk(request)));
   const auto response = std::make_shared<boost::json::object>();
   context_.env.disk->Submit(
       env::Lane::kLog,
       [this, request, response](env::FileSystem& /*files*/) {
-        *response = disk_.Execute(request);
+        *response = ExecuteOnDisk(request);
         const absl::Status volume = CheckVolume(0);
         if (!volume.ok()) Fail(volume, "");
         return absl::OkStatus();
       },
       [this, response](const absl::Status&) { Deliver("disk", *response); });
+}
+
+boost::json::object ExecNode::ExecuteOnDisk(const DiskLine& request) {
+  boost::json::object response = disk_.Execute(request);
+  const auto* code = response.if_contains("code");
+  if (code != nullptr && *code != kCodeNotFound && !IsCutOff()) {
+    run_.world.trace().Show({EventKind::kLog, number()},
+                            absl::StrCat("fault: ", request.type, " fails: ",
+                                         disk_.last_fault().message()));
+  }
+  return response;
 }
 
 void ExecNode::ShowStderr() {

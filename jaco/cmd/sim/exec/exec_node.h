@@ -69,6 +69,8 @@ class ExecNode final : public Process, private env::FrameReceiver {
   absl::Status SendToPeer(uint64_t peer, std::string frame);
   void SetTimer(const TimerLine& timer);
   void AccessDisk(const DiskLine& request);
+  // Returns the body of the response, and shows a disk fault in the trace.
+  boost::json::object ExecuteOnDisk(const DiskLine& request);
   void ShowStderr();
   // Stops the node. This is a violation unless a fault explains `status`.
   void Fail(const absl::Status& status, absl::string_view input);

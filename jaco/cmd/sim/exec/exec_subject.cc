@@ -5,16 +5,46 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
 #include "jaco/cmd/sim/exec/exec_clients.h"
 #include "jaco/cmd/sim/exec/exec_node.h"
+#include "jaco/sim/option_fields.h"
 
 namespace jaco::sim {
 namespace {
 
 // Passing runs are repeated at this interval, starting with the first.
 constexpr uint64_t kRepeatEveryRuns = 16;
+
+// The built-in options that affect an external server.
+constexpr absl::string_view kExecOptions[] = {"servers",
+                                              "spares",
+                                              "copy_on_write",
+                                              "lying_disk_one_in",
+                                              "election_timeout_us",
+                                              "heartbeat_interval_us",
+                                              "drift_ppm_max",
+                                              "drift_ppm_beyond",
+                                              "timer_lateness_us",
+                                              "link_delay_us",
+                                              "link_tail_us",
+                                              "loss_ppm",
+                                              "duplicate_ppm",
+                                              "reorder_ppm",
+                                              "late_ppm",
+                                              "late_by_us",
+                                              "disk_us",
+                                              "disk_tail_us",
+                                              "disk_done_us",
+                                              "clients",
+                                              "client_pause_us",
+                                              "client_timeout_us",
+                                              "fault_time_us",
+                                              "liveness_time_us"};
 
 class ExecTrial final : public Trial {
  public:
@@ -128,6 +158,22 @@ Scenario ExecSubject::Draw(uint64_t seed, const SwarmOptions& options) const {
   Scenario scenario = processes_.Draw(seed, options);
   scenario.exec = true;
   return scenario;
+}
+
+absl::Status ExecSubject::Check(const Scenario& scenario) const {
+  const SwarmOptions defaults;
+  for (const OptionField& field : OptionFields()) {
+    const int64_t value = field.get(scenario.options);
+    if (value == field.get(defaults) || value == field.calm ||
+        absl::c_linear_search(kExecOptions, field.name)) {
+      continue;
+    }
+    return absl::InvalidArgumentError(absl::StrCat(
+        "option ", field.name,
+        " has no effect with --exec; the built-in options that do are: ",
+        absl::StrJoin(kExecOptions, " ")));
+  }
+  return processes_.Check(scenario);
 }
 
 RunResult ExecSubject::Run(const Scenario& scenario, Observer* observer,

@@ -32,9 +32,7 @@ class ExecSubject final : public Subject {
     return processes_.DrawOptions(seed);
   }
   Scenario Draw(uint64_t seed, const SwarmOptions& options) const override;
-  absl::Status Check(const Scenario& scenario) const override {
-    return processes_.Check(scenario);
-  }
+  absl::Status Check(const Scenario& scenario) const override;
   // Repeats some runs, and reports "nondeterministic" if the output differs.
   RunResult Run(const Scenario& scenario, Observer* observer,
                 uint64_t last_event = kNoEvent) const override;

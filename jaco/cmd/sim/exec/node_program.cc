@@ -59,12 +59,35 @@ int SpawnShell(std::string script, const std::vector<int>& streams, pid_t group,
   return error;
 }
 
+// Returns true if `exec` can run `command`, so that the simulator sees the
+// signal that kills the program. It cannot run assignments, lists or pipelines.
+bool IsPlainCommand(absl::string_view command) {
+  if (absl::StrContains(command.substr(0, command.find(' ')), '=')) {
+    return false;
+  }
+  char quote = 0;
+  for (size_t i = 0; i < command.size(); ++i) {
+    const char c = command[i];
+    if (c == '\\' && quote != '\'') {
+      ++i;
+    } else if (quote != 0) {
+      if (c == quote) quote = 0;
+    } else if (c == '\'' || c == '"') {
+      quote = c;
+    } else if (absl::StrContains(";&|(\n", c)) {
+      return false;
+    }
+  }
+  return true;
+}
+
 std::string NodeScript(const std::string& command) {
   std::error_code ignored;
   const bool is_file = std::filesystem::is_regular_file(command, ignored);
   const char* const directory = absl::StrContains(command, '/') ? "" : "./";
   // Python orders sets of strings differently in each process by default.
-  return absl::StrCat("export PYTHONHASHSEED=\"${PYTHONHASHSEED:-0}\"; exec ",
+  return absl::StrCat("export PYTHONHASHSEED=\"${PYTHONHASHSEED:-0}\"; ",
+                      is_file || IsPlainCommand(command) ? "exec " : "",
                       is_file ? ShellWord(directory + command) : command);
 }
 
