@@ -92,7 +92,8 @@ class ExecCommandTest(unittest.TestCase):
     self.assertRegex(self.sim(0, 'explain --scenario one', server),
                      'Meanwhile.*\n.*loses power\n.*/data/j .*synced')
     plain, traced = (
-        re.findall(r'hash \w+', self.sim(3, 'run --scenario one' + flag, server))
+        re.findall(r'hash \w+',
+                   self.sim(3, 'run --scenario one' + flag, server))
         for flag in ('', ' --trace'))
     self.assertEqual(plain, traced)
 
@@ -112,6 +113,20 @@ class ExecCommandTest(unittest.TestCase):
     server = scripted('assert os.environ["A"] == "1"')
     for prefix in 'A=1 ', 'cd "/" && env A=1 ', 'export A=1; ':
       self.sim(0, 'run --scenario one --exec', prefix + server)
+
+  def test_request_can_be_forwarded_with_its_envelope(self):
+    pathlib.Path('one').write_text(SCENARIO.replace('servers: 1', 'servers: 2'))
+    self.fails('import json\n'
+               'assert self.id == "n1", f"from {src}, {self.now_us != 7}"\n'
+               'print(json.dumps(dict(src=src, dest="n2", now_us=7, wall_us=7,'
+               'body={**body, "hops": 1})))',
+               'node 2 exited[^\n]*from c1, True[^\n]*hops=1')
+
+  def test_server_that_ignores_hello(self):
+    self.assertRegex(
+        self.sim(1, 'run --seed 1 --exec-timeout 1s --exec',
+                 'echo no handler >&2; sleep 60'),
+        'on stderr: no handler.*hello_ok')
 
   def test_option_without_effect(self):
     self.assertIn('snapshot_entries has no effect', self.sim(

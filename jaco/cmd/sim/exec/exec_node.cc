@@ -182,6 +182,9 @@ absl::Status ExecNode::Handle(const NodeLine& line, absl::string_view text) {
   if (IsCutOff()) return absl::OkStatus();
   if (const auto* timer = std::get_if<TimerLine>(&line.body)) SetTimer(*timer);
   if (const auto* peer = std::get_if<PeerLine>(&line.body)) {
+    if (peer->forwarded_request.has_value()) {
+      return SendToPeer(peer->node, *peer->forwarded_request);
+    }
     return SendToPeer(
         peer->node,
         line.src.has_value()

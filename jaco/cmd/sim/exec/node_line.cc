@@ -273,13 +273,13 @@ NodeLine::Body ParseLineBody(const LineField& message) {
   const uint64_t node = NumberOfId(dest, "n");
   message["dest"].Require(node != 0, "sim, disk, a node ID or a client ID");
   body.Require(body.present(), "an object");
-  return PeerLine{node};
+  return PeerLine{.node = node};
 }
 
 }  // namespace
 
 absl::StatusOr<NodeLine> ParseNodeLine(absl::string_view line) {
-  const boost::json::value json = ParseLineJson(line);
+  boost::json::value json = ParseLineJson(line);
   if (!json.is_object()) {
     return absl::InvalidArgumentError(
         "it is not a JSON object (log messages belong on stderr)");
@@ -288,6 +288,13 @@ absl::StatusOr<NodeLine> ParseNodeLine(absl::string_view line) {
   const LineField message(&json, "message", status);
   NodeLine result{.body = ParseLineBody(message)};
   if (message["src"].present()) result.src = message["src"].String();
+  auto* const peer = std::get_if<PeerLine>(&result.body);
+  if (peer != nullptr && NumberOfId(result.src.value_or(""), "c") != 0) {
+    json.get_object().erase("now_us");
+    json.get_object().erase("wall_us");
+    peer->forwarded_request = boost::json::serialize(json);
+    result.src.reset();
+  }
   for (const LineField& field : message.Members()) {
     const absl::string_view name = field.name();
     field.Require(name == "dest" || name == "body" || name == "id" ||

@@ -64,6 +64,8 @@ struct DiskLine {
 // A message to another node. Its body is forwarded byte for byte.
 struct PeerLine {
   uint64_t node = 0;
+  // Set if `src` is a client: the line without the sender's clocks.
+  std::optional<std::string> forwarded_request;
 };
 
 struct ReplyLine {

@@ -21,7 +21,11 @@ absl::StatusOr<std::unique_ptr<NodeProgram>> NodePool::Acquire() {
   const absl::Status status = Prepare(**program, type);
   if (status.ok()) return program;
   return absl::Status(
-      status.code(), absl::StrCat(status.message(), "; its input was: ", type));
+      status.code(),
+      absl::StrCat(status.message(), "; its input was: ", type,
+                   fresh && absl::IsDeadlineExceeded(status)
+                       ? ", which needs \"hello_ok\" and \"done\""
+                       : ""));
 }
 
 void NodePool::Release(std::unique_ptr<NodeProgram> program) {

@@ -274,7 +274,8 @@ absl::Status NodeProgram::ExplainTimeout() {
   if (!output_.empty()) hint = "its last line has no newline or is not flushed";
   return absl::DeadlineExceededError(absl::StrCat(
       "hangs: its turn did not end within ", timeout_.milliseconds(),
-      " ms of real time (--exec-timeout); ", hint));
+      " ms of real time (--exec-timeout); ", hint,
+      log_.empty() ? "" : "; on stderr: ", Excerpt(FatalLineOf(log_))));
 }
 
 }  // namespace jaco::sim
