@@ -113,6 +113,7 @@ void ReplicatedKv::Hash(kv::Revision revision,
             Response response;
             response.set_hash(
                 static_cast<uint32_t>(reader->digest().value().low));
+            response.set_hash_revision(reader->revision());
             response.set_compact_revision(store.backend.rows().compacted());
             return response;
           },

@@ -506,6 +506,17 @@ TEST_F(KeysTest, AnExpiryDoesNotHitTheNextLeaseWithTheSameId) {
   EXPECT_EQ(KeepAlive(1, 7), 60);
 }
 
+TEST_F(KeysTest, AHashNamesItsRevision) {
+  FoundWithKeys(1);
+  Put(1, "k", "a");
+  Put(1, "k", "b");
+  for (const int64_t asked : {0, 2}) {
+    const auto hash = Await<etcdserverpb::HashKVResponse>(
+        [&](auto done) { At(1).keys().Hash(asked, std::move(done)); });
+    EXPECT_EQ(hash.value().hash_revision(), asked == 0 ? 3 : asked);
+  }
+}
+
 // ---- Permissions.
 
 class CompactedLogKeysTest : public KeysTest {
