@@ -23,8 +23,9 @@
 
 namespace jaco::etcd {
 
-// Maximum nesting depth of objects and arrays.
-inline constexpr int kGatewayJsonDepthMax = 100;
+// Maximum nesting depth of objects and arrays. A nested transaction takes three
+// levels, and protobuf's parser allows a gRPC request 50 of them.
+inline constexpr int kGatewayJsonDepthMax = 1 + 3 * 50;
 
 // ---- Requests.
 

@@ -206,6 +206,22 @@ TEST(GatewayJsonTest, RequestsNest) {
   EXPECT_THAT(Read<etcdserverpb::TxnRequest>(deep), HasSubstr("not JSON"));
 }
 
+TEST(GatewayJsonTest, TransactionsNestAsDeeplyAsInGrpc) {
+  etcdserverpb::TxnRequest txn;
+  etcdserverpb::RequestOp* innermost = txn.add_success();
+  for (int depth = 1; depth <= 50; ++depth) {
+    innermost = innermost->mutable_request_txn()->add_success();
+    innermost->mutable_request_put()->set_key("k");
+    std::string json;
+    AppendGatewayJson(txn, &json);
+    absl::string_view body = json;
+    etcdserverpb::TxnRequest parsed;
+    const bool is_accepted = ParseGatewayJson(&body, &parsed).ok();
+    ASSERT_EQ(is_accepted, parsed.ParseFromString(txn.SerializeAsString()))
+        << depth;
+  }
+}
+
 TEST(GatewayJsonTest, OfTwoValuesTheLastCounts) {
   EXPECT_EQ(Read<etcdserverpb::MemberAddRequest>(
                 R"({"peerURLs":["a"],"peerURLs":["b"]})"),
