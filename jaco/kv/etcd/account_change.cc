@@ -112,11 +112,7 @@ PlannedChange PlanUserGrantRole(
   if (!may.ok() && !has_root) return may;
   if (!IsRole(state, request.role())) return MakeError(Error::kRoleNotFound);
   KeyAccessChange change;
-  if (has_root) {
-    // Make a no-op change by setting the auth flag to its current value.
-    change.set_enable(IsEnabled(state));
-    return change;
-  }
+  if (has_root) return change;
   change.mutable_grant_role()->set_user(request.user());
   change.mutable_grant_role()->set_role(request.role());
   return change;

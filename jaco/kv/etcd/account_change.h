@@ -1,6 +1,6 @@
 // Translates requests of the Auth service into changes of the replicated state.
 // Each function returns an etcd error if the current state does not allow the
-// change.
+// change, and an empty change if there is nothing to do.
 
 #ifndef JACO_KV_ETCD_ACCOUNT_CHANGE_H_
 #define JACO_KV_ETCD_ACCOUNT_CHANGE_H_

@@ -342,6 +342,11 @@ TEST_F(AuthTest, KnowsOperators) {
             "header { revision: 2 }");
   EXPECT_THAT(AsRoot("Auth/UserList", ""),
               HasSubstr("users: 'ann' users: 'boss' users: 'root'"));
+  // A command for this grant could undo a concurrent change.
+  const auto applied = world_.accounts().state().applied();
+  EXPECT_EQ(AsRoot("Auth/UserGrantRole", "user: 'boss' role: 'root'"),
+            "header { revision: 2 }");
+  EXPECT_EQ(world_.accounts().state().applied(), applied);
   EXPECT_EQ(AsRoot("Auth/UserDelete", "name: 'boss'"),
             "error 3 etcdserver: invalid auth management");
 }

@@ -61,6 +61,9 @@ void Change(const EtcdContext& context, const CallMetadata& caller, Plan plan,
     const ClusterState& state = context.accounts->state();
     absl::StatusOr<KeyAccessChange> change = plan(state);
     if (!change.ok()) return reply(change.status());
+    if (change->change_case() == KeyAccessChange::CHANGE_NOT_SET) {
+      return reply(Headed<Response>(context));
+    }
     context.accounts->Change(
         IdentityOf(state, caller, context.clock->WallNow()), *std::move(change),
         [context, reply = std::move(reply)](const absl::Status& done) mutable {
