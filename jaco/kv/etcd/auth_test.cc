@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/fsm/testing.h"
 #include "jaco/kv/etcd/login_queue.h"
+#include "jaco/kv/etcd/required_permissions.h"
 #include "jaco/kv/etcd/testing/etcd_world.h"
 #include "jaco/kv/proto/error.h"
 
@@ -202,6 +203,14 @@ TEST_F(AuthTest, AuthorizesAllOfATransaction) {
                   "success { request_txn { failure { request_delete_range { "
                   "key: 'x' } } } }"),
             kDenied);
+}
+
+TEST(RequiredPermissionsTest, ASerializableTransactionNeedsNoQuorum) {
+  etcdserverpb::TxnRequest txn;
+  txn.add_success()->mutable_request_range()->set_serializable(true);
+  EXPECT_TRUE(PermissionsFor(txn).may_be_stale);
+  txn.add_failure()->mutable_request_put();
+  EXPECT_FALSE(PermissionsFor(txn).may_be_stale);
 }
 
 TEST_F(AuthTest, PreviousValueRequiresReadPermission) {

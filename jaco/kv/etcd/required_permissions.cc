@@ -5,11 +5,13 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "google/protobuf/message.h"
 #include "google/protobuf/repeated_ptr_field.h"
 #include "jaco/kv/etcd/methods/contender.h"
 #include "jaco/kv/mvcc/key_range.h"
+#include "jaco/kv/mvcc/txn.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/proto/election.pb.h"
 #include "jaco/kv/proto/health.pb.h"
@@ -163,7 +165,9 @@ const Request* As(const Message& message) {
 // not retry a refused watch.
 bool MayBeStale(const Message& message) {
   const auto* range = As<etcdserverpb::RangeRequest>(message);
+  const auto* txn = As<etcdserverpb::TxnRequest>(message);
   return (range != nullptr && range->serializable()) ||
+         (txn != nullptr && kv::IsSerializable(*txn)) ||
          As<etcdserverpb::WatchCreateRequest>(message) != nullptr;
 }
 
