@@ -30,7 +30,8 @@ class Access {
 
   // Returns the log index of the state against which `Check` just authorized a
   // request, for kv::Command::authorized_at. Call this in the event loop
-  // iteration in which `Check` calls `done`. Returns 0 if IsOpenToAll().
+  // iteration in which `Check` calls `done`. Returns kAuthWasDisabled while
+  // auth is disabled, and 0 if callers never need permissions.
   virtual uint64_t authorized_at() const = 0;
 };
 

@@ -103,7 +103,6 @@ TEST_F(AuthTest, RequiresCredentials) {
   EXPECT_EQ(world_.Do("Health/Check", ""), "status: SERVING");
 }
 
-// The leader refuses a write if permissions changed after it was authorized.
 TEST_F(AuthTest, ServesABurstOfLogins) {
   std::vector<std::unique_ptr<testing::TestCall>> calls;
   for (int i = 0; i < 50; ++i) {
@@ -155,14 +154,42 @@ TEST_F(AuthTest, LimitsWrongPasswordsPerUser) {
   EXPECT_TRUE(last.ok());
 }
 
+// The leader refuses a write if permissions changed after it was authorized.
 TEST_F(AuthTest, ReauthorizesAfterPermissionChange) {
   const auto call = world_.Open("KV/Put", ann_);
   world_.keys().FailNextWith(etcd::MakeError(etcd::Error::kAuthRevisionOld));
   call->Send("key: 'a/1'");
   EXPECT_THAT(call->Take(), ElementsAre("header { revision: 2 }", "end"));
   world_.keys().FailWith(etcd::MakeError(etcd::Error::kAuthRevisionOld));
-  EXPECT_EQ(AsAnn("KV/Put", "key: 'a/1'"),
-            "error 3 etcdserver: revision of auth store is old");
+  const auto rejected = world_.Open("KV/Put", ann_);
+  rejected->Send("key: 'a/1'");
+  EXPECT_THAT(rejected->Take(), ElementsAre());
+  world_.Advance(Seconds(1));
+  EXPECT_THAT(rejected->Take(),
+              ElementsAre("error 3 etcdserver: revision of auth store is old"));
+}
+
+TEST_F(AuthTest, ReauthorizesALock) {
+  world_.keys().FailNextWith(etcd::MakeError(etcd::Error::kAuthRevisionOld));
+  EXPECT_THAT(AsAnn("Lock/Lock", "name: 'a/lock'"), HasSubstr("key: 'a/lock/"));
+}
+
+TEST_F(AuthTest, ATokenCanEndDuringALeaseLookup) {
+  AsAnn("Lease/LeaseGrant", "ID: 7 TTL: 60");
+  const auto put = world_.Open("KV/Put", ann_);
+  put->Send("key: 'a/1' lease: 7");
+  world_.loop().Post([this] {
+    fsm::KeyAccessChange change;
+    *change.mutable_set_password() = world_.accounts()
+                                         .state()
+                                         .Get<fsm::RoleState>()
+                                         .users()
+                                         .at("root")
+                                         .user();
+    change.mutable_set_password()->set_name("ann");
+    world_.accounts().Change("", change, [](const absl::Status&) {});
+  });
+  EXPECT_THAT(put->Take(), ElementsAre(HasSubstr("invalid auth token")));
 }
 
 TEST_F(AuthTest, AuthorizesKeysAndRanges) {

@@ -14,6 +14,7 @@
 #include "jaco/kv/mvcc/key_range.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/service/command_fence.h"
 #include "jaco/kv/service/etcd_errors.h"
 
 namespace jaco::server {
@@ -35,7 +36,8 @@ bool EtcdAccess::IsOpenToAll() const {
 }
 
 uint64_t EtcdAccess::authorized_at() const {
-  return IsOpenToAll() ? 0 : accounts_->state().applied().value();
+  return IsOpenToAll() ? kAuthWasDisabled
+                       : accounts_->state().applied().value();
 }
 
 absl::StatusOr<std::string> EtcdAccess::Identify(
@@ -73,15 +75,19 @@ Account EtcdAccess::AccountOf(const PendingRequest& query) const {
   return {.user = &fsm::User::default_instance(), .roles = *query.caller.roles};
 }
 
-void EtcdAccess::Authorize(const std::shared_ptr<PendingRequest>& query) {
-  if (!query->caller.roles) {
-    absl::StatusOr<std::string> user = Identify(query->caller);
-    if (!user.ok()) return query->done(user.status());
-    query->user = *std::move(user);
+absl::Status EtcdAccess::CheckCaller(PendingRequest& query) const {
+  if (!query.caller.roles) {
+    absl::StatusOr<std::string> user = Identify(query.caller);
+    if (!user.ok()) return user.status();
+    query.user = *std::move(user);
   }
-  const Account account = AccountOf(*query);
-  const absl::Status rights = CheckPermissions(account, query->needs);
-  if (!rights.ok() || HasRole(account, RoleState::kRootRole)) {
+  return CheckPermissions(AccountOf(query), query.needs);
+}
+
+void EtcdAccess::Authorize(const std::shared_ptr<PendingRequest>& query) {
+  if (IsOpenToAll()) return query->done(absl::OkStatus());
+  const absl::Status rights = CheckCaller(*query);
+  if (!rights.ok() || HasRole(AccountOf(*query), RoleState::kRootRole)) {
     return query->done(rights);
   }
   if (!query->needs.reads_all_leases) return AuthorizeLeases(query, 0);
@@ -124,9 +130,10 @@ void EtcdAccess::AuthorizeLeases(const std::shared_ptr<PendingRequest>& query,
   const RequiredPermissions& needs = query->needs;
   const size_t reads = needs.read_leases.size();
   if (next == reads + needs.written_leases.size()) {
-    // All leases have passed. Check the request's other permissions again,
-    // because they may have changed during the lease lookups.
-    return query->done(CheckPermissions(AccountOf(*query), needs));
+    // All leases have passed. Check the caller again, because the password or
+    // the permissions may have changed during the lease lookups.
+    const bool has_waited = next > 0 || needs.reads_all_leases;
+    return query->done(has_waited ? CheckCaller(*query) : absl::OkStatus());
   }
   const KeyUse use = next < reads ? KeyUse::kRead : KeyUse::kWrite;
   etcdserverpb::LeaseTimeToLiveRequest request;

@@ -28,8 +28,7 @@ class EtcdAccess final : public Access {
              bool always = false)
       : accounts_(accounts), keys_(keys), clock_(clock), always_(always) {}
 
-  // A server that has not yet applied the enabling of auth still allows all
-  // requests.
+  // Describes this server's state, which may lag behind the cluster's.
   bool IsOpenToAll() const override;
   void Check(const CallMetadata& caller,
              const google::protobuf::Message& request, Done done) override;
@@ -43,6 +42,8 @@ class EtcdAccess final : public Access {
   struct PendingRequest;
 
   Account AccountOf(const PendingRequest& query) const;
+  // Checks the caller's credentials and permissions, apart from leases.
+  absl::Status CheckCaller(PendingRequest& query) const;
   void Authorize(const std::shared_ptr<PendingRequest>& query);
   absl::Status CheckPermissions(const Account& account,
                                 const RequiredPermissions& needs) const;

@@ -3,6 +3,7 @@
 #ifndef JACO_KV_ETCD_METHOD_TABLE_H_
 #define JACO_KV_ETCD_METHOD_TABLE_H_
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -22,6 +23,7 @@
 #include "jaco/kv/etcd/cluster.h"
 #include "jaco/kv/etcd/etcd_options.h"
 #include "jaco/kv/etcd/key_storage.h"
+#include "jaco/kv/etcd/required_permissions.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/methods.h"
 #include "jaco/kv/service/kv_service.h"
@@ -93,7 +95,8 @@ class MethodTable {
 };
 
 // A call that takes exactly one request. If it ends with "no leader" before its
-// first response, `Serve` runs again when there is a leader.
+// first response, `Serve` runs again when there is a leader. It also runs
+// again, after a new authorization, if the call ends with kAuthRevisionOld.
 template <typename Request>
 class RequestCall : public Call {
  public:
@@ -110,16 +113,12 @@ class RequestCall : public Call {
     return std::static_pointer_cast<RequestCall>(shared_from_this());
   }
 
-  // Authorizes and serves the request again if `status` says that permissions
-  // changed between its authorization and its execution. Returns false for any
-  // other status, or after too many attempts.
-  bool Reauthorize(const absl::Status& status) {
-    constexpr int kAuthorizationsMax = 8;
-    if (etcd::ErrorOf(status) != etcd::Error::kAuthRevisionOld ||
-        kept_ == nullptr || !IsOpen() || ++rejections_ >= kAuthorizationsMax) {
-      return false;
-    }
-    Authorize();
+  // Restarts the call and returns true if it was served without authorization,
+  // and auth has been enabled since. A read calls this before its first
+  // response, when the member has caught up with the leader.
+  bool RestartIfAuthWasEnabled() {
+    if (kept_ != nullptr || context_.access->IsOpenToAll()) return false;
+    End(etcd::MakeError(etcd::Error::kAuthRevisionOld));
     return true;
   }
 
@@ -131,7 +130,10 @@ class RequestCall : public Call {
 
   void Start(Request&& request) {
     if (absl::Status form = CheckForm(request); !form.ok()) return Finish(form);
-    if (context_.access->IsOpenToAll()) {
+    static const bool is_always_authorized =
+        IsAlwaysAuthorized(*Request::descriptor());
+    if (!is_always_authorized && rejections_ == 0 &&
+        context_.access->IsOpenToAll()) {
       kept_ = nullptr;
       request.SerializeToString(&serialized_);
       return Serve(std::move(request));
@@ -141,9 +143,32 @@ class RequestCall : public Call {
   }
 
   bool Recover(const absl::Status& error) final {
-    return has_request_ &&
+    if (!has_request_) return false;
+    return Reauthorize(error) ||
            HoldForRetry(error, kept_ == nullptr ? serialized_.size()
                                                 : kept_->ByteSizeLong());
+  }
+
+  // Starts the request again if `error` says that permissions changed between
+  // its authorization and its execution. Returns false for any other error, or
+  // after too many attempts.
+  bool Reauthorize(const absl::Status& error) {
+    constexpr int kAuthorizationsMax = 8;
+    // Compare the text, because the Lock and Election services change the code.
+    if (error.message() != etcd::ErrorText(etcd::Error::kAuthRevisionOld) ||
+        ++rejections_ >= kAuthorizationsMax) {
+      return false;
+    }
+    if (rejections_ == 1) {
+      OnRetry();
+      return true;
+    }
+    // Attempts fail until the change is committed. The pauses add up to 252 ms.
+    context_.loop->After(Milliseconds(int64_t{1} << rejections_),
+                         [self = self()] {
+                           if (self->IsOpen()) self->OnRetry();
+                         });
+    return true;
   }
 
   void OnRetry() final {
@@ -163,7 +188,7 @@ class RequestCall : public Call {
 
   const EtcdContext context_;
   bool has_request_ = false;
-  std::shared_ptr<const Request> kept_;  // null if auth is disabled
+  std::shared_ptr<const Request> kept_;  // null if it is not authorized
   // The request if `kept_` is null. Serializing is cheaper than copying.
   std::string serialized_;
   int rejections_ = 0;
@@ -193,7 +218,6 @@ class UnaryCall final : public RequestCall<Request> {
     Reply<Response> reply =
         [self = std::static_pointer_cast<UnaryCall>(this->shared_from_this())](
             const absl::StatusOr<Response>& response) {
-          if (self->Reauthorize(response.status())) return;
           if (response.ok()) self->Send(*response);
           self->End(response.status());
         };

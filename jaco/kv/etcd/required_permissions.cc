@@ -218,4 +218,13 @@ RequiredPermissions PermissionsFor(const Message& request) {
   return needs;
 }
 
+bool IsAlwaysAuthorized(const google::protobuf::Descriptor& type) {
+  return absl::StartsWith(type.name(), "Auth") ||
+         absl::StartsWith(type.name(), "Member") ||
+         &type == etcdserverpb::AlarmRequest::descriptor() ||
+         &type == etcdserverpb::LeaseTimeToLiveRequest::descriptor() ||
+         &type == etcdserverpb::LeaseLeasesRequest::descriptor() ||
+         &type == v3electionpb::LeaderRequest::descriptor();
+}
+
 }  // namespace jaco::server

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "google/protobuf/descriptor.h"
 #include "google/protobuf/message.h"
 #include "jaco/kv/store/store.h"
 
@@ -41,6 +42,11 @@ struct RequiredPermissions {
 // Returns the permissions that `request` requires. Unknown request types
 // require root.
 RequiredPermissions PermissionsFor(const google::protobuf::Message& request);
+
+// Returns true if requests of this type must be authorized even on a member
+// that has auth disabled, because the member may lag. Reads and writes of keys
+// detect that case without an additional linearizable read.
+bool IsAlwaysAuthorized(const google::protobuf::Descriptor& type);
 
 }  // namespace jaco::server
 

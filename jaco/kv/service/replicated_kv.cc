@@ -41,6 +41,10 @@ bool AllowsLargeRequests(const Node& node) {
   return node.state().Has(fsm::Feature::kLargeKeyCommands);
 }
 
+absl::Status FenceError(etcd::Error error) {
+  return MakeError(ErrorCode::kConflict, etcd::ErrorText(error));
+}
+
 bool HasUnknownFields(const google::protobuf::Message& message) {
   return !message.GetReflection()->GetUnknownFields(message).empty();
 }
@@ -182,7 +186,11 @@ absl::Status ReplicatedKv::Admit(absl::string_view command) {
         absl::StrCat("a command of ", command.size(), " bytes; the limit is ",
                      kOrdinaryCommandBytesMax));
   }
-  if (!payload.has_value()) return absl::OkStatus();
+  if (!payload.has_value()) {
+    const auto error =
+        fence_.CheckClusterCommand(*node_->raft(), node_->state(), command);
+    return error.has_value() ? FenceError(*error) : absl::OkStatus();
+  }
   if (store_.writes().size() >= kAwaitedMax ||
       store_.cursor().backlog_bytes() >= kBacklogBytesMax) {
     return MakeError(ErrorCode::kRateLimited,
@@ -192,13 +200,9 @@ absl::Status ReplicatedKv::Admit(absl::string_view command) {
     return MakeError(ErrorCode::kNoLeader,
                      "the leader lost its key store; another one will lead");
   }
-  if (!fence_.Passes(*node_->raft(), *payload)) {
-    return MakeError(ErrorCode::kConflict,
-                     etcd::ErrorText(etcd::Error::kAuthRevisionOld));
-  }
-  if (!alarm_fence_.Passes(*node_->raft(), space_.IsCorrupt(), *payload)) {
-    return MakeError(ErrorCode::kConflict,
-                     etcd::ErrorText(etcd::Error::kCorrupt));
+  if (const auto error = fence_.CheckKeysCommand(
+          *node_->raft(), node_->state(), space_.IsCorrupt(), *payload)) {
+    return FenceError(*error);
   }
   absl::Status admitted = space_.Admit(*payload);
   // Run a batch to refresh the size, because space may have been freed.

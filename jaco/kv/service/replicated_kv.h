@@ -22,12 +22,11 @@
 #include "jaco/env/environment.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/rocksdb/rocksdb_store.h"
-#include "jaco/kv/service/access_fence.h"
-#include "jaco/kv/service/alarm_fence.h"
 #include "jaco/kv/service/apply/flush_scheduler.h"
 #include "jaco/kv/service/apply/local_store.h"
 #include "jaco/kv/service/apply/read_queue.h"
 #include "jaco/kv/service/auto_compaction.h"
+#include "jaco/kv/service/command_fence.h"
 #include "jaco/kv/service/key_leases.h"
 #include "jaco/kv/service/kv_backup_stream.h"
 #include "jaco/kv/service/kv_service.h"
@@ -183,8 +182,7 @@ class ReplicatedKv final : public KvService, public AsyncStateMachine {
   const env::Environment env_;
   CorruptionHandler on_corruption_ = [](const absl::Status&, bool) {};
   SpaceGuard space_;
-  AccessFence fence_;
-  AlarmFence alarm_fence_;
+  CommandFence fence_;
   LocalStore store_;
   ProposalTracker proposals_;
   KeyLeases leases_;

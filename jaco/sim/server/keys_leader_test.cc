@@ -1,24 +1,29 @@
 // Tests key-value clients during a leader election.
 
 #include <cstddef>
+#include <iterator>
 #include <list>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "google/protobuf/text_format.h"
 #include "gtest/gtest.h"
 #include "jaco/app/etcd_storage.h"
 #include "jaco/app/server_cluster.h"
 #include "jaco/auth/role/role_service.h"
+#include "jaco/auth/role/role_state.h"
 #include "jaco/auth/user/password_hasher.h"
 #include "jaco/kv/etcd/etcd_access.h"
 #include "jaco/kv/etcd/etcd_service.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/lock.pb.h"
+#include "jaco/kv/proto/methods.h"
 #include "jaco/kv/service/command_limits.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/raft/codec.h"
@@ -227,6 +232,79 @@ TEST_F(LeaderChangeTest, ErrorsTellWhetherAWriteMayHaveHappened) {
   Start(other_);
   Run(Seconds(2));
   EXPECT_EQ(At(other_).keys().header().revision(), 3);
+}
+
+// ---- Requests that race with AuthEnable.
+
+class AuthEnableTest : public LeaderChangeTest {
+ protected:
+  void SetUp() override {
+    LeaderChangeTest::SetUp();
+    SendText(leader_, "/etcdserverpb.Auth/UserAdd", "name: 'root'");
+    Run(Milliseconds(500));
+    SendText(leader_, "/etcdserverpb.Auth/UserGrantRole",
+             "user: 'root' role: 'root'");
+    ExpectAllSucceeded();
+  }
+  void SendText(NodeNumber node, const char* method, const std::string& text) {
+    const auto request = etcd::NewMessage(
+        (*etcd::FindGrpcMethod(method))->descriptor->input_type());
+    ASSERT_TRUE(
+        google::protobuf::TextFormat::ParseFromString(text, request.get()));
+    Send<google::protobuf::Message&>(node, method, *request);
+  }
+  void Enable() { SendText(leader_, "/etcdserverpb.Auth/AuthEnable", ""); }
+  const fsm::RoleState& RolesAt(NodeNumber node) {
+    return At(node).state().Get<fsm::RoleState>();
+  }
+};
+
+TEST_F(AuthEnableTest, ALaggingMemberRequiresCredentials) {
+  constexpr std::pair<const char*, const char*> kRequests[] = {
+      {"/etcdserverpb.KV/Put", "key: 'k'"},
+      {"/etcdserverpb.KV/Range", "key: 'k'"},
+      {"/etcdserverpb.KV/RangeStream", "key: 'k'"},
+      {"/etcdserverpb.KV/Txn", "success { request_range { key: 'k' } }"},
+      {"/etcdserverpb.Lease/LeaseTimeToLive", "ID: 1"},
+      {"/etcdserverpb.Auth/AuthDisable", ""},
+      {"/etcdserverpb.Cluster/MemberRemove", "ID: 99"},
+      {"/etcdserverpb.Maintenance/Alarm", "action: ACTIVATE alarm: NOSPACE"},
+      {"/v3lockpb.Lock/Lock", "name: 'l'"},
+      {"/v3lockpb.Lock/Unlock", "key: 'first'"},
+      {"/v3electionpb.Election/Campaign", "name: 'e' lease: 1"},
+      {"/v3electionpb.Election/Proclaim", "leader { key: 'first' rev: 2 }"},
+      {"/v3electionpb.Election/Resign", "leader { key: 'first' rev: 2 }"}};
+  processes_.at(follower_)->disk.StallUntil(env::Lane::kLog,
+                                            queue_.now() + Milliseconds(200));
+  Enable();
+  Run(Milliseconds(100));
+  ASSERT_EQ(responses_, calls_.size());
+  ASSERT_FALSE(RolesAt(follower_).enabled());
+  const raft::LogIndex last = At(leader_).raft()->last().index;
+  for (const auto& [method, text] : kRequests)
+    SendText(follower_, method, text);
+  Run(Seconds(2));
+  EXPECT_EQ(errors_, Errors(std::size(kRequests),
+                            etcd::MakeError(etcd::Error::kUserNameEmpty)));
+  EXPECT_EQ(At(leader_).raft()->last().index, last);
+}
+
+TEST_F(AuthEnableTest, FailsBehindTheDeletionOfRoot) {
+  SendText(leader_, "/etcdserverpb.Auth/UserDelete", "name: 'root'");
+  Enable();
+  Run(Seconds(2));
+  EXPECT_EQ(errors_, Errors{etcd::MakeError(etcd::Error::kRootUserMissing)});
+  EXPECT_FALSE(RolesAt(leader_).enabled());
+}
+
+TEST_F(AuthEnableTest, ProtectsRootBeforeItIsCommitted) {
+  Enable();
+  SendText(leader_, "/etcdserverpb.Auth/UserRevokeRole",
+           "name: 'root' role: 'root'");
+  SendText(leader_, "/etcdserverpb.Auth/UserDelete", "name: 'root'");
+  Run(Seconds(2));
+  ASSERT_EQ(errors_, Errors(2, etcd::MakeError(etcd::Error::kUserNameEmpty)));
+  EXPECT_EQ(RolesAt(leader_).users().at("root").roles_size(), 1);
 }
 
 // ---- The limits of what a leader appends.

@@ -60,6 +60,7 @@ void Contender::Start(absl::string_view name, int64_t lease, std::string value,
   name_ = std::string(name);
   value_ = std::move(value);
   done_ = std::move(done);
+  authorized_at_ = context_.access->authorized_at();
   if (lease != 0) place_.lease = lease;
   place_.lease == 0 ? GrantLease() : PutKey();
 }
@@ -91,6 +92,7 @@ void Contender::Stop() {
   TxnRequest& txn = *command.mutable_txn();
   IfCreatedAt(place_.key, place_.revision, &txn);
   txn.add_success()->mutable_request_delete_range()->set_key(place_.key);
+  // The server removes the key even if the client has lost its permission.
   // If this fails, the key is deleted when the lease expires.
   context_.keys->Write(std::move(command),
                        [](const absl::StatusOr<kv::Response>&) {});
@@ -100,6 +102,7 @@ void Contender::Stop() {
 // deleted.
 void Contender::Write(kv::Command command,
                       absl::AnyInvocable<void(kv::Response)> next) {
+  command.set_authorized_at(authorized_at_);
   context_.keys->Write(std::move(command),
                        [self = shared_from_this(), next = std::move(next)](
                            absl::StatusOr<kv::Response> response) mutable {

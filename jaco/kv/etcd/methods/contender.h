@@ -47,7 +47,8 @@ class Contender : public std::enable_shared_from_this<Contender> {
 
   // Puts the contender's key with `value` and keeps the lease alive until this
   // contender is first in line, then calls `done`. Errors are passed through
-  // WrappedError.
+  // WrappedError. The request must have been authorized in this event loop
+  // iteration.
   void Start(absl::string_view name, int64_t lease, std::string value,
              Done done);
   // Withdraws the contender and deletes its key, if any. `done` is not called.
@@ -75,6 +76,7 @@ class Contender : public std::enable_shared_from_this<Contender> {
   std::string name_;
   std::string value_;
   Place place_;
+  uint64_t authorized_at_ = 0;
   bool has_put_ = false;
   bool has_failed_ = false;
   Done done_;

@@ -160,22 +160,22 @@ TxnRequest IfLeads(const LeaderKey& leader) {
 // Runs the transaction and replies with only a header. If the caller is no
 // longer the leader, replies with `refusal`, unless `refusal` is OK.
 template <typename Response>
-void WriteAsLeader(KvService* keys, TxnRequest request, absl::Status refusal,
-                   Reply<Response> reply) {
+void WriteAsLeader(const EtcdContext& context, TxnRequest request,
+                   absl::Status refusal, Reply<Response> reply) {
   kv::Command command;
   *command.mutable_txn() = std::move(request);
-  keys->Write(std::move(command),
-              WriteReply<TxnResponse>(
-                  [reply = std::move(reply), refusal = std::move(refusal)](
-                      absl::StatusOr<TxnResponse> done) mutable {
-                    if (!done.ok()) return reply(WrappedError(done.status()));
-                    if (!done->succeeded() && !refusal.ok()) {
-                      return reply(refusal);
-                    }
-                    Response response;
-                    *response.mutable_header() = done->header();
-                    reply(std::move(response));
-                  }));
+  WriteAuthorized<TxnResponse>(
+      context, std::move(command),
+      [reply = std::move(reply),
+       refusal = std::move(refusal)](absl::StatusOr<TxnResponse> done) mutable {
+        if (!done.ok()) return reply(WrappedError(done.status()));
+        if (!done->succeeded() && !refusal.ok()) {
+          return reply(refusal);
+        }
+        Response response;
+        *response.mutable_header() = done->header();
+        reply(std::move(response));
+      });
 }
 
 void AddLeader(const EtcdContext& context, MethodTable* table) {
@@ -211,7 +211,7 @@ void AddProclaim(const EtcdContext& context, MethodTable* table) {
          put.set_key(request.leader().key());
          put.set_value(std::move(*request.mutable_value()));
          put.set_lease(request.leader().lease());
-         WriteAsLeader(context.keys, std::move(txn),
+         WriteAsLeader(context, std::move(txn),
                        MakeError(Error::kElectionNotLeader), std::move(reply));
        }});
 }
@@ -225,7 +225,7 @@ void AddResign(const EtcdContext& context, MethodTable* table) {
          TxnRequest txn = IfLeads(request.leader());
          txn.add_success()->mutable_request_delete_range()->set_key(
              request.leader().key());
-         WriteAsLeader(context.keys, std::move(txn), absl::OkStatus(),
+         WriteAsLeader(context, std::move(txn), absl::OkStatus(),
                        std::move(reply));
        }});
 }

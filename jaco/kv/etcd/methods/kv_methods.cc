@@ -13,6 +13,7 @@
 #include "jaco/kv/mvcc/growth.h"
 #include "jaco/kv/mvcc/txn.h"
 #include "jaco/kv/proto/command.pb.h"
+#include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/kv/service/kv_service.h"
 #include "jaco/server/api.h"
@@ -63,7 +64,8 @@ class RangeCall final : public RequestCall<RangeRequest> {
   void Serve(RangeRequest request) override {
     context().keys->ReadRange(
         std::move(request), {.is_cancelled = [this] { return !IsOpen(); }},
-        [call = self()](const absl::StatusOr<RangeResponse>& response) {
+        [this, call = self()](const absl::StatusOr<RangeResponse>& response) {
+          if (!IsOpen() || RestartIfAuthWasEnabled()) return;
           if (response.ok()) call->Send(*response);
           call->End(response.status());
         });
@@ -109,6 +111,20 @@ void AddDeleteRange(const EtcdContext& context, MethodTable* table) {
            }});
 }
 
+// A member that lags may learn during the read that auth is enabled.
+void ReadTxn(const EtcdContext& context, TxnRequest request,
+             Reply<TxnResponse> reply) {
+  context.keys->Read(
+      std::move(request),
+      [access = context.access, was_open = context.access->IsOpenToAll(),
+       reply = std::move(reply)](absl::StatusOr<TxnResponse> response) mutable {
+        if (was_open && !access->IsOpenToAll()) {
+          return reply(etcd::MakeError(etcd::Error::kAuthRevisionOld));
+        }
+        reply(std::move(response));
+      });
+}
+
 void AddTxn(const EtcdContext& context, MethodTable* table) {
   table->Add<TxnRequest, TxnResponse>(
       "/etcdserverpb.KV/Txn",
@@ -120,7 +136,7 @@ void AddTxn(const EtcdContext& context, MethodTable* table) {
        .serve =
            [context](TxnRequest request, Reply<TxnResponse> reply) {
              if (kv::IsReadOnly(request)) {
-               return context.keys->Read(std::move(request), std::move(reply));
+               return ReadTxn(context, std::move(request), std::move(reply));
              }
              kv::Command command;
              *command.mutable_txn() = std::move(request);

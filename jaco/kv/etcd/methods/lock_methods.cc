@@ -70,18 +70,16 @@ void AddLockMethods(MethodTable* table) {
                      Reply<UnlockResponse> reply) {
              kv::Command command;
              command.mutable_delete_range()->set_key(request.key());
-             context.keys->Write(
-                 std::move(command),
-                 WriteReply<DeleteRangeResponse>(
-                     [reply = std::move(reply)](
-                         absl::StatusOr<DeleteRangeResponse> done) mutable {
-                       if (!done.ok())
-                         return reply(WrappedError(done.status()));
-                       UnlockResponse response;
-                       *response.mutable_header() =
-                           std::move(*done->mutable_header());
-                       reply(std::move(response));
-                     }));
+             WriteAuthorized<DeleteRangeResponse>(
+                 context, std::move(command),
+                 [reply = std::move(reply)](
+                     absl::StatusOr<DeleteRangeResponse> done) mutable {
+                   if (!done.ok()) return reply(WrappedError(done.status()));
+                   UnlockResponse response;
+                   *response.mutable_header() =
+                       std::move(*done->mutable_header());
+                   reply(std::move(response));
+                 });
            }});
 }
 

@@ -40,6 +40,9 @@ void RangeStreamCall::ReadChunk() {
       {.is_cancelled = [this] { return !IsOpen(); },
        .chunk_bytes = kChunkBytes},
       [this, self = self()](absl::StatusOr<etcdserverpb::RangeResponse> chunk) {
+        if (!IsOpen() || (!header_.has_value() && RestartIfAuthWasEnabled())) {
+          return;
+        }
         if (!chunk.ok()) return End(chunk.status());
         SendChunk(*std::move(chunk));
       });

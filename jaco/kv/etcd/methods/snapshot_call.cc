@@ -27,7 +27,7 @@ uint64_t InBlocks(uint64_t bytes) {
 void SnapshotCall::Serve(etcdserverpb::SnapshotRequest /*request*/) {
   context().storage->Export(
       [this, self = self()](absl::StatusOr<std::unique_ptr<KeyExport>> copy) {
-        if (!IsOpen()) return;
+        if (!IsOpen() || RestartIfAuthWasEnabled()) return;
         if (!copy.ok()) return End(copy.status());
         export_ = *std::move(copy);
         is_ended_ = export_->bytes_left() == 0;
