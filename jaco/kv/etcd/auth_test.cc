@@ -192,6 +192,13 @@ TEST_F(AuthTest, ATokenCanEndDuringALeaseLookup) {
   EXPECT_THAT(put->Take(), ElementsAre(HasSubstr("invalid auth token")));
 }
 
+TEST_F(AuthTest, NoPasswordOverridesAPassword) {
+  EXPECT_EQ(AsRoot("Auth/UserAdd",
+                   "name: 'bob' password: 'b' options { no_password: true }"),
+            kDone);
+  EXPECT_THAT(LogIn("bob", "b"), HasSubstr("authentication failed"));
+}
+
 TEST_F(AuthTest, AuthorizesKeysAndRanges) {
   EXPECT_EQ(AsAnn("KV/Put", "key: 'a/1'"), "header { revision: 2 }");
   EXPECT_EQ(AsAnn("KV/Put", "key: 'b/1'"), kDenied);

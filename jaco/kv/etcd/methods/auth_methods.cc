@@ -2,6 +2,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -104,6 +105,9 @@ void AddPassword(absl::string_view path,
   const auto serve = [context = table->context(), plan](
                          const CallMetadata& caller, Request request,
                          Reply<Response> reply) {
+    if constexpr (std::is_same_v<Request, pb::AuthUserAddRequest>) {
+      if (request.options().no_password()) request.clear_password();
+    }
     MakeKeyUser(
         context.accounts->state(), *context.passwords, request.name(),
         std::move(*request.mutable_password()), *context.entropy,
