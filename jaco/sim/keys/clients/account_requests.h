@@ -3,10 +3,13 @@
 #ifndef JACO_SIM_KEYS_CLIENTS_ACCOUNT_REQUESTS_H_
 #define JACO_SIM_KEYS_CLIENTS_ACCOUNT_REQUESTS_H_
 
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "jaco/base/prng.h"
 #include "jaco/sim/keys/clients/profile.h"
+#include "jaco/sim/keys/model/call_record.h"
 #include "jaco/sim/keys/model/etcd_model.h"
 #include "jaco/sim/keys/model/messages.h"
 
@@ -29,6 +32,26 @@ MessagePtr DrawAlmostPermitted(const EtcdModel& model, const Profile& profile,
 MessagePtr DrawAccountRead(bool lists_users, Prng& prng);
 // The password is often wrong.
 MessagePtr DrawAccountLogin(const Profile& profile, Prng& prng);
+
+struct UserRequest {
+  std::string user;  // Empty for a call without credentials.
+  MessagePtr request;
+};
+
+// Returns a request whose result depends on whether it precedes or follows
+// `change`. The request is null if none was found.
+UserRequest DrawAffectedRequest(const EtcdModel& model, const Profile& profile,
+                                const MessagePtr& change, Prng& prng);
+
+// A user who logs in, or else a token that is sent as it is, or neither.
+struct Credentials {
+  std::string user;
+  std::shared_ptr<const Token> token;
+};
+
+// `issued` has all tokens of the run, oldest first.
+Credentials DrawCredentials(
+    const std::vector<std::shared_ptr<const Token>>& issued, Prng& prng);
 
 }  // namespace jaco::sim::key_api
 

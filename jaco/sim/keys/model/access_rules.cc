@@ -11,7 +11,9 @@
 #include "absl/time/time.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/proto/election.pb.h"
 #include "jaco/kv/proto/error.h"
+#include "jaco/kv/proto/lock.pb.h"
 #include "jaco/sim/keys/model/accounts.h"
 #include "jaco/sim/keys/model/call_record.h"
 #include "jaco/sim/keys/model/etcd_model.h"
@@ -35,12 +37,31 @@ std::vector<const Accounts*> AccountsIn(Window window) {
 std::optional<std::pair<std::string, std::string>> NewPasswordIn(
     const Message& request) {
   if (const auto* add = As<pb::AuthUserAddRequest>(request)) {
-    return std::pair(add->name(), add->password());
+    return std::pair(add->name(),
+                     add->options().no_password() ? "" : add->password());
   }
   if (const auto* set = As<pb::AuthUserChangePasswordRequest>(request)) {
     return std::pair(set->name(), set->password());
   }
   return std::nullopt;
+}
+
+// A certificate is valid whether or not its user exists.
+bool MatchesPassword(const Token& token, const Accounts& accounts) {
+  return token.IsOnlyCertificate() ||
+         token.passwords.contains(accounts.PasswordOf(token.user));
+}
+
+// Returns true if `key` may be the key of a Lock or Campaign request.
+bool ContendsWith(const Message& request, const std::string& key) {
+  const auto matches = [&key](const auto* contender) {
+    return contender != nullptr &&
+           (contender->lease() == 0
+                ? QueueOf(contender->name()).Contains(key)
+                : ContenderKey(contender->name(), contender->lease()) == key);
+  };
+  return matches(As<v3lockpb::LockRequest>(request)) ||
+         matches(As<v3electionpb::CampaignRequest>(request));
 }
 
 }  // namespace
@@ -66,45 +87,51 @@ bool AccessRules::Permits(const Accounts& accounts, const std::string& user,
          permits(authpb::Permission::WRITE, needs.writes);
 }
 
-// A member decides from its own state whether auth is enabled. It then reads
-// the latest permissions, unless the request may be stale.
 AccessRules::Verdict AccessRules::Authorize(const CallRecord& call,
                                             uint64_t entry) const {
-  const auto local = AccountsIn(model_.Since(call.LocalIndex()));
-  Verdict verdict;
-  Needs needs = NeedsOf(*call.request);
-  if (!needs.login || std::ranges::none_of(local, &Accounts::enabled)) {
+  const Message& request = *call.request;
+  Needs needs = NeedsOf(request);
+  if (!needs.login) return {.may_pass = true};
+  Window latest = model_.Since(call.committed);
+  while (latest.back().index >= entry) latest.remove_suffix(1);
+  const Window local = model_.Since(call.LocalIndex());
+  const bool is_stale = (MayBeStale(request) && !needs.root) ||
+                        Is<pb::MemberListRequest>(request);
+  const auto versions = AccountsIn(is_stale ? local : latest);
+  // These need no quorum while the member itself has auth disabled.
+  const bool is_maintenance =
+      Is<pb::DefragmentRequest, pb::HashRequest, pb::HashKVRequest,
+         pb::SnapshotRequest, pb::MoveLeaderRequest, pb::DowngradeRequest>(
+          request);
+  const bool may_be_open = !std::ranges::all_of(
+      is_maintenance ? AccountsIn(local) : versions, &Accounts::enabled);
+
+  Verdict verdict = {.may_pass = may_be_open};
+  if (MayExhaustRetries(call)) verdict.errors.insert(Error::kAuthRevisionOld);
+  if (std::ranges::none_of(versions, &Accounts::enabled)) {
     verdict.may_pass = true;
     return verdict;
   }
-  verdict.is_checked = std::ranges::all_of(local, &Accounts::enabled);
   if (call.token == nullptr) {
-    verdict.errors = {Error::kUserNameEmpty};
-    verdict.may_pass = !verdict.is_checked;
+    verdict.errors.insert(Error::kUserNameEmpty);
     return verdict;
   }
-
   const Token& token = *call.token;
-  Window latest = model_.Since(call.committed);
-  while (latest.back().index >= entry) latest.remove_suffix(1);
-  const bool is_stale = MayBeStale(*call.request) && !needs.root;
-  for (const Accounts* accounts : is_stale ? local : AccountsIn(latest)) {
-    const bool may_be_valid =
-        token.passwords.contains(accounts->PasswordOf(token.user)) &&
-        call.server.wall_from < token.expires_by;
-    if (!may_be_valid || token.passwords.size() > 1 ||
-        call.server.wall_until >= token.expires_from) {
+  for (const Accounts* accounts : versions) {
+    const bool may_be_valid = MatchesPassword(token, *accounts) &&
+                              call.server.wall_from < token.expires_by;
+    if (!token.IsOnlyCertificate() &&
+        (!may_be_valid || token.passwords.size() > 1 ||
+         call.server.wall_until >= token.expires_from)) {
       verdict.errors.insert(Error::kInvalidAuthToken);
     }
-    if (Permits(*accounts, token.user, *call.request)) {
-      verdict.may_pass |= may_be_valid;
+    if (!may_be_valid) continue;
+    if (Permits(*accounts, token.user, request)) {
+      verdict.may_pass = true;
     } else {
       verdict.errors.insert(Error::kPermissionDenied);
     }
   }
-  // The leader rejects a write if any cluster state has changed since its
-  // authorization, and a member retries only a few times.
-  if (!call.signature.empty()) verdict.errors.insert(Error::kAuthRevisionOld);
   if (needs.all_leases) {
     for (const State& state : latest) {
       for (const auto& [id, lease] : *state.leases) needs.leases.insert(id);
@@ -113,8 +140,59 @@ AccessRules::Verdict AccessRules::Authorize(const CallRecord& call,
   for (const int64_t lease : needs.leases) {
     AuthorizeLease(call, latest, lease, needs.lease_use, verdict);
   }
-  verdict.may_pass |= !verdict.is_checked;
+  verdict.may_pass |= may_be_open;
   return verdict;
+}
+
+// The leader rejects a write if any cluster state has changed since its
+// authorization. The member then retries for 250 ms by its own clock.
+bool AccessRules::MayExhaustRetries(const CallRecord& call) const {
+  if (*call.returned - call.invoked < Milliseconds(200)) return false;
+  if (AccountChangeOf(*call.request).has_value()) return true;
+  return was_enable_sent_ &&
+         (!call.signature.empty() || !NeedsOf(*call.request).writes.empty());
+}
+
+CallPtr AccessRules::FindForbiddenWrite(const kv::Command& command,
+                                        Instant now) const {
+  const Accounts& accounts = *model_.latest().accounts;
+  // Servers also compact by themselves.
+  if (!accounts.enabled || command.has_compact()) return nullptr;
+  std::vector<CallPtr> senders;
+  const std::string signature = SignatureOfCommand(command);
+  for (const CallPtr& call : writes_) {
+    if (call->signature == signature) senders.push_back(call);
+  }
+  if (const pb::TxnRequest& txn = command.txn();
+      txn.compare_size() == 1 && txn.success_size() == 1) {
+    for (const CallPtr& call : contenders_) {
+      if (!ContendsWith(*call->request, txn.compare(0).key())) continue;
+      if (txn.success(0).has_request_put()) {
+        senders.push_back(call);
+      } else if (call->outcome.response == nullptr) {
+        return nullptr;  // A server removes the key of a failed contender.
+      }
+    }
+  }
+  std::erase_if(senders, [now](const CallPtr& call) {
+    return call->returned.value_or(now) < now && !IsTransient(call->outcome);
+  });
+  const bool is_permitted =
+      std::ranges::any_of(senders, [&](const CallPtr& call) {
+        return call->token != nullptr &&
+               MatchesPassword(*call->token, accounts) &&
+               Permits(accounts, call->token->user, *call->request);
+      });
+  return is_permitted || senders.empty() ? nullptr : senders.back();
+}
+
+CallPtr AccessRules::FindLockout(const fsm::KeyAccessChange& change) const {
+  const Accounts& accounts = *model_.latest().accounts;
+  if (!accounts.enabled || accounts.HasRole(kRoot, kRoot)) return nullptr;
+  const auto call =
+      std::ranges::find(writes_.rbegin(), writes_.rend(),
+                        SignatureOfChange(change), &CallRecord::signature);
+  return call == writes_.rend() ? nullptr : *call;
 }
 
 void AccessRules::AuthorizeLease(const CallRecord& call, Window window,
@@ -141,7 +219,13 @@ void AccessRules::AuthorizeLease(const CallRecord& call, Window window,
   verdict.may_pass &= may_pass;
 }
 
-void AccessRules::OnRequest(const Message& request) {
+void AccessRules::OnInvoke(const CallPtr& call) {
+  const Message& request = *call->request;
+  if (!call->signature.empty()) writes_.push_back(call);
+  if (Is<v3lockpb::LockRequest, v3electionpb::CampaignRequest>(request)) {
+    contenders_.push_back(call);
+  }
+  was_enable_sent_ |= Is<pb::AuthEnableRequest>(request);
   if (const auto sent = NewPasswordIn(request)) {
     sent_[sent->first].insert(sent->second);
   }

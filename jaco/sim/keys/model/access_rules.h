@@ -7,9 +7,12 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "jaco/auth/role/role_state.pb.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/proto/auth.pb.h"
+#include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/sim/keys/model/accounts.h"
 #include "jaco/sim/keys/model/call_record.h"
@@ -23,7 +26,6 @@ class AccessRules {
   // A call that overlaps a change can have several correct results.
   struct Verdict {
     bool may_pass = false;
-    bool is_checked = false;  // The server certainly had auth enabled.
     std::set<Error> errors;
   };
 
@@ -37,9 +39,15 @@ class AccessRules {
   static bool Permits(const Accounts& accounts, const std::string& user,
                       const Message& request);
 
+  // These take the entry that the model has just applied, at time `now`. They
+  // return a call that must not have caused it, or nullptr. This also covers
+  // calls that never get a response.
+  CallPtr FindForbiddenWrite(const kv::Command& command, Instant now) const;
+  CallPtr FindLockout(const fsm::KeyAccessChange& change) const;
+
   // The log has only password hashes. Until a response ties an entry to its
   // request, the entry may hold any password that was ever sent for the user.
-  void OnRequest(const Message& request);
+  void OnInvoke(const CallPtr& call);
   void OnApplied(const Message& request, uint64_t index);
   std::set<std::string> PasswordsOf(const std::string& user,
                                     const Accounts& accounts) const;
@@ -49,12 +57,17 @@ class AccessRules {
   Token TokenOf(const CallRecord& login) const;
 
  private:
+  // Returns true if the leader may have rejected all attempts of `call`.
+  bool MayExhaustRetries(const CallRecord& call) const;
   // Adds the effect of the keys that are attached to `lease`.
   void AuthorizeLease(const CallRecord& call, Window window, int64_t lease,
                       authpb::Permission::Type use, Verdict& verdict) const;
 
   const EtcdModel& model_;
   const Duration token_ttl_;
+  std::vector<CallPtr> writes_;      // The calls that have a signature.
+  std::vector<CallPtr> contenders_;  // The Lock and Campaign calls.
+  bool was_enable_sent_ = false;
   std::map<std::string, std::set<std::string>> sent_;  // By user.
   std::map<uint64_t, std::string> passwords_;          // By log index.
 };

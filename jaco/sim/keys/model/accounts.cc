@@ -116,8 +116,11 @@ std::optional<Error> Accounts::Refusal(const Change& change) const {
   if (change.has_grant_permission()) {
     if (!change.grant_permission().has_permission())
       return Error::kPermissionNotGiven;
-    if (GrantedSpan(change.grant_permission()).empty())
+    if (GrantedSpan(change.grant_permission()).empty() ||
+        change.grant_permission().permission().access() >
+            fsm::KeyPermission::READ_AND_WRITE) {
       return Error::kInvalidAuthManagement;
+    }
   }
   return ConflictOf(*this, change);
 }
