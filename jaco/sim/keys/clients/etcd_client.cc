@@ -9,7 +9,6 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/base/prng.h"
@@ -42,18 +41,6 @@ const etcd::Method& MethodFor(const Message& request, bool streams) {
   JACO_CHECK_MSG(false, request.GetTypeName());
 }
 
-// Returns `token` with a later expiry or another user, and the old signature.
-ClientContext::TokenPtr Altered(const Token& token, bool changes_user) {
-  auto altered = std::make_shared<Token>();
-  altered->user = "the holder of an altered token";
-  altered->text =
-      changes_user
-          ? token.text.substr(0, token.text.rfind('.') + 1) +
-                absl::WebSafeBase64Escape(token.user == kRoot ? "ann" : kRoot)
-          : "1" + token.text;
-  return altered;
-}
-
 }  // namespace
 
 void EtcdClient::Vary(Prng& prng) {
@@ -67,15 +54,9 @@ void EtcdClient::Vary(Prng& prng) {
           ? std::min(options.election_timeout * 8 + Seconds(5), Seconds(9))
           : options.client_timeout;
   if (prng.Chance(1, 32)) settings_.timeout = prng.Tail(Milliseconds(2));
-  const uint64_t die = prng.Below(32);
-  settings_.user = die < 12 ? kRoot : die < 21 ? "ann" : die < 27 ? "bob" : "";
-  settings_.token = nullptr;
-  const auto& old = context_.old_tokens();
-  const uint64_t age = prng.Below(std::min<uint64_t>(old.size(), 6));
-  const bool changes_user = prng.Chance(1, 2);
-  if (die < 28 || old.empty()) return;
-  settings_.token = old[old.size() - 1 - age];
-  if (die == 28) settings_.token = Altered(*settings_.token, changes_user);
+  Credentials credentials = DrawCredentials(context_.old_tokens(), prng);
+  settings_.user = std::move(credentials.user);
+  settings_.token = std::move(credentials.token);
 }
 
 void EtcdClient::UseLeader() {
@@ -147,7 +128,10 @@ void EtcdClient::Send(const std::vector<MessagePtr>& requests) {
   }
   world.trace().Note({EventKind::kCall, settings_.server}, method_->grpc_path);
   server::CallMetadata metadata;
-  if (token != nullptr) metadata.token = token->text;
+  if (token != nullptr) {
+    metadata.token = token->text;
+    metadata.certificate_name = token->certificate;
+  }
   metadata.has_leader = settings_.require_leader;
   if (attempt_ % 4 == 0) metadata.timeout = settings_.timeout * 3 / 4;
   call_ = std::make_unique<EtcdCall>(

@@ -148,41 +148,52 @@ void EtcdWorkload::Administer(EtcdClient& client, absl::string_view what,
   } else if (what == "etcd-login") {
     client.Call(DrawAccountLogin(context_.profile(), prng), finish);
   } else if (what == "etcd-auth-disable") {
-    client.Call(Share(pb::AuthDisableRequest()), finish);
+    ChangeAccounts(client, Share(pb::AuthDisableRequest()), prng, finish);
   } else {
     const MessagePtr change =
         DrawAccountChange(context_.model(), context_.profile(), prng);
-    client.Call(change, finish);
-    RaceWith(*change, prng);
+    ChangeAccounts(client, change, prng, finish);
   }
 }
 
-void EtcdWorkload::RaceWith(const Message& change, Prng prng) {
-  const Accounts& before = *context_.model().latest().accounts;
-  Accounts after = before;
-  if (racer_.busy() || !after.Apply(*AccountChangeOf(change), /*index=*/0)) {
-    return;
+void EtcdWorkload::ChangeAccounts(EtcdClient& client, const MessagePtr& change,
+                                  Prng prng, const EtcdClient::Done& done) {
+  const auto draw = [&] {
+    return DrawAffectedRequest(context_.model(), context_.profile(), change,
+                               prng);
+  };
+  const UserRequest during = draw();
+  if (during.request == nullptr || racer_.busy())
+    return client.Call(change, done);
+  racer_.Vary(prng);
+  racer_.settings().user = during.user;
+  racer_.settings().token = nullptr;
+  EtcdClient::Settings settings = racer_.settings();
+  SimNode& member = context_.world().node(settings.server);
+  if (member.up() && settings.server != context_.world().Leader() &&
+      settings.server != client.settings().server && prng.Chance(1, 2)) {
+    member.StallLane(env::Lane::kLog, Milliseconds(100));
   }
-  for (const auto& [user, account] : before.users) {
-    for (const char* key : {"za", "zb", "zc"}) {
-      if (!before.Permits(user, authpb::Permission::WRITE, {key}) ||
-          after.Permits(user, authpb::Permission::WRITE, {key})) {
-        continue;
-      }
-      racer_.Vary(prng);
-      racer_.settings().user = user;
-      return RepeatPut(key, 4);
-    }
-  }
+  const UserRequest after = draw();
+  settings.user = after.user;
+  client.Call(change, [&client, settings, request = after.request,
+                       done](const Outcome& outcome) {
+    if (!outcome.ok() || request == nullptr) return done(outcome);
+    const auto own = std::exchange(client.settings(), settings);
+    client.Call(request, [&client, own, outcome, done](const Outcome&) {
+      client.settings() = own;
+      done(outcome);
+    });
+  });
+  Race(during.request, AccountChangeOf(*during.request).has_value() ? 1 : 3);
 }
 
-void EtcdWorkload::RepeatPut(const std::string& key, int times) {
+void EtcdWorkload::Race(const MessagePtr& request, int times) {
   ++running_;
-  racer_.Call(Share(PutOf(key, absl::StrCat("race ", revision()))),
-              [this, key, times](const Outcome& outcome) {
-                --running_;
-                if (outcome.ok() && times > 1) RepeatPut(key, times - 1);
-              });
+  racer_.Call(request, [this, request, times](const Outcome& outcome) {
+    --running_;
+    if (outcome.ok() && times > 1) Race(request, times - 1);
+  });
 }
 
 void EtcdWorkload::SetUpAccounts(EtcdClient& client, Prng prng,
@@ -190,9 +201,11 @@ void EtcdWorkload::SetUpAccounts(EtcdClient& client, Prng prng,
   const MessagePtr step =
       DrawAccountSetup(context_.model(), context_.profile(), prng);
   if (step == nullptr || is_finishing_) return done();
-  client.Call(step, [this, &client, prng, done](const Outcome& outcome) {
-    outcome.ok() ? SetUpAccounts(client, prng, done) : done();
-  });
+  const Prng race(prng.Next());
+  ChangeAccounts(client, step, race,
+                 [this, &client, prng, done](const Outcome& outcome) {
+                   outcome.ok() ? SetUpAccounts(client, prng, done) : done();
+                 });
 }
 
 // The key store of the old or the new leader stalls, so that the calls are

@@ -52,9 +52,11 @@ class EtcdWorkload {
   void Administer(EtcdClient& client, absl::string_view what, Prng prng,
                   const Task& done);
   void SetUpAccounts(EtcdClient& client, Prng prng, const Task& done);
-  // Starts puts that race with `change`, if it takes their permission away.
-  void RaceWith(const Message& change, Prng prng);
-  void RepeatPut(const std::string& key, int times);
+  // Calls `change`. Requests that it affects run during it and right after it,
+  // often on a member that lags.
+  void ChangeAccounts(EtcdClient& client, const MessagePtr& change, Prng prng,
+                      const EtcdClient::Done& done);
+  void Race(const MessagePtr& request, int times);
   // Transfers leadership while calls of every kind are in progress.
   void TransferUnderLoad(Prng& prng);
   void ExceedQuota(EtcdClient& client, const Task& done);

@@ -73,7 +73,7 @@ void CallChecker::OnInvoke(const CallPtr& call) {
   }
   call->signature = SignatureOf(request);
   if (!call->signature.empty()) ledger_.OnCall(call);
-  access_.OnRequest(request);
+  access_.OnInvoke(call);
   if (const auto* lock = As<v3lockpb::LockRequest>(request)) {
     ++withdrawals_[ContenderKey(lock->name(), lock->lease())];
   } else if (const auto* campaign =
@@ -100,8 +100,7 @@ void CallChecker::OnReturn(const CallPtr& call) {
   const Message& request = *call->request;
   if (!call->signature.empty()) {
     const auto change = AccountChangeOf(request);
-    change.has_value() ? CheckAccountChange(call, *change)
-                       : CheckWrite(call, verdict.is_checked);
+    change.has_value() ? CheckAccountChange(call, *change) : CheckWrite(call);
   } else if (absl::EndsWith(call->method, "/RangeStream")) {
     CheckRangeStream(*call, static_cast<const pb::RangeRequest&>(request));
   } else if (absl::EndsWith(call->method, "/Observe")) {
@@ -202,7 +201,7 @@ void CallChecker::CheckHeader(const CallRecord& call) {
   }
 }
 
-void CallChecker::CheckWrite(const CallPtr& call, bool is_authorized) {
+void CallChecker::CheckWrite(const CallPtr& call) {
   const Message& request = *call->request;
   std::string signature = call->signature;
   if (const auto* grant = As<pb::LeaseGrantRequest>(request);
@@ -236,15 +235,11 @@ void CallChecker::CheckWrite(const CallPtr& call, bool is_authorized) {
   }
   // Another client may have claimed this call's entry if their results are
   // equal, which is impossible for a write that creates a revision.
-  const State& before = state_before(*match);
-  if (!is_authorized || call->header.revision() <= before.revision) return;
-  if (!access_.Authorize(*call, (*match)->index).may_pass) {
+  // Unlock and Resign do not tell whether they have created one.
+  if (IsKeyOrLeaseWrite(request) &&
+      call->header.revision() > state_before(*match).revision &&
+      !access_.Authorize(*call, (*match)->index).may_pass) {
     ReportAccess(*call, "the request must be denied");
-  } else if (IsKeyOrLeaseWrite(request) &&
-             !AccessRules::Permits(*before.accounts, call->token->user,
-                                   request)) {
-    ReportAccess(*call,
-                 "the write was committed after its permission was revoked");
   }
 }
 
@@ -252,10 +247,6 @@ void CallChecker::CheckAccountChange(const CallPtr& call,
                                      const fsm::KeyAccessChange& change) {
   const Window window = model_.Since(call->committed);
   const Outcome& outcome = call->outcome;
-  if (outcome.FailedWith(Error::kAuthRevisionOld) &&
-      window.front().accounts != window.back().accounts) {
-    return;
-  }
   const bool is_possible = std::ranges::any_of(window, [&](const State& state) {
     const auto error = state.accounts->Refusal(change);
     return error.has_value() ? outcome.FailedWith(*error) : outcome.ok();

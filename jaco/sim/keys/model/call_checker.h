@@ -76,7 +76,7 @@ class CallChecker {
   bool CheckAdmission(const CallRecord& call,
                       const AccessRules::Verdict& verdict);
   void CheckHeader(const CallRecord& call);
-  void CheckWrite(const CallPtr& call, bool is_authorized);
+  void CheckWrite(const CallPtr& call);
   void CheckAccountChange(const CallPtr& call,
                           const fsm::KeyAccessChange& change);
   void CheckRead(const CallRecord& call);

@@ -47,6 +47,9 @@ void CallChecker::OnCommitted(const raft::Entry& entry, Instant now) {
               : Failure(Error::kAuthRevisionOld);
       ledger_.OnEntry(SignatureOfChange(change),
                       {committed_, now, Share(change), outcome});
+      if (const CallPtr call = access_.FindLockout(change)) {
+        ReportAccess(*call, "auth is enabled without a root user");
+      }
     } else if (field.number() == fsm::AlarmState::kCommand) {
       fsm::KeyAlarmSet set;
       JACO_CHECK(set.ParseFromString(field.length_delimited()));
@@ -64,6 +67,9 @@ void CallChecker::OnCommand(const kv::Command& command, raft::EntryId id,
   const bool needs_call = outcome.ok() && NeedsCall(command, now);
   ledger_.OnEntry(SignatureOfCommand(command),
                   {committed_, now, Share(command), outcome, needs_call});
+  if (const CallPtr call = access_.FindForbiddenWrite(command, now)) {
+    ReportAccess(*call, "the write was committed without permission");
+  }
   if (command.has_lease_grant() && outcome.ok()) {
     const Lease& lease = after.leases->at(command.lease_grant().id());
     promises_.Promise(command.lease_grant().id(), lease, now, lease.ttl,

@@ -207,6 +207,26 @@ TEST_F(EtcdCheckerTest, FollowsPermissionsAndPasswords) {
   EXPECT_EQ(Call<pb::RangeRequest>("key: 'a'", served), "key_access");
 }
 
+TEST_F(EtcdCheckerTest, AuthAppliesToLaggingMembersAndUnansweredWrites) {
+  Invoke<pb::PutRequest>("key: 'a'");
+  Invoke<v3lockpb::LockRequest>("name: 'l' lease: 1");
+  Change("enable: true");
+  Commit("put { key: 'a' }");
+  EXPECT_EQ(Violated(), "key_access");
+  Commit(
+      "txn { compare { key: 'l/1' } success { request_put { key: 'l/1' } } }");
+  EXPECT_EQ(Violated(), "key_access");
+  const CallPtr read = Invoke<pb::RangeRequest>("key: 'b'");
+  read->server.applied = 0;
+  EXPECT_EQ(Return(read, Response<pb::RangeResponse>(3)), "key_access");
+}
+
+TEST_F(EtcdCheckerTest, AuthNeedsRoot) {
+  Invoke<pb::AuthEnableRequest>();
+  Change("enable: true");
+  EXPECT_EQ(Violated(), "key_access");
+}
+
 TEST_F(EtcdCheckerTest, ARevocationNeedsPermissionForTheKeysThatItDeletes) {
   Change("add_user { name: 'ann' }");
   token_ = std::make_shared<Token>(Token{"", "ann", {index_}});

@@ -31,6 +31,12 @@ struct Token {
   std::set<uint64_t> passwords;
   absl::Time expires_from = absl::InfinitePast();
   absl::Time expires_by = absl::InfiniteFuture();
+  // The name in the client's certificate, if it presents one.
+  std::string certificate = {};
+
+  bool IsOnlyCertificate() const {
+    return text.empty() && !certificate.empty();
+  }
 };
 
 // Lower bounds for the state of the server that handles a call. The defaults

@@ -23,6 +23,11 @@ namespace {
 std::optional<Outcome> ReadAccounts(const Message& request,
                                     const Accounts& accounts,
                                     int64_t revision) {
+  // Clients send these only for an unknown member, to test who may call them.
+  if (Is<pb::MemberRemoveRequest, pb::MemberPromoteRequest,
+         pb::MemberUpdateRequest>(request)) {
+    return Failure(Error::kMemberNotFound);
+  }
   if (Is<pb::AuthStatusRequest>(request)) {
     pb::AuthStatusResponse response;
     response.set_enabled(accounts.enabled);
