@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
+#include "jaco/base/rare.h"
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/service/batch_keys.h"
 #include "jaco/kv/service/keys_reply.h"
@@ -49,19 +50,19 @@ class KvApplier::Stream final : public kv::WatchSink {
   Stream(kv::WatchStreamId id, KvApplier* applier)
       : id_(id), applier_(applier) {}
 
-  bool HasRoom() const override {
-    return client_is_writable && bytes_ < kStreamBytesPerBatch;
-  }
+  bool HasRoom() const override { return client_is_writable && !IsFull(); }
+  bool IsFull() const { return bytes_ >= kStreamBytesPerBatch; }
   void Send(etcdserverpb::WatchResponse response) override {
-    const bool had_room = bytes_ < kStreamBytesPerBatch;
     bytes_ += response.ByteSizeLong();
-    if (had_room && bytes_ >= kStreamBytesPerBatch)
+    if (IsFull() && !std::exchange(is_listed_as_full, true)) {
       applier_->full_.push_back(id_);
+    }
     applier_->responses_.emplace_back(id_, std::move(response));
   }
   void BeginBatch() { bytes_ = 0; }
 
   bool client_is_writable = true;
+  bool is_listed_as_full = false;
   kv::WatchStreamId in_hub = 0;
 
  private:
@@ -385,7 +386,14 @@ absl::Status KvApplier::Watch(ApplyBatch& batch) {
   }
   for (const kv::WatchStreamId id : std::exchange(full_, {})) {
     const auto stream = streams_.find(id);
-    if (stream != streams_.end()) hub_->OnWritable(stream->second->in_hub);
+    if (stream == streams_.end()) continue;
+    if (stream->second->IsFull()) {
+      JACO_RARE("watch: the writes of one batch fill a stream");
+      full_.push_back(id);  // It can resume only in the next batch.
+      continue;
+    }
+    stream->second->is_listed_as_full = false;
+    hub_->OnWritable(stream->second->in_hub);
   }
   if (batch.notify_progress) hub_->NotifyProgress();
   if (!batch.catch_up) return absl::OkStatus();

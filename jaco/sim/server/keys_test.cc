@@ -357,6 +357,25 @@ TEST_F(KeysTest, WatchersHearEveryChangeOnce) {
   At(3).keys().CloseWatches(stream);
 }
 
+TEST_F(KeysTest, AWatchContinuesAfterOneBatchFillsItsStream) {
+  FoundWithKeys(1);
+  kv::testing::RecordingSink sink;
+  const kv::WatchStreamId stream = At(1).keys().OpenWatches(&sink);
+  etcdserverpb::WatchRequest request;
+  request.mutable_create_request()->set_key("k");
+  At(1).keys().AskWatches(stream, request);
+  Run(Milliseconds(100));
+  Put(1, "k", "v");
+  processes_.at(1)->disk.StallUntil(env::Lane::kKeys,
+                                    queue_.now() + Milliseconds(200));
+  for (int i = 0; i < 6; ++i) PutSoon(1, "k", std::string(600'000, 'v'));
+  Run(Seconds(2));
+  int events = 0;
+  for (const auto& response : sink.Take()) events += response.events_size();
+  EXPECT_EQ(events, 7);
+  At(1).keys().CloseWatches(stream);
+}
+
 // Everything in the data directory except the keys was deleted.
 TEST_F(KeysTest, KeysOfAClusterThatIsGoneDoNotComeBack) {
   FoundWithKeys(1);
