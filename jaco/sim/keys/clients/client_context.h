@@ -62,6 +62,10 @@ class ClientContext {
   std::map<std::string, TokenPtr>& tokens() { return tokens_; }
   std::vector<TokenPtr>& old_tokens() { return old_tokens_; }
 
+  // While this is set, alarms are raised on purpose and must not be cleared.
+  bool keeps_alarms() const { return keeps_alarms_; }
+  void set_keeps_alarms(bool keeps) { keeps_alarms_ = keeps; }
+
   World& world() { return world_; }
   const Profile& profile() const { return profile_; }
   CallChecker& checker() { return checker_; }
@@ -85,6 +89,7 @@ class ClientContext {
   const Profile profile_;
   CallChecker checker_;
   raft::LogIndex committed_;
+  bool keeps_alarms_ = false;
   PerNode<Server> servers_ = {};
   std::vector<Task> deferred_;
   std::map<std::string, TokenPtr> tokens_;

@@ -48,6 +48,7 @@ void EtcdClient::Vary(Prng& prng) {
   const NodeNumber other = context_.DrawServer(prng);
   if (prng.Chance(1, 4) || IsTransient(outcome_)) settings_.server = other;
   settings_.require_leader = prng.Chance(1, 3);
+  settings_.half_closes = prng.Chance(1, 2);
   // Some clients wait long enough to get the server's own timeouts.
   settings_.timeout =
       prng.Chance(1, 4)
@@ -72,6 +73,10 @@ void EtcdClient::Call(MessagePtr request, Done done) {
 
 void EtcdClient::Stream(std::vector<MessagePtr> requests, Done done) {
   Start(std::move(requests), true, std::move(done));
+}
+
+void EtcdClient::Cancel() {
+  if (is_open_) End(absl::CancelledError("the client has cancelled the call"));
 }
 
 void EtcdClient::Start(std::vector<MessagePtr> requests, bool streams,
@@ -100,6 +105,7 @@ void EtcdClient::Schedule(std::vector<MessagePtr> requests, bool streams,
                           Done done) {
   JACO_CHECK(!busy());
   done_ = std::move(done);
+  is_open_ = true;
   method_ = &MethodFor(*requests.front(), streams);
   last_response_ = nullptr;
   chunks_.Clear();
@@ -125,6 +131,11 @@ void EtcdClient::Send(const std::vector<MessagePtr>& requests) {
   for (const MessagePtr& request : requests) {
     waiting_.push_back(context_.NewCall(track_, method_->grpc_path, request,
                                         token, settings_.server));
+    // Observe and RangeStream are not repeated after their first response.
+    waiting_.back()->waits_for_leader =
+        !settings_.require_leader &&
+        method_->descriptor->server_streaming() ==
+            method_->descriptor->client_streaming();
   }
   world.trace().Note({EventKind::kCall, settings_.server}, method_->grpc_path);
   server::CallMetadata metadata;
@@ -144,6 +155,11 @@ void EtcdClient::Send(const std::vector<MessagePtr>& requests) {
     copy->CopyFrom(*request);
     call_->Send(std::move(*copy));
   }
+  if (call_ != nullptr && AwaitsEnd()) call_->HalfClose();
+}
+
+bool EtcdClient::AwaitsEnd() const {
+  return settings_.half_closes && method_->descriptor->client_streaming();
 }
 
 void EtcdClient::OnMessage(const Message& message) {
@@ -170,7 +186,8 @@ void EtcdClient::OnMessage(const Message& message) {
   }
   Complete(waiting_.front(), absl::OkStatus(), &message);
   waiting_.pop_front();
-  if (waiting_.empty() && method_->descriptor->client_streaming()) {
+  if (waiting_.empty() && method_->descriptor->client_streaming() &&
+      !AwaitsEnd()) {
     End(absl::OkStatus());
   }
 }
@@ -179,7 +196,10 @@ void EtcdClient::End(const absl::Status& status) {
   World& world = context_.world();
   world.queue().Cancel(timeout_);
   ++attempt_;
-  if (last_response_ == nullptr) outcome_ = {status, nullptr};
+  is_open_ = false;
+  if (last_response_ == nullptr || (AwaitsEnd() && !status.ok())) {
+    outcome_ = {status, nullptr};
+  }
   for (const CallPtr& call : std::exchange(waiting_, {})) {
     if (status.ok() && method_->descriptor->name() != "RangeStream") {
       return world.findings().Report(

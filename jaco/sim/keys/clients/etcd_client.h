@@ -34,6 +34,7 @@ class EtcdClient {
     NodeNumber server = 1;
     Duration timeout;
     bool require_leader = false;
+    bool half_closes = false;  // After the last request of LeaseKeepAlive.
     std::string user = kRoot;  // Empty to send `token` as it is.
     ClientContext::TokenPtr token;
     Duration read_pause;  // After each chunk of a RangeStream.
@@ -57,6 +58,9 @@ class EtcdClient {
   // number. Observe lasts until the timeout. `done` gets the last outcome.
   void Stream(std::vector<MessagePtr> requests, Done done);
 
+  // Abandons the call in progress, if there is one.
+  void Cancel();
+
   bool busy() const { return done_ != nullptr; }
   uint64_t responses() const { return responses_; }
   const std::string& track() const { return track_; }
@@ -67,6 +71,9 @@ class EtcdClient {
   void Start(std::vector<MessagePtr> requests, bool streams, Done done);
   void Schedule(std::vector<MessagePtr> requests, bool streams, Done done);
   void Send(const std::vector<MessagePtr>& requests);
+  // Returns true if the client half-closes, after which the server must end the
+  // stream.
+  bool AwaitsEnd() const;
   void OnMessage(const Message& message);
   void End(const absl::Status& status);
   void Complete(const CallPtr& call, const absl::Status& status,
@@ -79,6 +86,7 @@ class EtcdClient {
   Settings settings_;
   const etcd::Method* method_ = nullptr;
   Done done_;
+  bool is_open_ = false;
   uint64_t attempt_ = 0;  // Changes when a call ends.
   EventId timeout_ = 0;
   std::deque<CallPtr> waiting_;

@@ -68,7 +68,7 @@ void EtcdWorkload::RunNext(OperationQueue& queue, uint32_t client,
                            Performer perform) {
   const Instant now = context_.world().now();
   const Operation* next = queue.Next(client, now);
-  while (next != nullptr && !context_.profile().Includes(next->what)) {
+  while (next != nullptr && !context_.profile().Includes(*next)) {
     next = queue.Next(client, now);
   }
   if (next == nullptr) return;
@@ -132,6 +132,10 @@ void EtcdWorkload::Perform(EtcdClient& client, const Operation& operation,
         finish);
   } else {
     client.Call(random.For(what), finish);
+    if ((what == "etcd-defragment" && prng.Chance(1, 8)) ||
+        (what == "etcd-compact" && prng.Chance(1, 48))) {
+      CrashSoon(client.settings().server, prng);
+    }
   }
 }
 
@@ -251,6 +255,18 @@ void EtcdWorkload::TransferUnderLoad(Prng& prng) {
   }
 }
 
+void EtcdWorkload::CrashSoon(NodeNumber node, Prng& prng) {
+  World& world = context_.world();
+  const auto& crashes =
+      world.options().faults[static_cast<size_t>(FaultKind::kCrash)];
+  if (crashes.interval == Duration()) return;
+  const StopKind kind =
+      prng.Chance(1, 2) ? StopKind::kPowerLoss : StopKind::kKill;
+  context_.After(prng.Tail(Milliseconds(5)), [this, &world, node, kind] {
+    if (!is_finishing_) world.Crash(node, kind, Milliseconds(20));
+  });
+}
+
 // The leader gets a quota of one byte for the time of one put. A realistic
 // quota would make the run depend on the size of RocksDB's files.
 void EtcdWorkload::ExceedQuota(EtcdClient& client, const Task& done) {
@@ -281,7 +297,7 @@ void EtcdWorkload::ExceedQuota(EtcdClient& client, const Task& done) {
 }
 
 MessagePtr EtcdWorkload::NextDisarm() const {
-  if (!context_.profile().alarms) return nullptr;
+  if (!context_.profile().alarms || context_.keeps_alarms()) return nullptr;
   for (const auto& [alarm, automatic] : *context_.model().latest().alarms) {
     if (!automatic &&
         (alarm.first == pb::NOSPACE || alarm.second == kAlarmMember)) {
@@ -344,7 +360,7 @@ bool EtcdWorkload::Recover(Runner& runner) {
                         return world.now() >= quiet && running_ == 0 &&
                                !is_cleaning_ && NextCleanup() == nullptr;
                       }) &&
-      RunCalmChecks(context_, runner, watchers_);
+      CalmChecks(context_, runner, watchers_).Run();
   is_over_ = true;
   return passed;
 }

@@ -59,6 +59,8 @@ class EtcdWorkload {
   void Race(const MessagePtr& request, int times);
   // Transfers leadership while calls of every kind are in progress.
   void TransferUnderLoad(Prng& prng);
+  // Crashes `node` while it works on a request that was just sent.
+  void CrashSoon(NodeNumber node, Prng& prng);
   void ExceedQuota(EtcdClient& client, const Task& done);
   // Returns the request that clears an alarm which clients caused, or nullptr.
   MessagePtr NextDisarm() const;

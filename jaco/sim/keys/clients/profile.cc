@@ -49,6 +49,8 @@ ClientKinds::ClientKinds(const SwarmOptions& options) {
               {"etcd-watch-cancel", 4},
               {"etcd-watch-progress", 8},
               {"etcd-watch-pause", 2},
+              {"etcd-watch-stall", 3},
+              {"etcd-watch-half-close", 1},
               {"etcd-watch-move", 1}}};
   operators = {"etcd-operators",
                on,
@@ -85,13 +87,17 @@ Profile::Profile(uint64_t seed, const SwarmOptions& options) {
   many_keys = prng.Chance(1, 16);
 }
 
-bool Profile::Includes(absl::string_view operation) const {
+bool Profile::Includes(const Operation& candidate) const {
+  const absl::string_view operation = candidate.what;
   if (operation == "etcd-alarm" || operation == "etcd-quota") return alarms;
   if (operation == "etcd-auth-disable") return disables_auth;
   if (operation == "etcd-put" || operation == "etcd-watch") return true;
   uint64_t hash = salt;
   for (const char c : operation) hash = Mix64(hash + static_cast<uint8_t>(c));
-  return hash % 5 != 0;
+  // Frequent compactions would cancel every watch that lags.
+  const uint64_t rare_one_in = operation == "etcd-compact" ? 2 : 8;
+  return hash % 5 != 0 &&
+         (hash / 5 % rare_one_in != 0 || candidate.draw % 16 == 0);
 }
 
 }  // namespace jaco::sim::key_api

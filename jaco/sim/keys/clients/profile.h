@@ -35,7 +35,8 @@ struct Profile {
 
   // Returns false for the operations that this seed leaves out, because one
   // feature can hide the bugs of another.
-  bool Includes(absl::string_view operation) const;
+  // Some other kinds are rare, so that their effects last.
+  bool Includes(const Operation& candidate) const;
 
   uint64_t salt = 0;
   uint64_t keys = 0;   // The number of key names.

@@ -1,11 +1,13 @@
 #include "jaco/sim/keys/clients/random_requests.h"
 
 #include <cstdint>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/kv/proto/admin.pb.h"
@@ -50,9 +52,36 @@ int64_t RandomRequests::Between(int64_t low, int64_t high) {
 
 // Some names are prefixes or direct successors of others.
 std::string RandomRequests::DrawKey() {
-  constexpr absl::string_view kNames[] = {"a",   "b",    "c", {"a\0", 2},
-                                          "b/1", "\xff", "",  "b\xff"};
-  return absl::StrCat(kPlainKeys, kNames[prng_.Below(profile_.keys)]);
+  constexpr absl::string_view kCommon[] = {"a", "b", "c"};
+  constexpr absl::string_view kOdd[] = {
+      {"a\0", 2},     "b/1",      "\xff", "",        "b\xff", {"a\0\1", 3},
+      {"a\0\xff", 3}, "\xff\xff", "b/*",  "b/*\x80", "A"};
+  const uint64_t choice = prng_.Below(profile_.keys);
+  if (choice < std::size(kCommon))
+    return absl::StrCat(kPlainKeys, kCommon[choice]);
+  // Each seed has its own odd names. A star stands for a long common part.
+  const absl::string_view name =
+      kOdd[(profile_.salt + choice) % std::size(kOdd)];
+  return kPlainKeys + absl::StrReplaceAll(name, {{"*", std::string(260, '-')}});
+}
+
+// Values compare as unsigned bytes, also after a zero byte.
+std::string RandomRequests::DrawValue() {
+  constexpr absl::string_view kHeads[] = {"v", "v", "v", {"v\0", 2}, "\xe9"};
+  const absl::string_view head = kHeads[prng_.Below(std::size(kHeads))];
+  return absl::StrCat(head, prng_.Below(100'000));
+}
+
+int64_t RandomRequests::DrawExtreme() {
+  constexpr int64_t kExtremes[] = {INT64_MAX, INT64_MIN, -1, int64_t{1} << 31,
+                                   (int64_t{1} << 32) + 2};
+  return kExtremes[prng_.Below(std::size(kExtremes))];
+}
+
+// The third ID has the same low 32 bits as the first.
+int64_t RandomRequests::DrawLeaseId() {
+  constexpr int64_t kIds[] = {1, 256, INT64_MIN + 1, -1};
+  return kIds[prng_.Below(std::size(kIds))];
 }
 
 Span RandomRequests::DrawSpan() {
@@ -75,6 +104,7 @@ Span RandomRequests::DrawSpan() {
 }
 
 int64_t RandomRequests::DrawRevision() {
+  if (prng_.Chance(1, 40)) return DrawExtreme();
   switch (prng_.Below(5)) {
     case 0:
       return state_.compacted;
@@ -95,7 +125,7 @@ int64_t RandomRequests::DrawLease() {
   for (const auto& [id, lease] : *state_.leases) {
     if (id <= kOwnLeasesMax) ids.push_back(id);
   }
-  if (ids.empty() || prng_.Chance(1, 3)) return Between(1, 4);
+  if (ids.empty() || prng_.Chance(1, 3)) return DrawLeaseId();
   return ids[prng_.Below(ids.size())];
 }
 
@@ -109,6 +139,8 @@ pb::RangeRequest RandomRequests::DrawRange() {
   const Span span = prng_.Chance(1, 5) ? Span{kLockKeys, NoEnd()} : DrawSpan();
   auto range = RequestFor<pb::RangeRequest>(span);
   if (prng_.Chance(1, 3)) range.set_limit(Between(-1, 4));
+  if (prng_.Chance(1, 32)) range.set_limit(DrawExtreme());
+  if (span.end == NoEnd() && prng_.Chance(1, 8)) range.set_key(NoEnd());
   if (prng_.Chance(1, 4)) range.set_revision(DrawRevision());
   range.set_serializable(prng_.Chance(1, 4));
   range.set_keys_only(prng_.Chance(1, 6));
@@ -120,6 +152,8 @@ pb::RangeRequest RandomRequests::DrawRange() {
         static_cast<pb::RangeRequest::SortTarget>(prng_.Below(5)));
   }
   if (prng_.Chance(3, 4)) return range;
+  if (prng_.Chance(1, 16)) range.set_max_mod_revision(DrawExtreme());
+  if (prng_.Chance(1, 16)) range.set_min_create_revision(DrawExtreme());
   if (prng_.Chance(1, 3))
     range.set_min_mod_revision(DrawRow(span).mod_revision());
   if (prng_.Chance(1, 3))
@@ -140,7 +174,7 @@ pb::PutRequest RandomRequests::DrawPut() {
   } else if (prng_.Chance(1, 10)) {
     put.set_value(DrawRow(DrawSpan()).value());  // Repeated or empty.
   } else {
-    put.set_value(absl::StrCat("v", prng_.Below(100'000)));
+    put.set_value(DrawValue());
   }
   if (prng_.Chance(1, 10)) {
     put.set_ignore_lease(true);
@@ -175,11 +209,16 @@ pb::Compare RandomRequests::DrawCompare() {
       compare.set_mod_revision(row.mod_revision() + offset);
       break;
     case pb::Compare::VALUE:
-      compare.set_value(offset == 0 ? row.value() : "v5");
+      compare.set_value(offset == 0  ? row.value()
+                        : offset < 0 ? row.value().substr(0, 2)
+                                     : DrawValue());
       break;
     default:
       compare.set_lease(row.lease() + offset);
   }
+  // An operand that is missing or belongs to another target counts as zero.
+  if (prng_.Chance(1, 16)) compare.clear_target_union();
+  if (prng_.Chance(1, 16)) compare.set_mod_revision(DrawExtreme());
   return compare;
 }
 
@@ -210,9 +249,11 @@ pb::TxnRequest RandomRequests::DrawLongTxn() {
   pb::TxnRequest txn;
   pb::TxnRequest* inner = &txn;
   const bool is_deep = prng_.Chance(1, 4);
-  const int64_t depth = is_deep ? kNestingLimit + 1 : Between(0, 1);
+  const int64_t depth = is_deep ? kNestingLimit + Between(0, 1) : Between(0, 2);
   for (int64_t i = 0; i < depth; ++i) {
-    inner = inner->add_success()->mutable_request_txn();
+    inner = (is_deep || prng_.Chance(1, 2) ? inner->add_success()
+                                           : inner->add_failure())
+                ->mutable_request_txn();
   }
   *inner->add_success()->mutable_request_put() = DrawPut();
   if (is_deep) return txn;
@@ -222,20 +263,26 @@ pb::TxnRequest RandomRequests::DrawLongTxn() {
         ? inner->add_compare()->set_key(kPlainKeys)
         : inner->add_failure()->mutable_request_range()->set_key(kPlainKeys);
   }
+  if (prng_.Chance(1, 2))
+    inner->mutable_success()->Swap(inner->mutable_failure());
   return txn;
 }
 
 MessagePtr RandomRequests::DrawInvalid() {
   pb::RequestOp op;
-  switch (prng_.Below(14)) {
+  const bool is_variant = prng_.Chance(1, 2);
+  const auto outside = [this](int values) {
+    return prng_.Chance(1, 2) ? values : -1;
+  };
+  switch (prng_.Below(17)) {
     case 0:
-      op.mutable_request_range();
+      op.mutable_request_range()->set_range_end(DrawSpan().end);
       break;
     case 1:
       op.mutable_request_put();
       break;
     case 2:
-      op.mutable_request_delete_range();
+      op.mutable_request_delete_range()->set_range_end(DrawSpan().end);
       break;
     case 3:
       (*op.mutable_request_put() = PutOf(DrawKey(), "v"))
@@ -245,29 +292,46 @@ MessagePtr RandomRequests::DrawInvalid() {
       (*op.mutable_request_put() = PutOf(DrawKey(), "v", 1))
           .set_ignore_lease(true);
       break;
-    case 5:
-      (*op.mutable_request_range() = DrawRange())
-          .set_sort_order(static_cast<pb::RangeRequest::SortOrder>(3));
+    case 5: {
+      pb::RangeRequest& range = *op.mutable_request_range() = DrawRange();
+      is_variant ? range.set_sort_order(
+                       static_cast<pb::RangeRequest::SortOrder>(outside(3)))
+                 : range.set_sort_target(
+                       static_cast<pb::RangeRequest::SortTarget>(outside(5)));
       break;
+    }
     case 6:
       op.mutable_request_txn()->add_compare();
       break;
-    case 7:
-      (*op.mutable_request_txn()->add_compare() = DrawCompare())
-          .set_target(static_cast<pb::Compare::CompareTarget>(5));
+    case 7: {
+      pb::Compare& compare = *op.mutable_request_txn()->add_compare() =
+          DrawCompare();
+      is_variant ? compare.set_result(
+                       static_cast<pb::Compare::CompareResult>(outside(4)))
+                 : compare.set_target(
+                       static_cast<pb::Compare::CompareTarget>(outside(5)));
       break;
+    }
     case 8:
       return Share(DrawLongTxn());
     case 9:
-      return GrantOf(DrawLease(), kTtlLimit + 1);
+      return GrantOf(DrawLease(), is_variant ? kTtlLimit + 1 : INT64_MAX);
     case 10:
       return Share(v3lockpb::UnlockRequest());
     case 11:
       return Share(v3electionpb::ProclaimRequest());
     case 12:
       return Share(v3electionpb::ResignRequest());
-    default:
-      break;  // The empty operation.
+    case 13:
+      break;    // The empty operation.
+    default: {  // A put may or may not fall into one of several overlapping
+                // ranges.
+      auto& branch = *op.mutable_request_txn()->mutable_failure();
+      for (int i = 0; i < 3; ++i)
+        *branch.Add()->mutable_request_delete_range() = DrawDelete();
+      *branch.Add()->mutable_request_put() = DrawPut();
+      if (is_variant) return Share(op.request_txn());
+    }
   }
   if (prng_.Chance(1, 2)) {
     if (op.has_request_range()) return Share(op.request_range());
@@ -282,14 +346,18 @@ MessagePtr RandomRequests::DrawInvalid() {
 pb::WatchCreateRequest RandomRequests::DrawWatch() {
   Span span = DrawSpan();
   if (prng_.Chance(1, 8)) span = {kLockKeys, NoEnd()};
-  if (prng_.Chance(1, 32)) span = {"", NoEnd()};
+  if (prng_.Chance(1, 16)) span.key.clear();
   auto watch = RequestFor<pb::WatchCreateRequest>(span);
   if (prng_.Chance(2, 3)) watch.set_start_revision(DrawRevision());
   if (prng_.Chance(1, 8))
     watch.set_start_revision(state_.revision + Between(1, 12));
   if (prng_.Chance(1, 4)) watch.set_watch_id(Between(1, 5));
-  if (prng_.Chance(1, 6)) watch.add_filters(pb::WatchCreateRequest::NOPUT);
-  if (prng_.Chance(1, 6)) watch.add_filters(pb::WatchCreateRequest::NODELETE);
+  if (prng_.Chance(1, 32)) watch.set_watch_id((int64_t{1} << 32) + 1);
+  // Filters may repeat, and an unknown one is ignored.
+  while (prng_.Chance(1, 3)) {
+    watch.add_filters(
+        static_cast<pb::WatchCreateRequest::FilterType>(prng_.Below(5) / 2));
+  }
   watch.set_prev_kv(prng_.Chance(1, 2));
   watch.set_progress_notify(prng_.Chance(1, 3));
   watch.set_fragment(prng_.Chance(1, 4));
@@ -309,7 +377,8 @@ MessagePtr RandomRequests::For(absl::string_view operation) {
   }
   if (operation == "etcd-grant") {
     if (prng_.Chance(1, 16)) return GrantOf(-5, kTtlLimit);
-    const int64_t id = Between(0, 4);
+    const int64_t id = prng_.Chance(1, 5) ? 0 : DrawLeaseId();
+    if (prng_.Chance(1, 32)) return GrantOf(id, INT64_MIN);
     return GrantOf(id, prng_.Chance(1, 8) ? Between(-1, 1) : Between(2, 4));
   }
   if (operation == "etcd-revoke") {
@@ -347,6 +416,7 @@ MessagePtr RandomRequests::DrawMaintenance(absl::string_view operation) {
     pb::HashKVRequest request;
     request.set_revision(prng_.Chance(1, 2) ? state_.revision / 16 * 16
                                             : DrawRevision());
+    if (prng_.Chance(1, 8)) request.clear_revision();
     return Share(std::move(request));
   }
   if (operation == "etcd-evict") {  // Remove a holder or a waiter of a lock.
@@ -367,7 +437,8 @@ MessagePtr RandomRequests::DrawMaintenance(absl::string_view operation) {
   pb::DowngradeRequest request;
   request.set_action(
       static_cast<pb::DowngradeRequest::DowngradeAction>(prng_.Below(3)));
-  request.set_version(prng_.Chance(1, 2) ? "3.5" : "old");
+  constexpr const char* kVersions[] = {"3.5", "3.5.0", "3", "3.x", ""};
+  request.set_version(kVersions[prng_.Below(std::size(kVersions))]);
   return Share(std::move(request));
 }
 

@@ -55,6 +55,10 @@ class RandomRequests {
  private:
   int64_t Between(int64_t low, int64_t high);
   std::string DrawKey();
+  std::string DrawValue();
+  // Returns a number at which arithmetic or a narrower type overflows.
+  int64_t DrawExtreme();
+  int64_t DrawLeaseId();
   int64_t DrawRevision();
   // Returns a key of `span`, or a default value if there is none.
   const mvccpb::KeyValue& DrawRow(const Span& span);

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,10 +17,12 @@
 #include "jaco/base/time.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/checkers/history/key_text.h"
 #include "jaco/sim/keys/clients/client_context.h"
 #include "jaco/sim/keys/clients/random_requests.h"
 #include "jaco/sim/keys/etcd_port.h"
+#include "jaco/sim/keys/model/error_table.h"
 #include "jaco/sim/keys/model/messages.h"
 #include "jaco/sim/keys/model/request_rules.h"
 #include "jaco/sim/world.h"
@@ -40,7 +43,10 @@ MessagePtr CancelOf(int64_t id) {
 }  // namespace
 
 void WatchClient::Run(absl::string_view operation, Prng prng) {
-  if (server_ == kWorld || operation == "etcd-watch-move") Move(prng);
+  if (is_stalled_ || (is_half_closed_ && prng.Chance(3, 4))) return;
+  if (operation == "etcd-watch-stall") return StallOnLaggingMember(prng);
+  if (server_ == kWorld || is_half_closed_ || operation == "etcd-watch-move")
+    Move(prng);
   const auto& watches = checker_->watches();
   const auto draw_id = [&] {
     if (watches.empty() || prng.Chance(1, 8)) {
@@ -62,9 +68,44 @@ void WatchClient::Run(absl::string_view operation, Prng prng) {
     Send(CancelOf(draw_id()));
   } else if (operation == "etcd-watch-progress") {
     Send(Share(pb::WatchProgressRequest()));
+  } else if (operation == "etcd-watch-half-close") {
+    if (!watches.empty() && prng.Chance(1, 3)) HalfClose();
   } else if (operation == "etcd-watch-pause") {
     Pause(prng.Between(Milliseconds(20), Seconds(2)));
   }
+}
+
+// Leaves watches in the past, present and future of a member until it has
+// caught up, which often takes a snapshot.
+void WatchClient::StallOnLaggingMember(Prng& prng) {
+  constexpr int64_t kLagMin = 10;
+  World& world = context_.world();
+  const NodeNumber node = context_.DrawServer(prng);
+  const auto revision_of_node = [&world, node] {
+    server::Server* server = world.node(node).server();
+    return server == nullptr ? 0 : server->keys().header().revision();
+  };
+  const int64_t revision = revision_of_node();
+  const int64_t goal = context_.model().latest().revision;
+  if (revision < 2 || revision + kLagMin > goal || !context_.IsMember(node))
+    return;
+  Open(node, context_.tokens()[kRoot], /*require_leader=*/false);
+  is_stalled_ = true;
+  auto request = RequestFor<pb::WatchCreateRequest>({kLockKeys, NoEnd()});
+  request.set_prev_kv(prng.Chance(1, 2));
+  // The server notices the backpressure when it confirms the second watch.
+  Duration delay;
+  for (const int64_t start : {int64_t{0}, goal, revision - 1}) {
+    request.set_start_revision(start);
+    OnStream(delay, [this, request] { Send(Share(request)); });
+    delay = delay + Milliseconds(20);
+  }
+  OnStream(Milliseconds(10), [=, this, &world, end = world.now() + Seconds(6)] {
+    Pause(kProbePause, [=, &world] {
+      return world.now() < end && revision_of_node() < goal;
+    });
+    is_stalled_ = is_paused_;
+  });
 }
 
 void WatchClient::Move(Prng& prng) {
@@ -97,7 +138,7 @@ void WatchClient::Close() {
   if (call_ != nullptr) Show([] { return "closed"; });
   ++stream_;
   server_ = kWorld;
-  is_paused_ = false;
+  is_paused_ = is_stalled_ = is_half_closed_ = false;
   leaderless_rounds_ = 0;
   outbox_.clear();
   call_ = nullptr;
@@ -112,19 +153,30 @@ void WatchClient::OnStream(Duration delay, ClientContext::Task task) {
       server_);
 }
 
-void WatchClient::Pause(Duration length) {
+void WatchClient::Pause(Duration length, std::function<bool()> extend) {
   if (call_ == nullptr || std::exchange(is_paused_, true)) return;
   Show([] { return "paused"; });
   checker_->OnBackpressure();
   call_->SetWritable(false);
-  OnStream(length, [this] {
+  ResumeLater(length, std::move(extend));
+}
+
+void WatchClient::ResumeLater(Duration length, std::function<bool()> extend) {
+  OnStream(length, [this, length, extend = std::move(extend)] {
+    if (extend != nullptr && extend()) return ResumeLater(length, extend);
     Show([] { return "resumed"; });
-    is_paused_ = false;
+    is_paused_ = is_stalled_ = false;
     call_->SetWritable(true);
   });
 }
 
+void WatchClient::HalfClose() {
+  if (outbox_.empty()) OnStream(Duration(), [this] { Flush(); });
+  is_half_closed_ = true;
+}
+
 void WatchClient::Send(MessagePtr request) {
+  if (is_half_closed_) return;
   if (outbox_.empty()) OnStream(Duration(), [this] { Flush(); });
   outbox_.push_back(std::move(request));
 }
@@ -168,6 +220,7 @@ void WatchClient::Flush() {
                                          part, token_, server_));
     call_->Send(std::move(request));
   }
+  if (is_half_closed_) call_->HalfClose();
 }
 
 void WatchClient::OnResponse(const MessagePtr& message) {
@@ -192,7 +245,7 @@ void WatchClient::OnResponse(const MessagePtr& message) {
 
 void WatchClient::OnEnd(const absl::Status& status) {
   const Outcome outcome = {status, nullptr};
-  if (!IsTransient(outcome) ||
+  if (!IsTransient(outcome) || !ErrorProblem(kWatchMethod, status).empty() ||
       (!require_leader_ && outcome.FailedWith(Error::kNoLeader))) {
     context_.world().findings().Report(
         "watch",

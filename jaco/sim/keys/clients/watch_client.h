@@ -5,6 +5,7 @@
 #define JACO_SIM_KEYS_CLIENTS_WATCH_CLIENT_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -42,7 +43,13 @@ class WatchClient {
             bool require_leader);
   // `request` is a create, cancel or progress request.
   void Send(MessagePtr request);
+  // Ends the requests. The watches must continue.
+  void HalfClose();
   void Close();
+
+  // Returns the server of the stream, or kWorld.
+  NodeNumber server() const { return server_; }
+  const WatchChecker& checker() const { return *checker_; }
 
   // Returns true unless the stream is on a member that still owes something.
   bool IsUpToDate();
@@ -53,7 +60,10 @@ class WatchClient {
 
  private:
   void Move(Prng& prng);
-  void Pause(Duration length);
+  // Stops reading for `length`, and then for as long as `extend` returns true.
+  void Pause(Duration length, std::function<bool()> extend = nullptr);
+  void ResumeLater(Duration length, std::function<bool()> extend);
+  void StallOnLaggingMember(Prng& prng);
   // Runs `task` as an event of the server, unless the stream has ended by then.
   void OnStream(Duration delay, ClientContext::Task task);
   void Flush();
@@ -70,6 +80,8 @@ class WatchClient {
   ClientContext::TokenPtr token_;
   bool require_leader_ = false;
   bool is_paused_ = false;
+  bool is_stalled_ = false;
+  bool is_half_closed_ = false;
   bool probes_ = false;
   MessagePtr probe_;
   int leaderless_rounds_ = 0;

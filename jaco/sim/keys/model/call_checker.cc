@@ -23,6 +23,7 @@
 #include "jaco/sim/checkers/history/key_text.h"
 #include "jaco/sim/keys/model/access_rules.h"
 #include "jaco/sim/keys/model/call_record.h"
+#include "jaco/sim/keys/model/error_table.h"
 #include "jaco/sim/keys/model/etcd_model.h"
 #include "jaco/sim/keys/model/messages.h"
 #include "jaco/sim/keys/model/reads.h"
@@ -88,7 +89,23 @@ void CallChecker::OnInvoke(const CallPtr& call) {
   }
 }
 
+void CallChecker::CheckError(const CallRecord& call) {
+  // The promise is 5 s on the server's clock, which may be fast.
+  constexpr Duration kShortestWait = Seconds(3);
+  const Outcome& outcome = call.outcome;
+  if (const std::string problem = ErrorProblem(call.method, outcome.status);
+      !problem.empty()) {
+    Report("key_error", call, problem);
+  } else if (call.waits_for_leader &&
+             *call.returned - call.invoked < kShortestWait &&
+             (outcome.FailedWith(Error::kNoLeader) ||
+              outcome.FailedWith(Error::kLeaderChanged))) {
+    Report("key_error", call, "the call must wait for the next leader");
+  }
+}
+
 void CallChecker::OnReturn(const CallPtr& call) {
+  if (!call->outcome.ok()) CheckError(*call);
   if (!call->signature.empty() && RulesOutEffect(call->outcome)) {
     ledger_.OnRefused(*call);
   }

@@ -36,6 +36,9 @@ inline constexpr char kBulkKeys[] = "y";
 inline constexpr char kPlainKeys[] = "z";
 inline constexpr int64_t kOwnLeasesMax = 100'000;
 
+// The TTL of the lease that a server grants to a contender without one.
+inline constexpr int64_t kServerLeaseTtl = 60;
+
 class CallChecker {
  public:
   struct Options {
@@ -56,6 +59,8 @@ class CallChecker {
   // Allows the errors of an alarm from now on. A member that lags can return
   // them long after the alarm is cleared.
   void ExpectAlarm(pb::AlarmType type) { expected_alarms_.insert(type); }
+  // Allows servers to compact all but the last `count` revisions from now on.
+  void KeepRevisions(int64_t count) { revisions_kept_ = count; }
 
   const EtcdModel& model() const { return model_; }
   const AccessRules& access() const { return access_; }
@@ -75,6 +80,7 @@ class CallChecker {
   // Returns false if the call ended before it was executed, rightly or not.
   bool CheckAdmission(const CallRecord& call,
                       const AccessRules::Verdict& verdict);
+  void CheckError(const CallRecord& call);
   void CheckHeader(const CallRecord& call);
   void CheckWrite(const CallPtr& call);
   void CheckAccountChange(const CallPtr& call,
@@ -112,6 +118,7 @@ class CallChecker {
   uint64_t committed_ = 0;
   uint64_t leases_acknowledged_ = 0;
   uint64_t cluster_id_ = 0;
+  int64_t revisions_kept_ = 0;
   std::set<pb::AlarmType> expected_alarms_;
   // For each contender's key, the calls that allow a server to remove it.
   std::map<std::string, int> withdrawals_;

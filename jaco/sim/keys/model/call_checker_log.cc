@@ -101,6 +101,10 @@ bool CallChecker::NeedsCall(const kv::Command& command, Instant now) const {
     case kv::Command::kLeaseRevoke:
       return command.lease_revoke().id() <= kOwnLeasesMax;
     case kv::Command::kCompact: {
+      if (revisions_kept_ > 0) {
+        return command.compact().revision() >
+               model_.latest().revision - revisions_kept_;
+      }
       // The leader may compact up to a revision that is old enough.
       const Duration age =
           now -

@@ -21,6 +21,7 @@
 #include "jaco/sim/checkers/history/key_text.h"
 #include "jaco/sim/keys/model/call_checker.h"
 #include "jaco/sim/keys/model/call_record.h"
+#include "jaco/sim/keys/model/error_table.h"
 #include "jaco/sim/keys/model/etcd_model.h"
 #include "jaco/sim/keys/model/messages.h"
 #include "jaco/sim/keys/model/reads.h"
@@ -154,6 +155,12 @@ void CallChecker::CheckContender(const CallRecord& call,
       owner->key() != ContenderKey(name, owner->lease())) {
     Report("lock", call, absl::StrCat("the owner is ", MessageText(*owner)),
            WriteOf(owner->create_revision()));
+  } else if (lease == 0 && model_.FromRevision(revision)
+                                   .front()
+                                   .leases->at(owner->lease())
+                                   .ttl != kServerLeaseTtl) {
+    Report("lock", call, "the server's lease must last a minute",
+           LastChangeOfLease(owner->lease()));
   }
 }
 
@@ -236,7 +243,8 @@ void CallChecker::CheckRangeStream(const CallRecord& call,
 void CallChecker::CheckAlarm(const CallRecord& call,
                              const pb::AlarmRequest& request) {
   CheckRead(call);
-  if (request.action() == pb::AlarmRequest::GET) return;
+  if (request.action() == pb::AlarmRequest::GET || request.alarm() == pb::NONE)
+    return;
   const bool is_done = std::ranges::any_of(
       model_.Since(call.LocalIndex()), [&](const State& state) {
         return state.alarms->contains({request.alarm(), request.memberid()}) ==
@@ -251,11 +259,18 @@ void CallChecker::CheckStatus(const CallRecord& call) {
   }
   if (call.server.member == 0) return;
   const auto& status = call.outcome.Get<pb::StatusResponse>();
-  const int64_t alarms = status.errors_size() - (status.leader() == 0 ? 1 : 0);
-  if (std::ranges::none_of(model_.Since(call.LocalIndex()),
-                           [&](const State& state) {
-                             return std::ssize(*state.alarms) == alarms;
-                           })) {
+  const auto has_errors_of = [&](const State& state) {
+    std::vector<std::string> errors;
+    if (status.leader() == 0)
+      errors.emplace_back(ExpectedText(Error::kNoLeader));
+    for (const auto& [alarm, automatic] : *state.alarms) {
+      errors.push_back(absl::StrCat("memberID:", alarm.second, " alarm:",
+                                    pb::AlarmType_Name(alarm.first), " "));
+    }
+    return std::is_permutation(errors.begin(), errors.end(),
+                               status.errors().begin(), status.errors().end());
+  };
+  if (std::ranges::none_of(model_.Since(call.LocalIndex()), has_errors_of)) {
     Report("key_status", call,
            "the errors do not match the leader and the alarms");
   }
@@ -285,17 +300,20 @@ void CallChecker::CheckHash(const CallPtr& call, int64_t asked) {
       });
   // Hashing many keys takes several steps, during which the latest revision can
   // change and be compacted.
-  if (asked <= 0 &&
-      (outcome.ok() ? is_possible : outcome.FailedWith(Error::kCompacted))) {
-    return;
-  }
+  if (asked <= 0 && outcome.FailedWith(Error::kCompacted)) return;
   if (!is_possible) {
     return Report(
         "key_digest", *call,
         "the result does not match the revisions that the member has");
   }
   if (full == nullptr) return;
-  const auto known = hashes_.try_emplace(asked, full->hash(), call).first;
+  const int64_t hashed = full->hash_revision();
+  if (asked > 0 ? hashed != asked
+                : hashed < std::max<int64_t>(call->server.revision, 1) ||
+                      hashed > model_.latest().revision) {
+    return Report("key_digest", *call, "the member hashed another revision");
+  }
+  const auto known = hashes_.try_emplace(hashed, full->hash(), call).first;
   if (known->second.first != full->hash()) {
     Report("key_digest", *call, "the same revision had another hash",
            {known->second.second->AsEvidence()});
@@ -304,7 +322,7 @@ void CallChecker::CheckHash(const CallPtr& call, int64_t asked) {
   const auto& [revision, earlier] = *std::prev(known);
   const Span all = {"", NoEnd()};
   if (earlier.first == full->hash() &&
-      model_.keys().Scan(all, revision) != model_.keys().Scan(all, asked)) {
+      model_.keys().Scan(all, revision) != model_.keys().Scan(all, hashed)) {
     Report("key_digest", *call, "different keys had the same hash",
            {earlier.second->AsEvidence()});
   }

@@ -12,9 +12,11 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "jaco/auth/role/role_state.h"
 #include "jaco/auth/role/role_state.pb.h"
 #include "jaco/base/check.h"
+#include "jaco/base/prng.h"
 #include "jaco/base/time.h"
 #include "jaco/fsm/keys_command.h"
 #include "jaco/kv/alarm/alarm_state.h"
@@ -27,8 +29,12 @@
 #include "jaco/raft/types.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/keys/model/call_record.h"
+#include "jaco/sim/keys/model/error_table.h"
 #include "jaco/sim/keys/model/messages.h"
+#include "jaco/sim/keys/model/snapshot_checker.h"
 #include "jaco/sim/keys/model/watch_checker.h"
+#include "jaco/sim/lifecycle/etcd_file.h"
+#include "jaco/sim/lifecycle/key_model.h"
 
 namespace jaco::sim::key_api {
 namespace {
@@ -149,6 +155,54 @@ TEST_F(EtcdCheckerTest, PredictsErrors) {
             "key_history");
 }
 
+TEST_F(EtcdCheckerTest, ErrorsHaveTheCodesAndTextsOfEtcd) {
+  for (const absl::Status& wrong :
+       {absl::UnknownError("etcdserver: no leader"),
+        absl::UnavailableError("etcdserver: request timed out.")}) {
+    EXPECT_EQ(Call<pb::RangeRequest>("key: 'a'", {wrong, nullptr}),
+              "key_error");
+  }
+  for (int i = 0; i <= static_cast<int>(Error::kElectionLeaderMissing); ++i) {
+    EXPECT_EQ(ErrorProblem("", etcd::MakeError(static_cast<Error>(i))), "")
+        << i;
+  }
+}
+
+TEST_F(EtcdCheckerTest, ACallWaitsForTheNextLeader) {
+  const CallPtr call = Invoke<pb::RangeRequest>("key: 'a'");
+  call->waits_for_leader = true;
+  EXPECT_EQ(Return(call, Failure(Error::kNoLeader)), "key_error");
+  now_ = now_ + Seconds(5);
+  EXPECT_EQ(Return(call, Failure(Error::kNoLeader)), "");
+}
+
+TEST_F(EtcdCheckerTest, AutomaticCompactionKeepsItsRevisions) {
+  WatchTwoWrites();
+  checker_.KeepRevisions(1);
+  Commit("compact { revision: 2 }");
+  EXPECT_EQ(Violated(), "");
+  Commit("compact { revision: 3 }");
+  EXPECT_EQ(Violated(), "key_write");
+}
+
+TEST_F(EtcdCheckerTest, ProgressIsNotBehindAnEarlierResponse) {
+  Commit("put { key: 'a' }");
+  const CallPtr request = Invoke<pb::WatchProgressRequest>();
+  request->server.revision = 2;
+  stream_.OnRequest(request);
+  EXPECT_EQ(Deliver(1, "watch_id: -1"), "watch");
+}
+
+TEST_F(EtcdCheckerTest, ACancelRequestGetsAResponseWithAHeader) {
+  const CallPtr create = Invoke<pb::WatchCreateRequest>("key: 'a'");
+  create->server.member = 3;
+  stream_.OnRequest(create);
+  ASSERT_EQ(Deliver(1, "created: true"), "");
+  stream_.OnRequest(Invoke<pb::WatchCancelRequest>());
+  EXPECT_FALSE(stream_.IsUpToDate());
+  EXPECT_EQ(Deliver(1, "canceled: true"), "watch");
+}
+
 TEST_F(EtcdCheckerTest, AWriteHappensOnceAndNotAfterARefusal) {
   EXPECT_EQ(Call<pb::PutRequest>("key: 'za'", Failure(Error::kTimeout)), "");
   Commit("put { key: 'za' }");
@@ -248,16 +302,36 @@ TEST_F(EtcdCheckerTest, AnAlarmStopsPuts) {
 }
 
 TEST_F(EtcdCheckerTest, ChecksHashesAndHeaders) {
-  EXPECT_EQ(Call<pb::HashKVRequest>("revision: 1",
-                                    Response<pb::HashKVResponse>(1, "hash: 1")),
+  EXPECT_EQ(Call<pb::HashKVRequest>(
+                "revision: 1",
+                Response<pb::HashKVResponse>(1, "hash: 1 hash_revision: 1")),
             "");
-  EXPECT_EQ(Call<pb::HashKVRequest>("revision: 1",
-                                    Response<pb::HashKVResponse>(1, "hash: 2")),
+  EXPECT_EQ(Call<pb::HashKVRequest>(
+                "revision: 1",
+                Response<pb::HashKVResponse>(1, "hash: 2 hash_revision: 1")),
             "key_digest");
+  EXPECT_EQ(
+      Call<pb::HashKVRequest>("", Response<pb::HashKVResponse>(1, "hash: 1")),
+      "key_digest");
   const CallPtr status = Invoke<pb::StatusRequest>();
   status->server.member = 3;
   EXPECT_EQ(Return(status, Response<pb::StatusResponse>(1, "leader: 3")),
             "key_status");
+}
+
+TEST_F(EtcdCheckerTest, ASnapshotHasTheKeysOfOneState) {
+  Commit("put { key: 'a' value: 'right' }");
+  for (const std::string value : {"right", "wrong"}) {
+    KeyModel store;
+    store.BeginRevision();
+    store.Put("a", value, 0);
+    Prng prng(1);
+    const std::string file = WriteLikeEtcd(store, {}, prng);
+    if (store.oldest() == 2) Commit("compact { revision: 2 }");
+    EXPECT_EQ(SnapshotProblem(file, checker_.model(), 2).empty(),
+              value == "right");
+    EXPECT_NE(SnapshotProblem(file, checker_.model(), 3), "");
+  }
 }
 
 TEST_F(EtcdCheckerTest, AWatchGetsEachEventOnce) {
@@ -269,6 +343,15 @@ TEST_F(EtcdCheckerTest, AWatchGetsEachEventOnce) {
   EXPECT_FALSE(stream_.IsUpToDate());
   EXPECT_EQ(Deliver(3, kDeleteEvent), "");
   EXPECT_TRUE(stream_.IsUpToDate());
+}
+
+TEST_F(EtcdCheckerTest, NothingComesBetweenFragments) {
+  stream_.OnRequest(Invoke<pb::WatchCreateRequest>("key: 'a' fragment: true"));
+  stream_.OnRequest(Invoke<pb::WatchCreateRequest>("key: 'b'"));
+  ASSERT_EQ(Deliver(1, "created: true"), "");
+  Commit("put { key: 'a' }");
+  EXPECT_EQ(Deliver(2, std::string(kPutEvent) + " fragment: true"), "");
+  EXPECT_EQ(Deliver(2, "created: true watch_id: 1"), "watch");
 }
 
 TEST_F(EtcdCheckerTest, ProgressIsNotAheadOfEvents) {

@@ -60,6 +60,8 @@ struct CallRecord {
   std::shared_ptr<const Token> token;  // May be null.
   Instant invoked;
   ServerView server;
+  // True if the server must hold the call during an election.
+  bool waits_for_leader = false;
 
   // Set by the checker when the call starts.
   std::string signature;

@@ -170,7 +170,7 @@ void EtcdModel::Apply(const fsm::KeyAlarmSet& set, uint64_t index,
   State::Alarms& alarms = Unshare(AddState(index, now).alarms);
   const std::pair key(static_cast<pb::AlarmType>(set.alarm().type()),
                       set.alarm().node_id());
-  if (set.raised()) {
+  if (set.raised() && key.first != pb::NONE) {
     alarms.try_emplace(key, set.alarm().low_disk());
   } else if (alarms.contains(key) &&
              (alarms.at(key) || !set.alarm().low_disk())) {

@@ -16,6 +16,7 @@
 #include "jaco/base/check.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/sim/keys/model/error_table.h"
 
 namespace jaco::sim::key_api {
 
@@ -51,7 +52,7 @@ struct Outcome {
   // Compares only the text, because the Lock and Election services change the
   // code.
   bool FailedWith(Error error) const {
-    return status.message() == etcd::ErrorText(error);
+    return status.message() == ExpectedText(error);
   }
   template <typename T>
   const T& Get() const {
@@ -63,9 +64,7 @@ struct Outcome {
 
 bool operator==(const Outcome& a, const Outcome& b);
 
-inline Outcome Failure(Error error) {
-  return {etcd::MakeError(error), nullptr};
-}
+inline Outcome Failure(Error error) { return {ExpectedStatus(error), nullptr}; }
 
 // Returns `response` with `revision` in its header.
 template <typename T>

@@ -124,7 +124,7 @@ std::optional<Outcome> PredictRead(const Message& request, const State& state,
     if (downgrade->action() == pb::DowngradeRequest::CANCEL) {
       return Failure(Error::kNoDowngrade);
     }
-    return Failure(absl::StrContains(downgrade->version(), '.')
+    return Failure(absl::StartsWith(downgrade->version(), "3.5")
                        ? Error::kDowngradeVersionInvalid
                        : Error::kDowngradeVersionFormat);
   }

@@ -18,6 +18,7 @@
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/lock.pb.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/sim/keys/model/error_table.h"
 #include "jaco/sim/keys/model/messages.h"
 
 namespace jaco::sim::key_api {
@@ -75,8 +76,8 @@ std::optional<Error> ValidateParts(const pb::TxnRequest& txn, int budget,
   if (budget < 0 || depth > kNestingLimit) return Error::kTooManyOperations;
   for (const pb::Compare& compare : txn.compare()) {
     if (compare.key().empty()) return Error::kKeyNotProvided;
-    if (compare.target() > pb::Compare::LEASE ||
-        compare.result() > pb::Compare::NOT_EQUAL) {
+    if (!pb::Compare::CompareTarget_IsValid(compare.target()) ||
+        !pb::Compare::CompareResult_IsValid(compare.result())) {
       return Error::kCompareInvalid;
     }
   }
@@ -198,21 +199,23 @@ bool FailedWithAny(const Outcome& outcome,
 }  // namespace
 
 std::optional<Error> Validate(const Message& request) {
+  if (Is<pb::PutRequest, pb::DeleteRangeRequest, pb::TxnRequest>(request) &&
+      request.ByteSizeLong() >= kRequestBytesLimit) {
+    return Error::kRequestTooLarge;
+  }
   if (LacksKey<pb::RangeRequest, pb::PutRequest, pb::DeleteRangeRequest,
                v3lockpb::UnlockRequest>(request)) {
     return Error::kKeyNotProvided;
   }
   if (const auto* range = As<pb::RangeRequest>(request)) {
-    if (range->sort_order() > pb::RangeRequest::DESCEND ||
-        range->sort_target() > pb::RangeRequest::VALUE) {
+    if (!pb::RangeRequest::SortOrder_IsValid(range->sort_order()) ||
+        !pb::RangeRequest::SortTarget_IsValid(range->sort_target())) {
       return Error::kSortOptionInvalid;
     }
   } else if (const auto* put = As<pb::PutRequest>(request)) {
     if (put->ignore_value() && !put->value().empty())
       return Error::kValueProvided;
     if (put->ignore_lease() && put->lease() != 0) return Error::kLeaseProvided;
-    if (put->value().size() >= kRequestBytesLimit)
-      return Error::kRequestTooLarge;
   } else if (const auto* txn = As<pb::TxnRequest>(request)) {
     return ValidateTxn(*txn);
   } else if (const auto* grant = As<pb::LeaseGrantRequest>(request)) {
@@ -303,7 +306,7 @@ bool IsTransient(const Outcome& outcome) {
            !absl::StartsWith(text, "RangeStream ") &&
            !outcome.FailedWith(Error::kElectionLeaderMissing);
   }
-  return absl::StartsWith(text, etcd::ErrorText(Error::kTimeout)) ||
+  return absl::StartsWith(text, ExpectedText(Error::kTimeout)) ||
          FailedWithAny(outcome, {Error::kNoLeader, Error::kLeaderChanged,
                                  Error::kTooManyRequests, Error::kNotCapable,
                                  Error::kStopped, Error::kUnhealthyCluster,

@@ -18,6 +18,7 @@
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/checkers/history/key_text.h"
 #include "jaco/sim/keys/model/access_rules.h"
+#include "jaco/sim/keys/model/error_table.h"
 #include "jaco/sim/keys/model/etcd_model.h"
 #include "jaco/sim/keys/model/messages.h"
 
@@ -34,6 +35,15 @@ bool Wants(const pb::WatchCreateRequest& request, const mvccpb::Event& event) {
   return SpanOf(request).Contains(event.kv().key()) &&
          std::count(request.filters().begin(), request.filters().end(),
                     filter) == 0;
+}
+
+std::string DenialReason(Error error) {
+  const char* const code =
+      error == Error::kPermissionDenied   ? "PermissionDenied"
+      : error == Error::kInvalidAuthToken ? "Unauthenticated"
+                                          : "InvalidArgument";
+  return absl::StrCat("rpc error: code = ", code,
+                      " desc = ", ExpectedText(error));
 }
 
 bool SameRow(const mvccpb::KeyValue& a, const mvccpb::KeyValue& b) {
@@ -60,7 +70,7 @@ void WatchChecker::OnRequest(const CallPtr& call) {
   if (!Is<pb::WatchProgressRequest>(*call->request)) {
     return requests_.push_back(call);
   }
-  ++progress_credit_;
+  progress_floors_.push_back(call->server.revision);
   progress_request_ = call;
 }
 
@@ -86,12 +96,23 @@ void WatchChecker::OnResponse(const MessagePtr& message, Instant now) {
     }
     revision_ = revision;
   }
+  // A client joins fragments without looking at their IDs.
+  for (const auto& [id, watch] : watches_) {
+    if (!watch.fragments.empty() &&
+        (id != response.watch_id() || response.events().empty())) {
+      return report("another response comes between two fragments");
+    }
+  }
   if (response.created()) {
     if (NextCreation() == nullptr) return report("no watch was requested");
     return OnCreated(message, now);
   }
   if (response.watch_id() == kNoWatch) {
-    if (--progress_credit_ < 0) return report("no progress was requested");
+    if (progress_floors_.empty()) return report("no progress was requested");
+    if (revision_ < progress_floors_.front()) {
+      return report("the member had shown a later revision before the request");
+    }
+    progress_floors_.pop_front();
     progress_request_ = nullptr;
     progress_rounds_ = 0;
     for (auto& [id, watch] : watches_) {
@@ -105,6 +126,11 @@ void WatchChecker::OnResponse(const MessagePtr& message, Instant now) {
   Watch& watch = found->second;
   Remember(message, now, watch);
   watch.silent_rounds = 0;
+  if (const ServerView& server = watch.creation->server;
+      server.member != 0 && (response.header().member_id() != server.member ||
+                             response.header().raft_term() < server.term)) {
+    Report(watch, 0, "the header does not describe the member");
+  }
   if (response.canceled()) {
     OnCanceled(response, watch);
     watches_.erase(found);
@@ -119,7 +145,7 @@ void WatchChecker::OnResponse(const MessagePtr& message, Instant now) {
 
 absl::string_view WatchChecker::RefusalOf(
     const pb::WatchCreateRequest& request) const {
-  if (request.start_revision() < 0) return etcd::ErrorText(Error::kCompacted);
+  if (request.start_revision() < 0) return ExpectedText(Error::kCompacted);
   if (SpanOf(request).empty()) return "mvcc: watcher range is empty";
   if (request.watch_id() != 0 && watches_.contains(request.watch_id())) {
     return "mvcc: duplicate watch ID provided on the WatchStream";
@@ -137,12 +163,11 @@ void WatchChecker::OnCreated(const MessagePtr& message, Instant now) {
   std::erase(requests_, call);
   const AccessRules::Verdict verdict = calls_.access().Authorize(*call);
   if (IsDenial(response)) {
-    const bool is_right = response.canceled() &&
-                          response.watch_id() == kNoWatch &&
-                          std::ranges::any_of(verdict.errors, [&](Error error) {
-                            return absl::EndsWith(response.cancel_reason(),
-                                                  etcd::ErrorText(error));
-                          });
+    const bool is_right =
+        response.canceled() && response.watch_id() == kNoWatch &&
+        std::ranges::any_of(verdict.errors, [&](Error error) {
+          return response.cancel_reason() == DenialReason(error);
+        });
     if (!is_right)
       calls_.ReportAccess(*call, absl::StrCat("the watch must not get ",
                                               response.cancel_reason()));
@@ -324,9 +349,17 @@ void WatchChecker::OnBackpressure() {
   for (auto& [id, watch] : watches_) watch.silent_rounds = 0;
 }
 
+CallPtr WatchChecker::FirstUnanswered() const {
+  for (const CallPtr& call : requests_) {
+    const auto* cancel = As<pb::WatchCancelRequest>(*call->request);
+    if (cancel == nullptr || watches_.contains(cancel->watch_id())) return call;
+  }
+  return nullptr;
+}
+
 bool WatchChecker::IsUpToDate() const {
   const int64_t latest = model_.latest().revision;
-  return NextCreation() == nullptr && !OwesProgress(latest) &&
+  return FirstUnanswered() == nullptr && !OwesProgress(latest) &&
          std::ranges::none_of(watches_, [&](const auto& watch) {
            return watch.second.starts_compacted ||
                   FirstOwed(watch.second, latest) != 0;
@@ -343,7 +376,7 @@ void WatchChecker::ReportMissing() const {
     }
   }
   const CallPtr call =
-      NextCreation() != nullptr ? NextCreation() : progress_request_;
+      FirstUnanswered() != nullptr ? FirstUnanswered() : progress_request_;
   JACO_CHECK(call != nullptr);
   Report(absl::StrCat("no response to ", call->AsEvidence().text),
          {call->AsEvidence()});

@@ -83,6 +83,9 @@ class WatchChecker {
   // Returns the first revision up to `last` that `watch` is owed, or 0.
   int64_t FirstOwed(const Watch& watch, int64_t last) const;
   bool OwesProgress(int64_t revision) const;
+  // Returns the first create or cancel request that needs a response, or
+  // nullptr.
+  CallPtr FirstUnanswered() const;
   void Report(const Watch& watch, int64_t revision,
               absl::string_view problem) const;
   void Report(absl::string_view problem,
@@ -96,8 +99,9 @@ class WatchChecker {
   std::map<int64_t, Watch> watches_;
   int64_t next_id_ = 0;
   int64_t revision_ = 0;  // From the last header.
-  // One response may serve several progress requests.
-  int progress_credit_ = 0;
+  // For each progress request without a response of its own, the revision that
+  // the member had shown before. One response may serve several requests.
+  std::deque<int64_t> progress_floors_;
   CallPtr progress_request_;  // Sent since the last progress response.
   int progress_rounds_ = 0;
   bool has_kept_pace_ = false;
