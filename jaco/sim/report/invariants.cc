@@ -141,6 +141,8 @@ constexpr Sentence kSentences[] = {
      "permit."},
     {"key_alarm", "Alarms and the quota reject the writes that they must."},
     {"key_digest", "Members that applied the same commands have equal keys."},
+    {"key_error",
+     "Errors have etcd's codes and texts, and calls wait for an election."},
     {"key_history",
      "Every key-value response matches the history of revisions."},
     {"key_lease", "Responses about a lease match its TTL and its keys."},
