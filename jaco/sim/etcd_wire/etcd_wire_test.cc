@@ -46,6 +46,10 @@ TEST(EtcdProbeTest, UnfinishedRequests) {
 TEST(EtcdProbeTest, UnreadResponses) {
   ExpectProbePasses(ProbeUnreadResponses, 20);
 }
+TEST(EtcdProbeTest, LargeResponse) {
+  ExpectProbePasses(ProbeLargeResponse, 20);
+}
+TEST(EtcdProbeTest, RequestLimit) { ExpectProbePasses(ProbeRequestLimit, 8); }
 TEST(EtcdProbeTest, StreamLimit) { ExpectProbePasses(ProbeStreamLimit, 20); }
 TEST(EtcdProbeTest, Routes) { ExpectProbePasses(ProbeRoutes, 20); }
 TEST(EtcdProbeTest, BadJson) { ExpectProbePasses(ProbeBadJson, 20); }

@@ -172,6 +172,35 @@ void ProbeBadJson(Rig& rig) {
   rig.ExpectCalls(1);
 }
 
+// Most probes lower the limits on requests. A few exceed the real ones, and the
+// 4 MiB that gRPC libraries accept by default.
+void ProbeLargeResponse(Rig& rig) {
+  Prng& prng = rig.prng();
+  const bool is_huge = prng.Chance(1, 12);
+  const size_t bytes = is_huge ? 4'200'000 : Pick<size_t>(prng, {300, 66'000});
+  if (!is_huge) {
+    rig.backend().grpc.message_bytes_max = 100;
+    rig.backend().grpc.unfinished_bytes_max = 200;
+    rig.backend().gateway.body_bytes_max = 100;
+  }
+  rig.link().buffer_bytes = 1 << 20;
+  rig.OnRequest([bytes](ScriptedCall& call) {
+    SendValue(call, bytes);
+    call.Finish(absl::OkStatus());
+  });
+  const Rig::Protocol protocol = rig.DrawProtocol();
+  const bool streams = prng.Chance(1, 2);
+  const auto exchange =
+      rig.Ask(rig.Connect(protocol), streams ? Rig::WatchRequest(protocol)
+                                             : Rig::RangeRequest(protocol));
+  const bool is_grpc = protocol == Rig::Protocol::kGrpc;
+  rig.Expect(exchange->state == Exchange::State::kComplete &&
+                 exchange->status == 200 &&
+                 exchange->Field("grpc-status") == (is_grpc ? "0" : "") &&
+                 exchange->body.size() > (is_grpc ? bytes : bytes / 3 * 4),
+             "a response may be larger than any request", *exchange);
+}
+
 void ProbePipelining(Rig& rig) {
   constexpr size_t kRequests = 5;
   Prng& prng = rig.prng();

@@ -1,5 +1,6 @@
 #include <nghttp2/nghttp2.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -270,6 +271,25 @@ void ProbeUnreadResponses(Rig& rig) {
   client.Update();
   rig.Settle();
   ExpectGrpcStatus(rig, *ask(kLarge, true), absl::OkStatus());
+}
+
+// The length in its prefix is enough to refuse a message.
+void ProbeRequestLimit(Rig& rig) {
+  const auto setting = Pick<uint32_t>(rig.prng(), {1000, 3 << 19, 10 << 20});
+  const uint32_t limit = setting + (512 << 10);
+  rig.Configure({.request_bytes_max = setting});
+  rig.Expect(rig.backend().gateway.body_bytes_max ==
+                 std::max<size_t>(4 << 20, size_t{2} * setting),
+             "a JSON body may have 4 MiB, or twice the request size");
+  Http2Client& client = rig.ConnectHttp2();
+  for (const uint32_t length : {limit, limit + 1}) {
+    std::string prefix(1, '\0');
+    for (const int shift : {24, 16, 8, 0})
+      prefix += static_cast<char>(length >> shift);
+    ExpectGrpcStatus(rig, *rig.Ask(client, GrpcRequest(kPutPath, prefix)),
+                     length > limit ? TooLarge(length, limit)
+                                    : absl::InternalError("unexpected EOF"));
+  }
 }
 
 void ProbeStreamLimit(Rig& rig) {

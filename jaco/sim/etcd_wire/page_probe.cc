@@ -22,11 +22,14 @@ std::string PageProbe::DrawTarget(Prng& prng) {
   std::string target =
       Pick(prng, {"/version", "/health", "/health", "/health", "/livez",
                   "/readyz", "/readyz", "/readyz/linearizable_read",
+                  "/readyz/data_corruption", "/readyz/non_learner",
                   "/livez/serializable_read", "/livez/non_learner"});
   const char* separator = "?";
   for (const char* parameter :
-       {"verbose", "serializable=true", "exclude=NOSPACE",
-        "exclude=linearizable_read", "exclude=data_corruption"}) {
+       {"verbose",
+        prng.Chance(2, 3) ? "serializable=true" : "serializable=false",
+        "exclude=NOSPACE", "exclude=CORRUPT", "exclude=linearizable_read",
+        "exclude=data_corruption"}) {
     if (!prng.Chance(1, 3)) continue;
     absl::StrAppend(&target, std::exchange(separator, "&"), parameter);
   }
@@ -80,6 +83,10 @@ bool PageProbe::LacksQuorum() const {
 bool PageProbe::Poll() {
   rig_.Settle();
   if (exchange_->state == Exchange::State::kOpen) return false;
+  const bool is_json = Asks("/version") || Asks("/health");
+  rig_.Expect(absl::StartsWith(exchange_->Field("content-type"),
+                               is_json ? "application/json" : "text/plain"),
+              "a page has its content type", *exchange_);
   if (Asks("/version")) {
     CheckVersion();
   } else if (Asks("/metrics")) {
@@ -91,7 +98,9 @@ bool PageProbe::Poll() {
   } else if (Asks("/livez")) {
     CheckList({"serializable_read"});
   } else if (Asks("/readyz/")) {
-    CheckList({"linearizable_read"});
+    const std::string path =
+        exchange_->target.substr(0, exchange_->target.find('?'));
+    CheckList({path.substr(path.rfind('/') + 1)});
   } else {
     std::vector<std::string> checks = {"data_corruption", "serializable_read",
                                        "linearizable_read", "non_learner"};

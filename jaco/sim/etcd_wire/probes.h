@@ -17,6 +17,7 @@ void ProbeBadGrpcRequests(Rig& rig);
 void ProbeLargeMessages(Rig& rig);
 void ProbeUnfinishedRequests(Rig& rig);
 void ProbeUnreadResponses(Rig& rig);
+void ProbeRequestLimit(Rig& rig);
 void ProbeStreamLimit(Rig& rig);
 
 // gateway_probes.cc
@@ -24,6 +25,7 @@ void ProbeRoutes(Rig& rig);
 void ProbeBadJson(Rig& rig);
 void ProbePipelining(Rig& rig);
 void ProbeSlots(Rig& rig);
+void ProbeLargeResponse(Rig& rig);
 
 // connection_probes.cc
 void ProbeBadBytes(Rig& rig);

@@ -114,7 +114,7 @@ void WireCall::SetReading(bool reads) {
 void WireCall::Start() {
   Prng& prng = channel_.prng_;
   channel_.site_.queue.Cancel(start_);
-  // The gateway and protobuf's JSON printer allow less nesting than gRPC does.
+  // Protobuf's JSON printer allows less nesting than gRPC does.
   const auto is_deep = [this](const std::string& request) {
     constexpr int kJsonDepthMax = 40;
     return NestsDeeperThan(*Parsed(method_.input_type(), request),
