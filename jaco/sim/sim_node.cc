@@ -24,6 +24,7 @@
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/lifecycle/rolling_upgrade.h"
 #include "jaco/sim/random_limits.h"
+#include "jaco/sim/sim_version.h"
 #include "jaco/sim/store/small_tables.h"
 #include "jaco/sim/wire/http_port.h"
 #include "jaco/sim/wire/peer/peer_port.h"
@@ -71,6 +72,7 @@ server::ServerOptions OptionsOf(const NodeContext& context, NodeNumber number,
   const server::InitialMember member = MemberOf(number);
   server::ServerOptions result;
   result.node_name = member.name;
+  result.version = kSimulatedVersion;
   result.feature_level = feature_level;
   result.data_dir = SimNode::kDataDirectory;
   result.peer_address = options.HostsMove()

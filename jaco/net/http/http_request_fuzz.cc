@@ -43,7 +43,7 @@ void Reject(HttpConnection& http) {
   JACO_CHECK(response.status == 400 || response.status == 413 ||
              response.status == 431 || response.status == 501);
   JACO_CHECK(DecodeError(response.body).ok());
-  SendApiResponse(std::move(response), absl::UnixEpoch(), &http);
+  SendApiResponse(std::move(response), absl::UnixEpoch(), "1", &http);
   http.NextRequest();
   JACO_CHECK(http.closed());
 }
@@ -53,7 +53,7 @@ void Reject(HttpConnection& http) {
 std::string Echo(HttpConnection& http) {
   const bool is_head = http.method() == "HEAD";
   if (http.target().size() % 2 == 0) {
-    SendApiResponse({.body = std::string(http.body())}, absl::UnixEpoch(),
+    SendApiResponse({.body = std::string(http.body())}, absl::UnixEpoch(), "1",
                     &http);
   } else {
     http.BeginStream(200, {});

@@ -8,7 +8,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/base/version.h"
 #include "jaco/net/api/http_error.h"
 #include "jaco/server/basic_scheme.h"
 
@@ -87,8 +86,9 @@ HttpResponse RequestErrorResponse(const HttpRequestError& error) {
 
 std::unique_ptr<BodyStream> SendApiResponse(HttpResponse response,
                                             absl::Time now,
+                                            absl::string_view version,
                                             HttpConnection* connection) {
-  const std::string product = absl::StrCat("jacod/", kVersion);
+  const std::string product = absl::StrCat("jacod/", version);
   const std::string date =
       absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", now, absl::UTCTimeZone());
   const std::string retry_after = absl::StrCat(response.retry_after_seconds);

@@ -29,6 +29,7 @@ HttpResponse RequestErrorResponse(const HttpRequestError& error);
 // close. Otherwise returns null.
 std::unique_ptr<BodyStream> SendApiResponse(HttpResponse response,
                                             absl::Time now,
+                                            absl::string_view version,
                                             HttpConnection* connection);
 
 }  // namespace jaco::net

@@ -5,7 +5,9 @@
 
 #include <cstddef>
 
+#include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
+#include "jaco/base/version.h"
 #include "jaco/env/clock.h"
 
 namespace jaco::net {
@@ -16,6 +18,8 @@ struct HttpServerOptions {
   // Tells the limits, permissions and error format of each path. Must outlive
   // the server. If null, all paths have the defaults.
   const RouteTable* routes = nullptr;
+  // The version in the Server field of responses. Must outlive the server.
+  absl::string_view version = kVersion;
   // The clock of the rate limits on failed authentication and on log messages.
   // Must outlive the server. If null, the system's monotonic clock is used.
   const env::Clock* rate_limit_clock = nullptr;

@@ -401,7 +401,8 @@ class Session final : public HttpSession,
   void Write(HttpResponse response) {
     SetIdle(false);
     owner_->OnAnswer(response.status);
-    body_ = SendApiResponse(std::move(response), reactor_->WallNow(), &http_);
+    body_ = SendApiResponse(std::move(response), reactor_->WallNow(),
+                            options_.version, &http_);
     if (body_ != nullptr && http_.method() == "HEAD") EndBody();
     if (body_ == nullptr) return Send(&Session::OnResponseSent);
     streaming_ = true;

@@ -8,7 +8,6 @@
 #include "jaco/base/check.h"
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
-#include "jaco/base/version.h"
 #include "jaco/fsm/validate.h"
 #include "jaco/kv/etcd_snapshot/bolt_reader.h"
 #include "jaco/kv/service/kv_applier.h"
@@ -140,7 +139,7 @@ net::ArchiveMeta BackupService::MetaOf(const fsm::ClusterState& state) const {
           .cluster_id = cluster.id(),
           .cluster_name = cluster.name(),
           .node_name = node_->name(),
-          .jaco_version = std::string(kVersion),
+          .jaco_version = node_->options().version,
           .taken_at = node_->env().clock->WallNow()};
 }
 

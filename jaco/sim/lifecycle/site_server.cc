@@ -22,6 +22,7 @@
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/lifecycle/site.h"
 #include "jaco/sim/lifecycle/site_peer.h"
+#include "jaco/sim/sim_version.h"
 #include "jaco/sim/wire/direct_api.h"
 
 namespace jaco::sim {
@@ -123,6 +124,9 @@ app::Settings SiteServer::MakeSettings(SitePeer& peer) const {
   options.etcd_membership = is_etcd;
   options.etcd_restore = setup_.etcd_restore;
   options.restore_piece_bytes = 1024;
+  options.version = kSimulatedVersion;
+  settings.etcd.txn_operations_max = kSiteTxnOperations;
+  settings.etcd.request_bytes_max = kSiteRequestBytes;
   options.password_cost = kSitePasswordCost;
   options.join_peer = &peer;
   options.bootstrap.api_address = host + ":7000";

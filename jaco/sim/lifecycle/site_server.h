@@ -23,6 +23,10 @@ namespace jaco::sim {
 
 class DrillSite;
 
+// The limits of the etcd API, which differ from the defaults.
+inline constexpr int kSiteTxnOperations = 140;
+inline constexpr int kSiteRequestBytes = 200'000;
+
 // How the servers of a cluster find and admit each other.
 enum class Formation : uint8_t {
   kJoinTokens,    // `jaco cluster init` and `jaco node join`.

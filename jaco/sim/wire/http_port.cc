@@ -5,13 +5,35 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "jaco/app/server_app.h"
 #include "jaco/app/server_routes.h"
+#include "jaco/base/version.h"
 #include "jaco/net/http1/http_service.h"
+#include "jaco/sim/sim_version.h"
 
 namespace jaco::sim {
+
+namespace {
+
+// Two routes report the version of the build instead of the server's option.
+net::HttpReply WithSimulatedVersion(absl::string_view target,
+                                    net::HttpReply reply) {
+  if (!absl::StartsWith(target, "/v1/version") &&
+      !absl::StartsWith(target, "/v1/agent/self"))
+    return reply;
+  return [reply = std::move(reply)](net::HttpResponse response) mutable {
+    absl::StrReplaceAll({{absl::StrCat("\"", kVersion, "\""),
+                          absl::StrCat("\"", kSimulatedVersion, "\"")}},
+                        &response.body);
+    reply(std::move(response));
+  };
+}
+
+}  // namespace
 
 HttpPort::HttpPort(const NodeContext& context, SimComputer::Hardware& hardware,
                    app::ServerApp& app)
@@ -41,12 +63,13 @@ std::shared_ptr<net::HttpService> HttpPort::NewService() {
   const auto handle = [this](const net::HttpRequest& tagged,
                              const server::Caller& caller,
                              net::HttpReply send) {
-    const absl::Status status =
-        ledger_.Handle(tagged, caller, std::move(send),
-                       [&](uint64_t /*tag*/, const net::HttpRequest& request,
-                           net::HttpReply reply) {
-                         app_.Handle(request, caller, std::move(reply));
-                       });
+    const absl::Status status = ledger_.Handle(
+        tagged, caller, std::move(send),
+        [&](uint64_t /*tag*/, const net::HttpRequest& request,
+            net::HttpReply reply) {
+          app_.Handle(request, caller,
+                      WithSimulatedVersion(request.target, std::move(reply)));
+        });
     if (status.ok()) return;
     context_.findings.Report(
         "http_request",
@@ -54,7 +77,8 @@ std::shared_ptr<net::HttpService> HttpPort::NewService() {
   };
   return std::make_shared<net::HttpService>(
       &reactor_, &hardware_.logger, handle,
-      net::HttpServerOptions{.routes = &net::ServerRoutes()});
+      net::HttpServerOptions{.routes = &net::ServerRoutes(),
+                             .version = kSimulatedVersion});
 }
 
 std::unique_ptr<SimStream> HttpPort::Connect(StreamHost& client,

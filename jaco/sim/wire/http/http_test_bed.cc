@@ -10,6 +10,7 @@
 #include "jaco/app/server_routes.h"
 #include "jaco/base/error.h"
 #include "jaco/net/api/body_stream.h"
+#include "jaco/sim/sim_version.h"
 
 namespace jaco::sim {
 namespace {
@@ -33,7 +34,8 @@ std::string DrawHttpBody(size_t size, Prng& prng) {
 
 // Sizes and counts are small so that clients reach them. Times are jacod's.
 net::HttpServerOptions DrawHttpLimits(Prng& prng) {
-  net::HttpServerOptions options{.routes = &net::ServerRoutes()};
+  net::HttpServerOptions options{.routes = &net::ServerRoutes(),
+                                 .version = kSimulatedVersion};
   options.header_bytes_max = size_t{1024} << prng.Below(4);
   // As in jacod, every limit exceeds one read. The server accepts a body that
   // arrives with its header before it knows the caller.
