@@ -48,6 +48,28 @@ ApiRequest SampleKeysRequest(int64_t revision) {
               revision, "\"}")};
 }
 
+int64_t CheckBackup(const WorldBackup& backup, raft::LogIndex committed,
+                    int64_t revision_before, Findings& findings) {
+  if (backup.index < committed) {
+    findings.Report(
+        "backup_is_whole",
+        absl::StrCat("a backup ends at index ", backup.index.value(), ", but ",
+                     committed.value(), " was committed before it began"));
+  }
+  if (!server::IsPartedArchive(backup.archive) && revision_before <= 1)
+    return 0;
+  SimFileSystem files(Prng(0));
+  const auto history = ReadArchiveKeys(files, backup.archive);
+  if (history.ok() && (*history)->summary().revision >= revision_before)
+    return (*history)->summary().revision;
+  findings.Report(
+      "backup_is_whole",
+      absl::StrCat(
+          "a backup lacks the keys of revision ", revision_before,
+          ", which was read before it began: ", history.status().ToString()));
+  return 0;
+}
+
 ClientKind BackupClientKind(const SwarmOptions& options) {
   return {"backups",
           options.restore ? 1 : 0,
@@ -89,30 +111,14 @@ void BackupClient::Download(NodeNumber server, int64_t revision_before) {
         const auto content = server::DecodeBackup(response->body);
         if (!content.ok()) return;
         backup_ = {response->body, raft::LogIndex(content->meta.index)};
-        if (backup_->index < committed) {
-          world_.findings().Report(
-              "backup_is_whole",
-              absl::StrCat("a backup ends at index ", content->meta.index,
-                           ", but ", committed.value(),
-                           " was committed before it began"));
-        }
-        ReadKeys(server, revision_before);
+        ReadKeys(server, CheckBackup(*backup_, committed, revision_before,
+                                     world_.findings()));
       });
 }
 
-void BackupClient::ReadKeys(NodeNumber server, int64_t revision_before) {
-  if (!server::IsPartedArchive(backup_->archive) && revision_before <= 1)
-    return;
-  SimFileSystem files(Prng(0));
-  const auto history = ReadArchiveKeys(files, backup_->archive);
-  if (!history.ok() || (*history)->summary().revision < revision_before) {
-    return world_.findings().Report(
-        "backup_is_whole",
-        absl::StrCat(
-            "a backup lacks the keys of revision ", revision_before,
-            ", which was read before it began: ", history.status().ToString()));
-  }
-  client_.Call(server, SampleKeysRequest((*history)->summary().revision),
+void BackupClient::ReadKeys(NodeNumber server, int64_t revision) {
+  if (revision == 0) return;
+  client_.Call(server, SampleKeysRequest(revision),
                [this](const absl::StatusOr<ApiResponse>& response) {
                  if (response.ok() && response->status == 200)
                    ParseResponseJson(response->body, &backup_->keys.emplace());

@@ -37,6 +37,11 @@ WorldBackup::Rows RestorableRows(const fsm::ClusterState& state);
 // Returns a request that counts all keys and reads the first few hundred.
 ApiRequest SampleKeysRequest(int64_t revision);
 
+// Checks that `backup` has the index and the revision that existed before it
+// began. Returns its revision, or 0 if it has no keys.
+int64_t CheckBackup(const WorldBackup& backup, raft::LogIndex committed,
+                    int64_t revision_before, Findings& findings);
+
 ClientKind BackupClientKind(const SwarmOptions& options);
 
 class BackupClient {
@@ -52,7 +57,7 @@ class BackupClient {
  private:
   void Begin(NodeNumber server);
   void Download(NodeNumber server, int64_t revision_before);
-  void ReadKeys(NodeNumber server, int64_t revision_before);
+  void ReadKeys(NodeNumber server, int64_t revision);
 
   World& world_;
   ApiClient client_;

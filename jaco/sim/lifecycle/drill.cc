@@ -9,8 +9,10 @@
 #include "jaco/base/prng.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/lifecycle/backup_client.h"
+#include "jaco/sim/lifecycle/drill_archives.h"
 #include "jaco/sim/lifecycle/drill_context.h"
 #include "jaco/sim/lifecycle/drill_data.h"
+#include "jaco/sim/lifecycle/drill_etcd_api.h"
 #include "jaco/sim/lifecycle/drill_formation.h"
 #include "jaco/sim/lifecycle/drill_idle.h"
 #include "jaco/sim/lifecycle/drill_members.h"
@@ -42,6 +44,9 @@ constexpr DrillStep kDrillSteps[] = {
     {{"drill-long-off", 1}, OutliveCertificates},
     {{"drill-upgrade", 2}, UpgradeFromRelease},
     {{"drill-mistakes", 1}, MakeMistakes},
+    {{"drill-etcd-members", 3}, EditEtcdMembers},
+    {{"drill-etcd-limits", 1}, ProbeEtcdLimits},
+    {{"drill-no-quorum", 2}, ServeWithoutQuorum},
     {{"drill-restore", 4}, RestoreBackup},
     {{"drill-restore-etcd", 3}, RestoreEtcdSnapshot},
     {{"drill-roll-back", 2}, RollBackCluster},
@@ -55,6 +60,7 @@ void ConcludeDrillStep(DrillContext& drill, DrillCluster& cluster) {
   if (!AwaitQuiet(drill, cluster)) return;
   VerifyMembers(drill, cluster);
   VerifyData(drill, cluster);
+  VerifyEtcdFileReader(drill, cluster.data.store);
   WriteData(drill, cluster);
 }
 

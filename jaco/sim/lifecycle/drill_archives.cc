@@ -1,5 +1,6 @@
 #include "jaco/sim/lifecycle/drill_archives.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -31,6 +32,15 @@
 namespace jaco::sim {
 
 namespace {
+
+absl::StatusOr<std::unique_ptr<kv::EtcdSnapshotReader>> ReadEtcdFile(
+    DrillContext& drill, const std::string& bytes) {
+  auto file =
+      drill.operator_files.Open(absl::StrCat("/snapshot", drill.NextNumber()),
+                                env::OpenMode::kCreateTruncate);
+  JACO_CHECK(file.ok() && (*file)->WriteAt(0, bytes).ok());
+  return kv::EtcdSnapshotReader::Open(*std::move(file));
+}
 
 // Replaces the body of a gzip file with the stored blocks of RFC 1951.
 std::string WithStoredBlocks(absl::string_view gzip) {
@@ -120,16 +130,33 @@ std::string SaveEtcdFile(DrillContext& drill, const DrillCluster& cluster,
 
 std::unique_ptr<kv::EtcdSnapshotReader> OpenEtcdFile(DrillContext& drill,
                                                      const std::string& bytes) {
-  auto file =
-      drill.operator_files.Open(absl::StrCat("/snapshot", drill.NextNumber()),
-                                env::OpenMode::kCreateTruncate);
-  JACO_CHECK(file.ok() && (*file)->WriteAt(0, bytes).ok());
-  auto reader = kv::EtcdSnapshotReader::Open(*std::move(file));
+  auto reader = ReadEtcdFile(drill, bytes);
   if (!drill.Expect(
           reader.ok(), "backup_is_whole",
           "an etcd snapshot cannot be read: ", reader.status().message()))
     return nullptr;
   return *std::move(reader);
+}
+
+void VerifyEtcdFileReader(DrillContext& drill, KeyModel store) {
+  if (!drill.site.ok()) return;
+  std::string file = WriteLikeEtcd(store, {}, drill.prng);
+  if (drill.prng.Chance(1, 4)) {
+    ++file[drill.prng.Below(file.size())];
+    drill.Expect(!ReadEtcdFile(drill, file).ok(), "backup_is_whole",
+                 "an etcd snapshot is accepted despite a wrong checksum");
+    return;
+  }
+  const auto reader = OpenEtcdFile(drill, file);
+  if (reader == nullptr) return;
+  const kv::HistorySummary& read = reader->summary();
+  drill.Expect(read.revision == store.revision() &&
+                   std::max<int64_t>(read.compacted, 1) == store.oldest() &&
+                   read.leases == store.leases(),
+               "backup_is_whole", "an etcd snapshot of revisions ",
+               store.oldest(), " to ", store.revision(), " with ",
+               store.leases().size(), " leases is read as ", read.compacted,
+               " to ", read.revision, " with ", read.leases.size());
 }
 
 absl::StatusOr<std::unique_ptr<kv::History>> ReadArchiveKeys(

@@ -37,6 +37,10 @@ std::string SaveEtcdFile(DrillContext& drill, const DrillCluster& cluster,
 // Returns nullptr and reports a violation if the file is invalid.
 std::unique_ptr<kv::EtcdSnapshotReader> OpenEtcdFile(DrillContext& drill,
                                                      const std::string& bytes);
+// Checks the reader on a file that etcd could have saved for `store`. This is
+// much cheaper than a restore.
+void VerifyEtcdFileReader(DrillContext& drill, KeyModel store);
+
 // Returns the keys of a multi-part archive. `files` must outlive the result.
 absl::StatusOr<std::unique_ptr<kv::History>> ReadArchiveKeys(
     SimFileSystem& files, const std::string& archive);

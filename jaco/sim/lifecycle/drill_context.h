@@ -70,6 +70,9 @@ struct DrillContext {
   int last_number = 0;
   // The records that any cluster has ever had.
   std::vector<DrillRecord> records;
+  // Leases whose grant was sent only once, so that no delayed copy can revive
+  // them.
+  std::set<int64_t> revocable;
   // The highest revision that the operator's clients have seen.
   int64_t revision_seen = 1;
 };

@@ -72,6 +72,34 @@ void CompactDrillKeys(DrillContext& drill, DrillCluster& cluster) {
   store.Compact(request.revision());
 }
 
+// Grants a lease with keys, or revokes such a lease. Old revisions then refer
+// to a lease that no longer exists.
+void GrantOrRevokeDrillLease(DrillContext& drill, DrillCluster& cluster) {
+  KeyModel& store = cluster.data.store;
+  for (const int64_t id : drill.revocable) {
+    if (!store.leases().contains(id)) continue;
+    etcdserverpb::LeaseRevokeRequest revoke;
+    revoke.set_id(id);
+    drill.client.EtcdUntilDone(cluster.servers, "Lease/LeaseRevoke", revoke,
+                               nullptr, etcd::Error::kLeaseNotFound);
+    store.Expire(id);
+    drill.revision_seen = std::max(drill.revision_seen, store.revision());
+    return;
+  }
+  etcdserverpb::LeaseGrantRequest grant;
+  grant.set_id(1000 + drill.NextNumber());
+  grant.set_ttl(kDrillLongTtl);
+  if (drill.client
+          .Etcd(drill.client.Pick(cluster.servers), "Lease/LeaseGrant", grant)
+          .ok()) {
+    drill.revocable.insert(grant.id());
+    store.Grant(grant.id(), grant.ttl());
+    PutKeys(drill, cluster, grant.id());
+  } else {
+    GrantLease(drill, cluster, grant.id());
+  }
+}
+
 void AddDrillUser(DrillContext& drill, DrillCluster& cluster) {
   DrillData& data = cluster.data;
   const std::string name =
@@ -187,6 +215,7 @@ void PutKeys(DrillContext& drill, DrillCluster& cluster, int64_t lease) {
     put.set_value(absl::StrCat("v", drill.NextNumber()));
     if (key == kDrillGuardKey) continue;
     if (prng.Chance(1, 30)) put.mutable_value()->append(prng.Below(9000), '.');
+    if (prng.Chance(1, 8)) put.clear_value();
     put.set_lease(lease);
   }
   CommitGuarded(drill, cluster, kDrillGuardKey, txn);
@@ -217,13 +246,15 @@ void WriteKeys(DrillContext& drill, DrillCluster& cluster) {
   constexpr int64_t kLeases[] = {kDrillShortLease, kDrillShortLease, -3,
                                  INT64_MAX};
   for (uint64_t left = drill.prng.Below(6); left > 0; --left) {
-    const uint64_t choice = drill.prng.Below(8);
+    const uint64_t choice = drill.prng.Below(10);
     if (choice < 3) {
       PutKeys(drill, cluster);
     } else if (choice < 5) {
       GrantLease(drill, cluster, kLeases[drill.prng.Below(std::size(kLeases))]);
     } else if (choice < 7) {
       DeleteDrillKey(drill, cluster);
+    } else if (choice < 9) {
+      GrantOrRevokeDrillLease(drill, cluster);
     } else {
       CompactDrillKeys(drill, cluster);
     }

@@ -213,6 +213,17 @@ void JoinAsEtcdMember(DrillContext& drill, DrillCluster& cluster,
   drill.site.Sleep(Milliseconds(600));
   AwaitQuiet(drill, grown);
   VerifyMembers(drill, grown);
+  if (drill.prng.Chance(1, 2)) {
+    drill.site.TurnOff(number);
+    drill.site.Sleep(Seconds(4));
+    drill.Expect(!drill.client.EtcdUntilDone(
+                     cluster.servers, "Cluster/MemberPromote", promote, nullptr,
+                     etcd::Error::kLearnerNotReady),
+                 "cluster_members", "a learner was promoted while it was down");
+    drill.site.TurnOn(number);
+    AwaitQuiet(drill, grown);
+    VerifyMembers(drill, grown);
+  }
   drill.ArmFaults();
   drill.client.EtcdUntilDone(grown.servers, "Cluster/MemberPromote", promote,
                              nullptr, etcd::Error::kNotALearner);

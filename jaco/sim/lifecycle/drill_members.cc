@@ -16,6 +16,7 @@
 #include "jaco/raft/raft.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/lifecycle/drill_context.h"
+#include "jaco/sim/lifecycle/drill_etcd_api.h"
 #include "jaco/sim/lifecycle/site_server.h"
 
 namespace jaco::sim {
@@ -189,6 +190,7 @@ bool HasFreshCertificates(DrillContext& drill, const DrillCluster& cluster) {
 void VerifyMembers(DrillContext& drill, const DrillCluster& cluster) {
   VerifyRaftPeers(drill, cluster);
   VerifyEtcdMembers(drill, cluster);
+  VerifyEtcdStatus(drill, cluster);
   VerifyListedHosts(drill, cluster);
   AwaitHealthyReport(drill, cluster);
 }

@@ -2,23 +2,32 @@
 
 #include "jaco/sim/lifecycle/drill.h"
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "gtest/gtest.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/raft/codec.h"
+#include "jaco/raft/types.h"
 #include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/lifecycle/backup_client.h"
+#include "jaco/sim/lifecycle/drill_archives.h"
 #include "jaco/sim/lifecycle/drill_context.h"
 #include "jaco/sim/lifecycle/drill_data.h"
+#include "jaco/sim/lifecycle/drill_etcd_api.h"
 #include "jaco/sim/lifecycle/drill_formation.h"
 #include "jaco/sim/lifecycle/drill_idle.h"
 #include "jaco/sim/lifecycle/drill_members.h"
 #include "jaco/sim/lifecycle/drill_operator.h"
+#include "jaco/sim/lifecycle/drill_restore.h"
 #include "jaco/sim/lifecycle/key_model.h"
+#include "jaco/sim/lifecycle/rolling_upgrade.h"
 #include "jaco/sim/lifecycle/site_server.h"
 #include "jaco/sim/simulation.h"
 #include "jaco/sim/trace.h"
+#include "jaco/sim/wire/api_client.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
 
@@ -112,6 +121,110 @@ TEST_F(DrillChecksTest, ReportsLeakedTimers) {
   });
   LeaveIdle(drill_, cluster_, /*days=*/7);
   EXPECT_EQ(Violated(), "idle_growth");
+}
+
+TEST_F(DrillChecksTest, ReportsASecondLeader) {
+  drill_.site.agreement(cluster_.setup.group).leaders.rbegin()->second =
+      raft::NodeId(1);
+  PutKeys(drill_, cluster_);
+  EXPECT_EQ(Violated(), "election_safety");
+}
+
+TEST_F(DrillChecksTest, ReportsDifferentStates) {
+  drill_.site.agreement(cluster_.setup.group).digests.rbegin()->second = {};
+  PutKeys(drill_, cluster_);
+  EXPECT_EQ(Violated(), "state_digest");
+}
+
+TEST_F(DrillChecksTest, ReportsAnUnreadableSnapshot) {
+  OpenEtcdFile(drill_, DownloadEtcdSnapshot(drill_, cluster_) + "x");
+  EXPECT_EQ(Violated(), "backup_is_whole");
+}
+
+TEST_F(DrillChecksTest, ReportsAWrongStatus) {
+  cluster_.learner = cluster_.servers[0];
+  VerifyEtcdStatus(drill_, cluster_);
+  EXPECT_EQ(Violated(), "liveness");
+}
+
+TEST_F(DrillChecksTest, ReportsAnUnknownUnstartedMember) {
+  AddEtcdMember(drill_, cluster_, "http://10.9.9.1:1", /*is_learner=*/false);
+  EditEtcdMembers(drill_, cluster_);
+  EXPECT_EQ(Violated(), "cluster_members");
+}
+
+TEST_F(DrillChecksTest, ReportsALeaderWithoutAQuorum) {
+  cluster_.servers.assign(3, NodeNumber{cluster_.servers[0]});
+  ServeWithoutQuorum(drill_, cluster_);
+  EXPECT_EQ(Violated(), "operator_response");
+}
+
+TEST_F(DrillChecksTest, ReportsRowsThatARestoreHasChanged) {
+  RestoreWorldBackup(drill_, {.archive = DownloadArchive(drill_, cluster_,
+                                                         "/v1/cluster/backup"),
+                              .rows = {{"missing", ""}}});
+  EXPECT_EQ(Violated(), "data_preserved");
+}
+
+TEST_F(DrillChecksTest, ReportsAnOutdatedBackup) {
+  const WorldBackup backup = {
+      DownloadArchive(drill_, cluster_, "/v1/cluster/backup"),
+      raft::LogIndex(5)};
+  EXPECT_EQ(CheckBackup(backup, raft::LogIndex(5), 2, findings_), 2);
+  EXPECT_EQ(Violated(), "");
+  CheckBackup(backup, raft::LogIndex(6), 2, findings_);
+  EXPECT_EQ(Violated(), "backup_is_whole");
+  findings_ = {};
+  CheckBackup(backup, raft::LogIndex(5), 3, findings_);
+  EXPECT_EQ(Violated(), "backup_is_whole");
+}
+
+class UpgradeChecksTest : public ::testing::Test {
+ protected:
+  // Runs the world for a while, and returns the text of its violation.
+  std::string Detail(RollingUpgrade& upgrade) {
+    const Instant end = world_.now() + Seconds(3);
+    while (world_.now() < end && world_.Step()) {
+      upgrade.AfterEvent();
+    }
+    return world_.findings().first().value_or(Violation()).detail;
+  }
+
+  Trace trace_{nullptr};
+  World world_{/*seed=*/1, {.servers = 1, .upgrade_from = 3}, trace_};
+};
+
+TEST_F(UpgradeChecksTest, ReportsAnEarlyRelay) {
+  RollingUpgrade upgrade(world_, {});
+  ASSERT_EQ(Detail(upgrade), "");
+  raft::Entry entry;
+  entry.id = {raft::Term(1), raft::LogIndex(1)};
+  upgrade.OnFrame(1, raft::EncodeMessage(raft::Relay{
+                         .term = raft::Term(1),
+                         .entries = {std::make_shared<raft::Entry>(entry)}}));
+  EXPECT_EQ(Detail(upgrade), "node 1 sends a relay at feature level 3");
+}
+
+TEST_F(UpgradeChecksTest, ReportsAnOldBuildThatKeepsRunning) {
+  RollingUpgrade upgrade(world_,
+                         {{.at = Instant() + Seconds(1), .what = "upgrade"}});
+  ASSERT_EQ(Detail(upgrade), "");
+  world_.node(1).SetFeatureLevel(3);
+  ApiClient client(world_, "client");
+  client.Call(1, {"POST", "/v1/token", R"({"identity":"a"})"},
+              [](const auto&) {});
+  EXPECT_EQ(Detail(upgrade),
+            "node 1 supports feature level 3, but runs on with newer rows");
+}
+
+TEST(LevelProbeTest, ReportsAResponseOfAnotherLevel) {
+  const LevelProbe probe = {5, "", "", "accepted"};
+  const ApiResponse refused = {.status = 409,
+                               .body = "config_mismatch: needs feature level"};
+  EXPECT_TRUE(probe.Allows(refused, 4, 5));
+  EXPECT_FALSE(probe.Allows(refused, 5, 5));
+  EXPECT_TRUE(probe.Allows({.status = 200}, 4, 5));
+  EXPECT_FALSE(probe.Allows({.status = 200}, 4, 4));
 }
 
 TEST(DrillTest, EveryStepPasses) {

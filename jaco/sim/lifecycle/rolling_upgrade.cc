@@ -31,14 +31,6 @@
 namespace jaco::sim {
 namespace {
 
-// A request that needs `level` and that changes nothing.
-struct LevelProbe {
-  uint32_t level;
-  const char* target;
-  const char* body;
-  const char* accepted;  // A part of the response at that level.
-};
-
 constexpr LevelProbe kLevelProbes[] = {
     {3, "/v1/token", R"({"identity":"bootstrap","read_only":true})",
      "token_exists"},
@@ -56,6 +48,16 @@ bool MayStayAtOldLevel(const SwarmOptions& options) {
 }
 
 }  // namespace
+
+bool LevelProbe::Allows(const ApiResponse& response, uint32_t lowest,
+                        uint32_t highest) const {
+  const bool is_refused =
+      absl::StrContains(response.body, "config_mismatch") &&
+      absl::StrContains(response.body, "needs feature level");
+  const bool is_accepted =
+      response.status == 200 || absl::StrContains(response.body, accepted);
+  return (!is_refused || lowest < level) && (!is_accepted || highest >= level);
+}
 
 uint32_t InitialFeatureLevel(const SwarmOptions& options) {
   if (options.upgrade_from == 0) return kFeatureLevel;
@@ -134,14 +136,7 @@ void RollingUpgrade::Probe(Prng& prng) {
       [this, probe, known,
        from = world_.now()](const absl::StatusOr<ApiResponse>& response) {
         if (!response.ok()) return;
-        const bool is_refused =
-            absl::StrContains(response->body, "config_mismatch") &&
-            absl::StrContains(response->body, "needs feature level");
-        const bool is_accepted =
-            response->status == 200 ||
-            absl::StrContains(response->body, probe.accepted);
-        if ((is_refused && known >= probe.level) ||
-            (is_accepted && ClusterLevel() < probe.level)) {
+        if (!probe.Allows(*response, known, ClusterLevel())) {
           world_.findings().Report(
               "feature_level",
               absl::StrCat("at feature level ", known,

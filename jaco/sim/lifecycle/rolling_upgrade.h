@@ -30,6 +30,18 @@ uint32_t InitialFeatureLevel(const SwarmOptions& options);
 
 ClientKind UpgradeClientKind(const SwarmOptions& options);
 
+// A request that needs `level` and that changes nothing.
+struct LevelProbe {
+  // Returns true if a server between the two levels may give `response`.
+  bool Allows(const ApiResponse& response, uint32_t lowest,
+              uint32_t highest) const;
+
+  uint32_t level;
+  const char* target;
+  const char* body;
+  const char* accepted;  // A part of the response at that level.
+};
+
 class RollingUpgrade {
  public:
   // `world` must outlive this object.
@@ -37,6 +49,8 @@ class RollingUpgrade {
   ~RollingUpgrade() { world_.SetFrameObserver(nullptr); }
 
   void AfterEvent();
+  // Checks a frame that a server sends.
+  void OnFrame(NodeNumber from, absl::string_view frame);
   // Upgrades the remaining servers of the healed world, and waits until the
   // cluster's level has risen. Returns false if the run must end.
   bool Complete(Runner& runner);
@@ -45,7 +59,6 @@ class RollingUpgrade {
   void Perform(const Operation& operation);
   void Install(NodeNumber number, uint32_t level, Duration down_for);
   void Probe(Prng& prng);
-  void OnFrame(NodeNumber from, absl::string_view frame);
   uint32_t ClusterLevel() const;
   bool IsHeldBack();
   void DisarmOldAlarm();

@@ -149,7 +149,7 @@ void DrillSite::CheckAgreement(SiteServer& node) {
   const raft::Raft* const raft = node.server().raft();
   const fsm::ClusterState& state = node.server().state();
   if (node.id() == 0 || raft == nullptr || !state.cluster().has_value()) return;
-  Agreement& agreed = agreements_[node.setup().group];
+  Agreement& agreed = agreement(node.setup().group);
   if (agreed.cluster_id.empty()) agreed.cluster_id = state.cluster()->id();
   if (agreed.cluster_id != state.cluster()->id()) {
     Report("one_cluster",

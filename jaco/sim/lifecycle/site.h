@@ -95,14 +95,15 @@ class DrillSite {
   Instant now() const { return queue_.now(); }
   absl::Time WallNow() const;
 
- private:
   // What the servers of one group must agree on.
   struct Agreement {
     std::string cluster_id;
     std::map<raft::Term, raft::NodeId> leaders;
     std::map<raft::LogIndex, fsm::Digest> digests;
   };
+  Agreement& agreement(int group) { return agreements_[group]; }
 
+ private:
   void Step();
   void AfterEvent(NodeNumber number);
   void CheckAgreement(SiteServer& node);

@@ -18,6 +18,7 @@
 #include "jaco/net/api/api_json.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/env/stream.h"
+#include "jaco/sim/keys/model/error_table.h"
 #include "jaco/sim/lifecycle/site.h"
 #include "jaco/sim/trace.h"
 #include "jaco/sim/wire/api_client.h"
@@ -45,25 +46,35 @@ bool ParseResponseJson(absl::string_view body,
 
 SiteStream::SiteStream(DrillSite& site, NodeNumber server,
                        absl::string_view method,
-                       const google::protobuf::Message& request)
+                       const google::protobuf::Message& request,
+                       bool requires_leader)
     : site_(site) {
   std::unique_ptr<google::protobuf::Message> copy(request.New());
   copy->CopyFrom(request);
   start_ = site.queue().Schedule(
       site.now() + kSiteCallDelay, kWorldOwner, {EventKind::kClient, server},
-      [this, server, path = absl::StrCat("/etcdserverpb.", method),
-       copy = std::move(copy)] {
+      [this, server, requires_leader,
+       path = absl::StrCat("/etcdserverpb.", method), copy = std::move(copy)] {
         if (!site_.at(server).listening()) {
           end_ = absl::UnavailableError("connection refused");
           return;
         }
+        server::CallMetadata metadata{.certificate_name = "root"};
+        metadata.has_leader = requires_leader;
         call_.emplace(
             &site_.at(server).etcd(), path,
             [this](const google::protobuf::Message& response) {
               responses_.push_back(response.SerializeAsString());
             },
-            [this](const absl::Status& status) { end_ = status; },
-            server::CallMetadata{.certificate_name = "root"});
+            [this, path](const absl::Status& status) {
+              end_ = status;
+              const std::string problem = key_api::ErrorProblem(path, status);
+              if (problem.empty()) return;
+              site_.Report("key_error",
+                           absl::StrCat(path, " returns \"", status.message(),
+                                        "\": ", problem));
+            },
+            std::move(metadata));
         call_->Send(std::move(*copy));
       });
 }

@@ -34,7 +34,8 @@ class SiteStream {
  public:
   // `method` is a name such as "KV/Range".
   SiteStream(DrillSite& site, NodeNumber server, absl::string_view method,
-             const google::protobuf::Message& request);
+             const google::protobuf::Message& request,
+             bool requires_leader = false);
   ~SiteStream();
   SiteStream(const SiteStream&) = delete;
   SiteStream& operator=(const SiteStream&) = delete;
