@@ -165,6 +165,29 @@ TEST_F(DeploymentTest, ReturningVersionKeepsItsRescheduleCount) {
   EXPECT_EQ(Newest("a").reschedules_size(), 1);
 }
 
+TEST_F(DeploymentTest, AttemptsOfAnEarlierVersionAreKeptForTheirInterval) {
+  Job job = Web("old");
+  *job.mutable_groups(0)->mutable_reschedule() = Parsed<ReschedulePolicy>(
+      "attempts: 1 delay_ns: 1000000000 interval_ns: 60000000000");
+  Launch(job);
+  const Allocation& first = Newest("a");
+  Report(first, "status: CLIENT_STATUS_FAILED");
+  now_ms += 2000;
+  Finish();
+  const Allocation& last = Newest("a");
+  Report(last, "status: CLIENT_STATUS_FAILED");
+  job.mutable_groups(0)->mutable_tasks(0)->set_memory_mb(5000);
+  Launch(job);
+  ASSERT_TRUE(IsGarbage(tables, last));
+  EXPECT_FALSE(HoldsRescheduleAttempts(tables, first, now_ms));
+  EXPECT_TRUE(HoldsRescheduleAttempts(tables, last, now_ms + 59'999));
+  EXPECT_FALSE(HoldsRescheduleAttempts(tables, last, now_ms + 60'000));
+  ASSERT_TRUE(Steer("fail: true").ok());
+  EXPECT_EQ(Programs(), "old old");
+  Do("job_stop { job_id: 'a' purge: true }");
+  EXPECT_FALSE(HoldsRescheduleAttempts(tables, last, now_ms));
+}
+
 TEST_F(DeploymentTest, AnUnhealthyAllocationHoldsAllOthersUp) {
   Job job = Web("new");
   job.mutable_groups(0)->mutable_update()->set_max_parallel(2);

@@ -1,5 +1,7 @@
 #include "jaco/jobs/state/garbage.h"
 
+#include "absl/algorithm/container.h"
+#include "jaco/base/time.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/rollout.h"
 
@@ -53,6 +55,29 @@ bool IsGarbage(const JobTables& tables, const Deployment& deployment) {
   return (current == nullptr ||
           current->index() != deployment.version_index()) &&
          !tables.index().version_uses.contains(deployment.version_index());
+}
+
+bool HoldsRescheduleAttempts(const JobTables& tables,
+                             const Allocation& allocation,
+                             int64_t now_unix_ms) {
+  const JobVersion* current = tables.FindCurrent(allocation.job_id());
+  if (current == nullptr || current->job().type() != JOB_TYPE_SERVICE ||
+      allocation.canary() || !allocation.next_id().empty()) {
+    return false;
+  }
+  const auto counts = [&](const Reschedule& event) {
+    const JobVersion* version = tables.FindVersion(event.version_index());
+    if (event.of_move() || version == nullptr ||
+        version->job_create_index() != current->job_create_index()) {
+      return false;
+    }
+    const Group* group = FindGroup(version->job(), allocation.group());
+    return group != nullptr && !group->reschedule().unlimited() &&
+           now_unix_ms - event.unix_ms() <
+               Nanoseconds(group->reschedule().interval_ns()).milliseconds();
+  };
+  return absl::c_any_of(allocation.reschedules(), counts) ||
+         absl::c_any_of(allocation.other_reschedules(), counts);
 }
 
 }  // namespace jaco::jobs

@@ -5,6 +5,8 @@
 #ifndef JACO_JOBS_STATE_GARBAGE_H_
 #define JACO_JOBS_STATE_GARBAGE_H_
 
+#include <cstdint>
+
 #include "jaco/jobs/state/job_tables.h"
 
 namespace jaco::jobs {
@@ -18,6 +20,13 @@ bool IsGarbage(const JobTables& tables, const Evaluation& evaluation);
 bool IsGarbage(const JobTables& tables, const JobRecord& job);
 bool IsGarbage(const JobTables& tables, const Host& host);
 bool IsGarbage(const JobTables& tables, const Deployment& deployment);
+
+// Returns true if the allocation is the last with its name and records
+// reschedule attempts that would still count if the job fell back to their
+// version. The leader does not propose such an allocation for deletion. The
+// state machine must not check this, because released servers do not.
+bool HoldsRescheduleAttempts(const JobTables& tables,
+                             const Allocation& allocation, int64_t now_unix_ms);
 
 }  // namespace jaco::jobs
 

@@ -76,7 +76,7 @@ void JobRules::OnAllocation(const jobs::JobTables& tables, uint64_t index,
       Fail("job_garbage", *before,
            "was garbage-collected but may still be running");
     }
-    return OnCollected(tables, *before);
+    return;
   }
   if (!before.has_value()) return OnPlaced(tables, *after);
   if ((before->stop() != jobs::STOP_REASON_NONE &&
@@ -94,26 +94,6 @@ void JobRules::OnAllocation(const jobs::JobTables& tables, uint64_t index,
   } else {
     healthy_since_.try_emplace(after->id(), index);
     on_trial_.erase(after->id());
-  }
-}
-
-// The last allocation of a name holds the name's reschedule history. It may be
-// collected while its version is neither current nor the fallback, and the
-// attempts of earlier versions then start over.
-void JobRules::OnCollected(const jobs::JobTables& tables,
-                           const Allocation& collected) {
-  const jobs::JobVersion* current = tables.FindCurrent(collected.job_id());
-  if (current == nullptr || !collected.next_id().empty()) return;
-  for (const jobs::JobVersion* used :
-       {current, FallbackOf(tables, *current, collected.group())}) {
-    if (used != nullptr && used->index() == collected.version_index()) return;
-  }
-  for (const auto* events :
-       {&collected.reschedules(), &collected.other_reschedules()}) {
-    for (const jobs::Reschedule& event : *events) {
-      reschedules_.erase({event.version_index(), collected.group(),
-                          jobs::PlacementKeyOf(collected)});
-    }
   }
 }
 

@@ -50,8 +50,6 @@ class JobRules {
   void OnAllocation(const jobs::JobTables& tables, uint64_t index,
                     const std::optional<jobs::Allocation>& before,
                     const std::optional<jobs::Allocation>& after);
-  void OnCollected(const jobs::JobTables& tables,
-                   const jobs::Allocation& collected);
   void OnPlaced(const jobs::JobTables& tables, const jobs::Allocation& placed);
   void OnRescheduled(const jobs::JobTables& tables,
                      const jobs::Allocation& placed);
