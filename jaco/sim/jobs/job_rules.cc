@@ -40,12 +40,37 @@ struct HostUsage {
   bool clash = false;
 };
 
+// Returns false if the entry at `index` wrote a row of this type with the wrong
+// indexes.
+template <typename Row>
+bool HasRightIndexes(const fsm::RowChange& change, uint64_t index) {
+  const auto after = RowIn<Row>(change.after);
+  if (!after.has_value()) return true;
+  return after->modify_index() == index &&
+         (after->create_index() == index) == (change.before == nullptr);
+}
+
 }  // namespace
 
 void JobRules::Fail(absl::string_view invariant, const Allocation& allocation,
                     absl::string_view what) {
   findings_.Report(invariant, absl::StrCat(jobs::NameOf(allocation), " (",
                                            allocation.id(), ") ", what));
+}
+
+void JobRules::CheckIndexes(uint64_t index,
+                            absl::Span<const fsm::RowChange> changes) {
+  for (const fsm::RowChange& change : changes) {
+    if (HasRightIndexes<Allocation>(change, index) &&
+        HasRightIndexes<jobs::JobRecord>(change, index) &&
+        HasRightIndexes<jobs::Evaluation>(change, index) &&
+        HasRightIndexes<jobs::Deployment>(change, index) &&
+        HasRightIndexes<jobs::Host>(change, index))
+      continue;
+    findings_.Report("job_index",
+                     absl::StrCat("entry ", index, " wrote ", change.key(),
+                                  " with the wrong create or modify index"));
+  }
 }
 
 void JobRules::OnEntry(const jobs::JobTables& tables, uint64_t index,

@@ -33,6 +33,10 @@ class JobRules {
   void OnEntry(const jobs::JobTables& tables, uint64_t index,
                absl::Span<const fsm::RowChange> changes);
 
+  // Checks that the rows that one log entry wrote carry its index. Blocking
+  // queries and the reference models find changed rows by it.
+  void CheckIndexes(uint64_t index, absl::Span<const fsm::RowChange> changes);
+
   // Returns true if the servers have ever marked the allocation as lost.
   bool WasLost(const std::string& id) const { return lost_.contains(id); }
   bool WasCanary(const std::string& id) const { return canaries_.contains(id); }

@@ -9,6 +9,21 @@ int64_t PeriodMsOf(const jobs::Job& job) {
   return int64_t{1000} * (job.periodic().crons(0)[2] - '0');
 }
 
+std::string CheckProposedLaunch(const jobs::JobTables& tables,
+                                const jobs::Launch& launch, int64_t unix_ms) {
+  const jobs::JobRecord* record = tables.FindJob(launch.job_id());
+  if (record == nullptr || !record->launches())
+    return launch.job_id() + " has no schedule";
+  const int64_t period = PeriodMsOf(tables.FindCurrent(record->id())->job());
+  const int64_t due = (record->launched_unix_ms() / period + 1) * period;
+  // One launch makes up for all that were missed.
+  const int64_t expected = unix_ms < due + period ? due : unix_ms / 1000 * 1000;
+  if (due <= unix_ms && launch.unix_ms() == expected) return "";
+  return absl::StrCat(record->id(), " is launched at ", unix_ms,
+                      " for the time ", launch.unix_ms(), ", but is due at ",
+                      expected);
+}
+
 void LaunchRules::OnEntry(const jobs::JobTables& tables,
                           absl::Span<const fsm::RowChange> changes) {
   for (const fsm::RowChange& change : changes) {
@@ -60,7 +75,8 @@ void LaunchRules::OnTime(const jobs::JobTables& tables,
 
 void LaunchRules::OnChild(const jobs::JobTables& tables,
                           const jobs::JobRecord& child) {
-  if (tables.IndexOfJob(child.id()).open.empty()) {
+  if (tables.IndexOfJob(child.id()).open.empty() &&
+      !tables.FindCurrent(child.id())->job().has_periodic()) {
     findings_.Report("job_launch",
                      absl::StrCat(child.id(), " has no evaluation"));
   }

@@ -8,6 +8,7 @@
 
 #include "absl/types/span.h"
 #include "jaco/fsm/row_set.h"
+#include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
 
@@ -16,6 +17,11 @@ namespace jaco::sim {
 // Returns the launch period of a generated job, whose cron pattern is "*/N * *
 // * * * *".
 int64_t PeriodMsOf(const jobs::Job& job);
+
+// Checks a launch that a leader has computed from `tables` at `unix_ms`.
+// Returns a violation, or an empty string.
+std::string CheckProposedLaunch(const jobs::JobTables& tables,
+                                const jobs::Launch& launch, int64_t unix_ms);
 
 class LaunchRules {
  public:

@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -12,28 +13,11 @@
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
 #include "jaco/sim/jobs/models/job_entry.h"
+#include "jaco/sim/jobs/models/node_conditions.h"
 #include "jaco/sim/jobs/models/object_models.h"
 
 namespace jaco::sim {
 namespace {
-
-// Returns the fields that the model predicts.
-jobs::Allocation ModelledPartOf(const jobs::Allocation& one) {
-  jobs::Allocation part;
-  part.set_version_index(one.version_index());
-  part.set_status(one.status());
-  part.set_stop(one.stop());
-  part.set_healthy(one.healthy());
-  part.set_succeeded(one.succeeded());
-  part.set_verdict(one.verdict());
-  part.set_deployment_id(one.deployment_id());
-  part.set_report_revision(one.report_revision());
-  part.set_fence_ns(one.fence_ns());
-  part.set_finish_unix_ms(one.finish_unix_ms());
-  *part.mutable_ports() = one.ports();
-  *part.mutable_checks() = one.checks();
-  return part;
-}
 
 // Returns the ID of the deployment that a new or updated allocation joins.
 std::string DeploymentToJoin(const JobEntry& entry,
@@ -46,6 +30,59 @@ std::string DeploymentToJoin(const JobEntry& entry,
              : "";
 }
 
+// Returns the allocations that fill the same position as `one`, oldest first.
+std::vector<const jobs::Allocation*> WithSameName(const jobs::JobTables& tables,
+                                                  const jobs::Allocation& one) {
+  std::vector<const jobs::Allocation*> all = tables.AllocationsOf(one.job_id());
+  std::erase_if(all, [&](const jobs::Allocation* other) {
+    return other->slot() != one.slot() || other->canary() != one.canary() ||
+           other->host_seat() != one.host_seat() ||
+           other->group() != one.group() || other->id() == one.id();
+  });
+  return all;
+}
+
+// Returns true if another allocation may still use the name or the resources of
+// `one`.
+bool MustBeHeld(const jobs::JobTables& tables, const jobs::Allocation& one) {
+  for (const jobs::Allocation* other : WithSameName(tables, one)) {
+    if (IsUnfinished(*other) || other->fence_ns() > 0) return true;
+  }
+  return absl::c_any_of(one.awaited(), [&](const std::string& id) {
+    const jobs::Allocation* other = tables.FindAllocation(id);
+    return other != nullptr && IsUnfinished(*other);
+  });
+}
+
+void PredictServiceNames(const jobs::Group& group, jobs::Allocation& one) {
+  std::set<std::string> names;
+  for (const jobs::Service& service : group.services())
+    names.insert(service.name());
+  one.mutable_services()->Assign(names.begin(), names.end());
+}
+
+// Appends the reschedules of `from` to the list of `to` that fits their
+// version.
+void PassOnReschedules(const jobs::Allocation& from, jobs::Allocation& to) {
+  for (const auto* events : {&from.other_reschedules(), &from.reschedules()}) {
+    for (const jobs::Reschedule& event : *events) {
+      *(event.version_index() == to.version_index()
+            ? to.add_reschedules()
+            : to.add_other_reschedules()) = event;
+    }
+  }
+}
+
+jobs::Reschedule RescheduleAfter(const JobEntry& entry,
+                                 const jobs::Allocation& one) {
+  jobs::Reschedule event;
+  event.set_unix_ms(entry.unix_ms);
+  event.set_previous_id(one.id());
+  event.set_previous_host_id(one.host_id());
+  event.set_version_index(one.version_index());
+  return event;
+}
+
 class AllocationPredictor {
  public:
   AllocationPredictor(const JobEntry& entry, const jobs::Allocation& before,
@@ -54,7 +91,7 @@ class AllocationPredictor {
         before_(before),
         after_(after),
         group_(entry.after.GroupOf(after)),
-        next_(ModelledPartOf(before)) {}
+        next_(before) {}
 
   const jobs::Allocation& Predict() {
     const jobs::Command& command = entry_.command;
@@ -70,17 +107,14 @@ class AllocationPredictor {
     if (command.allocation_stop().id() == id) Stop(jobs::STOP_REASON_OPERATOR);
     const auto& verdicts = command.deployment_change().verdicts();
     if (absl::c_linear_search(verdicts.healthy(), id))
-      next_.set_verdict(jobs::VERDICT_HEALTHY);
+      SetVerdict(jobs::VERDICT_HEALTHY);
     if (absl::c_linear_search(verdicts.unhealthy(), id))
-      next_.set_verdict(jobs::VERDICT_UNHEALTHY);
-    if (command.has_plans() &&
-        after_.version_index() != before_.version_index())
-      OnUpdateInPlace();
-    // The plan model decides which allocations a plan stops. A held allocation
-    // is also dropped if its predecessor succeeds after all.
-    if (after_.stop() != jobs::STOP_REASON_NONE &&
-        (command.has_plans() || (before_.held() && IsBatch())))
-      Stop(after_.stop());
+      SetVerdict(jobs::VERDICT_UNHEALTHY);
+    for (const jobs::Plan& plan : command.plans().plans()) {
+      if (PlanApplies(entry_, plan)) OnPlan(plan);
+    }
+    if (before_.held()) OnHeld();
+    if (after_.modify_index() == entry_.index) MarkModified(entry_, next_);
     return next_;
   }
 
@@ -92,6 +126,75 @@ class AllocationPredictor {
     return group_.update().health_check() == jobs::HEALTH_CHECK_MANUAL;
   }
 
+  void SetVerdict(jobs::Verdict verdict) {
+    next_.set_verdict(verdict);
+    next_.set_verdict_unix_ms(verdict == jobs::VERDICT_NONE ? 0
+                                                            : entry_.unix_ms);
+  }
+
+  void OnHeld() {
+    // A held allocation is dropped if its predecessor succeeds after all.
+    for (const jobs::Allocation* other : WithSameName(entry_.after, after_)) {
+      // After a lost predecessor, another report may have released it first.
+      const bool escaped = other->status() == jobs::CLIENT_STATUS_LOST &&
+                           ShouldRun(after_) &&
+                           entry_.command.reports().reports_size() > 1;
+      if (other->succeeded() && other->modify_index() == entry_.index &&
+          other->version_index() == before_.version_index() && !escaped)
+        Stop(jobs::STOP_REASON_NOT_NEEDED);
+    }
+    next_.set_held(IsUnfinished(next_) && MustBeHeld(entry_.after, next_));
+    if (!next_.held())
+      next_.set_order_index(IsUnfinished(next_) ? entry_.index
+                                                : after_.order_index());
+  }
+
+  void OnPlan(const jobs::Plan& plan) {
+    const std::string& id = before_.id();
+    for (const jobs::Stop& stop : plan.stops()) {
+      if (stop.id() == id && ShouldRun(next_)) Stop(stop.reason());
+    }
+    if (ShouldRun(next_) && absl::c_linear_search(plan.updates(), id))
+      OnUpdateInPlace();
+    for (const std::string& canary : plan.adoptions()) {
+      if (canary == id && ShouldRun(next_)) OnPromoted();
+      const jobs::Allocation* promoted = entry_.after.FindAllocation(canary);
+      if (promoted == nullptr || promoted->previous_id() != id) continue;
+      next_.set_next_id(canary);
+      if (ShouldRun(next_)) Stop(jobs::STOP_REASON_UPDATE);
+    }
+    for (const jobs::Placement& placement : plan.placements()) {
+      if (WasPlaced(entry_, placement.id())) OnPlacement(placement);
+    }
+  }
+
+  void OnPlacement(const jobs::Placement& placement) {
+    constexpr jobs::StopReason kReasonByCause[] = {
+        jobs::STOP_REASON_NONE, jobs::STOP_REASON_UPDATE,
+        jobs::STOP_REASON_MIGRATION, jobs::STOP_REASON_RESCHEDULED,
+        jobs::STOP_REASON_REBALANCED};
+    if (placement.previous_id() == before_.id()) {
+      next_.set_next_id(placement.id());
+      if (placement.cause() != jobs::CAUSE_MISSING)
+        Stop(kReasonByCause[placement.cause()]);
+    }
+    if (ShouldRun(next_) &&
+        absl::c_linear_search(placement.victims(), before_.id())) {
+      next_.set_preempted_by(placement.id());
+      Stop(jobs::STOP_REASON_PREEMPTED);
+    }
+  }
+
+  void OnPromoted() {
+    next_.set_canary(false);
+    next_.set_serial(std::max(after_.serial(), before_.serial() + 1));
+    const auto earlier = WithSameName(entry_.before, next_);
+    if (earlier.empty()) return;
+    next_.set_previous_id(earlier.back()->id());
+    if (earlier.back()->version_index() != next_.version_index())
+      PassOnReschedules(*earlier.back(), next_);
+  }
+
   void Finish(jobs::ClientStatus status) {
     next_.set_status(status);
     next_.set_healthy(false);
@@ -101,6 +204,7 @@ class AllocationPredictor {
   void Stop(jobs::StopReason reason) {
     if (next_.stop() != jobs::STOP_REASON_NONE) return;
     next_.set_stop(reason);
+    next_.set_order_index(entry_.index);
     // The same command may have released the allocation before stopping it.
     if (before_.held() && (after_.held() || !IsUnfinished(after_)))
       Finish(jobs::CLIENT_STATUS_COMPLETE);
@@ -123,10 +227,17 @@ class AllocationPredictor {
   void OnUpdateInPlace() {
     next_.set_version_index(entry_.after.FindCurrent(after_.job_id())->index());
     next_.set_deployment_id(DeploymentToJoin(entry_, after_));
+    next_.set_order_index(entry_.index);
+    PredictServiceNames(group_, next_);
+    // The attempts so far count under both versions.
+    next_.clear_other_reschedules();
+    PassOnReschedules(before_, next_);
+    for (jobs::Reschedule& event : *next_.mutable_reschedules())
+      event.set_version_index(next_.version_index());
     const bool healthy =
         !next_.deployment_id().empty() && before_.healthy() &&
         (!IsManual() || before_.verdict() == jobs::VERDICT_HEALTHY);
-    next_.set_verdict(healthy ? jobs::VERDICT_HEALTHY : jobs::VERDICT_NONE);
+    SetVerdict(healthy ? jobs::VERDICT_HEALTHY : jobs::VERDICT_NONE);
   }
 
   void OnReport(const jobs::Report& report) {
@@ -142,9 +253,10 @@ class AllocationPredictor {
         return;
       if (IsUnfinished(next_)) Finish(report.status());
       if (undecided && report.status() == jobs::CLIENT_STATUS_FAILED)
-        next_.set_verdict(jobs::VERDICT_UNHEALTHY);
+        SetVerdict(jobs::VERDICT_UNHEALTHY);
       if (report.succeeded() && IsBatch()) next_.set_succeeded(true);
       next_.set_fence_ns(0);
+      *next_.mutable_tasks() = report.tasks();
       return next_.set_report_revision(report.revision());
     }
     if (!IsUnfinished(next_)) return;
@@ -152,14 +264,17 @@ class AllocationPredictor {
         !report.healthy() && report.overdue_version() == next_.version_index();
     if (overdue && ShouldRun(next_) &&
         before_.cause() == jobs::CAUSE_REBALANCE &&
-        next_.deployment_id().empty())
+        next_.deployment_id().empty()) {
+      *next_.add_reschedules() = RescheduleAfter(entry_, before_);
+      next_.mutable_reschedules()->rbegin()->set_of_move(true);
       return Stop(jobs::STOP_REASON_REBALANCED);
+    }
     if (undecided && !IsManual() && (overdue || report.healthy()))
-      next_.set_verdict(overdue ? jobs::VERDICT_UNHEALTHY
-                                : jobs::VERDICT_HEALTHY);
+      SetVerdict(overdue ? jobs::VERDICT_UNHEALTHY : jobs::VERDICT_HEALTHY);
     next_.set_status(report.status());
     next_.set_healthy(report.healthy());
     next_.set_report_revision(report.revision());
+    *next_.mutable_tasks() = report.tasks();
     *next_.mutable_checks() = report.checks();
   }
 
@@ -170,89 +285,141 @@ class AllocationPredictor {
   jobs::Allocation next_;
 };
 
-// Checks that a new allocation inherits the reschedules of its name under its
-// version.
-std::string CheckRescheduleHistory(const JobEntry& entry,
-                                   const jobs::Allocation& previous,
-                                   const jobs::Allocation& placed) {
+void PredictSuccession(const JobEntry& entry, const jobs::Placement& placement,
+                       const jobs::Group& group, jobs::Allocation& one) {
   constexpr int kKeptBeyondAttempts = 6;
-  jobs::Allocation expected;
-  for (const auto* events :
-       {&previous.other_reschedules(), &previous.reschedules()}) {
-    for (const jobs::Reschedule& event : *events) {
-      if (event.version_index() == placed.version_index())
-        *expected.add_reschedules() = event;
-    }
+  const auto earlier = WithSameName(entry.before, one);
+  if (earlier.empty()) return;
+  one.set_previous_id(earlier.back()->id());
+  PassOnReschedules(*earlier.back(), one);
+  if (placement.cause() != jobs::CAUSE_RESCHEDULE) return;
+  auto& events = *one.mutable_reschedules();
+  events.Add(RescheduleAfter(entry, *earlier.back()));
+  events.rbegin()->set_delay_ns(placement.delay_ns());
+  const int kept =
+      kKeptBeyondAttempts + static_cast<int>(group.reschedule().attempts());
+  events.DeleteSubrange(0, std::max(0, events.size() - kept));
+}
+
+jobs::Allocation PredictNewAllocation(const JobEntry& entry,
+                                      const jobs::Plan& plan,
+                                      const jobs::Placement& placement,
+                                      const jobs::Allocation& after) {
+  const jobs::Job& job = entry.before.FindCurrent(plan.job_id())->job();
+  const jobs::Group& group = entry.after.GroupOf(after);
+  jobs::Allocation one;
+  MarkCreated(entry, one);
+  one.set_id(placement.id());
+  one.set_serial(after.serial());
+  one.set_order_index(entry.index);
+  one.set_evaluation_id(plan.evaluation_id());
+  one.set_job_id(job.id());
+  // JobRules checks that any other version is the fallback.
+  one.set_version_index(
+      placement.falls_back()
+          ? std::min(after.version_index(), plan.version_index() - 1)
+          : plan.version_index());
+  one.set_group(job.groups(static_cast<int>(placement.group())).name());
+  one.set_slot(placement.slot());
+  one.set_canary(placement.canary());
+  one.set_cause(placement.cause());
+  one.set_host_id(placement.host_id());
+  if (jobs::IsOnEveryHost(job.type()))
+    one.set_host_seat(entry.before.FindHost(one.host_id())->create_index());
+  one.set_deployment_id(DeploymentToJoin(entry, after));
+  jobs::Resources& sum = *one.mutable_resources();
+  sum.set_disk_mb(group.disk_mb());
+  for (const jobs::Task& task : group.tasks()) {
+    sum.set_cpu_mhz(sum.cpu_mhz() + task.cpu_mhz());
+    sum.set_memory_mb(sum.memory_mb() + task.memory_mb());
   }
-  for (const jobs::Plan& plan : entry.command.plans().plans()) {
-    for (const jobs::Placement& placement : plan.placements()) {
-      if (placement.id() != placed.id() ||
-          placement.cause() != jobs::CAUSE_RESCHEDULE)
-        continue;
-      jobs::Reschedule& event = *expected.add_reschedules();
-      event.set_unix_ms(entry.unix_ms);
-      event.set_previous_id(previous.id());
-      event.set_previous_host_id(previous.host_id());
-      event.set_delay_ns(placement.delay_ns());
-      event.set_version_index(placed.version_index());
-      const int kept =
-          kKeptBeyondAttempts +
-          static_cast<int>(entry.after.GroupOf(placed).reschedule().attempts());
-      expected.mutable_reschedules()->DeleteSubrange(
-          0, std::max(0, expected.reschedules_size() - kept));
-    }
+  *one.mutable_ports() = group.ports();
+  for (int i = 0; i < std::min(one.ports_size(), placement.ports_size()); ++i)
+    one.mutable_ports(i)->set_number(placement.ports(i));
+  PredictServiceNames(group, one);
+  PredictSuccession(entry, placement, group, one);
+  *one.mutable_awaited() = placement.victims();
+  for (const std::string& id : placement.victims()) {
+    const jobs::Allocation* victim = entry.after.FindAllocation(id);
+    if (victim != nullptr && victim->preempted_by() == one.id())
+      one.add_victims(id);
   }
-  jobs::Allocation actual;
-  *actual.mutable_reschedules() = placed.reschedules();
-  return FieldDifferences(expected, actual);
+  one.set_held(MustBeHeld(entry.after, one));
+  return one;
+}
+
+// Ignores the reschedules of deleted versions, which may be dropped at any
+// time.
+std::string AllocationDifferences(const JobEntry& entry,
+                                  const jobs::Allocation& expected,
+                                  const jobs::Allocation& actual) {
+  if (expected.other_reschedules_size() == actual.other_reschedules_size())
+    return FieldDifferences(expected, actual);
+  const auto pruned = [&entry](jobs::Allocation one) {
+    for (int i = one.other_reschedules_size() - 1; i >= 0; --i) {
+      if (entry.after.FindVersion(one.other_reschedules(i).version_index()) ==
+          nullptr)
+        one.mutable_other_reschedules()->DeleteSubrange(i, 1);
+    }
+    return one;
+  };
+  return FieldDifferences(pruned(expected), pruned(actual));
 }
 
 std::string CheckOneAllocation(const JobEntry& entry,
                                const jobs::Allocation& after) {
-  const jobs::Allocation* before = entry.before.FindAllocation(after.id());
-  if (before == nullptr || before->version_index() != after.version_index()) {
-    std::set<std::string> services;
-    for (const jobs::Service& service : entry.after.GroupOf(after).services())
-      services.insert(service.name());
-    if (!absl::c_equal(services, after.services()))
-      return "it is registered under the wrong service names";
-  }
-  if (before != nullptr) {
-    if (after.reschedules_size() < before->reschedules_size())
-      return "it lost its reschedule history";
-    if ((before->stop() != after.stop() ||
-         before->version_index() != after.version_index()) &&
-        IsUnfinished(after) && after.order_index() != entry.index) {
-      return "its agent is not told about the change";
+  if (const jobs::Allocation* before = entry.before.FindAllocation(after.id()))
+    return AllocationDifferences(
+        entry, AllocationPredictor(entry, *before, after).Predict(), after);
+  for (const jobs::Plan& plan : entry.command.plans().plans()) {
+    for (const jobs::Placement& placement : plan.placements()) {
+      if (placement.id() != after.id() || !PlanApplies(entry, plan)) continue;
+      if (!AcceptsGroup(entry.after.VersionOf(after).job(),
+                        entry.after.GroupOf(after),
+                        *entry.before.FindHost(after.host_id())))
+        return "its node no longer accepts it";
+      return AllocationDifferences(
+          entry, PredictNewAllocation(entry, plan, placement, after), after);
     }
-    return FieldDifferences(
-        AllocationPredictor(entry, *before, after).Predict(),
-        ModelledPartOf(after));
   }
-  if (after.deployment_id() != DeploymentToJoin(entry, after))
-    return "it is in the wrong deployment";
-  const jobs::Allocation* previous =
-      entry.after.FindAllocation(after.previous_id());
-  if (previous == nullptr) return "";
-  if (previous->next_id() != after.id())
-    return "its predecessor does not refer to it";
-  return CheckRescheduleHistory(entry, *previous, after);
+  return "no valid plan has placed it";
+}
+
+// Returns the IDs of the allocations that the command may have to change.
+// JobRules finds those that should have been lost or released.
+std::set<absl::string_view> AllocationsNamedBy(const JobEntry& entry) {
+  const jobs::Command& command = entry.command;
+  std::set<absl::string_view> ids = {command.allocation_stop().id()};
+  const auto add = [&ids](const auto& more) {
+    ids.insert(more.begin(), more.end());
+  };
+  add(command.expiries().fences());
+  add(command.deployment_change().verdicts().healthy());
+  add(command.deployment_change().verdicts().unhealthy());
+  for (const jobs::Report& report : command.reports().reports())
+    ids.insert(report.id());
+  for (const jobs::Plan& plan : command.plans().plans()) {
+    add(plan.updates());
+    add(plan.adoptions());
+    for (const std::string& id : plan.adoptions()) {
+      if (const jobs::Allocation* one = entry.after.FindAllocation(id))
+        ids.insert(one->previous_id());
+    }
+    for (const jobs::Stop& stop : plan.stops()) ids.insert(stop.id());
+    for (const jobs::Placement& placement : plan.placements()) {
+      ids.insert(placement.previous_id());
+      add(placement.victims());
+    }
+  }
+  return ids;
 }
 
 }  // namespace
 
 std::string CheckAllocationChanges(const JobEntry& entry) {
-  const jobs::Command& command = entry.command;
-  const bool checks_all = command.has_expiries() ||
-                          command.has_allocation_stop() ||
-                          command.deployment_change().has_verdicts();
-  std::set<absl::string_view> reported;
-  for (const jobs::Report& report : command.reports().reports())
-    reported.insert(report.id());
+  const std::set<absl::string_view> named = AllocationsNamedBy(entry);
   for (const auto& [id, after] : entry.after.allocations()) {
-    if (!checks_all && after.modify_index() != entry.index &&
-        !reported.contains(id))
-      continue;
+    if (after.modify_index() != entry.index && !named.contains(id)) continue;
     const std::string error = CheckOneAllocation(entry, after);
     if (!error.empty())
       return absl::StrCat(AllocationLabel(after), ": ", error);

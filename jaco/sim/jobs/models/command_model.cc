@@ -73,7 +73,7 @@ JobRefusal RefusalOfJobChange(const jobs::JobTables& tables,
     return RefusalOfDispatch(current, command.job_dispatch());
   if (command.has_job_force())
     return RefusedIf(current.stop() || !job.has_periodic() ||
-                     job.periodic().disabled());
+                     job.has_parameterized() || job.periodic().disabled());
   if (command.has_job_stable())
     return RefusedIf(VersionNumbered(tables, job.id(),
                                      command.job_stable().number()) == nullptr,
@@ -101,18 +101,20 @@ JobRefusal RefusalOfJobChange(const jobs::JobTables& tables,
 
 bool MayPromoteGroups(const jobs::Deployment& deployment,
                       const jobs::DeploymentChange::Promotion& request) {
-  int named = 0;
+  for (const std::string& name : request.groups()) {
+    if (jobs::FindGroup(deployment, name) == nullptr) return false;
+  }
   bool any = false;
   for (const jobs::GroupDeployment& group : deployment.groups()) {
     if (!request.groups().empty() &&
         !absl::c_linear_search(request.groups(), group.name()))
       continue;
-    ++named;
+
     if (!HasUnpromotedCanaries(group)) continue;
     if (LacksHealthyAllocations(group)) return false;
     any = true;
   }
-  return any && named >= request.groups_size();
+  return any;
 }
 
 JobRefusal RefusalOfDeploymentChange(const jobs::JobTables& tables,
@@ -208,24 +210,7 @@ std::string CheckNewVersion(const JobEntry& entry, const std::string& id) {
     return error;
   if (!requested.stop() && entry.outcome.unchanged() != unchanged)
     return "the outcome is wrong about whether the job changed";
-  const jobs::JobRecord& record = *entry.after.FindJob(id);
-  const jobs::Job& job = after->job();
-  if (record.launches() != (job.has_periodic() && !job.periodic().disabled() &&
-                            !after->stop()) ||
-      (record.launches() && !unchanged &&
-       record.launched_unix_ms() != entry.unix_ms)) {
-    return "the schedule of launches is wrong";
-  }
-  if (entry.command.has_job_scale() && before != nullptr) {
-    const jobs::JobScale& scale = entry.command.job_scale();
-    if (record.scalings().empty() ||
-        record.scalings().rbegin()->count() != scale.count() ||
-        record.scalings().rbegin()->previous_count() !=
-            jobs::FindGroup(before->job(), scale.group())->count()) {
-      return "the scaling event is wrong";
-    }
-  }
-  return CheckEvaluated(entry, id, !jobs::IsParent(job));
+  return CheckEvaluated(entry, id, !jobs::IsParent(after->job()));
 }
 
 std::string CheckChildJob(const JobEntry& entry, const std::string& parent) {
@@ -235,7 +220,9 @@ std::string CheckChildJob(const JobEntry& entry, const std::string& parent) {
     if (request.idempotency_token().empty() || record.parent_id() != parent ||
         record.idempotency_token() != request.idempotency_token())
       continue;
-    return id == other && !entry.changed_rows
+    return id == other && entry.outcome.unchanged() &&
+                   entry.outcome.version_index() == record.create_index() &&
+                   !entry.changed_rows
                ? ""
                : "it should only return " + other;
   }
@@ -244,7 +231,8 @@ std::string CheckChildJob(const JobEntry& entry, const std::string& parent) {
   if (child == nullptr || entry.before.FindJob(id) != nullptr)
     return "there is no new child";
   if (current == nullptr || current->stop() ||
-      current->job().periodic().disabled())
+      (current->job().periodic().disabled() &&
+       !entry.command.has_job_dispatch()))
     return "the parent must not launch a child";
   std::string prefix =
       parent + (entry.command.has_job_dispatch() ? "/dispatch-" : "/periodic-");
@@ -253,18 +241,26 @@ std::string CheckChildJob(const JobEntry& entry, const std::string& parent) {
   if (!entry.command.has_launch())
     absl::StrAppend(&prefix, entry.unix_ms / 1000, "-");
   if (!absl::StartsWith(id, prefix)) return "the child is named " + id;
-  jobs::Job job = current->job();
-  job.clear_periodic();
+  jobs::JobVersion version;
+  version.set_index(entry.index);
+  version.set_job_create_index(entry.index);
+  version.set_submit_unix_ms(entry.unix_ms);
+  jobs::Job& job = *version.mutable_job() = current->job();
   job.clear_parameterized();
   job.set_id(id);
   job.set_name(id);
   job.set_parent_id(parent);
-  job.set_dispatched(entry.command.has_job_dispatch());
-  job.set_payload(request.payload());
+  if (entry.command.has_job_dispatch()) {
+    job.set_dispatched(true);
+    job.set_payload(request.payload());
+  } else {
+    job.clear_periodic();
+  }
   job.set_idempotency_token(request.idempotency_token());
   for (const jobs::Pair& pair : request.meta())
     jobs::SetValue(pair.key(), pair.value(), job.mutable_meta());
-  return FieldDifferences(job, child->job()) + CheckEvaluated(entry, id, true);
+  return FieldDifferences(version, *child) +
+         CheckEvaluated(entry, id, !job.has_periodic());
 }
 
 std::string CheckSchedulerChange(const JobEntry& entry) {
@@ -359,7 +355,12 @@ std::optional<ErrorCode> PredictRefusal(const jobs::JobTables& tables,
   const jobs::JobVersion* current = tables.FindCurrent(id);
   if (command.has_job_register()) {
     const jobs::JobRegister& request = command.job_register();
-    if (current != nullptr && current->job().type() != request.job().type())
+    if (current != nullptr &&
+        (current->job().type() != request.job().type() ||
+         current->job().has_periodic() != request.job().has_periodic() ||
+         current->job().has_parameterized() !=
+             request.job().has_parameterized() ||
+         !current->job().parent_id().empty()))
       return ErrorCode::kValidationFailed;
     return RefusedIf(request.enforce_index() &&
                          request.version_index() !=

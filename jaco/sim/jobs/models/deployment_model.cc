@@ -16,12 +16,81 @@
 namespace jaco::sim {
 namespace {
 
-// Returns the fields that the model predicts.
-jobs::Deployment ModelledPartOf(const jobs::Deployment& deployment) {
-  jobs::Deployment part;
-  part.set_status(deployment.status());
-  if (IsInProgress(&deployment)) *part.mutable_groups() = deployment.groups();
-  return part;
+const jobs::JobVersion* LatestStableVersion(const jobs::JobTables& tables,
+                                            const std::string& job_id,
+                                            uint64_t before_index) {
+  const jobs::JobVersion* stable = nullptr;
+  for (const uint64_t index : tables.FindJob(job_id)->versions()) {
+    const jobs::JobVersion* old = tables.FindVersion(index);
+    if (index < before_index && old->stable() && !old->stop()) stable = old;
+  }
+  return stable;
+}
+
+std::string DescribeFailedDeployment(const JobEntry& entry,
+                                     const jobs::Deployment& deployment) {
+  std::string text = deployment.description();
+  if (absl::c_none_of(deployment.groups(),
+                      [](const jobs::GroupDeployment& group) {
+                        return group.update().auto_revert();
+                      }))
+    return text;
+  const jobs::JobVersion* stable = LatestStableVersion(
+      entry.before, deployment.job_id(), deployment.version_index());
+  if (stable == nullptr)
+    return text + " - no stable job version to auto revert to";
+  const jobs::Job& failed =
+      entry.before.FindCurrent(deployment.job_id())->job();
+  if (stable->job().SerializeAsString() != failed.SerializeAsString())
+    return absl::StrCat(text, " - rolling back to job version ",
+                        stable->number());
+  return absl::StrCat(text, " - not rolling back to stable job version ",
+                      stable->number(),
+                      " as current job has same specification");
+}
+
+std::string PredictDescription(const JobEntry& entry,
+                               const jobs::Deployment& deployment) {
+  switch (deployment.status()) {
+    case jobs::DEPLOYMENT_STATUS_PAUSED:
+      return "Deployment is paused";
+    case jobs::DEPLOYMENT_STATUS_SUCCESSFUL:
+      return "Deployment completed successfully";
+    case jobs::DEPLOYMENT_STATUS_FAILED:
+      return DescribeFailedDeployment(entry, deployment);
+    case jobs::DEPLOYMENT_STATUS_CANCELLED:
+      return entry.command.has_job_stop()
+                 ? "Cancelled because job is stopped"
+                 : "Cancelled due to newer version of job";
+    default:
+      break;
+  }
+  const char* text = "Deployment is running";
+  for (const jobs::GroupDeployment& group : deployment.groups()) {
+    if (!HasUnpromotedCanaries(group)) continue;
+    if (!group.update().auto_promote())
+      return "Deployment is running but requires manual promotion";
+    text = "Deployment is running pending automatic promotion";
+  }
+  return text;
+}
+
+// Checks the version that a failed deployment has registered.
+std::string CheckAutoRevert(const JobEntry& entry,
+                            const jobs::JobVersion& version) {
+  const jobs::JobVersion& failed =
+      *entry.before.FindCurrent(version.job().id());
+  const jobs::JobVersion* stable =
+      LatestStableVersion(entry.before, version.job().id(), failed.index());
+  if (stable == nullptr || !entry.outcome.has_reverted_to() ||
+      entry.outcome.reverted_to() != stable->number())
+    return "the outcome does not name the latest stable version";
+  jobs::JobVersion expected = *stable;
+  expected.set_index(entry.index);
+  expected.set_number(failed.number() + 1);
+  expected.set_submit_unix_ms(entry.unix_ms);
+  expected.set_stable(false);
+  return FieldDifferences(expected, version);
 }
 
 void RestartProgressTimer(const JobEntry& entry, jobs::GroupDeployment& group) {
@@ -67,11 +136,8 @@ void PredictCanariesAndFallback(const JobEntry& entry,
       group.set_desired_canaries(group.update().canaries());
     if (count > running.at(fallback)) fallback = index;
   }
-  const jobs::JobVersion* stable = nullptr;
-  for (const uint64_t index : entry.after.FindJob(job.id())->versions()) {
-    const jobs::JobVersion* old = entry.after.FindVersion(index);
-    if (old->stable() && !old->stop()) stable = old;
-  }
+  const jobs::JobVersion* stable =
+      LatestStableVersion(entry.after, job.id(), entry.index);
   if (stable != nullptr &&
       jobs::FindGroup(stable->job(), group.name()) != nullptr)
     fallback = stable->index();
@@ -94,6 +160,13 @@ jobs::Deployment PredictNewDeployment(const JobEntry& entry,
     RestartProgressTimer(entry, group);
     PredictCanariesAndFallback(entry, version, group);
   }
+  if (deployment.groups().empty()) return deployment;
+  MarkCreated(entry, deployment);
+  deployment.set_job_id(version.job().id());
+  deployment.set_version_index(version.index());
+  deployment.set_version_number(version.number());
+  deployment.set_job_create_index(version.job_create_index());
+  deployment.set_description(PredictDescription(entry, deployment));
   return deployment;
 }
 
@@ -126,19 +199,24 @@ void PredictGroupCounts(const JobEntry& entry,
   }
 }
 
-// Returns true if the entry has an expired timer that still applies.
-bool HasValidStall(const JobEntry& entry, const jobs::Deployment& deployment) {
-  return absl::c_any_of(
-      entry.command.expiries().stalls(), [&](const jobs::Stall& stall) {
-        if (stall.deployment_id() != deployment.id()) return false;
-        const jobs::GroupDeployment& group =
-            *jobs::FindGroup(deployment, stall.group());
-        if (group.update().progress_deadline_ns() == 0)
-          return group.unhealthy() > 0 ||
-                 HasLostHealth(entry.after, deployment, group.name());
-        return group.progress_index() == stall.progress_index() &&
-               LacksHealthyAllocations(group);
-      });
+// Returns why an expired timer fails the deployment, or null if none still
+// applies.
+const char* ReasonOfStall(const JobEntry& entry,
+                          const jobs::Deployment& deployment) {
+  for (const jobs::Stall& stall : entry.command.expiries().stalls()) {
+    if (stall.deployment_id() != deployment.id()) continue;
+    const jobs::GroupDeployment& group =
+        *jobs::FindGroup(deployment, stall.group());
+    if (group.update().progress_deadline_ns() == 0) {
+      if (group.unhealthy() > 0 ||
+          HasLostHealth(entry.after, deployment, group.name()))
+        return "Failed due to unhealthy allocations";
+    } else if (group.progress_index() == stall.progress_index() &&
+               LacksHealthyAllocations(group)) {
+      return "Failed due to progress deadline";
+    }
+  }
+  return nullptr;
 }
 
 void PredictPromotion(const JobEntry& entry,
@@ -163,8 +241,15 @@ jobs::Deployment PredictDeployment(const JobEntry& entry, jobs::Deployment next,
   // An entry reverts at most one job, so it may leave a stall for the next one.
   const bool postponed =
       entry.after.FindVersion(entry.index) != nullptr && IsInProgress(&after);
-  if (change.has_fail() || (next.status() == jobs::DEPLOYMENT_STATUS_RUNNING &&
-                            !postponed && HasValidStall(entry, next))) {
+  const char* failure =
+      next.status() == jobs::DEPLOYMENT_STATUS_RUNNING && !postponed
+          ? ReasonOfStall(entry, next)
+          : nullptr;
+  if (change.has_fail()) failure = "Deployment marked as failed";
+  if (failure != nullptr) {
+    for (jobs::GroupDeployment& group : *next.mutable_groups())
+      PredictGroupCounts(entry, next, group);
+    next.set_description(failure);
     next.set_status(jobs::DEPLOYMENT_STATUS_FAILED);
     return next;
   }
@@ -218,9 +303,10 @@ std::string CheckDeploymentChanges(const JobEntry& entry) {
     const jobs::Deployment* after =
         IsInProgress(&before) ? entry.after.FindDeployment(id) : nullptr;
     if (after == nullptr) continue;
-    const std::string error = FieldDifferences(
-        ModelledPartOf(PredictDeployment(entry, before, *after)),
-        ModelledPartOf(*after));
+    jobs::Deployment expected = PredictDeployment(entry, before, *after);
+    expected.set_description(PredictDescription(entry, expected));
+    if (after->modify_index() == entry.index) MarkModified(entry, expected);
+    const std::string error = FieldDifferences(expected, *after);
     if (!error.empty())
       return absl::StrCat("the deployment of ", before.job_id(), " (", id,
                           "): ", error);
@@ -228,9 +314,12 @@ std::string CheckDeploymentChanges(const JobEntry& entry) {
   const jobs::JobVersion* version = entry.after.FindVersion(entry.index);
   if (version == nullptr) return "";
   const jobs::Deployment* begun = entry.after.FindDeployment(*version);
-  const std::string error = FieldDifferences(
-      PredictNewDeployment(entry, *version),
-      begun == nullptr ? jobs::Deployment() : ModelledPartOf(*begun));
+  jobs::Deployment actual = begun == nullptr ? jobs::Deployment() : *begun;
+  actual.clear_id();
+  std::string error =
+      FieldDifferences(PredictNewDeployment(entry, *version), actual);
+  if (entry.command.has_expiries() || entry.command.has_deployment_change())
+    error += CheckAutoRevert(entry, *version);
   return error.empty() ? ""
                        : absl::StrCat("the new deployment of ",
                                       version->job().id(), ": ", error);

@@ -1,13 +1,14 @@
 #include "jaco/sim/jobs/models/garbage_model.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <map>
 #include <set>
-#include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/rows.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/jobs/deployment_rules.h"
@@ -16,16 +17,8 @@
 namespace jaco::sim {
 namespace {
 
-// A pass over all tables takes at most five commands.
-constexpr int kCollectionsSparedMax = 15;
-
-struct CollectableRow {
-  std::string name;
-  bool removed = false;
-  bool needed = false;
-  uint64_t modify_index = 0;
-  int64_t expiry_ms = 0;
-};
+// The rows of one table that nothing needs, and the times at which they expire.
+using UnneededRows = std::map<absl::string_view, int64_t>;
 
 // The scheduler needs the last allocation of each name, and every success, for
 // as long as their version may be placed.
@@ -44,77 +37,180 @@ bool SchedulerNeeds(const jobs::JobTables& tables,
           version == FallbackOf(tables, *current, one.group()));
 }
 
-std::vector<CollectableRow> CollectableRowsOf(
-    const JobEntry& entry, const GarbageModel::Retention& retention) {
-  const jobs::JobTables& tables = entry.before;
-  const int64_t keep_ms = retention.allocations.milliseconds();
-  std::vector<CollectableRow> rows;
-  std::set<absl::string_view> used_evaluations;
-  std::set<uint64_t> used_versions;
-  for (const auto& [id, one] : tables.allocations()) {
-    used_evaluations.insert(one.evaluation_id());
-    used_versions.insert(one.version_index());
-    rows.push_back({AllocationLabel(one),
-                    entry.after.FindAllocation(id) == nullptr,
-                    SchedulerNeeds(tables, one), one.modify_index(),
-                    one.modify_unix_ms() + keep_ms});
+// Returns the time until which a fallback would count the reschedule attempts
+// of `one`.
+int64_t AttemptsCountUntil(const jobs::JobTables& tables,
+                           const jobs::Allocation& one) {
+  const jobs::JobRecord* job = tables.FindJob(one.job_id());
+  int64_t until_ms = 0;
+  if (job == nullptr || one.canary() || !one.next_id().empty()) return until_ms;
+  for (const auto* events : {&one.reschedules(), &one.other_reschedules()}) {
+    for (const jobs::Reschedule& event : *events) {
+      const jobs::JobVersion* version =
+          tables.FindVersion(event.version_index());
+      if (version == nullptr || version->index() < job->create_index() ||
+          version->job().type() != jobs::JOB_TYPE_SERVICE)
+        continue;
+      const jobs::ReschedulePolicy& policy =
+          jobs::FindGroup(version->job(), one.group())->reschedule();
+      if (!policy.unlimited() && !event.of_move())
+        until_ms = std::max(until_ms,
+                            event.unix_ms() + policy.interval_ns() / 1'000'000);
+    }
   }
-  for (const auto& [id, one] : tables.evaluations()) {
-    rows.push_back({"evaluation " + id,
-                    entry.after.FindEvaluation(id) == nullptr,
-                    jobs::IsOpen(one) || used_evaluations.contains(id),
-                    one.modify_index(), one.modify_unix_ms() + keep_ms});
+  return until_ms;
+}
+
+// Returns the versions that allocations run or deployments fall back to.
+std::set<uint64_t> VersionsInUse(const jobs::JobTables& tables) {
+  std::set<uint64_t> used;
+  for (const auto& [id, one] : tables.allocations())
+    used.insert(one.version_index());
+  for (const auto& [id, one] : tables.deployments()) {
+    for (const jobs::GroupDeployment& group : one.groups())
+      used.insert(group.fallback_index());
   }
+  used.erase(0);
+  return used;
+}
+
+UnneededRows UnneededJobs(const jobs::JobTables& tables, Duration retention) {
+  UnneededRows rows;
   for (const auto& [id, job] : tables.jobs()) {
     const jobs::JobVersion& current = *tables.FindCurrent(id);
-    used_versions.insert(current.index());
-    uint64_t index = current.index();
+    if (PredictJobStatus(tables, id) != jobs::JobStatus::kDead ||
+        (!current.stop() && !jobs::IsBatch(current.job().type())))
+      continue;
     int64_t changed_ms = current.submit_unix_ms();
-    for (const jobs::Allocation* one : tables.AllocationsOf(id)) {
-      index = std::max(index, one->modify_index());
+    for (const jobs::Allocation* one : tables.AllocationsOf(id))
       changed_ms = std::max(changed_ms, one->modify_unix_ms());
-    }
-    const bool needed =
-        PredictJobStatus(tables, id) != jobs::JobStatus::kDead ||
-        (!current.stop() && !jobs::IsBatch(current.job().type()));
-    rows.push_back({"job " + id, entry.after.FindJob(id) == nullptr, needed,
-                    index, changed_ms + retention.jobs.milliseconds()});
-  }
-  for (const auto& [id, one] : tables.deployments()) {
-    const bool removed = entry.after.FindDeployment(id) == nullptr;
-    // A deployment may also stay while its version is the fallback of another.
-    if (removed)
-      rows.push_back({"deployment " + id, removed,
-                      used_versions.contains(one.version_index()),
-                      one.modify_index(), one.modify_unix_ms() + keep_ms});
-  }
-  for (const auto& [id, host] : tables.hosts()) {
-    rows.push_back({"node " + id, entry.after.FindHost(id) == nullptr,
-                    host.down_index() == 0, host.modify_index(),
-                    host.status_unix_ms() + retention.nodes.milliseconds()});
+    rows[id] = changed_ms + retention.milliseconds();
   }
   return rows;
 }
 
+// Returns the unneeded rows of the one table that `garbage` is about.
+UnneededRows UnneededRowsFor(const jobs::JobTables& tables,
+                             const jobs::Garbage& garbage,
+                             const GarbageModel::Retention& retention) {
+  if (!garbage.jobs().empty()) return UnneededJobs(tables, retention.jobs);
+  const int64_t keep_ms = retention.allocations.milliseconds();
+  UnneededRows rows;
+  if (!garbage.allocations().empty()) {
+    for (const auto& [id, one] : tables.allocations()) {
+      if (!SchedulerNeeds(tables, one))
+        rows[id] = one.modify_unix_ms() + keep_ms;
+    }
+  } else if (!garbage.evaluations().empty()) {
+    for (const auto& [id, one] : tables.evaluations()) {
+      if (one.status() > jobs::EVALUATION_STATUS_BLOCKED)
+        rows[id] = one.modify_unix_ms() + keep_ms;
+    }
+    for (const auto& [id, one] : tables.allocations())
+      rows.erase(one.evaluation_id());
+  } else if (!garbage.deployments().empty()) {
+    std::set<uint64_t> used = VersionsInUse(tables);
+    for (const auto& [id, job] : tables.jobs())
+      used.insert(*job.versions().rbegin());
+    for (const auto& [id, one] : tables.deployments()) {
+      if (!used.contains(one.version_index()))
+        rows[id] = one.modify_unix_ms() + keep_ms;
+    }
+  } else if (!garbage.hosts().empty()) {
+    for (const auto& [id, host] : tables.hosts()) {
+      if (host.down_index() != 0)
+        rows[id] = host.status_unix_ms() + retention.nodes.milliseconds();
+    }
+  }
+  return rows;
+}
+
+std::set<std::string> ListedAsGarbage(const jobs::Garbage& garbage) {
+  std::set<std::string> ids;
+  for (const auto* list :
+       {&garbage.jobs(), &garbage.allocations(), &garbage.evaluations(),
+        &garbage.deployments(), &garbage.hosts()})
+    ids.insert(list->begin(), list->end());
+  return ids;
+}
+
+// Adds the IDs that `before` has and `after` lacks.
+template <typename Rows>
+void AddRemovedIds(const Rows& before, const Rows& after,
+                   std::set<absl::string_view>& removed) {
+  if (after.size() >= before.size()) return;
+  for (const auto& [id, row] : before) {
+    if (!after.contains(id)) removed.insert(id);
+  }
+}
+
+std::string CheckStoredVersions(const jobs::JobTables& tables) {
+  std::set<uint64_t> used = VersionsInUse(tables);
+  for (const auto& [id, job] : tables.jobs())
+    used.insert(job.versions().begin(), job.versions().end());
+  for (const auto& [index, version] : tables.versions()) {
+    if (used.erase(index) == 0)
+      return absl::StrCat("version ", version.number(), " of ",
+                          version.job().id(),
+                          " is kept although nothing refers to it");
+  }
+  return used.empty() ? ""
+                      : absl::StrCat("the version of entry ", *used.begin(),
+                                     " was removed but is still needed");
+}
+
 }  // namespace
 
-std::string GarbageModel::Check(const JobEntry& entry, uint64_t known_index) {
-  if (std::exchange(term_, entry.term) != entry.term) spared_.clear();
-  std::map<std::string, int> spared;
-  for (const CollectableRow& row : CollectableRowsOf(entry, retention_)) {
-    if (row.removed && row.needed)
-      return row.name + " was garbage-collected but is still needed";
-    if (!checks_ages_ || row.needed || row.modify_index > known_index) continue;
-    if (row.removed && entry.unix_ms < row.expiry_ms)
-      return absl::StrCat(row.name, " was garbage-collected ",
-                          row.expiry_ms - entry.unix_ms, " ms early");
-    if (row.removed || entry.unix_ms <= row.expiry_ms) continue;
-    spared[row.name] = spared_[row.name] + 1;
-    if (spared[row.name] > kCollectionsSparedMax)
-      return row.name + " has expired but is not garbage-collected";
+std::string GarbageModel::CheckProposal(const jobs::JobTables& tables,
+                                        const jobs::Garbage& garbage,
+                                        int64_t unix_ms) const {
+  UnneededRows rows = UnneededRowsFor(tables, garbage, retention_);
+
+  std::erase_if(rows, [&](const auto& row) {
+    return !garbage.allocations().empty() &&
+           unix_ms < AttemptsCountUntil(tables, *tables.FindAllocation(
+                                                    std::string(row.first)));
+  });
+  bool forced = false;
+  for (const std::string& id : ListedAsGarbage(garbage)) {
+    const auto row = rows.extract(id);
+    if (row.empty()) return id + " is garbage-collected but is still needed";
+    forced |= unix_ms <= row.mapped();
+    if (forced && !may_be_forced_)
+      return absl::StrCat(id, " is garbage-collected ", row.mapped() - unix_ms,
+                          " ms early");
   }
-  spared_ = std::move(spared);
+  for (const auto& [id, expiry_ms] : rows) {
+    if (!scans_in_parts_ && (forced || unix_ms > expiry_ms))
+      return absl::StrCat(id, " is not needed but is not garbage-collected");
+  }
   return "";
+}
+
+std::string GarbageModel::CheckRemovals(const JobEntry& entry) {
+  scans_in_parts_ |=
+      std::max({entry.after.jobs().size(), entry.after.allocations().size(),
+                entry.after.evaluations().size(),
+                entry.after.deployments().size()}) >
+      size_t{jobs::kChangesPerCommand};
+  const jobs::Command& command = entry.command;
+  std::set<absl::string_view> removed;
+  AddRemovedIds(entry.before.jobs(), entry.after.jobs(), removed);
+  AddRemovedIds(entry.before.allocations(), entry.after.allocations(), removed);
+  AddRemovedIds(entry.before.evaluations(), entry.after.evaluations(), removed);
+  AddRemovedIds(entry.before.deployments(), entry.after.deployments(), removed);
+  AddRemovedIds(entry.before.hosts(), entry.after.hosts(), removed);
+  removed.erase(command.host_purge().host_id());
+  if (command.job_stop().purge()) removed.erase(command.job_stop().job_id());
+  const UnneededRows rows =
+      UnneededRowsFor(entry.before, command.garbage(), retention_);
+  for (const std::string& id : ListedAsGarbage(command.garbage())) {
+    if (rows.contains(id) && removed.erase(id) == 0)
+      return id + " is garbage but was not removed";
+  }
+  if (!removed.empty())
+    return absl::StrCat(*removed.begin(), " was removed but is still needed");
+  return command.has_garbage() ? CheckStoredVersions(entry.after) : "";
 }
 
 }  // namespace jaco::sim

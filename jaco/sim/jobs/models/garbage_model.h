@@ -4,7 +4,6 @@
 #define JACO_SIM_JOBS_MODELS_GARBAGE_MODEL_H_
 
 #include <cstdint>
-#include <map>
 #include <string>
 
 #include "jaco/base/time.h"
@@ -22,20 +21,26 @@ class GarbageModel {
 
   explicit GarbageModel(const Retention& retention) : retention_(retention) {}
 
-  // Stops checking ages, because clocks are wrong or an operator has requested
-  // a collection. Such a request can arrive at any later time.
-  void IgnoreAges() { checks_ages_ = false; }
+  // Accepts collections that ignore ages from now on. An operator's request for
+  // one can arrive at any later time.
+  void AllowForced() { may_be_forced_ = true; }
 
-  // Checks a collection that the leader computed after it had applied the entry
-  // at `known_index`. Returns a violation, or an empty string.
-  std::string Check(const JobEntry& entry, uint64_t known_index);
+  // Checks that a leader has listed exactly the expired rows of one table.
+  // Returns a violation, or an empty string.
+  std::string CheckProposal(const jobs::JobTables& tables,
+                            const jobs::Garbage& garbage,
+                            int64_t unix_ms) const;
+
+  // Must be called for every entry. Checks that it removes exactly the listed
+  // rows that are still unneeded. Returns a violation, or an empty string.
+  std::string CheckRemovals(const JobEntry& entry);
 
  private:
   const Retention retention_;
-  bool checks_ages_ = true;
-  uint64_t term_ = 0;
-  // How many collections in a row have spared each expired row.
-  std::map<std::string, int> spared_;
+  bool may_be_forced_ = false;
+  // True once a table has had more rows than one command can list. A command
+  // may then cover any part of a table.
+  bool scans_in_parts_ = false;
 };
 
 }  // namespace jaco::sim

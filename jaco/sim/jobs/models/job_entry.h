@@ -58,6 +58,46 @@ inline bool LacksHealthyAllocations(const jobs::GroupDeployment& group) {
                    group.desired_total() + group.healthy_canaries();
 }
 
+// Returns false if the plan must be ignored, because its job or its evaluation
+// has moved on.
+inline bool PlanApplies(const JobEntry& entry, const jobs::Plan& plan) {
+  const jobs::Evaluation* evaluation =
+      entry.before.FindEvaluation(plan.evaluation_id());
+  const jobs::JobVersion* current = entry.before.FindCurrent(plan.job_id());
+  return evaluation != nullptr &&
+         evaluation->status() <= jobs::EVALUATION_STATUS_BLOCKED &&
+         plan.version_index() == (current == nullptr ? 0 : current->index());
+}
+
+// Returns true if the entry has created the allocation.
+inline bool WasPlaced(const JobEntry& entry, const std::string& id) {
+  const jobs::Allocation* one = entry.after.FindAllocation(id);
+  return one != nullptr && one->create_index() == entry.index;
+}
+
+// Returns true if an allocation on the node has finished in the entry.
+inline bool FinishedAnyOn(const JobEntry& entry, const std::string& host_id) {
+  for (const auto& [serial, one] :
+       entry.before.IndexOfHost(host_id).unfinished) {
+    const jobs::Allocation* after = entry.after.FindAllocation(one->id());
+    if (after == nullptr || !IsUnfinished(*after)) return true;
+  }
+  return false;
+}
+
+template <typename Row>
+void MarkModified(const JobEntry& entry, Row& row) {
+  row.set_modify_index(entry.index);
+  row.set_modify_unix_ms(entry.unix_ms);
+}
+
+template <typename Row>
+void MarkCreated(const JobEntry& entry, Row& row) {
+  row.set_create_index(entry.index);
+  row.set_create_unix_ms(entry.unix_ms);
+  MarkModified(entry, row);
+}
+
 // Returns the name and the ID, by which evidence is found.
 inline std::string AllocationLabel(const jobs::Allocation& one) {
   return absl::StrCat(jobs::NameOf(one), " (", one.id(), ")");

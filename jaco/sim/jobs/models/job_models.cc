@@ -10,13 +10,16 @@
 #include "jaco/base/error.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/jobs/state/job_state.h"
+#include "jaco/raft/raft.h"
 #include "jaco/sim/checkers/state_limits.h"
 #include "jaco/sim/jobs/job_times.h"
 #include "jaco/sim/jobs/job_tracks.h"
+#include "jaco/sim/jobs/launch_rules.h"
 #include "jaco/sim/jobs/models/command_model.h"
 #include "jaco/sim/jobs/models/object_models.h"
 #include "jaco/sim/jobs/models/plan_model.h"
 #include "jaco/sim/jobs/models/slot_model.h"
+#include "jaco/sim/sim_node.h"
 #include "jaco/sim/swarm_options.h"
 
 namespace jaco::sim {
@@ -50,7 +53,7 @@ JobModels::JobModels(World& world, const jobs::JobTables& tables,
       timers_(world.options().drift_ppm_max + world.options().drift_ppm_beyond,
               clocks_are_right),
       garbage_(RetentionIn(world.options())) {
-  if (!clocks_are_right) garbage_.IgnoreAges();
+  if (!clocks_are_right) garbage_.AllowForced();
 }
 
 void JobModels::OnEntry(const raft::Entry& entry,
@@ -86,6 +89,44 @@ void JobModels::OnEntry(const raft::Entry& entry,
   before_.TakeRowEdits();
 }
 
+void JobModels::CheckProposal() {
+  const NodeNumber leader = world_.Leader();
+  if (leader == kWorld || world_.findings().first().has_value()) return;
+  const auto* server = world_.node(leader).server();
+  if (server == nullptr || server->raft() == nullptr) return;
+  const auto& log = server->raft()->log();
+  const raft::EntryId last = log.last();
+  const uint64_t applied = server->state().applied().value();
+  const raft::EntryId previous = std::exchange(leader_last_, last);
+  if (std::exchange(leader_applied_, applied) != applied ||
+      previous.term != last.term || previous.index.Next() != last.index ||
+      server->raft()->role() != raft::Role::kLeader)
+    return;
+  // Prefer tables whose indexes have never been rebuilt from a snapshot.
+  const jobs::JobTables& tables =
+      applied >= last_change_ && applied <= last_index()
+          ? tables_
+          : server->state().Get<fsm::JobState>().tables();
+  JobEntry entry{.before = tables,
+                 .after = tables,
+                 .command = {},
+                 .index = last.index.value()};
+  const raft::Entry& proposed = *log.At(last.index);
+  if (proposed.kind != raft::EntryKind::kCommand ||
+      !ReadJobCommand(proposed.data, entry))
+    return;
+  const jobs::Command& command = entry.command;
+  if (command.has_plans())
+    Report("job_plan", entry,
+           CheckPlans(tables, command.plans(), entry.unix_ms));
+  if (command.has_garbage())
+    Report("job_garbage", entry,
+           garbage_.CheckProposal(tables, command.garbage(), entry.unix_ms));
+  if (command.has_launch())
+    Report("job_launch", entry,
+           CheckProposedLaunch(tables, command.launch(), entry.unix_ms));
+}
+
 void JobModels::Report(absl::string_view invariant, const JobEntry& entry,
                        const std::string& error) {
   if (error.empty()) return;
@@ -102,23 +143,21 @@ void JobModels::Check(const JobEntry& entry) {
                   absl::StrCat(DescribeJobCommand(entry.command), ": ", error));
   }
   if (!entry.status.ok()) return;
+  Report("job_garbage", entry, garbage_.CheckRemovals(entry));
+  if (world_.findings().first().has_value()) return;
+  Report("job_command", entry, CheckJobRecordChanges(entry));
   Report("job_node", entry, CheckNodeChanges(entry));
   Report("job_allocation", entry, CheckAllocationChanges(entry));
   Report("job_deployment", entry, CheckDeploymentChanges(entry));
+  Report("job_evaluations", entry, CheckEvaluationChanges(entry));
   // The leader had applied at least this entry when it computed the command.
   uint64_t known = last_leader_command_;
   for (const jobs::Plan& plan : entry.command.plans().plans())
     known = std::max(known, plan.evaluation_modify_index());
-  if (entry.command.has_plans() && known >= last_change_) {
-    Report("job_plan", entry,
-           CheckPlans(entry.before, entry.command.plans(),
-                      clocks_are_right_ ? std::optional(entry.unix_ms)
-                                        : std::nullopt));
-  }
   Report("job_deadline", entry,
          timers_.OnEntry(entry, commit_times_[known], world_.now()));
   if (!entry.command.has_garbage()) return;
-  Report("job_garbage", entry, garbage_.Check(entry, known));
+
   for (const auto& [id, job] : tables_.jobs()) {
     if (tables_.StatusOf(id) != PredictJobStatus(tables_, id))
       Report("job_counts", entry, id + " has the wrong status");

@@ -39,7 +39,12 @@ class JobModels {
   // tables. `result` is null if the entry has no readable command.
   void OnEntry(const raft::Entry& entry, const fsm::ApplyResult* result,
                bool changed_rows);
-  void OnForcedCollection() { garbage_.IgnoreAges(); }
+  // Must be called after every event, and after OnEntry. If the leader has just
+  // proposed a command of its own, checks it against the state from which it
+  // was computed.
+  void CheckProposal();
+
+  void OnForcedCollection() { garbage_.AllowForced(); }
 
   // Counts the restarts and signals that agents have carried out. The requests
   // must have no ID.
@@ -74,6 +79,9 @@ class JobModels {
   std::multiset<std::string> carried_out_;
   uint64_t last_change_ = 0;
   uint64_t last_leader_command_ = 0;
+  // The leader's last entry and applied index after the previous event.
+  raft::EntryId leader_last_;
+  uint64_t leader_applied_ = 0;
 };
 
 }  // namespace jaco::sim

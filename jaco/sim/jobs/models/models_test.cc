@@ -30,7 +30,10 @@
 #include "jaco/sim/jobs/files/job_document.h"
 #include "jaco/sim/jobs/files/job_features.h"
 #include "jaco/sim/jobs/files/job_text.h"
+#include "jaco/sim/jobs/http/dry_run_model.h"
 #include "jaco/sim/jobs/http/job_requests.h"
+#include "jaco/sim/jobs/job_rules.h"
+#include "jaco/sim/jobs/launch_rules.h"
 #include "jaco/sim/jobs/models/command_model.h"
 #include "jaco/sim/jobs/models/garbage_model.h"
 #include "jaco/sim/jobs/models/job_entry.h"
@@ -113,6 +116,79 @@ TEST_F(JobModelsTest, Deployment) {
   EXPECT_NE(CheckDeploymentChanges(entry), "");
 }
 
+TEST_F(JobModelsTest, Evaluation) {
+  Place();
+  const JobEntry entry = Apply("host_evaluate { host_id: '" +
+                               jobs::testing::JobRig::HostId(1) + "' }");
+  EXPECT_EQ(CheckEvaluationChanges(entry), "");
+  after_.tables.Remove(**after_.tables.index().due.begin());
+  EXPECT_THAT(CheckEvaluationChanges(entry),
+              ::testing::HasSubstr("no evaluation for node-update"));
+}
+
+TEST_F(JobModelsTest, JobRecord) {
+  JobEntry entry = Apply("job_stable { job_id: 'a' stable: true }");
+  EXPECT_EQ(CheckJobRecordChanges(entry), "");
+  ++entry.index;
+  EXPECT_NE(CheckJobRecordChanges(entry), "");
+}
+
+TEST_F(JobModelsTest, ModifyIndex) {
+  Findings findings;
+  JobRules rules(findings, /*clocks_are_right=*/true);
+  after_.rows.rows().TakeEdits();
+  const uint64_t index = Apply("job_stop { job_id: 'a' }").index;
+  rules.CheckIndexes(index, after_.rows.rows().changes());
+  EXPECT_FALSE(findings.first().has_value());
+  rules.CheckIndexes(index + 1, after_.rows.rows().changes());
+  EXPECT_TRUE(findings.first().has_value());
+}
+
+TEST_F(JobModelsTest, MissedLaunchesAreMadeUpOnce) {
+  jobs::Job job = jobs::testing::JobOf("p", 1);
+  job.set_type(jobs::JOB_TYPE_BATCH);
+  job.mutable_periodic()->add_crons("*/5 * * * * * *");
+  before_.Register(job);
+  const auto launch =
+      jobs::testing::Parsed<jobs::Launch>("job_id: 'p' unix_ms: 1005000");
+  EXPECT_NE(CheckProposedLaunch(before_.tables, launch, 1'004'999), "");
+  EXPECT_EQ(CheckProposedLaunch(before_.tables, launch, 1'009'999), "");
+  EXPECT_NE(CheckProposedLaunch(before_.tables, launch, 1'010'000), "");
+}
+
+TEST_F(JobModelsTest, PlanOrderAndReasons) {
+  jobs::Job job = jobs::testing::JobOf("b", 1);
+  job.mutable_groups(0)->set_disk_mb(5000);
+  before_.Register(job);
+  const auto& due = before_.tables.index().due;
+  jobs::Plans plans = before_.PlanFor(**due.rbegin()).plans();
+  EXPECT_THAT(CheckPlans(before_.tables, plans, 0),
+              ::testing::HasSubstr("more urgent"));
+  before_.Do(before_.PlanFor(**due.begin()));
+  EXPECT_EQ(CheckPlans(before_.tables, plans, 0), "");
+  plans.mutable_plans(0)->mutable_unplaced(0)->mutable_exhausted(0)->set_name(
+      "cpu");
+  EXPECT_THAT(CheckPlans(before_.tables, plans, 0),
+              ::testing::HasSubstr("wrong reasons"));
+}
+
+TEST_F(JobModelsTest, DryRun) {
+  const jobs::JobVersion& current = *before_.tables.FindCurrent("a");
+  jobs::Job job = current.job();
+  job.set_priority(60);
+  const boost::json::value response = {
+      {"JobModifyIndex", current.index()},
+      {"NextPeriodicLaunch", nullptr},
+      {"Warnings", R"("mbits" has no effect)"},
+      {"Diff", jobs::JobDiff(&current.job(), &job)}};
+  EXPECT_THAT(CheckDryRun(before_.tables, job, response),
+              ::testing::HasSubstr(R"("Place":2)"));
+  job.set_name("other");
+  EXPECT_EQ(CheckDryRun(before_.tables, job, response),
+            "the diff is wrong about Name = a");
+  EXPECT_NE(CheckJobWarnings({}, response), "");
+}
+
 TEST_F(JobModelsTest, Plan) {
   jobs::Plans plans =
       before_.PlanFor(**before_.tables.index().due.begin()).plans();
@@ -162,9 +238,17 @@ TEST_F(JobModelsTest, EarlyGarbage) {
   before_.Do(Apply("expiries { silent_hosts: '" + id + "' }").command);
   JobEntry entry = Apply("garbage { hosts: '" + id + "' }");
   GarbageModel garbage({Seconds(1), Seconds(1), Seconds(1)});
-  EXPECT_NE(garbage.Check(entry, entry.index), "");
+  const jobs::Garbage& listed = entry.command.garbage();
+  EXPECT_NE(garbage.CheckProposal(before_.tables, listed, entry.unix_ms), "");
   entry.unix_ms += 1001;
-  EXPECT_EQ(garbage.Check(entry, entry.index), "");
+  EXPECT_EQ(garbage.CheckProposal(before_.tables, listed, entry.unix_ms), "");
+  EXPECT_EQ(garbage.CheckRemovals(entry), "");
+  before_.Do("expiries { silent_hosts: '" + jobs::testing::JobRig::HostId(2) +
+             "' }");
+  EXPECT_THAT(garbage.CheckProposal(before_.tables, listed, entry.unix_ms),
+              ::testing::HasSubstr("is not garbage-collected"));
+  entry.command.clear_garbage();
+  EXPECT_NE(garbage.CheckRemovals(entry), "");
 }
 
 // A running task that may restart once, after a second.

@@ -74,6 +74,28 @@ constexpr ConditionRow kConditionRows[] = {
     {"${attr.release}", "semver", "< 1.3.0", "y-y-"},
     {"${attr.release}", "semver", "<= 1.3.0-beta.10", "y-y-"},
     {"${attr.release}", "semver", "> 1.3.0-7", "-yyy"},
+    {"${attr.release}", "semver", "= 2.0.0+other", "---y"},
+    {"${attr.release}", "semver", "> 1.3.0-beta", "-yyy"},
+    {"${attr.release}", "version", "<= 1.10", "yy--"},
+    {"${attr.release}", "version", "> 1.2.0-rc1", "yy-y"},
+    {"${attr.release}", "version", "< 1.3.0", "y---"},
+    {"${attr.cores}", "version", ">= 9", "-yyy"},
+    {"${attr.speed}", "version", "< 11", "yyy-"},
+    {"${attr.flags}", "version", "!= 1", "----"},
+    {"${attr.flags}", "set_contains", "b,b", "yy--"},
+    {"${attr.flags}", "set_contains_any", "x, c", "yy--"},
+    {"debian,alpine", "set_contains", "${attr.os}", "yy-y"},
+    {"${attr.flags}", "!=", "${attr.speed}", "yyy-"},
+    {"${attr.flags}", "=", "${attr.flags}", "yyy-"},
+    {"${attr.gpu}", "!=", "", "-yyy"},
+    {"${attr.os}", "!=", "Debian", "yyyy"},
+    {"${attr.os}", "<=", "debian", "yy-y"},
+    {"${attr.cores}", ">", "-3", "yyyy"},
+    {"${attr.speed}", "!=", "2.50", "yyyy"},
+    {"${attr.core}", "is_not_set", "", "yyyy"},
+    {"${meta.os}", "is_not_set", "", "yyyy"},
+    {"${node.unique.id}", "regexp", "^[-0-9a-f]{36}$", "yyyy"},
+    {"${node.datacenter}", "regexp", "^dc", "yyyy"},
 };
 
 struct DatacenterRow {
@@ -82,16 +104,20 @@ struct DatacenterRow {
 };
 
 constexpr DatacenterRow kDatacenterRows[] = {
-    {"*", "dc1 dc2"},   {"dc1", "dc1"}, {"dc2", "dc2"},
-    {"dc*", "dc1 dc2"}, {"*1", "dc1"},  {"d*c*1", "dc1"},
-    {"dc", ""},         {"*x*", ""},    {"dc1*1", ""}};
+    {"*", "dc1 dc2"}, {"dc1", "dc1"},   {"dc2", "dc2"}, {"dc*", "dc1 dc2"},
+    {"*1", "dc1"},    {"d*c*1", "dc1"}, {"dc", ""},     {"*x*", ""},
+    {"dc1*1", ""},    {"dc1*", "dc1"},  {"c*", ""},     {"*c", ""}};
 
 template <typename Owner>
-bool AllConditionsHold(const Owner& owner, const jobs::Host& host) {
-  return absl::c_all_of(owner.constraints(), [&](const jobs::Constraint& one) {
-    return absl::StartsWith(one.operand(), "distinct_") ||
-           ConditionHolds(one, host);
-  });
+const jobs::Constraint* BrokenConstraintOf(const Owner& owner,
+                                           const jobs::Host& host) {
+  for (const jobs::Constraint& one : owner.constraints()) {
+    if (absl::StartsWith(one.operand(), "distinct_")
+            ? NodeProperty(one.left(), host).empty()
+            : !ConditionHolds(one, host))
+      return &one;
+  }
+  return nullptr;
 }
 
 }  // namespace
@@ -137,18 +163,28 @@ bool ConditionHolds(const jobs::Constraint& condition, const jobs::Host& host) {
   return false;
 }
 
+bool IsInJobDatacenter(const jobs::Job& job, const jobs::Host& host) {
+  return absl::c_any_of(kDatacenterRows, [&](const DatacenterRow& row) {
+    return absl::c_linear_search(job.datacenters(), row.pattern) &&
+           absl::StrContains(row.matches, host.facts().datacenter());
+  });
+}
+
+const jobs::Constraint* BrokenConstraint(const jobs::Job& job,
+                                         const jobs::Group& group,
+                                         const jobs::Host& host) {
+  const jobs::Constraint* broken = BrokenConstraintOf(job, host);
+  if (broken == nullptr) broken = BrokenConstraintOf(group, host);
+  for (const jobs::Task& task : group.tasks()) {
+    if (broken == nullptr) broken = BrokenConstraintOf(task, host);
+  }
+  return broken;
+}
+
 bool MeetsConstraints(const jobs::Job& job, const jobs::Group& group,
                       const jobs::Host& host) {
-  return absl::c_any_of(
-             kDatacenterRows,
-             [&](const DatacenterRow& row) {
-               return absl::c_linear_search(job.datacenters(), row.pattern) &&
-                      absl::StrContains(row.matches, host.facts().datacenter());
-             }) &&
-         AllConditionsHold(job, host) && AllConditionsHold(group, host) &&
-         absl::c_all_of(group.tasks(), [&](const jobs::Task& task) {
-           return AllConditionsHold(task, host);
-         });
+  return IsInJobDatacenter(job, host) &&
+         BrokenConstraint(job, group, host) == nullptr;
 }
 
 bool AcceptsGroup(const jobs::Job& job, const jobs::Group& group,

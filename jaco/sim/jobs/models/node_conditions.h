@@ -25,6 +25,14 @@ void DrawDatacenters(jobs::Job& job, Prng& prng);
 // Requires a condition of a generated job.
 bool ConditionHolds(const jobs::Constraint& condition, const jobs::Host& host);
 
+bool IsInJobDatacenter(const jobs::Job& job, const jobs::Host& host);
+
+// Returns the first constraint that rules out the node whatever runs on it, or
+// null.
+const jobs::Constraint* BrokenConstraint(const jobs::Job& job,
+                                         const jobs::Group& group,
+                                         const jobs::Host& host);
+
 // Returns true if the node is in a datacenter of the job and meets all
 // constraints other than distinct_hosts and distinct_property.
 bool MeetsConstraints(const jobs::Job& job, const jobs::Group& group,

@@ -11,27 +11,78 @@
 namespace jaco::sim {
 namespace {
 
-// Returns the fields that the model predicts.
-jobs::Host ModelledPartOf(const jobs::Host& host) {
-  jobs::Host part;
-  part.set_down_index(host.down_index());
-  part.set_ineligible(host.ineligible());
-  part.set_status_unix_ms(host.status_unix_ms());
-  part.set_start_count(host.start_count());
-  part.mutable_last_drain()->set_status(host.last_drain().status());
-  if (host.has_drain()) *part.mutable_drain() = host.drain();
-  return part;
+void AddNodeEvent(const JobEntry& entry, const char* subsystem,
+                  const char* message, jobs::Host& host) {
+  constexpr int kEvents = 10;
+  if (host.events_size() == kEvents)
+    host.mutable_events()->DeleteSubrange(0, 1);
+  jobs::HostEvent& event = *host.add_events();
+  event.set_subsystem(subsystem);
+  event.set_message(message);
+  event.set_unix_ms(entry.unix_ms);
+  event.set_index(entry.index);
+}
+
+void SetNodeStatus(const JobEntry& entry, bool down, const char* message,
+                   jobs::Host& host) {
+  host.set_down_index(down ? entry.index : 0);
+  host.set_status_unix_ms(entry.unix_ms);
+  AddNodeEvent(entry, "Cluster", message, host);
+}
+
+void SetDrainStatus(const JobEntry& entry, const char* status,
+                    const char* message, jobs::Host& host) {
+  host.mutable_last_drain()->set_status(status);
+  host.mutable_last_drain()->set_update_unix_ms(entry.unix_ms);
+  if (entry.command.has_host_drain())
+    *host.mutable_last_drain()->mutable_meta() =
+        entry.command.host_drain().meta();
+  AddNodeEvent(entry, "Drain", message, host);
+}
+
+bool OffersDriver(const jobs::HostFacts& facts) {
+  return absl::c_any_of(facts.attributes(), [](const jobs::Pair& pair) {
+    return pair.value() == "1" && pair.key().starts_with("driver.");
+  });
+}
+
+void PredictNodeRegistration(const JobEntry& entry, jobs::Host& host) {
+  const jobs::HostRegister& request = entry.command.host_register();
+  if (host.id().empty()) {
+    host.set_id(request.host_id());
+    host.set_secret_hash(request.secret_hash());
+    host.set_create_index(entry.index);
+    SetNodeStatus(entry, !request.empty(), "Node registered", host);
+  } else if (OffersDriver(host.facts()) != OffersDriver(request.facts())) {
+    AddNodeEvent(
+        entry, "Driver",
+        OffersDriver(request.facts())
+            ? "Drivers are on again"
+            : "Drivers are off: by a setting, a full disk, or a removed server",
+        host);
+  }
+  if (host.down_index() != 0 && request.empty() &&
+      request.down_index() == host.down_index())
+    SetNodeStatus(entry, /*down=*/false, "Node reregistered by heartbeat",
+                  host);
+  *host.mutable_facts() = request.facts();
+  host.set_server_address(request.server_address());
+  host.set_start_count(request.start_count());
+  host.set_start_nonce(request.start_nonce());
 }
 
 void PredictDrainRequest(const JobEntry& entry, jobs::Host& host) {
   const jobs::HostDrain& request = entry.command.host_drain();
   if (!request.enable()) {
-    if (host.has_drain()) host.mutable_last_drain()->set_status("canceled");
+    if (host.has_drain())
+      SetDrainStatus(entry, "canceled", "Node drain disabled", host);
     if (request.mark_eligible()) host.set_ineligible(false);
     return host.clear_drain();
   }
   host.set_ineligible(true);
-  host.mutable_last_drain()->set_status("draining");
+  if (!host.has_drain())
+    host.mutable_last_drain()->set_start_unix_ms(entry.unix_ms);
+  SetDrainStatus(entry, "draining", "Node drain strategy set", host);
   jobs::Drain& drain = *host.mutable_drain();
   drain.set_index(entry.index);
   drain.set_start_unix_ms(entry.unix_ms);
@@ -44,35 +95,32 @@ jobs::Host PredictNode(const JobEntry& entry, const jobs::Host& after) {
   const jobs::Command& command = entry.command;
   const std::string& id = after.id();
   const jobs::Host* before = entry.before.FindHost(id);
-  jobs::Host host = ModelledPartOf(
-      before == nullptr ? jobs::Host::default_instance() : *before);
-  const auto set_down = [&](bool down) {
-    host.set_down_index(down ? entry.index : 0);
-    host.set_status_unix_ms(entry.unix_ms);
-  };
-  if (const jobs::HostRegister& request = command.host_register();
-      request.host_id() == id) {
-    host.set_start_count(request.start_count());
-    if (before == nullptr) set_down(!request.empty());
-    if (host.down_index() != 0 && request.empty() &&
-        request.down_index() == host.down_index())
-      set_down(false);
-  }
+  jobs::Host host = before == nullptr ? jobs::Host() : *before;
+  host.set_modify_index(after.modify_index());
+  if (command.host_register().host_id() == id)
+    PredictNodeRegistration(entry, host);
   if (host.down_index() == 0 &&
       absl::c_linear_search(command.expiries().silent_hosts(), id))
-    set_down(true);
-  if (command.host_eligibility().host_id() == id)
-    host.set_ineligible(!command.host_eligibility().eligible());
+    SetNodeStatus(entry, /*down=*/true, "Node heartbeat missed", host);
+  if (command.host_eligibility().host_id() == id &&
+      command.host_eligibility().eligible() == host.ineligible()) {
+    host.set_ineligible(!host.ineligible());
+    AddNodeEvent(entry, "Cluster",
+                 host.ineligible() ? "Node marked as ineligible for scheduling"
+                                   : "Node marked as eligible for scheduling",
+                 host);
+  }
   if (command.host_drain().host_id() == id) PredictDrainRequest(entry, host);
   if (!host.has_drain()) return host;
-  if (absl::c_linear_search(command.expiries().drains(), host.drain().index()))
-    host.mutable_drain()->set_forced(true);
-  // The timer model checks that the drain of an empty node completes.
-  if (!after.has_drain() &&
+  const bool expires =
+      absl::c_linear_search(command.expiries().drains(), host.drain().index());
+  if (expires) host.mutable_drain()->set_forced(true);
+  // The timer model checks that the drain of an empty node expires.
+  if ((expires || FinishedAnyOn(entry, id)) &&
       !HasUnfinishedAllocations(entry.after, after,
                                 host.drain().ignore_system_jobs())) {
     host.clear_drain();
-    host.mutable_last_drain()->set_status("complete");
+    SetDrainStatus(entry, "complete", "Node drain complete", host);
   }
   return host;
 }
@@ -82,13 +130,14 @@ jobs::Host PredictNode(const JobEntry& entry, const jobs::Host& after) {
 std::string CheckNodeChanges(const JobEntry& entry) {
   const jobs::Command& command = entry.command;
   for (const auto& [id, after] : entry.after.hosts()) {
-    if (after.modify_index() != entry.index &&
-        (command.has_reports() || command.has_plans()))
-      continue;
-    std::string error =
-        FieldDifferences(PredictNode(entry, after), ModelledPartOf(after));
-    if (command.host_register().host_id() == id)
-      error += FieldDifferences(command.host_register().facts(), after.facts());
+    const bool named = command.has_expiries() ||
+                       id == command.host_register().host_id() ||
+                       id == command.host_drain().host_id() ||
+                       id == command.host_eligibility().host_id();
+    std::string error;
+    if (named || after.modify_index() == entry.index ||
+        (after.has_drain() && FinishedAnyOn(entry, id)))
+      error = FieldDifferences(PredictNode(entry, after), after);
     if (command.host_purge().host_id() == id)
       error = "it was purged but still exists";
     if (!error.empty())

@@ -1,6 +1,6 @@
-// Reference models of nodes, allocations and deployments. Each predicts an
-// object's next state from its previous state and a successful command. The
-// functions return the first difference, or an empty string.
+// Reference models of jobs, nodes, allocations, deployments and evaluations.
+// Each predicts all fields of a row from its previous state and a successful
+// command. The functions return the first difference, or an empty string.
 
 #ifndef JACO_SIM_JOBS_MODELS_OBJECT_MODELS_H_
 #define JACO_SIM_JOBS_MODELS_OBJECT_MODELS_H_
@@ -16,6 +16,8 @@ namespace jaco::sim {
 std::string CheckNodeChanges(const JobEntry& entry);
 std::string CheckAllocationChanges(const JobEntry& entry);
 std::string CheckDeploymentChanges(const JobEntry& entry);
+std::string CheckEvaluationChanges(const JobEntry& entry);
+std::string CheckJobRecordChanges(const JobEntry& entry);
 
 // Returns true if an allocation that the deployment has marked healthy is no
 // longer healthy and has not been replaced.

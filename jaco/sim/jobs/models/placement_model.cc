@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -85,21 +86,31 @@ PlacementModel::Request PlacementModel::RequestOf(const GroupSlot& slot,
   return request;
 }
 
-bool PlacementModel::HasCapacity(const Request& request, const jobs::Host& host,
-                                 const std::set<std::string>& gone) const {
+std::set<std::string> PlacementModel::Shortages(
+    const jobs::Group& group, const jobs::Host& host,
+    const std::set<std::string>& gone) const {
+  std::set<std::string> shortages;
   ResourceSum sum;
-  sum.Add(request.group);
+  sum.Add(group);
   for (const Tenant& one : tenants_) {
     if (one.host != &host || gone.contains(one.id)) continue;
     sum.Add(*one.group);
-    for (const jobs::Port& port : request.group.ports()) {
-      if (absl::c_linear_search(one.ports, port.number())) return false;
+    for (const jobs::Port& port : group.ports()) {
+      if (absl::c_linear_search(one.ports, port.number()))
+        shortages.insert(absl::StrCat("network: reserved port collision ",
+                                      port.label(), "=", port.number()));
     }
   }
   const jobs::Resources& capacity = host.facts().capacity();
-  return sum.cpu_mhz <= capacity.cpu_mhz() &&
-         sum.memory_mb <= capacity.memory_mb() &&
-         sum.disk_mb <= capacity.disk_mb();
+  if (sum.cpu_mhz > capacity.cpu_mhz()) shortages.insert("cpu");
+  if (sum.memory_mb > capacity.memory_mb()) shortages.insert("memory");
+  if (sum.disk_mb > capacity.disk_mb()) shortages.insert("disk");
+  return shortages;
+}
+
+bool PlacementModel::HasCapacity(const Request& request, const jobs::Host& host,
+                                 const std::set<std::string>& gone) const {
+  return Shortages(request.group, host, gone).empty();
 }
 
 int PlacementModel::Count(const Request& request, const DistinctLimit& limit,
@@ -133,6 +144,22 @@ bool PlacementModel::Fits(const Request& request, const jobs::Host& host,
                         });
 }
 
+bool PlacementModel::FitsInstead(const Request& request,
+                                 const jobs::Host& host) const {
+  for (const DistinctLimit& limit :
+       DistinctLimitsOf(request.job, request.group)) {
+    const auto leaving = absl::c_count_if(tenants_, [&](const Tenant& one) {
+      return request.predecessors.contains(one.id) &&
+             NodeProperty(limit.attribute, *one.host) ==
+                 NodeProperty(limit.attribute, host);
+    });
+    if (Count(request, limit, host, /*at_most=*/true) - leaving >= limit.limit)
+      return false;
+  }
+  return AcceptsGroup(request.job, request.group, host) &&
+         HasCapacity(request, host, request.predecessors);
+}
+
 std::set<std::string> PlacementModel::Evictable(const Request& request,
                                                 const GroupSlot& slot,
                                                 int priority_max) const {
@@ -156,7 +183,7 @@ const jobs::Host* PlacementModel::FindNode(const GroupSlot& slot,
       request, slot, static_cast<int>(request.job.priority()) - kPreemptionGap);
   for (const auto& [id, host] : tables_.hosts()) {
     if (slot.only != nullptr && slot.only != &host) continue;
-    if (Fits(request, host, request.predecessors) ||
+    if (FitsInstead(request, host) ||
         (!evictable.empty() && Fits(request, host, evictable)))
       return &host;
   }
@@ -175,6 +202,7 @@ int64_t PlacementModel::SpreadScore(const Request& request,
   sharing.erase("");
   int64_t percent = 100;
   for (const jobs::SpreadTarget& target : spread.targets()) {
+    if (target.value() == "*") continue;
     sharing.erase(target.value());
     percent -= target.percent();
     if (target.value() != NodeProperty(spread.attribute(), host)) continue;
@@ -183,12 +211,12 @@ int64_t PlacementModel::SpreadScore(const Request& request,
     break;
   }
   if (percent == 0 || NodeProperty(spread.attribute(), host).empty())
-    return -kFullScore * kFullScore;
+    return -20 * kFullScore * kFullScore;
   const int64_t taken =
       Count(request, {spread.attribute()}, host, /*at_most=*/false) + 1;
   const int64_t share = percent * std::max<int64_t>(request.group.count(), 1);
   return kFullScore - kFullScore * 100 * taken / share *
-                          static_cast<int64_t>(sharing.size());
+                          std::max<int64_t>(std::ssize(sharing), 1);
 }
 
 int64_t PlacementModel::Score(const Request& request,
@@ -217,21 +245,28 @@ int64_t PlacementModel::Score(const Request& request,
          spread / std::max<int64_t>(spread_weights, 1);
 }
 
+int64_t PlacementModel::LoadOn(const jobs::Host& host,
+                               const jobs::Group& added) const {
+  ResourceSum sum;
+  sum.Add(added);
+  for (const Tenant& one : tenants_) {
+    if (one.host == &host) sum.Add(*one.group);
+  }
+  const jobs::Resources& capacity = host.facts().capacity();
+  return static_cast<int64_t>(
+      std::max(sum.cpu_mhz * kFullScore / capacity.cpu_mhz(),
+               sum.memory_mb * kFullScore / capacity.memory_mb()));
+}
+
 PlacementModel::Rank PlacementModel::RankOn(const Request& request,
                                             const jobs::Host& host) const {
-  ResourceSum sum;
   int siblings = 0;
   for (const Tenant& one : tenants_) {
-    if (one.host != &host) continue;
-    sum.Add(*one.group);
-    if (one.live && one.job->id() == request.job.id() &&
+    if (one.host == &host && one.live && one.job->id() == request.job.id() &&
         one.group->name() == request.group.name())
       ++siblings;
   }
-  const jobs::Resources& capacity = host.facts().capacity();
-  const auto load = static_cast<int64_t>(
-      std::max(sum.cpu_mhz * kFullScore / capacity.cpu_mhz(),
-               sum.memory_mb * kFullScore / capacity.memory_mb()));
+  const int64_t load = LoadOn(host, jobs::Group::default_instance());
   if (tables_.config().binpack()) return {Score(request, host), 0, load};
   return {Score(request, host), -siblings, -load};
 }
@@ -256,7 +291,13 @@ std::string PlacementModel::Check(const GroupSlot& slot,
   for (int i = 0; i < placement.ports_size(); ++i) {
     const uint32_t wanted = request.group.ports(i).number();
     const uint32_t port = placement.ports(i);
-    if (wanted == 0 ? port < 20'000 || port > 32'000 : port != wanted)
+    const bool taken = absl::c_count(placement.ports(), port) > 1 ||
+                       absl::c_any_of(tenants_, [&](const Tenant& one) {
+                         return one.host == &host && !gone.contains(one.id) &&
+                                absl::c_linear_search(one.ports, port);
+                       });
+    if (taken ||
+        (wanted == 0 ? port < 20'000 || port > 32'000 : port != wanted))
       return absl::StrCat("with the port ", port);
   }
   const std::string error = CheckVictims(request, slot, placement);
@@ -276,15 +317,22 @@ std::string PlacementModel::CheckVictims(
              .contains(one.id)) {
       return absl::StrCat("and evicts ", one.id, ", which it must not preempt");
     }
+    const std::set<std::string> lower =
+        Evictable(request, slot, static_cast<int>(one.job->priority()) - 1);
+    for (const auto& [id, other] : tables_.hosts()) {
+      if (slot.only == nullptr && !unranked_.contains(&request.group) &&
+          Fits(request, other, lower))
+        return absl::StrCat("and evicts ", one.id,
+                            ", although lower priorities suffice on ",
+                            other.facts().name());
+    }
     std::set<std::string> others(placement.victims().begin(),
                                  placement.victims().end());
     others.erase(one.id);
     if (slot.only != nullptr)
       others.insert(request.predecessors.begin(), request.predecessors.end());
     if (HasCapacity(request, host, others) ||
-        HasCapacity(request, host,
-                    Evictable(request, slot,
-                              static_cast<int>(one.job->priority()) - 1))) {
+        HasCapacity(request, host, lower)) {
       return absl::StrCat(
           "and evicts ", one.id,
           ", although fewer victims or lower priorities suffice");
@@ -293,16 +341,53 @@ std::string PlacementModel::CheckVictims(
   return "";
 }
 
+std::string PlacementModel::CheckMove(const Request& request,
+                                      const jobs::Host& from,
+                                      const jobs::Host& to) const {
+  bool avoids_nodes = false;
+  for (const jobs::Allocation* one : tables_.AllocationsOf(request.job.id())) {
+    if (!ShouldRun(*one) || one->canary() ||
+        one->group() != request.group.name() ||
+        one->slot() >= request.group.count() ||
+        &tables_.GroupOf(*one) != &request.group)
+      continue;
+    for (const jobs::Reschedule& event : one->reschedules()) {
+      if (event.previous_host_id() == to.id())
+        return "where this version has failed";
+      avoids_nodes = true;
+    }
+  }
+  // Avoided nodes get no share of a spread.
+  if (avoids_nodes &&
+      request.job.spreads_size() + request.group.spreads_size() > 0)
+    return "";
+  const int64_t gain = Score(request, to) - Score(request, from);
+  // The counts leave out the allocation that moves.
+  const int surplus = Count(request, {}, from, /*at_most=*/false) -
+                      Count(request, {}, to, /*at_most=*/false);
+  const bool balances =
+      surplus > 0 ||
+      (surplus == 0 && LoadOn(to, request.group) + kFullScore / 10 <=
+                           LoadOn(from, jobs::Group::default_instance()));
+  return gain > 0 || (gain == 0 && balances && !tables_.config().binpack())
+             ? ""
+             : "which is no better than its node";
+}
+
 std::string PlacementModel::CheckRank(const Request& request,
                                       const GroupSlot& slot,
                                       const jobs::Placement& placement) const {
-  if (slot.only != nullptr || placement.cause() == jobs::CAUSE_REBALANCE)
-    return "";
+  if (slot.only != nullptr) return "";
   const jobs::Host& chosen = *tables_.FindHost(placement.host_id());
   const jobs::Allocation* previous = slot.newest();
   const jobs::Host* old =
       previous == nullptr ? nullptr : tables_.FindHost(previous->host_id());
   if (slot.cause == jobs::CAUSE_UPDATE && old == &chosen) return "";
+  if (old != nullptr && placement.cause() == jobs::CAUSE_REBALANCE)
+    return CheckMove(request, *old, chosen);
+  if (old != nullptr && slot.cause == jobs::CAUSE_UPDATE &&
+      FitsInstead(request, *old))
+    return "although the update fits on its node";
   const bool avoids_old =
       slot.cause == jobs::CAUSE_RESCHEDULE ||
       (previous != nullptr && previous->stop() == jobs::STOP_REASON_REBALANCED);

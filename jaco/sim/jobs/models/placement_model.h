@@ -38,6 +38,12 @@ class PlacementModel {
   bool IsCrowded(const jobs::Job& job, const jobs::Group& group,
                  const jobs::Host& host) const;
 
+  // Returns the resources and ports that `host` lacks for the group if the
+  // allocations in `gone` leave.
+  std::set<std::string> Shortages(const jobs::Group& group,
+                                  const jobs::Host& host,
+                                  const std::set<std::string>& gone) const;
+
  private:
   // An unfinished or planned allocation.
   struct Tenant {
@@ -68,6 +74,11 @@ class PlacementModel {
             const jobs::Host& host, bool at_most) const;
   bool Fits(const Request& request, const jobs::Host& host,
             const std::set<std::string>& gone) const;
+  // Like Fits, where the allocation takes the place of its predecessors.
+  bool FitsInstead(const Request& request, const jobs::Host& host) const;
+  int64_t LoadOn(const jobs::Host& host, const jobs::Group& added) const;
+  std::string CheckMove(const Request& request, const jobs::Host& from,
+                        const jobs::Host& to) const;
   std::set<std::string> Evictable(const Request& request, const GroupSlot& slot,
                                   int priority_max) const;
   int64_t SpreadScore(const Request& request, const jobs::Spread& spread,

@@ -1,8 +1,11 @@
 #include "jaco/sim/jobs/models/plan_model.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <map>
+#include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -13,9 +16,11 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
+#include "jaco/sim/jobs/deployment_rules.h"
 #include "jaco/sim/jobs/models/job_entry.h"
 #include "jaco/sim/jobs/models/node_conditions.h"
 #include "jaco/sim/jobs/models/slot_model.h"
+#include "jaco/sim/jobs/models/unplaced_model.h"
 
 namespace jaco::sim {
 namespace {
@@ -150,6 +155,16 @@ class PlanChecker {
     return slot.newest()->finish_unix_ms() + slot.delay.milliseconds();
   }
 
+  // Requires the leader's time. A failure that lies far in the future was
+  // stamped by a wrong clock, and is not waited for.
+  bool IsDue(const GroupSlot& slot) const {
+    constexpr int64_t kSkewMs = 5'000;
+    return DueMs(slot) <=
+               std::max(*unix_ms_, evaluation_->wait_until_unix_ms()) ||
+           slot.newest()->finish_unix_ms() >
+               *unix_ms_ + slot.delay.milliseconds() + kSkewMs;
+  }
+
   void CheckPlacement(const GroupSlot& slot, const jobs::Placement& placement) {
     const bool moves = slot.need == GroupSlot::kKeep &&
                        placement.cause() == jobs::CAUSE_REBALANCE;
@@ -165,8 +180,7 @@ class PlanChecker {
            slot.delay.milliseconds(), " ms, not ",
            Nanoseconds(placement.delay_ns()).milliseconds());
     }
-    if (slot.cause == jobs::CAUSE_RESCHEDULE && unix_ms_.has_value() &&
-        DueMs(slot) > std::max(*unix_ms_, evaluation_->wait_until_unix_ms())) {
+    if (slot.cause == jobs::CAUSE_RESCHEDULE && !IsDue(slot)) {
       Fail(Label(slot), " is rescheduled ", DueMs(slot) - *unix_ms_,
            " ms early");
     }
@@ -232,11 +246,12 @@ class PlanChecker {
       has_unhealthy |= active_ != nullptr &&
                        slot.newest()->verdict() == jobs::VERDICT_UNHEALTHY;
     }
-    uint32_t unplaced = 0;
+    std::vector<const GroupSlot*> unplaced;
     for (const GroupSlot& slot : slots_) {
       const bool filled = filled_.contains(&slot);
       if (slot.need == GroupSlot::kKeep && filled &&
-          (unavailable > 0 || active_ != nullptr))
+          (unavailable > 0 || active_ != nullptr ||
+           HeldBack(tables_, *version_, group_->name()) != nullptr))
         Fail(Label(slot),
              " is rebalanced while its group is unhealthy or being deployed");
       if (slot.need != GroupSlot::kPlace) continue;
@@ -255,7 +270,7 @@ class PlanChecker {
         }
         if (filled) ++unavailable;
       }
-      if (!filled && IsBlocked(slot)) ++unplaced;
+      if (!filled && IsBlocked(slot)) unplaced.push_back(&slot);
     }
     CheckUnplaced(unplaced);
   }
@@ -265,8 +280,13 @@ class PlanChecker {
   bool IsBlocked(const GroupSlot& slot) {
     if (plan_.more()) return false;
     const int64_t until_ms = plan_.wait_until_unix_ms();
-    if (slot.cause == jobs::CAUSE_RESCHEDULE && until_ms != 0 &&
-        until_ms <= DueMs(slot)) {
+    const bool covered =
+        !slot.history.empty() && until_ms != 0 && until_ms <= DueMs(slot);
+    if (slot.cause == jobs::CAUSE_RESCHEDULE &&
+        (unix_ms_.has_value() ? !IsDue(slot) : covered)) {
+      if (!covered)
+        Fail(Label(slot),
+             " gets no evaluation at the end of its reschedule delay");
       waits_ |= until_ms == DueMs(slot);
       return false;
     }
@@ -277,21 +297,32 @@ class PlanChecker {
     return true;
   }
 
-  void CheckUnplaced(uint32_t expected) {
+  void CheckUnplaced(const std::vector<const GroupSlot*>& blocked) {
     if (plan_.more() || !unix_ms_.has_value()) return;
-    uint32_t actual = 0;
+    jobs::Unplaced actual;
     for (const jobs::Unplaced& one : plan_.unplaced()) {
-      if (one.group() == group_->name()) actual += one.count();
+      if (one.group() == group_->name()) actual = one;
     }
-    // A system job reports one failure if no node is suitable.
-    const bool has_no_node =
-        jobs::IsOnEveryHost(version_->job().type()) &&
-        absl::c_none_of(tables_.hosts(), [&](const auto& host) {
-          return AcceptsGroup(version_->job(), *group_, host.second);
-        });
-    if (actual != expected && !has_no_node)
-      Fail(plan_.job_id(), " reports ", actual, " unplaced allocations of ",
-           group_->name(), " but has ", expected);
+    const size_t expected =
+        blocked.size() +
+        (RunsNowhere(tables_, version_->job(), *group_, slots_) ? 1 : 0);
+    if (actual.count() != expected)
+      return Fail(plan_.job_id(), " reports ", actual.count(),
+                  " unplaced allocations of ", group_->name(), " but has ",
+                  expected);
+    if (expected == 0) return;
+    // The reasons describe only one version.
+    const GroupSlot* last = nullptr;
+    for (const GroupSlot* slot : blocked) {
+      if (last != nullptr && last->version != slot->version) return;
+      last = slot;
+    }
+    const std::string error = CheckUnplacedReasons(
+        tables_, nodes_, (last == nullptr ? version_ : last->version)->job(),
+        actual);
+    if (!error.empty())
+      Fail(plan_.job_id(), " gives the wrong reasons for not placing ",
+           group_->name(), ": ", error);
   }
 
   const jobs::JobTables& tables_;
@@ -312,10 +343,38 @@ class PlanChecker {
   std::set<const GroupSlot*> filled_;
 };
 
+// Checks that no pending evaluation overtakes one with a higher priority, or an
+// older one with the same priority.
+std::string CheckPlanOrder(const jobs::JobTables& tables,
+                           const jobs::Plans& plans) {
+  const auto is_due = [](const jobs::Evaluation& one) {
+    return one.status() == jobs::EVALUATION_STATUS_PENDING &&
+           one.wait_until_unix_ms() == 0;
+  };
+  std::set<absl::string_view> planned;
+  for (const jobs::Plan& plan : plans.plans()) {
+    const jobs::Evaluation* own = tables.FindEvaluation(plan.evaluation_id());
+    if (own == nullptr) continue;
+    for (const auto& [id, other] : tables.evaluations()) {
+      if (is_due(*own) && is_due(other) && !planned.contains(other.job_id()) &&
+          std::pair(other.priority(), own->create_index()) >
+              std::pair(own->priority(), other.create_index()))
+        return absl::StrCat(plan.job_id(),
+                            " is scheduled before the more urgent evaluation ",
+                            id, " of ", other.job_id());
+    }
+    if (!planned.insert(plan.job_id()).second)
+      return plan.job_id() + " has two plans in one batch";
+  }
+  return "";
+}
+
 }  // namespace
 
 std::string CheckPlans(const jobs::JobTables& tables, const jobs::Plans& plans,
-                       std::optional<int64_t> unix_ms) {
+                       int64_t unix_ms) {
+  if (std::string error = CheckPlanOrder(tables, plans); !error.empty())
+    return error;
   PlacementModel nodes(tables);
   for (const jobs::Plan& plan : plans.plans()) {
     if (tables.FindEvaluation(plan.evaluation_id()) == nullptr) continue;

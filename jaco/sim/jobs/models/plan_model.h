@@ -4,7 +4,6 @@
 #define JACO_SIM_JOBS_MODELS_PLAN_MODEL_H_
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "jaco/jobs/state/job_tables.h"
@@ -14,9 +13,9 @@ namespace jaco::sim {
 
 // Returns the first action that the plans lack or must not have, or an empty
 // string. The plans must have been computed from exactly `tables`. `unix_ms` is
-// the leader's time, if clocks are right.
+// the leader's time at that moment.
 std::string CheckPlans(const jobs::JobTables& tables, const jobs::Plans& plans,
-                       std::optional<int64_t> unix_ms);
+                       int64_t unix_ms);
 
 // Returns something that the scheduler could do for the job now, although no
 // evaluation of the job is due. Otherwise returns an empty string.

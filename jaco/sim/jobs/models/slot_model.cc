@@ -108,9 +108,7 @@ class SlotPredictor {
   }
 
   bool IsWanted(const GroupSlot& slot) const {
-    for (const jobs::Allocation* one : slot.history) {
-      if (one->succeeded() && IsCurrent(one)) return false;
-    }
+    if (slot.done) return false;
     if (jobs::IsOnEveryHost(job_.type())) return slot.only != nullptr;
     return slot.index < (slot.canary ? canaries_ : group_.count());
   }
@@ -120,6 +118,8 @@ class SlotPredictor {
   }
 
   void Decide(GroupSlot& slot) const {
+    for (const jobs::Allocation* one : slot.history)
+      slot.done |= one->succeeded() && IsCurrent(one);
     const jobs::Allocation* newest = slot.newest();
     const bool falls_back =
         fallback_ != nullptr && !slot.canary && !IsCurrent(newest);

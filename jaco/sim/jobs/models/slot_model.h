@@ -34,6 +34,7 @@ struct GroupSlot {
 
   jobs::StopReason stop = jobs::STOP_REASON_NONE;
   Need need = kNothing;
+  bool done = false;  // True if the current version has succeeded here.
   // The remaining fields describe the new allocation of kPlace.
   jobs::Cause cause = jobs::CAUSE_MISSING;
   const jobs::JobVersion* version = nullptr;
