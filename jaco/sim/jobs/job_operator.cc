@@ -94,7 +94,8 @@ bool DrawAboutJob(const std::string& what, const jobs::JobVersion& current,
     scale.set_group("g1");
     scale.set_count(static_cast<uint32_t>(
         prng.Below(jobs::IsParent(current.job()) ? 3 : 6)));
-  } else if (what == "job-dispatch" && current.job().has_periodic()) {
+  } else if (what == "job-dispatch" && current.job().has_periodic() &&
+             (!current.job().has_parameterized() || prng.Chance(1, 6))) {
     command.mutable_job_force()->set_job_id(id);
   } else if (what == "job-dispatch") {
     command.mutable_job_dispatch()->set_job_id(id);

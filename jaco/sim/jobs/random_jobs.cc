@@ -201,12 +201,12 @@ jobs::Group DrawGroup(int number, const jobs::Job& job, bool with_keys,
 
 void DrawKind(jobs::Job& job, Prng& prng) {
   const std::string& id = job.id();
-  job.set_type(absl::StartsWith(id, "web") ? jobs::JOB_TYPE_SERVICE
-               : id == "system"            ? jobs::JOB_TYPE_SYSTEM
-               : id == "sysbatch"          ? jobs::JOB_TYPE_SYSBATCH
-                                           : jobs::JOB_TYPE_BATCH);
-  if (id == "param") job.mutable_parameterized();
-  if (id != "cron") return;
+  job.set_type(absl::StartsWith(id, "web")   ? jobs::JOB_TYPE_SERVICE
+               : id == "system"              ? jobs::JOB_TYPE_SYSTEM
+               : absl::StartsWith(id, "sys") ? jobs::JOB_TYPE_SYSBATCH
+                                             : jobs::JOB_TYPE_BATCH);
+  if (absl::StrContains(id, "param")) job.mutable_parameterized();
+  if (!absl::StrContains(id, "cron")) return;
   jobs::Periodic& periodic = *job.mutable_periodic();
   periodic.add_crons(absl::StrCat("*/", prng.Between(2, 6), " * * * * * *"));
   periodic.set_prohibit_overlap(prng.Chance(2, 3));

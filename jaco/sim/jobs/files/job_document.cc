@@ -88,7 +88,9 @@ JobSettings RollingKeys(const jobs::Rolling& policy, bool deploys) {
 
 JobSettings MigrateKeys(const jobs::Group& group) {
   JobSettings keys = RollingKeys(group.migrate(), /*deploys=*/false);
-  keys.push_back(BoolKey("rebalance", group.rebalance()));
+  keys.push_back(BoolKey(
+      "rebalance", group.rebalance() &&
+                       jobs::FindValue(group.meta(), "rebalance") == nullptr));
   return keys;
 }
 
@@ -113,11 +115,25 @@ class JobDocumentBuilder {
     AddUnless(job_.datacenters_size() == 1 && job_.datacenters(0) == "*",
               ListKey("datacenters", job_.datacenters()));
     AddUnless(true, TextKey("region", "global"));
+    AddUnless(true, TextKey("node_pool", "all"));
     AddUnless(true, BoolKey("all_at_once", false));
     AddCommon(job_);
     AddSpreads(job_);
     AddParent();
-    const jobs::Group& first = job_.groups(0);
+    if (!IsImplied(job_.groups(0))) AddOuterPolicies(job_.groups(0));
+    for (const jobs::Group& group : job_.groups()) AddGroup(group);
+    return std::move(open_.back());
+  }
+
+ private:
+  bool IsService() const { return job_.type() == jobs::JOB_TYPE_SERVICE; }
+
+  // Returns true for the group of a task that stands directly in the job.
+  static bool IsImplied(const jobs::Group& group) {
+    return group.name() == group.tasks(0).name();
+  }
+
+  void AddOuterPolicies(const jobs::Group& first) {
     restart_ = AddOuter("restart/RestartPolicy",
                         RestartKeys(first.tasks(0).restart()));
     if (!jobs::IsOnEveryHost(job_.type()))
@@ -125,12 +141,7 @@ class JobDocumentBuilder {
     if (first.has_update())
       update_ = AddOuter("update", RollingKeys(first.update(), IsService()));
     if (first.has_migrate()) migrate_ = AddOuter("migrate", MigrateKeys(first));
-    for (const jobs::Group& group : job_.groups()) AddGroup(group);
-    return std::move(open_.back());
   }
-
- private:
-  bool IsService() const { return job_.type() == jobs::JOB_TYPE_SERVICE; }
 
   void Add(JobSetting setting) {
     open_.back().children.push_back(std::move(setting));
@@ -173,6 +184,9 @@ class JobDocumentBuilder {
       if (key.kind != JobSetting::kText && prng_.Chance(1, 2))
         key.number =
             key.kind == JobSetting::kBool ? 1 - key.number : key.number / 2 + 1;
+      if (key.key == "mode") key.text = DrawWord({"fail", "delay"}, prng_);
+      if (key.key == "delay_function") key.text = "fibonacci";
+      if (key.key == "health_check") key.text = "task_states";
       Add(key);
     }
     JobSettings written = open_.back().children;
@@ -209,7 +223,7 @@ class JobDocumentBuilder {
     }
     Add(TextKey("attribute/LTarget", condition.left()));
     if (shorthand && (operand == "regexp" || operand == "version" ||
-                      operand == "semver" || operand == "set_contains"))
+                      operand == "semver" || operand.starts_with("set_")))
       return Add(TextKey(operand, condition.right()));
     if (operand == "=") operand = DrawWord({"=", "==", "is"}, prng_);
     if (operand == "!=") operand = DrawWord({"!=", "not"}, prng_);
@@ -309,6 +323,7 @@ class JobDocumentBuilder {
   }
 
   void AddGroup(const jobs::Group& group) {
+    if (IsImplied(group)) return AddTask(group, group.tasks(0));
     OpenRepeated("group/TaskGroups", group.name());
     Optional(NumberKey("count", group.count()), 1);
     Optional(TimeKey("shutdown_delay", group.shutdown_delay_ns()));

@@ -103,6 +103,10 @@ void ChangePorts(const FeatureTarget& in) {
       port.set_number(in.group.ports_size() == 1 ? in.Number(8080, 8081)
                                                  : 65'535);
   }
+  // So many random ports are likely to collide.
+  if (!in.prng.Chance(1, 16)) return;
+  for (int i = 10; i < 50; ++i)
+    in.group.add_ports()->set_label(absl::StrCat("p", i));
 }
 
 void ChangeStopping(const FeatureTarget& in) {
@@ -154,9 +158,10 @@ void ChangeDistinct(const FeatureTarget& in) {
   if (jobs::IsOnEveryHost(in.job.type())) return;
   auto& constraints = in.Coin() ? *in.job.mutable_constraints()
                                 : *in.group.mutable_constraints();
-  constraints.Clear();
+  if (constraints.size() > 1 || in.Coin()) constraints.Clear();
   jobs::Constraint& constraint = *constraints.Add();
-  constraint.set_left(in.Word({"", "", "${meta.rack}", "${node.datacenter}"}));
+  constraint.set_left(
+      in.Word({"", "", "${meta.rack}", "${node.datacenter}", "${attr.speed}"}));
   constraint.set_operand(constraint.left().empty() ? "distinct_hosts"
                                                    : "distinct_property");
   constraint.set_right(constraint.left().empty() ? "true" : in.Word({"", "2"}));
@@ -177,7 +182,7 @@ void ChangeSpread(const FeatureTarget& in) {
   if (jobs::IsOnEveryHost(in.job.type())) return;
   auto& spreads =
       in.Coin() ? *in.job.mutable_spreads() : *in.group.mutable_spreads();
-  spreads.Clear();
+  if (spreads.size() > 1 || in.prng.Chance(3, 4)) spreads.Clear();
   jobs::Spread& spread = *spreads.Add();
   constexpr const char* kAttributesAndValues[][3] = {
       {"${meta.rack}", "1", "7"},
@@ -196,6 +201,10 @@ void ChangeSpread(const FeatureTarget& in) {
     target.set_percent(10 * in.Number(0, left / 10));
     left -= target.percent();
   }
+  if (!in.prng.Chance(1, 5)) return;
+  jobs::SpreadTarget& others = *spread.add_targets();
+  others.set_value("*");
+  others.set_percent(left);
 }
 
 void ChangePriority(const FeatureTarget& in) {
@@ -228,9 +237,17 @@ void ChangeTasks(const FeatureTarget& in) {
 }
 
 void ChangeGroups(const FeatureTarget& in) {
-  if (in.job.groups_size() > 1) return in.job.mutable_groups()->RemoveLast();
-  jobs::Group& second = *in.job.add_groups() = in.group;
-  second.set_name("g2");
+  auto& groups = *in.job.mutable_groups();
+  if (groups.size() > 1 && in.prng.Chance(1, 3))
+    return groups.SwapElements(0, 1);
+  if (groups.size() > 2 || (groups.size() == 2 && in.prng.Chance(2, 3)))
+    return groups.DeleteSubrange(in.Coin() ? 0 : 1, 1);
+  std::string name;
+  for (const char* unused : {"g10", "g2", "g1"}) {
+    if (jobs::FindGroup(in.job, unused) == nullptr) name = unused;
+  }
+  jobs::Group& second = *groups.Add() = in.group;
+  second.set_name(name);
   second.set_count(std::min(second.count(), 2U));
 }
 
@@ -312,8 +329,17 @@ void ChangeTemplate(const FeatureTarget& in) {
 }
 
 void ChangeParent(const FeatureTarget& in) {
-  if (in.job.has_periodic())
-    in.job.mutable_periodic()->set_disabled(in.prng.Chance(1, 4));
+  if (in.job.has_periodic()) {
+    jobs::Periodic& periodic = *in.job.mutable_periodic();
+    periodic.set_disabled(in.prng.Chance(1, 5));
+    if (in.prng.Chance(1, 4)) periodic.set_prohibit_overlap(in.Coin());
+    if (in.Coin())
+      periodic.set_crons(0,
+                         absl::StrCat("*/", in.Number(2, 6), " * * * * * *"));
+    // The times of a second expression are also those of the first.
+    if (periodic.crons_size() == 1 && in.prng.Chance(1, 4))
+      periodic.add_crons("* * * * *");
+  }
   if (!in.job.has_parameterized()) return;
   jobs::Parameterized& rules = *in.job.mutable_parameterized();
   rules.Clear();
@@ -361,6 +387,19 @@ void ApplyJobTheme(JobTheme theme, const FeatureTarget& in) {
     for (uint32_t left = in.Number(0, 3); left > 1; --left) ChangeAffinity(in);
     if (in.prng.Chance(1, 5)) ChangeDistinct(in);
   }
+  if (theme == JobTheme::kPreemption) {
+    ChangePriority(in);
+    in.task.set_cpu_mhz(100 * in.Number(1, 6));
+    in.task.set_memory_mb(100 * in.Number(2, 6));
+    if (in.prng.Chance(1, 3)) ChangePorts(in);
+  }
+  if (theme == JobTheme::kFailures) {
+    if (in.prng.Chance(2, 3)) ChangeReschedule(in);
+    in.group.set_count(std::min(in.group.count(), 2U));
+    in.task.set_args(0, in.Word({"crashes", "crashes", "missing"}));
+    in.task.mutable_restart()->Clear();
+  }
+  if (theme == JobTheme::kDrains) ChangeHealthPolicy(in);
   if (theme != JobTheme::kRollouts) return;
   in.group.set_count(in.Number(1, 3));
   jobs::Rolling& update = *in.group.mutable_update();
@@ -464,36 +503,6 @@ void VaryFileJob(jobs::Job& job, bool with_keys, uint64_t favorites,
   prng.Chance(2, 5) ? Vary(job, prng)
                     : AddJobFeature(job, with_keys, favorites, prng);
   NormalizeJob(job);
-}
-
-jobs::Job DrawDraftJob(Prng& prng) {
-  const std::string kind =
-      DrawWord({"web2", "web2", "batch3", "system", "sysbatch"}, prng);
-  const uint64_t favorites = prng.Next();
-  jobs::Job job = DrawFileJob(kind, /*with_keys=*/true, favorites, prng);
-  // Drafts of different types sometimes share an ID, which must be refused.
-  job.set_id(prng.Chance(1, 4) ? "draft" : "draft-" + kind);
-  const jobs::Group defaults = DefaultGroupOf(job.type());
-  for (jobs::Group& group : *job.mutable_groups()) {
-    group.set_count(0);
-    *group.mutable_reschedule() = defaults.reschedule();
-    if (group.has_update()) *group.mutable_update() = defaults.update();
-    if (group.has_migrate()) *group.mutable_migrate() = defaults.migrate();
-    for (jobs::Task& task : *group.mutable_tasks()) {
-      *task.mutable_restart() = defaults.restart();
-      task.set_kill_timeout_ns(Seconds(5).nanoseconds());
-      for (jobs::Template& one : *task.mutable_templates())
-        one.set_splay_ns(Seconds(5).nanoseconds());
-    }
-    for (jobs::Service& service : *group.mutable_services()) {
-      for (jobs::Check& check : *service.mutable_checks()) {
-        check.set_interval_ns(Seconds(10).nanoseconds());
-        check.set_timeout_ns(Seconds(2).nanoseconds());
-        if (prng.Chance(1, 3)) check.set_restart_grace_ns(0);
-      }
-    }
-  }
-  return job;
 }
 
 }  // namespace jaco::sim

@@ -273,7 +273,8 @@ void AppendYaml(const boost::json::value& value, const std::string& indent,
       const std::string inner = merges ? indent + "  " : indent;
       if (std::exchange(merges, false))
         absl::StrAppend(&text, "\n", indent, "<<:");
-      absl::StrAppend(&text, "\n", inner, member.key_c_str(), ":");
+      absl::StrAppend(&text, "\n", inner,
+                      member.key() == "*" ? "'*'" : member.key_c_str(), ":");
       AppendYaml(member.value(), inner + "  ", prng, text);
     }
   } else if (value.is_array() && !value.get_array().empty()) {

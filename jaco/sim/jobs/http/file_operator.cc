@@ -24,8 +24,9 @@ uint64_t DrawExpectedValue(uint64_t right, Prng& prng) {
   return DrawFrom(choices, prng);
 }
 
-void DrawDispatchArguments(const jobs::Parameterized& rules,
-                           jobs::JobDispatch& dispatch, Prng& prng) {
+void DrawDispatchArguments(const jobs::Job& job, jobs::JobDispatch& dispatch,
+                           Prng& prng) {
+  const jobs::Parameterized& rules = job.parameterized();
   if (prng.Chance(rules.payload() == jobs::PAYLOAD_RULE_FORBIDDEN ? 1 : 5, 6))
     dispatch.set_payload(std::string("\0\xff\xfe{}", prng.Between(1, 5)));
   if (prng.Chance(rules.meta_required().empty() ? 1 : 7, 8))
@@ -34,13 +35,17 @@ void DrawDispatchArguments(const jobs::Parameterized& rules,
   if (prng.Chance(1, 2))
     jobs::SetValue("tier", "gold", dispatch.mutable_meta());
   dispatch.set_id_prefix(DrawWord({"", "nightly"}, prng));
-  dispatch.set_idempotency_token(DrawWord({"", "once", "twice"}, prng));
+  // Tokens limit the number of children that keep launching jobs.
+  dispatch.set_idempotency_token(
+      DrawWord({job.has_periodic() ? "once" : "", "once", "once-more"}, prng));
 }
 
 void DrawDeploymentArguments(const jobs::JobTables& tables,
                              jobs::DeploymentChange& change, Prng& prng) {
-  if (change.has_promote() && prng.Chance(1, 2))
+  while (change.has_promote() && prng.Chance(2, 5))
     change.mutable_promote()->add_groups(DrawWord({"g1", "g1", "g2"}, prng));
+  if (change.has_verdicts() && prng.Chance(1, 3))
+    change.mutable_verdicts()->add_unhealthy(change.verdicts().healthy(0));
   if (change.change_case() != jobs::DeploymentChange::CHANGE_NOT_SET) return;
   const auto all =
       tables.AllocationsOf(tables.FindDeployment(change.id())->job_id());
@@ -60,10 +65,18 @@ FileOperator::FileOperator(World& world, JobModels& models, JobOperator& basic,
       client_(world, models),
       mix_(MakeStream(world.seed(), Stream::kJobs, kJobMixStream).Next()) {
   Prng prng(~mix_);
-  if (prng.Chance(2, 5)) return;
+  if (prng.Chance(1, 3)) return;
+  const int nodes = world.options().hosts;
   const JobTheme themes[] = {
-      JobTheme::kRollouts, JobTheme::kReruns,
-      world.options().hosts > 2 ? JobTheme::kPlacement : JobTheme::kRollouts};
+      JobTheme::kRollouts,
+      JobTheme::kRollouts,
+      JobTheme::kReruns,
+      JobTheme::kFailures,
+      JobTheme::kChildren,
+      nodes > 2 ? JobTheme::kPlacement : JobTheme::kReruns,
+      nodes > 3 ? JobTheme::kPlacement : JobTheme::kPreemption,
+      nodes > 1 ? JobTheme::kDrains : JobTheme::kChildren,
+      nodes > 1 ? JobTheme::kRollouts : JobTheme::kPreemption};
   campaign_.emplace(tables_, DrawFrom(themes, prng), basic.WithKeys(),
                     Mix64(mix_));
 }
@@ -77,6 +90,7 @@ bool FileOperator::Skips(const Operation& operation) const {
   constexpr uint64_t kQuarters[] = {0, 1, 4, 4};
   Prng kind(Murmur3(what, {mix_, 0}).low);
   uint64_t kept = DrawFrom(kQuarters, kind);
+  if (what == "job-dispatch") kept = 4;
   if (what == "job-run") kept = std::max<uint64_t>(kept, 1);
   if (what == "job-collect" && kind.Chance(1, 2)) kept = 0;
   if (campaign_.has_value() && (what == "host-drain" || what == "job-stop"))
@@ -88,7 +102,27 @@ std::string FileOperator::DrawId(Prng& prng) const {
   if (campaign_.has_value() && prng.Chance(3, 4))
     return campaign_->DrawId(prng);
   Prng job(mix_ + prng.Below(2 + mix_ % 6));
-  return DrawJobId(job);
+  const std::string id = DrawJobId(job);
+  // Some IDs are prefixes of others.
+  if (id == "batch4") return "batch";
+  if (id == "web2") return DrawWord({"web", "web2"}, job);
+  return id == "cron" ? DrawWord({"cron", "cron", "cron-param"}, job) : id;
+}
+
+// Returns a job for a command other than a registration. It may be a child.
+std::string FileOperator::DrawTarget(const std::string& what,
+                                     Prng& prng) const {
+  std::string id = DrawId(prng);
+  std::vector<std::string> ids;
+  for (const auto& [other, job] : tables_.jobs()) {
+    if (what == "job-dispatch"
+            ? !other.starts_with("draft") &&
+                  jobs::IsParent(tables_.FindCurrent(other)->job())
+            : job.parent_id() == id)
+      ids.push_back(other);
+  }
+  if (ids.empty() || prng.Chance(1, what == "job-dispatch" ? 8 : 2)) return id;
+  return ids[prng.Below(ids.size())];
 }
 
 void FileOperator::Do(const Operation& operation) {
@@ -138,13 +172,12 @@ jobs::Command FileOperator::DrawRegistration(const std::string& id,
 
 std::optional<jobs::Command> FileOperator::DrawCommand(const std::string& what,
                                                        Prng& prng) {
-  std::string id = DrawId(prng);
-  if (what == "job-dispatch")
-    id = tables_.FindJob("param") != nullptr && prng.Chance(3, 4)
-             ? "param"
-             : DrawWord({"cron", "cron", id.c_str()}, prng);
-  if (what == "job-run") return DrawRegistration(id, prng);
+  if (what == "job-run") return DrawRegistration(DrawId(prng), prng);
+  const std::string id = DrawTarget(what, prng);
   const jobs::JobVersion* current = tables_.FindCurrent(id);
+  if (what == "job-dispatch" && current != nullptr &&
+      !jobs::IsParent(current->job()) && prng.Chance(7, 8))
+    return std::nullopt;
   const uint64_t number = current == nullptr ? 0 : current->number();
   const uint64_t recent = number - std::min(number, prng.Below(7));
   std::optional<jobs::Command> command = jobs::Command();
@@ -169,8 +202,8 @@ std::optional<jobs::Command> FileOperator::DrawCommand(const std::string& what,
                    command->mutable_host_drain()->mutable_meta());
   if (current == nullptr) return command;
   if (command->has_job_dispatch())
-    DrawDispatchArguments(current->job().parameterized(),
-                          *command->mutable_job_dispatch(), prng);
+    DrawDispatchArguments(current->job(), *command->mutable_job_dispatch(),
+                          prng);
   if (command->has_job_revert()) {
     command->mutable_job_revert()->set_number(recent);
     if (prng.Chance(1, 2))

@@ -37,6 +37,7 @@ class FileOperator {
 
  private:
   std::string DrawId(Prng& prng) const;
+  std::string DrawTarget(const std::string& what, Prng& prng) const;
   jobs::Command DrawRegistration(const std::string& id, Prng& prng) const;
   std::optional<jobs::Command> DrawCommand(const std::string& what, Prng& prng);
   void SendToAgent(bool restarts, Prng& prng);

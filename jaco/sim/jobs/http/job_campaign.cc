@@ -4,7 +4,9 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
@@ -12,6 +14,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
+#include "jaco/sim/jobs/deployment_rules.h"
 #include "jaco/sim/jobs/files/draw_from.h"
 #include "jaco/sim/jobs/files/job_features.h"
 #include "jaco/sim/jobs/models/job_entry.h"
@@ -25,13 +28,39 @@ jobs::Command RegistrationOfJob(jobs::Job job) {
   return command;
 }
 
+jobs::Command PreemptionForAllTypes() {
+  jobs::Command command;
+  jobs::SchedulerConfig& config =
+      *command.mutable_scheduler_change()->mutable_config();
+  config.set_service_preempts(true);
+  config.set_batch_preempts(true);
+  config.set_sysbatch_preempts(true);
+  return command;
+}
+
 }  // namespace
 
 std::string JobCampaign::DrawId(Prng& prng) const {
-  return theme_ == JobTheme::kReruns ? DrawWord({"batch3", "batch3", "sysbatch",
-                                                 "system", "param", "cron"},
-                                                prng)
-                                     : DrawWord({"web0", "web1"}, prng);
+  switch (theme_) {
+    case JobTheme::kReruns:
+      return DrawWord({"batch3", "batch3", "batch", "sysbatch", "system"},
+                      prng);
+    case JobTheme::kChildren: {
+      // Two kinds of parent per seed keep the number of children low.
+      Prng kind(favorites_ + prng.Below(2));
+      return DrawWord({"cron", "cron", "cron-param", "cron-param", "param",
+                       "sys-cron", "sys-param"},
+                      kind);
+    }
+    case JobTheme::kPreemption:
+    case JobTheme::kDrains:
+      return DrawWord({"web0", "web", "batch3", "system", "system", "sysbatch"},
+                      prng);
+    case JobTheme::kFailures:
+      return DrawWord({"web0", "batch3"}, prng);
+    default:
+      return DrawWord({"web0", "web1"}, prng);
+  }
 }
 
 std::optional<jobs::Command> JobCampaign::TakeResubmission() {
@@ -47,15 +76,27 @@ std::optional<jobs::Command> JobCampaign::Next(Prng& prng) {
   if (current == nullptr || current->stop())
     return RegistrationOfJob(
         DrawThemedJob(id, theme_, with_keys_, favorites_, prng));
-  if (prng.Chance(1, 6)) return Disturb(id, prng);
+  if (theme_ == JobTheme::kPreemption && tables_.config().modify_index() == 0)
+    return PreemptionForAllTypes();
+  // Stay with a rollout that is held back, which has the most special cases.
+  const bool held_back =
+      absl::c_any_of(current->job().groups(), [&](const jobs::Group& group) {
+        return HeldBack(tables_, *current, group.name()) != nullptr;
+      });
+  if (prng.Chance(1, held_back || theme_ == JobTheme::kDrains ? 2 : 6))
+    return Disturb(id, prng);
+  // Leave time for launches, back-offs and migrations.
+  if (theme_ > JobTheme::kReruns && prng.Chance(2, 3)) return std::nullopt;
   const jobs::Deployment* deployment = tables_.FindDeployment(*current);
   if (theme_ == JobTheme::kRollouts && IsInProgress(deployment) &&
       prng.Chance(7, 8))
     return Steer(*deployment, prng);
   const bool works = jobs::IsBatch(current->job().type()) &&
                      tables_.StatusOf(id) != jobs::JobStatus::kDead;
-  if (works && prng.Chance(2, 3)) return std::nullopt;
-  if (!prng.Chance(1, theme_ == JobTheme::kRollouts ? 10 : 2))
+  if ((works || held_back) && prng.Chance(2, 3)) return std::nullopt;
+  if (!prng.Chance(
+          1, theme_ == JobTheme::kReruns || theme_ == JobTheme::kPlacement ? 2
+                                                                           : 8))
     return Update(current->job(), prng);
   stopped_ = prng.Chance(1, 2)
                  ? current->job()
@@ -105,21 +146,30 @@ std::optional<jobs::Command> JobCampaign::Steer(
   return command;
 }
 
-// Stops one of the job's allocations or drains its node. Only one node is out
-// of service at a time.
+// Stops one of the job's allocations, or drains or purges its node. Usually
+// only one node is out of service at a time.
 std::optional<jobs::Command> JobCampaign::Disturb(const std::string& id,
                                                   Prng& prng) const {
   jobs::Command command;
   for (const auto& [host_id, host] : tables_.hosts()) {
-    if (!host.ineligible()) continue;
+    if (!host.ineligible() || prng.Chance(1, 6)) continue;
+    if (host.has_drain() && prng.Chance(1, 2)) return std::nullopt;
     command.mutable_host_drain()->set_host_id(host_id);
     command.mutable_host_drain()->set_mark_eligible(true);
     return command;
   }
-  const auto all = tables_.AllocationsOf(id);
+  auto all = tables_.AllocationsOf(id);
+  if (prng.Chance(3, 4))
+    std::erase_if(all, [](const jobs::Allocation* one) {
+      return !one->next_id().empty();
+    });
   if (all.empty()) return std::nullopt;
   const jobs::Allocation& one = *all[prng.Below(all.size())];
-  if (prng.Chance(1, 2)) {
+  if (prng.Chance(1, 12)) {
+    command.mutable_host_purge()->set_host_id(one.host_id());
+    return command;
+  }
+  if (prng.Chance(1, 3)) {
     command.mutable_allocation_stop()->set_id(one.id());
     return command;
   }
