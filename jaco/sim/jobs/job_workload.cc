@@ -132,6 +132,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
       models_->OnEntry(entry, result.ok() ? &*result : nullptr,
                        last_change_ == entry.id.index.value());
     }
+    if (models_.has_value()) models_->CheckProposal();
   }
 
   void Finish() {
@@ -239,6 +240,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     last_change_ = index;
     tracks_.OnChanges(changes);
     rules_.OnEntry(tables(), index, changes);
+    rules_.CheckIndexes(index, changes);
     for (const fsm::RowChange& change : changes) {
       const auto allocation = RowIn<jobs::Allocation>(change.after);
       if (allocation.has_value())

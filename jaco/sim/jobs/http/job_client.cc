@@ -29,7 +29,9 @@
 #include "jaco/sim/jobs/files/invalid_jobs.h"
 #include "jaco/sim/jobs/files/job_document.h"
 #include "jaco/sim/jobs/files/job_text.h"
+#include "jaco/sim/jobs/http/dry_run_model.h"
 #include "jaco/sim/jobs/http/job_requests.h"
+#include "jaco/sim/jobs/models/command_model.h"
 #include "jaco/sim/jobs/models/job_entry.h"
 
 namespace jaco::sim {
@@ -66,6 +68,11 @@ constexpr MalformedJobRequest kMalformedJobRequests[] = {
     {"/v1/jobs", R"({"Job": {}})", 400},
     {"/v1/jobs", R"({"Job": {"ID": "invalid", "Cuont": 1}})", 400},
     {"/v1/job/web0", R"({"Job": {"ID": "invalid"}})", 400},
+    {"/v1/jobs",
+     R"({"Job": {"ID": "invalid", "Type": "batch", "Periodic": )"
+     R"({"Spec": "@daily", "TimeZone": "No/Where"}, "Tasks": [{"Name": "t", )"
+     R"("Driver": "exec", "Config": {"command": "work"}}]}})",
+     400},
     {"/v1/job/web0/revert", "{}", 400},
     {"/v1/job/web0/stable", R"({"JobID": "web1", "JobVersion": 0})", 400},
     {"/v1/job/web0/scale", R"({"Count": 1})", 400},
@@ -201,7 +208,7 @@ void JobClient::Register(const SessionPtr& session) {
 // Validates or plans the job before it is registered, or does neither.
 void JobClient::Review(const SessionPtr& session) {
   const uint64_t choice = session->prng.Below(16);
-  if (choice > 2) return Send(session);
+  if (choice > 4) return Send(session);
   const bool plans = choice > 0;
   const std::string& id = session->command.job_register().job().id();
   Call(session,
@@ -210,19 +217,18 @@ void JobClient::Review(const SessionPtr& session) {
            {{"Job", session->job}, {"Diff", true}}),
        [this, session, plans](const ApiResponse& response) {
          const jobs::Job& job = session->command.job_register().job();
-         const jobs::JobVersion* current =
-             models_.tables().FindCurrent(job.id());
          const bool predictable =
              models_.last_change() <= session->sent_after &&
-             (current == nullptr || current->job().type() == job.type());
+             PredictRefusal(models_.tables(), session->command) !=
+                 ErrorCode::kValidationFailed;
          if ((!plans || predictable) && ExpectSuccess(*session, response)) {
-           Fail(
-               "job_response", *session,
-               MissingMember(
-                   plans ? PredictDryRun(models_.tables(), job)
-                         : boost::json::object{{"Error", ""},
-                                               {"DriverConfigValidated", true}},
-                   JobResponseJson(response)));
+           const boost::json::value body = JobResponseJson(response);
+           Fail("job_response", *session,
+                plans ? CheckDryRun(models_.tables(), job, body)
+                      : MissingMember(
+                            {{"Error", ""}, {"DriverConfigValidated", true}},
+                            body));
+           Fail("job_response", *session, CheckJobWarnings(session->job, body));
          }
          Send(session);
        });

@@ -9,8 +9,6 @@
 #include "jaco/base/check.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/sim/jobs/files/draw_from.h"
-#include "jaco/sim/jobs/models/node_conditions.h"
-#include "jaco/sim/jobs/models/slot_model.h"
 
 namespace jaco::sim {
 namespace {
@@ -139,34 +137,6 @@ ApiRequest JobChangeRequest(const jobs::Command& command) {
              "dispatch?idempotency_token=" + dispatch.idempotency_token());
 }
 
-boost::json::object PredictGroupDryRun(const jobs::JobTables& tables,
-                                       const jobs::JobVersion& version,
-                                       const jobs::Group& group) {
-  int place = 0;
-  int stop = 0;
-  int migrate = 0;
-  int in_place = 0;
-  int destructive = 0;
-  for (const GroupSlot& slot :
-       PredictSlots(tables, version, group, /*force_reschedule=*/false)) {
-    if (slot.need == GroupSlot::kPlace && slot.cause == jobs::CAUSE_MISSING)
-      ++place;
-    if (slot.stop == jobs::STOP_REASON_NOT_NEEDED) ++stop;
-    if (slot.stop == jobs::STOP_REASON_MIGRATION ||
-        slot.cause == jobs::CAUSE_MIGRATION)
-      ++migrate;
-    if (slot.need == GroupSlot::kUpdateInPlace) ++in_place;
-    if (slot.need == GroupSlot::kOutdated || slot.cause == jobs::CAUSE_UPDATE)
-      ++destructive;
-  }
-  return {{"Place", place},
-          {"Stop", stop},
-          {"Migrate", migrate},
-          {"InPlaceUpdate", in_place},
-          {"DestructiveUpdate", destructive},
-          {"Canary", destructive > 0 ? group.update().canaries() : 0}};
-}
-
 }  // namespace
 
 ApiRequest JobPutRequest(std::string target, const boost::json::object& body) {
@@ -245,32 +215,6 @@ boost::json::object PredictResponse(const jobs::Command& command,
   body["Unchanged"] = outcome.unchanged();
   if (!outcome.child_id().empty()) body["DispatchedJobID"] = outcome.child_id();
   return body;
-}
-
-boost::json::object PredictDryRun(const jobs::JobTables& tables,
-                                  const jobs::Job& job) {
-  const jobs::JobVersion* current = tables.FindCurrent(job.id());
-  const bool unchanged =
-      current != nullptr && !current->stop() &&
-      current->job().SerializeAsString() == job.SerializeAsString();
-  boost::json::object plan;
-  plan["JobModifyIndex"] = current == nullptr ? 0 : current->index();
-  plan["Diff"].emplace_object()["Type"] = current == nullptr ? "Added"
-                                          : unchanged        ? "None"
-                                                             : "Edited";
-  if (unchanged || jobs::IsParent(job)) return plan;
-  jobs::JobVersion version;
-  *version.mutable_job() = job;
-  version.set_index(UINT64_MAX);
-  version.set_job_create_index(
-      current == nullptr ? version.index() : current->job_create_index());
-  boost::json::object& groups =
-      plan["Annotations"].emplace_object()["DesiredTGUpdates"].emplace_object();
-  for (const jobs::Group& group : job.groups()) {
-    if (DistinctLimitsOf(job, group).empty())
-      groups[group.name()] = PredictGroupDryRun(tables, version, group);
-  }
-  return plan;
 }
 
 std::string MissingMember(const boost::json::value& expected,

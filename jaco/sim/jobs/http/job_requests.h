@@ -11,7 +11,6 @@
 #include "jaco/base/prng.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/model/job.pb.h"
-#include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/wire/api_client.h"
 
 namespace jaco::sim {
@@ -27,11 +26,6 @@ ApiRequest RequestForCommand(const jobs::Command& command,
 boost::json::object PredictResponse(const jobs::Command& command,
                                     const jobs::Outcome& outcome,
                                     uint64_t index);
-
-// Returns the members that the plan of `job` must have, as far as the model can
-// tell.
-boost::json::object PredictDryRun(const jobs::JobTables& tables,
-                                  const jobs::Job& job);
 
 // Describes a member of `expected` that `actual` lacks or has with another
 // value. Returns an empty string if there is none.
