@@ -106,7 +106,8 @@ std::string FileOperator::DrawId(Prng& prng) const {
   // Some IDs are prefixes of others.
   if (id == "batch4") return "batch";
   if (id == "web2") return DrawWord({"web", "web2"}, job);
-  return id == "cron" ? DrawWord({"cron", "cron", "cron-param"}, job) : id;
+  const bool is_parent = id == "cron" || id == "param";
+  return is_parent && job.Chance(1, 2) ? "cron-param" : id;
 }
 
 // Returns a job for a command other than a registration. It may be a child.
@@ -132,8 +133,11 @@ void FileOperator::Do(const Operation& operation) {
     if (auto again = campaign_->TakeResubmission())
       return client_.Change(*std::move(again), prng);
     if ((what == "job-run" || what == "job-steer") && prng.Chance(7, 8)) {
-      if (auto next = campaign_->Next(prng))
-        client_.Change(*std::move(next), prng);
+      std::optional<jobs::Command> next = campaign_->Next(prng);
+      if (!next.has_value() && campaign_->theme() == JobTheme::kChildren &&
+          prng.Chance(1, 4))
+        next = DrawCommand("job-dispatch", prng);
+      if (next.has_value()) client_.Change(*std::move(next), prng);
       return;
     }
   }

@@ -28,6 +28,8 @@ class JobCampaign {
         with_keys_(with_keys),
         favorites_(favorites) {}
 
+  JobTheme theme() const { return theme_; }
+
   // Returns the ID of one of the campaign's jobs.
   std::string DrawId(Prng& prng) const;
   // Returns the next command, or nullopt to let the job make progress.
