@@ -64,6 +64,8 @@ void PlacementModel::Add(const jobs::Job& job, const jobs::Group& group,
   const jobs::Host* host = tables_.FindHost(placement.host_id());
   for (Tenant& one : tenants_) {
     one.replaced |= one.id == placement.previous_id();
+    one.rebalanced |= one.id == placement.previous_id() &&
+                      placement.cause() == jobs::CAUSE_REBALANCE;
     one.evicted |= absl::c_linear_search(placement.victims(), one.id);
     if (one.host == host && (one.replaced || one.evicted || !one.live))
       unranked_.insert(&group);
@@ -309,7 +311,8 @@ std::string PlacementModel::CheckVictims(
     const jobs::Placement& placement) const {
   const jobs::Host& host = *tables_.FindHost(placement.host_id());
   for (const Tenant& one : tenants_) {
-    if (!one.live || one.evicted ||
+    // Any job may wait for an allocation that is leaving anyway.
+    if (!one.live || one.evicted || one.rebalanced ||
         !absl::c_linear_search(placement.victims(), one.id))
       continue;
     if (!Evictable(request, slot,

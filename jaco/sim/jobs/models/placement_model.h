@@ -56,6 +56,7 @@ class PlacementModel {
     bool planned = false;
     bool replaced = false;
     bool evicted = false;
+    bool rebalanced = false;
   };
   struct Request {
     const jobs::Job& job;
