@@ -12,34 +12,14 @@
 #include "jaco/base/time.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/service/jobs.h"
-#include "jaco/jobs/state/catalog.h"
 #include "jaco/sim/dns/dns_model.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/env/sim_clock.h"
+#include "jaco/sim/jobs/agent/catalog_model.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
 namespace {
-
-// Applies the manual's rule: the service's tasks run and all its checks pass.
-bool IsHealthyForDns(const jobs::Allocation& allocation,
-                     const jobs::Group& group, int position) {
-  const jobs::Service& service = group.services(position);
-  int first = 0;
-  for (int i = 0; i < position; ++i) first += group.services(i).checks_size();
-  for (int i = first; i < first + service.checks_size(); ++i) {
-    if (i >= allocation.checks_size() ||
-        allocation.checks(i).status() != jobs::CHECK_STATUS_PASSING) {
-      return false;
-    }
-  }
-  return std::all_of(
-      allocation.tasks().begin(), allocation.tasks().end(),
-      [&](const auto& task) {
-        return task.phase() == jobs::TASK_PHASE_RUNNING ||
-               (!service.task().empty() && service.task() != task.name());
-      });
-}
 
 // Scans the allocations, whereas the server uses an index and a cache.
 DnsServices RegisteredServices(const jobs::JobTables& tables) {
@@ -50,15 +30,12 @@ DnsServices RegisteredServices(const jobs::JobTables& tables) {
     for (const jobs::Service& service : group.services()) {
       services.try_emplace(service.name());
     }
-    for (const jobs::Instance& one : jobs::InstancesOf(tables, allocation)) {
-      if (!IsHealthyForDns(allocation, group,
-                           static_cast<int>(one.position()))) {
-        continue;
-      }
-      services[one.name()].push_back({one.address(),
-                                      static_cast<uint16_t>(one.port()),
-                                      {one.tags().begin(), one.tags().end()}});
-    }
+  }
+  for (const jobs::Instance& one : PredictCatalog(tables)) {
+    if (!one.healthy()) continue;
+    services[one.name()].push_back({one.address(),
+                                    static_cast<uint16_t>(one.port()),
+                                    {one.tags().begin(), one.tags().end()}});
   }
   return services;
 }

@@ -43,7 +43,9 @@ struct AgentHost::Incarnation {
         agent(host.options_,
               {.clock = &clock,
                .loop = &loop,
-               .disk = &disk,
+               .disk = host.monitor_ != nullptr
+                           ? static_cast<env::Disk*>(host.monitor_)
+                           : &disk,
                .entropy = &entropy,
                .logger = &logger,
                .processes = host.monitor_ != nullptr
@@ -53,7 +55,7 @@ struct AgentHost::Incarnation {
                               ? static_cast<agent::Servers*>(host.monitor_)
                               : &host.route_}) {
     if (host.monitor_ != nullptr)
-      host.monitor_->OnAgentStart(clock, processes, host.route_);
+      host.monitor_->OnAgentStart(clock, processes, host.route_, disk);
   }
 
   SimClock clock;

@@ -54,6 +54,16 @@ bool ClocksAreRight(SwarmOptions options) {
          !options.walk;
 }
 
+void AddRareEndings(const env::ProcessSpec& spec, ProgramBehavior& conduct,
+                    Prng& prng) {
+  constexpr int kInterrupt = 2;
+  if (prng.Chance(1, 3)) conduct.stop_signal = kInterrupt;
+  if (!spec.isolation.has_value()) return;
+  conduct.oom_killed = conduct.exits_after.has_value() && prng.Chance(1, 3);
+  conduct.lacks_image = !spec.isolation->image.empty() && prng.Chance(1, 4);
+  if (conduct.lacks_image) conduct.starts = false;
+}
+
 // Returns random options for an agent. The first hosts may also run servers.
 agent::AgentOptions DrawAgent(const World& world, uint32_t number) {
   Prng prng = MakeStream(world.seed(), Stream::kJobs, kHostsStream, number);
@@ -68,7 +78,10 @@ agent::AgentOptions DrawAgent(const World& world, uint32_t number) {
   options.ended_kept = prng.Between(0, 4);
   if (world.options().job_files) {
     AddNodeAttributes(number, options.facts);
-    options.task_env = {"MODE=agent"};
+    options.task_env = {"MODE=agent=1"};
+    if (prng.Chance(1, 4))
+      options.facts.set_address(absl::StrCat("fd00::1:", number));
+    options.facts.set_cores(number);
   }
   return options;
 }
@@ -295,8 +308,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
 
   ProgramBehavior OnStart(const env::ProcessId& id,
                           const env::ProcessSpec& spec) override {
-    const ProgramBehavior conduct =
-        DrawProgramBehavior(spec, healed_, programs_);
+    ProgramBehavior conduct = DrawProgramBehavior(spec, healed_, programs_);
+    if (models_.has_value() && !healed_)
+      AddRareEndings(spec, conduct, programs_);
     world_.trace().NoteAs({EventKind::kCall}, "start",
                           absl::StrCat("start ", id.allocation, " ", id.task));
     tracks_.Note(id.allocation,
@@ -330,6 +344,15 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
         process.program, world_.now() - process.since, healed_, programs_);
     services_.OnAnswer(id, passes);
     return passes;
+  }
+
+  std::string ProbeOutput(bool passed) override {
+    if (!models_.has_value()) return "";
+    return passed ? "ok" : "caf\u00e9 \xff";
+  }
+
+  bool FailsWrite() override {
+    return models_.has_value() && !healed_ && programs_.Chance(1, 12);
   }
 
   void OnWrite(const env::ProcessId& id, const env::TaskFile& file) override {

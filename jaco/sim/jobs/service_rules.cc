@@ -123,9 +123,9 @@ bool ServiceRules::NeedsConfig() const {
 std::string ServiceRules::Mismatch(const std::string& config) const {
   std::set<std::string> serving;
   for (const auto& [id, one] : tables_.allocations()) {
-    if (jobs::IsLive(one) && one.job_id() == kWatchedService &&
-        !tables_.GroupOf(one).services().empty()) {
-      serving.insert(id);
+    if (!jobs::IsLive(one)) continue;
+    for (const jobs::Service& service : tables_.GroupOf(one).services()) {
+      if (service.name() == kWatchedService) serving.insert(id);
     }
   }
   for (const auto& [task, process] : running_) {

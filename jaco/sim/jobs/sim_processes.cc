@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
+#include "jaco/jobs/model/limits.h"
 
 namespace jaco::sim {
 namespace {
@@ -31,14 +32,21 @@ void Supervisors::Start(const env::ProcessId& id,
   if (!added) return;
   const ProgramBehavior conduct = witness_.OnStart(id, spec);
   if (!conduct.starts) {
-    it->second.end = {.kind = Kind::kNoStart, .message = "no such program"};
+    it->second.end = {
+        .kind = conduct.lacks_image ? Kind::kNoImage : Kind::kNoStart,
+        .message = "no such program"};
     return;
   }
   it->second.obeys_after = conduct.obeys_after;
+  it->second.stop_signal = conduct.stop_signal;
   it->second.policy = spec.stop;
   if (conduct.exits_after.has_value()) {
     ExitAt(queue_.now() + *conduct.exits_after, id,
-           {.exit_code = conduct.exit_code});
+           conduct.oom_killed
+               ? env::ProcessEnd{.exit_code = kKilledCode,
+                                 .signal = kKillSignal,
+                                 .oom_killed = true}
+               : env::ProcessEnd{.exit_code = conduct.exit_code});
   }
   Renew(id, spec.lease);
 }
@@ -68,7 +76,10 @@ void Supervisors::Stop(const env::ProcessId& id, const env::StopPolicy& policy,
   process->stopping = why;
   if (why == Kind::kStopped) witness_.OnStop(id);
   if (process->obeys_after < policy.timeout) {
-    return ExitAt(queue_.now() + process->obeys_after, id, {});
+    const int signal = process->stop_signal;
+    return ExitAt(
+        queue_.now() + process->obeys_after, id,
+        {.exit_code = signal == 0 ? 0 : 128 + signal, .signal = signal});
   }
   ExitAt(queue_.now() + policy.timeout, id,
          {.exit_code = kKilledCode, .signal = kKillSignal});
@@ -170,6 +181,8 @@ void SimProcesses::Write(const env::ProcessId& id,
                          std::vector<env::TaskFile> files,
                          absl::AnyInvocable<void(absl::Status)> done) {
   Order([this, id, files = std::move(files), done = std::move(done)]() mutable {
+    if (supervisors_.witness_.FailsWrite())
+      return done(absl::ResourceExhaustedError("no space left on device"));
     for (const env::TaskFile& file : files) {
       if (supervisors_.FindRunning(id) != nullptr)
         supervisors_.witness_.OnWrite(id, file);
@@ -183,9 +196,10 @@ void SimProcesses::Ask(const env::ProcessId& id, env::Probe probe,
                        absl::AnyInvocable<void(env::ProbeResult)> done) {
   const bool passes = supervisors_.FindRunning(id) != nullptr &&
                       supervisors_.witness_.OnProbe(id);
-  loop_.After(
-      std::min(probe.timeout, prng_.Tail(Milliseconds(10))),
-      [passes, done = std::move(done)]() mutable { done({.passed = passes}); });
+  loop_.After(std::min(probe.timeout, prng_.Tail(Milliseconds(10))),
+              [this, passes, done = std::move(done)]() mutable {
+                done({passes, supervisors_.witness_.ProbeOutput(passes)});
+              });
 }
 
 void SimProcesses::Renew(const env::ProcessId& id, Instant lease) {
@@ -197,7 +211,8 @@ void SimProcesses::ReadLog(
     absl::AnyInvocable<void(absl::StatusOr<env::LogPiece>)> done) {
   std::string all;
   for (const auto& [id, process] : supervisors_.processes_) {
-    const bool ran = !process.end || process.end->kind != Kind::kNoStart;
+    const bool ran = !process.end || (process.end->kind != Kind::kNoStart &&
+                                      process.end->kind != Kind::kNoImage);
     if (id.allocation == allocation && id.task == task && ran &&
         !range.is_stderr) {
       all += Supervisors::LineOf(id);
@@ -205,6 +220,12 @@ void SimProcesses::ReadLog(
   }
   uint64_t offset = std::min<uint64_t>(range.offset, all.size());
   if (range.from_end) offset = all.size() - offset;
+  // The HTTP route must continue after short reads, so it gets the first line
+  // in
+  // two pieces.
+  if (range.bytes_max == jobs::kLogReadBytesMax && offset <= all.find('\n'))
+    range.bytes_max =
+        static_cast<uint32_t>(all.find_first_of("/\n", offset) + 1 - offset);
   env::LogPiece piece{all.substr(offset, range.bytes_max), offset, all.size()};
   Order([piece = std::move(piece), done = std::move(done)]() mutable {
     done(std::move(piece));

@@ -21,8 +21,11 @@ struct ProgramBehavior {
   bool starts = true;
   std::optional<Duration> exits_after;  // nullopt means that it runs forever.
   int exit_code = 0;
-  // The time from the stop signal until the process exits with code 0.
+  // The time from the stop signal until the process exits.
   Duration obeys_after;
+  int stop_signal = 0;       // If not 0, the process then dies of this signal.
+  bool oom_killed = false;   // True if it exits by exceeding its memory limit.
+  bool lacks_image = false;  // True if that is why it does not start.
 };
 
 // Observes all simulated processes and decides how programs behave.
@@ -42,6 +45,8 @@ class ProcessObserver {
   virtual void OnWrite(const env::ProcessId& /*id*/,
                        const env::TaskFile& /*file*/) {}
   virtual void OnSignal(const env::ProcessId& /*id*/) {}
+  virtual std::string ProbeOutput(bool /*passed*/) { return ""; }
+  virtual bool FailsWrite() { return false; }
 };
 
 // The supervisors of one host. They survive agent restarts, and their files
@@ -72,6 +77,7 @@ class Supervisors {
   struct Process {
     std::optional<env::ProcessEnd> end;
     Duration obeys_after;
+    int stop_signal = 0;
     // How the process is stopped when its lease expires.
     env::StopPolicy policy;
     std::optional<env::ProcessEnd::Kind> stopping;

@@ -10,21 +10,24 @@
 #include "jaco/sim/jobs/agent/launch_model.h"
 #include "jaco/sim/jobs/agent/template_model.h"
 #include "jaco/sim/jobs/models/job_entry.h"
+#include "jaco/sim/jobs/random_jobs.h"
 
 namespace jaco::sim {
 
 void AgentMonitor::OnAgentStart(const env::Clock& clock,
                                 env::Processes& processes,
-                                agent::Servers& servers) {
+                                agent::Servers& servers, env::Disk& disk) {
   clock_ = &clock;
   processes_ = &processes;
   servers_ = &servers;
+  disk_ = &disk;
 }
 
 void AgentMonitor::OnAgentExit() {
   if (session_.restored) {
     ReadClock();
-    for (auto& [id, runner] : runners_) runner.OnAgentExit();
+    for (auto& [id, runner] : runners_)
+      runner.OnAgentExit(/*was_saving=*/session_.disk_jobs > 0);
   }
   session_ = {};
   view_.inputs.clear();
@@ -34,6 +37,15 @@ void AgentMonitor::OnAgentExit() {
 void AgentMonitor::OnDiskFault() {
   session_.disk_may_fail = true;
   for (auto& [id, runner] : runners_) runner.LoseTrack();
+}
+
+void AgentMonitor::Submit(env::Lane lane, Job job, Disk::Done done) {
+  ++session_.disk_jobs;
+  disk_->Submit(lane, std::move(job),
+                [this, done = std::move(done)](absl::Status status) mutable {
+                  --session_.disk_jobs;
+                  done(std::move(status));
+                });
 }
 
 // An agent makes its first call in the event in which it restores its records.
@@ -70,7 +82,8 @@ RunnerModel* AgentMonitor::ForInput(const std::string& allocation) {
 
 void AgentMonitor::Call(const agent::Destination& to,
                         const jobs::AgentCall& call, Duration timeout,
-                        Done done) {
+                        Servers::Done done) {
+  view_.node.set_id(call.host_id());
   OnCall(call);
   std::vector<uint64_t> marks(call.poll().marks().begin(),
                               call.poll().marks().end());
@@ -100,13 +113,14 @@ void AgentMonitor::OnCall(const jobs::AgentCall& call) {
     if (RunnerModel* runner = ForOutput(report.id())) runner->OnReport(report);
   }
   const auto expected = session_.expected_errors.extract(call.result().id());
-  if (!expected.empty() && expected.mapped() != call.result().error_code()) {
+  const std::string result =
+      call.result().finished() ? kLogIsComplete : call.result().error_code();
+  if (!expected.empty() && expected.mapped() != result) {
     view_.findings.Report(
         "task_signal",
-        absl::StrCat(view_.node.name(),
-                     " responds to a restart or signal with \"",
-                     call.result().error_code(), "\" instead of \"",
-                     expected.mapped(), "\""));
+        absl::StrCat(view_.node.facts().name(),
+                     " responds to a restart, signal or log read with \"",
+                     result, "\" instead of \"", expected.mapped(), "\""));
   }
   if (auto request = session_.requests.extract(call.result().id())) {
     request.mapped().clear_id();
@@ -181,33 +195,47 @@ void AgentMonitor::OnRequest(const jobs::AgentRequest& request) {
   const bool queued = ++session_.open_requests + 3 > kCallsMax;
   session_.requests[request.id()] = request;
   RunnerModel* runner = ForOutput(request.allocation_id());
-  if (runner == nullptr || request.has_log()) return;
+  if (runner == nullptr || (queued && request.has_log())) return;
   if (queued) runner->LoseTrack();
   const std::optional<std::string> error = runner->OnRequest(request);
   if (error.has_value()) session_.expected_errors[request.id()] = *error;
 }
 
 void AgentMonitor::OnInputs(const jobs::Work& work, bool tables_unchanged) {
-  for (jobs::Input input : work.inputs()) {
-    for (jobs::Instance& instance : *input.mutable_instances()) {
-      instance.clear_id();
-      instance.clear_position();
-    }
-    if (tables_unchanged && input.kind() == jobs::Input::KIND_SERVICE) {
-      const std::string error = FieldDifferences(
-          PredictTemplateInput(input, models_.tables(), {}), input);
-      if (!error.empty())
-        view_.findings.Report(
-            "task_config",
-            absl::StrCat(view_.node.name(), " gets the wrong instances of ",
-                         input.name(), ": ", error));
-    }
+  for (const jobs::Input& input : work.inputs()) {
     if (!view_.inputs.insert_or_assign({input.kind(), input.name()}, input)
              .second)
       view_.inputs_replaced = view_.now;
   }
+  if (tables_unchanged) CheckInstances();
   if (work.inputs().empty()) return;
   for (auto& [id, runner] : runners_) runner.OnInputs();
+}
+
+// After a lookup, the agent has the current instances, even if the response did
+// not mention them.
+void AgentMonitor::CheckInstances() {
+  const auto input =
+      view_.inputs.find({jobs::Input::KIND_SERVICE, kWatchedService});
+  if (input == view_.inputs.end() ||
+      std::exchange(session_.instances_checked_at, models_.last_change()) ==
+          models_.last_change())
+    return;
+  const jobs::JobTables& tables = models_.tables();
+  const bool may_read =
+      absl::c_any_of(tables.allocations(), [&](const auto& row) {
+        const jobs::Allocation& one = row.second;
+        return IsUnfinished(one) && one.host_id() == view_.node.id() &&
+               absl::c_any_of(tables.GroupOf(one).tasks(), ReadsWatchedService);
+      });
+  if (!may_read) return;
+  const std::string error = FieldDifferences(
+      PredictTemplateInput(input->second, tables, {}), input->second);
+  if (error.empty()) return;
+  view_.findings.Report(
+      "task_config",
+      absl::StrCat(view_.node.facts().name(), " has the wrong instances of ",
+                   kWatchedService, ": ", error));
 }
 
 std::string AgentMonitor::StaleInput(
@@ -218,7 +246,7 @@ std::string AgentMonitor::StaleInput(
     const std::string error = FieldDifferences(
         PredictTemplateInput(input, models_.tables(), keys), input);
     if (!error.empty())
-      return absl::StrCat(view_.node.name(), " has an old value of ",
+      return absl::StrCat(view_.node.facts().name(), " has an old value of ",
                           input.name(), ": ", error);
   }
   return "";
@@ -285,7 +313,7 @@ void AgentMonitor::Write(const env::ProcessId& id,
       id, std::move(files),
       [this, id, done = std::move(done)](absl::Status status) mutable {
         if (RunnerModel* runner = ForInput(id.allocation))
-          runner->OnWritten(id.task);
+          runner->OnWritten(id.task, status.ok());
         done(std::move(status));
       });
 }
@@ -299,7 +327,7 @@ void AgentMonitor::Ask(const env::ProcessId& id, env::Probe probe,
                   [this, id, timeout,
                    done = std::move(done)](env::ProbeResult result) mutable {
                     if (RunnerModel* runner = ForInput(id.allocation))
-                      runner->OnProbeResult(timeout, result.passed);
+                      runner->OnProbeResult(timeout, result);
                     done(std::move(result));
                   });
 }

@@ -1,5 +1,5 @@
-// Sits between an agent and its servers and processes, and passes everything
-// that it sees to the models of the agent's allocations.
+// Sits between an agent and its servers, processes and disk, and passes
+// everything that it sees to the models of the agent's allocations.
 
 #ifndef JACO_SIM_JOBS_AGENT_AGENT_MONITOR_H_
 #define JACO_SIM_JOBS_AGENT_AGENT_MONITOR_H_
@@ -19,6 +19,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/base/time.h"
 #include "jaco/env/clock.h"
+#include "jaco/env/disk.h"
 #include "jaco/env/processes.h"
 #include "jaco/jobs/agent/servers.h"
 #include "jaco/jobs/model/agent.pb.h"
@@ -30,15 +31,19 @@
 namespace jaco::sim {
 
 // One monitor serves all runs of the agent of a node.
-class AgentMonitor final : public env::Processes, public agent::Servers {
+class AgentMonitor final : public env::Processes,
+                           public agent::Servers,
+                           public env::Disk {
  public:
   // `findings` and `models` must outlive the monitor.
   AgentMonitor(Findings& findings, JobModels& models, jobs::HostFacts node)
-      : models_(models), view_{findings, std::move(node)} {}
+      : models_(models), view_{findings} {
+    *view_.node.mutable_facts() = std::move(node);
+  }
 
   // The arguments must be valid until OnAgentExit.
   void OnAgentStart(const env::Clock& clock, env::Processes& processes,
-                    agent::Servers& servers);
+                    agent::Servers& servers, env::Disk& disk);
   void OnAgentExit();
   void OnDiskLost() { runners_.clear(); }
   // Called when a write of the current or the next run of the agent may fail.
@@ -49,7 +54,8 @@ class AgentMonitor final : public env::Processes, public agent::Servers {
   std::string StaleInput(const std::map<std::string, std::string>& keys) const;
 
   void Call(const agent::Destination& to, const jobs::AgentCall& call,
-            Duration timeout, Done done) override;
+            Duration timeout, Servers::Done done) override;
+  void Submit(env::Lane lane, Job job, Disk::Done done) override;
 
   std::string DirectoryOf(absl::string_view allocation) const override {
     return processes_->DirectoryOf(allocation);
@@ -83,6 +89,9 @@ class AgentMonitor final : public env::Processes, public agent::Servers {
     std::map<uint64_t, std::string> expected_errors;  // By request.
     std::map<uint64_t, jobs::AgentRequest> requests;
     size_t open_requests = 0;
+    int disk_jobs = 0;
+    // The change of the tables at which the instances were last compared.
+    uint64_t instances_checked_at = 0;
     std::optional<Instant> free_to_report_since;
     Instant last_lookup;
   };
@@ -100,12 +109,14 @@ class AgentMonitor final : public env::Processes, public agent::Servers {
                    bool used_secret);
   void OnRequest(const jobs::AgentRequest& request);
   void OnInputs(const jobs::Work& work, bool tables_unchanged);
+  void CheckInstances();
 
   JobModels& models_;
   AgentView view_;
   const env::Clock* clock_ = nullptr;
   env::Processes* processes_ = nullptr;
   agent::Servers* servers_ = nullptr;
+  env::Disk* disk_ = nullptr;
   Session session_;
   std::map<std::string, RunnerModel> runners_;
 };

@@ -4,7 +4,6 @@
 #ifndef JACO_SIM_JOBS_AGENT_LAUNCH_MODEL_H_
 #define JACO_SIM_JOBS_AGENT_LAUNCH_MODEL_H_
 
-#include <cstdint>
 #include <string>
 
 #include "jaco/env/processes.h"
@@ -15,20 +14,18 @@
 
 namespace jaco::sim {
 
-// Returns the number of a port that is given by its label or its number.
-uint32_t PredictPort(
-    const std::string& port,
-    const google::protobuf::RepeatedPtrField<jobs::Port>& ports);
+// Returns the value of the variable kPeersVariable.
+std::string PeersOf(const env::ProcessSpec& spec);
 
-// Does not check the contents of rendered templates.
-std::string CheckProcessSpec(const jobs::HostFacts& node,
+// Does not check the contents of rendered templates and of that variable.
+std::string CheckProcessSpec(const jobs::Host& node,
                              const jobs::Assignment& assignment,
                              const jobs::Task& task,
                              const env::ProcessSpec& spec);
-std::string CheckProbe(const jobs::HostFacts& node,
+std::string CheckProbe(const jobs::Host& node,
                        const jobs::Assignment& assignment,
-                       const jobs::Service& service, const jobs::Check& check,
-                       const env::Probe& probe);
+                       const jobs::Task& task, const jobs::Service& service,
+                       const jobs::Check& check, const env::Probe& probe);
 std::string CheckStopPolicy(const jobs::Task& task,
                             const env::StopPolicy& policy);
 

@@ -28,6 +28,7 @@ RunnerModel::RunnerModel(const AgentView& view,
     Task& task = tasks_.emplace_back();
     task.position = i;
     task.latest_start = view.now;
+    task.events.Add(lost_ ? "Failed Restoring Task" : "Received", view.wall_ms);
   }
   OnAssignment(assignment);
 }
@@ -76,18 +77,25 @@ Instant RunnerModel::StopTime(const Task& task) const {
          (abandoned_ || lost_ ? Duration() : ShutdownDelay(task));
 }
 
-// Draws the consequences of a change that the agent must save.
-void RunnerModel::Settle() {
-  last_change_ = view_.now;
+void RunnerModel::UpdateStopping() {
   const bool ends_group = absl::c_any_of(tasks_, [&](const Task& task) {
     return task.failed || (task.phase == Phase::kDead && SpecOf(task).leader());
   });
   if (!stopping_since_.has_value() &&
       (ends_group || assignment_.stop() || abandoned_ || lost_))
     stopping_since_ = view_.now;
+}
+
+// Draws the consequences of a change that the agent must save.
+void RunnerModel::Settle() {
+  last_change_ = view_.now;
+  UpdateStopping();
+  for (Task& task : tasks_) FailForTemplate(task);
+  UpdateStopping();
   for (Task& task : tasks_) {
     if (task.phase == Phase::kWaiting && stopping_since_.has_value())
       task.phase = Phase::kDead;
+    if (task.phase == Phase::kDead) task.events.Finish(view_.wall_ms);
     UpdateTemplateDeadlines(task);
   }
   UpdateHealth();
@@ -124,6 +132,9 @@ void RunnerModel::CheckDeadlines(Task& task) {
                      "started");
   }
   const Attempt& attempt = task.attempt;
+  if (attempt.renewal_due)
+    Fail("task_killed", &task,
+         "did not have its stop_on_client_after extended");
   if (stopping_since_.has_value()) {
     if (!attempt.stop_signaled)
       expect_by(StopTime(task), "task_delay", "been stopped");
@@ -160,7 +171,12 @@ void RunnerModel::OnAssignment(const jobs::Assignment& assignment) {
   Settle();
 }
 
-void RunnerModel::OnConfirmed(Instant asked) { confirmed_at_ = asked; }
+void RunnerModel::OnConfirmed(Instant asked) {
+  confirmed_at_ = asked;
+  for (Task& task : tasks_)
+    task.attempt.renewal_due =
+        group().stop_on_client_after_ns() != 0 && task.phase != Phase::kWaiting;
+}
 
 void RunnerModel::OnAbandoned() {
   if (!std::exchange(abandoned_, true)) Settle();
@@ -172,6 +188,10 @@ std::optional<std::string> RunnerModel::OnRequest(
   for (Task& task : tasks_) {
     if (!request.task().empty() && request.task() != SpecOf(task).name())
       continue;
+    if (request.has_log()) {
+      if (!exact_ || last_change_ == view_.now) return std::nullopt;
+      return task.phase == Phase::kDead ? kLogIsComplete : "";
+    }
     if (!error.empty()) error = "conflict";
     if (task.phase != Phase::kRunning || stopping_since_.has_value()) continue;
     error.clear();
@@ -197,10 +217,10 @@ void RunnerModel::OnStart(const std::string& name,
              : "was started but should not be");
   } else if (!confirmed_at_.has_value()) {
     Fail("task_wanted", &task, "was started before the servers confirmed it");
-  } else if (view_.now < task.earliest_start) {
+  } else if (view_.now < task.earliest_start.value_or(view_.now)) {
     Fail("task_restart", &task,
          absl::StrCat("was restarted ",
-                      (task.earliest_start - view_.now).milliseconds(),
+                      (*task.earliest_start - view_.now).milliseconds(),
                       " ms early"));
   }
   OnRenew(name, spec.lease);
@@ -212,6 +232,13 @@ void RunnerModel::OnStart(const std::string& name,
   const bool may_be_older =
       view_.now - view_.inputs_replaced < kAgentSaveTime ||
       spec.lease != Instant::Never();
+  if (!may_be_older && PeersOf(spec) != task.output.peers)
+    Fail("task_config", &task,
+         absl::StrCat("was given the service addresses ", PeersOf(spec),
+                      " instead of ", task.output.peers));
+  if (WaitsForPeers(SpecOf(task)) && PeersOf(spec).empty())
+    Fail("task_config", &task,
+         "was started without a healthy instance of its service");
   if (!may_be_older && (task.output.status != TemplateOutput::kComplete ||
                         task.output.files != task.attempt.files)) {
     Fail("task_config", &task,
@@ -226,6 +253,7 @@ void RunnerModel::OnStart(const std::string& name,
 }
 
 void RunnerModel::OnRenew(const std::string& name, Instant lease) {
+  Find(name).attempt.renewal_due = false;
   const Duration length = Nanoseconds(group().stop_on_client_after_ns());
   if (lease == (length == Duration()
                     ? Instant::Never()
@@ -239,6 +267,7 @@ void RunnerModel::OnRunning(const std::string& name) {
   if (task.phase == Phase::kRunning) return;
   task.phase = Phase::kRunning;
   task.attempt.running_since = {view_.now, view_.wall_ms};
+  task.events.Add("Started", view_.wall_ms);
   if (task.interval_start_ms == 0) task.interval_start_ms = view_.wall_ms;
   Settle();
 }
@@ -261,10 +290,15 @@ void RunnerModel::OnStop(const std::string& name,
   }
   (stopping_since_.has_value() ? attempt.stop_signaled
                                : attempt.restart_signaled) = true;
+  if (!stopping_since_.has_value()) return;
+  if (absl::c_any_of(tasks_, [](const Task& one) { return one.failed; }))
+    task.events.Add("Sibling Task Failed", view_.wall_ms);
+  task.events.Add("Killing", view_.wall_ms);
 }
 
 void RunnerModel::OnSignal(const std::string& name, absl::string_view signal) {
   Task& task = Find(name);
+  task.events.Add("Signaling", view_.wall_ms);
   if (task.signals_due.extract(std::string(signal)).empty())
     Fail("task_signal", &task,
          absl::StrCat("got ", signal, " without a reason"));
@@ -274,8 +308,15 @@ void RunnerModel::OnEnded(const std::string& name, const env::ProcessEnd& end) {
   using End = env::ProcessEnd::Kind;
   Task& task = Find(name);
   const Attempt attempt = std::exchange(task.attempt, {});
+  task.events.AddEnd(end, task.phase == Phase::kRunning, view_.wall_ms);
+  if (end.kind == End::kStopped && stopping_since_.has_value())
+    task.events.Add("Killed", view_.wall_ms);
   for (Check& check : checks_) {
     if (!Covers(check, task)) continue;
+    if (check.status == jobs::CHECK_STATUS_PASSING) {
+      check.status = jobs::CHECK_STATUS_PENDING;
+      check.output.clear();
+    }
     check.passing_since.reset();
     check.failures = 0;
     check.has_passed = false;
@@ -288,7 +329,10 @@ void RunnerModel::OnEnded(const std::string& name, const env::ProcessEnd& end) {
   task.succeeded = jobs::IsBatch(assignment_.job().type()) &&
                    end.kind == End::kExited && end.exit_code == 0;
   if (end.kind == End::kUnknown) {
-    LoseTrack();
+    // The process never started, so this does not count as a restart.
+    task.phase = Phase::kWaiting;
+    task.earliest_start.reset();
+    task.latest_start = view_.now;
   } else if (end.kind == End::kNoStart) {
     task.failed = true;
   } else if (!task.succeeded && !stopping_since_.has_value()) {
@@ -300,6 +344,8 @@ void RunnerModel::OnEnded(const std::string& name, const env::ProcessEnd& end) {
       RestartByPolicy(task);
     }
   }
+  if (task.failed)
+    task.events.Add("Not Restarting", view_.wall_ms, /*fails_task=*/true);
   Settle();
 }
 
@@ -326,17 +372,19 @@ void RunnerModel::RestartByPolicy(Task& task) {
 
 void RunnerModel::Restart(Task& task, Duration least, Duration most) {
   ++task.restarts;
+  task.events.Add("Restarting", view_.wall_ms);
   task.phase = Phase::kWaiting;
   task.earliest_start = view_.now + least;
   task.latest_start = view_.now + most;
 }
 
-void RunnerModel::OnAgentExit() {
+void RunnerModel::OnAgentExit(bool was_saving) {
   CheckDeadlines();
-  if (view_.now - last_change_ < kAgentSaveTime || MayRestartForTemplate())
-    LoseTrack();
+  agent_exit_ = {view_.now, view_.wall_ms};
+  if (was_saving || MayRestartForTemplate()) LoseTrack();
   for (const Task& task : tasks_) {
-    if (task.attempt.unhealthy) LoseTrack();
+    if (task.attempt.unhealthy || task.attempt.files_before_write.has_value())
+      LoseTrack();
   }
 }
 
@@ -345,6 +393,9 @@ void RunnerModel::OnAgentStart() {
     moment.at = view_.now - Milliseconds(std::max<int64_t>(
                                 0, view_.wall_ms - moment.wall_ms));
   };
+  // How far the wall clock has jumped, at most.
+  const Duration jump = Milliseconds(view_.wall_ms - agent_exit_.wall_ms + 3) -
+                        (view_.now - agent_exit_.at);
   confirmed_at_.reset();
   last_report_.reset();
   abandoned_ = overdue_ = false;
@@ -356,9 +407,10 @@ void RunnerModel::OnAgentStart() {
     attempt.stop_signaled = attempt.restart_signaled = false;
     if (attempt.restart_at.has_value())
       attempt.restart_at = view_.now + RestartNotice(task);
-    task.earliest_start =
-        std::min(task.earliest_start - kAgentClockStep,
-                 view_.now + Nanoseconds(SpecOf(task).restart().interval_ns()));
+    if (task.earliest_start.has_value())
+      task.earliest_start = std::min(
+          *task.earliest_start - jump,
+          view_.now + Nanoseconds(SpecOf(task).restart().interval_ns()));
     task.latest_start = task.latest_start + kAgentClockStep;
   }
   for (Check& check : checks_) {

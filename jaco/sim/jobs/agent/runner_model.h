@@ -20,6 +20,7 @@
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
 #include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/jobs/agent/task_events.h"
 #include "jaco/sim/jobs/agent/template_model.h"
 
 namespace jaco::sim {
@@ -27,12 +28,15 @@ namespace jaco::sim {
 // The state that the models of one agent share.
 struct AgentView {
   Findings& findings;
-  jobs::HostFacts node;
+  jobs::Host node = {};  // Only the ID and the facts are set.
   Instant now = {};
   int64_t wall_ms = 0;
   TemplateInputs inputs = {};
   Instant inputs_replaced = {};
 };
+
+// Stands for the result of a log read that says that the log is complete.
+inline constexpr char kLogIsComplete[] = "complete";
 
 // The time within which an agent saves a change to its disk.
 inline constexpr Duration kAgentSaveTime = Seconds(1);
@@ -51,13 +55,13 @@ class RunnerModel {
   void OnAbandoned();
   void OnInputs();
   // Returns the name of the error that the request must get, an empty string
-  // for success, or nullopt if that is not known.
+  // or kLogIsComplete for success, or nullopt if that is not known.
   std::optional<std::string> OnRequest(const jobs::AgentRequest& request);
   void OnRunning(const std::string& name);
   void OnEnded(const std::string& name, const env::ProcessEnd& end);
-  void OnProbeResult(Duration timeout, bool passed);
-  void OnWritten(const std::string& name);
-  void OnAgentExit();
+  void OnProbeResult(Duration timeout, const env::ProbeResult& result);
+  void OnWritten(const std::string& name, bool succeeded);
+  void OnAgentExit(bool was_saving);
   void OnAgentStart();
 
   // Outputs of the agent.
@@ -95,19 +99,25 @@ class RunnerModel {
     bool unhealthy = false;  // True if a check caused the restart.
     bool restart_signaled = false;
     bool stop_signaled = false;
+    bool renewal_due = false;
+    // True once the agent may have rendered the files for the start.
+    bool may_be_rendered = false;
     std::vector<std::string> files;
+    std::optional<std::vector<std::string>> files_before_write;
     std::set<std::string> signals_after_write;
     // When a template first called for a restart. The agent begins it at a
     // random time that the model cannot see.
     std::optional<Instant> outdated_since;
     std::optional<Instant> restart_deadline;
     std::optional<Instant> write_deadline;
+    // When a template called for the write, or when a failed write is repeated.
+    Instant write_wanted_at;
   };
 
   struct Task {
     int position = 0;
     Phase phase = Phase::kWaiting;
-    Instant earliest_start;
+    std::optional<Instant> earliest_start;
     Instant latest_start;
     int64_t interval_start_ms = 0;
     uint32_t interval_failures = 0;
@@ -115,6 +125,7 @@ class RunnerModel {
     bool failed = false;
     bool succeeded = false;
     TemplateOutput output;
+    TaskEvents events;
     std::multiset<std::string> signals_due;
     Attempt attempt;
   };
@@ -123,6 +134,8 @@ class RunnerModel {
     jobs::Service service;
     jobs::Check spec;
     std::optional<Moment> passing_since;
+    jobs::CheckStatus status = jobs::CHECK_STATUS_PENDING;
+    std::string output;
     Instant last_result;
     Instant last_counted;
     uint32_t failures = 0;
@@ -145,6 +158,7 @@ class RunnerModel {
   Duration ShutdownDelay(const Task& task) const;
   Duration RestartNotice(const Task& task) const;
   Instant StopTime(const Task& task) const;
+  void UpdateStopping();
   void Settle();
   void CheckDeadlines(Task& task);
   void RestartByPolicy(Task& task);
@@ -163,7 +177,11 @@ class RunnerModel {
 
   // Defined in runner_model_templates.cc.
   void UpdateTemplateDeadlines(Task& task);
-  void CheckTemplateRestart(const Task& task) const;
+  bool RendersAtOnce(const Task& task) const;
+  void FailForTemplate(Task& task);
+  void CheckMissingKey(const Task& task, const jobs::TaskState& state) const;
+  void CheckTemplateRestart(const Task& task);
+  void CheckSplay(const Task& task, Duration splay, Duration waited);
   // Returns the length of one wave of restarts, and the number of waves.
   std::pair<Duration, int64_t> Waves() const;
 
@@ -174,6 +192,8 @@ class RunnerModel {
   bool exact_ = true;
   Instant last_change_;
   Instant assigned_at_;
+  Moment agent_exit_;
+  int skipped_splays_ = 0;
   std::optional<Instant> confirmed_at_;
   std::optional<Instant> stopping_since_;
   bool abandoned_ = false;

@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "jaco/base/time.h"
 #include "jaco/env/processes.h"
 #include "jaco/jobs/model/command.pb.h"
@@ -54,10 +56,12 @@ bool RunnerModel::MayRestartForTemplate() const {
 void RunnerModel::OnProbe(const std::string& name, const env::Probe& probe) {
   const Task& task = Find(name);
   Check* check = FindCheck(probe.timeout);
-  if (check == nullptr || !Covers(*check, task))
+  if (check == nullptr || !Covers(*check, task) ||
+      (task.position != 0 && Covers(*check, tasks_.front())))
     return Fail("task_check", &task, "gets a check that it does not have");
   Fail("task_check", &task,
-       CheckProbe(view_.node, assignment_, check->service, check->spec, probe));
+       CheckProbe(view_.node, assignment_, SpecOf(task), check->service,
+                  check->spec, probe));
   const bool early =
       check->has_passed &&
       view_.now < check->last_result + Nanoseconds(check->spec.interval_ns());
@@ -81,7 +85,8 @@ void RunnerModel::CheckProbeDeadlines() {
   }
 }
 
-void RunnerModel::OnProbeResult(Duration timeout, bool passed) {
+void RunnerModel::OnProbeResult(Duration timeout,
+                                const env::ProbeResult& result) {
   Check* check = FindCheck(timeout);
   if (check == nullptr) return;
   check->in_flight = false;
@@ -89,7 +94,13 @@ void RunnerModel::OnProbeResult(Duration timeout, bool passed) {
   const std::optional<Instant> since = CheckedSince(*check);
   if (check->obsolete || !since.has_value()) return;
   const uint32_t limit = check->spec.restart_limit();
-  const bool changes = passed != check->passing_since.has_value();
+  const bool passed = result.passed;
+  const jobs::CheckStatus status =
+      passed ? jobs::CHECK_STATUS_PASSING : jobs::CHECK_STATUS_FAILING;
+  const bool changes = std::exchange(check->status, status) != status;
+  // Reports must be valid UTF-8.
+  if (changes)
+    check->output = absl::StrReplaceAll(result.output, {{"\xff", "?"}});
   // The agent ignores the result if it has begun the restart.
   if (MayRestartForTemplate() && (changes || (!passed && limit > 0)))
     LoseTrack();
@@ -136,7 +147,6 @@ void RunnerModel::UpdateHealth() {
       version_since_ + Nanoseconds(assignment_.healthy_deadline_ns());
   overdue_ |= deadline <= view_.now && deadline < HealthyAt();
   met_deadline_ = HealthyAt() <= view_.now;
-  if (met_deadline_) last_change_ = view_.now;
 }
 
 std::string RunnerModel::HealthDifference(const jobs::Report& report) const {
@@ -155,12 +165,11 @@ std::string RunnerModel::HealthDifference(const jobs::Report& report) const {
     return overdue_ ? "as within its healthy_deadline, which it has missed"
                     : "as having missed its healthy_deadline, which it has not";
   }
-  const bool checks_match =
-      absl::c_equal(checks_, report.checks(),
-                    [](const Check& check, const jobs::CheckState& state) {
-                      return check.passing_since.has_value() ==
-                             (state.status() == jobs::CHECK_STATUS_PASSING);
-                    });
+  const bool checks_match = absl::c_equal(
+      checks_, report.checks(),
+      [](const Check& check, const jobs::CheckState& state) {
+        return state.status() == check.status && state.output() == check.output;
+      });
   return checks_match ? "" : "with the wrong state of a check";
 }
 
@@ -216,6 +225,11 @@ void RunnerModel::OnReport(const jobs::Report& report) {
     Fail("task_restart", nullptr, "is reported " + error);
   if (const std::string error = HealthDifference(report); !error.empty())
     Fail("task_health", nullptr, "is reported " + error);
+  for (int i = 0; i < report.tasks_size() && i < group().tasks_size(); ++i) {
+    Fail("task_restart", &tasks_[i],
+         tasks_[i].events.Difference(report.tasks(i)));
+    CheckMissingKey(tasks_[i], report.tasks(i));
+  }
   last_report_ = report;
   unreported_since_.reset();
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/time.h"
 #include "jaco/env/processes.h"
@@ -21,17 +22,63 @@ namespace {
 
 // The longest time for which a generated job can postpone a restart.
 constexpr Duration kTemplateWavesMax = Seconds(25);
+constexpr Duration kTemplateWriteRetry = Seconds(5);
 
 }  // namespace
 
 void RunnerModel::OnInputs() {
+  if (!exact_) return;
+  bool fails = false;
   for (Task& task : tasks_) {
-    if (task.phase == Phase::kDead || SpecOf(task).templates().empty())
+    const jobs::Task& spec = SpecOf(task);
+    if (task.phase == Phase::kDead ||
+        (spec.templates().empty() && !WaitsForPeers(spec)))
       continue;
-    task.output = PredictTemplates(SpecOf(task), assignment_.slot(),
-                                   view_.node.name(), view_.inputs);
+    task.output =
+        PredictTemplates(spec, {view_.node, assignment_, spec}, view_.inputs);
+    fails |= task.output.status == TemplateOutput::kError;
     UpdateTemplateDeadlines(task);
   }
+  if (fails) Settle();
+}
+
+// Returns true if nothing but its templates keeps the task from starting.
+bool RunnerModel::RendersAtOnce(const Task& task) const {
+  return task.phase == Phase::kWaiting && confirmed_at_.has_value() &&
+         task.latest_start <= view_.now && !task.attempt.may_be_rendered &&
+         group().stop_on_client_after_ns() == 0;
+}
+
+void RunnerModel::CheckMissingKey(const Task& task,
+                                  const jobs::TaskState& state) const {
+  const std::string& key = task.output.missing_key;
+  if (key.empty() || task.restarts > 0 || !RendersAtOnce(task) ||
+      state.events_size() >= kTaskEventsShown)
+    return;
+  for (const jobs::TaskEvent& event : state.events()) {
+    if (absl::StrContains(event.message(), key)) return;
+  }
+  Fail("task_config", &task, "does not say that it waits for the key " + key);
+}
+
+// A template error fails a task when its start is due. Unless that is now, the
+// model cannot see when it happens.
+void RunnerModel::FailForTemplate(Task& task) {
+  if (task.phase != Phase::kWaiting || stopping_since_.has_value() ||
+      task.output.status != TemplateOutput::kError)
+    return;
+  if (!RendersAtOnce(task)) return LoseTrack();
+  task.phase = Phase::kDead;
+  task.failed = true;
+  task.events.Add("Template", view_.wall_ms, /*fails_task=*/true);
+}
+
+// A random delay may be almost zero once, but in practice never twice.
+void RunnerModel::CheckSplay(const Task& task, Duration splay,
+                             Duration waited) {
+  if (splay >= Milliseconds(50) && waited >= Duration() &&
+      waited < Microseconds(1) && ++skipped_splays_ == 2)
+    Fail("task_delay", &task, "follows its templates without their splay");
 }
 
 std::pair<Duration, int64_t> RunnerModel::Waves() const {
@@ -54,10 +101,7 @@ std::pair<Duration, int64_t> RunnerModel::Waves() const {
 
 void RunnerModel::UpdateTemplateDeadlines(Task& task) {
   Attempt& attempt = task.attempt;
-  // The task fails when its next start is due, which has a random delay.
-  if (task.phase == Phase::kWaiting &&
-      task.output.status == TemplateOutput::kError)
-    LoseTrack();
+  attempt.may_be_rendered |= task.output.status == TemplateOutput::kComplete;
   const bool follows = exact_ && task.phase == Phase::kRunning &&
                        task.output.status == TemplateOutput::kComplete &&
                        !attempt.restart_at.has_value();
@@ -85,11 +129,13 @@ void RunnerModel::UpdateTemplateDeadlines(Task& task) {
   if (!rewrites || attempt.outdated_since.has_value()) {
     attempt.write_deadline.reset();
   } else if (!attempt.write_deadline.has_value()) {
-    attempt.write_deadline = view_.now + splay + Milliseconds(300);
+    attempt.write_wanted_at = std::max(attempt.write_wanted_at, view_.now);
+    attempt.write_deadline =
+        attempt.write_wanted_at + splay + Milliseconds(300);
   }
 }
 
-void RunnerModel::CheckTemplateRestart(const Task& task) const {
+void RunnerModel::CheckTemplateRestart(const Task& task) {
   if (task.output.status != TemplateOutput::kComplete)
     return Fail("task_config", &task,
                 "was stopped for a template that cannot be rendered");
@@ -97,6 +143,12 @@ void RunnerModel::CheckTemplateRestart(const Task& task) const {
   if (assigned_at_ >= outdated) return;
   const auto [length, waves] = Waves();
   Duration least = RestartNotice(task);
+  Duration splay = length;
+  for (const jobs::Template& one : SpecOf(task).templates()) {
+    if (one.change_mode() == jobs::CHANGE_MODE_RESTART)
+      splay = std::min(splay, Nanoseconds(one.splay_ns()));
+  }
+  CheckSplay(task, splay, view_.now - outdated - least);
   if (waves > 1 && !jobs::IsOnEveryHost(assignment_.job().type())) {
     const int64_t round_ms = length.milliseconds() * waves;
     const int64_t turn_ms =
@@ -121,6 +173,8 @@ void RunnerModel::OnWrite(const std::string& name,
   if (task.phase != Phase::kRunning ||
       task.output.status != TemplateOutput::kComplete)
     return Fail("task_config", &task, "should have kept its files");
+  attempt.files_before_write = attempt.files;
+  Duration splay;
   std::string expected;
   for (int i = 0; i < SpecOf(task).templates_size(); ++i) {
     const jobs::Template& one = SpecOf(task).templates(i);
@@ -130,9 +184,11 @@ void RunnerModel::OnWrite(const std::string& name,
     attempt.files[i] = task.output.files[i];
     absl::StrAppend(&expected, one.destination(), ":", one.mode(), ":",
                     attempt.files[i]);
-    if (one.change_mode() == jobs::CHANGE_MODE_SIGNAL)
-      attempt.signals_after_write.insert(one.change_signal());
+    if (one.change_mode() != jobs::CHANGE_MODE_SIGNAL) continue;
+    attempt.signals_after_write.insert(one.change_signal());
+    splay = std::max(splay, Nanoseconds(one.splay_ns()));
   }
+  CheckSplay(task, splay, view_.now - attempt.write_wanted_at);
   std::string actual;
   for (const env::TaskFile& file : files)
     absl::StrAppend(&actual, file.path, ":", file.mode, ":", file.bytes);
@@ -143,11 +199,18 @@ void RunnerModel::OnWrite(const std::string& name,
   Settle();
 }
 
-void RunnerModel::OnWritten(const std::string& name) {
+void RunnerModel::OnWritten(const std::string& name, bool succeeded) {
   Task& task = Find(name);
   const std::set<std::string> signals =
       std::exchange(task.attempt.signals_after_write, {});
-  if (!stopping_since_.has_value())
+  auto before = std::exchange(task.attempt.files_before_write, std::nullopt);
+  if (!succeeded && before.has_value()) {
+    task.attempt.files = *std::move(before);
+    task.attempt.write_deadline.reset();
+    task.attempt.write_wanted_at =
+        view_.now + kTemplateWriteRetry + Milliseconds(1);
+  }
+  if (succeeded && !stopping_since_.has_value())
     task.signals_due.insert(signals.begin(), signals.end());
   Settle();
 }

@@ -1,16 +1,18 @@
 #include "jaco/sim/jobs/agent/template_model.h"
 
+#include <cstdint>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "jaco/jobs/model/rows.pb.h"
-#include "jaco/sim/jobs/agent/launch_model.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/sim/jobs/agent/catalog_model.h"
 #include "jaco/sim/jobs/files/draw_from.h"
-#include "jaco/sim/jobs/models/job_entry.h"
 #include "jaco/sim/jobs/random_jobs.h"
 
 namespace jaco::sim {
@@ -20,7 +22,7 @@ namespace {
 struct TemplateScope {
   const jobs::Input& Input(jobs::Input::Kind kind, const char* name) {
     const auto found = inputs.find({kind, name});
-    missing |= found == inputs.end();
+    unfetched |= found == inputs.end();
     return found == inputs.end() ? jobs::Input::default_instance()
                                  : found->second;
   }
@@ -43,11 +45,26 @@ struct TemplateScope {
     return Input(jobs::Input::KIND_SERVICE, kWatchedService).instances();
   }
 
+  // Rendering stops at the first problem.
+  void Stop(TemplateOutput::Status why) {
+    if (status == TemplateOutput::kComplete) status = why;
+  }
+  std::string RequiredKey(const char* name) {
+    if (!Key(name).has_value() && status == TemplateOutput::kComplete) {
+      status = TemplateOutput::kMissingInput;
+      missing_key = name;
+    }
+    return Key(name).value();
+  }
+  std::string Env(const char* name) const {
+    return variables.Find(name).value_or("");
+  }
+
   const TemplateInputs& inputs;
-  uint32_t slot = 0;
-  const std::string& node_name;
-  bool missing = false;
-  bool failed = false;
+  const TaskVariables& variables;
+  bool unfetched = false;
+  const char* missing_key = "";
+  TemplateOutput::Status status = TemplateOutput::kComplete;
 };
 
 struct ConstantLine {
@@ -93,20 +110,43 @@ constexpr ComputedLine kComputedLines[] = {
     {"{{ env `NOMAD_ALLOC_INDEX` }}@{{ env `node.unique.name` }}{{ env `UNSET` "
      "}}",
      [](TemplateScope& scope) {
-       return absl::StrCat(scope.slot, "@", scope.node_name);
+       return absl::StrCat(scope.Env("NOMAD_ALLOC_INDEX"), "@",
+                           scope.Env("node.unique.name"));
+     }},
+    {"{{ env `MODE` }} {{ env `FROM_KEY` }} {{ env `NOMAD_META_lane` }} {{ env "
+     "`NOMAD_TASK_DIR` }} {{ env `attr.os` }}",
+     [](TemplateScope& scope) {
+       return absl::StrCat(scope.Env("MODE"), " ", scope.Env("FROM_KEY"), " ",
+                           scope.Env("NOMAD_META_lane"), " ",
+                           scope.Env("NOMAD_TASK_DIR"), " ",
+                           scope.Env("attr.os"));
+     }},
+    // These keys never exist, but other inputs have similar names.
+    {"{{ keyExists `app/` }} {{ keyExists `/conf` }} {{ len (ls `ap`) }}",
+     [](TemplateScope& scope) -> std::string {
+       scope.Key("app/");
+       scope.Key("/conf");
+       scope.Input(jobs::Input::KIND_PREFIX, "ap/");
+       return "false false 0";
+     }},
+    {"{{ range service `v1.2.web0|any` }}{{ .ID }} {{ .Node }};{{ end }}{{ len "
+     "(service `web0|passing`) }}",
+     [](TemplateScope& scope) {
+       std::string text;
+       int healthy = 0;
+       for (const jobs::Instance& one : scope.Instances()) {
+         if (one.healthy()) ++healthy;
+         if (absl::c_linear_search(one.tags(), "v1.2"))
+           absl::StrAppend(&text, one.id(), " ", one.host_name(), ";");
+       }
+       return absl::StrCat(text, healthy);
      }},
     {"{{ key `conf` }}",
-     [](TemplateScope& scope) {
-       if (!scope.Key(kConfigKey).has_value()) scope.missing = true;
-       return scope.KeyOr(kConfigKey, "");
-     }},
+     [](TemplateScope& scope) { return scope.RequiredKey(kConfigKey); }},
     {"{{ keyOrDefault `conf` `none` }}",
      [](TemplateScope& scope) { return scope.KeyOr(kConfigKey, "none"); }},
     {"{{ key `app/a` }}",
-     [](TemplateScope& scope) {
-       if (!scope.Key("app/a").has_value()) scope.missing = true;
-       return scope.KeyOr("app/a", "");
-     }},
+     [](TemplateScope& scope) { return scope.RequiredKey("app/a"); }},
     {kEnvTemplateLine,
      [](TemplateScope& scope) {
        return absl::StrCat("FROM_KEY=\"", scope.KeyOr("app/b", "none"), " b\"");
@@ -120,7 +160,7 @@ constexpr ComputedLine kComputedLines[] = {
      [](TemplateScope& scope) {
        int number = 0;
        if (!absl::SimpleAtoi(scope.KeyOr(kNumberKey, "7"), &number))
-         scope.failed = true;
+         scope.Stop(TemplateOutput::kError);
        return absl::StrCat(number + 1);
      }},
     {"{{ range ls `app` }}{{ .Key }}={{ .Value }};{{ end }}",
@@ -157,6 +197,21 @@ constexpr ComputedLine kComputedLines[] = {
      }},
 };
 
+struct EnvFileLine {
+  const char* text;
+  const char* name;
+  const char* value;
+};
+
+constexpr EnvFileLine kEnvFileLines[] = {
+    {"export MODE='file' # note", "MODE", "file"},
+    {"MODE=", "MODE", ""},
+    {"MODE = a=b#c  # note", "MODE", "a=b#c"},
+    {R"(EXTRA="a\n\"b\" # c")", "EXTRA", "a\n\"b\" # c"},
+    {R"(EXTRA=' a\n ')", "EXTRA", " a\\n "},
+    {"a.b=two words", "a.b", "two words"},
+};
+
 std::string PredictTemplateLine(const std::string& text, TemplateScope& scope) {
   for (const ConstantLine& line : kConstantLines) {
     if (text == line.text) return line.output;
@@ -167,69 +222,75 @@ std::string PredictTemplateLine(const std::string& text, TemplateScope& scope) {
   return text;
 }
 
-// Returns an instance with the fields that generated templates read. `check` is
-// the position of the service's first check in its group.
-jobs::Instance PredictInstance(const jobs::HostFacts& node,
-                               const jobs::Allocation& one,
-                               const jobs::Service& service, int check) {
-  jobs::Instance instance;
-  instance.set_name(service.name());
-  instance.set_allocation_id(one.id());
-  instance.set_job_id(one.job_id());
-  instance.set_host_id(one.host_id());
-  instance.set_host_name(node.name());
-  instance.set_datacenter(node.datacenter());
-  instance.set_address(service.address().empty() ? node.address()
-                                                 : service.address());
-  instance.set_port(PredictPort(service.port(), one.ports()));
-  for (const std::string& tag : one.canary() && !service.canary_tags().empty()
-                                    ? service.canary_tags()
-                                    : service.tags()) {
-    instance.add_tags(absl::StrReplaceAll(
-        tag, {{"${NOMAD_ALLOC_INDEX}", absl::StrCat(one.slot())}}));
-  }
-  instance.set_healthy(
-      absl::c_all_of(one.tasks(), [&](const jobs::TaskState& task) {
-        return task.phase() == jobs::TASK_PHASE_RUNNING ||
-               (!service.task().empty() && service.task() != task.name());
-      }));
-  for (int i = check; i < check + service.checks_size(); ++i) {
-    if (i >= one.checks_size() ||
-        one.checks(i).status() != jobs::CHECK_STATUS_PASSING)
-      instance.set_healthy(false);
-  }
-  return instance;
-}
-
 }  // namespace
 
 std::string DrawTemplateText(bool with_keys, bool with_services, Prng& prng) {
-  std::string text = absl::StrCat(DrawFrom(kConstantLines, prng).text, "\n");
-  for (int i = 0; i < 2; ++i) {
+  std::string text;
+  for (uint64_t left = prng.Between(1, 2); left > 0; --left) {
     const char* line = DrawFrom(kComputedLines, prng).text;
     if (absl::StrContains(line, kWatchedService) ? with_services : with_keys)
       absl::StrAppend(&text, line, "\n");
   }
+  // Without its last newline, a template may render to an empty file.
+  if (!text.empty() && prng.Chance(1, 4))
+    return text.substr(0, text.size() - 1);
+  return absl::StrCat(DrawFrom(kConstantLines, prng).text, "\n", text);
+}
+
+std::string DrawEnvTemplateText(bool with_keys, Prng& prng) {
+  std::string text = "# settings\n\n";
+  for (uint64_t left = prng.Between(1, 2); left > 0; --left)
+    absl::StrAppend(&text, DrawFrom(kEnvFileLines, prng).text, "\n");
+  if (with_keys && prng.Chance(2, 3))
+    absl::StrAppend(&text, kEnvTemplateLine, "\n");
+  if (prng.Chance(1, 2)) text.pop_back();
   return text;
 }
 
-std::string EnvTemplateText() {
-  return absl::StrCat("# settings\n\nexport MODE='file' # note\n",
-                      kEnvTemplateLine, "\n");
+void ApplyEnvFile(const std::string& file, TaskVariables& variables) {
+  for (absl::string_view text : absl::StrSplit(file, '\n')) {
+    for (const EnvFileLine& line : kEnvFileLines) {
+      if (text == line.text) variables.Set(line.name, line.value);
+    }
+    if (absl::ConsumePrefix(&text, "FROM_KEY=\""))
+      variables.Set("FROM_KEY", std::string(absl::StripSuffix(text, "\"")));
+  }
 }
 
-TemplateOutput PredictTemplates(const jobs::Task& task, uint32_t slot,
-                                const std::string& node_name,
+bool WaitsForPeers(const jobs::Task& task) {
+  return jobs::FindValue(task.env(), kPeersVariable) != nullptr;
+}
+
+bool ReadsWatchedService(const jobs::Task& task) {
+  return WaitsForPeers(task) ||
+         absl::c_any_of(task.templates(), [](const jobs::Template& one) {
+           return absl::StrContains(one.text(), kWatchedService);
+         });
+}
+
+TemplateOutput PredictTemplates(const jobs::Task& task, TaskVariables variables,
                                 const TemplateInputs& inputs) {
-  TemplateScope scope{inputs, slot, node_name};
+  TemplateScope scope{inputs, variables};
   TemplateOutput output;
+  if (WaitsForPeers(task)) {
+    for (const jobs::Instance& one : scope.Instances()) {
+      if (!one.healthy()) continue;
+      absl::StrAppend(&output.peers, output.peers.empty() ? "" : ",",
+                      one.port() == 0
+                          ? one.address()
+                          : PredictEndpoint(one.address(), one.port()));
+    }
+    if (output.peers.empty()) scope.Stop(TemplateOutput::kMissingInput);
+  }
   for (const jobs::Template& one : task.templates()) {
     std::vector<std::string> lines = absl::StrSplit(one.text(), '\n');
     for (std::string& line : lines) line = PredictTemplateLine(line, scope);
     output.files.push_back(absl::StrJoin(lines, "\n"));
+    if (one.is_env()) ApplyEnvFile(output.files.back(), variables);
   }
-  if (scope.missing) output.status = TemplateOutput::kMissingInput;
-  if (scope.failed) output.status = TemplateOutput::kError;
+  if (!scope.unfetched) output.missing_key = scope.missing_key;
+  output.status =
+      scope.unfetched ? TemplateOutput::kMissingInput : scope.status;
   return output;
 }
 
@@ -251,18 +312,8 @@ jobs::Input PredictTemplateInput(
     entry.set_value(value);
   }
   if (asked.kind() != jobs::Input::KIND_SERVICE) return input;
-  std::map<uint64_t, const jobs::Allocation*> registered;
-  for (const auto& [id, one] : tables.allocations()) {
-    if (ShouldRun(one) && !one.tasks().empty()) registered[one.serial()] = &one;
-  }
-  for (const auto& [serial, one] : registered) {
-    int check = 0;
-    for (const jobs::Service& service : tables.GroupOf(*one).services()) {
-      if (service.name() == asked.name())
-        *input.add_instances() = PredictInstance(
-            tables.FindHost(one->host_id())->facts(), *one, service, check);
-      check += service.checks_size();
-    }
+  for (jobs::Instance& one : PredictCatalog(tables)) {
+    if (one.name() == asked.name()) *input.add_instances() = std::move(one);
   }
   return input;
 }

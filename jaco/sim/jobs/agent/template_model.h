@@ -4,7 +4,6 @@
 #ifndef JACO_SIM_JOBS_AGENT_TEMPLATE_MODEL_H_
 #define JACO_SIM_JOBS_AGENT_TEMPLATE_MODEL_H_
 
-#include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/state/job_tables.h"
+#include "jaco/sim/jobs/agent/task_variables.h"
 
 namespace jaco::sim {
 
@@ -22,6 +22,9 @@ inline constexpr char kAppKeyPrefix[] = "app";
 // Rendering fails while this key does not hold a number.
 inline constexpr char kNumberKey[] = "app/n";
 
+// A task may get the addresses of kWatchedService in this variable.
+inline constexpr char kPeersVariable[] = "PEERS";
+
 using TemplateInputs =
     std::map<std::pair<jobs::Input::Kind, std::string>, jobs::Input>;
 
@@ -29,14 +32,19 @@ struct TemplateOutput {
   enum Status { kComplete, kMissingInput, kError };
   Status status = kComplete;
   std::vector<std::string> files;  // In the order of the task's templates.
+  std::string peers;
+  std::string missing_key;  // The key at which rendering stops, if any.
 };
 
 std::string DrawTemplateText(bool with_keys, bool with_services, Prng& prng);
-// Returns a template that sets the variables MODE and FROM_KEY.
-std::string EnvTemplateText();
+std::string DrawEnvTemplateText(bool with_keys, Prng& prng);
+// Sets the variables that the output of such a template defines.
+void ApplyEnvFile(const std::string& file, TaskVariables& variables);
 
-TemplateOutput PredictTemplates(const jobs::Task& task, uint32_t slot,
-                                const std::string& node_name,
+bool WaitsForPeers(const jobs::Task& task);
+bool ReadsWatchedService(const jobs::Task& task);
+
+TemplateOutput PredictTemplates(const jobs::Task& task, TaskVariables variables,
                                 const TemplateInputs& inputs);
 
 // Returns what the servers must send for an input, given all keys.

@@ -13,6 +13,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -20,6 +21,7 @@
 #include "absl/time/time.h"
 #include "jaco/base/error.h"
 #include "jaco/base/time.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/env/event.h"
@@ -193,6 +195,10 @@ void JobClient::Register(const SessionPtr& session) {
                     : WriteJobHcl(document, prng);
   if (format == 10) {
     registration.mutable_submission()->set_format("hcl2");
+    registration.mutable_submission()->set_variables(
+        DrawWord({"", "a = \"b\"\n"}, prng));
+    jobs::SetValue("a", DrawWord({"", "two\nlines"}, prng),
+                   registration.mutable_submission()->mutable_variable_flags());
     // The servers only store the source. A part of it keeps the entry small.
     registration.mutable_submission()->set_source(absl::StrCat(
         "job \"", registration.job().id(), "\" # ", text.source.size()));
@@ -376,10 +382,16 @@ void JobClient::SendToAgent(const jobs::AgentRequest& request, Prng prng) {
   Call(
       session,
       request.has_signal()
-          ? JobPutRequest(path + "/signal", {{"Task", request.task()},
-                                             {"Signal", request.signal()}})
-          : JobPutRequest(path + "/restart",
-                          {{"TaskName", request.task()}, {"AllTasks", false}}),
+          ? JobPutRequest(
+                path + "/signal",
+                {{"Task", request.task()},
+                 {"Signal", prng.Chance(1, 2)
+                                ? request.signal()
+                                : absl::AsciiStrToLower(request.signal())}})
+          : JobPutRequest(
+                path + "/restart",
+                {{"TaskName", request.task()},
+                 {"AllTasks", request.task().empty() && prng.Chance(1, 2)}}),
       [this, session, request,
        before = models_.TimesCarriedOut(request)](const ApiResponse& response) {
         if (response.status == 404 || !ExpectSuccess(*session, response) ||

@@ -33,9 +33,11 @@ ApiRequest RegisterRequest(const jobs::JobRegister& request,
                            {"JobModifyIndex", request.version_index()},
                            {"PreserveCounts", request.preserve_counts()}};
   if (request.has_submission()) {
-    body["Submission"] = {{"Source", request.submission().source()},
-                          {"Format", request.submission().format()},
-                          {"Variables", request.submission().variables()}};
+    body["Submission"] = {
+        {"Source", request.submission().source()},
+        {"Format", request.submission().format()},
+        {"Variables", request.submission().variables()},
+        {"VariableFlags", JsonOfPairs(request.submission().variable_flags())}};
   }
   return JobPutRequest(
       prng.Chance(1, 2) ? "/v1/jobs" : "/v1/job/" + request.job().id(), body);
