@@ -1,86 +1,19 @@
 #include "jaco/sim/jobs/files/job_features.h"
 
 #include <algorithm>
-#include <initializer_list>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/model/facts.h"
-#include "jaco/sim/jobs/agent/template_model.h"
 #include "jaco/sim/jobs/files/draw_from.h"
+#include "jaco/sim/jobs/files/feature_target.h"
 #include "jaco/sim/jobs/files/job_defaults.h"
+#include "jaco/sim/jobs/files/task_features.h"
 #include "jaco/sim/jobs/models/node_conditions.h"
 #include "jaco/sim/jobs/random_jobs.h"
 
 namespace jaco::sim {
 namespace {
-
-// The part of a job that a feature changes.
-struct FeatureTarget {
-  uint32_t Number(uint64_t low, uint64_t high) const {
-    return static_cast<uint32_t>(prng.Between(low, high));
-  }
-  int64_t Millis(uint64_t low, uint64_t high) const {
-    return Milliseconds(Number(low, high)).nanoseconds();
-  }
-  bool Coin() const { return prng.Chance(1, 2); }
-  std::string Word(std::initializer_list<const char*> words) const {
-    return DrawWord(words, prng);
-  }
-  std::string Text() const {
-    return Word({"", "a", "b", "true", "007", "a,b c", "say \"hi\"\\\t#1",
-                 "two\n  lines\n", "caf\u00e9 \U0001F600", "100%{x} $5",
-                 "${A:-b}", "${NOMAD_ALLOC_INDEX}-${node.unique.name}",
-                 "r${meta.rack}", "${NOMAD_PORT_my-admin}",
-                 "${env[\"NOMAD_DC\"]}"});
-  }
-  void SetPair(std::initializer_list<const char*> keys,
-               jobs::Pairs* pairs) const {
-    const std::string key = Word(keys);
-    jobs::SetValue(key, Text(), pairs);
-  }
-  // Calls `change` for the job, the group or the task.
-  template <typename Change>
-  void AtAnyLevel(Change change) const {
-    const uint32_t level = Number(0, 2);
-    level == 0 ? change(job) : level == 1 ? change(group) : change(task);
-  }
-
-  jobs::Job& job;
-  jobs::Group& group;
-  jobs::Task& task;
-  bool with_keys;
-  Prng& prng;
-};
-
-void ChangeMeta(const FeatureTarget& in) {
-  in.AtAnyLevel([&](auto& owner) {
-    in.SetPair({"tier", "tier", "my-key.x"}, owner.mutable_meta());
-  });
-}
-
-void ChangeProcess(const FeatureTarget& in) {
-  jobs::Task& task = in.task;
-  switch (in.Number(0, 6)) {
-    case 0:
-      return task.add_args(
-          in.Coin() ? in.Text() : in.Word({"${MODE}", "${NOMAD_META_tier}"}));
-    case 1:
-      return task.set_user(in.Word({"", "app", "www"}));
-    case 2:
-      return task.set_work_dir(in.Word({"", "/srv", "${NOMAD_TASK_DIR}"}));
-    case 3:
-      task.set_driver(in.Word({"raw_exec", "exec", "exec"}));
-      return task.set_image(in.Word({"", "app:1", "app:2"}));
-    case 4:
-      task.set_logs_disabled(in.Coin());
-      task.set_log_files(in.Number(8, 10));
-      return task.set_log_file_mb(in.Number(9, 10));
-    default:
-      return in.SetPair({"MODE", "a.b"}, task.mutable_env());
-  }
-}
 
 void ChangeResources(const FeatureTarget& in) {
   switch (in.Number(0, 2)) {
@@ -107,32 +40,6 @@ void ChangePorts(const FeatureTarget& in) {
   if (!in.prng.Chance(1, 16)) return;
   for (int i = 10; i < 50; ++i)
     in.group.add_ports()->set_label(absl::StrCat("p", i));
-}
-
-void ChangeStopping(const FeatureTarget& in) {
-  switch (in.Number(0, 5)) {
-    case 0:
-      return in.task.set_kill_signal(in.Word({"", "SIGTERM", "SIGQUIT"}));
-    case 1:
-      return in.task.set_kill_timeout_ns(in.Millis(0, 3) * 500);
-    case 2:
-      return in.task.set_shutdown_delay_ns(in.Millis(0, 500));
-    case 3:
-      return in.group.set_stop_on_client_after_ns(
-          in.Coin() ? 0 : in.Millis(3000, 6000));
-    default:
-      return in.group.set_shutdown_delay_ns(in.Millis(0, 800));
-  }
-}
-
-void ChangeRestart(const FeatureTarget& in) {
-  jobs::RestartPolicy& policy = *in.task.mutable_restart();
-  policy.set_attempts(in.Number(0, 3));
-  policy.set_interval_ns(in.Millis(1, 8) * 1000);
-  policy.set_delay_ns(policy.interval_ns() / 12 * in.Number(0, 4));
-  policy.set_waits(policy.attempts() > 0 && in.Coin());
-  if (in.Coin()) *in.group.mutable_restart() = policy;
-  if (in.Coin()) in.task.set_args(0, "crashes");
 }
 
 void ChangeReschedule(const FeatureTarget& in) {
@@ -222,20 +129,6 @@ void ChangeHealthPolicy(const FeatureTarget& in) {
   if (in.Coin()) policy.set_min_healthy_time_ns(0);
 }
 
-void ChangeTasks(const FeatureTarget& in) {
-  if (in.group.tasks_size() == 1) {
-    jobs::Task& second = *in.group.add_tasks() = in.task;
-    second.set_name("t2");
-    second.clear_templates();
-    second.set_args(0, in.Word({"sound", "sound", "crashes"}));
-  } else if (in.Coin()) {
-    in.group.mutable_tasks()->RemoveLast();
-  }
-  const std::string leader = in.Word({"", "t1", "t2"});
-  for (jobs::Task& task : *in.group.mutable_tasks())
-    task.set_leader(task.name() == leader);
-}
-
 void ChangeGroups(const FeatureTarget& in) {
   auto& groups = *in.job.mutable_groups();
   if (groups.size() > 1 && in.prng.Chance(1, 3))
@@ -249,83 +142,6 @@ void ChangeGroups(const FeatureTarget& in) {
   jobs::Group& second = *groups.Add() = in.group;
   second.set_name(name);
   second.set_count(std::min(second.count(), 2U));
-}
-
-jobs::Service& PickService(const FeatureTarget& in) {
-  const int position =
-      std::min(static_cast<int>(in.Number(0, 1)), in.group.services_size());
-  if (position < in.group.services_size())
-    return *in.group.mutable_services(position);
-  jobs::Service& service = *in.group.add_services();
-  service.set_task(in.Word({"", "t1", "t2"}));
-  service.set_port(in.Word({"80", "http"}));
-  service.set_name(position == 0
-                       ? in.job.id()
-                       : absl::StrCat(in.job.name(), "-", in.group.name()));
-  return service;
-}
-
-void ChangeService(const FeatureTarget& in) {
-  if (jobs::IsBatch(in.job.type())) return;
-  jobs::Service& service = PickService(in);
-  if (in.prng.Chance(1, 6)) return service.set_port(in.Word({"80", "http"}));
-  if (in.prng.Chance(1, 6))
-    return service.set_address(
-        in.Word({"", "10.9.9.9", "fd00::9", "db.example"}));
-  if (service.name() != in.job.id() && in.Coin())
-    return service.set_name(in.Word({"extra", "Other"}));
-  auto& tags =
-      in.Coin() ? *service.mutable_tags() : *service.mutable_canary_tags();
-  if (tags.size() > 1) tags.Clear();
-  tags.Add(in.Word({"blue", "v1.2", "i${NOMAD_ALLOC_INDEX}"}));
-}
-
-void ChangeCheck(const FeatureTarget& in) {
-  if (jobs::IsBatch(in.job.type())) return;
-  jobs::Service& service = PickService(in);
-  if (service.checks_size() > 1) service.clear_checks();
-  jobs::Check& check = *service.add_checks();
-  check.set_name(service.checks_size() == 1
-                     ? absl::StrCat("service: \"", service.name(), "\" check")
-                     : "second");
-  check.set_type(static_cast<jobs::CheckType>(in.Number(0, 2)));
-  check.set_interval_ns(in.Millis(400, 1200));
-  check.set_port(in.Word({"", "", "81"}));
-  if (service.task().empty()) check.set_task(in.Word({"", "t1", "t2"}));
-  if (check.type() == jobs::CHECK_TYPE_HTTP) {
-    check.set_path(in.Word({"/", "/ready?i=${NOMAD_ALLOC_INDEX}"}));
-    check.set_method(in.Word({"GET", "POST"}));
-    check.set_body(in.Word({"", "ping"}));
-    if (in.Coin())
-      jobs::SetValue("X-Index", "${NOMAD_ALLOC_INDEX}",
-                     check.mutable_headers());
-  } else if (check.type() == jobs::CHECK_TYPE_SCRIPT) {
-    check.set_command("probe");
-    check.add_args(in.Word({"-q", "${NOMAD_ALLOC_INDEX}"}));
-  }
-  check.set_restart_limit(in.Number(0, 3));
-  if (check.restart_limit() > 0)
-    check.set_restart_grace_ns(in.Millis(1, 4) * 500);
-  if (in.Coin()) in.task.set_args(0, in.Word({"flaps", "flaps", "sick"}));
-}
-
-void ChangeTemplate(const FeatureTarget& in) {
-  if (in.task.templates_size() > 2) in.task.clear_templates();
-  jobs::Template& one = *in.task.add_templates();
-  one.set_destination(absl::StrCat(in.Word({"local", "secrets"}), "/file",
-                                   in.task.templates_size()));
-  one.set_change_mode(static_cast<jobs::ChangeMode>(in.Number(0, 2)));
-  one.set_change_signal(in.Word({"SIGHUP", "SIGUSR1"}));
-  one.set_mode(in.Coin() ? 0644 : 0750);
-  if (in.Coin()) one.set_splay_ns(in.Millis(0, 1000));
-  one.set_is_env(in.with_keys &&
-                 one.change_mode() != jobs::CHANGE_MODE_SIGNAL &&
-                 in.prng.Chance(1, 3));
-  one.set_text(one.is_env() ? EnvTemplateText()
-                            : DrawTemplateText(in.with_keys,
-                                               one.change_mode() !=
-                                                   jobs::CHANGE_MODE_RESTART,
-                                               in.prng));
 }
 
 void ChangeParent(const FeatureTarget& in) {
@@ -367,6 +183,8 @@ void AddJobFeature(jobs::Job& job, bool with_keys, uint64_t favorites,
       *group.mutable_tasks(static_cast<int>(prng.Below(group.tasks_size())));
   const FeatureTarget target{job, group, task, with_keys, prng};
   if (target.Coin()) ChangeParent(target);
+  if (FocusesOnTasks(favorites) && prng.Chance(3, 4))
+    return ChangeTaskBlocks(target);
   Prng favorite(favorites + prng.Below(3));
   DrawFrom(kJobFeatures, target.Coin() ? favorite : prng)(target);
 }
@@ -410,41 +228,6 @@ void ApplyJobTheme(JobTheme theme, const FeatureTarget& in) {
   update.set_canaries(in.Number(0, 2));
   update.set_auto_promote(update.canaries() > 0 && in.Coin());
   update.set_auto_revert(in.Coin());
-}
-
-void NormalizeTask(jobs::Task& task) {
-  if (task.log_files() == 0) {
-    task.set_log_files(10);
-    task.set_log_file_mb(10);
-  }
-  for (jobs::Template& one : *task.mutable_templates()) {
-    if (one.mode() == 0) one.set_mode(0644);
-    if (one.change_mode() != jobs::CHANGE_MODE_SIGNAL)
-      one.clear_change_signal();
-    // A sandboxed task sees only its subdirectories.
-    if (!absl::StrContains(one.destination(), '/')) task.set_driver("raw_exec");
-  }
-  if (task.driver() != "exec") task.clear_image();
-}
-
-void NormalizeServices(jobs::Group& group) {
-  const bool has_http =
-      !group.ports().empty() && group.ports(0).label() == "http";
-  for (jobs::Service& service : *group.mutable_services()) {
-    if (jobs::FindTask(group, service.task()) == nullptr) service.clear_task();
-    if (!has_http) service.set_port("80");
-  }
-  if (group.services_size() == 2 &&
-      group.services(0).task() > group.services(1).task())
-    group.mutable_services()->SwapElements(0, 1);
-  // The model of the agent tells checks apart by their timeouts.
-  int64_t timeout_ms = 200;
-  for (jobs::Service& service : *group.mutable_services()) {
-    for (jobs::Check& check : *service.mutable_checks()) {
-      if (jobs::FindTask(group, check.task()) == nullptr) check.clear_task();
-      check.set_timeout_ns(Milliseconds(timeout_ms++).nanoseconds());
-    }
-  }
 }
 
 // Makes the job valid, and expressible in a job file.

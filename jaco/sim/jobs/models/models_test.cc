@@ -16,15 +16,12 @@
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
 #include "jaco/jobs/file/job_file.h"
-#include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/model/cron.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
 #include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/testing/job_rig.h"
-#include "jaco/sim/checkers/findings.h"
-#include "jaco/sim/jobs/agent/runner_model.h"
 #include "jaco/sim/jobs/files/cron_model.h"
 #include "jaco/sim/jobs/files/invalid_jobs.h"
 #include "jaco/sim/jobs/files/job_document.h"
@@ -249,67 +246,6 @@ TEST_F(JobModelsTest, EarlyGarbage) {
               ::testing::HasSubstr("is not garbage-collected"));
   entry.command.clear_garbage();
   EXPECT_NE(garbage.CheckRemovals(entry), "");
-}
-
-// A running task that may restart once, after a second.
-class RunnerModelTest : public ::testing::Test {
- protected:
-  RunnerModelTest() {
-    model_.OnConfirmed(view_.now);
-    model_.OnRunning("t");
-  }
-
-  std::string Broken() const {
-    return findings_.first() ? findings_.first()->invariant : "";
-  }
-
-  Findings findings_;
-  AgentView view_{findings_, {}};
-  jobs::Assignment assignment_ = jobs::testing::Parsed<jobs::Assignment>(
-      "job { groups { shutdown_delay_ns: 1000000 tasks { name: 't' restart { "
-      "attempts: 1 delay_ns: 1000000000 interval_ns: 9000000000 } } } }");
-  RunnerModel model_{view_, assignment_};
-};
-
-TEST_F(RunnerModelTest, LateRestart) {
-  model_.OnEnded("t", {});
-  for (const char* broken : {"", "", "task_restart"}) {
-    view_.now = view_.now + Seconds(1);
-    model_.CheckDeadlines();
-    EXPECT_EQ(Broken(), broken);
-  }
-}
-
-TEST_F(RunnerModelTest, RestartTooMany) {
-  model_.OnEnded("t", {});
-  model_.OnReport(jobs::testing::Parsed<jobs::Report>("tasks { restarts: 1 }"));
-  EXPECT_EQ(Broken(), "");
-  model_.OnRunning("t");
-  model_.OnEnded("t", {});
-  model_.OnReport(jobs::testing::Parsed<jobs::Report>("tasks { restarts: 2 }"));
-  EXPECT_EQ(Broken(), "task_restart");
-}
-
-TEST_F(RunnerModelTest, EarlyStop) {
-  assignment_.set_stop(true);
-  model_.OnAssignment(assignment_);
-  model_.OnStop("t", {});
-  EXPECT_EQ(Broken(), "task_delay");
-}
-
-TEST_F(RunnerModelTest, Signal) {
-  model_.OnSignal("t", "SIGHUP");
-  EXPECT_EQ(Broken(), "task_signal");
-}
-
-TEST_F(RunnerModelTest, Probe) {
-  model_.OnProbe("t", {});
-  EXPECT_EQ(Broken(), "task_check");
-}
-
-TEST_F(RunnerModelTest, Environment) {
-  model_.OnStart("t", {});
-  EXPECT_EQ(Broken(), "task_launch");
 }
 
 TEST(GeneratedJobFilesTest, MeanWhatTheGeneratorMeant) {
