@@ -21,6 +21,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
 #include "jaco/fsm/cluster_state.h"
+#include "jaco/fsm/command.pb.h"
 #include "jaco/sim/api/access_model.h"
 #include "jaco/sim/api/call_plan.h"
 #include "jaco/sim/api/calls/acl_calls.h"
@@ -36,6 +37,7 @@
 #include "jaco/sim/api/change_ledger.h"
 #include "jaco/sim/api/checked_client.h"
 #include "jaco/sim/api/random_choice.h"
+#include "jaco/sim/api/row_rules.h"
 #include "jaco/sim/api/state_history.h"
 #include "jaco/sim/checkers/history/token_history.h"
 #include "jaco/sim/checkers/state_limits.h"
@@ -115,23 +117,18 @@ class ApiWorkload final : public ExtraWorkload {
   // During faults, a server error proves nothing. Now requests must succeed.
   bool Recover(Runner& runner) override {
     CheckedClient& client = AddClient("api final");
+    if (prng_.Chance(1, 2) && !RotateAtRest(runner, client)) return false;
     std::vector<CallPlan> plans = {DrawAclRead(Now(), prng_),
                                    DrawAuditRead(Now(), prng_)};
     for (const auto* row : Now().All<fsm::Variable>(kOwnVariablePrefix)) {
       plans.push_back(variables_.Read(row->path()));
     }
     for (const CallPlan& plan : plans) {
-      confirmed_ = false;
-      Retry(client, plan);
-      if (!runner.RunUntil(Deadline(),
-                           "a server responds to " + plan.request.target,
-                           [this] { return confirmed_; })) {
-        return false;
-      }
+      if (!Confirm(runner, client, plan)) return false;
     }
-
-    recovered_ =
-        runner.RunUntil(Deadline(), "the locks of variables expire", [this] {
+    // A lock with the default TTL and delay lasts longest.
+    recovered_ = runner.RunUntil(
+        Deadline() + Seconds(40), "the locks of variables expire", [this] {
           return replica_.Get<fsm::VariableState>().locks().rows().empty();
         });
     return recovered_;
@@ -154,6 +151,7 @@ class ApiWorkload final : public ExtraWorkload {
     }
     replica_.TakeRowEdits();
     ledger_.OnCommit(entry.id.index.value());
+    CheckRows(entry);
     for (const RowVersion* change :
          history_.ChangesAt(entry.id.index.value())) {
       const auto* const token = change->As<fsm::Token>();
@@ -162,6 +160,45 @@ class ApiWorkload final : public ExtraWorkload {
         tokens_.OnOtherRevoked();
       }
     }
+  }
+
+  void CheckRows(const raft::Entry& entry) {
+    fsm::Command command;
+    if (history_.ChangesAt(entry.id.index.value()).empty() ||
+        !command.ParseFromString(entry.data))
+      return;
+    const std::string why = WrongRowChange(Now(), command.time_unix_ms());
+    if (why.empty()) return;
+    world_.findings().Report(
+        "api_write",
+        absl::StrCat("at index ", entry.id.index.value(), ", ", why));
+  }
+
+  // Repeats the call until it gets the predicted response.
+  bool Confirm(Runner& runner, CheckedClient& client, CallPlan plan) {
+    plan.request.timeout = Seconds(3);
+    confirmed_ = false;
+    Retry(client, plan);
+    return runner.RunUntil(Deadline(),
+                           "a server responds to " + plan.request.target,
+                           [this] { return confirmed_; });
+  }
+
+  // Checks that a rotation finishes although no client writes any more. A few
+  // runs have more variables than one command re-encrypts.
+  bool RotateAtRest(Runner& runner, CheckedClient& client) {
+    const int count = prng_.Chance(1, 24) ? 260 : 1;
+    for (int i = 0; i < count; ++i) {
+      CallPlan plan("PUT /v1/var/{}", absl::StrCat("rest/", i));
+      plan.request.body = R"({"Items":{"a":""}})";
+      plan.Expect(200);
+      if (!Confirm(runner, client, plan)) return false;
+    }
+    return Confirm(runner, client, VariableCalls::Rotate()) &&
+           runner.RunUntil(
+               Deadline(), "one key encrypts all variables", [this] {
+                 return replica_.Get<fsm::VariableState>().keys().size() == 1;
+               });
   }
 
   void ScheduleNext(CheckedClient& client, OperationQueue& queue,
@@ -289,6 +326,8 @@ class ApiWorkload final : public ExtraWorkload {
     if (what == "api-cluster") return DrawClusterRead(with_sizes, prng);
     if (what == "api-metrics" && with_sizes) return metrics_.Draw(server, prng);
     if (what == "api-key" && options.keys) return ReadMissingKey();
+    if (what == "api-invalid" && prng.Chance(1, 4))
+      return DrawDoomedWrite(prng);
     if (what == "api-invalid") return DrawBadRequest(prng);
     return DrawProbe(access_.Identify(secret, now, /*unix_ms=*/0),
                      access_.IsNeverPrivileged(secret), with_sizes, prng);

@@ -176,7 +176,7 @@ void EraseJoined(json::value& value) {
     for (json::value& element : *elements) EraseJoined(element);
   } else if (json::object* const members = value.if_object()) {
     for (const char* name :
-         {"Job", "NodeName", "HostIP", "Address", "Datacenter",
+         {"Job", "NodeName", "HostIP", "IP", "Address", "Datacenter",
           "PlacedCanaries", "FollowupEvalID", "RelatedEvals", "Items"}) {
       members->erase(name);
     }
@@ -231,7 +231,8 @@ bool IsUnavailable(const ApiResponse& response) {
       return !mentions("FailureTolerance");
     case 500:
       return !mentions("No path to region") && !mentions("\"ok\":") &&
-             !mentions("cannot decrypt");
+             !mentions("cannot decrypt") &&
+             !mentions("Enforcing job modify index");
     default:
       return response.status > 501;
   }

@@ -29,6 +29,7 @@
 #include "jaco/sim/api/change_ledger.h"
 #include "jaco/sim/api/json_pattern.h"
 #include "jaco/sim/api/route_rules.h"
+#include "jaco/sim/api/row_rules.h"
 #include "jaco/sim/api/state_history.h"
 #include "jaco/sim/wire/api_client.h"
 #include "jaco/variables/variable_state.h"
@@ -146,6 +147,32 @@ class ResponseCheckerTest : public ::testing::Test {
   VariableCalls variables_;
   Prng prng_{1};
 };
+
+TEST_F(ResponseCheckerTest, AnUnusedEncryptionKeyMustGo) {
+  for (const uint64_t index : {6, 7}) {
+    fsm::VariableKey key;
+    key.set_create_index(index);
+    Put(index, key);
+    EXPECT_EQ(WrongRowChange({history_, index}, 0).empty(), index == 6);
+  }
+}
+
+TEST_F(ResponseCheckerTest, AVariableHasTheTimeOfItsEntry) {
+  EXPECT_EQ(WrongRowChange({history_, 4}, 0), "");
+  EXPECT_NE(WrongRowChange({history_, 4}, 1), "");
+}
+
+TEST_F(ResponseCheckerTest, ARevokedTokenStaysFor90Days) {
+  fsm::Token token;
+  token.set_identity("acl1");
+  history_.Record(
+      6, {fsm::RowChange{std::make_shared<fsm::SharedRow::element_type>(
+                             fsm::RowKey(token), ""),
+                         nullptr}});
+  constexpr int64_t kDayMs = 86'400'000;
+  EXPECT_NE(WrongRowChange({history_, 6}, 89 * kDayMs), "");
+  EXPECT_EQ(WrongRowChange({history_, 6}, 91 * kDayMs), "");
+}
 
 TEST_F(ResponseCheckerTest, TheMostSpecificPatternApplies) {
   const Principal caller = access_.Identify("secret", {history_, 2}, 0);

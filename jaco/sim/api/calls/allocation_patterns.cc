@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "jaco/base/check.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/api/calls/job_patterns.h"
@@ -21,7 +23,16 @@ json::object TaskStatesPattern(const jobs::Allocation& allocation) {
   for (const jobs::TaskState& task : allocation.tasks()) {
     json::array events;
     for (const jobs::TaskEvent& event : task.events()) {
+      json::object details;
+      if (event.type() == "Terminated") {
+        details["exit_code"] = absl::StrCat(event.exit_code());
+        details["signal"] = absl::StrCat(event.signal());
+        details["oom_killed"] = event.oom_killed() ? "true" : "false";
+      }
+      if (event.fails_task()) details["fails_task"] = "true";
       events.push_back(json::object{{"Type", event.type()},
+                                    {"DisplayMessage", event.message()},
+                                    {"Details", Closed(std::move(details))},
                                     {"Time", Nanos(event.unix_ms())},
                                     {"ExitCode", event.exit_code()},
                                     {"Signal", event.signal()},
@@ -57,6 +68,53 @@ json::object CpuAndMemory(uint64_t cpu_mhz, uint64_t memory_mb) {
           {"Memory", json::object{{"MemoryMB", memory_mb}}}};
 }
 
+json::array NetworksPattern(const jobs::Allocation& allocation,
+                            const jobs::Group& group,
+                            const std::string& address) {
+  json::array fixed;
+  json::array dynamic;
+  for (const jobs::Port& port : allocation.ports()) {
+    const auto wanted = std::find_if(
+        group.ports().begin(), group.ports().end(), [&](const jobs::Port& one) {
+          return one.label() == port.label() && one.number() != 0;
+        });
+    (wanted == group.ports().end() ? dynamic : fixed)
+        .push_back(
+            json::object{{"Label", port.label()}, {"Value", port.number()}});
+  }
+  return json::array(allocation.ports().empty() ? 0 : 1,
+                     json::object{{"IP", address},
+                                  {"ReservedPorts", fixed},
+                                  {"DynamicPorts", dynamic}});
+}
+
+json::object FlatResources(uint64_t cpu_mhz, uint64_t memory_mb,
+                           uint64_t disk_mb) {
+  return {{"CPU", cpu_mhz}, {"MemoryMB", memory_mb}, {"DiskMB", disk_mb}};
+}
+
+json::object CapacityPattern(const jobs::HostFacts& facts) {
+  json::object pattern =
+      CpuAndMemory(facts.capacity().cpu_mhz(), facts.capacity().memory_mb());
+  pattern["Cpu"].get_object()["TotalCpuCores"] = facts.cores();
+  pattern["Disk"].emplace_object()["DiskMB"] = facts.capacity().disk_mb();
+  pattern["Networks"] = json::array(1, json::object{{"IP", facts.address()}});
+  pattern["MinDynamicPort"] = 20'000;
+  pattern["MaxDynamicPort"] = 32'000;
+  return pattern;
+}
+
+json::object DriversPattern(const jobs::HostFacts& facts) {
+  json::object drivers;
+  for (const jobs::Pair& pair : facts.attributes()) {
+    absl::string_view name = pair.key();
+    if (absl::ConsumePrefix(&name, "driver.") && pair.value() == "1")
+      drivers[std::string(name)] =
+          json::object{{"Detected", true}, {"Healthy", true}};
+  }
+  return Closed(std::move(drivers));
+}
+
 json::object AllocatedPattern(const jobs::Allocation& allocation,
                               const jobs::Group& group,
                               const std::string& address) {
@@ -72,6 +130,8 @@ json::object AllocatedPattern(const jobs::Allocation& allocation,
   }
   return {{"Tasks", Closed(std::move(tasks))},
           {"Shared", json::object{{"DiskMB", allocation.resources().disk_mb()},
+                                  {"Networks",
+                                   NetworksPattern(allocation, group, address)},
                                   {"Ports", std::move(ports)}}}};
 }
 
@@ -107,8 +167,16 @@ json::object AllocationRowPattern(const jobs::Allocation& allocation) {
   if (allocation.stop() == jobs::STOP_REASON_PREEMPTED) desired = "evict";
   json::value health = HealthOf(allocation);
   if (!health.is_null() || allocation.canary()) {
-    health = json::object{{"Healthy", health}, {"Canary", allocation.canary()}};
+    health = json::object{
+        {"Healthy", health},
+        {"Canary", allocation.canary()},
+        {"Timestamp", TimeValue(allocation.deployment_id().empty()
+                                    ? allocation.modify_unix_ms()
+                                    : allocation.verdict_unix_ms())}};
   }
+  const bool migrates = allocation.stop() == jobs::STOP_REASON_MIGRATION ||
+                        allocation.stop() == jobs::STOP_REASON_OPERATOR ||
+                        allocation.stop() == jobs::STOP_REASON_REBALANCED;
   return {
       {"ID", allocation.id()},
       {"Name", absl::StrCat(allocation.job_id(), ".", allocation.group(), "[",
@@ -117,7 +185,10 @@ json::object AllocationRowPattern(const jobs::Allocation& allocation) {
       {"NodeID", allocation.host_id()},
       {"JobID", allocation.job_id()},
       {"TaskGroup", allocation.group()},
+      {"Namespace", "default"},
       {"DesiredStatus", desired},
+      {"DesiredTransition",
+       json::object{{"Migrate", migrates ? json::value(true) : json::value()}}},
       {"ClientStatus", EnumWord(jobs::ClientStatus_Name(allocation.status()))},
       {"DeploymentID", allocation.deployment_id()},
       {"DeploymentStatus", std::move(health)},
@@ -140,7 +211,10 @@ json::object AllocationStubPattern(const StateAt& state,
   json::object pattern = AllocationRowPattern(allocation);
   pattern["NodeName"] = facts.name();
   pattern["FollowupEvalID"] = FollowupEvaluation(state, allocation);
-  pattern["JobVersion"] = VersionAt(state, allocation.version_index()).number();
+  const jobs::JobVersion& version =
+      VersionAt(state, allocation.version_index());
+  pattern["JobVersion"] = version.number();
+  pattern["JobType"] = EnumWord(jobs::JobType_Name(version.job().type()));
   pattern["TaskStates"] =
       with_tasks ? TaskStatesPattern(allocation) : json::value();
   pattern["AllocatedResources"] =
@@ -155,12 +229,17 @@ json::object AllocationPattern(const StateAt& state,
   json::object pattern = AllocationStubPattern(
       state, allocation, /*with_resources=*/true, /*with_tasks=*/true);
   pattern.erase("JobVersion");
+  pattern.erase("JobType");
   pattern["Job"] =
       JobPattern(state, VersionAt(state, allocation.version_index()));
   pattern["PreviousAllocation"] = allocation.previous_id();
+  pattern["AllocModifyIndex"] = allocation.order_index();
+  const jobs::Resources& sum = allocation.resources();
   pattern["Resources"] =
-      json::object{{"CPU", allocation.resources().cpu_mhz()},
-                   {"MemoryMB", allocation.resources().memory_mb()}};
+      FlatResources(sum.cpu_mhz(), sum.memory_mb(), sum.disk_mb());
+  json::object& tasks = pattern["TaskResources"].emplace_object();
+  for (const jobs::Task& task : GroupAt(state, allocation).tasks())
+    tasks[task.name()] = FlatResources(task.cpu_mhz(), task.memory_mb(), 0);
   return pattern;
 }
 
@@ -170,6 +249,8 @@ json::object HostStubPattern(const jobs::Host& host, bool with_resources) {
   if (host.has_last_drain()) {
     last_drain = json::object{
         {"Status", host.last_drain().status()},
+        {"Meta", PairsPattern(host.last_drain().meta())},
+        {"UpdatedAt", TimeValue(host.last_drain().update_unix_ms())},
         {"StartedAt", TimeValue(host.last_drain().start_unix_ms())}};
   }
   return {
@@ -181,12 +262,12 @@ json::object HostStubPattern(const jobs::Host& host, bool with_resources) {
       {"NodeClass", facts.node_class()},
       {"Status", host.down_index() == 0 ? "ready" : "down"},
       {"SchedulingEligibility", host.ineligible() ? "ineligible" : "eligible"},
+      {"NodePool", "default"},
+      {"Drivers", DriversPattern(facts)},
       {"Drain", host.has_drain()},
       {"LastDrain", std::move(last_drain)},
-      {"NodeResources", with_resources
-                            ? CpuAndMemory(facts.capacity().cpu_mhz(),
-                                           facts.capacity().memory_mb())
-                            : json::value()},
+      {"NodeResources",
+       with_resources ? CapacityPattern(facts) : json::value()},
       {"CreateIndex", host.create_index()},
       {"ModifyIndex", host.modify_index()}};
 }
@@ -196,11 +277,16 @@ json::object HostPattern(const jobs::Host& host) {
   pattern.erase("Address");
   pattern["Attributes"] = PairsPattern(host.facts().attributes());
   pattern["Meta"] = PairsPattern(host.facts().meta());
+  pattern["StatusUpdatedAt"] = host.status_unix_ms() / 1000;
+  const jobs::Resources& capacity = host.facts().capacity();
+  pattern["Resources"] = FlatResources(capacity.cpu_mhz(), capacity.memory_mb(),
+                                       capacity.disk_mb());
   pattern["DrainStrategy"] = nullptr;
   if (host.has_drain()) {
     const jobs::Drain& drain = host.drain();
     pattern["DrainStrategy"] = json::object{
         {"Deadline", drain.deadline_ns()},
+        {"StartedAt", TimeValue(drain.start_unix_ms())},
         {"IgnoreSystemJobs", drain.ignore_system_jobs()},
         {"ForceDeadline",
          TimeValue(drain.deadline_ns() > 0
@@ -210,6 +296,8 @@ json::object HostPattern(const jobs::Host& host) {
   json::array& events = pattern["Events"].emplace_array();
   for (const jobs::HostEvent& event : host.events()) {
     events.push_back(json::object{{"Message", event.message()},
+                                  {"Subsystem", event.subsystem()},
+                                  {"Timestamp", TimeValue(event.unix_ms())},
                                   {"CreateIndex", event.index()}});
   }
   return pattern;

@@ -45,6 +45,8 @@ void AddEvents(RowDelta<jobs::JobVersion> delta, ModelEvents& events) {
                     {row.job().id()},
                     json::object{{"ID", row.job().id()},
                                  {"Version", row.number()},
+                                 {"JobModifyIndex", row.index()},
+                                 {"Priority", row.job().priority()},
                                  {"Stop", row.stop()}}});
 }
 
@@ -203,10 +205,8 @@ void AddServiceEvents(const RowVersion& change, const StateAt& latest,
   for (const auto& [id, pattern] : instances[1]) {
     const auto old = instances[0].extract(id);
     const bool same = !old.empty() && old.mapped() == pattern;
-    // A new version or a promotion may change what the pattern leaves open.
-    if (same && rows[0]->version_index() == rows[1]->version_index() &&
-        rows[0]->canary() == rows[1]->canary())
-      continue;
+    // A new version may move the service within its group.
+    if (same && rows[0]->version_index() == rows[1]->version_index()) continue;
     events.push_back({"Service",
                       "ServiceRegistration",
                       {id, job_id, TextIn(pattern, "ServiceName")},

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/jobs/model/facts.h"
@@ -46,6 +47,8 @@ json::object JobHeadPattern(const StateAt& state,
       exists && *record->versions().rbegin() == version.index();
   return {{"ID", job.id()},
           {"Name", job.name()},
+          {"Namespace", "default"},
+          {"ParentID", job.parent_id()},
           {"Type", EnumWord(jobs::JobType_Name(job.type()))},
           {"Priority", job.priority()},
           {"Datacenters", ArrayOf(job.datacenters())},
@@ -57,19 +60,34 @@ json::object JobHeadPattern(const StateAt& state,
           {"JobModifyIndex", version.index()}};
 }
 
-json::value ScalingEvents(const jobs::JobRecord& job,
+json::value ScalingEvents(const StateAt& state, const jobs::JobRecord& job,
                           const std::string& group) {
   json::array events;
   for (const jobs::Scaling& event : job.scalings()) {
     if (event.group() != group) continue;
+    const auto evaluations = EvaluationsOfJob(state, job.id());
+    const auto evaluation = std::ranges::find(evaluations, event.index(),
+                                              &jobs::Evaluation::create_index);
     events.insert(events.begin(),
                   json::object{{"Count", event.count()},
                                {"PreviousCount", event.previous_count()},
                                {"Message", event.message()},
+                               {"EvalID", OrNull(evaluation == evaluations.end()
+                                                     ? ""
+                                                     : (*evaluation)->id())},
                                {"Time", Nanos(event.unix_ms())},
                                {"CreateIndex", event.index()}});
   }
   return OrNull(std::move(events));
+}
+
+json::value TalliesPattern(
+    const google::protobuf::RepeatedPtrField<jobs::Tally>& tallies) {
+  if (tallies.empty()) return nullptr;
+  json::object pattern;
+  for (const jobs::Tally& tally : tallies)
+    pattern[tally.name()] = tally.hosts();
+  return Closed(std::move(pattern));
 }
 
 json::object UnplacedPattern(const jobs::Unplaced& unplaced) {
@@ -81,6 +99,9 @@ json::object UnplacedPattern(const jobs::Unplaced& unplaced) {
     exhausted += tally.hosts();
   return {{"NodesEvaluated", unplaced.evaluated()},
           {"NodesInPool", unplaced.hosts()},
+          {"NodesAvailable", TalliesPattern(unplaced.datacenters())},
+          {"ConstraintFiltered", TalliesPattern(unplaced.constraints())},
+          {"DimensionExhausted", TalliesPattern(unplaced.exhausted())},
           {"NodesFiltered", filtered},
           {"NodesExhausted", exhausted},
           {"CoalescedFailures", std::max(unplaced.count(), 1U) - 1}};
@@ -172,6 +193,12 @@ json::object JobPattern(const StateAt& state, const jobs::JobVersion& version) {
   json::object pattern = JobHeadPattern(state, version);
   pattern["Version"] = version.number();
   pattern["Stable"] = version.stable();
+  const jobs::Job& job = version.job();
+  pattern["Meta"] =
+      job.meta().empty() ? json::value() : PairsPattern(job.meta());
+  pattern["Payload"] = OrNull(absl::Base64Escape(job.payload()));
+  pattern["Dispatched"] = job.dispatched();
+  pattern["DispatchIdempotencyToken"] = job.idempotency_token();
   json::array& groups = pattern["TaskGroups"].emplace_array();
   for (const jobs::Group& group : version.job().groups())
     groups.push_back(GroupPattern(group));
@@ -181,7 +208,6 @@ json::object JobPattern(const StateAt& state, const jobs::JobVersion& version) {
 json::object JobStubPattern(const StateAt& state, const jobs::JobRecord& job) {
   const jobs::JobVersion& current = CurrentVersion(state, job);
   json::object pattern = JobHeadPattern(state, current);
-  pattern["ParentID"] = current.job().parent_id();
   pattern["Periodic"] = current.job().has_periodic();
   pattern["ParameterizedJob"] = current.job().has_parameterized();
   pattern["JobSummary"] = SummaryPattern(state, job);
@@ -244,7 +270,7 @@ json::object ScalePattern(const StateAt& state, const jobs::JobRecord& job) {
                                        &jobs::Allocation::status)},
         {"Healthy", with_health(true)},
         {"Unhealthy", with_health(false)},
-        {"Events", ScalingEvents(job, group.name())}};
+        {"Events", ScalingEvents(state, job, group.name())}};
   }
   return {{"JobID", job.id()},
           {"JobStopped", current.stop()},
@@ -320,6 +346,9 @@ json::object DeploymentPattern(const StateAt& state,
       {"Status", EnumWord(jobs::DeploymentStatus_Name(deployment.status()))},
       {"StatusDescription", deployment.description()},
       {"TaskGroups", Closed(std::move(groups))},
+      {"JobSpecModifyIndex", deployment.version_index()},
+      {"CreateTime", Nanos(deployment.create_unix_ms())},
+      {"ModifyTime", Nanos(deployment.modify_unix_ms())},
       {"CreateIndex", deployment.create_index()},
       {"ModifyIndex", deployment.modify_index()}};
 }

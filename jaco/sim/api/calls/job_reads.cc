@@ -5,12 +5,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
 #include "jaco/base/prng.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/net/api/query.h"
 #include "jaco/sim/api/call_plan.h"
@@ -82,7 +84,13 @@ CallPlan ReadJob(const StateAt& now, Prng& prng) {
   return ReadRow<jobs::JobRecord>(
       "GET /v1/job/{}", now, prng,
       [](const StateAt& state, const jobs::JobRecord& job) {
-        return JobPattern(state, CurrentVersion(state, job));
+        const jobs::JobVersion& current = CurrentVersion(state, job);
+        json::object pattern = JobPattern(state, current);
+        if (!current.job().has_periodic()) return pattern;
+        pattern["LastSkippedLaunch"] = TimeValue(job.skipped_unix_ms());
+        if (current.stop() || current.job().periodic().disabled())
+          pattern["NextLaunch"] = nullptr;
+        return pattern;
       });
 }
 
@@ -91,6 +99,31 @@ CallPlan ReadSummary(const StateAt& now, Prng& prng) {
                                                       now, prng, SummaryPattern)
                            : ReadRow<jobs::JobRecord>("GET /v1/job/{}/scale",
                                                       now, prng, ScalePattern);
+}
+
+// Plans check the contents of diffs. This checks which versions are compared.
+json::object VersionDiffPattern(const jobs::JobVersion& before,
+                                const jobs::JobVersion& after) {
+  std::map<std::string, const char*> types;
+  for (const jobs::Group& group : before.job().groups())
+    types[group.name()] = "Deleted";
+  for (const jobs::Group& group : after.job().groups()) {
+    const jobs::Group* old = jobs::FindGroup(before.job(), group.name());
+    const bool same_meta =
+        PairsPattern(before.job().meta()) == PairsPattern(after.job().meta());
+    types[group.name()] =
+        old == nullptr ? "Added"
+        : same_meta && old->SerializeAsString() == group.SerializeAsString()
+            ? "None"
+        : old->count() != group.count() ? "Edited"
+                                        : kAny;
+  }
+  json::array groups;
+  for (const auto& [name, type] : types)
+    groups.push_back(json::object{{"Name", name}, {"Type", type}});
+  return {{"ID", after.job().id()},
+          {"Type", before.stop() == after.stop() ? kAny : "Edited"},
+          {"TaskGroups", std::move(groups)}};
 }
 
 CallPlan ReadVersions(const StateAt& now, Prng& prng) {
@@ -103,8 +136,11 @@ CallPlan ReadVersions(const StateAt& now, Prng& prng) {
           versions.insert(versions.begin(),
                           JobPattern(state, VersionAt(state, index)));
         }
-        const json::array changes(diffs ? versions.size() - 1 : 0,
-                                  json::object{{"ID", job.id()}});
+        json::array changes;
+        for (int i = job.versions_size() - 1; diffs && i > 0; --i)
+          changes.push_back(
+              VersionDiffPattern(VersionAt(state, job.versions(i - 1)),
+                                 VersionAt(state, job.versions(i))));
         return json::object{{"Versions", std::move(versions)},
                             {"Diffs", OrNull(changes)}};
       });
@@ -116,19 +152,26 @@ CallPlan ReadSubmission(const StateAt& now, Prng& prng) {
   const std::string id = DrawRowId<jobs::JobRecord>(now, prng);
   const uint64_t number = prng.Below(4);
   CallPlan plan("GET /v1/job/{}/submission", net::PercentEncode(id));
-  plan.AddQuery("version", number);
+  const bool latest = prng.Chance(1, 3);
+  if (!latest) plan.AddQuery("version", number);
   plan.can_block = true;
-  plan.model = [id, number](const View& view) -> Expected {
+  plan.model = [id, number, latest](const View& view) -> Expected {
     const auto* const job = view.state.Find<jobs::JobRecord>(id);
     if (job == nullptr) return {404};
     for (const uint64_t index : job->versions()) {
       const jobs::JobVersion& version = VersionAt(view.state, index);
       const jobs::Submission& file = version.submission();
-      if (version.number() != number || file.source().empty()) continue;
-      return {200, json::object{{"Source", file.source()},
-                                {"Format", file.format()},
-                                {"Version", number},
-                                {"JobModifyIndex", index}}};
+      const bool wanted = latest ? index == *job->versions().rbegin()
+                                 : version.number() == number;
+      if (!wanted || file.source().empty()) continue;
+      return {200, json::object{
+                       {"Source", file.source()},
+                       {"Format", file.format()},
+                       {"Variables", file.variables()},
+                       {"VariableFlags", PairsPattern(file.variable_flags())},
+                       {"JobID", id},
+                       {"Version", version.number()},
+                       {"JobModifyIndex", index}}};
     }
     return {404};
   };
@@ -319,14 +362,18 @@ CallPlan ReadHosts(const StateAt& now, Prng& prng) {
   CallPlan plan(OneOf(prng, {"GET /v1/nodes", "GET /v1/node/pool/all/nodes",
                              "GET /v1/node/pool/default/nodes"}));
   // Any of Nomad's parameters selects Nomad's list, which is linearizable.
-  plan.AddQuery("os", OneOf(prng, {"true", "false"}));
+  const bool os = prng.Chance(1, 2);
+  plan.AddQuery("os", os ? "true" : "false");
   plan.stale = false;
   const bool resources = plan.DrawFlag("resources", prng);
   return ListRows(
       std::move(plan), /*sorted_by_id=*/true, now, prng,
       [](const StateAt& state) { return state.All<jobs::Host>(); },
-      [resources](const StateAt&, const jobs::Host& host) {
-        return HostStubPattern(host, resources);
+      [resources, os](const StateAt&, const jobs::Host& host) {
+        json::object stub = HostStubPattern(host, resources);
+        stub["Attributes"] =
+            os ? Closed(json::object{{"os.name", ""}}) : json::value();
+        return stub;
       });
 }
 
@@ -351,11 +398,15 @@ template <typename Row>
 CallPlan SearchIn(const std::string& context, const StateAt& now, Prng& prng) {
   static constexpr size_t kMatchesMax = 20;
   std::string prefix = DrawRowId<Row>(now, prng);
-  prefix = prefix.substr(0, prng.Below(3));
+  // The prefix may also be the whole ID, or longer.
+  prefix += "0";
+  prefix =
+      prefix.substr(0, prng.Below(prng.Chance(1, 2) ? 3 : prefix.size() + 1));
   CallPlan plan("PUT /v1/search");
   plan.SetStale(prng.Chance(1, 4), prng);
   plan.request.body = json::serialize(json::object{
-      {"Prefix", prefix}, {"Context", prng.Chance(1, 3) ? "all" : context}});
+      {"Prefix", prefix},
+      {"Context", OneOf(prng, {"all", "", context.c_str(), context.c_str()})}});
   plan.model = [context, prefix](const View& view) -> Expected {
     auto rows = view.state.All<Row>(prefix);
     if (context == "nodes" && !view.caller.Has("node:read")) rows.clear();
@@ -384,6 +435,7 @@ Expected SchedulerSettings(const View& view) {
           json::object{{"SchedulerConfig",
                         json::object{{"SchedulerAlgorithm",
                                       config.binpack() ? "binpack" : "spread"},
+                                     {"ModifyIndex", config.modify_index()},
                                      {"PreemptionConfig", preemption}}}}};
 }
 

@@ -83,7 +83,7 @@ Expected TaskLog(const TaskLogQuery& query, const Exchange& exchange,
          (!query.from_end || query.follow)) {
     expected += query.line;
   }
-  if (!exchange.complete || may_be_cut) {
+  if (!exchange.complete || may_be_cut || notice != std::string::npos) {
     expected.resize(log.bytes.size());
   } else if (log.end != 0 && log.end % query.line.size() != 0) {
     return {.problem = absl::StrCat("the last frame has the offset ", log.end)};
@@ -148,7 +148,10 @@ CallPlan DrawTaskLog(const StateAt& now, Prng& prng) {
   });
   if (rows.empty()) return DrawServerLog(prng);
   const jobs::Allocation& allocation = *Pick(prng, rows);
-  const std::string& task = allocation.tasks(0).name();
+  const jobs::TaskState& last = *allocation.tasks().rbegin();
+  const std::string& task = last.start_unix_ms() != 0 && prng.Chance(1, 2)
+                                ? last.name()
+                                : allocation.tasks(0).name();
   CallPlan plan("GET /v1/client/fs/logs/{}", allocation.id());
   TaskLogQuery query;
   query.line = Supervisors::LineOf({allocation.id(), task});

@@ -42,6 +42,14 @@ constexpr BadRequest kBadRequests[] = {
     {"GET /v1/service/{}", "x", "filter=x"},
     {"GET /v1/health/service/{}", "x", "near=x"},
     {"GET /v1/client/fs/logs/{}", "x", "task=t&type=stdout", "", 404},
+    {"GET /v1/client/fs/logs/{}", "x", "task=t&type=x"},
+    {"GET /v1/client/fs/logs/{}", "x", "task=t&type=stdout&origin=x"},
+    {"GET /v1/client/fs/logs/{}", "x", "task=t&type=stdout&offset=-1"},
+    {"GET /v1/job/{}/submission", "x", "version=x"},
+    {"GET /v1/job/{}/allocations", "x", "all=x"},
+    {"GET /v1/allocations", "", "task_states=x"},
+    {"GET /v1/service/{}", "x", "passing=x"},
+    {"GET /v1/event/stream", "", "index=x"},
     {"GET /v1/event/stream", "", "topic=x"},
     {"GET /v1/audit", "", "limit=0"},
     {"GET /v1/audit", "", "limit=1001"},
@@ -120,6 +128,12 @@ constexpr BadRequest kBadVariables[] = {
     {"PUT /v1/var/{}", "api/x", "lock-acquire",
      R"({"Lock":{"LockDelay":"25h"}})"},
     {"PUT /v1/var/{}", "api/x", "lock-renew", "{}"},
+    {"PUT /v1/var/{}", "api/x", "lock-release", "{}"},
+    {"PUT /v1/var/{}", "api/x", "lock-acquire", R"({"Lock":{"TTL":"86401s"}})"},
+    {"PUT /v1/var/{}", "api/x", "lock-acquire", R"({"Lock":{"LockDelay":-1}})"},
+    {"PUT /v1/var/{}", "nomad", "lock-acquire", "{}"},
+    {"PUT /v1/var/{}", "nomad/jobsx", "", R"({"Items":{"a":"b"}})"},
+    {"PUT /v1/var/{}", "nomad/job-templates", "", R"({"Items":{"a":"b"}})"},
     {"PUT /v1/var/{}", "api/x", "lock-release",
      R"({"Lock":{"ID":"a"},"Items":{"a":"b"}})"},
 };
@@ -262,6 +276,41 @@ CallPlan DrawBadRequest(Prng& prng) {
     default:
       return PlanOf(Pick(prng, kBadRequests));
   }
+}
+
+CallPlan DrawDoomedWrite(Prng& prng) {
+  if (prng.Chance(1, 4)) {
+    const std::string path = OneOf(prng, {"nomad/jobs", "nomad/jobs/a/b",
+                                          "nomad/job-templates/a", "nomads"});
+    CallPlan plan =
+        PlanOf({"PUT /v1/var/{}", path, "cas=1", R"({"Items":{"a":"b"}})"});
+    plan.model = [path](const View& view) -> Expected {
+      return {view.caller.MayUse("write", path) ? 409 : 403};
+    };
+    return plan;
+  }
+  const std::string user = OneOf(prng, {"", "", "", "app"});
+  const std::string function =
+      OneOf(prng, {"key", "keyExists", "ls", "tree", "service", "env"});
+  constexpr char kTask[] =
+      R"({"Driver":"raw_exec","Config":{"command":"work"},"Name":)";
+  const std::string body = absl::StrCat(
+      R"({"EnforceIndex":true,"JobModifyIndex":1,"Job":{"ID":"doomed",)",
+      R"("TaskGroups":[{"Name":"g","Tasks":[)", kTask, R"("a"},)", kTask,
+      R"("b","User":")", user,
+      R"(","Templates":[{"DestPath":"local/a","EmbeddedTmpl":)",
+      R"("{{ if 1 }}{{ else }}{{ )", function, R"( `a` }}{{ end }}"}]}]}]}})");
+  CallPlan plan = PlanOf({"PUT /v1/jobs", "", "", body});
+  plan.invariant = "api_access";
+  plan.model = [user, reads_keys = function != "service" && function != "env"](
+                   const View& view) -> Expected {
+    const Principal& caller = view.caller;
+    const bool denied = (!user.empty() && !caller.privileged) ||
+                        (reads_keys && !caller.is_operator &&
+                         !caller.roles.contains("keys:root"));
+    return {denied ? 403 : 500};
+  };
+  return plan;
 }
 
 CallPlan ReadMissingKey() {

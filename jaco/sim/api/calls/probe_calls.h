@@ -18,6 +18,10 @@ CallPlan DrawProbe(const Principal& caller, bool unprivileged, bool with_sizes,
 // Sends an invalid query or body, an unsupported method or an unknown path.
 CallPlan DrawBadRequest(Prng& prng);
 
+// Sends a valid write whose expected index is wrong. The error shows whether
+// the write got past validation and access control.
+CallPlan DrawDoomedWrite(Prng& prng);
+
 // Reads a key that no client writes, through the operators' route.
 CallPlan ReadMissingKey();
 

@@ -10,10 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/prng.h"
+#include "jaco/jobs/model/agent.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/api/call_plan.h"
 #include "jaco/sim/api/calls/allocation_patterns.h"
@@ -23,13 +22,10 @@
 #include "jaco/sim/api/json_pattern.h"
 #include "jaco/sim/api/random_choice.h"
 #include "jaco/sim/api/state_history.h"
+#include "jaco/sim/jobs/agent/catalog_model.h"
 
 namespace jaco::sim::api {
 namespace {
-
-std::string UnlessInterpolated(const std::string& text) {
-  return absl::StrContains(text, "${") ? kAny : text;
-}
 
 // Returns the checks of each service of the allocation's group.
 std::vector<json::array> ChecksByService(const jobs::Group& group,
@@ -45,13 +41,17 @@ std::vector<json::array> ChecksByService(const jobs::Group& group,
               ? allocation.checks(position)
               : jobs::CheckState::default_instance();
       ++position;
-      checks.push_back(
-          json::object{{"ID", absl::StrCat(allocation.id(), "-", all.size() - 1,
-                                           "-", checks.size())},
-                       {"Check", check.name()},
-                       {"Service", service.name()},
-                       {"Status", kStatuses[state.status()]},
-                       {"Output", state.output()}});
+      checks.push_back(json::object{
+          {"ID", absl::StrCat(allocation.id(), "-", all.size() - 1, "-",
+                              checks.size())},
+          {"Check", check.name()},
+          {"Service", service.name()},
+          {"Task", service.task()},
+          {"Group", absl::StrCat(allocation.job_id(), ".", group.name(), "[",
+                                 allocation.slot(), "]")},
+          {"Timestamp", state.unix_ms() / 1000},
+          {"Status", kStatuses[state.status()]},
+          {"Output", state.output()}});
     }
   }
   return all;
@@ -76,6 +76,8 @@ json::object NomadInstance(const jobs::Allocation& allocation,
   pattern["AllocID"] = allocation.id();
   pattern["JobID"] = allocation.job_id();
   pattern["NodeID"] = allocation.host_id();
+  pattern["CreateIndex"] = allocation.create_index();
+  pattern["ModifyIndex"] = allocation.modify_index();
   pattern["Checks"] = instance.checks;
   return pattern;
 }
@@ -100,20 +102,29 @@ json::array JobInstances(const StateAt& state, const jobs::JobRecord& job) {
 
 json::array ConsulChecks(const ServiceInstance& instance) {
   json::array checks;
-  const auto add = [&](bool passing) {
+  const auto add = [&](const std::string& id, bool passing,
+                       const std::string& output) {
     checks.push_back(
         json::object{{"ServiceID", instance.id},
+                     {"ServiceName", instance.name},
+                     {"ServiceTags", ArrayOf(instance.tags)},
+                     {"Node", instance.node->name()},
+                     {"CheckID", id},
+                     {"Output", output},
                      {"Status", passing ? "passing" : "critical"}});
   };
-  add(instance.healthy);
+  add("service:" + instance.id, instance.healthy, "");
   for (const json::value& check : instance.checks)
-    add(TextIn(check, "Status") == "success");
+    add(TextIn(check, "ID"), TextIn(check, "Status") == "success",
+        TextIn(check, "Output"));
   return checks;
 }
 
 json::object ConsulInstance(const jobs::Allocation& allocation,
                             const ServiceInstance& instance) {
   return {{"Node", json::object{{"ID", allocation.host_id()},
+                                {"Node", instance.node->name()},
+                                {"Address", instance.node->address()},
                                 {"Datacenter", instance.datacenter}}},
           {"Service", json::object{{"ID", instance.id},
                                    {"Service", instance.name},
@@ -202,7 +213,7 @@ CallPlan ListInstances(const ServiceInstance& sample, const StateAt& now,
   query.datacenter = sample.datacenter;
   plan.AddQuery("dc", query.datacenter);
   for (const std::string& tag : sample.tags) {
-    if (tag == kAny || prng.Chance(1, 2)) continue;
+    if (prng.Chance(1, 2)) continue;
     query.tags.push_back(tag);
     plan.AddQuery("tag", tag);
   }
@@ -242,7 +253,7 @@ CallPlan ListServices(const std::string& datacenter, const std::string& prefix,
     json::object catalog;
     json::array list;
     for (const auto& [name, tags] : services) {
-      catalog[name] = tags.contains(kAny) ? json::value(kAny) : ArrayOf(tags);
+      catalog[name] = ArrayOf(tags);
       list.push_back(
           json::object{{"ServiceName", name}, {"Tags", catalog[name]}});
     }
@@ -281,34 +292,18 @@ std::vector<ServiceInstance> InstancesAt(const StateAt& state,
   const jobs::Group& group = GroupAt(state, allocation);
   std::vector<json::array> checks = ChecksByService(group, allocation);
   std::vector<ServiceInstance> instances;
-  for (const jobs::Service& service : group.services()) {
-    ServiceInstance& one = instances.emplace_back();
-    one.id = absl::StrCat(
-        "_nomad-task-", allocation.id(), "-",
-        service.task().empty() ? "group-" + group.name() : service.task(), "-",
-        service.name(), "-", service.port());
-    one.name = service.name();
-    one.datacenter = host->facts().datacenter();
-    one.address = service.address().empty()
-                      ? host->facts().address()
-                      : UnlessInterpolated(service.address());
-    const bool canary = allocation.canary() && !service.canary_tags().empty();
-    for (const std::string& tag :
-         canary ? service.canary_tags() : service.tags()) {
-      one.tags.push_back(UnlessInterpolated(tag));
-    }
-    if (!absl::SimpleAtoi(service.port(), &one.port)) one.port = 0;
-    for (const jobs::Port& port : allocation.ports()) {
-      if (port.label() == service.port()) one.port = port.number();
-    }
-    one.checks = std::move(checks[instances.size() - 1]);
-    one.healthy = std::ranges::all_of(one.checks, [](const json::value& check) {
-      return TextIn(check, "Status") == "success";
-    });
-    for (const jobs::TaskState& task : allocation.tasks()) {
-      if (!service.task().empty() && service.task() != task.name()) continue;
-      one.healthy &= task.phase() == jobs::TASK_PHASE_RUNNING;
-    }
+  for (const jobs::Instance& one : PredictInstances(
+           *host, allocation,
+           VersionAt(state, allocation.version_index()).job(), group)) {
+    instances.push_back({one.id(),
+                         one.name(),
+                         one.datacenter(),
+                         &host->facts(),
+                         {one.tags().begin(), one.tags().end()},
+                         one.address(),
+                         one.port(),
+                         one.healthy(),
+                         std::move(checks[one.position()])});
   }
   return instances;
 }

@@ -20,6 +20,7 @@ struct ServiceInstance {
   std::string id;
   std::string name;
   std::string datacenter;
+  const jobs::HostFacts* node = nullptr;
   std::vector<std::string> tags;
   std::string address;
   uint32_t port = 0;
@@ -27,8 +28,7 @@ struct ServiceInstance {
   json::array checks;  // Patterns.
 };
 
-// Returns the instances that `allocation` provides. A tag or address that
-// contains a variable is kAny.
+// Returns the instances that `allocation` provides.
 std::vector<ServiceInstance> InstancesAt(const StateAt& state,
                                          const jobs::Allocation& allocation);
 // Returns the members of an instance whose change registers it again.

@@ -20,11 +20,24 @@
 namespace jaco::sim::api {
 namespace {
 
-constexpr Duration kLockTtl = Seconds(10);  // The shortest that the API allows.
-constexpr Duration kLockDelay = Milliseconds(200);
+constexpr Duration kDefaultLockTime = Seconds(15);
+
+// Only for whole seconds below a minute, and for whole milliseconds below 1 s.
+std::string LockTimeText(Duration time) {
+  const int64_t ms = time.milliseconds();
+  return ms < 1000 ? absl::StrCat(ms, "ms") : absl::StrCat(ms / 1000, "s");
+}
+
+json::value SpellLockTime(Duration time, Prng& prng) {
+  if (time == kDefaultLockTime) return nullptr;
+  return prng.Chance(1, 2) ? json::value(time.nanoseconds())
+                           : json::value(LockTimeText(time));
+}
 
 std::string DrawVariablePath(Prng& prng) {
   if (prng.Chance(1, 30)) return kOwnVariablePrefix + std::string(124, '~');
+  if (prng.Chance(1, 12))
+    return kOwnVariablePrefix + OneOf(prng, {"A", "a-_0"});
   return kOwnVariablePrefix + OneOf(prng, {"a", "a", "a/b", "ab", "b"});
 }
 
@@ -49,8 +62,8 @@ json::value LockPattern(const fsm::VariableLock* lock) {
   if (lock == nullptr) return nullptr;
   json::object pattern{{"ID", lock->id()}};
   if (lock->path().starts_with(kOwnVariablePrefix)) {
-    pattern["TTL"] = absl::StrCat(kLockTtl.milliseconds() / 1000, "s");
-    pattern["LockDelay"] = absl::StrCat(kLockDelay.milliseconds(), "ms");
+    pattern["TTL"] = LockTimeText(Nanoseconds(lock->ttl_ns()));
+    pattern["LockDelay"] = LockTimeText(Nanoseconds(lock->delay_ns()));
   }
   return pattern;
 }
@@ -72,6 +85,7 @@ Expected KeyList(const View& view) {
     list.push_back(
         json::object{{"KeyID", key->id()},
                      {"CreateIndex", key->create_index()},
+                     {"CreateTime", Nanos(key->create_unix_ms())},
                      {"State", key == keys.back() ? "active" : "rekeying"}});
   }
   return {200, std::move(list)};
@@ -108,6 +122,11 @@ struct VariableCalls::Write {
           (old_lock != nullptr) != (lock->id() == lock_id)) {
         return "the lock was not acquired or renewed";
       }
+      if (lock->ttl_ns() !=
+              (old_lock == nullptr ? ttl.nanoseconds() : old_lock->ttl_ns()) ||
+          lock->delay_ns() != (old_lock == nullptr ? delay.nanoseconds()
+                                                   : old_lock->delay_ns()))
+        return "the lock has the wrong TTL or delay";
     } else if (lock != (verb == kPut ? old_lock : nullptr)) {
       return "the write left the wrong lock";
     }
@@ -130,6 +149,8 @@ struct VariableCalls::Write {
   std::string path;
   std::optional<uint64_t> cas;
   std::string lock_id;
+  Duration ttl = Seconds(10);  // The shortest that the API allows.
+  Duration delay = Milliseconds(200);
   json::object items;
 };
 
@@ -181,11 +202,15 @@ CallPlan VariableCalls::DrawWrite(const StateAt& now, bool with_locks,
                    {name, OneOf(prng, {"", "x", "\n\xc3\xa4"})}};
     unacknowledged_[key] = write.items;
   }
+  if (prng.Chance(1, 12)) write.ttl = kDefaultLockTime;
+  if (prng.Chance(1, 24)) write.delay = kDefaultLockTime;
+  const json::value ttl = SpellLockTime(write.ttl, prng);
+  const json::value delay = SpellLockTime(write.delay, prng);
   plan.request.body = json::serialize(json::object{
       {"Items", write.items},
-      {"Lock", json::object{{"ID", write.lock_id},
-                            {"TTL", kLockTtl.nanoseconds()},
-                            {"LockDelay", kLockDelay.nanoseconds()}}}});
+      {"Lock",
+       json::object{
+           {"ID", write.lock_id}, {"TTL", ttl}, {"LockDelay", delay}}}});
   plan.invariant = "api_write";
   plan.object = ChangeLedger::VariableObject(write.path);
   plan.model = [this, write](const View& view) { return Outcome(write, view); };
@@ -277,22 +302,23 @@ CallPlan VariableCalls::DrawRead(Prng& prng) const {
   return plan;
 }
 
+CallPlan VariableCalls::Rotate() {
+  CallPlan plan("PUT /v1/operator/keyring/rotate");
+  plan.invariant = "api_write";
+  plan.object = "keyring";
+  plan.model = [](const View& view) -> Expected {
+    const auto all = view.next.All<fsm::VariableKey>();
+    if (all.empty()) return {.problem = "there is no encryption key"};
+    return {200, json::object{{"Key", json::object{{"KeyID", all.back()->id()},
+                                                   {"CreateIndex",
+                                                    view.next.index()}}}}};
+  };
+  return plan;
+}
+
 CallPlan VariableCalls::DrawKeyCall(const StateAt& now, Prng& prng) {
   const auto keys = now.All<fsm::VariableKey>();
-  if (keys.empty() || prng.Chance(1, 2)) {
-    CallPlan plan("PUT /v1/operator/keyring/rotate");
-    plan.invariant = "api_write";
-    plan.object = "keyring";
-    plan.model = [](const View& view) -> Expected {
-      const auto all = view.next.All<fsm::VariableKey>();
-      if (all.empty()) return {.problem = "there is no encryption key"};
-      return {200, json::object{
-                       {"Key", json::object{{"KeyID", all.back()->id()},
-                                            {"CreateIndex",
-                                             all.back()->create_index()}}}}};
-    };
-    return plan;
-  }
+  if (keys.empty() || prng.Chance(1, 2)) return Rotate();
   if (prng.Chance(2, 3)) {
     CallPlan plan("GET /v1/operator/keyring/keys");
     plan.SetStale(prng.Chance(1, 4), prng);

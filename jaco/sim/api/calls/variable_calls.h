@@ -26,6 +26,7 @@ class VariableCalls {
   CallPlan DrawWrite(const StateAt& now, bool with_locks, Prng& prng);
   CallPlan DrawRead(Prng& prng) const;
   CallPlan Read(const std::string& path) const;
+  static CallPlan Rotate();
   static CallPlan DrawKeyCall(const StateAt& now, Prng& prng);
 
  private:
