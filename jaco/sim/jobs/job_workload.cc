@@ -22,6 +22,7 @@
 #include "jaco/sim/jobs/agent/agent_monitor.h"
 #include "jaco/sim/jobs/agent_host.h"
 #include "jaco/sim/jobs/agent_route.h"
+#include "jaco/sim/jobs/files/draw_from.h"
 #include "jaco/sim/jobs/http/file_operator.h"
 #include "jaco/sim/jobs/job_goals.h"
 #include "jaco/sim/jobs/job_operator.h"
@@ -53,6 +54,9 @@ bool ClocksAreRight(SwarmOptions options) {
   return options.FaultsOf(FaultKind::kWallJump).interval == Duration() &&
          !options.walk;
 }
+
+// Moments after which an agent has state that it must not lose in a crash.
+enum class AgentMoment { kStart, kExit, kStopOrder, kKillSignal, kWrite };
 
 void AddRareEndings(const env::ProcessSpec& spec, ProgramBehavior& conduct,
                     Prng& prng) {
@@ -256,8 +260,10 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     rules_.CheckIndexes(index, changes);
     for (const fsm::RowChange& change : changes) {
       const auto allocation = RowIn<jobs::Allocation>(change.after);
-      if (allocation.has_value())
-        services_.OnAllocation(*allocation, world_.now());
+      if (!allocation.has_value()) continue;
+      services_.OnAllocation(*allocation, world_.now());
+      if (!jobs::IsLive(*allocation) && !jobs::IsFinished(*allocation))
+        MaybeCrashAgent(AgentMoment::kStopOrder, allocation->id());
     }
     const server::JobOptions times = JobOptionsOf(world_.options());
     const Duration timeout = times.heartbeat_ttl + times.heartbeat_grace;
@@ -283,6 +289,15 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     AgentHost& host = *hosts_[number];
     const Duration length = Milliseconds(50) * (int64_t{1} << prng.Below(9));
     const std::string& what = operation.what;
+    if (what == "agent-crash" && models_.has_value() && prng.Chance(1, 2)) {
+      using enum AgentMoment;
+      constexpr AgentMoment kMoments[] = {kStart,     kExit,       kExit, kExit,
+                                          kStopOrder, kKillSignal, kWrite};
+      const AgentMoment moment = DrawFrom(kMoments, prng);
+      waiting_crashes_.emplace(moment,
+                               prng.Between(Duration(), Milliseconds(80)));
+      return;
+    }
     world_.trace().NoteAs(
         {EventKind::kCall}, what,
         absl::StrCat(what, " h", number + 1, " ", length.milliseconds(), "ms"));
@@ -306,6 +321,25 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     }
   }
 
+  // Restarts the allocation's agent soon if a crash waits for this moment.
+  void MaybeCrashAgent(AgentMoment moment, const std::string& allocation_id) {
+    const auto crash = waiting_crashes_.lower_bound(moment);
+    if (healed_ || crash == waiting_crashes_.upper_bound(moment)) return;
+    const jobs::Allocation* allocation = tables().FindAllocation(allocation_id);
+    if (allocation == nullptr) return;
+    const Duration delay = waiting_crashes_.extract(crash).mapped();
+    world_.queue().Schedule(world_.now() + delay, owner_, {EventKind::kClient},
+                            [this, id = allocation->host_id()] {
+                              for (const auto& host : hosts_) {
+                                if (host->host_id() != id) continue;
+                                tracks_.Note(id, "fault: agent-crash");
+                                processes_.OnAgentGone(id);
+                                host->Interrupt(AgentHost::Outage::kAgent,
+                                                Milliseconds(20));
+                              }
+                            });
+  }
+
   ProgramBehavior OnStart(const env::ProcessId& id,
                           const env::ProcessSpec& spec) override {
     ProgramBehavior conduct = DrawProgramBehavior(spec, healed_, programs_);
@@ -319,6 +353,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     if (conduct.starts) {
       processes_.OnStart(id, spec);
       services_.OnStart(id, spec, world_.now());
+      MaybeCrashAgent(AgentMoment::kStart, id.allocation);
     } else {
       processes_.AllowStops(id.allocation);
     }
@@ -330,6 +365,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   void OnStop(const env::ProcessId& id) override {
     tracks_.Note(id.allocation,
                  absl::StrCat("task ", id.task, " gets its kill signal"));
+    MaybeCrashAgent(AgentMoment::kKillSignal, id.allocation);
     const jobs::Allocation* allocation = tables().FindAllocation(id.allocation);
     if (disks_fail_ && allocation != nullptr &&
         tables().GroupOf(*allocation).tasks_size() > 1) {
@@ -357,6 +393,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
 
   void OnWrite(const env::ProcessId& id, const env::TaskFile& file) override {
     services_.OnWrite(id, file);
+    MaybeCrashAgent(AgentMoment::kWrite, id.allocation);
   }
 
   void OnSignal(const env::ProcessId& id) override {
@@ -371,6 +408,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
                  absl::StrCat("task ", id.task, " exits with ", end.exit_code));
     processes_.OnEnd(id, end);
     services_.OnEnd(id);
+    if (end.kind == env::ProcessEnd::Kind::kExited)
+      MaybeCrashAgent(AgentMoment::kExit, id.allocation);
   }
 
   void OnAnswered(const std::string& host_id, Instant sent) override {
@@ -393,6 +432,8 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
   std::deque<AgentMonitor> monitors_;
   std::optional<OutageDrill> drill_;
   std::vector<std::unique_ptr<AgentHost>> hosts_;
+  // The delay of each crash after its moment.
+  std::multimap<AgentMoment, Duration> waiting_crashes_;
   uint64_t last_change_ = 0;
   Instant next_repair_;
   std::set<std::string> down_;  // IDs of the hosts that are down.

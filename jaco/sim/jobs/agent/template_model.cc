@@ -121,6 +121,11 @@ constexpr ComputedLine kComputedLines[] = {
                            scope.Env("NOMAD_TASK_DIR"), " ",
                            scope.Env("attr.os"));
      }},
+    {"{{ if not (keyExists `app/a`) }}{{ parseInt `x` }}{{ end }}",
+     [](TemplateScope& scope) {
+       if (!scope.Key("app/a").has_value()) scope.Stop(TemplateOutput::kError);
+       return std::string();
+     }},
     // These keys never exist, but other inputs have similar names.
     {"{{ keyExists `app/` }} {{ keyExists `/conf` }} {{ len (ls `ap`) }}",
      [](TemplateScope& scope) -> std::string {
