@@ -169,12 +169,12 @@ void SimProcesses::Stop(const env::ProcessId& id,
   Order([this, id, policy] { supervisors_.Stop(id, policy, Kind::kStopped); });
 }
 
+// A real agent writes the signal to the supervisor's socket at once, so a later
+// crash does not lose it.
 void SimProcesses::Signal(const env::ProcessId& id,
                           absl::string_view /*signal*/) {
-  Order([this, id] {
-    if (supervisors_.FindRunning(id) != nullptr)
-      supervisors_.witness_.OnSignal(id);
-  });
+  if (supervisors_.FindRunning(id) != nullptr)
+    supervisors_.witness_.OnSignal(id);
 }
 
 void SimProcesses::Write(const env::ProcessId& id,
