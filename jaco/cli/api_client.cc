@@ -8,9 +8,9 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
-#include "jaco/cli/io/host_address.h"
+#include "jaco/base/secret_text.h"
 #include "jaco/cli/io/input_file.h"
-#include "jaco/cli/io/secret_text.h"
+#include "jaco/net/api/host_names.h"
 
 namespace jaco::cmd {
 namespace {

@@ -6,9 +6,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/base/secret_text.h"
 #include "jaco/base/unicode.h"
 #include "jaco/cli/io/input_file.h"
-#include "jaco/cli/io/secret_text.h"
 
 namespace jaco::cmd {
 namespace {

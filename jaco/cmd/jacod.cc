@@ -11,13 +11,14 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
+#include "jaco/app/config/config.h"
+#include "jaco/app/config/server_options.h"
 #include "jaco/base/error.h"
 #include "jaco/base/version.h"
 #include "jaco/cli/cli_arguments.h"
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/command_parser.h"
-#include "jaco/cmd/config/config.h"
-#include "jaco/cmd/config/server_options.h"
+#include "jaco/cmd/config/local_host.h"
 #include "jaco/cmd/config/settings_text.h"
 #include "jaco/cmd/daemon/agent_program.h"
 #include "jaco/cmd/daemon/daemon.h"
@@ -53,7 +54,7 @@ absl::Status CheckFiles(const Config& config) {
   if (!etcd.ok()) return etcd;
   const absl::Status agent = CheckAgentFiles(config);
   if (!agent.ok()) return agent;
-  return ServerOptionsOf(config, 0, files).status();
+  return ServerOptionsOf(config, 0, files, LocalHost()).status();
 }
 
 // systemd shows a credential to the service alone, and not even to what it runs
@@ -140,7 +141,7 @@ int Run(int argc, char** argv) {
     std::cerr << FormatUsageError("--dev has its own agent: leave out --agent");
     return 1;
   }
-  auto config = LoadConfig(flags, Environment);
+  auto config = LoadConfig(flags, Environment, LocalHost());
   absl::Status status = config.status();
   if (status.ok() && flags.dev) status = CheckDev(*config);
   if (status.ok()) status = server::PrepareCryptoLibrary();
@@ -151,7 +152,9 @@ int Run(int argc, char** argv) {
                ? RunAgent(*std::move(config), Environment)
                : RunDaemon(*std::move(config),
                            flags.dev ? DaemonMode::kDev : DaemonMode::kNormal,
-                           [&flags] { return LoadConfig(flags, Environment); });
+                           [&flags] {
+                             return LoadConfig(flags, Environment, LocalHost());
+                           });
   return status.ok() ? 0 : Fail(status);
 }
 

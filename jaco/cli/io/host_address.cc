@@ -6,27 +6,7 @@
 #include <netinet/in.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <boost/asio/ip/address.hpp>
-
-#include "jaco/server/node/advertise_address.h"
-
 namespace jaco::cmd {
-std::string CanonicalHost(const std::string& host) {
-  for (const int family : {AF_INET, AF_INET6}) {
-    in6_addr address = {};  // there is room for either
-    char text[INET6_ADDRSTRLEN] = {};
-    if (inet_pton(family, host.c_str(), &address) == 1 &&
-        inet_ntop(family, &address, text, sizeof(text)) != nullptr) {
-      return text;
-    }
-  }
-  return host;
-}
-
-bool IsAnyAddress(const std::string& host) {
-  return server::IsAnyHost(CanonicalHost(host));
-}
 
 std::string HostName() {
   char name[256] = {};
@@ -52,39 +32,6 @@ InterfaceAddresses ListInterfaceAddresses() {
   }
   freeifaddrs(list);
   return found;
-}
-
-bool IsAddress(const std::string& host) {
-  boost::system::error_code error;
-  boost::asio::ip::make_address(host, error);
-  return !error;
-}
-
-bool IsLoopbackAddress(const std::string& host) {
-  boost::system::error_code error;
-  const auto address = boost::asio::ip::make_address(host, error);
-  return !error && address.is_loopback();
-}
-
-std::vector<std::string> CertificateHosts(const std::vector<std::string>& hosts,
-                                          const InterfaceAddresses& interfaces,
-                                          size_t max) {
-  std::vector<std::string> result = {"localhost", "127.0.0.1", "::1"};
-  const auto add = [&result, max](const std::string& spelled) {
-    const std::string host = CanonicalHost(spelled);
-    const bool known =
-        std::find(result.begin(), result.end(), host) != result.end();
-    if (!known && result.size() < max) result.push_back(host);
-  };
-  for (const std::string& host : hosts) {
-    if (!IsAnyAddress(host)) add(host);
-  }
-  if (std::any_of(hosts.begin(), hosts.end(), IsAnyAddress)) {
-    for (const auto& [interface, address] : interfaces) {
-      if (server::IsExternalInterface(interface)) add(address);
-    }
-  }
-  return result;
 }
 
 }  // namespace jaco::cmd

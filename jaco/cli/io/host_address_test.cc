@@ -3,6 +3,7 @@
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "jaco/env/posix/posix_entropy.h"
+#include "jaco/net/api/host_names.h"
 #include "jaco/net/pki/node_uri.h"
 #include "jaco/net/pki/openssl_pki.h"
 

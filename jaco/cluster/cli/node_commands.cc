@@ -8,15 +8,15 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
+#include "jaco/base/secret_text.h"
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/cli_session.h"
-#include "jaco/cli/io/host_address.h"
 #include "jaco/cli/io/input_file.h"
-#include "jaco/cli/io/secret_text.h"
 #include "jaco/cluster/cli/cli_nodes.h"
 #include "jaco/cluster/cli/cluster_output.h"
 #include "jaco/cluster/cli/join_outcome.h"
 #include "jaco/cluster/http/cluster_json.h"
+#include "jaco/net/api/host_names.h"
 
 namespace jaco::cmd {
 namespace {

@@ -10,17 +10,17 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "jaco/app/config/config.h"
 #include "jaco/base/error.h"
+#include "jaco/base/suggest.h"
 #include "jaco/base/version.h"
 #include "jaco/cli/api_client.h"
 #include "jaco/cli/cli_arguments.h"
 #include "jaco/cli/cli_output.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cli/command_line.h"
-#include "jaco/cli/suggest.h"
 #include "jaco/cmd/client/cli_completion.h"
 #include "jaco/cmd/client/cli_resources.h"
-#include "jaco/cmd/config/config.h"
 
 namespace jaco::cmd {
 namespace {

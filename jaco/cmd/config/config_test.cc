@@ -1,4 +1,4 @@
-#include "jaco/cmd/config/config.h"
+#include "jaco/app/config/config.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -15,8 +15,9 @@
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/app/config/settings.h"
 #include "jaco/base/error.h"
-#include "jaco/cmd/config/settings.h"
+#include "jaco/cmd/config/local_host.h"
 
 namespace jaco::cmd {
 namespace {
@@ -297,12 +298,14 @@ class LoadConfigTest : public testing::Test {
 
   absl::StatusOr<Config> Load(const std::string& text) {
     std::ofstream(path_) << text;
-    return LoadConfig(flags_,
-                      [this](const char* name) -> std::optional<std::string> {
-                        const auto found = environment_.find(name);
-                        if (found == environment_.end()) return std::nullopt;
-                        return found->second;
-                      });
+    return LoadConfig(
+        flags_,
+        [this](const char* name) -> std::optional<std::string> {
+          const auto found = environment_.find(name);
+          if (found == environment_.end()) return std::nullopt;
+          return found->second;
+        },
+        LocalHost());
   }
 
   std::string path_;

@@ -7,9 +7,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "jaco/app/config/setting_values.h"
 #include "jaco/base/host_port.h"
-#include "jaco/cli/io/host_address.h"
-#include "jaco/cmd/config/setting_values.h"
+#include "jaco/net/api/host_names.h"
 
 namespace jaco::cmd {
 namespace {

@@ -11,9 +11,9 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/app/config/setting_values.h"
 #include "jaco/base/check.h"
 #include "jaco/cmd/config/etcd_flag_table.h"
-#include "jaco/cmd/config/setting_values.h"
 
 namespace jaco::cmd {
 namespace {

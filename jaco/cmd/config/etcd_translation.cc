@@ -15,15 +15,15 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "jaco/app/config/config.h"
+#include "jaco/app/config/etcd_config.h"
+#include "jaco/app/config/setting_values.h"
+#include "jaco/app/config/settings.h"
 #include "jaco/base/check.h"
 #include "jaco/base/host_port.h"
-#include "jaco/cli/io/host_address.h"
-#include "jaco/cmd/config/config.h"
 #include "jaco/cmd/config/etcd_addresses.h"
-#include "jaco/cmd/config/etcd_config.h"
 #include "jaco/cmd/config/etcd_flag_table.h"
-#include "jaco/cmd/config/setting_values.h"
-#include "jaco/cmd/config/settings.h"
+#include "jaco/net/api/host_names.h"
 
 namespace jaco::cmd {
 namespace {

@@ -1,13 +1,13 @@
-#include "jaco/cmd/config/settings.h"
+#include "jaco/app/config/settings.h"
 
 #include <set>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "gtest/gtest.h"
+#include "jaco/app/config/raft_settings.h"
 #include "jaco/cli/testing/manual_page_test.h"
 #include "jaco/cmd/config/etcd_flags_text.h"
-#include "jaco/cmd/config/raft_settings.h"
 #include "jaco/cmd/config/settings_text.h"
 
 namespace jaco::cmd {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "jaco/cmd/config/settings.h"
+#include "jaco/app/config/settings.h"
 
 namespace jaco::cmd {
 

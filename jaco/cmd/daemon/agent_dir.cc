@@ -8,8 +8,8 @@
 #include <cstdio>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/app/config/settings_jobs.h"
 #include "jaco/base/error.h"
-#include "jaco/cmd/config/settings_jobs.h"
 #include "jaco/env/posix/errno_status.h"
 
 namespace jaco::cmd {

@@ -17,7 +17,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "jaco/cmd/config/config.h"
+#include "jaco/app/config/config.h"
 #include "jaco/env/posix/descriptor.h"
 
 namespace jaco::cmd {

@@ -11,13 +11,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/app/config/settings_jobs.h"
 #include "jaco/base/host_port.h"
 #include "jaco/base/version.h"
 #include "jaco/cli/io/host_address.h"
-#include "jaco/cmd/config/settings_jobs.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/isolation/host_view.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/net/api/host_names.h"
 #include "jaco/server/node/advertise_address.h"
 
 namespace jaco::cmd {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "jaco/cmd/config/config.h"
+#include "jaco/app/config/config.h"
 #include "jaco/env/host.h"
 #include "jaco/jobs/isolation/isolation_options.h"
 #include "jaco/jobs/model/rows.pb.h"

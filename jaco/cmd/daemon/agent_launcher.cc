@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/cmd/config/settings_jobs.h"
+#include "jaco/app/config/settings_jobs.h"
 #include "jaco/cmd/daemon/agent_dir.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"

@@ -7,9 +7,9 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "jaco/app/config/config.h"
 #include "jaco/base/logger.h"
 #include "jaco/base/time.h"
-#include "jaco/cmd/config/config.h"
 #include "jaco/env/clock.h"
 #include "jaco/env/event_loop.h"
 

@@ -2,7 +2,7 @@
 #define JACO_CMD_DAEMON_AGENT_PROGRAM_H_
 
 #include "absl/status/status.h"
-#include "jaco/cmd/config/config.h"
+#include "jaco/app/config/config.h"
 
 namespace jaco::cmd {
 

@@ -17,6 +17,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "jaco/app/config/raft_settings.h"
+#include "jaco/app/config/server_options.h"
 #include "jaco/app/server.h"
 #include "jaco/app/server_routes.h"
 #include "jaco/base/error.h"
@@ -24,11 +26,9 @@
 #include "jaco/base/host_port.h"
 #include "jaco/base/prng.h"
 #include "jaco/base/version.h"
-#include "jaco/cli/io/host_address.h"
 #include "jaco/cluster/transport/https_bootstrap_peer.h"
 #include "jaco/cluster/transport/https_join_peer.h"
-#include "jaco/cmd/config/raft_settings.h"
-#include "jaco/cmd/config/server_options.h"
+#include "jaco/cmd/config/local_host.h"
 #include "jaco/cmd/daemon/agent_launcher.h"
 #include "jaco/cmd/daemon/connection_limit.h"
 #include "jaco/cmd/daemon/daemon_app.h"
@@ -50,6 +50,7 @@
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/env/posix/posix_host.h"
 #include "jaco/env/posix/spdlog_logger.h"
+#include "jaco/net/api/host_names.h"
 #include "jaco/net/http/http_server.h"
 #include "jaco/net/peer/peer_transport.h"
 #include "jaco/net/peer/shared_port.h"
@@ -272,7 +273,7 @@ class Daemon {
   }
 
   absl::Status OpenServer() {
-    auto options = ServerOptionsOf(config_, raft_port_, files_);
+    auto options = ServerOptionsOf(config_, raft_port_, files_, LocalHost());
     if (!options.ok()) return options.status();
     const auto restore = LoadEtcdRestore(files_, config_.data_dir);
     if (!restore.ok()) return restore.status();
@@ -282,13 +283,7 @@ class Daemon {
     options->join_peer = &join_peer_;
     options->bootstrap = Bootstrap();
     auto app = OpenApp(
-        config_, mode_,
-        {.server = *options,
-         .keys_quota_bytes = config_.keys_quota_bytes,
-         .keys_history = {.time = config_.keys_history,
-                          .revisions = config_.keys_history_revisions},
-         .etcd = config_.etcd.options},
-        Environment(), files_,
+        config_, mode_, AppSettingsOf(config_, *options), Environment(), files_,
         {.log = &log_,
          .collect = [this](Metrics* metrics) { metrics_->Collect(metrics); }});
     if (!app.ok()) return app.status();

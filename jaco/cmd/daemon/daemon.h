@@ -4,7 +4,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "jaco/cmd/config/config.h"
+#include "jaco/app/config/config.h"
 
 namespace jaco::cmd {
 

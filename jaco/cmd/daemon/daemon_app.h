@@ -9,8 +9,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "jaco/app/config/config.h"
 #include "jaco/app/server_app.h"
-#include "jaco/cmd/config/config.h"
 #include "jaco/cmd/daemon/daemon.h"
 #include "jaco/env/file_system.h"
 

@@ -4,11 +4,11 @@
 #include <list>
 
 #include "absl/status/status.h"
+#include "jaco/app/config/config.h"
 #include "jaco/app/server.h"
 #include "jaco/app/server_zone.h"
 #include "jaco/base/logger.h"
 #include "jaco/base/prng.h"
-#include "jaco/cmd/config/config.h"
 #include "jaco/env/clock.h"
 #include "jaco/jobs/dns/transport/dns_listener.h"
 

@@ -6,9 +6,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/app/config/server_options.h"
 #include "jaco/app/make_etcd_backend.h"
 #include "jaco/base/error.h"
-#include "jaco/cmd/config/server_options.h"
 #include "jaco/cmd/daemon/etcd_files.h"
 #include "jaco/kv/etcd/wire/etcd_backend.h"
 

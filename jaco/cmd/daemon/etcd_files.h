@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "jaco/cmd/config/config.h"
+#include "jaco/app/config/config.h"
 #include "jaco/server/crypto/secrets.h"
 
 namespace jaco::cmd {

@@ -9,10 +9,10 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "jaco/app/config/etcd_config.h"
 #include "jaco/base/counted_log.h"
 #include "jaco/base/logger.h"
 #include "jaco/cluster/transport/https_bootstrap_peer.h"
-#include "jaco/cmd/config/etcd_config.h"
 #include "jaco/env/clock.h"
 #include "jaco/net/http/http_server.h"
 #include "jaco/net/tcp_listen.h"

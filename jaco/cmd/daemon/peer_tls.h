@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "jaco/cmd/config/etcd_config.h"
+#include "jaco/app/config/etcd_config.h"
 
 namespace jaco::cmd {
 

@@ -15,10 +15,11 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "jaco/app/config/config.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cli/command_answer.h"
 #include "jaco/cli/command_words.h"
-#include "jaco/cmd/config/config.h"
+#include "jaco/cmd/config/local_host.h"
 #include "jaco/cmd/repair/doctor_host.h"
 
 namespace jaco::cmd {
@@ -39,10 +40,14 @@ std::optional<Config> DiagnoseSettings(const std::optional<std::string>& file,
                         .value_or(std::string(kDefaultConfigPath)));
   // Ignore $JACO_SOCKET: it selects the socket that this command connects to
   // and is not a setting of the server.
-  auto config = LoadConfig({.config = file}, [&world](const char* name) {
-    return name == absl::string_view("JACO_SOCKET") ? std::nullopt
-                                                    : world.environment(name);
-  });
+  auto config = LoadConfig(
+      {.config = file},
+      [&world](const char* name) {
+        return name == absl::string_view("JACO_SOCKET")
+                   ? std::nullopt
+                   : world.environment(name);
+      },
+      LocalHost());
   if (config.ok()) {
     if (access(path.c_str(), F_OK) == 0)
       findings->good.push_back("the settings in " + path + " are valid");

@@ -17,7 +17,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
-#include "jaco/cmd/config/server_options.h"
+#include "jaco/app/config/server_options.h"
+#include "jaco/cmd/config/local_host.h"
 #include "jaco/cmd/daemon/etcd_files.h"
 #include "jaco/env/posix/posix_file_system.h"
 #include "jaco/net/unix_socket.h"
@@ -103,7 +104,7 @@ void DiagnoseConfiguredFiles(const Config& config, Findings* findings) {
   for (const absl::Status& status :
        {net::CheckUnixSocket(config.unix_socket, config.socket_group),
         ReadBootstrapKey(config, files).status(), CheckEtcdFiles(config.etcd),
-        ServerOptionsOf(config, 0, files).status()}) {
+        ServerOptionsOf(config, 0, files, LocalHost()).status()}) {
     if (status.ok()) continue;
     if (absl::IsPermissionDenied(status) ||
         absl::StrContains(status.message(), "/run/credentials/")) {

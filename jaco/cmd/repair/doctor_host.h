@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "jaco/cmd/config/config.h"
+#include "jaco/app/config/config.h"
 #include "jaco/ops/overview/overview.h"
 
 namespace jaco::cmd {

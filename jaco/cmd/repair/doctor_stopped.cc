@@ -9,9 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "jaco/app/config/server_options.h"
 #include "jaco/app/state_resources.h"
 #include "jaco/base/error.h"
-#include "jaco/cmd/config/server_options.h"
+#include "jaco/cmd/config/local_host.h"
 #include "jaco/cmd/repair/doctor_host.h"
 #include "jaco/env/posix/posix_entropy.h"
 #include "jaco/env/posix/posix_file_system.h"
@@ -57,7 +58,7 @@ void DiagnosePorts(const Config& config, Findings* findings) {
 
 void DiagnoseSecrets(const Config& config, env::FileSystem& files,
                      Findings* findings) {
-  const auto options = ServerOptionsOf(config, 0, files);
+  const auto options = ServerOptionsOf(config, 0, files, LocalHost());
   if (!options.ok()) return;  // DiagnoseConfiguredFiles reports this error.
   const auto secrets =
       server::LoadSecrets(files, config.data_dir, options->seal_key.get());

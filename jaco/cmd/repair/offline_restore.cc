@@ -8,13 +8,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/app/config/config.h"
+#include "jaco/app/config/server_options.h"
 #include "jaco/app/server.h"
 #include "jaco/base/error.h"
 #include "jaco/base/host_port.h"
 #include "jaco/base/logger.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
-#include "jaco/cmd/config/config.h"
-#include "jaco/cmd/config/server_options.h"
+#include "jaco/cmd/config/local_host.h"
 #include "jaco/cmd/daemon/data_dir.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_disk.h"
@@ -167,7 +168,7 @@ absl::StatusOr<server::RestoreResponse> RestoreOffline(
   ConfigFlags flags;
   if (!options.config.empty()) flags.config = options.config;
   if (!options.data_dir.empty()) flags.settings["data_dir"] = options.data_dir;
-  const auto config = LoadConfig(flags, environment);
+  const auto config = LoadConfig(flags, environment, LocalHost());
   if (!config.ok()) return config.status();
   *data_dir = config->data_dir;
   if (!options.name.empty() && config->node_name != options.name) {
@@ -181,7 +182,8 @@ absl::StatusOr<server::RestoreResponse> RestoreOffline(
   const absl::Status may = CheckMayRestore(files, config->data_dir);
   if (!may.ok()) return may;
   const auto port = ParseHostPort(config->cluster_addr)->port;
-  const auto server_options = ServerOptionsOf(*config, port, files);
+  const auto server_options =
+      ServerOptionsOf(*config, port, files, LocalHost());
   if (!server_options.ok()) return server_options.status();
   return std::make_unique<Restorer>()->Run(*server_options, archive);
 }

@@ -7,10 +7,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "jaco/app/config/config.h"
 #include "jaco/base/error.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cluster/http/cluster_json.h"
-#include "jaco/cmd/config/config.h"
+#include "jaco/cmd/config/local_host.h"
 #include "jaco/cmd/repair/offline_restore.h"
 #include "jaco/ops/backup/backup_api.h"
 #include "jaco/ops/backup/backup_format.h"
@@ -56,7 +57,8 @@ absl::Status CheckSocket(const RestoreOptions& options,
   if (options.config.empty()) return absl::OkStatus();
   ConfigFlags flags;
   flags.config = options.config;
-  const auto config = LoadConfig(flags, session.world().environment);
+  const auto config =
+      LoadConfig(flags, session.world().environment, LocalHost());
   if (!config.ok()) return config.status();
   if (config->unix_socket == session.client().name()) return absl::OkStatus();
   return MakeError(
