@@ -83,6 +83,7 @@ LIBRARIES: list[tuple[str, list[str]]] = [
     ('jaco/jobs/model/**', ['re2/re2.h'] + _PROTOBUF),
     ('jaco/ops/redis/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
     ('jaco/net/api/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
+    ('jaco/app/config/**', ['yaml-cpp/*']),
     ('jaco/sim/**', ['rocksdb/**'] + _PROTOBUF + _JSON),
     ('jaco/**', _PROTOBUF + _JSON),
 ]
