@@ -60,8 +60,10 @@ RecordedApp::RecordedApp(std::unique_ptr<Sink> sink,
 }
 
 RecordedApp::RecordedApp(Source* source, Observer* observer,
-                         env::FileSystem* files, Logger* logger)
-    : world_(World::Make({.logger = logger}, files, {}, source, observer)) {
+                         env::FileSystem* files, Logger* logger,
+                         app::ProgramContext surroundings)
+    : surroundings_(std::move(surroundings)),
+      world_(World::Make({.logger = logger}, files, {}, source, observer)) {
   Listen();
 }
 

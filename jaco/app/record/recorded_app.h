@@ -27,7 +27,7 @@ class RecordedApp final : public app::App {
   // Replays `source` from its first input. The arguments must outlive this
   // object.
   RecordedApp(Source* source, Observer* observer, env::FileSystem* files,
-              Logger* logger);
+              Logger* logger, app::ProgramContext surroundings = {});
   ~RecordedApp() override;
 
   InputLog& input_log();

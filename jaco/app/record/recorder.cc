@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <system_error>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "jaco/app/record/values.h"
 #include "jaco/base/error.h"
-#include "jaco/base/version.h"
 
 namespace jaco::record {
 namespace {
@@ -16,9 +15,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr char kSuffix[] = ".recording";
-constexpr size_t kPieceBytes = 64 << 10;
-// Space reserved for the final record.
-constexpr uint64_t kEndBytes = 512;
 
 // Returns the number in a recording's file name, or 0 for any other file.
 uint64_t NumberOf(const fs::path& path) {
@@ -55,11 +51,11 @@ std::vector<fs::path> RecordingsIn(const std::string& directory) {
   return paths;
 }
 
-Recorder::Recorder(const Options& options, const RecordingKey& key,
-                   Logger* logger)
-    : options_(options),
+Recorder::Recorder(std::unique_ptr<std::ofstream> file, const Options& options,
+                   const RecordingKey& key, Logger* logger)
+    : RecordingWriter(file.get(), options.bytes_max / 2, key),
       logger_(logger),
-      sealer_({std::string(kVersion), key.path}, key.ring) {}
+      file_(std::move(file)) {}
 
 absl::StatusOr<std::unique_ptr<Recorder>> Recorder::Open(
     const Options& options, const RecordingKey& key, Logger* logger) {
@@ -68,12 +64,13 @@ absl::StatusOr<std::unique_ptr<Recorder>> Recorder::Open(
     fs::permissions(options.directory, fs::perms::owner_all, error);
   }
   const std::vector<fs::path> earlier = RecordingsIn(options.directory);
-  std::unique_ptr<Recorder> recorder(new Recorder(options, key, logger));
+  std::unique_ptr<Recorder> recorder(
+      new Recorder(std::make_unique<std::ofstream>(), options, key, logger));
   const uint64_t number = earlier.empty() ? 1 : NumberOf(earlier.back()) + 1;
   recorder->path_ = fs::path(options.directory) /
                     absl::StrCat(absl::Dec(number, absl::kZeroPad6), kSuffix);
-  recorder->file_.open(recorder->path_, std::ios::binary);
-  if (!recorder->file_) {
+  recorder->file_->open(recorder->path_, std::ios::binary);
+  if (recorder->file_->fail()) {
     return MakeError(ErrorCode::kPermissionDenied,
                      absl::StrCat("record_dir: ", recorder->path_.string(),
                                   " cannot be created: ",
@@ -93,12 +90,14 @@ absl::StatusOr<std::unique_ptr<Recorder>> Recorder::Open(
 // which are not server state.
 void Recorder::Copy(const fs::path& path) {
   std::error_code error;
-  if (fs::is_regular_file(path, error)) return CopyFile(path);
+  if (fs::is_regular_file(path, error)) {
+    std::ifstream in(path, std::ios::binary);
+    return AddFile(path, fs::file_size(path, error), in);
+  }
   if (!fs::is_directory(path, error)) return;
-  Add(Record::Tag::kFile,
-      Packer::Pack(FilePiece{.path = path, .is_directory = true}));
+  AddDirectory(path);
   for (fs::directory_iterator it(path, error), end;
-       !error && it != end && file_.is_open(); it.increment(error)) {
+       !error && it != end && !ended(); it.increment(error)) {
     const fs::path& child = it->path();
     const bool is_foreign =
         child.filename() == "agent" || child.filename() == kKeyFile ||
@@ -107,55 +106,8 @@ void Recorder::Copy(const fs::path& path) {
   }
 }
 
-// Omits runs of zeros, which make up most of a log segment.
-void Recorder::CopyFile(const fs::path& path) {
-  std::error_code error;
-  std::ifstream in(path, std::ios::binary);
-  FilePiece piece{.path = path, .size = fs::file_size(path, error)};
-  Add(Record::Tag::kFile, Packer::Pack(piece));
-  for (; piece.offset < piece.size && file_.is_open();
-       piece.offset += kPieceBytes) {
-    piece.bytes.resize(
-        std::min<uint64_t>(kPieceBytes, piece.size - piece.offset));
-    if (!in.read(piece.bytes.data(),
-                 static_cast<std::streamsize>(piece.bytes.size()))) {
-      return End(absl::StrCat(path.string(), " cannot be read"));
-    }
-    piece.bytes.erase(piece.bytes.find_last_not_of('\0') + 1);
-    if (piece.bytes.empty()) continue;
-    Add(Record::Tag::kFile, Packer::Pack(piece));
-    Flush();
-  }
-}
-
-void Recorder::Add(Record::Tag tag, absl::string_view bytes) {
-  if (!file_.is_open()) return;
-  if (tag == Record::Tag::kEnd) return End(std::string(bytes));
-  if (written_ + sealer_.waiting() + bytes.size() + kEndBytes >
-      options_.bytes_max / 2) {
-    return End(tag == Record::Tag::kFile
-                   ? "the data directory is larger than half of record_bytes"
-                   : "it has reached half of record_bytes");
-  }
-  sealer_.Add(tag, bytes);
-}
-
-void Recorder::Write() {
-  const std::string bytes = sealer_.Take();
-  written_ += bytes.size();
-  file_.write(bytes.data(), static_cast<std::streamsize>(bytes.size())).flush();
-}
-
-void Recorder::Flush() {
-  if (!file_.is_open()) return;
-  Write();
-  if (!file_) End("it cannot be written: " + LastError());
-}
-
-void Recorder::End(const std::string& why) {
-  sealer_.Add(Record::Tag::kEnd, why.substr(0, kEndBytes / 2));
-  Write();
-  file_.close();
+void Recorder::OnEnd(const std::string& why) {
+  file_->close();
   logger_->Write(LogLevel::kWarning, "record",
                  absl::StrCat(path_.string(), " ends here: ", why,
                               "; a new recording begins at the next start"));

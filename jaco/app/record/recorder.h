@@ -12,26 +12,20 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "jaco/app/record/sealed_records.h"
+#include "jaco/app/record/recording_file.h"
 #include "jaco/base/logger.h"
-#include "jaco/server/crypto/keyring.h"
 
 namespace jaco::record {
 
 // The name of the key file in a data directory.
 inline constexpr char kKeyFile[] = "record.key";
 
-struct RecordingKey {
-  server::Keyring ring;
-  std::string path;
-};
-
 // Returns the recordings in `directory`, oldest first.
 std::vector<std::filesystem::path> RecordingsIn(const std::string& directory);
 
 // Writes one recording. If it reaches its size limit or cannot be written, the
 // recording stops with a log message and the server keeps running.
-class Recorder final : public Sink {
+class Recorder final : public RecordingWriter {
  public:
   struct Options {
     std::string directory;
@@ -48,23 +42,16 @@ class Recorder final : public Sink {
                                                         const RecordingKey& key,
                                                         Logger* logger);
 
-  void Add(Record::Tag tag, absl::string_view bytes) override;
-  void Flush() override;
-
  private:
-  Recorder(const Options& options, const RecordingKey& key, Logger* logger);
+  Recorder(std::unique_ptr<std::ofstream> file, const Options& options,
+           const RecordingKey& key, Logger* logger);
 
   void Copy(const std::filesystem::path& path);
-  void CopyFile(const std::filesystem::path& path);
-  void Write();
-  void End(const std::string& why);
+  void OnEnd(const std::string& why) override;
 
-  const Options options_;
   Logger* const logger_;
-  RecordWriter sealer_;
+  const std::unique_ptr<std::ofstream> file_;
   std::filesystem::path path_;
-  std::ofstream file_;  // closed when the recording has ended
-  uint64_t written_ = 0;
 };
 
 }  // namespace jaco::record
