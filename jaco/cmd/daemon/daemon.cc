@@ -21,6 +21,7 @@
 #include "jaco/app/config/server_options.h"
 #include "jaco/app/server.h"
 #include "jaco/app/server_routes.h"
+#include "jaco/app/shutdown.h"
 #include "jaco/base/error.h"
 #include "jaco/base/hash.h"
 #include "jaco/base/host_port.h"
@@ -69,12 +70,6 @@ constexpr int kExitAtOnce = 130;
 constexpr Duration kLastWords = Milliseconds(100);
 // How long requests may take that are being answered when it stops.
 constexpr Duration kLastAnswers = Seconds(3);
-// How long another server may take to lead instead of one that stops.
-constexpr Duration kHandOver = Milliseconds(500);
-constexpr Duration kHandOverLook = Milliseconds(1);
-// Of leave_on_terminate: how long it is tried while there is no leader.
-constexpr Duration kLeaveTimeout = Seconds(10);
-constexpr Duration kLeaveAgain = Milliseconds(250);
 constexpr Duration kRemovalPoll = Milliseconds(250);
 constexpr Duration kRemovalExitDelay = Seconds(1);
 
@@ -524,28 +519,10 @@ class Daemon {
       signals_.clear(error);
       ::signal(SIGINT, ExitAtOnce);
       ::signal(SIGTERM, ExitAtOnce);
-      if (signal == SIGTERM && config_.leave_on_terminate) {
-        Log("leaving the cluster");
-        leave_until_ = clock_.Now() + kLeaveTimeout;
-        return Leave();
-      }
-      Stop();
+      app::PrepareToStop(&*app_, Environment(),
+                         signal == SIGTERM && config_.leave_on_terminate,
+                         [this] { FinishAnswers(); });
     });
-  }
-
-  // Without a leader nobody writes until the others miss it and elect one.
-  void Stop() {
-    Log("stopping");
-    if (!app_->HandOver()) return FinishAnswers();
-    AwaitSuccessor(clock_.Now() + kHandOver);
-  }
-
-  void AwaitSuccessor(Instant until) {
-    const raft::Raft* raft = server_->raft();
-    const bool has_one = raft == nullptr || (raft->leader() != raft->id() &&
-                                             raft->leader() != raft::kNoNode);
-    if (has_one || clock_.Now() >= until) return FinishAnswers();
-    loop_.After(kHandOverLook, [this, until] { AwaitSuccessor(until); });
   }
 
   // A token is told once, by an answer.
@@ -561,25 +538,6 @@ class Daemon {
       etcd_->Finish(finished);
     }
     for (auto* http : {&local_http_, &remote_http_}) (*http)->Finish(finished);
-  }
-
-  // However that ends, the process does.
-  void Leave() {
-    if (server_->lifecycle() != server::Lifecycle::kMember) return Stop();
-    app_->Leave([this](const absl::Status& left) {
-      // The second is what the first is called after a while.
-      const bool leaderless =
-          !left.ok() && (CodeOf(left) == ErrorCode::kNoLeader ||
-                         CodeOf(left) == ErrorCode::kQuorumLost);
-      if (leaderless && clock_.Now() < leave_until_) {
-        loop_.After(kLeaveAgain, [this] { Leave(); });
-        return;
-      }
-      Log(left.ok()
-              ? "left the cluster"
-              : absl::StrCat("did not leave the cluster: ", left.message()));
-      Stop();
-    });
   }
 
   // main prints the result.
@@ -600,7 +558,6 @@ class Daemon {
   absl::Status result_;
   uint16_t port_ = 0;        // of the listener that was opened last
   std::string dev_address_;  // of the API in plain HTTP
-  Instant leave_until_;
   uint16_t raft_port_ = 0;
   bool finishing_ = false;
 

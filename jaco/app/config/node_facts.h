@@ -1,0 +1,40 @@
+// Derives the attributes and capacity of a node from its machine and settings.
+
+#ifndef JACO_APP_CONFIG_NODE_FACTS_H_
+#define JACO_APP_CONFIG_NODE_FACTS_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "jaco/app/config/config.h"
+#include "jaco/env/host.h"
+#include "jaco/jobs/model/rows.pb.h"
+
+namespace jaco::cmd {
+
+// The measured properties of a host. Values that vary between starts, such as
+// free disk space or the current CPU frequency, are left out.
+struct Machine {
+  env::HostFacts facts;
+  std::string host_name;
+  std::string kernel_version;
+  std::string architecture;  // As reported by uname.
+  std::string os_release;    // The contents of /etc/os-release.
+  std::string cpu_info;      // The first part of /proc/cpuinfo.
+  // The contents of cpufreq's cpuinfo_max_freq; empty if the file is missing.
+  std::string cpu_khz_max;
+  // The result of trying to isolate a task. MeasureMachine does not set it.
+  absl::Status isolation;
+};
+
+// Returns the node attributes and capacity that the agent reports to the
+// servers.
+jobs::HostFacts FactsOf(const Config& config, const Machine& machine);
+
+// Returns the frequency of one core.
+int64_t CoreMhz(const Machine& machine);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_APP_CONFIG_NODE_FACTS_H_
