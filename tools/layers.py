@@ -45,7 +45,7 @@ FEATURES = ['ops', 'jobs', 'kv', 'auth', 'cluster', 'variables']
 # other code is replayed by the simulator and must use those facilities through
 # jaco/env, so it may not include these folders either.
 IMPURE = [
-    'jaco/app/record/**', 'jaco/cli/**', 'jaco/*/cli/**', 'jaco/cmd/**',
+    'jaco/app/record/recorder.*', 'jaco/cli/**', 'jaco/*/cli/**', 'jaco/cmd/**',
     'jaco/**/transport/**', 'jaco/env/posix/**',
     'jaco/jobs/isolation/**', 'jaco/jobs/runtime/**', 'jaco/net/*',
     'jaco/net/http/**', 'jaco/net/peer/**', 'jaco/net/pki/**',
@@ -83,7 +83,8 @@ LIBRARIES: list[tuple[str, list[str]]] = [
     ('jaco/jobs/model/**', ['re2/re2.h'] + _PROTOBUF),
     ('jaco/ops/redis/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
     ('jaco/net/api/**', ['arpa/inet.h'] + _PROTOBUF + _JSON),
-    ('jaco/app/config/**', ['yaml-cpp/*']),
+    ('jaco/app/config/**', ['yaml-cpp/*'] + _PROTOBUF),
+    ('jaco/app/record/**', ['boost/pfr/*', 'sodium.h'] + _PROTOBUF),
     ('jaco/sim/**', ['rocksdb/**'] + _PROTOBUF + _JSON),
     ('jaco/**', _PROTOBUF + _JSON),
 ]

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/app/record/recorded_app.h"
 #include "jaco/app/record/recorder.h"
+#include "jaco/app/record/recording_file.h"
 #include "jaco/base/error.h"
 #include "jaco/base/printable.h"
 #include "jaco/base/secret_text.h"
@@ -69,44 +70,6 @@ absl::StatusOr<server::Keyring> KeyAt(const std::string& given,
   return server::Keyring::FromText(cmd::CleanSecret(*text).value_or(""));
 }
 
-absl::Status Put(const record::FilePiece& piece, env::FileSystem& files) {
-  if (piece.is_directory) {
-    absl::Status status;
-    fs::path path;
-    for (const fs::path& part : fs::path(piece.path)) {
-      path /= part;
-      if (path.has_filename())
-        status.Update(files.CreateDirectory(path.string()));
-    }
-    return status;
-  }
-  const bool is_new = piece.bytes.empty();
-  const auto file = files.Open(
-      piece.path, is_new ? env::OpenMode::kCreate : env::OpenMode::kReadWrite);
-  if (!file.ok()) return file.status();
-  return is_new ? (*file)->Truncate(piece.size)
-                : (*file)->WriteAt(piece.offset, piece.bytes);
-}
-
-absl::Status PutFiles(record::RecordReader& records, env::FileSystem& files) {
-  for (const Record* next = records.Peek(); next != nullptr;
-       next = records.Peek()) {
-    if (next->tag == Record::Tag::kEnd) {
-      return MakeError(ErrorCode::kNotFound,
-                       "nothing was recorded: " + next->bytes);
-    }
-    if (next->tag != Record::Tag::kFile) return absl::OkStatus();
-    const absl::Status status =
-        Put(record::Unpacker(next->bytes).Take<record::FilePiece>(), files);
-    if (!status.ok()) return status;
-    records.Pop();
-  }
-  return records.status().ok()
-             ? MakeError(ErrorCode::kDataLoss,
-                         "the recording ends before its first event")
-             : records.status();
-}
-
 class ReplayCommand final : public Command {
  public:
   cmd::CommandParser AddTo(cmd::CommandParser& program) override {
@@ -157,7 +120,8 @@ class ReplayCommand final : public Command {
     if (!key.ok()) return RefuseReplay(key.status());
     record::RecordReader records(&in, *key);
     SimFileSystem files(Prng(1));
-    if (const absl::Status put = PutFiles(records, files); !put.ok())
+    if (const absl::Status put = record::RestoreFiles(records, files);
+        !put.ok())
       return RefuseReplay(put);
     return Replay(path->string(), records, files);
   }
