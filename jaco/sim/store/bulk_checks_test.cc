@@ -1,7 +1,10 @@
 #include "jaco/sim/store/bulk_checks.h"
 
+#include <rocksdb/perf_context.h>
+
 #include "gtest/gtest.h"
 #include "jaco/sim/simulation.h"
+#include "jaco/sim/store/bulk_workload.h"
 
 namespace jaco::sim {
 namespace {
@@ -54,6 +57,34 @@ TEST_F(BulkChecksTest, ReportsASkippedRevision) {
   watch.set_start_revision(2);
   CheckBulkEvents(model_, response, watch, findings_);
   EXPECT_EQ(findings_.first().value().invariant, "bulk_watch");
+}
+
+// Acts as if the servers read a whole store whenever a client waits.
+struct WastefulRunner final : Runner {
+  explicit WastefulRunner(World& driven) : world(driven) {}
+
+  bool RunUntil(Instant deadline, absl::string_view goal,
+                absl::FunctionRef<bool()> done) override {
+    rocksdb::get_perf_context()->iter_read_bytes += 100'000;
+    while (!done() && world.now() < deadline && world.Step()) {
+    }
+    return done() || goal.empty();
+  }
+
+  World& world;
+};
+
+TEST(BulkWorldTest, ReportsARequestThatReadsTooMuch) {
+  SwarmOptions options;
+  options.keys = true;
+  options.bulk_keys = 50;
+  Trace trace(nullptr);
+  World world(1, options, trace);
+  WastefulRunner runner(world);
+  BulkWorkload workload(world, {}, nullptr);
+  workload.Finish();
+  EXPECT_FALSE(workload.Recover(runner));
+  EXPECT_EQ(world.findings().first().value().invariant, "work_bound");
 }
 
 TEST(BulkWorldTest, RequestsStayWithinTheirBoundsOnSmallTables) {

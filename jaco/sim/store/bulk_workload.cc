@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/base/version.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/sim/store/bulk_checks.h"
@@ -27,6 +28,17 @@ uint64_t BytesFromRocksDb() {
   const rocksdb::PerfContext& counts = *rocksdb::get_perf_context();
   return counts.iter_read_bytes + counts.get_read_bytes +
          counts.multiget_read_bytes;
+}
+
+// Without the voter policy, a removed server keeps its row. If it has never
+// announced its feature level, the cluster's level cannot rise.
+bool IsLevelHeldBack(World& world) {
+  if (world.options().voter_policy || world.Leader() == kWorld) return false;
+  const server::Server& leader = *world.node(world.Leader()).server();
+  return std::ranges::any_of(leader.state().nodes(), [&](const auto& row) {
+    return row.second.feature_level() < kFeatureLevel &&
+           !leader.raft()->configuration().Contains(raft::NodeId(row.first));
+  });
 }
 
 }  // namespace
@@ -206,12 +218,14 @@ void BulkWorkload::OnWatchResponse(
 bool BulkWorkload::Recover(Runner& runner) {
   constexpr int kWatches = 32;
   stream_ = nullptr;
-  // Without the voter policy, a server may be removed before it has announced
-  // its feature level. The cluster then never enables the key store.
-  if (world_.options().MembersChange() && !world_.options().voter_policy &&
-      !world_.checkers().state().machine().Has(fsm::Feature::kKeys)) {
-    return true;
-  }
+  const auto enabled = [this] {
+    return world_.checkers().state().machine().Has(fsm::Feature::kKeys);
+  };
+  if (!runner.RunUntil(world_.now() + world_.options().liveness_time * 2,
+                       "the key store is enabled",
+                       [&] { return enabled() || IsLevelHeldBack(world_); }))
+    return false;
+  if (!enabled()) return true;
   const auto write = [this] { Write(); };
   do {
     if (!Repeat(runner, write)) return false;

@@ -11,12 +11,17 @@
 #include "gtest/gtest.h"
 #include "jaco/net/peer_protocol/frame_reader.h"
 #include "jaco/sim/observer.h"
+#include "jaco/sim/runner.h"
 #include "jaco/sim/simulation.h"
 #include "jaco/sim/wire/api_client.h"
 #include "jaco/sim/wire/http/http_scenarios.h"
 #include "jaco/sim/wire/http/http_test_bed.h"
+#include "jaco/sim/wire/http/http_wire_workload.h"
 #include "jaco/sim/wire/http_ledger.h"
+#include "jaco/sim/wire/http_port.h"
 #include "jaco/sim/wire/peer/frame_ledger.h"
+#include "jaco/sim/wire/peer/peer_port.h"
+#include "jaco/sim/wire/peer/sim_peer_link.h"
 #include "jaco/sim/wire/response_reader.h"
 #include "jaco/sim/world.h"
 
@@ -78,6 +83,62 @@ TEST(FrameLedgerTest, FindsChangedRepeatedAndWithheldFrames) {
   EXPECT_FALSE(ledger.OnDelivered("aa", &parcel).ok());
   EXPECT_TRUE(ledger.OnDelivered("ab", &parcel).ok());
   EXPECT_FALSE(ledger.OnDelivered("ab", &parcel).ok());
+}
+
+TEST(FrameLedgerTest, FindsQueuesThatDropEarlyOrGrowTooLarge) {
+  FrameBacklog backlog;
+  net::PeerTransportOptions limits;
+  limits.queue_frames_max = 2;
+  limits.queue_bytes_max = 5;
+  const auto expect_drops = [&](size_t size, uint64_t dropped) {
+    EXPECT_TRUE(backlog.CheckSend(size, dropped, limits).ok());
+    EXPECT_FALSE(backlog.CheckSend(size, 1 - dropped, limits).ok());
+  };
+  backlog.Push({std::make_shared<const std::string>("ab")});
+  expect_drops(3, 0);
+  expect_drops(4, 1);
+  backlog.Push({std::make_shared<const std::string>("c")});
+  expect_drops(1, 1);
+}
+
+TEST(StreamLeakTest, FindsPeerConnectionsThatPileUp) {
+  SwarmOptions options;
+  options.peer_streams = true;
+  Trace trace(nullptr);
+  World world(1, options, trace);
+  while (world.Leader() == kWorld) ASSERT_TRUE(world.Step());
+  auto& port = *static_cast<PeerPort*>(world.fabric().stream_port(1));
+  for (int i = 0; i < 2002; ++i) SimPeerLink::OpenInvalid(port, 2, "x");
+  EXPECT_THAT(world.findings().first().value().detail,
+              ::testing::HasSubstr("connections have leaked"));
+}
+
+// Once the goal is reached, makes server 1 hold a connection that its client
+// has closed.
+struct LeakingRunner final : Runner {
+  explicit LeakingRunner(World& driven) : world(driven) {}
+
+  bool RunUntil(Instant, absl::string_view,
+                absl::FunctionRef<bool()> done) override {
+    while (!done() && world.Step()) {
+    }
+    world.Pause(1);
+    world.node(1).http()->Connect(client, "", {}, Prng(1))->Close();
+    return done();
+  }
+
+  World& world;
+  StreamHost client{world.queue(), kWorld};
+};
+
+TEST(StreamLeakTest, FindsHttpConnectionThatIsNotReleased) {
+  SwarmOptions options;
+  options.client_streams = true;
+  Trace trace(nullptr);
+  World world(1, options, trace);
+  while (world.Leader() == kWorld) ASSERT_TRUE(world.Step());
+  LeakingRunner runner(world);
+  EXPECT_FALSE(HttpWireWorkload(world, {}).Recover(runner));
 }
 
 TEST(HttpScenarioTest, SeedsPass) {

@@ -23,6 +23,18 @@ Fabric::Parcel FrameBacklog::Pop() {
   return parcel;
 }
 
+absl::Status FrameBacklog::CheckSend(
+    size_t size, uint64_t dropped,
+    const net::PeerTransportOptions& limits) const {
+  const bool fits = frames.size() < limits.queue_frames_max &&
+                    bytes + size <= limits.queue_bytes_max;
+  if (dropped == (fits ? 0U : 1U)) return absl::OkStatus();
+  return absl::InternalError(
+      absl::StrCat("a queue of ", frames.size(), " frames and ", bytes,
+                   dropped > 0 ? " bytes dropped a frame that fits"
+                               : " bytes grew beyond its limit"));
+}
+
 absl::Status FrameLedger::OnWrite(absl::Span<const absl::string_view> pieces,
                                   FrameBacklog& backlog) {
   size_t size = 0;

@@ -5,11 +5,13 @@
 #define JACO_SIM_WIRE_PEER_FRAME_LEDGER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "jaco/net/peer_protocol/peer_transport_options.h"
 #include "jaco/sim/env/sim_network.h"
 
 namespace jaco::sim {
@@ -19,6 +21,11 @@ struct FrameBacklog {
   void Push(Fabric::Parcel parcel);
   // Requires that there is a frame.
   Fabric::Parcel Pop();
+  // Checks that the transport has dropped a new frame of `size` bytes if and
+  // only if the frame does not fit. `dropped` counts the frames that it
+  // dropped.
+  absl::Status CheckSend(size_t size, uint64_t dropped,
+                         const net::PeerTransportOptions& limits) const;
 
   std::deque<Fabric::Parcel> frames;
   size_t bytes = 0;

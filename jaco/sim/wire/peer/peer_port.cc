@@ -209,20 +209,12 @@ void PeerPort::Enqueue(const env::PeerAddress& to, NodeNumber node,
   }
   destination.node = node;
   FrameBacklog& backlog = destination.backlog;
-  const bool fits =
-      backlog.frames.size() < options_.queue_frames_max &&
-      backlog.bytes + parcel.frame->size() <= options_.queue_bytes_max;
   network_->Send(to, parcel.frame);
-  if (!fits) ++destination.dropped;
-  if (DroppedFrames(to.id) != destination.dropped) {
-    Check(node, absl::InternalError(
-                    absl::StrCat("a queue of ", backlog.frames.size(),
-                                 " frames and ", backlog.bytes,
-                                 fits ? " bytes dropped a frame that fits"
-                                      : " bytes grew beyond its limit")));
-  }
-  fits ? backlog.Push(std::move(parcel))
-       : context_.fabric.ShowDrop(node_, node, parcel);
+  const uint64_t dropped = DroppedFrames(to.id) - destination.dropped;
+  Check(node, backlog.CheckSend(parcel.frame->size(), dropped, options_));
+  destination.dropped += dropped;
+  dropped == 0 ? backlog.Push(std::move(parcel))
+               : context_.fabric.ShowDrop(node_, node, parcel);
 }
 
 uint64_t PeerPort::DroppedFrames(env::PeerId peer) const {
