@@ -66,7 +66,7 @@ env::Task DirectApi::Bind(const ExchangePtr& exchange, Step step) {
 void DirectApi::Identify(const ExchangePtr& exchange) {
   const ApiRequest& request = exchange->call.request;
   if (request.local) return Handle(exchange, server::Caller::Local());
-  if (app_.router().IsOpen(request.method, request.target)) {
+  if (app_.inside().router().IsOpen(request.method, request.target)) {
     return Handle(exchange, server::Caller{.identity = "anonymous",
                                            .anonymous = true,
                                            .address = kDirectClientAddress});

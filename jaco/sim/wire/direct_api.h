@@ -19,7 +19,7 @@
 #include "jaco/sim/wire/api_client.h"
 
 namespace jaco::app {
-class ServerApp;
+class App;
 }  // namespace jaco::app
 
 namespace jaco::sim {
@@ -31,7 +31,7 @@ ApiResponse ApiResponseOf(const net::HttpResponse& response);
 class DirectApi {
  public:
   // The arguments must outlive this object.
-  DirectApi(EventQueue& queue, SimEventLoop& loop, app::ServerApp& app)
+  DirectApi(EventQueue& queue, SimEventLoop& loop, app::App& app)
       : queue_(queue), loop_(loop), app_(app) {}
   // Fails all open calls.
   ~DirectApi();
@@ -68,7 +68,7 @@ class DirectApi {
 
   EventQueue& queue_;
   SimEventLoop& loop_;
-  app::ServerApp& app_;
+  app::App& app_;
   std::map<uint64_t, ExchangePtr> open_;
   uint64_t calls_ = 0;
 };
