@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "jaco/base/prng.h"
+#include "jaco/sim/daemon/daemon_steps.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/lifecycle/backup_client.h"
 #include "jaco/sim/lifecycle/drill_archives.h"
@@ -21,6 +22,7 @@
 #include "jaco/sim/lifecycle/drill_recovery.h"
 #include "jaco/sim/lifecycle/drill_restore.h"
 #include "jaco/sim/lifecycle/site.h"
+#include "jaco/sim/store/data_dir_steps.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/workload/operations.h"
 #include "jaco/sim/world.h"
@@ -53,6 +55,11 @@ constexpr DrillStep kDrillSteps[] = {
     {{"drill-import", 4}, ImportIntoCluster},
     {{"drill-follow", 2}, FollowCluster},
     {{"drill-recover", 3}, RecoverQuorum},
+    {{"drill-scrub", 2}, CorruptRaftFile},
+    {{"drill-diverge", 2}, DivergeClusterState},
+    {{"drill-clone", 1}, CloneDataDirectory},
+    {{"drill-settings", 3}, ValidateSettings},
+    {{"drill-terminate", 3}, TerminateServer},
 };
 
 // Checks the result of a step, and that the cluster accepts writes.
@@ -115,9 +122,8 @@ void Drill::Run(uint64_t last_event) {
   // This comes last, so that the steps above do not depend on the world.
   const std::optional<WorldBackup> backup =
       backups_.has_value() ? backups_->TakeResult() : std::nullopt;
-  if (!backup.has_value()) return;
   DestroyCluster(drill, cluster);
-  RestoreWorldBackup(drill, *backup);
+  if (backup.has_value()) RestoreWorldBackup(drill, *backup);
 }
 
 }  // namespace jaco::sim

@@ -1,5 +1,6 @@
 #include "jaco/sim/lifecycle/site_server.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -10,8 +11,11 @@
 #include "jaco/app/server.h"
 #include "jaco/app/server_app.h"
 #include "jaco/base/check.h"
+#include "jaco/base/prng.h"
 #include "jaco/base/time.h"
 #include "jaco/server/crypto/keyring.h"
+#include "jaco/sim/daemon/sim_recording.h"
+#include "jaco/sim/daemon/site_settings.h"
 #include "jaco/sim/env/addressed_network.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/env/sim_computer.h"
@@ -19,6 +23,7 @@
 #include "jaco/sim/env/sim_host.h"
 #include "jaco/sim/env/sim_pki.h"
 #include "jaco/sim/env/sim_tls.h"
+#include "jaco/sim/env/stream.h"
 #include "jaco/sim/keys/etcd_port.h"
 #include "jaco/sim/lifecycle/site.h"
 #include "jaco/sim/lifecycle/site_peer.h"
@@ -48,25 +53,38 @@ struct SiteServer::Process {
               return site.NodeAt(address);
             },
             [&site](env::PeerId node) {
-              return site.at(static_cast<NodeNumber>(node)).computer().starts();
+              return site.at(static_cast<NodeNumber>(node)).start_number_;
             }),
         pki(&hardware.entropy),
         tls(site.tls(), owner.number_, pki, hardware.clock,
             [this](env::PeerId id) { return network.IsMember(id); }),
         host(owner.host_),
         peer(site, owner.number_),
-        app(owner.MakeSettings(peer),
-            {.clock = &hardware.clock,
-             .loop = &hardware.loop,
-             .network = &network,
-             .disk = &hardware.disk,
-             .entropy = &hardware.entropy,
-             .logger = &hardware.logger,
-             .pki = &pki,
-             .host = &host},
-            {.password_cost = kSitePasswordCost}),
-        api(site.queue(), hardware.loop, app),
-        etcd(&app) {}
+        app(NewApp(owner, {.clock = &hardware.clock,
+                           .loop = &hardware.loop,
+                           .network = &network,
+                           .disk = &hardware.disk,
+                           .entropy = &hardware.entropy,
+                           .logger = &hardware.logger,
+                           .pki = &pki,
+                           .host = &host})),
+        api(site.queue(), hardware.loop, *app),
+        etcd(app.get()) {}
+
+  std::unique_ptr<app::App> NewApp(SiteServer& owner,
+                                   const env::Environment& environment) {
+    const app::Settings settings = owner.MakeSettings(peer);
+    const app::ProgramContext context{.password_cost = kSitePasswordCost};
+    Prng prng = MakeStream(owner.site_.seed(), Stream::kOptions, owner.number_,
+                           owner.computer_.starts());
+    if (!prng.Chance(1, 12))
+      return std::make_unique<app::ServerApp>(settings, environment, context);
+    const uint64_t bytes_max =
+        prng.Chance(1, 6) ? prng.Between(4 << 10, 64 << 10) : 16 << 20;
+    is_replayable = true;
+    return recording.Start(settings, environment, owner.computer_.files(),
+                           context, bytes_max);
+  }
 
   SimComputer::Hardware& hardware;
   AddressedNetwork network;
@@ -74,7 +92,9 @@ struct SiteServer::Process {
   SimTls::Side tls;
   SimHost host;
   SitePeer peer;
-  app::ServerApp app;
+  SimRecording recording;
+  bool is_replayable = false;
+  std::unique_ptr<app::App> app;
   DirectApi api;
   EtcdPort etcd;
 };
@@ -96,32 +116,21 @@ SiteServer::~SiteServer() = default;
 
 app::Settings SiteServer::MakeSettings(SitePeer& peer) const {
   const bool is_etcd = setup_.formation == Formation::kEtcd;
-  const std::string host = setup_.detects_address ? "0.0.0.0" : host_;
-  app::Settings settings;
-  settings.keys_history = setup_.retention;
+  app::Settings settings = LoadSiteSettings(setup_, name(), host_);
   server::ServerOptions& options = settings.server;
-  options.node_name = name();
-  options.data_dir = kDataDirectory;
-  options.peer_address = host + ":7001";
-  options.certificate_hosts = {host};
   options.feature_level = setup_.feature_level;
   if (setup_.has_seal_key) {
-    SimEntropy entropy(number_);
+    SimEntropy entropy(1);  // A clone needs the same key.
     options.seal_key =
         std::make_shared<server::Keyring>(server::Keyring::Create(entropy));
   }
   options.use_rocksdb = setup_.rocksdb;
   options.log_segment_bytes = uint64_t{8} << 10;
-  options.raft.election_timeout = Milliseconds(500);
-  options.raft.heartbeat_interval = Milliseconds(125);
-  options.raft.asks_at_start = true;
-  options.raft.member_quorum = is_etcd;
   options.snapshots.entries = 32;
   options.snapshots.trailing_entries = 2;
   options.autopilot.settle_min = Milliseconds(250);
   options.autopilot.config.set_server_stabilization_time_ns(0);
   options.autopilot.config.set_cleanup_dead_servers(false);
-  options.etcd_membership = is_etcd;
   options.etcd_restore = setup_.etcd_restore;
   options.restore_piece_bytes = 1024;
   options.version = kSimulatedVersion;
@@ -129,12 +138,7 @@ app::Settings SiteServer::MakeSettings(SitePeer& peer) const {
   settings.etcd.request_bytes_max = kSiteRequestBytes;
   options.password_cost = kSitePasswordCost;
   options.join_peer = &peer;
-  options.bootstrap.api_address = host + ":7000";
-  options.bootstrap.expect = setup_.expect;
-  options.bootstrap.retry_join = setup_.retry_join;
-  options.bootstrap.retry_max = Seconds(is_etcd ? 1 : 4);
-  options.bootstrap.listed_only = is_etcd;
-  if (is_etcd) options.bootstrap.initial_cluster_token = setup_.cluster_token;
+  if (!is_etcd) options.bootstrap.retry_max = Seconds(4);
   if (is_etcd || setup_.formation == Formation::kBootstrapKey) {
     options.bootstrap.peer = &peer;
   }
@@ -145,6 +149,8 @@ void SiteServer::Start() {
   started_ = false;
   failure_ = absl::OkStatus();
   computer_.Start(site_.skipped());
+  start_number_ = std::max(start_number_ + 1,
+                           static_cast<uint64_t>(site_.now().nanoseconds()));
   process_ = std::make_unique<Process>(site_, *this);
   if (setup_.formation == Formation::kEtcd) {
     app().SetEtcdUrls({.clients = {client_url()}, .peers = {peer_url()}});
@@ -165,12 +171,20 @@ void SiteServer::Start() {
 
 void SiteServer::Stop(StopKind kind) {
   if (!up()) return;
+  if (process_->is_replayable && site_.ok()) {
+    const std::string difference = process_->recording.Check(app());
+    if (!difference.empty())
+      site_.Report("replay",
+                   absl::StrCat("the replay of ", name(), ": ", difference));
+  }
   computer_.CutOff(kind);
   site_.fabric().Silence(number_);
   process_.reset();
   computer_.Stop(kind);
   site_.fabric().ResetConnections(number_, /*drop_in_flight=*/true);
 }
+
+void SiteServer::DiscardRecording() { process_->is_replayable = false; }
 
 void SiteServer::Wipe() {
   Stop(StopKind::kKill);
@@ -200,8 +214,8 @@ uint64_t SiteServer::id() {
   return id_;
 }
 
-app::ServerApp& SiteServer::app() const { return process_->app; }
-server::Server& SiteServer::server() const { return app().server(); }
+app::App& SiteServer::app() const { return *process_->app; }
+server::Server& SiteServer::server() const { return app().inside().server(); }
 DirectApi& SiteServer::api() const { return process_->api; }
 EtcdPort& SiteServer::etcd() const { return process_->etcd; }
 std::string SiteServer::name() const { return absl::StrCat("s", int{number_}); }

@@ -82,10 +82,13 @@ class SiteServer {
   uint64_t id();
 
   // These require up().
-  app::ServerApp& app() const;
+  app::App& app() const;
   server::Server& server() const;
   DirectApi& api() const;
   EtcdPort& etcd() const;
+  // Call this before changing the files of a running server. Such a change is
+  // not recorded, so a replay would differ.
+  void DiscardRecording();
 
   ServerSetup& setup() { return setup_; }
   SimComputer& computer() { return computer_; }
@@ -108,6 +111,7 @@ class SiteServer {
   int addresses_ = 0;
   std::string host_;
   uint64_t id_ = 0;
+  uint64_t start_number_ = 0;  // As in jacod, it follows the clock.
   bool started_ = false;
   absl::Status failure_;
   std::unique_ptr<Process> process_;
