@@ -102,11 +102,12 @@ class SettingsCaseBuilder {
     }
   }
 
-  // Addresses need no quotes in jacod's files, although they do in YAML.
+  // Addresses need no quotes in jacod's files, although they do in YAML. But a
+  // list of one bare IPv6 address would read as an address in brackets.
   std::string Quote(const std::string& text) {
     const bool needs_quotes = text.empty() ||
                               text.find_first_of("#\"") != std::string::npos ||
-                              text.back() == '/';
+                              text.back() == '/' || text.starts_with("fd00");
     return needs_quotes || prng_.Chance(1, 3) ? absl::StrCat("'", text, "'")
                                               : text;
   }
