@@ -242,11 +242,13 @@ bool BulkWorkload::Recover(Runner& runner) {
   }
 
   // A page also reads the row after its last one, and a few index entries.
+  // It finds an old row through the current one, which may be much larger.
   page.set_limit(3);
   const uint64_t rows = model_.Range(page, page.revision()).ByteSizeLong();
+  const uint64_t current = model_.Range(page, acknowledged_).ByteSizeLong();
   page.set_limit(2);
   if (!CheckWork(runner, "a page of two keys at an old revision",
-                 4 * rows + 2048, list))
+                 4 * rows + current + 2048, list))
     return false;
 
   // Replaying a change reads its history row, an index entry and the new row.
