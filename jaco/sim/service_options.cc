@@ -24,6 +24,8 @@ void DrawEtcdWorld(Prng& prng, SwarmOptions& options) {
   options.key_api = !prng.Chance(1, 8);
   options.key_auth = options.key_api && prng.Chance(1, 2);
   options.http_api = options.key_api && prng.Chance(1, 12);
+  // A single server has no other copy that could hide a lost write.
+  if (prng.Chance(1, 10)) options.servers = 1;
 }
 
 void DrawJobWorld(uint64_t seed, Prng& prng, SwarmOptions& options) {
