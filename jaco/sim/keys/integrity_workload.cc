@@ -56,9 +56,6 @@ void IntegrityWorkload::Corrupt(NodeNumber number, absl::string_view store,
                                    : !ever_damaged_.contains(number);
   SimNode& node = world_.node(number);
   if (!can_be_repaired || !node.up() || node.doomed()) return;
-  // Before the first write, there are no keys to lose and none are scrubbed.
-  if (store == "keys" && node.server()->state().keys_since().value() == 0)
-    return;
   const std::string path = FlipBitInTable(node.disk(), DataPath(store), prng);
   if (path.empty()) return;
   false_alarms_.OnCorrupted(number, store);
@@ -135,7 +132,10 @@ std::string IntegrityWorkload::Unrepaired() {
     if (number == diverged_ && monitor.keys_digest().findings == 0) {
       return on_node("it has not noticed that its keys differ");
     }
-    for (const char* store : {"keys", "state"}) {
+    for (const absl::string_view store : {"keys", "state"}) {
+      // The key store is scrubbed only after its first write.
+      if (store == "keys" && node.server()->state().keys_since().value() == 0)
+        continue;
       const absl::Status intact = VerifyTables(node.disk(), DataPath(store));
       if (!intact.ok()) return on_node(absl::StrCat(store, "/ is corrupt"));
     }
