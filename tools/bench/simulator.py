@@ -1,17 +1,21 @@
 #!/usr/bin/env python3
-"""Compares the speed of two builds of jaco-sim on the same scenarios.
+"""Compares the speed of two builds of jaco-sim on seeds of the same content.
 
-    tools/bench/simulator.py OLD NEW [--seeds N] [--seconds N]
+    tools/bench/simulator.py OLD NEW [--rounds N] [--seconds N]
 
-A seed means something else at each commit, so OLD saves the scenario of each
-seed, and both programs replay it in turns. The result is their CPU time.
+In each round of 24 seeds, the first seven have the servers, faults and clients
+that they had in release 0.2.0. Both programs hunt those seeds in turns. The
+result is their CPU time. The event counts show how alike the runs are.
 """
 
 import argparse
 import json
 import resource
 import subprocess
-import tempfile
+
+# See jaco/sim/service_options.h.
+SEEDS_PER_ROUND = 24
+COMPARABLE_SEEDS = 7
 
 
 def _cpu_seconds() -> float:
@@ -19,11 +23,14 @@ def _cpu_seconds() -> float:
   return usage.ru_utime + usage.ru_stime
 
 
-def _run(program: str, *arguments: str) -> tuple[float, int]:
-  """Returns the CPU time and the events of a run, which must pass."""
+def _hunt(program: str, number: int, seconds: str) -> tuple[float, int]:
+  """Returns the CPU time and the events of a round, which must pass."""
+  base = number * SEEDS_PER_ROUND
   before = _cpu_seconds()
-  done = subprocess.run([program, 'run', '-o', 'json', *arguments], check=True,
-                        capture_output=True)
+  done = subprocess.run(
+      [program, 'hunt', '-o', 'json', '--jobs', '1', '--seconds', seconds,
+       '--seeds', f'{base + 1}..{base + COMPARABLE_SEEDS}'],
+      check=True, capture_output=True)
   return _cpu_seconds() - before, json.loads(done.stdout)['events']
 
 
@@ -32,23 +39,22 @@ def main() -> None:
       description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
   parser.add_argument('old')
   parser.add_argument('new')
-  parser.add_argument('--seeds', type=int, default=200)
+  parser.add_argument('--rounds', type=int, default=30)
   parser.add_argument('--seconds', default='60')
   arguments = parser.parse_args()
+  if arguments.rounds < 1:
+    parser.error('--rounds must be at least 1')
   programs = arguments.old, arguments.new
   seconds, events = [0.0, 0.0], [0, 0]
-  with tempfile.TemporaryDirectory() as directory:
-    for seed in range(1, arguments.seeds + 1):
-      scenario = f'{directory}/{seed}.scenario'
-      _run(arguments.old, '--seed', str(seed), '--seconds', arguments.seconds,
-           '--save', scenario)
-      for side in seed % 2, 1 - seed % 2:
-        time, count = _run(programs[side], '--scenario', scenario)
-        seconds[side] += time
-        events[side] += count
+  for number in range(arguments.rounds):
+    for side in number % 2, 1 - number % 2:
+      time, count = _hunt(programs[side], number, arguments.seconds)
+      seconds[side] += time
+      events[side] += count
+  seeds = arguments.rounds * COMPARABLE_SEEDS
   for name, time, count in zip(('old', 'new'), seconds, events):
     print(f'{name}: {time:.1f} s, {count} events,'
-          f' {3600 * arguments.seeds / time:.0f} scenarios per core-hour')
+          f' {3600 * seeds / time:.0f} seeds per core-hour')
   print(f'new is {seconds[0] / seconds[1]:.2f} times as fast')
 
 
