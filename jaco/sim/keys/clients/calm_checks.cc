@@ -51,7 +51,7 @@ bool CalmChecks::Run() {
   }
   return WatchesCatchUp() && Do(Share(PutOf("za", "last"))) &&
          WatchesCatchUp() && CloseWatches() && RequestsAreServed() &&
-         (!profile.alarms || AlarmsWork()) &&
+         WatchesSurviveSnapshot() && (!profile.alarms || AlarmsWork()) &&
          (prng_.Chance(2, 3) || SnapshotIsComplete()) &&
          (!profile.large_values ||
           (prng_.Chance(2, 3) ? LargeValuesWork() : LargestRequestsWork())) &&
@@ -181,6 +181,40 @@ bool CalmChecks::CloseWatches() {
     for (WatchClient& watcher : watchers_) watcher.Close();
   });
   return Sleep(Milliseconds(1));
+}
+
+// During the faults, most snapshots go to members that have just started and
+// have no watches. This isolates a running member until it needs one.
+bool CalmChecks::WatchesSurviveSnapshot() {
+  const uint64_t entries = world_.options().snapshot_entries;
+  const NodeNumber node = context_.DrawServer(prng_);
+  const NodeNumber leader = world_.Leader();
+  if (entries > 16 || leader == kWorld || leader == node ||
+      world_.node(leader).server()->raft()->configuration().voters.size() < 3) {
+    return true;
+  }
+  const auto change_links = [&](auto change) {
+    for (NodeNumber other = 1; other <= world_.servers(); ++other) {
+      if (other == node) continue;
+      (world_.fabric().*change)(node, other);
+      (world_.fabric().*change)(other, node);
+    }
+  };
+  const auto write = [&](uint64_t count) {
+    for (uint64_t i = 0; i < count; ++i) {
+      if (!Try(Share(PutOf("zb", absl::StrCat(i))))) return false;
+      if (!last_.ok()) break;
+    }
+    return true;
+  };
+  if (!Do(Share(PutOf("za", "before")), node)) return false;
+  change_links(&Fabric::Cut);
+  if (!write(10)) return false;
+  watchers_.front().StallOn(node, prng_);
+  if (!Sleep(world_.options().election_timeout) || !write(2 * entries))
+    return false;
+  change_links(&Fabric::Mend);
+  return WatchesCatchUp() && CloseWatches();
 }
 
 void CalmChecks::WatchBulkKeys(int64_t start) {

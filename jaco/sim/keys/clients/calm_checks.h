@@ -65,6 +65,7 @@ class CalmChecks {
   bool CloseWatches();
   bool RequestsAreServed();
   bool IdleStoreServesWatches();
+  bool WatchesSurviveSnapshot();
   bool LargeValuesWork();
   bool LargestRequestsWork();
   bool ManyKeysWork();

@@ -44,7 +44,8 @@ MessagePtr CancelOf(int64_t id) {
 
 void WatchClient::Run(absl::string_view operation, Prng prng) {
   if (is_stalled_ || (is_half_closed_ && prng.Chance(3, 4))) return;
-  if (operation == "etcd-watch-stall") return StallOnLaggingMember(prng);
+  if (operation == "etcd-watch-stall")
+    return StallOn(context_.DrawServer(prng), prng);
   if (server_ == kWorld || is_half_closed_ || operation == "etcd-watch-move")
     Move(prng);
   const auto& watches = checker_->watches();
@@ -75,12 +76,9 @@ void WatchClient::Run(absl::string_view operation, Prng prng) {
   }
 }
 
-// Leaves watches in the past, present and future of a member until it has
-// caught up, which often takes a snapshot.
-void WatchClient::StallOnLaggingMember(Prng& prng) {
+void WatchClient::StallOn(NodeNumber node, Prng& prng) {
   constexpr int64_t kLagMin = 10;
   World& world = context_.world();
-  const NodeNumber node = context_.DrawServer(prng);
   const auto revision_of_node = [&world, node] {
     server::Server* server = world.node(node).server();
     return server == nullptr ? 0 : server->keys().header().revision();

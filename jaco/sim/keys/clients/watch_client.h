@@ -45,6 +45,9 @@ class WatchClient {
   void Send(MessagePtr request);
   // Ends the requests. The watches must continue.
   void HalfClose();
+  // If `node` lags, opens watches in its past, present and future. Reads
+  // nothing until it has caught up.
+  void StallOn(NodeNumber node, Prng& prng);
   void Close();
 
   // Returns the server of the stream, or kWorld.
@@ -63,7 +66,6 @@ class WatchClient {
   // Stops reading for `length`, and then for as long as `extend` returns true.
   void Pause(Duration length, std::function<bool()> extend = nullptr);
   void ResumeLater(Duration length, std::function<bool()> extend);
-  void StallOnLaggingMember(Prng& prng);
   // Runs `task` as an event of the server, unless the stream has ended by then.
   void OnStream(Duration delay, ClientContext::Task task);
   void Flush();

@@ -83,7 +83,8 @@ void CallChecker::OnInvoke(const CallPtr& call) {
   } else if (const auto* resign = As<v3electionpb::ResignRequest>(request)) {
     ++withdrawals_[resign->leader().key()];
   } else if (const auto* alarm = As<pb::AlarmRequest>(request)) {
-    if (alarm->action() == pb::AlarmRequest::ACTIVATE) {
+    if (alarm->action() == pb::AlarmRequest::ACTIVATE &&
+        alarm->alarm() != pb::NONE) {
       ExpectAlarm(alarm->alarm());
     }
   }
