@@ -187,9 +187,10 @@ bool CalmChecks::CloseWatches() {
 // have no watches. This isolates a running member until it needs one.
 bool CalmChecks::WatchesSurviveSnapshot() {
   const uint64_t entries = world_.options().snapshot_entries;
-  const NodeNumber node = context_.DrawServer(prng_);
   const NodeNumber leader = world_.Leader();
-  if (entries > 16 || leader == kWorld || leader == node ||
+  NodeNumber node = context_.DrawServer(prng_);
+  if (node == leader) node = context_.DrawServer(prng_);
+  if (entries > 32 || leader == kWorld || leader == node ||
       world_.node(leader).server()->raft()->configuration().voters.size() < 3) {
     return true;
   }
@@ -211,8 +212,13 @@ bool CalmChecks::WatchesSurviveSnapshot() {
   change_links(&Fabric::Cut);
   if (!write(10)) return false;
   watchers_.front().StallOn(node, prng_);
-  if (!Sleep(world_.options().election_timeout) || !write(2 * entries))
-    return false;
+  // The leader keeps its log until the key store is flushed, which Defragment
+  // does.
+  for (int round = 0; round < 2 && last_.ok(); ++round) {
+    if (!write(entries) || !Try(Share(pb::DefragmentRequest())) ||
+        !Sleep(world_.options().election_timeout))
+      return false;
+  }
   change_links(&Fabric::Mend);
   return WatchesCatchUp() && CloseWatches();
 }
