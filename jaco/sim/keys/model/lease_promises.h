@@ -10,6 +10,8 @@
 
 #include "jaco/base/time.h"
 #include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/keys/model/call_record.h"
+#include "jaco/sim/keys/model/etcd_model.h"
 
 namespace jaco::sim::key_api {
 
