@@ -383,13 +383,18 @@ void JobOperator::StopLaunches() {
 
 void JobOperator::StopBacklog() {
   constexpr int kChildrenKept = 6;
+  // Worlds with job files have more parents and larger children.
+  constexpr uint32_t kAllocationsKept = 12;
+  uint32_t allocations = 0;
   for (const auto& [parent, children] : tables_.index().children) {
     int open = 0;
     for (const std::string& id : children) {
-      if (tables_.StatusOf(id) == jobs::JobStatus::kDead ||
-          ++open <= kChildrenKept) {
+      if (tables_.StatusOf(id) == jobs::JobStatus::kDead) continue;
+      for (const jobs::Group& group : tables_.FindCurrent(id)->job().groups())
+        allocations += group.count();
+      if (world_.options().job_files ? allocations <= kAllocationsKept
+                                     : ++open <= kChildrenKept)
         continue;
-      }
       Change(StopOf(id), Prng(0), /*tries=*/0);
     }
   }
