@@ -345,6 +345,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     ProgramBehavior conduct = DrawProgramBehavior(spec, healed_, programs_);
     if (models_.has_value() && !healed_)
       AddRareEndings(spec, conduct, programs_);
+    // Dozens of batch allocations may be waiting for the same port or node.
+    if (models_.has_value() && healed_ && conduct.exits_after.has_value())
+      conduct.exits_after = *conduct.exits_after / 8;
     world_.trace().NoteAs({EventKind::kCall}, "start",
                           absl::StrCat("start ", id.allocation, " ", id.task));
     tracks_.Note(id.allocation,
