@@ -18,6 +18,8 @@ using server::IntegrityMonitor;
 // The average time between two flipped bits.
 constexpr Duration kFlipPause = Seconds(3);
 constexpr char kKeysDigest[] = "digest of keys";
+// No client may use this lease, or replaying its revocation would remove it.
+constexpr int kUnusedLease = 7654321;
 
 std::string DataPath(absl::string_view store) {
   return absl::StrCat(SimNode::kDataDirectory, "/", store);
@@ -109,7 +111,7 @@ bool IntegrityWorkload::DivergeOneMember() {
   const NodeNumber number = members[prng_.Below(members.size())];
   world_.Crash(number, StopKind::kPowerLoss, Milliseconds(100));
   if (!DivergeKeys(world_.node(number).disk(), DataPath("keys"),
-                   Divergence::kExtraLease, /*id=*/1)) {
+                   Divergence::kExtraLease, kUnusedLease)) {
     return true;
   }
   diverged_ = number;
