@@ -18,6 +18,7 @@
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/lock.pb.h"
 #include "jaco/kv/proto/rpc.pb.h"
+#include "jaco/sim/keys/model/accounts.h"
 #include "jaco/sim/keys/model/error_table.h"
 #include "jaco/sim/keys/model/messages.h"
 
