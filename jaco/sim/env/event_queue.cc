@@ -90,6 +90,15 @@ void EventQueue::Pause(NodeNumber node) {
   paused_[node] = true;
 }
 
+void EventQueue::PostponeTimers(NodeNumber node, Duration delay) {
+  std::erase_if(parked_[node], [&](EventId id) {
+    const bool is_timer =
+        IsLive(id) && slots_[SlotOf(id)].label.kind == EventKind::kTimer;
+    if (is_timer) PushHeap({(now_ + delay).nanoseconds(), id});
+    return is_timer;
+  });
+}
+
 void EventQueue::Resume(NodeNumber node) {
   paused_[node] = false;
   // Their ids are older than whatever is scheduled now, so they come first and

@@ -65,6 +65,9 @@ class EventQueue {
   // come up, in their order, when it goes on.
   void Pause(NodeNumber node);
   void Resume(NodeNumber node);
+  // Makes the overdue timers of a paused node due after `delay`, as in a loop
+  // that serves its sockets and posted tasks first.
+  void PostponeTimers(NodeNumber node, Duration delay);
   bool IsPaused(NodeNumber node) const { return paused_[node]; }
 
   // Events that are neither run nor cancelled.
