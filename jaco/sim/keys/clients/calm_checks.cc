@@ -1,5 +1,6 @@
 #include "jaco/sim/keys/clients/calm_checks.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -7,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
@@ -14,11 +16,13 @@
 #include "jaco/base/prng.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/proto/admin.pb.h"
+#include "jaco/kv/proto/election.pb.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/rpc.pb.h"
 #include "jaco/sim/env/stream.h"
 #include "jaco/sim/keys/clients/client_context.h"
 #include "jaco/sim/keys/clients/etcd_client.h"
+#include "jaco/sim/keys/clients/lock_client.h"
 #include "jaco/sim/keys/clients/profile.h"
 #include "jaco/sim/keys/clients/random_requests.h"
 #include "jaco/sim/keys/clients/watch_client.h"
@@ -51,7 +55,9 @@ bool CalmChecks::Run() {
   }
   return WatchesCatchUp() && Do(Share(PutOf("za", "last"))) &&
          WatchesCatchUp() && CloseWatches() && RequestsAreServed() &&
-         WatchesSurviveSnapshot() && (!profile.alarms || AlarmsWork()) &&
+         WatchesSurviveSnapshot() &&
+         (prng_.Chance(1, 2) || DeposedLeaderServesNothingStale()) &&
+         (!profile.alarms || AlarmsWork()) &&
          (prng_.Chance(2, 3) || SnapshotIsComplete()) &&
          (!profile.large_values ||
           (prng_.Chance(2, 3) ? LargeValuesWork() : LargestRequestsWork())) &&
@@ -183,6 +189,76 @@ bool CalmChecks::CloseWatches() {
   return Sleep(Milliseconds(1));
 }
 
+bool CalmChecks::ToleratesFailure() {
+  const NodeNumber leader = world_.Leader();
+  return leader != kWorld &&
+         world_.node(leader).server()->raft()->configuration().voters.size() >=
+             3;
+}
+
+void CalmChecks::SetIsolated(NodeNumber node, bool is_isolated) {
+  const auto change = is_isolated ? &Fabric::Cut : &Fabric::Mend;
+  for (NodeNumber other = 1; other <= world_.servers(); ++other) {
+    if (other == node) continue;
+    (world_.fabric().*change)(node, other);
+    (world_.fabric().*change)(other, node);
+  }
+}
+
+// The leader is paused while its successor revokes a lease, which changes the
+// response to each of the requests that wait for the old leader.
+bool CalmChecks::DeposedLeaderServesNothingStale() {
+  constexpr int64_t kLease = 906;
+  v3electionpb::CampaignRequest campaign;
+  campaign.set_name("xdeposed");
+  campaign.set_lease(kLease);
+  if (!Do(GrantOf(kLease, kTtlLimit)) || !Do(Share(campaign))) return false;
+  if (!ToleratesFailure()) return true;
+  const NodeNumber old = world_.Leader();
+  const Duration election = world_.options().election_timeout;
+  const auto range = RequestFor<pb::RangeRequest>(QueueOf(campaign.name()));
+  pb::TxnRequest txn;
+  *txn.add_success()->mutable_request_range() = range;
+  const MessagePtr revoke = LeaseRequest<pb::LeaseRevokeRequest>(kLease);
+  std::vector<MessagePtr> requests = {
+      Share(range),
+      Share(txn),
+      LeaderRequestOf(campaign.name()),
+      LeaseRequest<pb::LeaseKeepAliveRequest>(kLease),
+      LeaseRequest<pb::LeaseTimeToLiveRequest>(kLease),
+      Share(pb::LeaseLeasesRequest())};
+  // A write may make the leader notice how much time has passed.
+  if (prng_.Chance(1, 4)) {
+    requests.insert(requests.end(), {Share(campaign), GrantOf(kLease, 2)});
+  }
+  SetIsolated(old, true);
+  world_.Pause(old);
+  const auto is_deposed = [&] { return world_.Leader() != old; };
+  if (!Await("", is_deposed, election * 6) || (is_deposed() && !Try(revoke)))
+    return false;
+  // The requests must precede the timer that makes the leader step down.
+  world_.queue().PostponeTimers(old, Milliseconds(10));
+  world_.Resume(old);
+  for (const MessagePtr& request : requests) {
+    EtcdClient& client = late_clients_.emplace_back(
+        context_, absl::StrCat("late client ", late_clients_.size()));
+    client.UseLeader();
+    client.settings().server = old;
+    client.settings().timeout = TimeLimit();
+    const auto ignore = [](const Outcome&) {};
+    Is<pb::RangeRequest>(*request) && prng_.Chance(1, 3)
+        ? client.Stream({request}, ignore)
+        : client.Call(request, ignore);
+  }
+  if (!Sleep(election / 4)) return false;
+  SetIsolated(old, false);
+  return Await("the calls of a deposed leader end",
+               [&] {
+                 return std::ranges::none_of(late_clients_, &EtcdClient::busy);
+               }) &&
+         Do(revoke);
+}
+
 // During the faults, most snapshots go to members that have just started and
 // have no watches. This isolates a running member until it needs one.
 bool CalmChecks::WatchesSurviveSnapshot() {
@@ -190,17 +266,7 @@ bool CalmChecks::WatchesSurviveSnapshot() {
   const NodeNumber leader = world_.Leader();
   NodeNumber node = context_.DrawServer(prng_);
   if (node == leader) node = context_.DrawServer(prng_);
-  if (entries > 32 || leader == kWorld || leader == node ||
-      world_.node(leader).server()->raft()->configuration().voters.size() < 3) {
-    return true;
-  }
-  const auto change_links = [&](auto change) {
-    for (NodeNumber other = 1; other <= world_.servers(); ++other) {
-      if (other == node) continue;
-      (world_.fabric().*change)(node, other);
-      (world_.fabric().*change)(other, node);
-    }
-  };
+  if (entries > 32 || leader == node || !ToleratesFailure()) return true;
   const auto write = [&](uint64_t count) {
     for (uint64_t i = 0; i < count; ++i) {
       if (!Try(Share(PutOf("zb", absl::StrCat(i))))) return false;
@@ -209,7 +275,7 @@ bool CalmChecks::WatchesSurviveSnapshot() {
     return true;
   };
   if (!Do(Share(PutOf("za", "before")), node)) return false;
-  change_links(&Fabric::Cut);
+  SetIsolated(node, true);
   if (!write(10)) return false;
   watchers_.front().StallOn(node, prng_);
   // The leader keeps its log until the key store is flushed, which Defragment
@@ -219,7 +285,7 @@ bool CalmChecks::WatchesSurviveSnapshot() {
         !Sleep(world_.options().election_timeout))
       return false;
   }
-  change_links(&Fabric::Mend);
+  SetIsolated(node, false);
   return WatchesCatchUp() && CloseWatches();
 }
 

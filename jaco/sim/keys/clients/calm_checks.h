@@ -57,6 +57,9 @@ class CalmChecks {
   // Repeats `request` until the store executes it.
   bool Do(const MessagePtr& request, NodeNumber server = kWorld);
   MessagePtr DrawRequest();
+  // Returns true if there is a leader, and the voters can spare any one server.
+  bool ToleratesFailure();
+  void SetIsolated(NodeNumber node, bool is_isolated);
   WatchClient& OpenWatcher();
   void WatchBulkKeys(int64_t start);
   bool DiscardBulkKeys();
@@ -66,6 +69,7 @@ class CalmChecks {
   bool RequestsAreServed();
   bool IdleStoreServesWatches();
   bool WatchesSurviveSnapshot();
+  bool DeposedLeaderServesNothingStale();
   bool LargeValuesWork();
   bool LargestRequestsWork();
   bool ManyKeysWork();
@@ -92,6 +96,7 @@ class CalmChecks {
   std::deque<WatchClient>& watchers_;
   Prng prng_;
   std::deque<EtcdClient> clients_;
+  std::deque<EtcdClient> late_clients_;
   Outcome last_;
   const Span bulk_ = {kBulkKeys, kPlainKeys};
 };
