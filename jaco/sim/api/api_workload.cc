@@ -22,6 +22,7 @@
 #include "jaco/base/time.h"
 #include "jaco/fsm/cluster_state.h"
 #include "jaco/fsm/command.pb.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/sim/api/access_model.h"
 #include "jaco/sim/api/call_plan.h"
 #include "jaco/sim/api/calls/acl_calls.h"
@@ -187,6 +188,9 @@ class ApiWorkload final : public ExtraWorkload {
   // Checks that a rotation finishes although no client writes any more. A few
   // runs have more variables than one command re-encrypts.
   bool RotateAtRest(Runner& runner, CheckedClient& client) {
+    // A server that left the configuration before it announced its version
+    // keeps the cluster at a feature level without variables.
+    if (!replica_.Has(fsm::Feature::kVariables)) return true;
     const int count = prng_.Chance(1, 24) ? 260 : 1;
     for (int i = 0; i < count; ++i) {
       CallPlan plan("PUT /v1/var/{}", absl::StrCat("rest/", i));
