@@ -184,6 +184,8 @@ absl::Status RocksDbStateStore::OpenReadOnly() {
   const rocksdb::Status status =
       rocksdb::DB::OpenForReadOnly(options, directory_, &db);
   db_.reset(db);
+  // Unlike Translate, keep the disk's errors apart from corruption.
+  if (!status.ok()) return FromRocksDb(status, "state store " + directory_);
   return FinishOpening(status);
 }
 

@@ -203,6 +203,17 @@ TEST_F(StateStoreDamageTest, TheFileCheckFindsAMissingTableOfAnOpenStore) {
   }
 }
 
+TEST_F(StateStoreDamageTest, TheFileCheckTakesNoDiskErrorForCorruption) {
+  Fill(/*flushes=*/2, /*value_bytes=*/10);
+  for (uint64_t n = 1;; ++n) {
+    const uint64_t failing = fs_.operations() + n;
+    fs_.FailAt(failing, sim::SimFileSystem::Fault::kIoError);
+    const absl::Status status = CheckRocksDbStateFiles(fs_, kDirectory);
+    EXPECT_FALSE(IsDamage(status)) << status;
+    if (fs_.operations() < failing) break;
+  }
+}
+
 TEST_F(StateStoreDamageTest, TheFileCheckPassesBetweenCompactions) {
   const auto store = *OpenRocksDbStateStore(fs_, kDirectory);
   for (uint64_t i = 1; i < 20; ++i) {
