@@ -193,9 +193,11 @@ class KvApplier {
   void TakeWatchOps(ApplyBatch& batch);
   void GiveResponses(ApplyBatch& batch);
   // Returns true if the store was reopened and has not yet reapplied everything
-  // that it had applied before, or if it has only part of an import.
+  // that it had applied before, or if it has only part of an import. A batch
+  // that met corruption may have published revisions beyond `highest_`.
   bool IsBehind() const {
-    return machine_->applied() < highest_ || machine_->installing();
+    return machine_->applied() < highest_ || rows_.revision() < published_ ||
+           machine_->installing();
   }
 
   const kv::StoreDir dir_;

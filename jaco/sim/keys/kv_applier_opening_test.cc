@@ -1,12 +1,15 @@
 // Tests how KvApplier opens its store after a crash or on a full disk.
 
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "gtest/gtest.h"
 #include "jaco/base/prng.h"
+#include "jaco/kv/rocksdb/rocksdb_backend.h"
 #include "jaco/kv/service/kv_applier.h"
 #include "jaco/kv/store/memory_backend.h"
 #include "jaco/sim/env/sim_file_system.h"
@@ -53,6 +56,47 @@ TEST(KvApplierOpeningTest, RetriesSettingTheStoreAsideAfterAFullDisk) {
   ASSERT_EQ(applier.Run(fs, retry), absl::OkStatus());
   EXPECT_TRUE(retry.opened);
   EXPECT_TRUE(*fs.Exists("/data/keys.diverged"));
+}
+
+ApplyBatch BatchWithOnePut(uint64_t index) {
+  auto entry = std::make_shared<raft::Entry>();
+  entry->id.index = raft::LogIndex(index);
+  kv::Command command;
+  command.mutable_put()->set_key(std::to_string(index));
+  ApplyBatch batch;
+  batch.entries.push_back({.entry = entry, .command = command});
+  return batch;
+}
+
+TEST(KvApplierOpeningTest, AWatchWaitsForTheWritesOfABatchThatMetCorruption) {
+  sim::SimFileSystem fs(Prng(1));
+  ASSERT_TRUE(fs.CreateDirectory("/data").ok());
+  KvApplier applier({"/data"}, kv::RocksDbBackendFactory({}));
+  int events = 0;
+  const auto run = [&](ApplyBatch batch) {
+    EXPECT_EQ(applier.Run(fs, batch), absl::OkStatus());
+    for (const auto& [id, response] : batch.responses)
+      events += response.events_size();
+    return batch;
+  };
+  run({.opening = ApplyBatch::Opening::kOpen});
+  run(BatchWithOnePut(1));
+  run({.flushed = run({.flush = true}).flush_job(fs)});
+  const auto names = *fs.List("/data/keys");
+  for (const std::string& name : names) {
+    if (name.ends_with(".sst")) fs.FlipBit("/data/keys/" + name, 0, 0);
+  }
+
+  WatchOp watch{.kind = WatchOp::Kind::kAsk, .stream = 1};
+  watch.request.mutable_create_request()->set_range_end("z");
+  watch.request.mutable_create_request()->set_start_revision(1);
+  ApplyBatch batch = BatchWithOnePut(2);
+  batch.watch_ops = {{.stream = 1}, watch};
+  ASSERT_TRUE(storage::IsDamage(run(std::move(batch)).damage));
+  run({.opening = ApplyBatch::Opening::kReset});
+  run(BatchWithOnePut(1));
+  run(BatchWithOnePut(2));
+  EXPECT_EQ(events, 2);
 }
 
 }  // namespace
