@@ -148,18 +148,18 @@ void JoinService::JoinAgain(std::string peer, JoinToken fresh,
   const auto known = record_.has_value()
                          ? JoinToken::Parse(record_->join_token())
                          : absl::StatusOr<JoinToken>(fresh);
-  if (!known.ok() || known->fingerprint != fresh.fingerprint ||
-      known->secret == fresh.secret) {
+  if (!known.ok() || known->fingerprint != fresh.fingerprint) {
     return Ask(peer, fresh, std::move(reply));
   }
-  Ask(peer, *known,
-      [this, peer, fresh,
+  const bool is_new = known->secret != fresh.secret;
+  Ask(peer, is_new ? *known : fresh,
+      [this, peer, fresh, is_new,
        reply = std::move(reply)](absl::StatusOr<JoinResponse> answer) mutable {
         if (!answer.ok() && JoinToken::IsSpent(answer.status())) {
           // As a member by now, it needs none.
           absl::Status status = CheckMayJoin();
           if (!status.ok()) return reply(std::move(status));
-          return Ask(peer, fresh, std::move(reply));
+          if (is_new) return Ask(peer, fresh, std::move(reply));
         }
         reply(std::move(answer));
       });

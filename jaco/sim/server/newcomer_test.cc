@@ -179,6 +179,19 @@ TEST_F(NewcomerTest, ANewTokenIsFineToo) {
   EXPECT_EQ(Join(2, 1, NewJoinToken()), "cluster_already_initialized");
 }
 
+TEST_F(NewcomerTest, ARepeatedJoinThatIsOvertakenDoesNotBlameTheToken) {
+  Start(2);
+  const std::string token = NewJoinToken();
+  fabric_.Cut(1, 2);
+  ASSERT_EQ(Join(2, 1, token), "ok");
+  admit_delay_ = Seconds(4);
+  const auto outcome = std::make_shared<std::string>();
+  BeginJoin(2, 1, token, outcome);
+  fabric_.HealAll();
+  ExpectIn(2);
+  EXPECT_EQ(*outcome, "cluster_already_initialized");
+}
+
 TEST_F(NewcomerTest, OneThatWasRemovedLearnsIt) {
   JoinFromNowhere(2);
   EXPECT_EQ(Remove(2), "ok");

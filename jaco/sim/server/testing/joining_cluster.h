@@ -51,8 +51,7 @@ class TokenJoinTest : public ClusterTest, public JoinPeer {
       (*kept)(std::move(response));
     };
     queue_.Schedule(
-        queue_.now() + Milliseconds(1), sim::kWorldOwner,
-        {sim::EventKind::kTask},
+        queue_.now() + admit_delay_, sim::kWorldOwner, {sim::EventKind::kTask},
         [this, node, join_token, request = std::move(request), answer] {
           using Answer = absl::StatusOr<AdmitResponse>;
           if (!processes_.contains(node)) {
@@ -146,6 +145,7 @@ class TokenJoinTest : public ClusterTest, public JoinPeer {
         });
   }
 
+  Duration admit_delay_ = Milliseconds(1);
   std::string fingerprint_;
   bool somebody_in_between_ = false;
   int conversations_ = 0;
