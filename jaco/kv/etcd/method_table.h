@@ -130,9 +130,9 @@ class RequestCall : public Call {
 
   void Start(Request&& request) {
     if (absl::Status form = CheckForm(request); !form.ok()) return Finish(form);
-    static const bool is_always_authorized =
+    static const bool kIsAlwaysAuthorized =
         IsAlwaysAuthorized(*Request::descriptor());
-    if (!is_always_authorized && rejections_ == 0 &&
+    if (!kIsAlwaysAuthorized && rejections_ == 0 &&
         context_.access->IsOpenToAll()) {
       kept_ = nullptr;
       request.SerializeToString(&serialized_);

@@ -240,14 +240,14 @@ CallPlan ReadEvaluation(const StateAt& now, Prng& prng) {
 
 CallPlan ListStubs(CallPlan plan, bool sorted_by_id, const StateAt& now,
                    Prng& prng,
-                   std::function<Allocations(const StateAt&)> select) {
+                   const std::function<Allocations(const StateAt&)>& select) {
   const bool resources = plan.DrawFlag("resources", prng);
   const bool tasks = prng.Chance(1, 3);
   if (!tasks || prng.Chance(1, 2)) {
     plan.AddQuery("task_states", tasks ? "true" : "false");
   }
   return ListRows(
-      std::move(plan), sorted_by_id, now, prng, std::move(select),
+      std::move(plan), sorted_by_id, now, prng, select,
       [resources, tasks](const StateAt& state, const jobs::Allocation& row) {
         return AllocationStubPattern(state, row, resources, tasks);
       });
