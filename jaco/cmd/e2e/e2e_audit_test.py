@@ -227,7 +227,7 @@ class AuditTest(unittest.TestCase):
     monitor.wait_for('is not available, retrying', monitor.err)
     host.start()
     monitor.wait_for('ready, member')
-    self.assertIn('jacod was restarted\n', monitor.err)
+    monitor.wait_for('jacod was restarted\n', monitor.err)
     self.assertEqual(monitor.interrupt(), 0)
 
     ca = os.path.join(host.data, 'node', 'ca.crt')
