@@ -70,7 +70,8 @@ absl::StatusOr<HostPort> ParseHostPort(absl::string_view text) {
   if (colon != absl::string_view::npos) {
     absl::string_view host = text.substr(0, colon);
     const bool bracketed =
-        absl::ConsumePrefix(&host, "[") && absl::ConsumeSuffix(&host, "]");
+        absl::StartsWith(host, "[") && absl::EndsWith(host, "]");
+    if (bracketed) host = host.substr(1, host.size() - 2);
     result.host = std::string(host);
     if (IsHost(host, bracketed) &&
         ParsePort(text.substr(colon + 1), &result.port)) {

@@ -18,10 +18,26 @@ TEST(HostPortTest, Reads) {
 }
 
 TEST(HostPortTest, Refuses) {
-  for (const char* text :
-       {"", ":", "host", "host:", ":1", "host:65536", "host:-1", "host:+1",
-        "host: 1", "host:1 ", "::1:7", "[]:1", "[::1]", "[::1:1", "a b:1",
-        "host:000001", "http://host:1"}) {
+  for (const char* text : {"",
+                           ":",
+                           "host",
+                           "host:",
+                           ":1",
+                           "host:65536",
+                           "host:-1",
+                           "host:+1",
+                           "host: 1",
+                           "host:1 ",
+                           "::1:7",
+                           "[]:1",
+                           "[::1]",
+                           "[::1:1",
+                           "a b:1",
+                           "host:000001",
+                           "http://host:1",
+                           "[host:1",
+                           "host]:1",
+                           "[:1"}) {
     EXPECT_FALSE(ParseHostPort(text).ok()) << text;
   }
 }
@@ -38,7 +54,7 @@ TEST(HostPortTest, APortMayBeLeftOut) {
   EXPECT_EQ(*ApiAddress("fe80::a:b", 80), "[fe80::a:b]:80");
   for (const char* bad :
        {"", ":", "a b", "node-1:", "node-1:99999", "a:b:c", "http://node-1:80",
-        "https://", "https://node-1/v1", "node-1/"}) {
+        "https://", "https://node-1/v1", "node-1/", "[node-1"}) {
     EXPECT_FALSE(ApiAddress(bad).ok()) << bad;
   }
   EXPECT_EQ(ApiAddress("a b").status().message(),
