@@ -34,8 +34,9 @@ constexpr uint64_t Finish(uint64_t x) {
 
 // Up to 8 bytes, little-endian, missing ones as zeros.
 uint64_t LoadTail(absl::string_view bytes) {
+  if (bytes.size() >= 8) return LoadLittleEndian<uint64_t>(bytes.data());
   uint64_t word = 0;
-  for (size_t i = 0; i < bytes.size() && i < 8; ++i) {
+  for (size_t i = 0; i < bytes.size(); ++i) {
     word |= static_cast<uint64_t>(static_cast<uint8_t>(bytes[i])) << (8 * i);
   }
   return word;
