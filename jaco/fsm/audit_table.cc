@@ -24,11 +24,11 @@ void AuditTable::Append(AuditEvent event) {
   events_.push_back(std::move(event));
 }
 
-absl::Status AuditTable::Load(const KeyValue& row) {
+absl::Status AuditTable::Load(const SharedRow& row) {
   AuditEvent event;
-  if (absl::Status status = ParseRow(row, &event); !status.ok()) return status;
+  if (absl::Status status = ParseRow(*row, &event); !status.ok()) return status;
   if (events_.size() == kEventsMax) {
-    return BadRow(row.first,
+    return BadRow(row->first,
                   absl::StrCat("more than ", kEventsMax, " audit events"));
   }
   events_.push_back(std::move(event));

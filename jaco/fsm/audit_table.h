@@ -42,7 +42,7 @@ class AuditTable final : public AnyTable {
   // that event. Drops the oldest event when the table is full.
   void Append(AuditEvent event);
 
-  absl::Status Load(const KeyValue& row) override;
+  absl::Status Load(const SharedRow& row) override;
   void TakeFrom(AnyTable& other) override;
 
  private:

@@ -22,7 +22,10 @@ unsigned __int128 HashOf(const KeyValue& row, Hash128 of_key) {
   return (static_cast<unsigned __int128>(hash.high) << 64) | hash.low;
 }
 
-constexpr size_t kChunkRows = 128;
+// A write scans and shifts one chunk, and may have to copy it.
+constexpr size_t kChunkRows = 32;
+// The list of changes keeps its memory up to this capacity.
+constexpr size_t kSpareChangesMax = 128;
 
 uint16_t TagOf(Hash128 of_key) { return static_cast<uint16_t>(of_key.low); }
 
@@ -43,10 +46,20 @@ auto PlaceIn(std::vector<SharedRow>& chunk, absl::string_view key) {
       [key](const SharedRow& row) { return row->first < key; });
 }
 
+// Returns a copy of a range, with enough capacity to grow until it is split.
+template <typename Iterator>
+auto WithChunkCapacity(Iterator first, Iterator last) {
+  std::vector<std::iter_value_t<Iterator>> copy;
+  copy.reserve(kChunkRows + 1);
+  copy.assign(first, last);
+  return copy;
+}
+
 }  // namespace
 
 std::vector<SharedRow> RowSet::View::Rows() const {
   std::vector<SharedRow> rows;
+  rows.reserve(chunks_.size() * kChunkRows);
   for (const auto& chunk : chunks_) {
     rows.insert(rows.end(), chunk->begin(), chunk->end());
   }
@@ -69,7 +82,8 @@ RowSet::Chunks::iterator RowSet::OpenChunk(absl::string_view key) {
   if (key < it->first) it = std::prev(chunks_.upper_bound(key));
   Holder& holder = it->second;
   if (holder.views != views_) {
-    holder.chunk = std::make_shared<Chunk>(*holder.chunk);
+    holder.chunk = std::make_shared<Chunk>(
+        WithChunkCapacity(holder.chunk->begin(), holder.chunk->end()));
     holder.views = views_;
   }
   return it;
@@ -79,11 +93,11 @@ void RowSet::SplitIfFull(Holder& holder, size_t keep) {
   Chunk& chunk = *holder.chunk;
   if (chunk.size() <= kChunkRows) return;
   const auto kept = static_cast<std::ptrdiff_t>(keep);
-  Holder rest{
-      std::make_shared<Chunk>(std::make_move_iterator(chunk.begin() + kept),
-                              std::make_move_iterator(chunk.end())),
-      views_,
-      {holder.tags.begin() + kept, holder.tags.end()}};
+  Holder rest{std::make_shared<Chunk>(WithChunkCapacity(
+                  std::make_move_iterator(chunk.begin() + kept),
+                  std::make_move_iterator(chunk.end()))),
+              views_,
+              WithChunkCapacity(holder.tags.begin() + kept, holder.tags.end())};
   chunk.resize(keep);
   holder.tags.resize(keep);
   std::string first = rest.chunk->front()->first;
@@ -121,7 +135,7 @@ void RowSet::Remove(absl::string_view key) {
   const size_t at = FindIn(chunk, tags, key, TagOf(of_key));
   JACO_CHECK_MSG(at < chunk.size(), "row ", key);
   sum_ -= HashOf(*chunk[at], of_key);
-  changes_.push_back({.before = chunk[at]});
+  changes_.push_back({.before = std::move(chunk[at])});
   chunk.erase(chunk.begin() + static_cast<std::ptrdiff_t>(at));
   tags.erase(tags.begin() + static_cast<std::ptrdiff_t>(at));
   if (chunk.empty() && holder != chunks_.begin()) chunks_.erase(holder);
@@ -133,12 +147,12 @@ bool RowSet::ComesNext(absl::string_view key) const {
   return last.empty() || last.back()->first < key;
 }
 
-void RowSet::LoadNext(KeyValue row) {
-  JACO_CHECK(ComesNext(row.first));
-  const Hash128 of_key = Murmur3(row.first);
-  sum_ += HashOf(row, of_key);
-  Holder& holder = OpenChunk(row.first)->second;
-  holder.chunk->push_back(std::make_shared<const KeyValue>(std::move(row)));
+void RowSet::LoadNext(SharedRow row) {
+  JACO_CHECK(ComesNext(row->first));
+  const Hash128 of_key = Murmur3(row->first);
+  sum_ += HashOf(*row, of_key);
+  Holder& holder = OpenChunk(row->first)->second;
+  holder.chunk->push_back(std::move(row));
   holder.tags.push_back(TagOf(of_key));
   SplitIfFull(holder, kChunkRows * 3 / 4);
 }
@@ -157,7 +171,7 @@ std::vector<RowEdit> RowSet::TakeEdits() {
     edits.emplace_back(change.key(), std::move(value));
   }
   changes_.clear();
-  if (changes_.capacity() > kChunkRows) changes_.shrink_to_fit();
+  if (changes_.capacity() > kSpareChangesMax) changes_.shrink_to_fit();
   return edits;
 }
 
@@ -166,6 +180,7 @@ void RowSet::ReplaceBy(RowSet next) {
   std::vector<RowChange> changes = std::move(changes_);
   const std::vector<SharedRow> old_rows = Capture();
   const std::vector<SharedRow> new_rows = next.Capture();
+  changes.reserve(changes.size() + new_rows.size());
   auto old_row = old_rows.begin();
   auto new_row = new_rows.begin();
   const auto before = [](const SharedRow& a, const SharedRow& b) {

@@ -37,14 +37,18 @@ struct RowChange {
 // The rows stand in chunks, which pictures share. A chunk is copied when it
 // first changes after a picture.
 class RowSet {
+ public:
   using Chunk = std::vector<SharedRow>;  // ascending by key
 
- public:
   // All rows of one moment. Any thread.
   class View {
    public:
     // The result is ascending by key, and costs a reference to each row.
     std::vector<SharedRow> Rows() const;
+    // Returns the same rows in chunks, without that cost.
+    const std::vector<std::shared_ptr<const Chunk>>& chunks() const {
+      return chunks_;
+    }
 
    private:
     friend class RowSet;
@@ -64,14 +68,14 @@ class RowSet {
   // Whether `key` is above all others.
   bool ComesNext(absl::string_view key) const;
   // Adds a row that comes next, without recording a change.
-  void LoadNext(KeyValue row);
+  void LoadNext(SharedRow row);
 
   Digest digest() const;
   // The changes since the last call of TakeEdits, in their order.
   const std::vector<RowChange>& changes() const { return changes_; }
   // The same for a durable store.
   std::vector<RowEdit> TakeEdits();
-  // A picture costs a reference to each chunk: a hundredth of Capture.
+  // A picture costs a reference to each chunk, and Capture one to each row.
   View TakeView() const;
   std::vector<SharedRow> Capture() const { return TakeView().Rows(); }
 

@@ -1,6 +1,7 @@
 #include "jaco/fsm/row_set.h"
 
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -45,7 +46,9 @@ TEST(RowSetTest, ViewsAreUnaffectedByLaterWrites) {
   for (const auto& [view, then] : views) {
     ExpectRows(view.Rows(), then);
     RowSet loaded;
-    for (const auto& row : then) loaded.LoadNext(row);
+    for (const auto& row : then) {
+      loaded.LoadNext(std::make_shared<const KeyValue>(row));
+    }
     ExpectRows(loaded.Capture(), then);
   }
 }

@@ -35,14 +35,15 @@ namespace jaco::fsm {
 template <typename Row>
 struct RowTraits;
 
-inline std::string KeyText(const std::string& key) { return key; }
-inline std::string KeyText(uint64_t key) {
-  return absl::StrCat(absl::Hex(key, absl::kZeroPad16));
-}
-
 // The key type of a singleton row, whose whole key is kPrefix.
 struct NoKey {};
-inline std::string KeyText(NoKey) { return {}; }
+
+// These return `key` in a form that absl::StrCat accepts.
+inline absl::string_view KeyText(absl::string_view key) { return key; }
+inline absl::Hex KeyText(uint64_t key) {
+  return absl::Hex(key, absl::kZeroPad16);
+}
+inline absl::string_view KeyText(NoKey) { return ""; }
 
 // Returns the full key of `row`, including the prefix.
 template <typename Row>
@@ -109,11 +110,11 @@ class Table : public AnyTable {
 
   // Calls `edit` to modify `known`, a row of this table, in place. No hook
   // runs, so `edit` must not change the key, and the caller must update any
-  // secondary index.
+  // secondary index. Returns the serialized row, as `Put` does.
   template <typename Edit>
-  void Amend(const Row& known, Edit edit) {
+  const std::string& Amend(const Row& known, Edit edit) {
     edit(const_cast<Row&>(known));
-    tables_->rows().Put(RowKey(known), known.SerializeAsString());
+    return tables_->rows().Put(RowKey(known), known.SerializeAsString());
   }
 
   // Removes the row with `key`, which must exist.
@@ -126,9 +127,9 @@ class Table : public AnyTable {
     rows_.erase(it);
   }
 
-  absl::Status Load(const KeyValue& row) final {
+  absl::Status Load(const SharedRow& row) final {
     Row message;
-    absl::Status status = ParseRow(row, &message);
+    absl::Status status = ParseRow(*row, &message);
     if (status.ok()) status = CheckLoaded(message);
     if (!status.ok()) return status;
     Key key = RowTraits<Row>::KeyOf(message);
@@ -153,7 +154,7 @@ class Table : public AnyTable {
   }
 
  private:
-  const std::string& Store(Row row, Row& place) {
+  const std::string& Store(Row&& row, Row& place) {
     place = std::move(row);
     OnPut(place);
     return tables_->rows().Put(RowKey(place), place.SerializeAsString());
@@ -181,9 +182,9 @@ class SingleRow final : public AnyTable {
                                row_->SerializeAsString());
   }
 
-  absl::Status Load(const KeyValue& row) override {
+  absl::Status Load(const SharedRow& row) override {
     Row message;
-    absl::Status status = ParseRow(row, &message);
+    absl::Status status = ParseRow(*row, &message);
     if (status.ok()) row_ = std::move(message);
     return status;
   }

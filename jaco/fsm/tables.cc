@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -17,6 +18,7 @@ absl::Status BadRow(absl::string_view key, absl::string_view why) {
 
 void Tables::Add(AnyTable* table) {
   for (const AnyTable* other : tables_) {
+    if (table->prefix().front() != other->prefix().front()) continue;
     JACO_CHECK_MSG(
         !table->Owns(other->prefix()) && !other->Owns(table->prefix()),
         "tables ", table->prefix(), " and ", other->prefix());
@@ -32,12 +34,14 @@ AnyTable* Tables::TableOf(absl::string_view key) const {
 }
 
 absl::Status Tables::Load(std::vector<KeyValue> rows) {
+  AnyTable* table = nullptr;
   for (KeyValue& row : rows) {
     if (!rows_.ComesNext(row.first)) return BadRow(row.first, "out of order");
-    AnyTable* const table = TableOf(row.first);
+    if (table == nullptr || !table->Owns(row.first)) table = TableOf(row.first);
     if (table == nullptr) return BadRow(row.first, "belongs to no table");
-    if (absl::Status status = table->Load(row); !status.ok()) return status;
-    rows_.LoadNext(std::move(row));
+    auto shared = std::make_shared<const KeyValue>(std::move(row));
+    if (absl::Status status = table->Load(shared); !status.ok()) return status;
+    rows_.LoadNext(std::move(shared));
   }
   return absl::OkStatus();
 }

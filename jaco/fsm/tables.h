@@ -28,7 +28,8 @@ absl::Status BadRow(absl::string_view key, absl::string_view why);
 // The base class of all tables, independent of the row type.
 class AnyTable {
  public:
-  // `prefix` starts the keys of all rows of the table. It must be a constant.
+  // `prefix` starts the keys of all rows of the table. It must be a constant
+  // and not empty.
   AnyTable(absl::string_view prefix, OnRestore on_restore)
       : prefix_(prefix), on_restore_(on_restore) {}
   AnyTable(const AnyTable&) = delete;
@@ -43,7 +44,7 @@ class AnyTable {
 
   // Loads an existing row without recording a change. Returns kDataLoss if the
   // row is invalid.
-  virtual absl::Status Load(const KeyValue& row) = 0;
+  virtual absl::Status Load(const SharedRow& row) = 0;
   // Replaces the contents with those of `other`, which must have the same
   // class.
   virtual void TakeFrom(AnyTable& other) = 0;
