@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "jaco/fsm/command.pb.h"
+#include "jaco/fsm/row_set.h"
 #include "jaco/fsm/table.h"
 #include "jaco/fsm/tables.h"
 
@@ -32,7 +33,8 @@ class AuditTable final : public AnyTable {
     tables->Add(this);
   }
 
-  const std::deque<AuditEvent>& events() const { return events_; }
+  // Returns all events, after parsing those that are new since the last call.
+  const std::deque<AuditEvent>& events() const;
 
   // Sets how many events the table keeps, at most kEventsMax.
   void LimitTo(size_t events) { events_max_ = events; }
@@ -40,15 +42,25 @@ class AuditTable final : public AnyTable {
   // Appends `event`, whose index must not be below that of any earlier event.
   // If the index equals that of the newest event, the details are merged into
   // that event. Drops the oldest event when the table is full.
-  void Append(AuditEvent event);
+  void Append(const AuditEvent& event);
+
+  // Returns an empty event that the caller may fill and append. Every call
+  // reuses the memory of the previous one.
+  AuditEvent& BlankEvent();
 
   absl::Status Load(const SharedRow& row) override;
   void TakeFrom(AnyTable& other) override;
 
  private:
+  void MergeIntoNewest(const AuditEvent& event);
+
   Tables* const tables_;
   size_t events_max_ = kEventsMax;
-  std::deque<AuditEvent> events_;
+  std::deque<SharedRow> rows_;
+  uint64_t newest_index_ = 0;  // of the last of `rows_`
+  // A prefix of `rows_`, parsed. Most events are dropped without being read.
+  mutable std::deque<AuditEvent> parsed_;
+  AuditEvent scratch_;
 };
 
 }  // namespace jaco::fsm

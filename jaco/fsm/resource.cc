@@ -112,7 +112,7 @@ const UnknownField* ForeignPayload(const Command& command) {
 
 void CommandContext::Audit(AuditType type, absl::string_view key,
                            absl::string_view value) const {
-  AuditEvent event;
+  AuditEvent& event = audit->BlankEvent();
   event.set_index(index.value());
   event.set_type(type);
   event.set_time_unix_ms(time_unix_ms);
@@ -120,7 +120,7 @@ void CommandContext::Audit(AuditType type, absl::string_view key,
   AuditDetail* detail = event.add_details();
   detail->set_key(key.data(), key.size());
   detail->set_value(value.data(), value.size());
-  audit->Append(std::move(event));
+  audit->Append(event);
 }
 
 Command CommandWith(Command command, int number, const Message& payload) {

@@ -105,7 +105,7 @@ absl::StatusOr<std::string> RoleState::Change(const CommandContext& context,
   event.set_index(context.index.value());
   event.set_time_unix_ms(context.time_unix_ms);
   event.set_identity(std::string(context.identity));
-  context.audit->Append(std::move(event));
+  context.audit->Append(event);
   return access_.Put(std::move(access));
 }
 
