@@ -178,7 +178,7 @@ absl::Status ClusterState::Load(const std::vector<KeyValue>& rows,
 
 StateMachine::Snapshot ClusterState::TakeSnapshot() const {
   return [applied = applied_, view = tables_.rows().TakeView()] {
-    return EncodeSnapshot(applied, view.Rows());
+    return EncodeSnapshotOfView(applied, view);
   };
 }
 

@@ -1,5 +1,7 @@
 #include "jaco/fsm/snapshot.h"
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -50,28 +52,59 @@ absl::Status CheckFrame(absl::string_view bytes) {
   return absl::OkStatus();
 }
 
+// Writes what AppendSized would append, and returns the end.
+char* StoreSized(const std::string& bytes, char* out) {
+  StoreLittleEndian(static_cast<uint32_t>(bytes.size()), out);
+  return std::copy(bytes.begin(), bytes.end(), out + sizeof(uint32_t));
+}
+
+char* StoreChunk(const RowSet::Chunk& chunk, char* out) {
+  // Few values are in the CPU's cache. This lets the misses overlap.
+  for (const SharedRow& row : chunk) {
+    __builtin_prefetch(row->second.data());
+    __builtin_prefetch(row->second.data() + row->second.size());
+  }
+  for (const SharedRow& row : chunk) {
+    out = StoreSized(row->first, out);
+    out = StoreSized(row->second, out);
+  }
+  return out;
+}
+
+// `chunks` is a range of pointers to RowSet::Chunk.
+template <typename Chunks>
+std::string EncodeChunks(raft::LogIndex applied, const Chunks& chunks) {
+  uint64_t row_count = 0;
+  size_t body_bytes = kHeaderBytes;
+  for (const auto& chunk : chunks) {
+    row_count += chunk->size();
+    for (const SharedRow& row : *chunk) {
+      body_bytes += kRowOverheadBytes + row->first.size() + row->second.size();
+    }
+  }
+  std::string out;
+  out.reserve(body_bytes + kChecksumBytes);
+  out.append(kMagic.data(), kMagic.size());
+  AppendLittleEndian(kVersion, &out);
+  AppendLittleEndian(applied.value(), &out);
+  AppendLittleEndian(row_count, &out);
+  out.resize(body_bytes);
+  char* next = out.data() + kHeaderBytes;
+  for (const auto& chunk : chunks) next = StoreChunk(*chunk, next);
+  AppendLittleEndian(Crc32c(out), &out);
+  return out;
+}
+
 }  // namespace
 
 std::string EncodeSnapshot(raft::LogIndex applied,
                            const std::vector<SharedRow>& rows) {
-  size_t size = kHeaderBytes + kChecksumBytes;
-  for (const SharedRow& row : rows) {
-    const auto& [key, value] = *row;
-    size += kRowOverheadBytes + key.size() + value.size();
-  }
-  std::string out;
-  out.reserve(size);
-  out.append(kMagic.data(), kMagic.size());
-  AppendLittleEndian(kVersion, &out);
-  AppendLittleEndian(applied.value(), &out);
-  AppendLittleEndian(uint64_t{rows.size()}, &out);
-  for (const SharedRow& row : rows) {
-    const auto& [key, value] = *row;
-    AppendSized(key, &out);
-    AppendSized(value, &out);
-  }
-  AppendLittleEndian(Crc32c(out), &out);
-  return out;
+  return EncodeChunks(applied, std::array{&rows});
+}
+
+std::string EncodeSnapshotOfView(raft::LogIndex applied,
+                                 const RowSet::View& view) {
+  return EncodeChunks(applied, view.chunks());
 }
 
 absl::StatusOr<SnapshotContent> DecodeSnapshot(absl::string_view bytes) {
@@ -88,9 +121,8 @@ absl::StatusOr<SnapshotContent> DecodeSnapshot(absl::string_view bytes) {
   }
   content.rows.reserve(row_count);
   for (uint64_t i = 0; i < row_count; ++i) {
-    std::string key(reader.ReadSized());
-    std::string value(reader.ReadSized());
-    content.rows.emplace_back(std::move(key), std::move(value));
+    const absl::string_view key = reader.ReadSized();
+    content.rows.emplace_back(key, reader.ReadSized());
   }
   if (!reader.AtEnd()) return Damaged("the rows do not match its size");
   return content;

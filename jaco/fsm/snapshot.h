@@ -23,6 +23,9 @@ struct SnapshotContent {
 // `rows` ascend by key.
 std::string EncodeSnapshot(raft::LogIndex applied,
                            const std::vector<SharedRow>& rows);
+// Returns the same bytes for the rows of `view`.
+std::string EncodeSnapshotOfView(raft::LogIndex applied,
+                                 const RowSet::View& view);
 
 // Errors: kFailedPrecondition for a version that this build does not know, and
 // kDataLoss for anything else that EncodeSnapshot cannot have written (the
