@@ -1,6 +1,7 @@
 #include "jaco/fsm/cluster_state.h"
 
 #include <algorithm>
+#include <bitset>
 #include <cstdint>
 #include <iterator>
 #include <set>
@@ -285,7 +286,15 @@ void ClusterState::OnChange(std::string prefix, ChangeWatcher watcher) {
 void ClusterState::NotifyWatchers(size_t first) const {
   if (watches_.empty()) return;
   const absl::Span<const RowChange> all(tables_.rows().changes());
+  std::bitset<256> initials;
+  for (const RowChange& change : all.subspan(first)) {
+    initials.set(static_cast<uint8_t>(change.key()[0]));
+  }
   for (const Watch& watch : watches_) {
+    if (!watch.prefix.empty() &&
+        !initials.test(static_cast<uint8_t>(watch.prefix[0]))) {
+      continue;
+    }
     const auto is_seen = [&watch](const RowChange& change) {
       // Most keys differ in the first byte, which is cheaper to compare.
       return watch.prefix.empty() ||
@@ -295,6 +304,7 @@ void ClusterState::NotifyWatchers(size_t first) const {
     absl::Span<const RowChange> seen = all.subspan(first);
     std::vector<RowChange> some;
     if (!std::all_of(seen.begin(), seen.end(), is_seen)) {
+      some.reserve(seen.size());
       std::copy_if(seen.begin(), seen.end(), std::back_inserter(some), is_seen);
       seen = some;
     }

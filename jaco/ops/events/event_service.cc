@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -21,8 +22,9 @@ constexpr absl::string_view kShownRows[] = {"job/",    "var/v/", "t/",
                                             "policy/", "n/",     "a/"};
 
 bool IsShown(const fsm::RowChange& change) {
-  return std::ranges::any_of(kShownRows, [&change](absl::string_view prefix) {
-    return absl::StartsWith(change.key(), prefix);
+  const std::string& key = change.key();
+  return std::ranges::any_of(kShownRows, [&key](absl::string_view prefix) {
+    return key[0] == prefix[0] && absl::StartsWith(key, prefix);
   });
 }
 
@@ -78,6 +80,7 @@ void EventService::OnChanges(uint64_t index,
   WakeSoon();
   if (is_snapshot) return;
   Kept kept{.batch = {.index = index}};
+  kept.batch.changes.reserve(std::ranges::count_if(changes, IsShown));
   for (const fsm::RowChange& change : changes) {
     if (!IsShown(change)) continue;
     kept.batch.changes.push_back(change);
