@@ -93,6 +93,16 @@ size_t TokenTable::CountExpired(int64_t time_unix_ms) const {
   return count;
 }
 
+const std::string& TokenTable::Revoke(const Token& token, uint64_t index,
+                                      int64_t time_unix_ms) {
+  return Amend(token, [&](Token& row) {
+    UnindexStatus(row);
+    row.set_revoked_at_unix_ms(time_unix_ms);
+    row.set_modify_index(index);
+    IndexStatus(row);
+  });
+}
+
 void TokenTable::TakeFrom(AnyTable& other) {
   TokenTable& tokens = static_cast<TokenTable&>(other);
   Table::TakeFrom(other);
@@ -106,21 +116,38 @@ void TokenTable::OnPut(const Token& token) {
   by_hash_.emplace(token.hash(), &token);
   if (!token.former_hash().empty())
     by_hash_.emplace(token.former_hash(), &token);
-  if (by_accessor_.has_value() && token.revoked_at_unix_ms() == 0)
-    by_accessor_->emplace(AccessorOf(token), &token);
-  if (token.revoked_at_unix_ms() != 0) {
-    revoked_.emplace(std::pair(token.modify_index(), token.identity()), &token);
-  } else if (token.expires_at_unix_ms() != 0) {
-    ends_.emplace(token.expires_at_unix_ms(), token.identity());
-  }
+  IndexStatus(token);
 }
 
 void TokenTable::OnRemove(const Token& token) {
   by_hash_.erase(token.hash());
-  by_hash_.erase(token.former_hash());
+  if (!token.former_hash().empty()) by_hash_.erase(token.former_hash());
+  UnindexStatus(token);
+}
+
+void TokenTable::IndexStatus(const Token& token) {
+  if (token.revoked_at_unix_ms() != 0) {
+    revoked_.try_emplace(revoked_.end(),
+                         {token.modify_index(), token.identity()}, &token);
+    return;
+  }
+  if (by_accessor_.has_value()) {
+    by_accessor_->emplace(AccessorOf(token), &token);
+  }
+  if (token.expires_at_unix_ms() != 0) {
+    ends_.emplace(token.expires_at_unix_ms(), token.identity());
+  }
+}
+
+void TokenTable::UnindexStatus(const Token& token) {
+  if (token.revoked_at_unix_ms() != 0) {
+    revoked_.erase({token.modify_index(), token.identity()});
+    return;
+  }
   if (by_accessor_.has_value()) by_accessor_->erase(AccessorOf(token));
-  revoked_.erase({token.modify_index(), token.identity()});
-  ends_.erase({token.expires_at_unix_ms(), token.identity()});
+  if (token.expires_at_unix_ms() != 0) {
+    ends_.erase({token.expires_at_unix_ms(), token.identity()});
+  }
 }
 
 absl::Status TokenTable::CheckLoaded(const Token& token) const {
@@ -252,13 +279,11 @@ absl::StatusOr<std::string> TokenState::Revoke(const CommandContext& context,
   }
   if (token->revoked_at_unix_ms() != 0) return token->SerializeAsString();
 
-  Token revoked = *token;
   // Never store 0, which means "not revoked", even if the proposer's clock says
   // 0.
-  revoked.set_revoked_at_unix_ms(
-      context.time_unix_ms != 0 ? context.time_unix_ms : 1);
-  revoked.set_modify_index(context.index.value());
-  std::string reply = tokens_.Put(std::move(revoked));
+  std::string reply =
+      tokens_.Revoke(*token, context.index.value(),
+                     context.time_unix_ms != 0 ? context.time_unix_ms : 1);
   context.Audit(AUDIT_TYPE_TOKEN_REVOKE, "identity", identity);
   PurgeRevoked(context.time_unix_ms);
   PurgeExpired(context.time_unix_ms);

@@ -25,7 +25,7 @@ template <>
 struct RowTraits<Token> {
   using Key = std::string;
   static constexpr absl::string_view kPrefix = "t/";
-  static Key KeyOf(const Token& token) { return token.identity(); }
+  static const Key& KeyOf(const Token& token) { return token.identity(); }
 };
 
 // Returns the accessor ID by which Nomad's clients identify a token. It is
@@ -48,19 +48,27 @@ class TokenTable final : public Table<Token> {
   // Returns the number of unrevoked tokens that have expired by `time_unix_ms`.
   size_t CountExpired(int64_t time_unix_ms) const;
 
+  // Marks `token`, an unrevoked row of this table, as revoked. `time_unix_ms`
+  // must not be 0. Returns the serialized row, as `Put` does.
+  const std::string& Revoke(const Token& token, uint64_t index,
+                            int64_t time_unix_ms);
+
   void TakeFrom(AnyTable& other) override;
 
  private:
   void OnPut(const Token& token) override;
   void OnRemove(const Token& token) override;
   absl::Status CheckLoaded(const Token& token) const override;
+  // These update the indexes that depend on whether `token` is revoked.
+  void IndexStatus(const Token& token);
+  void UnindexStatus(const Token& token);
 
   // Used only for lookups, so its nondeterministic order does not matter.
   absl::flat_hash_map<absl::string_view, const Token*> by_hash_;
   // Built on first use. Omits revoked tokens.
   mutable std::optional<std::map<std::string, const Token*>> by_accessor_;
   // Revoked tokens, ordered by the log index of their revocation.
-  std::map<std::pair<uint64_t, std::string>, const Token*> revoked_;
+  std::map<std::pair<uint64_t, absl::string_view>, const Token*> revoked_;
   // Unrevoked tokens, ordered by expiry time.
   std::set<std::pair<int64_t, std::string>> ends_;
 };
