@@ -15,6 +15,31 @@
 #include "jaco/server/crypto/token.h"
 
 namespace jaco::server {
+namespace {
+
+// `info` must have its default values.
+void FillTokenInfo(const std::string& identity, const fsm::Token& token,
+                   TokenInfo* info) {
+  info->identity = identity;
+  info->issued_at = absl::FromUnixMillis(token.issued_at_unix_ms());
+  if (token.revoked_at_unix_ms() != 0) {
+    info->revoked_at = absl::FromUnixMillis(token.revoked_at_unix_ms());
+  }
+  if (token.expires_at_unix_ms() != 0) {
+    info->expires_at = absl::FromUnixMillis(token.expires_at_unix_ms());
+  }
+  info->create_index = token.create_index();
+  info->modify_index = token.modify_index();
+  info->allow_privileged = token.allow_privileged();
+  info->read_only = token.read_only();
+  info->agent = token.agent();
+  if (!token.has_scope()) return;
+  const fsm::TokenScope& scope = token.scope();
+  info->roles.assign(scope.roles().begin(), scope.roles().end());
+  info->policies.assign(scope.policies().begin(), scope.policies().end());
+}
+
+}  // namespace
 
 void TokenService::Issue(const Caller& caller, IssueTokenRequest request,
                          Reply<IssueTokenResponse> reply) {
@@ -193,23 +218,7 @@ ListTokensResponse TokenService::All() const {
   const auto& tokens = node_->state().Get<fsm::TokenState>().tokens();
   response.tokens.reserve(tokens.size());
   for (const auto& [identity, token] : tokens) {
-    response.tokens.push_back(
-        {.identity = identity,
-         .issued_at = absl::FromUnixMillis(token.issued_at_unix_ms()),
-         .revoked_at = token.revoked_at_unix_ms() == 0
-                           ? absl::InfiniteFuture()
-                           : absl::FromUnixMillis(token.revoked_at_unix_ms()),
-         .allow_privileged = token.allow_privileged(),
-         .create_index = token.create_index(),
-         .modify_index = token.modify_index(),
-         .expires_at = token.expires_at_unix_ms() == 0
-                           ? absl::InfiniteFuture()
-                           : absl::FromUnixMillis(token.expires_at_unix_ms()),
-         .read_only = token.read_only(),
-         .agent = token.agent(),
-         .roles = {token.scope().roles().begin(), token.scope().roles().end()},
-         .policies = {token.scope().policies().begin(),
-                      token.scope().policies().end()}});
+    FillTokenInfo(identity, token, &response.tokens.emplace_back());
   }
   return response;
 }
