@@ -4,6 +4,7 @@
 #include <bitset>
 #include <cstdint>
 #include <iterator>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -104,7 +105,8 @@ absl::StatusOr<ApplyResult> ClusterState::Apply(raft::LogIndex index,
     PassOnKeys(index);
     return ApplyResult{.passed_on = true};
   }
-  if (absl::Status status = tables_.commands().Read(command, &command_);
+  if (absl::Status status =
+          tables_.commands().Read(command, &command_, &foreign_payload_);
       !status.ok()) {
     return Unknown(index, status.message());
   }
@@ -143,7 +145,9 @@ absl::StatusOr<std::string> ClusterState::Prepare(absl::string_view command,
                      why.message(), ")"));
   };
   Command prepared;
-  if (absl::Status status = tables_.commands().Read(command, &prepared);
+  std::unique_ptr<google::protobuf::Message> payload;
+  if (absl::Status status =
+          tables_.commands().Read(command, &prepared, &payload);
       !status.ok()) {
     return refuse(status);
   }
@@ -266,7 +270,8 @@ absl::StatusOr<std::string> ClusterState::Execute(raft::LogIndex index) {
     case Command::kLeadershipTransfer:
       return NoteTransfer(index);
     default:
-      return tables_.commands().Run(ContextAt(index), command_);
+      return tables_.commands().Run(ContextAt(index), command_,
+                                    foreign_payload_.get());
   }
 }
 

@@ -15,6 +15,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -24,6 +25,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "google/protobuf/message.h"
 #include "jaco/fsm/cluster_tables.h"
 #include "jaco/fsm/command.pb.h"
 #include "jaco/fsm/feature.h"
@@ -220,6 +222,8 @@ class ClusterState final : public StateMachine {
   ClusterTables tables_;
   // The command that Apply is about; a member, so that its memory is reused.
   Command command_;
+  // Its payload, if command.proto does not declare it.
+  std::unique_ptr<google::protobuf::Message> foreign_payload_;
   std::vector<Watch> watches_;
 };
 

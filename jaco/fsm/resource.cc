@@ -66,7 +66,8 @@ bool IsPlainlyKnown(absl::string_view bytes,
   google::protobuf::io::CodedInputStream input(
       reinterpret_cast<const uint8_t*>(bytes.data()),
       static_cast<int>(bytes.size()));
-  while (const uint32_t tag = input.ReadTag()) {
+  while (static_cast<size_t>(input.CurrentPosition()) < bytes.size()) {
+    const uint32_t tag = input.ReadTag();
     const FieldDescriptor* field =
         type.FindFieldByNumber(Wire::GetTagFieldNumber(tag));
     if (field == nullptr) return false;
@@ -83,12 +84,14 @@ bool IsPlainlyKnown(absl::string_view bytes,
     } else if (kind == Wire::TYPE_ENUM) {
       is_known = input.ReadVarintSizeAsInt(&number) &&
                  field->enum_type()->FindValueByNumber(number) != nullptr;
+    } else if (kind == Wire::TYPE_STRING) {
+      is_known = input.ReadVarintSizeAsInt(&number) && input.Skip(number);
     } else {
       is_known = Wire::SkipField(&input, tag);
     }
     if (!is_known) return false;
   }
-  return input.ConsumedEntireMessage();
+  return true;
 }
 
 // `message` must have been parsed from `bytes`.
@@ -136,7 +139,10 @@ void Commands::Add(int number, const Message* prototype, Apply<Message> apply) {
   JACO_CHECK_MSG(added, "two commands have number ", number);
 }
 
-absl::Status Commands::Read(absl::string_view bytes, Command* command) const {
+absl::Status Commands::Read(absl::string_view bytes, Command* command,
+                            std::unique_ptr<Message>* foreign_payload) const {
+  std::unique_ptr<Message>& payload = *foreign_payload;
+  payload = nullptr;
   const auto newer = [] {
     return absl::FailedPreconditionError(
         "a payload, field or value of a newer version");
@@ -151,7 +157,7 @@ absl::Status Commands::Read(absl::string_view bytes, Command* command) const {
   if (foreign == nullptr) return newer();
   const auto handler = handlers_.find(foreign->number());
   if (handler == handlers_.end()) return newer();
-  const std::unique_ptr<Message> payload(handler->second.prototype->New());
+  payload.reset(handler->second.prototype->New());
   if (!Parse(foreign->length_delimited(), payload.get())) {
     return absl::FailedPreconditionError("does not parse");
   }
@@ -160,10 +166,10 @@ absl::Status Commands::Read(absl::string_view bytes, Command* command) const {
              : newer();
 }
 
-absl::StatusOr<std::string> Commands::Run(const CommandContext& context,
-                                          const Command& command) const {
-  const UnknownField* foreign = ForeignPayload(command);
-  if (foreign == nullptr) {
+absl::StatusOr<std::string> Commands::Run(
+    const CommandContext& context, const Command& command,
+    const Message* foreign_payload) const {
+  if (foreign_payload == nullptr) {
     const auto handler = handlers_.find(command.payload_case());
     JACO_CHECK_MSG(handler != handlers_.end(), "command ",
                    command.payload_case());
@@ -172,10 +178,9 @@ absl::StatusOr<std::string> Commands::Run(const CommandContext& context,
     return handler->second.apply(
         context, command.GetReflection()->GetMessage(command, field));
   }
-  const Handler& handler = handlers_.at(foreign->number());
-  const std::unique_ptr<Message> payload(handler.prototype->New());
-  JACO_CHECK(Parse(foreign->length_delimited(), payload.get()));
-  return handler.apply(context, *payload);
+  const UnknownField* foreign = ForeignPayload(command);
+  JACO_CHECK(foreign != nullptr);
+  return handlers_.at(foreign->number()).apply(context, *foreign_payload);
 }
 
 }  // namespace jaco::fsm

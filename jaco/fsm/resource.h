@@ -71,11 +71,16 @@ class Commands {
 
   // Parses `bytes`. Returns kFailedPrecondition if they are not a command, or
   // contain a payload, field or enum value that this build does not know.
-  absl::Status Read(absl::string_view bytes, Command* command) const;
+  // Sets `foreign_payload` to the payload if command.proto does not declare it,
+  // and to null otherwise.
+  absl::Status Read(
+      absl::string_view bytes, Command* command,
+      std::unique_ptr<google::protobuf::Message>* foreign_payload) const;
 
-  // Applies a command that `Read` has accepted.
-  absl::StatusOr<std::string> Run(const CommandContext& context,
-                                  const Command& command) const;
+  // Applies the results of a successful `Read`.
+  absl::StatusOr<std::string> Run(
+      const CommandContext& context, const Command& command,
+      const google::protobuf::Message* foreign_payload) const;
 
  private:
   struct Handler {
