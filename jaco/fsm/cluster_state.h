@@ -79,6 +79,7 @@ class ClusterState final : public StateMachine {
   raft::LogIndex applied() const override { return applied_; }
   Digest digest() const override { return tables_.rows().digest(); }
   std::vector<RowEdit> TakeRowEdits() override { return tables_.TakeEdits(); }
+  void DiscardRowEdits() override { tables_.DiscardEdits(); }
   // The state is unchanged after an error.
   absl::Status Load(const std::vector<KeyValue>& rows,
                     raft::LogIndex applied) override;

@@ -36,7 +36,7 @@ class ClusterStateTest : public ::testing::Test {
   // What refused the command; the state must be as before.
   ErrorCode Refusal(const Command& command) {
     const Digest before = state_.digest();
-    state_.TakeRowEdits();
+    state_.DiscardRowEdits();
     const raft::LogIndex applied = state_.applied();
     const ApplyResult result = Apply(command);
     EXPECT_FALSE(result.status.ok());

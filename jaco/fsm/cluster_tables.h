@@ -157,6 +157,7 @@ class ClusterTables {
   // What becomes of a row when a snapshot replaces the state.
   OnRestore OnRestoreOf(absl::string_view key) const;
   std::vector<RowEdit> TakeEdits() { return all_->tables.rows().TakeEdits(); }
+  void DiscardEdits() { all_->tables.rows().DiscardEdits(); }
 
   // Makes `next`, which has no edits of its own, the content of these tables;
   // the edits are those that turn the old rows into the new.

@@ -170,9 +170,13 @@ std::vector<RowEdit> RowSet::TakeEdits() {
     if (change.after != nullptr) value = change.after->second;
     edits.emplace_back(change.key(), std::move(value));
   }
+  DiscardEdits();
+  return edits;
+}
+
+void RowSet::DiscardEdits() {
   changes_.clear();
   if (changes_.capacity() > kSpareChangesMax) changes_.shrink_to_fit();
-  return edits;
 }
 
 void RowSet::ReplaceBy(RowSet next) {

@@ -75,6 +75,8 @@ class RowSet {
   const std::vector<RowChange>& changes() const { return changes_; }
   // The same for a durable store.
   std::vector<RowEdit> TakeEdits();
+  // Like TakeEdits, but without the cost of a result.
+  void DiscardEdits();
   // A picture costs a reference to each chunk, and Capture one to each row.
   View TakeView() const;
   std::vector<SharedRow> Capture() const { return TakeView().Rows(); }

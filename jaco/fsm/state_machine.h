@@ -82,6 +82,8 @@ class StateMachine {
   // made to the rows of then, they give those of now, whatever was called in
   // between (a restored snapshot too is edits).
   virtual std::vector<RowEdit> TakeRowEdits() = 0;
+  // Drops the edits, for a caller that has no store to write them to.
+  virtual void DiscardRowEdits() { TakeRowEdits(); }
 
   // Replaces the state by what is in a store of rows, ascending by key; no
   // edits are left to take. Errors: kDataLoss for rows that cannot be; the

@@ -77,9 +77,8 @@ void StateStoreWriter::Close() {
 // ---- While there is a store.
 
 void StateStoreWriter::OnApplied() {
-  std::vector<fsm::RowEdit> edits = machine_->TakeRowEdits();
-  if (store_ == nullptr && !beginning_) return;
-  for (auto& [key, value] : edits) {
+  if (store_ == nullptr && !beginning_) return machine_->DiscardRowEdits();
+  for (auto& [key, value] : machine_->TakeRowEdits()) {
     edits_.push_back({std::move(key), std::move(value)});
   }
   Submit();
@@ -203,7 +202,7 @@ void StateStoreWriter::Begin() {
   due_ = false;
   fsm::StateMachine::Rows rows = machine_->TakeRows();
   if (rows == nullptr) return;
-  machine_->TakeRowEdits();  // the rows already include these edits
+  machine_->DiscardRowEdits();  // the rows already include these edits
   busy_ = true;
   beginning_ = true;
   auto begun = std::make_shared<std::shared_ptr<storage::StateStore>>();
