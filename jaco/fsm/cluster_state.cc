@@ -97,6 +97,17 @@ AutopilotConfig DefaultAutopilotConfig() {
   return config;
 }
 
+bool SnapshotUsesKeys(absl::string_view snapshot) {
+  const absl::StatusOr<SnapshotContent> content = DecodeSnapshot(snapshot);
+  if (!content.ok()) return false;
+  for (const KeyValue& row : content->rows) {
+    if (row.first != RowTraits<Cluster>::kPrefix) continue;
+    Cluster cluster;
+    return ParseRow(row, &cluster).ok() && cluster.keys_since() != 0;
+  }
+  return false;
+}
+
 absl::StatusOr<ApplyResult> ClusterState::Apply(raft::LogIndex index,
                                                 absl::string_view command) {
   JACO_CHECK_MSG(index > applied_, "apply ", index.value(), " after ",

@@ -38,6 +38,11 @@ namespace jaco::fsm {
 // Nomad's: 200 ms, 250 entries, 10 s, clean-up on, no least number of voters.
 AutopilotConfig DefaultAutopilotConfig();
 
+// Returns true if `snapshot` is of a ClusterState whose keys_since() is not 0.
+// Only the checksum and the cluster's row are verified; returns false if either
+// is corrupt.
+bool SnapshotUsesKeys(absl::string_view snapshot);
+
 class ClusterState final : public StateMachine {
  public:
   // The audit log keeps this many events, the newest.

@@ -45,6 +45,15 @@ TEST_F(ClusterStateKeysTest, FirstCommandIsRecordedInState) {
   }
 }
 
+TEST_F(ClusterStateKeysTest, SnapshotShowsWhetherKeysAreUsed) {
+  EXPECT_FALSE(SnapshotUsesKeys(NewClusterState().TakeSnapshot()()));
+  EXPECT_FALSE(SnapshotUsesKeys(state_.TakeSnapshot()()));
+  ASSERT_TRUE(state_.Apply(raft::LogIndex(7), KeysCommand()).ok());
+  const std::string snapshot = state_.TakeSnapshot()();
+  EXPECT_TRUE(SnapshotUsesKeys(snapshot));
+  EXPECT_FALSE(SnapshotUsesKeys(snapshot + "x"));
+}
+
 TEST_F(ClusterStateKeysTest, GetIntoTheLogOnceAllServersKnowThem) {
   Announce(3);
   EXPECT_EQ(CodeOf(state_.Prepare(KeysCommand(), 5).status()),

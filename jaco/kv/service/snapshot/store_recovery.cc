@@ -94,9 +94,7 @@ void StoreRecovery::Fetch(
 absl::StatusOr<bool> StoreRecovery::CanFollow(
     const storage::Snapshot& snapshot) {
   if (!last_snapshot_.has_value() || last_snapshot_->first != snapshot.last) {
-    fsm::ClusterState state = node_->state().MakeEmpty();
-    const bool has_keys = state.RestoreSnapshot(snapshot.state).ok() &&
-                          state.keys_since().value() != 0;
+    const bool has_keys = fsm::SnapshotUsesKeys(snapshot.state);
     last_snapshot_.emplace(snapshot.last,
                            has_keys ? snapshot.last.index : raft::LogIndex());
   }
