@@ -4,6 +4,7 @@
 #define JACO_RAFT_QUORUM_H_
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <vector>
 
@@ -19,9 +20,32 @@ enum class VoteResult { kPending, kWon, kLost };
 
 namespace internal {
 
+inline constexpr size_t kFewVotersMax = 7;
+
+// Like ReachedByMajority, for up to kFewVotersMax voters. This insertion sort
+// needs no branch that depends on the values, which are hard to predict.
+template <typename Value, typename ValueOf>
+Value ReachedByMajorityOfFew(const std::vector<NodeId>& voters,
+                             ValueOf value_of) {
+  std::array<Value, kFewVotersMax> descending{};
+  for (size_t i = 0; i < voters.size(); ++i) {
+    Value value = value_of(voters[i]);
+    for (size_t j = 0; j < i; ++j) {
+      const Value other = descending[j];
+      descending[j] = std::max(other, value);
+      value = std::min(other, value);
+    }
+    descending[i] = value;
+  }
+  return descending[MajorityOf(voters.size()) - 1];
+}
+
 // The largest value that a majority of `voters` has reached.
 template <typename Value, typename ValueOf>
 Value ReachedByMajority(const std::vector<NodeId>& voters, ValueOf value_of) {
+  if (voters.size() <= kFewVotersMax) {
+    return ReachedByMajorityOfFew<Value>(voters, value_of);
+  }
   absl::InlinedVector<Value, 16> values;
   for (NodeId voter : voters) values.push_back(value_of(voter));
   auto nth = values.begin() + static_cast<std::ptrdiff_t>(

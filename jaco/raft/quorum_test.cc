@@ -90,6 +90,20 @@ TEST(QuorumTest, CountsVotesOfBothGroups) {
   }
 }
 
+TEST(QuorumTest, ReachedIsTheLowerMedianForFewAndManyVoters) {
+  Configuration configuration;
+  for (uint64_t count = 1; count <= 20; ++count) {
+    configuration.voters.emplace_back(count);
+    for (uint64_t shift = 0; shift < count; ++shift) {
+      const auto value_of = [&](NodeId voter) {
+        return (voter.value() + shift) % count;
+      };
+      EXPECT_EQ(ReachedByQuorum<uint64_t>(configuration, value_of),
+                (count - 1) / 2);
+    }
+  }
+}
+
 RC_GTEST_PROP(QuorumPropertyTest, ReachedIsTheLargestValueOfAQuorum, ()) {
   const unsigned voters = *rc::gen::inRange(1u, 0x80u);
   const unsigned outgoing = *rc::gen::inRange(0u, 0x80u);
