@@ -9,7 +9,7 @@
 namespace jaco::raft {
 
 Log::Log(EntryId start, std::vector<EntryPtr> entries)
-    : start_(start), last_(start) {
+    : start_(start), last_(start), last_term_from_(start.index) {
   for (EntryPtr& entry : entries) Append(std::move(entry));
 }
 
@@ -23,6 +23,7 @@ void Log::Append(EntryPtr entry) {
   JACO_CHECK(entry->id.index == end.index.Next());
   JACO_CHECK(entry->id.term >= end.term);
   last_ = entry->id;
+  if (last_.term != end.term) last_term_from_ = last_.index;
   entries_.push_back(std::move(entry));
 }
 
@@ -30,6 +31,7 @@ void Log::TruncateFrom(LogIndex index) {
   JACO_CHECK(index > start_.index && index <= last().index);
   entries_.resize(index - start_.index - 1);
   last_ = entries_.empty() ? start_ : entries_.back()->id;
+  last_term_from_ = std::min(last_term_from_, last_.index);
 }
 
 void Log::CompactTo(LogIndex index, std::vector<EntryPtr>* dropped) {
@@ -47,6 +49,7 @@ void Log::CompactTo(LogIndex index, std::vector<EntryPtr>* dropped) {
 
 void Log::Reset(EntryId start) {
   start_ = last_ = start;
+  last_term_from_ = start.index;
   entries_.clear();
 }
 

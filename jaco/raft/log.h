@@ -24,8 +24,8 @@ class Log {
 
   // The term of the entry at `index`; nullopt outside [start, last].
   std::optional<Term> TermAt(LogIndex index) const {
-    if (index == last_.index) return last_.term;
     if (index < start_.index || index > last_.index) return std::nullopt;
+    if (index >= last_term_from_) return last_.term;
     if (index == start_.index) return start_.term;
     return entries_[index - start_.index - 1]->id.term;
   }
@@ -56,6 +56,8 @@ class Log {
  private:
   EntryId start_;
   EntryId last_;  // Equal to `start_` if there are no entries.
+  // Every index from here to the end has the last term. Earlier ones may too.
+  LogIndex last_term_from_;
   std::deque<EntryPtr> entries_;
 };
 
