@@ -57,6 +57,9 @@ void Log::CopyTo(std::vector<EntryPtr>* out, LogIndex from, size_t entries_max,
                  size_t bytes_max) const {
   JACO_CHECK(from > start_.index);
   const LogIndex end = last().index;
+  if (out->empty() && from <= end) {
+    out->reserve(std::min<size_t>(end.Next() - from, entries_max));
+  }
   size_t bytes = 0;
   for (LogIndex i = from; i <= end && entries_max > 0; ++i, --entries_max) {
     const EntryPtr& entry = At(i);

@@ -87,11 +87,11 @@ LogIndex Raft::matched() const {
   return follower == nullptr ? LogIndex() : follower->match;
 }
 
-void Raft::Step(Instant now, NodeId from, Message message) {
+void Raft::Step(Instant now, NodeId from, const Message& message) {
   if (from == id() || from == kNoNode) return;
   dirty_ = true;
   now_ = now;
-  std::visit([&](auto& m) { Handle(now, from, m); }, message);
+  std::visit([&](const auto& m) { Handle(now, from, m); }, message);
 }
 
 absl::StatusOr<EntryId> Raft::Propose(Instant now, std::string command) {
@@ -220,7 +220,7 @@ Ready Raft::TakeReady() {
     TellTransferTarget();
     AskForSnapshots(ready);
   }
-  if (!GathersEntries()) {
+  if (durability_.HasWrite(hard_state_, log_) && !GathersEntries()) {
     ready.persist = durability_.TakeWrite(hard_state_, log_, now_);
   }
   TakeCommitted(ready);
@@ -244,6 +244,9 @@ LogIndex Raft::CommittedHere() const {
 
 void Raft::TakeCommitted(Ready& ready) {
   const LogIndex upto = CommittedHere();
+  if (upto <= handed_out_) return;
+  ready.committed.reserve(
+      std::min<size_t>(upto - handed_out_, options_.committed_entries_max));
   size_t bytes = 0;
   size_t weighed = 0;
   const auto weight = options_.committed_weight;
@@ -283,8 +286,13 @@ Instant Raft::NextDeadline() const {
   return deadline;
 }
 
-void Raft::Send(NodeId to, Message message) {
-  messages_.push_back({to, std::move(message)});
+Message& Raft::AddMessage(NodeId to) {
+  // A leader usually sends to all of its peers at once.
+  constexpr size_t kUsualPeers = 4;
+  if (role() == Role::kLeader) messages_.reserve(kUsualPeers);
+  OutgoingMessage& outgoing = messages_.emplace_back();
+  outgoing.to = to;
+  return outgoing.message;
 }
 
 Progress* Raft::FindPeer(NodeId id) {

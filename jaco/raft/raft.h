@@ -24,6 +24,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -63,7 +64,7 @@ class Raft {
   // A message from `from`, whose identity the transport vouches for. Messages
   // of earlier terms, from strangers, repeated, late or out of order do no
   // harm.
-  void Step(Instant now, NodeId from, Message message);
+  void Step(Instant now, NodeId from, const Message& message);
 
   // Appends a command to the log of the leader and returns its id: it is
   // committed exactly if an entry with that id is among `committed`. Errors:
@@ -325,7 +326,7 @@ class Raft {
   void EndRepair();
 
   // Replication: raft_replication.cc.
-  void Handle(Instant now, NodeId from, AppendEntriesRequest& request);
+  void Handle(Instant now, NodeId from, const AppendEntriesRequest& request);
   void Handle(Instant now, NodeId from, const AppendEntriesResponse& response);
   void AppendFromLeader(const AppendEntriesRequest& request);
   void AppendToLog(EntryPtr entry);
@@ -410,7 +411,12 @@ class Raft {
   std::vector<Read> TakeReads();
   void RefuseReads(const std::vector<Read>& reads);
 
-  void Send(NodeId to, Message message);
+  // Queues `body`, which is one of the alternatives of Message.
+  template <typename Body>
+  void Send(NodeId to, Body body) {
+    AddMessage(to).emplace<Body>(std::move(body));
+  }
+  Message& AddMessage(NodeId to);
   Progress* FindPeer(NodeId id);
   absl::Status NotLeaderError() const;
   absl::Status TransferError() const;

@@ -40,8 +40,8 @@ struct Server {
     raft->OnPersisted(now, written);
     Take();
   }
-  void Step(uint64_t from, Message message) {
-    raft->Step(now, NodeId(from), std::move(message));
+  void Step(uint64_t from, const Message& message) {
+    raft->Step(now, NodeId(from), message);
     Take();
   }
 

@@ -41,7 +41,8 @@ void Raft::AppendOwn(EntryKind kind, std::string data) {
 
 // ---- The follower's side.
 
-void Raft::Handle(Instant now, NodeId from, AppendEntriesRequest& request) {
+void Raft::Handle(Instant now, NodeId from,
+                  const AppendEntriesRequest& request) {
   if (request.term < hard_state_.term) {
     // Ours is higher: a leader that was cut off steps down, and one whose term
     // we overtook starts a new election instead of losing us for good. Nothing

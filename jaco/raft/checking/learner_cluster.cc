@@ -60,7 +60,7 @@ void LearnerCluster::Tick(Server& server) {
   server.writing.reset();
   while (!server.inbox.empty() && server.inbox.front().sent < now_) {
     Letter& letter = server.inbox.front();
-    raft.Step(now_, letter.from, std::move(letter.message));
+    raft.Step(now_, letter.from, letter.message);
     server.inbox.pop_front();
   }
   if (now_ >= server.deadline) raft.OnDeadline(now_);

@@ -189,7 +189,7 @@ absl::Status Replica::OnRaftFrame(raft::NodeId from, absl::string_view frame) {
   if (const absl::string_view address = AddressIn(*message); !address.empty()) {
     addresses_.Hear(from, std::string(address));
   }
-  raft_.Step(env_.clock->Now(), from, *std::move(message));
+  raft_.Step(env_.clock->Now(), from, *message);
   Pump();
   return absl::OkStatus();
 }
