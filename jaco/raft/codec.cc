@@ -88,12 +88,12 @@ bool Ascending(const std::vector<NodeId>& nodes) {
 }
 
 bool AddressesAscending(const Configuration& configuration) {
-  std::vector<NodeId> nodes;
-  nodes.reserve(configuration.addresses.size());
+  NodeId previous = kNoNode;
   for (const auto& [node, address] : configuration.addresses) {
-    nodes.push_back(node);
+    if (node <= previous) return false;
+    previous = node;
   }
-  return Ascending(nodes);
+  return true;
 }
 
 }  // namespace

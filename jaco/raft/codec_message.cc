@@ -49,95 +49,79 @@ size_t SizeBound(const Message& message) {
   return size;
 }
 
-void AppendId(const EntryId& id, std::string* out) {
-  AppendLittleEndian(id.term.value(), out);
-  AppendLittleEndian(id.index.value(), out);
+// Appends the integers `fields` with a single update of `out`.
+template <typename... Ints>
+void AppendFields(std::string* out, Ints... fields) {
+  char bytes[(sizeof(Ints) + ...)];
+  size_t size = 0;
+  ((StoreLittleEndian(fields, bytes + size), size += sizeof(Ints)), ...);
+  out->append(bytes, size);
 }
 
-void AppendBool(bool value, std::string* out) {
-  out->push_back(value ? '\1' : '\0');
+// Appends the header that all messages share, followed by `fields`.
+template <typename... Ints>
+void BeginFrame(std::string* out, MessageType type, Term term, Ints... fields) {
+  AppendFields(out, kFrameVersion, static_cast<uint8_t>(type), term.value(),
+               fields...);
 }
 
-void AppendType(MessageType type, std::string* out) {
-  out->push_back(kFrameVersion);
-  out->push_back(static_cast<char>(type));
-}
+uint8_t BoolField(bool value) { return value ? 1 : 0; }
 
-void AppendString(const std::string& bytes, std::string* out) {
-  AppendLittleEndian(static_cast<uint32_t>(bytes.size()), out);
-  out->append(bytes);
+void AppendEntryList(const std::vector<EntryPtr>& entries, std::string* out) {
+  AppendLittleEndian(static_cast<uint32_t>(entries.size()), out);
+  for (const EntryPtr& entry : entries) AppendEntry(*entry, out);
 }
 
 void AppendMessage(const RequestVoteRequest& request, std::string* out) {
-  AppendType(MessageType::kRequestVoteRequest, out);
-  AppendLittleEndian(request.term.value(), out);
-  AppendId(request.last, out);
-  AppendString(request.address, out);
-  AppendBool(request.pre_vote, out);
-  AppendLittleEndian(request.transfer, out);
+  BeginFrame(out, MessageType::kRequestVoteRequest, request.term,
+             request.last.term.value(), request.last.index.value());
+  AppendSized(request.address, out);
+  AppendFields(out, BoolField(request.pre_vote), request.transfer);
 }
 
 void AppendMessage(const RequestVoteResponse& response, std::string* out) {
-  AppendType(MessageType::kRequestVoteResponse, out);
-  AppendLittleEndian(response.term.value(), out);
-  AppendBool(response.pre_vote, out);
-  AppendBool(response.granted, out);
+  BeginFrame(out, MessageType::kRequestVoteResponse, response.term,
+             BoolField(response.pre_vote), BoolField(response.granted));
 }
 
 void AppendMessage(const AppendEntriesRequest& request, std::string* out) {
-  AppendType(MessageType::kAppendEntriesRequest, out);
-  AppendLittleEndian(request.term.value(), out);
-  AppendId(request.previous, out);
-  AppendLittleEndian(request.commit.value(), out);
-  AppendLittleEndian(request.round, out);
-  AppendLittleEndian(request.session.value(), out);
-  AppendLittleEndian(request.transfers_over, out);
-  AppendString(request.address, out);
-  AppendLittleEndian(static_cast<uint32_t>(request.entries.size()), out);
-  for (const EntryPtr& entry : request.entries) AppendEntry(*entry, out);
+  BeginFrame(out, MessageType::kAppendEntriesRequest, request.term,
+             request.previous.term.value(), request.previous.index.value(),
+             request.commit.value(), request.round, request.session.value(),
+             request.transfers_over);
+  AppendSized(request.address, out);
+  AppendEntryList(request.entries, out);
 }
 
 void AppendMessage(const AppendEntriesResponse& response, std::string* out) {
-  AppendType(MessageType::kAppendEntriesResponse, out);
-  AppendLittleEndian(response.term.value(), out);
-  AppendBool(response.success, out);
-  AppendLittleEndian(response.round, out);
-  AppendLittleEndian(response.session.value(), out);
-  AppendLittleEndian(response.match.value(), out);
-  AppendId(response.hint, out);
-  AppendLittleEndian(response.promise.nanoseconds(), out);
-  AppendLittleEndian(response.priority, out);
+  BeginFrame(out, MessageType::kAppendEntriesResponse, response.term,
+             BoolField(response.success), response.round,
+             response.session.value(), response.match.value(),
+             response.hint.term.value(), response.hint.index.value(),
+             response.promise.nanoseconds(), response.priority);
 }
 
 void AppendMessage(const TimeoutNow& request, std::string* out) {
-  AppendType(MessageType::kTimeoutNow, out);
-  AppendLittleEndian(request.term.value(), out);
-  AppendLittleEndian(request.transfer, out);
+  BeginFrame(out, MessageType::kTimeoutNow, request.term, request.transfer);
 }
 
 void AppendMessage(const ReadIndexRequest& request, std::string* out) {
-  AppendType(MessageType::kReadIndexRequest, out);
-  AppendLittleEndian(request.term.value(), out);
-  AppendLittleEndian(request.id.value(), out);
+  BeginFrame(out, MessageType::kReadIndexRequest, request.term,
+             request.id.value());
 }
 
 void AppendMessage(const ReadIndexResponse& response, std::string* out) {
-  AppendType(MessageType::kReadIndexResponse, out);
-  AppendLittleEndian(response.term.value(), out);
-  AppendLittleEndian(response.id.value(), out);
-  AppendBool(response.success, out);
-  AppendLittleEndian(response.index.value(), out);
-  AppendBool(response.rate_limited, out);
+  BeginFrame(out, MessageType::kReadIndexResponse, response.term,
+             response.id.value(), BoolField(response.success),
+             response.index.value(), BoolField(response.rate_limited));
 }
 
 void AppendMessage(const Relay& relay, std::string* out) {
-  AppendType(MessageType::kRelay, out);
-  AppendLittleEndian(relay.term.value(), out);
-  AppendId(relay.previous, out);
-  AppendLittleEndian(static_cast<uint32_t>(relay.onward.size()), out);
+  BeginFrame(out, MessageType::kRelay, relay.term, relay.previous.term.value(),
+             relay.previous.index.value(),
+             static_cast<uint32_t>(relay.onward.size()));
   for (const NodeId node : relay.onward) AppendLittleEndian(node.value(), out);
-  AppendLittleEndian(static_cast<uint32_t>(relay.entries.size()), out);
-  for (const EntryPtr& entry : relay.entries) AppendEntry(*entry, out);
+  AppendEntryList(relay.entries, out);
 }
 
 Term TakeTerm(ByteReader& reader) { return Term(reader.Read<uint64_t>()); }
@@ -324,6 +308,18 @@ absl::StatusOr<Message> ReadBody(uint8_t type, ByteReader& reader) {
       absl::StrCat("frame has unknown message type ", type));
 }
 
+// Has a single return statement, so that the message is not moved.
+absl::StatusOr<Message> ReadWholeBody(uint8_t type, ByteReader& reader) {
+  absl::StatusOr<Message> message = ReadBody(type, reader);
+  if (message.ok() && !reader.AtEnd()) {
+    message = absl::InvalidArgumentError(
+        reader.ok() ? absl::StrCat("frame is followed by ", reader.remaining(),
+                                   " surplus bytes")
+                    : "frame is truncated");
+  }
+  return message;
+}
+
 }  // namespace
 
 std::string EncodeMessage(const Message& message) {
@@ -351,14 +347,7 @@ absl::StatusOr<Message> DecodeMessage(absl::string_view frame) {
         absl::StrCat("frame has unknown version ", version,
                      "; this build knows ", kFrameVersion));
   }
-  absl::StatusOr<Message> message = ReadBody(type, reader);
-  if (!message.ok()) return message;
-  if (!reader.ok()) return absl::InvalidArgumentError("frame is truncated");
-  if (!reader.AtEnd()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "frame is followed by ", reader.remaining(), " surplus bytes"));
-  }
-  return message;
+  return ReadWholeBody(type, reader);
 }
 
 }  // namespace jaco::raft
