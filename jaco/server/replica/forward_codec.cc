@@ -20,7 +20,11 @@ enum class Type : uint8_t {
   kAddress = 4
 };
 
+// The largest size of a frame without its strings.
+constexpr size_t kForwardHeaderBytesMax = 35;
+
 void Append(const ForwardRequest& request, std::string* out) {
+  out->reserve(kForwardHeaderBytesMax + request.command.size());
   out->push_back(
       static_cast<char>(request.call ? Type::kCall : Type::kRequest));
   AppendLittleEndian(request.term.value(), out);
@@ -31,6 +35,7 @@ void Append(const ForwardRequest& request, std::string* out) {
 
 void Append(const ForwardResponse& response, std::string* out) {
   const absl::Status& status = response.status;
+  out->reserve(kForwardHeaderBytesMax + response.reply.size());
   out->push_back(static_cast<char>(Type::kResponse));
   AppendLittleEndian(response.incarnation, out);
   AppendLittleEndian(response.sequence, out);
@@ -76,6 +81,23 @@ absl::StatusOr<ForwardMessage> ReadResponse(ByteReader& reader) {
   return response;
 }
 
+absl::StatusOr<ForwardMessage> ReadForwardBody(uint8_t type,
+                                               ByteReader& reader) {
+  switch (static_cast<Type>(type)) {
+    case Type::kRequest:
+      return ReadRequest(reader, /*call=*/false);
+    case Type::kCall:
+      return ReadRequest(reader, /*call=*/true);
+    case Type::kResponse:
+      return ReadResponse(reader);
+    case Type::kAddress: {
+      const raft::NodeId node(reader.Read<uint64_t>());
+      return ForwardAddress{node, std::string(reader.ReadSized())};
+    }
+  }
+  return Malformed("unknown type");
+}
+
 }  // namespace
 
 bool IsForwardFrame(absl::string_view frame) {
@@ -101,16 +123,7 @@ absl::StatusOr<ForwardMessage> DecodeForward(absl::string_view frame) {
   }
   const auto type = reader.Read<uint8_t>();
   if (!reader.ok()) return Malformed("truncated");
-  absl::StatusOr<ForwardMessage> message = Malformed("unknown type");
-  if (type == static_cast<uint8_t>(Type::kRequest) ||
-      type == static_cast<uint8_t>(Type::kCall)) {
-    message = ReadRequest(reader, type == static_cast<uint8_t>(Type::kCall));
-  } else if (type == static_cast<uint8_t>(Type::kResponse)) {
-    message = ReadResponse(reader);
-  } else if (type == static_cast<uint8_t>(Type::kAddress)) {
-    const raft::NodeId node(reader.Read<uint64_t>());
-    message = ForwardAddress{node, std::string(reader.ReadSized())};
-  }
+  absl::StatusOr<ForwardMessage> message = ReadForwardBody(type, reader);
   if (message.ok() && !reader.ok()) return Malformed("truncated");
   if (message.ok() && !reader.AtEnd()) {
     return Malformed(absl::StrCat(reader.remaining(), " trailing bytes"));

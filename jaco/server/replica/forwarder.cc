@@ -31,7 +31,12 @@ bool IsForKeys(const std::string& call) {
 }  // namespace
 
 bool SeenRequests::Insert(uint64_t sequence) {
-  if (sequence <= floor_ || !above_.insert(sequence).second) return false;
+  if (sequence <= floor_) return false;
+  if (above_.empty() && sequence == floor_ + 1) {
+    ++floor_;
+    return true;
+  }
+  if (!above_.insert(sequence).second) return false;
   while (!above_.empty() && *above_.begin() == floor_ + 1) {
     above_.erase(above_.begin());
     ++floor_;
