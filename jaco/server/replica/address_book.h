@@ -6,10 +6,10 @@
 #ifndef JACO_SERVER_REPLICA_ADDRESS_BOOK_H_
 #define JACO_SERVER_REPLICA_ADDRESS_BOOK_H_
 
-#include <map>
 #include <memory>
 #include <string>
 
+#include "absl/container/node_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "jaco/base/time.h"
 #include "jaco/env/clock.h"
@@ -74,7 +74,7 @@ class AddressBook {
 
   env::Clock* const clock_;
   env::Network* const network_;
-  std::map<raft::NodeId, Place> places_;
+  absl::node_hash_map<raft::NodeId, Place> places_;
   // Guards network callbacks, which may run after this object is destroyed.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -151,10 +151,12 @@ void Replica::SendMessages(const std::vector<raft::OutgoingMessage>& messages) {
 }
 
 const env::PeerAddress* Replica::AddressOf(raft::NodeId node) {
-  // The id and not the index alone: a new leader may replace the entry.
+  // The term matters while a new leader may still replace the entry.
   const raft::LogIndex index = raft_.configuration_index();
-  const raft::EntryId in_force{raft_.log().TermAt(index).value_or(raft::Term()),
-                               index};
+  const raft::EntryId in_force{
+      index > raft_.commit() ? raft_.log().TermAt(index).value_or(raft::Term())
+                             : raft::Term(),
+      index};
   if (addresses_of_ != in_force) {
     addresses_.Follow(raft_.configuration());
     addresses_of_ = in_force;
@@ -203,6 +205,7 @@ void Replica::OnPeerDown(env::PeerId peer) {
 // ---- The log lane: what is queued goes in one write and one sync.
 
 Replica::Batch Replica::TakeBatch() {
+  if (writes_.size() == 1) return std::exchange(writes_, {});
   size_t bytes = 0;
   auto end = writes_.begin();
   while (end != writes_.end()) {
@@ -300,11 +303,12 @@ void Replica::ApplyCommitted(const std::vector<raft::EntryPtr>& entries) {
 }
 
 absl::Status Replica::CheckMembership() const {
-  const raft::Configuration& committed = raft_.ConfigurationAt(raft_.commit());
+  const auto excludes_us = [this](const raft::Configuration& committed) {
+    return !committed.voters.empty() && !committed.Contains(raft_.id());
+  };
   // What is not committed yet may not come, but may also make it a member.
-  const bool outside = !committed.voters.empty() &&
-                       !committed.Contains(raft_.id()) &&
-                       !raft_.configuration().Contains(raft_.id());
+  const bool outside = !raft_.configuration().Contains(raft_.id()) &&
+                       excludes_us(raft_.ConfigurationAt(raft_.commit()));
   if (!outside && !dismissed_) return absl::OkStatus();
   return MakeError(ErrorCode::kNotAMember,
                    "this server is not a member of the cluster");

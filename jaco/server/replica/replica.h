@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -292,7 +293,7 @@ class Replica final : public env::FrameReceiver {
   const std::function<std::string(raft::NodeId)> name_of_;
 
   CloneDetector starts_;
-  std::map<raft::NodeId, Instant> heard_;
+  absl::flat_hash_map<raft::NodeId, Instant> heard_;
   std::map<raft::NodeId, Instant> strangers_;  // met last, by whom was meant
   std::string refusal_;
   Instant refused_;                              // the last time
