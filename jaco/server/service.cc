@@ -1,5 +1,6 @@
 #include "jaco/server/service.h"
 
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -9,11 +10,11 @@
 namespace jaco::server {
 
 void Services::EndWaits() {
-  for (const auto& [name, service] : by_name_) service->EndWaits();
+  for (const auto& [name, service] : SortedByName()) service->EndWaits();
 }
 
 void Services::Collect(Metrics* metrics) {
-  for (const auto& [name, service] : by_name_) service->Collect(metrics);
+  for (const auto& [name, service] : SortedByName()) service->Collect(metrics);
 }
 
 void Services::StartServices() {
@@ -35,6 +36,10 @@ void Services::Insert(absl::string_view name,
 Service* Services::FindByName(absl::string_view name) const {
   const auto it = by_name_.find(name);
   return it == by_name_.end() ? nullptr : it->second;
+}
+
+std::map<absl::string_view, Service*> Services::SortedByName() const {
+  return {by_name_.begin(), by_name_.end()};
 }
 
 }  // namespace jaco::server

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/check.h"
 #include "jaco/base/metrics.h"
@@ -71,9 +72,10 @@ class Services {
  private:
   void Insert(absl::string_view name, std::unique_ptr<Service> service);
   Service* FindByName(absl::string_view name) const;
+  std::map<absl::string_view, Service*> SortedByName() const;
 
   std::vector<std::unique_ptr<Service>> in_order_;
-  std::map<absl::string_view, Service*> by_name_;
+  absl::flat_hash_map<absl::string_view, Service*> by_name_;
 };
 
 }  // namespace jaco::server
