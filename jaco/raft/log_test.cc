@@ -116,6 +116,18 @@ TEST(LogTest, ContainsNeedsTermAndIndex) {
   EXPECT_FALSE(log.Contains({Term(0), LogIndex(2)}));
 }
 
+TEST(LogTest, KnowsTermsAfterCompactionAndReset) {
+  Log log({}, {NewEntry(1, 1), NewEntry(1, 2), NewEntry(1, 3)});
+  log.CompactTo(LogIndex(2));
+  EXPECT_FALSE(log.TermAt(LogIndex(1)).has_value());
+  EXPECT_TRUE(log.Contains({Term(1), LogIndex(2)}));
+  log.Reset({Term(2), LogIndex(5)});
+  log.Append(NewEntry(3, 6));
+  EXPECT_FALSE(log.TermAt(LogIndex(4)).has_value());
+  EXPECT_TRUE(log.Contains({Term(2), LogIndex(5)}));
+  EXPECT_TRUE(log.Contains({Term(3), LogIndex(6)}));
+}
+
 TEST(LogDeathTest, RefusesGapsAndFallingTerms) {
   Log log({}, {NewEntry(2, 1)});
   EXPECT_DEATH(log.Append(NewEntry(2, 3)), "check failed");
