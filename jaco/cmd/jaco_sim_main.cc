@@ -1,5 +1,8 @@
 // jaco-sim finds and reproduces cluster failures. See jaco/sim/README.md.
 
+#include <sys/sysinfo.h>
+#include <unistd.h>
+
 #include <cstdio>
 #include <memory>
 #include <utility>
@@ -11,6 +14,14 @@
 #include "jaco/cmd/sim/replay_command.h"
 #include "jaco/server/crypto/crypto_library.h"
 #include "jaco/sim/simulation.h"
+
+// Replaces glibc's function, which reads a file in /sys on every call. RocksDB
+// calls it for every memtable, through std::thread::hardware_concurrency, and a
+// run creates hundreds of memtables. sysconf keeps using glibc's own version.
+extern "C" int get_nprocs() noexcept {
+  static const int kCount = static_cast<int>(sysconf(_SC_NPROCESSORS_ONLN));
+  return kCount;
+}
 
 int main(int argc, char** argv) {
   const absl::Status crypto = jaco::server::PrepareCryptoLibrary();
