@@ -1,6 +1,7 @@
 #include "jaco/storage/rocksdb_env.h"
 
 #include <rocksdb/env.h>
+#include <rocksdb/perf_level.h>
 #include <rocksdb/status.h>
 #include <rocksdb/system_clock.h>
 
@@ -124,6 +125,9 @@ struct RocksDbEnv::Parts {
 
 RocksDbEnv::RocksDbEnv(env::FileSystem& fs, RocksDbThreads threads)
     : parts_(std::make_unique<Parts>()) {
+  // Stop counting every key comparison on this thread. Nothing reads the
+  // counts.
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
   parts_->system = rocksdb::NewCompositeEnv(NewRocksDbFileSystem(fs));
   if (threads == RocksDbThreads::kSystem) return;
   parts_->queue = std::make_unique<QueueEnv>(std::move(parts_->system));

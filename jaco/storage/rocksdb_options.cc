@@ -18,9 +18,24 @@ constexpr int kNever = 1 << 30;
 
 class NullLogger final : public rocksdb::Logger {
  public:
+  // The level is above that of every message, so RocksDB formats fewer of them.
+  NullLogger() : rocksdb::Logger(rocksdb::NUM_INFO_LOG_LEVELS) {}
+
   using rocksdb::Logger::Logv;
   void Logv(const char*, va_list) override {}
 };
+
+// Returns RocksDB's defaults without a table factory. They are built once,
+// because the constructor creates a whole block cache for its default factory.
+// A factory cannot be shared: it adjusts its reads to the files it has opened.
+const rocksdb::Options& DefaultsWithoutTables() {
+  static const rocksdb::Options* const kDefaults = [] {
+    auto* options = new rocksdb::Options();
+    options->table_factory = nullptr;
+    return options;
+  }();
+  return *kDefaults;
+}
 
 // Disables everything that makes a call wait, because there is no other thread
 // to wait for.
@@ -42,7 +57,7 @@ void StayOnOneThread(rocksdb::Options& options) {
 }  // namespace
 
 rocksdb::Options RepeatableOptions(rocksdb::Env* env) {
-  rocksdb::Options options;
+  rocksdb::Options options = DefaultsWithoutTables();
   options.env = env;
   options.create_if_missing = true;
   options.info_log = std::make_shared<NullLogger>();
@@ -55,6 +70,8 @@ rocksdb::Options RepeatableOptions(rocksdb::Env* env) {
   // The buffer is larger than what callers write between flushes, so RocksDB
   // never flushes on its own.
   options.write_buffer_size = size_t{1} << 30;
+  // With that buffer size, even a small memtable would allocate 1 MiB.
+  options.arena_block_size = size_t{32} << 10;
   StayOnOneThread(options);
   return options;
 }

@@ -19,7 +19,7 @@
 namespace jaco::storage {
 
 // Returns options that create a missing database, disable compression, and
-// flush only on request.
+// flush only on request. The caller must set `table_factory`.
 rocksdb::Options RepeatableOptions(rocksdb::Env* env);
 
 // Returns table options with a new block cache of `cache_bytes`.

@@ -3,6 +3,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/metadata.h>
 #include <rocksdb/options.h>
+#include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
@@ -61,6 +62,7 @@ class StateStoreDamageTest : public ::testing::Test {
     RocksDbEnv env(fs_);
     rocksdb::DB* opened = nullptr;
     rocksdb::Options options = RepeatableOptions(env.get());
+    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory());
     options.disable_auto_compactions = true;
     ASSERT_TRUE(rocksdb::DB::Open(options, kDirectory, &opened).ok());
     const std::unique_ptr<rocksdb::DB> db(opened);
