@@ -15,14 +15,16 @@
 #include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -68,7 +70,6 @@ class BackgroundErrors final : public rocksdb::EventListener {
 // Memory: a memtable of some 4 MiB twice over (one being flushed), 1 MiB of
 // blocks, the indexes of a few dozen tables.
 void LimitMemory(rocksdb::Options& options) {
-  options.arena_block_size = size_t{256} << 10;
   options.max_open_files = 64;
   options.table_factory.reset(
       rocksdb::NewBlockBasedTableFactory(RepeatableTableOptions(kCacheBytes)));
@@ -122,6 +123,19 @@ absl::string_view View(const rocksdb::Slice& slice) {
   return absl::string_view(slice.data(), slice.size());
 }
 
+// The new value of each changed row. nullopt marks a deletion.
+using PendingRows =
+    absl::flat_hash_map<std::string, std::optional<std::string>>;
+
+std::vector<const PendingRows::value_type*> InKeyOrder(
+    const PendingRows& rows) {
+  std::vector<const PendingRows::value_type*> sorted;
+  sorted.reserve(rows.size());
+  for (const auto& row : rows) sorted.push_back(&row);
+  std::ranges::sort(sorted, {}, &PendingRows::value_type::first);
+  return sorted;
+}
+
 class RocksDbStateStore final : public StateStore {
  public:
   RocksDbStateStore(env::FileSystem& fs, std::string directory)
@@ -162,7 +176,7 @@ class RocksDbStateStore final : public StateStore {
 
   // The latest change to each row that RocksDB does not have yet. Nothing is
   // durable before a flush, and one sorted batch is much cheaper than many.
-  std::map<std::string, std::optional<std::string>> pending_;
+  PendingRows pending_;
   raft::LogIndex applied_;
   raft::LogIndex durable_;
   uint64_t unflushed_bytes_ = 0;
@@ -292,8 +306,9 @@ absl::Status RocksDbStateStore::WritePending() {
   rocksdb::WriteBatch batch;
   rocksdb::Status status = batch.Put(kMetaKey, EncodeAppliedRow(applied_));
   std::string key;
-  for (const auto& [name, value] : std::exchange(pending_, {})) {
+  for (const auto* row : InKeyOrder(pending_)) {
     if (!status.ok()) break;
+    const auto& [name, value] = *row;
     key.assign(1, kRowPrefix);
     key += name;
     if (value.has_value()) {
@@ -304,6 +319,7 @@ absl::Status RocksDbStateStore::WritePending() {
       tracker_->Remove(name);
     }
   }
+  pending_.clear();
   rocksdb::WriteOptions options;
   options.disableWAL = true;
   options.no_slowdown = true;
@@ -348,6 +364,7 @@ absl::Status RocksDbStateStore::Fail(absl::Status status) {
 // The log can make the state again, so it does not matter why RocksDB calls it
 // corrupt.
 absl::Status RocksDbStateStore::Translate(const rocksdb::Status& status) const {
+  if (status.ok()) return absl::OkStatus();
   const absl::Status error =
       FromRocksDb(status, absl::StrCat("state store ", directory_));
   return status.IsCorruption() ? DamageError(error.message()) : error;
