@@ -6,7 +6,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/crc32c.h"
 #include "jaco/base/endian.h"
@@ -54,7 +53,7 @@ uint64_t HeadBytes(const LogStart& start) {
 }
 
 std::string SegmentName(uint64_t sequence) {
-  return absl::StrFormat("%020u%s", sequence, kSuffix);
+  return absl::StrCat(absl::Dec(sequence, absl::kZeroPad20), kSuffix);
 }
 
 std::string SegmentPath(absl::string_view directory, uint64_t sequence) {

@@ -7,7 +7,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/crc32c.h"
 #include "jaco/base/endian.h"
@@ -105,7 +104,8 @@ absl::StatusOr<Snapshot> DecodeReceived(
 
 // The index first: names sort like indexes.
 std::string NameOf(const raft::EntryId& last) {
-  return absl::StrFormat("%020u-%020u", last.index.value(), last.term.value());
+  return absl::StrCat(absl::Dec(last.index.value(), absl::kZeroPad20), "-",
+                      absl::Dec(last.term.value(), absl::kZeroPad20));
 }
 
 std::optional<raft::EntryId> EntryOfName(absl::string_view name) {
