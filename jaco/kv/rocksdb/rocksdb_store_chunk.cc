@@ -33,6 +33,7 @@ void ChunkBuilder::Add(const ChunkRow& row) {
 std::string ChunkBuilder::Finish(absl::string_view end) const {
   std::string chunk = head_;
   AppendSized(end, &chunk);
+  chunk.reserve(chunk.size() + rows_.size() + sizeof(uint32_t));
   chunk += rows_;
   AppendLittleEndian(Crc32c(chunk), &chunk);
   return chunk;

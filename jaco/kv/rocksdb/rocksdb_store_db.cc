@@ -202,6 +202,7 @@ absl::Status KvDatabase::OpenFamilies(size_t cache_bytes, bool read_only) {
   auto tables = storage::RepeatableTableOptions(cache_bytes);
   tables.block_size = sizes_.block_bytes;
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
+  families.reserve(kFamilies);
   for (int i = 0; i < kFamilies; ++i) {
     const auto family = static_cast<Family>(i);
     rocksdb::ColumnFamilyOptions of_family(options);
@@ -323,12 +324,14 @@ absl::StatusOr<std::optional<Row>> KvDatabase::ReadRow(
 absl::StatusOr<std::vector<std::optional<Row>>> KvDatabase::GetAll(
     absl::Span<const absl::string_view> keys) {
   std::vector<rocksdb::Slice> slices;
+  slices.reserve(keys.size());
   for (const absl::string_view key : keys) slices.push_back(SliceOf(key));
   std::vector<rocksdb::PinnableSlice> values(keys.size());
   std::vector<rocksdb::Status> statuses(keys.size());
   db_->MultiGet(rocksdb::ReadOptions(), handle(Family::kLatest), keys.size(),
                 slices.data(), values.data(), statuses.data());
   std::vector<std::optional<Row>> rows;
+  rows.reserve(keys.size());
   for (size_t i = 0; i < keys.size(); ++i) {
     auto row = ReadRow(statuses[i], values[i]);
     if (!row.ok()) return row.status();
@@ -365,6 +368,7 @@ absl::Status KvDatabase::Damage(absl::string_view message) const {
 }
 
 absl::Status KvDatabase::Translate(const rocksdb::Status& status) const {
+  if (status.ok()) return absl::OkStatus();
   return storage::FromRocksDb(status, absl::StrCat("key store ", directory_));
 }
 

@@ -88,12 +88,14 @@ absl::Status MemoryStore::Write(Batch batch) {
     if (existed != change.now.has_value()) {
       live_keys_.Record(change.key, revision_, /*created=*/!existed);
     }
-    versions[{revision_, i}] = std::move(change.now);
-    changed_keys_[{revision_, i}] = std::move(change.key);
+    const Place place(revision_, i);
+    versions.emplace_hint(versions.end(), place, std::move(change.now));
+    changed_keys_.emplace_hint(changed_keys_.end(), place,
+                               std::move(change.key));
   }
   for (MetadataEdit& edit : batch.notes) {
     if (edit.value.has_value()) {
-      metadata_[edit.name] = *std::move(edit.value);
+      metadata_[std::move(edit.name)] = *std::move(edit.value);
     } else {
       metadata_.erase(edit.name);
     }
