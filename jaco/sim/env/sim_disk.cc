@@ -61,12 +61,12 @@ void SimDisk::RunJob(env::Lane lane) {
   LaneState& state = StateOf(lane);
   JACO_CHECK(!state.waiting.empty());
   if (queue_.now() < state.stalled_until) return StartNext(lane);
-  Work work = std::move(state.waiting.front());
+  Work& work = state.waiting.front();
   absl::Status status = std::move(work.job)(files_);
   // A job is gone before its `done` runs, as in production.
   work.job = nullptr;
-  state.waiting.pop_front();
   state.finished.emplace_back(std::move(work.done), std::move(status));
+  state.waiting.pop_front();
   state.last_done = std::max(
       state.last_done, queue_.now() + state.prng.Tail(options_.done_tail));
   queue_.Schedule(state.last_done, owner_, LabelOf(EventKind::kDiskDone, lane),

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "jaco/base/check.h"
 #include "jaco/base/crc32c.h"
 
@@ -29,18 +28,30 @@ absl::Status Refused(absl::string_view operation, absl::string_view path,
   return absl::InternalError(absl::StrCat(operation, " ", path, ": ", reason));
 }
 
-std::vector<absl::string_view> PartsOf(absl::string_view path) {
-  return absl::StrSplit(path, '/', [](absl::string_view part) {
-    return !part.empty() && part != ".";
-  });
+// Removes the first name from `path` and returns it, skipping "." and repeated
+// slashes. Returns an empty string if no name is left.
+absl::string_view TakePathPart(absl::string_view& path) {
+  while (!path.empty()) {
+    const absl::string_view part = path.substr(0, path.find('/'));
+    path.remove_prefix(std::min(part.size() + 1, path.size()));
+    if (!part.empty() && part != ".") return part;
+  }
+  return {};
 }
 
-template <typename T>
-std::shared_ptr<T> Find(const DirectoryNode& directory,
-                        absl::string_view name) {
+DirectoryNode* FindSubdirectory(const DirectoryNode& directory,
+                                absl::string_view name) {
   const auto it = directory.names.find(name);
   if (it == directory.names.end()) return nullptr;
-  const auto* node = std::get_if<std::shared_ptr<T>>(&it->second);
+  const auto* node = std::get_if<std::shared_ptr<DirectoryNode>>(&it->second);
+  return node == nullptr ? nullptr : node->get();
+}
+
+std::shared_ptr<FileNode> FindFileIn(const DirectoryNode& directory,
+                                     absl::string_view name) {
+  const auto it = directory.names.find(name);
+  if (it == directory.names.end()) return nullptr;
+  const auto* node = std::get_if<std::shared_ptr<FileNode>>(&it->second);
   return node == nullptr ? nullptr : *node;
 }
 
@@ -242,11 +253,11 @@ absl::Status SimFileSystem::DoRename(absl::string_view from,
   }
   const auto it = source.directory->names.find(source.name);
   if (it == source.directory->names.end()) return NotFound("Rename", from);
-  if (Find<DirectoryNode>(*target.directory, target.name) != nullptr) {
+  if (FindSubdirectory(*target.directory, target.name) != nullptr) {
     return Refused("Rename", to, "is a directory");
   }
   const Node node = it->second;
-  const auto replaced = Find<FileNode>(*target.directory, target.name);
+  const auto replaced = FindFileIn(*target.directory, target.name);
   if (replaced != nullptr) {
     if (source.directory == target.directory && source.name == target.name) {
       return absl::OkStatus();
@@ -267,7 +278,7 @@ absl::Status SimFileSystem::DoRemove(absl::string_view path) {
   const Place place = FindPlace(path);
   const auto node = place.directory == nullptr
                         ? nullptr
-                        : Find<FileNode>(*place.directory, place.name);
+                        : FindFileIn(*place.directory, place.name);
   if (node == nullptr) return NotFound("Remove", path);
   Unlink(*node);
   place.directory->Set(++name_sequence_, place.name, std::nullopt);
@@ -315,7 +326,7 @@ absl::Status SimFileSystem::DoRemoveDirectory(absl::string_view path) {
   const Place place = FindPlace(path);
   const auto node = place.directory == nullptr
                         ? nullptr
-                        : Find<DirectoryNode>(*place.directory, place.name);
+                        : FindSubdirectory(*place.directory, place.name);
   if (node == nullptr) return NotFound("RemoveDirectory", path);
   if (!node->names.empty()) {
     return Refused("RemoveDirectory", path, "not empty");
@@ -351,7 +362,7 @@ absl::StatusOr<std::unique_ptr<env::FileLock>> SimFileSystem::Lock(
   if (!start.status.ok()) return start.status;
   const Place place = FindPlace(path);
   if (place.directory == nullptr) return NotFound("Lock", path);
-  auto node = Find<FileNode>(*place.directory, place.name);
+  auto node = FindFileIn(*place.directory, place.name);
   if (node == nullptr) node = CreateNode(place);
   if (node->locked_by != 0) {
     return absl::FailedPreconditionError(
@@ -427,32 +438,32 @@ SimFileSystem::Start SimFileSystem::BeginFaulty(const char* operation,
   return {Refused(operation, path, "crashed"), Effect::kFull};
 }
 
-std::shared_ptr<DirectoryNode> SimFileSystem::FindDirectory(
-    absl::string_view path) const {
-  std::shared_ptr<DirectoryNode> directory = root_;
-  for (const absl::string_view part : PartsOf(path)) {
-    directory = Find<DirectoryNode>(*directory, part);
-    if (directory == nullptr) break;
+DirectoryNode* SimFileSystem::FindDirectory(absl::string_view path) const {
+  DirectoryNode* directory = root_.get();
+  while (directory != nullptr) {
+    const absl::string_view part = TakePathPart(path);
+    if (part.empty()) break;
+    directory = FindSubdirectory(*directory, part);
   }
   return directory;
 }
 
 SimFileSystem::Place SimFileSystem::FindPlace(absl::string_view path) const {
-  const std::vector<absl::string_view> parts = PartsOf(path);
-  if (parts.empty()) return {nullptr, ""};
-  std::shared_ptr<DirectoryNode> directory = root_;
-  for (size_t i = 0; i + 1 < parts.size() && directory != nullptr; ++i) {
-    directory = Find<DirectoryNode>(*directory, parts[i]);
+  Place place{root_.get(), TakePathPart(path)};
+  if (place.name.empty()) return {nullptr, ""};
+  while (place.directory != nullptr) {
+    const absl::string_view next = TakePathPart(path);
+    if (next.empty()) break;
+    place = {FindSubdirectory(*place.directory, place.name), next};
   }
-  return {std::move(directory), std::string(parts.back())};
+  return place;
 }
 
 std::shared_ptr<FileNode> SimFileSystem::FindFile(
     absl::string_view path) const {
   const Place place = FindPlace(path);
-  return place.directory == nullptr
-             ? nullptr
-             : Find<FileNode>(*place.directory, place.name);
+  return place.directory == nullptr ? nullptr
+                                    : FindFileIn(*place.directory, place.name);
 }
 
 uint64_t SimFileSystem::SizeMax(const FileNode& node) const {

@@ -123,8 +123,8 @@ class SimFileSystem final : public env::FileSystem {
   class HeldLock;
   // The directory that holds the last part of a path, and that part.
   struct Place {
-    std::shared_ptr<DirectoryNode> directory;  // nullptr: there is none
-    std::string name;
+    DirectoryNode* directory;  // nullptr: there is none
+    absl::string_view name;    // points into the path
   };
 
   enum class Effect { kFull, kPartial, kNone };
@@ -143,7 +143,7 @@ class SimFileSystem final : public env::FileSystem {
   absl::Status ChangeNames(const char* operation, absl::string_view path,
                            Change change);
 
-  std::shared_ptr<DirectoryNode> FindDirectory(absl::string_view path) const;
+  DirectoryNode* FindDirectory(absl::string_view path) const;
   Place FindPlace(absl::string_view path) const;
   std::shared_ptr<FileNode> FindFile(absl::string_view path) const;
   absl::StatusOr<std::shared_ptr<FileNode>> OpenNode(absl::string_view path,

@@ -10,29 +10,35 @@
 namespace jaco::sim {
 namespace {
 
-void SetName(Names& names, const std::string& name,
-             const std::optional<Node>& node) {
+// Sets or removes a name. Returns the node that had the name before.
+std::optional<Node> SetName(Names& names, const std::string& name,
+                            std::optional<Node> node) {
+  const auto [it, is_new] = names.try_emplace(name);
+  std::optional<Node> before;
+  if (!is_new) before = std::move(it->second);
   if (node.has_value()) {
-    names.insert_or_assign(name, *node);
+    it->second = *std::move(node);
   } else {
-    names.erase(name);
+    names.erase(it);
   }
+  return before;
 }
 
 // The sequence numbers of all unsynced changes below `directory`, also in
 // directories that are seen only, or durable only.
 void CollectSequences(const DirectoryNode& directory, std::set<uint64_t>* out) {
+  const auto descend = [out](const Node& node) {
+    const auto* child = std::get_if<std::shared_ptr<DirectoryNode>>(&node);
+    if (child != nullptr) CollectSequences(**child, out);
+  };
+  std::set<absl::string_view> changed;
   for (const NameChange& change : directory.unsynced) {
     out->insert(change.sequence);
+    // Only the first change of a name replaces a durable node.
+    const bool is_first = changed.insert(change.name).second;
+    if (is_first && change.before.has_value()) descend(*change.before);
   }
-  for (const Names* names : {&directory.names, &directory.durable}) {
-    for (const auto& [name, node] : *names) {
-      if (const auto* child =
-              std::get_if<std::shared_ptr<DirectoryNode>>(&node)) {
-        CollectSequences(**child, out);
-      }
-    }
-  }
+  for (const auto& [name, node] : directory.names) descend(node);
 }
 
 uint64_t DrawLastKept(const DirectoryNode& root, Prng& prng) {
@@ -46,12 +52,12 @@ uint64_t DrawLastKept(const DirectoryNode& root, Prng& prng) {
 }
 
 void KeepUpTo(uint64_t last, DirectoryNode& directory) {
-  for (const NameChange& change : directory.unsynced) {
-    if (change.sequence > last) break;
-    SetName(directory.durable, change.name, change.node);
+  std::vector<NameChange>& changes = directory.unsynced;
+  while (!changes.empty() && changes.back().sequence > last) {
+    SetName(directory.names, changes.back().name, changes.back().before);
+    changes.pop_back();
   }
-  directory.unsynced.clear();
-  directory.names = directory.durable;
+  directory.Sync();
   for (auto& [name, node] : directory.names) {
     if (auto* child = std::get_if<std::shared_ptr<DirectoryNode>>(&node)) {
       KeepUpTo(last, **child);
@@ -86,11 +92,10 @@ class Cloner {
 
   void Fill(const DirectoryNode& from, DirectoryNode& to) {
     to.names = Copy(from.names);
-    to.durable = Copy(from.durable);
     to.unsynced = from.unsynced;
     for (NameChange& change : to.unsynced) {
-      if (change.node.has_value())
-        change.node = std::visit(*this, *change.node);
+      if (change.before.has_value())
+        change.before = std::visit(*this, *change.before);
     }
   }
 
@@ -111,15 +116,9 @@ class Cloner {
 
 void DirectoryNode::Set(uint64_t sequence, absl::string_view name,
                         std::optional<Node> node) {
-  SetName(names, std::string(name), node);
-  unsynced.push_back({sequence, std::string(name), std::move(node)});
-}
-
-void DirectoryNode::Sync() {
-  for (const NameChange& change : unsynced) {
-    SetName(durable, change.name, change.node);
-  }
-  unsynced.clear();
+  NameChange change{sequence, std::string(name), std::nullopt};
+  change.before = SetName(names, change.name, std::move(node));
+  unsynced.push_back(std::move(change));
 }
 
 void ForEachFile(

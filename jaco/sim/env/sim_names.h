@@ -30,21 +30,22 @@ using Node =
     std::variant<std::shared_ptr<FileNode>, std::shared_ptr<DirectoryNode>>;
 using Names = std::map<std::string, Node, std::less<>>;
 
-// One name set, or removed (nullopt). The two halves of a rename share a
-// sequence number, so that a crash keeps both or none.
+// One name set or removed. The two halves of a rename share a sequence number,
+// so that a crash keeps both or none.
 struct NameChange {
   uint64_t sequence;
   std::string name;
-  std::optional<Node> node;
+  std::optional<Node> before;  // nullopt: the name did not exist
 };
 
 struct DirectoryNode {
   Names names;
-  Names durable;
-  std::vector<NameChange> unsynced;  // makes `durable` into `names`
+  // Undoing these changes gives the durable names.
+  std::vector<NameChange> unsynced;
 
+  // Removes the name if `node` is nullopt.
   void Set(uint64_t sequence, absl::string_view name, std::optional<Node> node);
-  void Sync();
+  void Sync() { unsynced.clear(); }
 };
 
 // Calls `visit` with the path and node of every file below `directory`, by
