@@ -21,7 +21,7 @@ void EventQueue::CancelAll(EventOwner owner) {
 }
 
 EventId EventQueue::Schedule(Instant when, EventOwner owner, EventLabel label,
-                             env::Task task) {
+                             env::Task&& task) {
   const uint32_t index = TakeSlot();
   const EventId id = (++sequence_ << kSlotBits) | index;
   Slot& slot = slots_[index];
@@ -36,6 +36,8 @@ EventId EventQueue::Schedule(Instant when, EventOwner owner, EventLabel label,
   ++pending_;
   if (when <= now_) {
     present_.push_back(id);
+  } else if (when - now_ < kSoon && soon_.size() < kSoonEntriesMax) {
+    PushSoon({when.nanoseconds(), id});
   } else {
     PushHeap({when.nanoseconds(), id});
   }
@@ -48,7 +50,7 @@ void EventQueue::Cancel(EventId id) {
   // Destroyed last: what the task owns may come back to this queue.
   const env::Task task = std::move(slots_[index].task);
   FreeSlot(index);
-  if (heap_.size() > 64 && heap_.size() > 4 * pending_) DropCancelled();
+  if (heap_.size() > 64 && heap_.size() > 2 * pending_) DropCancelled();
 }
 
 bool EventQueue::Pop(Event* event) {
@@ -62,22 +64,28 @@ bool EventQueue::Pop(Event* event) {
   return true;
 }
 
+EventId EventQueue::PopFirst() {
+  const bool is_soon =
+      !soon_.empty() && (heap_.empty() || soon_.back() < heap_.front());
+  if (is_soon || !heap_.empty()) {
+    const HeapEntry first = is_soon ? soon_.back() : heap_.front();
+    if (present_.empty() ||
+        first < HeapEntry{now_.nanoseconds(), present_.front()}) {
+      is_soon ? soon_.pop_back() : PopHeap();
+      if (IsLive(first.id)) now_ = Instant::FromNanoseconds(first.time);
+      return first.id;
+    }
+  }
+  if (present_.empty()) return 0;
+  const EventId id = present_.front();
+  present_.pop_front();
+  return id;
+}
+
 EventId EventQueue::PopId() {
   for (;;) {
-    EventId id = 0;
-    const bool heap_is_due =
-        !heap_.empty() && heap_.front().time <= now_.nanoseconds();
-    if (!present_.empty() &&
-        !(heap_is_due && heap_.front().id < present_.front())) {
-      id = present_.front();
-      present_.pop_front();
-    } else if (!heap_.empty()) {
-      id = heap_.front().id;
-      if (IsLive(id)) now_ = Instant::FromNanoseconds(heap_.front().time);
-      PopHeap();
-    } else {
-      return 0;
-    }
+    const EventId id = PopFirst();
+    if (id == 0) return 0;
     if (!IsLive(id)) continue;
     const NodeNumber node = slots_[SlotOf(id)].label.node;
     if (!paused_[node]) return id;
@@ -132,6 +140,15 @@ void EventQueue::FreeSlot(uint32_t index) {
   --pending_;
 }
 
+void EventQueue::PushSoon(HeapEntry entry) {
+  size_t hole = soon_.size();
+  soon_.push_back(entry);
+  for (; hole > 0 && soon_[hole - 1] < entry; --hole) {
+    soon_[hole] = soon_[hole - 1];
+  }
+  soon_[hole] = entry;
+}
+
 void EventQueue::PushHeap(HeapEntry entry) {
   size_t hole = heap_.size();
   heap_.push_back(entry);
@@ -171,7 +188,9 @@ void EventQueue::DropCancelled() {
       std::remove_if(heap_.begin(), heap_.end(),
                      [this](const HeapEntry& e) { return !IsLive(e.id); }),
       heap_.end());
-  std::sort(heap_.begin(), heap_.end());  // a sorted array is a heap
+  for (size_t parents = (heap_.size() + 2) / 4; parents > 0; --parents) {
+    SiftDown(parents - 1, heap_[parents - 1]);
+  }
 }
 
 }  // namespace jaco::sim

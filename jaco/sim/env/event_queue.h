@@ -1,9 +1,10 @@
 // The one queue of a simulated world: everything that will happen, ordered by
 // (time, order of scheduling).
 //
-// The heart of the simulator's speed: a 4-ary heap over 16-byte
-// entries, a slab of tasks, a plain FIFO for what happens at the present
-// instant. Cancelling is O(1); the heap entry is skipped when it comes up.
+// Tasks stay in a slab, and their IDs wait in one of three places: a FIFO for
+// the present instant, a short sorted array for the next few milliseconds, and
+// a 4-ary heap for the rest. Most frames and disk jobs thus bypass the heap,
+// which is full of timeouts. Cancelling is O(1); the ID is skipped later.
 
 #ifndef JACO_SIM_ENV_EVENT_QUEUE_H_
 #define JACO_SIM_ENV_EVENT_QUEUE_H_
@@ -53,7 +54,7 @@ class EventQueue {
 
   // `when` in the past means now.
   EventId Schedule(Instant when, EventOwner owner, EventLabel label,
-                   env::Task task);
+                   env::Task&& task);
   // Destroys the event unrun; no effect on one that is gone.
   void Cancel(EventId id);
 
@@ -76,6 +77,9 @@ class EventQueue {
  private:
   static constexpr uint32_t kNil = ~uint32_t{0};
   static constexpr int kSlotBits = 24;
+  // The limits of `soon_`. They affect only speed.
+  static constexpr Duration kSoon = Milliseconds(10);
+  static constexpr size_t kSoonEntriesMax = 32;
 
   struct Slot {
     EventId id = 0;  // 0: free
@@ -86,12 +90,14 @@ class EventQueue {
     env::Task task;
   };
   struct HeapEntry {
-    int64_t time;
+    int64_t time;  // Never negative.
     EventId id;
 
-    bool operator<(const HeapEntry& other) const {
-      return time != other.time ? time < other.time : id < other.id;
+    // One wide comparison has no branch that the CPU could mispredict.
+    __uint128_t key() const {
+      return static_cast<__uint128_t>(time) << 64 | id;
     }
+    bool operator<(const HeapEntry& other) const { return key() < other.key(); }
   };
 
   static uint32_t SlotOf(EventId id) {
@@ -100,16 +106,21 @@ class EventQueue {
   bool IsLive(EventId id) const { return slots_[SlotOf(id)].id == id; }
   uint32_t TakeSlot();
   void FreeSlot(uint32_t index);
+  void PushSoon(HeapEntry entry);
   void PushHeap(HeapEntry entry);
   void PopHeap();
   void SiftDown(size_t hole, HeapEntry entry);
   void DropCancelled();
+  // Removes the first ID, even if its event is cancelled or its node is paused.
+  // Returns 0 if there is none.
+  EventId PopFirst();
   EventId PopId();
 
   Instant now_;
   uint64_t sequence_ = 0;
   size_t pending_ = 0;
   std::vector<HeapEntry> heap_;
+  std::vector<HeapEntry> soon_;  // descending
   std::deque<EventId> present_;  // all at now_, ascending
   std::vector<Slot> slots_;
   uint32_t free_ = kNil;

@@ -99,6 +99,42 @@ TEST_F(EventQueueTest, APausedNodesEventsWaitAndCanStillBeCancelled) {
   EXPECT_EQ(queue_.now(), At(4));
 }
 
+TEST_F(EventQueueTest, PostponedTimersRunAfterTheOtherEventsOfTheirNode) {
+  const auto add_timer = [this](int64_t at, int name, NodeNumber node) {
+    return queue_.Schedule(At(at), kWorldOwner, {EventKind::kTimer, node},
+                           [this, name] { ran_.push_back(name); });
+  };
+  add_timer(1, 1, 1);
+  const EventId cancelled = add_timer(2, 2, 1);
+  add_timer(3, 3, 2);
+  Add(4, 4, 1);
+  queue_.Pause(1);
+  queue_.Pause(2);
+  RunAll();
+  queue_.PostponeTimers(1, Nanoseconds(10));
+  queue_.Cancel(cancelled);
+  queue_.Resume(1);
+  queue_.Resume(2);
+  Add(13, 5, 1);
+  RunAll();
+  EXPECT_EQ(ran_, (std::vector<int>{3, 4, 5, 1}));
+  EXPECT_EQ(queue_.now(), At(14));
+}
+
+TEST_F(EventQueueTest, OrderDoesNotDependOnHowFarAheadEventsWereScheduled) {
+  const int64_t far = Seconds(1).nanoseconds();
+  queue_.Schedule(At(far), kWorldOwner, {}, [&] { Add(far, 4); });
+  Add(far, 2);
+  Add(far + 1, 5);
+  queue_.Schedule(At(far - 2), kWorldOwner, {}, [&] {
+    Add(far + 2, 6);
+    Add(far, 3);
+    Add(far - 1, 1);
+  });
+  RunAll();
+  EXPECT_EQ(ran_, (std::vector<int>{1, 2, 3, 4, 5, 6}));
+}
+
 TEST_F(EventQueueTest, SortsLikeAStableSortWhateverIsCancelled) {
   Prng prng(7);
   std::vector<std::pair<int64_t, int>> expected;
