@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "jaco/sim/checkers/log_matching.h"
 
 namespace jaco::sim {
 
@@ -24,14 +23,11 @@ void CommittedLog::CheckIndex(const NodeView& view, raft::LogIndex index,
                               Findings& findings) {
   const raft::EntryPtr& entry = view.log->At(index);
   if (index > last()) {
-    entries_.push_back({entry, ContentHash(*entry), view.at.hard_state.term});
+    entries_.push_back({entry, view.at.hard_state.term});
     return;
   }
   const Committed& known = At(index);
-  if (known.entry == entry) return;
-  if (known.entry->id == entry->id && known.content == ContentHash(*entry)) {
-    return;
-  }
+  if (known.entry == entry || *known.entry == *entry) return;
   findings.Report("committed_immutable",
                   absl::StrCat("node ", view.node, " committed entry ",
                                entry->id.term.value(), "/", index.value(),

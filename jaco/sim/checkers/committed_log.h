@@ -4,7 +4,6 @@
 #ifndef JACO_SIM_CHECKERS_COMMITTED_LOG_H_
 #define JACO_SIM_CHECKERS_COMMITTED_LOG_H_
 
-#include <cstdint>
 #include <vector>
 
 #include "jaco/raft/types.h"
@@ -17,7 +16,6 @@ class CommittedLog {
  public:
   struct Committed {
     raft::EntryPtr entry;
-    uint64_t content;
     // The term of the server that was first seen with it committed: at least
     // that of the leader that committed it.
     raft::Term committed_in;

@@ -8,7 +8,6 @@
 #ifndef JACO_SIM_CHECKERS_LOG_MATCHING_H_
 #define JACO_SIM_CHECKERS_LOG_MATCHING_H_
 
-#include <cstdint>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
@@ -18,9 +17,6 @@
 
 namespace jaco::sim {
 
-// A fingerprint of an entry's kind and data.
-uint64_t ContentHash(const raft::Entry& entry);
-
 class LogMatching {
  public:
   // Looks only at what changed since the last view of the node.
@@ -28,18 +24,17 @@ class LogMatching {
 
  private:
   struct Known {
-    raft::Term term;
+    raft::EntryPtr entry;
     raft::Term previous;
-    uint64_t content;
   };
 
-  void CheckEntry(const NodeView& view, const raft::Entry& entry,
+  void CheckEntry(const NodeView& view, const raft::EntryPtr& entry,
                   Findings& findings);
 
   // By index; an index sees few terms.
   std::vector<absl::InlinedVector<Known, 1>> known_;
   // Each node's log as last seen. Pointers, so that an entry that was replaced
-  // by another of the same id is looked at.
+  // by another of the same id is looked at. Compacted entries are null.
   PerNode<std::vector<raft::EntryPtr>> mirrors_;
 };
 
