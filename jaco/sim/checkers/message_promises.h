@@ -11,6 +11,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/string_view.h"
 #include "jaco/raft/message.h"
@@ -96,7 +97,7 @@ class MessagePromises {
   void CheckProgress(const NodeView& view, Findings& findings) const;
   void CheckKept(const NodeView& view, Findings& findings);
 
-  std::map<Link, Said> said_;
+  absl::flat_hash_map<Link, Said> said_;
   std::map<raft::NodeId, Candidacy> candidacies_;
   std::map<raft::NodeId, Acknowledged> acknowledged_;
   // The target, term and number of each leadership transfer.
@@ -105,7 +106,7 @@ class MessagePromises {
   std::map<std::pair<raft::NodeId, raft::ReadId>, Asked> reads_;
   uint64_t sent_ = 0;  // Message count, used as a logical clock.
   // The term and time of the last response to a leader on each link.
-  std::map<Link, std::pair<raft::Term, uint64_t>> answered_;
+  absl::flat_hash_map<Link, std::pair<raft::Term, uint64_t>> answered_;
   // True if leaders use leases and need not contact a quorum for every read.
   bool leases_ = false;
   PerNode<raft::Term> led_ = {};  // Last term checked for each leader.
