@@ -124,6 +124,10 @@ void World::CheckLeases(NodeNumber leader, raft::Term term) {
     term = node(seen).last_seen()->hard_state.term;
   }
   for (const auto& other : nodes_) {
+    // Terms only grow, and a term has one leader.
+    const auto& last = other->last_seen();
+    const bool is_current = last.has_value() && last->hard_state.term >= term;
+    if (is_current && other->number() != leader) continue;
     if (!other->HoldsLease()) continue;
     ++leases_;
     if (other->server()->raft()->term() >= term) continue;
