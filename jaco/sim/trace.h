@@ -8,6 +8,7 @@
 #ifndef JACO_SIM_TRACE_H_
 #define JACO_SIM_TRACE_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
@@ -113,6 +114,11 @@ class Trace {
   uint64_t hash() const { return hash_; }
 
  private:
+  struct HashedPath {
+    std::string path;
+    uint64_t hash = 0;
+  };
+
   void Fold(uint64_t word) { hash_ = Mix64(hash_ ^ word); }
   void Fold(const EventLabel& label) {
     Fold(static_cast<uint64_t>(label.kind) | uint64_t{label.node} << 8 |
@@ -120,6 +126,7 @@ class Trace {
     Fold(static_cast<uint64_t>(now_.nanoseconds()));
   }
   void FoldText(absl::string_view text);
+  void FoldPath(NodeNumber node, absl::string_view path);
 
   static inline RunMoment own_moment_;
   static inline RunMoment* moment_ = &own_moment_;
@@ -131,6 +138,8 @@ class Trace {
   Instant now_;
   uint64_t events_ = 0;
   uint64_t hash_ = 0;
+  // By node. Consecutive operations usually go to the same file.
+  std::array<HashedPath, kNodesMax + 1> last_paths_;
 };
 
 }  // namespace jaco::sim
