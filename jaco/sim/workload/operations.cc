@@ -1,6 +1,9 @@
 #include "jaco/sim/workload/operations.h"
 
 #include <algorithm>
+#include <functional>
+#include <queue>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
@@ -23,16 +26,44 @@ const ClientKind::Share& DrawShare(Prng& prng, const ClientKind& client_kind) {
   JACO_CHECK(false);
 }
 
-void DrawClient(Prng prng, Duration time, const ClientKind& client_kind,
-                uint32_t client, std::vector<Operation>* operations) {
-  Instant at;
-  for (int count = 0; count < kOperationsMax; ++count) {
+// Generates the operations of one client in the order of time.
+struct OperationSource {
+  // Moves `at` to the next operation. Returns false if none is within `time`.
+  bool Advance(Duration time) {
     // Round to whole microseconds, the resolution of scenario files.
-    at = at + Microseconds(prng.Tail(client_kind.pause).microseconds());
-    if (at - Instant() >= time) return;
-    const ClientKind::Share& share = DrawShare(prng, client_kind);
-    operations->push_back({at, std::string(share.what), client, prng.Next()});
+    at = at + Microseconds(prng.Tail(kind->pause).microseconds());
+    return ++count <= kOperationsMax && at - Instant() < time;
   }
+
+  Operation Draw() {
+    const ClientKind::Share& share = DrawShare(prng, *kind);
+    return {at, std::string(share.what), client, prng.Next()};
+  }
+
+  Prng prng;
+  const ClientKind* kind = nullptr;
+  uint32_t client = 0;
+  Instant at = {};
+  int count = 0;
+};
+
+// Returns the operations of all sources, sorted by time and then by source.
+std::vector<Operation> MergeOperations(std::vector<OperationSource>& sources,
+                                       Duration time) {
+  using Head = std::pair<Instant, size_t>;
+  std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
+  const auto advance = [&](size_t i) {
+    if (sources[i].Advance(time)) heads.emplace(sources[i].at, i);
+  };
+  for (size_t i = 0; i < sources.size(); ++i) advance(i);
+  std::vector<Operation> operations;
+  while (!heads.empty()) {
+    const size_t i = heads.top().second;
+    heads.pop();
+    operations.push_back(sources[i].Draw());
+    advance(i);
+  }
+  return operations;
 }
 
 }  // namespace
@@ -44,18 +75,15 @@ bool ClientKind::Includes(absl::string_view what) const {
 
 std::vector<Operation> DrawOperations(uint64_t seed, Duration time,
                                       const std::vector<ClientKind>& trades) {
-  std::vector<Operation> operations;
+  std::vector<OperationSource> sources;
   for (size_t i = 0; i < trades.size(); ++i) {
     for (int client = 0; client < trades[i].clients; ++client) {
       const auto number = static_cast<uint32_t>(client);
-      DrawClient(MakeStream(seed, Stream::kClientOp, i, number), time,
-                 trades[i], number, &operations);
+      sources.push_back(
+          {MakeStream(seed, Stream::kClientOp, i, number), &trades[i], number});
     }
   }
-  std::stable_sort(
-      operations.begin(), operations.end(),
-      [](const Operation& a, const Operation& b) { return a.at < b.at; });
-  return operations;
+  return MergeOperations(sources, time);
 }
 
 absl::Status CheckOperations(const std::vector<Operation>& operations,
