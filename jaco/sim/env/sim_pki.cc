@@ -52,7 +52,7 @@ std::string Sign(const Line& line) {
 }
 
 std::optional<Line> Parse(absl::string_view text) {
-  const std::vector<std::string> parts = absl::StrSplit(text, '|');
+  const std::vector<absl::string_view> parts = absl::StrSplit(text, '|');
   int64_t from = 0, to = 0;
   Line line;
   if (parts.size() != kFields || !absl::SimpleAtoi(parts[3], &from) ||
@@ -60,15 +60,16 @@ std::optional<Line> Parse(absl::string_view text) {
       !absl::SimpleAtoi(parts[6], &line.names.node_id)) {
     return std::nullopt;
   }
-  line.kind = parts[0];
-  line.key = parts[1];
-  line.issuer = parts[2];
+  line.kind = std::string(parts[0]);
+  line.key = std::string(parts[1]);
+  line.issuer = std::string(parts[2]);
   line.from = absl::FromUnixSeconds(from);
   line.to = absl::FromUnixSeconds(to);
-  line.names.cluster_id = parts[5];
-  line.names.node_name = parts[7];
+  line.names.cluster_id = std::string(parts[5]);
+  line.names.node_name = std::string(parts[7]);
   if (!parts[8].empty()) line.names.hosts = absl::StrSplit(parts[8], ',');
-  if (Sign(line) != absl::StrCat(text, "\n")) return std::nullopt;
+  if (HashOf(text.substr(0, text.rfind('|'))) != parts.back())
+    return std::nullopt;
   return line;
 }
 
