@@ -1,7 +1,6 @@
 #include "jaco/raft/checking/configuration_checker.h"
 
-#include <optional>
-#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/raft/codec.h"
@@ -23,34 +22,55 @@ absl::Status CheckSuccession(const Configuration& previous,
                                           ")"));
 }
 
+void ConfigurationChecker::Scan(const Log& log, Seen& seen) {
+  const LogIndex start = log.start().index;
+  LogIndex scanned = seen.last == nullptr ? start : seen.last->id.index;
+  // The entries before one that is still the same object have not changed.
+  if (start < seen.start || scanned <= start || scanned > log.last().index ||
+      log.At(scanned) != seen.last) {
+    seen.configurations.clear();
+    scanned = start;
+  }
+  std::erase_if(seen.configurations,
+                [start](const auto& at) { return at.first.index <= start; });
+  for (LogIndex i = scanned.Next(); i <= log.last().index; ++i) {
+    const Entry& entry = *log.At(i);
+    if (entry.kind != EntryKind::kConfiguration) continue;
+    seen.configurations.emplace_back(entry.id,
+                                     DecodeConfiguration(entry.data).value());
+  }
+  seen.start = start;
+  seen.last = log.last().index > start ? log.At(log.last().index) : nullptr;
+}
+
 absl::Status ConfigurationChecker::Check(const Observation& server) {
   const Log& log = *server.log;
   const LogIndex at = server.configuration_index;
-  const Seen now{log.start().index, {log.TermAt(at).value_or(Term()), at}};
-  const auto [seen, fresh] = seen_.emplace(server.id, now);
-  if (!fresh && seen->second == now) return absl::OkStatus();
-  if (fresh || seen->second.latest != now.latest) ++changes_;
-  seen->second = now;
+  const EntryId latest{log.TermAt(at).value_or(Term()), at};
+  const auto [place, fresh] = seen_.try_emplace(server.id);
+  Seen& seen = place->second;
+  const bool changed = fresh || seen.latest != latest;
+  if (!changed && seen.start == log.start().index) return absl::OkStatus();
+  if (changed) ++changes_;
+  seen.latest = latest;
+  Scan(log, seen);
   const bool leads = server.role == Role::kLeader;
   int under_way = 0;
-  std::optional<Configuration> previous;
+  const Configuration* previous = nullptr;
   // Without voters: of a server that has heard of no cluster yet.
   if (!server.first_configuration->voters.empty()) {
-    previous = *server.first_configuration;
+    previous = server.first_configuration;
   }
-  for (LogIndex i = log.start().index.Next(); i <= log.last().index; ++i) {
-    const Entry& entry = *log.At(i);
-    if (entry.kind != EntryKind::kConfiguration) continue;
-    Configuration next = DecodeConfiguration(entry.data).value();
-    if (previous.has_value()) {
+  for (const auto& [id, next] : seen.configurations) {
+    if (previous != nullptr) {
       absl::Status status = CheckSuccession(*previous, next);
       if (!status.ok()) return status;
     }
-    if (leads && entry.id.term == server.hard_state.term &&
-        i > server.commit.index) {
+    if (leads && id.term == server.hard_state.term &&
+        id.index > server.commit.index) {
       ++under_way;
     }
-    previous = std::move(next);
+    previous = &next;
   }
   if (under_way <= 1) return absl::OkStatus();
   return absl::InternalError(absl::StrCat("server ", server.id.value(), " has ",

@@ -4,9 +4,12 @@
 #define JACO_RAFT_CHECKING_CONFIGURATION_CHECKER_H_
 
 #include <map>
+#include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "jaco/raft/checking/invariants.h"
+#include "jaco/raft/log.h"
 #include "jaco/raft/types.h"
 
 namespace jaco::raft {
@@ -30,9 +33,12 @@ class ConfigurationChecker {
   struct Seen {
     LogIndex start;  // of the log
     EntryId latest;  // configuration in it
-
-    friend bool operator==(const Seen&, const Seen&) = default;
+    EntryPtr last;   // The log has been scanned up to this entry.
+    std::vector<std::pair<EntryId, Configuration>> configurations;
   };
+
+  // Updates `seen` with the entries that `log` has gained or lost.
+  static void Scan(const Log& log, Seen& seen);
 
   std::map<NodeId, Seen> seen_;
   size_t changes_ = 0;
