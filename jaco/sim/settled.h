@@ -11,7 +11,7 @@
 namespace jaco::sim {
 
 // Whether all members, except the `lost` servers, follow one leader and have
-// applied its whole log, and no membership change is under way.
+// applied its whole log, and no membership change is in progress.
 bool IsSettled(World& world, const std::set<NodeNumber>& lost);
 
 }  // namespace jaco::sim
