@@ -25,10 +25,9 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
  public:
   EtcdGateway(const EtcdBackend* backend, std::function<void()> on_answer)
       : options_(backend->gateway),
-        body_bytes_max_(backend->gateway.body_bytes_max),
         on_answer_(std::move(on_answer)),
         http_({.header_bytes_max = kHeaderBytesMax,
-               .body_bytes_max = body_bytes_max_}),
+               .body_bytes_max = options_.body_bytes_max}),
         handler_(backend, this) {}
 
   absl::Status Feed(absl::string_view bytes) override {
@@ -96,7 +95,7 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
 
   void OnHeader() {
     is_unanswered_ = true;
-    http_.AcceptBody(body_bytes_max_);
+    http_.AcceptBody(options_.body_bytes_max);
     if (!http_.IsBodyBuffered() && http_.SendContinue()) on_answer_();
   }
 
@@ -146,7 +145,6 @@ class EtcdGateway final : public EtcdProtocol, private GatewayOutput {
   }
 
   const GatewayOptions& options_;
-  const size_t body_bytes_max_;
   const std::function<void()> on_answer_;
   HttpConnection http_;
   std::string ahead_;  // input not yet passed to http_
