@@ -47,6 +47,8 @@ class RoleState final : public Resource {
   static constexpr int kCommand = 1001;
   // Users with this role may do everything. The role exists even without a row.
   static constexpr absl::string_view kRootRole = "root";
+  // While auth is enabled, this user must exist and have the root role.
+  static constexpr absl::string_view kRootUser = "root";
 
   static constexpr size_t kUsersMax = 10'000;
   static constexpr size_t kRolesMax = 1'000;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/auth/role/role_state.h"
 #include "jaco/base/error.h"
@@ -28,7 +27,6 @@ using fsm::KeyAccessChange;
 using fsm::RoleState;
 
 // Auth can be enabled only while this user exists.
-constexpr absl::string_view kRootUser = "root";
 
 // Returns OK if the etcd API may change the account. It may not change cluster
 // operators.
@@ -52,7 +50,7 @@ bool IsEnabled(const ClusterState& state) {
 
 PlannedChange PlanEnable(const ClusterState& state,
                          const etcdserverpb::AuthEnableRequest&) {
-  const Account root = FindAccount(state, std::string(kRootUser));
+  const Account root = FindAccount(state, std::string(RoleState::kRootUser));
   if (root.user == nullptr) return MakeError(Error::kRootUserMissing);
   if (!HasRole(root, RoleState::kRootRole)) {
     return MakeError(Error::kRootRoleMissing);
@@ -91,7 +89,7 @@ PlannedChange PlanPassword(const ClusterState& state, fsm::User user) {
 PlannedChange PlanUserDelete(
     const ClusterState& state,
     const etcdserverpb::AuthUserDeleteRequest& request) {
-  if (IsEnabled(state) && request.name() == kRootUser) {
+  if (IsEnabled(state) && request.name() == RoleState::kRootUser) {
     return MakeError(Error::kInvalidAuthManagement);
   }
   const absl::Status may = CheckAccount(state, request.name());
@@ -121,7 +119,7 @@ PlannedChange PlanUserGrantRole(
 PlannedChange PlanUserRevokeRole(
     const ClusterState& state,
     const etcdserverpb::AuthUserRevokeRoleRequest& request) {
-  if (IsEnabled(state) && request.name() == kRootUser &&
+  if (IsEnabled(state) && request.name() == RoleState::kRootUser &&
       request.role() == RoleState::kRootRole) {
     return MakeError(Error::kInvalidAuthManagement);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/strings/string_view.h"
 #include "google/protobuf/io/coded_stream.h"
@@ -23,9 +24,6 @@ namespace jaco::server {
 namespace {
 
 using google::protobuf::internal::WireFormatLite;
-
-// The name of both the user and the role that auth requires.
-constexpr char kRootName[] = "root";
 
 // Reads one field of a serialized message without parsing the others. A missing
 // field has its default value.
@@ -75,19 +73,21 @@ bool RaisesCorruptAlarm(absl::string_view command) {
 }
 
 bool RemovesRoot(const fsm::KeyAccessChange& change) {
-  return change.remove_user() == kRootName ||
-         change.remove_role() == kRootName ||
-         (change.revoke_role().user() == kRootName &&
-          change.revoke_role().role() == kRootName);
+  return change.remove_user() == fsm::RoleState::kRootUser ||
+         change.remove_role() == fsm::RoleState::kRootRole ||
+         (change.revoke_role().user() == fsm::RoleState::kRootUser &&
+          change.revoke_role().role() == fsm::RoleState::kRootRole);
 }
 
 bool HasRoot(const fsm::ClusterState& state) {
-  if (state.Get<fsm::UserState>().users().contains(kRootName)) return true;
+  const std::string name(fsm::RoleState::kRootUser);
+  if (state.Get<fsm::UserState>().users().contains(name)) return true;
   const auto& users = state.Get<fsm::RoleState>().users();
-  const auto root = users.find(kRootName);
+  const auto root = users.find(name);
   if (root == users.end()) return false;
   const auto& roles = root->second.roles();
-  return std::find(roles.begin(), roles.end(), kRootName) != roles.end();
+  return std::find(roles.begin(), roles.end(), fsm::RoleState::kRootRole) !=
+         roles.end();
 }
 
 }  // namespace
