@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -27,6 +28,23 @@ class UnknownCall final : public Call {
   void OnMessage(google::protobuf::Message&& /*request*/) override {}
 };
 
+struct GrpcService {
+  absl::string_view name;
+  void (*add_methods)(MethodTable* table);
+};
+
+constexpr GrpcService kGrpcServices[] = {
+    {"etcdserverpb.KV", AddKvMethods},
+    {"etcdserverpb.Watch", AddWatchMethods},
+    {"etcdserverpb.Lease", AddLeaseMethods},
+    {"etcdserverpb.Cluster", AddClusterMethods},
+    {"etcdserverpb.Maintenance", AddMaintenanceMethods},
+    {"etcdserverpb.Auth", AddAuthMethods},
+    {"v3lockpb.Lock", AddLockMethods},
+    {"v3electionpb.Election", AddElectionMethods},
+    {"grpc.health.v1.Health", AddHealthMethods},
+};
+
 constexpr absl::string_view kWatch = "/etcdserverpb.Watch/Watch";
 
 // Returns true for status and health methods. They are never held, because
@@ -41,21 +59,13 @@ bool IsAboutServer(const etcd::Method& method) {
 EtcdService::EtcdService(const EtcdContext& context)
     : context_(context),
       methods_(context),
+      is_registered_(std::size(kGrpcServices)),
       counts_(etcd::Methods().size()),
       open_{.clock = context.clock, .on_hold = [this] { ScheduleRelease(); }} {
   if (context.waits_for_leader) {
     open_.retry_timeout =
         kRequestTimeout + context.cluster->election_timeout() * 2;
   }
-  AddKvMethods(&methods_);
-  AddWatchMethods(&methods_);
-  AddLeaseMethods(&methods_);
-  AddLockMethods(&methods_);
-  AddElectionMethods(&methods_);
-  AddClusterMethods(&methods_);
-  AddMaintenanceMethods(&methods_);
-  AddAuthMethods(&methods_);
-  AddHealthMethods(&methods_);
 }
 
 EtcdService::~EtcdService() {
@@ -66,7 +76,7 @@ EtcdService::~EtcdService() {
 std::shared_ptr<Call> EtcdService::Begin(const etcd::Method& method,
                                          CallMetadata metadata,
                                          Responder* responder) {
-  std::shared_ptr<Call> call = methods_.MakeCallOf(method);
+  std::shared_ptr<Call> call = MakeCall(method);
   const bool is_known = call != nullptr;
   if (!is_known) call = std::make_shared<UnknownCall>();
   call->Begin(method, std::move(metadata), responder, &open_,
@@ -82,6 +92,19 @@ std::shared_ptr<Call> EtcdService::Begin(const etcd::Method& method,
     timer_ = context_.loop->After(kReviewInterval, [this] { Review(); });
   }
   return call;
+}
+
+// Registers each gRPC service at its first call. A server has several instances
+// of this class, and most of them serve few of the services or none.
+std::shared_ptr<Call> EtcdService::MakeCall(const etcd::Method& method) {
+  if (std::shared_ptr<Call> call = methods_.MakeCallOf(method)) return call;
+  const absl::string_view name = method.descriptor->service()->full_name();
+  for (size_t i = 0; i < std::size(kGrpcServices); ++i) {
+    if (is_registered_[i] || kGrpcServices[i].name != name) continue;
+    is_registered_[i] = true;
+    kGrpcServices[i].add_methods(&methods_);
+  }
+  return methods_.MakeCallOf(method);
 }
 
 // Holds calls while the server is starting, because it may not know the

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "jaco/base/metrics.h"
@@ -49,6 +50,8 @@ class EtcdService final : public CallSource {
   static constexpr Duration kReleaseInterval = Milliseconds(10);
   static constexpr size_t kReleasedMax = 512;
 
+  // Returns a new call for `method`, or null if the method is not implemented.
+  std::shared_ptr<Call> MakeCall(const etcd::Method& method);
   void ScheduleRelease();
   void ReleaseHeld();
   void Admit(const etcd::Method& method, Call& call) const;
@@ -62,6 +65,7 @@ class EtcdService final : public CallSource {
 
   const EtcdContext context_;
   MethodTable methods_;
+  std::vector<bool> is_registered_;  // for each gRPC service
   CallCountsList counts_;
   OpenCalls open_;
   env::TimerId timer_ = 0;  // set while calls are open or there is no leader
