@@ -65,26 +65,39 @@ void IntegrityWorkload::Corrupt(NodeNumber number, absl::string_view store,
                       absl::StrCat("flipped a bit: ", path));
 }
 
-void IntegrityWorkload::AfterEvent() {
-  ever_damaged_.merge(world_.Damaged());
+const IntegrityMonitor& IntegrityWorkload::MonitorOf(NodeNumber number) {
+  const SimNode& node = world_.node(number);
+  KnownMonitor& known = monitors_[number];
+  if (known.incarnation != node.starts()) {
+    known = {node.starts(), &node.server()->Get<IntegrityMonitor>()};
+  }
+  return *known.monitor;
+}
+
+bool IntegrityWorkload::HasReliableDisk(NodeNumber number) const {
   // A scrub also reports read errors, so its findings are not false alarms in a
   // run that injects disk errors.
   const bool disks_fail =
       world_.options()
           .faults[static_cast<size_t>(FaultKind::kDiskError)]
           .interval > Duration();
+  return !disks_fail && !ever_damaged_.contains(number);
+}
+
+void IntegrityWorkload::AfterEvent() {
+  ever_damaged_.merge(world_.Damaged());
   for (NodeNumber number = 1; number <= world_.servers(); ++number) {
-    server::Server* server = world_.node(number).server();
-    if (server == nullptr) continue;
-    const auto& monitor = server->Get<IntegrityMonitor>();
+    if (!world_.node(number).up()) continue;
+    const IntegrityMonitor& monitor = MonitorOf(number);
     const auto check = [&](absl::string_view what, const auto& state) {
       false_alarms_.Check(number, what, state.finding, world_.findings());
     };
     check(kKeysDigest, monitor.keys_digest());
     check("digest of state", monitor.state_digest());
-    if (disks_fail || ever_damaged_.contains(number)) continue;
     for (const server::DataStore store : server::kDataStores) {
-      check(server::DirectoryOf(store), monitor.scrub(store));
+      if (!monitor.scrub(store).finding.empty() && HasReliableDisk(number)) {
+        check(server::DirectoryOf(store), monitor.scrub(store));
+      }
     }
   }
 }
@@ -129,17 +142,23 @@ std::string IntegrityWorkload::Unrepaired() {
       return absl::StrCat("node ", number, ": ", what);
     };
     if (node.server() == nullptr) return on_node("it is down");
-    const auto& monitor = node.server()->Get<IntegrityMonitor>();
+    const IntegrityMonitor& monitor = MonitorOf(number);
     if (!monitor.Findings().empty()) return on_node(monitor.Findings().front());
     if (number == diverged_ && monitor.keys_digest().findings == 0) {
       return on_node("it has not noticed that its keys differ");
     }
+  }
+  // Reading every table is expensive, so it comes last.
+  for (const NodeNumber number : members) {
+    SimNode& node = world_.node(number);
     for (const absl::string_view store : {"keys", "state"}) {
       // The key store is scrubbed only after its first write.
       if (store == "keys" && node.server()->state().keys_since().value() == 0)
         continue;
       const absl::Status intact = VerifyTables(node.disk(), DataPath(store));
-      if (!intact.ok()) return on_node(absl::StrCat(store, "/ is corrupt"));
+      if (!intact.ok()) {
+        return absl::StrCat("node ", number, ": ", store, "/ is corrupt");
+      }
     }
   }
   return "";

@@ -14,6 +14,10 @@
 #include "jaco/sim/env/event_queue.h"
 #include "jaco/sim/world.h"
 
+namespace jaco::server {
+class IntegrityMonitor;
+}  // namespace jaco::server
+
 namespace jaco::sim {
 
 class IntegrityWorkload {
@@ -43,6 +47,15 @@ class IntegrityWorkload {
   void Corrupt(NodeNumber number, absl::string_view store, Prng& prng);
 
  private:
+  struct KnownMonitor {
+    uint64_t incarnation = 0;
+    const server::IntegrityMonitor* monitor = nullptr;
+  };
+
+  // Returns the monitor of a node that is up. Looks it up once per start.
+  const server::IntegrityMonitor& MonitorOf(NodeNumber number);
+  // Returns false if a scrub may find faults that this workload did not cause.
+  bool HasReliableDisk(NodeNumber number) const;
   void FlipBitLater();
   void FlipBit();
   std::vector<NodeNumber> Members();
@@ -51,6 +64,7 @@ class IntegrityWorkload {
   const EventOwner owner_;
   Prng prng_;
   FalseAlarms false_alarms_;
+  PerNode<KnownMonitor> monitors_ = {};
   // Nodes whose disks a scheduled fault has corrupted.
   std::set<NodeNumber> ever_damaged_;
   NodeNumber diverged_ = kWorld;
