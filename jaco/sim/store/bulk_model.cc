@@ -49,20 +49,22 @@ etcdserverpb::TxnRequest BulkModel::NextWrite(Prng& prng) {
 void BulkModel::Put(const std::string& key, const std::string& value) {
   mvccpb::Event event;
   mvccpb::KeyValue& row = *event.mutable_kv();
-  const mvccpb::KeyValue* before = Find(changes_[key], revision_);
+  std::vector<size_t>& changes = changes_[key];
+  const mvccpb::KeyValue* before = Find(changes, revision_);
   row.set_key(key);
   row.set_value(value);
   row.set_mod_revision(revision_);
   row.set_create_revision(before != nullptr ? before->create_revision()
                                             : revision_);
   row.set_version(before != nullptr ? before->version() + 1 : 1);
-  changes_[key].push_back(events_.size());
+  changes.push_back(events_.size());
   events_.push_back(std::move(event));
 }
 
 void BulkModel::Delete(const std::string& key) {
-  if (Find(changes_[key], revision_) == nullptr) return;
-  changes_[key].push_back(events_.size());
+  std::vector<size_t>& changes = changes_[key];
+  if (Find(changes, revision_) == nullptr) return;
+  changes.push_back(events_.size());
   mvccpb::Event& event = events_.emplace_back();
   event.set_type(mvccpb::Event::DELETE);
   event.mutable_kv()->set_key(key);

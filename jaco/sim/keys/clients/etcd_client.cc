@@ -32,8 +32,9 @@ namespace jaco::sim::key_api {
 namespace {
 
 const etcd::Method& MethodFor(const Message& request, bool streams) {
+  const auto* const type = request.GetDescriptor();
   for (const etcd::Method& method : etcd::Methods()) {
-    if (method.descriptor->input_type() == request.GetDescriptor() &&
+    if (method.descriptor->input_type() == type &&
         (!streams || method.descriptor->server_streaming())) {
       return method;
     }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/proto/election.pb.h"
@@ -154,15 +155,12 @@ bool AccessRules::MayExhaustRetries(const CallRecord& call) const {
 }
 
 CallPtr AccessRules::FindForbiddenWrite(const kv::Command& command,
+                                        absl::Span<const CallPtr> calls,
                                         Instant now) const {
   const Accounts& accounts = *model_.latest().accounts;
   // Servers also compact by themselves.
   if (!accounts.enabled || command.has_compact()) return nullptr;
-  std::vector<CallPtr> senders;
-  const std::string signature = SignatureOfCommand(command);
-  for (const CallPtr& call : writes_) {
-    if (call->signature == signature) senders.push_back(call);
-  }
+  std::vector<CallPtr> senders(calls.begin(), calls.end());
   if (const pb::TxnRequest& txn = command.txn();
       txn.compare_size() == 1 && txn.success_size() == 1) {
     for (const CallPtr& call : contenders_) {
@@ -186,27 +184,32 @@ CallPtr AccessRules::FindForbiddenWrite(const kv::Command& command,
   return is_permitted || senders.empty() ? nullptr : senders.back();
 }
 
-CallPtr AccessRules::FindLockout(const fsm::KeyAccessChange& change) const {
+CallPtr AccessRules::FindLockout(absl::Span<const CallPtr> calls) const {
   const Accounts& accounts = *model_.latest().accounts;
   if (!accounts.enabled || accounts.HasRole(kRoot, kRoot)) return nullptr;
-  const auto call =
-      std::ranges::find(writes_.rbegin(), writes_.rend(),
-                        SignatureOfChange(change), &CallRecord::signature);
-  return call == writes_.rend() ? nullptr : *call;
+  return calls.empty() ? nullptr : calls.back();
 }
 
 void AccessRules::AuthorizeLease(const CallRecord& call, Window window,
                                  int64_t lease, authpb::Permission::Type use,
                                  Verdict& verdict) const {
+  const auto versions = AccountsIn(window);
+  const bool is_root =
+      std::ranges::all_of(versions, [&](const Accounts* accounts) {
+        return accounts->HasRole(call.token->user, kRoot);
+      });
+  if (is_root) return;
   std::set<std::vector<std::string>> attached;
+  int64_t revision = 0;
   for (const State& state : window) {
+    if (std::exchange(revision, state.revision) == state.revision) continue;
     attached.insert(model_.keys().AttachedTo(lease, state.revision));
   }
   // A lease whose time is up counts as gone before its expiry is committed.
   const auto until = call.leases_last_until.find(lease);
   bool may_pass =
       until == call.leases_last_until.end() || until->second <= *call.returned;
-  for (const Accounts* accounts : AccountsIn(window)) {
+  for (const Accounts* accounts : versions) {
     for (const std::vector<std::string>& keys : attached) {
       const bool permits =
           std::ranges::all_of(keys, [&](const std::string& key) {
@@ -221,7 +224,6 @@ void AccessRules::AuthorizeLease(const CallRecord& call, Window window,
 
 void AccessRules::OnInvoke(const CallPtr& call) {
   const Message& request = *call->request;
-  if (!call->signature.empty()) writes_.push_back(call);
   if (Is<v3lockpb::LockRequest, v3electionpb::CampaignRequest>(request)) {
     contenders_.push_back(call);
   }

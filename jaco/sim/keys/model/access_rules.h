@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "jaco/auth/role/role_state.pb.h"
+#include "absl/types/span.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/proto/auth.pb.h"
 #include "jaco/kv/proto/command.pb.h"
@@ -39,11 +39,14 @@ class AccessRules {
   static bool Permits(const Accounts& accounts, const std::string& user,
                       const Message& request);
 
-  // These take the entry that the model has just applied, at time `now`. They
-  // return a call that must not have caused it, or nullptr. This also covers
-  // calls that never get a response.
-  CallPtr FindForbiddenWrite(const kv::Command& command, Instant now) const;
-  CallPtr FindLockout(const fsm::KeyAccessChange& change) const;
+  // These check the entry that the model has just applied, at time `now`.
+  // `calls` have the entry's signature. They return a call that must not have
+  // caused the entry, or nullptr. This also covers calls that never get a
+  // response.
+  CallPtr FindForbiddenWrite(const kv::Command& command,
+                             absl::Span<const CallPtr> calls,
+                             Instant now) const;
+  CallPtr FindLockout(absl::Span<const CallPtr> calls) const;
 
   // The log has only password hashes. Until a response ties an entry to its
   // request, the entry may hold any password that was ever sent for the user.
@@ -65,7 +68,6 @@ class AccessRules {
 
   const EtcdModel& model_;
   const Duration token_ttl_;
-  std::vector<CallPtr> writes_;      // The calls that have a signature.
   std::vector<CallPtr> contenders_;  // The Lock and Campaign calls.
   bool was_enable_sent_ = false;
   std::map<std::string, std::set<std::string>> sent_;  // By user.

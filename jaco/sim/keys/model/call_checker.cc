@@ -68,7 +68,9 @@ void CallChecker::OnInvoke(const CallPtr& call) {
   call->committed = committed_;
   call->leases_acknowledged = leases_acknowledged_;
   if (call->token != nullptr || Is<pb::LeaseTimeToLiveRequest>(request)) {
+    const Needs needs = NeedsOf(request);
     for (const auto& [id, lease] : *model_.latest().leases) {
+      if (!needs.all_leases && !needs.leases.contains(id)) continue;
       call->leases_last_until[id] = promises_.Until(lease);
     }
   }
@@ -221,13 +223,14 @@ void CallChecker::CheckHeader(const CallRecord& call) {
 
 void CallChecker::CheckWrite(const CallPtr& call) {
   const Message& request = *call->request;
-  std::string signature = call->signature;
+  std::string with_id;
   if (const auto* grant = As<pb::LeaseGrantRequest>(request);
       grant != nullptr && grant->id() == 0 && call->outcome.ok()) {
     pb::LeaseGrantRequest completed = *grant;
     completed.set_id(call->outcome.Get<pb::LeaseGrantResponse>().id());
-    signature = SignatureOf(completed);
+    with_id = SignatureOf(completed);
   }
+  const std::string& signature = with_id.empty() ? call->signature : with_id;
   const auto entries = ledger_.Unclaimed(signature, call->committed);
   if (entries.empty()) {
     return Report("key_write", *call,

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -72,7 +73,8 @@ class CallChecker {
 
  private:
   // call_checker_log.cc
-  void OnCommand(const kv::Command& command, raft::EntryId id, Instant now);
+  void OnCommand(const std::shared_ptr<const kv::Command>& shared,
+                 raft::EntryId id, Instant now);
   bool NeedsCall(const kv::Command& command, Instant now) const;
   void CheckLockKeyRemoval(int64_t revision);
 

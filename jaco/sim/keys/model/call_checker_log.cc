@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/auth/role/role_state.h"
@@ -28,10 +29,10 @@ void CallChecker::OnCommitted(const raft::Entry& entry, Instant now) {
   committed_ = entry.id.index.value();
   if (entry.kind != raft::EntryKind::kCommand) return;
   if (const auto payload = fsm::KeysPayload(entry.data)) {
-    kv::Command command;
-    JACO_CHECK(command.ParseFromArray(payload->data(),
-                                      static_cast<int>(payload->size())));
-    command.clear_proposal_id();
+    const auto command = std::make_shared<kv::Command>();
+    JACO_CHECK(command->ParseFromArray(payload->data(),
+                                       static_cast<int>(payload->size())));
+    command->clear_proposal_id();
     return OnCommand(command, entry.id, now);
   }
   google::protobuf::UnknownFieldSet fields;
@@ -45,9 +46,9 @@ void CallChecker::OnCommitted(const raft::Entry& entry, Instant now) {
           model_.Apply(change, committed_, now)
               ? Success(pb::AuthStatusResponse(), model_.latest().revision)
               : Failure(Error::kAuthRevisionOld);
-      ledger_.OnEntry(SignatureOfChange(change),
-                      {committed_, now, Share(change), outcome});
-      if (const CallPtr call = access_.FindLockout(change)) {
+      const auto calls = ledger_.OnEntry(
+          SignatureOfChange(change), {committed_, now, Share(change), outcome});
+      if (const CallPtr call = access_.FindLockout(calls)) {
         ReportAccess(*call, "auth is enabled without a root user");
       }
     } else if (field.number() == fsm::AlarmState::kCommand) {
@@ -59,15 +60,17 @@ void CallChecker::OnCommitted(const raft::Entry& entry, Instant now) {
   }
 }
 
-void CallChecker::OnCommand(const kv::Command& command, raft::EntryId id,
-                            Instant now) {
+void CallChecker::OnCommand(const std::shared_ptr<const kv::Command>& shared,
+                            raft::EntryId id, Instant now) {
+  const kv::Command& command = *shared;
   const State before = model_.latest();
   const Outcome outcome = model_.Apply(command, id, now);
   const State& after = model_.latest();
   const bool needs_call = outcome.ok() && NeedsCall(command, now);
-  ledger_.OnEntry(SignatureOfCommand(command),
-                  {committed_, now, Share(command), outcome, needs_call});
-  if (const CallPtr call = access_.FindForbiddenWrite(command, now)) {
+  const auto calls =
+      ledger_.OnEntry(SignatureOfCommand(command),
+                      {committed_, now, shared, outcome, needs_call});
+  if (const CallPtr call = access_.FindForbiddenWrite(command, calls, now)) {
     ReportAccess(*call, "the write was committed without permission");
   }
   if (command.has_lease_grant() && outcome.ok()) {

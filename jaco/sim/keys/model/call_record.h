@@ -67,7 +67,7 @@ struct CallRecord {
   std::string signature;
   uint64_t committed = 0;            // The last index that the call must see.
   uint64_t leases_acknowledged = 0;  // The last acknowledged grant or revoke.
-  std::map<int64_t, Instant> leases_last_until;
+  std::map<int64_t, Instant> leases_last_until;  // For the leases it uses.
 
   // Set when the call ends. `header` is the original header of the response.
   std::optional<Instant> returned;

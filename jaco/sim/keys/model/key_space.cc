@@ -37,34 +37,45 @@ bool SortsBefore(pb::RangeRequest::SortTarget target, const KeyValue& a,
   }
 }
 
+// Returns nullptr if the key with these versions does not exist at `revision`.
+const KeyValue* VersionAt(const std::vector<KeyValue>& versions,
+                          int64_t revision) {
+  auto later = versions.end();
+  if (versions.back().mod_revision() > revision) {
+    later = std::ranges::upper_bound(versions, revision, {},
+                                     &KeyValue::mod_revision);
+  }
+  if (later == versions.begin()) return nullptr;
+  const KeyValue& row = *std::prev(later);
+  return row.version() == 0 ? nullptr : &row;
+}
+
 }  // namespace
 
 KeySpace::Rows KeySpace::Scan(const Span& span, int64_t revision) const {
   Rows rows;
   for (auto it = versions_.lower_bound(span.key);
        it != versions_.end() && span.Contains(it->first); ++it) {
-    const auto later =
-        std::upper_bound(it->second.begin(), it->second.end(), revision,
-                         [](int64_t at, const KeyValue& row) {
-                           return at < row.mod_revision();
-                         });
-    if (later != it->second.begin() && std::prev(later)->version() != 0) {
-      rows.push_back(&*std::prev(later));
+    if (const KeyValue* row = VersionAt(it->second, revision)) {
+      rows.push_back(row);
     }
   }
   return rows;
 }
 
 const KeyValue* KeySpace::Find(const std::string& key, int64_t revision) const {
-  const Rows rows = Scan({key}, revision);
-  return rows.empty() ? nullptr : rows.front();
+  const auto found = versions_.find(key);
+  return found == versions_.end() ? nullptr
+                                  : VersionAt(found->second, revision);
 }
 
 std::vector<std::string> KeySpace::AttachedTo(int64_t lease,
                                               int64_t revision) const {
   std::vector<std::string> keys;
-  for (const KeyValue* row : Scan({"", NoEnd()}, revision)) {
-    if (lease != 0 && row->lease() == lease) keys.push_back(row->key());
+  if (lease == 0) return keys;
+  for (const auto& [key, versions] : versions_) {
+    const KeyValue* row = VersionAt(versions, revision);
+    if (row != nullptr && row->lease() == lease) keys.push_back(key);
   }
   return keys;
 }

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <typeinfo>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -25,12 +26,12 @@ using etcd::Error;
 using google::protobuf::Message;
 using MessagePtr = std::shared_ptr<const Message>;
 
-// Returns nullptr if `message` has another type.
+// Returns nullptr if `message` has another type. This does not compare
+// descriptors, because each access to one runs std::call_once.
 template <typename T>
 const T* As(const Message& message) {
-  return message.GetDescriptor() == T::descriptor()
-             ? &static_cast<const T&>(message)
-             : nullptr;
+  return typeid(message) == typeid(T) ? &static_cast<const T&>(message)
+                                      : nullptr;
 }
 
 template <typename... T>

@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "jaco/auth/role/role_state.pb.h"
+#include "jaco/base/check.h"
 #include "jaco/kv/proto/admin.pb.h"
 #include "jaco/kv/proto/command.pb.h"
 #include "jaco/kv/proto/election.pb.h"
@@ -191,6 +192,20 @@ pb::RequestOp& IfStillThere(const v3electionpb::LeaderKey& leader,
   return *txn.add_success();
 }
 
+bool HasWrites(const Message& txn) {
+  bool writes = false;
+  VisitNested(txn, [&](const Message& part) {
+    writes |= Is<pb::PutRequest, pb::DeleteRangeRequest>(part);
+  });
+  return writes;
+}
+
+std::string SignatureOfPayload(const Message& payload) {
+  std::string signature = payload.GetDescriptor()->name() + " ";
+  payload.AppendToString(&signature);
+  return signature;
+}
+
 bool FailedWithAny(const Outcome& outcome,
                    std::initializer_list<Error> errors) {
   return std::ranges::any_of(
@@ -249,20 +264,15 @@ bool MayBeStale(const Message& request) {
 }
 
 std::string SignatureOf(const Message& request) {
+  if (Is<pb::TxnRequest>(request)) {
+    return HasWrites(request) ? SignatureOfPayload(request) : "";
+  }
+  if (Is<pb::PutRequest, pb::DeleteRangeRequest, pb::CompactionRequest,
+         pb::LeaseGrantRequest, pb::LeaseRevokeRequest>(request)) {
+    return SignatureOfPayload(request);
+  }
   kv::Command command;
-  if (Is<pb::PutRequest>(request)) {
-    command.mutable_put()->CopyFrom(request);
-  } else if (Is<pb::DeleteRangeRequest>(request)) {
-    command.mutable_delete_range()->CopyFrom(request);
-  } else if (Is<pb::TxnRequest>(request) && !NeedsOf(request).writes.empty()) {
-    command.mutable_txn()->CopyFrom(request);
-  } else if (Is<pb::CompactionRequest>(request)) {
-    command.mutable_compact()->CopyFrom(request);
-  } else if (Is<pb::LeaseGrantRequest>(request)) {
-    command.mutable_lease_grant()->CopyFrom(request);
-  } else if (Is<pb::LeaseRevokeRequest>(request)) {
-    command.mutable_lease_revoke()->CopyFrom(request);
-  } else if (const auto* unlock = As<v3lockpb::UnlockRequest>(request)) {
+  if (const auto* unlock = As<v3lockpb::UnlockRequest>(request)) {
     command.mutable_delete_range()->set_key(unlock->key());
   } else if (const auto* resign = As<v3electionpb::ResignRequest>(request)) {
     IfStillThere(resign->leader(), *command.mutable_txn())
@@ -280,14 +290,15 @@ std::string SignatureOf(const Message& request) {
     auto change = AccountChangeOf(request);
     return change.has_value() ? SignatureOfChange(*change) : "";
   }
-  return SignatureOfCommand(std::move(command));
+  return SignatureOfCommand(command);
 }
 
-std::string SignatureOfCommand(kv::Command command) {
-  command.clear_authorized_at();
-  command.clear_unlimited_operations();
-  command.clear_proposal_id();
-  return "keys " + command.SerializeAsString();
+std::string SignatureOfCommand(const kv::Command& command) {
+  const auto* const payload =
+      kv::Command::descriptor()->FindFieldByNumber(command.payload_case());
+  JACO_CHECK(payload != nullptr);
+  return SignatureOfPayload(
+      kv::Command::GetReflection()->GetMessage(command, payload));
 }
 
 std::string SignatureOfChange(const fsm::KeyAccessChange& change) {

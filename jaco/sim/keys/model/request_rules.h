@@ -48,7 +48,7 @@ bool MayBeStale(const Message& request);
 // A signature identifies the log entries that carry out a request. It is empty
 // for reads, and for calls that take several steps.
 std::string SignatureOf(const Message& request);
-std::string SignatureOfCommand(kv::Command command);
+std::string SignatureOfCommand(const kv::Command& command);
 std::string SignatureOfChange(const fsm::KeyAccessChange& change);
 
 // Returns true for an error that faults can cause in any state.

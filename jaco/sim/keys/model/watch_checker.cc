@@ -28,13 +28,13 @@ namespace {
 constexpr int64_t kNoWatch = -1;
 constexpr size_t kFragmentBytes = size_t{2} << 20;
 
-bool Wants(const pb::WatchCreateRequest& request, const mvccpb::Event& event) {
+bool Wants(const WatchChecker::Watch& watch, const mvccpb::Event& event) {
   const int filter = event.type() == mvccpb::Event::PUT
                          ? pb::WatchCreateRequest::NOPUT
                          : pb::WatchCreateRequest::NODELETE;
-  return SpanOf(request).Contains(event.kv().key()) &&
-         std::count(request.filters().begin(), request.filters().end(),
-                    filter) == 0;
+  return watch.span.Contains(event.kv().key()) &&
+         std::count(watch.request.filters().begin(),
+                    watch.request.filters().end(), filter) == 0;
 }
 
 std::string DenialReason(Error error) {
@@ -56,7 +56,9 @@ bool SameRow(const mvccpb::KeyValue& a, const mvccpb::KeyValue& b) {
 void Remember(const MessagePtr& message, Instant now,
               WatchChecker::Watch& watch) {
   constexpr size_t kDeliveriesKept = 3;
-  if (watch.deliveries.size() == kDeliveriesKept) watch.deliveries.pop_front();
+  if (watch.deliveries.size() == kDeliveriesKept) {
+    watch.deliveries.erase(watch.deliveries.begin());
+  }
   watch.deliveries.emplace_back(now, message);
 }
 
@@ -178,6 +180,7 @@ void WatchChecker::OnCreated(const MessagePtr& message, Instant now) {
   Watch watch;
   watch.creation = call;
   watch.request.CopyFrom(*call->request);
+  watch.span = SpanOf(watch.request);
   const absl::string_view refusal = RefusalOf(watch.request);
   int64_t id = refusal.empty() ? watch.request.watch_id() : kNoWatch;
   if (id == 0) {
@@ -199,7 +202,7 @@ void WatchChecker::OnCreated(const MessagePtr& message, Instant now) {
   watch.next = start == 0 ? revision_ + 1 : start;
   watch.starts_compacted =
       watch.next < model_.FromRevision(revision_).front().compacted;
-  watches_[id] = std::move(watch);
+  watches_.insert_or_assign(id, std::move(watch));
 }
 
 bool WatchChecker::SkipCancels(std::optional<int64_t> id) {
@@ -245,10 +248,16 @@ void WatchChecker::OnEvents(const pb::WatchResponse& response, Watch& watch) {
   if (watch.starts_compacted) {
     return Report(watch, 0, "the watch starts at a compacted revision");
   }
-  watch.fragments.insert(watch.fragments.end(), response.events().begin(),
-                         response.events().end());
-  if (response.fragment()) return;
-  const std::vector<mvccpb::Event> events = std::exchange(watch.fragments, {});
+  if (!response.fragment() && watch.fragments.empty()) {
+    return CheckEvents(response.events(), watch);
+  }
+  watch.fragments.MergeFrom(response.events());
+  if (!response.fragment()) {
+    CheckEvents(std::exchange(watch.fragments, Events()), watch);
+  }
+}
+
+void WatchChecker::CheckEvents(const Events& events, Watch& watch) {
   for (auto event = events.begin(); event != events.end();) {
     const int64_t revision = FirstOwed(watch, revision_);
     if (revision == 0 || event->kv().mod_revision() < revision) {
@@ -257,7 +266,7 @@ void WatchChecker::OnEvents(const pb::WatchResponse& response, Watch& watch) {
           absl::StrCat("repeated or unwanted event ", EventText(*event)));
     }
     for (const mvccpb::Event& write : model_.keys().EventsOf(revision)) {
-      if (!Wants(watch.request, write)) continue;
+      if (!Wants(watch, write)) continue;
       if (event == events.end() || event->kv().mod_revision() != revision) {
         return Report(watch, revision,
                       absl::StrCat("never received ", EventText(write)));
@@ -311,7 +320,7 @@ void WatchChecker::OnProgress(int64_t revision, Watch& watch) {
 int64_t WatchChecker::FirstOwed(const Watch& watch, int64_t last) const {
   for (int64_t revision = watch.next; revision <= last; ++revision) {
     for (const mvccpb::Event& event : model_.keys().EventsOf(revision)) {
-      if (Wants(watch.request, event)) return revision;
+      if (Wants(watch, event)) return revision;
     }
   }
   return 0;

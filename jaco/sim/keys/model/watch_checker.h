@@ -24,13 +24,16 @@ namespace jaco::sim::key_api {
 
 class WatchChecker {
  public:
+  using Events = google::protobuf::RepeatedPtrField<mvccpb::Event>;
+
   struct Watch {
     CallPtr creation;
     pb::WatchCreateRequest request;
+    Span span;         // The keys of `request`.
     int64_t next = 0;  // The first revision that is not accounted for.
     bool starts_compacted = false;
-    std::vector<mvccpb::Event> fragments;
-    std::deque<std::pair<Instant, MessagePtr>> deliveries;  // The last few.
+    Events fragments;
+    std::vector<std::pair<Instant, MessagePtr>> deliveries;  // The last few.
     int silent_rounds = 0;
     int64_t notifications = 0;
     Instant notified;
@@ -78,6 +81,7 @@ class WatchChecker {
   // Returns true if it stops after one for `id`.
   bool SkipCancels(std::optional<int64_t> id);
   void OnEvents(const pb::WatchResponse& response, Watch& watch);
+  void CheckEvents(const Events& events, Watch& watch);
   void OnNotification(Instant now, Watch& watch);
   void OnProgress(int64_t revision, Watch& watch);
   // Returns the first revision up to `last` that `watch` is owed, or 0.

@@ -35,12 +35,16 @@ void WriteLedger::OnRefused(const CallRecord& call) {
   Withdraw(accounts_.at(call.signature));
 }
 
-void WriteLedger::OnEntry(const std::string& signature, Entry entry) {
-  Entry& stored = entries_[entry.index];
-  stored = std::move(entry);
+absl::Span<const CallPtr> WriteLedger::OnEntry(const std::string& signature,
+                                               Entry entry) {
+  const uint64_t index = entry.index;
+  Entry& stored =
+      entries_.insert_or_assign(entries_.end(), index, std::move(entry))
+          ->second;
   Account& account = accounts_[signature];
   account.entries.push_back(&stored);
   if (stored.needs_call) Withdraw(account);
+  return account.calls;
 }
 
 void WriteLedger::Withdraw(Account& account) {

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
+#include "absl/types/span.h"
 #include "jaco/base/time.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/keys/model/call_record.h"
@@ -34,7 +36,9 @@ class WriteLedger {
   void OnCall(const CallPtr& call);
   // Records an error that promises that `call` has no effect.
   void OnRefused(const CallRecord& call);
-  void OnEntry(const std::string& signature, Entry entry);
+  // Returns the calls that may have caused `entry`, oldest first. The result is
+  // valid until the ledger is used again.
+  absl::Span<const CallPtr> OnEntry(const std::string& signature, Entry entry);
 
   // Returns the entries after `index` that no response has claimed yet.
   std::vector<Entry*> Unclaimed(const std::string& signature, uint64_t index);
@@ -51,8 +55,8 @@ class WriteLedger {
   void Withdraw(Account& account);
 
   Findings& findings_;
-  std::map<uint64_t, Entry> entries_;        // By index.
-  std::map<std::string, Account> accounts_;  // By signature.
+  std::map<uint64_t, Entry> entries_;                   // By index.
+  absl::flat_hash_map<std::string, Account> accounts_;  // By signature.
 };
 
 }  // namespace jaco::sim::key_api
