@@ -102,10 +102,24 @@ void Change::Save(Allocation allocation) {
   tables_.Put(std::move(allocation));
 }
 
+void Change::Save(AllocationEdit allocation) {
+  MutableDeployment(allocation->deployment_id());
+  tables_.Commit(allocation, index(), now());
+}
+
 void Change::Save(Evaluation evaluation) {
   evaluation.set_modify_index(index());
   evaluation.set_modify_unix_ms(now());
   tables_.Put(std::move(evaluation));
+}
+
+void Change::Amend(const Evaluation& known,
+                   absl::FunctionRef<void(Evaluation&)> edit) {
+  tables_.Amend(known, [&](Evaluation& evaluation) {
+    edit(evaluation);
+    evaluation.set_modify_index(index());
+    evaluation.set_modify_unix_ms(now());
+  });
 }
 
 void Change::Save(Host host) {
@@ -157,14 +171,14 @@ void Change::Ask(Evaluation evaluation) {
 std::string Change::Wake(const std::string& job_id, absl::string_view trigger,
                          const std::string& host_id) {
   const JobIndex& job = tables_.IndexOfJob(job_id);
-  if (tables_.FindJob(job_id) == nullptr && job.unfinished == 0) return "";
+  if (job.unfinished == 0 && tables_.FindJob(job_id) == nullptr) return "";
   for (const auto& [key, open] : job.open) {
     if (open->status() != EVALUATION_STATUS_PENDING || open->asked() ||
         open->wait_until_unix_ms() != 0) {
       continue;
     }
     std::string id = open->id();
-    if (open->modify_index() != index()) Save(Evaluation(*open));
+    if (open->modify_index() != index()) Amend(*open, [](Evaluation&) {});
     return id;
   }
   Evaluation evaluation = NewEvaluation(job_id, trigger);

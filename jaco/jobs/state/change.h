@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -24,7 +25,8 @@ absl::Status Refused(const Words&... words) {
 }
 
 // To change a row, modify a copy and pass it to `Save`, which sets the modify
-// index and time and stores the row.
+// index and time and stores the row. `AllocationEdit` and `Amend` avoid the
+// copy for the most frequent changes.
 class Change {
  public:
   // All arguments must outlive the object.
@@ -42,7 +44,10 @@ class Change {
   // Defined in change.cc.
   absl::Status RunCommand();
   void Save(Allocation allocation);
+  void Save(AllocationEdit allocation);
   void Save(Evaluation evaluation);
+  void Amend(const Evaluation& known,
+             absl::FunctionRef<void(Evaluation&)> edit);
   void Save(Host host);
   void Save(Deployment deployment);
   std::string NewId();
@@ -99,13 +104,13 @@ class Change {
   absl::Status StopAllocation(const AllocationStop& request);
   void Take(const Report& report);
   void TakeProgress(const Allocation& allocation, const Report& report);
-  void UndoRebalanceMove(Allocation allocation);
-  void TakeLate(Allocation allocation, const Report& report);
+  void UndoRebalanceMove(AllocationEdit allocation);
+  void TakeLate(AllocationEdit allocation, const Report& report);
   Verdict VerdictBy(const Report& report, const Allocation& allocation) const;
-  void Halt(Allocation allocation, StopReason reason);
-  void Lose(Allocation allocation);
-  void Finish(Allocation allocation, ClientStatus status);
-  void Unfence(Allocation allocation);
+  void Halt(AllocationEdit allocation, StopReason reason);
+  void Lose(AllocationEdit allocation);
+  void Finish(AllocationEdit allocation, ClientStatus status);
+  void Unfence(AllocationEdit allocation);
   void ReleaseSuccessor(const Allocation& from);
   bool MustWait(const Allocation& allocation) const;
   void ReleaseIfFree(const Allocation& allocation);

@@ -2,7 +2,6 @@
 // the next allocation with the same name.
 
 #include <algorithm>
-#include <utility>
 
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
@@ -69,7 +68,7 @@ absl::Status Change::StopAllocation(const AllocationStop& request) {
   }
   const std::string job_id = allocation->job_id();
   if (allocation->stop() == STOP_REASON_NONE) {
-    Halt(*allocation, STOP_REASON_OPERATOR);
+    Halt(AllocationEdit(*allocation), STOP_REASON_OPERATOR);
     context_.Audit(fsm::AUDIT_TYPE_ALLOCATION_STOP, "allocation", request.id());
   }
   Ask(NewEvaluation(job_id, "alloc-stop"));
@@ -86,22 +85,23 @@ void Change::Take(const Report& report) {
   const Host* host = index.host;
   if (host == nullptr || report.revision() >> 32 != host->start_count()) return;
   if (IsFinished(*known) && known->status() != CLIENT_STATUS_LOST) return;
-  if (!IsFinished(*known) && !IsFinished(report.status())) {
-    return TakeProgress(*known, report);
+  if (!IsFinished(report.status())) {
+    if (!IsFinished(*known)) TakeProgress(*known, report);
+    return;
   }
-  Allocation allocation = *known;
-  allocation.set_report_revision(report.revision());
-  *allocation.mutable_tasks() = report.tasks();
-  if (IsFinished(allocation)) return TakeLate(std::move(allocation), report);
-  const std::string job_id = allocation.job_id();
-  const bool was_live = IsLive(allocation);
-  const bool succeeded = Succeeds(tables_, allocation, report);
-  allocation.set_succeeded(succeeded);
-  SetHealth(allocation, VerdictBy(report, *known));
+  const AllocationEdit allocation(*known);
+  allocation->set_report_revision(report.revision());
+  *allocation->mutable_tasks() = report.tasks();
+  if (IsFinished(*allocation)) return TakeLate(allocation, report);
+  const std::string& job_id = allocation->job_id();
+  const bool was_live = IsLive(*allocation);
+  const bool succeeded = Succeeds(tables_, *allocation, report);
+  allocation->set_succeeded(succeeded);
+  SetHealth(*allocation, VerdictBy(report, *known));
   // Even a successful allocation may need a replacement: if it ran an older
   // version, the current version still has to run.
   const bool leaves_gap = !succeeded || IsRolling(job_id);
-  Finish(std::move(allocation), report.status());
+  Finish(allocation, report.status());
   if (was_live && leaves_gap) Wake(job_id, "alloc-failure");
 }
 
@@ -109,7 +109,7 @@ void Change::TakeProgress(const Allocation& allocation, const Report& report) {
   if (allocation.cause() == CAUSE_REBALANCE && IsLive(allocation) &&
       !report.healthy() && allocation.deployment_id().empty() &&
       report.overdue_version() == allocation.version_index()) {
-    return UndoRebalanceMove(allocation);
+    return UndoRebalanceMove(AllocationEdit(allocation));
   }
   const Verdict verdict = VerdictBy(report, allocation);
   const bool health_changes =
@@ -117,13 +117,17 @@ void Change::TakeProgress(const Allocation& allocation, const Report& report) {
   const bool is_counted =
       verdict != VERDICT_NONE ||
       (health_changes && allocation.verdict() != VERDICT_NONE);
+  const AllocationEdit changed(allocation);
+  changed->set_report_revision(report.revision());
+  *changed->mutable_tasks() = report.tasks();
+  *changed->mutable_checks() = report.checks();
+  changed->set_status(report.status());
+  changed->set_healthy(report.healthy());
   if (!is_counted && allocation.services().empty()) {
-    tables_.NoteProgress(allocation, report, index(), now());
+    tables_.Commit(changed, index(), now());  // The deployment is unaffected.
   } else {
-    Allocation changed = allocation;
-    NoteReport(report, changed);
-    SetHealth(changed, verdict);
-    Save(std::move(changed));
+    SetHealth(*changed, verdict);
+    Save(changed);
   }
   if (health_changes && IsLive(allocation) && IsRolling(allocation.job_id())) {
     Wake(allocation.job_id(), "rolling-update");
@@ -132,16 +136,16 @@ void Change::TakeProgress(const Allocation& allocation, const Report& report) {
 
 // Undoes a rebalancing move that did not become healthy. The node is recorded
 // in the reschedule history, so that the allocation is not moved there again.
-void Change::UndoRebalanceMove(Allocation allocation) {
-  const std::string job_id = allocation.job_id();
-  Reschedule& event = *allocation.add_reschedules();
+void Change::UndoRebalanceMove(AllocationEdit allocation) {
+  const std::string& job_id = allocation->job_id();
+  Reschedule& event = *allocation->add_reschedules();
   event.set_unix_ms(now());
-  event.set_previous_id(allocation.id());
-  event.set_previous_host_id(allocation.host_id());
-  event.set_version_index(allocation.version_index());
+  event.set_previous_id(allocation->id());
+  event.set_previous_host_id(allocation->host_id());
+  event.set_version_index(allocation->version_index());
   JACO_RARE("jobs: a rebalancing move is undone");
   event.set_of_move(true);
-  Halt(std::move(allocation), STOP_REASON_REBALANCED);
+  Halt(allocation, STOP_REASON_REBALANCED);
   Wake(job_id, "alloc-failure");
 }
 
@@ -168,15 +172,14 @@ Verdict Change::VerdictBy(const Report& report,
              : VERDICT_NONE;
 }
 
-// Handles a report about a lost allocation, which stays lost. If the allocation
-// has finished, its successor no longer waits for `fence_ns`. If the allocation
-// succeeded, its work is not run again.
-void Change::TakeLate(Allocation allocation, const Report& report) {
-  if (!IsFinished(report.status())) return;
-  const std::string job_id = allocation.job_id();
-  const bool succeeded = Succeeds(tables_, allocation, report);
-  if (succeeded) allocation.set_succeeded(true);
-  Unfence(std::move(allocation));
+// Handles the final report about a lost allocation, which stays lost. Its
+// successor no longer waits for `fence_ns`. If the allocation succeeded, its
+// work is not run again.
+void Change::TakeLate(AllocationEdit allocation, const Report& report) {
+  const std::string& job_id = allocation->job_id();
+  const bool succeeded = Succeeds(tables_, *allocation, report);
+  if (succeeded) allocation->set_succeeded(true);
+  Unfence(allocation);
   if (succeeded) Wake(job_id, "node-update");
 }
 
@@ -194,34 +197,33 @@ bool Change::IsRolling(const std::string& job_id) const {
 
 // Marks an allocation as stopped. A held allocation has not been sent to an
 // agent, so no agent will report its end. It is marked complete here instead.
-void Change::Halt(Allocation allocation, StopReason reason) {
-  allocation.set_stop(reason);
-  allocation.set_order_index(index());
-  if (allocation.held()) {
-    Finish(std::move(allocation), CLIENT_STATUS_COMPLETE);
+void Change::Halt(AllocationEdit allocation, StopReason reason) {
+  allocation->set_stop(reason);
+  allocation->set_order_index(index());
+  if (allocation->held()) {
+    Finish(allocation, CLIENT_STATUS_COMPLETE);
   } else {
-    Save(std::move(allocation));
+    Save(allocation);
   }
 }
 
-void Change::Lose(Allocation allocation) {
-  if (allocation.stop() == STOP_REASON_NONE) {
-    allocation.set_stop(STOP_REASON_LOST);
+void Change::Lose(AllocationEdit allocation) {
+  if (allocation->stop() == STOP_REASON_NONE) {
+    allocation->set_stop(STOP_REASON_LOST);
   }
-  if (!allocation.held()) {
-    allocation.set_fence_ns(FenceOf(tables_.GroupOf(allocation)));
+  if (!allocation->held()) {
+    allocation->set_fence_ns(FenceOf(tables_.GroupOf(*allocation)));
   }
-  Finish(std::move(allocation), CLIENT_STATUS_LOST);
+  Finish(allocation, CLIENT_STATUS_LOST);
 }
 
-void Change::Finish(Allocation allocation, ClientStatus status) {
-  const std::string id = allocation.id();
-  allocation.set_status(status);
-  allocation.set_held(false);
-  allocation.set_healthy(false);
-  allocation.set_finish_unix_ms(now());
-  Save(std::move(allocation));
-  const Allocation& finished = *tables_.FindAllocation(id);
+void Change::Finish(AllocationEdit allocation, ClientStatus status) {
+  allocation->set_status(status);
+  allocation->set_held(false);
+  allocation->set_healthy(false);
+  allocation->set_finish_unix_ms(now());
+  Save(allocation);
+  const Allocation& finished = *allocation;
   ReleaseSuccessor(finished);
   const AllocationList awaiting =
       tables_.IndexOfHost(finished.host_id()).awaiting;
@@ -229,11 +231,10 @@ void Change::Finish(Allocation allocation, ClientStatus status) {
   EndDrainIfEmpty(finished.host_id());
 }
 
-void Change::Unfence(Allocation allocation) {
-  const std::string id = allocation.id();
-  allocation.set_fence_ns(0);
-  Save(std::move(allocation));
-  ReleaseSuccessor(*tables_.FindAllocation(id));
+void Change::Unfence(AllocationEdit allocation) {
+  allocation->set_fence_ns(0);
+  Save(allocation);
+  ReleaseSuccessor(*allocation);
 }
 
 // Releases the next allocation with the same name as `from`, if possible. Only
@@ -245,7 +246,7 @@ void Change::ReleaseSuccessor(const Allocation& from) {
   if (!newest.held()) return;
   if (from.succeeded() && from.version_index() == newest.version_index()) {
     JACO_RARE("jobs: a success cancels its replacement");
-    return Halt(newest, STOP_REASON_NOT_NEEDED);
+    return Halt(AllocationEdit(newest), STOP_REASON_NOT_NEEDED);
   }
   ReleaseIfFree(newest);
 }
@@ -266,10 +267,10 @@ bool Change::MustWait(const Allocation& allocation) const {
 
 void Change::ReleaseIfFree(const Allocation& allocation) {
   if (MustWait(allocation)) return;
-  Allocation released = allocation;
-  released.set_held(false);
-  released.set_order_index(index());
-  Save(std::move(released));
+  const AllocationEdit released(allocation);
+  released->set_held(false);
+  released->set_order_index(index());
+  Save(released);
 }
 
 }  // namespace jaco::jobs

@@ -186,7 +186,7 @@ absl::Status Change::Register(const HostRegister& request) {
 void Change::TouchServicesOn(const std::string& host_id) {
   const AllocationList unfinished = tables_.IndexOfHost(host_id).unfinished;
   for (const auto& [serial, allocation] : unfinished) {
-    if (!allocation->services().empty()) Save(Allocation(*allocation));
+    if (!allocation->services().empty()) Save(AllocationEdit(*allocation));
   }
 }
 
@@ -299,7 +299,7 @@ void Change::Expire(const Expiries& expiries) {
   for (const std::string& id : expiries.fences()) {
     const Allocation* allocation = tables_.FindAllocation(id);
     if (allocation != nullptr && allocation->fence_ns() > 0) {
-      Unfence(*allocation);
+      Unfence(AllocationEdit(*allocation));
     }
   }
   for (const uint64_t drain : expiries.drains()) {
@@ -323,7 +323,8 @@ void Change::Expire(const Expiries& expiries) {
 void Change::LoseAllOf(const std::string& host_id) {
   WakeAllOf(host_id, "node-update");
   const AllocationList& unfinished = tables_.IndexOfHost(host_id).unfinished;
-  while (!unfinished.empty()) Lose(*unfinished.rbegin()->second);
+  while (!unfinished.empty())
+    Lose(AllocationEdit(*unfinished.rbegin()->second));
 }
 
 void Change::WakeAllOf(const std::string& host_id, absl::string_view trigger) {

@@ -204,16 +204,17 @@ bool Change::Adopt(const std::string& id, const JobVersion& version) {
   const Predecessors predecessors =
       tables_.AllocationsIn(canary.job_id(), canary.group(), canary.slot());
   if (!predecessors.empty()) {
-    Allocation previous = *predecessors.back();
-    previous.set_next_id(id);
+    const Allocation& previous = *predecessors.back();
+    const AllocationEdit replaced(previous);
+    replaced->set_next_id(id);
     canary.set_previous_id(previous.id());
     if (previous.version_index() != canary.version_index()) {
       SortReschedules(tables_, previous, canary);
     }
     if (IsLive(previous)) {
-      Halt(std::move(previous), STOP_REASON_UPDATE);
+      Halt(replaced, STOP_REASON_UPDATE);
     } else {
-      Save(std::move(previous));
+      Save(replaced);
     }
   }
   canary.set_canary(false);
@@ -268,26 +269,26 @@ bool Change::Place(const Placement& placement, const Plan& plan,
 void Change::Succeed(const Allocation& previous, const Placement& placement,
                      Allocation& next) {
   InheritReschedules(tables_, previous, placement, next);
-  Allocation replaced = previous;
-  replaced.set_next_id(next.id());
-  if (replaced.stop() == STOP_REASON_NONE &&
+  const AllocationEdit replaced(previous);
+  replaced->set_next_id(next.id());
+  if (replaced->stop() == STOP_REASON_NONE &&
       placement.cause() != CAUSE_MISSING) {
-    Halt(std::move(replaced), ReasonFor(placement.cause()));
+    Halt(replaced, ReasonFor(placement.cause()));
   } else {
-    Save(std::move(replaced));
+    Save(replaced);
   }
 }
 
 void Change::Preempt(const Placement& placement, Allocation& next) {
   *next.mutable_awaited() = placement.victims();
   for (const std::string& id : placement.victims()) {
-    Allocation victim = *tables_.FindAllocation(id);
-    if (!IsLive(victim)) continue;
-    const std::string job_id = victim.job_id();
+    const AllocationEdit victim(*tables_.FindAllocation(id));
+    if (!IsLive(*victim)) continue;
+    const std::string& job_id = victim->job_id();
     JACO_RARE("jobs: an allocation is preempted");
-    victim.set_preempted_by(next.id());
+    victim->set_preempted_by(next.id());
     next.add_victims(id);
-    Halt(std::move(victim), STOP_REASON_PREEMPTED);
+    Halt(victim, STOP_REASON_PREEMPTED);
     Wake(job_id, "preemption");
   }
 }

@@ -10,13 +10,13 @@
 namespace jaco::jobs {
 namespace {
 
-// Returns the job's open evaluations that match `wanted`. They are copies,
+// Returns the job's open evaluations that match `wanted`. The list is a copy,
 // because saving an evaluation modifies the index.
-std::vector<Evaluation> OpenOnes(const JobIndex& job,
-                                 bool (*wanted)(const Evaluation&)) {
-  std::vector<Evaluation> found;
+std::vector<const Evaluation*> OpenOnes(const JobIndex& job,
+                                        bool (*wanted)(const Evaluation&)) {
+  std::vector<const Evaluation*> found;
   for (const auto& [key, open] : job.open) {
-    if (wanted(*open)) found.push_back(*open);
+    if (wanted(*open)) found.push_back(open);
   }
   return found;
 }
@@ -40,7 +40,8 @@ void Change::Carry(const Plan& plan) {
   for (const Stop& stop : plan.stops()) {
     const Allocation* allocation = tables_.FindAllocation(stop.id());
     if (allocation == nullptr || !IsLive(*allocation)) continue;
-    if (stop.reason() != STOP_REASON_NONE) Halt(*allocation, stop.reason());
+    if (stop.reason() != STOP_REASON_NONE)
+      Halt(AllocationEdit(*allocation), stop.reason());
   }
   bool whole = !plan.more();
   if (version != nullptr && !version->stop()) {
@@ -58,16 +59,15 @@ void Change::Carry(const Plan& plan) {
 // Completes the plan's evaluation. This does not mean that everything was
 // placed: a blocked evaluation retries the rest.
 void Change::Close(const Plan& plan) {
-  const bool was_blocked =
-      tables_.FindEvaluation(plan.evaluation_id())->status() ==
-      EVALUATION_STATUS_BLOCKED;
+  const Evaluation& planned = *tables_.FindEvaluation(plan.evaluation_id());
+  const bool was_blocked = planned.status() == EVALUATION_STATUS_BLOCKED;
   const std::string blocked_id = KeepBlocked(plan);
   if (!was_blocked) {
-    Evaluation evaluation = *tables_.FindEvaluation(plan.evaluation_id());
-    evaluation.set_status(EVALUATION_STATUS_COMPLETE);
-    *evaluation.mutable_unplaced() = plan.unplaced();
-    evaluation.set_blocked_id(blocked_id);
-    Save(std::move(evaluation));
+    Amend(planned, [&](Evaluation& evaluation) {
+      evaluation.set_status(EVALUATION_STATUS_COMPLETE);
+      *evaluation.mutable_unplaced() = plan.unplaced();
+      evaluation.set_blocked_id(blocked_id);
+    });
   }
   KeepDelayed(plan);
 }
@@ -75,12 +75,12 @@ void Change::Close(const Plan& plan) {
 // Ensures that the job has exactly one blocked evaluation if anything is
 // unplaced, and none otherwise. Returns its ID.
 std::string Change::KeepBlocked(const Plan& plan) {
-  std::vector<Evaluation> blocked = OpenOnes(
+  std::vector<const Evaluation*> blocked = OpenOnes(
       tables_.IndexOfJob(plan.job_id()), [](const Evaluation& evaluation) {
         return evaluation.status() == EVALUATION_STATUS_BLOCKED;
       });
   if (plan.unplaced().empty()) {
-    for (Evaluation& evaluation : blocked) {
+    const auto close = [&plan](Evaluation& evaluation) {
       const bool own = evaluation.id() == plan.evaluation_id();
       evaluation.set_status(own ? EVALUATION_STATUS_COMPLETE
                                 : EVALUATION_STATUS_CANCELED);
@@ -89,16 +89,19 @@ std::string Change::KeepBlocked(const Plan& plan) {
                                                     plan.evaluation_id(),
                                                     "\" successful"));
       evaluation.clear_unplaced();
-      Save(std::move(evaluation));
-    }
+    };
+    for (const Evaluation* known : blocked) Amend(*known, close);
     return "";
   }
   Evaluation evaluation = NewEvaluation(plan.job_id(), "queued-allocs");
-  evaluation.set_previous_id(plan.evaluation_id());
   if (!blocked.empty()) {
-    blocked.front().set_priority(evaluation.priority());
-    evaluation = std::move(blocked.front());
+    Amend(*blocked.front(), [&](Evaluation& known) {
+      known.set_priority(evaluation.priority());
+      *known.mutable_unplaced() = plan.unplaced();
+    });
+    return blocked.front()->id();
   }
+  evaluation.set_previous_id(plan.evaluation_id());
   evaluation.set_status(EVALUATION_STATUS_BLOCKED);
   evaluation.set_description("created to place remaining allocations");
   *evaluation.mutable_unplaced() = plan.unplaced();
@@ -111,17 +114,19 @@ std::string Change::KeepBlocked(const Plan& plan) {
 // pending, and none otherwise.
 void Change::KeepDelayed(const Plan& plan) {
   bool wanted = plan.wait_until_unix_ms() != 0;
-  for (Evaluation& evaluation :
+  for (const Evaluation* known :
        OpenOnes(tables_.IndexOfJob(plan.job_id()), [](const Evaluation& open) {
          return open.wait_until_unix_ms() != 0;
        })) {
-    if (evaluation.wait_until_unix_ms() == plan.wait_until_unix_ms()) {
+    if (known->wait_until_unix_ms() == plan.wait_until_unix_ms()) {
       wanted = false;
       continue;
     }
-    evaluation.set_status(EVALUATION_STATUS_CANCELED);
-    evaluation.set_description("canceled after more recent eval was processed");
-    Save(std::move(evaluation));
+    Amend(*known, [](Evaluation& evaluation) {
+      evaluation.set_status(EVALUATION_STATUS_CANCELED);
+      evaluation.set_description(
+          "canceled after more recent eval was processed");
+    });
   }
   if (!wanted) return;
   Evaluation evaluation = NewEvaluation(plan.job_id(), "alloc-reschedule");

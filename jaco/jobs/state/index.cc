@@ -23,6 +23,18 @@ void ListIn(AllocationList& list, const Allocation& allocation, int sign) {
   }
 }
 
+bool CountsAsHealthy(const Allocation& allocation) {
+  return allocation.verdict() == VERDICT_HEALTHY && allocation.healthy();
+}
+
+uint64_t ServiceMarkOf(const Allocation& allocation, uint64_t modify_index) {
+  return Murmur3(allocation.id(), {modify_index, 0}).low;
+}
+
+JobIndex::Evaluations::key_type KeyInJob(const Evaluation& evaluation) {
+  return {evaluation.create_index(), evaluation.id()};
+}
+
 bool IsRanked(const HostIndex& index) {
   return index.host != nullptr && IsSchedulable(*index.host);
 }
@@ -57,6 +69,14 @@ HostRank RankOf(const HostIndex& index, const Usage& used) {
   return {LoadOf(used, index.host->facts().capacity()),
           index.host->create_index(), &index};
 }
+
+AllocationState::AllocationState(const Allocation& allocation)
+    : status(allocation.status()),
+      live(IsLive(allocation)),
+      healthy(CountsAsHealthy(allocation)),
+      held(allocation.held()),
+      fenced(allocation.fence_ns() > 0),
+      modify_index(allocation.modify_index()) {}
 
 void Index::Count(const Allocation& allocation, int sign) {
   HostIndex& host = hosts[allocation.host_id()];
@@ -98,9 +118,7 @@ void Index::Count(const Allocation& allocation, int sign) {
 void Index::CountLive(const Allocation& allocation, int sign,
                       GroupIndex& group) {
   GroupIndex::Live& live = group.live[allocation.version_index()];
-  const int healthy =
-      allocation.verdict() == VERDICT_HEALTHY && allocation.healthy() ? sign
-                                                                      : 0;
+  const int healthy = CountsAsHealthy(allocation) ? sign : 0;
   live.all += sign;
   live.healthy += healthy;
   if (allocation.canary()) {
@@ -111,8 +129,7 @@ void Index::CountLive(const Allocation& allocation, int sign,
   for (const std::string& name : allocation.services()) {
     ServiceIndex& service = services[name];
     ListIn(service.live, allocation, sign);
-    service.mark ^=
-        Murmur3(allocation.id(), {allocation.modify_index(), 0}).low;
+    service.mark ^= ServiceMarkOf(allocation, allocation.modify_index());
     if (service.live.empty()) services.erase(name);
   }
 }
@@ -152,12 +169,51 @@ void Index::List(const JobRecord& job, int sign) {
   sign > 0 ? void(by_token[key] = job.id()) : void(by_token.erase(key));
 }
 
-void Index::Restate(const Allocation& allocation, ClientStatus before) {
+void Index::Restate(const Allocation& allocation,
+                    const AllocationState& before) {
   JobIndex& job = jobs[allocation.job_id()];
+  GroupIndex& group = job.groups[allocation.group()];
   job.changed = std::max(job.changed, allocation.modify_index());
-  auto& by_status = job.groups[allocation.group()].by_status;
-  if (ClientStatus_IsValid(before)) --by_status[before];
-  ++by_status[allocation.status()];
+  if (allocation.status() != before.status) {
+    if (ClientStatus_IsValid(before.status)) --group.by_status[before.status];
+    ++group.by_status[allocation.status()];
+  }
+  for (const std::string& name : allocation.services()) {
+    service_changes[name].second = allocation.modify_index();
+  }
+  if (before.live) RestateLive(allocation, before, group);
+  if (before.live && !IsLive(allocation)) {
+    AddToCount(job.live_by_version, allocation.version_index(), -1);
+    CountLive(allocation, -1, group);
+  }
+  if (before.fenced) ListIn(fenced, allocation, -1);
+  if (allocation.fence_ns() > 0) ListIn(fenced, allocation, 1);
+  if (before.held && !allocation.held()) {
+    ListIn(hosts[allocation.host_id()].awaiting, allocation, -1);
+  }
+  if (!IsFinished(allocation)) return;
+  ++capacity_epoch;
+  if (IsFinished(before.status)) return;
+  --job.unfinished;
+  CountOnHost(allocation, -1, hosts[allocation.host_id()]);
+}
+
+// Updates what CountLive has recorded, as if the allocation were still live.
+void Index::RestateLive(const Allocation& allocation,
+                        const AllocationState& before, GroupIndex& group) {
+  if (before.healthy != CountsAsHealthy(allocation)) {
+    GroupIndex::Live& live = group.live[allocation.version_index()];
+    const int sign = before.healthy ? -1 : 1;
+    live.healthy += sign;
+    if (allocation.canary()) live.healthy_canaries += sign;
+  }
+  if (allocation.services().empty()) return;
+  const uint64_t difference =
+      ServiceMarkOf(allocation, before.modify_index) ^
+      ServiceMarkOf(allocation, allocation.modify_index());
+  for (const std::string& name : allocation.services()) {
+    services[name].mark ^= difference;
+  }
 }
 
 void Index::CountOnHost(const Allocation& allocation, int sign,
@@ -182,23 +238,30 @@ EvaluationQueue* Index::QueueOf(const Evaluation& evaluation) {
 
 void Index::Add(const Evaluation& evaluation) {
   JobIndex& job = jobs[evaluation.job_id()];
-  const JobIndex::Evaluations::key_type key(evaluation.create_index(),
-                                            evaluation.id());
-  job.evaluations.emplace(key, &evaluation);
-  job.changed = std::max(job.changed, evaluation.modify_index());
-  if (EvaluationQueue* queue = QueueOf(evaluation)) {
-    queue->insert(&evaluation);
-    job.open.emplace(key, &evaluation);
-  }
+  job.evaluations.emplace_hint(job.evaluations.end(), KeyInJob(evaluation),
+                               &evaluation);
+  Enqueue(evaluation, job);
 }
 
 void Index::Remove(const Evaluation& evaluation) {
   JobIndex& job = jobs[evaluation.job_id()];
-  const JobIndex::Evaluations::key_type key(evaluation.create_index(),
-                                            evaluation.id());
-  job.evaluations.erase(key);
-  job.open.erase(key);
-  if (EvaluationQueue* queue = QueueOf(evaluation)) queue->erase(&evaluation);
+  job.evaluations.erase(KeyInJob(evaluation));
+  Dequeue(evaluation, job);
+}
+
+void Index::Enqueue(const Evaluation& evaluation, JobIndex& job) {
+  job.changed = std::max(job.changed, evaluation.modify_index());
+  if (EvaluationQueue* queue = QueueOf(evaluation)) {
+    queue->insert(&evaluation);
+    job.open.emplace(KeyInJob(evaluation), &evaluation);
+  }
+}
+
+void Index::Dequeue(const Evaluation& evaluation, JobIndex& job) {
+  if (EvaluationQueue* queue = QueueOf(evaluation)) {
+    queue->erase(&evaluation);
+    job.open.erase(KeyInJob(evaluation));
+  }
 }
 
 void Index::Add(const Host& host) {

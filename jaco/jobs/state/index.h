@@ -124,17 +124,34 @@ struct ByUrgency {
 };
 using EvaluationQueue = std::set<const Evaluation*, ByUrgency>;
 
+// The indexed properties of an allocation that change while it runs.
+struct AllocationState {
+  explicit AllocationState(const Allocation& allocation);
+
+  ClientStatus status;
+  bool live;
+  bool healthy;  // As counted in GroupIndex::Live.
+  bool held;
+  bool fenced;
+  uint64_t modify_index;
+};
+
 // The index stores pointers to rows. Add a row once it is at its final address,
 // and remove it before modifying it. Entries of `jobs` and `hosts` keep their
 // addresses until they are pruned.
 struct Index {
   void Add(const Allocation& allocation) { Count(allocation, 1); }
   void Remove(const Allocation& allocation) { Count(allocation, -1); }
-  // Updates the index after the status of an unfinished allocation has changed
-  // from `before`. No other indexed field may have changed.
-  void Restate(const Allocation& allocation, ClientStatus before);
+  // Updates the index after the state of an allocation has changed from
+  // `before`. No other indexed field may have changed, and the allocation must
+  // not have become held, live or unfinished again.
+  void Restate(const Allocation& allocation, const AllocationState& before);
   void Add(const Evaluation& evaluation);
   void Remove(const Evaluation& evaluation);
+  // These surround a change to an evaluation that keeps its ID, job and
+  // create_index.
+  void Dequeue(const Evaluation& evaluation, JobIndex& job);
+  void Enqueue(const Evaluation& evaluation, JobIndex& job);
   void Add(const Host& host);
   void Remove(const Host& host);
   void Add(const JobRecord& job) { List(job, 1); }
@@ -179,6 +196,8 @@ struct Index {
  private:
   void Count(const Allocation& allocation, int sign);
   void CountLive(const Allocation& allocation, int sign, GroupIndex& group);
+  void RestateLive(const Allocation& allocation, const AllocationState& before,
+                   GroupIndex& group);
   void Count(const Deployment& deployment, int sign);
   void List(const JobRecord& job, int sign);
   void CountOnHost(const Allocation& allocation, int sign, HostIndex& host);

@@ -4,7 +4,6 @@
 #include <type_traits>
 
 #include "jaco/base/check.h"
-#include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/model/facts.h"
 
 namespace jaco::jobs {
@@ -178,23 +177,20 @@ void JobTables::Put(Allocation allocation) {
   if (before != known->version_index()) ForgetIfUnused(before);
 }
 
-void NoteReport(const Report& report, Allocation& allocation) {
-  allocation.set_report_revision(report.revision());
-  *allocation.mutable_tasks() = report.tasks();
-  *allocation.mutable_checks() = report.checks();
-  allocation.set_status(report.status());
-  allocation.set_healthy(report.healthy());
-}
-
-void JobTables::NoteProgress(const Allocation& known, const Report& report,
-                             uint64_t index, int64_t unix_ms) {
-  const ClientStatus before = known.status();
-  allocations_.Amend(known, [&](Allocation& allocation) {
-    NoteReport(report, allocation);
+void JobTables::Commit(AllocationEdit edit, uint64_t index, int64_t unix_ms) {
+  allocations_.Amend(*edit, [&](Allocation& allocation) {
     allocation.set_modify_index(index);
     allocation.set_modify_unix_ms(unix_ms);
   });
-  index_.Restate(known, before);
+  index_.Restate(*edit, edit.before());
+}
+
+void JobTables::Amend(const Evaluation& known,
+                      absl::FunctionRef<void(Evaluation&)> edit) {
+  JobIndex& job = index_.jobs[known.job_id()];
+  index_.Dequeue(known, job);
+  evaluations_.Amend(known, edit);
+  index_.Enqueue(known, job);
 }
 
 // The copies are needed because removing a row destroys the argument.

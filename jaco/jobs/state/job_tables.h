@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "jaco/fsm/table.h"
 #include "jaco/jobs/model/rows.pb.h"
@@ -68,11 +69,23 @@ namespace jaco::jobs {
 // The common key prefix of all these tables.
 inline constexpr absl::string_view kRowPrefix = "job/";
 
-class Report;
+// Lets the state machine modify a stored allocation in place, within the limits
+// of `Index::Restate`. The index and the serialized row are stale until the
+// edit is passed to `JobTables::Commit`.
+class AllocationEdit {
+ public:
+  // `known` must be a row of the tables.
+  explicit AllocationEdit(const Allocation& known)
+      : row_(const_cast<Allocation*>(&known)), before_(known) {}
 
-// Copies the state in a report about an unfinished allocation into
-// `allocation`.
-void NoteReport(const Report& report, Allocation& allocation);
+  Allocation& operator*() const { return *row_; }
+  Allocation* operator->() const { return row_; }
+  const AllocationState& before() const { return before_; }
+
+ private:
+  Allocation* row_;
+  AllocationState before_;
+};
 
 enum class JobStatus { kPending, kRunning, kDead };
 
@@ -160,11 +173,12 @@ class JobTables {
   void Put(Host host) { hosts_.Put(std::move(host)); }
   void Put(Deployment deployment) { deployments_.Put(std::move(deployment)); }
   void Put(SchedulerConfig config) { configs_.Put(std::move(config)); }
-  // Applies a progress report to `known`, which must be a row of these tables
-  // and have no services. This is the most common change, so it avoids copying
-  // the row.
-  void NoteProgress(const Allocation& known, const Report& report,
-                    uint64_t index, int64_t unix_ms);
+  // Stores the edited allocation with this modify index and time.
+  void Commit(AllocationEdit edit, uint64_t index, int64_t unix_ms);
+  // Calls `edit` to modify `known`, a row of these tables, in place. The ID,
+  // job and create_index must not change.
+  void Amend(const Evaluation& known,
+             absl::FunctionRef<void(Evaluation&)> edit);
   // The argument must be a row of these tables.
   void Remove(const JobRecord& job);
   void Remove(const Evaluation& evaluation);
