@@ -40,13 +40,14 @@ absl::Status UnknownHost(const std::string& id) {
                    " is not known; it needs an agent token to join again"));
 }
 
-jobs::HostRegister MakeRequest(const jobs::LeaderCall& call,
+// Moves the facts out of the call's poll.
+jobs::HostRegister MakeRequest(jobs::LeaderCall& call,
                                const jobs::Host* known) {
-  const jobs::Poll& poll = call.agent().poll();
+  jobs::Poll& poll = *call.mutable_agent()->mutable_poll();
   jobs::HostRegister request;
   request.set_host_id(call.agent().host_id());
   request.set_secret_hash(call.agent().secret());
-  *request.mutable_facts() = poll.facts();
+  *request.mutable_facts() = std::move(*poll.mutable_facts());
   request.set_server_address(call.server_address());
   // Keep the recorded server address. A server's agent calls other servers
   // while its own is down, and those calls carry no server address.

@@ -78,14 +78,17 @@ std::optional<jobs::Command> JobLeader::NextCommand(LeaderState& leader_state) {
   if (!std::exchange(leader_state.has_launched, false)) {
     if (auto launch = NextLaunch(leader_state)) return launch;
   }
-  *command.mutable_plans() = leader_state.planner.Next(
+  jobs::Plans plans = leader_state.planner.Next(
       tables, {now, wall_ms, env::DrawSeed(*node_->env().entropy)});
-  if (!command.plans().plans().empty()) return command;
+  if (!plans.plans().empty()) {
+    *command.mutable_plans() = std::move(plans);
+    return command;
+  }
   if (auto launch = NextLaunch(leader_state)) return launch;
-  *command.mutable_garbage() =
-      leader_state.collector.Next(tables, now, wall_ms);
-  if (command.garbage().ByteSizeLong() > 0) return command;
-  return std::nullopt;
+  jobs::Garbage garbage = leader_state.collector.Next(tables, now, wall_ms);
+  if (garbage.ByteSizeLong() == 0) return std::nullopt;
+  *command.mutable_garbage() = std::move(garbage);
+  return command;
 }
 
 std::optional<jobs::Command> JobLeader::NextLaunch(LeaderState& leader_state) {
