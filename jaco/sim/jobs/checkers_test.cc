@@ -34,7 +34,7 @@ class JobCheckersTest : public ::testing::Test, public jobs::testing::JobRig {
 
   // Returns the invariant violated by the changes since the last call.
   std::string Check() {
-    rules_.OnEntry(tables, 1, rows.rows().changes());
+    rules_.OnEntry(tables, 1, ReadJobChanges(tables, rows.rows().changes()));
     rows.rows().TakeEdits();
     return Broken();
   }

@@ -79,27 +79,26 @@ void DeploymentRules::Fail(absl::string_view invariant,
 }
 
 void DeploymentRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
-                              absl::Span<const fsm::RowChange> changes) {
-  for (const fsm::RowChange& change : changes) {
-    if (change.before == nullptr) {
-      if (const auto placed = RowIn<Allocation>(change.after))
+                              absl::Span<const JobRowChange> changes) {
+  for (const JobRowChange& change : changes) {
+    if (change.adds()) {
+      if (const auto* placed = change.After<Allocation>())
         OnPlaced(tables, *placed);
     }
-    const auto before = RowIn<Deployment>(change.before);
-    const auto after = RowIn<Deployment>(change.after);
+    const auto before = change.Before<Deployment>();
+    const auto* after = change.After<Deployment>();
     if (before && after) OnChanged(tables, index, *before, *after);
     if (before && !after && jobs::IsActive(*before)) {
       Fail("job_garbage", *before, "was garbage-collected while active");
     }
   }
   for (const auto& [id, deployment] : tables.deployments()) {
+    if (!jobs::IsActive(deployment)) continue;
     const jobs::JobVersion* current = tables.FindCurrent(deployment.job_id());
-    if (jobs::IsActive(deployment) &&
-        (current == nullptr ||
-         current->index() != deployment.version_index())) {
+    if (current == nullptr || current->index() != deployment.version_index()) {
       Fail("job_deployment", deployment,
            "is active, but its version is not the current one");
-    } else if (jobs::IsActive(deployment)) {
+    } else {
       const jobs::JobVersion* stable = StableBefore(tables, deployment);
       jobs::JobVersion& target = revert_targets_[id];
       if (stable == nullptr) {

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "absl/types/span.h"
-#include "jaco/fsm/row_set.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/jobs/job_rows.h"
 
 namespace jaco::sim {
 
@@ -32,7 +32,7 @@ class DeploymentRules {
       : findings_(findings), clocks_are_right_(clocks_are_right) {}
 
   void OnEntry(const jobs::JobTables& tables, uint64_t index,
-               absl::Span<const fsm::RowChange> changes);
+               absl::Span<const JobRowChange> changes);
 
  private:
   void Fail(absl::string_view invariant, const jobs::Deployment& deployment,

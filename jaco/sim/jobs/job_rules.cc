@@ -1,9 +1,13 @@
 #include "jaco/sim/jobs/job_rules.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/base/time.h"
@@ -29,25 +33,31 @@ struct HostUsage {
     cpu_mhz += allocation.resources().cpu_mhz();
     memory_mb += allocation.resources().memory_mb();
     for (const jobs::Port& port : allocation.ports()) {
-      clash |= !ports.insert(port.number()).second;
+      clash |= absl::c_linear_search(ports, port.number());
+      ports.push_back(port.number());
     }
   }
 
   uint64_t cpu_mhz = 0;
   uint64_t memory_mb = 0;
-  std::set<uint32_t> ports;
-  std::vector<absl::string_view> allocations;
+  absl::InlinedVector<uint32_t, 8> ports;
+  absl::InlinedVector<absl::string_view, 8> allocations;
   bool clash = false;
 };
+
+template <typename Row>
+bool ChangesRowOf(absl::Span<const JobRowChange> changes) {
+  return std::ranges::any_of(changes, &JobRowChange::Is<Row>);
+}
 
 // Returns false if the entry at `index` wrote a row of this type with the wrong
 // indexes.
 template <typename Row>
-bool HasRightIndexes(const fsm::RowChange& change, uint64_t index) {
-  const auto after = RowIn<Row>(change.after);
-  if (!after.has_value()) return true;
+bool HasRightIndexes(const JobRowChange& change, uint64_t index) {
+  const auto* after = change.After<Row>();
+  if (after == nullptr) return true;
   return after->modify_index() == index &&
-         (after->create_index() == index) == (change.before == nullptr);
+         (after->create_index() == index) == change.adds();
 }
 
 }  // namespace
@@ -59,8 +69,8 @@ void JobRules::Fail(absl::string_view invariant, const Allocation& allocation,
 }
 
 void JobRules::CheckIndexes(uint64_t index,
-                            absl::Span<const fsm::RowChange> changes) {
-  for (const fsm::RowChange& change : changes) {
+                            absl::Span<const JobRowChange> changes) {
+  for (const JobRowChange& change : changes) {
     if (HasRightIndexes<Allocation>(change, index) &&
         HasRightIndexes<jobs::JobRecord>(change, index) &&
         HasRightIndexes<jobs::Evaluation>(change, index) &&
@@ -74,13 +84,14 @@ void JobRules::CheckIndexes(uint64_t index,
 }
 
 void JobRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
-                       absl::Span<const fsm::RowChange> changes) {
-  for (const fsm::RowChange& change : changes) {
-    const auto before = RowIn<Allocation>(change.before);
-    const auto after = RowIn<Allocation>(change.after);
+                       absl::Span<const JobRowChange> changes) {
+  for (const JobRowChange& change : changes) {
+    const auto before = change.Before<Allocation>();
+    const auto* after = change.After<Allocation>();
     if (before || after) OnAllocation(tables, index, before, after);
-    const auto evaluation = RowIn<jobs::Evaluation>(change.before);
-    if (evaluation && change.after == nullptr && jobs::IsOpen(*evaluation)) {
+    if (!change.removes()) continue;
+    const auto evaluation = change.Before<jobs::Evaluation>();
+    if (evaluation && jobs::IsOpen(*evaluation)) {
       findings_.Report("job_garbage", absl::StrCat("an open evaluation of ",
                                                    evaluation->job_id(),
                                                    " was garbage-collected"));
@@ -88,15 +99,20 @@ void JobRules::OnEntry(const jobs::JobTables& tables, uint64_t index,
   }
   deployments_.OnEntry(tables, index, changes);
   launches_.OnEntry(tables, changes);
-  CheckHosts(tables, index);
-  CheckNames(tables);
-  CheckEvaluations(tables);
+  // The result of a check cannot change unless the rows that it reads do.
+  const bool of_allocations = ChangesRowOf<Allocation>(changes);
+  if (of_allocations || ChangesRowOf<jobs::Host>(changes))
+    CheckHosts(tables, index);
+  CheckReferences(tables, changes);
+  if (of_allocations) CheckNames(tables);
+  CheckSummaries(tables);
+  if (ChangesRowOf<jobs::Evaluation>(changes)) CheckEvaluations(tables);
 }
 
 void JobRules::OnAllocation(const jobs::JobTables& tables, uint64_t index,
                             const std::optional<Allocation>& before,
-                            const std::optional<Allocation>& after) {
-  if (!after.has_value()) {
+                            const Allocation* after) {
+  if (after == nullptr) {
     if (Runs(*before) || before->fence_ns() > 0) {
       Fail("job_garbage", *before,
            "was garbage-collected but may still be running");
@@ -251,9 +267,13 @@ void JobRules::CheckVictims(const jobs::JobTables& tables,
 // from its agent (`held`) has no process yet, while a stopping allocation still
 // has one.
 void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
-  std::map<absl::string_view, HostUsage> wanted;
-  std::map<absl::string_view, HostUsage> running;
-  std::map<absl::string_view, int64_t> taken_mb;
+  struct Totals {
+    HostUsage wanted;
+    HostUsage running;
+    int64_t taken_mb = 0;
+  };
+  absl::flat_hash_map<const jobs::Host*, Totals> by_host;
+  by_host.reserve(tables.hosts().size());
   for (const auto& [id, allocation] : tables.allocations()) {
     if (!Runs(allocation)) continue;
     const jobs::Host* host = tables.FindHost(allocation.host_id());
@@ -266,10 +286,10 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
          tables.VersionOf(allocation).job().type() != jobs::JOB_TYPE_SYSTEM)) {
       Fail("job_drain", allocation, "runs on a host whose drain is complete");
     }
-    if (jobs::IsLive(allocation)) wanted[host->id()].Add(allocation);
-    if (!allocation.held()) running[host->id()].Add(allocation);
-    taken_mb[host->id()] +=
-        static_cast<int64_t>(allocation.resources().memory_mb());
+    Totals& totals = by_host[host];
+    if (jobs::IsLive(allocation)) totals.wanted.Add(allocation);
+    if (!allocation.held()) totals.running.Add(allocation);
+    totals.taken_mb += static_cast<int64_t>(allocation.resources().memory_mb());
   }
   for (const auto& [id, host] : tables.hosts()) {
     if (host.drain().ignore_system_jobs()) {
@@ -277,8 +297,9 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
     } else {
       sparing_.erase(id);
     }
+    const Totals& totals = by_host[&host];
     const jobs::Resources& capacity = host.facts().capacity();
-    for (const HostUsage* burden : {&wanted[id], &running[id]}) {
+    for (const HostUsage* burden : {&totals.wanted, &totals.running}) {
       if (burden->cpu_mhz <= capacity.cpu_mhz() &&
           burden->memory_mb <= capacity.memory_mb() && !burden->clash) {
         continue;
@@ -292,7 +313,7 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
               burden->memory_mb, " of ", capacity.memory_mb(),
               " MB are used by ", absl::StrJoin(burden->allocations, ", ")));
     }
-    if (taken_mb[id] != tables.IndexOfHost(id).used.memory_mb) {
+    if (totals.taken_mb != tables.IndexOfHost(id).used.memory_mb) {
       findings_.Report(
           "job_counts",
           absl::StrCat("the recorded resource use of ", host.facts().name(),
@@ -302,13 +323,10 @@ void JobRules::CheckHosts(const jobs::JobTables& tables, uint64_t index) {
 }
 
 // Checks that one allocation of a name runs at a time. Only a promoted canary
-// may run alongside its predecessors.
-void JobRules::CheckPlacementKey(const jobs::JobTables& tables,
-                                 std::vector<const Allocation*> placement) {
-  std::sort(placement.begin(), placement.end(),
-            [](const Allocation* a, const Allocation* b) {
-              return a->serial() < b->serial();
-            });
+// may run alongside its predecessors. `placement` is ordered by age.
+void JobRules::CheckPlacementKey(
+    const jobs::JobTables& tables,
+    absl::Span<const Allocation* const> placement) {
   int live = 0;
   int released = 0;  // Allocations that may have processes.
   for (const Allocation* one : placement) {
@@ -331,12 +349,10 @@ void JobRules::CheckPlacementKey(const jobs::JobTables& tables,
   }
 }
 
-void JobRules::CheckNames(const jobs::JobTables& tables) {
-  // Both maps are keyed by job, group, and either a placement or a status.
-  using Key = std::tuple<absl::string_view, absl::string_view, uint64_t>;
-  std::map<Key, std::vector<const Allocation*>> placements;
-  std::map<Key, uint32_t> by_status;
-  for (const auto& [id, allocation] : tables.allocations()) {
+// Only a removal can break the references of an unchanged allocation.
+void JobRules::CheckReferences(const jobs::JobTables& tables,
+                               absl::Span<const JobRowChange> changes) {
+  const auto check = [&](const Allocation& allocation) {
     if (tables.FindVersion(allocation.version_index()) == nullptr ||
         tables.FindEvaluation(allocation.evaluation_id()) == nullptr ||
         (!allocation.deployment_id().empty() &&
@@ -344,20 +360,63 @@ void JobRules::CheckNames(const jobs::JobTables& tables) {
       Fail("job_references", allocation,
            "has lost its version, evaluation or deployment");
     }
-    ++by_status[{allocation.job_id(), allocation.group(), allocation.status()}];
-    placements[{allocation.job_id(), allocation.group(),
-                jobs::PlacementKeyOf(allocation)}]
-        .push_back(&allocation);
+  };
+  if (std::ranges::any_of(changes, &JobRowChange::removes)) {
+    for (const auto& [id, allocation] : tables.allocations()) check(allocation);
+    return;
   }
-  for (auto& [key, placement] : placements)
-    CheckPlacementKey(tables, std::move(placement));
-  for (const auto& [key, count] : by_status) {
-    const auto& [job_id, group, status] = key;
-    if (tables.IndexOfJob(std::string(job_id))
-            .groups.at(std::string(group))
-            .by_status[status] != count) {
-      findings_.Report("job_counts", absl::StrCat("the summary of ", job_id,
-                                                  " does not match its rows"));
+  for (const JobRowChange& change : changes) {
+    if (const auto* allocation = change.After<Allocation>()) check(*allocation);
+  }
+}
+
+void JobRules::CheckNames(const jobs::JobTables& tables) {
+  std::vector<const Allocation*> holders;
+  holders.reserve(tables.allocations().size());
+  for (const auto& [id, one] : tables.allocations()) {
+    if (Runs(one) || one.held() || one.fence_ns() > 0) holders.push_back(&one);
+  }
+  const auto name_of = [](const Allocation* one) {
+    return std::tuple<jobs::PlacementKey, const std::string&,
+                      const std::string&>(jobs::PlacementKeyOf(*one),
+                                          one->job_id(), one->group());
+  };
+  absl::c_sort(holders, [&](const Allocation* a, const Allocation* b) {
+    return std::pair(name_of(a), a->serial()) <
+           std::pair(name_of(b), b->serial());
+  });
+  for (absl::Span<const Allocation* const> rest = holders; !rest.empty();) {
+    size_t count = 1;
+    while (count < rest.size() && name_of(rest[count]) == name_of(rest[0]))
+      ++count;
+    CheckPlacementKey(tables, rest.first(count));
+    rest.remove_prefix(count);
+  }
+}
+
+void JobRules::CheckSummaries(const jobs::JobTables& tables) {
+  struct GroupSummary {
+    const Allocation* first = nullptr;
+    std::array<uint32_t, jobs::ClientStatus_ARRAYSIZE> by_status = {};
+  };
+  absl::InlinedVector<GroupSummary, 16> summaries;
+  for (const auto& [id, allocation] : tables.allocations()) {
+    const Allocation* one = &allocation;
+    auto* summary =
+        absl::c_find_if(summaries, [one](const GroupSummary& known) {
+          return known.first->job_id() == one->job_id() &&
+                 known.first->group() == one->group();
+        });
+    if (summary == summaries.end())
+      summary = &summaries.emplace_back(GroupSummary{one});
+    ++summary->by_status.at(one->status());
+  }
+  for (const auto& [first, by_status] : summaries) {
+    if (tables.IndexOfGroup(first->job_id(), first->group()).by_status !=
+        by_status) {
+      findings_.Report("job_counts",
+                       absl::StrCat("the summary of ", first->job_id(),
+                                    " does not match its rows"));
     }
   }
 }

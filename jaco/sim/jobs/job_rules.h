@@ -10,14 +10,13 @@
 #include <set>
 #include <string>
 #include <tuple>
-#include <vector>
 
 #include "absl/types/span.h"
-#include "jaco/fsm/row_set.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/jobs/deployment_rules.h"
+#include "jaco/sim/jobs/job_rows.h"
 #include "jaco/sim/jobs/launch_rules.h"
 
 namespace jaco::sim {
@@ -31,11 +30,11 @@ class JobRules {
 
   // Checks the changes of one log entry. `tables` must already include them.
   void OnEntry(const jobs::JobTables& tables, uint64_t index,
-               absl::Span<const fsm::RowChange> changes);
+               absl::Span<const JobRowChange> changes);
 
   // Checks that the rows that one log entry wrote carry its index. Blocking
   // queries and the reference models find changed rows by it.
-  void CheckIndexes(uint64_t index, absl::Span<const fsm::RowChange> changes);
+  void CheckIndexes(uint64_t index, absl::Span<const JobRowChange> changes);
 
   // Returns true if the servers have ever marked the allocation as lost.
   bool WasLost(const std::string& id) const { return lost_.contains(id); }
@@ -53,7 +52,7 @@ class JobRules {
             absl::string_view what);
   void OnAllocation(const jobs::JobTables& tables, uint64_t index,
                     const std::optional<jobs::Allocation>& before,
-                    const std::optional<jobs::Allocation>& after);
+                    const jobs::Allocation* after);
   void OnPlaced(const jobs::JobTables& tables, const jobs::Allocation& placed);
   void OnRescheduled(const jobs::JobTables& tables,
                      const jobs::Allocation& placed);
@@ -63,9 +62,12 @@ class JobRules {
   void CheckVictims(const jobs::JobTables& tables,
                     const jobs::Allocation& placed);
   void CheckPlacementKey(const jobs::JobTables& tables,
-                         std::vector<const jobs::Allocation*> placement);
+                         absl::Span<const jobs::Allocation* const> placement);
   void CheckHosts(const jobs::JobTables& tables, uint64_t index);
+  void CheckReferences(const jobs::JobTables& tables,
+                       absl::Span<const JobRowChange> changes);
   void CheckNames(const jobs::JobTables& tables);
+  void CheckSummaries(const jobs::JobTables& tables);
   void CheckEvaluations(const jobs::JobTables& tables);
 
   Findings& findings_;

@@ -61,9 +61,11 @@ std::string DeploymentStatusText(const jobs::Deployment& deployment) {
 
 }  // namespace
 
-void JobTracks::OnChanges(absl::Span<const fsm::RowChange> changes) {
-  for (const fsm::RowChange& change : changes) {
-    OnRow(change.key().substr(fsm::RowTraits<jobs::Host>::kPrefix.size()));
+void JobTracks::OnChanges(absl::Span<const JobRowChange> changes) {
+  for (const JobRowChange& change : changes) {
+    if (change.Is<jobs::JobRecord>() || change.Is<jobs::JobVersion>()) continue;
+    if (change.Is<jobs::Evaluation>() && !world_.trace().watched()) continue;
+    OnRow(std::string(change.id()));
   }
 }
 
@@ -81,7 +83,6 @@ void JobTracks::OnRow(const std::string& id) {
                                 deployment->version_number())),
               DeploymentStatusText(*deployment));
   } else if (const jobs::Evaluation* evaluation = tables_.FindEvaluation(id)) {
-    if (!world_.trace().watched()) return;
     world_.trace().Show(
         {EventKind::kLog},
         absl::StrCat("jobs: ", evaluation->job_id(), " ", evaluation->trigger(),

@@ -11,12 +11,12 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "jaco/fsm/row_set.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
 #include "jaco/sim/env/event.h"
 #include "jaco/sim/jobs/job_evidence.h"
+#include "jaco/sim/jobs/job_rows.h"
 #include "jaco/sim/world.h"
 
 namespace jaco::sim {
@@ -28,7 +28,7 @@ class JobTracks {
       : world_(world), tables_(tables) {}
 
   // Records the changes of a log entry, which the tables already include.
-  void OnChanges(absl::Span<const fsm::RowChange> changes);
+  void OnChanges(absl::Span<const JobRowChange> changes);
   // Records an event of a node or an allocation that leaves its status as it
   // is.
   void Note(const std::string& id, absl::string_view text);

@@ -106,7 +106,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     state_.OnChange(
         std::string(jobs::kRowPrefix),
         [this](raft::LogIndex index, absl::Span<const fsm::RowChange> changes) {
-          OnChanges(index.value(), changes);
+          OnChanges(index.value(), ReadJobChanges(tables(), changes));
         });
     if (world.options().job_files) {
       models_.emplace(world, tables(), ClocksAreRight(world.options()));
@@ -253,14 +253,14 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
                                : operator_.Do(operation);
   }
 
-  void OnChanges(uint64_t index, absl::Span<const fsm::RowChange> changes) {
+  void OnChanges(uint64_t index, absl::Span<const JobRowChange> changes) {
     last_change_ = index;
     tracks_.OnChanges(changes);
     rules_.OnEntry(tables(), index, changes);
     rules_.CheckIndexes(index, changes);
-    for (const fsm::RowChange& change : changes) {
-      const auto allocation = RowIn<jobs::Allocation>(change.after);
-      if (!allocation.has_value()) continue;
+    for (const JobRowChange& change : changes) {
+      const auto* allocation = change.After<jobs::Allocation>();
+      if (allocation == nullptr) continue;
       services_.OnAllocation(*allocation, world_.now());
       if (!jobs::IsLive(*allocation) && !jobs::IsFinished(*allocation))
         MaybeCrashAgent(AgentMoment::kStopOrder, allocation->id());

@@ -25,10 +25,10 @@ std::string CheckProposedLaunch(const jobs::JobTables& tables,
 }
 
 void LaunchRules::OnEntry(const jobs::JobTables& tables,
-                          absl::Span<const fsm::RowChange> changes) {
-  for (const fsm::RowChange& change : changes) {
-    const auto before = RowIn<jobs::JobRecord>(change.before);
-    const auto after = RowIn<jobs::JobRecord>(change.after);
+                          absl::Span<const JobRowChange> changes) {
+  for (const JobRowChange& change : changes) {
+    const auto before = change.Before<jobs::JobRecord>();
+    const auto* after = change.After<jobs::JobRecord>();
     if (!before && after && !after->parent_id().empty())
       OnChild(tables, *after);
     if (before && after &&

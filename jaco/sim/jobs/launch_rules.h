@@ -7,10 +7,10 @@
 #include <string>
 
 #include "absl/types/span.h"
-#include "jaco/fsm/row_set.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/checkers/findings.h"
+#include "jaco/sim/jobs/job_rows.h"
 
 namespace jaco::sim {
 
@@ -29,7 +29,7 @@ class LaunchRules {
   explicit LaunchRules(Findings& findings) : findings_(findings) {}
 
   void OnEntry(const jobs::JobTables& tables,
-               absl::Span<const fsm::RowChange> changes);
+               absl::Span<const JobRowChange> changes);
 
  private:
   void OnTime(const jobs::JobTables& tables, const jobs::JobRecord& before,

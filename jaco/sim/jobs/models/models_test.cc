@@ -135,9 +135,11 @@ TEST_F(JobModelsTest, ModifyIndex) {
   JobRules rules(findings, /*clocks_are_right=*/true);
   after_.rows.rows().TakeEdits();
   const uint64_t index = Apply("job_stop { job_id: 'a' }").index;
-  rules.CheckIndexes(index, after_.rows.rows().changes());
+  const auto changes =
+      ReadJobChanges(after_.tables, after_.rows.rows().changes());
+  rules.CheckIndexes(index, changes);
   EXPECT_FALSE(findings.first().has_value());
-  rules.CheckIndexes(index + 1, after_.rows.rows().changes());
+  rules.CheckIndexes(index + 1, changes);
   EXPECT_TRUE(findings.first().has_value());
 }
 
