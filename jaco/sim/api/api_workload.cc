@@ -150,7 +150,7 @@ class ApiWorkload final : public ExtraWorkload {
         !replica_.Apply(entry.id.index, entry.data).ok()) {
       replica_.AdvanceTo(entry.id.index);
     }
-    replica_.TakeRowEdits();
+    replica_.DiscardRowEdits();
     ledger_.OnCommit(entry.id.index.value());
     CheckRows(entry);
     for (const RowVersion* change :

@@ -13,7 +13,7 @@ void StateDigest::Apply(const raft::Entry& entry, Findings& findings) {
           absl::StrCat("entry ", entry.id.index.value(),
                        " cannot be applied: ", result.status().message()));
     }
-    machine_.TakeRowEdits();
+    machine_.DiscardRowEdits();
   } else {
     machine_.AdvanceTo(entry.id.index);
   }

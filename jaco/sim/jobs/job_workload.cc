@@ -144,7 +144,7 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
       if (entry.kind == raft::EntryKind::kCommand)
         result = state_.Apply(entry.id.index, entry.data);
       if (!result.ok()) state_.AdvanceTo(entry.id.index);
-      state_.TakeRowEdits();
+      state_.DiscardRowEdits();
       if (!models_.has_value()) continue;
       models_->OnEntry(entry, result.ok() ? &*result : nullptr,
                        last_change_ == entry.id.index.value());

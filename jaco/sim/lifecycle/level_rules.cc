@@ -99,7 +99,7 @@ void LevelRules::Apply(const raft::Entry& entry, BestLevel best_level,
   }
   // StateDigest reports an entry that cannot be applied.
   state_.Apply(entry.id.index, entry.data).IgnoreError();
-  state_.TakeRowEdits();
+  state_.DiscardRowEdits();
   if (level() < before) report(" lowers the feature level to ", level());
   if (level() <= before) return;
   for (const auto& [id, node] : state_.nodes()) {

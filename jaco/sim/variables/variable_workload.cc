@@ -83,7 +83,7 @@ void VariableWorkload::AfterEvent() {
         !state_.Apply(entry.id.index, entry.data).ok()) {
       state_.AdvanceTo(entry.id.index);
     }
-    state_.TakeRowEdits();
+    state_.DiscardRowEdits();
   }
   for (auto& answer : std::exchange(answers_, {})) answer();
 }

@@ -86,7 +86,7 @@ void JobModels::OnEntry(const raft::Entry& entry,
   if (changed_rows) last_change_ = job.index;
   const bool applied = before_.Apply(entry.id.index, entry.data).ok();
   JACO_CHECK(applied);
-  before_.TakeRowEdits();
+  before_.DiscardRowEdits();
 }
 
 void JobModels::CheckProposal() {
