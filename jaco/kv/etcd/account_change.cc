@@ -26,8 +26,6 @@ using fsm::ClusterState;
 using fsm::KeyAccessChange;
 using fsm::RoleState;
 
-// Auth can be enabled only while this user exists.
-
 // Returns OK if the etcd API may change the account. It may not change cluster
 // operators.
 absl::Status CheckAccount(const ClusterState& state, const std::string& name) {
