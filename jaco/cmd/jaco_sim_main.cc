@@ -23,6 +23,12 @@ extern "C" int get_nprocs() noexcept {
   return kCount;
 }
 
+// Makes jemalloc, in the builds that have it, use huge pages. They save page
+// faults and TLB misses.
+extern "C" {
+const char* malloc_conf = "thp:always,metadata_thp:always";
+}
+
 int main(int argc, char** argv) {
   const absl::Status crypto = jaco::server::PrepareCryptoLibrary();
   if (!crypto.ok()) {
