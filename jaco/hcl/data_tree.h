@@ -19,6 +19,8 @@ Value TreeOfJson(Source& source, const boost::json::value& json);
 // Parses one YAML document, expanding aliases and merge keys (<<). Numbers keep
 // their original text.
 Value ReadYaml(Source& source);
+// Like the above, but `resolve` decides the kind of each unquoted scalar.
+Value ReadYamlWith(Source& source, void (*resolve)(Value&));
 
 }  // namespace jaco::jobs::file
 

@@ -1,4 +1,4 @@
-// Parses the subset of HCL2 that job files may use.
+// Parses the native syntax of HCL2.
 
 #ifndef JACO_HCL_HCL_SYNTAX_H_
 #define JACO_HCL_HCL_SYNTAX_H_
@@ -14,16 +14,35 @@ namespace jaco::jobs::file {
 struct Syntax {
   enum Kind {
     kNull,
-    kBool,       // `text` is the value.
-    kNumber,     // `text` is the value, normalized by PlainNumber.
-    kText,       // `text` is the value.
-    kTemplate,   // `parts` are concatenated.
-    kList,       // `parts` are the items.
-    kObject,     // `parts` alternate between keys and values.
-    kReference,  // `text` is the first name; `parts` are the keys after it.
-    kCall,       // `text` is the function; `parts` are the arguments.
-    kAttribute,  // `text` is the name; the only part is the value.
-    kBlock,      // `text` is the type; `parts` are attributes and blocks.
+    kBool,        // `text` is the value.
+    kNumber,      // `text` is the value, normalized by PlainNumber.
+    kText,        // `text` is the value.
+    kTemplate,    // `parts` are concatenated.
+    kList,        // `parts` are the items.
+    kObject,      // `parts` alternate between keys and values.
+    kReference,   // `text` is the first name; `parts` are the keys after it.
+    kCall,        // `text` is the function; `parts` are the arguments.
+    kExpansion,   // The only part is a last argument that "..." follows.
+    kTraversal,   // `parts` are a value and the keys after it.
+    kSplat,       // A key that applies the keys in `parts` to each item.
+    kUnary,       // `text` is the operator; the only part is the operand.
+    kOperations,  // `parts` alternate between operands and operators.
+    kCondition,   // `parts` are the condition and the two results.
+    kFor,         // `parts` are a ForPart each; `text` is "..." if it groups.
+    kRepetition,  // The only part is a kFor, whose items are concatenated.
+    kDirective,   // `text` is the keyword. It only occurs during parsing.
+    kAttribute,   // `text` is the name; the only part is the value.
+    kBlock,       // `text` is the type; `parts` are attributes and blocks.
+  };
+
+  // Only a kFor that builds an object has a kResultKey.
+  enum ForPart {
+    kKeyName,
+    kItemName,
+    kCollection,
+    kFilter,
+    kResult,
+    kResultKey
   };
 
   Kind kind = kNull;

@@ -5,251 +5,18 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/numbers.h"
+#include "jaco/hcl/eval/evaluator.h"
+#include "jaco/hcl/eval/values.h"
 #include "jaco/hcl/hcl_syntax.h"
 #include "jaco/hcl/hcl_types.h"
 
 namespace jaco::jobs::file {
 namespace {
 
-// A variable or a local.
-struct Definition {
-  int line = 0;
-  // The expression. Null for a variable without a default.
-  const Syntax* syntax = nullptr;
-  const Syntax* type = nullptr;
-  std::optional<Value> value;
-  bool evaluating = false;
-};
-using Definitions = std::map<std::string, Definition>;
-
-std::string NearestDefinition(const std::string& name,
-                              const Definitions& definitions) {
-  std::vector<std::string> names;
-  for (const auto& [other, definition] : definitions) names.push_back(other);
-  return DidYouMean(name, names);
-}
-
-// Evaluates syntax trees. `depth` includes the locals that are being evaluated,
-// which bounds the recursion.
-class Evaluator {
- public:
-  // Creates an evaluator without definitions, for which any reference is an
-  // error.
-  explicit Evaluator(Source& source) : source_(source) {}
-  Evaluator(Source& source, Definitions& variables, Definitions& locals)
-      : source_(source), variables_(&variables), locals_(&locals) {}
-
-  Value Of(const Syntax& syntax, int depth = 0) {
-    const int line = syntax.line;
-    if (!source_.Allows(line, depth) ||
-        !source_.Spend(line, kValueBytes + syntax.text.size())) {
-      return {};
-    }
-    switch (syntax.kind) {
-      case Syntax::kNull:
-        return {.line = line};
-      case Syntax::kBool:
-        return {.kind = Value::kBool, .line = line, .text = syntax.text};
-      case Syntax::kNumber:
-        return {.kind = Value::kNumber, .line = line, .text = syntax.text};
-      case Syntax::kText:
-        return {.kind = Value::kText, .line = line, .text = syntax.text};
-      case Syntax::kTemplate:
-        return Template(syntax, depth);
-      case Syntax::kList:
-        return List(syntax, depth);
-      case Syntax::kObject:
-        return Object(syntax, depth);
-      case Syntax::kReference:
-        return Reference(syntax, depth);
-      case Syntax::kCall:
-        return Call(syntax, depth);
-      case Syntax::kAttribute:
-        return Attribute(syntax, depth);
-      case Syntax::kBlock:
-        return Block(syntax, depth);
-    }
-    return {};
-  }
-
-  // Returns the value of a definition, or null after an error.
-  const Value* Resolve(const std::string& name, Definition& local, int depth) {
-    if (local.evaluating) {
-      source_.Fail(local.line, "the local ", Quoted(name),
-                   " depends on itself");
-    } else if (!local.value.has_value()) {
-      local.evaluating = true;
-      local.value = Of(*local.syntax, depth + 1);
-      local.evaluating = false;
-    }
-    return source_.ok() ? &*local.value : nullptr;
-  }
-
- private:
-  const std::string& TextOf(const Value& value, int line) {
-    if (!value.IsScalar()) {
-      source_.Fail(line, "expected a string, found ", Shown(value));
-    }
-    return value.text;
-  }
-
-  Value Template(const Syntax& syntax, int depth) {
-    // A string that consists only of "${x}" evaluates to x and keeps x's type.
-    if (syntax.parts.size() == 1) return Of(syntax.parts[0], depth + 1);
-    Value text{.kind = Value::kText, .line = syntax.line};
-    for (const Syntax& part : syntax.parts) {
-      text.text += TextOf(Of(part, depth), part.line);
-    }
-    return text;
-  }
-
-  Value List(const Syntax& syntax, int depth) {
-    Value list{.kind = Value::kList, .line = syntax.line};
-    for (const Syntax& part : syntax.parts) {
-      list.items.push_back(Of(part, depth + 1));
-    }
-    return list;
-  }
-
-  Value Object(const Syntax& syntax, int depth) {
-    Value object{.kind = Value::kObject, .line = syntax.line};
-    std::set<std::string> names;
-    for (size_t i = 0; i < syntax.parts.size(); i += 2) {
-      const int line = syntax.parts[i].line;
-      Value item = Of(syntax.parts[i + 1], depth + 1);
-      item.name = TextOf(Of(syntax.parts[i], depth + 1), line);
-      if (!names.insert(item.name).second) {
-        source_.Fail(line, Quoted(item.name), " is set twice");
-      }
-      object.items.push_back(std::move(item));
-    }
-    return object;
-  }
-
-  Value Attribute(const Syntax& syntax, int depth) {
-    Value value = Of(syntax.parts[0], depth + 1);
-    value.name = syntax.text;
-    value.line = syntax.line;
-    return value;
-  }
-
-  Value Block(const Syntax& syntax, int depth) {
-    if (syntax.text == "dynamic") {
-      source_.Fail(syntax.line, "\"dynamic\" blocks are not supported yet");
-    }
-    Value block = List(syntax, depth);
-    block.kind = Value::kObject;
-    block.name = syntax.text;
-    block.block = true;
-    block.label = syntax.label;
-    return block;
-  }
-
-  Value Reference(const Syntax& syntax, int depth) {
-    const int line = syntax.line;
-    if (variables_ == nullptr) {
-      source_.Fail(line, "expected a plain value, found the reference ",
-                   Quoted(*syntax.label),
-                   "; put strings in quotes, and write \"$${\" ", "for \"${\"");
-      return {};
-    }
-    if (syntax.text != "var" && syntax.text != "local") {
-      return ForAgent(syntax, depth);
-    }
-    const Value* value = Defined(syntax, depth);
-    for (size_t i = 1; value != nullptr && i < syntax.parts.size(); ++i) {
-      value =
-          ItemOf(*value, TextOf(Of(syntax.parts[i], depth + 1), line), line);
-    }
-    if (value == nullptr) return {};
-    Value copy = source_.Copy(*value, line, depth);
-    copy.name.clear();
-    return copy;
-  }
-
-  Value ForAgent(const Syntax& syntax, int depth) {
-    for (const Syntax& key : syntax.parts) {
-      if (key.kind == Syntax::kText || key.kind == Syntax::kNumber) continue;
-      source_.Fail(syntax.line, "the key in ", Quoted(*syntax.label),
-                   " must be a literal");
-    }
-    return Of(
-        {.kind = Syntax::kText, .line = syntax.line, .text = *syntax.label},
-        depth);
-  }
-
-  const Value* Defined(const Syntax& syntax, int depth) {
-    const bool variable = syntax.text == "var";
-    Definitions& definitions = variable ? *variables_ : *locals_;
-    const std::string name =
-        syntax.parts.empty() ? "" : Of(syntax.parts[0], depth + 1).text;
-    if (!source_.ok()) return nullptr;
-    const auto found = definitions.find(name);
-    if (found != definitions.end()) return Resolve(name, found->second, depth);
-    source_.Fail(syntax.line, "there is no ", variable ? "variable " : "local ",
-                 Quoted(name), NearestDefinition(name, definitions));
-    return nullptr;
-  }
-
-  const Value* ItemOf(const Value& whole, const std::string& key, int line) {
-    size_t index = 0;
-    if (whole.kind == Value::kList && absl::SimpleAtoi(key, &index) &&
-        index < whole.items.size()) {
-      return &whole.items[index];
-    }
-    // Charge the linear search to the expansion budget, so that a file with
-    // many lookups cannot take too long.
-    if (whole.kind == Value::kObject &&
-        source_.Spend(line, whole.items.size())) {
-      for (const Value& item : whole.items) {
-        if (item.name == key) return &item;
-      }
-    }
-    source_.Fail(line, "there is no item ", Quoted(key), " in ", Shown(whole));
-    return nullptr;
-  }
-
-  Value Call(const Syntax& syntax, int depth) {
-    if (syntax.text == "concat") return Concat(List(syntax, depth));
-    if (syntax.text == "join") return Join(List(syntax, depth));
-    source_.Fail(
-        syntax.line, "the function ", Quoted(syntax.text),
-        " is not supported yet; the available functions are concat and join");
-    return {};
-  }
-
-  Value Concat(Value arguments) {
-    Value all{.kind = Value::kList, .line = arguments.line};
-    for (Value& list : arguments.items) {
-      if (list.kind != Value::kList) {
-        source_.Fail(all.line, "concat takes lists, not ", Shown(list));
-      }
-      for (Value& item : list.items) all.items.push_back(std::move(item));
-    }
-    return all;
-  }
-
-  Value Join(const Value& arguments) {
-    Value text{.kind = Value::kText, .line = arguments.line};
-    if (arguments.items.size() != 2 ||
-        arguments.items[1].kind != Value::kList) {
-      source_.Fail(text.line, "join takes a separator and a list");
-      return {};
-    }
-    absl::string_view separator;
-    for (const Value& item : arguments.items[1].items) {
-      if (!source_.Spend(text.line, separator.size())) break;
-      absl::StrAppend(&text.text, separator, TextOf(item, text.line));
-      separator = TextOf(arguments.items[0], text.line);
-    }
-    return text;
-  }
-
-  Source& source_;
-  Definitions* variables_ = nullptr;
-  Definitions* locals_ = nullptr;
-};
+using hcl::Definition;
+using hcl::Definitions;
+using hcl::Evaluator;
+using hcl::NearestDefinition;
 
 // Reads the top level of a job file.
 class HclFile {
@@ -264,7 +31,8 @@ class HclFile {
     if (job_ == nullptr) source_.Fail(1, "the file has no block job \"NAME\"");
     if (source_.ok()) SetVariables(inputs);
     if (!source_.ok()) return {};
-    Evaluator evaluator(source_, variables_, locals_);
+    Evaluator evaluator(source_, variables_, locals_, inputs.local_files);
+    for (const Validation& rule : validations_) Validate(rule, evaluator);
     // Resolve locals in file order, so that a long chain of them needs no deep
     // recursion.
     for (const std::string& name : local_names_) {
@@ -274,6 +42,37 @@ class HclFile {
   }
 
  private:
+  struct Validation {
+    std::string variable;
+    const Syntax* condition = nullptr;
+    const Syntax* message = nullptr;
+  };
+
+  void DeclareValidation(const std::string& variable, const Syntax& block) {
+    Validation rule{variable};
+    for (const Syntax& member : block.parts) {
+      if (member.kind != Syntax::kAttribute) continue;
+      if (member.text == "condition") rule.condition = &member.parts[0];
+      if (member.text == "error_message") rule.message = &member.parts[0];
+    }
+    if (rule.condition == nullptr || rule.message == nullptr ||
+        block.parts.size() != 2 || block.label.has_value()) {
+      return source_.Fail(block.line,
+                          "a validation block takes exactly the keys condition "
+                          "and error_message");
+    }
+    validations_.push_back(std::move(rule));
+  }
+
+  void Validate(const Validation& rule, Evaluator& evaluator) {
+    constexpr size_t kMessageBytesMax = 1024;
+    if (hcl::IsTrue(source_, evaluator.Of(*rule.condition))) return;
+    const Value message =
+        hcl::As(source_, Value::kText, evaluator.Of(*rule.message));
+    source_.Fail(rule.condition->line, "variable ", Quoted(rule.variable),
+                 " is invalid: ", Escaped(message.text, kMessageBytesMax));
+  }
+
   void Declare(const Syntax& block) {
     const std::string& type = block.text;
     const bool labelled = type == "job" || type == "variable";
@@ -313,11 +112,12 @@ class HclFile {
     std::set<std::string> seen;
     for (const Syntax& member : block.parts) {
       const std::string& key = member.text;
-      if (key == "validation" || key == "sensitive") {
-        source_.Fail(member.line, Quoted(key), " is not supported yet");
+      if (key == "validation") {
+        DeclareValidation(*block.label, member);
       } else if (key != "type" && key != "default" && key != "description") {
-        source_.Fail(member.line, "unknown key ", Quoted(key), " in variable",
-                     DidYouMean(key, {"type", "default", "description"}));
+        source_.Fail(
+            member.line, "unknown key ", Quoted(key), " in variable",
+            DidYouMean(key, {"type", "default", "description", "validation"}));
       } else if (member.kind != Syntax::kAttribute) {
         source_.Fail(member.line, "expected \"=\" after ", Quoted(key));
       } else if (!seen.insert(key).second) {
@@ -379,6 +179,7 @@ class HclFile {
     if (variable.type != nullptr) return variable.type->kind == Syntax::kCall;
     return variable.syntax != nullptr &&
            (variable.syntax->kind == Syntax::kList ||
+            variable.syntax->kind == Syntax::kFor ||
             variable.syntax->kind == Syntax::kObject);
   }
 
@@ -394,13 +195,27 @@ class HclFile {
     if (!misfit.empty()) {
       origin.Fail(value.line, "variable ", Quoted(name), ": ", misfit);
     }
+    if (type == nullptr && found->second.value.has_value()) {
+      KeepKind(found->second.value->kind, value);
+    }
     found->second.value = std::move(value);
+  }
+
+  // Gives a string the kind of the value that it overrides, so that `var.n ==
+  // 2` holds after `--var n=2`. The text never changes: "1.10" stays a string.
+  static void KeepKind(Value::Kind kind, Value& value) {
+    if (value.kind != Value::kText) return;
+    Value converted = value;
+    if (hcl::Coerce(kind, converted) && converted.text == value.text) {
+      value.kind = kind;
+    }
   }
 
   Source& source_;
   const Syntax* job_ = nullptr;
   Definitions variables_;
   Definitions locals_;
+  std::vector<Validation> validations_;
   std::vector<std::string> local_names_;
 };
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "jaco/hcl/local_files.h"
 #include "jaco/hcl/tree.h"
 
 namespace jaco::jobs::file {
@@ -21,6 +22,8 @@ struct HclInputs {
   const std::map<std::string, std::string>& environment;
   std::vector<File> files;
   const std::map<std::string, std::string>& flags;
+  // If null, file() and its relatives are refused.
+  const hcl::LocalFiles* local_files = nullptr;
 };
 
 // Returns the file's single `job` block. References to anything other than

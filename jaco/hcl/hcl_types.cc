@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
-#include <optional>
 #include <utility>
 #include <vector>
+
+#include "jaco/hcl/eval/values.h"
 
 namespace jaco::jobs::file {
 namespace {
@@ -15,21 +16,20 @@ std::string Misfit(const Syntax& type, const Value& value) {
 }
 
 std::string ConvertScalar(const Syntax& type, Value& value) {
-  if (!value.IsScalar()) return Misfit(type, value);
-  if (type.text == "number") {
-    const std::optional<std::string> plain = PlainNumber(value.text);
-    if (!plain.has_value()) return Misfit(type, value);
-    value.kind = Value::kNumber;
-    value.text = *plain;
-  } else if (type.text == "bool") {
-    if (value.kind == Value::kText && value.text == "1") value.text = "true";
-    if (value.kind == Value::kText && value.text == "0") value.text = "false";
-    if (value.text != "true" && value.text != "false") {
-      return Misfit(type, value);
-    }
-    value.kind = Value::kBool;
-  } else {
-    value.kind = Value::kText;
+  const Value::Kind kind = type.text == "number" ? Value::kNumber
+                           : type.text == "bool" ? Value::kBool
+                                                 : Value::kText;
+  return hcl::Coerce(kind, value) ? "" : Misfit(type, value);
+}
+
+std::string ConvertTuple(const Syntax& types, Value& value) {
+  if (types.parts.size() != value.items.size()) {
+    return absl::StrCat("the tuple takes ", types.parts.size(), " items, not ",
+                        value.items.size());
+  }
+  for (size_t i = 0; i < value.items.size(); ++i) {
+    std::string misfit = ConvertTo(types.parts[i], value.items[i]);
+    if (!misfit.empty()) return misfit;
   }
   return "";
 }
@@ -68,6 +68,7 @@ void MakeSet(std::vector<Value>& items) {
 }  // namespace
 
 void CheckType(Source& source, const Syntax& type) {
+  if (!source.Work(type.line, 1)) return;
   const std::string& name = type.text;
   if (type.kind == Syntax::kReference && type.parts.empty() &&
       (name == "string" || name == "number" || name == "bool" ||
@@ -79,6 +80,10 @@ void CheckType(Source& source, const Syntax& type) {
     if (name == "list" || name == "set" || name == "map") {
       return CheckType(source, inner);
     }
+    if (name == "tuple" && inner.kind == Syntax::kList) {
+      for (const Syntax& part : inner.parts) CheckType(source, part);
+      return;
+    }
     if (name == "object" && inner.kind == Syntax::kObject) {
       for (size_t i = 1; i < inner.parts.size(); i += 2) {
         CheckType(source, inner.parts[i]);
@@ -88,8 +93,8 @@ void CheckType(Source& source, const Syntax& type) {
   }
   source.Fail(type.line, "the type ", Quoted(name),
               " is not supported; the types ",
-              "are string, number, bool, any, list(T), set(T), map(T) and ",
-              "object({...}), all without quotes");
+              "are string, number, bool, any, list(T), set(T), map(T), ",
+              "tuple([...]) and object({...}), all without quotes");
 }
 
 std::string ConvertTo(const Syntax& type, Value& value) {
@@ -99,7 +104,10 @@ std::string ConvertTo(const Syntax& type, Value& value) {
   if (value.kind != (keyed ? Value::kObject : Value::kList)) {
     return Misfit(type, value);
   }
+  value.typing = Value::kMixed;
   if (type.text == "object") return ConvertObject(type.parts[0], value);
+  if (type.text == "tuple") return ConvertTuple(type.parts[0], value);
+  value.typing = type.text == "set" ? Value::kSet : Value::kUniform;
   for (Value& item : value.items) {
     std::string misfit = ConvertTo(type.parts[0], item);
     if (!misfit.empty()) return misfit;

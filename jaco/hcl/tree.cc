@@ -24,23 +24,6 @@ bool IsInvisible(char32_t c) {
          c == 0xfeff;
 }
 
-std::string Printable(absl::string_view text, size_t bytes_max) {
-  std::string shown;
-  while (!text.empty() && shown.size() < bytes_max) {
-    const absl::string_view before = text;
-    const std::optional<char32_t> c = TakeUtf8(&text);
-    if (!c.has_value()) {
-      absl::StrAppend(&shown, "\\x", absl::Hex(static_cast<uint8_t>(text[0])));
-      text.remove_prefix(1);
-    } else if (IsInvisible(*c)) {
-      absl::StrAppend(&shown, "\\u", absl::Hex(uint32_t{*c}, absl::kZeroPad4));
-    } else {
-      absl::StrAppend(&shown, before.substr(0, before.size() - text.size()));
-    }
-  }
-  return text.empty() ? shown : shown + "...";
-}
-
 // Returns a hint if `line` has a typographic quote or a no-break space. Word
 // processors and web pages insert these, and they are hard to spot.
 absl::string_view LookalikeIn(absl::string_view line) {
@@ -105,7 +88,7 @@ size_t EditsBetween(absl::string_view a, absl::string_view b) {
 }  // namespace
 
 Source::Source(absl::string_view name, absl::string_view text)
-    : name_(Printable(name, kFileNameBytesMax)), text_(text) {}
+    : name_(Escaped(name, kFileNameBytesMax)), text_(text) {}
 
 std::string Source::Place(int line) const {
   return line == 0 ? name_ : absl::StrCat(name_, ":", line);
@@ -114,9 +97,36 @@ std::string Source::Place(int line) const {
 void Source::FailAt(absl::string_view place, int line,
                     absl::string_view message) {
   if (!ok()) return;
+  tentative_ = attempting();
   status_ = MakeError(
       ErrorCode::kParseFailed,
-      absl::StrCat(place, ": ", message, LookalikeIn(LineOf(text_, line))));
+      absl::StrCat(place, ": ", message,
+                   tentative_ ? "" : LookalikeIn(LineOf(text_, line))));
+}
+
+bool Source::EndAttempt() {
+  --attempts_;
+  if (!tentative_) return ok();
+  tentative_ = false;
+  status_ = absl::OkStatus();
+  return false;
+}
+
+void Source::Refuse(int line, absl::string_view message) {
+  if (!ok()) return;
+  Fail(line, message);
+  tentative_ = false;
+}
+
+bool Source::Work(int line, size_t steps) {
+  steps_ += steps;
+  if (ok() && steps_ > kStepsMax) {
+    status_ =
+        MakeError(ErrorCode::kTooLarge,
+                  absl::StrCat(Place(line), ": the expressions take more ",
+                               "than ", kStepsMax, " steps"));
+  }
+  return ok();
 }
 
 bool Source::Spend(int line, size_t bytes) {
@@ -144,8 +154,11 @@ Value Source::Copy(const Value& value, int line, int depth) {
       !Spend(at, kValueBytes + value.text.size() + value.name.size())) {
     return {};
   }
-  Value copy{
-      .kind = value.kind, .line = at, .text = value.text, .name = value.name};
+  Value copy{.kind = value.kind,
+             .line = at,
+             .text = value.text,
+             .name = value.name,
+             .typing = value.typing};
   copy.items.reserve(value.items.size());
   for (const Value& item : value.items) {
     copy.items.push_back(Copy(item, line, depth + 1));
@@ -172,8 +185,25 @@ bool IsZero(const Value& value) {
   return value.text.empty() && value.items.empty();
 }
 
+std::string Escaped(absl::string_view text, size_t bytes_max) {
+  std::string shown;
+  while (!text.empty() && shown.size() < bytes_max) {
+    const absl::string_view before = text;
+    const std::optional<char32_t> c = TakeUtf8(&text);
+    if (!c.has_value()) {
+      absl::StrAppend(&shown, "\\x", absl::Hex(static_cast<uint8_t>(text[0])));
+      text.remove_prefix(1);
+    } else if (IsInvisible(*c)) {
+      absl::StrAppend(&shown, "\\u", absl::Hex(uint32_t{*c}, absl::kZeroPad4));
+    } else {
+      absl::StrAppend(&shown, before.substr(0, before.size() - text.size()));
+    }
+  }
+  return text.empty() ? shown : shown + "...";
+}
+
 std::string Quoted(absl::string_view text) {
-  return absl::StrCat("\"", Printable(text, kQuotedBytesMax), "\"");
+  return absl::StrCat("\"", Escaped(text, kQuotedBytesMax), "\"");
 }
 
 std::string Shown(const Value& value) {
@@ -181,7 +211,7 @@ std::string Shown(const Value& value) {
   if (value.kind == Value::kText) return Quoted(value.text);
   if (value.kind == Value::kList) return "a list";
   if (value.kind == Value::kObject) return value.block ? "a block" : "a map";
-  return Printable(value.text, kQuotedBytesMax);
+  return Escaped(value.text, kQuotedBytesMax);
 }
 
 std::optional<std::string> PlainNumber(absl::string_view text) {

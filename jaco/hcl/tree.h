@@ -4,6 +4,7 @@
 #define JACO_HCL_TREE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,9 +21,15 @@ inline constexpr int kDepthMax = 32;
 // Each value counts as the size of its text plus kValueBytes.
 inline constexpr size_t kExpandedBytesMax = 8 << 20;
 inline constexpr size_t kValueBytes = 32;
+// The maximum work of evaluating a file. An expression is one step, and costly
+// operations count as several.
+inline constexpr size_t kStepsMax = 1'000'000;
 
 struct Value {
   enum Kind { kNull, kBool, kNumber, kText, kList, kObject };
+  // HCL distinguishes tuples and objects (kMixed) from lists and maps
+  // (kUniform), whose items have one type, and from sets.
+  enum Typing : uint8_t { kMixed, kUniform, kSet };
 
   bool IsScalar() const {
     return kind == kBool || kind == kNumber || kind == kText;
@@ -36,6 +43,7 @@ struct Value {
   // same key.
   std::string name;
   bool block = false;
+  Typing typing = kMixed;
   std::optional<std::string> label;  // Only for blocks.
 };
 
@@ -63,10 +71,21 @@ class Source {
   // Takes over the error of `other`, if it has one.
   void Adopt(const Source& other) { status_.Update(other.status_); }
 
-  // These record too_large if the size or depth limit is exceeded. They return
-  // ok().
+  // Between these calls, errors are tentative. EndAttempt discards them, except
+  // for exceeded limits and refusals, and returns true if there was no error.
+  // BeginAttempt requires ok().
+  void BeginAttempt() { ++attempts_; }
+  bool EndAttempt();
+  bool attempting() const { return attempts_ > 0; }
+  // Records a parse_failed error that EndAttempt does not discard.
+  void Refuse(int line, absl::string_view message);
+
+  // These record too_large if the size, step or depth limit is exceeded. They
+  // return ok().
   bool Spend(int line, size_t bytes);
+  bool Work(int line, size_t steps);
   bool Allows(int line, int depth);
+  size_t spent_bytes() const { return kExpandedBytesMax - room_; }
 
   // Returns a deep copy of `value` and charges it to the budget. Unless `line`
   // is 0, all copied values get that line number.
@@ -77,6 +96,9 @@ class Source {
   absl::string_view text_;
   absl::Status status_;
   size_t room_ = kExpandedBytesMax;
+  size_t steps_ = 0;
+  int attempts_ = 0;
+  bool tentative_ = false;  // Whether EndAttempt discards `status_`.
 };
 
 // Returns the text as UTF-8 with "\n" line endings. Fails with parse_failed and
@@ -91,6 +113,8 @@ bool IsZero(const Value& value);
 // Formats user input for a message: quoted, truncated, and escaped so that it
 // is safe on a terminal.
 std::string Quoted(absl::string_view text);
+// Like Quoted, but without quotes and with a limit of its own.
+std::string Escaped(absl::string_view text, size_t bytes_max);
 // Formats a value for a message. Returns the text of a scalar, and otherwise
 // the kind of value, such as "a list".
 std::string Shown(const Value& value);

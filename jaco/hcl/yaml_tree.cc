@@ -22,7 +22,8 @@ namespace {
 // cycles and the expanded size of aliases. Events after an error are ignored.
 class YamlEvents : public YAML::EventHandler {
  public:
-  explicit YamlEvents(Source& source) : source_(source) {}
+  YamlEvents(Source& source, void (*resolve)(Value&))
+      : source_(source), resolve_(resolve) {}
 
   Value TakeRoot() { return std::move(root_); }
   int last_line() const { return last_line_; }
@@ -81,6 +82,7 @@ class YamlEvents : public YAML::EventHandler {
   }
 
   void ReadPlain(Value& value) {
+    if (resolve_ != nullptr) return resolve_(value);
     if (absl::EqualsIgnoreCase(value.text, "true") ||
         absl::EqualsIgnoreCase(value.text, "false")) {
       value.kind = Value::kBool;
@@ -159,6 +161,7 @@ class YamlEvents : public YAML::EventHandler {
   }
 
   Source& source_;
+  void (*resolve_)(Value&);
   std::vector<Open> open_;
   std::map<YAML::anchor_t, Value> anchored_;
   Value root_{.line = 1};
@@ -167,14 +170,16 @@ class YamlEvents : public YAML::EventHandler {
 
 }  // namespace
 
-Value ReadYaml(Source& source) {
+Value ReadYaml(Source& source) { return ReadYamlWith(source, nullptr); }
+
+Value ReadYamlWith(Source& source, void (*resolve)(Value&)) {
   // yaml-cpp reads a stray comma as an endless series of empty documents.
   constexpr int kDocumentsMax = 4;
   // Append an end-of-document marker. Without it, yaml-cpp lets an unclosed
   // quote swallow all remaining lines.
   std::istringstream stream(absl::StrCat(
       source.text(), absl::EndsWith(source.text(), "\n") ? "...\n" : ""));
-  YamlEvents events(source);
+  YamlEvents events(source, resolve);
   try {
     YAML::Parser parser(stream);
     for (int i = 1; source.ok() && parser.HandleNextDocument(events); ++i) {

@@ -49,14 +49,9 @@ TEST(HclTest, Values) {
 
 TEST(HclTest, RefusesByNameAndLine) {
   for (const auto& [written, wanted] : Cases{
-           {"[upper(\"a\")]", "f:2: the function \"upper\" is not supported"},
-           {"[true ? 1 : 2]", "f:2: conditions (?:) are not supported"},
-           {"[1,\n2 + 3]", "f:3: the operator + is not supported"},
-           {"[!true]", "f:2: the operator ! is not supported"},
-           {"[for a in b : a]", "f:2: \"for\" expressions are not supported"},
-           {"var.a[*]", "f:2: splats (*) are not supported"},
-           {"[\"%{if a}\"]", "f:2: directives (%{if}, %{for}) are not"},
-           {"[]\ndynamic \"group\" {}", "f:3: \"dynamic\" blocks are not"},
+           {"[uper(1)]", "f:2: there is no function \"uper\"; did you mean"},
+           {"[1,\n2 / 0]", "f:3: division by zero"},
+           {"[file(\"a\")]", "f:2: file: file system functions work only"},
            {"[\"${A:-b}\"]", "f:2: expected \"}\", found \":\"; a \"${\" that"},
            {"[30s]", "f:2: \"30s\" is not a number"},
            {"[\"a]", "f:2: the string has no closing quote"},
@@ -72,6 +67,58 @@ TEST(HclTest, RefusesByNameAndLine) {
        }) {
     EXPECT_THAT(ErrorOf(WithValues(written)), StartsWith(wanted)) << written;
   }
+}
+
+TEST(HclTest, DynamicBlocksEqualWrittenBlocks) {
+  EXPECT_EQ(Read(InJob(R"(
+    group "first" {}
+    dynamic "group" {
+      for_each = {b = [], a = ["x", "y"]}
+      labels = [group.key]
+      content {
+        count = length(group.value) + 1
+        dynamic "task" {
+          for_each = group.value
+          iterator = it
+          labels = [it.value]
+          content { user = "${group.key}${it.key}${task.key}" }
+        }
+      }
+    })")),
+            Read(InJob(R"(
+    group "first" {}
+    group "a" {
+      count = 3
+      task "x" { user = "a0${task.key}" }
+      task "y" { user = "a1${task.key}" }
+    }
+    group "b" {})")));
+}
+
+TEST(HclTest, ExampleInTheManual) {
+  const std::string page = BytesOf("docs/manual/hcl.md");
+  const size_t start = page.find("variable \"");
+  const std::string text = page.substr(start, page.find("```", start) - start);
+  EXPECT_EQ(JobOf(text).groups(1).count(), 1);
+  EXPECT_EQ(JobOf(text, {.flags = {{"stage", "live"}}}).groups(1).count(), 4);
+  EXPECT_EQ(
+      ErrorOf(text, {.flags = {{"stage", "x"}}}),
+      "f:6: variable \"stage\" is invalid: The stage must be test or live.");
+}
+
+TEST(HclTest, OverridesKeepTheKindOfTheDefaultAndTheirText) {
+  EXPECT_EQ(ValuesOf("[var.a == 2, var.b]", "variables {\na = 1\nb = 1\n}",
+                     {.flags = {{"a", "2"}, {"b", "1.10"}}}),
+            "true|1.10");
+}
+
+TEST(HclTest, LocalsAreIndependentOfTheirFirstUse) {
+  EXPECT_EQ(
+      ValuesOf("local.a", "locals {\na = [for x in [1] : local.b]\nb = x\n}"),
+      "${x}");
+  EXPECT_EQ(
+      ErrorOf(WithValues("[]", "locals {\na = can(local.b)\nb = 1 / 0\n}")),
+      "f:6: division by zero");
 }
 
 TEST(HclTest, TopLevel) {
@@ -101,7 +148,7 @@ TEST(HclTest, BadDefinitions) {
            {"variables { name = [] }", "f:2: there is no item \"0\" in a list"},
            {"variable name {}", "f:4: the variable \"name\" has no value"},
            {"variable a {}\nvariable a {}", "f:5: \"a\" is defined twice"},
-           {"variable a { validation {} }", "f:4: \"validation\" is not supp"},
+           {"variable a { validation {} }", "f:4: a validation block takes"},
            {"variable a { type = text }", "f:4: the type \"text\" is not"},
            {"variable a { default = var.b }", "f:4: expected a plain value"},
            {"variable a {\ntype = list(bool)\ndefault = [2]\n}",

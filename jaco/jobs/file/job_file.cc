@@ -68,7 +68,8 @@ size_t SizeOf(const JobVariables& variables) {
 }
 
 absl::StatusOr<Value> ReadHcl(Source& source, const JobVariables& variables) {
-  file::HclInputs inputs{variables.from_environment, {}, variables.flags};
+  file::HclInputs inputs{
+      variables.from_environment, {}, variables.flags, variables.local_files};
   // The sources point into these strings, so the vector must not reallocate.
   std::vector<std::string> texts;
   texts.reserve(variables.files.size());

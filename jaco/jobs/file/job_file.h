@@ -16,6 +16,10 @@
 
 namespace jaco::jobs {
 
+namespace file::hcl {
+class LocalFiles;
+}  // namespace file::hcl
+
 // A parsed job with all defaults filled in. It has not been validated by
 // ValidationErrorsOf (validate.h) yet.
 struct ReadJob {
@@ -36,6 +40,8 @@ struct JobVariables {
   };
   std::vector<File> files;
   std::map<std::string, std::string> flags;
+  // What file() and its relatives read. If null, they are refused.
+  const file::hcl::LocalFiles* local_files = nullptr;
 };
 
 // Parses a job file in any of the three formats and any encoding that
