@@ -13,6 +13,7 @@
 #include "jaco/base/unicode.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/input_file.h"
+#include "jaco/jobs/cli/job_input_files.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/validate.h"
@@ -87,8 +88,10 @@ absl::StatusOr<LoadedJob> ReadAndCheck(CliSession& session,
   const auto bytes =
       ReadInput(options.path, kJobFileBytesMax, session.world().in);
   if (!bytes.ok()) return bytes.status();
-  const auto variables = VariablesOf(options, session.world());
+  auto variables = VariablesOf(options, session.world());
   if (!variables.ok()) return variables.status();
+  const JobInputFiles files(session.world().environment("HOME").value_or(""));
+  variables->local_files = &files;
   const std::string name = options.path == "-" ? "<stdin>" : options.path;
   const auto read = jobs::ReadJobFile(name, *bytes, *variables);
   if (!read.ok()) return read.status();
