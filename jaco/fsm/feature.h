@@ -47,6 +47,9 @@ enum class Feature : uint32_t {
   kSpaceQuorum = 8,
   // Key store commands may have more operations and bytes.
   kLargeKeyCommands = 8,
+  // Templates may use all of Go's syntax and more functions, and a leading
+  // slash in the name of a key is optional.
+  kFullTemplates = 8,
 };
 
 }  // namespace jaco::fsm

@@ -9,6 +9,7 @@
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/cron.h"
 #include "jaco/jobs/model/template.h"
+#include "jaco/jobs/model/template/program.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace jaco::jobs;  // NOLINT(google-build-using-namespace)
@@ -26,6 +27,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
                             &task);
   JACO_CHECK(!Render(text, inputs, variables).ok() ||
              ValidateTemplate(text).empty());
+  // Servers of all feature levels must agree on what a template reads.
+  if (const auto basic = tmpl::Compile(text, tmpl::Dialect::kBasic);
+      basic.ok()) {
+    JACO_CHECK(basic->inputs == InputsOf(task));
+    JACO_CHECK(basic->health_watched == HealthWatchedBy(text));
+  }
   ReadEnvironment(text).IgnoreError();
 
   Periodic periodic;

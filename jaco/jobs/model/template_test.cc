@@ -1,10 +1,14 @@
 #include "jaco/jobs/model/template.h"
 
+#include <cstdint>
+#include <fstream>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "jaco/hcl/data_tree.h"
 #include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/testing/job_rig.h"
 
@@ -16,8 +20,7 @@ using ::testing::HasSubstr;
 using ::testing::Pair;
 using testing::Parsed;
 
-// Returns the rendered text, or the error message.
-std::string Rendered(const std::string& text) {
+absl::StatusOr<std::string> TryRender(const std::string& text) {
   Inputs inputs;
   inputs[{Input::KIND_KEY, "a"}].set_value(" One\n");
   inputs[{Input::KIND_KEY, "none"}];
@@ -31,11 +34,130 @@ std::string Rendered(const std::string& text) {
   inputs[{Input::KIND_SERVICE, "gone"}];
   const Job job = testing::JobOf("web", 1);
   const HostFacts facts = Parsed<HostFacts>("name: 'h'");
-  const auto result =
-      Render(text, inputs,
-             Variables({"id", facts, "id", 3, job.groups(0).ports()}, job,
-                       job.groups(0), nullptr));
+  return Render(text, inputs,
+                Variables({"id", facts, "id", 3, job.groups(0).ports()}, job,
+                          job.groups(0), nullptr));
+}
+
+// Returns the rendered text, or the error message.
+std::string Rendered(const std::string& text) {
+  const absl::StatusOr<std::string> result = TryRender(text);
   return result.ok() ? *result : std::string(result.status().message());
+}
+
+void ExpectAsInNomad(const std::string& text, const std::string& expected) {
+  SCOPED_TRACE(text);
+  absl::StatusOr<std::string> result = TryRender(text);
+  ASSERT_EQ(result.ok(), expected != "error") << result.status();
+  if (!result.ok()) return;
+  if (absl::StartsWith(text, "V=")) result = ReadEnvironment(*result)->at("V");
+  file::Source json("expected", expected);
+  EXPECT_EQ(*result, file::ReadJson(json).text);
+  EXPECT_TRUE(json.ok());
+}
+
+TEST(TemplateTest, RendersWhatNomadRenders) {
+  std::ifstream cases("jaco/jobs/model/template/testdata/nomad.txt");
+  int count = 0;
+  for (std::string before, line; std::getline(cases, line); before = line) {
+    if (!absl::StartsWith(line, "=> ")) continue;
+    ExpectAsInNomad(before, line.substr(3));
+    ++count;
+  }
+  EXPECT_GT(count, 0);
+}
+
+TEST(TemplateTest, ReshapesKeysAndInstances) {
+  EXPECT_EQ(Rendered("{{ (index (service `db`) 1).Port }}"), "2");
+  EXPECT_EQ(Rendered("{{ or (index (service `db`) 1).Port }}"), "2");
+  EXPECT_EQ(Rendered("{{ tree `app` | explode }}"), "map[deep:map[y:2] x:1]");
+  EXPECT_EQ(Rendered("{{ tree `app` | byKey | toJSON }}"),
+            R"({"deep":[{"Key":"y","Value":"2"}]})");
+  EXPECT_EQ(
+      Rendered("{{ range (service `db` | byTag).v2 }}{{ .Port }}{{ end }}"),
+      "1");
+  EXPECT_EQ(Rendered("{{ nomadService 1 `k` `db` | len }}"
+                     "{{ nomadService 5 `k` `db` | len }}"),
+            "12");
+}
+
+TEST(TemplateTest, NamedTemplatesHaveInputsAndLineNumbers) {
+  Task task;
+  task.add_templates()->set_text("{{ define `t` }}{{ key `a` }}{{ end }}");
+  EXPECT_THAT(InputsOf(task), ElementsAre(Pair(Input::KIND_KEY, "a")));
+  EXPECT_EQ(Rendered("{{ define `t` }}\n{{ modulo 0 1 }}{{ end }}\n"
+                     "{{ executeTemplate `t` | len }}"),
+            "line 2: modulo: division by zero");
+  EXPECT_THAT(ValidateTemplate("{{ template `t` }}"), HasSubstr("not defined"));
+  EXPECT_THAT(ValidateTemplate("{{ block `t` 1 }}a{{ end }}"
+                               "{{ define `t` }}b{{ end }}"),
+              HasSubstr("defined twice"));
+}
+
+TEST(TemplateTest, ErrorsDoNotQuoteValues) {
+  for (const char* call :
+       {"parseJSON `{\"pw9\":1,\"pw9\":2}`", "parseYAML `!pw9 a`",
+        "regexMatch `(pw9` ``", "add 1 `pw9`", "mustEnv `pw9`"}) {
+    const std::string error = Rendered(absl::StrCat("{{ ", call, " }}"));
+    EXPECT_THAT(error, HasSubstr("line 1: "));
+    EXPECT_FALSE(absl::StrContains(error, "pw9")) << error;
+  }
+}
+
+TEST(TemplateTest, LimitsDepthAndSize) {
+  for (const char* call : {"template", "executeTemplate"}) {
+    EXPECT_THAT(Rendered(absl::StrCat("{{ block `t` 1 }}{{ ", call,
+                                      " `t` }}{{ end }}")),
+                HasSubstr("too deep"));
+  }
+  for (const char* use : {"print", "toJSON", "toYAML", "toTOML", "mergeMap $m",
+                          "sprig_deepEqual $m"}) {
+    EXPECT_THAT(
+        Rendered(absl::StrCat("{{ $m := sprig_dict }}{{ sprig_set $m `m` $m | ",
+                              use, " }}")),
+        HasSubstr("too deep"));
+  }
+  for (const char* call : {"sprig_repeat 9999999999 $s", "replaceAll ` ` $s $s",
+                           "regexReplaceAll ` ` $s $s"}) {
+    EXPECT_THAT(Rendered(absl::StrCat("{{ $s := printf `%9999s` `` }}{{ ", call,
+                                      " | len }}")),
+                HasSubstr("grows to more than"));
+  }
+  EXPECT_THAT(Rendered("{{ loop 9999999999 }}"), HasSubstr("too many steps"));
+}
+
+absl::Status RegisterAtLevel(uint32_t level, const std::string& text) {
+  Command command;
+  Job& job = *command.mutable_job_register()->mutable_job();
+  job = testing::JobOf("web", 1);
+  Template& one = *job.mutable_groups(0)->mutable_tasks(0)->add_templates();
+  one.set_destination("local/x");
+  one.set_text(text);
+  testing::JobRig rig;
+  rig.feature_level = level;
+  return rig.Try(command).status();
+}
+
+TEST(TemplateTest, WhatOlderServersRejectNeedsLevel8) {
+  for (const char* text :
+       {"{{ print 1 }}", "{{ $ }}", "{{ 1.5 }}", "{{ 'a' }}", "{{ (.).Key }}",
+        "{{ index . 1 2 }}", "{{ range . }}{{ break }}{{ end }}",
+        "{{ with 1 }}{{ else with 2 }}{{ end }}", "{{ define `a` }}{{ end }}",
+        "{{ nomadService 1 `a` `b` }}"}) {
+    EXPECT_THAT(RegisterAtLevel(7, text).ToString(),
+                HasSubstr("needs feature level 8"))
+        << text;
+    EXPECT_TRUE(RegisterAtLevel(8, text).ok()) << text;
+  }
+}
+
+TEST(TemplateTest, WhatOlderServersAcceptStaysValid) {
+  for (const char* text : {"{{ key `a` }}", "{{ 08 }}", "{{ eq (1).Port }}"}) {
+    EXPECT_TRUE(RegisterAtLevel(7, text).ok()) << text;
+    EXPECT_TRUE(RegisterAtLevel(8, text).ok()) << text;
+  }
+  EXPECT_THAT(*ReadEnvironment("A=it's # c\nB=\"\\d\""),
+              ElementsAre(Pair("A", "it's"), Pair("B", "\\d")));
 }
 
 TEST(TemplateTest, ReadsKeysAndVariables) {

@@ -2,14 +2,17 @@
 // jobs.
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/template/program.h"
 #include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/machine.h"
@@ -127,6 +130,27 @@ void Summarize(const JobVersion& version, JobRecord& record) {
   if (job.has_periodic()) record.set_launched_unix_ms(version.submit_unix_ms());
 }
 
+// Rejects the templates that an older server of the cluster would reject.
+absl::Status CheckTemplateLevel(const Job& job, uint32_t level) {
+  constexpr auto kNeeded = static_cast<uint32_t>(fsm::Feature::kFullTemplates);
+  if (level >= kNeeded) return absl::OkStatus();
+  for (const Group& group : job.groups()) {
+    for (const Task& task : group.tasks()) {
+      for (const Template& one : task.templates()) {
+        const auto basic = tmpl::Compile(one.text(), tmpl::Dialect::kBasic);
+        if (basic.ok()) continue;
+        return MakeError(
+            ErrorCode::kConfigMismatch,
+            absl::StrCat("template ", one.destination(),
+                         " needs feature level ", kNeeded,
+                         ", the cluster is at ", level, " (",
+                         basic.status().message(), "): upgrade all servers"));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CheckCapabilities(const Job& job, const Capabilities& powers) {
@@ -159,9 +183,9 @@ absl::Status CheckRegister(const JobTables& tables,
 }
 
 absl::Status Change::Register(const JobRegister& request) {
-  if (absl::Status status = CheckRegister(tables_, request); !status.ok()) {
-    return status;
-  }
+  absl::Status status = CheckRegister(tables_, request);
+  status.Update(CheckTemplateLevel(request.job(), context_.feature_level));
+  if (!status.ok()) return status;
   const std::string& id = request.job().id();
   const JobVersion* current = tables_.FindCurrent(id);
   JobVersion version;

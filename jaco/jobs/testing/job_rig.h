@@ -14,6 +14,7 @@
 #include "google/protobuf/text_format.h"
 #include "jaco/base/check.h"
 #include "jaco/base/uuid.h"
+#include "jaco/base/version.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/scheduler/scheduler.h"
 #include "jaco/jobs/state/machine.h"
@@ -49,6 +50,7 @@ class JobRig {
                   .time_unix_ms = now_ms,
                   .identity = "test",
                   .has_cluster = true,
+                  .feature_level = feature_level,
                   .audit = &audit_},
                  command, &tables);
   }
@@ -146,6 +148,7 @@ class JobRig {
   fsm::Tables rows;
   JobTables tables{&rows};
   int64_t now_ms = 1'000'000;
+  uint32_t feature_level = kFeatureLevel;
 
  private:
   fsm::AuditTable audit_{&rows};

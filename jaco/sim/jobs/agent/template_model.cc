@@ -211,7 +211,7 @@ struct EnvFileLine {
 constexpr EnvFileLine kEnvFileLines[] = {
     {"export MODE='file' # note", "MODE", "file"},
     {"MODE=", "MODE", ""},
-    {"MODE = a=b#c  # note", "MODE", "a=b#c"},
+    {"MODE = a=b#c  # note", "MODE", "a=b"},
     {R"(EXTRA="a\n\"b\" # c")", "EXTRA", "a\n\"b\" # c"},
     {R"(EXTRA=' a\n ')", "EXTRA", " a\\n "},
     {"a.b=two words", "a.b", "two words"},

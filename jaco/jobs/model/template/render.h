@@ -1,0 +1,22 @@
+// Runs a compiled template.
+
+#ifndef JACO_JOBS_MODEL_TEMPLATE_RENDER_H_
+#define JACO_JOBS_MODEL_TEMPLATE_RENDER_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/model/template/program.h"
+#include "jaco/jobs/model/variables.h"
+
+namespace jaco::jobs::tmpl {
+
+// Returns the output or an error, as described for `Render` in template.h.
+absl::StatusOr<std::string> Execute(const Program& program,
+                                    const Inputs& inputs,
+                                    const Variables& variables);
+
+}  // namespace jaco::jobs::tmpl
+
+#endif  // JACO_JOBS_MODEL_TEMPLATE_RENDER_H_
