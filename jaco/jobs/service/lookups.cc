@@ -1,6 +1,7 @@
 #include "jaco/jobs/service/lookups.h"
 
 #include <cstddef>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/hash.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/jobs/state/catalog.h"
@@ -37,20 +39,29 @@ uint64_t MarkOfKeys(const etcdserverpb::RangeResponse& range) {
   return mark | 1;
 }
 
+// Consul ignores a leading slash, but etcd's keys often have one. A name with
+// a leading slash that matches no key therefore falls back to the name without.
+bool HasFallback(const Input& input) {
+  return input.name().size() > 1 && input.name()[0] == '/';
+}
+
 // A prefix always ends with a slash, so incrementing its last byte is safe.
-etcdserverpb::RangeRequest RangeOf(const Input& input, bool with_values) {
+etcdserverpb::RangeRequest RangeOf(const Input& input, bool with_values,
+                                   bool falls_back) {
   etcdserverpb::RangeRequest range;
-  range.set_key(input.name());
+  range.set_key(input.name().substr(falls_back ? 1 : 0));
   range.set_keys_only(!with_values);
   if (input.kind() == Input::KIND_PREFIX) {
-    range.set_range_end(input.name());
+    range.set_range_end(range.key());
     ++range.mutable_range_end()->back();
     range.set_limit(jobs::kEntriesMax + 1);
   }
   return range;
 }
 
-void Fill(const etcdserverpb::RangeResponse& range, Input& input) {
+void Fill(const etcdserverpb::RangeResponse& range, bool falls_back,
+          Input& input) {
+  const size_t prefix_bytes = input.name().size() - (falls_back ? 1 : 0);
   input.set_mark(MarkOfKeys(range));
   for (const auto& one : range.kvs()) {
     if (input.kind() == Input::KIND_KEY) {
@@ -58,7 +69,7 @@ void Fill(const etcdserverpb::RangeResponse& range, Input& input) {
       continue;
     }
     Input::Entry& entry = *input.add_entries();
-    entry.set_key(one.key().substr(input.name().size()));
+    entry.set_key(one.key().substr(prefix_bytes));
     entry.set_value(one.value());
   }
 }
@@ -79,12 +90,21 @@ struct Lookups::PendingLookup {
   }
   bool IsFull() const { return bytes >= kAnswerBytesMax; }
 
+  // Returns the position in `response` of the result for keys[i].
+  int PositionOf(int i, const etcdserverpb::TxnResponse& response) const {
+    const auto fallback = fallbacks.find(i);
+    const bool found = !response.responses(i).response_range().kvs().empty();
+    return found || fallback == fallbacks.end() ? i : fallback->second;
+  }
+
   Reply<jobs::Work> reply;
   jobs::Work answer = {};
   size_t bytes = 0;
   std::vector<Input> keys = {};  // The requested keys, with the agent's marks.
   // The indexes in `keys` of the keys that have changed.
   std::set<int> changed = {};
+  // Maps an index in `keys` to the position of its fallback in the request.
+  std::map<int, int> fallbacks = {};
 };
 
 void Lookups::Serve(jobs::AgentCall call, Reply<jobs::Work> reply) {
@@ -145,10 +165,19 @@ void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
 // have changed.
 void Lookups::ReadKeys(std::unique_ptr<PendingLookup> lookup) {
   etcdserverpb::TxnRequest request;
+  lookup->fallbacks.clear();
   for (const Input& input : lookup->keys) {
     const bool with_values = lookup->changed.contains(request.success_size());
     *request.add_success()->mutable_request_range() =
-        RangeOf(input, with_values);
+        RangeOf(input, with_values, /*falls_back=*/false);
+  }
+  for (int i = 0; i < std::ssize(lookup->keys); ++i) {
+    if (!HasFallback(lookup->keys[i]) ||
+        !node_->state().Has(fsm::Feature::kFullTemplates))
+      continue;
+    lookup->fallbacks[i] = request.success_size();
+    *request.add_success()->mutable_request_range() = RangeOf(
+        lookup->keys[i], lookup->changed.contains(i), /*falls_back=*/true);
   }
   keys_->Read(
       std::move(request),
@@ -168,8 +197,9 @@ void Lookups::ReadKeys(std::unique_ptr<PendingLookup> lookup) {
 void Lookups::TakeKeys(std::unique_ptr<PendingLookup> lookup,
                        const etcdserverpb::TxnResponse& response) {
   const size_t before = lookup->changed.size();
-  for (int i = 0; i < response.responses_size(); ++i) {
-    if (MarkOfKeys(response.responses(i).response_range()) !=
+  for (int i = 0; i < std::ssize(lookup->keys); ++i) {
+    const int position = lookup->PositionOf(i, response);
+    if (MarkOfKeys(response.responses(position).response_range()) !=
         lookup->keys[i].mark()) {
       lookup->changed.insert(i);
     }
@@ -177,7 +207,9 @@ void Lookups::TakeKeys(std::unique_ptr<PendingLookup> lookup,
   if (lookup->changed.size() > before) return ReadKeys(std::move(lookup));
   for (const int i : lookup->changed) {
     if (lookup->IsFull()) break;
-    Fill(response.responses(i).response_range(), lookup->keys[i]);
+    const int position = lookup->PositionOf(i, response);
+    Fill(response.responses(position).response_range(), position != i,
+         lookup->keys[i]);
     lookup->Add(std::move(lookup->keys[i]));
   }
   lookup->reply(std::move(lookup->answer));

@@ -41,6 +41,25 @@ TEST(ServiceScenariosTest, ATemplateReadsKeysOnlyForThoseWhoMayReadAll) {
             "Missing: key x");
 }
 
+TEST(ServiceScenariosTest, ALeadingSlashIsIgnoredUnlessAKeyHasIt) {
+  Site site;
+  site.SetKey("1", "a");
+  site.SetKey("2", "b");
+  site.SetKey("3", "/b");
+  site.SetKey("4", "c/d");
+  site.Run(Seconds(1));
+  jobs::Job job = JobOf("web", 1);
+  jobs::Template& one =
+      *job.mutable_groups(0)->mutable_tasks(0)->add_templates();
+  one.set_destination("local/x");
+  one.set_text(
+      "{{ if print (key `/a`) (key `/b`) (index (ls `/c`) 0).Key | ne `13d` }}"
+      "{{ key `missing` }}{{ end }}");
+  site.Submit(job);
+  site.Run(Seconds(3));
+  EXPECT_EQ(site.starts, 1);
+}
+
 TEST(ServiceScenariosTest, ARestartLeavesTheCatalogForItsShutdownDelayFirst) {
   Site site;
   site.Submit(JobOf("web", 1,

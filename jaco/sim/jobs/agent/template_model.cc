@@ -126,13 +126,14 @@ constexpr ComputedLine kComputedLines[] = {
        if (!scope.Key("app/a").has_value()) scope.Stop(TemplateOutput::kError);
        return std::string();
      }},
-    // These keys never exist, but other inputs have similar names.
+    // These keys never exist, but other inputs have similar names. Only
+    // `/conf` falls back to one of them.
     {"{{ keyExists `app/` }} {{ keyExists `/conf` }} {{ len (ls `ap`) }}",
      [](TemplateScope& scope) -> std::string {
        scope.Key("app/");
-       scope.Key("/conf");
+       const bool has_conf = scope.Key("/conf").has_value();
        scope.Input(jobs::Input::KIND_PREFIX, "ap/");
-       return "false false 0";
+       return has_conf ? "false true 0" : "false false 0";
      }},
     {"{{ range service `v1.2.web0|any` }}{{ .ID }} {{ .Node }};{{ end }}{{ len "
      "(service `web0|passing`) }}",
@@ -306,8 +307,10 @@ jobs::Input PredictTemplateInput(
   input.set_kind(asked.kind());
   input.set_name(asked.name());
   input.set_mark(asked.mark());
+  const absl::string_view key_name =
+      absl::StripPrefix(asked.name(), keys.contains(asked.name()) ? "" : "/");
   for (const auto& [key, value] : keys) {
-    if (asked.kind() == jobs::Input::KIND_KEY && key == asked.name())
+    if (asked.kind() == jobs::Input::KIND_KEY && key == key_name)
       input.set_value(value);
     if (asked.kind() != jobs::Input::KIND_PREFIX ||
         !absl::StartsWith(key, asked.name()))
