@@ -113,6 +113,14 @@ std::string Repeated(const std::string& text, int count) {
   return all;
 }
 
+TEST(HclTreeTest, NullDoesNotConvertOtherValues) {
+  Source source("f", "variable v { default = null }\njob j { a = var.v }");
+  const std::map<std::string, std::string> given = {{"v", "x"}};
+  EXPECT_EQ(Shown(ReadHclJob(source, {given, {}, given}).items.at(0)), "\"x\"");
+  EXPECT_EQ(Evaluate(R"(lookup(convert({a = null}, map(string)), "b", "x"))"),
+            "\"x\"");
+}
+
 TEST(HclTreeTest, TryDoesNotHideLimits) {
   EXPECT_EQ(Evaluate(Repeated("1 + ", 1000) + "0"), "1000");
   const std::string wide = R"(indent(100000, "\n"))";
@@ -122,6 +130,9 @@ TEST(HclTreeTest, TryDoesNotHideLimits) {
            {"[]" + Repeated("[*]", 50'000), "32 deep"},
            {absl::StrCat("\"", Repeated("%{if true}", 100), "\""), "32 deep"},
            {Repeated("1e99 * ", 9) + "1", "512 digits"},
+           {absl::StrCat("regex_replace(1, \"[", Repeated("\\\\pL", 999),
+                         "]\", 1)"),
+            "too large"},
            {"indent(1e15, 1)", "8388608 bytes"},
            {"setproduct([for i in range(9) : range(99)]...)", "8388608 bytes"},
            {absl::StrCat("replace(", wide, ", \"\", ", wide, ")"),

@@ -13,6 +13,7 @@ namespace jaco::jobs::file::hcl {
 std::string NearestDefinition(const std::string& name,
                               const Definitions& definitions) {
   std::vector<std::string> names;
+  names.reserve(definitions.size());
   for (const auto& [other, definition] : definitions) names.push_back(other);
   return DidYouMean(name, names);
 }

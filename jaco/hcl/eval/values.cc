@@ -92,7 +92,8 @@ void AddMember(Value& object, absl::string_view name, Value member) {
 }
 
 bool Coerce(Value::Kind kind, Value& value) {
-  if (kind == Value::kList || kind == Value::kObject || !value.IsScalar()) {
+  if (kind == Value::kNull || kind == Value::kList || kind == Value::kObject ||
+      !value.IsScalar()) {
     return value.kind == kind;
   }
   if (kind == Value::kNumber) {

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/unicode.h"
+#include "jaco/hcl/go_text.h"
 #include "re2/re2.h"
 
 namespace jaco::jobs::file::hcl {
@@ -39,12 +40,6 @@ std::string ShortUtf8(int code) {
 }
 
 }  // namespace
-
-absl::string_view TakeCodePoint(absl::string_view* text) {
-  const absl::string_view before = *text;
-  if (!TakeUtf8(text).has_value()) text->remove_prefix(1);
-  return before.substr(0, before.size() - text->size());
-}
 
 absl::string_view TakeGrapheme(absl::string_view* text) {
   static const LazyRE2 kGrapheme = {

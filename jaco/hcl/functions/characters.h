@@ -11,11 +11,8 @@
 
 namespace jaco::jobs::file::hcl {
 
-// The Take functions remove a prefix of `text`, which must not be empty, and
-// return it. An invalid byte counts as a character.
-absl::string_view TakeCodePoint(absl::string_view* text);
-// Takes what a reader sees as one character: a code point with its marks, a
-// flag or a sequence of joined emoji.
+// Removes and returns what a reader sees as one character: a code point with
+// its marks, a flag or a sequence of joined emoji. `text` must not be empty.
 absl::string_view TakeGrapheme(absl::string_view* text);
 
 size_t CountGraphemes(absl::string_view text);

@@ -1,7 +1,6 @@
 #include <openssl/evp.h>
 
 #include <cstddef>
-#include <cstdint>
 #include <set>
 #include <string>
 #include <utility>
@@ -9,7 +8,6 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
@@ -17,31 +15,15 @@
 #include "jaco/base/uuid.h"
 #include "jaco/hcl/data_tree.h"
 #include "jaco/hcl/eval/values.h"
-#include "jaco/hcl/functions/characters.h"
 #include "jaco/hcl/functions/function.h"
+#include "jaco/hcl/go_text.h"
 #include "re2/re2.h"
 
 namespace jaco::jobs::file::hcl {
 namespace {
 
-// Escapes the same characters as Go's JSON encoder.
 void AppendJsonText(absl::string_view text, std::string& json) {
-  constexpr absl::string_view kShort = "\"\\\b\f\n\r\t";
-  json += '"';
-  while (!text.empty()) {
-    const absl::string_view character = TakeCodePoint(&text);
-    absl::string_view copy = character;
-    const uint32_t code = TakeUtf8(&copy).value_or(0xfffd);
-    if (const size_t at = kShort.find(character); at != kShort.npos) {
-      json += {'\\', "\"\\bfnrt"[at]};
-    } else if (code < ' ' || !copy.empty() ||
-               absl::StrContains("<>&\u2028\u2029", character)) {
-      absl::StrAppend(&json, "\\u", absl::Hex(code, absl::kZeroPad4));
-    } else {
-      absl::StrAppend(&json, character);
-    }
-  }
-  json += '"';
+  json += GoJsonString(text, /*escapes_html=*/true);
 }
 
 void AppendJson(const Value& value, std::string& json) {
@@ -100,14 +82,7 @@ Value Base64decode(Call& call) {
 
 Value Urlencode(Call& call) {
   std::string text;
-  for (const char c : call.Text(0)) {
-    if (absl::ascii_isalnum(c) || absl::StrContains("-_.~ ", c)) {
-      text += c == ' ' ? '+' : c;
-    } else {
-      absl::StrAppend(&text, "%",
-                      absl::AsciiStrToUpper(absl::BytesToHexString({&c, 1})));
-    }
-  }
+  for (const char c : call.Text(0)) text += QueryByte(c);
   return TextValue(text);
 }
 

@@ -18,10 +18,16 @@ namespace {
 constexpr size_t kRangeItemsMax = 1024;  // As in Nomad.
 // Nomad computes pow and log in double precision.
 constexpr int kSeriesDigits = 17;
-constexpr size_t kSeriesSteps = 2000;
+constexpr size_t kSeriesSteps = 10'000;
 
 Decimal OperandOf(const Call& call, size_t index) {
   return DecimalOf(call.source, call.arguments[index]);
+}
+
+// A logarithm first halves or doubles its operand a few times for each digit.
+bool ChargeSeries(const Call& call) {
+  return call.Work(kSeriesSteps +
+                   10 * (call.Text(0).size() + call.Text(1).size()));
 }
 
 Value Approximate(const Decimal& number) {
@@ -59,7 +65,7 @@ Value Signum(Call& call) {
 Value Log(Call& call) {
   const Decimal number = OperandOf(call, 0);
   const Decimal base = OperandOf(call, 1);
-  if (number.Sign() > 0 && base.Sign() > 0 && call.Work(kSeriesSteps)) {
+  if (number.Sign() > 0 && base.Sign() > 0 && ChargeSeries(call)) {
     const Decimal divisor = base.Log();
     if (divisor.Sign() != 0) return Approximate(number.Log() / divisor);
   }
@@ -69,7 +75,7 @@ Value Log(Call& call) {
 Value Pow(Call& call) {
   const Decimal base = OperandOf(call, 0);
   const Decimal power = OperandOf(call, 1);
-  if (!call.Work(kSeriesSteps)) return {};
+  if (!ChargeSeries(call)) return {};
   if (power.Sign() == 0) return CountValue(1);
   if (base.Sign() == 0 && power.Sign() > 0) return CountValue(0);
   if (base.Sign() == 0 ||

@@ -16,6 +16,7 @@
 #include "jaco/hcl/eval/values.h"
 #include "jaco/hcl/functions/characters.h"
 #include "jaco/hcl/functions/function.h"
+#include "jaco/hcl/go_text.h"
 #include "re2/re2.h"
 
 namespace jaco::jobs::file::hcl {
@@ -170,30 +171,28 @@ Value Trimsuffix(Call& call) {
 void AppendReplacement(const Call& call, const RE2& pattern,
                        const std::vector<re2::StringPiece>& groups,
                        std::string& result) {
-  static const LazyRE2 kGroup = {R"(\$(?:(\w+)|\{(\w+)\}))"};
-  for (re2::StringPiece rest = call.Text(2); !rest.empty() && call.Work(1);) {
-    std::string name;
-    std::string braced;
-    if (rest[0] != '$' || !RE2::Consume(&rest, *kGroup, &name, &braced)) {
-      result += rest[0];
-      rest.remove_prefix(rest.starts_with("$$") ? 2 : 1);
-      continue;
-    }
-    name += braced;
+  const auto group = [&](absl::string_view name) -> absl::string_view {
     size_t index = 0;
     if (!absl::SimpleAtoi(name, &index)) {
       const auto& named = pattern.NamedCapturingGroups();
-      index = named.contains(name) ? named.at(name) : groups.size();
+      const auto found = named.find(std::string(name));
+      index = found == named.end() ? groups.size() : found->second;
     }
-    if (call.Work(name.size()) && index < groups.size() &&
-        call.Spend(groups[index].size())) {
-      result.append(groups[index].begin(), groups[index].end());
-    }
+    if (index >= groups.size()) return "";
+    return {groups[index].data(), groups[index].size()};
+  };
+  call.Work(call.Text(2).size());
+  for (absl::string_view rest = call.Text(2);
+       !rest.empty() && call.source.ok();) {
+    const absl::string_view part = TakeReplacement(&rest, group);
+    if (call.Spend(part.size())) absl::StrAppend(&result, part);
   }
 }
 
 Value RegexReplace(Call& call) {
-  if (!call.Work(20 * call.Text(1).size())) return {};
+  const size_t steps = PatternSteps(call.Text(1));
+  if (steps > kPatternStepsMax) return call.Refuse("the pattern is too large");
+  if (!call.Work(steps)) return {};
   RE2::Options options(RE2::Quiet);
   options.set_max_mem(kPatternMemoryMax);
   const RE2 pattern(call.Text(1), options);

@@ -14,8 +14,8 @@
 #include "jaco/base/unicode.h"
 #include "jaco/hcl/data_tree.h"
 #include "jaco/hcl/eval/values.h"
-#include "jaco/hcl/functions/characters.h"
 #include "jaco/hcl/functions/function.h"
+#include "jaco/hcl/go_text.h"
 #include "re2/re2.h"
 
 namespace jaco::jobs::file::hcl {
@@ -172,16 +172,12 @@ void ResolveTimestamp(Value& value) {
 
 // Gives an unquoted scalar the type that it has in Nomad.
 void ResolveScalar(Value& value) {
-  static const LazyRE2 kBool = {
-      "([yY]|[yY]es|YES|[oO]n|ON|[tT]rue|TRUE)|"
-      "[nN]o?|NO|[oO]ff|OFF|[fF]alse|FALSE"};
   static const LazyRE2 kHex = {"0x([[:xdigit:]]+)"};
   static const LazyRE2 kOctal = {"0o([0-7]+)"};
   const int line = value.line;
-  std::string truth;
   uint64_t number = 0;
-  if (RE2::FullMatch(value.text, *kBool, &truth)) {
-    value = BoolValue(!truth.empty());
+  if (const auto truth = YamlTruth(value.text)) {
+    value = BoolValue(*truth);
   } else if (RE2::FullMatch(value.text, *kHex, RE2::Hex(&number)) ||
              RE2::FullMatch(value.text, *kOctal, RE2::Octal(&number))) {
     value = CountValue(number);
