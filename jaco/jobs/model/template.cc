@@ -104,7 +104,11 @@ absl::StatusOr<std::string> Render(absl::string_view text, const Inputs& inputs,
                                    const Variables& variables) {
   const auto program = tmpl::Compile(text);
   if (!program.ok()) return program.status();
-  return tmpl::Execute(*program, inputs, variables);
+  // Jobs from before feature level 8 may use the outermost dot as a string.
+  const bool is_basic = tmpl::Compile(text, tmpl::Dialect::kBasic).ok();
+  return tmpl::Execute(*program,
+                       is_basic ? tmpl::Value::View("") : tmpl::Value(), inputs,
+                       variables);
 }
 
 absl::StatusOr<Variables::Values> ReadEnvironment(absl::string_view text) {

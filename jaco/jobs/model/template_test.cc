@@ -160,6 +160,25 @@ TEST(TemplateTest, WhatOlderServersAcceptStaysValid) {
               ElementsAre(Pair("A", "it's"), Pair("B", "\\d")));
 }
 
+TEST(TemplateTest, StoredTemplatesKeepTheirOutput) {
+  EXPECT_EQ(Rendered("{{ . }}{{ toUpper . }}{{ len . }}{{ eq . `` }}"),
+            "0true");
+  EXPECT_EQ(Rendered("{{ $tags := `` }}{{ join `,` $tags }}"), "");
+  EXPECT_EQ(Rendered("{{ range ls `app` }}{{ . }} {{ join `=` . }} "
+                     "{{ index . 1 }} {{ contains `x` . }}{{ end }}"),
+            "[x 1] x=1 1 true");
+}
+
+TEST(TemplateTest, LimitsRegularExpressions) {
+  for (const char* part : {"\\pL", "a{0,999}b"}) {
+    EXPECT_THAT(Rendered(absl::StrCat("{{ regexMatch (sprig_repeat 999 `", part,
+                                      "`) `a` }}")),
+                HasSubstr("too large"));
+  }
+  EXPECT_THAT(Rendered("{{ regexMatch (sprig_repeat 2000 `(a?)`) `a` }}"),
+              HasSubstr("too many steps"));
+}
+
 TEST(TemplateTest, ReadsKeysAndVariables) {
   EXPECT_EQ(
       Rendered(

@@ -16,6 +16,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "jaco/hcl/go_text.h"
 #include "jaco/jobs/model/template/literals.h"
 
 namespace jaco::jobs::tmpl {
@@ -40,7 +41,7 @@ std::string Padded(const Directive& how, absl::string_view text,
   size_t length = sign.size();
   for (absl::string_view rest = text; !rest.empty() && length < how.width;
        ++length)
-    TakeCharacter(rest);
+    file::TakeCodePoint(&rest);
   const size_t missing = how.width - std::min(length, how.width);
   if (how.Has('-')) return absl::StrCat(sign, text, std::string(missing, ' '));
   if (how.Has('0')) return absl::StrCat(sign, std::string(missing, '0'), text);
@@ -111,7 +112,7 @@ std::string FormatText(const Directive& how, absl::string_view text) {
   if (how.precision >= 0) {
     absl::string_view rest = text;
     for (int i = 0; i < how.precision && !rest.empty(); ++i)
-      TakeCharacter(rest);
+      file::TakeCodePoint(&rest);
     text.remove_suffix(rest.size());
   }
   if (how.verb == 'q' && how.Has('#') &&
@@ -145,6 +146,8 @@ void AppendFormatted(Heap& heap, const Directive& how, const Value& value,
   const char* separator = "";
   if (how.verb == 'T') {
     out += Padded(how, TypeOf(value));
+  } else if (value.kind == Value::kRecord) {
+    AppendFormatted(heap, how, RecordAsList(heap, value), out, depth);
   } else if (value.list != nullptr) {
     out += '[';
     for (const Value& item : *value.list) {

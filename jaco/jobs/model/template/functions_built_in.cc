@@ -7,12 +7,12 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "jaco/hcl/go_text.h"
 #include "jaco/jobs/model/template/format.h"
 #include "jaco/jobs/model/template/functions.h"
 
@@ -62,7 +62,7 @@ Value Length(Heap& heap, Args args) {
 
 Value ItemAt(Heap& heap, const Value& from, const Value& index) {
   if (from.kind == Value::kRecord)
-    return heap.Fail("use .Name to read a field");
+    return ItemAt(heap, RecordAsList(heap, from), index);
   if (from.kind == Value::kMap) return from.FieldOr(TextOf(heap, index), {});
   const auto position = static_cast<size_t>(index.integer);
   if (index.kind != Value::kInteger || position >= from.Size()) {
@@ -121,12 +121,6 @@ std::string ForJavaScript(char c) {
   return absl::StrFormat("\\u%04X", byte);
 }
 
-std::string ForQuery(char c) {
-  const auto byte = static_cast<unsigned char>(c);
-  if (absl::ascii_isalnum(byte) || absl::StrContains("-_.~", c)) return {c};
-  return c == ' ' ? "+" : absl::StrFormat("%%%02X", byte);
-}
-
 template <std::string (*kEscape)(char)>
 Value PrintEscaped(Heap& heap, Args args) {
   const absl::string_view plain = Print<false>(heap, args).text;
@@ -174,7 +168,7 @@ constexpr Function kBuiltInFunctions[] = {
     {"printf", "sv*", Printf},
     {"html", "v*", PrintEscaped<ForHtml>},
     {"js", "v*", PrintEscaped<ForJavaScript>},
-    {"urlquery", "v*", PrintEscaped<ForQuery>},
+    {"urlquery", "v*", PrintEscaped<file::QueryByte>},
     {"sprig_slice", "li*", Slice},
     {"sprig_toString", "v", Print<false>},
     {"sprig_empty", "v", Not},

@@ -9,11 +9,11 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "jaco/hcl/data_tree.h"
+#include "jaco/hcl/go_text.h"
 #include "jaco/hcl/tree.h"
 #include "jaco/jobs/model/template/functions.h"
 #include "jaco/jobs/model/template/literals.h"
@@ -37,7 +37,7 @@ Value ValueOfTree(Heap& heap, const file::Value& tree, DataFormat format) {
   if (tree.kind == file::Value::kText) return heap.NewText(tree.text);
   if (tree.kind == file::Value::kNumber) return NumberOfTree(tree.text, format);
   if (tree.kind == file::Value::kBool)
-    return Value::Bool(absl::AsciiStrToLower(tree.text) == "true");
+    return Value::Bool(file::YamlTruth(tree.text).value_or(false));
   if (tree.kind == file::Value::kList) {
     List items;
     items.reserve(tree.items.size());
@@ -53,14 +53,25 @@ Value ValueOfTree(Heap& heap, const file::Value& tree, DataFormat format) {
   return map;
 }
 
+// Keeps the text, because the scalar may be a key.
+void SetYamlKind(file::Value& scalar) {
+  if (file::YamlTruth(scalar.text).has_value()) {
+    scalar.kind = file::Value::kBool;
+  } else if (ParseInteger(scalar.text).has_value() ||
+             file::PlainNumber(scalar.text).has_value()) {
+    scalar.kind = file::Value::kNumber;
+  }
+}
+
 // Drops the parser's message, because it may quote a secret.
 std::optional<Value> ParseData(Heap& heap, absl::string_view text,
                                DataFormat format) {
   constexpr size_t kCostPerByte = 32;
   if (!heap.Step(text.size() * kCostPerByte)) return std::nullopt;
   file::Source source("", text);
-  const file::Value tree = format == DataFormat::kJson ? file::ReadJson(source)
-                                                       : file::ReadYaml(source);
+  const file::Value tree = format == DataFormat::kJson
+                               ? file::ReadJson(source)
+                               : file::ReadYamlWith(source, SetYamlKind);
   if (!source.ok()) return std::nullopt;
   return ValueOfTree(heap, tree, format);
 }

@@ -41,7 +41,7 @@ bool HasText(Heap& heap, const Value& whole, const Value& part) {
 }
 
 Value Contains(Heap& heap, Args args) {
-  return Value::Bool(HasText(heap, args[1], args[0]));
+  return Value::Bool(HasText(heap, RecordAsList(heap, args[1]), args[0]));
 }
 
 // Returns kResult if the second argument has (kPresent) or lacks any item of

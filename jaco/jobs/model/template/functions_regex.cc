@@ -7,33 +7,41 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
 #include "absl/types/span.h"
+#include "jaco/hcl/go_text.h"
 #include "jaco/jobs/model/template/functions.h"
-#include "jaco/jobs/model/template/literals.h"
 #include "re2/re2.h"
 
 namespace jaco::jobs::tmpl {
 namespace {
+
+// Returns `pattern`, or an empty one if parsing it would exceed a limit.
+std::string ChargedPattern(Heap& heap, absl::string_view pattern) {
+  constexpr size_t kCostPerStep = 4;
+  const size_t steps = file::PatternSteps(pattern);
+  if (steps > file::kPatternStepsMax)
+    heap.Fail("the regular expression is too large");
+  return std::string(heap.Spend(steps * kCostPerStep) ? pattern : "");
+}
 
 // Finds the successive matches of a pattern in a text.
 class MatchCursor {
  public:
   MatchCursor(Heap& heap, const Value& pattern, const Value& text)
       : heap_(heap),
-        regex_(std::string(pattern.text), RE2::Quiet),
+        regex_(ChargedPattern(heap, pattern.text), RE2::Quiet),
         text_(text.text.empty() ? "" : text.text) {
     if (!regex_.ok()) {
       heap.Fail("the regular expression is not valid");
       return;
     }
     groups_.resize(regex_.NumberOfCapturingGroups() + 1);
+    // RE2 may keep a copy of all groups for each instruction.
     heap.Spend((Heap::kStepBytes + text_.size() / kScanDiscount) *
-               (regex_.ProgramSize() + pattern.Size()));
+               regex_.ProgramSize() * groups_.size());
   }
 
   // Moves to the next match, or returns false. As in Go, an empty match
@@ -43,9 +51,9 @@ class MatchCursor {
       const auto begin = static_cast<size_t>(groups_[0].data() - text_.data());
       const size_t end = begin + groups_[0].size();
       absl::string_view rest = text_.substr(end);
-      from_ = end > begin
-                  ? end
-                  : end + std::max<size_t>(TakeCharacter(rest).size(), 1);
+      from_ = end > begin ? end
+                          : end + std::max<size_t>(
+                                      file::TakeCodePoint(&rest).size(), 1);
       if (std::exchange(matched_, true) && end == end_) continue;
       before_ = text_.substr(end_, begin - end_);
       end_ = end;
@@ -93,36 +101,20 @@ class MatchCursor {
   bool matched_ = false;
 };
 
-// Consumes the NAME, {NAME} or $ after a $, and returns what it stands for.
-absl::string_view TakeReference(const MatchCursor& match,
-                                absl::string_view& text) {
-  if (absl::ConsumePrefix(&text, "$")) return "$";
-  absl::string_view rest = text;
-  const bool braced = absl::ConsumePrefix(&rest, "{");
-  size_t size = 0;
-  while (size < rest.size() &&
-         (rest[size] == '_' ||
-          absl::ascii_isalnum(static_cast<unsigned char>(rest[size]))))
-    ++size;
-  const absl::string_view name = rest.substr(0, size);
-  rest.remove_prefix(size);
-  if (name.empty() || (braced && !absl::ConsumePrefix(&rest, "}"))) return "$";
-  text = rest;
-  return match.Captured(name);
-}
-
 // The arguments are the pattern, the text and the replacement.
 template <bool kExpands>
 Value ReplaceMatches(Heap& heap, Args args) {
   MatchCursor match(heap, args[0], args[1]);
+  const auto group = [&match](absl::string_view name) {
+    return match.Captured(name);
+  };
   std::string text;
   while (match.Next() && heap.Spend(args[2].Size())) {
     absl::StrAppend(&text, match.Before());
     for (absl::string_view rest = args[2].text;
          !rest.empty() && heap.AllowsText(text.size());) {
-      const absl::string_view next = TakeCharacter(rest);
-      absl::StrAppend(
-          &text, kExpands && next == "$" ? TakeReference(match, rest) : next);
+      absl::StrAppend(&text, kExpands ? file::TakeReplacement(&rest, group)
+                                      : std::exchange(rest, {}));
     }
   }
   return heap.NewText(absl::StrCat(text, match.After()));

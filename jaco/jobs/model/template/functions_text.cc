@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
+#include "jaco/hcl/go_text.h"
 #include "jaco/jobs/model/template/format.h"
 #include "jaco/jobs/model/template/functions.h"
 #include "jaco/jobs/model/template/literals.h"
@@ -25,7 +26,7 @@ List PartsOf(Heap& heap, absl::string_view text, absl::string_view separator) {
   List parts;
   if (separator.empty()) {
     while (!text.empty() && heap.Step())
-      parts.push_back(Value::View(TakeCharacter(text)));
+      parts.push_back(Value::View(file::TakeCodePoint(&text)));
   } else if (heap.SpendOnSearch(text, separator)) {
     for (const absl::string_view part : absl::StrSplit(text, separator)) {
       if (!heap.Step()) break;
@@ -51,6 +52,14 @@ Value Join(Heap& heap, Args args) {
   return Joined(heap,
                 args[1].list != nullptr ? Args(*args[1].list) : args.subspan(1),
                 args[0].text);
+}
+
+// A variable that is to hold a list often starts as "" or false.
+Value JoinList(Heap& heap, Args args) {
+  if (!args[1].IsTrue()) return Value::View("");
+  const Value items = RecordAsList(heap, args[1]);
+  if (items.list == nullptr) return heap.Fail("argument 2 must be a list");
+  return Joined(heap, *items.list, args[0].text);
 }
 
 Value SplitTrimmed(Heap& heap, Args args) {
@@ -125,7 +134,7 @@ Value TrimCharacters(Heap& heap, Args args) {
   absl::string_view kept;
   if (!heap.SpendOnSearch(rest, args[0].text)) return {};
   while (!rest.empty()) {
-    const absl::string_view character = TakeCharacter(rest);
+    const absl::string_view character = file::TakeCodePoint(&rest);
     if (absl::StrContains(args[0].text, character)) continue;
     if (kept.empty()) kept = character;
     kept = absl::string_view(kept.begin(), character.end() - kept.begin());
@@ -189,7 +198,7 @@ Value QuoteEach(Heap& heap, Args args) {
 }
 
 constexpr Function kTextFunctions[] = {
-    {"join", "sl", Join},
+    {"join", "sv", JoinList},
     {"split", "ss", SplitTrimmed},
     {"splitToMap", "sss", SplitToMap},
     {"replaceAll", "sss", ReplaceAll},

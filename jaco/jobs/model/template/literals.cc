@@ -18,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/unicode.h"
+#include "jaco/hcl/go_text.h"
 
 namespace jaco::jobs::tmpl {
 namespace {
@@ -108,7 +109,7 @@ std::string FloatText(double number, double low, double high) {
 std::string Quote(absl::string_view text, char quote, bool only_ascii) {
   std::string quoted(1, quote);
   while (!text.empty())
-    quoted += QuotedCharacter(TakeCharacter(text), quote, only_ascii);
+    quoted += QuotedCharacter(file::TakeCodePoint(&text), quote, only_ascii);
   return quoted + quote;
 }
 
@@ -117,12 +118,6 @@ std::string CharacterOf(int64_t code) {
   const bool valid = code >= 0 && code <= 0x10ffff &&
                      absl::CUnescape(absl::StrFormat("\\U%08x", code), &text);
   return valid ? text : "\ufffd";
-}
-
-absl::string_view TakeCharacter(absl::string_view& text) {
-  const absl::string_view before = text;
-  if (!text.empty() && !TakeUtf8(&text).has_value()) text.remove_prefix(1);
-  return before.substr(0, before.size() - text.size());
 }
 
 bool IsAmong(absl::string_view word, absl::string_view words) {

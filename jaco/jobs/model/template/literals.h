@@ -26,8 +26,6 @@ std::string Quote(absl::string_view text, char quote = '"',
 
 // Returns a code point as UTF-8, or U+FFFD if it is not valid.
 std::string CharacterOf(int64_t code);
-// Removes and returns the first character, or one byte of invalid UTF-8.
-absl::string_view TakeCharacter(absl::string_view& text);
 
 // Returns true if `word` is in `words`, where each has a space on both sides.
 bool IsAmong(absl::string_view word, absl::string_view words);

@@ -1,8 +1,8 @@
 #include "jaco/jobs/model/template/program.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,7 +40,7 @@ class Checker {
       : program_(program), full_(dialect == Dialect::kFull) {}
 
   std::string FirstError() && {
-    if (full_) variables_.emplace_back("$");
+    if (full_) Declare("$");
     Visit(program_.tree.pieces);
     for (auto& [name, pieces] : program_.tree.named) Visit(pieces);
     return error_.empty() && !may_have_maps_ ? field_error_ : error_;
@@ -55,7 +55,7 @@ class Checker {
   void Visit(std::vector<Piece>& pieces) {
     const size_t outer = variables_.size();
     for (Piece& piece : pieces) Visit(piece);
-    variables_.resize(outer);
+    KeepVariables(outer);
   }
 
   void Visit(Piece& piece) {
@@ -63,7 +63,7 @@ class Checker {
     line_ = piece.line;
     Visit(piece.term);
     for (const std::string& name : piece.variables) {
-      piece.declares ? variables_.push_back(name) : CheckVariable(name);
+      piece.declares ? Declare(name) : CheckVariable(name);
     }
     if (piece.kind == Piece::kTemplate &&
         !program_.tree.named.contains(piece.text)) {
@@ -71,7 +71,7 @@ class Checker {
     }
     Visit(piece.body);
     Visit(piece.otherwise);
-    if (piece.kind != Piece::kAction) variables_.resize(outer);
+    if (piece.kind != Piece::kAction) KeepVariables(outer);
   }
 
   void Visit(Term& term) {
@@ -81,14 +81,22 @@ class Checker {
     for (const std::string& field : term.fields) CheckField(field);
     if (term.kind == Term::kCall) CheckCall(term);
     for (Term& argument : term.arguments) Visit(argument);
-    if (term.kind == Term::kDeclare) variables_.emplace_back(term.text);
+    if (term.kind == Term::kDeclare) Declare(term.text);
+  }
+
+  void Declare(absl::string_view name) {
+    variables_.push_back(names_.insert(name));
+  }
+
+  void KeepVariables(size_t count) {
+    for (; variables_.size() > count; variables_.pop_back())
+      names_.erase(variables_.back());
   }
 
   void CheckVariable(absl::string_view name) {
     if (variables_.size() > (full_ ? kVariablesMax : kBasicVariablesMax))
       return Fail("too many variables");
-    if (std::count(variables_.begin(), variables_.end(), name) == 0)
-      Fail("the variable ", name, " is not defined");
+    if (!names_.contains(name)) Fail("the variable ", name, " is not defined");
   }
 
   void CheckField(const std::string& name) {
@@ -138,7 +146,9 @@ class Checker {
 
   Program& program_;
   const bool full_;
-  std::vector<absl::string_view> variables_;
+  // The variables in scope, by name and in the order of their declaration.
+  std::multiset<absl::string_view> names_;
+  std::vector<std::multiset<absl::string_view>::iterator> variables_;
   int line_ = 0;
   std::string error_;
   // A field that no record has is a mistake, unless it may belong to a map.

@@ -30,8 +30,8 @@ class Renderer {
            const Variables& variables)
       : tree_(tree), inputs_(inputs), variables_(variables) {}
 
-  absl::StatusOr<std::string> Run() && {
-    RunTemplate(tree_.pieces, {});
+  absl::StatusOr<std::string> Run(const Value& dot) && {
+    RunTemplate(tree_.pieces, dot);
     if (heap_.ok()) return std::move(text_);
     if (lacks_key_) return absl::UnavailableError(heap_.error());
     return absl::InvalidArgumentError(
@@ -258,10 +258,10 @@ class Renderer {
 
 }  // namespace
 
-absl::StatusOr<std::string> Execute(const Program& program,
+absl::StatusOr<std::string> Execute(const Program& program, const Value& dot,
                                     const Inputs& inputs,
                                     const Variables& variables) {
-  return Renderer(program.tree, inputs, variables).Run();
+  return Renderer(program.tree, inputs, variables).Run(dot);
 }
 
 }  // namespace jaco::jobs::tmpl

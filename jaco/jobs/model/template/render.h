@@ -13,7 +13,7 @@
 namespace jaco::jobs::tmpl {
 
 // Returns the output or an error, as described for `Render` in template.h.
-absl::StatusOr<std::string> Execute(const Program& program,
+absl::StatusOr<std::string> Execute(const Program& program, const Value& dot,
                                     const Inputs& inputs,
                                     const Variables& variables);
 

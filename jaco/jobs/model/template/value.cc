@@ -76,6 +76,17 @@ Value Heap::Fail(absl::string_view message) {
   return {};
 }
 
+Value RecordAsList(Heap& heap, const Value& value) {
+  if (value.kind != Value::kRecord) return value;
+  List items;
+  // Stored jobs may depend on this order.
+  for (const char* name : {"Address", "Port", "Name", "ID", "AllocID", "JobID",
+                           "Node", "Datacenter", "Tags", "Key", "Value"}) {
+    if (value.map->contains(name)) items.push_back(value.map->at(name));
+  }
+  return heap.NewList(std::move(items));
+}
+
 bool AreEqual(Heap& heap, const Value& a, const Value& b, int depth) {
   if (!heap.Enter(depth) || a.kind != b.kind || a.Size() != b.Size())
     return false;

@@ -100,6 +100,9 @@ class Heap {
   std::string error_;
 };
 
+// Returns the fields of a record as a list, and any other value unchanged.
+Value RecordAsList(Heap& heap, const Value& value);
+
 // Returns true if the values have the same kind and contents.
 bool AreEqual(Heap& heap, const Value& a, const Value& b, int depth = 0);
 

@@ -3,19 +3,18 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
-#include <cstdint>
 #include <string>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/unicode.h"
+#include "jaco/hcl/go_text.h"
 #include "jaco/jobs/model/template/format.h"
 #include "jaco/jobs/model/template/literals.h"
 
@@ -26,33 +25,13 @@ std::string LineBreak(int depth) {
   return "\n" + std::string(2 * static_cast<size_t>(depth), ' ');
 }
 
-std::string JsonString(absl::string_view text, bool escapes_html = false) {
-  constexpr absl::string_view kShort = "\"\\\b\f\n\r\t";
-  std::string out = "\"";
-  while (!text.empty()) {
-    const absl::string_view character = TakeCharacter(text);
-    absl::string_view invalid = character;
-    const uint32_t code = TakeUtf8(&invalid).value_or(0xfffd);
-    if (const size_t i = kShort.find(character); i != kShort.npos) {
-      out += {'\\', "\"\\bfnrt"[i]};
-    } else if (code < ' ' || code == 0x2028 || code == 0x2029 ||
-               !invalid.empty() ||
-               (escapes_html && absl::StrContains("<>&", character))) {
-      absl::StrAppendFormat(&out, "\\u%04x", code);
-    } else {
-      absl::StrAppend(&out, character);
-    }
-  }
-  return out + '"';
-}
-
 struct JsonEmitter {
   void Write(const Value& value, int depth) {
     if (!heap.Enter(depth, out.size())) return;
     if (value.list != nullptr) return WriteList(*value.list, depth);
     if (value.map != nullptr) return WriteMap(*value.map, depth);
     if (value.kind == Value::kText) {
-      out += JsonString(value.text, style.escapes_html);
+      out += file::GoJsonString(value.text, style.escapes_html);
     } else if (value.kind == Value::kFloat) {
       if (!std::isfinite(value.real)) heap.Fail("a number is not finite");
       out += absl::StrReplaceAll(FloatText(value.real, 1e-6, 1e21),
@@ -80,7 +59,7 @@ struct JsonEmitter {
       if (!heap.ok()) return;
       if (out.back() != '{') out += ',';
       if (style.pretty) out += LineBreak(depth + 1);
-      absl::StrAppend(&out, JsonString(name, style.escapes_html),
+      absl::StrAppend(&out, file::GoJsonString(name, style.escapes_html),
                       style.pretty ? ": " : ":");
       Write(field, depth + 1);
     }
@@ -187,7 +166,7 @@ std::string TomlKey(absl::string_view name) {
                     std::all_of(name.begin(), name.end(), [](unsigned char c) {
                       return absl::ascii_isalnum(c) || c == '_' || c == '-';
                     });
-  return bare ? std::string(name) : JsonString(name);
+  return bare ? std::string(name) : file::GoJsonString(name);
 }
 
 // Returns the tables that `value` consists of, or nothing if it is not a map or
@@ -225,7 +204,7 @@ struct TomlEmitter {
   void WriteInline(const Value& value, int depth) {
     if (!heap.Enter(depth, out.size())) return;
     if (value.kind == Value::kText) {
-      out += JsonString(value.text);
+      out += file::GoJsonString(value.text);
     } else if (value.IsScalar()) {
       const absl::string_view text = WriteJson(heap, value, {}).text;
       const bool lacks_point =
