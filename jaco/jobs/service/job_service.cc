@@ -218,7 +218,9 @@ void JobService::DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) {
   *request.mutable_job() = std::move(job);
   hold_.Read([this, request = std::move(request),
               reply = std::move(reply)](absl::Status status) mutable {
-    if (status.ok()) status = jobs::CheckRegister(tables(), request);
+    if (status.ok())
+      status = jobs::CheckRegister(tables(), request,
+                                   node_->state().feature_level());
     if (status.ok()) status = CheckZone(request.job());
     if (!status.ok()) return reply(std::move(status));
     reply(jobs::DryRun(tables(), request.job(), WallMs(*node_)));

@@ -169,8 +169,8 @@ absl::Status CheckCapabilities(const Job& job, const Capabilities& powers) {
   return absl::OkStatus();
 }
 
-absl::Status CheckRegister(const JobTables& tables,
-                           const JobRegister& request) {
+absl::Status CheckRegister(const JobTables& tables, const JobRegister& request,
+                           uint32_t feature_level) {
   const JobVersion* current = tables.FindCurrent(request.job().id());
   const Job wanted = WantedJob(request, current);
   const std::vector<std::string> problems = ValidationErrorsOf(wanted);
@@ -179,12 +179,12 @@ absl::Status CheckRegister(const JobTables& tables,
   if (current != nullptr) status = CheckSuccession(current->job(), wanted);
   status.Update(CheckIndex(request, current));
   status.Update(CheckLimits(tables, request, wanted, current));
+  status.Update(CheckTemplateLevel(wanted, feature_level));
   return status;
 }
 
 absl::Status Change::Register(const JobRegister& request) {
-  absl::Status status = CheckRegister(tables_, request);
-  status.Update(CheckTemplateLevel(request.job(), context_.feature_level));
+  absl::Status status = CheckRegister(tables_, request, context_.feature_level);
   if (!status.ok()) return status;
   const std::string& id = request.job().id();
   const JobVersion* current = tables_.FindCurrent(id);

@@ -3,6 +3,8 @@
 #ifndef JACO_JOBS_STATE_MACHINE_H_
 #define JACO_JOBS_STATE_MACHINE_H_
 
+#include <cstdint>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "jaco/fsm/resource.h"
@@ -18,7 +20,8 @@ absl::StatusOr<Outcome> Apply(const fsm::CommandContext& context,
 
 // These return the error that `Apply` would return, so that callers can check a
 // command before proposing it.
-absl::Status CheckRegister(const JobTables& tables, const JobRegister& request);
+absl::Status CheckRegister(const JobTables& tables, const JobRegister& request,
+                           uint32_t feature_level);
 absl::Status CheckRegister(const JobTables& tables,
                            const HostRegister& request);
 
