@@ -1,11 +1,13 @@
 #include "jaco/app/record/recorded_disk.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/hash.h"
 
@@ -16,6 +18,7 @@ struct Fault {
   uint64_t place =
       0;  // identifies the operation, its path and its repetition count
   absl::Status status;
+  uint64_t written_bytes = 0;  // the part of a failed write that took effect
 };
 
 // The file operations of one job.
@@ -34,15 +37,18 @@ absl::Status StatusOf(const absl::StatusOr<T>& result) {
 
 // Runs a file operation and records or replays its error. Errors about a file's
 // existence are not recorded, because the copy of the files reproduces them.
+// `on_fault` gets the fault that is being recorded or replayed.
 template <typename Run>
-auto Operate(absl::string_view name, absl::string_view path, Run run)
-    -> decltype(run()) {
+auto Operate(absl::string_view name, absl::string_view path, Run run,
+             absl::FunctionRef<void(Fault&)> on_fault) -> decltype(run()) {
   if (operations == nullptr) return run();
   const uint64_t kind = Murmur3(path, Murmur3(name)).low;
   const uint64_t place = kind + operations->counts[kind]++;
   if (operations->replays) {
-    for (const Fault& fault : *operations->faults) {
-      if (fault.place == place) return fault.status;
+    for (Fault& fault : *operations->faults) {
+      if (fault.place != place) continue;
+      on_fault(fault);
+      return fault.status;
     }
     return run();
   }
@@ -51,8 +57,14 @@ auto Operate(absl::string_view name, absl::string_view path, Run run)
   if (!status.ok() && !absl::IsNotFound(status) &&
       !absl::IsAlreadyExists(status)) {
     operations->faults->push_back({place, status});
+    on_fault(operations->faults->back());
   }
   return result;
+}
+
+template <typename Run>
+auto Operate(absl::string_view name, absl::string_view path, Run run) {
+  return Operate(name, path, run, [](Fault&) {});
 }
 
 class WatchedFile final : public env::File {
@@ -66,8 +78,17 @@ class WatchedFile final : public env::File {
                    [&] { return file_->ReadAt(offset, size, out); });
   }
   absl::Status WriteAt(uint64_t offset, absl::string_view data) override {
-    return Operate("write", path_,
-                   [&] { return file_->WriteAt(offset, data); });
+    const auto on_fault = [&](Fault& fault) {
+      if (!operations->replays) {
+        fault.written_bytes = MatchingBytes(offset, data);
+      } else if (fault.written_bytes > 0) {
+        // The caller gets the recorded error in any case.
+        file_->WriteAt(offset, data.substr(0, fault.written_bytes))
+            .IgnoreError();
+      }
+    };
+    return Operate(
+        "write", path_, [&] { return file_->WriteAt(offset, data); }, on_fault);
   }
   absl::Status Sync() override {
     return Operate("sync", path_, [&] { return file_->Sync(); });
@@ -84,6 +105,17 @@ class WatchedFile final : public env::File {
   }
 
  private:
+  // Returns how many leading bytes of `data` the file has at `offset`, or 0 if
+  // it cannot be read.
+  uint64_t MatchingBytes(uint64_t offset, absl::string_view data) {
+    std::string stored(data.size(), '\0');
+    stored.resize(
+        file_->ReadAt(offset, stored.size(), stored.data()).value_or(0));
+    const auto end =
+        std::mismatch(stored.begin(), stored.end(), data.begin()).first;
+    return static_cast<uint64_t>(end - stored.begin());
+  }
+
   const std::unique_ptr<env::File> file_;
   const std::string path_;
 };

@@ -10,7 +10,7 @@ namespace jaco::record {
 
 // A disk that records or replays jobs. A replay runs each job again on a copy
 // of the files, at the point where it originally finished. Only the errors of
-// its file operations are recorded.
+// its file operations are recorded, and how much a failed write has written.
 class RecordedDisk final : public env::Disk {
  public:
   // No argument is owned. `real` is null in a replay; otherwise it operates on
