@@ -191,6 +191,7 @@ std::unique_ptr<SimFileSystem> SimFileSystem::Clone() const {
 
 absl::StatusOr<std::unique_ptr<env::File>> SimFileSystem::Open(
     absl::string_view path, env::OpenMode mode) {
+  if (mode == env::OpenMode::kRead) PostponeNoSpace();
   const Start start = Begin("Open", path, 0);
   if (start.effect != Effect::kFull) return start.status;
   absl::StatusOr<std::shared_ptr<FileNode>> node = OpenNode(path, mode);
@@ -411,14 +412,15 @@ void SimFileSystem::FailAt(uint64_t operation, Fault fault) {
 SimFileSystem::Start SimFileSystem::Begin(const char* operation,
                                           absl::string_view path,
                                           uint64_t size) {
+  if (absl::string_view(operation) == "ReadAt") PostponeNoSpace();
   ++operations_;
   if (observer_) observer_(operation, path, size);
-  const bool reads = absl::string_view(operation) == "ReadAt";
-  if (operations_ == fail_at_ && fault_ == Fault::kNoSpace && reads) {
-    ++fail_at_;  // reading takes no room: the next operation fails
-  }
   if (crashed_ || operations_ == fail_at_) return BeginFaulty(operation, path);
   return {absl::OkStatus(), Effect::kFull};
+}
+
+void SimFileSystem::PostponeNoSpace() {
+  if (fault_ == Fault::kNoSpace && fail_at_ == operations_ + 1) ++fail_at_;
 }
 
 SimFileSystem::Start SimFileSystem::BeginFaulty(const char* operation,

@@ -137,6 +137,9 @@ class SimFileSystem final : public env::FileSystem {
 
   // Every operation begins here.
   Start Begin(const char* operation, absl::string_view path, uint64_t size);
+  // Reading takes no space. Call this before a read begins, to move a kNoSpace
+  // fault that is due to the operation after it.
+  void PostponeNoSpace();
   Start BeginFaulty(const char* operation, absl::string_view path);
   // A whole operation that changes names, by calling `change`.
   template <typename Change>

@@ -256,6 +256,7 @@ TEST_F(SimFileSystemTest, FailedWritesLeaveAPrefix) {
 TEST_F(SimFileSystemTest, ReadingTakesNoRoom) {
   const auto file = Make("a", "0123");
   fs_.FailAt(fs_.operations() + 1, Fault::kNoSpace);
+  EXPECT_TRUE(fs_.Open("a", env::OpenMode::kRead).ok());
   char out[4];
   EXPECT_EQ(file->ReadAt(0, sizeof(out), out).value(), 4u);
   EXPECT_EQ(file->WriteAt(0, "abc").code(),
