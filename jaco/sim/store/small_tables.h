@@ -3,10 +3,15 @@
 #ifndef JACO_SIM_STORE_SMALL_TABLES_H_
 #define JACO_SIM_STORE_SMALL_TABLES_H_
 
+#include <cstdint>
+
 #include "jaco/base/prng.h"
 #include "jaco/kv/rocksdb/rocksdb_store.h"
 
 namespace jaco::sim {
+
+// The smallest size at which a compaction begins a new table file.
+inline constexpr uint64_t kSmallTableBytes = 4096;
 
 inline kv::RocksDbStoreOptions DrawSmallTables(Prng& prng) {
   kv::RocksDbStoreOptions options;
@@ -17,7 +22,7 @@ inline kv::RocksDbStoreOptions DrawSmallTables(Prng& prng) {
   if (prng.Chance(1, 3)) options.db.cache_bytes = 0;
   kv::KvDatabaseSizes& sizes = options.db.sizes;
   sizes.block_bytes = size_t{512} << prng.Below(4);
-  sizes.file_bytes = sizes.index_file_bytes = uint64_t{4096} << prng.Below(2);
+  sizes.file_bytes = sizes.index_file_bytes = kSmallTableBytes << prng.Below(2);
   sizes.level_bytes = 4 * sizes.file_bytes;
   sizes.prune_revisions = 16;
   if (prng.Chance(1, 3)) sizes.ingest_bytes = options.flush_bytes;

@@ -3,9 +3,11 @@
 #include <limits>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/kv/service/replicated_kv.h"
 #include "jaco/raft/raft.h"
 #include "jaco/server/replica/snapshots.h"
 #include "jaco/sim/sim_node.h"
+#include "jaco/sim/store/small_tables.h"
 
 namespace jaco::sim {
 namespace {
@@ -19,14 +21,23 @@ constexpr uint64_t kOtherFiles = 24;
 // aside.
 constexpr uint64_t kStoreFiles = 40;
 
-std::string OvergrownMember(SimNode& node, const GrowthLimits& limits) {
+// Returns how many table files the live data of the key store can fill. Files
+// that the store has leaked do not count toward its size.
+uint64_t FullKeyTables(SimNode& node, const SwarmOptions& options) {
+  if (!options.small_tables) return 0;
+  return node.server()->keys().space().bytes() / kSmallTableBytes;
+}
+
+std::string OvergrownMember(SimNode& node, const SwarmOptions& options,
+                            const GrowthLimits& limits) {
   const raft::Log& log = node.server()->raft()->log();
   const uint64_t entries = log.last().index - log.start().index;
   if (entries > limits.entries) {
     return absl::StrCat("node ", node.number(), " keeps ", entries, " entries");
   }
   const uint64_t files = node.files();
-  if (files > limits.files && files - limits.files > entries) {
+  if (files > limits.files &&
+      files - limits.files > entries + FullKeyTables(node, options)) {
     return absl::StrCat("node ", node.number(), " keeps ", files, " files for ",
                         entries, " entries");
   }
@@ -56,7 +67,8 @@ std::string Overgrown(World& world, const GrowthLimits& limits) {
     SimNode& node = world.node(i);
     const bool runs = node.up() && node.server()->raft() != nullptr;
     if (!runs || !members.Contains(world.IdOf(i))) continue;
-    if (std::string what = OvergrownMember(node, limits); !what.empty()) {
+    if (std::string what = OvergrownMember(node, world.options(), limits);
+        !what.empty()) {
       return what;
     }
   }

@@ -13,7 +13,8 @@ namespace jaco::sim {
 
 struct GrowthLimits {
   uint64_t entries;  // of the log in memory
-  // In the data directory, on top of one for each of these entries.
+  // In the data directory, on top of one for each of these entries and for each
+  // full table file of the key store.
   uint64_t files;
 };
 
