@@ -24,6 +24,16 @@ void ApplyModelEvent(const mvccpb::Event& event, KeyModel::Keys& keys) {
   }
 }
 
+// Returns true if `keys` has the content of `kv` at the same or a later
+// revision.
+bool HasContentOf(const KeyModel::Keys& keys, const mvccpb::KeyValue& kv) {
+  const auto found = keys.find(kv.key());
+  if (found == keys.end()) return false;
+  const mvccpb::KeyValue& own = found->second;
+  return own.value() == kv.value() && own.version() == kv.version() &&
+         own.lease() == kv.lease() && own.mod_revision() >= kv.mod_revision();
+}
+
 }  // namespace
 
 KeyModel::Keys KeyModel::KeysAt(int64_t revision) const {
@@ -94,14 +104,19 @@ void KeyModel::Merge(const KeyModel& source) {
   const int64_t goal = std::max(source.revision_, source.last_deletion_ + 1);
   if (revision_ < goal) {
     for (const auto& [key, kv] : source.keys_) {
+      if (HasContentOf(keys_, kv) &&
+          keys_[key].create_revision() == kv.create_revision()) {
+        continue;
+      }
       keys_[key] = kv;
       keys_[key].set_mod_revision(std::max(kv.mod_revision(), revision_ + 1));
     }
     return Jump(goal);
   }
   std::map<int64_t, std::vector<mvccpb::KeyValue>> by_revision;
-  for (const auto& [key, kv] : source.keys_)
-    by_revision[kv.mod_revision()].push_back(kv);
+  for (const auto& [key, kv] : source.keys_) {
+    if (!HasContentOf(keys_, kv)) by_revision[kv.mod_revision()].push_back(kv);
+  }
   for (auto& [old_revision, kvs] : by_revision) {
     BeginRevision();
     for (mvccpb::KeyValue& kv : kvs) {
