@@ -77,7 +77,31 @@ class DeploymentTest : public ::testing::Test, public testing::JobRig {
     Do("expiries { silent_hosts: '" + allocation.host_id() + "' }");
     Settle();
   }
+  // Fails a version that adds `constraint` and a second group. Then lets that
+  // group and the fallback version of the first compete for a new node in one
+  // plan.
+  void CompeteWithFallback(const std::string& constraint) {
+    Job job = Web("new");
+    *job.add_constraints() = Parsed<Constraint>(constraint);
+    *job.add_groups() = Web("added", "", 1).groups(0);
+    job.mutable_groups(1)->set_name("h");
+    Register(job);
+    ASSERT_TRUE(Steer("fail: true").ok());
+    AddHosts(1);
+    Lose(Newest("a"));
+  }
 };
+
+TEST_F(DeploymentTest, DistinctHostsCountsFallbackPlacements) {
+  CompeteWithFallback("operand: 'distinct_hosts' right: 'true'");
+  EXPECT_EQ(Layout("a"), "h4 h2 h3");
+}
+
+TEST_F(DeploymentTest, DistinctPropertyCountsFallbackPlacements) {
+  CompeteWithFallback(
+      "operand: 'distinct_property' left: '${node.unique.name}'");
+  EXPECT_EQ(Layout("a"), "h4 h2 h3");
+}
 
 TEST_F(DeploymentTest,
        SucceedsWithTheLastHealthyAllocationAndMakesItsVersionStable) {

@@ -62,6 +62,7 @@ Occupancy* Placer::Distinct() {
          round_.tables().IndexOfJob(job_.id()).groups) {
       Occupy(group, &*use_.hosts);
     }
+    for (const HostIndex* host : use_.values.placed) ++(*use_.hosts)[host];
   }
   if (job_is_distinct_) return &*use_.hosts;
   const bool wanted =
@@ -161,6 +162,9 @@ std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
   if (!IsSchedulable(*host.host) || !IsInDatacenters(job_, *host.host) ||
       !FirstUnmet(job_, group_, *host.host).empty() ||
       !preferences_.Forbids(preferences_.ProfileOf(*host.host)).empty()) {
+    return std::nullopt;
+  }
+  if (job_is_distinct_ && std::ranges::count(use_.values.placed, &host) > 0) {
     return std::nullopt;
   }
   if (Distinct() != nullptr) {
@@ -347,6 +351,8 @@ void Placer::Take(const Choice& choice) {
   round_.Promise(*choice.host, resources_, choice.ports);
   ++OfGroup()[choice.host];
   if (Occupancy* distinct = Distinct()) ++(*distinct)[choice.host];
+  if (!job_is_distinct_ && use_.hosts.has_value()) ++(*use_.hosts)[choice.host];
+  use_.values.placed.push_back(choice.host);
   preferences_.Count(*choice.host->host, 1);
 }
 

@@ -22,11 +22,17 @@ int CountOf(const ValueCounts& counts, absl::string_view value) {
   return it == counts.end() ? 0 : it->second;
 }
 
+void CountValueOn(const Host& host, int change,
+                  AttributeCounts::value_type& counts) {
+  const auto value = SideOn(counts.first, host);
+  if (value.has_value()) counts.second[*value] += change;
+}
+
 }  // namespace
 
 Preferences::Preferences(const JobTables& tables, const Job& job,
                          const Group& group, JobCounts* of_job)
-    : job_(job), group_(group) {
+    : job_(job), group_(group), of_job_(*of_job) {
   const auto add_affinities = [this](const auto& owner) {
     for (const Affinity& one : owner.affinities()) affinities_.push_back(&one);
   };
@@ -35,31 +41,31 @@ Preferences::Preferences(const JobTables& tables, const Job& job,
   for (const Task& task : group.tasks()) add_affinities(task);
   for (const auto* spreads : {&job.spreads(), &group.spreads()}) {
     for (const Spread& one : *spreads) {
-      AddRule({.attribute = &one.attribute(), .spread = &one}, tables,
-              of_group_, false);
+      AddRule({.attribute = &one.attribute(), .spread = &one}, tables, false);
     }
   }
   for (const bool of_all : {true, false}) {
     for (const Constraint& one :
          of_all ? job.constraints() : group.constraints()) {
       if (one.operand() != kDistinctProperty) continue;
-      AddRule({.attribute = &one.left(), .distinct = &one}, tables,
-              of_all ? *of_job : of_group_, of_all);
+      AddRule({.attribute = &one.left(), .distinct = &one}, tables, of_all);
     }
   }
 }
 
-void Preferences::AddRule(Rule rule, const JobTables& tables, JobCounts& counts,
-                          bool of_all) {
+void Preferences::AddRule(Rule rule, const JobTables& tables, bool of_all) {
+  AttributeCounts& counts = of_all ? of_job_.by_attribute : of_group_;
   const auto [entry, added] = counts.try_emplace(*rule.attribute);
   rule.counts = &entry->second;
   for (const auto& [name, group] : tables.IndexOfJob(job_.id()).groups) {
     if (!added || (!of_all && name != group_.name())) continue;
     for (const auto& [key, one] : group.slots) {
-      if (!IsLive(*one.allocation)) continue;
-      const auto value = SideOn(entry->first, *one.host->host);
-      if (value.has_value()) ++entry->second[*value];
+      if (IsLive(*one.allocation)) CountValueOn(*one.host->host, 1, *entry);
     }
+  }
+  if (added && of_all) {
+    for (const HostIndex* host : of_job_.placed)
+      CountValueOn(*host->host, 1, *entry);
   }
   rules_.push_back(std::move(rule));
 }
@@ -133,16 +139,9 @@ std::string Preferences::Forbids(const Profile& profile, int more) const {
   return "";
 }
 
-// Rules on the same attribute share their counts, so update each count only
-// once.
 void Preferences::Count(const Host& host, int change) {
-  for (auto rule = rules_.begin(); rule != rules_.end(); ++rule) {
-    const bool counted = std::any_of(
-        rules_.begin(), rule,
-        [&](const Rule& earlier) { return earlier.counts == rule->counts; });
-    const auto value = SideOn(*rule->attribute, host);
-    if (!counted && value.has_value()) (*rule->counts)[*value] += change;
-  }
+  for (auto& counts : of_group_) CountValueOn(host, change, counts);
+  for (auto& counts : of_job_.by_attribute) CountValueOn(host, change, counts);
 }
 
 }  // namespace jaco::jobs

@@ -19,8 +19,16 @@ namespace jaco::jobs {
 
 // The number of live allocations for each value of an attribute.
 using ValueCounts = std::map<absl::string_view, int>;
-// The counts across all groups of a job, keyed by attribute.
-using JobCounts = std::map<std::string, ValueCounts>;
+using AttributeCounts = std::map<std::string, ValueCounts>;
+
+// The counts across all groups of a job while one plan is built. Groups may be
+// placed with different job versions, so every placement is counted, even if
+// its own version has no distinct_* constraint.
+struct JobCounts {
+  AttributeCounts by_attribute;
+  // The node of each placement in the plan so far.
+  std::vector<const HostIndex*> placed;
+};
 
 // An instance is valid only until the tables change.
 class Preferences {
@@ -68,8 +76,7 @@ class Preferences {
     std::set<absl::string_view> known = {};
   };
 
-  void AddRule(Rule rule, const JobTables& tables, JobCounts& counts,
-               bool of_all);
+  void AddRule(Rule rule, const JobTables& tables, bool of_all);
   int64_t GainOf(const Rule& rule,
                  std::optional<absl::string_view> value) const;
 
@@ -77,7 +84,8 @@ class Preferences {
   const Group& group_;
   std::vector<const Affinity*> affinities_;
   std::vector<Rule> rules_;
-  JobCounts of_group_;
+  JobCounts& of_job_;
+  AttributeCounts of_group_;
 };
 
 }  // namespace jaco::jobs
