@@ -67,7 +67,8 @@ std::vector<Principal> CallersDuring(const Exchange& exchange,
 }
 
 std::optional<Expected> RefusalOf(const Exchange& exchange,
-                                  const Principal& caller) {
+                                  const Principal& caller,
+                                  absl::Span<const Principal> callers) {
   using Status = Principal::Status;
   const RouteRule& rule = *exchange.plan.rule;
   if (rule.access == "anybody" || exchange.plan.misses_route)
@@ -79,9 +80,14 @@ std::optional<Expected> RefusalOf(const Exchange& exchange,
     return JacoError(401, caller.status == Status::kRevoked ? "token_revoked"
                                                             : "token_invalid");
   }
-  // The node list switches to Nomad's errors after the first token check.
+  // With a parameter or header of Nomad's, the node list switches to Nomad's
+  // errors once the token has passed the first check.
+  const bool may_switch =
+      exchange.plan.can_block ||
+      (rule.route == "GET /v1/nodes" && exchange.plan.request.as_nomad &&
+       std::ranges::any_of(callers, &Principal::valid));
   if (rule.Is(RouteRule::kRedis) &&
-      (!exchange.plan.can_block || exchange.response.status != 403)) {
+      (!may_switch || exchange.response.status != 403)) {
     return Expected{401};
   }
   return Expected{403, caller.status == Status::kNoToken
@@ -197,7 +203,8 @@ CheckResult CheckResponse(const Exchange& exchange, const StateHistory& history,
   bool refused = false;
   for (const Principal& caller : callers) {
     CheckResult result;
-    if (std::optional<Expected> refusal = RefusalOf(exchange, caller)) {
+    if (std::optional<Expected> refusal =
+            RefusalOf(exchange, caller, callers)) {
       refused = true;
       result = {.invariant = "api_access",
                 .detail = ResponseMismatch(*refusal, exchange)};

@@ -174,6 +174,28 @@ TEST_F(ResponseCheckerTest, ARevokedTokenStaysFor90Days) {
   EXPECT_EQ(WrongRowChange({history_, 6}, 91 * kDayMs), "");
 }
 
+TEST_F(ResponseCheckerTest, NomadsNodeListChecksTheTokenAgain) {
+  fsm::Token token;
+  token.set_identity("acl2");
+  token.set_hash(server::HashToken("operator"));
+  access_.AddSecret("operator", token);
+  Put(6, token);
+  token.set_revoked_at_unix_ms(1);
+  Put(7, token);
+  const auto refused = [this](bool as_nomad, uint64_t low) {
+    CallPlan plan("GET /v1/nodes");
+    plan.Expect(200, kAny);
+    plan.request.local = false;
+    plan.request.token = "operator";
+    plan.request.as_nomad = as_nomad;
+    return Violated(std::move(plan), low, 7,
+                    {403, {}, R"("ACL token not found")"});
+  };
+  EXPECT_EQ(refused(true, 6), "");
+  EXPECT_EQ(refused(true, 7), "api_access");
+  EXPECT_EQ(refused(false, 6), "api_access");
+}
+
 TEST_F(ResponseCheckerTest, TheMostSpecificPatternApplies) {
   const Principal caller = access_.Identify("secret", {history_, 2}, 0);
   EXPECT_FALSE(caller.Has("read-job"));
