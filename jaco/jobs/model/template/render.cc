@@ -138,9 +138,9 @@ class Renderer {
   }
 
   Value& Variable(absl::string_view name) {
-    for (auto one = scope_.rbegin(); one != scope_.rend(); ++one) {
+    for (size_t i = scope_.size(); i-- > 0;) {
       heap_.Spend(name.size());
-      if (one->first == name) return one->second;
+      if (scope_[i].first == name) return scope_[i].second;
     }
     // `and` or `or` has skipped the declaration.
     heap_.Fail(absl::StrCat("the variable ", name, " is not defined"));
