@@ -3,11 +3,23 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/time.h"
+#include "jaco/kv/proto/command.pb.h"
+#include "jaco/kv/service/replicated_kv.h"
+#include "jaco/sim/sim_node.h"
+#include "jaco/sim/store/small_tables.h"
 #include "jaco/sim/swarm_options.h"
 #include "jaco/sim/trace.h"
 #include "jaco/sim/workload/cluster_client_kinds.h"
 #include "jaco/sim/workload/workload.h"
 #include "jaco/sim/world.h"
+#include "jaco/storage/atomic_file.h"
 
 namespace jaco::sim {
 namespace {
@@ -78,6 +90,80 @@ TEST_F(GrowthTest, AStoreThatIsGoneIsFound) {
   for (NodeNumber i = 1; i <= 3; ++i) world.node(i).MakeRoom();
   run(Seconds(10));
   EXPECT_THAT(WithoutStore(world), IsEmpty());
+}
+
+// One server, whose keys fill more table files than the fixed limit allows.
+class SmallTablesGrowthTest : public ::testing::Test {
+ protected:
+  static constexpr uint64_t kValues = 200;
+
+  static SwarmOptions WorldOptions() {
+    SwarmOptions options;
+    options.servers = 1;
+    options.keys = options.rocksdb = options.small_tables = true;
+    options.snapshot_entries = 20;
+    options.snapshot_trailing = 0;
+    return options;
+  }
+
+  void SetUp() override {
+    Settle();
+    PutHalf("a");
+    PutHalf("b");
+    Settle();
+    Defragment();
+  }
+
+  // Uses one transaction, because each log entry raises the file limit.
+  void PutHalf(const std::string& prefix) {
+    kv::Command command;
+    for (uint64_t i = 0; i < kValues / 2; ++i) {
+      auto& put = *command.mutable_txn()->add_success()->mutable_request_put();
+      put.set_key(absl::StrCat(prefix, i));
+      put.set_value(std::string(2 * kSmallTableBytes, 'v'));
+    }
+    node_.server()->keys().Write(std::move(command), [](const auto& response) {
+      EXPECT_EQ(response.status(), absl::OkStatus());
+    });
+  }
+
+  void Settle() {
+    const Instant end = world_.now() + Seconds(3);
+    while (world_.now() < end && world_.Step()) {
+    }
+  }
+
+  // Rewrites the table files, which also makes the store measure its size.
+  void Defragment() {
+    node_.server()->keys().Defragment([](const absl::Status& status) {
+      EXPECT_EQ(status, absl::OkStatus());
+    });
+    Settle();
+  }
+
+  Trace trace_{nullptr};
+  World world_{/*seed=*/1, WorldOptions(), trace_};
+  SimNode& node_ = world_.node(1);
+  const GrowthLimits limits_ = GrowthLimitsOf(world_.options());
+};
+
+TEST_F(SmallTablesGrowthTest, TablesWithLiveDataAreFine) {
+  ASSERT_EQ(world_.Leader(), node_.number());
+  ASSERT_GT(node_.files(), limits_.files + limits_.entries);
+  EXPECT_THAT(Overgrown(world_, limits_), IsEmpty());
+}
+
+// The leaked files are full, so they would pass if they counted as live data.
+TEST_F(SmallTablesGrowthTest, LeakedTablesAreFound) {
+  const std::string directory = absl::StrCat(SimNode::kDataDirectory, "/keys");
+  const std::string table(kSmallTableBytes, 't');
+  for (uint64_t i = 0; i < 3 * kValues; ++i) {
+    ASSERT_EQ(storage::ReplaceFile(node_.disk(), directory,
+                                   absl::StrCat("leaked", i, ".sst"), table),
+              absl::OkStatus());
+  }
+  Defragment();
+  EXPECT_THAT(Overgrown(world_, limits_), HasSubstr("files for"));
 }
 
 }  // namespace
