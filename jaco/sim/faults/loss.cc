@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "jaco/kv/service/replicated_kv.h"
+#include "jaco/raft/checking/invariants.h"
 #include "jaco/raft/quorum.h"
 #include "jaco/raft/raft.h"
 
@@ -108,6 +109,25 @@ bool AllStarted(World& world) {
     if (!waits && !runs) return false;
   }
   return true;
+}
+
+bool CanSpareKeys(World& world, NodeNumber victim) {
+  const auto may_rot = [&world](NodeNumber i) { return world.MayRotKeys(i); };
+  if (!world.options().integrity || !may_rot(1)) return true;
+  std::set<NodeNumber> corrupt = world.Damaged();
+  corrupt.insert(victim);
+  if (std::ranges::all_of(corrupt, may_rot)) return true;
+  raft::LogIndex needed(1);
+  raft::LogIndex intact;
+  for (NodeNumber i = 1; i <= world.servers(); ++i) {
+    SimNode& node = world.node(i);
+    if (!node.up() || node.server()->raft() == nullptr) continue;
+    const raft::Observation now = raft::Observe(*node.server()->raft());
+    needed = std::max(needed, now.start);
+    if (may_rot(i) || corrupt.contains(i)) continue;
+    intact = std::max(intact, now.durable);
+  }
+  return intact >= needed;
 }
 
 Loss Lose(World& world, Prng& prng) {

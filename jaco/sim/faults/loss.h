@@ -32,6 +32,13 @@ bool CanSpare(World& world, std::set<NodeNumber> lost);
 bool HasQuorumWithout(const World& world, const std::set<NodeNumber>& lost,
                       const std::vector<raft::NodeId>& voters);
 
+// Returns false if corrupting the log or the keys of `victim` could destroy the
+// last copy of a key. With `integrity`, bits flip in the keys of one minority
+// while the logs of another are corrupted, and a corrupt log loses the writes
+// that were not flushed. A server outside both groups must then be running, and
+// have every entry that was compacted out of a log.
+bool CanSpareKeys(World& world, NodeNumber victim);
+
 // Takes away, until the world is healed, servers without which every
 // configuration that may be in force has a quorum: they are down, or do not
 // hear, or are not heard, or reach one of the others only. All other servers

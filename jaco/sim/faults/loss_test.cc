@@ -43,5 +43,23 @@ TEST_F(LossTest, AQuorumIsLeft) {
   EXPECT_TRUE(none && two && partly);
 }
 
+// Bits may flip in the keys of server 1 at any time.
+TEST(CanSpareKeysTest, TheLastIntactCopyIsNeeded) {
+  SwarmOptions options;
+  options.keys = options.rocksdb = options.integrity = true;
+  Trace trace(nullptr);
+  World world(/*seed=*/1, options, trace);
+  while (world.now() < Instant() + Seconds(2) && world.Step()) {
+  }
+  EXPECT_TRUE(CanSpareKeys(world, 3));
+
+  world.Crash(2, StopKind::kPowerLoss, Seconds(10));
+  EXPECT_FALSE(CanSpareKeys(world, 3));
+  EXPECT_TRUE(CanSpareKeys(world, 1));
+
+  world.Damage(3, DamageKind::kLostWrite, Seconds(10), Prng(1));
+  EXPECT_FALSE(CanSpareKeys(world, 1));
+}
+
 }  // namespace
 }  // namespace jaco::sim

@@ -260,7 +260,7 @@ void Nemesis::Wipe(const Fault& fault, NodeNumber node) {
 bool Nemesis::MayDamage(NodeNumber node) {
   // It may be the only one that knows where the others are.
   if (world_.options().HostsMove() && !world_.AllFound()) return false;
-  if (!world_.options().MembersChange()) return true;
+  if (!world_.options().MembersChange()) return CanSpareKeys(world_, node);
   std::set<NodeNumber> damaged = world_.Damaged();
   damaged.insert(node);
   if (!AllStarted(world_) || !CanSpare(world_, std::move(damaged))) {

@@ -8,6 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "jaco/ops/integrity/integrity_monitor.h"
 #include "jaco/sim/env/stream.h"
+#include "jaco/sim/faults/loss.h"
 #include "jaco/sim/keys/corruption.h"
 
 namespace jaco::sim {
@@ -53,9 +54,10 @@ void IntegrityWorkload::Corrupt(NodeNumber number, absl::string_view store,
                                 Prng& prng) {
   // Corrupt only a store that can be repaired. The state store is rebuilt from
   // a snapshot, so no earlier fault may have corrupted the node's disk.
-  const bool can_be_repaired = store == "keys"
-                                   ? world_.MayRotKeys(number)
-                                   : !ever_damaged_.contains(number);
+  const bool can_be_repaired =
+      store == "keys"
+          ? world_.MayRotKeys(number) && CanSpareKeys(world_, number)
+          : !ever_damaged_.contains(number);
   SimNode& node = world_.node(number);
   if (!can_be_repaired || !node.up() || node.doomed()) return;
   const std::string path = FlipBitInTable(node.disk(), DataPath(store), prng);
