@@ -4,10 +4,12 @@
 #ifndef JACO_SIM_CHECKERS_FALSE_ALARMS_H_
 #define JACO_SIM_CHECKERS_FALSE_ALARMS_H_
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/sim/checkers/findings.h"
@@ -31,6 +33,7 @@ class FalseAlarms {
     if (finding.empty() || corrupted_.contains({node, std::string(what)})) {
       return;
     }
+    if (IsUndecidedVote(what, finding)) return;
     findings.Report(
         "false_alarm",
         absl::StrCat("node ", node, " reports ",
@@ -38,6 +41,18 @@ class FalseAlarms {
   }
 
  private:
+  // Returns true if some member's `what` does differ, and `finding` says that
+  // too few digests arrived to outvote that member. Intact members report this
+  // too, and keep their data.
+  bool IsUndecidedVote(absl::string_view what,
+                       absl::string_view finding) const {
+    return absl::StrContains(finding, "no digest has a majority") &&
+           absl::StrContains(finding, " unknown") &&
+           std::ranges::any_of(corrupted_, [what](const auto& corruption) {
+             return corruption.second == what;
+           });
+  }
+
   std::set<std::pair<NodeNumber, std::string>> corrupted_;
 };
 

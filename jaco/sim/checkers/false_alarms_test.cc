@@ -1,5 +1,6 @@
 #include "jaco/sim/checkers/false_alarms.h"
 
+#include "absl/strings/string_view.h"
 #include "gtest/gtest.h"
 #include "jaco/sim/checkers/findings.h"
 
@@ -21,6 +22,22 @@ TEST(FalseAlarmsTest, FiresForAnotherNodeOrStore) {
   Findings other_store;
   checker.Check(1, "state", "checksum mismatch", other_store);
   EXPECT_TRUE(other_store.first().has_value());
+}
+
+TEST(FalseAlarmsTest, AllowsAnUndecidedVoteOnARealDifference) {
+  FalseAlarms checker;
+  const auto fires = [&checker](absl::string_view finding) {
+    Findings findings;
+    checker.Check(1, "digest of keys", finding, findings);
+    return findings.first().has_value();
+  };
+  constexpr char kUndecided[] = "no digest has a majority (n2 b, n3 unknown)";
+  checker.OnCorrupted(2, "keys");
+  EXPECT_TRUE(fires(kUndecided));
+  checker.OnCorrupted(2, "digest of keys");
+  EXPECT_FALSE(fires(kUndecided));
+  EXPECT_TRUE(fires("no digest has a majority (n2 b, n3 c)"));
+  EXPECT_TRUE(fires("differs from that of the majority (n2 b, n3 unknown)"));
 }
 
 }  // namespace
