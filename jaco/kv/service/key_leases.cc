@@ -103,7 +103,10 @@ void KeyLeases::OnChange(const kv::GrantedLease& lease) {
 }
 
 void KeyLeases::OnMachine(raft::LogIndex applied) {
-  machine_ = applied;
+  // A reopened store replays entries whose lease changes it has already
+  // reported. A revocation among them must not count as pending again, or a
+  // newer lease with the same ID would never expire.
+  machine_ = leads_ ? std::max(machine_, applied) : applied;
   if (!leads_) return;
   const auto decided = std::stable_partition(
       undecided_.begin(), undecided_.end(),
