@@ -164,7 +164,7 @@ std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
       !preferences_.Forbids(preferences_.ProfileOf(*host.host)).empty()) {
     return std::nullopt;
   }
-  if (job_is_distinct_ && std::ranges::count(use_.values.placed, &host) > 0) {
+  if (job_is_distinct_ && CountOn(use_.placed, host) > 0) {
     return std::nullopt;
   }
   if (Distinct() != nullptr) {
@@ -352,6 +352,7 @@ void Placer::Take(const Choice& choice) {
   ++OfGroup()[choice.host];
   if (Occupancy* distinct = Distinct()) ++(*distinct)[choice.host];
   if (!job_is_distinct_ && use_.hosts.has_value()) ++(*use_.hosts)[choice.host];
+  ++use_.placed[choice.host];
   use_.values.placed.push_back(choice.host);
   preferences_.Count(*choice.host->host, 1);
 }

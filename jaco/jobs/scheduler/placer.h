@@ -29,9 +29,11 @@ inline int CountOn(const Occupancy& occupancy, const HostIndex& host) {
   return it == occupancy.end() ? 0 : it->second;
 }
 
-// Node usage shared by all groups of a job while one plan is built. Each member
-// is computed on first use.
+// Node usage shared by all groups of a job while one plan is built.
 struct JobUse {
+  // The placements in the plan so far.
+  Occupancy placed;
+  // These also count existing allocations, and are computed on first use.
   std::optional<Occupancy> hosts;
   JobCounts values;
 };
