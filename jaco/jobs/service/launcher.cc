@@ -1,5 +1,6 @@
 #include "jaco/jobs/service/launcher.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -22,12 +23,16 @@ bool Launcher::IsDue(const jobs::JobTables& tables, const std::string& id,
   const jobs::JobRecord* record = tables.FindJob(id);
   if (record == nullptr || !record->launches()) return false;
   Timer& timer = timers_[id];
-  if (timer.modify_index != record->modify_index()) {
+  const bool changed = timer.modify_index != record->modify_index();
+  int64_t after_ms = record->launched_unix_ms();
+  // The clock can be set back without a change to the record. The schedule then
+  // continues from the earliest time that the clock has shown.
+  if (jobs::HasImplausibleLaunchTime(*record, wall_ms))
+    after_ms = changed ? wall_ms : std::min(timer.after_ms, wall_ms);
+  if (changed || timer.after_ms != after_ms) {
     const jobs::Job& job = tables.FindCurrent(id)->job();
-    const int64_t last = jobs::HasImplausibleLaunchTime(*record, wall_ms)
-                             ? wall_ms
-                             : record->launched_unix_ms();
-    timer = {record->modify_index(), LaunchAfter(job, last, clock_)};
+    timer = {record->modify_index(), after_ms,
+             LaunchAfter(job, after_ms, clock_)};
     const std::string& zone = job.periodic().time_zone();
     if (!zone.empty() &&
         !clock_.ZoneOffset(zone, clock_.WallNow()).has_value()) {

@@ -41,6 +41,8 @@ class Launcher {
   struct Timer {
     // The modify_index of the JobRecord from which `due_ms` was computed.
     uint64_t modify_index = 0;
+    // `due_ms` is the first launch time after `after_ms`.
+    int64_t after_ms = 0;
     int64_t due_ms = 0;  // 0 means never.
   };
 
