@@ -9,6 +9,7 @@
 #include <tuple>
 #include <vector>
 
+#include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
 #include "jaco/jobs/state/job_tables.h"

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/sim/jobs/models/placement_model.h"
 
