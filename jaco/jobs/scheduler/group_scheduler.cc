@@ -24,6 +24,8 @@ struct Vacancy {
   GroupIndex::Entry previous = {};
   const HostIndex* host = nullptr;  // Only set for jobs that run on every node.
   Duration delay = {};
+  // True if `previous` already counts against max_parallel.
+  bool counted = false;
 
   bool is_canary() const { return key >= kCanaryKeyBase && key < kHostKeyBase; }
 };
@@ -64,7 +66,7 @@ class GroupScheduler {
       if (Fill(vacancy) || vacancy.cause != CAUSE_MISSING) ++unsteady_;
     }
     for (const Vacancy& vacancy : paced_) {
-      if (IsItsTurn(vacancy) && Fill(vacancy)) ++unsteady_;
+      if (IsItsTurn(vacancy) && Fill(vacancy) && !vacancy.counted) ++unsteady_;
     }
     if (unsteady_ == 0 && paced_.empty() && urgent_.empty()) Rebalance();
     if (unplaced_ > 0) {
@@ -280,7 +282,8 @@ class GroupScheduler {
                        Serves(allocation) &&
                        !IsForced(*vacancy.previous.host->host);
     // A new allocation that must move again still counts against max_parallel.
-    if (waits && IsCurrent(allocation) && !allocation.healthy()) ++unsteady_;
+    vacancy.counted = waits && IsCurrent(allocation) && !allocation.healthy();
+    if (vacancy.counted) ++unsteady_;
     vacancy.cause = cause;
     (waits ? paced_ : urgent_).push_back(vacancy);
   }

@@ -182,6 +182,16 @@ TEST_F(SchedulerTest, ADrainOfTheNewAllocationDoesNotHurryAnUpdate) {
   EXPECT_EQ(Layout("a"), "h1 h2");
 }
 
+TEST_F(SchedulerTest, ADrainCountsAnUnhealthyAllocationAndItsReplacementOnce) {
+  AddHosts(1);
+  Launch(JobOf("a", 3, "migrate { max_parallel: 2 }"));
+  Obey();
+  Report(Newest("a"), "status: CLIENT_STATUS_RUNNING");
+  AddHosts(1);
+  Drain(1);
+  EXPECT_EQ(Layout("a"), "h2* h2* h1");
+}
+
 TEST_F(SchedulerTest, NoRescheduleWaitsForAClockThatWasAhead) {
   AddHosts(1);
   Launch(JobOf("a", 2, "reschedule { unlimited: true delay_ns: 5000000000 }"));

@@ -268,7 +268,7 @@ class PlanChecker {
                  " allocations are not healthy; max_parallel is ", limit);
           continue;
         }
-        if (filled) ++unavailable;
+        if (filled && !IsUnavailable(slot)) ++unavailable;
       }
       if (!filled && IsBlocked(slot)) unplaced.push_back(&slot);
     }
