@@ -212,6 +212,21 @@ TEST_F(DeploymentTest, AttemptsOfAnEarlierVersionAreKeptForTheirInterval) {
   EXPECT_FALSE(HoldsRescheduleAttempts(tables, last, now_ms));
 }
 
+TEST_F(DeploymentTest, ASlotBeyondTheFallbackCountIsKeptUntilItIsFilled) {
+  Launch(Web("second", "", 5));
+  const Allocation& last = Newest("a", 3);
+  EXPECT_FALSE(HoldsFallbackSlot(tables, last));
+  Launch(Web("third", "canaries: 1", 4));
+  Report(last, "status: CLIENT_STATUS_FAILED");
+  ASSERT_TRUE(IsGarbage(tables, last));
+  EXPECT_TRUE(HoldsFallbackSlot(tables, last));
+  EXPECT_FALSE(HoldsFallbackSlot(tables, Newest("a", 2)));
+  EXPECT_FALSE(HoldsFallbackSlot(tables, Newest("a", 4)));
+  Settle();
+  EXPECT_EQ(Programs(), "old old old old third*");
+  EXPECT_FALSE(HoldsFallbackSlot(tables, last));
+}
+
 TEST_F(DeploymentTest, AnUnhealthyAllocationHoldsAllOthersUp) {
   Job job = Web("new");
   job.mutable_groups(0)->mutable_update()->set_max_parallel(2);

@@ -30,12 +30,13 @@ int64_t ChangedAt(const jobs::JobTables& tables, const jobs::JobRecord& job) {
   return last;
 }
 
-void KeepRescheduleAttempts(const jobs::JobTables& tables, int64_t wall_ms,
-                            jobs::Garbage& garbage) {
+void KeepForFallbacks(const jobs::JobTables& tables, int64_t wall_ms,
+                      jobs::Garbage& garbage) {
   auto& ids = *garbage.mutable_allocations();
   const auto is_kept = [&](const std::string& id) {
-    return jobs::HoldsRescheduleAttempts(tables, *tables.FindAllocation(id),
-                                         wall_ms);
+    const jobs::Allocation& allocation = *tables.FindAllocation(id);
+    return jobs::HoldsRescheduleAttempts(tables, allocation, wall_ms) ||
+           jobs::HoldsFallbackSlot(tables, allocation);
   };
   ids.erase(std::remove_if(ids.begin(), ids.end(), is_kept), ids.end());
 }
@@ -68,7 +69,7 @@ jobs::Garbage Collector::Next(const jobs::JobTables& tables, Instant now,
     case Stage::kAllocations:
       Search(tables, tables.allocations(), before(options_.keep_allocations),
              garbage.mutable_allocations());
-      KeepRescheduleAttempts(tables, wall_ms, garbage);
+      KeepForFallbacks(tables, wall_ms, garbage);
       break;
     case Stage::kEvaluations:
       Search(tables, tables.evaluations(), before(options_.keep_allocations),

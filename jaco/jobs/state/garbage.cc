@@ -80,4 +80,16 @@ bool HoldsRescheduleAttempts(const JobTables& tables,
          absl::c_any_of(allocation.other_reschedules(), counts);
 }
 
+bool HoldsFallbackSlot(const JobTables& tables, const Allocation& allocation) {
+  const JobVersion* current = tables.FindCurrent(allocation.job_id());
+  const uint32_t slot = allocation.slot();
+  if (current == nullptr || PlacementKeyOf(allocation) != slot) return false;
+  const Group* group = FindGroup(current->job(), allocation.group());
+  if (group == nullptr || slot >= group->count()) return false;
+  const Rollout rollout(tables, *current, group->name());
+  return rollout.VersionFor(slot, /*newest=*/nullptr) == nullptr &&
+         tables.AllocationsIn(allocation.job_id(), group->name(), slot)
+                 .back() == &allocation;
+}
+
 }  // namespace jaco::jobs

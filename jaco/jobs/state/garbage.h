@@ -28,6 +28,11 @@ bool IsGarbage(const JobTables& tables, const Deployment& deployment);
 bool HoldsRescheduleAttempts(const JobTables& tables,
                              const Allocation& allocation, int64_t now_unix_ms);
 
+// Returns true if the allocation waits for a replacement in a slot beyond the
+// fallback version's count. Without the allocation, the slot would look new and
+// stay empty. As above, only the leader checks this.
+bool HoldsFallbackSlot(const JobTables& tables, const Allocation& allocation);
+
 }  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_STATE_GARBAGE_H_

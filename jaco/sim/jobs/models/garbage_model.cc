@@ -61,6 +61,23 @@ int64_t AttemptsCountUntil(const jobs::JobTables& tables,
   return until_ms;
 }
 
+// Returns true if the fallback version must replace `one`, but would not fill
+// its slot if the slot were empty.
+bool AwaitsFallback(const jobs::JobTables& tables,
+                    const jobs::Allocation& one) {
+  const jobs::JobVersion* current = tables.FindCurrent(one.job_id());
+  if (current == nullptr) return false;
+  const auto has_slot = [&](const jobs::JobVersion& version) {
+    return one.slot() < jobs::FindGroup(version.job(), one.group())->count();
+  };
+  const jobs::JobVersion* fallback = FallbackOf(tables, *current, one.group());
+  if (fallback == nullptr || has_slot(*fallback) || !has_slot(*current))
+    return false;
+  const auto history =
+      tables.AllocationsIn(one.job_id(), one.group(), one.slot());
+  return !history.empty() && history.back() == &one;
+}
+
 // Returns the versions that allocations run or deployments fall back to.
 std::set<uint64_t> VersionsInUse(const jobs::JobTables& tables) {
   std::set<uint64_t> used;
@@ -167,9 +184,11 @@ std::string GarbageModel::CheckProposal(const jobs::JobTables& tables,
   UnneededRows rows = UnneededRowsFor(tables, garbage, retention_);
 
   std::erase_if(rows, [&](const auto& row) {
-    return !garbage.allocations().empty() &&
-           unix_ms < AttemptsCountUntil(tables, *tables.FindAllocation(
-                                                    std::string(row.first)));
+    if (garbage.allocations().empty()) return false;
+    const jobs::Allocation& one =
+        *tables.FindAllocation(std::string(row.first));
+    return unix_ms < AttemptsCountUntil(tables, one) ||
+           AwaitsFallback(tables, one);
   });
   bool forced = false;
   for (const std::string& id : ListedAsGarbage(garbage)) {
