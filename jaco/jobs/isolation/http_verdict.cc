@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
@@ -22,34 +23,64 @@ std::optional<absl::string_view> TakeAnswerLine(absl::string_view& text) {
   return absl::StripSuffix(line, "\r");
 }
 
-// Returns the first digit of the status code, or 0 if `line` is no status line.
-int StatusClassOf(absl::string_view line) {
+// Returns the status code, or 0 if `line` is no status line.
+int StatusCodeIn(absl::string_view line) {
   const std::vector<absl::string_view> words =
       absl::StrSplit(line, ' ', absl::SkipEmpty());
   const bool fits = words.size() >= 2 && absl::StartsWith(line, "HTTP/") &&
                     words[1].size() == 3 &&
                     std::ranges::all_of(words[1], absl::ascii_isdigit);
-  return fits ? words[1][0] - '0' : 0;
+  int code = 0;
+  return fits && absl::SimpleAtoi(words[1], &code) ? code : 0;
+}
+
+struct AnswerHeaders {
+  bool is_encoded = false;
+  absl::string_view location;
+};
+
+// Removes and returns the headers, or returns nullopt if they are incomplete.
+std::optional<AnswerHeaders> TakeAnswerHeaders(absl::string_view& text) {
+  constexpr absl::string_view kLocation = "Location:";
+  AnswerHeaders headers;
+  while (const auto line = TakeAnswerLine(text)) {
+    if (line->empty()) return headers;
+    headers.is_encoded |=
+        absl::StartsWithIgnoreCase(*line, "Transfer-Encoding:");
+    if (headers.location.empty() &&
+        absl::StartsWithIgnoreCase(*line, kLocation)) {
+      headers.location =
+          absl::StripAsciiWhitespace(line->substr(kLocation.size()));
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<HttpRedirect> RedirectOf(int code, absl::string_view location) {
+  const bool keeps_method = code == 307 || code == 308;
+  const bool is_redirect = keeps_method || (code >= 301 && code <= 303);
+  if (!is_redirect || location.empty()) return std::nullopt;
+  return HttpRedirect{std::string(location), keeps_method};
 }
 
 }  // namespace
 
-std::optional<ProbeResult> HttpProbeResult(absl::string_view answer) {
+std::optional<HttpVerdict> HttpVerdictOf(absl::string_view answer) {
   while (const auto status = TakeAnswerLine(answer)) {
-    const int kind = StatusClassOf(*status);
-    if (kind == 0)
-      return ProbeResult{false, absl::StrCat("not HTTP: ", *status)};
-    if (kind == 2) return ProbeResult{true, std::string(*status)};
-    bool is_encoded = false;
-    std::optional<absl::string_view> header;
-    while ((header = TakeAnswerLine(answer)) && !header->empty()) {
-      is_encoded |= absl::StartsWithIgnoreCase(*header, "Transfer-Encoding:");
+    const int code = StatusCodeIn(*status);
+    if (code < 100) {
+      return HttpVerdict{{false, absl::StrCat("not HTTP: ", *status)}};
     }
-    if (!header) break;
-    if (kind == 1) continue;
-    if (is_encoded || answer.empty())
-      return ProbeResult{false, std::string(*status)};
-    return ProbeResult{false, absl::StrCat(*status, ": ", answer)};
+    HttpVerdict verdict = {{code / 100 == 2, std::string(*status)}};
+    if (verdict.result.passed) return verdict;
+    const auto headers = TakeAnswerHeaders(answer);
+    if (!headers) break;
+    if (code < 200) continue;
+    if (!headers->is_encoded && !answer.empty()) {
+      absl::StrAppend(&verdict.result.output, ": ", answer);
+    }
+    verdict.redirect = RedirectOf(code, headers->location);
+    return verdict;
   }
   return std::nullopt;
 }

@@ -3,6 +3,7 @@
 #include <netdb.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cerrno>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "jaco/base/host_port.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
+#include "jaco/jobs/isolation/http_redirect.h"
 #include "jaco/jobs/isolation/http_verdict.h"
 #include "jaco/jobs/runtime/task_protocol.h"
 
@@ -25,6 +27,8 @@ constexpr size_t kOutputBytesMax = 512;
 // Read up to this much of a response, so that the task does not get a
 // connection reset while it is still sending.
 constexpr size_t kAnswerBytesMax = 64 << 10;
+// As in Nomad, a check fails if its tenth response is also a redirect.
+constexpr int kProbeRequestsMax = 10;
 
 std::string TargetOf(absl::string_view path) {
   std::string target = absl::StartsWith(path, "/") ? "" : "/";
@@ -95,33 +99,36 @@ Descriptor Dial(const Probe& probe) {
 
 class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
  public:
-  PendingProbe(Probes* all, uint64_t number, Duration timeout, Done done)
+  PendingProbe(Probes* all, uint64_t number, Probe probe, Duration elapsed,
+               Done done)
       : all_(*all),
         number_(number),
+        probe_(std::move(probe)),
+        started_(PosixClock().Now() - elapsed),
         done_(std::move(done)),
         socket_(all_.loop_->io_context()),
-        timer_(all_.loop_->After(timeout, [this, timeout] {
+        timer_(all_.loop_->After(probe_.timeout - elapsed, [this] {
           End({false, absl::StrCat("no response within ",
-                                   timeout.milliseconds(), " ms")});
+                                   probe_.timeout.milliseconds(), " ms")});
         })) {}
   ~PendingProbe() { all_.loop_->Cancel(timer_); }
 
-  void Connect(const Probe& probe) {
-    peer_ = JoinHostPort(probe.address, probe.port);
-    if (probe.kind == Probe::Kind::kHttp) {
-      request_ = RequestOf(probe).value_or("");
+  void Connect() {
+    peer_ = JoinHostPort(probe_.address, probe_.port);
+    if (probe_.kind == Probe::Kind::kHttp) {
+      request_ = RequestOf(probe_).value_or("");
       if (request_.empty()) return FailSoon("its request has a line break");
     }
-    Descriptor connection = Dial(probe);
+    Descriptor connection = Dial(probe_);
     if (!connection.ok()) return FailSoon(NoConnection(errno));
     Take(std::move(connection), Socket::wait_write, &PendingProbe::OnConnected);
   }
 
-  Descriptor OrderScript(const Probe& probe) {
-    const std::string launch_spec = EncodeLaunchSpec(
-        {.spec = {.command = probe.command,
-                  .args = probe.args,
-                  .lease = PosixClock().Now() + probe.timeout}});
+  Descriptor OrderScript() {
+    const std::string launch_spec =
+        EncodeLaunchSpec({.spec = {.command = probe_.command,
+                                   .args = probe_.args,
+                                   .lease = started_ + probe_.timeout}});
     int ends[2] = {-1, -1};
     socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends);
     Descriptor own(ends[0]), theirs(ends[1]);
@@ -184,10 +191,39 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
         ReadRest(socket_.native_handle(), kAnswerBytesMax - answer_.size());
     const bool goes_on = errno == EAGAIN;
     if (done_) {
-      if (auto verdict = HttpProbeResult(answer_)) Tell(*std::move(verdict));
+      if (const auto verdict = HttpVerdictOf(answer_)) OnVerdict(*verdict);
     }
     if (goes_on) return Await(Socket::wait_read, &PendingProbe::Receive);
     End({false, absl::StrCat("no complete HTTP response from ", peer_)});
+  }
+
+  void OnVerdict(const HttpVerdict& verdict) {
+    if (!verdict.redirect) return Tell(verdict.result);
+    const std::string& location = verdict.redirect->location;
+    if (requests_ == kProbeRequestsMax) {
+      return Tell(
+          {false, absl::StrCat("stopped after ", requests_,
+                               " redirects, the last one to ", location)});
+    }
+    if (const auto next = FollowRedirect(probe_, *verdict.redirect)) {
+      return ContinueWith(*next);
+    }
+    Tell({false,
+          absl::StrCat("the check follows redirects only within http://", peer_,
+                       "; set a path that does not redirect to ", location)});
+  }
+
+  // Passes the callback to a new request, while this one reads the rest of its
+  // response. The shutdown frees a server that handles one connection at a
+  // time.
+  void ContinueWith(const Probe& probe) {
+    shutdown(socket_.native_handle(), SHUT_WR);
+    const Duration elapsed =
+        std::min(PosixClock().Now() - started_, probe.timeout);
+    PendingProbe& next =
+        all_.Add(probe, elapsed, std::exchange(done_, nullptr));
+    next.requests_ = requests_ + 1;
+    next.Connect();
   }
 
   void HearScript() {
@@ -223,6 +259,9 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
 
   Probes& all_;
   const uint64_t number_;
+  const Probe probe_;
+  const Instant started_;  // When the first request of the check started.
+  int requests_ = 1;       // Includes the requests that were redirected.
   Done done_;
   Socket socket_;
   TimerId timer_;
@@ -235,16 +274,17 @@ Probes::Probes(PosixEventLoop* loop) : loop_(loop) {}
 Probes::~Probes() = default;
 
 void Probes::Connect(const Probe& probe, Done done) {
-  Add(probe, std::move(done)).Connect(probe);
+  Add(probe, Duration(), std::move(done)).Connect();
 }
 
 Descriptor Probes::OrderScript(const Probe& probe, Done done) {
-  return Add(probe, std::move(done)).OrderScript(probe);
+  return Add(probe, Duration(), std::move(done)).OrderScript();
 }
 
-Probes::PendingProbe& Probes::Add(const Probe& probe, Done done) {
+Probes::PendingProbe& Probes::Add(const Probe& probe, Duration elapsed,
+                                  Done done) {
   auto& pending = pending_probes_[++last_number_];
-  pending = std::make_shared<PendingProbe>(this, last_number_, probe.timeout,
+  pending = std::make_shared<PendingProbe>(this, last_number_, probe, elapsed,
                                            std::move(done));
   return *pending;
 }

@@ -24,7 +24,7 @@ class Probes {
   explicit Probes(PosixEventLoop* loop);
   ~Probes();
 
-  // Starts a kTcp or kHttp probe.
+  // Starts a kTcp or kHttp probe. The timeout includes all redirects.
   void Connect(const Probe& probe, Done done);
   // Starts a script probe. Returns a socket to send to the task's supervisor
   // with kScriptWord. The probe fails if the socket is closed instead.
@@ -33,7 +33,8 @@ class Probes {
  private:
   class PendingProbe;
 
-  PendingProbe& Add(const Probe& probe, Done done);
+  // Adds a probe that has already used `elapsed` of its timeout.
+  PendingProbe& Add(const Probe& probe, Duration elapsed, Done done);
 
   PosixEventLoop* const loop_;
   std::map<uint64_t, std::shared_ptr<PendingProbe>> pending_probes_;

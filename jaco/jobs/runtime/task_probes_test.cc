@@ -1,11 +1,13 @@
 // Tests the input files and health checks of tasks.
 
 #include <arpa/inet.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -47,6 +49,34 @@ class TaskProbesTest : public PosixProcessesTest {
     ProbeResult result = Ask(probe_);
     server.join();
     return result;
+  }
+
+  // Probes a server that redirects to each of `locations` and then responds
+  // with 200. It waits for the client to close each connection.
+  ProbeResult AskServerThatRedirects(const std::vector<std::string>& locations,
+                                     int delay_ms = 0) {
+    listen(listener_.get(), 1);
+    std::thread server([&] {
+      for (const std::string& location : locations) {
+        Serve(absl::StrCat("HTTP/1.1 302 x\nLocation: ", location, "\n\n"),
+              delay_ms);
+      }
+      Serve("HTTP/1.1 200 OK\n\n", delay_ms);
+    });
+    probe_.kind = Probe::Kind::kHttp;
+    ProbeResult result = Ask(probe_);
+    Reopen();  // Closes the probe's connections.
+    shutdown(listener_.get(), SHUT_RD);
+    server.join();
+    return result;
+  }
+
+  void Serve(absl::string_view answer, int delay_ms) {
+    const Descriptor connection(accept(listener_.get(), nullptr, nullptr));
+    if (!connection.ok()) return;
+    poll(nullptr, 0, delay_ms);
+    send(connection.get(), answer.data(), answer.size(), MSG_NOSIGNAL);
+    request_ = ReadRest(connection.get(), 9999);
   }
 
   const Descriptor listener_{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
@@ -101,8 +131,7 @@ TEST_F(TaskProbesTest, HttpPassesWithAStatusOf2xx) {
   EXPECT_EQ(request_,
             "POST /a%20b HTTP/1.1\r\nUser-Agent: jaco-check\r\nConnection: "
             "close\r\nContent-Length: 2\r\nhost: web\r\n\r\nhi");
-  const ProbeResult moved =
-      AskServerThatSays("HTTP/1.1 302 Found\r\nLocation: /\r\n\r\naway");
+  const ProbeResult moved = AskServerThatSays("HTTP/1.1 302 Found\r\n\r\naway");
   EXPECT_FALSE(moved.passed);
   EXPECT_EQ(moved.output, "HTTP/1.1 302 Found: away");
   EXPECT_EQ(AskServerThatSays("SSH-2.0-other\r\n\r\n").output,
@@ -127,6 +156,33 @@ TEST_F(TaskProbesTest, HttpNeedsOnlyTheStatusLine) {
   EXPECT_EQ(AskServerThatSays("HTTP/1.1 503\n\nbusy").output,
             "HTTP/1.1 503: busy");
   EXPECT_FALSE(AskServerThatSays("HTTP/1.1 2000\r\n\r\n").passed);
+}
+
+TEST_F(TaskProbesTest, HttpFollowsNineRedirects) {
+  std::vector<std::string> locations(9, "a/");
+  locations.front() = absl::StrCat("http://127.0.0.1:", probe_.port, "/b c/");
+  EXPECT_TRUE(AskServerThatRedirects(locations).passed);
+  EXPECT_THAT(request_, HasSubstr("GET /b%20c/a/a/a/a/a/a/a/a/ HTTP"));
+}
+
+TEST_F(TaskProbesTest, HttpFailsAtTheTenthRedirect) {
+  const ProbeResult result =
+      AskServerThatRedirects(std::vector<std::string>(10, "/a"));
+  EXPECT_FALSE(result.passed);
+  EXPECT_EQ(result.output, "stopped after 10 redirects, the last one to /a");
+}
+
+TEST_F(TaskProbesTest, HttpRedirectsShareOneTimeout) {
+  probe_.timeout = Milliseconds(250);
+  EXPECT_EQ(AskServerThatRedirects({"a", "b", "c", "d"}, 100).output,
+            "no response within 250 ms");
+}
+
+TEST_F(TaskProbesTest, HttpNamesTheRedirectThatItRefuses) {
+  const std::string location = absl::StrCat("https://127.0.0.1:", probe_.port);
+  const ProbeResult result = AskServerThatRedirects({location});
+  EXPECT_FALSE(result.passed);
+  EXPECT_THAT(result.output, HasSubstr("does not redirect to " + location));
 }
 
 TEST_F(TaskProbesTest, ScriptRunsAsItsTaskAfterAgentRestart) {
