@@ -50,6 +50,7 @@ class PosixProcesses final : public Processes {
   void Start(const ProcessId& id, ProcessSpec spec,
              Observer observer) override {
     if (spec.user.empty() && !spec.isolation) spec.user = task_user_;
+    MakeCommandFileExecutable(DirectoryOf(id.allocation) + "/" + id.task, spec);
     Follow(id, std::move(spec), std::move(observer));
   }
   void Attach(const ProcessId& id, Observer observer) override {

@@ -246,6 +246,48 @@ TEST_F(PosixProcessesTest, AFullDiskCostsOutputButNeitherTaskNorExitCode) {
   umount2(root_.c_str(), MNT_DETACH);
 }
 
+TEST_F(PosixProcessesTest, AnInputFileRunsAsTheCommand) {
+  ProcessSpec spec = Shell("");
+  spec.files = {{"local/run", "#!/bin/sh\nrm local/run; exit 7"}};
+  const std::string absolute = processes_->DirectoryOf("a1") + "/web/local/run";
+  for (const char* command :
+       {"run", "local/run", "./local//run", absolute.c_str()}) {
+    spec.command = command;
+    EXPECT_EQ(Run(spec).exit_code, 7) << command << ": " << end_->message;
+  }
+}
+
+TEST_F(PosixProcessesTest, TheCommandStaysExecutableWhenItIsWrittenAgain) {
+  ProcessSpec spec = Shell("");
+  spec.command = "local/run";
+  spec.files = {{"local/run", "#!/bin/sh\necho up; exec sleep 99", 0640},
+                {"local/other", "#!/bin/sh"}};
+  Begin(spec);
+  Reopen();
+  processes_->Attach(id_, Observe());
+  spec.files[0].bytes = "#!/bin/sh\nstat -c %a local/run local/other";
+  EXPECT_TRUE(Write(spec.files).ok());
+  EXPECT_EQ(Ask(Script("local/run")).output, "750\n644");
+}
+
+TEST_F(PosixProcessesTest, AConfigurationFileDoesNotHideAProgram) {
+  ProcessSpec spec = Shell("exit 7");
+  spec.files = {{"local/sh", "a = b"}};
+  EXPECT_EQ(Run(spec).exit_code, 7) << end_->message;
+}
+
+TEST_F(PosixProcessesTest, ACommandOutsideTheTaskDirectoryKeepsItsMode) {
+  Run(Shell("echo '#!/bin/sh' >../alloc/x; ln -s ../../alloc/x local/run"));
+  ProcessSpec spec = Shell("");
+  for (const char* command : {"../alloc/x", "local/run"}) {
+    spec.command = command;
+    EXPECT_THAT(Run(spec).message, HasSubstr("Permission denied")) << command;
+  }
+  spec.files = {{"local/run", "#!/bin/sh\nstat -c %a ../alloc/x"}};
+  Run(spec);
+  EXPECT_EQ(Output(), "644\n");
+}
+
 }  // namespace
 }  // namespace jaco::env
 

@@ -35,12 +35,28 @@ Descriptor EnterOrMake(int at, const std::string& name, mode_t mode) {
   return directory;
 }
 
+// Adds execute permission for the owner and for all who can read the file.
+mode_t ExecutableMode(mode_t mode) {
+  return mode | S_IXUSR | ((mode & 0444) >> 2);
+}
+
+// Returns the mode for a new version of `name`. A task's command must stay
+// executable, and an agent that has restarted does not have the task's spec.
+mode_t ReplacementMode(int at, const std::string& name, mode_t mode) {
+  struct stat info = {};
+  const bool was_executable =
+      fstatat(at, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0 &&
+      S_ISREG(info.st_mode) && (info.st_mode & S_IXUSR) != 0;
+  return was_executable && (mode & S_IXUSR) == 0 ? ExecutableMode(mode) : mode;
+}
+
 bool ReplaceAt(int at, const std::string& name, const TaskFile& file) {
   unlinkat(at, kUnfinishedName, 0);
   const Descriptor made =
       OpenRegularAt(at, kUnfinishedName, O_WRONLY | O_CREAT | O_EXCL);
   if (made.ok() && WriteAll(made.get(), file.bytes) &&
-      HandToOwnerOf(at, made.get(), file.mode & 0777) &&
+      HandToOwnerOf(at, made.get(),
+                    ReplacementMode(at, name, file.mode & 0777)) &&
       renameat(at, kUnfinishedName, at, name.c_str()) == 0) {
     return true;
   }
@@ -50,10 +66,31 @@ bool ReplaceAt(int at, const std::string& name, const TaskFile& file) {
   return false;
 }
 
+std::vector<std::string> ComponentsOfPath(const std::string& path) {
+  std::vector<std::string> names = absl::StrSplit(path, '/', absl::SkipEmpty());
+  std::erase(names, ".");
+  return names;
+}
+
+// Returns true if `command` names `file`. The task sees its directory as
+// `home`.
+bool IsCommandFile(const std::string& command, absl::string_view home,
+                   const TaskFile& file) {
+  if (absl::StartsWith(command, "/")) {
+    return ComponentsOfPath(command) ==
+           ComponentsOfPath(absl::StrCat(home, "/", file.path));
+  }
+  // A configuration file must not hide the program of the same name in PATH.
+  if (!absl::StrContains(command, '/') && !absl::StartsWith(file.bytes, "#!")) {
+    return false;
+  }
+  const std::vector<std::string> path = ComponentsOfPath(file.path);
+  return path == ComponentsOfPath(command) ||
+         path == ComponentsOfPath("local/" + command);
+}
+
 absl::Status WriteBelow(int home, const TaskFile& file) {
-  std::vector<std::string> way =
-      absl::StrSplit(file.path, '/', absl::SkipEmpty());
-  std::erase(way, ".");
+  const std::vector<std::string> way = ComponentsOfPath(file.path);
   if (way.empty() || std::count(way.begin(), way.end(), "..") > 0 ||
       absl::StrContains(file.path, '\0')) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -73,6 +110,16 @@ absl::Status WriteBelow(int home, const TaskFile& file) {
 }
 
 }  // namespace
+
+void MakeCommandFileExecutable(const std::string& home, ProcessSpec& spec) {
+  const std::string visible_home = spec.isolation ? "" : home;
+  for (TaskFile& file : spec.files) {
+    if ((file.mode & S_IXUSR) == 0 &&
+        IsCommandFile(spec.command, visible_home, file)) {
+      file.mode = ExecutableMode(file.mode);
+    }
+  }
+}
 
 absl::Status WriteTaskFiles(const std::string& allocation_path,
                             const std::string& task,
