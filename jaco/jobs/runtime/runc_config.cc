@@ -1,17 +1,16 @@
 #include "jaco/jobs/runtime/runc_config.h"
 
 #include <fcntl.h>
-#include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
-#include <cerrno>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/runtime/seccomp_profile.h"
 
 namespace jaco::env {
 namespace {
@@ -30,24 +29,6 @@ constexpr absl::string_view kUserCapabilities = "CAP_NET_BIND_SERVICE";
 constexpr absl::string_view kRootCapabilities =
     "CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_FSETID CAP_KILL "
     "CAP_NET_BIND_SERVICE CAP_SETGID CAP_SETUID CAP_SYS_CHROOT";
-// System calls that need no capability but reach parts of the kernel that are
-// not namespaced or have often allowed container escapes.
-constexpr absl::string_view kRefusedCalls =
-    "add_key bpf keyctl perf_event_open request_key setns syslog unshare "
-    "userfaultfd";
-// System calls that are reported as unimplemented, which makes programs use a
-// fallback. A seccomp filter cannot inspect the flags of clone3.
-constexpr absl::string_view kMissingCalls = "clone3 io_uring_setup";
-// The filter kills programs of any other architecture. An empty list means the
-// host's own architecture.
-#if defined(__x86_64__)
-constexpr absl::string_view kArchitectures =
-    "SCMP_ARCH_X86_64 SCMP_ARCH_X86 SCMP_ARCH_X32";
-#elif defined(__aarch64__)
-constexpr absl::string_view kArchitectures = "SCMP_ARCH_AARCH64 SCMP_ARCH_ARM";
-#else
-constexpr absl::string_view kArchitectures;
-#endif
 constexpr absl::string_view kMaskedPaths =
     "/proc/acpi /proc/asound /proc/kcore /proc/keys /proc/latency_stats "
     "/proc/sched_debug /proc/scsi /proc/timer_list /sys/firmware "
@@ -153,23 +134,6 @@ json::object ResourcesOf(const Container& container) {
           {"devices", json::array(1, no_devices)}};
 }
 
-json::object CallFilter() {
-  const auto rule = [](absl::string_view names, int error) {
-    return json::object{{"names", WordsOf(names)},
-                        {"action", "SCMP_ACT_ERRNO"},
-                        {"errnoRet", error}};
-  };
-  json::object new_user = rule("clone", EPERM);
-  new_user["args"] = json::array(1, json::object{{"index", 0},
-                                                 {"value", CLONE_NEWUSER},
-                                                 {"valueTwo", CLONE_NEWUSER},
-                                                 {"op", "SCMP_CMP_MASKED_EQ"}});
-  return {{"defaultAction", "SCMP_ACT_ALLOW"},
-          {"architectures", WordsOf(kArchitectures)},
-          {"syscalls", json::array{rule(kRefusedCalls, EPERM),
-                                   rule(kMissingCalls, ENOSYS), new_user}}};
-}
-
 json::array NameSpacesOf(const Container& container) {
   json::array spaces;
   for (const char* type : {"mount", "ipc", "uts"}) {
@@ -202,7 +166,7 @@ std::string RuncConfigOf(const Container& container) {
        {{"cgroupsPath", cgroup},
         {"resources", ResourcesOf(container)},
         {"namespaces", NameSpacesOf(container)},
-        {"seccomp", CallFilter()},
+        {"seccomp", SeccompProfile(container.account.uid == 0)},
         {"maskedPaths", masked},
         {"readonlyPaths", WordsOf(kReadOnlyPaths)}}}});
 }

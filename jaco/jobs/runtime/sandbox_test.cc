@@ -1,13 +1,18 @@
 // Tests isolated tasks that use the host's programs. Tasks with images are
-// tested in jaco/cmd/e2e/e2e_isolation_test.py.
+// tested in task_root_test.cc.
+
+#include "jaco/jobs/runtime/sandbox_test.h"
 
 #include <arpa/inet.h>
 #include <elf.h>
 #include <poll.h>
 #include <sched.h>
 #include <sys/mount.h>
+#include <sys/personality.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 
+#include <cerrno>
 #include <csignal>
 #include <cstdlib>
 #include <string>
@@ -15,13 +20,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/jobs/isolation/host_view.h"
 #include "jaco/jobs/isolation/image_root.h"
-#include "jaco/jobs/runtime/isolation_trial.h"
-#include "jaco/jobs/runtime/posix_processes_test.h"
-#include "jaco/jobs/runtime/task_protocol.h"
 #include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {
@@ -31,57 +34,6 @@ using Kind = ProcessEnd::Kind;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
-
-class SandboxTest : public PosixProcessesTest {
- protected:
-  // Skips the test only if the host forbids isolation. Any other failure of
-  // TryIsolation is a bug.
-  void SetUp() override {
-    if (!HasOtherUsers()) GTEST_SKIP() << "needs root";
-    static const auto* const kTrial =
-        new absl::Status(TryIsolation({root_}, &logger_));
-    for (const char* refusal : {"not installed", "not permitted", "read-only",
-                                "permission denied", "cgroup"}) {
-      if (absl::StrContains(kTrial->message(), refusal))
-        GTEST_SKIP() << *kTrial;
-    }
-    ASSERT_TRUE(kTrial->ok()) << *kTrial;
-  }
-
-  static ProcessSpec Walled(absl::string_view script) {
-    ProcessSpec spec = Shell(script);
-    spec.isolation = Isolation{.cpu_mhz = 500, .memory_mb = 64};
-    return spec;
-  }
-
-  // Gives the test its own mount namespace with shared mounts, as under
-  // systemd.
-  bool TakeSharedMounts() {
-    const bool has_them =
-        unshare(CLONE_NEWNS) == 0 &&
-        mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
-        mount(nullptr, "/", nullptr, MS_REC | MS_SHARED, nullptr) == 0;
-    Reopen();
-    return has_them;
-  }
-
-  uint64_t Brand() const {
-    const Descriptor control =
-        OpenDirectoryAt(AT_FDCWD, ControlPath(root_, id_.allocation, id_.task));
-    return (*ReadLastRecord(control.get()))->brand;
-  }
-
-  // Returns the contents of the first of `names` found in the task's cgroups.
-  std::string Limit(const std::vector<std::string>& names) const {
-    for (const std::string& cgroup : CgroupsOf(Brand())) {
-      for (const std::string& name : names) {
-        const auto text = ReadAt(AT_FDCWD, absl::StrCat(cgroup, "/", name), 99);
-        if (text) return *text;
-      }
-    }
-    return "";
-  }
-};
 
 TEST_F(SandboxTest, KeepsOutputExitCodeAndFiles) {
   ProcessSpec spec = Walled(
@@ -107,6 +59,15 @@ TEST_F(SandboxTest, ReportsWhyATaskDoesNotStart) {
   EXPECT_THAT(Run(spec).message, HasSubstr("would not see beside"));
   spec.isolation->image = "oci-archive:/etc/passwd";
   EXPECT_THAT(Run(spec).message, HasSubstr("not within agent_image_dir"));
+}
+
+TEST_F(SandboxTest, AnInputFileRunsAsTheCommand) {
+  ProcessSpec spec = Walled("");
+  spec.files = {{"local/run", "#!/bin/sh\nrm /local/run; exit 7"}};
+  for (const char* command : {"run", "local/run", "/local/run"}) {
+    spec.command = command;
+    EXPECT_EQ(Run(spec).exit_code, 7) << command << ": " << end_->message;
+  }
 }
 
 TEST_F(SandboxTest, SeesLittleOfTheHost) {
@@ -176,6 +137,32 @@ TEST_F(SandboxTest, AnImageIsFetchedThroughTheProxyOfTheAgent) {
   unsetenv("HTTPS_PROXY");
   if (absl::StrContains(message, "not installed")) GTEST_SKIP() << message;
   EXPECT_THAT(message, HasSubstr("proxyconnect"));
+}
+
+TEST_F(SandboxTest, OnlyListedSystemCallsAreAllowed) {
+  const std::pair<std::vector<int64_t>, int> calls[] = {
+      {{SYS_socket, AF_INET, SOCK_STREAM}, 0},
+      {{SYS_socket, AF_NETLINK, SOCK_RAW}, 0},
+      {{SYS_socket, AF_VSOCK, SOCK_STREAM}, EPERM},
+      {{SYS_socket, (int64_t{1} << 32) + AF_VSOCK, SOCK_STREAM}, EPERM},
+      {{SYS_socket, AF_ALG, SOCK_SEQPACKET}, EPERM},
+      {{SYS_personality, PER_LINUX}, 0},
+      {{SYS_personality, ADDR_NO_RANDOMIZE}, EPERM},
+      {{SYS_clone, CLONE_NEWUSER | CLONE_FS}, EPERM},
+      {{SYS_kcmp}, EPERM},
+      {{SYS_move_pages}, EPERM},
+      {{SYS_pidfd_getfd}, EPERM},
+      {{SYS_clone3}, ENOSYS},
+      {{SYS_io_uring_setup}, ENOSYS},
+      {{999}, ENOSYS}};
+  std::string script, expected;
+  for (const auto& [call, error] : calls) {
+    absl::StrAppend(&script, "print syscall(", absl::StrJoin(call, ","),
+                    ",0,0,0,0) < 0 ? $! + 0 : 0;");
+    absl::StrAppend(&expected, error, "\n");
+  }
+  Run(Walled(absl::StrCat("perl -le '", script, "'")));
+  EXPECT_EQ(Output(), expected) << Output(true);
 }
 
 // Returns an i386 program that exits with the errno of unshare(0).
