@@ -154,9 +154,6 @@ class ImagesTest(WithAgent):
     def images(self) -> pathlib.Path:
         return pathlib.Path(self.host.agent_dir, 'images')
 
-    def cached(self) -> list[str]:
-        return os.listdir(os.path.join(self.host.agent_dir, 'image-cache'))
-
     def start_with(self, image: Image | None, **settings: Any) -> Registry:
         registry = Registry(image)
         self.addCleanup(registry.close)
@@ -225,7 +222,7 @@ class ImagesTest(WithAgent):
         registry.image = None
         self.assertEqual(self.output_of(latest), 'new\n')
 
-    def test_a_restart_needs_neither_registry_nor_cache(self) -> None:
+    def test_a_restart_pulls_nothing_even_if_the_cache_is_full(self) -> None:
         registry = self.start_with(Image({}), agent_image_cache_mb=1)
         registry.image = Image({'big': os.urandom(1 << 20).hex()})
         job = Job(self.host, shell(
@@ -233,7 +230,6 @@ class ImagesTest(WithAgent):
             image=f'{registry.address}/a'), restarts=1)
         self.assertEqual(job.output(), 'up\nup\n')
         self.assertEqual(sum('/manifests/' in p for p in registry.asked), 1)
-        self.assertEqual(self.cached(), [])
 
     def test_a_fetch_is_tried_again_and_ends_with_a_stop(self) -> None:
         registry = self.start_with(None)

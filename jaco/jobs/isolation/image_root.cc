@@ -8,10 +8,12 @@
 
 #include <cerrno>
 #include <tuple>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/isolation/host_tool.h"
 
 namespace jaco::env {
 namespace {
@@ -61,6 +63,24 @@ void MakeDirectoriesInRoot(const std::string& root, const std::string& path,
     }
     absl::StrAppend(&above, name, "/");
   }
+}
+
+absl::Status CopyOutOfRoot(const std::string& root, const std::string& path,
+                           const std::string& scratch,
+                           const std::string& target) {
+  const Descriptor found = FindInRoot(root, path);
+  if (NamesIn(found.get()).empty()) return absl::OkStatus();
+  const std::vector<std::string> steps[] = {
+      {"cp", "-RPT", "--preserve=mode,ownership,timestamps,links",
+       absl::StrCat("/proc/", getpid(), "/fd/", found.get(), "/."), scratch},
+      {"find", scratch, "-type", "b,c", "-delete", "-o", "-type", "f", "-perm",
+       "/6000", "-exec", "chmod", "ug-s", "{}", "+"},
+      {"mv", "-T", scratch, target}};
+  for (const std::vector<std::string>& step : steps) {
+    const absl::Status status = RunTool(step).status();
+    if (!status.ok()) return status;
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace jaco::env

@@ -9,6 +9,8 @@
 #include <cstddef>
 #include <string>
 
+#include "absl/status/status.h"
+
 namespace jaco::env {
 
 // Returns the first `bytes_max` bytes of a regular file, or an empty string if
@@ -20,6 +22,15 @@ std::string ReadInRoot(const std::string& root, const std::string& path,
 // are ignored.
 void MakeDirectoriesInRoot(const std::string& root, const std::string& path,
                            uid_t uid, gid_t gid);
+
+// Copies the directory `path` to `target`, unless it is missing or empty. Users
+// of the host may reach `target`, so the copy has no device nodes, setuid or
+// setgid programs or file capabilities. It is prepared at `scratch`, which only
+// root may reach. Neither `scratch` nor `target` may exist. Blocks, and returns
+// the errors of RunTool.
+absl::Status CopyOutOfRoot(const std::string& root, const std::string& path,
+                           const std::string& scratch,
+                           const std::string& target);
 
 }  // namespace jaco::env
 

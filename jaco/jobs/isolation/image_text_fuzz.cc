@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "jaco/base/check.h"
 #include "jaco/jobs/isolation/image_text.h"
+#include "jaco/jobs/isolation/layer_text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   namespace env = jaco::env;
@@ -20,5 +21,14 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto account =
       env::FindAccount(text.substr(0, text.find('\n')), text, text);
   JACO_CHECK(!account.ok() || account->uid <= INT32_MAX);
+  const size_t line_end = text.find('\n');
+  if (const auto chain = env::ParseLayerChain(text.substr(0, line_end),
+                                              text.substr(line_end + 1))) {
+    JACO_CHECK(chain->size() <= env::kImageLayersMax);
+    for (const env::LayerRecord& layer : *chain) {
+      JACO_CHECK(env::IsLayerId(layer.id));
+      std::ignore = env::ParseLayerRecord(layer.json);
+    }
+  }
   return 0;
 }

@@ -1,27 +1,39 @@
-// The cache of images that a host has pulled. Each image is an OCI layout in a
-// directory under ROOT/image-cache. The directory is locked shared while it is
-// unpacked and exclusively while it is changed. Its mtime is the time of last
-// use.
+// The cache of packed images, for hosts and images that cannot use the image
+// store (image_store.h). Older agents keep all their images here. Each image is
+// an OCI layout in a directory under ROOT/image-cache. The directory is locked
+// shared while it is read and exclusively while it is changed. Its mtime is the
+// time of last use. All functions block.
 
 #ifndef JACO_JOBS_RUNTIME_IMAGE_CACHE_H_
 #define JACO_JOBS_RUNTIME_IMAGE_CACHE_H_
 
+#include <cstdint>
 #include <string>
 
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "jaco/jobs/runtime/task_protocol.h"
+#include "jaco/jobs/runtime/image_source.h"
 
 namespace jaco::env {
 
-// Unpacks the image of `launch_spec` into `rootfs`, which must not exist, using
-// skopeo and umoci. Returns the image's configuration as JSON. If
-// `refresh_latest` is set and the registry responds, a cached `latest` image is
-// pulled again. `scratch` must be an empty directory. kUnavailable means that a
-// retry may succeed. Blocks.
-absl::StatusOr<std::string> UnpackImage(const LaunchSpec& launch_spec,
-                                        bool refresh_latest,
+// Pulls an image if necessary and unpacks it with umoci into `rootfs`, which
+// must not exist. `scratch` must be an empty directory. Returns the image's
+// configuration as JSON, or the errors of CopyImage.
+absl::StatusOr<std::string> UnpackImage(const std::string& root,
+                                        const ImageSource& source,
                                         const std::string& rootfs,
                                         const std::string& scratch);
+
+// If the image is cached, passes its layout to `take` and deletes the layout if
+// `take` succeeds. Returns the error of `take`.
+absl::Status TakeCachedLayout(
+    const std::string& root, const ImageSource& source,
+    absl::FunctionRef<absl::Status(const ImageSource& layout)> take);
+
+// Deletes incomplete layouts, and the least recently used ones until the cache
+// fits in `bytes_max`. Layouts that are being read or written are kept.
+void TrimCachedLayouts(const std::string& root, uint64_t bytes_max);
 
 }  // namespace jaco::env
 

@@ -20,6 +20,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
+#include "jaco/jobs/runtime/image_store.h"
 #include "jaco/jobs/runtime/supervisor_client.h"
 #include "jaco/jobs/runtime/task_inputs.h"
 #include "jaco/jobs/runtime/task_logs.h"
@@ -124,9 +125,12 @@ class PosixProcesses final : public Processes {
     disk_->Submit(
         Lane::kSnapshot,
         [is_fit = IsPlainName(allocation), files = DirectoryOf(allocation),
-         records = ControlPath(outside_.root, allocation, "")](FileSystem&) {
+         records = ControlPath(outside_.root, allocation, ""),
+         root = outside_.root,
+         cache_bytes = outside_.isolation.image_cache_bytes](FileSystem&) {
           if (!is_fit) return absl::OkStatus();
           RemoveRecordsAndTasks(records);
+          ImageStore(root).Trim(cache_bytes);
           return RemoveTree(files) ? absl::OkStatus()
                                    : ErrnoStatus("delete", files, errno);
         },

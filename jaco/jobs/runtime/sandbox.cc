@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -16,8 +15,10 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/isolation/host_tool.h"
+#include "jaco/jobs/isolation/mounts.h"
 #include "jaco/jobs/runtime/task_bundle.h"
 #include "jaco/jobs/runtime/task_remains.h"
+#include "jaco/jobs/runtime/task_root.h"
 #include "jaco/jobs/runtime/task_script.h"
 
 namespace jaco::env {
@@ -37,14 +38,6 @@ constexpr useconds_t kSweepPauseMicroseconds = 2000;
   pollfd end = {supervisor, POLLIN};
   while (poll(&end, 1, -1) <= 0) continue;
   _exit(0);
-}
-
-// Hides from the host the mount that runc makes of its own binary. Otherwise
-// systemd would log a line to the journal for every script check.
-void KeepMountsFromHost() {
-  if (unshare(CLONE_NEWNS) == 0) {
-    mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr);
-  }
 }
 
 }  // namespace
@@ -94,6 +87,7 @@ void Sandbox::Build(const TaskLaunch& launch) const {
 }
 
 void Sandbox::OnRunning() {
+  has_run_ = true;
   cgroups_ = CgroupsOf(brand_);
   for (const std::string& cgroup : cgroups_) {
     for (const char* name : {"/memory.events", "/memory.oom_control"}) {
@@ -116,7 +110,9 @@ void Sandbox::ForkScriptWithin(int channel) const {
   const uint64_t brand = NewBrand();
   const auto start = [&](const ProcessSpec& script, int out) {
     TakeBrand(brand);
-    KeepMountsFromHost();
+    // Hide from the host the mount that runc makes of its own binary. Otherwise
+    // systemd would log a line to the journal for every script check.
+    EnterMountNamespace().IgnoreError();
     return RunDetached(BundlePath(launch_spec_), "exec",
                        CommandWithin(launch_spec_, script), out, out);
   };
@@ -130,6 +126,10 @@ void Sandbox::ForkScriptWithin(int channel) const {
   ForkScript(channel, {start, sweep});
 }
 
-void Sandbox::End() const { RemoveCgroups(brand_); }
+void Sandbox::End() const {
+  RemoveCgroups(brand_);
+  if (has_run_ || launch_spec_.spec.isolation->image.empty()) return;
+  TaskRoot(launch_spec_, BundlePath(launch_spec_)).CleanUp();
+}
 
 }  // namespace jaco::env

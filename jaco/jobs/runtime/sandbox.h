@@ -42,13 +42,15 @@ class Sandbox {
   // Like ForkScript, but runs the script inside the sandbox.
   void ForkScriptWithin(int channel) const;
 
-  // Removes the cgroups. Call this after all processes have exited.
+  // Removes the cgroups, and the files of an unfinished pull. Call this after
+  // all processes have exited.
   void End() const;
 
  private:
   const LaunchSpec& launch_spec_;
   const uint64_t brand_;
   pid_t keeper_ = 0;
+  bool has_run_ = false;
   std::vector<std::string> cgroups_;
   std::string memory_events_;  // The file that counts OOM kills.
 };

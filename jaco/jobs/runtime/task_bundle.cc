@@ -2,11 +2,13 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <climits>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -20,11 +22,11 @@
 #include "jaco/jobs/isolation/host_view.h"
 #include "jaco/jobs/isolation/image_root.h"
 #include "jaco/jobs/isolation/image_text.h"
-#include "jaco/jobs/runtime/image_cache.h"
 #include "jaco/jobs/runtime/runc_config.h"
 #include "jaco/jobs/runtime/task_inputs.h"
 #include "jaco/jobs/runtime/task_launch.h"
 #include "jaco/jobs/runtime/task_remains.h"
+#include "jaco/jobs/runtime/task_root.h"
 
 namespace jaco::env {
 namespace {
@@ -93,12 +95,6 @@ class BundleMaker {
     mkdir(path.c_str(), 0700);
   }
 
-  std::string Get(const std::string& name) const {
-    return ReadAt(AT_FDCWD, absl::StrCat(bundle_, "/", name),
-                  kBundleFileBytesMax)
-        .value_or("");
-  }
-
   absl::Status Put(const std::string& name, absl::string_view text) const {
     const std::string path = absl::StrCat(bundle_, "/", name);
     const Descriptor file =
@@ -120,8 +116,7 @@ class BundleMaker {
   }
 
   absl::Status UseHost() {
-    RemoveTree(rootfs_);
-    unlink((bundle_ + "/boot").c_str());
+    TaskRoot(launch_spec_, bundle_).Discard();
     mkdir(rootfs_.c_str(), 0755);
     for (const std::string path : kHostPrograms) {
       char link[PATH_MAX] = {};
@@ -153,38 +148,20 @@ class BundleMaker {
   }
 
   absl::Status UseImage() {
-    const std::string boot = absl::StrCat(
-        ReadAt(AT_FDCWD, "/proc/sys/kernel/random/boot_id", 64).value_or(""),
-        spec_.isolation->image);
-    const bool is_unpacked = Get("boot") == boot;
-    absl::Status status = is_unpacked ? absl::OkStatus() : Unpack();
-    if (status.ok()) status = ReadImage();
-    if (!status.ok() || is_unpacked) return status;
+    TaskRoot root(launch_spec_, bundle_);
+    const auto config = root.Open();
+    absl::Status status = config.ok() ? ReadImage(*config) : config.status();
+    if (!status.ok()) return status;
     // An image built for root expects to write anywhere in its own file system.
-    if (has_own_user_) {
-      const uint32_t id = container_.account.uid;
-      status = RunTool({"chown", "-hRP", absl::StrCat(id, ":", id), rootfs_})
-                   .status();
-    }
-    return status.ok() ? Put("boot", boot) : status;
-  }
-
-  absl::Status Unpack() const {
-    const std::string scratch = bundle_ + "/scratch";
-    MakeEmpty(scratch);
-    unlink((bundle_ + "/boot").c_str());
-    RemoveTree(rootfs_);
-    const auto config =
-        UnpackImage(launch_spec_, /*refresh_latest=*/Get("image.json").empty(),
-                    rootfs_, scratch);
-    RemoveTree(scratch);
-    return config.ok() ? Put("image.json", *config) : config.status();
+    status = root.Finish(has_own_user_ ? std::optional(container_.account.uid)
+                                       : std::nullopt);
+    return status.ok() ? root.CopyTmp(HomeOf(launch_spec_) + "/tmp") : status;
   }
 
   // Reads the image's configuration and chooses the user. Only the job, not the
   // image, can make a task run as root, and that requires a privileged token.
-  absl::Status ReadImage() {
-    auto config = ParseImageConfig(Get("image.json"));
+  absl::Status ReadImage(absl::string_view json) {
+    auto config = ParseImageConfig(json);
     if (!config.ok()) return config.status();
     image_ = *std::move(config);
     const std::string& name = spec_.user.empty() ? image_.user : spec_.user;
@@ -276,6 +253,9 @@ class BundleMaker {
       AddVariable(variable, &container_.env);
     }
     AddVariable(absl::StrCat("PATH=", kSystemPath), &container_.env);
+    if (utsname host = {}; has_image() && uname(&host) == 0) {
+      AddVariable(absl::StrCat("HOSTNAME=", host.nodename), &container_.env);
+    }
     if (!container_.account.name.empty()) {
       AddVariable("USER=" + container_.account.name, &container_.env);
     }

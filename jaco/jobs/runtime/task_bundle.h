@@ -1,9 +1,7 @@
 // The OCI bundle from which runc starts an isolated task. It is stored in
 // bundle/ in the task's control directory:
 //
-//   rootfs/        the image, kept across task restarts, or just mount points
-//   image.json     the image's configuration
-//   boot           ID of the boot that unpacked the image, which is not synced
+//   rootfs/        the image (see task_root.h), or just mount points
 //   passwd, group  copies from /etc, with the allocation's user added
 //   config.json    runc's configuration
 //   runc/          runc's state
@@ -25,7 +23,8 @@ namespace jaco::env {
 std::string BundlePath(const LaunchSpec& launch_spec);
 
 // Creates the bundle and the task's directories and files. Returns the errors
-// of UnpackImage. Blocks.
+// of TaskRoot. Blocks. An image is mounted only for the calling process and its
+// children.
 absl::Status MakeBundle(const LaunchSpec& launch_spec, uint64_t brand,
                         pid_t keeper);
 

@@ -9,6 +9,7 @@
 //     stdout, stderr              the offsets of each stream's log files
 //     bundle/                     for an isolated task; see task_bundle.h
 //   ROOT/image-cache/             see image_cache.h
+//   ROOT/image-store/             see image_store.h
 //
 // The control directory is locked from before a supervisor is forked until the
 // supervisor exits. The record is durable before the task is forked.

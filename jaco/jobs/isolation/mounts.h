@@ -1,0 +1,41 @@
+// The mounts that make up the root file system of a task with an image. Call
+// EnterMountNamespace first, so that they disappear with their processes.
+
+#ifndef JACO_JOBS_ISOLATION_MOUNTS_H_
+#define JACO_JOBS_ISOLATION_MOUNTS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+
+namespace jaco::env {
+
+// Moves the process to a new mount namespace, whose mounts do not reach the
+// host.
+absl::Status EnterMountNamespace();
+
+// Mounts a writable overlay of the directories `layers`, lowest first, on
+// `target`. Changes go to `directory`/diff and are never synced. Creates
+// `directory` and `target` if necessary. Returns kNotFound if a layer is
+// missing, kResourceExhausted if the disk is full, and kUnimplemented if the
+// kernel or the file system does not support the mount.
+absl::Status MountOverlay(const std::vector<std::string>& layers,
+                          const std::string& directory,
+                          const std::string& target);
+
+// Covers `directory` with an ID-mapped mount of itself, in which root's files
+// belong to the user and group `id`. `id` must be at least 2. Returns
+// kUnimplemented if the kernel or the file system does not support the mount.
+absl::Status MountWithRootAs(uint32_t id, const std::string& directory);
+
+// Covers `directory` with a mount of itself on which the kernel ignores setuid
+// bits and file capabilities. Errors are ignored.
+void MountWithoutSetuid(const std::string& directory);
+
+void Unmount(const std::string& target);
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_ISOLATION_MOUNTS_H_

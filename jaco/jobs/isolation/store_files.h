@@ -1,0 +1,34 @@
+// File operations for the directories that hold images and bundles.
+
+#ifndef JACO_JOBS_ISOLATION_STORE_FILES_H_
+#define JACO_JOBS_ISOLATION_STORE_FILES_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "jaco/env/posix/descriptor.h"
+
+namespace jaco::env {
+
+// Returns the contents of a small file, or an empty string on any error.
+std::string ReadOrEmpty(const std::string& path);
+
+// Replaces a file atomically, without syncing it.
+absl::Status ReplaceContents(const std::string& path, absl::string_view text);
+
+// Returns the names in a directory, or none on any error.
+std::vector<std::string> NamesInPath(const std::string& path);
+
+// Creates a directory that only its owner can enter, unless it exists.
+absl::Status MakePrivateDirectory(const std::string& path);
+
+// Creates a directory if necessary and waits for a lock on it. `kind` is
+// LOCK_SH or LOCK_EX. Retries if the directory is deleted in the meantime.
+absl::StatusOr<Descriptor> LockDirectory(const std::string& path, int kind);
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_ISOLATION_STORE_FILES_H_

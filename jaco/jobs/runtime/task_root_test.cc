@@ -1,0 +1,416 @@
+// Tests tasks with images: their root file systems, pulls and the image store.
+
+#include <fcntl.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdint>
+#include <cstring>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "jaco/jobs/isolation/host_tool.h"
+#include "jaco/jobs/isolation/store_files.h"
+#include "jaco/jobs/runtime/sandbox_test.h"
+
+namespace jaco::env {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
+
+// `layer FROM TO SCRIPT` makes the image oci:all:TO from FROM and the files
+// that SCRIPT creates. `add FROM TO` takes the layer from new.tar instead.
+constexpr char kImageFunctions[] = R"(
+add() { umoci raw add-layer --image images/all:$1 --tag $2 new.tar; }
+layer() {
+  rm -rf new; mkdir new; (cd new; eval "$3")
+  tar --xattrs -C new -cf new.tar .; add $1 $2
+}
+)";
+
+class TaskRootTest : public SandboxTest {
+ protected:
+  void SetUp() override {
+    SandboxTest::SetUp();
+    if (IsSkipped() || HasFailure()) return;
+    if (!RunTool({"which", "skopeo", "umoci", "busybox", "setcap"}).ok()) {
+      GTEST_SKIP() << "needs skopeo, umoci, busybox-static and libcap2-bin";
+    }
+    host_.image_dir = root_ + "/images";
+    ASSERT_TRUE(TakeSharedMounts());
+    // The test's directory may itself be on an overlay, as in a container.
+    ASSERT_EQ(mount("test", root_.c_str(), "tmpfs", 0, "size=64m"), 0);
+    Reopen();
+    OnHost(
+        "mkdir images; umoci init --layout images/all;"
+        "umoci new --image images/all:none;"
+        "layer none base 'mkdir bin; cp /bin/busybox bin/sh'");
+  }
+
+  void TearDown() override {
+    StopAllTasks(root_, {"SIGKILL"});
+    while (umount2(root_.c_str(), MNT_DETACH) == 0) continue;
+  }
+
+  // Runs a script in the agent's directory and returns its output.
+  std::string OnHost(absl::string_view script) const {
+    const auto output = RunTool(
+        {"sh", "-ec",
+         absl::StrCat(kImageFunctions, "umask 22; cd ", root_, ";", script)});
+    EXPECT_TRUE(output.ok()) << script << ": " << output.status();
+    return output.value_or("");
+  }
+
+  static ProcessSpec InImage(const std::string& image,
+                             absl::string_view script) {
+    ProcessSpec spec = Walled(script);
+    spec.isolation->image = image;
+    return spec;
+  }
+
+  // Runs or restarts the task of `allocation`, and returns its new output.
+  std::string RunIn(const std::string& allocation, const std::string& image,
+                    absl::string_view script, const std::string& user = "") {
+    id_.allocation = allocation;
+    const size_t before = Output().size();
+    ProcessSpec spec = InImage(image, absl::StrCat("set -e;", script));
+    spec.user = user;
+    EXPECT_EQ(Run(spec).message, "");
+    EXPECT_EQ(end_->exit_code, 0) << script << ": " << Output(true);
+    return Output().substr(before);
+  }
+
+  std::vector<std::string> Stored(const std::string& kind) const {
+    return NamesInPath(root_ + "/image-store/" + kind);
+  }
+
+  uint64_t KibOf(const std::string& path) const {
+    return std::stoull(OnHost("du -sk " + path));
+  }
+
+  void LimitCache(uint64_t bytes) {
+    host_.image_cache_bytes = bytes;
+    Reopen();
+  }
+
+  // Starts a pull of oci:all:slow that unpacks the base layer, and then waits
+  // because the next blob is a pipe. `pipe` links to it, and `blob` is a copy.
+  void StartStalledPull() {
+    OnHost(
+        "layer base slow 'echo late >file';"
+        "b=images/all/blobs/$(skopeo inspect -f '{{index .Layers 1}}' "
+        "oci:images/all:slow | tr : /); mv $b blob; mkfifo $b; ln -s $b pipe");
+    processes_->Start(id_, InImage("oci:all:slow", "cat /file"), Observe());
+    ASSERT_TRUE(Until([this] {
+      return !OnHost("ls image-store/work/*/*/*/overlay/*/diff/bin/sh || true")
+                  .empty();
+    }));
+  }
+};
+
+TEST_F(TaskRootTest, TasksAndImagesShareLayersButNotChanges) {
+  OnHost(
+      "layer base a 'echo a >file'; cp new.tar a.tar;"
+      "layer base b 'echo b >other'; cp a.tar new.tar; add b b");
+  EXPECT_EQ(RunIn("a1", "oci:all:a", "cat file; echo mine >file"), "a\n");
+  EXPECT_EQ(RunIn("a2", "oci:all:a", "cat file"), "a\n");
+  // The blobs of a are not read again, even for a layer with another parent.
+  OnHost(
+      "for b in $(skopeo inspect -f '{{range .Layers}}{{.}} {{end}}' "
+      "oci:images/all:a | tr : /); do rm images/all/blobs/$b; done");
+  EXPECT_EQ(RunIn("a3", "oci:all:b", "cat file other"), "a\nb\n");
+  EXPECT_THAT(Stored("layers"), SizeIs(4));
+  EXPECT_LT(KibOf("tasks"), 500);
+  EXPECT_EQ(RunIn("a1", "oci:all:a", "cat file; touch bin/sh"), "mine\n");
+  OnHost("echo earlier >tasks/a1/web/bundle/overlay/boot");
+  EXPECT_EQ(RunIn("a1", "oci:all:a", "cat file"), "a\n");
+}
+
+TEST_F(TaskRootTest, TheAllocationsUserOwnsTheFilesOfAllUsers) {
+  OnHost(
+      "layer base a 'mkdir -m 700 srv; echo a >srv/f; chmod 600 srv/f;"
+      "ln srv/f srv/g; ln -s f srv/l; chown -hR 33:44 srv'");
+  EXPECT_EQ(RunIn("a1", "oci:all:a",
+                  "find /bin /srv ! -user $(id -u) -o ! -group $(id -g);"
+                  "echo b >>srv/f; mv srv moved; cat moved/f"),
+            "a\nb\n");
+  EXPECT_EQ(RunIn("a1", "oci:all:a", "head -1 moved/g"), "a\n");
+  EXPECT_EQ(RunIn("a2", "oci:all:a", "stat -c %u:%g / bin/sh srv/f", "33"),
+            "0:0\n0:0\n33:44\n");
+}
+
+TEST_F(TaskRootTest, AStartTouchesNoFileOfTheImage) {
+  if (strverscmp(OnHost("uname -r").c_str(), "6.3") < 0 ||
+      !RunTool({"unshare", "-U", "true"}).ok()) {
+    GTEST_SKIP() << "needs ID-mapped mounts of tmpfs";
+  }
+  OnHost("layer base a 'touch file; chown 33 file'");
+  RunIn("a1", "oci:all:a", "test -O bin/sh -a -O file");
+  EXPECT_EQ(OnHost("find tasks -name sh -o -name file"), "");
+}
+
+TEST_F(TaskRootTest, LayersAreSharedWithoutIdMappedMounts) {
+  RunIn("a1", "oci:all:base", "true");
+  // ramfs does not support ID mappings.
+  OnHost(
+      "cd image-store; mv layers old; mkdir layers;"
+      "mount -t ramfs none layers; cp -r old/. layers");
+  RunIn("a2", "oci:all:base", "test -O bin/sh; touch bin/new");
+  RunIn("a2", "oci:all:base", "rm bin/new");
+  EXPECT_LT(KibOf("tasks/a2"), 500);
+}
+
+TEST_F(TaskRootTest, UpperLayersDeleteFiles) {
+  OnHost(
+      "layer base a 'mkdir d e; touch d/1 d/2 e/3';"
+      "layer a a 'mkdir d e; touch d/.wh.1 e/.wh..wh..opq e/4'");
+  EXPECT_EQ(RunIn("a1", "oci:all:a", "echo d/* e/*"), "d/2 e/4\n");
+}
+
+TEST_F(TaskRootTest, AnImageMayHaveNoLayers) {
+  ProcessSpec spec = InImage("oci:all:none", "touch /new && exit 3");
+  spec.files = {{"local/sh", OnHost("cat /bin/busybox"), 0755}};
+  EXPECT_EQ(Run(spec).exit_code, 3) << end_->message;
+}
+
+TEST_F(TaskRootTest, ZstdLayersRunWithAndWithoutAnOverlay) {
+  OnHost(
+      "skopeo copy --dest-compress-format zstd oci:images/all:base "
+      "oci:images/z; skopeo inspect --raw oci:images/z | grep +zstd");
+  RunIn("a1", "oci:z", "true");
+  EXPECT_THAT(Stored("layers"), SizeIs(1));
+  OnHost(
+      "mkdir l u w; mv images l;"
+      "mount -t overlay -o lowerdir=l,upperdir=u,workdir=w none $PWD");
+  Reopen();
+  RunIn("a1", "oci:z", "touch bin/new");
+  RunIn("a1", "oci:z", "rm bin/new");
+  EXPECT_THAT(Stored("layers"), IsEmpty());
+  EXPECT_THAT(NamesInPath(root_ + "/image-cache"), SizeIs(1));
+  LimitCache(0);
+  Remove();
+  EXPECT_THAT(NamesInPath(root_ + "/image-cache"), IsEmpty());
+}
+
+TEST_F(TaskRootTest, AnImageWithAHardLinkToALowerLayerIsCopied) {
+  OnHost(
+      "ln new/bin/sh new/bin/echo; tar -C new -cf new.tar bin/sh bin/echo;"
+      "tar --delete -f new.tar bin/sh; add base a");
+  EXPECT_EQ(RunIn("a1", "oci:all:a", "/bin/echo a"), "a\n");
+  EXPECT_EQ(RunIn("a2", "oci:all:a", "/bin/echo a"), "a\n");
+}
+
+TEST_F(TaskRootTest, TmpStartsWithTheHarmlessFilesOfTheImage) {
+  OnHost(
+      "layer base a 'mkdir real; ln -s /real tmp; cd real; echo a >f;"
+      "chmod 6755 f; mknod null c 1 3'");
+  EXPECT_EQ(RunIn("a1", "oci:all:a",
+                  "cd tmp; test -O f; cat f; stat -c '%n %a' *; rm f"),
+            "a\nf 755\n");
+  EXPECT_EQ(RunIn("a1", "oci:all:a", "ls tmp/"), "");
+}
+
+TEST_F(TaskRootTest, HostnameIsSet) {
+  EXPECT_EQ(RunIn("a1", "oci:all:base", "env | grep ^HOSTNAME="),
+            "HOSTNAME=" + OnHost("uname -n"));
+}
+
+TEST_F(TaskRootTest, AProgramRunsWithoutItsFileCapabilities) {
+  OnHost("layer base a 'cp /bin/busybox grep; setcap cap_net_raw+ep grep'");
+  constexpr char kScript[] = "/grep CapPrm /proc/self/status";
+  EXPECT_EQ(RunIn("a1", "oci:all:a", kScript, "33"),
+            "CapPrm:\t0000000000000400\n");
+  EXPECT_EQ(RunIn("a2", "oci:all:a", absl::StrCat(kScript, "; echo >>grep")),
+            "CapPrm:\t0000000000000400\n");
+}
+
+TEST_F(TaskRootTest, LayersInUseAreNeitherEvictedNorMountedOnTheHost) {
+  LimitCache(0);
+  const std::string mounts = ReadOrEmpty("/proc/self/mounts");
+  Begin(InImage("oci:all:base", "echo up | tee file; exec sleep 99"));
+  EXPECT_EQ(Ask(Script("cat /file")).output, "up");
+  EXPECT_EQ(ReadOrEmpty("/proc/self/mounts"), mounts);
+  EXPECT_THAT(Stored("layers"), SizeIs(1));
+  Remove();
+  for (const char* kind : {"images", "layers", "work"}) {
+    EXPECT_THAT(Stored(kind), IsEmpty()) << kind;
+  }
+}
+
+TEST_F(TaskRootTest, TheLeastRecentlyUsedImageIsEvicted) {
+  OnHost("for n in a b c; do layer base $n 'head -c 1M /dev/zero >$n'; done");
+  LimitCache((KibOf("-L /bin/busybox") + 2560) << 10);
+  for (const std::string name : {"a", "b", "a", "c"}) {
+    RunIn("a1", "oci:all:" + name, "true");
+    Remove();
+  }
+  EXPECT_EQ(OnHost("basename -a image-store/layers/*/diff/* | sort"),
+            "a\nbin\nc\n");
+}
+
+TEST_F(TaskRootTest, ConcurrentPullsStoreEachLayerOnce) {
+  OnHost("for n in 0 1; do layer base $n 'touch $n'; layer $n top$n :; done");
+  int ended = 0;
+  for (int i = 0; i < 4; ++i) {
+    processes_->Start(
+        {absl::StrCat("c", i), "web"},
+        InImage(absl::StrCat("oci:all:", i % 2), absl::StrCat("rm ", i % 2)),
+        {.ended = [&](const ProcessEnd& end) {
+          EXPECT_EQ(end.message, "");
+          EXPECT_EQ(end.exit_code, 0);
+          ++ended;
+        }});
+  }
+  ASSERT_TRUE(Until([&] { return ended == 4; }));
+  EXPECT_THAT(Stored("layers"), SizeIs(3));
+  RunIn("a1", "oci:all:top0", "rm 0");
+  RunIn("a2", "oci:all:top1", "rm 1");
+  EXPECT_THAT(Stored("layers"), SizeIs(5));
+}
+
+TEST_F(TaskRootTest, AStoppedPullLeavesNothing) {
+  StartStalledPull();
+  processes_->Stop(id_, {"SIGTERM", Seconds(60)});
+  EXPECT_EQ(AwaitEnd().kind, ProcessEnd::Kind::kStopped);
+  EXPECT_EQ(OnHost("find image-store -mindepth 2"), "");
+}
+
+TEST_F(TaskRootTest, APullIsRepeatedAfterItsSupervisorIsKilled) {
+  StartStalledPull();
+  KillChildren();
+  EXPECT_EQ(AwaitEnd().kind, ProcessEnd::Kind::kVanished);
+  EXPECT_THAT(Stored("layers"), IsEmpty());
+  OnHost("mv blob $(readlink pipe)");
+  EXPECT_EQ(RunIn("a1", "oci:all:slow", "cat file"), "late\n");
+  EXPECT_THAT(Stored("work"), IsEmpty());
+}
+
+TEST_F(TaskRootTest, APullSurvivesTheEvictionOfALayerThatItReuses) {
+  LimitCache(0);
+  RunIn("a1", "oci:all:base", "true");
+  id_.allocation = "a2";
+  StartStalledPull();
+  Descriptor pipe;
+  ASSERT_TRUE(Until([&] {
+    if (pipe.ok()) return true;
+    pipe = Descriptor(
+        open((root_ + "/pipe").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
+    return pipe.ok();
+  }));
+  Remove();
+  EXPECT_THAT(Stored("layers"), IsEmpty());
+  WriteAll(pipe.get(), OnHost("cat blob; mv blob $(readlink pipe)"));
+  pipe = Descriptor();
+  EXPECT_EQ(AwaitEnd().message, "");
+  EXPECT_EQ(Output(), "late\n");
+  EXPECT_THAT(Stored("layers"), SizeIs(2));
+}
+
+TEST_F(TaskRootTest, AFullDiskIsNamedAndLeavesNothing) {
+  OnHost(
+      "layer base a 'head -c 8M /dev/zero >big'; rm -r new new.tar;"
+      "mount -o remount,size=8m $PWD");
+  EXPECT_THAT(Run(InImage("oci:all:a", "")).message,
+              HasSubstr("no space left on device for the image oci:all:a"));
+  EXPECT_EQ(end_->kind, ProcessEnd::Kind::kNoImage);
+  EXPECT_EQ(OnHost("find image-store tasks/a1/web/bundle -mindepth 2"), "");
+}
+
+TEST_F(TaskRootTest, ATaskOfAnOlderAgentKeepsItsPrivateCopy) {
+  OnHost(
+      "b=tasks/a1/web/bundle; mkdir -p $b; mv new $b/rootfs; cd $b;"
+      "echo written >rootfs/file; echo {} >image.json;"
+      "(cat /proc/sys/kernel/random/boot_id; printf oci:gone) >boot");
+  EXPECT_EQ(RunIn("a1", "oci:gone", "cat file"), "written\n");
+}
+
+// Runs in a network namespace that has only a loopback interface.
+class RegistryPullTest : public TaskRootTest {
+ protected:
+  void SetUp() override {
+    host_.insecure_registries = {"127.0.0.1:5000"};
+    TaskRootTest::SetUp();
+    if (IsSkipped() || HasFailure()) return;
+    ASSERT_EQ(unshare(CLONE_NEWNET), 0);
+    OnHost("ip link set lo up");
+  }
+
+  ~RegistryPullTest() override {
+    StopRegistry();
+    setns(network_.get(), CLONE_NEWNET);
+  }
+
+  bool StartRegistry() {
+    OnHost(
+        "echo \"{version: 0.1, http: {addr: '127.0.0.1:5000'}, storage:"
+        " {filesystem: {rootdirectory: $PWD/registry}}}\" >registry.yml");
+    registry_ = Spawn("/usr/bin/docker-registry",
+                      {"docker-registry", "serve", root_ + "/registry.yml"}, {},
+                      {-1, -1, -1})
+                    .value_or(0);
+    if (registry_ == 0) return false;
+    EXPECT_TRUE(Until([this] { return !OnHost("ss -Hlt").empty(); }));
+    return true;
+  }
+
+  void StopRegistry() {
+    if (registry_ == 0) return;
+    kill(registry_, SIGKILL);
+    waitpid(registry_, nullptr, 0);
+    registry_ = 0;
+  }
+
+  // Pushes an image whose /file holds `word`, and returns its digest.
+  std::string Push(const std::string& word) const {
+    return OnHost(absl::StrCat(
+        "layer base a 'echo ", word,
+        " >file'; skopeo copy -q --format v2s2 --digestfile digest "
+        "--dest-tls-verify=false oci:images/all:a docker://",
+        app_, "; cat digest"));
+  }
+
+  const std::string app_ = "127.0.0.1:5000/app";
+  const Descriptor network_{open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)};
+  pid_t registry_ = 0;
+};
+
+TEST_F(RegistryPullTest, PullsFromDockerRegistry) {
+  if (!StartRegistry()) GTEST_SKIP() << "needs docker-registry";
+  EXPECT_THAT(Run(InImage(app_, "")).message,
+              testing::AllOf(HasSubstr(app_), HasSubstr("manifest unknown")));
+  EXPECT_EQ(end_->kind, ProcessEnd::Kind::kNoImage);
+  EXPECT_EQ(OnHost("find image-store -mindepth 2"), "");
+  const std::string digest = Push("old");
+  EXPECT_EQ(RunIn("a1", app_, "cat file"), "old\n");
+  Push("new");
+  EXPECT_EQ(RunIn("a2", app_, "cat file"), "new\n");
+  EXPECT_EQ(RunIn("a1", app_, "cat file"), "old\n");
+  EXPECT_EQ(RunIn("a3", app_ + "@" + digest, "cat file"), "old\n");
+  StopRegistry();
+  EXPECT_EQ(RunIn("a4", app_, "cat file"), "new\n");
+  EXPECT_THAT(Stored("layers"), SizeIs(3));
+}
+
+TEST_F(RegistryPullTest, TheCacheOfAnOlderAgentNeedsNoRegistry) {
+  for (const std::string& image : {app_, app_ + ":1"}) {
+    OnHost(absl::StrCat("c=image-cache/$(printf ", image,
+                        " | sha256sum | cut -c-64); mkdir -p $c;"
+                        "skopeo copy oci:images/all:base oci:$c:image;"
+                        "touch $c/whole"));
+  }
+  RunIn("a1", app_, "true");
+  RunIn("a2", app_ + ":1", "true");
+  EXPECT_THAT(Stored("images"), SizeIs(2));
+  EXPECT_THAT(NamesInPath(root_ + "/image-cache"), IsEmpty());
+}
+
+}  // namespace
+}  // namespace jaco::env
