@@ -1,5 +1,6 @@
 #include "jaco/ops/integrity/digest_exchange.h"
 
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,6 +44,24 @@ MemberDigests DigestsIn(const absl::StatusOr<Applied>& answer) {
   return {.state = DigestIn(reply.state()),
           .keys = DigestIn(reply.keys()),
           .keys_verified = reply.keys_verified()};
+}
+
+// Returns true if this server leads, and has no majority until a voter has
+// received a snapshot.
+bool CommitsAwaitSnapshot(const raft::Raft& raft) {
+  if (raft.progress() == nullptr) return false;
+  const raft::Configuration& members = raft.configuration();
+  size_t receiving = 0;
+  size_t silent = 0;
+  for (const raft::Progress& peer : *raft.progress()) {
+    if (!members.IsVoter(peer.id)) continue;
+    if (peer.silent) {
+      ++silent;
+    } else if (peer.state == raft::Progress::State::kSnapshot) {
+      ++receiving;
+    }
+  }
+  return receiving > 0 && 2 * (receiving + silent) >= members.voters.size();
 }
 
 }  // namespace
@@ -95,8 +114,12 @@ void DigestExchange::Collect(
   };
   const raft::Raft& raft = *node_->raft();
   // Members remember only recent digests, so ask about the newest entry, which
-  // they are least likely to have left far behind.
-  const raft::LogIndex index = raft.last().index;
+  // they are least likely to have left far behind. But a leader with corrupt
+  // keys cannot send a snapshot, so its repair must not depend on an entry that
+  // commits only after one.
+  const bool is_stalled =
+      verified_within > Duration() && CommitsAwaitSnapshot(raft);
+  const raft::LogIndex index = is_stalled ? raft.commit() : raft.last().index;
   const auto all = std::make_shared<Collection>(
       Collection{.round = {.index = index}, .done = std::move(done)});
   for (const raft::NodeId member : PanelOf(raft.configuration())) {
