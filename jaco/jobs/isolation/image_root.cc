@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/isolation/host_tool.h"
+#include "jaco/jobs/isolation/mounts.h"
 
 namespace jaco::env {
 namespace {
@@ -70,9 +71,12 @@ absl::Status CopyOutOfRoot(const std::string& root, const std::string& path,
                            const std::string& target) {
   const Descriptor found = FindInRoot(root, path);
   if (NamesIn(found.get()).empty()) return absl::OkStatus();
+  const std::string source =
+      absl::StrCat("/proc/", getpid(), "/fd/", found.get(), "/.");
+  HideStrayWhiteouts(source);
   const std::vector<std::string> steps[] = {
-      {"cp", "-RPT", "--preserve=mode,ownership,timestamps,links",
-       absl::StrCat("/proc/", getpid(), "/fd/", found.get(), "/."), scratch},
+      {"cp", "-RPT", "--preserve=mode,ownership,timestamps,links", source,
+       scratch},
       {"find", scratch, "-type", "b,c", "-delete", "-o", "-type", "f", "-perm",
        "/6000", "-exec", "chmod", "ug-s", "{}", "+"},
       {"mv", "-T", scratch, target}};

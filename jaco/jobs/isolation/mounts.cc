@@ -11,11 +11,14 @@
 
 #include <cerrno>
 #include <csignal>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/isolation/host_tool.h"
 
 namespace jaco::env {
 namespace {
@@ -131,6 +134,18 @@ absl::Status MountOverlay(const std::vector<std::string>& layers,
   const std::string work = directory + "/work/work";
   if (mkdir(work.c_str(), 0) == 0 || errno == EEXIST) errno = EROFS;
   return MountError("mount an overlay on", target);
+}
+
+void HideStrayWhiteouts(const std::string& directory) {
+  // A whiteout is listed as a character device.
+  const std::string parents =
+      RunTool({"find", directory, "-type", "c", "-printf", "%h\\0"})
+          .value_or("");
+  for (const absl::string_view parent :
+       absl::StrSplit(parents, '\0', absl::SkipEmpty())) {
+    std::ignore = lchown(std::string(parent).c_str(), static_cast<uid_t>(-1),
+                         static_cast<gid_t>(-1));
+  }
 }
 
 absl::Status MountWithRootAs(uint32_t id, const std::string& directory) {

@@ -25,6 +25,12 @@ absl::Status MountOverlay(const std::vector<std::string>& layers,
                           const std::string& directory,
                           const std::string& target);
 
+// Hides the whiteouts below `directory` that delete no file of a lower layer.
+// An overlay lists them if only one layer has their directory, and tools such
+// as chown and cp then fail. Copies those directories to the upper layer. No
+// task may be using `directory`. Blocks. Errors are ignored.
+void HideStrayWhiteouts(const std::string& directory);
+
 // Covers `directory` with an ID-mapped mount of itself, in which root's files
 // belong to the user and group `id`. `id` must be at least 2. Returns
 // kUnimplemented if the kernel or the file system does not support the mount.

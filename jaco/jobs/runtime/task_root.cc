@@ -27,6 +27,7 @@ absl::Status WriteOwnerLayer(const std::vector<std::string>& layers,
   const std::string merged = directory + "/merged";
   absl::Status status = MountOverlay(layers, directory, merged);
   if (!status.ok()) return status;
+  HideStrayWhiteouts(merged);
   status = RunTool({"find", merged, "!", "(", "-uid", "0", "-gid", "0", ")",
                     "-exec", "chown", "-h", "0:0", "{}", "+"})
                .status();
@@ -158,6 +159,7 @@ absl::Status TaskRoot::GiveTo(uint32_t owner) const {
       status = MountOverlay(LayerDirectories(), overlay_, rootfs_);
     }
     if (!status.ok()) return status;
+    HideStrayWhiteouts(rootfs_);
   }
   return RunTool({"chown", "-hRP", absl::StrCat(owner, ":", owner), rootfs_})
       .status();

@@ -101,6 +101,13 @@ class TaskRootTest : public SandboxTest {
     Reopen();
   }
 
+  // Moves the stored layers to ramfs, which does not support ID mappings.
+  void PreventIdMappedMounts() const {
+    OnHost(
+        "cd image-store; mv layers old; mkdir layers;"
+        "mount -t ramfs none layers; cp -r old/. layers");
+  }
+
   // Starts a pull of oci:all:slow that unpacks the base layer, and then waits
   // because the next blob is a pipe. `pipe` links to it, and `blob` is a copy.
   void StartStalledPull() {
@@ -159,10 +166,7 @@ TEST_F(TaskRootTest, AStartTouchesNoFileOfTheImage) {
 
 TEST_F(TaskRootTest, LayersAreSharedWithoutIdMappedMounts) {
   RunIn("a1", "oci:all:base", "true");
-  // ramfs does not support ID mappings.
-  OnHost(
-      "cd image-store; mv layers old; mkdir layers;"
-      "mount -t ramfs none layers; cp -r old/. layers");
+  PreventIdMappedMounts();
   RunIn("a2", "oci:all:base", "test -O bin/sh; touch bin/new");
   RunIn("a2", "oci:all:base", "rm bin/new");
   EXPECT_LT(KibOf("tasks/a2"), 500);
@@ -173,6 +177,14 @@ TEST_F(TaskRootTest, UpperLayersDeleteFiles) {
       "layer base a 'mkdir d e; touch d/1 d/2 e/3';"
       "layer a a 'mkdir d e; touch d/.wh.1 e/.wh..wh..opq e/4'");
   EXPECT_EQ(RunIn("a1", "oci:all:a", "echo d/* e/*"), "d/2 e/4\n");
+}
+
+TEST_F(TaskRootTest, ALayerMayDeleteFilesThatDoNotExist) {
+  OnHost("layer base a 'mkdir d tmp; touch d/1 d/.wh.2 tmp/3 tmp/.wh.4'");
+  EXPECT_EQ(RunIn("a1", "oci:all:a", "echo d/* tmp/*"), "d/1 tmp/3\n");
+  EXPECT_EQ(RunIn("a2", "oci:all:a", "echo tmp/*", "33"), "tmp/3\n");
+  PreventIdMappedMounts();
+  EXPECT_EQ(RunIn("a3", "oci:all:a", "echo d/* tmp/*"), "d/1 tmp/3\n");
 }
 
 TEST_F(TaskRootTest, AnImageMayHaveNoLayers) {
