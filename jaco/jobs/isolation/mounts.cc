@@ -56,6 +56,18 @@ absl::Status PrepareOverlay(const std::string& directory,
   return absl::OkStatus();
 }
 
+// After a write error anywhere on the file system of `target`, the kernel
+// refuses volatile mounts until syncfs has reported that error.
+bool MountVolatile(const std::string& target, const std::string& options) {
+  const auto attempt = [&] {
+    return mount("overlay", target.c_str(), "overlay", 0, options.c_str()) == 0;
+  };
+  if (attempt()) return true;
+  if (errno != EIO) return false;
+  syncfs(OpenDirectoryAt(AT_FDCWD, target).get());
+  return attempt();
+}
+
 // Returns a user namespace that swaps the IDs 0 and `id`. The other IDs must be
 // mapped too, or overlayfs could not read their files.
 Descriptor SwappingUserNamespace(uint32_t id) {
@@ -125,7 +137,7 @@ absl::Status MountOverlay(const std::vector<std::string>& layers,
                    ",upperdir=", short_path(directory + "/diff"),
                    ",workdir=", short_path(directory + "/work"));
   if (!status.ok()) return status;
-  if (mount("overlay", target.c_str(), "overlay", 0, options.c_str()) != 0) {
+  if (!MountVolatile(target, options)) {
     return MountError("mount an overlay on", target);
   }
   if (access(target.c_str(), W_OK) == 0) return absl::OkStatus();

@@ -18,9 +18,10 @@ absl::Status EnterMountNamespace();
 
 // Mounts a writable overlay of the directories `layers`, lowest first, on
 // `target`. Changes go to `directory`/diff and are never synced. Creates
-// `directory` and `target` if necessary. Returns kNotFound if a layer is
-// missing, kResourceExhausted if the disk is full, and kUnimplemented if the
-// kernel or the file system does not support the mount.
+// `directory` and `target`, which must be on one file system, if necessary.
+// Returns kNotFound if a layer is missing, kResourceExhausted if the disk is
+// full, and kUnimplemented if the kernel or the file system does not support
+// the mount.
 absl::Status MountOverlay(const std::vector<std::string>& layers,
                           const std::string& directory,
                           const std::string& target);

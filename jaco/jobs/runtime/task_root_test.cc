@@ -336,6 +336,25 @@ TEST_F(TaskRootTest, AFullDiskIsNamedAndLeavesNothing) {
   EXPECT_EQ(OnHost("find image-store tasks/a1/web/bundle -mindepth 2"), "");
 }
 
+TEST_F(TaskRootTest, ATaskRestartsAfterAWriteErrorInAnotherFile) {
+  // The disk is larger than the file system that holds it.
+  OnHost(
+      "mkdir thin; mount -t tmpfs -o size=4m none thin;"
+      "truncate -s 32M thin/disk");
+  if (OnHost("mkfs.ext4 -q -O ^has_journal thin/disk &&"
+             "mount -o loop,errors=continue thin/disk tasks || echo no") ==
+      "no\n") {
+    GTEST_SKIP() << "needs e2fsprogs and loop devices";
+  }
+  RunIn("a1", "oci:all:base", "echo kept >file");
+  ASSERT_EQ(OnHost("sync -f tasks;"
+                   "dd if=/dev/zero of=tasks/big bs=1M count=8 conv=fdatasync "
+                   "|| echo lost;"
+                   "mount -o remount,size=40m thin; rm tasks/big"),
+            "lost\n");
+  EXPECT_EQ(RunIn("a1", "oci:all:base", "cat file"), "kept\n");
+}
+
 TEST_F(TaskRootTest, ATaskOfAnOlderAgentKeepsItsPrivateCopy) {
   OnHost(
       "b=tasks/a1/web/bundle; mkdir -p $b; mv new $b/rootfs; cd $b;"
