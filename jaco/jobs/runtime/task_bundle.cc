@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -253,9 +252,6 @@ class BundleMaker {
       AddVariable(variable, &container_.env);
     }
     AddVariable(absl::StrCat("PATH=", kSystemPath), &container_.env);
-    if (utsname host = {}; has_image() && uname(&host) == 0) {
-      AddVariable(absl::StrCat("HOSTNAME=", host.nodename), &container_.env);
-    }
     if (!container_.account.name.empty()) {
       AddVariable("USER=" + container_.account.name, &container_.env);
     }

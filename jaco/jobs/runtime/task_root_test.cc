@@ -230,9 +230,9 @@ TEST_F(TaskRootTest, TmpStartsWithTheHarmlessFilesOfTheImage) {
   EXPECT_EQ(RunIn("a1", "oci:all:a", "ls tmp/"), "");
 }
 
-TEST_F(TaskRootTest, HostnameIsSet) {
-  EXPECT_EQ(RunIn("a1", "oci:all:base", "env | grep ^HOSTNAME="),
-            "HOSTNAME=" + OnHost("uname -n"));
+// Some servers listen on $HOSTNAME, which may resolve to a loopback address.
+TEST_F(TaskRootTest, HostnameIsNotSet) {
+  EXPECT_EQ(RunIn("a1", "oci:all:base", "env | sed -n /^HOSTNAME=/p"), "");
 }
 
 TEST_F(TaskRootTest, AProgramRunsWithoutItsFileCapabilities) {
