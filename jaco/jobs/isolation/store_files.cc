@@ -47,16 +47,18 @@ absl::Status MakePrivateDirectory(const std::string& path) {
   return ErrnoStatus("create", path, errno);
 }
 
+bool LockExisting(const Descriptor& directory, int kind) {
+  struct stat info = {};
+  return flock(directory.get(), kind) == 0 &&
+         fstat(directory.get(), &info) == 0 && info.st_nlink > 0;
+}
+
 absl::StatusOr<Descriptor> LockDirectory(const std::string& path, int kind) {
   for (int i = 0; i < kLockTriesMax; ++i) {
     const absl::Status made = MakePrivateDirectory(path);
     if (!made.ok()) return made;
     Descriptor lock = OpenDirectoryAt(AT_FDCWD, path);
-    struct stat info = {};
-    if (lock.ok() && flock(lock.get(), kind) == 0 &&
-        fstat(lock.get(), &info) == 0 && info.st_nlink > 0) {
-      return lock;
-    }
+    if (lock.ok() && LockExisting(lock, kind)) return lock;
   }
   return absl::UnknownError(ErrnoStatus("lock", path, errno).message());
 }

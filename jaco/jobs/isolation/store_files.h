@@ -29,6 +29,10 @@ absl::Status MakePrivateDirectory(const std::string& path);
 // LOCK_SH or LOCK_EX. Retries if the directory is deleted in the meantime.
 absl::StatusOr<Descriptor> LockDirectory(const std::string& path, int kind);
 
+// Locks an open directory with flock. Also returns false if the directory has
+// been deleted, because its path may then name a newer one.
+bool LockExisting(const Descriptor& directory, int kind);
+
 }  // namespace jaco::env
 
 #endif  // JACO_JOBS_ISOLATION_STORE_FILES_H_

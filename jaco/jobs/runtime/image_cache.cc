@@ -165,9 +165,7 @@ void TrimCachedLayouts(const std::string& root, uint64_t bytes_max) {
   for (const auto& [time, path] : layouts) {
     const uint64_t bytes = BytesOfLayout(path);
     const Descriptor lock = OpenDirectoryAt(AT_FDCWD, path);
-    struct stat info = {};
-    const bool is_idle = flock(lock.get(), LOCK_EX | LOCK_NB) == 0 &&
-                         fstat(lock.get(), &info) == 0 && info.st_nlink > 0;
+    const bool is_idle = LockExisting(lock, LOCK_EX | LOCK_NB);
     if (is_idle && (kept + bytes > bytes_max ||
                     faccessat(lock.get(), kWholeName, F_OK, 0) != 0)) {
       RemoveTree(path);

@@ -250,12 +250,7 @@ void ImageStore::DeleteGarbage() const {
   for (const std::string& name : NamesInPath(path_ + "/work")) {
     const std::string path = absl::StrCat(path_, "/work/", name);
     const Descriptor lock = OpenDirectoryAt(AT_FDCWD, path);
-    struct stat info = {};
-    // If the locked directory has been deleted, `path` is a newer one.
-    if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0 ||
-        fstat(lock.get(), &info) != 0 || info.st_nlink == 0) {
-      continue;
-    }
+    if (!LockExisting(lock, LOCK_EX | LOCK_NB)) continue;
     // A power failure must not bring a half-deleted layer back to layers/.
     if (rmdir(path.c_str()) != 0 && SyncStorePath(LayersPath()).ok()) {
       RemoveTree(path);
