@@ -50,6 +50,9 @@ enum class Feature : uint32_t {
   // Templates may use all of Go's syntax and more functions, and a leading
   // slash in the name of a key is optional.
   kFullTemplates = 8,
+  // Jobs may use containers, volumes, networks, secrets, lifecycle tasks,
+  // namespaces and node pools.
+  kContainers = 8,
 };
 
 }  // namespace jaco::fsm

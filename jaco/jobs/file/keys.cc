@@ -279,6 +279,6 @@ constexpr Key kJobKey = Nested("job", Key::kNamedBlocks, kJobKeys);
 
 }  // namespace
 
-const Key& JobKey() { return kJobKey; }
+const Key& JobBlockKey() { return kJobKey; }
 
 }  // namespace jaco::jobs::file

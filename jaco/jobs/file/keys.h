@@ -49,7 +49,7 @@ struct Key {
 };
 
 // Returns the key of the top-level `job` block.
-const Key& JobKey();
+const Key& JobBlockKey();
 
 }  // namespace jaco::jobs::file
 

@@ -110,7 +110,7 @@ class Checker {
 
   Setting Job(const Value& job) {
     path_ = "Job";
-    return Block(JobKey(), job, job.label);
+    return Block(JobBlockKey(), job, job.label);
   }
 
  private:
