@@ -282,6 +282,18 @@ TEST(AlarmTest, AFullStoreTakesNothingNewUntilItIsDisarmed) {
   EXPECT_EQ(world.Do("KV/Put", "key: 'k'"), "header { revision: 4 }");
 }
 
+TEST(AlarmTest, AWriteOverTheQuotaIsRefusedOnceTheAlarmIsCommitted) {
+  EtcdWorld world;
+  EtcdCluster::Done commit;
+  world.cluster().HoldAlarms(&commit);
+  world.storage().SetQuota(1);
+  const auto call = world.Open("KV/Put");
+  call->Send("key: 'k'");
+  EXPECT_FALSE(call->status().has_value());
+  commit(absl::OkStatus());
+  EXPECT_EQ(call->status(), etcd::MakeError(etcd::Error::kNoSpace));
+}
+
 TEST(AlarmTest, ACorruptStoreIsReadOnly) {
   EtcdWorld world;
   world.Do("Maintenance/Alarm", "action: ACTIVATE memberID: 2 alarm: CORRUPT");

@@ -23,6 +23,7 @@
 #include "jaco/kv/etcd/cluster.h"
 #include "jaco/kv/etcd/etcd_options.h"
 #include "jaco/kv/etcd/key_storage.h"
+#include "jaco/kv/etcd/methods/write_quota.h"
 #include "jaco/kv/etcd/required_permissions.h"
 #include "jaco/kv/proto/error.h"
 #include "jaco/kv/proto/methods.h"
@@ -129,7 +130,7 @@ class RequestCall : public Call {
   }
 
   void Start(Request&& request) {
-    if (absl::Status form = CheckForm(request); !form.ok()) return Finish(form);
+    if (absl::Status form = CheckForm(request); !form.ok()) return Refuse(form);
     static const bool kIsAlwaysAuthorized =
         IsAlwaysAuthorized(*Request::descriptor());
     if (!kIsAlwaysAuthorized && rejections_ == 0 &&
@@ -140,6 +141,12 @@ class RequestCall : public Call {
     }
     kept_ = std::make_shared<const Request>(std::move(request));
     Authorize();
+  }
+
+  void Refuse(const absl::Status& error) {
+    if (etcd::ErrorOf(error) != etcd::Error::kNoSpace) return Finish(error);
+    EndAfter(kRequestTimeout, etcd::Error::kNoSpace);
+    RefuseForSpace(context_, shared_from_this());
   }
 
   bool Recover(const absl::Status& error) final {

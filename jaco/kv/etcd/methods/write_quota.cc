@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "jaco/kv/etcd/method_table.h"
@@ -38,12 +40,21 @@ absl::Status CheckSpace(const EtcdContext& context, int64_t bytes) {
   if (quota <= 0 || context.storage->size_bytes() + bytes <= quota) {
     return absl::OkStatus();
   }
+  return MakeError(Error::kNoSpace);
+}
+
+void RefuseForSpace(const EtcdContext& context, std::shared_ptr<Call> call) {
+  if (HasAlarm(context, AlarmType::NOSPACE)) {
+    return call->Finish(MakeError(Error::kNoSpace));
+  }
   AlarmMember alarm;
   alarm.set_memberid(context.cluster->self());
   alarm.set_alarm(AlarmType::NOSPACE);
   // If this fails, a later write raises the alarm again.
-  context.cluster->SetAlarm(alarm, true, [](const absl::Status&) {});
-  return MakeError(Error::kNoSpace);
+  context.cluster->SetAlarm(alarm, true,
+                            [call = std::move(call)](const absl::Status&) {
+                              call->Finish(MakeError(Error::kNoSpace));
+                            });
 }
 
 }  // namespace jaco::server

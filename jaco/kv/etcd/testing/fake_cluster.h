@@ -100,8 +100,11 @@ class FakeCluster final : public EtcdCluster {
              known.alarm() == alarm.alarm();
     });
     if (raised) alarms_.push_back(std::move(alarm));
-    done(absl::OkStatus());
+    if (held_alarm_ == nullptr) return done(absl::OkStatus());
+    *held_alarm_ = std::move(done);
   }
+  // Makes SetAlarm store its callback in `held` instead of calling it.
+  void HoldAlarms(Done* held) { held_alarm_ = held; }
 
  private:
   bool has_self_ = true;
@@ -110,6 +113,7 @@ class FakeCluster final : public EtcdCluster {
   uint64_t leader_ = 1;
   Members members_;
   Alarms alarms_;
+  Done* held_alarm_ = nullptr;
 };
 
 class FakeStorage final : public KeyStorage {
