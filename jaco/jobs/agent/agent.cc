@@ -83,6 +83,8 @@ class Agent::Impl {
     });
   }
 
+  void SetFacts(jobs::HostFacts facts) { options_.facts = std::move(facts); }
+
   const std::string& host_id() const { return identity_.host_id(); }
   bool IsIdle() const { return alloc_table_.IsEmpty(); }
   Instant last_answer() const {
@@ -254,7 +256,7 @@ class Agent::Impl {
         });
   }
 
-  const AgentOptions options_;
+  AgentOptions options_;
   const AgentDeps outside_;
   AgentFiles files_;
   Identity identity_;
@@ -291,6 +293,10 @@ Agent::~Agent() = default;
 
 void Agent::Start(absl::AnyInvocable<void(absl::Status)> started) {
   impl_->Start(std::move(started));
+}
+
+void Agent::SetFacts(jobs::HostFacts facts) {
+  impl_->SetFacts(std::move(facts));
 }
 
 const std::string& Agent::host_id() const { return impl_->host_id(); }

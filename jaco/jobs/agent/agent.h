@@ -30,6 +30,10 @@ class Agent {
   // the agent does nothing further.
   void Start(absl::AnyInvocable<void(absl::Status)> started);
 
+  // Replaces the node's facts. The next poll sends them to the servers. If the
+  // address has changed, the tasks that were given the old one are restarted.
+  void SetFacts(jobs::HostFacts facts);
+
   // Returns the node ID, which is empty until the agent has started.
   const std::string& host_id() const;
   // Returns true if no task is running or waiting to start.

@@ -2,6 +2,7 @@
 #define JACO_JOBS_AGENT_AGENT_OPTIONS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,12 @@
 #include "jaco/env/event_loop.h"
 #include "jaco/env/processes.h"
 #include "jaco/jobs/model/rows.pb.h"
+
+namespace jaco::env {
+class TaskNetworks;
+class TaskStorage;
+class TaskVault;
+}  // namespace jaco::env
 
 namespace jaco::agent {
 
@@ -36,6 +43,10 @@ struct AgentOptions {
   std::vector<std::string> task_env;
   // The number of most recently finished allocations whose files are kept.
   size_t ended_kept = 50;
+  // The files of finished allocations are also deleted, oldest first, while
+  // more than this share of the file system's bytes or inodes is in use.
+  uint32_t gc_disk_percent = 80;
+  uint32_t gc_inode_percent = 70;
 };
 
 // The agent's dependencies, all of which must outlive it. The agent submits its
@@ -48,6 +59,9 @@ struct AgentDeps {
   Logger* logger = nullptr;
   env::Processes* processes = nullptr;
   Servers* servers = nullptr;
+  env::TaskNetworks* networks = nullptr;
+  env::TaskStorage* storage = nullptr;
+  env::TaskVault* vault = nullptr;  // Null if the node has no Vault.
 };
 
 }  // namespace jaco::agent
