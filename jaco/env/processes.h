@@ -28,20 +28,82 @@ struct ProcessId {
 
 // The signal that asks a process to stop, and the time until SIGKILL.
 struct StopPolicy {
+  // Empty means the stop signal of the image, or else SIGTERM.
   std::string signal = "SIGINT";
   Duration timeout;
 };
 
-// An input file of a task. It is owned by the task's user and replaced
-// atomically. Symlinks that a task created in its path are never followed.
+// An input file of a task. It is replaced atomically, unless the file itself is
+// the source of a mount. Symlinks that a task created in its path are never
+// followed.
 struct TaskFile {
-  std::string path;  // Relative to the task's directory, without "..".
+  // Relative to the task's directory. The only ".." allowed is in the prefix
+  // "../alloc/".
+  std::string path;
   std::string bytes;
   uint32_t mode = 0644;
+  // The default owner is the task's user.
+  std::optional<uint32_t> uid = {};
+  std::optional<uint32_t> gid = {};
 };
 
-// The sandbox of a process: namespaces, resource limits, and a non-root user
-// unless root is requested. The process shares the host's network and sees its
+// A file or directory that is mounted into a sandbox.
+struct TaskMount {
+  enum class Kind {
+    // `source` is relative to the task's directory. It must stay within the
+    // allocation's directory and must not contain symlinks.
+    kOwnFile,
+    kHostPath,  // `source` is an absolute path. The node must allow this.
+    kVolume,    // `source` is the absolute path of one of the node's volumes.
+    kTmpfs,
+  };
+  Kind kind = Kind::kOwnFile;
+  std::string source = {};
+  std::string target = {};  // Relative to the sandbox's root.
+  bool read_only = false;
+  std::string propagation = {};  // For example, "rslave". Empty means rprivate.
+  bool creates_source = false;   // A missing source becomes a directory.
+  // An empty volume gets the files and owner that the image has at `target`.
+  bool fills_from_image = false;
+  uint64_t tmpfs_bytes = 0;  // 0 means no limit but the task's memory.
+  uint32_t tmpfs_mode = 0;   // 0 means 01777.
+};
+
+struct TaskDevice {
+  std::string host_path;
+  std::string container_path = {};  // Empty means `host_path`.
+  std::string permissions = {};     // Empty means "rwm".
+};
+
+// The settings of a sandbox that behaves like a Docker container. The fields
+// have the meanings of `Container` in job.proto. The spec's command and
+// arguments replace the image's arguments, and not its entrypoint.
+struct DockerOptions {
+  std::vector<std::string> entrypoint = {};
+  bool privileged = false;
+  std::vector<TaskDevice> devices = {};
+  std::vector<std::pair<std::string, std::string>> sysctls = {};
+  std::vector<std::pair<std::string, std::string>> ulimits = {};
+  std::vector<std::string> security_options = {};
+  std::vector<std::string> group_add = {};
+  bool host_uts = false;
+  uint64_t shm_bytes = 0;
+  uint64_t pids_limit = 0;
+  bool cpu_hard_limit = false;
+  bool read_only_root = false;
+  bool init = false;
+  bool interactive = false;
+  bool tty = false;
+  bool force_pull = false;
+  Duration pull_timeout = {};  // Zero means the default.
+  std::string registry_user = {};
+  std::string registry_password = {};
+  bool auth_soft_fail = false;
+  std::string load = {};
+};
+
+// The sandbox of a process: namespaces and resource limits. Without `docker`,
+// the user is not root unless root is requested. The process sees its
 // directories as /alloc, /local and /secrets.
 struct Isolation {
   uint32_t cpu_mhz = 0;
@@ -50,6 +112,20 @@ struct Isolation {
   // the defaults for the spec. If empty, the task sees the host's programs
   // read-only.
   std::string image = {};
+  // If greater than `memory_mb`, this is the limit and that is a reservation.
+  uint32_t memory_max_mb = 0;
+  std::vector<uint32_t> cores = {};  // The CPUs to run on. Empty means all.
+  std::vector<TaskMount> mounts = {};
+  // If one of these three is empty, the sandbox gets the host's.
+  std::string hostname = {};
+  std::string hosts = {};        // The contents of /etc/hosts.
+  std::string resolv_conf = {};  // The contents of /etc/resolv.conf.
+  std::vector<std::string> extra_hosts = {};  // NAME:ADDRESS, added to `hosts`.
+  std::vector<std::string> cap_add = {};  // In upper case without CAP_, or ALL.
+  std::vector<std::string> cap_drop = {};
+  bool host_pid = false;
+  bool host_ipc = false;
+  std::optional<DockerOptions> docker = {};
 };
 
 struct ProcessSpec {
@@ -68,6 +144,9 @@ struct ProcessSpec {
   StopPolicy stop;
   std::vector<TaskFile> files;  // Written before the process starts.
   std::optional<Isolation> isolation;
+  // The path of the network namespace to join. Empty means the host's network.
+  std::string network_namespace = {};
+  uint32_t secrets_mb = 0;  // The size of secrets/. 0 means the default.
 };
 
 // A health check of a running process.
@@ -77,6 +156,7 @@ struct Probe {
     kHttp,  // Passes on a 2xx status.
     // Runs in the process's environment and sandbox. Passes on exit code 0.
     kScript,
+    kGrpc,  // Passes if the gRPC health service reports SERVING.
   };
   Kind kind = Kind::kTcp;
   Duration timeout;
@@ -88,6 +168,10 @@ struct Probe {
   std::string body;
   std::string command;
   std::vector<std::string> args;
+  bool tls = false;  // For HTTP and gRPC.
+  bool tls_skip_verify = false;
+  std::string tls_server_name = {};
+  std::string grpc_service = {};
 };
 struct ProbeResult {
   bool passed = false;
