@@ -1,0 +1,33 @@
+#ifndef JACO_JOBS_NETWORK_POSIX_TASK_NETWORKS_H_
+#define JACO_JOBS_NETWORK_POSIX_TASK_NETWORKS_H_
+
+#include <memory>
+
+#include "absl/status/status.h"
+#include "jaco/base/logger.h"
+#include "jaco/env/task_networks.h"
+#include "jaco/jobs/network/network_options.h"
+
+namespace jaco::env {
+
+class PosixEventLoop;
+
+// Returns the reason why this node cannot create bridge networks, such as a
+// missing program, or OK. Changes nothing on the node.
+absl::Status CheckBridgeSupport(const NetworkOptions& options);
+
+// Returns a `TaskNetworks` that uses CNI plugins and nftables. It leaves the
+// node's network alone until a task needs the bridge. Mode kHost works even if
+// CheckBridgeSupport fails, with the node's own DNS servers. Both pointers must
+// outlive the result.
+std::unique_ptr<TaskNetworks> OpenPosixTaskNetworks(NetworkOptions options,
+                                                    PosixEventLoop* loop,
+                                                    Logger* logger);
+
+// Removes all of an agent's networks, its bridge and its rules. Blocks. The
+// tasks must have exited, and no `TaskNetworks` may be open for the same root.
+void RemoveTaskNetworks(const NetworkOptions& options);
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_NETWORK_POSIX_TASK_NETWORKS_H_
