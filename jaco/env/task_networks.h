@@ -61,7 +61,6 @@ struct ServiceAddress {
   std::vector<std::string> tags = {};
   std::string datacenter = {};
   std::string job_namespace = {};
-  bool shared = true;  // If true, other namespaces see the instance too.
   bool healthy = true;
 };
 
