@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/model/agent.pb.h"
@@ -19,6 +20,14 @@ namespace jaco::jobs {
 using InputName = std::pair<Input::Kind, std::string>;
 using InputNames = std::set<InputName>;
 using Inputs = std::map<InputName, Input>;
+
+// Returns true if the servers give this kind of input only to one task.
+inline bool IsPerTask(Input::Kind kind) {
+  return kind >= Input::KIND_VARIABLE && kind <= Input::KIND_STATE_KEY;
+}
+inline bool IsFromVault(Input::Kind kind) {
+  return kind == Input::KIND_SECRET || kind == Input::KIND_SECRETS;
+}
 
 // Returns true if `name` is a valid service name, that is, a DNS label.
 bool IsServiceName(absl::string_view name);
@@ -35,30 +44,52 @@ struct ServiceQuery {
 };
 // Returns the services whose health affects the template's output, each in the
 // form NAME or TAG.NAME.
-std::set<std::string> HealthWatchedBy(absl::string_view text);
+std::set<std::string> HealthWatchedBy(const Template& one);
 
 // Returns the first error in a template with its line number, or an empty
-// string if the template is valid. Keys and services must be named by string
-// literals, so that the servers know in advance what a job reads.
-std::string ValidateTemplate(absl::string_view text);
+// string if the template is valid.
+std::string ValidateTemplate(const Template& one);
 
 // Returns a template's destination relative to the task's directory. The
 // destination may begin with ${NOMAD_TASK_DIR} or ${NOMAD_SECRETS_DIR}. Returns
 // an empty string if it contains any other variable.
 std::string PathInTask(absl::string_view destination);
 
-// These return the keys and services that templates read, and the services that
-// ${service.NAME} refers to in env and args.
+// What a group may read, other than the inputs of single tasks. The servers
+// derive it from the job, so a computed name counts as every name it may yield,
+// and a template with a `source` may read everything.
+struct InputAccess {
+  bool Allows(const InputName& name) const;
+  bool ReadsKeys() const;
+
+  InputNames names;
+  std::set<std::string> key_prefixes;  // All keys that begin with these.
+  bool any_service = false;
+  bool lists_services = false;
+  bool reads_nodes = false;
+};
+InputAccess AccessOf(const Group& group);
+
+// These return the keys, services and variables that templates name with
+// literals, and the services that ${service.NAME} refers to in env and args.
 InputNames InputsOf(const Task& task);
 InputNames InputsOf(const Group& group);
 // Returns the queries of all ${service.QUERY} references in env and args.
 std::set<std::string> ServicesInVariables(const Task& task);
 
-// Renders a template. `inputs` must contain every input that `text` names. If a
-// key does not exist, returns kUnavailable with the key's name. The messages of
+struct RenderContext {
+  // Returns an input, or null if it has not been fetched yet.
+  absl::FunctionRef<const Input*(const InputName&)> find;
+  const Variables& variables;
+  absl::string_view name_space;  // The job's namespace.
+};
+
+// Renders `text` with the delimiters and options of `one`. Returns
+// kFailedPrecondition if an input has not been fetched yet, and kUnavailable
+// with the input's name if it does not exist or is refused. The messages of
 // other errors contain the line number.
-absl::StatusOr<std::string> Render(absl::string_view text, const Inputs& inputs,
-                                   const Variables& variables);
+absl::StatusOr<std::string> Render(const Template& one, absl::string_view text,
+                                   const RenderContext& context);
 
 // Parses NAME=VALUE lines, which may have comments, `export` and quotes. Error
 // messages never contain a value.
