@@ -108,7 +108,7 @@ std::optional<absl::string_view> HostValue(absl::string_view name,
   if (name == "node.unique.name") return facts.name();
   if (name == "node.datacenter") return facts.datacenter();
   if (name == "node.class") return facts.node_class();
-  if (name == "node.pool") return "default";
+  if (name == "node.pool") return PoolOf(facts);
   if (name == "node.region") return "global";
   return std::nullopt;
 }

@@ -31,6 +31,8 @@ struct DryRunResult {
   std::vector<Unplaced> unplaced;
   // IDs of the allocations that would be preempted.
   std::vector<std::string> victims;
+  // Sentences about data that the change would discard or leave behind.
+  std::vector<std::string> warnings;
 };
 
 // Returns true if allocations of `group` must be replaced when the job changes

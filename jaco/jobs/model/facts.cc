@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::jobs {
 namespace {
@@ -16,6 +17,25 @@ int PlaceOfKey(const Pairs& pairs, absl::string_view key) {
       pairs.begin(), pairs.end(),
       [key](const Pair& pair) { return pair.key() < key; });
   return static_cast<int>(it - pairs.begin());
+}
+
+// Prestart tasks, main tasks and poststop tasks run one after another. Sidecars
+// are counted throughout, as in Nomad.
+uint64_t PeakOf(const Group& group, uint32_t (Task::*amount)() const) {
+  uint64_t sidecars = 0;
+  uint64_t before = 0;
+  uint64_t during = 0;
+  uint64_t after = 0;
+  for (const Task& task : group.tasks()) {
+    const Lifecycle& lifecycle = task.lifecycle();
+    uint64_t* phase = &during;
+    if (lifecycle.hook() == Lifecycle::HOOK_PRESTART) {
+      phase = lifecycle.sidecar() ? &sidecars : &before;
+    }
+    if (lifecycle.hook() == Lifecycle::HOOK_POSTSTOP) phase = &after;
+    *phase += (task.*amount)();
+  }
+  return sidecars + std::max({before, during, after});
 }
 
 }  // namespace
@@ -34,6 +54,27 @@ void SetValue(absl::string_view key, absl::string_view value, Pairs* pairs) {
                 pairs->pointer_end());
   }
   (*pairs)[place].set_value(std::string(value));
+}
+
+const StaticVolume* FindStaticVolume(const HostFacts& facts,
+                                     absl::string_view name) {
+  for (const StaticVolume& volume : facts.volumes()) {
+    if (volume.name() == name) return &volume;
+  }
+  return nullptr;
+}
+
+const HostNetwork* FindHostNetwork(const HostFacts& facts,
+                                   absl::string_view name) {
+  for (const HostNetwork& network : facts.networks()) {
+    if (network.name() == name) return &network;
+  }
+  return nullptr;
+}
+
+const std::string& AddressOf(const Port& port, const HostFacts& facts) {
+  const HostNetwork* network = FindHostNetwork(facts, port.host_network());
+  return network == nullptr ? facts.address() : network->address();
 }
 
 void WithdrawDrivers(HostFacts* facts) {
@@ -89,16 +130,36 @@ const char* StatusName(DeploymentStatus status) {
 Resources ResourcesOf(const Group& group) {
   Resources sum;
   sum.set_disk_mb(group.disk_mb());
+  sum.set_cpu_mhz(PeakOf(group, &Task::cpu_mhz));
+  sum.set_memory_mb(PeakOf(group, &Task::memory_mb));
   for (const Task& task : group.tasks()) {
-    sum.set_cpu_mhz(sum.cpu_mhz() + task.cpu_mhz());
-    sum.set_memory_mb(sum.memory_mb() + task.memory_mb());
+    sum.set_cores(sum.cores() + task.cores());
   }
   return sum;
 }
 
+Resources ResourcesOn(const HostFacts& facts, Resources wanted) {
+  const uint64_t core_mhz =
+      facts.capacity().cpu_mhz() / std::max(facts.cores(), 1U);
+  wanted.set_cpu_mhz(wanted.cpu_mhz() +
+                     core_mhz * std::min(wanted.cores(), facts.cores()));
+  return wanted;
+}
+
+bool HasDoneWorkOf(const Allocation& allocation, const JobVersion& version) {
+  if (!allocation.succeeded()) return false;
+  const int groups =
+      std::min(version.unchanged_since_size(), version.job().groups_size());
+  for (int i = 0; i < groups; ++i) {
+    if (version.job().groups(i).name() != allocation.group()) continue;
+    return allocation.version_index() >= version.unchanged_since(i);
+  }
+  return allocation.version_index() == version.index();
+}
+
 std::string NameOf(absl::string_view job, absl::string_view group,
                    uint32_t slot) {
-  return absl::StrCat(job, ".", group, "[", slot, "]");
+  return absl::StrCat(JobIdOf(job), ".", group, "[", slot, "]");
 }
 
 bool HasControl(absl::string_view text) {

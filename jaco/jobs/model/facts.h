@@ -31,6 +31,36 @@ inline constexpr absl::string_view kKnowsServices = "nomad.service_discovery";
 inline constexpr absl::string_view kIsolationUnavailable =
     "unique.isolation_unavailable";
 
+// A node attribute with the highest feature level whose jobs the agent can run.
+// Agents below level 8 do not set it.
+inline constexpr absl::string_view kAgentLevel = "jaco.agent_level";
+// Node attributes that are "true" if tasks may have the two kinds of
+// `HostAccess`.
+inline constexpr absl::string_view kAllowsHostPaths = "jaco.allow_host_paths";
+inline constexpr absl::string_view kAllowsPrivileged = "jaco.allow_privileged";
+// A node attribute that is "true" if the agent can create network namespaces.
+inline constexpr absl::string_view kHasBridge = "jaco.bridge";
+// A node attribute that is "true" if the agent has the address of a Vault.
+inline constexpr absl::string_view kHasVault = "jaco.vault";
+
+inline constexpr absl::string_view kDefaultPool = "default";
+inline constexpr absl::string_view kAllPools = "all";
+// Returns the node pool of a `Job` or of `HostFacts`.
+template <typename Member>
+absl::string_view PoolOf(const Member& member) {
+  return member.node_pool().empty() ? kDefaultPool
+                                    : absl::string_view(member.node_pool());
+}
+
+// Returns null if the node has no such volume or network.
+const StaticVolume* FindStaticVolume(const HostFacts& facts,
+                                     absl::string_view name);
+const HostNetwork* FindHostNetwork(const HostFacts& facts,
+                                   absl::string_view name);
+// Returns the address of the host network of an allocation's port, or else the
+// node's address.
+const std::string& AddressOf(const Port& port, const HostFacts& facts);
+
 // Disables all drivers, so that the node receives no new tasks.
 void WithdrawDrivers(HostFacts* facts);
 
@@ -70,8 +100,15 @@ const Task* FindTask(const Group& group, absl::string_view name);
 // Returns 0 if it is neither.
 uint32_t PortOf(absl::string_view port,
                 const google::protobuf::RepeatedPtrField<Port>& ports);
-// Returns the total CPU and memory of the group's tasks, and the group's disk.
+// Returns the most CPU and memory that the group's tasks need at one time, and
+// the group's disk and cores. The CPU share of those cores is not included.
 Resources ResourcesOf(const Group& group);
+// Returns `wanted` with the CPU share that its cores have on this node.
+Resources ResourcesOn(const HostFacts& facts, Resources wanted);
+
+// Returns true if the allocation has done the work that `version` asks for in
+// the allocation's slot.
+bool HasDoneWorkOf(const Allocation& allocation, const JobVersion& version);
 
 // Returns true if, as far as the servers know, no process of an allocation with
 // this status is running.
@@ -141,7 +178,8 @@ inline bool IsSchedulable(const Host& host) {
   return IsReady(host) && !host.ineligible();
 }
 
-// Returns the name of an allocation, such as "web.cache[0]".
+// Returns the name of an allocation, such as "web.cache[0]". The name does
+// not include the namespace.
 std::string NameOf(absl::string_view job, absl::string_view group,
                    uint32_t slot);
 inline std::string NameOf(const Allocation& allocation) {

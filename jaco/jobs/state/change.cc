@@ -89,7 +89,7 @@ absl::Status Change::RunCommand() {
     case Command::kLaunch:
       Start(command_.launch());
       return absl::OkStatus();
-    case Command::CHANGE_NOT_SET:
+    default:
       break;
   }
   return MakeError(ErrorCode::kValidationFailed, "the command is empty");

@@ -35,6 +35,14 @@ JobIndex::Evaluations::key_type KeyInJob(const Evaluation& evaluation) {
   return {evaluation.create_index(), evaluation.id()};
 }
 
+// Returns the key in `Index::machines`, or an empty string. The address alone
+// is not enough, because separate networks can use the same addresses.
+std::string MachineOf(const Host& host) {
+  const std::string* name =
+      FindValue(host.facts().attributes(), "unique.hostname");
+  return name == nullptr ? "" : *name + "\n" + host.facts().address();
+}
+
 bool IsRanked(const HostIndex& index) {
   return index.host != nullptr && IsSchedulable(*index.host);
 }
@@ -56,6 +64,7 @@ void Usage::Add(const Resources& resources, int64_t times) {
   memory_mb += static_cast<int64_t>(resources.memory_mb()) * times;
   disk_mb += static_cast<int64_t>(resources.disk_mb()) * times;
   allocations += times;
+  cores += int64_t{resources.cores()} * times;
 }
 
 void Usage::Add(const Usage& other) {
@@ -63,6 +72,7 @@ void Usage::Add(const Usage& other) {
   memory_mb += other.memory_mb;
   disk_mb += other.disk_mb;
   allocations += other.allocations;
+  cores += other.cores;
 }
 
 HostRank RankOf(const HostIndex& index, const Usage& used) {
@@ -267,6 +277,11 @@ void Index::Dequeue(const Evaluation& evaluation, JobIndex& job) {
 void Index::Add(const Host& host) {
   HostIndex& index = hosts[host.id()];
   index.host = &host;
+  if (const std::string key = MachineOf(host); !key.empty()) {
+    HostsOfMachine& machine = machines[key];
+    machine[host.create_index()] = &index;
+    index.machine = &machine;
+  }
   if (IsRanked(index)) by_load.insert(RankOf(index, index.used));
   by_secret.emplace(host.secret_hash(), &host);
   if (host.has_drain()) draining.emplace(host.drain().index(), &host);
@@ -278,11 +293,39 @@ void Index::Remove(const Host& host) {
   HostIndex& index = hosts[host.id()];
   if (IsRanked(index)) by_load.erase(RankOf(index, index.used));
   index.host = nullptr;
+  if (std::exchange(index.machine, nullptr) != nullptr) {
+    const std::string key = MachineOf(host);
+    machines[key].erase(host.create_index());
+    if (machines[key].empty()) machines.erase(key);
+  }
   by_secret.erase(host.secret_hash());
   if (host.has_drain()) draining.erase(host.drain().index());
   if (!host.server_address().empty()) {
     servers.erase(servers.find(host.server_address()));
   }
+}
+
+void Index::Add(const Volume& volume) {
+  volumes[{volume.name_space(), volume.name()}][volume.host_id()] = &volume;
+  AddToCount(data_on_host, volume.host_id(), 1);
+  ++capacity_epoch;
+}
+
+void Index::Remove(const Volume& volume) {
+  const std::pair key(volume.name_space(), volume.name());
+  volumes[key].erase(volume.host_id());
+  if (volumes[key].empty()) volumes.erase(key);
+  AddToCount(data_on_host, volume.host_id(), -1);
+  ++capacity_epoch;
+}
+
+void Index::Add(const VolumeClaim& claim) {
+  AddToCount(data_on_host, claim.host_id(), 1);
+}
+
+void Index::Remove(const VolumeClaim& claim) {
+  AddToCount(data_on_host, claim.host_id(), -1);
+  ++capacity_epoch;
 }
 
 void Index::PruneJob(const std::string& id) {

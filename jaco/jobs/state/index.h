@@ -25,6 +25,7 @@ struct Usage {
   int64_t memory_mb = 0;
   int64_t disk_mb = 0;
   int64_t allocations = 0;
+  int64_t cores = 0;
 
   // `times` may be negative.
   void Add(const Resources& resources, int64_t times = 1);
@@ -33,6 +34,14 @@ struct Usage {
 
 // Allocations keyed by serial number.
 using AllocationList = absl::btree_map<uint64_t, const Allocation*>;
+
+// Volumes keyed by the ID of their node.
+using VolumesByHost = std::map<std::string, const Volume*>;
+
+struct HostIndex;
+// The nodes with one host name and address, keyed by create_index. Their tasks
+// compete for the same ports.
+using HostsOfMachine = std::map<uint64_t, const HostIndex*>;
 
 struct HostIndex {
   // Returns the allocation with this ID, or null if it is not on this node.
@@ -44,6 +53,8 @@ struct HostIndex {
 
   // Null if the node was removed but still has allocations.
   const Host* host = nullptr;
+  // Includes this node. Null if the node has no host name.
+  const HostsOfMachine* machine = nullptr;
   AllocationList all;
   // The node's allocations keyed by ID, for `Find`.
   absl::flat_hash_map<absl::string_view, const Allocation*> by_id;
@@ -160,6 +171,10 @@ struct Index {
   void Remove(const Deployment& deployment) { Count(deployment, -1); }
   void Add(const SchedulerConfig& /*config*/) { ++capacity_epoch; }
   void Remove(const SchedulerConfig& /*config*/) {}
+  void Add(const Volume& volume);
+  void Remove(const Volume& volume);
+  void Add(const VolumeClaim& claim);
+  void Remove(const VolumeClaim& claim);
   // These erase the entry for `id` if it is empty.
   void PruneJob(const std::string& id);
   void PruneHost(const std::string& id);
@@ -187,6 +202,11 @@ struct Index {
   // modify_index. The modify_index can differ between servers after garbage
   // collection.
   std::map<std::string, std::pair<uint32_t, uint64_t>> service_changes;
+  std::map<std::string, HostsOfMachine> machines;
+  // Keyed by namespace and name.
+  std::map<std::pair<std::string, std::string>, VolumesByHost> volumes;
+  // The number of volumes and claims, keyed by the ID of their node.
+  std::map<std::string, uint32_t> data_on_host;
   AllocationList fenced;
   EvaluationQueue due, delayed, blocked;
   // Increases whenever capacity may have become available. It differs between

@@ -5,6 +5,7 @@
 
 #include "jaco/base/check.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::jobs {
 
@@ -38,6 +39,8 @@ template class JobTables::Indexed<Host>;
 template class JobTables::Indexed<JobRecord>;
 template class JobTables::Indexed<Deployment>;
 template class JobTables::Indexed<SchedulerConfig>;
+template class JobTables::Indexed<Volume>;
+template class JobTables::Indexed<VolumeClaim>;
 
 JobTables::JobTables(fsm::Tables* tables)
     : jobs_(tables, &index_),
@@ -46,7 +49,11 @@ JobTables::JobTables(fsm::Tables* tables)
       allocations_(tables, &index_),
       hosts_(tables, &index_),
       deployments_(tables, &index_),
-      configs_(tables, &index_) {}
+      configs_(tables, &index_),
+      volumes_(tables, &index_),
+      claims_(tables, &index_),
+      namespaces_(tables, fsm::OnRestore::kReplaced),
+      pools_(tables, fsm::OnRestore::kReplaced) {}
 
 const SchedulerConfig& JobTables::config() const {
   const auto& rows = configs_.rows();
@@ -98,6 +105,37 @@ const Group& JobTables::GroupOf(const Allocation& allocation) const {
       FindGroup(VersionOf(allocation).job(), allocation.group());
   JACO_CHECK_MSG(group != nullptr, "group of ", allocation.id());
   return *group;
+}
+
+const VolumesByHost& JobTables::VolumesNamed(absl::string_view name_space,
+                                             absl::string_view name) const {
+  static const auto& empty = *new VolumesByHost;
+  const auto it =
+      index_.volumes.find({std::string(name_space), std::string(name)});
+  return it == index_.volumes.end() ? empty : it->second;
+}
+
+std::vector<const Allocation*> JobTables::UsersOf(const Volume& volume) const {
+  std::vector<const Allocation*> users;
+  for (const auto& [serial, one] : IndexOfHost(volume.host_id()).unfinished) {
+    if (std::any_of(one->volumes().begin(), one->volumes().end(),
+                    [&volume](const VolumeBinding& binding) {
+                      return binding.id() == volume.id();
+                    })) {
+      users.push_back(one);
+    }
+  }
+  return users;
+}
+
+bool JobTables::HasNamespace(absl::string_view name) const {
+  return name == kDefaultNamespace ||
+         FindNamespace(std::string(name)) != nullptr;
+}
+
+bool JobTables::HasPool(absl::string_view name) const {
+  return name == kDefaultPool || name == kAllPools ||
+         FindPool(std::string(name)) != nullptr;
 }
 
 const JobIndex& JobTables::IndexOfJob(const std::string& id) const {

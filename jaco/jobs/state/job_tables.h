@@ -1,5 +1,5 @@
 // The replicated tables of jobs, job versions, deployments, evaluations,
-// allocations and nodes.
+// allocations, nodes, volumes, namespaces and node pools.
 
 #ifndef JACO_JOBS_STATE_JOB_TABLES_H_
 #define JACO_JOBS_STATE_JOB_TABLES_H_
@@ -61,6 +61,30 @@ struct RowTraits<jobs::SchedulerConfig> {
   static constexpr absl::string_view kPrefix = "job/s/";
   static Key KeyOf(const jobs::SchedulerConfig& /*row*/) { return "config"; }
 };
+template <>
+struct RowTraits<jobs::Volume> {
+  using Key = std::string;
+  static constexpr absl::string_view kPrefix = "job/o/";
+  static Key KeyOf(const jobs::Volume& row) { return row.id(); }
+};
+template <>
+struct RowTraits<jobs::VolumeClaim> {
+  using Key = std::string;
+  static constexpr absl::string_view kPrefix = "job/c/";
+  static Key KeyOf(const jobs::VolumeClaim& row) { return row.id(); }
+};
+template <>
+struct RowTraits<jobs::Namespace> {
+  using Key = std::string;
+  static constexpr absl::string_view kPrefix = "job/n/";
+  static Key KeyOf(const jobs::Namespace& row) { return row.name(); }
+};
+template <>
+struct RowTraits<jobs::NodePool> {
+  using Key = std::string;
+  static constexpr absl::string_view kPrefix = "job/p/";
+  static Key KeyOf(const jobs::NodePool& row) { return row.name(); }
+};
 
 }  // namespace jaco::fsm
 
@@ -111,6 +135,16 @@ class JobTables {
   const std::map<uint64_t, JobVersion>& versions() const {
     return versions_.rows();
   }
+  const std::map<std::string, Volume>& volumes() const {
+    return volumes_.rows();
+  }
+  const std::map<std::string, VolumeClaim>& claims() const {
+    return claims_.rows();
+  }
+  const std::map<std::string, Namespace>& namespaces() const {
+    return namespaces_.rows();
+  }
+  const std::map<std::string, NodePool>& pools() const { return pools_.rows(); }
   const SchedulerConfig& config() const;
   const Index& index() const { return index_; }
 
@@ -143,6 +177,27 @@ class JobTables {
   const JobVersion& VersionOf(const Allocation& allocation) const;
   const Group& GroupOf(const Allocation& allocation) const;
 
+  const Volume* FindVolume(const std::string& id) const {
+    return volumes_.Find(id);
+  }
+  const VolumeClaim* FindClaim(const std::string& id) const {
+    return claims_.Find(id);
+  }
+  const Namespace* FindNamespace(const std::string& name) const {
+    return namespaces_.Find(name);
+  }
+  const NodePool* FindPool(const std::string& name) const {
+    return pools_.Find(name);
+  }
+  // Returns the volumes with this name, keyed by the ID of their node.
+  const VolumesByHost& VolumesNamed(absl::string_view name_space,
+                                    absl::string_view name) const;
+  // Returns the unfinished allocations that use the volume, oldest first.
+  std::vector<const Allocation*> UsersOf(const Volume& volume) const;
+  // These also return true for the built-in names, which need no row.
+  bool HasNamespace(absl::string_view name) const;
+  bool HasPool(absl::string_view name) const;
+
   // These return an empty index for an unknown ID.
   const JobIndex& IndexOfJob(const std::string& id) const;
   const GroupIndex& IndexOfGroup(const std::string& job_id,
@@ -173,6 +228,10 @@ class JobTables {
   void Put(Host host) { hosts_.Put(std::move(host)); }
   void Put(Deployment deployment) { deployments_.Put(std::move(deployment)); }
   void Put(SchedulerConfig config) { configs_.Put(std::move(config)); }
+  void Put(Volume row) { volumes_.Put(std::move(row)); }
+  void Put(VolumeClaim row) { claims_.Put(std::move(row)); }
+  void Put(Namespace row) { namespaces_.Put(std::move(row)); }
+  void Put(NodePool row) { pools_.Put(std::move(row)); }
   // Stores the edited allocation with this modify index and time.
   void Commit(AllocationEdit edit, uint64_t index, int64_t unix_ms);
   // Calls `edit` to modify `known`, a row of these tables, in place. The ID,
@@ -185,6 +244,10 @@ class JobTables {
   void Remove(const Allocation& allocation);
   void Remove(const Host& host);
   void Remove(const Deployment& deployment);
+  void Remove(const Volume& row) { volumes_.Remove(row.id()); }
+  void Remove(const VolumeClaim& row) { claims_.Remove(row.id()); }
+  void Remove(const Namespace& row) { namespaces_.Remove(row.name()); }
+  void Remove(const NodePool& row) { pools_.Remove(row.name()); }
 
  private:
   // A table that keeps the `Index` up to date. When a snapshot replaces the
@@ -212,6 +275,10 @@ class JobTables {
   Indexed<Host> hosts_;
   Indexed<Deployment> deployments_;
   Indexed<SchedulerConfig> configs_;
+  Indexed<Volume> volumes_;
+  Indexed<VolumeClaim> claims_;
+  fsm::Table<Namespace> namespaces_;
+  fsm::Table<NodePool> pools_;
 };
 
 }  // namespace jaco::jobs

@@ -29,6 +29,13 @@ absl::Status CheckRegister(const JobTables& tables,
 // `powers`.
 absl::Status CheckCapabilities(const Job& job, const Capabilities& powers);
 
+// Returns permission_denied if the command replaces or purges a job that needs
+// a capability that is not in `command.powers`.
+absl::Status CheckOverwrite(const JobTables& tables, const Command& command);
+
+// Clears the facts that servers below Feature::kContainers cannot store.
+void DropLevel8Facts(HostFacts* facts);
+
 // Returns true if applying the registration would change anything. `request`
 // must have passed CheckRegister.
 bool WouldChangeHost(const JobTables& tables, const HostRegister& request);
