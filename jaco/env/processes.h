@@ -126,6 +126,9 @@ struct Isolation {
   bool host_pid = false;
   bool host_ipc = false;
   std::optional<DockerOptions> docker = {};
+  // Tasks with the same key get the same generated user, and can therefore use
+  // each other's files. Empty means the allocation's name.
+  std::string user_key = {};
 };
 
 struct ProcessSpec {

@@ -27,6 +27,10 @@ struct IsolationOptions {
   bool allow_privileged = false;
   // If true, exec tasks may make every system call that is not on a deny list.
   bool legacy_seccomp = false;
+  // The speed of one core, for tasks that request a CPU cap themselves.
+  uint32_t requested_cap_core_mhz = 0;
+  // If true, secrets/ is a plain directory for all drivers, and not a tmpfs.
+  bool secrets_on_disk = false;
 };
 
 }  // namespace jaco::env
