@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -24,12 +25,82 @@ bool MatchesGlob(absl::string_view glob, absl::string_view text) {
   return absl::EndsWith(text, parts.back());
 }
 
+// Finds the rules whose glob matches a text most closely. If several globs
+// match equally closely, the first in sort order applies.
+class ClosestRules {
+ public:
+  // `text` and all rules must outlive this object.
+  explicit ClosestRules(absl::string_view text) : text_(text) {}
+
+  void Add(const std::vector<VariableRule>& rules, uint32_t base_distance) {
+    for (const VariableRule& rule : rules) {
+      const int distance = GlobDistance(rule.glob, text_);
+      if (distance < 0) continue;
+      const Rank rank(base_distance + static_cast<uint32_t>(distance),
+                      rule.glob);
+      if (rank > closest_) continue;
+      uses_ = rule.uses | (rank == closest_ ? uses_ : 0);
+      closest_ = rank;
+    }
+  }
+
+  bool Allow(VariableUse use, bool by_role) const {
+    return (uses_ & kDenyVariable) == 0 && (by_role || (uses_ & use) != 0);
+  }
+
+ private:
+  using Rank = std::pair<uint32_t, absl::string_view>;
+
+  absl::string_view text_;
+  Rank closest_ = {UINT32_MAX, ""};
+  uint32_t uses_ = 0;
+};
+
+std::optional<uint32_t> RuleDistance(const NamespaceRule& rule,
+                                     absl::string_view name_space) {
+  const int distance = GlobDistance(rule.glob, name_space);
+  if (distance < 0) return std::nullopt;
+  return rule.distance + static_cast<uint32_t>(distance);
+}
+
+struct NamespaceGrant {
+  uint32_t granted = 0;
+  bool denied = false;
+};
+
+// Combines the roles with the rules that match the namespace most closely.
+NamespaceGrant GrantIn(const Permissions& rights,
+                       absl::string_view name_space) {
+  NamespaceGrant grant{rights.granted};
+  uint32_t closest = UINT32_MAX;
+  for (const NamespaceRule& rule : rights.namespaces) {
+    const auto distance = RuleDistance(rule, name_space);
+    if (!distance || *distance > closest) continue;
+    if (*distance < closest) grant = {rights.granted};
+    closest = *distance;
+    grant.granted |= rule.granted;
+    grant.denied |= rule.denies;
+  }
+  if (grant.denied) grant.granted &= kClusterWide;
+  return grant;
+}
+
+uint32_t GrantedAnywhere(const Permissions& rights) {
+  uint32_t granted = rights.granted;
+  for (const NamespaceRule& rule : rights.namespaces) granted |= rule.granted;
+  return granted;
+}
+
 }  // namespace
 
 bool AddRole(absl::string_view role, Permissions* rights) {
   if (role == "jobs") {
     rights->granted |= kListJobs | kParseJobs | kReadJobs | kSubmitJobs |
-                       kReadLogs | kSteerTasks | kReadHosts;
+                       kReadLogs | kSteerTasks | kReadHosts | kReadVolumes |
+                       kCreateVolumes;
+    rights->all_volumes = true;
+  } else if (role == "raw-exec") {
+    rights->granted |= kRunRawExec;
   } else if (role == "variables") {
     rights->all_variables = true;
   } else if (absl::ConsumePrefix(&role, kKeyRolePrefix)) {
@@ -49,29 +120,73 @@ int GlobDistance(absl::string_view glob, absl::string_view text) {
   return static_cast<int>(2 * (text.size() + stars - glob.size()) + 1);
 }
 
+Caller InNamespace(Caller caller, absl::string_view name_space) {
+  if (caller.rights == nullptr || caller.rights->name_space == name_space)
+    return caller;
+  auto rights = std::make_shared<Permissions>(*caller.rights);
+  rights->name_space = std::string(name_space);
+  caller.rights = std::move(rights);
+  return caller;
+}
+
 bool May(const Caller& caller, TokenPermission right) {
+  return caller.rights == nullptr ||
+         MayIn(caller, caller.rights->name_space, right);
+}
+
+bool May(const Caller& caller, VariableUse use, absl::string_view path) {
+  return caller.rights == nullptr ||
+         MayIn(caller, caller.rights->name_space, use, path);
+}
+
+bool MayIn(const Caller& caller, absl::string_view name_space,
+           TokenPermission right) {
+  if (caller.rights == nullptr) return true;
   uint32_t enough = right;
   if ((right & kPartsOfSubmitting) != 0) enough |= kSubmitJobs;
   if (right == kReadScaling) enough |= kReadJobs;
-  return caller.rights == nullptr || (caller.rights->granted & enough) != 0;
+  const uint32_t granted = name_space == kAllNamespaces
+                               ? GrantedAnywhere(*caller.rights)
+                               : GrantIn(*caller.rights, name_space).granted;
+  return (granted & enough) != 0;
 }
 
-// If several globs match equally closely, the first in sort order applies.
-bool May(const Caller& caller, VariableUse use, absl::string_view path) {
+// For variables, all matching namespace rules apply, each weighted by its
+// distance.
+bool MayIn(const Caller& caller, absl::string_view name_space, VariableUse use,
+           absl::string_view path) {
   if (caller.rights == nullptr) return true;
-  std::optional<std::pair<uint32_t, absl::string_view>> closest;
-  uint32_t uses = 0;
-  for (const VariableRule& rule : caller.rights->variables) {
-    const int distance = GlobDistance(rule.glob, path);
-    if (distance < 0) continue;
-    const std::pair<uint32_t, absl::string_view> rank(
-        rule.distance + static_cast<uint32_t>(distance), rule.glob);
-    if (closest && rank > *closest) continue;
-    uses = rule.uses | (rank == closest ? uses : 0);
-    closest = rank;
+  const Permissions& rights = *caller.rights;
+  if (name_space == kAllNamespaces) name_space = "default";
+  if (GrantIn(rights, name_space).denied) return false;
+  ClosestRules closest(path);
+  closest.Add(rights.variables, 0);
+  for (const NamespaceRule& rule : rights.namespaces) {
+    if (const auto distance = RuleDistance(rule, name_space)) {
+      closest.Add(rule.variables, *distance);
+    }
   }
-  return (uses & kDenyVariable) == 0 &&
-         (caller.rights->all_variables || (uses & use) != 0);
+  return closest.Allow(use, rights.all_variables);
+}
+
+bool MaySee(const Caller& caller, absl::string_view name_space) {
+  if (caller.rights == nullptr) return true;
+  const Permissions& rights = *caller.rights;
+  const NamespaceGrant grant = GrantIn(rights, name_space);
+  const auto has_variables = [name_space](const NamespaceRule& rule) {
+    return !rule.variables.empty() && MatchesGlob(rule.glob, name_space);
+  };
+  return !grant.denied &&
+         ((grant.granted & ~kClusterWide) != 0 || rights.all_variables ||
+          std::ranges::any_of(rights.namespaces, has_variables));
+}
+
+bool MayMount(const Caller& caller, absl::string_view name, bool read_only) {
+  if (caller.rights == nullptr) return true;
+  ClosestRules closest(name);
+  closest.Add(caller.rights->volumes, 0);
+  return closest.Allow(read_only ? kReadVariable : kWriteVariable,
+                       caller.rights->all_volumes);
 }
 
 }  // namespace jaco::server

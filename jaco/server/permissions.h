@@ -44,8 +44,17 @@ enum TokenPermission : uint32_t {
   kSetAllocationHealth = 1U << 25,
   // kReadJobs implies this permission.
   kReadScaling = 1U << 26,
+  kReadVolumes = 1U << 27,
+  kCreateVolumes = 1U << 28,
+  kDeleteVolumes = 1U << 29,
+  kRunRawExec = 1U << 30,
 };
 inline constexpr uint32_t kPartsOfSubmitting = kReadScaling - kRegisterJobs;
+// All other permissions are granted per namespace.
+inline constexpr uint32_t kClusterWide = kRegisterJobs - kReadHosts;
+
+// In a request, stands for every namespace that the caller may use.
+inline constexpr absl::string_view kAllNamespaces = "*";
 
 // Permissions on variables. Like `TokenPermission`, these are stored bit flags.
 enum VariableUse : uint32_t {
@@ -59,17 +68,31 @@ enum VariableUse : uint32_t {
 struct VariableRule {
   std::string glob;   // matches paths; * matches any text
   uint32_t uses = 0;  // VariableUse bits
-  // The glob distance of the rule's namespace, which is added to the
-  // GlobDistance of the path.
-  uint32_t distance = 0;
 };
 
+// A `namespace` block of a policy.
+struct NamespaceRule {
+  std::string glob;
+  uint32_t granted = 0;  // `TokenPermission` bits
+  bool denies = false;
+  std::vector<VariableRule> variables = {};
+  uint32_t distance = 0;  // is added to the GlobDistance of `glob`
+};
+
+// `granted`, `all_variables` and `variables` apply in every namespace that no
+// rule denies.
 struct Permissions {
   uint32_t granted = 0;                 // `TokenPermission` bits
   bool all_variables = false;           // allows all that no rule denies
   std::vector<VariableRule> variables;  // the closest matching glob applies
   std::vector<std::string> key_roles;   // key store roles, sorted
   std::vector<std::string> policies;    // names of the token's policies
+  std::vector<NamespaceRule> namespaces = {};  // the closest ones apply
+  // The host volumes that jobs may mount. Uses the bits for reading, writing
+  // and denying variables.
+  std::vector<VariableRule> volumes = {};
+  bool all_volumes = false;            // allows all that no rule denies
+  std::string name_space = "default";  // see InNamespace
 };
 
 // The prefix of a token role that refers to a key store role.
@@ -84,10 +107,29 @@ bool AddRole(absl::string_view role, Permissions* rights);
 // the number of characters that the stars match.
 int GlobDistance(absl::string_view glob, absl::string_view text);
 
-// Returns true if the caller has the permission. Always returns true for
-// operators, even read-only ones. A permission includes those that it implies.
+// Returns a copy of `caller` for which May answers about `name_space`. The
+// router passes such a copy to each handler.
+Caller InNamespace(Caller caller, absl::string_view name_space);
+
+// Returns true if the caller has the permission in the request's namespace.
+// Always returns true for operators, even read-only ones. A permission includes
+// those that it implies.
 bool May(const Caller& caller, TokenPermission right);
 bool May(const Caller& caller, VariableUse use, absl::string_view path);
+
+// Like May, in the given namespace. For kAllNamespaces, the first returns true
+// if some namespace may have the permission, so each row needs its own check.
+// The second then answers for the default namespace.
+bool MayIn(const Caller& caller, absl::string_view name_space,
+           TokenPermission right);
+bool MayIn(const Caller& caller, absl::string_view name_space, VariableUse use,
+           absl::string_view path);
+
+// Returns true if the caller has any permission in the namespace.
+bool MaySee(const Caller& caller, absl::string_view name_space);
+
+// Returns true if the caller's jobs may mount the host volume `name`.
+bool MayMount(const Caller& caller, absl::string_view name, bool read_only);
 
 }  // namespace jaco::server
 

@@ -48,6 +48,41 @@ TEST(PermissionsTest, OnlyDenyOverridesRole) {
   EXPECT_FALSE(May(caller, kReadVariable, "root/key"));
 }
 
+TEST(PermissionsTest, TheClosestNamespaceRuleApplies) {
+  const Caller caller =
+      With({.granted = kReadHosts | kListJobs,
+            .namespaces = {{"*", kReadJobs},
+                           {.glob = "dev-*",
+                            .granted = kSubmitJobs,
+                            .variables = {{"*", kReadVariable}}},
+                           {.glob = "dev-secret", .denies = true}}});
+  EXPECT_TRUE(May(caller, kReadJobs));
+  EXPECT_FALSE(May(caller, kStopJobs));
+  EXPECT_FALSE(May(caller, kReadVariable, "a"));
+  const Caller in_dev = InNamespace(caller, "dev-1");
+  EXPECT_TRUE(May(in_dev, kStopJobs));
+  EXPECT_TRUE(May(in_dev, kListJobs));
+  EXPECT_FALSE(May(in_dev, kReadJobs));
+  EXPECT_TRUE(May(in_dev, kReadVariable, "a"));
+  EXPECT_FALSE(MayIn(caller, "dev-secret", kListJobs));
+  EXPECT_FALSE(MayIn(caller, "dev-secret", kReadVariable, "a"));
+  EXPECT_TRUE(MayIn(caller, "dev-secret", kReadHosts));
+  EXPECT_FALSE(MaySee(caller, "dev-secret"));
+  EXPECT_TRUE(MayIn(caller, kAllNamespaces, kStopJobs));
+  EXPECT_FALSE(MayIn(caller, kAllNamespaces, kReadLogs));
+}
+
+TEST(PermissionsTest, MountingNeedsARuleOrTheJobsRole) {
+  Permissions rights{
+      .volumes = {{"certs", kReadVariable}, {"db*", kDenyVariable}}};
+  EXPECT_TRUE(MayMount(With(rights), "certs", /*read_only=*/true));
+  EXPECT_FALSE(MayMount(With(rights), "certs", /*read_only=*/false));
+  EXPECT_FALSE(MayMount(With(rights), "other", /*read_only=*/true));
+  AddRole("jobs", &rights);
+  EXPECT_TRUE(MayMount(With(rights), "other", /*read_only=*/false));
+  EXPECT_FALSE(MayMount(With(rights), "db", /*read_only=*/true));
+}
+
 TEST(PermissionsTest, RolesGiveTheirOwnPermissionsOnly) {
   Permissions rights;
   EXPECT_FALSE(AddRole("job", &rights));

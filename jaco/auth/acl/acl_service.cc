@@ -9,6 +9,7 @@
 #include "jaco/base/uuid.h"
 #include "jaco/fsm/feature.h"
 #include "jaco/server/crypto/token.h"
+#include "jaco/server/permissions.h"
 
 namespace jaco::server {
 namespace {
@@ -62,6 +63,22 @@ absl::Status FillPermissions(const TokenRequest& request, Command& command) {
     return Invalid("client token missing policies or roles");
   }
   return status;
+}
+
+// Rewrites a policy for servers that know only the default namespace.
+void KeepDefaultNamespace(fsm::Policy& policy) {
+  for (const fsm::NamespaceBlock& block : policy.namespaces()) {
+    const int distance = GlobDistance(block.glob(), "default");
+    if (distance < 0) continue;
+    fsm::PolicyRule& rule = *policy.add_rules();
+    rule.set_of_namespace(true);
+    rule.set_distance(static_cast<uint32_t>(distance));
+    rule.set_granted(block.granted());
+    if (block.denies()) rule.set_denied(~kClusterWide);
+    *rule.mutable_variables() = block.variables();
+  }
+  policy.clear_namespaces();
+  policy.clear_host_volumes();
 }
 
 }  // namespace
@@ -250,8 +267,26 @@ void AclService::DeleteToken(const Caller& caller, std::string accessor,
 void AclService::ChangePolicy(const Caller& caller,
                               const fsm::PolicyChange& change,
                               Reply<uint64_t> reply) {
-  Propose(caller, CommandWith(NewCommand(), fsm::AclState::kCommand, change),
-          std::move(reply));
+  const auto propose = [this, caller](fsm::PolicyChange stored,
+                                      Reply<uint64_t> done) {
+    fsm::Command command = NewCommand();
+    if (node_->state().Has(fsm::Feature::kContainers)) {
+      command.set_needs_level(static_cast<uint32_t>(fsm::Feature::kContainers));
+    } else if (stored.has_put()) {
+      KeepDefaultNamespace(*stored.mutable_put());
+    }
+    Propose(caller,
+            CommandWith(std::move(command), fsm::AclState::kCommand, stored),
+            std::move(done));
+  };
+  if (node_->state().Has(fsm::Feature::kContainers)) {
+    return propose(change, std::move(reply));
+  }
+  // This server may not have applied the cluster's feature level yet.
+  node_->Read([propose, change,
+               reply = std::move(reply)](const absl::Status& read) mutable {
+    read.ok() ? propose(change, std::move(reply)) : reply(read);
+  });
 }
 
 void AclService::Propose(const Caller& caller, fsm::Command command,

@@ -28,10 +28,11 @@ struct Word {
 };
 
 constexpr uint32_t kDenial = 1U << 31;
-constexpr uint32_t kJobReader =
-    server::kListJobs | server::kParseJobs | server::kReadJobs;
-constexpr uint32_t kJobWriter =
-    kJobReader | server::kSubmitJobs | server::kReadLogs | server::kSteerTasks;
+constexpr uint32_t kJobReader = server::kListJobs | server::kParseJobs |
+                                server::kReadJobs | server::kReadVolumes;
+constexpr uint32_t kJobWriter = kJobReader | server::kSubmitJobs |
+                                server::kReadLogs | server::kSteerTasks |
+                                server::kCreateVolumes;
 
 constexpr Word kNamespacePolicies[] = {
     {"read", kJobReader},
@@ -66,7 +67,7 @@ constexpr Word kNamespaceCapabilities[] = {
     {"gc-allocation"},
     {"pause-allocation"},
     {"delete-service-registration"},
-    {"alloc-node-exec"},
+    {"alloc-node-exec", server::kRunRawExec},
     {"dispatch-job", server::kDispatchJobs},
     {"scale-job", server::kScaleJobs},
     {"read-job-scaling", server::kReadScaling},
@@ -77,11 +78,12 @@ constexpr Word kNamespaceCapabilities[] = {
     {"csi-read-volume"},
     {"csi-list-volume"},
     {"csi-mount-volume"},
-    {"host-volume-create"},
-    {"host-volume-register"},
-    {"host-volume-read"},
-    {"host-volume-write"},
-    {"host-volume-delete"},
+    {"host-volume-create", server::kReadVolumes | server::kCreateVolumes},
+    {"host-volume-register", server::kReadVolumes | server::kCreateVolumes},
+    {"host-volume-read", server::kReadVolumes},
+    {"host-volume-write",
+     server::kReadVolumes | server::kCreateVolumes | server::kDeleteVolumes},
+    {"host-volume-delete", server::kReadVolumes | server::kDeleteVolumes},
     {"sentinel-override"},
     {"submit-recommendation"}};
 constexpr Word kOperatorCapabilities[] = {
@@ -92,6 +94,15 @@ constexpr Word kVariableCapabilities[] = {
     {"read", server::kReadVariable | server::kListVariable},
     {"write", server::kWriteVariable},
     {"destroy", server::kDestroyVariable},
+    {"deny", server::kDenyVariable}};
+constexpr uint32_t kMountWritable =
+    server::kReadVariable | server::kWriteVariable;
+constexpr Word kVolumePolicies[] = {{"read", server::kReadVariable},
+                                    {"write", kMountWritable},
+                                    {"deny", server::kDenyVariable}};
+constexpr Word kVolumeCapabilities[] = {
+    {"mount-readonly", server::kReadVariable},
+    {"mount-readwrite", kMountWritable},
     {"deny", server::kDenyVariable}};
 
 // A kind of block that has no label.
@@ -104,8 +115,8 @@ constexpr Area kAreas[] = {
     {"node", server::kReadHosts, server::kWriteHosts},
     {"agent", server::kReadServer, server::kWriteServer},
     {"operator", server::kReadCluster, server::kWriteCluster}};
-constexpr absl::string_view kIdleBlocks[] = {"quota", "plugin", "host_volume",
-                                             "node_pool", "sentinel"};
+constexpr absl::string_view kIdleBlocks[] = {"quota", "plugin", "node_pool",
+                                             "sentinel"};
 
 class RuleReader {
  public:
@@ -122,8 +133,11 @@ class RuleReader {
       } else if (block.name == "namespace") {
         for (const auto& [name, one] : Labelled(block))
           ReadNamespace(name, *one);
+      } else if (block.name == "host_volume") {
+        for (const auto& [name, one] : Labelled(block)) ReadVolume(name, *one);
       } else if (std::ranges::count(kIdleBlocks, block.name) == 0) {
-        Refuse(block, {"namespace", "node", "agent", "operator"});
+        Refuse(block,
+               {"namespace", "host_volume", "node", "agent", "operator"});
       }
     }
   }
@@ -187,7 +201,7 @@ class RuleReader {
   }
 
   void ReadNamespace(const std::string& name, const Value& block) {
-    fsm::PolicyRule rule;
+    fsm::NamespaceBlock& rule = *policy_.add_namespaces();
     uint32_t bits = 0;
     for (const Value& member : MembersOf(block)) {
       if (member.name == "policy") {
@@ -200,16 +214,27 @@ class RuleReader {
         Refuse(member, {"policy", "capabilities", "variables"});
       }
     }
-    const int distance = server::GlobDistance(name, "default");
-    if (distance < 0) return;
-    rule.set_of_namespace(true);
-    rule.set_distance(static_cast<uint32_t>(distance));
-    (bits & kDenial) != 0 ? rule.set_denied(kJobWriter)
-                          : rule.set_granted(bits);
-    *policy_.add_rules() = std::move(rule);
+    rule.set_glob(name);
+    (bits & kDenial) != 0 ? rule.set_denies(true) : rule.set_granted(bits);
   }
 
-  void ReadVariables(const Value& block, fsm::PolicyRule& rule) {
+  void ReadVolume(const std::string& name, const Value& block) {
+    uint32_t bits = 0;
+    for (const Value& member : MembersOf(block)) {
+      if (member.name == "policy") {
+        bits |= BitsOf(member, kVolumePolicies);
+      } else if (member.name == "capabilities") {
+        bits |= BitsOfAll(member, kVolumeCapabilities);
+      } else {
+        Refuse(member, {"policy", "capabilities"});
+      }
+    }
+    fsm::PathRule& rule = *policy_.add_host_volumes();
+    rule.set_glob(name);
+    rule.set_uses(bits);
+  }
+
+  void ReadVariables(const Value& block, fsm::NamespaceBlock& rule) {
     for (const Value& paths : MembersOf(block)) {
       if (paths.name != "path") return Refuse(paths, {"path"});
       if (paths.block && !paths.label)
@@ -249,6 +274,8 @@ absl::Status ReadPolicyRules(fsm::Policy* policy) {
           ? jobs::file::ReadJson(source)
           : jobs::file::ReadHcl(source);
   policy->clear_rules();
+  policy->clear_namespaces();
+  policy->clear_host_volumes();
   if (source.ok()) RuleReader(&source, policy).Read(body);
   return source.status();
 }

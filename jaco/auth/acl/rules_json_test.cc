@@ -22,7 +22,7 @@ std::string Read(const std::string& source) {
 
 TEST(RulesJsonTest, HclAndJsonMeanTheSameHoweverTheyWereSaved) {
   const std::string meaning =
-      R"(rules { granted: 23 of_namespace: true variables { glob: "a/*" uses: 3 } } rules { denied: 192 })";
+      R"(rules { denied: 192 } namespaces { glob: "default" granted: 134217751 variables { glob: "a/*" uses: 3 } })";
   EXPECT_EQ(Read("\xef\xbb\xbfnamespace \"default\" {\r\n policy = "
                  "\"read\"\r\n capabilities = [\"read-logs\"]\r\n"
                  " variables {\r\n path \"a/*\" { capabilities = [\"read\"] "
@@ -36,13 +36,16 @@ TEST(RulesJsonTest, HclAndJsonMeanTheSameHoweverTheyWereSaved) {
 }
 
 TEST(RulesJsonTest, UnsupportedCapabilitiesGrantNothing) {
-  EXPECT_EQ(Read("namespace \"other\" { policy = \"write\" }\nquota { policy = "
-                 "\"read\" }"),
-            "");
+  EXPECT_EQ(Read(R"(quota { policy = "read" })"), "");
   EXPECT_EQ(
       Read(
           R"(namespace "def*" { capabilities = ["alloc-exec", "gc-allocation"] })"),
-      "rules { of_namespace: true distance: 9 }");
+      R"(namespaces { glob: "def*" })");
+}
+
+TEST(RulesJsonTest, ReadsHostVolumeBlocks) {
+  EXPECT_EQ(Read(R"(host_volume "db-*" { policy = "write" })"),
+            R"(host_volumes { glob: "db-*" uses: 6 })");
 }
 
 TEST(RulesJsonTest, MistakesAreNamedWithTheirLine) {

@@ -132,7 +132,7 @@ void AddTokenCommands(CommandLine& line) {
             "Allow only agents to join with the token")
       .List("--role", &options->roles,
             "Limit the token to these roles: read-only, metrics, jobs, "
-            "variables, keys:ROLE, agent, operator, privileged")
+            "raw-exec, variables, keys:ROLE, agent, operator, privileged")
       .List("--policy", &options->policies,
             "Attach this Nomad ACL policy to the token")
       .Option("--expires", &options->expires,

@@ -29,35 +29,42 @@ absl::Status CheckRole(const std::string& role) {
   }
   return MakeError(
       ErrorCode::kValidationFailed,
-      absl::StrCat("unknown role \"", absl::CHexEscape(role.substr(0, 64)),
-                   "\"; valid roles are read-only, metrics, jobs, variables, "
-                   "keys:ROLE, agent, operator and privileged"));
+      absl::StrCat(
+          "unknown role \"", absl::CHexEscape(role.substr(0, 64)),
+          "\"; valid roles are read-only, metrics, jobs, raw-exec, variables, "
+          "keys:ROLE, agent, operator and privileged"));
 }
 
-// Of the namespace rules, only those whose label matches most closely apply.
-// For variables all rules apply, each weighted by its distance.
-void AddRules(std::vector<const fsm::PolicyRule*> rules, Permissions* rights) {
-  uint32_t closest = UINT32_MAX;
-  for (const fsm::PolicyRule* rule : rules) {
-    if (rule->of_namespace()) closest = std::min(closest, rule->distance());
-    for (const fsm::PathRule& path : rule->variables()) {
-      rights->variables.push_back({path.glob(), path.uses(), rule->distance()});
+template <typename Rows>
+std::vector<VariableRule> PathRulesOf(const Rows& rows) {
+  std::vector<VariableRule> rules;
+  rules.reserve(rows.size());
+  for (const fsm::PathRule& row : rows)
+    rules.push_back({row.glob(), row.uses()});
+  return rules;
+}
+
+// Returns the cluster-wide permissions that the policy denies.
+uint32_t AddPolicyRules(const fsm::Policy& policy, Permissions* rights) {
+  uint32_t denied = 0;
+  for (const fsm::PolicyRule& rule : policy.rules()) {
+    if (rule.of_namespace()) {
+      rights->namespaces.push_back(
+          {"default", rule.granted(), rule.denied() != 0,
+           PathRulesOf(rule.variables()), rule.distance()});
+    } else {
+      rights->granted |= rule.granted();
+      denied |= rule.denied();
     }
   }
-  std::erase_if(rules, [closest](const fsm::PolicyRule* rule) {
-    return rule->of_namespace() && rule->distance() != closest;
-  });
-  uint32_t denied = 0;
-  bool denies_namespace = false;
-  for (const fsm::PolicyRule* rule : rules) {
-    rights->granted |= rule->granted();
-    denied |= rule->denied();
-    denies_namespace |= rule->of_namespace() && rule->denied() != 0;
+  for (const fsm::NamespaceBlock& block : policy.namespaces()) {
+    rights->namespaces.push_back({block.glob(), block.granted(), block.denies(),
+                                  PathRulesOf(block.variables())});
   }
-  if (denies_namespace) denied |= kPartsOfSubmitting | kReadScaling;
-  rights->granted &= ~denied;
-  if (denies_namespace) rights->variables.clear();
-  rights->all_variables &= !denies_namespace;
+  for (const fsm::PathRule& volume : policy.host_volumes()) {
+    rights->volumes.push_back({volume.glob(), volume.uses()});
+  }
+  return denied;
 }
 
 }  // namespace
@@ -95,15 +102,15 @@ std::shared_ptr<const Permissions> PermissionsOf(
   if (!token.has_scope()) return nullptr;
   const auto rights = std::make_shared<Permissions>();
   for (const std::string& role : token.scope().roles()) AddRole(role, &*rights);
-  std::vector<const fsm::PolicyRule*> rules;
+  uint32_t denied = 0;
   const auto& policies = state.Get<fsm::AclState>().policies();
   for (const std::string& name : token.scope().policies()) {
     rights->policies.push_back(name);
     const auto policy = policies.find(name);
     if (policy == policies.end()) continue;
-    for (const auto& rule : policy->second.rules()) rules.push_back(&rule);
+    denied |= AddPolicyRules(policy->second, &*rights);
   }
-  AddRules(std::move(rules), &*rights);
+  rights->granted &= ~denied;
   return rights;
 }
 

@@ -6,6 +6,7 @@
 #include "jaco/auth/user/user_api.h"
 #include "jaco/auth/user/user_json.h"
 #include "jaco/net/api/protobuf_answer.h"
+#include "jaco/server/access_settings.h"
 
 namespace jaco::net {
 namespace {
@@ -16,6 +17,9 @@ void ListUsersRoute(RouteCall call) {
 }
 
 void Set(RouteCall call) {
+  const absl::Status may =
+      server::CheckAdmitsServers(call.services(), call.caller);
+  if (!may.ok()) return call.answer.Fail(may);
   auto request = DecodeSetUserRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
   request->name = std::move(call.argument);

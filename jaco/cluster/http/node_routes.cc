@@ -5,11 +5,15 @@
 #include "jaco/cluster/http/cluster_json.h"
 #include "jaco/cluster/membership/join_api.h"
 #include "jaco/cluster/membership/leave_api.h"
+#include "jaco/server/access_settings.h"
 
 namespace jaco::net {
 namespace {
 
 void IssueJoinToken(RouteCall call) {
+  const absl::Status may =
+      server::CheckAdmitsServers(call.services(), call.caller);
+  if (!may.ok()) return call.answer.Fail(may);
   auto request = DecodeIssueJoinTokenRequest(call.body);
   if (!request.ok()) return call.answer.Fail(request.status());
   call.Get<server::JoinApi>().IssueToken(

@@ -4,15 +4,19 @@
 #define JACO_JOBS_HTTP_ROUTE_CALLS_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/net/api/nomad_calls.h"
 #include "jaco/net/api/route.h"
+#include "jaco/server/permissions.h"
+#include "jaco/server/request_gate.h"
 
 namespace jaco::net {
 
@@ -21,6 +25,46 @@ using Topic = server::JobTopic::Kind;
 // Returns the `Jobs` service. If the server has none, responds with an error
 // and returns null.
 server::Jobs* JobsOf(RouteCall& call);
+
+// Returns the key of the job with the ID `id` in the request's namespace. Fails
+// with validation_failed if no job can have that ID, and with permission_denied
+// if the caller lacks the route's access there.
+absl::StatusOr<std::string> KeyOfJob(const RouteCall& call,
+                                     const std::string& id);
+// Wraps the handler of a path with a job's ID, so that its argument is the
+// job's key.
+template <Handler kHandler>
+void OfJob(RouteCall call) {
+  auto key = KeyOfJob(call, call.argument);
+  if (!key.ok()) return call.answer.Fail(key.status());
+  call.argument = *std::move(key);
+  kHandler(std::move(call));
+}
+
+// Selects the namespaces that a list covers.
+class NamespaceFilter {
+ public:
+  // Selects the request's namespace, or for "*" those in which the caller has
+  // the permission `right`.
+  NamespaceFilter(const RouteCall& call, server::TokenPermission right);
+  // Selects every namespace in which the caller has the permission.
+  static NamespaceFilter All(const RouteCall& call,
+                             server::TokenPermission right);
+
+  // Uses the caller's current permissions, which may have changed during a
+  // blocking query.
+  bool Has(absl::string_view name_space) const;
+  bool HasJob(absl::string_view key) const {
+    return Has(jobs::NamespaceOf(key));
+  }
+
+ private:
+  const server::RequestGate* gate_;
+  server::Caller caller_;
+  server::TokenPermission right_;
+  std::string requested_;
+  mutable std::map<std::string, bool> allowed_;
+};
 
 // Builds the response to a read from the tables of `jobs`.
 using Show =

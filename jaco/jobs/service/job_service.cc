@@ -117,8 +117,9 @@ absl::Status CheckCall(const jobs::AgentCall& call) {
 
 }  // namespace
 
-JobService::JobService(NodeHandle* node, KvService* keys)
+JobService::JobService(NodeHandle* node, KvService* keys, AccessOptions access)
     : node_(node),
+      access_(access),
       leader_(node),
       agent_endpoint_(node, &leader_),
       reports_(node),

@@ -14,6 +14,7 @@
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/service/lookups.h"
 #include "jaco/jobs/service/report_queue.h"
+#include "jaco/server/access_settings.h"
 #include "jaco/server/no_leader_retry.h"
 #include "jaco/server/node_handle.h"
 
@@ -21,8 +22,8 @@ namespace jaco::server {
 
 class JobService final : public Jobs {
  public:
-  // Templates read from `keys`. Both arguments must outlive this object.
-  JobService(NodeHandle* node, KvService* keys);
+  // Templates read from `keys`. Both pointers must outlive this object.
+  JobService(NodeHandle* node, KvService* keys, AccessOptions access = {});
 
   const jobs::JobTables& tables() const override;
   void Change(const Caller& caller, jobs::Command command,
@@ -53,6 +54,7 @@ class JobService final : public Jobs {
   void Report(jobs::AgentCall call, Reply<jobs::Work> reply);
 
   NodeHandle* const node_;
+  const AccessOptions access_;
   JobLeader leader_;
   AgentEndpoint agent_endpoint_;
   ReportQueue reports_;

@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
+#include "jaco/net/api/nomad_calls.h"
 #include "jaco/net/api/query.h"
 #include "jaco/net/api/route_streams.h"
 #include "jaco/server/request_gate.h"
@@ -82,11 +83,13 @@ void Dispatch(const RouteContext& context, const PathFamily& family,
 
 }  // namespace
 
-void ApiRouter::Handle(const HttpRequest& request, const server::Caller& caller,
+void ApiRouter::Handle(const HttpRequest& request, const server::Caller& bearer,
                        HttpReply reply) {
   const ClientTraits asker{.wants_json = request.wants_json,
                            .of_nomad = request.of_nomad};
   const RouteMatch match = routes_.Match(request.method, request.target);
+  const server::Caller caller =
+      CallerOfRequest(bearer, match.route, request.target);
   Answer answer(
       ReauthorizeStreams(gate_, caller, match.route, std::move(reply)),
       match.family, asker);

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@
 #include "jaco/base/unicode.h"
 #include "jaco/net/api/nomad_paths.h"
 #include "jaco/net/api/route_table.h"
+#include "jaco/server/permissions.h"
 #include "jaco/server/request_gate.h"
 
 namespace jaco::net {
@@ -22,22 +24,20 @@ constexpr Duration kWaitDefault = Seconds(300);
 
 // Longer names are cut off in messages.
 constexpr size_t kQuotedBytesMax = 128;
+constexpr size_t kNamespaceBytesMax = 128;
 
 HttpResponse JobError(const absl::Status& status, const ClientTraits& asker) {
   HttpResponse response = kNomadPaths.error(status, asker);
   // Nomad's clients take a 404 to mean that the requested object does not
   // exist.
-  if (CodeOf(status) == ErrorCode::kNotFound &&
-      status.message() != "No path to region") {
+  if (CodeOf(status) == ErrorCode::kNotFound) {
     response.status = 404;
   }
   return response;
 }
 
 absl::Status CheckJobQuery(const Query& query) {
-  absl::Status status = kNomadPaths.check(query);
-  status.Update(CheckNamespace(query.First("namespace").value_or("")));
-  return status;
+  return CheckNamespace(RequestedNamespace(query));
 }
 
 }  // namespace
@@ -130,11 +130,13 @@ absl::StatusOr<server::Wait> WaitOf(const RouteCall& call) {
 server::Reply<uint64_t> AfterWait(
     RouteCall call, absl::AnyInvocable<Shown(const server::Caller&)> show) {
   return [gate = &call.Get<server::RequestGate>(), stale = call.stale,
-          caller = call.caller, access = call.access, show = std::move(show),
+          caller = call.caller, name_space = RequestedNamespace(call.query),
+          access = call.access, show = std::move(show),
           answer = std::move(call.answer)](
              const absl::StatusOr<uint64_t>& index) mutable {
     if (!index.ok()) return answer.Fail(index.status());
-    const auto now = gate->Reauthenticate(caller);
+    auto now = gate->Reauthenticate(caller);
+    if (now.ok()) *now = InNamespace(*now, name_space);
     const absl::Status may =
         now.ok() ? CheckAccess(access, *now) : now.status();
     if (!may.ok()) {
@@ -159,12 +161,40 @@ HttpResponse Changed(uint64_t index, std::string body) {
           .headers = {{"X-Nomad-Index", absl::StrCat(index)}}};
 }
 
+std::string RequestedNamespace(const Query& query) {
+  const std::string name = query.First("namespace").value_or("");
+  return name.empty() ? "default" : name;
+}
+
+std::string SingleNamespace(const Query& query) {
+  const std::string name = RequestedNamespace(query);
+  return name == server::kAllNamespaces ? "default" : name;
+}
+
+server::Caller CallerOfRequest(const server::Caller& caller, const Route* route,
+                               absl::string_view target) {
+  if (caller.rights == nullptr || route == nullptr) return caller;
+  // A submitted job may name its own namespace, which the handler checks.
+  if (route->access == Access::kRegisterJobs ||
+      route->access == Access::kPlanJobs) {
+    return InNamespace(caller, server::kAllNamespaces);
+  }
+  const auto query = Query::Of(target);
+  return query.ok() ? InNamespace(caller, RequestedNamespace(*query)) : caller;
+}
+
 absl::Status CheckNamespace(absl::string_view name) {
-  if (name.empty() || name == "default" || name == "*") return absl::OkStatus();
+  const auto is_valid = [](char c) {
+    return absl::ascii_isalnum(c) || c == '-';
+  };
+  if (name == server::kAllNamespaces || (name.size() <= kNamespaceBytesMax &&
+                                         std::ranges::all_of(name, is_valid))) {
+    return absl::OkStatus();
+  }
   return MakeError(ErrorCode::kValidationFailed,
-                   absl::StrCat("the namespace ", QuotedForMessage(name),
-                                " does not exist: namespaces other than "
-                                "\"default\" are not supported yet"));
+                   absl::StrCat("invalid namespace ", QuotedForMessage(name),
+                                ": a name has up to ", kNamespaceBytesMax,
+                                " letters, digits and dashes"));
 }
 
 std::string QuotedForMessage(absl::string_view text) {

@@ -18,7 +18,7 @@
 namespace jaco::net {
 
 // The family of Nomad routes that return 404 for not_found and reject
-// namespaces other than "default".
+// invalid namespace names.
 extern const PathFamily kJobPaths;
 
 using Handler = void (*)(RouteCall call);
@@ -86,7 +86,17 @@ server::Reply<uint64_t> AfterWait(
 // Returns a response with the index of a change in X-Nomad-Index.
 HttpResponse Changed(uint64_t index, std::string body);
 
-// Returns validation_failed unless the namespace is "default", "*" or empty.
+// Returns the value of ?namespace, which may be "*". The default is "default".
+std::string RequestedNamespace(const Query& query);
+// Like RequestedNamespace, for a request about one object, where "*" means the
+// default namespace.
+std::string SingleNamespace(const Query& query);
+// Returns `caller` with the permissions that it has in the namespace of a
+// request. `route` may be null.
+server::Caller CallerOfRequest(const server::Caller& caller, const Route* route,
+                               absl::string_view target);
+// Returns validation_failed unless `name` is empty, "*", or up to 128 letters,
+// digits and "-". The namespace need not exist.
 absl::Status CheckNamespace(absl::string_view name);
 
 // Returns `text` quoted, escaped and truncated for use in a message.

@@ -4,7 +4,6 @@
 
 #include "jaco/base/error.h"
 #include "jaco/net/api/http_error.h"
-#include "jaco/net/api/nomad_members.h"
 
 namespace jaco::net {
 namespace {
@@ -38,21 +37,10 @@ HttpResponse NomadError(const absl::Status& status, const ClientTraits& asker) {
   }
 }
 
-absl::Status CheckRegion(const Query& query) {
-  const std::string region = query.First("region").value_or("");
-  if (region.empty() || region == kRegion) return absl::OkStatus();
-  return MakeError(ErrorCode::kNotFound, "No path to region");
-}
-
 }  // namespace
 
-const PathFamily kNomadPaths = {.name = "nomad",
-                                .error = NomadError,
-                                .wrong_method = "Invalid method",
-                                .check = CheckRegion};
-const PathFamily kNomadAgentPaths = {.name = "nomad agent",
-                                     .error = NomadError,
-                                     .wrong_method = "Invalid method"};
+const PathFamily kNomadPaths = {
+    .name = "nomad", .error = NomadError, .wrong_method = "Invalid method"};
 
 HttpResponse PlainText(int status, absl::string_view text) {
   return {.status = status,

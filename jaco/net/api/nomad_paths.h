@@ -1,4 +1,4 @@
-// The path families of Nomad's API, which report errors with the texts that
+// The path family of Nomad's API, which reports errors with the texts that
 // Nomad's clients expect.
 
 #ifndef JACO_NET_API_NOMAD_PATHS_H_
@@ -9,11 +9,9 @@
 
 namespace jaco::net {
 
-// Clients that ask for JSON get jaco's errors instead. A request for a
-// different `?region=` is refused, because jaco cannot forward it.
+// Clients that ask for JSON get jaco's errors instead. A cluster answers to
+// any `?region=`.
 extern const PathFamily kNomadPaths;
-// Nomad paths that describe only the queried server and ignore the region.
-extern const PathFamily kNomadAgentPaths;
 
 // Returns a response in the format of Go's http.Error.
 HttpResponse PlainText(int status, absl::string_view text);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "jaco/net/api/body_stream.h"
+#include "jaco/server/permissions.h"
 #include "jaco/server/request_gate.h"
 
 namespace jaco::net {
@@ -23,7 +24,10 @@ class ReauthorizedStream final : public BodyStream {
         inner_(std::move(inner)) {}
 
   std::optional<std::string> Next(Ready ready) override {
-    const auto now = gate_->Reauthenticate(caller_);
+    auto now = gate_->Reauthenticate(caller_);
+    if (now.ok() && caller_.rights != nullptr) {
+      *now = InNamespace(*now, caller_.rights->name_space);
+    }
     if (!now.ok() || !CheckAccess(access_, *now).ok()) return std::nullopt;
     return inner_->Next(std::move(ready));
   }

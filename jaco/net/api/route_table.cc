@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/check.h"
+#include "jaco/net/api/nomad_calls.h"
 #include "jaco/net/api/query.h"
 
 namespace jaco::net {
@@ -149,7 +150,8 @@ absl::Status RouteTable::CheckRequest(absl::string_view method,
                                       const server::Caller& caller) const {
   const Route* const route = Match(method, target).route;
   return route == nullptr ? absl::OkStatus()
-                          : CheckAccess(route->access, caller);
+                          : CheckAccess(route->access,
+                                        CallerOfRequest(caller, route, target));
 }
 
 HttpResponse RouteTable::FormatRouteError(absl::string_view target,

@@ -234,6 +234,6 @@ constexpr Route kRoutes[] = {
 
 }  // namespace
 
-RouteList AgentRoutes() { return {&kNomadAgentPaths, kRoutes}; }
+RouteList AgentRoutes() { return {&kNomadPaths, kRoutes}; }
 
 }  // namespace jaco::net

@@ -49,6 +49,6 @@ constexpr Route kMetricsRoutes[] = {
 
 }  // namespace
 
-RouteList MetricsRoutes() { return {&kNomadAgentPaths, kMetricsRoutes}; }
+RouteList MetricsRoutes() { return {&kNomadPaths, kMetricsRoutes}; }
 
 }  // namespace jaco::net
