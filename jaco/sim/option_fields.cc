@@ -254,6 +254,9 @@ constexpr OptionField kOptionFields[] = {
     Field(
         "idle_days", 0, 365, 0,
         [](Options& o) -> auto& { return o.idle_days; }),
+    Field(
+        "containers", 0, 1, 0,
+        [](Options& o) -> auto& { return o.containers; }),
 };
 
 }  // namespace

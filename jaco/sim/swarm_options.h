@@ -192,6 +192,9 @@ struct SwarmOptions {
   // Operators submit job files over HTTP and use all job features. Needs
   // `hosts`.
   bool job_files = false;
+  // Jobs use containers, volumes, lifecycle tasks and secrets. Needs `hosts`,
+  // and has no effect with `job_files`.
+  bool containers = false;
   // Clients use the remaining routes of the HTTP API, under ACL policies.
   bool http_api = false;
   // The feature level of the servers before a rolling upgrade. 0 means no
