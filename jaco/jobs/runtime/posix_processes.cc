@@ -20,7 +20,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
-#include "jaco/jobs/runtime/image_store.h"
+#include "jaco/jobs/runtime/images/image_store.h"
 #include "jaco/jobs/runtime/supervisor_client.h"
 #include "jaco/jobs/runtime/task_inputs.h"
 #include "jaco/jobs/runtime/task_logs.h"

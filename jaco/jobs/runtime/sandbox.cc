@@ -16,9 +16,9 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/isolation/host_tool.h"
 #include "jaco/jobs/isolation/mounts.h"
-#include "jaco/jobs/runtime/task_bundle.h"
+#include "jaco/jobs/runtime/bundle/task_bundle.h"
+#include "jaco/jobs/runtime/bundle/task_root.h"
 #include "jaco/jobs/runtime/task_remains.h"
-#include "jaco/jobs/runtime/task_root.h"
 #include "jaco/jobs/runtime/task_script.h"
 
 namespace jaco::env {

@@ -1,5 +1,5 @@
-#ifndef JACO_JOBS_RUNTIME_SECCOMP_PROFILE_H_
-#define JACO_JOBS_RUNTIME_SECCOMP_PROFILE_H_
+#ifndef JACO_JOBS_RUNTIME_BUNDLE_SECCOMP_PROFILE_H_
+#define JACO_JOBS_RUNTIME_BUNDLE_SECCOMP_PROFILE_H_
 
 #include <boost/json/object.hpp>
 
@@ -12,4 +12,4 @@ boost::json::object SeccompProfile(bool may_chroot);
 
 }  // namespace jaco::env
 
-#endif  // JACO_JOBS_RUNTIME_SECCOMP_PROFILE_H_
+#endif  // JACO_JOBS_RUNTIME_BUNDLE_SECCOMP_PROFILE_H_

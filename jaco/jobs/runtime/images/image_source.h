@@ -1,7 +1,7 @@
 // The registry or local file that an image comes from, as skopeo reads it.
 
-#ifndef JACO_JOBS_RUNTIME_IMAGE_SOURCE_H_
-#define JACO_JOBS_RUNTIME_IMAGE_SOURCE_H_
+#ifndef JACO_JOBS_RUNTIME_IMAGES_IMAGE_SOURCE_H_
+#define JACO_JOBS_RUNTIME_IMAGES_IMAGE_SOURCE_H_
 
 #include <string>
 #include <vector>
@@ -50,4 +50,4 @@ bool ReportsFullDisk(const absl::Status& status);
 
 }  // namespace jaco::env
 
-#endif  // JACO_JOBS_RUNTIME_IMAGE_SOURCE_H_
+#endif  // JACO_JOBS_RUNTIME_IMAGES_IMAGE_SOURCE_H_

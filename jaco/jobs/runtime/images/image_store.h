@@ -11,8 +11,8 @@
 // there. A task pins its layers by listing them in its bundle. A lock on
 // layers/ orders pins and evictions, and is never held during a download.
 
-#ifndef JACO_JOBS_RUNTIME_IMAGE_STORE_H_
-#define JACO_JOBS_RUNTIME_IMAGE_STORE_H_
+#ifndef JACO_JOBS_RUNTIME_IMAGES_IMAGE_STORE_H_
+#define JACO_JOBS_RUNTIME_IMAGES_IMAGE_STORE_H_
 
 #include <cstdint>
 #include <map>
@@ -97,4 +97,4 @@ class ImageStore {
 
 }  // namespace jaco::env
 
-#endif  // JACO_JOBS_RUNTIME_IMAGE_STORE_H_
+#endif  // JACO_JOBS_RUNTIME_IMAGES_IMAGE_STORE_H_

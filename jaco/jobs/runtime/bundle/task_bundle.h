@@ -6,8 +6,8 @@
 //   config.json    runc's configuration
 //   runc/          runc's state
 
-#ifndef JACO_JOBS_RUNTIME_TASK_BUNDLE_H_
-#define JACO_JOBS_RUNTIME_TASK_BUNDLE_H_
+#ifndef JACO_JOBS_RUNTIME_BUNDLE_TASK_BUNDLE_H_
+#define JACO_JOBS_RUNTIME_BUNDLE_TASK_BUNDLE_H_
 
 #include <sys/types.h>
 
@@ -35,4 +35,4 @@ std::vector<std::string> CommandWithin(const LaunchSpec& launch_spec,
 
 }  // namespace jaco::env
 
-#endif  // JACO_JOBS_RUNTIME_TASK_BUNDLE_H_
+#endif  // JACO_JOBS_RUNTIME_BUNDLE_TASK_BUNDLE_H_

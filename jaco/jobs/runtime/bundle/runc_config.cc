@@ -1,4 +1,4 @@
-#include "jaco/jobs/runtime/runc_config.h"
+#include "jaco/jobs/runtime/bundle/runc_config.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/env/posix/descriptor.h"
-#include "jaco/jobs/runtime/seccomp_profile.h"
+#include "jaco/jobs/runtime/bundle/seccomp_profile.h"
 
 namespace jaco::env {
 namespace {

@@ -1,4 +1,4 @@
-#include "jaco/jobs/runtime/image_store.h"
+#include "jaco/jobs/runtime/images/image_store.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -19,7 +19,7 @@
 #include "jaco/jobs/isolation/host_tool.h"
 #include "jaco/jobs/isolation/layer_text.h"
 #include "jaco/jobs/isolation/store_files.h"
-#include "jaco/jobs/runtime/image_cache.h"
+#include "jaco/jobs/runtime/images/image_cache.h"
 #include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {

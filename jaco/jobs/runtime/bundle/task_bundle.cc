@@ -1,4 +1,4 @@
-#include "jaco/jobs/runtime/task_bundle.h"
+#include "jaco/jobs/runtime/bundle/task_bundle.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -21,11 +21,11 @@
 #include "jaco/jobs/isolation/host_view.h"
 #include "jaco/jobs/isolation/image_root.h"
 #include "jaco/jobs/isolation/image_text.h"
-#include "jaco/jobs/runtime/runc_config.h"
+#include "jaco/jobs/runtime/bundle/runc_config.h"
+#include "jaco/jobs/runtime/bundle/task_root.h"
 #include "jaco/jobs/runtime/task_inputs.h"
 #include "jaco/jobs/runtime/task_launch.h"
 #include "jaco/jobs/runtime/task_remains.h"
-#include "jaco/jobs/runtime/task_root.h"
 
 namespace jaco::env {
 namespace {

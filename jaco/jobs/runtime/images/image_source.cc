@@ -1,4 +1,4 @@
-#include "jaco/jobs/runtime/image_source.h"
+#include "jaco/jobs/runtime/images/image_source.h"
 
 #include <openssl/sha.h>
 #include <sys/stat.h>

@@ -1,5 +1,5 @@
-#ifndef JACO_JOBS_RUNTIME_RUNC_CONFIG_H_
-#define JACO_JOBS_RUNTIME_RUNC_CONFIG_H_
+#ifndef JACO_JOBS_RUNTIME_BUNDLE_RUNC_CONFIG_H_
+#define JACO_JOBS_RUNTIME_BUNDLE_RUNC_CONFIG_H_
 
 #include <sys/types.h>
 
@@ -38,4 +38,4 @@ std::string RuncConfigOf(const Container& container);
 
 }  // namespace jaco::env
 
-#endif  // JACO_JOBS_RUNTIME_RUNC_CONFIG_H_
+#endif  // JACO_JOBS_RUNTIME_BUNDLE_RUNC_CONFIG_H_

@@ -11,8 +11,8 @@
 //   overlay/owner  the user to which the layers' files are mapped, if any
 //   scratch/       temporary files
 
-#ifndef JACO_JOBS_RUNTIME_TASK_ROOT_H_
-#define JACO_JOBS_RUNTIME_TASK_ROOT_H_
+#ifndef JACO_JOBS_RUNTIME_BUNDLE_TASK_ROOT_H_
+#define JACO_JOBS_RUNTIME_BUNDLE_TASK_ROOT_H_
 
 #include <cstdint>
 #include <optional>
@@ -21,8 +21,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "jaco/jobs/runtime/image_source.h"
-#include "jaco/jobs/runtime/image_store.h"
+#include "jaco/jobs/runtime/images/image_source.h"
+#include "jaco/jobs/runtime/images/image_store.h"
 #include "jaco/jobs/runtime/task_protocol.h"
 
 namespace jaco::env {
@@ -73,4 +73,4 @@ class TaskRoot {
 
 }  // namespace jaco::env
 
-#endif  // JACO_JOBS_RUNTIME_TASK_ROOT_H_
+#endif  // JACO_JOBS_RUNTIME_BUNDLE_TASK_ROOT_H_

@@ -1,4 +1,4 @@
-#include "jaco/jobs/runtime/image_pull.h"
+#include "jaco/jobs/runtime/images/image_pull.h"
 
 #include <unistd.h>
 
@@ -15,7 +15,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/jobs/isolation/layer_text.h"
 #include "jaco/jobs/isolation/store_files.h"
-#include "jaco/jobs/runtime/image_cache.h"
+#include "jaco/jobs/runtime/images/image_cache.h"
 #include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {

@@ -1,4 +1,4 @@
-#include "jaco/jobs/runtime/image_cache.h"
+#include "jaco/jobs/runtime/images/image_cache.h"
 
 #include <fcntl.h>
 #include <sys/file.h>

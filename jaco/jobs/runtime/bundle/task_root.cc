@@ -1,4 +1,4 @@
-#include "jaco/jobs/runtime/task_root.h"
+#include "jaco/jobs/runtime/bundle/task_root.h"
 
 #include <unistd.h>
 
@@ -13,8 +13,8 @@
 #include "jaco/jobs/isolation/image_root.h"
 #include "jaco/jobs/isolation/mounts.h"
 #include "jaco/jobs/isolation/store_files.h"
-#include "jaco/jobs/runtime/image_cache.h"
-#include "jaco/jobs/runtime/image_pull.h"
+#include "jaco/jobs/runtime/images/image_cache.h"
+#include "jaco/jobs/runtime/images/image_pull.h"
 #include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {

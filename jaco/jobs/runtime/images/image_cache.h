@@ -4,8 +4,8 @@
 // shared while it is read and exclusively while it is changed. Its mtime is the
 // time of last use. All functions block.
 
-#ifndef JACO_JOBS_RUNTIME_IMAGE_CACHE_H_
-#define JACO_JOBS_RUNTIME_IMAGE_CACHE_H_
+#ifndef JACO_JOBS_RUNTIME_IMAGES_IMAGE_CACHE_H_
+#define JACO_JOBS_RUNTIME_IMAGES_IMAGE_CACHE_H_
 
 #include <cstdint>
 #include <string>
@@ -13,7 +13,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "jaco/jobs/runtime/image_source.h"
+#include "jaco/jobs/runtime/images/image_source.h"
 
 namespace jaco::env {
 
@@ -37,4 +37,4 @@ void TrimCachedLayouts(const std::string& root, uint64_t bytes_max);
 
 }  // namespace jaco::env
 
-#endif  // JACO_JOBS_RUNTIME_IMAGE_CACHE_H_
+#endif  // JACO_JOBS_RUNTIME_IMAGES_IMAGE_CACHE_H_

@@ -3,14 +3,14 @@
 // therefore downloads and unpacks only the missing layers, and a pull that
 // fails or is killed leaves the store unchanged.
 
-#ifndef JACO_JOBS_RUNTIME_IMAGE_PULL_H_
-#define JACO_JOBS_RUNTIME_IMAGE_PULL_H_
+#ifndef JACO_JOBS_RUNTIME_IMAGES_IMAGE_PULL_H_
+#define JACO_JOBS_RUNTIME_IMAGES_IMAGE_PULL_H_
 
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "jaco/jobs/runtime/image_source.h"
-#include "jaco/jobs/runtime/image_store.h"
+#include "jaco/jobs/runtime/images/image_source.h"
+#include "jaco/jobs/runtime/images/image_store.h"
 
 namespace jaco::env {
 
@@ -24,4 +24,4 @@ absl::StatusOr<StoredImage> PullImage(const std::string& root,
 
 }  // namespace jaco::env
 
-#endif  // JACO_JOBS_RUNTIME_IMAGE_PULL_H_
+#endif  // JACO_JOBS_RUNTIME_IMAGES_IMAGE_PULL_H_

@@ -1,4 +1,4 @@
-#include "jaco/jobs/runtime/seccomp_profile.h"
+#include "jaco/jobs/runtime/bundle/seccomp_profile.h"
 
 #include <sched.h>
 #include <sys/personality.h>
