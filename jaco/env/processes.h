@@ -150,6 +150,9 @@ struct ProcessSpec {
   // The path of the network namespace to join. Empty means the host's network.
   std::string network_namespace = {};
   uint32_t secrets_mb = 0;  // The size of secrets/. 0 means the default.
+  // Paths like those of `files`. Root's files at and below them are given to
+  // the task's user before the process starts.
+  std::vector<std::string> chown_paths = {};
 };
 
 // A health check of a running process.

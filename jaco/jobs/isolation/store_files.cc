@@ -2,12 +2,16 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
+#include <tuple>
 
+#include "absl/strings/str_cat.h"
 #include "jaco/env/posix/errno_status.h"
 
 namespace jaco::env {
@@ -15,6 +19,55 @@ namespace {
 
 constexpr size_t kStoreFileBytesMax = 32 << 20;
 constexpr int kLockTriesMax = 10'000;
+// The maximum recursion depth when deleting a tree, which limits open
+// descriptors. Deeper directories are moved to the top of the tree.
+constexpr int kRemoveDepthMax = 32;
+
+class TreeRemover {
+ public:
+  explicit TreeRemover(int top) : top_(top) {}
+
+  void EmptyTop() {
+    uint64_t before = 0;
+    do {
+      before = moved_;
+      Empty(top_, 0);
+    } while (moved_ != before);
+  }
+
+ private:
+  void Empty(int directory, int depth) {
+    for (const std::string& name : NamesIn(directory)) {
+      if (unlinkat(directory, name.c_str(), 0) == 0 || errno != EISDIR)
+        continue;
+      // Removing a mount point fails with EBUSY, so it is skipped.
+      if (unlinkat(directory, name.c_str(), AT_REMOVEDIR) == 0 ||
+          (errno != ENOTEMPTY && errno != EEXIST)) {
+        continue;
+      }
+      RemoveFull(directory, name, depth + 1);
+    }
+  }
+
+  void RemoveFull(int parent, const std::string& name, int depth) {
+    // Root needs no permissions and must not chmod by name, which could follow
+    // a symlink. If chmod fails, opening the directory fails below.
+    if (geteuid() != 0) std::ignore = fchmodat(parent, name.c_str(), 0700, 0);
+    if (depth > kRemoveDepthMax) {
+      uint64_t random = 0;
+      std::ignore = getrandom(&random, sizeof(random), 0);
+      const std::string moved = absl::StrCat(".", random, ".", moved_);
+      if (renameat(parent, name.c_str(), top_, moved.c_str()) == 0) ++moved_;
+      return;
+    }
+    const Descriptor directory = OpenDirectoryAt(parent, name);
+    if (directory.ok()) Empty(directory.get(), depth);
+    unlinkat(parent, name.c_str(), AT_REMOVEDIR);
+  }
+
+  const int top_;
+  uint64_t moved_ = 0;
+};
 
 }  // namespace
 
@@ -61,6 +114,17 @@ absl::StatusOr<Descriptor> LockDirectory(const std::string& path, int kind) {
     if (lock.ok() && LockExisting(lock, kind)) return lock;
   }
   return absl::UnknownError(ErrnoStatus("lock", path, errno).message());
+}
+
+bool RemoveTree(const std::string& path) {
+  const Descriptor top = OpenDirectoryAt(AT_FDCWD, path);
+  if (top.ok()) TreeRemover(top.get()).EmptyTop();
+  return remove(path.c_str()) == 0 || errno == ENOENT;
+}
+
+bool IsPlainName(absl::string_view name) {
+  return !name.empty() && name != "." && name != ".." &&
+         name.find_first_of(absl::string_view("/\0", 2)) == name.npos;
 }
 
 }  // namespace jaco::env

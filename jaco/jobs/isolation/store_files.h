@@ -1,4 +1,4 @@
-// File operations for the directories that hold images and bundles.
+// File operations for the directories that hold images, bundles and tasks.
 
 #ifndef JACO_JOBS_ISOLATION_STORE_FILES_H_
 #define JACO_JOBS_ISOLATION_STORE_FILES_H_
@@ -32,6 +32,13 @@ absl::StatusOr<Descriptor> LockDirectory(const std::string& path, int kind);
 // Locks an open directory with flock. Also returns false if the directory has
 // been deleted, because its path may then name a newer one.
 bool LockExisting(const Descriptor& directory, int kind);
+
+// Recursively deletes `path`, to any depth, without following symlinks or
+// entering other mounts. Returns false if anything is left.
+bool RemoveTree(const std::string& path);
+
+// Returns true if `name` is valid as a single directory name.
+bool IsPlainName(absl::string_view name);
 
 }  // namespace jaco::env
 

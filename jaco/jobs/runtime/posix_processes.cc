@@ -20,6 +20,7 @@
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_event_loop.h"
+#include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/images/image_store.h"
 #include "jaco/jobs/runtime/supervisor_client.h"
 #include "jaco/jobs/runtime/task_inputs.h"

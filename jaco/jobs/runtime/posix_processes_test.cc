@@ -18,8 +18,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/supervisor.h"
-#include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {
 namespace {

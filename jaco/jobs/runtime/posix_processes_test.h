@@ -24,6 +24,7 @@
 #include "jaco/env/posix/posix_disk.h"
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/env/posix/posix_file_system.h"
+#include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/posix_processes.h"
 #include "jaco/jobs/runtime/task_remains.h"
 

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
+#include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {

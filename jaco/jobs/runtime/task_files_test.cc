@@ -10,9 +10,9 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/task_logs.h"
 #include "jaco/jobs/runtime/task_protocol.h"
-#include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {
 namespace {

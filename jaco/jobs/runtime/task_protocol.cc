@@ -210,11 +210,6 @@ std::optional<TaskMessage> ReceiveTaskMessage(int socket) {
                      .file = Descriptor(file)};
 }
 
-bool IsPlainName(absl::string_view name) {
-  return !name.empty() && name != "." && name != ".." &&
-         name.find_first_of(absl::string_view("/\0", 2)) == name.npos;
-}
-
 bool SendStop(int socket, const StopPolicy& policy) {
   return SendTaskMessage(
       socket, kStopWord,

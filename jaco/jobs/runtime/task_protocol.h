@@ -76,8 +76,6 @@ std::optional<TaskMessage> ReceiveTaskMessage(int socket);
 Descriptor ListenForAgent(int control, uint32_t attempt);
 Descriptor ConnectToSupervisor(int control, uint32_t attempt);
 
-// Returns true if `name` is valid as a single directory name.
-bool IsPlainName(absl::string_view name);
 std::string AllocationPath(absl::string_view root,
                            absl::string_view allocation);
 std::string ControlPath(absl::string_view root, absl::string_view allocation,

@@ -11,9 +11,7 @@
 
 #include <cerrno>
 #include <csignal>
-#include <cstdio>
 #include <cstdlib>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -24,6 +22,7 @@
 #include "absl/strings/str_split.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/process_table.h"
+#include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/task_protocol.h"
 
 namespace jaco::env {
@@ -36,9 +35,6 @@ constexpr uint64_t kBrandMax = uint64_t{1} << 62;
 constexpr size_t kProcFileBytesMax = 4096;
 constexpr size_t kPidListBytesMax = 1 << 20;
 constexpr absl::string_view kCgroupPrefix = "jaco.task.";
-// The maximum recursion depth when deleting a tree, which limits open
-// descriptors. Deeper directories are moved to the top of the tree.
-constexpr int kRemoveDepthMax = 32;
 // The interval and maximum number of polls while waiting for tasks to exit. A
 // supervisor stops its task within two seconds of losing its directory.
 constexpr useconds_t kEndPauseMicroseconds = 50'000;
@@ -105,50 +101,6 @@ void FindCgroups(const std::string& path, const std::string& wanted,
   }
   closedir(stream);
 }
-
-class TreeRemover {
- public:
-  explicit TreeRemover(int top) : top_(top) {}
-
-  void EmptyTop() {
-    uint64_t before = 0;
-    do {
-      before = moved_;
-      Empty(top_, 0);
-    } while (moved_ != before);
-  }
-
- private:
-  void Empty(int directory, int depth) {
-    for (const std::string& name : NamesIn(directory)) {
-      if (unlinkat(directory, name.c_str(), 0) == 0 || errno != EISDIR)
-        continue;
-      // Removing a mount point fails with EBUSY, so it is skipped.
-      if (unlinkat(directory, name.c_str(), AT_REMOVEDIR) == 0 ||
-          (errno != ENOTEMPTY && errno != EEXIST)) {
-        continue;
-      }
-      RemoveFull(directory, name, depth + 1);
-    }
-  }
-
-  void RemoveFull(int parent, const std::string& name, int depth) {
-    // Root needs no permissions and must not chmod by name, which could follow
-    // a symlink. If chmod fails, opening the directory fails below.
-    if (geteuid() != 0) std::ignore = fchmodat(parent, name.c_str(), 0700, 0);
-    if (depth > kRemoveDepthMax) {
-      const std::string moved = absl::StrCat(".", NewBrand(), ".", moved_);
-      if (renameat(parent, name.c_str(), top_, moved.c_str()) == 0) ++moved_;
-      return;
-    }
-    const Descriptor directory = OpenDirectoryAt(parent, name);
-    if (directory.ok()) Empty(directory.get(), depth);
-    unlinkat(parent, name.c_str(), AT_REMOVEDIR);
-  }
-
-  const int top_;
-  uint64_t moved_ = 0;
-};
 
 }  // namespace
 
@@ -233,12 +185,6 @@ void RemoveRecordsAndTasks(const std::string& records) {
   }
   // Delete again, because an image may have been unpacked here in the meantime.
   RemoveTree(records);
-}
-
-bool RemoveTree(const std::string& path) {
-  const Descriptor top = OpenDirectoryAt(AT_FDCWD, path);
-  if (top.ok()) TreeRemover(top.get()).EmptyTop();
-  return remove(path.c_str()) == 0 || errno == ENOENT;
 }
 
 }  // namespace jaco::env

@@ -46,10 +46,6 @@ void KillChildren();
 // seconds at most.
 void RemoveRecordsAndTasks(const std::string& records);
 
-// Recursively deletes `path`, to any depth, without following symlinks or
-// entering other mounts. Returns false if anything is left.
-bool RemoveTree(const std::string& path);
-
 }  // namespace jaco::env
 
 #endif  // JACO_JOBS_RUNTIME_TASK_REMAINS_H_

@@ -21,6 +21,7 @@
 #include "jaco/jobs/isolation/host_view.h"
 #include "jaco/jobs/isolation/image_root.h"
 #include "jaco/jobs/isolation/image_text.h"
+#include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/bundle/runc_config.h"
 #include "jaco/jobs/runtime/bundle/task_root.h"
 #include "jaco/jobs/runtime/task_inputs.h"

@@ -15,7 +15,6 @@
 #include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/images/image_cache.h"
 #include "jaco/jobs/runtime/images/image_pull.h"
-#include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {
 namespace {

@@ -16,7 +16,6 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/isolation/host_tool.h"
 #include "jaco/jobs/isolation/store_files.h"
-#include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {
 namespace {

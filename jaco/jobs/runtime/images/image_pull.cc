@@ -16,7 +16,6 @@
 #include "jaco/jobs/isolation/layer_text.h"
 #include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/images/image_cache.h"
-#include "jaco/jobs/runtime/task_remains.h"
 
 namespace jaco::env {
 namespace {
