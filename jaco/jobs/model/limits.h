@@ -21,7 +21,15 @@ inline constexpr int kPortsMax = 256;          // Per group.
 inline constexpr uint32_t kCountMax = 50'000;  // The sum of all groups' counts.
 inline constexpr int kServicesMax = 32;        // Per group.
 inline constexpr int kChecksMax = 32;          // Per group.
-inline constexpr int kTemplatesMax = 32;       // Per task.
+inline constexpr int kTemplatesMax = 128;      // Per task.
+inline constexpr int kVolumeRequestsMax = 64;  // Per group.
+inline constexpr int kMountsMax = 128;         // Of each kind, per task.
+inline constexpr int kArtifactsMax = 64;       // Per task.
+inline constexpr int kIdentitiesMax = 16;      // Per task.
+// The maximum count of a group in which each allocation has its own volume.
+inline constexpr uint32_t kCountWithOwnVolumesMax = 1'000;
+inline constexpr uint32_t kTaskCoresMax = 4'096;
+inline constexpr size_t kServiceMetaBytesMax = 40 << 10;
 // The maximum number of keys and services that one group's templates may read.
 inline constexpr size_t kInputsMax = 256;
 // The maximum size of a task's rendered templates.

@@ -16,12 +16,13 @@ inline bool IsContainer(const Task& task) {
   return task.driver() == "docker" || task.driver() == "podman";
 }
 
-// Returns why a valid job needs feature level 8, or an empty string if older
-// servers accept and understand it.
+// Returns what makes a valid job need feature level 8, such as "the docker
+// driver", or an empty string if older servers accept and understand the job.
 std::string WhyLevel8IsNeeded(const Job& job);
 
 // Returns true if an agent from before level 8 would not run the group as
 // specified. The settings that DropWhatLevel7Ignores removes do not count.
+// This compiles templates, so call it once per group and not once per node.
 bool NeedsLevel8Agent(const Job& job, const Group& group);
 
 // Removes the settings that older versions accept in a job file and ignore,

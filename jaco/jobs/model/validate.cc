@@ -9,7 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/template.h"
 #include "jaco/jobs/model/validation_context.h"
 
@@ -36,11 +38,7 @@ class JobValidator : ValidationContext {
     Want(job.ByteSizeLong() <= kJobBytesMax, "Job is larger than ",
          kJobBytesMax, " bytes");
     if (!problems.empty()) return;
-    Want(!job.id().empty(), "Missing job ID");
-    Want(!absl::StrContains(job.id(), ' '), "Job ID contains a space");
-    CheckName("Job ID", job.id());
-    Want(!job.name().empty() || job.id().empty(), "Missing job name");
-    CheckName("Job name", job.name());
+    CheckNames(job);
     Want(job.priority() >= 1 && job.priority() <= kPriorityMax,
          "Job priority must be between [1, 100]");
     CheckDatacenters(job);
@@ -64,6 +62,22 @@ class JobValidator : ValidationContext {
          kCountMax);
   }
 
+  void CheckNames(const Job& job) {
+    const absl::string_view id = JobIdOf(job.id());
+    const absl::string_view name_space = NamespaceOf(job.id());
+    Want(!id.empty(), "Missing job ID");
+    Want(!absl::StrContains(id, ' '), "Job ID contains a space");
+    CheckName("Job ID", id);
+    Want(!job.name().empty() || id.empty(), "Missing job name");
+    CheckName("Job name", job.name());
+    Want(IsPlainName(name_space, "-") && JobKey(name_space, id) == job.id(),
+         "The namespace must consist of letters, digits and dashes");
+    Want(job.node_pool().empty() || IsPlainName(job.node_pool(), "-_"),
+         "The node pool must consist of letters, digits, dashes and "
+         "underscores");
+    CheckName("Job region", job.region());
+  }
+
   void CheckDatacenters(const Job& job) {
     Want(!job.datacenters().empty(), "Missing job datacenters");
     Want(static_cast<size_t>(job.datacenters_size()) <= kDatacentersMax,
@@ -82,6 +96,7 @@ class JobValidator : ValidationContext {
     CheckServices(group, *this);
     CheckPairs("Group meta", group.meta());
     CheckPorts(group);
+    CheckSetup(job, group, *this);
     CheckReschedule(group.reschedule());
     Want(group.disk_mb() >= kDiskMinMb, "minimum DiskMB value is 10; got ",
          group.disk_mb());
@@ -98,7 +113,7 @@ class JobValidator : ValidationContext {
   void CheckPorts(const Group& group) {
     Want(group.ports_size() <= kPortsMax, "More than ", kPortsMax, " ports");
     std::set<absl::string_view> labels;
-    std::set<uint32_t> numbers;
+    std::set<std::pair<absl::string_view, uint32_t>> numbers;
     for (const Port& port : group.ports()) {
       Want(!port.label().empty(), "Missing port label");
       CheckName("Port label", port.label());
@@ -106,7 +121,11 @@ class JobValidator : ValidationContext {
            " already in use by taskgroup network");
       Want(port.number() <= kPortMax, "Port ", port.label(), " (",
            port.number(), ") cannot be greater than 65535");
-      Want(port.number() == 0 || numbers.insert(port.number()).second,
+      Want(port.to() <= kPortMax, "Port ", port.label(),
+           " cannot be mapped to a port greater than 65535");
+      CheckName("host_network", port.host_network());
+      Want(port.number() == 0 ||
+               numbers.emplace(port.host_network(), port.number()).second,
            "Static port ", port.number(),
            " already reserved by taskgroup network");
     }
@@ -137,17 +156,23 @@ class JobValidator : ValidationContext {
     const std::string outer = place;
     std::set<absl::string_view> names;
     int leaders = 0;
+    bool has_main_task = group.tasks().empty();
     for (const Task& task : group.tasks()) {
       Want(names.insert(task.name()).second, "Task redefines '", task.name(),
            "'");
       leaders += task.leader() ? 1 : 0;
+      has_main_task |= task.lifecycle().hook() == Lifecycle::HOOK_NONE;
       absl::StrAppend(&place, "Task ", task.name(), " validation failed: ");
       CheckTask(task);
+      CheckRestart(task.restart(), group.restart());
+      CheckContainer(group, task, *this);
+      CheckSetup(group, task, *this);
       CheckPlacement(job, task, *this);
       CheckLogs(task, group.disk_mb());
       place = outer;
     }
     Want(leaders <= 1, "Only one task may be marked as leader");
+    Want(has_main_task, "A group needs a main task, without a lifecycle block");
   }
 
   void CheckTask(const Task& task) {
@@ -159,31 +184,45 @@ class JobValidator : ValidationContext {
     Want(name.find_first_of("/\\") == name.npos,
          "Task name cannot include slashes");
     CheckDriver(task);
-    CheckText("command", task.command());
-    for (const std::string& arg : task.args()) CheckText("args", arg);
+    CheckCommand(task);
     CheckText("work_dir", task.work_dir());
     CheckName("user", task.user());
     CheckPairs("env", task.env());
     CheckPairs("Task meta", task.meta());
     CheckFiles(task, *this);
-    Want(task.cpu_mhz() >= 1, "minimum CPU value is 1; got 0");
-    Want(task.memory_mb() >= kMemoryMinMb, "minimum MemoryMB value is 10; got ",
-         task.memory_mb());
+    CheckResources(task);
     Want(task.kill_signal().empty() || IsSignal(task.kill_signal()),
          "kill_signal \"", task.kill_signal(), "\" is not one of ", kSignals);
     CheckTime("kill_timeout", task.kill_timeout_ns(), kKillTimeoutMax);
     CheckTime("shutdown_delay", task.shutdown_delay_ns());
-    CheckRestart(task.restart());
+  }
+
+  void CheckResources(const Task& task) {
+    Want(task.cpu_mhz() >= 1 || task.cores() >= 1,
+         "minimum CPU value is 1; got 0");
+    Want(task.cpu_mhz() == 0 || task.cores() == 0,
+         "Task can only ask for 'cpu' or 'cores' resource, not both");
+    Want(task.cores() <= kTaskCoresMax, "More than ", kTaskCoresMax, " cores");
+    Want(task.memory_mb() >= kMemoryMinMb, "minimum MemoryMB value is 10; got ",
+         task.memory_mb());
+    Want(task.memory_max_mb() == 0 || task.memory_max_mb() >= task.memory_mb(),
+         "memory_max cannot be less than memory");
+    Want(task.secrets_mb() <= task.memory_mb(),
+         "secrets cannot be larger than memory");
   }
 
   void CheckDriver(const Task& task) {
     const std::string& driver = task.driver();
     Want(!driver.empty(), "Missing task driver");
-    Want(driver.empty() || driver == "raw_exec" || driver == "exec",
-         "Driver \"", driver, "\" is not supported; use exec or raw_exec");
-    Want(task.image().empty() || driver == "exec",
-         "An image needs the driver exec");
+    Want(driver.empty() || IsInList(driver, "docker, podman, exec, raw_exec"),
+         "Driver \"", driver,
+         "\" is not supported; use docker, podman, exec or raw_exec");
+    Want(task.image().empty() || driver != "raw_exec",
+         "An image needs the driver exec, docker or podman");
     Want(!HasControl(task.image()), "image contains a control character");
+    if (IsContainer(task)) {
+      return Want(!task.image().empty(), "Missing image in config");
+    }
     Want(!task.command().empty() || !task.image().empty(),
          "Missing command in config");
   }
@@ -198,22 +237,33 @@ class JobValidator : ValidationContext {
          " MB) must be less than requested disk capacity (", disk_mb, " MB)");
   }
 
-  void CheckRestart(const RestartPolicy& policy) {
+  void CheckRestart(const RestartPolicy& policy,
+                    const RestartPolicy& of_group) {
     CheckTime("Restart interval", policy.interval_ns());
     CheckTime("Restart delay", policy.delay_ns());
-    Want(!policy.waits() || policy.attempts() > 0,
-         "Restart policy \"delay\" with 0 attempts is ambiguous");
-    Want(policy.attempts() == 0 ||
+    // Like Nomad, tolerate a conflict in a task's own policy.
+    const std::string conflict = RestartConflictOf(policy);
+    Want(conflict.empty() ||
+             policy.SerializeAsString() != of_group.SerializeAsString(),
+         conflict);
+    Want((policy.attempts() == 0 && !policy.waits()) ||
              policy.interval_ns() >= Seconds(1).nanoseconds(),
          "Restart interval can not be less than 1s");
-    Want(policy.attempts() == 0 ||
-             policy.delay_ns() <= policy.interval_ns() / policy.attempts(),
-         "Restart interval is shorter than ", policy.attempts(),
-         " attempts with their delay");
   }
 };
 
 }  // namespace
+
+std::string RestartConflictOf(const RestartPolicy& policy) {
+  if (policy.attempts() == 0) {
+    return policy.waits()
+               ? "Restart policy \"delay\" with 0 attempts is ambiguous"
+               : "";
+  }
+  if (policy.delay_ns() <= policy.interval_ns() / policy.attempts()) return "";
+  return absl::StrCat("Restart interval is shorter than ", policy.attempts(),
+                      " attempts with their delay");
+}
 
 std::vector<std::string> ValidationErrorsOf(const Job& job) {
   return JobValidator().Of(job);
@@ -223,11 +273,16 @@ Capabilities RequiredCapabilities(const Job& job) {
   Capabilities powers;
   for (const Group& group : job.groups()) {
     for (const Task& task : group.tasks()) {
-      if (!task.user().empty()) powers.set_names_users(true);
+      // A container's users are those of its image, not of the node.
+      if (!task.user().empty() && !IsContainer(task)) {
+        powers.set_names_users(true);
+      }
+      if (HostAccessOf(task).any()) powers.set_host_access(true);
+      if (task.driver() == "raw_exec") powers.set_raw_exec(true);
     }
-    for (const auto& [kind, name] : InputsOf(group)) {
-      if (kind != Input::KIND_SERVICE) powers.set_reads_keys(true);
-    }
+    const InputAccess access = AccessOf(group);
+    if (access.ReadsKeys()) powers.set_reads_keys(true);
+    if (access.reads_nodes) powers.set_reads_nodes(true);
   }
   return powers;
 }

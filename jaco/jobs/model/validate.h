@@ -13,7 +13,8 @@ namespace jaco::jobs {
 
 // Returns one sentence for each problem in `job`, or nothing if the job is
 // valid. The job's defaults must be filled in. The state machine calls this
-// function, so changing the rules requires a new feature level.
+// function, so changing the rules requires a new feature level. Below level
+// 8, a job must also pass WhyLevel8IsNeeded (requirements.h).
 std::vector<std::string> ValidationErrorsOf(const Job& job);
 
 // Returns the capabilities that a client needs in order to submit the job.

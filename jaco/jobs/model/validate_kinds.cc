@@ -44,8 +44,7 @@ void CheckUpdate(const Rolling& update, ValidationContext& in) {
           "Auto Promote requires a Canary count greater than zero");
   const int64_t deadline = update.healthy_deadline_ns();
   if (deadline == 0 || update.max_parallel() == 0) {
-    return in.Want(update.canaries() == 0 && !update.auto_revert() &&
-                       update.health_check() != HEALTH_CHECK_MANUAL,
+    return in.Want(!NeedsDeployments(update),
                    "canary, auto_revert and manual health need a service with "
                    "max_parallel and healthy_deadline above 0");
   }
@@ -56,7 +55,20 @@ void CheckUpdate(const Rolling& update, ValidationContext& in) {
           "Healthy deadline must be less than progress deadline");
 }
 
+void CheckScaling(const Group& group, ValidationContext& in) {
+  const ScalingPolicy& scaling = group.scaling();
+  in.Want(scaling.min() <= group.count() && group.count() <= scaling.max(),
+          "Scaling policy invalid: the count ", group.count(),
+          " is not between the minimum ", scaling.min(), " and the maximum ",
+          scaling.max());
+}
+
 }  // namespace
+
+bool NeedsDeployments(const Rolling& update) {
+  return update.canaries() > 0 || update.auto_revert() ||
+         update.health_check() == HEALTH_CHECK_MANUAL;
+}
 
 void CheckKind(const Job& job, ValidationContext& inspection) {
   inspection.Want(JobType_IsValid(job.type()), "Invalid job type");
@@ -70,9 +82,13 @@ void CheckKind(const Job& job, ValidationContext& inspection) {
 void CheckKind(const Job& job, const Group& group,
                ValidationContext& inspection) {
   CheckUpdate(group.update(), inspection);
+  if (group.has_scaling()) CheckScaling(group, inspection);
   const bool is_service = job.type() == JOB_TYPE_SERVICE;
-  inspection.Want(is_service || group.update().healthy_deadline_ns() == 0,
-                  "Only a service has deployments");
+  inspection.Want(
+      !IsBatch(job.type()) || group.update().healthy_deadline_ns() == 0,
+      "Only service and system jobs have deployments");
+  inspection.Want(is_service || group.update().canaries() == 0,
+                  "Only a service has canaries");
   inspection.Want(is_service || !group.rebalance(),
                   "Only a service is rebalanced");
   inspection.Want(job.type() != JOB_TYPE_SYSTEM || group.count() <= 1,

@@ -9,22 +9,19 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "jaco/jobs/model/template.h"
 #include "jaco/jobs/model/validation_context.h"
 
 namespace jaco::jobs {
 namespace {
 
-constexpr size_t kPathBytesMax = 1024;
 constexpr uint32_t kFileModeMax = 0777;
 constexpr Duration kCheckIntervalMin = Milliseconds(100);
 constexpr Duration kCheckTimeoutMax = Seconds(300);
 
 bool HasPort(const Group& group, const std::string& port) {
-  return PortOf(port, group.ports()) != 0 ||
-         std::any_of(
-             group.ports().begin(), group.ports().end(),
-             [&port](const Port& known) { return known.label() == port; });
+  return PortOf(port, group.ports()) != 0 || HasPortLabel(group, port);
 }
 
 bool IsWord(absl::string_view text) {
@@ -34,18 +31,16 @@ bool IsWord(absl::string_view text) {
 void CheckRequest(const Check& check, ValidationContext& in) {
   in.Want(absl::StartsWith(check.path(), "/") && IsWord(check.path()),
           "an http check needs a path that begins with / and has no space");
-  in.Want(IsWord(check.method()),
-          "the method must not contain spaces or control characters");
-  for (const Pair& header : check.headers()) {
-    in.Want(!header.key().empty() && IsWord(header.key()) &&
-                !HasControl(header.value()),
-            "a header has an invalid name or contains a control character");
-  }
+  in.CheckWord("the method", check.method());
+  CheckHeaders(check.headers(), in);
 }
 
 void CheckOne(const Group& group, const Service& service, const Check& check,
               ValidationContext& in) {
   in.CheckName("its name", check.name());
+  in.CheckWord("tls_server_name", check.tls_server_name());
+  in.CheckName("grpc_service", check.grpc_service());
+  in.CheckChoice("address_mode", check.address_mode(), "alloc, driver");
   in.CheckTime("interval", check.interval_ns());
   in.CheckTime("timeout", check.timeout_ns(), kCheckTimeoutMax);
   in.CheckTime("grace", check.restart_grace_ns());
@@ -56,9 +51,7 @@ void CheckOne(const Group& group, const Service& service, const Check& check,
           "there is no task \"", check.task(), "\"");
   if (check.type() == CHECK_TYPE_SCRIPT) {
     in.Want(!check.command().empty(), "a script check needs a command");
-    in.CheckText("command", check.command());
-    for (const std::string& arg : check.args()) in.CheckText("args", arg);
-    return;
+    return in.CheckCommand(check);
   }
   in.Want(HasPort(group, check.port().empty() ? service.port() : check.port()),
           "the check needs a port label from the group's network, or a port "
@@ -66,12 +59,33 @@ void CheckOne(const Group& group, const Service& service, const Check& check,
   if (check.type() == CHECK_TYPE_HTTP) CheckRequest(check, in);
 }
 
+// Returns `name` with a letter in place of each variable.
+std::string WithoutVariables(absl::string_view name) {
+  std::string result;
+  for (;;) {
+    const size_t open = name.find("${");
+    const size_t close = name.find('}', open);
+    if (close == name.npos) return absl::StrCat(result, name);
+    absl::StrAppend(&result, name.substr(0, open), "x");
+    name.remove_prefix(close + 1);
+  }
+}
+
+void CheckServiceMeta(const Pairs& meta, ValidationContext& in) {
+  in.CheckPairs("meta", meta);
+  size_t bytes = 0;
+  for (const Pair& pair : meta) bytes += pair.ByteSizeLong();
+  in.Want(bytes <= kServiceMetaBytesMax, "meta is larger than ",
+          kServiceMetaBytesMax, " bytes");
+}
+
 void CheckService(const Group& group, const Service& service,
                   ValidationContext& in) {
   const std::string outer = in.place;
   const std::string own = absl::StrCat(outer, "Service ", service.name());
   in.place = own + ": ";
-  in.Want(IsServiceName(service.name()),
+  in.Want(IsServiceName(WithoutVariables(service.name())) &&
+              !HasControl(service.name()),
           "the name must be 1 to 63 letters, digits and dashes, and must not "
           "start or end with a dash");
   in.Want(service.task().empty() || FindTask(group, service.task()) != nullptr,
@@ -79,6 +93,9 @@ void CheckService(const Group& group, const Service& service,
   in.Want(service.port().empty() || HasPort(group, service.port()),
           "the group's network has no port \"", service.port(), "\"");
   in.CheckName("address", service.address());
+  in.CheckChoice("address_mode", service.address_mode(), "host, alloc, driver");
+  CheckServiceMeta(service.meta(), in);
+  CheckServiceMeta(service.canary_meta(), in);
   std::set<absl::string_view> names;
   for (const Check& check : service.checks()) {
     in.place = absl::StrCat(own, ", check ", check.name(), ": ");
@@ -88,23 +105,39 @@ void CheckService(const Group& group, const Service& service,
   in.place = outer;
 }
 
-bool StaysWithin(absl::string_view path) {
-  if (path.size() > kPathBytesMax || HasControl(path)) return false;
-  for (const absl::string_view part : absl::StrSplit(path, '/')) {
-    if (part.empty() || part == "..") return false;
-  }
-  return !absl::EndsWith(path, ".");
+// The agent substitutes any remaining variables and checks the path again.
+std::string TemplatePath(const Template& one) {
+  const std::string path = PathInTask(one.destination());
+  return path.empty() ? one.destination() : path;
+}
+
+void CheckTemplateOptions(const Template& one, const std::string& what,
+                          ValidationContext& in) {
+  in.Want(one.source().empty() || StaysInAllocation(one.source()), what,
+          "the source must be a file inside the task's directory");
+  in.Want(one.source().empty() || one.text().empty(), what,
+          "set either data or source, not both");
+  in.CheckTime("wait min", one.wait_min_ns());
+  in.CheckTime("wait max", one.wait_max_ns());
+  in.Want(one.wait_min_ns() <= one.wait_max_ns(), what,
+          "wait min is greater than max");
+  if (one.change_mode() != CHANGE_MODE_SCRIPT) return;
+  in.Want(!one.change_script().command().empty(), what,
+          "change_mode script needs a change_script with a command");
+  in.CheckCommand(one.change_script());
+  in.CheckTime("change_script timeout", one.change_script().timeout_ns());
 }
 
 void CheckTemplate(const Template& one, ValidationContext& in) {
   const std::string what = absl::StrCat("Template ", one.destination(), ": ");
-  const std::string error = ValidateTemplate(one.text());
+  const std::string error = ValidateTemplate(one);
   in.Want(error.empty(), what, error);
-  in.Want(StaysWithin(PathInTask(one.destination())), what,
+  in.Want(StaysInAllocation(TemplatePath(one)), what,
           "the destination must be a file inside the task's directory, such as "
           "local/app.conf");
   in.Want(one.mode() <= kFileModeMax, what, "perms must be at most 0777");
   in.CheckTime("splay", one.splay_ns());
+  CheckTemplateOptions(one, what, in);
   if (one.change_mode() != CHANGE_MODE_SIGNAL) return;
   in.Want(IsSignal(one.change_signal()), what, "change_signal is not one of ",
           kSignals);
@@ -119,8 +152,8 @@ class Feedback {
   void Add(const Group& group, const Task& task) {
     Watcher watcher{&group};
     for (const Template& one : task.templates()) {
-      if (one.change_mode() != CHANGE_MODE_RESTART) continue;
-      for (const std::string& query : HealthWatchedBy(one.text())) {
+      if (one.change_mode() != CHANGE_MODE_RESTART || one.once()) continue;
+      for (const std::string& query : HealthWatchedBy(one)) {
         watcher.queries.emplace(query, &one);
       }
     }
@@ -173,6 +206,35 @@ class Feedback {
 
 }  // namespace
 
+bool StaysWithin(absl::string_view path) {
+  if (path.size() > ValidationContext::kPathBytesMax || HasControl(path)) {
+    return false;
+  }
+  for (const absl::string_view part : absl::StrSplit(path, '/')) {
+    if (part.empty() || part == "..") return false;
+  }
+  return !absl::EndsWith(path, ".");
+}
+
+bool StaysInAllocation(absl::string_view path) {
+  return StaysWithin(absl::StripPrefix(path, "../alloc/"));
+}
+
+bool HasPortLabel(const Group& group, absl::string_view label) {
+  return std::any_of(
+      group.ports().begin(), group.ports().end(),
+      [label](const Port& port) { return port.label() == label; });
+}
+
+void CheckHeaders(const Pairs& headers, ValidationContext& inspection) {
+  for (const Pair& header : headers) {
+    inspection.Want(
+        !header.key().empty() && IsWord(header.key()) &&
+            !HasControl(header.value()),
+        "a header has an invalid name or contains a control character");
+  }
+}
+
 void CheckFeedback(const Job& job, ValidationContext& inspection) {
   Feedback feedback;
   for (const Group& group : job.groups()) {
@@ -210,13 +272,7 @@ void CheckFiles(const Task& task, ValidationContext& inspection) {
   std::set<std::string> paths;
   for (const Template& one : task.templates()) {
     CheckTemplate(one, inspection);
-    const std::string path = PathInTask(one.destination());
-    inspection.Want(
-        task.driver() != "exec" || path.starts_with("local/") ||
-            path.starts_with("secrets/") || path.starts_with("tmp/"),
-        "Template ", one.destination(),
-        ": a task with the exec driver can only see local/, secrets/ and tmp/");
-    inspection.Want(paths.insert(path).second,
+    inspection.Want(paths.insert(TemplatePath(one)).second,
                     "Two templates have the destination ", one.destination());
   }
   inspection.Want(

@@ -1,0 +1,170 @@
+// Validates the settings of a container.
+
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/model/validation_context.h"
+
+namespace jaco::jobs {
+namespace {
+
+constexpr absl::string_view kLinuxCapabilities =
+    "ALL, AUDIT_CONTROL, AUDIT_READ, AUDIT_WRITE, BLOCK_SUSPEND, BPF, "
+    "CHECKPOINT_RESTORE, CHOWN, DAC_OVERRIDE, DAC_READ_SEARCH, FOWNER, FSETID, "
+    "IPC_LOCK, IPC_OWNER, KILL, LEASE, LINUX_IMMUTABLE, MAC_ADMIN, "
+    "MAC_OVERRIDE, MKNOD, NET_ADMIN, NET_BIND_SERVICE, NET_BROADCAST, NET_RAW, "
+    "PERFMON, SETFCAP, SETGID, SETPCAP, SETUID, SYSLOG, SYS_ADMIN, SYS_BOOT, "
+    "SYS_CHROOT, SYS_MODULE, SYS_NICE, SYS_PACCT, SYS_PTRACE, SYS_RAWIO, "
+    "SYS_RESOURCE, SYS_TIME, SYS_TTY_CONFIG, WAKE_ALARM";
+constexpr absl::string_view kUlimitNames =
+    "as, core, cpu, data, fsize, memlock, msgqueue, nice, nofile, nproc, rss, "
+    "rtprio, rttime, sigpending, stack";
+constexpr absl::string_view kSecurityOptions =
+    "no-new-privileges, no-new-privileges=true, no-new-privileges=false, "
+    "seccomp=unconfined, systempaths=unconfined, apparmor=unconfined, "
+    "label=disable";
+constexpr absl::string_view kIpcSysctls =
+    "kernel.msgmax, kernel.msgmnb, kernel.msgmni, kernel.sem, kernel.shmall, "
+    "kernel.shmmax, kernel.shmmni, kernel.shm_rmid_forced";
+
+void CheckMount(const Mount& mount, ValidationContext& in) {
+  const std::string& source = mount.source();
+  CheckMountTarget(mount.target(), mount.propagation(), in);
+  if (mount.kind() == Mount::KIND_BIND) {
+    in.CheckPath("The source of a bind mount", source);
+    in.Want(source.starts_with("/") || source.starts_with("${") ||
+                !IsHostPath(source),
+            "The mount source ", source,
+            " is not inside the allocation's directory; use an absolute path");
+  } else if (mount.kind() == Mount::KIND_VOLUME) {
+    const std::string name =
+        absl::StrReplaceAll(source, {{"${NOMAD_ALLOC_INDEX}", "999"}});
+    in.Want(IsPlainName(name, "-_.") && name[0] != '.', "The volume at ",
+            mount.target(),
+            " needs a source of letters, digits, dashes, underscores, dots and "
+            "${NOMAD_ALLOC_INDEX}");
+  } else {
+    in.Want(mount.kind() == Mount::KIND_TMPFS && source.empty(),
+            "A tmpfs mount cannot have a source");
+  }
+}
+
+void CheckDevice(const Device& device, ValidationContext& in) {
+  in.CheckPath("The host_path of a device", device.host_path());
+  in.CheckPath("The container_path of a device", device.container_path());
+  in.Want(device.permissions().find_first_not_of("rwm") == std::string::npos,
+          "The permissions of a device can only have the letters r, w and m");
+}
+
+void CheckUlimit(const Pair& limit, ValidationContext& in) {
+  in.CheckChoice("ulimit", limit.key(), kUlimitNames);
+  for (const absl::string_view part :
+       absl::StrSplit(limit.value(), absl::MaxSplits(':', 1))) {
+    int64_t number = 0;
+    in.Want(absl::SimpleAtoi(part, &number) && number >= -1, "ulimit ",
+            limit.key(), " must be a number or SOFT:HARD");
+  }
+}
+
+// Only the settings of the container's own namespaces may be changed.
+void CheckSysctl(const Container& container, const std::string& name,
+                 ValidationContext& in) {
+  const bool is_ipc =
+      IsInList(name, kIpcSysctls) || name.starts_with("fs.mqueue.");
+  const bool is_own =
+      is_ipc ? !container.host_ipc()
+             : name.starts_with("net.") && container.network_mode() != "host";
+  in.Want(is_own && IsPlainName(name, "-_.") && !absl::StrContains(name, ".."),
+          "sysctl ", name, " is not a setting of the container's own network ",
+          "or IPC namespace");
+}
+
+void CheckContainerNetwork(const Group& group, const Container& container,
+                           ValidationContext& in) {
+  in.CheckChoice("network_mode", container.network_mode(),
+                 "host, bridge, none");
+  in.CheckWord("hostname", container.hostname());
+  CheckDns(container.dns(), in);
+  for (const std::string& label : container.ports()) {
+    in.Want(HasPortLabel(group, label), "the group's network has no port \"",
+            label, "\"");
+  }
+  for (const std::string& host : container.extra_hosts()) {
+    in.CheckWord("extra_hosts", host);
+    in.Want(host.find(':', 1) != host.npos, "extra_hosts entry \"", host,
+            "\" is not NAME:ADDRESS");
+  }
+}
+
+void CheckContainerProcess(const Container& container, ValidationContext& in) {
+  for (const std::string& word : container.entrypoint()) {
+    in.CheckText("entrypoint", word);
+  }
+  for (const auto* names : {&container.cap_add(), &container.cap_drop()}) {
+    for (const std::string& name : *names) {
+      in.Want(IsInList(name, kLinuxCapabilities), "Unknown capability \"", name,
+              "\"");
+    }
+  }
+  for (const std::string& option : container.security_options()) {
+    in.CheckChoice("security_opt", absl::StrReplaceAll(option, {{":", "="}}),
+                   kSecurityOptions);
+  }
+  for (const std::string& name : container.group_add()) {
+    in.CheckName("group_add", name);
+  }
+  in.CheckPairs("ulimit", container.ulimits());
+  for (const Pair& limit : container.ulimits()) CheckUlimit(limit, in);
+  in.CheckPairs("sysctl", container.sysctls());
+  for (const Pair& one : container.sysctls()) {
+    CheckSysctl(container, one.key(), in);
+  }
+}
+
+bool FitsDriver(const Task& task) {
+  if (IsContainer(task)) return true;
+  Container rest = task.container();
+  if (task.driver() == "exec") {
+    rest.clear_cap_add();
+    rest.clear_cap_drop();
+    rest.clear_host_pid();
+    rest.clear_host_ipc();
+  }
+  return rest.ByteSizeLong() == 0;
+}
+
+}  // namespace
+
+void CheckMountTarget(const std::string& target, const std::string& propagation,
+                      ValidationContext& inspection) {
+  inspection.CheckPath("The target of a mount", target);
+  inspection.Want(target != "/", "The target of a mount cannot be /");
+  inspection.CheckChoice("Mount propagation", propagation,
+                         "private, rprivate, slave, rslave");
+}
+
+void CheckContainer(const Group& group, const Task& task,
+                    ValidationContext& inspection) {
+  if (!task.has_container()) return;
+  const Container& container = task.container();
+  inspection.Want(FitsDriver(task), "config has a key that the ", task.driver(),
+                  " driver does not support");
+  CheckContainerNetwork(group, container, inspection);
+  CheckContainerProcess(container, inspection);
+  inspection.CheckCount("mounts", container.mounts_size(), kMountsMax);
+  for (const Mount& mount : container.mounts()) CheckMount(mount, inspection);
+  inspection.CheckCount("devices", container.devices_size(), kMountsMax);
+  for (const Device& one : container.devices()) CheckDevice(one, inspection);
+  inspection.CheckTime("image_pull_timeout", container.pull_timeout_ns());
+  inspection.CheckText("auth username", container.registry_user());
+  inspection.CheckText("auth password", container.registry_password());
+  inspection.Want(container.load().empty() || StaysWithin(container.load()),
+                  "load must name a file inside local/");
+}
+
+}  // namespace jaco::jobs
