@@ -10,9 +10,20 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/strings/string_view.h"
 
 namespace jaco::net {
+
+struct DnsRequest {
+  std::string message;
+  bool over_tcp = false;
+  std::string client = {};  // The numeric address of the sender.
+};
+// Sends a response. An empty string sends none.
+using DnsReply = absl::AnyInvocable<void(std::string)>;
+// Calls the reply at most once, either before it returns or later.
+using DnsHandler = absl::AnyInvocable<void(DnsRequest, DnsReply)>;
 
 struct DnsQuery {
   uint16_t id = 0;

@@ -40,12 +40,29 @@ void AnswerFromAskedAddress(msghdr* message) {
   }
 }
 
+// The sender of a datagram, and the address that it was sent to.
+struct DatagramPath {
+  msghdr Message(iovec* text) {
+    return {.msg_name = sender.data(),
+            .msg_namelen = sender_bytes,
+            .msg_iov = text,
+            .msg_iovlen = 1,
+            .msg_control = asked,
+            .msg_controllen = asked_bytes};
+  }
+
+  asio::ip::udp::endpoint sender;
+  socklen_t sender_bytes = sizeof(sockaddr_in6);
+  alignas(cmsghdr) char asked[CMSG_SPACE(sizeof(in6_pktinfo))] = {};
+  size_t asked_bytes = sizeof(asked);
+};
+
 }  // namespace
 
 class DnsListener::Sockets : public std::enable_shared_from_this<Sockets> {
  public:
-  Sockets(asio::io_context& io, DnsZone* zone)
-      : zone_(*zone), acceptor_(io), pause_(io), udp_(io) {}
+  Sockets(asio::io_context& io, DnsHandler handler)
+      : handler_(std::move(handler)), acceptor_(io), pause_(io), udp_(io) {}
 
   absl::StatusOr<uint16_t> Listen(absl::string_view host_port) {
     auto port = net::Listen(host_port, acceptor_);
@@ -111,24 +128,28 @@ class DnsListener::Sockets : public std::enable_shared_from_this<Sockets> {
   // Answers one datagram. Returns false if none is pending.
   bool AnswerDatagram() {
     char bytes[kQueryBytesMax];
-    alignas(cmsghdr) char asked[CMSG_SPACE(sizeof(in6_pktinfo))];
-    sockaddr_storage sender;
     iovec text = {bytes, sizeof(bytes)};
-    msghdr message = {.msg_name = &sender,
-                      .msg_namelen = sizeof(sender),
-                      .msg_iov = &text,
-                      .msg_iovlen = 1,
-                      .msg_control = asked,
-                      .msg_controllen = sizeof(asked)};
+    DatagramPath path;
+    msghdr message = path.Message(&text);
     const ssize_t size = recvmsg(udp_.native_handle(), &message, MSG_DONTWAIT);
     if (size < 0) return false;
-    std::string answer =
-        zone_.Answer({bytes, static_cast<size_t>(size)}, /*over_tcp=*/false);
-    if (answer.empty()) return true;
-    text = {answer.data(), answer.size()};
     AnswerFromAskedAddress(&message);
-    sendmsg(udp_.native_handle(), &message, MSG_DONTWAIT);
+    path.sender_bytes = message.msg_namelen;
+    path.asked_bytes = message.msg_controllen;
+    handler_({.message = {bytes, static_cast<size_t>(size)},
+              .client = path.sender.address().to_string()},
+             [weak = weak_from_this(), path](std::string answer) {
+               if (const auto self = weak.lock())
+                 self->SendDatagram(path, answer);
+             });
     return true;
+  }
+
+  void SendDatagram(DatagramPath path, std::string& answer) {
+    if (answer.empty()) return;
+    iovec text = {answer.data(), answer.size()};
+    const msghdr message = path.Message(&text);
+    sendmsg(udp_.native_handle(), &message, MSG_DONTWAIT);
   }
 
   void Accept() {
@@ -166,7 +187,7 @@ class DnsListener::Sockets : public std::enable_shared_from_this<Sockets> {
     const size_t size = static_cast<unsigned char>(link->bytes[0]) << 8 |
                         static_cast<unsigned char>(link->bytes[1]);
     if (size > kQueryBytesMax) return Drop(*link);
-    Read(link, size, &Sockets::WriteAnswer);
+    Read(link, size, &Sockets::HandleQuery);
   }
 
   void Read(const Link& link, size_t size, Step step) {
@@ -174,8 +195,17 @@ class DnsListener::Sockets : public std::enable_shared_from_this<Sockets> {
     asio::async_read(link->socket, asio::buffer(link->bytes), Then(link, step));
   }
 
-  void WriteAnswer(const Link& link) {
-    const std::string answer = zone_.Answer(link->bytes, /*over_tcp=*/true);
+  void HandleQuery(const Link& link) {
+    error_code error;
+    const auto client = link->socket.remote_endpoint(error).address();
+    handler_({link->bytes, /*over_tcp=*/true, client.to_string()},
+             [weak = weak_from_this(), link](const std::string& answer) {
+               if (const auto self = weak.lock())
+                 self->WriteAnswer(link, answer);
+             });
+  }
+
+  void WriteAnswer(const Link& link, const std::string& answer) {
     if (answer.empty()) return Drop(*link);
     link->bytes = DnsNumber(answer.size()) + answer;
     asio::async_write(link->socket, asio::buffer(link->bytes),
@@ -192,7 +222,7 @@ class DnsListener::Sockets : public std::enable_shared_from_this<Sockets> {
         [gone = &connection](const Link& link) { return link.get() == gone; });
   }
 
-  DnsZone& zone_;
+  DnsHandler handler_;
   TcpAcceptor acceptor_;
   asio::steady_timer pause_;
   asio::ip::udp::socket udp_;
@@ -200,7 +230,12 @@ class DnsListener::Sockets : public std::enable_shared_from_this<Sockets> {
 };
 
 DnsListener::DnsListener(asio::io_context& io, DnsZone* zone)
-    : sockets_(std::make_shared<Sockets>(io, zone)) {}
+    : DnsListener(io, [zone](const DnsRequest& request, DnsReply reply) {
+        reply(zone->Answer(request.message, request.over_tcp));
+      }) {}
+
+DnsListener::DnsListener(asio::io_context& io, DnsHandler handler)
+    : sockets_(std::make_shared<Sockets>(io, std::move(handler))) {}
 
 DnsListener::~DnsListener() { sockets_->Close(); }
 

@@ -29,6 +29,8 @@ class DnsListener {
 
   // `io` and `zone` must outlive the listener.
   DnsListener(boost::asio::io_context& io, DnsZone* zone);
+  // Replies that come after the listener is destroyed are dropped.
+  DnsListener(boost::asio::io_context& io, DnsHandler handler);
   ~DnsListener();
 
   // Starts listening. Call it only once. Returns the same result and errors as
