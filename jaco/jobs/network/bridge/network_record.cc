@@ -1,0 +1,75 @@
+#include "jaco/jobs/network/bridge/network_record.h"
+
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "jaco/jobs/network/bridge/subnet.h"
+
+namespace jaco::env {
+namespace {
+
+// A record has a line for the network and one for each port. Their fields are
+// escaped as in C and separated by tabs.
+std::vector<std::string> RecordFields(absl::string_view line) {
+  std::vector<std::string> fields;
+  for (const absl::string_view field : absl::StrSplit(line, '\t')) {
+    if (!absl::CUnescape(field, &fields.emplace_back())) return {};
+  }
+  return fields;
+}
+
+std::optional<PortMapping> DecodePortMapping(absl::string_view line) {
+  const std::vector<std::string> fields = RecordFields(line);
+  uint32_t port = 0, to = 0;
+  if (fields.size() < 4 || !ParseIpv4(fields[1]) ||
+      !absl::SimpleAtoi(fields[2], &port) ||
+      !absl::SimpleAtoi(fields[3], &to) || port > UINT16_MAX ||
+      to > UINT16_MAX) {
+    return std::nullopt;
+  }
+  return PortMapping{fields[0], fields[1], static_cast<uint16_t>(port),
+                     static_cast<uint16_t>(to)};
+}
+
+}  // namespace
+
+std::string EncodeNetworkRecord(const NetworkRecord& record) {
+  std::string text = absl::StrCat(
+      absl::CEscape(record.id.allocation), "\t", absl::CEscape(record.id.task),
+      "\t", absl::CEscape(record.spec.job_namespace), "\t",
+      absl::CEscape(record.link), "\t", static_cast<int>(record.spec.mode),
+      "\t", record.inode, "\t", record.address);
+  for (const PortMapping& port : record.spec.ports) {
+    absl::StrAppend(&text, "\n", absl::CEscape(port.label), "\t", port.address,
+                    "\t", port.port, "\t", port.to);
+  }
+  return text;
+}
+
+std::optional<NetworkRecord> DecodeNetworkRecord(absl::string_view text) {
+  const std::vector<absl::string_view> lines = absl::StrSplit(text, '\n');
+  if (lines.empty()) return std::nullopt;
+  const std::vector<std::string> fields = RecordFields(lines[0]);
+  if (fields.size() < 7) return std::nullopt;
+  NetworkRecord record = {.id = {fields[0], fields[1]}, .link = fields[3]};
+  uint32_t mode = 0;
+  if (!absl::SimpleAtoi(fields[4], &mode) ||
+      mode > static_cast<uint32_t>(NetworkSpec::Mode::kHost) ||
+      !absl::SimpleAtoi(fields[5], &record.inode) ||
+      !absl::SimpleAtoi(fields[6], &record.address)) {
+    return std::nullopt;
+  }
+  record.spec.job_namespace = fields[2];
+  record.spec.mode = static_cast<NetworkSpec::Mode>(mode);
+  for (size_t i = 1; i < lines.size(); ++i) {
+    const auto port = DecodePortMapping(lines[i]);
+    if (!port) return std::nullopt;
+    record.spec.ports.push_back(*port);
+  }
+  return record;
+}
+
+}  // namespace jaco::env

@@ -1,0 +1,24 @@
+#ifndef JACO_JOBS_NETWORK_BRIDGE_NFT_RULES_H_
+#define JACO_JOBS_NETWORK_BRIDGE_NFT_RULES_H_
+
+#include <cstdint>
+#include <string>
+
+#include "jaco/jobs/network/bridge/network_record.h"
+#include "jaco/jobs/network/bridge/subnet.h"
+
+namespace jaco::env {
+
+// The resolver listens on this port of the bridge, and a rule redirects port 53
+// to it. A DNS server on the node can therefore bind port 53 on all addresses.
+// The port is privileged, so that no task takes it while the agent is down.
+inline constexpr uint16_t kResolverPort = 653;
+
+// Returns an nftables script that atomically replaces all rules of a bridge.
+// They are in a table with the bridge's name. No text of a job enters it.
+std::string NftRulesOf(const std::string& bridge, const Subnet& subnet,
+                       const NetworkRecords& records);
+
+}  // namespace jaco::env
+
+#endif  // JACO_JOBS_NETWORK_BRIDGE_NFT_RULES_H_
