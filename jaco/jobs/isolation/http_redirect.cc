@@ -23,9 +23,12 @@ absl::string_view TakeUrlPart(absl::string_view& url,
   return part;
 }
 
-std::optional<HostPort> ParseHttpAuthority(absl::string_view authority) {
+std::optional<HostPort> ParseHttpAuthority(absl::string_view authority,
+                                           bool tls) {
   auto parsed = ParseHostPort(authority);
-  if (!parsed.ok()) parsed = ParseHostPort(absl::StrCat(authority, ":80"));
+  if (!parsed.ok()) {
+    parsed = ParseHostPort(absl::StrCat(authority, tls ? ":443" : ":80"));
+  }
   if (!parsed.ok()) return std::nullopt;
   return *parsed;
 }
@@ -33,7 +36,7 @@ std::optional<HostPort> ParseHttpAuthority(absl::string_view authority) {
 // Returns true if `authority` names the server that `probe` checks. Servers
 // build locations from the Host header, and some add the port they listen on.
 bool NamesProbedServer(absl::string_view authority, const Probe& probe) {
-  const auto target = ParseHttpAuthority(authority);
+  const auto target = ParseHttpAuthority(authority, probe.tls);
   if (!target) return false;
   const auto matches = [&](const HostPort& server) {
     return absl::EqualsIgnoreCase(target->host, server.host) &&
@@ -41,7 +44,7 @@ bool NamesProbedServer(absl::string_view authority, const Probe& probe) {
   };
   for (const auto& [name, value] : probe.headers) {
     if (!absl::EqualsIgnoreCase(name, "Host")) continue;
-    const auto server = ParseHttpAuthority(value);
+    const auto server = ParseHttpAuthority(value, probe.tls);
     if (server && matches(*server)) return true;
   }
   return matches({probe.address, probe.port});
@@ -94,7 +97,9 @@ void RemoveProbeBody(Probe& probe) {
 std::optional<Probe> FollowRedirect(Probe probe, const HttpRedirect& redirect) {
   absl::string_view url = redirect.location;
   url = url.substr(0, url.find('#'));
-  if (absl::StartsWithIgnoreCase(url, "http://")) TakeUrlPart(url, "/");
+  if (absl::StartsWithIgnoreCase(url, probe.tls ? "https://" : "http://")) {
+    TakeUrlPart(url, "/");
+  }
   const bool has_scheme = url.find(':') < url.find_first_of("/?");
   if (has_scheme) return std::nullopt;
   if (absl::ConsumePrefix(&url, "//")) {

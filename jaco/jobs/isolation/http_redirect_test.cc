@@ -30,6 +30,13 @@ class HttpRedirectTest : public testing::Test {
   Probe probe_ = {.address = "192.0.2.1", .port = 81, .path = "/a/b?q=/r"};
 };
 
+TEST_F(HttpRedirectTest, AnHttpsCheckStaysWithHttps) {
+  probe_.tls = true;
+  probe_.headers = {{"Host", "web"}};
+  EXPECT_EQ(PathAfter("https://web:443/x"), "/x");
+  EXPECT_EQ(PathAfter("http://192.0.2.1:81/x"), "refused");
+}
+
 TEST_F(HttpRedirectTest, ResolvesLocations) {
   const std::pair<const char*, const char*> cases[] = {
       {"/x//y/", "/x//y/"},

@@ -18,6 +18,8 @@
 #include "jaco/env/posix/posix_event_loop.h"
 #include "jaco/jobs/isolation/http_redirect.h"
 #include "jaco/jobs/isolation/http_verdict.h"
+#include "jaco/jobs/runtime/task_probes_grpc.h"
+#include "jaco/jobs/runtime/task_probes_tls.h"
 #include "jaco/jobs/runtime/task_protocol.h"
 
 namespace jaco::env {
@@ -170,31 +172,63 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
     socklen_t size = sizeof(error);
     getsockopt(socket_.native_handle(), SOL_SOCKET, SO_ERROR, &error, &size);
     if (error != 0) return End({false, NoConnection(error)});
-    if (request_.empty()) return End({true, "connected to " + peer_});
+    if (probe_.kind == Probe::Kind::kTcp) {
+      return End({true, "connected to " + peer_});
+    }
+    if (probe_.kind == Probe::Kind::kGrpc) grpc_.emplace(probe_);
+    if (probe_.tls) {
+      if (!all_.tls_context_) all_.tls_context_ = ProbeTls::NewContext();
+      tls_.emplace(all_.tls_context_.get(), probe_);
+    }
+    Process("");
     Send();
   }
 
-  // Sends the request. After a send error, still reads the response, because
-  // the task may have responded without reading the whole request.
+  // After a send error, still reads the response, because the task may have
+  // responded without reading the whole request.
   void Send() {
-    const ssize_t size = send(socket_.native_handle(), request_.data(),
-                              request_.size(), MSG_NOSIGNAL);
-    if (size < 0 && errno != EAGAIN) request_.clear();
-    if (size > 0) request_.erase(0, static_cast<size_t>(size));
-    if (request_.empty()) return Receive();
+    const ssize_t size = send(socket_.native_handle(), unsent_.data(),
+                              unsent_.size(), MSG_NOSIGNAL);
+    if (size < 0 && errno != EAGAIN) unsent_.clear();
+    if (size > 0) unsent_.erase(0, static_cast<size_t>(size));
+    if (unsent_.empty()) return Receive();
     Await(Socket::wait_write, &PendingProbe::Send);
   }
 
   void Receive() {
     errno = 0;
-    answer_ +=
-        ReadRest(socket_.native_handle(), kAnswerBytesMax - answer_.size());
+    const std::string bytes =
+        ReadRest(socket_.native_handle(), kAnswerBytesMax - received_bytes_);
     const bool goes_on = errno == EAGAIN;
-    if (done_) {
-      if (const auto verdict = HttpVerdictOf(answer_)) OnVerdict(*verdict);
+    received_bytes_ += bytes.size();
+    if (done_) Process(bytes);
+    // A gRPC server does not close the connection after its response.
+    if (!goes_on || (grpc_ && !done_)) {
+      return End({false, absl::StrCat("no complete ", grpc_ ? "gRPC" : "HTTP",
+                                      " response from ", peer_)});
     }
-    if (goes_on) return Await(Socket::wait_read, &PendingProbe::Receive);
-    End({false, absl::StrCat("no complete HTTP response from ", peer_)});
+    if (!unsent_.empty()) return Await(Socket::wait_write, &PendingProbe::Send);
+    Await(Socket::wait_read, &PendingProbe::Receive);
+  }
+
+  // Passes received bytes up through the protocols, and queues their output.
+  void Process(const std::string& bytes) {
+    const absl::Status status =
+        tls_ ? tls_->Decrypt(bytes, answer_) : absl::OkStatus();
+    if (!tls_) answer_ += bytes;
+    if (grpc_) {
+      if (const auto result = grpc_->Feed(std::exchange(answer_, "")))
+        Tell(*result);
+      request_ = grpc_->TakeOutput();
+    } else if (const auto verdict = HttpVerdictOf(answer_)) {
+      OnVerdict(*verdict);
+    }
+    if (!status.ok()) {
+      Tell({false,
+            absl::StrCat("TLS with ", peer_, " failed: ", status.message())});
+    }
+    unsent_ += tls_ ? tls_->Encrypt(request_) : request_;
+    request_.clear();
   }
 
   void OnVerdict(const HttpVerdict& verdict) {
@@ -209,7 +243,8 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
       return ContinueWith(*next);
     }
     Tell({false,
-          absl::StrCat("the check follows redirects only within http://", peer_,
+          absl::StrCat("the check follows redirects only within ",
+                       probe_.tls ? "https://" : "http://", peer_,
                        "; set a path that does not redirect to ", location)});
   }
 
@@ -266,8 +301,11 @@ class Probes::PendingProbe : public std::enable_shared_from_this<PendingProbe> {
   Socket socket_;
   TimerId timer_;
   std::string peer_;
-  std::string request_;  // The part not yet sent.
-  std::string answer_;
+  std::optional<ProbeTls> tls_;
+  std::optional<GrpcHealthCall> grpc_;
+  std::string request_, answer_;  // In plaintext.
+  std::string unsent_;            // As on the wire.
+  size_t received_bytes_ = 0;
 };
 
 Probes::Probes(PosixEventLoop* loop) : loop_(loop) {}

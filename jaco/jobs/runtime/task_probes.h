@@ -3,6 +3,8 @@
 #ifndef JACO_JOBS_RUNTIME_TASK_PROBES_H_
 #define JACO_JOBS_RUNTIME_TASK_PROBES_H_
 
+#include <openssl/types.h>
+
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -24,7 +26,7 @@ class Probes {
   explicit Probes(PosixEventLoop* loop);
   ~Probes();
 
-  // Starts a kTcp or kHttp probe. The timeout includes all redirects.
+  // Starts a kTcp, kHttp or kGrpc probe. The timeout includes all redirects.
   void Connect(const Probe& probe, Done done);
   // Starts a script probe. Returns a socket to send to the task's supervisor
   // with kScriptWord. The probe fails if the socket is closed instead.
@@ -37,6 +39,7 @@ class Probes {
   PendingProbe& Add(const Probe& probe, Duration elapsed, Done done);
 
   PosixEventLoop* const loop_;
+  std::shared_ptr<SSL_CTX> tls_context_;  // Created on first use.
   std::map<uint64_t, std::shared_ptr<PendingProbe>> pending_probes_;
   uint64_t last_number_ = 0;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();

@@ -1,9 +1,14 @@
 // Tests the input files and health checks of tasks.
 
 #include <arpa/inet.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/socket.h>
 
+#include <csignal>
+#include <cstdlib>
+#include <memory>
 #include <string>
 #include <thread>
 #include <utility>
@@ -20,6 +25,44 @@ namespace jaco::env {
 namespace {
 
 using ::testing::HasSubstr;
+
+// Returns a server context with a self-signed certificate for "web.test", and
+// writes the certificate to `path`.
+std::shared_ptr<SSL_CTX> SelfSignedServer(const std::string& path) {
+  const std::shared_ptr<EVP_PKEY> key(
+      EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), EVP_PKEY_free);
+  const std::shared_ptr<X509> certificate(X509_new(), X509_free);
+  X509* const x509 = certificate.get();
+  const unsigned char name[] = "web.test";
+  X509_NAME_add_entry_by_txt(X509_get_subject_name(x509), "CN", MBSTRING_ASC,
+                             name, -1, -1, 0);
+  X509_set_issuer_name(x509, X509_get_subject_name(x509));
+  X509_gmtime_adj(X509_getm_notBefore(x509), -60);
+  X509_gmtime_adj(X509_getm_notAfter(x509), 3600);
+  X509_set_pubkey(x509, key.get());
+  X509_sign(x509, key.get(), nullptr);
+  const std::shared_ptr<BIO> file(BIO_new_file(path.c_str(), "w"), BIO_free);
+  PEM_write_bio_X509(file.get(), x509);
+  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_server_method()),
+                                   SSL_CTX_free);
+  SSL_CTX_use_cert_and_key(context.get(), x509, key.get(), nullptr, 1);
+  return context;
+}
+
+// Returns the HTTP/2 frames of a response from the gRPC health service.
+std::string HealthResponse(char health, char grpc_status = '0') {
+  const auto frame = [](char type, char flags, char stream,
+                        const std::string& payload) {
+    return std::string{0,    0,     static_cast<char>(payload.size()),
+                       type, flags, 0,
+                       0,    0,     stream} +
+           payload;
+  };
+  const std::string trailer =
+      std::string{0, 11} + "grpc-status" + std::string{1, grpc_status};
+  return frame(4, 0, 0, "") + frame(1, 4, 1, "\x88") +
+         frame(0, 0, 1, {0, 0, 0, 0, 2, 8, health}) + frame(1, 5, 1, trailer);
+}
 
 class TaskProbesTest : public PosixProcessesTest {
  protected:
@@ -67,6 +110,29 @@ class TaskProbesTest : public PosixProcessesTest {
     ProbeResult result = Ask(probe_);
     Reopen();  // Closes the probe's connections.
     shutdown(listener_.get(), SHUT_RD);
+    server.join();
+    return result;
+  }
+
+  // Probes a server that reads once and sends `answer`, over TLS unless
+  // `context` is null.
+  ProbeResult AskOver(SSL_CTX* context, const std::string& answer) {
+    listen(listener_.get(), 1);
+    Descriptor connection;
+    std::thread server([&] {
+      sigset_t all;
+      sigfillset(&all);
+      pthread_sigmask(SIG_BLOCK, &all, nullptr);  // OpenSSL may raise SIGPIPE.
+      connection = Descriptor(accept(listener_.get(), nullptr, nullptr));
+      BIO* bio = BIO_new_socket(connection.get(), BIO_NOCLOSE);
+      if (context != nullptr) bio = BIO_push(BIO_new_ssl(context, 0), bio);
+      size_t size = 0;
+      request_.assign(4096, ' ');
+      BIO_read_ex(bio, request_.data(), request_.size(), &size);
+      BIO_write_ex(bio, answer.data(), answer.size(), &size);
+      BIO_free_all(bio);
+    });
+    ProbeResult result = Ask(probe_);
     server.join();
     return result;
   }
@@ -183,6 +249,47 @@ TEST_F(TaskProbesTest, HttpNamesTheRedirectThatItRefuses) {
   const ProbeResult result = AskServerThatRedirects({location});
   EXPECT_FALSE(result.passed);
   EXPECT_THAT(result.output, HasSubstr("does not redirect to " + location));
+}
+
+TEST_F(TaskProbesTest, HttpsVerifiesTheCertificateUnlessToldOtherwise) {
+  const std::string path = root_ + "/web.crt";
+  const auto server = SelfSignedServer(path);
+  const auto ask = [&] { return AskOver(server.get(), "HTTP/1.1 200 OK\n\n"); };
+  probe_.kind = Probe::Kind::kHttp;
+  probe_.tls = true;
+  EXPECT_THAT(AskOver(nullptr, "HTTP/1.1 200 OK\n\n").output,
+              HasSubstr("TLS with"));
+  EXPECT_THAT(ask().output, HasSubstr("self-signed"));
+  probe_.tls_skip_verify = true;
+  EXPECT_TRUE(ask().passed);
+  EXPECT_THAT(request_, HasSubstr("GET / HTTP"));
+  probe_.tls_skip_verify = false;
+  setenv("SSL_CERT_FILE", path.c_str(), 1);
+  Reopen();
+  EXPECT_THAT(ask().output, HasSubstr("IP address mismatch"));
+  probe_.tls_server_name = "other.test";
+  EXPECT_THAT(ask().output, HasSubstr("hostname mismatch"));
+  probe_.tls_server_name = "web.test";
+  EXPECT_TRUE(ask().passed);
+  unsetenv("SSL_CERT_FILE");
+}
+
+TEST_F(TaskProbesTest, GrpcPassesOnlyWhileServing) {
+  probe_.kind = Probe::Kind::kGrpc;
+  probe_.grpc_service = "shop.Cart";
+  EXPECT_TRUE(AskOver(nullptr, HealthResponse(1)).passed);
+  EXPECT_THAT(request_, HasSubstr("\n\tshop.Cart"));
+  const ProbeResult sick = AskOver(nullptr, HealthResponse(2));
+  EXPECT_FALSE(sick.passed);
+  EXPECT_EQ(sick.output, "gRPC status NOT_SERVING");
+  EXPECT_THAT(AskOver(nullptr, HealthResponse(1, '5')).output,
+              HasSubstr("NOT_FOUND"));
+  EXPECT_EQ(AskOver(nullptr, "HTTP/1.1 200 OK\r\n\r\n").output,
+            "the response is not gRPC");
+  probe_.tls = probe_.tls_skip_verify = true;
+  EXPECT_TRUE(
+      AskOver(SelfSignedServer(root_ + "/web.crt").get(), HealthResponse(1))
+          .passed);
 }
 
 TEST_F(TaskProbesTest, ScriptRunsAsItsTaskAfterAgentRestart) {
