@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/values_json.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::net {
 namespace {
@@ -35,7 +37,7 @@ json::array ChecksValue(const jobs::JobTables& tables,
         {"Check", service.checks(i).name()},
         {"Group", jobs::NameOf(allocation)},
         {"Task", service.task()},
-        {"Service", service.name()},
+        {"Service", jobs::ServiceNameOf(allocation, group, position)},
         {"Mode", "healthiness"},
         {"Status", CheckStatusName(state.status())},
         {"Output", state.output()},
@@ -44,20 +46,32 @@ json::array ChecksValue(const jobs::JobTables& tables,
   return checks;
 }
 
-// Returns the tags of each service that has instances, keyed by service name.
-std::map<std::string, std::set<std::string>> TagsOf(
-    const jobs::JobTables& tables, const std::string& prefix,
-    const std::string& datacenter) {
-  std::map<std::string, std::set<std::string>> tags;
+using TagsByService = std::map<std::string, std::set<std::string>>;
+
+// Returns the tags of each service that has instances, keyed by namespace.
+std::map<std::string, TagsByService> TagsOf(const jobs::JobTables& tables,
+                                            const NamespaceFilter& namespaces,
+                                            const std::string& prefix,
+                                            const std::string& datacenter) {
+  std::map<std::string, TagsByService> tags;
   const auto& all = tables.index().services;
   for (auto it = all.lower_bound(prefix);
        it != all.end() && it->first.starts_with(prefix); ++it) {
     for (const jobs::Instance& one : jobs::InstancesOf(tables, it->first)) {
       if (!datacenter.empty() && one.datacenter() != datacenter) continue;
-      tags[it->first].insert(one.tags().begin(), one.tags().end());
+      const std::string name_space(jobs::NamespaceOf(one.job_id()));
+      if (!namespaces.Has(name_space)) continue;
+      tags[name_space][it->first].insert(one.tags().begin(), one.tags().end());
     }
   }
   return tags;
+}
+
+json::object ServiceMetaValue(const jobs::Instance& instance) {
+  json::object meta;
+  for (const jobs::Pair& pair : instance.meta())
+    meta[pair.key()] = pair.value();
+  return meta;
 }
 
 json::object ConsulsCheck(const jobs::Instance& instance, json::string_view id,
@@ -94,17 +108,19 @@ json::array ConsulsChecks(const jobs::JobTables& tables,
 }  // namespace
 
 std::string EncodeServices(const jobs::JobTables& tables,
+                           const NamespaceFilter& namespaces,
                            const std::string& prefix) {
-  json::array services;
-  for (const auto& [name, tags] : TagsOf(tables, prefix, "")) {
-    services.push_back(
-        json::object{{"ServiceName", name}, {"Tags", TextsValue(tags)}});
+  json::array rows;
+  for (const auto& [name_space, all] : TagsOf(tables, namespaces, prefix, "")) {
+    json::array services;
+    for (const auto& [name, tags] : all) {
+      services.push_back(
+          json::object{{"ServiceName", name}, {"Tags", TextsValue(tags)}});
+    }
+    rows.push_back(json::object{{"Namespace", name_space},
+                                {"Services", std::move(services)}});
   }
-  if (services.empty()) return "[]";
-  json::array namespaces;
-  namespaces.push_back(json::object{{"Namespace", "default"},
-                                    {"Services", std::move(services)}});
-  return json::serialize(namespaces);
+  return json::serialize(rows);
 }
 
 std::string EncodeInstance(const jobs::JobTables& tables,
@@ -113,10 +129,10 @@ std::string EncodeInstance(const jobs::JobTables& tables,
   return json::serialize(json::object{
       {"ID", instance.id()},
       {"ServiceName", instance.name()},
-      {"Namespace", "default"},
+      {"Namespace", std::string(jobs::NamespaceOf(instance.job_id()))},
       {"NodeID", instance.host_id()},
       {"Datacenter", instance.datacenter()},
-      {"JobID", instance.job_id()},
+      {"JobID", std::string(jobs::JobIdOf(instance.job_id()))},
       {"AllocID", instance.allocation_id()},
       {"Tags", TextsValue(instance.tags())},
       {"Address", instance.address()},
@@ -141,9 +157,14 @@ std::string EncodeChecks(const jobs::JobTables& tables,
 }
 
 std::string EncodeCatalog(const jobs::JobTables& tables,
+                          const NamespaceFilter& namespaces,
                           const std::string& datacenter) {
+  TagsByService merged;
+  for (auto& [name_space, all] : TagsOf(tables, namespaces, "", datacenter)) {
+    for (auto& [name, tags] : all) merged[name].merge(tags);
+  }
   json::object services;
-  for (const auto& [name, tags] : TagsOf(tables, "", datacenter)) {
+  for (const auto& [name, tags] : merged) {
     services[name] = TextsValue(tags);
   }
   return json::serialize(services);
@@ -165,7 +186,7 @@ std::string EncodeHealth(const jobs::JobTables& tables,
                     {"Tags", TextsValue(instance.tags())},
                     {"Address", instance.address()},
                     {"Port", instance.port()},
-                    {"Meta", json::object()},
+                    {"Meta", ServiceMetaValue(instance)},
                     {"Weights", json::object{{"Passing", 1}, {"Warning", 1}}},
                     {"CreateIndex", allocation.create_index()},
                     {"ModifyIndex", allocation.modify_index()}}},

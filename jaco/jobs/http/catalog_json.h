@@ -9,9 +9,12 @@
 
 namespace jaco::net {
 
+class NamespaceFilter;
+
 // Encodes the names and tags of the services that start with `prefix` and have
-// instances.
+// instances, grouped by namespace.
 std::string EncodeServices(const jobs::JobTables& tables,
+                           const NamespaceFilter& namespaces,
                            const std::string& prefix);
 
 // Encodes an instance of `allocation`. The allocation may be an outdated copy;
@@ -27,6 +30,7 @@ std::string EncodeChecks(const jobs::JobTables& tables,
 // Consul's equivalents of EncodeServices and EncodeInstance. An empty
 // `datacenter` means all datacenters.
 std::string EncodeCatalog(const jobs::JobTables& tables,
+                          const NamespaceFilter& namespaces,
                           const std::string& datacenter);
 std::string EncodeHealth(const jobs::JobTables& tables,
                          const jobs::Allocation& allocation,

@@ -30,12 +30,14 @@ struct Wanted {
     const auto is_tagged = [&instance](const std::string& tag) {
       return std::ranges::count(instance.tags(), tag) > 0;
     };
-    return (name.empty() || instance.name() == name) &&
+    return (!namespaces || namespaces->HasJob(instance.job_id())) &&
+           (name.empty() || instance.name() == name) &&
            (!passing || instance.healthy()) &&
            (datacenter.empty() || instance.datacenter() == datacenter) &&
            std::ranges::all_of(tags, is_tagged);
   }
 
+  std::optional<NamespaceFilter> namespaces = {};
   std::string name = {};
   bool passing = false;
   std::string datacenter = {};
@@ -60,8 +62,10 @@ std::vector<std::string> WantedTags(const RouteCall& call,
   return tags;
 }
 
-Wanted WantedOf(const RouteCall& call, absl::Status* status) {
-  return {.name = call.argument,
+Wanted WantedOf(const RouteCall& call, const NamespaceFilter& namespaces,
+                absl::Status* status) {
+  return {.namespaces = namespaces,
+          .name = call.argument,
           .passing = FlagOf(call, "passing", status),
           .datacenter = call.query.First("dc").value_or(""),
           .tags = WantedTags(call, status)};
@@ -118,9 +122,10 @@ void Choose(const Choice& choice, std::vector<std::string>& ids) {
   ids.resize(std::min(ids.size(), choice.count));
 }
 
-void ListInstances(RouteCall call, decltype(&EncodeInstance) encode) {
+void ListInstances(RouteCall call, const NamespaceFilter& namespaces,
+                   decltype(&EncodeInstance) encode) {
   absl::Status status;
-  const Wanted wanted = WantedOf(call, &status);
+  const Wanted wanted = WantedOf(call, namespaces, &status);
   const std::optional<Choice> choice = ChoiceOf(call, &status);
   if (!status.ok()) return call.answer.Fail(status);
   const auto open = [wanted, choice](const jobs::JobTables& tables,
@@ -142,13 +147,17 @@ void ListInstances(RouteCall call, decltype(&EncodeInstance) encode) {
 
 void ListServices(RouteCall call) {
   const std::string prefix = call.query.First("prefix").value_or("");
-  AnswerRead(std::move(call), {Topic::kService}, [prefix](server::Jobs& jobs) {
-    return HttpResponse{.body = EncodeServices(jobs.tables(), prefix)};
-  });
+  const NamespaceFilter namespaces(call, server::kReadJobs);
+  AnswerRead(std::move(call), {Topic::kService},
+             [namespaces, prefix](server::Jobs& jobs) {
+               return HttpResponse{
+                   .body = EncodeServices(jobs.tables(), namespaces, prefix)};
+             });
 }
 
 void ShowService(RouteCall call) {
-  ListInstances(std::move(call), EncodeInstance);
+  const NamespaceFilter namespaces(call, server::kReadJobs);
+  ListInstances(std::move(call), namespaces, EncodeInstance);
 }
 
 void ListServicesOfJob(RouteCall call) {
@@ -167,7 +176,8 @@ void ListServicesOfJob(RouteCall call) {
       InstanceRows({}, EncodeInstance));
 }
 
-// ---- Consul's routes, for load balancers.
+// ---- Consul's routes, for load balancers. As in Consul, they cover all
+// namespaces.
 
 // Renames the X-Nomad-* response headers to X-Consul-*. Their values are the
 // same.
@@ -196,14 +206,17 @@ void AsConsul(RouteCall call) {
 
 void ListCatalog(RouteCall call) {
   const std::string datacenter = call.query.First("dc").value_or("");
-  AnswerRead(
-      std::move(call), {Topic::kService}, [datacenter](server::Jobs& jobs) {
-        return HttpResponse{.body = EncodeCatalog(jobs.tables(), datacenter)};
-      });
+  const auto namespaces = NamespaceFilter::All(call, server::kReadJobs);
+  AnswerRead(std::move(call), {Topic::kService},
+             [namespaces, datacenter](server::Jobs& jobs) {
+               return HttpResponse{.body = EncodeCatalog(
+                                       jobs.tables(), namespaces, datacenter)};
+             });
 }
 
 void ShowHealth(RouteCall call) {
-  ListInstances(std::move(call), EncodeHealth);
+  const auto namespaces = NamespaceFilter::All(call, server::kReadJobs);
+  ListInstances(std::move(call), namespaces, EncodeHealth);
 }
 
 // Watchers compare successive responses. Every instance has a check that
@@ -224,7 +237,8 @@ void ListChecks(RouteCall call) {
     return CursorOver({ids.begin(), ids.end()}, range);
   };
   ShowRow show =
-      InstanceRows({.datacenter = call.query.First("dc").value_or("")},
+      InstanceRows({.namespaces = NamespaceFilter::All(call, server::kReadJobs),
+                    .datacenter = call.query.First("dc").value_or("")},
                    [state](const auto&... about) {
                      return EncodeHealthChecks(about..., state);
                    });
@@ -234,7 +248,7 @@ void ListChecks(RouteCall call) {
 constexpr Route kCatalogRoutes[] = {
     ReadRoute("/v1/services", ListServices),
     ReadRoute("/v1/service/{name}", ShowService),
-    ReadRoute("/v1/job/{id...}/services", ListServicesOfJob),
+    ReadRoute("/v1/job/{id...}/services", OfJob<ListServicesOfJob>),
     ReadRoute("/v1/catalog/services", AsConsul<ListCatalog>),
     ReadRoute("/v1/health/service/{name}", AsConsul<ShowHealth>),
     ReadRoute("/v1/health/state/{state}", AsConsul<ListChecks>),

@@ -3,6 +3,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/app/testing/route_fixture.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/state/catalog.h"
 
 namespace jaco::net {
 namespace {
@@ -30,6 +32,24 @@ class CatalogRoutesTest : public JobRoutesTest {
                 R"(services: ['admin', 'www'] ports { label: 'http' number: 80 }
         tasks { name: 't' phase: TASK_PHASE_RUNNING } checks { status: )",
                 check, "}"));
+  }
+
+  // Adds a running allocation of a job in the namespace "test".
+  void ServeInTest(const std::string& group, const std::string& fields = "") {
+    jobs_.AddJob(jobs::JobKey("test", "shop"), 20);
+    jobs::JobVersion version = *jobs_.rows.FindVersion(20);
+    version.mutable_job()->clear_groups();
+    PutRow(version,
+           "job { groups { name: 'g' tasks { name: 't' } " + group + "}}");
+    const jobs::Job& job = jobs_.rows.FindVersion(20)->job();
+    jobs::Allocation allocation;
+    allocation.set_job_id(job.id());
+    allocation.set_host_id(jobs_.rows.FindAllocation("sick")->host_id());
+    allocation.set_slot(3);
+    NameServices(jobs_.rows, job, job.groups(0), allocation);
+    PutRow(allocation, R"(id: 'shop' serial: 9 version_index: 20 group: 'g'
+        tasks { name: 't' phase: TASK_PHASE_RUNNING address: '172.26.64.2' } )" +
+                           fields);
   }
 };
 
@@ -98,6 +118,57 @@ TEST_F(CatalogRoutesTest, ConsulsClientsGetTheirShapesAndHeaders) {
   EXPECT_EQ(Get("/v1/health/service/www?passing=1").At("/1"), "absent");
   EXPECT_EQ(Get("/v1/health/service/www?near=_agent").Said(),
             "400 `near` is not supported yet");
+}
+
+TEST_F(CatalogRoutesTest, OnlyNomadsRoutesArePerNamespace) {
+  ServeInTest("services { name: 'www' tags: 'b' }");
+  EXPECT_THAT(Get("/v1/service/www").Ids(), SizeIs(2));
+  EXPECT_THAT(Get("/v1/service/www?namespace=*").Ids(), SizeIs(3));
+  EXPECT_EQ(Get("/v1/service/www?namespace=test").At("/0/JobID"), R"("shop")");
+  EXPECT_EQ(Get("/v1/services").At("/1"), "absent");
+  EXPECT_EQ(Get("/v1/services?namespace=*").At("/1/Namespace"), R"("test")");
+  EXPECT_THAT(Get("/v1/job/shop/services?namespace=test").Ids(), SizeIs(1));
+  EXPECT_EQ(Get("/v1/catalog/services").At("/www"), R"(["a","b"])");
+  const auto seen_from = [this](const char* name_space) {
+    auto instances = jobs::InstancesForDns(jobs_.rows, "www");
+    jobs::KeepNearestNamespace(name_space, instances);
+    return instances.size();
+  };
+  EXPECT_EQ(seen_from("test"), 1);
+  EXPECT_EQ(seen_from("other"), 2);
+}
+
+TEST_F(CatalogRoutesTest, NamesAndMetaMayContainVariables) {
+  ServeInTest(R"(services { name: 'DB-${NOMAD_ALLOC_NAME}x' tags: ['a=b', 'c']
+      meta { key: 'slot' value: '${NOMAD_ALLOC_INDEX}' }
+      canary_meta { key: 'new' } })");
+  const std::string target = "/v1/health/service/DB-shop-g-3-x";
+  EXPECT_EQ(Get(target).At("/0/Service/Meta"), R"({"slot":"3"})");
+  ChangeAllocation("shop", "canary: true");
+  EXPECT_EQ(Get(target).At("/0/Service/Meta"), R"({"new":""})");
+  EXPECT_THAT(jobs::InstancesForDns(jobs_.rows, "db-shop-g-3-x").at(0).tags(),
+              testing::ElementsAre("c"));
+}
+
+TEST_F(CatalogRoutesTest, AddressesFollowTheModeAndTheHostNetwork) {
+  PutRow(*jobs_.rows.FindHost(jobs_.rows.FindAllocation("sick")->host_id()),
+         "facts { networks { name: 'vpn' address: '10.8.0.1' } }");
+  ServeInTest(R"(services { name: 'db' port: 'p' }
+      services { name: 'db' port: 'p' address_mode: 'alloc' })",
+              "ports { label: 'p' number: 20000 to: 80 host_network: 'vpn' }");
+  const Got got = Get("/v1/service/db?namespace=test");
+  EXPECT_EQ(got.At("/0/Address") + got.At("/0/Port"), R"("10.8.0.1"20000)");
+  EXPECT_EQ(got.At("/1/Address") + got.At("/1/Port"), R"("172.26.64.2"80)");
+}
+
+TEST_F(CatalogRoutesTest, HealthDependsOnlyOnLongRunningTasks) {
+  ServeInTest(R"(services { name: 'db' }
+      tasks { name: 'init' lifecycle { hook: HOOK_PRESTART } }
+      tasks { name: 'side' lifecycle { hook: HOOK_PRESTART sidecar: true } })",
+              "tasks { name: 'init' phase: TASK_PHASE_DEAD }");
+  EXPECT_EQ(Get("/v1/service/db?namespace=test").At("/0/Healthy"), "true");
+  ChangeAllocation("shop", "tasks { name: 'side' }");
+  EXPECT_EQ(Get("/v1/service/db?namespace=test").At("/0/Healthy"), "false");
 }
 
 TEST_F(CatalogRoutesTest, AFilterMayAskForOneTag) {

@@ -3,19 +3,37 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/variables.h"
 
 namespace jaco::jobs {
 namespace {
 
+constexpr size_t kDnsLabelBytesMax = 63;
+
+// A group's service does not depend on the tasks that run only before or after
+// the main ones.
+bool DependsOnTask(const Service& service, const Group& group,
+                   const std::string& name) {
+  if (!service.task().empty()) return service.task() == name;
+  const Task* const task = FindTask(group, name);
+  if (task == nullptr) return true;
+  const Lifecycle& lifecycle = task->lifecycle();
+  return lifecycle.hook() == Lifecycle::HOOK_NONE ||
+         (lifecycle.sidecar() && lifecycle.hook() != Lifecycle::HOOK_POSTSTOP);
+}
+
 bool IsHealthy(const Allocation& allocation, const Group& group, int position) {
   const Service& service = group.services(position);
   for (const TaskState& task : allocation.tasks()) {
-    const bool counts = service.task().empty() || service.task() == task.name();
+    const bool counts = DependsOnTask(service, group, task.name());
     if (counts && task.phase() != TASK_PHASE_RUNNING) return false;
   }
   for (int i = 0; i < service.checks_size(); ++i) {
@@ -25,21 +43,81 @@ bool IsHealthy(const Allocation& allocation, const Group& group, int position) {
   return true;
 }
 
+// Returns the address inside the network namespace if the service asks for it
+// and has one, and otherwise an empty string.
+std::string InnerAddressOf(const Service& service, const Group& group,
+                           const Allocation& allocation) {
+  if (service.address_mode() != "alloc" && service.address_mode() != "driver")
+    return "";
+  for (const TaskState& task : allocation.tasks()) {
+    if (!task.address().empty() && DependsOnTask(service, group, task.name()))
+      return task.address();
+  }
+  return "";
+}
+
+void SetEndpoint(const Service& service, const Group& group,
+                 const Allocation& allocation, const Host& host,
+                 Instance& instance) {
+  const auto found = std::find_if(
+      allocation.ports().begin(), allocation.ports().end(),
+      [&](const Port& port) { return port.label() == service.port(); });
+  const Port& port =
+      found == allocation.ports().end() ? Port::default_instance() : *found;
+  const std::string inner = InnerAddressOf(service, group, allocation);
+  instance.set_address(inner.empty() ? AddressOf(port, host.facts()) : inner);
+  instance.set_port(inner.empty() || port.to() == 0
+                        ? PortOf(service.port(), allocation.ports())
+                        : port.to());
+}
+
+Variables::Place PlaceOfServices(const Allocation& allocation,
+                                 const Host& host) {
+  return {host.id(), host.facts(), allocation.id(), allocation.slot(),
+          allocation.ports()};
+}
+
+bool HasVariableName(const Service& service) {
+  return absl::StrContains(service.name(), "${");
+}
+
+std::string AsDnsLabel(std::string name) {
+  name.resize(std::clamp<size_t>(name.size(), 1, kDnsLabelBytesMax));
+  std::ranges::replace_if(
+      name, [](unsigned char c) { return !absl::ascii_isalnum(c); }, '-');
+  return name;
+}
+
+Instance ReducedForDns(const Instance& full) {
+  Instance instance;
+  instance.set_job_id(full.job_id());
+  instance.set_datacenter(full.datacenter());
+  instance.set_address(full.address());
+  instance.set_port(full.port());
+  instance.set_healthy(full.healthy());
+  // Tags that configure a proxy are long, and cannot be part of a host name.
+  for (const std::string& tag : full.tags()) {
+    if (!absl::StrContains(tag, '=')) instance.add_tags(tag);
+  }
+  return instance;
+}
+
 Instance InstanceOf(const Job& job, const Group& group, int position,
                     const Allocation& allocation, const Host& host) {
   const Service& service = group.services(position);
   Instance instance;
+  instance.set_name(ServiceNameOf(allocation, group, position));
   instance.set_id(absl::StrCat(
       "_nomad-task-", allocation.id(), "-",
       service.task().empty() ? "group-" + group.name() : service.task(), "-",
-      service.name(), "-", service.port()));
-  instance.set_name(service.name());
+      instance.name(), "-", service.port()));
   instance.set_allocation_id(allocation.id());
   instance.set_job_id(job.id());
   instance.set_host_id(host.id());
   instance.set_host_name(host.facts().name());
   instance.set_datacenter(host.facts().datacenter());
-  instance.set_port(PortOf(service.port(), allocation.ports()));
+  instance.set_host_address(host.facts().address());
+  SetEndpoint(service, group, allocation, host, instance);
   instance.set_healthy(IsHealthy(allocation, group, position));
   instance.set_position(static_cast<uint32_t>(position));
   // Build the variables lazily, because that is slow and few strings use them.
@@ -47,20 +125,25 @@ Instance InstanceOf(const Job& job, const Group& group, int position,
   const auto filled = [&](const std::string& text) {
     if (text.find("${") == text.npos) return text;
     if (!variables.has_value()) {
-      variables.emplace(
-          Variables::Place{host.id(), host.facts(), allocation.id(),
-                           allocation.slot(), allocation.ports()},
-          job, group, FindTask(group, service.task()));
+      variables.emplace(PlaceOfServices(allocation, host), job, group,
+                        FindTask(group, service.task()));
     }
     return variables->Replace(text);
   };
-  instance.set_address(service.address().empty() ? host.facts().address()
-                                                 : filled(service.address()));
+  if (!service.address().empty()) {
+    instance.set_address(filled(service.address()));
+  }
   const bool on_trial = allocation.canary() && !service.canary_tags().empty();
   for (const std::string& tag :
        on_trial ? service.canary_tags() : service.tags()) {
     instance.add_tags(filled(tag));
   }
+  *instance.mutable_meta() =
+      allocation.canary() && !service.canary_meta().empty()
+          ? service.canary_meta()
+          : service.meta();
+  for (Pair& pair : *instance.mutable_meta())
+    pair.set_value(filled(pair.value()));
   return instance;
 }
 
@@ -75,12 +158,40 @@ void AddInstances(const JobTables& tables, const Allocation& allocation,
   const Job& job = tables.VersionOf(allocation).job();
   const Group& group = tables.GroupOf(allocation);
   for (int i = 0; i < group.services_size(); ++i) {
-    if (!name.empty() && group.services(i).name() != name) continue;
+    if (!name.empty() && ServiceNameOf(allocation, group, i) != name) continue;
     instances.push_back(InstanceOf(job, group, i, allocation, *host));
   }
 }
 
 }  // namespace
+
+void NameServices(const JobTables& tables, const Job& job, const Group& group,
+                  Allocation& allocation) {
+  const Host* const host = tables.FindHost(allocation.host_id());
+  const bool has_variables =
+      host != nullptr && std::any_of(group.services().begin(),
+                                     group.services().end(), HasVariableName);
+  allocation.clear_service_names();
+  std::set<std::string> names;
+  for (const Service& service : group.services()) {
+    std::string name = service.name();
+    if (has_variables && HasVariableName(service)) {
+      Variables variables(PlaceOfServices(allocation, *host), job, group,
+                          FindTask(group, service.task()));
+      name = AsDnsLabel(variables.Replace(name));
+    }
+    if (has_variables) allocation.add_service_names(name);
+    names.insert(std::move(name));
+  }
+  allocation.mutable_services()->Assign(names.begin(), names.end());
+}
+
+const std::string& ServiceNameOf(const Allocation& allocation,
+                                 const Group& group, int position) {
+  return position < allocation.service_names_size()
+             ? allocation.service_names(position)
+             : group.services(position).name();
+}
 
 std::vector<Instance> InstancesOf(const JobTables& tables,
                                   const std::string& name) {
@@ -98,6 +209,35 @@ std::vector<Instance> InstancesOf(const JobTables& tables,
   std::vector<Instance> instances;
   AddInstances(tables, allocation, "", instances);
   return instances;
+}
+
+std::vector<Instance> InstancesForDns(const JobTables& tables,
+                                      const std::string& name) {
+  std::vector<Instance> instances;
+  if (name != absl::AsciiStrToLower(name)) return instances;
+  const auto& services = tables.index().services;
+  auto [it, end] = services.equal_range(name);
+  // Every spelling sorts between the upper-case and the lower-case one.
+  if (it == end) it = services.lower_bound(absl::AsciiStrToUpper(name));
+  for (; it != end; ++it) {
+    if (!absl::EqualsIgnoreCase(it->first, name)) continue;
+    for (const Instance& one : InstancesOf(tables, it->first)) {
+      instances.push_back(ReducedForDns(one));
+    }
+  }
+  return instances;
+}
+
+void KeepNearestNamespace(absl::string_view name_space,
+                          std::vector<Instance>& instances) {
+  for (const absl::string_view nearest : {name_space, kDefaultNamespace}) {
+    const auto is_elsewhere = [nearest](const Instance& one) {
+      return NamespaceOf(one.job_id()) != nearest;
+    };
+    if (std::ranges::all_of(instances, is_elsewhere)) continue;
+    std::erase_if(instances, is_elsewhere);
+    return;
+  }
 }
 
 const CheckState& StateOf(const Allocation& allocation, const Group& group,
