@@ -20,14 +20,13 @@ constexpr size_t kToolOutputBytesMax = 4 << 20;
 
 // Runs a program to completion and returns whether it succeeded.
 absl::StatusOr<bool> RunToEnd(const std::vector<std::string>& arguments,
-                              int out, int err) {
+                              const std::vector<int>& streams) {
   for (const absl::string_view place : absl::StrSplit(kSystemPath, ':')) {
     const std::string program = absl::StrCat(place, "/", arguments[0]);
     if (access(program.c_str(), X_OK) != 0) continue;
-    const auto pid =
-        Spawn(program, arguments,
-              WithFetchVariables({absl::StrCat("PATH=", kSystemPath)}),
-              {-1, out, err});
+    const auto pid = Spawn(
+        program, arguments,
+        WithFetchVariables({absl::StrCat("PATH=", kSystemPath)}), streams);
     if (!pid.ok()) return absl::UnknownError(pid.status().message());
     int status = 0;
     return waitpid(*pid, &status, 0) == *pid && status == 0;
@@ -71,7 +70,7 @@ std::string TakeFile(const std::string& path) {
 absl::StatusOr<std::string> RunTool(const std::vector<std::string>& arguments) {
   const Descriptor out(memfd_create("out", MFD_CLOEXEC));
   const Descriptor err(memfd_create("err", MFD_CLOEXEC));
-  const auto succeeded = RunToEnd(arguments, out.get(), err.get());
+  const auto succeeded = RunToEnd(arguments, {-1, out.get(), err.get()});
   if (!succeeded.ok()) return succeeded.status();
   if (*succeeded) return TextOf(out);
   return LastErrorOf(arguments[0], TextOf(err));
@@ -80,7 +79,7 @@ absl::StatusOr<std::string> RunTool(const std::vector<std::string>& arguments) {
 absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
                                   const std::string& verb,
                                   const std::vector<std::string>& command,
-                                  int out, int err) {
+                                  const std::vector<int>& streams) {
   const std::string own = absl::StrCat(bundle, "/runc/", getpid());
   std::vector<std::string> arguments = {
       "runc", "--root",   bundle + "/runc", "--log",     own + ".log",
@@ -88,7 +87,7 @@ absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
   if (verb == "run") arguments.insert(arguments.end(), {"--bundle", bundle});
   arguments.emplace_back("task");
   arguments.insert(arguments.end(), command.begin(), command.end());
-  const auto succeeded = RunToEnd(arguments, out, err);
+  const auto succeeded = RunToEnd(arguments, streams);
   const std::string log = TakeFile(own + ".log");
   pid_t pid = 0;
   if (absl::SimpleAtoi(TakeFile(own + ".pid"), &pid) && pid > 0) return pid;

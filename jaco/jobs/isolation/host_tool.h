@@ -24,12 +24,13 @@ inline constexpr absl::string_view kSystemPath =
 absl::StatusOr<std::string> RunTool(const std::vector<std::string>& arguments);
 
 // Runs the runc command `verb`, "run" or "exec", for the container in `bundle`.
-// Returns the pid of the started process, which writes to `out` and `err`. The
-// caller must be a subreaper and becomes the parent of that process.
+// Returns the pid of the started process. `streams` are its standard input,
+// output and error, with -1 for /dev/null. The caller must be a subreaper and
+// becomes the parent of that process.
 absl::StatusOr<pid_t> RunDetached(const std::string& bundle,
                                   const std::string& verb,
                                   const std::vector<std::string>& command,
-                                  int out, int err);
+                                  const std::vector<int>& streams);
 
 }  // namespace jaco::env
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <climits>
 #include <tuple>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/isolation/host_tool.h"
 #include "jaco/jobs/isolation/mounts.h"
+#include "jaco/jobs/isolation/store_files.h"
 
 namespace jaco::env {
 namespace {
@@ -23,8 +25,33 @@ namespace {
 // on ".." if anything is renamed or mounted during the call.
 constexpr int kResolveTriesMax = 100;
 
-// Resolves `path` to an O_PATH descriptor. The file itself is not opened,
-// because an image may contain device nodes.
+// The maximum number of missing files and dangling symlinks in one path.
+constexpr int kMakeStepsMax = 128;
+
+Descriptor MakeWithinSteps(const std::string& root, const std::string& path,
+                           bool is_directory, int* steps) {
+  Descriptor found = FindInRoot(root, path);
+  const size_t slash = path.rfind('/');
+  if (found.ok() || errno != ENOENT || --*steps < 0) return found;
+  const std::string above = slash == 0 ? "/" : path.substr(0, slash);
+  const std::string name = path.substr(slash + 1);
+  const Descriptor parent = MakeWithinSteps(root, above, true, steps);
+  if (!parent.ok()) return {};
+  char link[PATH_MAX] = {};
+  if (readlinkat(parent.get(), name.c_str(), link, sizeof(link) - 1) > 0) {
+    return MakeWithinSteps(
+        root, link[0] == '/' ? link : absl::StrCat(above, "/", link),
+        is_directory, steps);
+  }
+  const int result =
+      is_directory ? mkdirat(parent.get(), name.c_str(), 0755)
+                   : mknodat(parent.get(), name.c_str(), S_IFREG | 0644, 0);
+  if (result != 0 && errno != EEXIST && !name.empty()) return {};
+  return FindInRoot(root, path);
+}
+
+}  // namespace
+
 Descriptor FindInRoot(const std::string& root, const std::string& path) {
   const Descriptor top = OpenDirectoryAt(AT_FDCWD, root);
   const open_how how = {.flags = O_PATH | O_CLOEXEC,
@@ -37,7 +64,11 @@ Descriptor FindInRoot(const std::string& root, const std::string& path) {
   return {};
 }
 
-}  // namespace
+Descriptor MakeInRoot(const std::string& root, const std::string& path,
+                      bool is_directory) {
+  int steps = kMakeStepsMax;
+  return MakeWithinSteps(root, "/" + path, is_directory, &steps);
+}
 
 std::string ReadInRoot(const std::string& root, const std::string& path,
                        size_t bytes_max) {
@@ -71,8 +102,7 @@ absl::Status CopyOutOfRoot(const std::string& root, const std::string& path,
                            const std::string& target) {
   const Descriptor found = FindInRoot(root, path);
   if (NamesIn(found.get()).empty()) return absl::OkStatus();
-  const std::string source =
-      absl::StrCat("/proc/", getpid(), "/fd/", found.get(), "/.");
+  const std::string source = SharedPathOf(found) + "/.";
   HideStrayWhiteouts(source);
   const std::vector<std::string> steps[] = {
       {"cp", "-RPT", "--preserve=mode,ownership,timestamps,links", source,

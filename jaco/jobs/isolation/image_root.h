@@ -10,8 +10,18 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "jaco/env/posix/descriptor.h"
 
 namespace jaco::env {
+
+// Resolves `path` to an O_PATH descriptor. The file itself is not opened,
+// because an image may contain device nodes. Sets errno on failure.
+Descriptor FindInRoot(const std::string& root, const std::string& path);
+
+// Like FindInRoot, but creates a missing directory or empty file, and its
+// parents. For a dangling symlink, creates the symlink's target.
+Descriptor MakeInRoot(const std::string& root, const std::string& path,
+                      bool is_directory);
 
 // Returns the first `bytes_max` bytes of a regular file, or an empty string if
 // `path` is anything else.

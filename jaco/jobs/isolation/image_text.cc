@@ -73,6 +73,15 @@ bool TakeTexts(const boost::json::value* value,
   return true;
 }
 
+bool TakeKeys(const boost::json::value* value, std::vector<std::string>* keys) {
+  if (value == nullptr || value->is_null()) return true;
+  if (!value->is_object()) return false;
+  for (const auto& item : value->get_object()) {
+    keys->emplace_back(item.key().data(), item.key().size());
+  }
+  return true;
+}
+
 // Parses a user or group ID. Rejects IDs of 2^31 and above, which some programs
 // treat as negative and the highest of which means "no change" to the kernel.
 std::optional<uint32_t> IdOf(absl::string_view text) {
@@ -147,6 +156,8 @@ absl::StatusOr<ImageConfig> ParseImageConfig(absl::string_view text) {
         TakeTexts(part->if_contains("Cmd"), &config.cmd) &&
         TakeTexts(part->if_contains("Env"), &config.env) &&
         TakeText(part->if_contains("User"), &config.user) &&
+        TakeText(part->if_contains("StopSignal"), &config.stop_signal) &&
+        TakeKeys(part->if_contains("Volumes"), &config.volumes) &&
         TakeText(part->if_contains("WorkingDir"), &config.work_dir)) {
       return config;
     }

@@ -27,7 +27,8 @@ absl::StatusOr<ImageName> ParseImageName(absl::string_view text);
 
 struct ImageConfig {
   std::vector<std::string> entrypoint, cmd, env;
-  std::string user, work_dir;
+  std::string user, work_dir, stop_signal;
+  std::vector<std::string> volumes;
 };
 // Parses an image's JSON configuration. Returns kInvalidArgument if malformed.
 absl::StatusOr<ImageConfig> ParseImageConfig(absl::string_view text);

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
@@ -174,6 +175,44 @@ absl::Status MountWithRootAs(uint32_t id, const std::string& directory) {
 
 void MountWithoutSetuid(const std::string& directory) {
   MountOnItself(directory, {.attr_set = MOUNT_ATTR_NOSUID});
+}
+
+Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes) {
+  const Descriptor context(fsopen("tmpfs", FSOPEN_CLOEXEC));
+  const auto set = [&context](const char* key, const std::string& value) {
+    return fsconfig(context.get(), FSCONFIG_SET_STRING, key, value.c_str(),
+                    0) == 0;
+  };
+  if (!context.ok() || !set("source", "tmpfs") ||
+      !set("mode", absl::StrFormat("%o", mode)) ||
+      (bytes != 0 && !set("size", absl::StrCat(bytes)))) {
+    return {};
+  }
+  // Linux has this option since 6.4.
+  fsconfig(context.get(), FSCONFIG_SET_FLAG, "noswap", nullptr, 0);
+  if (fsconfig(context.get(), FSCONFIG_CMD_CREATE, nullptr, nullptr, 0) != 0) {
+    return {};
+  }
+  return Descriptor(fsmount(context.get(), FSMOUNT_CLOEXEC, attributes));
+}
+
+Descriptor NewBindMount(const Descriptor& source, uint32_t attributes,
+                        bool follows_host) {
+  constexpr unsigned kWholeTree = AT_EMPTY_PATH | AT_RECURSIVE;
+  Descriptor tree(open_tree(source.get(), "",
+                            kWholeTree | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC));
+  mount_attr change = {.attr_set = attributes, .propagation = MS_PRIVATE};
+  if (follows_host) change.propagation = MS_SLAVE;
+  if (!tree.ok() ||
+      mount_setattr(tree.get(), "", kWholeTree, &change, sizeof(change)) != 0) {
+    return {};
+  }
+  return tree;
+}
+
+bool AttachMount(const Descriptor& tree, const Descriptor& target) {
+  return move_mount(tree.get(), "", target.get(), "",
+                    MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) == 0;
 }
 
 void Unmount(const std::string& target) { umount2(target.c_str(), MNT_DETACH); }

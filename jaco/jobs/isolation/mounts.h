@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "jaco/env/posix/descriptor.h"
 
 namespace jaco::env {
 
@@ -40,6 +41,17 @@ absl::Status MountWithRootAs(uint32_t id, const std::string& directory);
 // Covers `directory` with a mount of itself on which the kernel ignores setuid
 // bits and file capabilities. Errors are ignored.
 void MountWithoutSetuid(const std::string& directory);
+
+// The next three functions set errno on failure. `attributes` is a set of
+// MOUNT_ATTR_ flags. A new mount is not visible until it is attached.
+
+// Returns a new tmpfs. If `bytes` is 0, it has the kernel's default size.
+Descriptor NewTmpfs(uint64_t bytes, uint32_t mode, uint32_t attributes);
+// Returns a recursive bind mount of `source`. If `follows_host` is set, it
+// receives the host's later mounts.
+Descriptor NewBindMount(const Descriptor& source, uint32_t attributes,
+                        bool follows_host);
+bool AttachMount(const Descriptor& tree, const Descriptor& target);
 
 void Unmount(const std::string& target);
 

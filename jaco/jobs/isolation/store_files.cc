@@ -12,6 +12,7 @@
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "jaco/env/posix/errno_status.h"
 
 namespace jaco::env {
@@ -125,6 +126,16 @@ bool RemoveTree(const std::string& path) {
 bool IsPlainName(absl::string_view name) {
   return !name.empty() && name != "." && name != ".." &&
          name.find_first_of(absl::string_view("/\0", 2)) == name.npos;
+}
+
+std::vector<std::string> ComponentsOfPath(const std::string& path) {
+  std::vector<std::string> names = absl::StrSplit(path, '/', absl::SkipEmpty());
+  std::erase(names, ".");
+  return names;
+}
+
+std::string SharedPathOf(const Descriptor& file) {
+  return absl::StrCat("/proc/", getpid(), "/fd/", file.get());
 }
 
 }  // namespace jaco::env

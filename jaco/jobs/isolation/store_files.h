@@ -40,6 +40,12 @@ bool RemoveTree(const std::string& path);
 // Returns true if `name` is valid as a single directory name.
 bool IsPlainName(absl::string_view name);
 
+// Returns the components of `path`, without "." and empty ones.
+std::vector<std::string> ComponentsOfPath(const std::string& path);
+
+// Returns a path by which root's processes can open a descriptor of this one.
+std::string SharedPathOf(const Descriptor& file);
+
 }  // namespace jaco::env
 
 #endif  // JACO_JOBS_ISOLATION_STORE_FILES_H_

@@ -68,7 +68,8 @@ bool LogPump::Wait() {
 bool LogPump::Carry(size_t stream) {
   char bytes[64 << 10];
   const ssize_t size = read(pipes_[stream].get(), bytes, sizeof(bytes));
-  if (size == 0) pipes_[stream] = Descriptor();
+  // A terminal reports its end as EIO.
+  if (size == 0 || (size < 0 && errno == EIO)) pipes_[stream] = Descriptor();
   if (size > 0 && writers_[stream]) {
     writers_[stream]->Append({bytes, static_cast<size_t>(size)});
   }

@@ -97,8 +97,10 @@ class PosixProcesses final : public Processes {
       disk_->Submit(
           Lane::kLog,
           [runs, directory = DirectoryOf(id.allocation), task = id.task,
+           secrets = outside_.SecretsOf(id),
            files = std::move(files)](FileSystem&) {
-            return runs ? WriteTaskFiles(directory, task, files)
+            return runs ? TaskDirectory(directory, task, secrets->get())
+                              .Write(files)
                         : absl::OkStatus();
           },
           [alive = std::weak_ptr(alive_),
@@ -135,9 +137,10 @@ class PosixProcesses final : public Processes {
           return RemoveTree(files) ? absl::OkStatus()
                                    : ErrnoStatus("delete", files, errno);
         },
-        [this, alive = std::weak_ptr(alive_),
+        [this, alive = std::weak_ptr(alive_), name = std::string(allocation),
          done = std::move(done)](const absl::Status& status) mutable {
           if (alive.expired()) return;
+          outside_.secrets.erase(name);
           if (!status.ok()) Warn(status.message());
           done();
         });

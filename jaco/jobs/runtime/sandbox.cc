@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -14,8 +15,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/env/posix/errno_status.h"
 #include "jaco/jobs/isolation/host_tool.h"
 #include "jaco/jobs/isolation/mounts.h"
+#include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/bundle/task_bundle.h"
 #include "jaco/jobs/runtime/bundle/task_root.h"
 #include "jaco/jobs/runtime/task_remains.h"
@@ -27,6 +30,36 @@ namespace {
 constexpr size_t kMemoryEventsBytesMax = 1024;
 constexpr int kSweepsMax = 100;
 constexpr useconds_t kSweepPauseMicroseconds = 2000;
+constexpr char kGuardName[] = "jaco-guard";
+
+void AwaitSupervisorExit(int supervisor) {
+  KeepOnly({supervisor});
+  pollfd end = {supervisor, POLLIN};
+  while (poll(&end, 1, -1) <= 0) continue;
+}
+
+// Runs the guard. Its name differs, so that it survives `pkill jaco-task`.
+[[noreturn]] void RunGuard(int supervisor, uint64_t brand) {
+  prctl(PR_SET_NAME, kGuardName);
+  setsid();
+  AwaitSupervisorExit(supervisor);
+  for (int i = 0; i < kSweepsMax && !CleanUpLeftovers(brand); ++i) {
+    usleep(kSweepPauseMicroseconds);
+  }
+  _exit(0);
+}
+
+bool NeedsKeeper(const Isolation& isolation) {
+  return !isolation.host_pid && (!isolation.docker || isolation.docker->init);
+}
+
+// Returns an input that stays open and never has data.
+Descriptor OpenIdleInput() {
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0) return {};
+  const Descriptor reader(ends[0]), writer(ends[1]);
+  return Descriptor(open(SharedPathOf(reader).c_str(), O_RDWR | O_CLOEXEC));
+}
 
 // Runs the keeper, the init process of the task's PID namespace. The task
 // cannot inspect the keeper, which is not dumpable, and cannot signal an init
@@ -34,13 +67,16 @@ constexpr useconds_t kSweepPauseMicroseconds = 2000;
 [[noreturn]] void Keep(int supervisor) {
   prctl(PR_SET_DUMPABLE, 0);
   signal(SIGCHLD, SIG_IGN);
-  KeepOnly({supervisor});
-  pollfd end = {supervisor, POLLIN};
-  while (poll(&end, 1, -1) <= 0) continue;
+  AwaitSupervisorExit(supervisor);
   _exit(0);
 }
 
 }  // namespace
+
+bool Sandbox::has_terminal() const {
+  const auto& docker = launch_spec_.spec.isolation->docker;
+  return docker && docker->tty;
+}
 
 absl::Status Sandbox::Begin() {
   if (geteuid() != 0) {
@@ -51,11 +87,18 @@ absl::Status Sandbox::Begin() {
         "the agent has a hard limit of file locks");
   }
   const Descriptor self(static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0)));
-  if (self.ok()) {
-    keeper_ = static_cast<pid_t>(
-        syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, 0, 0, 0, 0));
-    if (keeper_ == 0) Keep(self.get());
+  if (self.ok()) config_ = Descriptor(memfd_create("config", MFD_CLOEXEC));
+  if (!config_.ok()) return ErrnoStatus("set up", "its sandbox", errno);
+  config_path_ = SharedPathOf(config_);
+  if (!NeedsKeeper(*launch_spec_.spec.isolation)) {
+    const pid_t guard = fork();
+    if (guard == 0) RunGuard(self.get(), brand_);
+    return guard > 0 ? absl::OkStatus()
+                     : ErrnoStatus("fork", "its guard", errno);
   }
+  keeper_ = static_cast<pid_t>(
+      syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, 0, 0, 0, 0));
+  if (keeper_ == 0) Keep(self.get());
   if (keeper_ > 0) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("cannot create a PID namespace: ", ErrnoText(errno)));
@@ -71,19 +114,28 @@ void Sandbox::Build(const TaskLaunch& launch) const {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != launch.supervisor) _exit(1);
   KeepOnly({launch.out, launch.err, launch.report});
-  const absl::Status made = MakeBundle(launch_spec_, brand_, keeper_);
-  const absl::StatusOr<pid_t> task =
-      made.ok() ? RunDetached(BundlePath(launch_spec_), "run", {}, launch.out,
-                              launch.err)
-                : made;
+  const absl::StatusOr<pid_t> task = RunTask(launch);
   if (task.ok()) {
     SendTaskMessage(launch.report, kTaskWord, absl::StrCat(*task));
   } else {
-    SendTaskMessage(launch.report,
-                    absl::IsUnavailable(made) ? kNoImageWord : kEndWord,
-                    task.status().message());
+    SendTaskMessage(
+        launch.report,
+        absl::IsUnavailable(task.status()) ? kNoImageWord : kEndWord,
+        task.status().message());
   }
   _exit(0);
+}
+
+absl::StatusOr<pid_t> Sandbox::RunTask(const TaskLaunch& launch) const {
+  const auto image = MakeBundle(launch_spec_, brand_, keeper_, config_path_);
+  if (!image.ok()) return image.status();
+  SendTaskMessage(launch.report, kStopSignalWord, image->stop_signal);
+  const auto& docker = launch_spec_.spec.isolation->docker;
+  const Descriptor input =
+      docker && docker->interactive ? OpenIdleInput() : Descriptor();
+  std::vector<int> streams = {input.get(), launch.out, launch.err};
+  if (has_terminal()) streams.assign(streams.size(), launch.out);
+  return RunDetached(BundlePath(launch_spec_), "run", {}, streams);
 }
 
 void Sandbox::OnRunning() {
@@ -114,7 +166,7 @@ void Sandbox::ForkScriptWithin(int channel) const {
     // systemd would log a line to the journal for every script check.
     EnterMountNamespace().IgnoreError();
     return RunDetached(BundlePath(launch_spec_), "exec",
-                       CommandWithin(launch_spec_, script), out, out);
+                       CommandWithin(launch_spec_, script), {-1, out, out});
   };
   const auto sweep = [&] {
     for (int i = 0; i < kSweepsMax && !cgroups_.empty() &&

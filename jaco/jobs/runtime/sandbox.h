@@ -5,6 +5,10 @@
 // for any ordinary process. The keeper exits with the supervisor, and the
 // kernel then kills everything in the namespace. runc sets up the rest of the
 // sandbox and exits, and the task becomes a child of the supervisor.
+//
+// A Docker container without `init` is its own init process, and a task may
+// also use the host's PID namespace. The supervisor then has a guard instead, a
+// child that kills the task's cgroups if the supervisor dies.
 
 #ifndef JACO_JOBS_RUNTIME_SANDBOX_H_
 #define JACO_JOBS_RUNTIME_SANDBOX_H_
@@ -16,6 +20,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/runtime/task_launch.h"
 #include "jaco/jobs/runtime/task_protocol.h"
 
@@ -27,7 +32,10 @@ class Sandbox {
   Sandbox(const LaunchSpec& launch_spec, uint64_t brand)
       : launch_spec_(launch_spec), brand_(brand) {}
 
-  // Starts the keeper. The calling process must be single-threaded.
+  bool has_terminal() const;
+
+  // Starts the keeper or the guard. The calling process must be
+  // single-threaded.
   absl::Status Begin();
 
   // Called in a forked child. Pulls the image and starts the task with runc.
@@ -47,9 +55,14 @@ class Sandbox {
   void End() const;
 
  private:
+  absl::StatusOr<pid_t> RunTask(const TaskLaunch& launch) const;
+
   const LaunchSpec& launch_spec_;
   const uint64_t brand_;
-  pid_t keeper_ = 0;
+  pid_t keeper_ = 0;  // 0 if there is a guard.
+  // runc's configuration is a file in memory, because it has the environment.
+  Descriptor config_;
+  std::string config_path_;
   bool has_run_ = false;
   std::vector<std::string> cgroups_;
   std::string memory_events_;  // The file that counts OOM kills.

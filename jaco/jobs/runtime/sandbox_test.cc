@@ -55,8 +55,6 @@ TEST_F(SandboxTest, ReportsWhyATaskDoesNotStart) {
   EXPECT_THAT(Run(spec).message, HasSubstr("\"absent\": executable file not"));
   EXPECT_EQ(end_->kind, Kind::kNoStart);
   EXPECT_FALSE(running_);
-  spec.files = {{"beside", ""}};
-  EXPECT_THAT(Run(spec).message, HasSubstr("would not see beside"));
   spec.isolation->image = "oci-archive:/etc/passwd";
   EXPECT_THAT(Run(spec).message, HasSubstr("not within agent_image_dir"));
 }
@@ -163,6 +161,13 @@ TEST_F(SandboxTest, OnlyListedSystemCallsAreAllowed) {
   }
   Run(Walled(absl::StrCat("perl -le '", script, "'")));
   EXPECT_EQ(Output(), expected) << Output(true);
+}
+
+TEST_F(SandboxTest, TheLegacyProfileAllowsUnlistedSystemCalls) {
+  host_.legacy_seccomp = true;
+  Reopen();
+  Run(Walled("setarch -R echo allowed; unshare -U true || echo refused"));
+  EXPECT_EQ(Output(), "allowed\nrefused\n") << end_->message;
 }
 
 // Returns an i386 program that exits with the errno of unshare(0).

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <pty.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -14,19 +15,21 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
-#include <cstring>
 #include <optional>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
 #include "jaco/env/posix/posix_clock.h"
+#include "jaco/jobs/isolation/secrets_directory.h"
+#include "jaco/jobs/isolation/signal_names.h"
 #include "jaco/jobs/runtime/log_pump.h"
 #include "jaco/jobs/runtime/sandbox.h"
 #include "jaco/jobs/runtime/task_inputs.h"
@@ -50,13 +53,11 @@ constexpr Duration kStopTimeoutMax = Seconds(86'400);
 // The pause between rounds of SIGKILL doubles from the minimum to the maximum.
 constexpr Duration kKillAgainMin = Milliseconds(10);
 constexpr Duration kKillAgainMax = Seconds(2);
-// Returns the number of a signal, or 0 for an unknown name.
-int SignalNumber(absl::string_view name) {
-  for (int number = 1; number < NSIG; ++number) {
-    const char* const known = sigabbrev_np(number);
-    if (known != nullptr && name == absl::StrCat("SIG", known)) return number;
-  }
-  return 0;
+
+// Opens the reading and the writing end of a pipe or a terminal.
+bool OpenOutputStream(bool is_terminal, int ends[2]) {
+  if (!is_terminal) return pipe2(ends, O_CLOEXEC) == 0;
+  return openpty(&ends[0], &ends[1], nullptr, nullptr, nullptr) == 0;
 }
 
 class Supervisor {
@@ -102,10 +103,34 @@ class Supervisor {
     if (!user.ok()) return user.status();
     user_ = *user;
     absl::Status status = MakeTaskDirectories(launch_spec_, user_);
+    if (status.ok()) status = MakeSecrets();
     if (!status.ok() || sandbox_) return status;
-    return WriteTaskFiles(
+    const TaskDirectory home(
         AllocationPath(launch_spec_.root, launch_spec_.id.allocation),
-        launch_spec_.id.task, launch_spec_.spec.files);
+        launch_spec_.id.task);
+    status = home.GiveToUser(launch_spec_.spec.chown_paths);
+    return status.ok() ? home.Write(launch_spec_.spec.files) : status;
+  }
+
+  absl::Status MakeSecrets() {
+    const Descriptor previous = OpenDirectoryAt(kPreviousSecretsFd, ".");
+    close(kPreviousSecretsFd);
+    if (launch_spec_.host.secrets_on_disk) return absl::OkStatus();
+    auto secrets = MountSecrets(HomeOf(launch_spec_),
+                                {.size_mb = launch_spec_.spec.secrets_mb,
+                                 .previous = previous.get(),
+                                 .shares_mounts = !sandbox_ && user_.uid == 0});
+    if (secrets.ok()) secrets_ = std::move(*secrets);
+    if (!absl::IsUnimplemented(secrets.status())) return secrets.status();
+    if (std::ranges::any_of(launch_spec_.spec.files, [](const TaskFile& file) {
+          return absl::StartsWith(file.path, "secrets/");
+        })) {
+      Accept();
+      Tell(kNoteWord, absl::StrCat("the secrets/ directories of tasks are on "
+                                   "disk, because the agent cannot ",
+                                   secrets.status().message()));
+    }
+    return absl::OkStatus();
   }
 
   absl::Status HearSignals() {
@@ -122,7 +147,8 @@ class Supervisor {
 
   absl::Status Fork() {
     int out[2], err[2], report[2];
-    if (pipe2(out, O_CLOEXEC) != 0 || pipe2(err, O_CLOEXEC) != 0 ||
+    if (!OpenOutputStream(sandbox_ && sandbox_->has_terminal(), out) ||
+        pipe2(err, O_CLOEXEC) != 0 ||
         socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, report) != 0) {
       return ErrnoStatus("make", "its pipes", errno);
     }
@@ -179,15 +205,17 @@ class Supervisor {
     while (true) {
       Descriptor agent(accept4(kListenerFd, nullptr, nullptr, SOCK_CLOEXEC));
       if (!agent.ok()) return;
-      if (running_) SendTaskMessage(agent.get(), kRunningWord, "");
+      if (running_) {
+        SendTaskMessage(agent.get(), kRunningWord, "", secrets_.get());
+      }
       if (agents_.size() == kAgentsMax) agents_.erase(agents_.begin());
       agents_.push_back(std::move(agent));
     }
   }
 
-  void Tell(absl::string_view word, absl::string_view rest) {
+  void Tell(absl::string_view word, absl::string_view rest, int file = -1) {
     for (const Descriptor& agent : agents_) {
-      SendTaskMessage(agent.get(), word, rest);
+      SendTaskMessage(agent.get(), word, rest, file);
     }
   }
 
@@ -239,6 +267,9 @@ class Supervisor {
         end_ = {.kind = Kind::kNoStart, .message = message->rest};
       } else if (message->word == kNoImageWord && !stopping_) {
         end_ = {.kind = Kind::kNoImage, .message = message->rest};
+      } else if (message->word == kStopSignalWord &&
+                 SignalNumber(message->rest) != 0) {
+        stop_signal_ = SignalNumber(message->rest);
       } else if (message->word == kTaskWord && !stopping_) {
         building_ = !absl::SimpleAtoi(message->rest, &task_);
       }
@@ -249,10 +280,11 @@ class Supervisor {
     report_ = Descriptor();
     running_ = end_.kind != Kind::kNoStart && !building_;
     if (!running_) return;
-    Tell(kRunningWord, "");
+    Tell(kRunningWord, "", secrets_.get());
     if (!sandbox_) return;
     sandbox_->OnRunning();
-    memory_look_ = clock_.Now();
+    // As in Docker, a container survives the OOM kill of a child process.
+    if (!launch_spec_.spec.isolation->docker) memory_look_ = clock_.Now();
   }
 
   void TakeSignals() {
@@ -283,7 +315,7 @@ class Supervisor {
     if (std::exchange(stopping_, true)) return;
     if (end_.kind != Kind::kNoStart) end_ = std::move(reason);
     if (building_ && task_ != 0) kill(task_, SIGKILL);
-    Signal(SignalNumber(policy.signal));
+    Signal(policy.signal.empty() ? stop_signal_ : SignalNumber(policy.signal));
     Signal(SIGCONT);
   }
 
@@ -354,7 +386,9 @@ class Supervisor {
   const PosixClock clock_;
   const uint64_t brand_ = NewBrand();
   Descriptor record_, signals_, timer_;
-  Descriptor report_;  // See TaskLaunch.
+  Descriptor report_;          // See TaskLaunch.
+  Descriptor secrets_;         // Open if secrets/ is a tmpfs.
+  int stop_signal_ = SIGTERM;  // For a StopPolicy without a signal.
   std::vector<Descriptor> agents_;
   std::optional<Sandbox> sandbox_;
   std::optional<LogPump> pump_;

@@ -36,6 +36,15 @@ std::vector<std::string> LoaderVariables() {
 
 }  // namespace
 
+SupervisorClient::SharedDescriptor SupervisorClient::Outside::SecretsOf(
+    const ProcessId& id) const {
+  const auto tasks = secrets.find(id.allocation);
+  if (tasks == secrets.end() || !tasks->second.contains(id.task)) {
+    return std::make_shared<Descriptor>();
+  }
+  return tasks->second.at(id.task);
+}
+
 SupervisorClient::SupervisorClient(Outside* outside, ProcessId id,
                                    std::optional<ProcessSpec> spec,
                                    Processes::Observer observer)
@@ -161,11 +170,11 @@ absl::Status SupervisorClient::Spawn(int control) {
       lseek(launch_spec.get(), 0, SEEK_SET) != 0) {
     return ErrnoStatus("write", "the launch spec for its supervisor", errno);
   }
-  const auto pid =
-      SpawnSelf({kSupervisorName, std::string(kSupervisorArgument),
-                 id_.allocation, id_.task},
-                WithFetchVariables(LoaderVariables()),
-                {launch_spec.get(), -1, -1, control, listener.get()});
+  const auto pid = SpawnSelf({kSupervisorName, std::string(kSupervisorArgument),
+                              id_.allocation, id_.task},
+                             WithFetchVariables(LoaderVariables()),
+                             {launch_spec.get(), -1, -1, control,
+                              listener.get(), outside_.SecretsOf(id_)->get()});
   if (!pid.ok()) return pid.status();
   child_ = *pid;
   Listen(std::move(connection));
@@ -193,7 +202,7 @@ void SupervisorClient::Await() {
 }
 
 void SupervisorClient::Hear() {
-  while (const auto message = ReceiveTaskMessage(socket_.native_handle())) {
+  while (auto message = ReceiveTaskMessage(socket_.native_handle())) {
     if (message->closed) {
       boost::system::error_code ignored;
       socket_.close(ignored);
@@ -202,6 +211,8 @@ void SupervisorClient::Hear() {
     if (message->word == kNoteWord) outside_.note(message->rest);
     if (message->word == kEndWord) told_end_ = DecodeEnd(message->rest);
     if (message->word == kRunningWord) {
+      outside_.secrets[id_.allocation][id_.task] =
+          std::make_shared<Descriptor>(std::move(message->file));
       outside_.loop->Post([weak = weak_from_this()] {
         if (const auto self = weak.lock()) self->TellRunning();
       });

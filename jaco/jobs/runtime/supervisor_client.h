@@ -5,6 +5,7 @@
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -26,11 +27,17 @@ namespace jaco::env {
 // whenever the connection to the supervisor closes.
 class SupervisorClient : public std::enable_shared_from_this<SupervisorClient> {
  public:
+  using SharedDescriptor = std::shared_ptr<const Descriptor>;
   struct Outside {
     std::string root;
     IsolationOptions isolation;
     PosixEventLoop* loop = nullptr;
     absl::AnyInvocable<void(absl::string_view)> note;
+    // The tmpfs of each task's last attempt, by allocation and task.
+    std::map<std::string, std::map<std::string, SharedDescriptor>> secrets = {};
+
+    // Returns the task's tmpfs, or a descriptor that is not open.
+    SharedDescriptor SecretsOf(const ProcessId& id) const;
   };
 
   // If `spec` is nullopt, attaches to the process without starting it.

@@ -143,5 +143,14 @@ TEST(TaskProtocolTest, LaunchSpecIsDeliveredAtomically) {
   }
 }
 
+TEST(TaskProtocolTest, AScriptIsEncodedAsReleasedSupervisorsExpect) {
+  const std::string released =
+      "\n\n\nc\n\n\nSIGINT\n0\n0\n0\n7\n0\n1\na\n0\n0\n0\n";
+  EXPECT_EQ(EncodeLaunchSpec({.spec = {.command = "c",
+                                       .args = {"a"},
+                                       .lease = Instant::FromNanoseconds(7)}}),
+            released);
+}
+
 }  // namespace
 }  // namespace jaco::env

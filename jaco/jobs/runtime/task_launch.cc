@@ -109,6 +109,19 @@ absl::Status Admit(const TaskUser& user, int top, const std::string& path) {
   return Cannot(absl::StrCat("let the user ", user.name, " into"), path);
 }
 
+// Creates the directories in a task's directory `home`, and gives them to
+// `user`. Skips those that an earlier attempt has replaced with other files.
+void MakeOwnDirectories(int home, const TaskUser& user) {
+  const std::pair<const char*, mode_t> directories[] = {
+      {"local", 0755}, {"secrets", 0700}, {"tmp", 0755}};
+  for (const auto& [name, mode] : directories) {
+    const Descriptor made = MakeDirectoryAt(home, name, mode);
+    if (user.uid != geteuid()) {
+      std::ignore = fchown(made.get(), user.uid, user.gid);
+    }
+  }
+}
+
 // Returns an error for an exec that has just failed. The kernel also returns
 // ENOENT if the program exists but its interpreter does not.
 absl::Status CannotRun(const std::string& program) {
@@ -205,14 +218,15 @@ class Launcher {
         launch_(launch),
         allocation_(
             AllocationPath(launch_spec.root, launch_spec.id.allocation)),
-        home_(absl::StrCat(allocation_, "/", launch_spec.id.task)) {}
+        home_(HomeOf(launch_spec)) {}
 
   // Executes the task. Returns only on failure.
   absl::Status Run() {
     TakeBrand(launch_.brand);
     setpgid(0, 0);
     umask(022);
-    absl::Status status = changes_user() ? Prepare() : absl::OkStatus();
+    absl::Status status = JoinNetwork();
+    if (status.ok() && changes_user()) status = Prepare();
     if (!status.ok()) return status;
     const Descriptor home = OpenDirectoryAt(AT_FDCWD, home_);
     if (!home.ok() || fchdir(home.get()) != 0) return Cannot("enter", home_);
@@ -221,17 +235,22 @@ class Launcher {
     // user clears it.
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != launch_.supervisor) _exit(kExitNoStart);
-    // Create these as the task's user, because an earlier attempt may have left
-    // symlinks here.
-    mkdir("local", 0755);
-    mkdir("tmp", 0755);
-    mkdir("secrets", 0700);
     const auto program = FindProgram();
     return program.ok() ? Execute(*program) : program.status();
   }
 
  private:
   bool changes_user() const { return user_.uid != geteuid(); }
+
+  absl::Status JoinNetwork() const {
+    const std::string& path = spec_.network_namespace;
+    if (path.empty()) return absl::OkStatus();
+    const Descriptor network(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (network.ok() && setns(network.get(), CLONE_NEWNET) == 0) {
+      return absl::OkStatus();
+    }
+    return Cannot("join the network namespace", path);
+  }
 
   // Switches to the user's groups and ensures that the user can reach the
   // allocation's directory.
@@ -388,11 +407,17 @@ absl::Status MakeTaskDirectories(const LaunchSpec& launch_spec,
                     absl::StrCat(path, "/alloc/", name));
     }
   }
-  const std::string home_path = absl::StrCat(path, "/", launch_spec.id.task);
+  const std::string home_path = HomeOf(launch_spec);
   const Descriptor home = MakeDirectoryAt(top.get(), launch_spec.id.task, 0755);
   if (!home.ok()) return Cannot("create the directory", home_path);
   if (user.uid != geteuid() && fchown(home.get(), user.uid, user.gid) != 0) {
     return Cannot(absl::StrCat("give to the user ", user.name), home_path);
+  }
+  if (launch_spec.spec.isolation) {
+    // The bundle creates the others, once the image is known.
+    mkdirat(home.get(), "secrets", 0700);
+  } else {
+    MakeOwnDirectories(home.get(), user);
   }
   return absl::OkStatus();
 }

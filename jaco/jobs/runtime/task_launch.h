@@ -39,6 +39,8 @@ absl::Status MakeTaskDirectories(const LaunchSpec& launch_spec,
 inline constexpr absl::string_view kTaskWord = "task";  // Payload: the pid.
 // Payload: the reason why the image is unavailable.
 inline constexpr absl::string_view kNoImageWord = "no-image";
+// Payload: the image's stop signal.
+inline constexpr absl::string_view kStopSignalWord = "stop-signal";
 
 struct TaskLaunch {
   pid_t supervisor = 0;

@@ -93,9 +93,45 @@ absl::string_view PartOf(absl::string_view record, size_t index) {
   return part.substr(0, part.find('\0'));
 }
 
+void VisitDocker(auto& docker, auto& lines, const auto& values) {
+  values(docker.privileged, docker.host_uts, docker.shm_bytes,
+         docker.pids_limit, docker.cpu_hard_limit, docker.read_only_root,
+         docker.init, docker.interactive, docker.tty, docker.force_pull,
+         docker.pull_timeout, docker.registry_user, docker.registry_password,
+         docker.auth_soft_fail, docker.load);
+  for (auto* list :
+       {&docker.entrypoint, &docker.security_options, &docker.group_add}) {
+    lines.List(*list, values);
+  }
+  for (auto* list : {&docker.sysctls, &docker.ulimits}) {
+    lines.List(*list, [&](auto& pair) { values(pair.first, pair.second); });
+  }
+  lines.List(docker.devices, [&](auto& device) {
+    values(device.host_path, device.container_path, device.permissions);
+  });
+}
+
+void VisitIsolation(auto& sandbox, auto& lines, const auto& values) {
+  values(sandbox.cpu_mhz, sandbox.memory_mb, sandbox.image,
+         sandbox.memory_max_mb, sandbox.hostname, sandbox.hosts,
+         sandbox.resolv_conf, sandbox.host_pid, sandbox.host_ipc,
+         sandbox.user_key);
+  lines.List(sandbox.cores, values);
+  for (auto* list :
+       {&sandbox.extra_hosts, &sandbox.cap_add, &sandbox.cap_drop}) {
+    lines.List(*list, values);
+  }
+  lines.List(sandbox.mounts, [&](auto& mount) {
+    values(mount.kind, mount.source, mount.target, mount.read_only,
+           mount.propagation, mount.creates_source, mount.fills_from_image,
+           mount.tmpfs_bytes, mount.tmpfs_mode);
+  });
+  if (lines.Has(sandbox.docker)) VisitDocker(*sandbox.docker, lines, values);
+}
+
 // Visits the fields of a LaunchSpec, which is encoded as one line for each
-// value. The LaunchSpec of a script check may be sent to an older supervisor,
-// which ignores extra lines at the end.
+// value. The LaunchSpec of a script check has no root, files or isolation. Its
+// encoding must not change, because it is sent to supervisors of any version.
 template <typename Order, typename Lines>
 void VisitOrder(Order& launch_spec, Lines& lines) {
   const auto values = [&lines](auto&... value) { (lines.Value(value), ...); };
@@ -107,12 +143,18 @@ void VisitOrder(Order& launch_spec, Lines& lines) {
          spec.lease, spec.stop.timeout);
   lines.List(spec.args, values);
   lines.List(spec.env, values);
-  lines.List(spec.files,
-             [&](auto& file) { values(file.path, file.bytes, file.mode); });
-  if (!lines.Has(spec.isolation)) return;
-  values(spec.isolation->cpu_mhz, spec.isolation->memory_mb,
-         spec.isolation->image, host.core_mhz, host.image_dir,
-         host.image_cache_bytes, host.registry_auth_file);
+  lines.List(spec.files, [&](auto& file) {
+    values(file.path, file.bytes, file.mode);
+    if (lines.Has(file.uid)) values(*file.uid);
+    if (lines.Has(file.gid)) values(*file.gid);
+  });
+  if (lines.Has(spec.isolation)) VisitIsolation(*spec.isolation, lines, values);
+  if (launch_spec.root.empty()) return;
+  values(spec.network_namespace, spec.secrets_mb, host.core_mhz, host.image_dir,
+         host.image_cache_bytes, host.registry_auth_file, host.allow_host_paths,
+         host.allow_privileged, host.legacy_seccomp,
+         host.requested_cap_core_mhz, host.secrets_on_disk);
+  lines.List(spec.chown_paths, values);
   lines.List(host.hidden, values);
   lines.List(host.insecure_registries, values);
 }
@@ -123,11 +165,12 @@ struct OrderWriter {
   }
   void Value(Instant time) { Value(time.nanoseconds()); }
   void Value(Duration time) { Value(time.nanoseconds()); }
+  void Value(TaskMount::Kind kind) { Value(static_cast<int>(kind)); }
   void List(const auto& items, const auto& visit) {
     Value(items.size());
     for (const auto& item : items) visit(item);
   }
-  bool Has(const std::optional<Isolation>& part) {
+  bool Has(const auto& part) {
     Value(part ? 1 : 0);
     return part.has_value();
   }
@@ -153,12 +196,16 @@ struct OrderReader {
   void Value(uint64_t& value) { value = Number<uint64_t>(); }
   void Value(Instant& time) { time = Instant::FromNanoseconds(Number()); }
   void Value(Duration& time) { time = Nanoseconds(Number()); }
+  void Value(bool& value) { value = Number() != 0; }
+  void Value(TaskMount::Kind& kind) {
+    kind = static_cast<TaskMount::Kind>(Number<int>());
+  }
   void List(auto& items, const auto& visit) {
     for (int64_t left = Number(); ok && left > 0; --left) {
       visit(items.emplace_back());
     }
   }
-  bool Has(std::optional<Isolation>& part) {
+  bool Has(auto& part) {
     if (Number() != 0) part.emplace();
     return part.has_value();
   }
@@ -248,6 +295,12 @@ std::string AllocationPath(absl::string_view root,
 std::string ControlPath(absl::string_view root, absl::string_view allocation,
                         absl::string_view task) {
   return absl::StrCat(root, "/tasks/", allocation, "/", task);
+}
+
+std::string HomeOf(const LaunchSpec& launch_spec) {
+  return absl::StrCat(
+      AllocationPath(launch_spec.root, launch_spec.id.allocation), "/",
+      launch_spec.id.task);
 }
 
 std::string EncodeLaunchSpec(const LaunchSpec& launch_spec) {

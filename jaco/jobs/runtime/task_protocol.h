@@ -37,6 +37,8 @@ inline constexpr char kSupervisorName[] = "jaco-task";
 // standard input.
 inline constexpr int kControlFd = 3;
 inline constexpr int kListenerFd = 4;
+// The secrets/ of the previous attempt, or /dev/null.
+inline constexpr int kPreviousSecretsFd = 5;
 
 // Each message on the socket is one of these words, a space and a payload.
 
@@ -52,7 +54,8 @@ inline constexpr absl::string_view kLeaseWord = "lease";
 inline constexpr absl::string_view kScriptWord = "script";
 inline constexpr absl::string_view kPassedWord = "passed";
 inline constexpr absl::string_view kFailedWord = "failed";
-// The supervisor sends the next three messages.
+// The supervisor sends the next three messages. kRunningWord carries the
+// task's secrets/ directory if that is a tmpfs.
 inline constexpr absl::string_view kRunningWord = "running";
 inline constexpr absl::string_view kNoteWord = "note";  // Payload: a log line.
 inline constexpr absl::string_view kEndWord = "end";    // See EncodeEnd.
@@ -88,6 +91,8 @@ struct LaunchSpec {
   ProcessSpec spec;
   IsolationOptions host = {};
 };
+// Returns the task's directory on the host.
+std::string HomeOf(const LaunchSpec& launch_spec);
 std::string EncodeLaunchSpec(const LaunchSpec& launch_spec);
 std::optional<LaunchSpec> DecodeLaunchSpec(absl::string_view text);
 

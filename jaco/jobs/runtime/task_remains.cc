@@ -102,6 +102,26 @@ void FindCgroups(const std::string& path, const std::string& wanted,
   closedir(stream);
 }
 
+std::vector<std::string> PidsInCgroup(const std::string& cgroup) {
+  return absl::StrSplit(
+      ReadAt(AT_FDCWD, cgroup + "/cgroup.procs", kPidListBytesMax).value_or(""),
+      '\n');
+}
+
+// Removes the cgroup `path` of the task whose cgroup is called `name`. A
+// privileged task may have created cgroups below its own.
+bool RemoveCgroupTree(const std::string& path, const std::string& name) {
+  if (rmdir(path.c_str()) == 0 || errno != EBUSY) return true;
+  KillThose(PidsInCgroup(path), [&name](int process) {
+    return absl::StrContains(
+        ReadAt(process, "cgroup", kProcFileBytesMax).value_or(""), name);
+  });
+  for (const std::string& below : NamesInPath(path)) {
+    RemoveCgroupTree(absl::StrCat(path, "/", below), name);
+  }
+  return rmdir(path.c_str()) == 0;
+}
+
 }  // namespace
 
 uint64_t NewBrand() {
@@ -124,9 +144,7 @@ void TakeBrand(uint64_t brand) {
 bool KillBranded(uint64_t brand) { return KillBrandedAmong(AllPids(), brand); }
 
 bool KillBrandedIn(const std::string& cgroup, uint64_t brand) {
-  const std::string pids =
-      ReadAt(AT_FDCWD, cgroup + "/cgroup.procs", kPidListBytesMax).value_or("");
-  return KillBrandedAmong(absl::StrSplit(pids, '\n'), brand);
+  return KillBrandedAmong(PidsInCgroup(cgroup), brand);
 }
 
 std::string CgroupName(uint64_t brand) {
@@ -142,7 +160,7 @@ std::vector<std::string> CgroupsOf(uint64_t brand) {
 bool RemoveCgroups(uint64_t brand) {
   bool are_empty = true;
   for (const std::string& cgroup : CgroupsOf(brand)) {
-    are_empty &= rmdir(cgroup.c_str()) == 0 || errno != EBUSY;
+    are_empty &= RemoveCgroupTree(cgroup, CgroupName(brand));
   }
   return are_empty;
 }

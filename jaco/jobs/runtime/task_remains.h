@@ -31,7 +31,8 @@ bool KillBrandedIn(const std::string& cgroup, uint64_t brand);
 std::string CgroupName(uint64_t brand);
 // Returns the task's cgroup directories, one in each hierarchy.
 std::vector<std::string> CgroupsOf(uint64_t brand);
-// Removes the task's cgroups. Returns false if one still contains a process.
+// Removes the task's cgroups. If one still contains processes, sends them
+// SIGKILL and returns false.
 bool RemoveCgroups(uint64_t brand);
 
 // Makes one attempt to clean up after a dead supervisor. Returns true if

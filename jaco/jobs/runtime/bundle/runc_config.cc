@@ -1,15 +1,20 @@
 #include "jaco/jobs/runtime/bundle/runc_config.h"
 
 #include <fcntl.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <set>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "jaco/env/posix/descriptor.h"
+#include "jaco/jobs/runtime/bundle/json_arrays.h"
 #include "jaco/jobs/runtime/bundle/seccomp_profile.h"
 
 namespace jaco::env {
@@ -17,35 +22,21 @@ namespace {
 
 namespace json = boost::json;
 
-// The maximum number of processes and threads in one task.
-constexpr int kProcessesMax = 8192;
+// The default limit on the processes and threads of one task.
+constexpr uint64_t kProcessesMax = 8192;
+constexpr uint64_t kDockerShmBytes = 64 << 20;
 constexpr int64_t kQuotaPeriodMicroseconds = 100'000;
 // The next three constants are limits imposed by the kernel.
 constexpr int64_t kQuotaMicrosecondsMin = 1000;
 constexpr uint32_t kSharesMin = 2;
 constexpr uint32_t kSharesMax = 262'144;
 
-constexpr absl::string_view kUserCapabilities = "CAP_NET_BIND_SERVICE";
-constexpr absl::string_view kRootCapabilities =
-    "CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_FSETID CAP_KILL "
-    "CAP_NET_BIND_SERVICE CAP_SETGID CAP_SETUID CAP_SYS_CHROOT";
 constexpr absl::string_view kMaskedPaths =
     "/proc/acpi /proc/asound /proc/kcore /proc/keys /proc/latency_stats "
     "/proc/sched_debug /proc/scsi /proc/timer_list /sys/firmware "
     "/sys/devices/virtual/powercap";
 constexpr absl::string_view kReadOnlyPaths =
     "/proc/bus /proc/fs /proc/irq /proc/sys /proc/sysrq-trigger";
-
-template <typename T>
-json::array ArrayOf(const std::vector<T>& items) {
-  json::array array;
-  for (const T& item : items) array.emplace_back(item);
-  return array;
-}
-
-json::array WordsOf(absl::string_view text) {
-  return ArrayOf<std::string>(absl::StrSplit(text, ' ', absl::SkipEmpty()));
-}
 
 bool HasCgroupsV2() {
   return access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0;
@@ -64,111 +55,239 @@ bool CanLimitSwap() {
          });
 }
 
-json::object ProcessOf(const Container& container) {
-  const Account& account = container.account;
-  const json::array held =
-      WordsOf(account.uid == 0 ? kRootCapabilities : kUserCapabilities);
-  json::object capabilities;
-  for (const char* set : {"bounding", "effective", "permitted"}) {
-    capabilities[set] = held;
+json::array CapabilityNames(const std::set<std::string>& capabilities) {
+  json::array names;
+  for (const std::string& name : capabilities) {
+    names.emplace_back("CAP_" + name);
   }
-  for (const char* set : {"inheritable", "ambient"}) {
-    capabilities[set] = WordsOf(kUserCapabilities);
-  }
-  return {{"args", ArrayOf(container.command)},
-          {"env", ArrayOf(container.env)},
-          {"cwd", container.work_dir},
-          {"user",
-           {{"uid", account.uid},
-            {"gid", account.gid},
-            {"additionalGids", ArrayOf(account.groups)}}},
-          {"capabilities", capabilities},
-          {"noNewPrivileges", true}};
+  return names;
 }
 
-json::array MountsOf(const Container& container) {
-  json::array mounts;
-  const auto add = [&](const std::string& target, const char* type,
-                       const std::string& source, absl::string_view options) {
-    mounts.push_back(
-        json::object{{"destination", target},
-                     {"type", type},
-                     {"source", source},
-                     {"options", WordsOf(absl::StrCat("nosuid ", options))}});
-  };
-  add("/proc", "proc", "proc", "noexec nodev hidepid=2");
-  add("/dev", "tmpfs", "tmpfs", "mode=755 size=1m");
-  add("/dev/pts", "devpts", "devpts", "noexec newinstance ptmxmode=0666");
-  add("/dev/shm", "tmpfs", "shm", "noexec nodev mode=1777");
-  add("/sys", "sysfs", "sysfs", "noexec nodev ro");
-  add("/sys/fs/cgroup", "cgroup", "cgroup", "noexec nodev ro");
-  // Read-only binds are private. Otherwise later host mounts below them would
-  // propagate into the container and be writable.
-  for (const Container::Bind& bind : container.binds) {
-    add(bind.target, "bind", bind.source,
-        bind.is_writable ? "nodev bind" : "nodev rbind rprivate ro rro");
-  }
-  return mounts;
+json::object MountEntry(const std::string& target, const char* type,
+                        const std::string& source, absl::string_view options) {
+  return {{"destination", target},
+          {"type", type},
+          {"source", source},
+          {"options", WordsOf(options)}};
 }
 
-json::object ResourcesOf(const Container& container) {
-  const Isolation& limits = container.isolation;
-  json::object cpu = {
-      {"shares", std::clamp(limits.cpu_mhz, kSharesMin, kSharesMax)}};
-  if (container.core_mhz != 0 && limits.cpu_mhz != 0) {
-    cpu["period"] = kQuotaPeriodMicroseconds;
-    cpu["quota"] = std::max(
-        kQuotaMicrosecondsMin,
-        kQuotaPeriodMicroseconds * limits.cpu_mhz / container.core_mhz);
+json::object MountEntry(const TaskMount& mount) {
+  if (mount.kind != TaskMount::Kind::kTmpfs) {
+    const bool follows_host = absl::EndsWith(mount.propagation, "slave");
+    return MountEntry(
+        mount.target, "bind", mount.source,
+        absl::StrCat("rbind nosuid ", follows_host ? "rslave" : "rprivate",
+                     mount.read_only ? " ro rro" : ""));
   }
-  json::object memory;
-  if (limits.memory_mb != 0) {
-    memory["limit"] = int64_t{limits.memory_mb} << 20;
+  return MountEntry(mount.target, "tmpfs", "tmpfs",
+                    absl::StrFormat("nosuid nodev noexec mode=%o size=%d %s",
+                                    mount.tmpfs_mode, mount.tmpfs_bytes,
+                                    mount.read_only ? "ro" : ""));
+}
+
+json::object DeviceNumbers(const struct stat& info) {
+  return {{"type", S_ISBLK(info.st_mode) ? "b" : "c"},
+          {"major", major(info.st_rdev)},
+          {"minor", minor(info.st_rdev)}};
+}
+
+class RuncConfigWriter {
+ public:
+  explicit RuncConfigWriter(const Container& container)
+      : container_(container),
+        isolation_(container.isolation),
+        privileges_(container.privileges),
+        docker_(isolation_.docker.value_or(DockerOptions())) {}
+
+  json::object Config() const {
+    const bool is_read_only =
+        isolation_.image.empty() || docker_.read_only_root;
+    return {{"ociVersion", "1.0.2"},
+            {"root", {{"path", "rootfs"}, {"readonly", is_read_only}}},
+            {"hostname", docker_.host_uts ? "" : isolation_.hostname},
+            {"process", Process()},
+            {"mounts", Mounts()},
+            {"linux", Linux()}};
+  }
+
+ private:
+  json::object Process() const {
+    const Account& account = container_.account;
+    json::object capabilities;
+    capabilities["bounding"] = CapabilityNames(privileges_.capabilities);
+    for (const char* set : {"effective", "permitted"}) {
+      capabilities[set] = CapabilityNames(
+          account.uid == 0 ? privileges_.capabilities : privileges_.ambient);
+    }
+    for (const char* set : {"inheritable", "ambient"}) {
+      capabilities[set] = CapabilityNames(privileges_.ambient);
+    }
+    json::array limits;
+    for (const auto& [name, soft, hard] : privileges_.limits) {
+      limits.push_back(
+          json::object{{"type", name}, {"soft", soft}, {"hard", hard}});
+    }
+    return {{"args", ArrayOf(container_.command)},
+            {"env", ArrayOf(container_.env)},
+            {"cwd", container_.work_dir},
+            {"user",
+             {{"uid", account.uid},
+              {"gid", account.gid},
+              {"additionalGids", ArrayOf(account.groups)}}},
+            {"capabilities", capabilities},
+            {"rlimits", limits},
+            {"noNewPrivileges", privileges_.no_new_privileges}};
+  }
+
+  // Returns true if the task has a mount at or above `path`.
+  bool IsReplaced(const std::string& path) const {
+    return std::ranges::any_of(
+        container_.system_mounts, [&](const TaskMount& mount) {
+          return absl::StartsWith(path + "/", mount.target + "/");
+        });
+  }
+
+  json::array Mounts() const {
+    json::array mounts;
+    const auto add = [&](const char* target, const char* type,
+                         const auto&... options) {
+      if (IsReplaced(target)) return;
+      mounts.push_back(
+          MountEntry(target, type, type, absl::StrCat("nosuid ", options...)));
+    };
+    const bool is_docker = isolation_.docker.has_value();
+    const uint64_t shm_bytes =
+        docker_.shm_bytes == 0 ? kDockerShmBytes : docker_.shm_bytes;
+    const char* const access = docker_.privileged ? "rw" : "ro";
+    add("/proc", "proc", "noexec nodev ",
+        is_docker || isolation_.host_pid ? "" : "hidepid=2");
+    add("/dev", "tmpfs", "mode=755 size=", is_docker ? "64m" : "1m");
+    add("/dev/pts", "devpts", "noexec newinstance ptmxmode=0666 ",
+        is_docker ? "mode=0620 gid=5" : "");
+    add("/dev/shm", "tmpfs", "noexec nodev mode=1777 ",
+        is_docker ? absl::StrCat("size=", shm_bytes) : "");
+    if (is_docker) add("/dev/mqueue", "mqueue", "noexec nodev");
+    add("/sys", "sysfs", "noexec nodev ", access);
+    add("/sys/fs/cgroup", "cgroup", "noexec nodev ", access);
+    for (const TaskMount& mount : container_.system_mounts) {
+      mounts.push_back(MountEntry(mount));
+    }
+    return mounts;
+  }
+
+  json::object Cpu() const {
+    const uint32_t mhz = isolation_.cpu_mhz;
+    json::object cpu = {{"shares", std::clamp(mhz, kSharesMin, kSharesMax)},
+                        {"cpus", absl::StrJoin(isolation_.cores, ",")}};
+    if (container_.core_mhz != 0 && mhz != 0) {
+      cpu["period"] = kQuotaPeriodMicroseconds;
+      cpu["quota"] =
+          std::max(kQuotaMicrosecondsMin,
+                   kQuotaPeriodMicroseconds * mhz / container_.core_mhz);
+    }
+    return cpu;
+  }
+
+  json::object Memory() const {
+    const int64_t reserved = int64_t{isolation_.memory_mb} << 20;
+    const int64_t limit =
+        std::max(reserved, int64_t{isolation_.memory_max_mb} << 20);
+    json::object memory;
+    if (limit == 0) return memory;
+    memory["limit"] = limit;
+    if (limit > reserved) memory["reservation"] = reserved;
     // This limit covers memory plus swap.
-    if (CanLimitSwap()) memory["swap"] = int64_t{limits.memory_mb} << 20;
+    if (CanLimitSwap()) memory["swap"] = limit;
+    return memory;
   }
-  const json::object no_devices = {{"allow", false}, {"access", "rwm"}};
-  return {{"cpu", cpu},
-          {"memory", memory},
-          {"pids", json::object{{"limit", kProcessesMax}}},
-          {"devices", json::array(1, no_devices)}};
-}
 
-json::array NameSpacesOf(const Container& container) {
-  json::array spaces;
-  for (const char* type : {"mount", "ipc", "uts"}) {
-    spaces.push_back(json::object{{"type", type}});
+  json::object Resources() const {
+    json::array rules(
+        1, json::object{{"allow", docker_.privileged}, {"access", "rwm"}});
+    for (const auto& [path, device] : container_.devices) {
+      json::object rule = DeviceNumbers(device.info);
+      rule["allow"] = true;
+      rule["access"] = device.permissions;
+      if (!docker_.privileged) rules.push_back(rule);
+    }
+    const uint64_t pids =
+        docker_.pids_limit == 0 ? kProcessesMax : docker_.pids_limit;
+    return {{"cpu", Cpu()},
+            {"memory", Memory()},
+            {"pids", json::object{{"limit", pids}}},
+            {"devices", rules}};
   }
-  if (HasCgroupsV2()) spaces.push_back(json::object{{"type", "cgroup"}});
-  spaces.push_back(json::object{
-      {"type", "pid"},
-      {"path", absl::StrCat("/proc/", container.keeper, "/ns/pid")}});
-  return spaces;
-}
+
+  json::array Devices() const {
+    json::array nodes;
+    for (const auto& [path, device] : container_.devices) {
+      json::object node = DeviceNumbers(device.info);
+      node["path"] = path;
+      node["fileMode"] = device.info.st_mode & 0777;
+      node["uid"] = device.info.st_uid;
+      node["gid"] = device.info.st_gid;
+      nodes.push_back(node);
+    }
+    return nodes;
+  }
+
+  json::array Namespaces() const {
+    json::array spaces;
+    // An empty path requests a new namespace.
+    const auto add = [&spaces](const char* type, const std::string& path) {
+      spaces.push_back(json::object{{"type", type}, {"path", path}});
+    };
+    add("mount", "");
+    if (!isolation_.host_ipc) add("ipc", "");
+    if (!docker_.host_uts) add("uts", "");
+    if (HasCgroupsV2()) add("cgroup", "");
+    if (container_.keeper != 0) {
+      add("pid", absl::StrCat("/proc/", container_.keeper, "/ns/pid"));
+    } else if (!isolation_.host_pid) {
+      add("pid", "");
+    }
+    if (!container_.network_namespace.empty()) {
+      add("network", container_.network_namespace);
+    }
+    return spaces;
+  }
+
+  json::object Linux() const {
+    const bool masks = privileges_.masks_system_paths;
+    json::array masked = WordsOf(masks ? kMaskedPaths : "");
+    for (const std::string& path : container_.hidden) masked.emplace_back(path);
+    // runc refuses a sysctl that is not confined to the task's namespaces.
+    json::object sysctls;
+    for (const auto& [name, value] : docker_.sysctls) sysctls[name] = value;
+    // In cgroup v2 a cgroup whose children have limits cannot hold processes.
+    // Tasks therefore go outside the agent's cgroup, which must accept a
+    // restarted agent.
+    const std::string cgroup =
+        absl::StrCat(HasCgroupsV2() ? "/jaco/" : "", container_.cgroup);
+    json::object settings = {
+        {"cgroupsPath", cgroup},
+        {"resources", Resources()},
+        {"namespaces", Namespaces()},
+        {"devices", Devices()},
+        {"sysctl", sysctls},
+        {"maskedPaths", masked},
+        {"readonlyPaths", WordsOf(masks ? kReadOnlyPaths : "")}};
+    if (privileges_.seccomp != Privileges::Seccomp::kNone) {
+      settings["seccomp"] = SeccompProfile(privileges_);
+    }
+    return settings;
+  }
+
+  const Container& container_;
+  const Isolation& isolation_;
+  const Privileges& privileges_;
+  const DockerOptions docker_;
+};
 
 }  // namespace
 
 std::string RuncConfigOf(const Container& container) {
-  json::array masked = WordsOf(kMaskedPaths);
-  for (const std::string& path : container.hidden) masked.emplace_back(path);
-  // In cgroup v2 a cgroup whose children have limits cannot hold processes.
-  // Tasks therefore go outside the agent's cgroup, which must accept a
-  // restarted agent.
-  const std::string cgroup =
-      absl::StrCat(HasCgroupsV2() ? "/jaco/" : "", container.cgroup);
-  return json::serialize(json::object{
-      {"ociVersion", "1.0.2"},
-      {"root",
-       {{"path", "rootfs"}, {"readonly", container.isolation.image.empty()}}},
-      {"process", ProcessOf(container)},
-      {"mounts", MountsOf(container)},
-      {"linux",
-       {{"cgroupsPath", cgroup},
-        {"resources", ResourcesOf(container)},
-        {"namespaces", NameSpacesOf(container)},
-        {"seccomp", SeccompProfile(container.account.uid == 0)},
-        {"maskedPaths", masked},
-        {"readonlyPaths", WordsOf(kReadOnlyPaths)}}}});
+  return json::serialize(RuncConfigWriter(container).Config());
 }
 
 }  // namespace jaco::env

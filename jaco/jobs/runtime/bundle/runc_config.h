@@ -8,28 +8,27 @@
 #include <vector>
 
 #include "jaco/env/processes.h"
+#include "jaco/jobs/isolation/host_devices.h"
 #include "jaco/jobs/isolation/image_text.h"
+#include "jaco/jobs/isolation/privileges.h"
 
 namespace jaco::env {
 
 // The settings that differ between task containers.
 struct Container {
-  struct Bind {
-    std::string source;
-    std::string target;
-    bool is_writable = false;
-  };
-
   std::vector<std::string> command;
   std::vector<std::string> env;
   std::string work_dir;
   Account account;
-  std::vector<Bind> binds;
+  Privileges privileges;
+  HostDevices devices;
+  std::vector<TaskMount> system_mounts;  // See MountIntoRoot.
   std::vector<std::string> hidden;
   Isolation isolation;
   uint32_t core_mhz = 0;  // See IsolationOptions.
   std::string cgroup;     // Name of the cgroup.
-  pid_t keeper = 0;       // The init process of the PID namespace.
+  pid_t keeper = 0;       // The init process of the PID namespace, or 0.
+  std::string network_namespace;
 };
 
 // Returns the config.json (OCI runtime specification) for a bundle that has a

@@ -3,15 +3,17 @@
 #include <sched.h>
 #include <sys/personality.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
 #include <cerrno>
 #include <cstdint>
 #include <string>
+#include <utility>
 
-#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "jaco/jobs/runtime/bundle/json_arrays.h"
 
 namespace jaco::env {
 namespace {
@@ -28,8 +30,8 @@ constexpr absl::string_view kAllowedCalls =
     "fdatasync sync_file_range io_setup io_destroy io_submit io_cancel "
     "io_getevents io_pgetevents io_pgetevents_time64 "
     // Directories and names.
-    "getcwd chdir fchdir getdents getdents64 mkdir mkdirat rmdir mknod "
-    "mknodat link linkat symlink symlinkat readlink readlinkat unlink "
+    "getcwd chdir fchdir getdents getdents64 mkdir mkdirat rmdir "
+    "link linkat symlink symlinkat readlink readlinkat unlink "
     "unlinkat rename renameat renameat2 name_to_handle_at "
     // File metadata.
     "stat stat64 lstat lstat64 fstat fstat64 fstatat64 newfstatat statx "
@@ -100,6 +102,34 @@ constexpr absl::string_view kAllowedCalls =
     "arch_prctl modify_ldt arm_fadvise64_64 arm_sync_file_range "
     "sync_file_range2 breakpoint cacheflush set_tls swapcontext "
     "riscv_flush_icache riscv_hwprobe ";
+// The calls that a capability adds.
+constexpr std::pair<const char*, absl::string_view> kCallsOfCapabilities[] = {
+    {"BPF", "bpf"},
+    {"DAC_READ_SEARCH", "open_by_handle_at"},
+    {"PERFMON", "perf_event_open"},
+    {"SYSLOG", "syslog"},
+    {"SYS_ADMIN",
+     "clone clone3 setns unshare mount umount umount2 mount_setattr move_mount "
+     "open_tree fsopen fsconfig fsmount fspick quotactl quotactl_fd "
+     "sethostname setdomainname fanotify_init fanotify_mark bpf "
+     "perf_event_open syslog"},
+    {"SYS_BOOT", "reboot"},
+    {"SYS_CHROOT", "chroot"},
+    {"SYS_MODULE", "init_module finit_module delete_module"},
+    {"SYS_NICE", "mbind get_mempolicy set_mempolicy set_mempolicy_home_node"},
+    {"SYS_PACCT", "acct"},
+    {"SYS_PTRACE", "kcmp pidfd_getfd process_madvise"},
+    {"SYS_RAWIO", "ioperm iopl"},
+    {"SYS_TIME", "stime settimeofday clock_settime clock_settime64"},
+    {"SYS_TTY_CONFIG", "vhangup"}};
+// The socket families that a capability adds.
+constexpr std::pair<const char*, uint32_t> kFamiliesOfCapabilities[] = {
+    {"NET_RAW", AF_PACKET}, {"NET_ADMIN", AF_KEY}, {"NET_ADMIN", AF_PPPOX}};
+// The deny list. These calls need no capability, and reach parts of the kernel
+// that have no namespace or have often allowed an escape from one.
+constexpr absl::string_view kDeniedCalls =
+    "add_key bpf keyctl perf_event_open request_key setns syslog unshare "
+    "userfaultfd";
 // System calls that are reported as unimplemented, which makes programs use a
 // fallback. A seccomp filter cannot inspect the flags of clone3.
 constexpr absl::string_view kMissingCalls = "clone3 io_uring_setup";
@@ -126,49 +156,87 @@ constexpr uint32_t kNamespaceFlags = CLONE_NEWCGROUP | CLONE_NEWIPC |
                                      CLONE_NEWNET | CLONE_NEWNS | CLONE_NEWPID |
                                      CLONE_NEWUSER | CLONE_NEWUTS;
 
-boost::json::array SeccompNames(absl::string_view text) {
-  boost::json::array names;
-  for (const absl::string_view name :
-       absl::StrSplit(text, ' ', absl::SkipEmpty())) {
-    names.emplace_back(std::string(name));
-  }
-  return names;
-}
-
 boost::json::object AllowCalls(absl::string_view names) {
-  return {{"names", SeccompNames(names)}, {"action", "SCMP_ACT_ALLOW"}};
+  return {{"names", WordsOf(names)}, {"action", "SCMP_ACT_ALLOW"}};
 }
 
-// Returns a rule that allows a call if its first argument passes a comparison.
-boost::json::object AllowCallIf(absl::string_view name, const char* comparison,
-                                uint32_t value) {
+boost::json::object FailCalls(absl::string_view names, int error) {
+  return {{"names", WordsOf(names)},
+          {"action", "SCMP_ACT_ERRNO"},
+          {"errnoRet", error}};
+}
+
+// Returns a rule that allows a call whose first argument is `value`.
+boost::json::object AllowCallWith(absl::string_view name, uint32_t value) {
   boost::json::object rule = AllowCalls(name);
   rule["args"] = boost::json::array(
-      1,
-      boost::json::object{{"index", 0}, {"op", comparison}, {"value", value}});
+      1, boost::json::object{
+             {"index", 0}, {"op", "SCMP_CMP_EQ"}, {"value", value}});
   return rule;
+}
+
+// Limits `rule` to calls whose argument `index` has `bits` within `mask`.
+boost::json::object IfBitsAre(boost::json::object rule, int index,
+                              uint32_t mask, uint32_t bits) {
+  rule["args"] =
+      boost::json::array(1, boost::json::object{{"index", index},
+                                                {"op", "SCMP_CMP_MASKED_EQ"},
+                                                {"value", mask},
+                                                {"valueTwo", bits}});
+  return rule;
+}
+
+void AddCapabilityRules(const Privileges& privileges,
+                        boost::json::array& rules) {
+  const auto& held = privileges.capabilities;
+  for (const auto& [capability, calls] : kCallsOfCapabilities) {
+    if (held.contains(capability)) rules.push_back(AllowCalls(calls));
+  }
+  for (const auto& [capability, family] : kFamiliesOfCapabilities) {
+    if (held.contains(capability)) {
+      rules.push_back(AllowCallWith("socket", family));
+    }
+  }
+  if (!held.contains("SYS_ADMIN")) {
+    rules.push_back(IfBitsAre(AllowCalls("clone"), 0, kNamespaceFlags, 0));
+    rules.push_back(FailCalls(kMissingCalls, ENOSYS));
+  }
+  // A raw_exec task could open a device node that a container has made in
+  // alloc/. Only the two types of devices have the bit S_IFCHR.
+  if (privileges.has_extra_capabilities) {
+    rules.push_back(AllowCalls("mknod mknodat"));
+  } else {
+    rules.push_back(IfBitsAre(AllowCalls("mknod"), 1, S_IFCHR, 0));
+    rules.push_back(IfBitsAre(AllowCalls("mknodat"), 2, S_IFCHR, 0));
+  }
+}
+
+boost::json::array AllowListRules(const Privileges& privileges) {
+  boost::json::array rules;
+  rules.push_back(AllowCalls(kAllowedCalls));
+  for (const uint32_t family : kSocketFamilies) {
+    rules.push_back(AllowCallWith("socket", family));
+  }
+  for (const uint32_t persona : kPersonalities) {
+    rules.push_back(AllowCallWith("personality", persona));
+  }
+  AddCapabilityRules(privileges, rules);
+  return rules;
+}
+
+boost::json::array DenyListRules() {
+  return {
+      FailCalls(kDeniedCalls, EPERM), FailCalls(kMissingCalls, ENOSYS),
+      IfBitsAre(FailCalls("clone", EPERM), 0, CLONE_NEWUSER, CLONE_NEWUSER)};
 }
 
 }  // namespace
 
-boost::json::object SeccompProfile(bool may_chroot) {
-  boost::json::array rules;
-  rules.push_back(AllowCalls(kAllowedCalls));
-  if (may_chroot) rules.push_back(AllowCalls("chroot"));
-  // The masked flags are compared with 0.
-  rules.push_back(AllowCallIf("clone", "SCMP_CMP_MASKED_EQ", kNamespaceFlags));
-  for (const uint32_t family : kSocketFamilies) {
-    rules.push_back(AllowCallIf("socket", "SCMP_CMP_EQ", family));
-  }
-  for (const uint32_t persona : kPersonalities) {
-    rules.push_back(AllowCallIf("personality", "SCMP_CMP_EQ", persona));
-  }
-  rules.push_back(boost::json::object{{"names", SeccompNames(kMissingCalls)},
-                                      {"action", "SCMP_ACT_ERRNO"},
-                                      {"errnoRet", ENOSYS}});
-  return {{"defaultAction", "SCMP_ACT_ERRNO"},
-          {"architectures", SeccompNames(kArchitectures)},
-          {"syscalls", rules}};
+boost::json::object SeccompProfile(const Privileges& privileges) {
+  const bool denies = privileges.seccomp == Privileges::Seccomp::kDenyList;
+  return {{"defaultAction", denies ? "SCMP_ACT_ALLOW" : "SCMP_ACT_ERRNO"},
+          {"architectures", WordsOf(kArchitectures)},
+          {"syscalls", denies ? DenyListRules() : AllowListRules(privileges)}};
 }
 
 }  // namespace jaco::env

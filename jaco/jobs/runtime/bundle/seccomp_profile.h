@@ -3,12 +3,14 @@
 
 #include <boost/json/object.hpp>
 
+#include "jaco/jobs/isolation/privileges.h"
+
 namespace jaco::env {
 
-// Returns the `linux.seccomp` object of runc's configuration. It allows no call
-// that Docker's default profile denies to a container with the same
-// capabilities. `may_chroot` is true if the task has CAP_SYS_CHROOT.
-boost::json::object SeccompProfile(bool may_chroot);
+// Returns the `linux.seccomp` object of runc's configuration. The allow list
+// has no call that Docker's default profile denies to a container with the same
+// capabilities.
+boost::json::object SeccompProfile(const Privileges& privileges);
 
 }  // namespace jaco::env
 

@@ -1,5 +1,6 @@
 #include "jaco/jobs/runtime/bundle/task_bundle.h"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,18 +12,24 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "jaco/base/hash.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/isolation/host_devices.h"
 #include "jaco/jobs/isolation/host_tool.h"
 #include "jaco/jobs/isolation/host_view.h"
 #include "jaco/jobs/isolation/image_root.h"
 #include "jaco/jobs/isolation/image_text.h"
+#include "jaco/jobs/isolation/mounts.h"
+#include "jaco/jobs/isolation/privileges.h"
 #include "jaco/jobs/isolation/store_files.h"
 #include "jaco/jobs/runtime/bundle/runc_config.h"
+#include "jaco/jobs/runtime/bundle/task_mounts.h"
 #include "jaco/jobs/runtime/bundle/task_root.h"
 #include "jaco/jobs/runtime/task_inputs.h"
 #include "jaco/jobs/runtime/task_launch.h"
@@ -36,15 +43,10 @@ constexpr uint32_t kOwnUidMin = 0x7000'0000;
 constexpr uint32_t kOwnUids = 0x0800'0000;
 constexpr char kOwnUserName[] = "jaco-task";
 constexpr size_t kBundleFileBytesMax = 4 << 20;
+constexpr size_t kImageVolumesMax = 64;
 
 constexpr std::pair<const char*, mode_t> kOwnDirectories[] = {
     {"local", 0755}, {"secrets", 0700}, {"tmp", 01777}};
-
-std::string HomeOf(const LaunchSpec& launch_spec) {
-  return absl::StrCat(
-      AllocationPath(launch_spec.root, launch_spec.id.allocation), "/",
-      launch_spec.id.task);
-}
 
 bool IsInOwnDirectory(absl::string_view path) {
   path = absl::StripPrefix(path, "./");
@@ -64,43 +66,97 @@ void AddVariable(const std::string& variable, std::vector<std::string>* env) {
   }
 }
 
+// runc refuses a null byte too, but its error quotes the value.
+absl::Status CheckVariables(const std::vector<std::string>& env) {
+  for (const std::string& variable : env) {
+    if (!absl::StrContains(variable, '\0')) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the environment variable ", variable.substr(0, variable.find('=')),
+        " contains a null byte"));
+  }
+  return absl::OkStatus();
+}
+
+// Returns the line of /etc/hosts for NAME:ADDRESS.
+absl::StatusOr<std::string> ExtraHostLine(const std::string& entry) {
+  const std::pair<std::string, std::string> parts =
+      absl::StrSplit(entry, absl::MaxSplits(':', 1));
+  const auto& [name, address] = parts;
+  const int family = absl::StrContains(address, ':') ? AF_INET6 : AF_INET;
+  in6_addr parsed = {};
+  if (name.empty() || std::ranges::any_of(entry, absl::ascii_iscntrl) ||
+      inet_pton(family, address.c_str(), &parsed) != 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the extra host \"", entry, "\" is not NAME:ADDRESS"));
+  }
+  return absl::StrCat(address, "\t", name, "\n");
+}
+
+std::string WithFinalNewline(std::string text) {
+  if (!text.empty() && text.back() != '\n') text += '\n';
+  return text;
+}
+
 class BundleMaker {
  public:
   BundleMaker(const LaunchSpec& launch_spec, uint64_t brand, pid_t keeper)
       : launch_spec_(launch_spec),
         spec_(launch_spec.spec),
+        isolation_(*spec_.isolation),
+        docker_(isolation_.docker),
         bundle_(BundlePath(launch_spec)),
         rootfs_(bundle_ + "/rootfs"),
-        container_{.isolation = *spec_.isolation,
+        container_{.isolation = isolation_,
                    .core_mhz = launch_spec.host.core_mhz,
                    .cgroup = CgroupName(brand),
-                   .keeper = keeper} {}
+                   .keeper = keeper,
+                   .network_namespace = spec_.network_namespace} {}
 
-  absl::Status Make() {
+  absl::StatusOr<ImageConfig> Make(const std::string& config_path) {
     mkdir(bundle_.c_str(), 0700);
     MakeEmpty(bundle_ + "/runc");
-    absl::Status status = has_image() ? UseImage() : UseHost();
+    // Refuse a task before its image is pulled, if even root could not run it.
+    absl::Status status = ChoosePrivileges(/*is_root=*/true);
+    if (status.ok()) status = EnterMountNamespace();
+    if (status.ok()) status = has_image() ? UseImage() : UseHost();
+    if (status.ok()) status = ChoosePrivileges(container_.account.uid == 0);
     if (status.ok() && has_own_user_) status = NameOwnUser();
+    if (status.ok() && docker_) status = ApplyDockerOptions();
+    if (status.ok()) status = BindNetworkFiles();
     if (status.ok()) status = BindDirectories();
-    if (status.ok()) status = WriteFiles();
-    if (status.ok()) status = ChooseProcess();
-    return status.ok() ? Put("config.json", RuncConfigOf(container_)) : status;
+    if (status.ok()) status = ChooseEnvironment();
+    if (status.ok()) status = WriteAndMount();
+    if (status.ok()) status = ChooseCommand();
+    if (status.ok()) status = WriteConfig(config_path);
+    if (!status.ok()) return status;
+    return image_;
   }
 
  private:
-  bool has_image() const { return !spec_.isolation->image.empty(); }
+  bool has_image() const { return !isolation_.image.empty(); }
 
   static void MakeEmpty(const std::string& path) {
     RemoveTree(path);
     mkdir(path.c_str(), 0700);
   }
 
-  absl::Status Put(const std::string& name, absl::string_view text) const {
+  absl::Status ChoosePrivileges(bool is_root) {
+    const auto privileges = PrivilegesOf(spec_, is_root, launch_spec_.host);
+    if (privileges.ok()) container_.privileges = *privileges;
+    return privileges.status();
+  }
+
+  // Mounts a path that the agent has chosen.
+  void Bind(const std::string& source, const std::string& target,
+            bool read_only = true) {
+    mounts_.push_back({TaskMount::Kind::kVolume, source, target, read_only});
+  }
+
+  // As in Docker, a container may change its copy.
+  absl::Status ReplaceEtc(const std::string& name, absl::string_view text) {
     const std::string path = absl::StrCat(bundle_, "/", name);
-    const Descriptor file =
-        OpenRegularAt(AT_FDCWD, path, O_WRONLY | O_CREAT | O_TRUNC, 0644);
-    if (file.ok() && WriteAll(file.get(), text)) return absl::OkStatus();
-    return ErrnoStatus("write", path, errno);
+    Bind(path, "/etc/" + name, !docker_ || docker_->read_only_root);
+    return ReplaceContents(path, text);
   }
 
   std::string ReadEtc(const std::string& name) const {
@@ -109,8 +165,11 @@ class BundleMaker {
   }
 
   void TakeOwnUser() {
-    const auto id = static_cast<uint32_t>(
-        kOwnUidMin + Murmur3(launch_spec_.id.allocation).low % kOwnUids);
+    const std::string& key = isolation_.user_key.empty()
+                                 ? launch_spec_.id.allocation
+                                 : isolation_.user_key;
+    const auto id =
+        static_cast<uint32_t>(kOwnUidMin + Murmur3(key).low % kOwnUids);
     container_.account = {kOwnUserName, id, id};
     has_own_user_ = true;
   }
@@ -123,7 +182,7 @@ class BundleMaker {
       if (readlink(path.c_str(), link, sizeof(link) - 1) > 0) {
         std::ignore = symlink(link, (rootfs_ + path).c_str());
       } else if (access(path.c_str(), F_OK) == 0) {
-        container_.binds.push_back({path, path});
+        Bind(path, path);
         HideWithin(path);
       }
     }
@@ -155,11 +214,12 @@ class BundleMaker {
     // An image built for root expects to write anywhere in its own file system.
     status = root.Finish(has_own_user_ ? std::optional(container_.account.uid)
                                        : std::nullopt);
-    return status.ok() ? root.CopyTmp(HomeOf(launch_spec_) + "/tmp") : status;
+    if (!status.ok() || docker_) return status;
+    return root.CopyTmp(HomeOf(launch_spec_) + "/tmp");
   }
 
-  // Reads the image's configuration and chooses the user. Only the job, not the
-  // image, can make a task run as root, and that requires a privileged token.
+  // Reads the image's configuration and chooses the user. An image can make
+  // only a Docker container run as root.
   absl::Status ReadImage(absl::string_view json) {
     auto config = ParseImageConfig(json);
     if (!config.ok()) return config.status();
@@ -169,7 +229,9 @@ class BundleMaker {
                                ReadEtc("group"));
     if (!account.ok()) return account.status();
     container_.account = *std::move(account);
-    if (spec_.user.empty() && container_.account.uid == 0) TakeOwnUser();
+    if (!docker_ && spec_.user.empty() && container_.account.uid == 0) {
+      TakeOwnUser();
+    }
     return absl::OkStatus();
   }
 
@@ -179,72 +241,165 @@ class BundleMaker {
         {"passwd", absl::StrCat(id, ":", id, "::/local:/bin/sh")},
         {"group", absl::StrCat(id, ":")}};
     for (const auto& [name, rest] : lines) {
-      std::string text = ReadEtc(name);
-      if (!text.empty() && text.back() != '\n') text += '\n';
-      absl::Status status =
-          Put(name, absl::StrCat(text, kOwnUserName, ":x:", rest, "\n"));
+      const absl::Status status =
+          ReplaceEtc(name, absl::StrCat(WithFinalNewline(ReadEtc(name)),
+                                        kOwnUserName, ":x:", rest, "\n"));
       if (!status.ok()) return status;
-      container_.binds.push_back(
-          {absl::StrCat(bundle_, "/", name), "/etc/" + name});
     }
     return absl::OkStatus();
   }
 
-  // Sets up the bind mounts. The task's directory stays owned by root, so the
-  // task cannot replace the mount sources with symlinks.
-  absl::Status BindDirectories() {
-    for (const char* path : {"/etc/hosts", "/etc/resolv.conf"}) {
-      if (access(path, F_OK) == 0) container_.binds.push_back({path, path});
+  absl::Status ApplyDockerOptions() {
+    if (docker_->cpu_hard_limit && container_.core_mhz == 0) {
+      container_.core_mhz = launch_spec_.host.requested_cap_core_mhz;
     }
-    container_.binds.push_back(
-        {AllocationPath(launch_spec_.root, launch_spec_.id.allocation) +
-             "/alloc",
-         "/alloc", true});
+    // Otherwise a setgid program could shed the primary group.
+    container_.account.groups.push_back(container_.account.gid);
+    for (const std::string& group : docker_->group_add) {
+      const auto account = FindAccount("0:" + group, "", ReadEtc("group"));
+      if (!account.ok()) return account.status();
+      container_.account.groups.push_back(account->gid);
+    }
+    const auto devices = FindHostDevices(*docker_);
+    if (devices.ok()) container_.devices = *devices;
+    return devices.status();
+  }
+
+  std::string Hostname() const {
+    if (!isolation_.hostname.empty() && !docker_->host_uts) {
+      return isolation_.hostname;
+    }
+    char name[HOST_NAME_MAX + 1] = {};
+    gethostname(name, HOST_NAME_MAX);
+    return name;
+  }
+
+  // Provides /etc/`name` with `text`, or else the host's text, and then `more`.
+  absl::Status BindNetworkFile(const std::string& name, const std::string& text,
+                               const std::string& more) {
+    const std::string path = "/etc/" + name;
+    if (!docker_ && text.empty() && more.empty()) {
+      if (access(path.c_str(), F_OK) == 0) Bind(path, path);
+      return absl::OkStatus();
+    }
+    const std::string first =
+        text.empty() ? ReadInRoot("/", path, kBundleFileBytesMax) : text;
+    return ReplaceEtc(name, WithFinalNewline(first) + more);
+  }
+
+  absl::Status BindNetworkFiles() {
+    std::string extra_hosts;
+    for (const std::string& entry : isolation_.extra_hosts) {
+      const auto line = ExtraHostLine(entry);
+      if (!line.ok()) return line.status();
+      extra_hosts += *line;
+    }
+    absl::Status status =
+        BindNetworkFile("hosts", isolation_.hosts, extra_hosts);
+    status.Update(BindNetworkFile("resolv.conf", isolation_.resolv_conf, ""));
+    if (docker_) status.Update(ReplaceEtc("hostname", Hostname() + "\n"));
+    return status;
+  }
+
+  // A container keeps its image's /tmp. Its other directories are open to all
+  // its users, because many entrypoints switch from root to another user.
+  absl::Status BindDirectories() {
+    mounts_.push_back({.source = "../alloc", .target = "/alloc"});
+    const Descriptor home = OpenDirectoryAt(AT_FDCWD, HomeOf(launch_spec_));
     for (const auto& [name, mode] : kOwnDirectories) {
-      const std::string path = absl::StrCat(HomeOf(launch_spec_), "/", name);
-      mkdir(path.c_str(), 0700);
-      const Descriptor directory = OpenDirectoryAt(AT_FDCWD, path);
-      if (!directory.ok() || fchmod(directory.get(), mode) != 0 ||
+      mkdirat(home.get(), name, 0700);
+      const Descriptor directory = OpenDirectoryAt(home.get(), name);
+      if (!directory.ok() ||
+          fchmod(directory.get(), docker_ ? 0777 : mode) != 0 ||
           fchown(directory.get(), container_.account.uid,
                  container_.account.gid) != 0) {
-        return ErrnoStatus("change the owner of", path, errno);
+        return ErrnoStatus("change the owner of the task's", name, errno);
       }
-      container_.binds.push_back({path, absl::StrCat("/", name), true});
+      if (docker_ && absl::string_view(name) == "tmp") continue;
+      mounts_.push_back({.source = name, .target = name});
     }
     return absl::OkStatus();
   }
 
-  absl::Status WriteFiles() const {
-    for (const TaskFile& file : spec_.files) {
-      if (IsInOwnDirectory(file.path)) continue;
-      return absl::InvalidArgumentError(
-          absl::StrCat("an isolated task would not see ", file.path,
-                       ": put it into local/ or secrets/"));
+  // Adds a volume for each VOLUME of the image that has no mount yet.
+  absl::Status AddImageVolumes() {
+    if (image_.volumes.size() > kImageVolumesMax) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the image has more than ", kImageVolumesMax, " volumes"));
     }
-    return WriteTaskFiles(
-        AllocationPath(launch_spec_.root, launch_spec_.id.allocation),
-        launch_spec_.id.task, spec_.files);
+    absl::Status status;
+    for (const std::string& volume : image_.volumes) {
+      const std::string target = NormalTarget(volume);
+      if (IsSystemTarget(target) ||
+          std::ranges::any_of(mounts_, [&](const TaskMount& mount) {
+            return NormalTarget(mount.target) == target;
+          })) {
+        continue;
+      }
+      const std::string path =
+          absl::StrCat(bundle_, "/volumes/", Murmur3(target).low);
+      status.Update(MakePrivateDirectory(bundle_ + "/volumes"));
+      if (mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) {
+        status.Update(ErrnoStatus("create the volume for", target, errno));
+      }
+      mounts_.push_back({.kind = TaskMount::Kind::kVolume,
+                         .source = path,
+                         .target = target,
+                         .fills_from_image = true});
+    }
+    return status;
   }
 
-  absl::Status ChooseProcess() {
+  absl::Status WriteAndMount() {
+    const TaskDirectory home(
+        AllocationPath(launch_spec_.root, launch_spec_.id.allocation),
+        launch_spec_.id.task);
+    if (isolation_.host_ipc) Bind("/dev/shm", "/dev/shm", /*read_only=*/false);
+    mounts_.insert(mounts_.end(), isolation_.mounts.begin(),
+                   isolation_.mounts.end());
+    absl::Status status = home.GiveToUser(spec_.chown_paths);
+    if (status.ok()) status = home.Write(spec_.files);
+    if (status.ok() && docker_) status = AddImageVolumes();
+    if (!status.ok()) return status;
+    const auto left = MountIntoRoot(rootfs_, home, mounts_);
+    if (left.ok()) container_.system_mounts = *left;
+    return left.status();
+  }
+
+  // Returns the entrypoint and its arguments. A job's entrypoint also discards
+  // the image's arguments, and [""] stands for no entrypoint.
+  std::vector<std::string> EntrypointCommand() const {
+    const bool is_replaced = docker_ && !docker_->entrypoint.empty();
+    std::vector<std::string> command =
+        is_replaced ? docker_->entrypoint : image_.entrypoint;
+    if (command.size() == 1 && command[0].empty()) command.clear();
+    if (!spec_.command.empty()) command.push_back(spec_.command);
+    const bool uses_cmd =
+        !is_replaced && spec_.command.empty() && spec_.args.empty();
+    const auto& args = uses_cmd ? image_.cmd : spec_.args;
+    command.insert(command.end(), args.begin(), args.end());
+    return command;
+  }
+
+  absl::Status ChooseCommand() {
     std::vector<std::string>& command = container_.command;
-    if (spec_.command.empty()) {
-      const auto& args = spec_.args.empty() ? image_.cmd : spec_.args;
-      command = image_.entrypoint;
-      command.insert(command.end(), args.begin(), args.end());
-    } else {
-      command = CommandWithin(launch_spec_, spec_);
-    }
+    command = docker_ || spec_.command.empty()
+                  ? EntrypointCommand()
+                  : CommandWithin(launch_spec_, spec_);
     if (command.empty()) {
       return absl::InvalidArgumentError(
           "neither the task nor its image has a command");
     }
+    return absl::OkStatus();
+  }
+
+  absl::Status ChooseEnvironment() {
     const std::string& directory =
         spec_.work_dir.empty() ? image_.work_dir : spec_.work_dir;
     container_.work_dir = absl::StrCat("/", absl::StripPrefix(directory, "/"));
     // Create the working directory here, because runc would make root its
     // owner.
-    if (has_image()) {
+    if (has_image() && !docker_) {
       MakeDirectoriesInRoot(rootfs_, container_.work_dir,
                             container_.account.uid, container_.account.gid);
     }
@@ -253,17 +408,34 @@ class BundleMaker {
       AddVariable(variable, &container_.env);
     }
     AddVariable(absl::StrCat("PATH=", kSystemPath), &container_.env);
-    if (!container_.account.name.empty()) {
+    if (docker_) {
+      AddVariable("HOSTNAME=" + Hostname(), &container_.env);
+      if (docker_->tty) AddVariable("TERM=xterm", &container_.env);
+    } else if (!container_.account.name.empty()) {
       AddVariable("USER=" + container_.account.name, &container_.env);
     }
-    return absl::OkStatus();
+    return CheckVariables(container_.env);
+  }
+
+  absl::Status WriteConfig(const std::string& path) const {
+    const std::string link = bundle_ + "/config.json";
+    unlink(link.c_str());
+    const Descriptor file(open(path.c_str(), O_WRONLY | O_CLOEXEC));
+    if (file.ok() && WriteAll(file.get(), RuncConfigOf(container_)) &&
+        symlink(path.c_str(), link.c_str()) == 0) {
+      return absl::OkStatus();
+    }
+    return ErrnoStatus("write", link, errno);
   }
 
   const LaunchSpec& launch_spec_;
   const ProcessSpec& spec_;
+  const Isolation& isolation_;
+  const std::optional<DockerOptions>& docker_;
   const std::string bundle_, rootfs_;
   Container container_;
   ImageConfig image_;
+  std::vector<TaskMount> mounts_;
   bool has_own_user_ = false;
 };
 
@@ -275,9 +447,10 @@ std::string BundlePath(const LaunchSpec& launch_spec) {
          "/bundle";
 }
 
-absl::Status MakeBundle(const LaunchSpec& launch_spec, uint64_t brand,
-                        pid_t keeper) {
-  return BundleMaker(launch_spec, brand, keeper).Make();
+absl::StatusOr<ImageConfig> MakeBundle(const LaunchSpec& launch_spec,
+                                       uint64_t brand, pid_t keeper,
+                                       const std::string& config_path) {
+  return BundleMaker(launch_spec, brand, keeper).Make(config_path);
 }
 
 std::vector<std::string> CommandWithin(const LaunchSpec& launch_spec,

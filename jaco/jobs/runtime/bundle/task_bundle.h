@@ -3,7 +3,10 @@
 //
 //   rootfs/        the image (see task_root.h), or just mount points
 //   passwd, group  copies from /etc, with the allocation's user added
-//   config.json    runc's configuration
+//   hosts, hostname, resolv.conf
+//                  the task's own versions of these files in /etc
+//   volumes/       a directory for each VOLUME of a container's image
+//   config.json    a symlink to runc's configuration, which is in memory
 //   runc/          runc's state
 
 #ifndef JACO_JOBS_RUNTIME_BUNDLE_TASK_BUNDLE_H_
@@ -15,18 +18,21 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "jaco/jobs/isolation/image_text.h"
 #include "jaco/jobs/runtime/task_protocol.h"
 
 namespace jaco::env {
 
 std::string BundlePath(const LaunchSpec& launch_spec);
 
-// Creates the bundle and the task's directories and files. Returns the errors
-// of TaskRoot. Blocks. An image is mounted only for the calling process and its
-// children.
-absl::Status MakeBundle(const LaunchSpec& launch_spec, uint64_t brand,
-                        pid_t keeper);
+// Creates the bundle and the task's directories and files, and writes runc's
+// configuration to `config_path`. Returns the image's configuration, or
+// kUnavailable if the image may become available. Blocks. The mounts exist only
+// for the calling process and its children.
+absl::StatusOr<ImageConfig> MakeBundle(const LaunchSpec& launch_spec,
+                                       uint64_t brand, pid_t keeper,
+                                       const std::string& config_path);
 
 // Returns the command and arguments of `spec`, with paths as seen inside the
 // task of `launch_spec`.

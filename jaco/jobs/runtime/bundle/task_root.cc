@@ -47,9 +47,7 @@ TaskRoot::TaskRoot(const LaunchSpec& launch_spec, std::string bundle)
       store_(launch_spec.root) {}
 
 absl::StatusOr<std::string> TaskRoot::Open() {
-  absl::Status status = EnterMountNamespace();
-  if (!status.ok()) return status;
-  status = Reopen();
+  absl::Status status = Reopen();
   if (absl::IsNotFound(status)) status = Create();
   if (!status.ok()) return Explain(status);
   return ReadOrEmpty(bundle_ + "/image.json");
@@ -57,6 +55,7 @@ absl::StatusOr<std::string> TaskRoot::Open() {
 
 // Returns kNotFound if no earlier attempt has left a usable rootfs/.
 absl::Status TaskRoot::Reopen() const {
+  if (is_docker()) return absl::NotFoundError("a container keeps no changes");
   if (ReadOrEmpty(bundle_ + "/boot") == boot_) return absl::OkStatus();
   if (ReadOrEmpty(overlay_ + "/boot") != boot_) {
     return absl::NotFoundError("the task has no root file system");
@@ -69,11 +68,24 @@ absl::Status TaskRoot::Reopen() const {
 
 absl::Status TaskRoot::Create() {
   is_new_ = true;
+  ImageRequest request = {.refresh_latest =
+                              ReadOrEmpty(bundle_ + "/image.json").empty()};
+  const absl::Status status = CreateFrom(request);
+  const auto& docker = launch_spec_.spec.isolation->docker;
+  if (!absl::IsUnknown(status) || !docker || !docker->auth_soft_fail ||
+      (docker->registry_user.empty() &&
+       launch_spec_.host.registry_auth_file.empty())) {
+    return status;
+  }
+  request.is_anonymous = true;
+  return CreateFrom(request).ok() ? absl::OkStatus() : status;
+}
+
+absl::Status TaskRoot::CreateFrom(ImageRequest request) {
   // The old pins stay, so that the image is not evicted after a reboot.
   DeleteFiles();
   const std::string config_file = bundle_ + "/image.json";
-  const auto source = FindImageSource(
-      launch_spec_, /*refresh_latest=*/ReadOrEmpty(config_file).empty());
+  const auto source = FindImageSource(launch_spec_, request);
   if (!source.ok()) return source.status();
   auto config = CreateOverlay(*source);
   is_new_overlay_ = !absl::IsUnimplemented(config.status());
@@ -170,11 +182,13 @@ absl::Status TaskRoot::Finish(std::optional<uint32_t> owner) const {
     absl::Status status = owner ? GiveTo(*owner) : absl::OkStatus();
     if (status.ok()) status = ReplaceContents(mark, boot_);
     if (!status.ok()) return Explain(status);
-    store_.Trim(launch_spec_.host.image_cache_bytes);
+    if (!is_new_overlay_ || store_.MayHaveGrown()) {
+      store_.Trim(launch_spec_.host.image_cache_bytes);
+    }
   }
   // Otherwise the kernel refuses to run a program whose file capabilities the
-  // task may not have.
-  MountWithoutSetuid(rootfs_);
+  // task may not have. Containers need setuid programs such as sudo.
+  if (!is_docker()) MountWithoutSetuid(rootfs_);
   return absl::OkStatus();
 }
 
@@ -197,8 +211,8 @@ void TaskRoot::Discard() const {
 }
 
 void TaskRoot::CleanUp() const {
-  if (ReadOrEmpty(bundle_ + "/boot") != boot_ &&
-      ReadOrEmpty(overlay_ + "/boot") != boot_) {
+  if (is_docker() || (ReadOrEmpty(bundle_ + "/boot") != boot_ &&
+                      ReadOrEmpty(overlay_ + "/boot") != boot_)) {
     DeleteFiles();
   }
   RemoveTree(scratch_);

@@ -33,9 +33,9 @@ class TaskRoot {
   // `launch_spec` must outlive this object.
   TaskRoot(const LaunchSpec& launch_spec, std::string bundle);
 
-  // Moves the process to a new mount namespace and provides rootfs/ there, as
-  // the task's last attempt left it or else from the image. Returns the image's
-  // configuration as JSON.
+  // Provides rootfs/ as the task's last attempt left it, or else from the
+  // image. A Docker container always starts from the image. Returns the image's
+  // configuration as JSON. Call EnterMountNamespace first.
   absl::StatusOr<std::string> Open();
 
   // Completes rootfs/ after Open. If rootfs/ is new and `owner` is set, that
@@ -52,9 +52,13 @@ class TaskRoot {
   void CleanUp() const;
 
  private:
+  bool is_docker() const {
+    return launch_spec_.spec.isolation->docker.has_value();
+  }
   void DeleteFiles() const;
   absl::Status Reopen() const;
   absl::Status Create();
+  absl::Status CreateFrom(ImageRequest request);
   absl::StatusOr<std::string> CreateOverlay(const ImageSource& source) const;
   absl::StatusOr<std::string> CreateCopy(const ImageSource& source) const;
   std::vector<std::string> LayerDirectories() const;

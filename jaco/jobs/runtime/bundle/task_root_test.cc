@@ -1,13 +1,13 @@
 // Tests tasks with images: their root file systems, pulls and the image store.
 
+#include "jaco/jobs/runtime/bundle/task_root_test.h"
+
 #include <fcntl.h>
 #include <sched.h>
-#include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
-#include <cstdint>
 #include <cstring>
 #include <string>
 #include <vector>
@@ -17,7 +17,6 @@
 #include "gtest/gtest.h"
 #include "jaco/jobs/isolation/host_tool.h"
 #include "jaco/jobs/isolation/store_files.h"
-#include "jaco/jobs/runtime/sandbox_test.h"
 
 namespace jaco::env {
 namespace {
@@ -25,103 +24,6 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
-
-// `layer FROM TO SCRIPT` makes the image oci:all:TO from FROM and the files
-// that SCRIPT creates. `add FROM TO` takes the layer from new.tar instead.
-constexpr char kImageFunctions[] = R"(
-add() { umoci raw add-layer --image images/all:$1 --tag $2 new.tar; }
-layer() {
-  rm -rf new; mkdir new; (cd new; eval "$3")
-  tar --xattrs -C new -cf new.tar .; add $1 $2
-}
-)";
-
-class TaskRootTest : public SandboxTest {
- protected:
-  void SetUp() override {
-    SandboxTest::SetUp();
-    if (IsSkipped() || HasFailure()) return;
-    if (!RunTool({"which", "skopeo", "umoci", "busybox", "setcap"}).ok()) {
-      GTEST_SKIP() << "needs skopeo, umoci, busybox-static and libcap2-bin";
-    }
-    host_.image_dir = root_ + "/images";
-    ASSERT_TRUE(TakeSharedMounts());
-    // The test's directory may itself be on an overlay, as in a container.
-    ASSERT_EQ(mount("test", root_.c_str(), "tmpfs", 0, "size=64m"), 0);
-    Reopen();
-    OnHost(
-        "mkdir images; umoci init --layout images/all;"
-        "umoci new --image images/all:none;"
-        "layer none base 'mkdir bin; cp /bin/busybox bin/sh'");
-  }
-
-  void TearDown() override {
-    StopAllTasks(root_, {"SIGKILL"});
-    while (umount2(root_.c_str(), MNT_DETACH) == 0) continue;
-  }
-
-  // Runs a script in the agent's directory and returns its output.
-  std::string OnHost(absl::string_view script) const {
-    const auto output = RunTool(
-        {"sh", "-ec",
-         absl::StrCat(kImageFunctions, "umask 22; cd ", root_, ";", script)});
-    EXPECT_TRUE(output.ok()) << script << ": " << output.status();
-    return output.value_or("");
-  }
-
-  static ProcessSpec InImage(const std::string& image,
-                             absl::string_view script) {
-    ProcessSpec spec = Walled(script);
-    spec.isolation->image = image;
-    return spec;
-  }
-
-  // Runs or restarts the task of `allocation`, and returns its new output.
-  std::string RunIn(const std::string& allocation, const std::string& image,
-                    absl::string_view script, const std::string& user = "") {
-    id_.allocation = allocation;
-    const size_t before = Output().size();
-    ProcessSpec spec = InImage(image, absl::StrCat("set -e;", script));
-    spec.user = user;
-    EXPECT_EQ(Run(spec).message, "");
-    EXPECT_EQ(end_->exit_code, 0) << script << ": " << Output(true);
-    return Output().substr(before);
-  }
-
-  std::vector<std::string> Stored(const std::string& kind) const {
-    return NamesInPath(root_ + "/image-store/" + kind);
-  }
-
-  uint64_t KibOf(const std::string& path) const {
-    return std::stoull(OnHost("du -sk " + path));
-  }
-
-  void LimitCache(uint64_t bytes) {
-    host_.image_cache_bytes = bytes;
-    Reopen();
-  }
-
-  // Moves the stored layers to ramfs, which does not support ID mappings.
-  void PreventIdMappedMounts() const {
-    OnHost(
-        "cd image-store; mv layers old; mkdir layers;"
-        "mount -t ramfs none layers; cp -r old/. layers");
-  }
-
-  // Starts a pull of oci:all:slow that unpacks the base layer, and then waits
-  // because the next blob is a pipe. `pipe` links to it, and `blob` is a copy.
-  void StartStalledPull() {
-    OnHost(
-        "layer base slow 'echo late >file';"
-        "b=images/all/blobs/$(skopeo inspect -f '{{index .Layers 1}}' "
-        "oci:images/all:slow | tr : /); mv $b blob; mkfifo $b; ln -s $b pipe");
-    processes_->Start(id_, InImage("oci:all:slow", "cat /file"), Observe());
-    ASSERT_TRUE(Until([this] {
-      return !OnHost("ls image-store/work/*/*/*/overlay/*/diff/bin/sh || true")
-                  .empty();
-    }));
-  }
-};
 
 TEST_F(TaskRootTest, TasksAndImagesShareLayersButNotChanges) {
   OnHost(
@@ -268,6 +170,15 @@ TEST_F(TaskRootTest, TheLeastRecentlyUsedImageIsEvicted) {
             "a\nbin\nc\n");
 }
 
+TEST_F(TaskRootTest, AStartFromAStoredImageDoesNotTrimTheStore) {
+  RunIn("a1", "oci:all:base", "true");
+  OnHost("mkdir image-store/layers/unused");
+  RunIn("a2", "oci:all:base", "true");
+  EXPECT_THAT(Stored("layers"), SizeIs(2));
+  Remove();
+  EXPECT_THAT(Stored("layers"), SizeIs(1));
+}
+
 TEST_F(TaskRootTest, ConcurrentPullsStoreEachLayerOnce) {
   OnHost("for n in 0 1; do layer base $n 'touch $n'; layer $n top$n :; done");
   int ended = 0;
@@ -379,13 +290,13 @@ class RegistryPullTest : public TaskRootTest {
     setns(network_.get(), CLONE_NEWNET);
   }
 
-  bool StartRegistry() {
+  bool StartRegistry(const std::vector<std::string>& variables = {}) {
     OnHost(
         "echo \"{version: 0.1, http: {addr: '127.0.0.1:5000'}, storage:"
         " {filesystem: {rootdirectory: $PWD/registry}}}\" >registry.yml");
     registry_ = Spawn("/usr/bin/docker-registry",
-                      {"docker-registry", "serve", root_ + "/registry.yml"}, {},
-                      {-1, -1, -1})
+                      {"docker-registry", "serve", root_ + "/registry.yml"},
+                      variables, {-1, -1, -1})
                     .value_or(0);
     if (registry_ == 0) return false;
     EXPECT_TRUE(Until([this] { return !OnHost("ss -Hlt").empty(); }));
@@ -428,6 +339,51 @@ TEST_F(RegistryPullTest, PullsFromDockerRegistry) {
   StopRegistry();
   EXPECT_EQ(RunIn("a4", app_, "cat file"), "new\n");
   EXPECT_THAT(Stored("layers"), SizeIs(3));
+}
+
+TEST_F(RegistryPullTest, APrivateImageIsOnlyForTasksWithItsCredentials) {
+  if (!StartRegistry()) GTEST_SKIP() << "needs docker-registry";
+  Push("private");
+  StopRegistry();
+  OnHost(R"(perl -le 'print "ann:", crypt "s3:cr\"t", q($2b$04$) . "e" x 22' )"
+         ">users");
+  StartRegistry({"REGISTRY_AUTH=htpasswd", "REGISTRY_AUTH_HTPASSWD_REALM=test",
+                 "REGISTRY_AUTH_HTPASSWD_PATH=" + root_ + "/users"});
+  const auto pull = [this](const DockerOptions& docker) {
+    ProcessSpec spec = InImage(app_, "true");
+    spec.isolation->docker = docker;
+    return Run(spec).message;
+  };
+  DockerOptions ann = {.registry_user = "ann", .registry_password = "s3:cr\"t"};
+  EXPECT_EQ(pull(ann), "");
+  EXPECT_THAT(pull({}), HasSubstr("authentication required"));
+  EXPECT_THAT(pull({.registry_user = "ann", .auth_soft_fail = true}),
+              HasSubstr("authentication required"));
+  EXPECT_EQ(OnHost("grep -rl -e s3:cr -e YW5uOnMz tasks image-store || :"), "");
+  // This image names the private layer, but does not have its blob.
+  OnHost(
+      "rm images/all/blobs/$(skopeo inspect -f '{{index .Layers 1}}' "
+      "oci:images/all:a | tr : /)");
+  EXPECT_THAT(Run(InImage("oci:all:a", "")).message, HasSubstr("no such file"));
+  RunIn("a2", "oci:all:base", "true");
+  EXPECT_THAT(Stored("layers"), SizeIs(2));
+  StopRegistry();
+  EXPECT_EQ(pull(ann), "");
+  ann.force_pull = true;
+  EXPECT_THAT(pull(ann), HasSubstr("connection refused"));
+  EXPECT_THAT(pull({.pull_timeout = Nanoseconds(1)}), HasSubstr("deadline"));
+}
+
+TEST_F(RegistryPullTest, AuthSoftFailPullsWithoutUnusableCredentials) {
+  if (!StartRegistry()) GTEST_SKIP() << "needs docker-registry";
+  Push("public");
+  OnHost("echo corrupt >auth.json");
+  host_.registry_auth_file = root_ + "/auth.json";
+  Reopen();
+  ProcessSpec spec = InImage(app_, "true");
+  EXPECT_THAT(Run(spec).message, HasSubstr("auth.json"));
+  spec.isolation->docker = {.auth_soft_fail = true};
+  EXPECT_EQ(Run(spec).message, "");
 }
 
 TEST_F(RegistryPullTest, TheCacheOfAnOlderAgentNeedsNoRegistry) {

@@ -38,7 +38,7 @@ class CachedImage {
     if (!status.ok() || FetchTime() > source_.stale_until) return status;
     if (status = Lock(LOCK_EX); !status.ok()) return status;
     if (FetchTime() <= source_.stale_until) status = Fetch(scratch);
-    if (!status.ok()) RemoveTree(path_);
+    if (!status.ok() && FetchTime() == absl::UnixEpoch()) RemoveTree(path_);
     flock(lock_.get(), LOCK_SH);
     return status;
   }
@@ -61,7 +61,8 @@ class CachedImage {
     if (!status.ok() || FetchTime() == absl::UnixEpoch()) return status;
     status = take({.arguments = {"oci:" + tag()},
                    .key = source_.key,
-                   .is_accepted = true});
+                   .is_accepted = true,
+                   .scope = source_.scope});
     if (status.ok()) Delete();
     return status;
   }
@@ -95,7 +96,7 @@ class CachedImage {
     absl::Status status;
     if (is_there) status = InspectImage("--raw", source_.arguments).status();
     if (status.ok()) status = Copy(scratch);
-    if (!status.ok() && !is_there) return status;
+    if (!status.ok() && (!is_there || source_.must_refresh)) return status;
     if (is_there) std::ignore = RunTool({"umoci", "gc", "--layout", path_});
     futimens(OpenRegularAt(lock_.get(), kWholeName, O_WRONLY | O_CREAT).get(),
              nullptr);

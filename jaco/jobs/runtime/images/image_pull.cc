@@ -1,5 +1,6 @@
 #include "jaco/jobs/runtime/images/image_pull.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -25,6 +26,27 @@ namespace {
 constexpr char kLayerRecordFile[] = "/record.json";
 constexpr char kTarSplitFile[] = "/tar-split.gz";
 constexpr size_t kShortLayerNameBytes = 26;
+constexpr char kScopesFile[] = "/scopes";
+
+// Returns true if a pull with `scope` may use the layer in `directory` without
+// downloading it. Otherwise any manifest could claim a private layer by digest.
+bool MayReuseLayer(const std::string& directory, const std::string& scope) {
+  const std::string path = directory + kScopesFile;
+  return access(path.c_str(), F_OK) != 0 ||
+         (!scope.empty() && absl::StrContains(ReadOrEmpty(path), scope));
+}
+
+// Records that a pull with `scope` has downloaded a layer that was stored. If
+// that fails, the next such pull only downloads the layer again.
+void AllowLayerReuse(const std::string& directory, const std::string& scope) {
+  const std::string path = directory + kScopesFile;
+  if (scope.empty()) {
+    unlink(path.c_str());
+  } else if (!MayReuseLayer(directory, scope)) {
+    WriteAll(OpenRegularAt(AT_FDCWD, path, O_WRONLY | O_APPEND).get(),
+             " " + scope);
+  }
+}
 
 // Returns the name by which containers-storage refers to a layer in mounts.
 std::string ShortLayerName(const std::string& id) {
@@ -65,7 +87,7 @@ class PullDirectory {
     }
     if (!status.ok()) return status;
     const auto config = InspectImage("--config", {name});
-    return config.ok() ? Commit(source.key, *config, bundle) : config.status();
+    return config.ok() ? Commit(source, *config, bundle) : config.status();
   }
 
   bool HasLostLayer() const {
@@ -140,7 +162,7 @@ class PullDirectory {
     return status;
   }
 
-  absl::Status Commit(const std::string& key, const std::string& config,
+  absl::Status Commit(const ImageSource& source, const std::string& config,
                       const std::string& bundle) const {
     const auto chain =
         ParseLayerChain(ReadOrEmpty(path_ + "/overlay-images/images.json"),
@@ -155,12 +177,21 @@ class PullDirectory {
     for (const LayerRecord& layer : *chain) {
       if (!linked_.contains(layer.id)) {
         status.Update(Detach(layer, image.layers));
+        if (!source.scope.empty()) {
+          status.Update(
+              ReplaceContents(LayerPath(layer.id) + kScopesFile, source.scope));
+        }
         added[layer.id] = directories.emplace_back(LayerPath(layer.id));
       }
       image.layers.push_back(layer.id);
     }
     if (status.ok()) status = store_.Seal(directories);
-    return status.ok() ? store_.Add(key, image, added, bundle) : status;
+    if (status.ok()) status = store_.Add(source.key, image, added, bundle);
+    if (!status.ok()) return status;
+    for (const std::string& id : image.layers) {
+      AllowLayerReuse(store_.LayerPath(id), source.scope);
+    }
+    return status;
   }
 
   const ImageStore& store_;
@@ -226,6 +257,7 @@ class ImagePuller {
       store_.Remove(source_.key);
       return status;
     }
+    if (!status.ok() && source_.must_refresh) return status;
     store_.MarkPulled(source_.key);
     return absl::OkStatus();
   }
@@ -233,10 +265,13 @@ class ImagePuller {
   // A pull does not pin the layers that it might reuse, because a slow registry
   // would then prevent all evictions. If it loses one, it starts again without.
   absl::Status Pull(const ImageSource& from, const std::string& scratch) const {
+    std::vector<std::string> known = NamesInPath(store_.LayersPath());
+    std::erase_if(known, [&](const std::string& id) {
+      return !MayReuseLayer(store_.LayerPath(id), from.scope);
+    });
     {
       PullDirectory first(&store_, scratch);
-      const absl::Status status =
-          first.Pull(from, NamesInPath(store_.LayersPath()), bundle_);
+      const absl::Status status = first.Pull(from, known, bundle_);
       if (status.ok() || !first.HasLostLayer()) return status;
     }
     return PullDirectory(&store_, scratch).Pull(from, {}, bundle_);

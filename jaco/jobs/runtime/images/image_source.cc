@@ -1,10 +1,12 @@
 #include "jaco/jobs/runtime/images/image_source.h"
 
 #include <openssl/sha.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -15,11 +17,12 @@
 #include "jaco/jobs/isolation/host_tool.h"
 #include "jaco/jobs/isolation/host_view.h"
 #include "jaco/jobs/isolation/image_text.h"
+#include "jaco/jobs/isolation/store_files.h"
+#include "jaco/jobs/runtime/task_inputs.h"
 
 namespace jaco::env {
 namespace {
 
-constexpr char kFetchTimeout[] = "--command-timeout=30m";
 // The longest that an unresponsive registry delays a task whose image is
 // cached.
 constexpr char kRefreshTimeout[] = "--command-timeout=10s";
@@ -65,19 +68,71 @@ absl::StatusOr<ImageSource> LocalSource(const ImageName& name,
                               " ", info.st_ctim.tv_nsec))};
 }
 
+// Returns the source for an archive from `docker save` in the task's local/.
+absl::StatusOr<ImageSource> LoadedSource(const LaunchSpec& launch_spec,
+                                         const std::string& name) {
+  const ProcessId& id = launch_spec.id;
+  auto file =
+      TaskDirectory(AllocationPath(launch_spec.root, id.allocation), id.task)
+          .Find("local/" + name, /*creates=*/false);
+  if (!file.ok()) return absl::UnavailableError(file.status().message());
+  struct stat info = {};
+  if (fstat(file->get(), &info) != 0 || !S_ISREG(info.st_mode)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("local/", name, " is not a regular file"));
+  }
+  const std::string key =
+      ImageKeyOf(absl::StrCat("load ", id.allocation, " ", info.st_ino, " ",
+                              info.st_ctim.tv_sec, " ", info.st_ctim.tv_nsec));
+  const auto shared = std::make_shared<Descriptor>(std::move(*file));
+  return ImageSource{.arguments = {"docker-archive:" + SharedPathOf(*shared)},
+                     .key = key,
+                     .scope = key,
+                     .file = shared};
+}
+
+// Makes `source` use the task's credentials. They become part of its key, so a
+// task without them does not find the image in a cache.
+absl::Status UseTaskCredentials(const DockerOptions& docker,
+                                const ImageName& name, ImageSource& source) {
+  // ParseImageName allows no character that JSON would have to escape.
+  const std::string text =
+      absl::StrCat(R"({"auths":{")", name.registry, R"(":{"auth":")",
+                   absl::Base64Escape(absl::StrCat(docker.registry_user, ":",
+                                                   docker.registry_password)),
+                   R"("}}})");
+  source.file = std::make_shared<Descriptor>(memfd_create("auth", MFD_CLOEXEC));
+  if (!source.file->ok() || !WriteAll(source.file->get(), text)) {
+    return ErrnoStatus("write", "the registry credentials", errno);
+  }
+  source.arguments = {"--authfile=" + SharedPathOf(*source.file)};
+  source.scope = ImageKeyOf(text);
+  source.key = ImageKeyOf(absl::StrCat(name.reference, " ", source.scope));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
-                                            bool refresh_latest) {
-  const auto name = ParseImageName(launch_spec.spec.isolation->image);
+                                            ImageRequest request) {
+  const Isolation& isolation = *launch_spec.spec.isolation;
+  const DockerOptions docker = isolation.docker.value_or(DockerOptions());
+  if (!docker.load.empty()) return LoadedSource(launch_spec, docker.load);
+  const auto name = ParseImageName(isolation.image);
   if (!name.ok()) return name.status();
   const IsolationOptions& host = launch_spec.host;
   if (!name->path.empty()) return LocalSource(*name, host.image_dir);
-  ImageSource source{{host.registry_auth_file.empty()
-                          ? "--no-creds"
-                          : "--authfile=" + host.registry_auth_file},
-                     ImageKeyOf(name->reference)};
-  if (refresh_latest && name->is_latest) {
+  ImageSource source = {.arguments = {"--no-creds"},
+                        .key = ImageKeyOf(name->reference),
+                        .must_refresh = docker.force_pull};
+  if (!request.is_anonymous && !docker.registry_user.empty()) {
+    const absl::Status status = UseTaskCredentials(docker, *name, source);
+    if (!status.ok()) return status;
+  } else if (!request.is_anonymous && !host.registry_auth_file.empty()) {
+    source.arguments = {"--authfile=" + host.registry_auth_file};
+  }
+  if (docker.pull_timeout > Duration()) source.timeout = docker.pull_timeout;
+  if (docker.force_pull || (request.refresh_latest && name->is_latest)) {
     source.stale_until = PosixClock().WallNow();
   }
   // For registries that are not listed as insecure, the host's registries.conf
@@ -100,8 +155,12 @@ absl::Status CopyImage(const ImageSource& source,
                        const std::vector<std::string>& destination,
                        const std::string& scratch) {
   std::vector<std::string> arguments = {
-      "skopeo", kFetchTimeout, "--tmpdir=" + scratch,
-      "copy",   "--quiet",     "--remove-signatures"};
+      "skopeo",
+      absl::StrCat("--command-timeout=", source.timeout.nanoseconds(), "ns"),
+      "--tmpdir=" + scratch,
+      "copy",
+      "--quiet",
+      "--remove-signatures"};
   if (source.is_accepted) arguments.emplace_back("--insecure-policy");
   for (const std::string& argument : source.arguments) {
     arguments.push_back(absl::StartsWith(argument, "--")

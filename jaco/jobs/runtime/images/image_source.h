@@ -3,12 +3,15 @@
 #ifndef JACO_JOBS_RUNTIME_IMAGES_IMAGE_SOURCE_H_
 #define JACO_JOBS_RUNTIME_IMAGES_IMAGE_SOURCE_H_
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "jaco/base/time.h"
+#include "jaco/env/posix/descriptor.h"
 #include "jaco/jobs/runtime/task_protocol.h"
 
 namespace jaco::env {
@@ -24,13 +27,25 @@ struct ImageSource {
   absl::Time stale_until = absl::UnixEpoch();
   // True if the image has already passed the host's policy.json.
   bool is_accepted = false;
+  // If true, a stale image is not used when the pull fails.
+  bool must_refresh = false;
+  Duration timeout = Seconds(1800);
+  // Identifies the credentials or the allocation that the image is private to.
+  // Empty if every task of this host may use the image.
+  std::string scope = {};
+  // The open credentials or archive that `arguments` refer to, if any.
+  std::shared_ptr<Descriptor> file = {};
 };
 
-// Returns the source of the task's image. If `refresh_latest` is set, a cached
-// `latest` image counts as stale. Returns kUnavailable for a missing local
-// file, and other errors for a name that is invalid or forbidden.
+struct ImageRequest {
+  bool refresh_latest = false;  // If true, a cached `latest` image is stale.
+  bool is_anonymous = false;    // If true, no credentials are sent.
+};
+
+// Returns the source of the task's image. Returns kUnavailable for a missing
+// local file, and other errors for a name that is invalid or forbidden.
 absl::StatusOr<ImageSource> FindImageSource(const LaunchSpec& launch_spec,
-                                            bool refresh_latest);
+                                            ImageRequest request);
 
 // Both functions block and return the errors of RunTool.
 

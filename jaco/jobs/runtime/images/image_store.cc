@@ -257,6 +257,10 @@ void ImageStore::DeleteGarbage() const {
   }
 }
 
+bool ImageStore::MayHaveGrown() const {
+  return !NamesInPath(path_ + "/work").empty();
+}
+
 void ImageStore::Trim(uint64_t bytes_max) const {
   const uint64_t used = access(path_.c_str(), F_OK) == 0 ? Evict(bytes_max) : 0;
   DeleteGarbage();

@@ -5,6 +5,7 @@
 //   layers/ID/diff/   the layer's files, in the format of overlayfs
 //   layers/ID/bytes   the disk space that the layer takes
 //   layers/ID/owner/  a layer above ID that gives all files to root
+//   layers/ID/scopes  if present, only pulls with these scopes reuse the layer
 //   work/NAME/        unfinished or evicted layers; garbage unless locked
 //
 // Layers enter and leave layers/ by rename, so a crash leaves no partial layer
@@ -80,6 +81,9 @@ class ImageStore {
   // and the cache of layouts (image_cache.h) together fit in `bytes_max`.
   // Pinned layers count toward the limit but are never evicted.
   void Trim(uint64_t bytes_max) const;
+  // Returns true if WithScratch has been used since the last Trim. This is much
+  // cheaper than Trim, which reads the pins of all tasks.
+  bool MayHaveGrown() const;
 
  private:
   std::string ImagePath(const std::string& key) const;

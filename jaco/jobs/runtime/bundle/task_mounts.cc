@@ -1,0 +1,218 @@
+#include "jaco/jobs/runtime/bundle/task_mounts.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <map>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/isolation/image_root.h"
+#include "jaco/jobs/isolation/mounts.h"
+#include "jaco/jobs/isolation/store_files.h"
+
+namespace jaco::env {
+namespace {
+
+using MountKind = TaskMount::Kind;
+
+constexpr const char* kSystemDirectories[] = {"/dev", "/proc", "/sys"};
+
+absl::Status CannotMount(const TaskMount& mount, absl::string_view reason) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot mount ", mount.target, ": ", reason));
+}
+
+// A symlink could redirect runc's mounts to a directory that a task controls.
+absl::Status MakeSystemDirectories(const std::string& rootfs) {
+  for (const char* name : kSystemDirectories) {
+    const std::string path = rootfs + name;
+    if ((mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) ||
+        !OpenDirectoryAt(AT_FDCWD, path).ok()) {
+      return ErrnoStatus("create the task's", name, errno);
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Moves the files in `from` to `volume`, once they are durable.
+absl::Status MoveIntoVolume(const std::string& from, int volume) {
+  const Descriptor files = OpenDirectoryAt(AT_FDCWD, from);
+  if (!files.ok()) return absl::OkStatus();
+  if (syncfs(files.get()) != 0) return ErrnoStatus("sync", from, errno);
+  for (const std::string& name : NamesIn(files.get())) {
+    if (renameat2(files.get(), name.c_str(), volume, name.c_str(),
+                  RENAME_NOREPLACE) != 0 &&
+        errno != EEXIST) {
+      return ErrnoStatus("fill the volume with", name, errno);
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Fills an empty volume from the image. The copy is made beside the volume,
+// where no task can interfere, so a failed copy leaves the volume empty.
+absl::Status FillVolume(const std::string& rootfs, const TaskMount& mount) {
+  const Descriptor volume = OpenDirectoryAt(AT_FDCWD, mount.source);
+  struct stat info = {};
+  if (!volume.ok() || !NamesIn(volume.get()).empty() ||
+      fstat(FindInRoot(rootfs, mount.target).get(), &info) != 0 ||
+      !S_ISDIR(info.st_mode)) {
+    return absl::OkStatus();
+  }
+  std::string stage = mount.source;
+  stage.insert(stage.rfind('/') + 1, ".fill-");
+  const auto lock = LockDirectory(stage, LOCK_EX);
+  if (!lock.ok()) return lock.status();
+  absl::Status status;
+  // Another task may have filled the volume while this one waited.
+  if (NamesIn(volume.get()).empty()) {
+    for (const char* left : {"/draft", "/files"}) RemoveTree(stage + left);
+    status =
+        CopyOutOfRoot(rootfs, mount.target, stage + "/draft", stage + "/files");
+    if (status.ok() && (fchown(volume.get(), info.st_uid, info.st_gid) != 0 ||
+                        fchmod(volume.get(), info.st_mode & 07777) != 0)) {
+      status = ErrnoStatus("change the owner of", mount.source, errno);
+    }
+    if (status.ok()) status = MoveIntoVolume(stage + "/files", volume.get());
+  }
+  RemoveTree(stage);
+  return status;
+}
+
+absl::StatusOr<Descriptor> OpenMountSource(const TaskDirectory& home,
+                                           const TaskMount& mount) {
+  if (mount.kind == MountKind::kOwnFile) {
+    auto found = home.Find(mount.source, mount.creates_source);
+    if (found.ok()) MarkAsMounted(*found);
+    return found;
+  }
+  Descriptor found = mount.creates_source
+                         ? MakeInRoot("/", mount.source, /*is_directory=*/true)
+                         : FindInRoot("/", mount.source);
+  if (!found.ok()) return ErrnoStatus("open", mount.source, errno);
+  return found;
+}
+
+absl::StatusOr<Descriptor> NewMountFor(const TaskDirectory& home,
+                                       const TaskMount& mount) {
+  uint32_t attributes = mount.read_only ? MOUNT_ATTR_RDONLY : 0;
+  if (mount.kind != MountKind::kHostPath) {
+    attributes |= MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
+  }
+  Descriptor tree;
+  if (mount.kind == MountKind::kTmpfs) {
+    tree = NewTmpfs(mount.tmpfs_bytes, mount.tmpfs_mode,
+                    attributes | MOUNT_ATTR_NOEXEC);
+  } else {
+    const auto source = OpenMountSource(home, mount);
+    if (!source.ok()) return source.status();
+    tree = NewBindMount(*source, attributes,
+                        absl::EndsWith(mount.propagation, "slave"));
+  }
+  if (!tree.ok()) return absl::UnknownError(ErrnoText(errno));
+  return tree;
+}
+
+absl::Status MakeMount(const std::string& rootfs, const TaskDirectory& home,
+                       const TaskMount& mount) {
+  const auto tree = NewMountFor(home, mount);
+  if (!tree.ok()) return CannotMount(mount, tree.status().message());
+  struct stat source = {}, point = {}, root = {};
+  fstat(tree->get(), &source);
+  const Descriptor target =
+      MakeInRoot(rootfs, mount.target, S_ISDIR(source.st_mode));
+  if (!target.ok() || fstat(target.get(), &point) != 0 ||
+      stat(rootfs.c_str(), &root) != 0) {
+    return CannotMount(mount,
+                       "cannot create the mount point: " + ErrnoText(errno));
+  }
+  if (point.st_dev == root.st_dev && point.st_ino == root.st_ino) {
+    return CannotMount(mount, "it is the root directory");
+  }
+  if (S_ISDIR(source.st_mode) != S_ISDIR(point.st_mode)) {
+    return CannotMount(mount,
+                       S_ISDIR(point.st_mode)
+                           ? "it is a directory, but the source is a file"
+                           : "it is a file, but the source is a directory");
+  }
+  if (AttachMount(*tree, target)) return absl::OkStatus();
+  return CannotMount(mount, ErrnoText(errno));
+}
+
+// Completes and checks `mount`, and fills its volume.
+absl::Status PrepareMount(const std::string& rootfs, TaskMount& mount) {
+  mount.target = NormalTarget(mount.target);
+  if (mount.tmpfs_mode == 0) mount.tmpfs_mode = 01777;
+  if (mount.propagation.empty()) mount.propagation = "rprivate";
+  if (!absl::EndsWith(mount.propagation, "private") &&
+      !absl::EndsWith(mount.propagation, "slave")) {
+    return CannotMount(mount,
+                       absl::StrCat("the propagation mode ", mount.propagation,
+                                    " is not supported"));
+  }
+  const bool is_shm =
+      mount.target == "/dev/shm" && mount.kind != MountKind::kOwnFile;
+  if (IsSystemTarget(mount.target) && mount.kind != MountKind::kHostPath &&
+      !is_shm) {
+    return CannotMount(
+        mount, "only host paths can be mounted in /dev, /proc and /sys");
+  }
+  if (!mount.fills_from_image || mount.kind != MountKind::kVolume) {
+    return absl::OkStatus();
+  }
+  const absl::Status filled = FillVolume(rootfs, mount);
+  return filled.ok() ? filled : CannotMount(mount, filled.message());
+}
+
+}  // namespace
+
+bool IsSystemTarget(const std::string& target) {
+  return std::ranges::any_of(kSystemDirectories, [&](const char* top) {
+    return absl::StartsWith(target + "/", absl::StrCat(top, "/"));
+  });
+}
+
+std::string NormalTarget(const std::string& path) {
+  std::vector<std::string> names;
+  for (const std::string& name :
+       ComponentsOfPath(path.substr(0, path.find('\0')))) {
+    if (name != "..") {
+      names.push_back(name);
+    } else if (!names.empty()) {
+      names.pop_back();
+    }
+  }
+  return "/" + absl::StrJoin(names, "/");
+}
+
+absl::StatusOr<std::vector<TaskMount>> MountIntoRoot(
+    const std::string& rootfs, const TaskDirectory& home,
+    std::vector<TaskMount> mounts) {
+  absl::Status status = MakeSystemDirectories(rootfs);
+  std::multimap<std::string, const TaskMount*> by_target;
+  for (TaskMount& mount : mounts) {
+    if (status.ok()) status = PrepareMount(rootfs, mount);
+    by_target.emplace(mount.target, &mount);
+  }
+  std::vector<TaskMount> left;
+  for (const auto& [target, mount] : by_target) {
+    if (IsSystemTarget(target)) {
+      left.push_back(*mount);
+    } else if (status.ok()) {
+      status = MakeMount(rootfs, home, *mount);
+    }
+  }
+  if (!status.ok()) return status;
+  return left;
+}
+
+}  // namespace jaco::env
