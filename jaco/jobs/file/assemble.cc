@@ -4,13 +4,15 @@
 #include <cstdint>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/file/assembly.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/requirements.h"
 
 namespace jaco::jobs::file {
 namespace {
@@ -72,95 +74,110 @@ int64_t StopAfter(const Assembly& assembly, const Setting& group) {
   return std::max(after, older.number);
 }
 
-// Adds the ports sorted by label. JSON splits them into two lists, so their
-// order in the file could not be preserved.
-void AddPorts(const Assembly& assembly, const Setting& given, Group& group) {
-  const std::vector<const Setting*> networks = given.All("network");
-  if (networks.size() > 1) {
-    assembly.Refuse(*networks[1], "a group can have only one network");
-  }
-  std::vector<std::pair<std::string, uint32_t>> ports;
-  for (const Setting& port : given.Block("network").members) {
-    const uint32_t number = Layers{&port}.Count("static", 0);
-    if (port.key == "DynamicPorts" && number != 0) {
-      assembly.Refuse(port, "a port with a Value must be in ReservedPorts");
-    }
-    ports.emplace_back(port.Text("Label", port.text), number);
-  }
-  std::sort(ports.begin(), ports.end());
-  for (const auto& [label, number] : ports) {
-    Port& port = *group.add_ports();
-    port.set_label(label);
-    port.set_number(number);
-  }
+void FillResources(const Setting& given, Task& task) {
+  const Layers resources{&given};
+  task.set_cores(given.Count("cores"));
+  task.set_cpu_mhz(resources.Count("cpu", task.cores() == 0 ? 100 : 0));
+  task.set_memory_mb(resources.Count("memory", 300));
+  const bool is_unlimited = given.Block("memory_max").number < 0;
+  task.set_memory_max_mb(is_unlimited ? INT32_MAX : given.Count("memory_max"));
+  task.set_secrets_mb(given.Count("secrets"));
 }
 
-void FillConfig(const Assembly& assembly, const Setting& config, Task& task) {
-  task.set_command(config.Text("command"));
-  CopyTexts(config.Block("args"), task.mutable_args());
-  task.set_work_dir(config.Text("work_dir"));
-  task.set_image(config.Text("image"));
-  if (!task.image().empty() && task.driver() == "raw_exec") {
-    assembly.Refuse(config.Block("image"), "an image needs the driver exec");
+void FillStopping(const Assembly& assembly, const Setting& given, Task& task) {
+  const Layers own{&given};
+  // A container's default signal comes from its image.
+  const std::string signal = SignalName(given.Text("kill_signal"));
+  task.set_kill_signal(signal == "SIGINT" && !IsContainer(task) ? "" : signal);
+  const int64_t timeout = own.Number("kill_timeout", 5 * kSecond);
+  task.set_kill_timeout_ns(std::min(timeout, kKillTimeoutMax.nanoseconds()));
+  if (timeout != task.kill_timeout_ns()) {
+    assembly.Warn(given.Block("kill_timeout"),
+                  absl::StrCat("kill_timeout is reduced to the maximum of ",
+                               task.kill_timeout_ns() / kSecond, "s"));
   }
+  task.set_shutdown_delay_ns(own.Number("shutdown_delay", 0));
+  task.set_leader(given.Flag("leader"));
+}
+
+void FillCount(const Assembly& assembly, const Setting& given, Group& group) {
+  const Layers scaling{&given.Block("scaling")};
+  group.set_count(Layers{&given}.Count("count", scaling.Count("min", 1)));
+  if (given.Find("scaling") == nullptr) return;
+  if (scaling.Find("max") == nullptr) {
+    assembly.Refuse(given.Block("scaling"), "scaling needs max");
+  }
+  ScalingPolicy& policy = *group.mutable_scaling();
+  policy.set_min(scaling.Count("min", group.count()));
+  policy.set_max(scaling.Count("max", 0));
+  policy.set_disabled(scaling.Number("enabled", 1) == 0);
+  policy.set_policy_json(scaling.Text("policy", ""));
 }
 
 void AddTask(const Assembly& assembly, const Setting& given,
-             const Setting& group_restart, Group& group) {
+             const Setting& group_restart, const Setting* vault, Group& group) {
   Task& task = *group.add_tasks();
-  const Layers own{&given};
   task.set_name(given.Text("Name", given.text));
   task.set_driver(given.Text("driver"));
   task.set_user(given.Text("user"));
-  FillConfig(assembly, given.Block("config"), task);
+  AddTaskPorts(assembly, given.Block("resources"), task, group);
+  FillConfig(assembly, given.Block("config"), task, group);
   CopyPairs(given.Block("env"), task.mutable_env());
   CopyPairs(given.Block("meta"), task.mutable_meta());
   AddConstraints(assembly, given, task.mutable_constraints());
   AddAffinities(assembly, given, task.mutable_affinities());
-  const Layers resources{&given.Block("resources")};
-  task.set_cpu_mhz(resources.Count("cpu", 100));
-  task.set_memory_mb(resources.Count("memory", 300));
-  *task.mutable_restart() =
-      RestartOf(assembly.job.type(),
-                {&given.Block("restart"), &group_restart, &assembly.restart});
-  const std::string signal = absl::AsciiStrToUpper(given.Text("kill_signal"));
-  task.set_kill_signal(signal == "SIGINT" ? "" : signal);
-  task.set_kill_timeout_ns(own.Number("kill_timeout", 5 * kSecond));
-  task.set_shutdown_delay_ns(own.Number("shutdown_delay", 0));
-  task.set_leader(own.Number("leader", 0) != 0);
+  FillResources(given.Block("resources"), task);
+  const Layers restart{&given.Block("restart"), &group_restart,
+                       &assembly.restart};
+  *task.mutable_restart() = RestartOf(assembly.job.type(), restart);
+  task.set_renders_on_restart(restart.Number("render_templates", 0) != 0);
+  FillStopping(assembly, given, task);
   const Layers logs{&given.Block("logs")};
   task.set_log_files(logs.Count("max_files", 10));
   task.set_log_file_mb(logs.Count("max_file_size", 10));
   task.set_logs_disabled(logs.Number("disabled", 0) != 0);
   task.set_payload_file(given.Block("dispatch_payload").Text("file"));
-  AddTemplates(assembly, given, task.mutable_templates());
+  FillSetup(assembly, given, vault, task);
   AddServices(assembly, given, &task, group);
 }
 
 void FillGroup(const Assembly& assembly, const Setting& given, Group& group) {
   const Layers own{&given};
   group.set_name(given.Text("Name", given.text));
-  group.set_count(own.Count("count", 1));
+  FillCount(assembly, given, group);
   AddConstraints(assembly, given, group.mutable_constraints());
   AddAffinities(assembly, given, group.mutable_affinities());
   AddSpreads(assembly, given, group.mutable_spreads());
   CopyPairs(given.Block("meta"), group.mutable_meta());
-  AddPorts(assembly, given, group);
-  group.set_disk_mb(Layers{&given.Block("ephemeral_disk")}.Count("size", 300));
+  FillNetwork(assembly, given, group);
+  FillStorage(assembly, given, group);
   CheckPolicies(assembly, given);
   FillPolicies(assembly, given, group);
   group.set_shutdown_delay_ns(own.Number("shutdown_delay", 0));
   group.set_stop_on_client_after_ns(StopAfter(assembly, given));
   AddServices(assembly, given, nullptr, group);
   const Setting& restart = given.Block("restart");
+  const Setting* vault = given.Find("vault");
+  if (vault == nullptr) vault = assembly.vault;
   for (const Setting* task : given.All("task")) {
-    AddTask(assembly, *task, restart, group);
+    AddTask(assembly, *task, restart, vault, group);
   }
 }
 
+void FillNames(const Assembly& assembly, const Setting& given, Job& job) {
+  const std::string id = given.Text("id", given.text);
+  const std::string name_space = given.Text("namespace");
+  if (absl::StrContains(name_space + id, kJobKeySeparator)) {
+    assembly.Refuse(given, "Job ID or namespace contains a control character");
+  }
+  job.set_id(JobKey(name_space, id));
+  job.set_name(given.Text("name", given.text.empty() ? id : given.text));
+  job.set_region(given.TextUnless("region", "global"));
+  job.set_node_pool(given.TextUnless("node_pool", "default"));
+}
+
 void FillJob(const Assembly& assembly, const Setting& given, Job& job) {
-  job.set_id(given.Text("id", given.text));
-  job.set_name(given.Text("name", given.text.empty() ? job.id() : given.text));
+  FillNames(assembly, given, job);
   job.set_type(TypeOf(given.Text("type")));
   CopyPairs(given.Block("meta"), job.mutable_meta());
   const uint32_t priority = Layers{&given}.Count("priority", 0);
@@ -217,7 +234,8 @@ Job AssembleJob(Source& source, const Setting& given, Form form,
                           .restart = given.Block("restart"),
                           .reschedule = given.Block("reschedule"),
                           .update = given.Block("update"),
-                          .migrate = given.Block("migrate")};
+                          .migrate = given.Block("migrate"),
+                          .vault = given.Find("vault")};
   FillJob(assembly, given, job);
   // A task directly in the job gets its own group. Like Nomad's CLI, put these
   // groups first.
@@ -228,11 +246,12 @@ Job AssembleJob(Source& source, const Setting& given, Form form,
                .path = task->path,
                .text = task->Text("Name", task->text)},
               group);
-    AddTask(assembly, *task, {}, group);
+    AddTask(assembly, *task, {}, assembly.vault, group);
   }
   for (const Setting* group : given.All("group")) {
     FillGroup(assembly, *group, *job.add_groups());
   }
+  for (Group& group : *job.mutable_groups()) SortPorts(*group.mutable_ports());
   return job;
 }
 

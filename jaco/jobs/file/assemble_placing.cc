@@ -72,6 +72,15 @@ bool WantsDistinctHosts(const Assembly& assembly, const Setting& given,
   return value != "false";
 }
 
+// Returns false for an affinity or spread in a job that runs on every node.
+bool CanPrefer(const Assembly& assembly, const Setting& block) {
+  if (assembly.job.type() == JOB_TYPE_SYSTEM) assembly.RefuseForType(block);
+  if (!IsOnEveryHost(assembly.job.type())) return true;
+  assembly.Warn(block,
+                absl::StrCat(block.key, " has no effect in a sysbatch job"));
+  return false;
+}
+
 }  // namespace
 
 void AddConstraints(const Assembly& assembly, const Setting& owner,
@@ -98,7 +107,7 @@ void AddConstraints(const Assembly& assembly, const Setting& owner,
 void AddAffinities(const Assembly& assembly, const Setting& owner,
                    Repeated<Affinity>* affinities) {
   for (const Setting* given : owner.All("affinity")) {
-    if (IsOnEveryHost(assembly.job.type())) assembly.RefuseForType(*given);
+    if (!CanPrefer(assembly, *given)) continue;
     Affinity& affinity = *affinities->Add();
     *affinity.mutable_condition() = ConditionOf(assembly, *given);
     affinity.set_weight(
@@ -113,7 +122,12 @@ void AddAffinities(const Assembly& assembly, const Setting& owner,
 void AddSpreads(const Assembly& assembly, const Setting& owner,
                 Repeated<Spread>* spreads) {
   for (const Setting* given : owner.All("spread")) {
-    if (IsOnEveryHost(assembly.job.type())) assembly.RefuseForType(*given);
+    if (!CanPrefer(assembly, *given)) continue;
+    if (const std::string attribute = given->Text("attribute");
+        !attribute.empty() && !attribute.starts_with("${")) {
+      assembly.Warn(*given, "a spread over plain text has no effect");
+      continue;
+    }
     Spread& spread = *spreads->Add();
     spread.set_attribute(given->Text("attribute"));
     spread.set_weight(Layers{given}.Count("weight", kUsualWeight));

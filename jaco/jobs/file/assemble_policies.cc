@@ -51,6 +51,12 @@ Rolling UpdateOf(const Layers& given) {
       given.Number("healthy_deadline", kUsualHealthyDeadline));
   rolling.set_progress_deadline_ns(
       given.Number("progress_deadline", kUsualProgressDeadline));
+  if (rolling.max_parallel() == 0) {
+    // As in Nomad, this turns off deployments and the settings for them.
+    if (rolling.health_check() == HEALTH_CHECK_MANUAL)
+      rolling.clear_health_check();
+    return rolling;
+  }
   rolling.set_canaries(given.Count("canary", 0));
   rolling.set_auto_revert(given.Number("auto_revert", 0) != 0);
   rolling.set_auto_promote(given.Number("auto_promote", 0) != 0);
@@ -79,21 +85,23 @@ void RefuseRolling(const Assembly& assembly, const Setting* block) {
   }
 }
 
+// A system job has deployments only if it has a setting that needs them.
+Rolling UpdateOfSystem(const Layers& given) {
+  Rolling update = UpdateOf(given);
+  if (given.Number("healthy_deadline", 0) == 0 &&
+      given.Number("progress_deadline", 0) == 0 && !update.auto_revert() &&
+      update.health_check() != HEALTH_CHECK_MANUAL) {
+    update.clear_healthy_deadline_ns();
+    update.clear_progress_deadline_ns();
+  }
+  return update;
+}
+
 void CheckUpdateOfSystem(const Assembly& assembly, const Setting& update) {
-  for (const Setting& setting : update.members) {
-    const absl::string_view key = setting.key;
-    if (IsUsual(setting) || key == "max_parallel" ||
-        key == "min_healthy_time") {
-      continue;
-    }
-    const std::string what =
-        key == "health_check" ? "health_check \"manual\"" : std::string(key);
-    if (absl::EndsWith(key, "_deadline")) {
-      assembly.Warn(setting, what + " has no effect in a system job");
-    } else {
-      assembly.Refuse(setting,
-                      what + " needs a deployment, and a system job has none");
-    }
+  for (const char* key : {"canary", "auto_promote"}) {
+    if (!update.Flag(key)) continue;
+    assembly.Refuse(update.Block(key),
+                    "canaries of a system job are not supported yet");
   }
 }
 
@@ -153,7 +161,7 @@ void FillPolicies(const Assembly& assembly, const Setting& given,
     *group.mutable_reschedule() = RescheduleOf(true, reschedule);
   } else if (type == JOB_TYPE_SYSTEM) {
     *group.mutable_reschedule() = RescheduleOf(false, {});
-    *group.mutable_update() = PaceOf(update);
+    *group.mutable_update() = UpdateOfSystem(update);
   } else {
     *group.mutable_reschedule() = RescheduleOf(false, reschedule);
     *group.mutable_update() = UpdateOf(update);

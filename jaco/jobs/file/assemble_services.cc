@@ -1,4 +1,4 @@
-// Assembles services, checks and templates.
+// Assembles services and checks.
 
 #include <cstddef>
 #include <cstdint>
@@ -8,11 +8,12 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "jaco/jobs/file/assembly.h"
 #include "jaco/jobs/model/facts.h"
-#include "jaco/jobs/model/template.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::jobs::file {
 namespace {
@@ -21,10 +22,11 @@ namespace {
 std::optional<std::string> FixedValue(absl::string_view name, const Job& job,
                                       const Group& group, const Task* task) {
   if (name == "JOB" || name == "NOMAD_JOB_NAME") return job.name();
-  if (name == "NOMAD_JOB_ID") return job.id();
+  if (name == "NOMAD_JOB_ID") return std::string(JobIdOf(job.id()));
   if (name == "TASKGROUP" || name == "NOMAD_GROUP_NAME") return group.name();
-  if (name == "NOMAD_NAMESPACE") return "default";
-  if (name == "NOMAD_REGION") return "global";
+  if (name == "NOMAD_NAMESPACE") return std::string(NamespaceOf(job.id()));
+  if (name == "NOMAD_REGION")
+    return job.region().empty() ? "global" : job.region();
   if (name == "BASE") {
     return absl::StrCat(job.name(), "-", group.name(),
                         task == nullptr ? "" : "-" + task->name());
@@ -40,33 +42,44 @@ std::optional<std::string> FixedValue(absl::string_view name, const Job& job,
   return std::nullopt;
 }
 
-std::string ServiceName(const Assembly& assembly, const Setting& given,
-                        const Group& group, const Task* task) {
-  const std::string written = given.Text("name", "${BASE}");
+// Replaces the variables that are known before placement.
+std::string WithFixedValues(const Assembly& assembly, int line,
+                            absl::string_view rest, const Group& group,
+                            const Task* task) {
   std::string name;
-  absl::string_view rest = written;
   while (assembly.source.ok()) {
     const size_t open = rest.find("${");
     const size_t close = rest.find('}', open);
     if (close == rest.npos) break;
-    const std::optional<std::string> value = FixedValue(
-        absl::StripAsciiWhitespace(rest.substr(open + 2, close - open - 2)),
-        assembly.job, group, task);
-    if (!value.has_value()) break;
-    assembly.source.Spend(given.line, value->size());
-    absl::StrAppend(&name, rest.substr(0, open), *value);
+    const std::string value =
+        FixedValue(
+            absl::StripAsciiWhitespace(rest.substr(open + 2, close - open - 2)),
+            assembly.job, group, task)
+            .value_or(std::string(rest.substr(open, close + 1 - open)));
+    assembly.source.Spend(line, value.size());
+    absl::StrAppend(&name, rest.substr(0, open), value);
     rest.remove_prefix(close + 1);
   }
-  absl::StrAppend(&name, rest);
-  if (const size_t open = name.find("${"); open != name.npos) {
-    assembly.Refuse(given,
-                    absl::StrCat("a service name must be the same on every "
-                                 "node, so it cannot contain ",
-                                 Quoted(name.substr(open)),
-                                 "; use ${JOB}, ${TASKGROUP}, ${BASE}, "
-                                 "${NOMAD_META_key} or, in a task, ${TASK}"));
+  return absl::StrCat(name, rest);
+}
+
+std::string ServiceName(const Assembly& assembly, const Setting& given,
+                        const Group& group, const Task* task) {
+  std::string name = WithFixedValues(
+      assembly, given.line, given.Text("name", "${BASE}"), group, task);
+  if (name.empty() || absl::StrContains(name, "${TASK}") ||
+      WithFixedValues(assembly, given.line, name, group, task) != name) {
+    assembly.Refuse(
+        given, "the service name " + Quoted(name) +
+                   " is empty or has a variable that is not available here");
   }
   return name;
+}
+
+// The modes auto and host both select the node's address.
+std::string AddressModeOf(const Setting& given) {
+  const std::string mode = given.TextUnless("address_mode", "auto");
+  return mode == "host" ? "" : mode;
 }
 
 void WarnOfUnused(const Assembly& assembly, const Setting& check,
@@ -80,13 +93,59 @@ void WarnOfUnused(const Assembly& assembly, const Setting& check,
   }
 }
 
+void FillTls(const Assembly& assembly, const Setting& given, Check& check) {
+  const std::string protocol =
+      absl::AsciiStrToLower(given.Text("protocol", "http"));
+  if (check.type() == CHECK_TYPE_HTTP) {
+    if (!IsListed(protocol, "http, https")) {
+      assembly.Refuse(given.Block("protocol"), "protocol can be http or https");
+    }
+    check.set_tls(protocol == "https");
+  } else if (check.type() == CHECK_TYPE_GRPC) {
+    check.set_tls(given.Flag("grpc_use_tls"));
+  }
+  if (!check.tls()) {
+    return WarnOfUnused(assembly, given,
+                        {"tls_skip_verify", "tls_server_name"});
+  }
+  check.set_tls_skip_verify(given.Flag("tls_skip_verify"));
+  check.set_tls_server_name(given.Text("tls_server_name"));
+}
+
+void FillStatusRules(const Assembly& assembly, const Setting& given,
+                     const std::string& usual_on_update, Check& check) {
+  const auto threshold = [&given](const char* key) {
+    return given.Count(key) == 1 ? 0 : given.Count(key);
+  };
+  check.set_success_before_passing(threshold("success_before_passing"));
+  check.set_failures_before_critical(threshold("failures_before_critical"));
+  check.set_initially_passing(given.Text("initial_status") == "passing");
+  const std::string on_update = given.Text("on_update", usual_on_update);
+  check.set_ignored_on_update(on_update == "ignore");
+  if (on_update == "ignore_warnings" && check.type() == CHECK_TYPE_SCRIPT) {
+    assembly.Refuse(given,
+                    "on_update \"ignore_warnings\" is not supported yet for a "
+                    "script check");
+  }
+}
+
 void FillProbe(const Assembly& assembly, const Setting& given, Check& check) {
-  const std::string type = given.Text("type");
-  if (type.empty())
-    assembly.Refuse(given, "a check needs a type: tcp, http or script");
+  const std::string type = absl::AsciiStrToLower(given.Text("type"));
+  if (!IsListed(type, "tcp, http, grpc, script")) {
+    return assembly.Refuse(given,
+                           "a check needs a type: tcp, http, grpc or script");
+  }
+  if (type == "grpc") {
+    check.set_type(CHECK_TYPE_GRPC);
+    check.set_grpc_service(given.Text("grpc_service"));
+  } else {
+    WarnOfUnused(assembly, given, {"grpc_service", "grpc_use_tls"});
+  }
   if (type == "http") {
     check.set_type(CHECK_TYPE_HTTP);
-    check.set_path(given.Text("path"));
+    const std::string path = given.Text("path");
+    const bool is_relative = !path.empty() && path[0] != '/' && path[0] != '$';
+    check.set_path(is_relative ? "/" + path : path);
     check.set_method(absl::AsciiStrToUpper(given.Text("method", "GET")));
     CopyPairs(given.Block("header"), check.mutable_headers());
     check.set_body(given.Text("body"));
@@ -117,17 +176,22 @@ void FillRestart(const Setting& own, const Setting& of_service, Check& check) {
 }
 
 void AddChecks(const Assembly& assembly, const Setting& of_service,
-               Service& service) {
+               const Task* task, Service& service) {
   const Setting& restart = of_service.Block("check_restart");
   const std::string usual_task = of_service.Text("task");
+  const std::string on_update = of_service.Text("on_update");
   for (const Setting* given : of_service.All("check")) {
-    if (!assembly.source.Spend(given->line,
-                               service.name().size() + usual_task.size()))
+    if (!assembly.source.Spend(
+            given->line,
+            service.name().size() + usual_task.size() + service.task().size()))
       return;
     Check& check = *service.add_checks();
     check.set_name(given->Text("name"));
     FillProbe(assembly, *given, check);
-    check.set_port(given->Text("port"));
+    FillTls(assembly, *given, check);
+    FillStatusRules(assembly, *given, on_update, check);
+    check.set_address_mode(AddressModeOf(*given));
+    check.set_port(GroupPortLabel(task, given->Text("port")));
     if (check.port() == service.port()) check.clear_port();
     check.set_task(given->Text("task", usual_task));
     if (check.task() == service.task()) check.clear_task();
@@ -152,42 +216,6 @@ void NameChecks(Service& service) {
   }
 }
 
-uint32_t ModeOf(const Assembly& assembly, const Setting& given) {
-  const std::string perms = given.Text("perms", "644");
-  uint32_t mode = 0;
-  for (const char digit : perms) {
-    mode = mode * 8 + (digit - '0');
-    if (digit >= '0' && digit <= '7' && mode <= 07777) continue;
-    assembly.Refuse(
-        given.Block("perms"),
-        "perms takes an octal number such as \"644\", not " + Quoted(perms));
-    break;
-  }
-  return mode;
-}
-
-// Returns the normalized destination, or `written` if it cannot be normalized.
-std::string DestinationOf(const std::string& written) {
-  const std::string path = PathInTask(written);
-  return path.empty() || PathInTask(path) != path ? written : path;
-}
-
-void FillChange(const Assembly& assembly, const Setting& given,
-                Template& file) {
-  const std::string mode = given.Text("change_mode");
-  if (mode == "signal") {
-    file.set_change_mode(CHANGE_MODE_SIGNAL);
-    file.set_change_signal(
-        absl::AsciiStrToUpper(given.Text("change_signal", "SIGHUP")));
-    return;
-  }
-  if (mode == "noop") file.set_change_mode(CHANGE_MODE_NOOP);
-  if (const Setting& signal = given.Block("change_signal"); !signal.IsEmpty()) {
-    assembly.Warn(signal,
-                  "change_signal has no effect without change_mode \"signal\"");
-  }
-}
-
 }  // namespace
 
 void AddServices(const Assembly& assembly, const Setting& owner,
@@ -206,25 +234,15 @@ void AddServices(const Assembly& assembly, const Setting& owner,
     Service& service = *group.add_services();
     service.set_name(ServiceName(assembly, *given, group, task));
     service.set_task(task_name);
-    service.set_port(given->Text("port"));
+    service.set_port(GroupPortLabel(task, given->Text("port")));
+    service.set_address_mode(AddressModeOf(*given));
     service.set_address(given->Text("address"));
     CopyTexts(given->Block("tags"), service.mutable_tags());
     CopyTexts(given->Block("canary_tags"), service.mutable_canary_tags());
-    AddChecks(assembly, *given, service);
+    CopyPairs(given->Block("meta"), service.mutable_meta());
+    CopyPairs(given->Block("canary_meta"), service.mutable_canary_meta());
+    AddChecks(assembly, *given, task, service);
     NameChecks(service);
-  }
-}
-
-void AddTemplates(const Assembly& assembly, const Setting& owner,
-                  Repeated<Template>* templates) {
-  for (const Setting* given : owner.All("template")) {
-    Template& file = *templates->Add();
-    file.set_text(given->Text("data"));
-    file.set_destination(DestinationOf(given->Text("destination")));
-    file.set_is_env(given->Block("env").number != 0);
-    FillChange(assembly, *given, file);
-    file.set_mode(ModeOf(assembly, *given));
-    file.set_splay_ns(Layers{given}.Number("splay", 5 * kSecond));
   }
 }
 

@@ -62,12 +62,13 @@ struct Assembly {
   Source& source;
   std::vector<std::string>& warnings;
   const Form form;
-  const Job& job;  // Its ID, name, type and meta are filled in first.
+  const Job& job;  // Its names, type and meta are filled in first.
   // The job-level blocks, which groups inherit.
   const Setting& restart;
   const Setting& reschedule;
   const Setting& update;
   const Setting& migrate;
+  const Setting* const vault;
 };
 
 void CopyPairs(const Setting& map, Pairs* pairs);
@@ -80,11 +81,41 @@ void AddAffinities(const Assembly& assembly, const Setting& owner,
                    Repeated<Affinity>* affinities);
 void AddSpreads(const Assembly& assembly, const Setting& owner,
                 Repeated<Spread>* spreads);
-void AddTemplates(const Assembly& assembly, const Setting& owner,
-                  Repeated<Template>* templates);
 // Pass a null `task` to add the group's own services.
 void AddServices(const Assembly& assembly, const Setting& owner,
                  const Task* task, Group& group);
+
+// Sets the group's network and its own ports.
+void FillNetwork(const Assembly& assembly, const Setting& given, Group& group);
+// Adds the ports in a task's `resources` to the group. A label that the group
+// already has becomes TASK_LABEL.
+void AddTaskPorts(const Assembly& assembly, const Setting& resources,
+                  Task& task, Group& group);
+// Returns the group's label for a port that `task` calls `label`. `task` may be
+// null.
+std::string GroupPortLabel(const Task* task, const std::string& label);
+// Sorts by label. JSON splits ports into two lists, so their order in the file
+// could not be preserved.
+void SortPorts(Repeated<Port>& ports);
+void FillStorage(const Assembly& assembly, const Setting& given, Group& group);
+
+// Reads a task's `config`, whose `port_map` changes the group's ports.
+void FillConfig(const Assembly& assembly, const Setting& config, Task& task,
+                Group& group);
+void AddMounts(const Assembly& assembly, const Setting& config,
+               Repeated<Mount>* mounts);
+// Sets a task's lifecycle, volume mounts, artifacts, templates, tokens and
+// actions. `outer_vault` is the block of the group or job, or null.
+void FillSetup(const Assembly& assembly, const Setting& given,
+               const Setting* outer_vault, Task& task);
+
+// Returns a path relative to the task's directory, without redundant parts or a
+// leading variable for a directory. As in Nomad, "/" is the task's directory.
+std::string DestinationPath(const std::string& written);
+// Like DestinationPath, but keeps an absolute path.
+std::string SourcePath(const std::string& written);
+// Returns "SIGTERM" for "sigterm" and "TERM".
+std::string SignalName(const std::string& written);
 
 // Rejects the `update`, `migrate` and `reschedule` blocks of a job or group, or
 // keys in them, that do not apply to the job's type.

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/check.h"
 #include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/file/settings.h"
 #include "jaco/jobs/model/dry_run_result.h"
 
 namespace jaco::jobs {
@@ -43,17 +44,38 @@ struct ItemKind {
   const char* key;
 };
 constexpr ItemKind kItemKinds[] = {
+    {"Actions", "Action", "Name"},
     {"Affinities", "Affinity", nullptr},
+    {"Artifacts", "Artifact", "RelativeDest"},
     {"Checks", "Check", "Name"},
     {"Constraints", "Constraint", nullptr},
     {"DynamicPorts", "Dynamic Port", nullptr},
+    {"Identities", "Identity", "Name"},
     {"Networks", "Network", "Mode"},
     {"ReservedPorts", "Static Port", nullptr},
     {"Services", "Service", "Name"},
     {"SpreadTarget", "SpreadTarget", "Value"},
     {"Spreads", "Spread", "Attribute"},
     {"Templates", "Template", "DestPath"},
+    {"VolumeMounts", "VolumeMount", "Destination"},
+    {"auth", "auth", nullptr},
+    {"devices", "devices", "container_path"},
+    {"mount", "mount", "target"},
 };
+
+// The members whose keys are chosen by the user.
+constexpr absl::string_view kMapMembers =
+    "CanaryMeta, Env, GetterHeaders, GetterOptions, Header, Meta, Policy, "
+    "labels, sysctl, ulimit";
+
+void OutlineMap(const std::string& name, const json::value& value,
+                Outline& outline) {
+  const json::value& map = value.is_array() ? value.at(0) : value;
+  for (const auto& pair : map.as_object()) {
+    outline.fields[absl::StrCat(name, "[", std::string(pair.key()), "]")] =
+        FieldText(name == "Header" ? pair.value().at(0) : pair.value());
+  }
+}
 
 void OutlineItems(const ItemKind& kind, const json::array& list,
                   Outline& outline) {
@@ -74,7 +96,7 @@ void OutlineList(const std::string& name, const json::array& list,
   }
   for (size_t i = 0; i < list.size(); ++i) {
     const std::string text = FieldText(list[i]);
-    if (name == "args" || name == "Args") {
+    if (file::IsListed(name, "args, Args, entrypoint")) {
       outline.fields[absl::StrCat(name, "[", i, "]")] = text;
     } else {
       Outline& all = outline.objects[name];
@@ -92,12 +114,16 @@ Outline OutlineOf(const std::string& name, const json::object& object) {
     const std::string key(member.key());
     const json::value& value = member.value();
     if (value.is_null() || key == "TaskGroups" || key == "Tasks") continue;
-    if (value.is_array()) {
+    if (file::IsListed(key, kMapMembers)) {
+      OutlineMap(key, value, outline);
+    } else if (value.is_array()) {
       OutlineList(key, value.get_array(), outline);
-    } else if (key == "Meta" || key == "Env" || key == "Header") {
-      for (const auto& pair : value.get_object()) {
-        outline.fields[key + "[" + std::string(pair.key()) + "]"] =
-            FieldText(key == "Header" ? pair.value().at(0) : pair.value());
+    } else if (key == "password") {
+      outline.fields[key] = "<redacted>";  // Plans often end up in build logs.
+    } else if (key == "Volumes") {
+      for (const auto& volume : value.get_object()) {
+        outline.objects["Volume " + std::string(volume.key())] =
+            OutlineOf("Volume", volume.value().get_object());
       }
     } else if (value.is_object()) {
       outline.objects[key] = OutlineOf(key, value.get_object());
@@ -261,7 +287,7 @@ boost::json::object JobDiff(const Job* before, const Job* after) {
   json::object own = SidesDiff("", jobs, {"ID", "Update"});
   json::object diff;
   diff["Type"] = own["Type"];
-  diff["ID"] = after ? after->id() : before ? before->id() : "";
+  diff["ID"] = after ? is.at("ID") : before ? was.at("ID") : "";
   diff["Fields"] = std::move(own["Fields"]);
   diff["Objects"] = std::move(own["Objects"]);
   json::array groups;

@@ -119,6 +119,7 @@ absl::StatusOr<ReadJob> JobOfTree(Source& source, const Value& tree,
                 : form == Form::kJson ? "json"
                                       : "yaml";
   const file::Setting job = file::CheckJob(source, tree, form, read.warnings);
+  read.names_namespace = !job.Text("namespace").empty();
   if (source.ok())
     read.job = file::AssembleJob(source, job, form, read.warnings);
   if (!source.ok()) return source.status();

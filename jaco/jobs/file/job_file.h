@@ -27,6 +27,8 @@ struct ReadJob {
   // One sentence for each setting that is accepted but has no effect.
   std::vector<std::string> warnings;
   std::string format;  // hcl2, json or yaml.
+  // If false, the job has no `namespace` key, so the client may choose one.
+  bool names_namespace = false;
 };
 
 // Values for HCL variables. Later members take precedence.

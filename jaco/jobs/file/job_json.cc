@@ -8,22 +8,17 @@
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/file/json_parts.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::jobs {
 namespace {
 
 namespace json = boost::json;
 using file::JsonOfEach;
+using file::JsonOfPairs;
 using file::JsonOfTexts;
 using file::Members;
-
-// Nomad writes null for an empty map.
-json::value JsonOfPairs(const Pairs& pairs) {
-  if (pairs.empty()) return nullptr;
-  json::object map;
-  for (const Pair& pair : pairs) map.emplace(pair.key(), pair.value());
-  return map;
-}
+using file::TextOr;
 
 json::object JsonOfConstraint(const Constraint& constraint) {
   return Members()
@@ -81,13 +76,13 @@ json::value JsonOfParameterized(const Job& job) {
       .Done();
 }
 
-json::object JsonOfRestart(const RestartPolicy& policy) {
+json::object JsonOfRestart(const RestartPolicy& policy, bool renders) {
   return Members()
       .Add("Attempts", int64_t{policy.attempts()})
       .Add("Interval", policy.interval_ns())
       .Add("Delay", policy.delay_ns())
       .Add("Mode", policy.waits() ? "delay" : "fail")
-      .Add("RenderTemplates", false)
+      .Add("RenderTemplates", renders)
       .Done();
 }
 
@@ -135,50 +130,19 @@ json::object JsonOfUpdate(const Rolling& rolling) {
   return update;
 }
 
-json::value JsonOfNetworks(const Group& group) {
-  if (group.ports().empty()) return nullptr;
-  json::array reserved;
-  json::array dynamic;
-  for (const Port& port : group.ports()) {
-    (port.number() == 0 ? dynamic : reserved)
-        .push_back(Members()
-                       .Add("Label", port.label())
-                       .Add("Value", int64_t{port.number()})
-                       .Add("To", 0)
-                       .Add("HostNetwork", "default")
-                       .Add("IgnoreCollision", false)
-                       .Done());
-  }
-  Members network;
-  network.Add("Mode", "host").Add("MBits", 0).Nulls({"DNS", "CNI"});
-  for (const char* name : {"Device", "CIDR", "IP", "Hostname"}) {
-    network.Add(name, "");
-  }
-  network.Add("ReservedPorts", std::move(reserved));
-  network.Add("DynamicPorts", std::move(dynamic));
-  json::array networks;
-  networks.push_back(network.Done());
-  return networks;
-}
-
-json::object JsonOfConfig(const Task& task) {
-  Members config;
-  if (!task.image().empty()) config.Add("image", task.image());
-  if (!task.command().empty()) config.Add("command", task.command());
-  if (!task.args().empty()) config.Add("args", JsonOfTexts(task.args()));
-  if (!task.work_dir().empty()) config.Add("work_dir", task.work_dir());
-  return config.Done();
-}
-
-json::object JsonOfResources(const Task& task) {
-  Members resources;
-  resources.Add("CPU", int64_t{task.cpu_mhz()});
-  resources.Add("MemoryMB", int64_t{task.memory_mb()});
-  for (const char* name :
-       {"Cores", "MemoryMaxMB", "DiskMB", "IOPS", "SecretsMB"}) {
-    resources.Add(name, 0);
-  }
-  return resources.Nulls({"Networks", "Devices", "NUMA"}).Done();
+json::object JsonOfResources(const Group& group, const Task& task) {
+  const int64_t max_mb = task.memory_max_mb();
+  return Members()
+      .Add("CPU", int64_t{task.cpu_mhz()})
+      .Add("MemoryMB", int64_t{task.memory_mb()})
+      .Add("Cores", int64_t{task.cores()})
+      .Add("MemoryMaxMB", max_mb == INT32_MAX ? -1 : max_mb)
+      .Add("DiskMB", 0)
+      .Add("IOPS", 0)
+      .Add("SecretsMB", int64_t{task.secrets_mb()})
+      .Add("Networks", file::JsonOfNetworks(group, task))
+      .Nulls({"Devices", "NUMA"})
+      .Done();
 }
 
 json::value JsonOfPayloadFile(const Task& task) {
@@ -187,11 +151,11 @@ json::value JsonOfPayloadFile(const Task& task) {
 }
 
 json::object JsonOfTask(const Group& group, const Task& task) {
-  return Members()
-      .Add("Name", task.name())
+  Members members;
+  members.Add("Name", task.name())
       .Add("Driver", task.driver())
       .Add("User", task.user())
-      .Add("Config", JsonOfConfig(task))
+      .Add("Config", file::JsonOfConfig(task))
       .Add("Env", JsonOfPairs(task.env()))
       .Add("Meta", JsonOfPairs(task.meta()))
       .Add("Constraints", JsonOfEach(task.constraints(), JsonOfConstraint))
@@ -199,8 +163,9 @@ json::object JsonOfTask(const Group& group, const Task& task) {
       .Add("Services", file::JsonOfServices(group, &task))
       .Add("Templates", JsonOfEach(task.templates(), file::JsonOfTemplate))
       .Add("DispatchPayload", JsonOfPayloadFile(task))
-      .Add("Resources", JsonOfResources(task))
-      .Add("RestartPolicy", JsonOfRestart(task.restart()))
+      .Add("Resources", JsonOfResources(group, task))
+      .Add("RestartPolicy",
+           JsonOfRestart(task.restart(), task.renders_on_restart()))
       .Add("LogConfig", Members()
                             .Add("MaxFiles", int64_t{task.log_files()})
                             .Add("MaxFileSizeMB", int64_t{task.log_file_mb()})
@@ -210,9 +175,9 @@ json::object JsonOfTask(const Group& group, const Task& task) {
       .Add("KillTimeout", task.kill_timeout_ns())
       .Add("ShutdownDelay", task.shutdown_delay_ns())
       .Add("Leader", task.leader())
-      .Add("Kind", "")
-      .Nulls({"Artifacts", "Consul", "Lifecycle", "Vault", "VolumeMounts"})
-      .Done();
+      .Add("Kind", "");
+  file::WriteSetup(task, members);
+  return members.Done();
 }
 
 json::value JsonOfDisconnect(const Group& group) {
@@ -238,18 +203,19 @@ json::object JsonOfGroup(JobType type, const Group& group) {
       .Add("Spreads", JsonOfEach(group.spreads(), JsonOfSpread))
       .Add("Services", file::JsonOfServices(group, nullptr))
       .Add("Meta", JsonOfPairs(group.meta()))
-      .Add("Networks", JsonOfNetworks(group))
+      .Add("Networks", file::JsonOfNetworks(group))
       .Add("EphemeralDisk", Members()
                                 .Add("SizeMB", int64_t{group.disk_mb()})
-                                .Add("Sticky", false)
-                                .Add("Migrate", false)
+                                .Add("Sticky", group.sticky_disk())
+                                .Add("Migrate", group.migrate_disk())
                                 .Done())
-      .Add("RestartPolicy", JsonOfRestart(group.restart()))
+      .Add("RestartPolicy", JsonOfRestart(group.restart(), /*renders=*/false))
       .Add("Disconnect", JsonOfDisconnect(group))
       .Add("ShutdownDelay", group.shutdown_delay_ns())
       .Add("PreventRescheduleOnLost", false)
-      .Nulls({"Update", "Migrate", "ReschedulePolicy", "Consul", "Scaling",
-              "Volumes"});
+      .Nulls({"Update", "Migrate", "ReschedulePolicy", "Consul"})
+      .Add("Scaling", file::JsonOfScaling(group))
+      .Add("Volumes", file::JsonOfVolumes(group));
   json::object object = members.Done();
   if (group.has_update()) object["Update"] = JsonOfUpdate(group.update());
   if (group.has_migrate()) object["Migrate"] = JsonOfMigrate(group);
@@ -269,11 +235,11 @@ boost::json::object JobToJson(const Job& job) {
   const Rolling update =
       job.groups().empty() ? Rolling() : job.groups(0).update();
   return Members()
-      .Add("ID", job.id())
+      .Add("ID", std::string(JobIdOf(job.id())))
       .Add("Name", job.name())
-      .Add("Namespace", "default")
-      .Add("Region", "global")
-      .Add("NodePool", "default")
+      .Add("Namespace", std::string(NamespaceOf(job.id())))
+      .Add("Region", TextOr(job.region(), "global"))
+      .Add("NodePool", TextOr(job.node_pool(), "default"))
       .Add("Type", TypeName(job.type()))
       .Add("Priority", int64_t{job.priority()})
       .Add("AllAtOnce", false)
@@ -286,7 +252,7 @@ boost::json::object JobToJson(const Job& job) {
       .Add("Update", JsonOfUpdate(update))
       .Add("Periodic", JsonOfPeriodic(job))
       .Add("ParameterizedJob", JsonOfParameterized(job))
-      .Add("ParentID", job.parent_id())
+      .Add("ParentID", std::string(JobIdOf(job.parent_id())))
       .Add("Payload", job.payload().empty()
                           ? json::value()
                           : json::value(absl::Base64Escape(job.payload())))

@@ -4,10 +4,12 @@
 #define JACO_JOBS_FILE_JSON_PARTS_H_
 
 #include <boost/json/value.hpp>
+#include <concepts>
 #include <initializer_list>
 #include <string>
 #include <utility>
 
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job.pb.h"
 
 namespace jaco::jobs::file {
@@ -20,6 +22,12 @@ class Members {
   Members& Add(const char* name, T&& value) {
     object_.emplace(name, std::forward<T>(value));
     return *this;
+  }
+  // Adds the member unless it is null, false, 0 or an empty string.
+  Members& IfSet(const char* name, boost::json::value value);
+  template <std::same_as<std::string> Text>
+  Members& IfSet(const char* name, const Text& text) {
+    return text.empty() ? *this : Add(name, text);
   }
   Members& Nulls(std::initializer_list<const char*> names) {
     for (const char* name : names) object_.emplace(name, nullptr);
@@ -45,9 +53,24 @@ boost::json::value JsonOfTexts(const Texts& texts) {
   return JsonOfEach(texts, [](const std::string& text) { return text; });
 }
 
+// Like Nomad, returns null for an empty map.
+boost::json::value JsonOfPairs(const Pairs& pairs);
+
+inline std::string TextOr(const std::string& text, const char* usual) {
+  return text.empty() ? usual : text;
+}
+
 // Returns the services of `task`, or the group's own if `task` is null.
 boost::json::value JsonOfServices(const Group& group, const Task* task);
 boost::json::object JsonOfTemplate(const Template& file);
+boost::json::object JsonOfConfig(const Task& task);
+// Adds the task's artifacts, lifecycle, volume mounts, tokens and actions.
+void WriteSetup(const Task& task, Members& members);
+// These return the network of the group, and that in a task's resources.
+boost::json::value JsonOfNetworks(const Group& group);
+boost::json::value JsonOfNetworks(const Group& group, const Task& task);
+boost::json::value JsonOfVolumes(const Group& group);
+boost::json::value JsonOfScaling(const Group& group);
 
 }  // namespace jaco::jobs::file
 

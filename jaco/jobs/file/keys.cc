@@ -1,7 +1,10 @@
 #include "jaco/jobs/file/keys.h"
 
+#include "jaco/jobs/file/container/keys.h"
+#include "jaco/jobs/file/group/keys.h"
 #include "jaco/jobs/file/key_makers.h"
 #include "jaco/jobs/file/service_keys.h"
+#include "jaco/jobs/file/task/keys.h"
 
 namespace jaco::jobs::file {
 namespace {
@@ -83,7 +86,7 @@ constexpr Key kRestartKeys[] = {
     Plain("interval", Key::kTime),
     Plain("delay", Key::kTime),
     Choice("mode", "fail, delay"),
-    Harmless("render_templates", Key::kBool, "false"),
+    Plain("render_templates", Key::kBool),
 };
 
 constexpr Key kRescheduleKeys[] = {
@@ -95,31 +98,17 @@ constexpr Key kRescheduleKeys[] = {
     Plain("unlimited", Key::kBool),
 };
 
-constexpr Key kConfigKeys[] = {
-    Plain("command", Key::kText, "command"),
-    Plain("args", Key::kTexts, "args"),
-    Plain("work_dir", Key::kText, "work_dir"),
-    Plain("image", Key::kText, "image"),
-    Only("ipc_mode", Key::kText, "private", "ipc_mode"),
-    Only("pid_mode", Key::kText, "private", "pid_mode"),
-    NotYet("cap_add"),
-    NotYet("cap_drop"),
-    NotYet("oom_score_adj"),
-    NotYet("cgroup_v1_override"),
-    NotYet("cgroup_v2_override"),
-};
-
 constexpr Key kResourcesKeys[] = {
     Plain("cpu", Key::kCount, "CPU"),
     Plain("memory", Key::kCount, "MemoryMB"),
-    Harmless("memory_max", Key::kAny, "", "MemoryMaxMB"),
+    Plain("memory_max", Key::kCountOrNone, "MemoryMaxMB"),
+    Plain("cores", Key::kCount),
+    Plain("secrets", Key::kCount, "SecretsMB"),
+    Nested("network", Key::kBlocks, kNetworkKeys, "Networks"),
     Harmless("disk", Key::kAny, "", "DiskMB"),
     Harmless("iops", Key::kAny, ""),
-    NotYet("cores"),
     NotYet("device", "Devices"),
-    NotYet("network", "Networks"),
     NotYet("numa"),
-    NotYet("secrets", "SecretsMB"),
 };
 
 constexpr Key kLogsKeys[] = {
@@ -131,9 +120,9 @@ constexpr Key kLogsKeys[] = {
 
 constexpr Key kTaskKeys[] = {
     Plain("Name", Key::kText),
-    Choice("driver", "raw_exec, exec", Key::kPartly),
+    Choice("driver", "docker, podman, exec, raw_exec", Key::kPartly),
     Plain("user", Key::kText),
-    Nested("config", Key::kBlock, kConfigKeys),
+    Nested("config", Key::kBlock, kExecKeys),
     Plain("env", Key::kMap),
     Plain("meta", Key::kMap),
     Nested("constraint", Key::kBlocks, kConstraintKeys, "Constraints"),
@@ -148,47 +137,26 @@ constexpr Key kTaskKeys[] = {
     Plain("kill_timeout", Key::kTime),
     Plain("shutdown_delay", Key::kTime),
     Plain("leader", Key::kBool),
-    NotYet("action", "Actions"),
-    NotYet("artifact", "Artifacts"),
-    Only("consul", Key::kAny, "default"),
+    Nested("action", Key::kNamedBlocks, kActionKeys, "Actions"),
+    Nested("artifact", Key::kBlocks, kArtifactKeys, "Artifacts"),
+    Nested("consul", Key::kBlock, kConsulKeys),
+    Nested("identity", Key::kBlocks, kIdentityKeys),
+    Nested("Identities", Key::kBlocks, kIdentityKeys),
+    Nested("lifecycle", Key::kBlock, kLifecycleKeys),
+    Nested("vault", Key::kBlock, kVaultKeys),
+    Nested("volume_mount", Key::kBlocks, kVolumeMountKeys, "VolumeMounts"),
+    // In a task, this only asks Nomad Enterprise for recommendations.
+    Harmless("scaling", Key::kAny, "", "ScalingPolicies"),
     NotYet("csi_plugin", "CSIPluginConfig"),
-    Only("identity", Key::kAny, "default, nomadproject.io"),
-    NotYet("Identities"),
     NotYet("kind"),
-    NotYet("lifecycle"),
-    NotYet("scaling", "ScalingPolicies"),
     NotYet("schedule"),
     NotYet("secret", "Secrets"),
-    NotYet("vault"),
-    NotYet("volume_mount", "VolumeMounts"),
-};
-
-constexpr Key kPortKeys[] = {
-    Plain("Label", Key::kText),
-    Plain("static", Key::kCount, "Value"),
-    NotYet("to"),
-    Only("host_network", Key::kText, "default"),
-    Only("ignore_collision", Key::kBool, "false"),
-};
-
-constexpr Key kNetworkKeys[] = {
-    Only("mode", Key::kText, "host"),
-    Nested("port", Key::kNamedBlocks, kPortKeys),
-    Nested("ReservedPorts", Key::kNamedBlocks, kPortKeys),
-    Nested("DynamicPorts", Key::kNamedBlocks, kPortKeys),
-    Harmless("mbits", Key::kAny, ""),
-    NotYet("cidr"),
-    NotYet("cni"),
-    NotYet("device"),
-    NotYet("dns"),
-    NotYet("hostname"),
-    NotYet("ip"),
 };
 
 constexpr Key kDiskKeys[] = {
     Plain("size", Key::kCount, "SizeMB"),
-    Only("sticky", Key::kBool, "false"),
-    Only("migrate", Key::kBool, "false"),
+    Plain("sticky", Key::kBool),
+    Plain("migrate", Key::kBool),
 };
 
 constexpr Key kDisconnectKeys[] = {
@@ -216,13 +184,14 @@ constexpr Key kGroupKeys[] = {
     Nested("disconnect", Key::kBlock, kDisconnectKeys),
     Plain("stop_after_client_disconnect", Key::kTime),
     Plain("shutdown_delay", Key::kTime),
-    Only("consul", Key::kAny, "default"),
+    Nested("consul", Key::kBlock, kConsulKeys),
+    Nested("scaling", Key::kBlock, kScalingKeys),
+    Nested("vault", Key::kBlock, kVaultKeys),
+    Nested("volume", Key::kNamedBlocks, kVolumeKeys, "Volumes"),
     Only("max_client_disconnect", Key::kTime, "0s"),
     Only("max_run_duration", Key::kTime, "0s"),
     Only("prevent_reschedule_on_lost", Key::kBool, "false"),
-    NotYet("scaling"),
-    NotYet("vault"),
-    NotYet("volume", "Volumes"),
+    NotYet("secret", "Secrets"),
 };
 
 constexpr Key kJobKeys[] = {
@@ -244,15 +213,16 @@ constexpr Key kJobKeys[] = {
     Nested("reschedule", Key::kBlock, kRescheduleKeys),
     Nested("update", Key::kBlock, kUpdateKeys),
     Nested("migrate", Key::kBlock, kMigrateKeys),
-    Only("namespace", Key::kText, "default"),
-    Only("region", Key::kText, "global"),
-    Only("node_pool", Key::kText, "default, all"),
-    Only("all_at_once", Key::kBool, "false"),
+    Nested("vault", Key::kBlock, kVaultKeys),
+    Plain("namespace", Key::kText),
+    Plain("region", Key::kText),
+    Plain("node_pool", Key::kText),
+    // This only matters when the plans of Nomad's parallel schedulers conflict.
+    Harmless("all_at_once", Key::kBool, "false"),
     Harmless("ui", Key::kAny, ""),
     NotYet("consul_token"),
     NotYet("multiregion"),
     NotYet("secret", "Secrets"),
-    NotYet("vault"),
     NotYet("vault_token"),
     NotYet("ConsulNamespace"),
     OfChild("DispatchIdempotencyToken"),

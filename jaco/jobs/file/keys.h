@@ -10,25 +10,28 @@ namespace jaco::jobs::file {
 
 struct Key {
   enum Type {
-    kAny,     // The value is not read.
-    kText,    // Numbers and bools are accepted too.
-    kCount,   // From 0 to INT32_MAX.
-    kWeight,  // From -100 to 100.
+    kAny,          // The value is not read.
+    kText,         // Numbers and bools are accepted too.
+    kCount,        // From 0 to INT32_MAX.
+    kCountOrNone,  // Also -1.
+    kBytes,        // A number, or a text such as "64m".
+    kWeight,       // From -100 to 100.
     kTime,
     kBool,
     kTexts,
+    kTextOrTexts,
+    kFreeForm,  // Any keys and blocks, stored as JSON.
     kMap,
     kMapOfLists,  // Each list is joined with commas.
     kBlock,
-    kBlocks,  // kBlocks and kNamedBlocks keys may be repeated.
+    kBlocks,         // Keys of this type and the next ones may be repeated.
+    kBlocksOrTexts,  // A text becomes the label of an empty block.
     kNamedBlocks,
   };
   enum Use {
     kRead,  // Supported. `values`, if set, lists all values that Nomad allows.
-    kPartly,   // Only the values in `values` are supported.
-    kRefused,  // Rejected unless it is empty or in `values`.
-    // Rejected even if it is empty, because an empty value has a meaning too.
-    kAbsent,
+    kPartly,    // Only the values in `values` are supported.
+    kRefused,   // Rejected unless it is empty or in `values`.
     kHarmless,  // Causes a warning unless it is empty or in `values`.
     // Rejected unless it is empty. The servers set it for child jobs.
     kOfChild,

@@ -1,9 +1,8 @@
-// Converts services, checks and templates to the JSON of Nomad's API.
+// Converts services and checks to the JSON of Nomad's API.
 
 #include <boost/json/value.hpp>
 #include <cstdint>
 
-#include "absl/strings/str_format.h"
 #include "jaco/jobs/file/json_parts.h"
 #include "jaco/jobs/model/facts.h"
 
@@ -31,10 +30,12 @@ json::value JsonOfCheckRestart(const Check& check) {
 }
 
 json::object JsonOfCheck(const Check& check) {
+  const bool is_grpc = check.type() == CHECK_TYPE_GRPC;
   return Members()
       .Add("Name", check.name())
       .Add("Type", check.type() == CHECK_TYPE_HTTP     ? "http"
                    : check.type() == CHECK_TYPE_SCRIPT ? "script"
+                   : is_grpc                           ? "grpc"
                                                        : "tcp")
       .Add("PortLabel", check.port())
       .Add("Interval", check.interval_ns())
@@ -47,7 +48,16 @@ json::object JsonOfCheck(const Check& check) {
       .Add("Args", JsonOfTexts(check.args()))
       .Add("TaskName", check.task())
       .Add("CheckRestart", JsonOfCheckRestart(check))
-      .Add("OnUpdate", "require_healthy")
+      .Add("OnUpdate", check.ignored_on_update() ? "ignore" : "require_healthy")
+      .IfSet("AddressMode", check.address_mode())
+      .IfSet("InitialStatus", check.initially_passing() ? "passing" : "")
+      .IfSet("SuccessBeforePassing", check.success_before_passing())
+      .IfSet("FailuresBeforeCritical", check.failures_before_critical())
+      .IfSet("Protocol", check.tls() && !is_grpc ? "https" : "")
+      .IfSet("TLSSkipVerify", check.tls_skip_verify())
+      .IfSet("TLSServerName", check.tls_server_name())
+      .IfSet("GRPCService", check.grpc_service())
+      .IfSet("GRPCUseTLS", check.tls() && is_grpc)
       .Done();
 }
 
@@ -57,13 +67,15 @@ json::object JsonOfService(const Service& service) {
       .Add("TaskName", service.task())
       .Add("PortLabel", service.port())
       .Add("Address", service.address())
-      .Add("AddressMode", "auto")
+      .Add("AddressMode", TextOr(service.address_mode(), "auto"))
       .Add("Tags", JsonOfTexts(service.tags()))
       .Add("CanaryTags", JsonOfTexts(service.canary_tags()))
       .Add("Checks", JsonOfEach(service.checks(), JsonOfCheck))
       .Add("Provider", "nomad")
       .Add("OnUpdate", "require_healthy")
-      .Nulls({"Connect", "Meta"})
+      .Nulls({"Connect"})
+      .Add("Meta", JsonOfPairs(service.meta()))
+      .IfSet("CanaryMeta", JsonOfPairs(service.canary_meta()))
       .Done();
 }
 
@@ -80,24 +92,6 @@ json::value JsonOfServices(const Group& group, const Task* task) {
   }
   if (list.empty()) return nullptr;
   return list;
-}
-
-json::object JsonOfTemplate(const Template& file) {
-  const ChangeMode mode = file.change_mode();
-  return Members()
-      .Add("EmbeddedTmpl", file.text())
-      .Add("DestPath", file.destination())
-      .Add("SourcePath", "")
-      .Add("Envvars", file.is_env())
-      .Add("ChangeMode", mode == CHANGE_MODE_SIGNAL ? "signal"
-                         : mode == CHANGE_MODE_NOOP ? "noop"
-                                                    : "restart")
-      .Add("ChangeSignal", file.change_signal())
-      .Add("Perms", absl::StrFormat("%04o", file.mode()))
-      .Add("Splay", file.splay_ns())
-      .Add("LeftDelim", "{{")
-      .Add("RightDelim", "}}")
-      .Done();
 }
 
 }  // namespace jaco::jobs::file

@@ -8,6 +8,11 @@
 
 namespace jaco::jobs::file {
 
+inline constexpr Key kAddressModeKey =
+    Choice("address_mode", "auto, host, alloc, driver", Key::kPartly);
+inline constexpr Key kOnUpdateKey =
+    Choice("on_update", "require_healthy, ignore_warnings, ignore");
+
 inline constexpr Key kCheckRestartKeys[] = {
     Plain("limit", Key::kCount),
     Plain("grace", Key::kTime),
@@ -16,7 +21,7 @@ inline constexpr Key kCheckRestartKeys[] = {
 
 inline constexpr Key kCheckKeys[] = {
     Plain("name", Key::kText),
-    Choice("type", "tcp, http, script", Key::kPartly),
+    Plain("type", Key::kText),
     Plain("port", Key::kText, "PortLabel"),
     Plain("interval", Key::kTime),
     Plain("timeout", Key::kTime),
@@ -28,20 +33,20 @@ inline constexpr Key kCheckKeys[] = {
     Plain("args", Key::kTexts),
     Plain("task", Key::kText, "TaskName"),
     Nested("check_restart", Key::kBlock, kCheckRestartKeys),
-    Harmless("initial_status", Key::kAny, ""),
+    Choice("initial_status", "passing, warning, critical"),
+    Plain("success_before_passing", Key::kCount),
+    Plain("failures_before_critical", Key::kCount),
+    Plain("protocol", Key::kText),
+    Plain("tls_server_name", Key::kText, "TLSServerName"),
+    Plain("tls_skip_verify", Key::kBool, "TLSSkipVerify"),
+    Plain("grpc_service", Key::kText, "GRPCService"),
+    Plain("grpc_use_tls", Key::kBool, "GRPCUseTLS"),
+    kAddressModeKey,
+    kOnUpdateKey,
+    Harmless("failures_before_warning", Key::kAny, ""),
     Harmless("notes", Key::kAny, ""),
-    Harmless("tls_server_name", Key::kAny, "", "TLSServerName"),
-    Harmless("tls_skip_verify", Key::kAny, "", "TLSSkipVerify"),
-    Only("address_mode", Key::kText, "auto, host"),
-    Only("on_update", Key::kText, "require_healthy"),
-    Only("protocol", Key::kText, "http"),
     NotYet("advertise"),
     NotYet("expose"),
-    NotYet("failures_before_critical"),
-    NotYet("failures_before_warning"),
-    NotYet("grpc_service", "GRPCService"),
-    NotYet("grpc_use_tls", "GRPCUseTLS"),
-    NotYet("success_before_passing"),
 };
 
 inline constexpr Key kServiceKeys[] = {
@@ -54,37 +59,50 @@ inline constexpr Key kServiceKeys[] = {
     Choice("provider", "nomad, consul"),
     Nested("check", Key::kBlocks, kCheckKeys, "Checks"),
     Nested("check_restart", Key::kBlock, kCheckRestartKeys),
-    Harmless("canary_meta", Key::kAny, ""),
+    Plain("meta", Key::kMap),
+    Plain("canary_meta", Key::kMap),
+    kAddressModeKey,
+    kOnUpdateKey,
     Harmless("enable_tag_override", Key::kAny, ""),
-    Harmless("meta", Key::kAny, ""),
+    // Nomad uses this identity only to log in to Consul.
+    Harmless("identity", Key::kAny, ""),
     Harmless("tagged_addresses", Key::kAny, ""),
     Harmless("weights", Key::kAny, "1"),
-    Only("address_mode", Key::kText, "auto, host"),
     Only("cluster", Key::kText, "default"),
-    Only("on_update", Key::kText, "require_healthy"),
     NotYet("connect"),
-    NotYet("identity"),
     NotYet("kind"),
+};
+
+inline constexpr Key kChangeScriptKeys[] = {
+    Plain("command", Key::kText),
+    Plain("args", Key::kTexts),
+    Plain("timeout", Key::kTime),
+    Plain("fail_on_error", Key::kBool),
+};
+
+inline constexpr Key kWaitKeys[] = {
+    Plain("min", Key::kTime),
+    Plain("max", Key::kTime),
 };
 
 inline constexpr Key kTemplateKeys[] = {
     Plain("data", Key::kText, "EmbeddedTmpl"),
     Plain("destination", Key::kText, "DestPath"),
     Plain("env", Key::kBool, "Envvars"),
-    Choice("change_mode", "restart, signal, noop", Key::kPartly),
+    Choice("change_mode", "restart, signal, script, noop"),
     Plain("change_signal", Key::kText),
     Plain("perms", Key::kText),
     Plain("splay", Key::kTime),
+    Nested("wait", Key::kBlock, kWaitKeys),
+    Nested("change_script", Key::kBlock, kChangeScriptKeys),
+    Plain("left_delimiter", Key::kText, "LeftDelim"),
+    Plain("right_delimiter", Key::kText, "RightDelim"),
+    Plain("error_on_missing_key", Key::kBool, "ErrMissingKey"),
+    Plain("once", Key::kBool),
+    Plain("source", Key::kText, "SourcePath"),
+    Plain("uid", Key::kCountOrNone),
+    Plain("gid", Key::kCountOrNone),
     Harmless("vault_grace", Key::kAny, ""),
-    Harmless("wait", Key::kAny, ""),
-    Only("left_delimiter", Key::kText, "{{", "LeftDelim"),
-    Only("right_delimiter", Key::kText, "}}", "RightDelim"),
-    NotYet("change_script"),
-    NotYet("error_on_missing_key", "ErrMissingKey"),
-    NotYet("once"),
-    NotYet("source", "SourcePath"),
-    {"gid", Key::kAny, Key::kAbsent},
-    {"uid", Key::kAny, Key::kAbsent},
 };
 
 }  // namespace jaco::jobs::file

@@ -13,6 +13,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "jaco/base/unicode.h"
+#include "jaco/jobs/file/container/keys.h"
+#include "jaco/jobs/file/free_form.h"
 #include "jaco/jobs/file/keys.h"
 #include "jaco/jobs/model/limits.h"
 
@@ -44,13 +46,6 @@ std::string JsonName(const Key& key) {
     absl::StrAppend(&name, word.substr(1));
   }
   return name;
-}
-
-bool IsListed(absl::string_view word, absl::string_view list) {
-  for (const absl::string_view listed : absl::StrSplit(list, ", ")) {
-    if (word == listed) return true;
-  }
-  return false;
 }
 
 // Returns true if `value` holds only zeros and words from `usual`. Nomad fills
@@ -100,6 +95,14 @@ bool IsOfOutline(const Key* key) {
   return key != nullptr && IsListed(key->name, "type, driver, group, task");
 }
 
+bool HasContainerDriver(const Value& task) {
+  return std::any_of(task.items.begin(), task.items.end(),
+                     [](const Value& item) {
+                       return SameLetters(item.name, "driver") &&
+                              IsListed(item.text, "docker, podman");
+                     });
+}
+
 class Checker {
  public:
   enum Scope { kOutline, kAll };
@@ -130,7 +133,8 @@ class Checker {
   }
 
   std::string NameOf(const Key& key) const {
-    return form_ == Form::kJson ? JsonName(key) : std::string(key.name);
+    return form_ == Form::kJson && !in_config_ ? JsonName(key)
+                                               : std::string(key.name);
   }
 
   Setting Blank(const Key& key, const Value& value) {
@@ -159,8 +163,10 @@ class Checker {
     if (form_ == Form::kJson && IsZero(value)) return;
     std::vector<std::string> known;
     for (const Key& key : block.keys) {
-      if (form_ != Form::kJson && IsInHcl(key)) known.emplace_back(key.name);
-      if (form_ != Form::kHcl) known.push_back(JsonName(key));
+      if (in_config_ || (form_ != Form::kJson && IsInHcl(key))) {
+        known.emplace_back(key.name);
+      }
+      if (form_ != Form::kHcl && !in_config_) known.push_back(JsonName(key));
     }
     Fail(value, "unknown key ", Quoted(value.name), " in ", NameOf(block),
          DidYouMean(value.name, known));
@@ -181,29 +187,66 @@ class Checker {
     if (label.has_value()) {
       block.text = TextOf(key, {Value::kText, value.line, *label});
     }
-    std::vector<std::pair<const Key*, const Value*>> members;
+    std::set<const Key*> seen;
     for (const Value& item : value.items) {
       const Key* member = Lookup(key, item.name);
-      if (scope_ == kAll || IsOfOutline(member)) {
-        members.emplace_back(member, &item);
-      }
-    }
-    std::set<const Key*> seen;
-    for (const auto& [member, item] : members) {
       if (!source_.ok()) break;
+      if (scope_ == kOutline && !IsOfOutline(member)) continue;
       if (member == nullptr) {
-        Unknown(key, *item);
-      } else if (item->kind != Value::kNull) {
-        if (!seen.insert(member).second && member->type < Key::kBlocks) {
-          Fail(*item, Quoted(item->name), " is set twice");
+        Unknown(key, item);
+      } else if (item.kind != Value::kNull) {
+        if (!seen.insert(member).second && !MayRepeat(*member)) {
+          Fail(item, Quoted(item.name), " is set twice");
         }
-        const size_t size = path_.size();
-        if (item->line == 0) absl::StrAppend(&path_, ".", JsonName(*member));
-        Member(*member, *item, block);
-        path_.resize(size);
+        Enter(*member, item, value, block);
       }
     }
     return block;
+  }
+
+  bool MayRepeat(const Key& key) const {
+    return key.type >= Key::kBlocks || key.type == Key::kAny ||
+           (in_config_ && key.type == Key::kMap);
+  }
+
+  // Reads `value`, which is a member of `owner`, into `block`.
+  void Enter(const Key& key, const Value& value, const Value& owner,
+             Setting& block) {
+    const size_t size = path_.size();
+    if (value.line == 0) {
+      absl::StrAppend(&path_, ".", in_config_ ? NameOf(key) : JsonName(key));
+    }
+    if (in_config_) {
+      ConfigMember(key, value, block);
+    } else if (key.name == "config") {
+      in_config_ = true;
+      Member(HasContainerDriver(owner) ? kContainerConfigKey : key, value,
+             block);
+      in_config_ = false;
+    } else {
+      Member(key, value, block);
+    }
+    path_.resize(size);
+  }
+
+  // In a driver's config, a block may be wrapped in a list, and a map may come
+  // in several parts.
+  void ConfigMember(const Key& key, const Value& value, Setting& block) {
+    if (value.kind == Value::kList &&
+        (key.type == Key::kMap ||
+         (key.type == Key::kBlock && value.items.size() <= 1))) {
+      for (const Value& item : value.items) ConfigMember(key, item, block);
+      return;
+    }
+    if (key.type != Key::kMap) return Member(key, value, block);
+    if (!source_.Work(value.line, block.members.size())) return;
+    for (Setting& earlier : block.members) {
+      if (earlier.key != key.name) continue;
+      for (const auto& [name, text] : PairsOf(key, value))
+        earlier.pairs[name] = text;
+      return;
+    }
+    Member(key, value, block);
   }
 
   void Member(const Key& key, const Value& value, Setting& block) {
@@ -233,15 +276,11 @@ class Checker {
   void Other(const Key& key, const Value& value, absl::string_view owner) {
     Fail(value, owner, NameOf(key), " ", Shown(value),
          key.use == Key::kRead ? " is unknown" : " is not supported yet",
-         "; it can be: ", key.values,
-         key.name == "driver" && IsListed(value.text, "docker, podman")
-             ? "; to run an image, use the exec driver and set image in its "
-               "config"
-             : "");
+         "; it can be: ", key.values);
   }
 
   void Unread(const Key& key, const Value& value, absl::string_view owner) {
-    if (key.use != Key::kAbsent && IsUsual(key, value)) return;
+    if (IsUsual(key, value)) return;
     if (key.use == Key::kHarmless) {
       Warn(value, Quoted(value.name), " has no effect here");
     } else if (key.use == Key::kOfChild) {
@@ -277,8 +316,13 @@ class Checker {
     for (size_t i = 0; i < value.items.size() && source_.ok(); ++i) {
       const Value& item = value.items[i];
       if (item.line == 0) absl::StrAppend(&path_, "[", i, "]");
-      block.members.push_back(
-          Block(key, item, by_name ? std::optional(item.name) : std::nullopt));
+      if (key.type == Key::kBlocksOrTexts && item.IsScalar()) {
+        block.members.push_back(Blank(key, item));
+        block.members.back().text = TextOf(key, item);
+      } else {
+        block.members.push_back(Block(
+            key, item, by_name ? std::optional(item.name) : std::nullopt));
+      }
       path_.resize(size);
     }
   }
@@ -288,6 +332,15 @@ class Checker {
     Setting setting = Blank(key, value);
     if (key.type == Key::kText) setting.text = TextOf(key, value);
     if (key.type == Key::kCount) setting.number = CountOf(key, value);
+    if (key.type == Key::kCountOrNone) {
+      setting.number = WholeNumber(value) == -1 ? -1 : CountOf(key, value);
+    }
+    if (key.type == Key::kBytes) setting.number = SizeOf(key, value);
+    if (key.type == Key::kFreeForm) setting.text = FreeFormOf(key, value);
+    if (key.type == Key::kTextOrTexts) {
+      setting.texts = value.IsScalar() ? std::vector{TextOf(key, value)}
+                                       : TextsOf(key, value);
+    }
     if (key.type == Key::kWeight) setting.number = WeightOf(key, value);
     if (key.type == Key::kTime) setting.number = TimeOf(key, value);
     if (key.type == Key::kBool) setting.number = BoolOf(key, value) ? 1 : 0;
@@ -313,6 +366,20 @@ class Checker {
     if (count >= 0 && count <= INT32_MAX) return count;
     Misfit(key, absl::StrCat("a whole number from 0 to ", INT32_MAX), value);
     return 0;
+  }
+
+  int64_t SizeOf(const Key& key, const Value& value) {
+    const std::optional<int64_t> bytes = ParseBytes(value.text);
+    if (!bytes) Misfit(key, "a size such as 1024 or \"64m\"", value);
+    return bytes.value_or(0);
+  }
+
+  std::string FreeFormOf(const Key& key, const Value& value) {
+    if (value.kind != Value::kObject) Misfit(key, "keys and values", value);
+    const std::optional<std::string> text = FreeFormJson(value);
+    if (!text)
+      Fail(value, NameOf(key), " is nested too deeply or is not UTF-8");
+    return value.items.empty() ? "" : text.value_or("");
   }
 
   int64_t WeightOf(const Key& key, const Value& value) {
@@ -379,6 +446,7 @@ class Checker {
   const Scope scope_;
   std::vector<std::string>& warnings_;
   std::string path_;
+  bool in_config_ = false;
   size_t settings_ = 0;
   size_t groups_and_tasks_ = 0;
 };
@@ -388,8 +456,7 @@ class Checker {
 Setting CheckJob(Source& source, const Value& job, Form form,
                  std::vector<std::string>& warnings) {
   // Check the job type and drivers first. A job for an unsupported driver has
-  // many unsupported keys, such as a port's "to", but an error about the driver
-  // is more helpful.
+  // many unknown keys, but an error about the driver is more helpful.
   Checker(source, form, Checker::kOutline, warnings).Job(job);
   return Checker(source, form, Checker::kAll, warnings).Job(job);
 }

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,15 @@ struct Setting {
   const Setting& Block(absl::string_view member) const;
   std::string Text(absl::string_view member,
                    absl::string_view otherwise = "") const;
+  // Returns the member's text, or an empty string if the text is `usual`.
+  std::string TextUnless(absl::string_view member,
+                         absl::string_view usual) const;
+  bool Flag(absl::string_view member) const {
+    return Block(member).number != 0;
+  }
+  uint32_t Count(absl::string_view member) const {
+    return static_cast<uint32_t>(Block(member).number);
+  }
   // Returns true if the setting and all its members hold only zeros and empty
   // strings.
   bool IsEmpty() const;
@@ -43,6 +53,12 @@ struct Setting {
   // A repeated block has one entry per occurrence.
   std::vector<Setting> members;
 };
+
+// Returns true if `word` is in a list such as "a, b".
+bool IsListed(absl::string_view word, absl::string_view list);
+
+// Parses a size such as "1024", "64m" or "1GB". Units are powers of 1024.
+std::optional<int64_t> ParseBytes(absl::string_view text);
 
 // Returns the settings of `job`. Records an error in `source` for anything
 // unknown or unsupported.

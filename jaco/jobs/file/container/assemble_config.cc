@@ -1,0 +1,180 @@
+// Assembles the `config` block of a task.
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "jaco/jobs/file/assembly.h"
+#include "jaco/jobs/model/requirements.h"
+
+namespace jaco::jobs::file {
+namespace {
+
+Repeated<std::string> CapabilityNames(const Setting& list) {
+  std::set<std::string> names;
+  for (const std::string& written : list.texts) {
+    const std::string upper = absl::AsciiStrToUpper(written);
+    absl::string_view name = upper;
+    while (absl::ConsumePrefix(&name, "CAP_")) {
+    }
+    names.emplace(name);
+  }
+  return {names.begin(), names.end()};
+}
+
+// Reads Docker's block or Podman's HOST[:CONTAINER][:PERMISSIONS].
+Device DeviceOf(const Setting& given) {
+  std::vector<std::string> parts =
+      absl::StrSplit(given.text, absl::MaxSplits(':', 2));
+  parts.resize(3);
+  if (parts[2].empty() && !parts[1].starts_with("/")) parts[2].swap(parts[1]);
+  Device device;
+  device.set_host_path(given.Text("host_path", parts[0]));
+  device.set_container_path(given.Text(
+      "container_path", parts[1].empty() ? device.host_path() : parts[1]));
+  device.set_permissions(
+      given.Text("cgroup_permissions", parts[2].empty() ? "rwm" : parts[2]));
+  return device;
+}
+
+void FillImage(const Setting& config, Container& container) {
+  container.set_pull_timeout_ns(config.Block("image_pull_timeout").number);
+  container.set_force_pull(config.Flag("force_pull"));
+  container.set_load(config.Text("load"));
+  container.set_registry_user(config.Block("auth").Text("username"));
+  container.set_registry_password(config.Block("auth").Text("password"));
+  container.set_auth_soft_fail(config.Flag("auth_soft_fail"));
+}
+
+void FillProcess(const Setting& config, Container& container) {
+  CopyTexts(config.Block("entrypoint"), container.mutable_entrypoint());
+  CopyPairs(config.Block("labels"), container.mutable_labels());
+  container.set_init(config.Flag("init"));
+  container.set_interactive(config.Flag("interactive"));
+  container.set_tty(config.Flag("tty"));
+  container.set_read_only_root(config.Flag("readonly_rootfs"));
+  container.set_shm_bytes(
+      static_cast<uint64_t>(config.Block("shm_size").number));
+  container.set_cpu_hard_limit(config.Flag("cpu_hard_limit"));
+  container.set_memory_hard_limit_mb(config.Count("memory_hard_limit"));
+  container.set_pids_limit(config.Count("pids_limit"));
+}
+
+void FillPrivileges(const Setting& config, Container& container) {
+  container.set_privileged(config.Flag("privileged"));
+  *container.mutable_cap_add() = CapabilityNames(config.Block("cap_add"));
+  *container.mutable_cap_drop() = CapabilityNames(config.Block("cap_drop"));
+  for (const Setting* device : config.All("devices")) {
+    *container.add_devices() = DeviceOf(*device);
+  }
+  CopyTexts(config.Block("group_add"), container.mutable_group_add());
+  CopyTexts(config.Block("security_opt"), container.mutable_security_options());
+  CopyPairs(config.Block("sysctl"), container.mutable_sysctls());
+  CopyPairs(config.Block("ulimit"), container.mutable_ulimits());
+  container.set_host_ipc(config.Text("ipc_mode") == "host");
+  container.set_host_pid(config.Text("pid_mode") == "host");
+  container.set_host_uts(config.Text("uts_mode") == "host");
+}
+
+void FillContainerNetwork(const Setting& config, Container& container) {
+  const std::string mode = config.Text("network_mode");
+  container.set_network_mode(mode == "default" ? "bridge" : mode);
+  container.set_hostname(config.Text("hostname"));
+  CopyTexts(config.Block("extra_hosts"), container.mutable_extra_hosts());
+  Dns& dns = *container.mutable_dns();
+  CopyTexts(config.Block("dns_servers"), dns.mutable_servers());
+  CopyTexts(config.Block("dns_search_domains"), dns.mutable_searches());
+  CopyTexts(config.Block("dns_options"), dns.mutable_options());
+  if (dns.ByteSizeLong() == 0) container.clear_dns();
+}
+
+// Collects the ports that a container publishes: those of the task's own
+// network block, of `ports` and of `port_map`.
+class PortPublisher {
+ public:
+  PortPublisher(const Assembly& assembly, const Task& task, Group& group)
+      : assembly_(assembly), task_(task), group_(group) {}
+
+  Repeated<std::string> Labels(const Setting& config) {
+    for (const Pair& own : task_.own_ports()) labels_.insert(own.value());
+    const Setting& ports = config.Block("ports");
+    for (const std::string& label : ports.texts) Publish(ports, label);
+    const Setting& map = config.Block("port_map");
+    for (const auto& [label, number] : map.pairs) {
+      if (Port* port = Publish(map, label)) Map(map, number, *port);
+    }
+    return {labels_.begin(), labels_.end()};
+  }
+
+ private:
+  Port* Publish(const Setting& setting, const std::string& written) {
+    const std::string label = GroupPortLabel(&task_, written);
+    for (Port& port : *group_.mutable_ports()) {
+      if (port.label() != label) continue;
+      labels_.insert(label);
+      return &port;
+    }
+    const std::string problem = absl::StrCat(
+        setting.key, " names ", Quoted(written), ", which no network declares");
+    if (written.find("${") != written.npos) assembly_.Refuse(setting, problem);
+    assembly_.Warn(setting, problem + ", so it is not published");
+    return nullptr;
+  }
+
+  void Map(const Setting& map, const std::string& number, Port& port) const {
+    int32_t to = 0;
+    if (!absl::SimpleAtoi(PlainNumber(number).value_or(""), &to) || to <= 0) {
+      assembly_.Refuse(map, "port_map takes ports, not " + Quoted(number));
+    } else if (port.to() != 0 && std::cmp_not_equal(port.to(), to)) {
+      assembly_.Refuse(map, absl::StrCat("the port ", Quoted(port.label()),
+                                         " is already mapped to ", port.to()));
+    }
+    port.set_to(static_cast<uint32_t>(to));
+  }
+
+  const Assembly& assembly_;
+  const Task& task_;
+  Group& group_;
+  std::set<std::string> labels_;
+};
+
+}  // namespace
+
+void FillConfig(const Assembly& assembly, const Setting& config, Task& task,
+                Group& group) {
+  task.set_command(config.Text("command"));
+  CopyTexts(config.Block("args"), task.mutable_args());
+  task.set_work_dir(config.Text("work_dir", config.Text("working_dir")));
+  task.set_image(config.Text("image"));
+  if (!task.image().empty() && task.driver() == "raw_exec") {
+    assembly.Refuse(config.Block("image"),
+                    "an image needs the driver exec, docker or podman");
+  }
+  if (const Setting* logging = config.Find("logging")) {
+    assembly.Warn(*logging,
+                  "\"logging\" has no effect; the output goes to the "
+                  "task's log files");
+  }
+  Container container;
+  FillImage(config, container);
+  FillProcess(config, container);
+  FillPrivileges(config, container);
+  FillContainerNetwork(config, container);
+  AddMounts(assembly, config, container.mutable_mounts());
+  if (IsContainer(task)) {
+    *container.mutable_ports() =
+        PortPublisher(assembly, task, group).Labels(config);
+  }
+  if (container.ByteSizeLong() > 0) {
+    *task.mutable_container() = std::move(container);
+  }
+}
+
+}  // namespace jaco::jobs::file

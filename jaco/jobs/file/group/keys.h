@@ -1,0 +1,66 @@
+// The key tables for networks, volumes and scaling.
+
+#ifndef JACO_JOBS_FILE_GROUP_KEYS_H_
+#define JACO_JOBS_FILE_GROUP_KEYS_H_
+
+#include "jaco/jobs/file/key_makers.h"
+#include "jaco/jobs/file/keys.h"
+
+namespace jaco::jobs::file {
+
+inline constexpr Key kPortKeys[] = {
+    Plain("Label", Key::kText),
+    Plain("static", Key::kCount, "Value"),
+    Plain("to", Key::kCountOrNone),
+    Plain("host_network", Key::kText),
+    Only("ignore_collision", Key::kBool, "false"),
+};
+
+inline constexpr Key kDnsKeys[] = {
+    Plain("servers", Key::kTexts),
+    Plain("searches", Key::kTexts),
+    Plain("options", Key::kTexts),
+};
+
+inline constexpr Key kNetworkKeys[] = {
+    Choice("mode", "host, bridge, none", Key::kPartly),
+    Nested("port", Key::kNamedBlocks, kPortKeys),
+    Nested("ReservedPorts", Key::kNamedBlocks, kPortKeys),
+    Nested("DynamicPorts", Key::kNamedBlocks, kPortKeys),
+    Nested("dns", Key::kBlock, kDnsKeys, "DNS"),
+    Plain("hostname", Key::kText),
+    Harmless("mbits", Key::kAny, ""),
+    NotYet("cidr"),
+    NotYet("cni"),
+    NotYet("device"),
+    NotYet("ip"),
+};
+
+inline constexpr Key kVolumeKeys[] = {
+    Plain("Name", Key::kText),
+    Only("type", Key::kText, "host"),
+    Plain("source", Key::kText),
+    Plain("read_only", Key::kBool),
+    Plain("per_alloc", Key::kBool),
+    Plain("sticky", Key::kBool),
+    Plain("access_mode", Key::kText),
+    Only("attachment_mode", Key::kText, "file-system"),
+    NotYet("mount_options"),
+};
+
+inline constexpr Key kScalingKeys[] = {
+    Plain("min", Key::kCount),
+    Plain("max", Key::kCount),
+    Plain("enabled", Key::kBool),
+    Plain("policy", Key::kFreeForm),
+    Only("type", Key::kText, "horizontal"),
+    Servers("CreateIndex"),
+    Servers("ID"),
+    Servers("ModifyIndex"),
+    Servers("Namespace"),
+    Servers("Target"),
+};
+
+}  // namespace jaco::jobs::file
+
+#endif  // JACO_JOBS_FILE_GROUP_KEYS_H_
