@@ -15,23 +15,31 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace jaco::jobs;  // NOLINT(google-build-using-namespace)
   const std::string text(reinterpret_cast<const char*>(data), size);
   Task task;
-  task.add_templates()->set_text(text);
-  Inputs inputs;
-  for (const InputName& name : InputsOf(task)) {
-    inputs[name].set_value("a,b");
-    inputs[name].add_instances()->add_tags("a");
-  }
+  Template& one = *task.add_templates();
+  one.set_text(text);
+  Input input;
+  input.set_value(R"({"data":{"a":1}})");
+  input.add_instances()->add_tags("a");
+  input.add_entries()->set_key("a");
+  input.add_variables()->set_path("a");
   const HostFacts facts;
-  const Group group;
+  Group group;
+  *group.add_tasks() = task;
+  // The servers must grant every shared input that the template reads.
+  const auto find = [&input, access = AccessOf(group)](const InputName& name) {
+    JACO_CHECK(IsPerTask(name.first) || IsFromVault(name.first) ||
+               access.Allows(name));
+    return &input;
+  };
   const Variables variables({"", facts, "", 0, group.ports()}, Job(), group,
                             &task);
-  JACO_CHECK(!Render(text, inputs, variables).ok() ||
-             ValidateTemplate(text).empty());
+  JACO_CHECK(!Render(one, text, {find, variables, "default"}).ok() ||
+             ValidateTemplate(one).empty());
   // Servers of all feature levels must agree on what a template reads.
   if (const auto basic = tmpl::Compile(text, tmpl::Dialect::kBasic);
       basic.ok()) {
-    JACO_CHECK(basic->inputs == InputsOf(task));
-    JACO_CHECK(basic->health_watched == HealthWatchedBy(text));
+    JACO_CHECK(basic->access.names == InputsOf(task));
+    JACO_CHECK(basic->health_watched == HealthWatchedBy(one));
   }
   ReadEnvironment(text).IgnoreError();
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/template/env_value.h"
 #include "jaco/jobs/model/template/program.h"
@@ -25,6 +26,24 @@ void AddServicesIn(absl::string_view text, std::set<std::string>& names) {
     const size_t close = text.substr(0, kNameBytesMax).find('}');
     if (close != text.npos) names.emplace(text.substr(0, close));
   }
+}
+
+void AddAccessOf(const Task& task, InputAccess& access) {
+  for (const Template& one : task.templates()) {
+    if (!one.source().empty()) {
+      access.key_prefixes.emplace();
+      access.any_service = access.lists_services = access.reads_nodes = true;
+    } else if (const auto program = tmpl::Compile(one, one.text());
+               program.ok()) {
+      access.Add(program->access);
+    }
+  }
+  for (const std::string& name : ServicesInVariables(task))
+    access.names.emplace(Input::KIND_SERVICE, ServiceQuery(name).name);
+}
+
+bool NamesKeys(const InputName& name) {
+  return name.first == Input::KIND_KEY || name.first == Input::KIND_PREFIX;
 }
 
 }  // namespace
@@ -53,14 +72,27 @@ bool ServiceQuery::Takes(const Instance& instance) const {
           std::count(instance.tags().begin(), instance.tags().end(), tag) > 0);
 }
 
-std::set<std::string> HealthWatchedBy(absl::string_view text) {
-  auto program = tmpl::Compile(text);
+std::vector<const Instance*> NearestInstances(const Input& service,
+                                              absl::string_view name_space) {
+  std::vector<const Instance*> found;
+  for (const absl::string_view wanted : {name_space, kDefaultNamespace, {}}) {
+    for (const Instance& one : service.instances()) {
+      if (wanted.empty() || NamespaceOf(one.job_id()) == wanted)
+        found.push_back(&one);
+    }
+    if (!found.empty()) break;
+  }
+  return found;
+}
+
+std::set<std::string> HealthWatchedBy(const Template& one) {
+  auto program = tmpl::Compile(one, one.text());
   if (!program.ok()) return {};
   return std::move(program->health_watched);
 }
 
-std::string ValidateTemplate(absl::string_view text) {
-  return std::string(tmpl::Compile(text).status().message());
+std::string ValidateTemplate(const Template& one) {
+  return std::string(tmpl::Compile(one, one.text()).status().message());
 }
 
 std::string PathInTask(absl::string_view destination) {
@@ -81,34 +113,57 @@ std::set<std::string> ServicesInVariables(const Task& task) {
   return names;
 }
 
+void InputAccess::Add(const InputAccess& other) {
+  names.insert(other.names.begin(), other.names.end());
+  key_prefixes.insert(other.key_prefixes.begin(), other.key_prefixes.end());
+  any_service |= other.any_service;
+  lists_services |= other.lists_services;
+  reads_nodes |= other.reads_nodes;
+}
+
+bool InputAccess::Allows(const InputName& name) const {
+  if (names.contains(name)) return true;
+  if (name.first == Input::KIND_SERVICE) return any_service;
+  if (name.first == Input::KIND_SERVICES) return lists_services;
+  if (name.first == Input::KIND_NODES) return reads_nodes;
+  const bool well_formed = name.first == Input::KIND_PREFIX
+                               ? name.second.ends_with('/')
+                               : !name.second.empty();
+  return NamesKeys(name) && well_formed &&
+         std::any_of(key_prefixes.begin(), key_prefixes.end(),
+                     [&name](const std::string& prefix) {
+                       return name.second.starts_with(prefix);
+                     });
+}
+
+bool InputAccess::ReadsKeys() const {
+  return !key_prefixes.empty() ||
+         std::any_of(names.begin(), names.end(), NamesKeys);
+}
+
+InputAccess AccessOf(const Group& group) {
+  InputAccess access;
+  for (const Task& task : group.tasks()) AddAccessOf(task, access);
+  return access;
+}
+
 InputNames InputsOf(const Task& task) {
-  InputNames names;
-  for (const Template& one : task.templates()) {
-    if (auto program = tmpl::Compile(one.text()); program.ok()) {
-      names.merge(program->inputs);
-    }
-  }
-  for (const std::string& name : ServicesInVariables(task)) {
-    names.emplace(Input::KIND_SERVICE, ServiceQuery(name).name);
-  }
-  return names;
+  InputAccess access;
+  AddAccessOf(task, access);
+  return std::move(access.names);
 }
 
-InputNames InputsOf(const Group& group) {
-  InputNames names;
-  for (const Task& task : group.tasks()) names.merge(InputsOf(task));
-  return names;
-}
+InputNames InputsOf(const Group& group) { return AccessOf(group).names; }
 
-absl::StatusOr<std::string> Render(absl::string_view text, const Inputs& inputs,
-                                   const Variables& variables) {
-  const auto program = tmpl::Compile(text);
+absl::StatusOr<std::string> Render(const Template& one, absl::string_view text,
+                                   const RenderContext& context) {
+  const auto program = tmpl::Compile(one, text);
   if (!program.ok()) return program.status();
   // Jobs from before feature level 8 may use the outermost dot as a string.
   const bool is_basic = tmpl::Compile(text, tmpl::Dialect::kBasic).ok();
   return tmpl::Execute(*program,
-                       is_basic ? tmpl::Value::View("") : tmpl::Value(), inputs,
-                       variables);
+                       is_basic ? tmpl::Value::View("") : tmpl::Value(),
+                       one.error_on_missing_key(), context);
 }
 
 absl::StatusOr<Variables::Values> ReadEnvironment(absl::string_view text) {

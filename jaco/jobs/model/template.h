@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -29,6 +30,10 @@ inline bool IsFromVault(Input::Kind kind) {
   return kind == Input::KIND_SECRET || kind == Input::KIND_SECRETS;
 }
 
+// The identity with which a task logs in to Vault. A task with a `vault` block
+// has it even if the job does not declare it.
+inline constexpr absl::string_view kVaultIdentity = "vault_default";
+
 // Returns true if `name` is a valid service name, that is, a DNS label.
 bool IsServiceName(absl::string_view name);
 
@@ -42,6 +47,11 @@ struct ServiceQuery {
   absl::string_view tag;
   bool any = false;
 };
+// Returns the instances of a service that a job in `name_space` sees. They are
+// those of its own namespace if there are any, else those of the default
+// namespace if there are any, and else all.
+std::vector<const Instance*> NearestInstances(const Input& service,
+                                              absl::string_view name_space);
 // Returns the services whose health affects the template's output, each in the
 // form NAME or TAG.NAME.
 std::set<std::string> HealthWatchedBy(const Template& one);
@@ -59,6 +69,7 @@ std::string PathInTask(absl::string_view destination);
 // derive it from the job, so a computed name counts as every name it may yield,
 // and a template with a `source` may read everything.
 struct InputAccess {
+  void Add(const InputAccess& other);
   bool Allows(const InputName& name) const;
   bool ReadsKeys() const;
 

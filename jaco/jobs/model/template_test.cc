@@ -20,7 +20,14 @@ using ::testing::HasSubstr;
 using ::testing::Pair;
 using testing::Parsed;
 
-absl::StatusOr<std::string> TryRender(const std::string& text) {
+std::string ErrorIn(const std::string& text) {
+  Template one;
+  one.set_text(text);
+  return ValidateTemplate(one);
+}
+
+absl::StatusOr<std::string> TryRender(const std::string& text,
+                                      const Template& options = {}) {
   Inputs inputs;
   inputs[{Input::KIND_KEY, "a"}].set_value(" One\n");
   inputs[{Input::KIND_KEY, "none"}];
@@ -32,11 +39,28 @@ absl::StatusOr<std::string> TryRender(const std::string& text) {
       "instances { address: 'h2' port: 2 healthy: true } instances { port: 9 "
       "}");
   inputs[{Input::KIND_SERVICE, "gone"}];
+  inputs[{Input::KIND_SERVICE, "far"}] =
+      Parsed<Input>(R"(instances { job_id: 'ops\037j' healthy: true })");
+  inputs[{Input::KIND_SERVICES, "default"}] =
+      Parsed<Input>("instances { name: 'db' } instances { name: 'gone' }");
+  // tools/nomad/check_templates.py creates the same variable.
+  inputs[{Input::KIND_VARIABLES, ""}] =
+      inputs[{Input::KIND_VARIABLE, "nomad/jobs/cases"}] = Parsed<Input>(
+          "variables { name_space: 'default' path: 'nomad/jobs/cases' } "
+          "entries { key: 'a' value: 'x\"y' } entries { key: 'b' value: 'z' }");
+  inputs[{Input::KIND_VARIABLE, "nomad/jobs"}];
+  inputs[{Input::KIND_VARIABLES, "none"}];
+  inputs[{Input::KIND_VARIABLE, "other"}].set_refusal("permission denied");
+  inputs[{Input::KIND_SECRET, "kv/a"}].set_value(R"({"data":{"n":12345678}})");
+  inputs[{Input::KIND_SECRET, std::string("w\0a=pw", 6)}].set_refusal("no");
+  const auto find = [&inputs](const InputName& name) {
+    return inputs.contains(name) ? &inputs.at(name) : nullptr;
+  };
   const Job job = testing::JobOf("web", 1);
   const HostFacts facts = Parsed<HostFacts>("name: 'h'");
-  return Render(text, inputs,
-                Variables({"id", facts, "id", 3, job.groups(0).ports()}, job,
-                          job.groups(0), nullptr));
+  const Variables variables({"id", facts, "id", 3, job.groups(0).ports()}, job,
+                            job.groups(0), nullptr);
+  return Render(options, text, {find, variables, "default"});
 }
 
 // Returns the rendered text, or the error message.
@@ -88,9 +112,9 @@ TEST(TemplateTest, NamedTemplatesHaveInputsAndLineNumbers) {
   EXPECT_EQ(Rendered("{{ define `t` }}\n{{ modulo 0 1 }}{{ end }}\n"
                      "{{ executeTemplate `t` | len }}"),
             "line 2: modulo: division by zero");
-  EXPECT_THAT(ValidateTemplate("{{ template `t` }}"), HasSubstr("not defined"));
-  EXPECT_THAT(ValidateTemplate("{{ block `t` 1 }}a{{ end }}"
-                               "{{ define `t` }}b{{ end }}"),
+  EXPECT_THAT(ErrorIn("{{ template `t` }}"), HasSubstr("not defined"));
+  EXPECT_THAT(ErrorIn("{{ block `t` 1 }}a{{ end }}"
+                      "{{ define `t` }}b{{ end }}"),
               HasSubstr("defined twice"));
 }
 
@@ -143,7 +167,9 @@ TEST(TemplateTest, WhatOlderServersRejectNeedsLevel8) {
        {"{{ print 1 }}", "{{ $ }}", "{{ 1.5 }}", "{{ 'a' }}", "{{ (.).Key }}",
         "{{ index . 1 2 }}", "{{ range . }}{{ break }}{{ end }}",
         "{{ with 1 }}{{ else with 2 }}{{ end }}", "{{ define `a` }}{{ end }}",
-        "{{ nomadService 1 `a` `b` }}"}) {
+        "{{ nomadService 1 `a` `b` }}", "{{ key (env `X`) }}", "{{ .Status }}",
+        "{{ service `a` `any` }}", "{{ service `a|passing,warning` }}",
+        "{{ nomadVar `a` }}"}) {
     EXPECT_THAT(RegisterAtLevel(7, text).ToString(),
                 HasSubstr("needs feature level 8"))
         << text;
@@ -203,6 +229,56 @@ TEST(TemplateTest, AKeyIsMissingOnlyWhereItIsReached) {
   EXPECT_THAT(Rendered(R"({{ key "huge" }})"), HasSubstr("more than"));
 }
 
+TEST(TemplateTest, NamesAnInputThatIsMissingOrRefused) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"nomadVar `/nomad/jobs/`", "variable nomad/jobs"},
+      {"nomadVarExists `other`", "variable other: permission denied"},
+      {"nomadVarListSafe `none`", "variables under none"},
+      {"secret `w` `a=pw`", "Vault secret w: no"}};
+  for (const auto& [call, message] : cases) {
+    EXPECT_EQ(TryRender(absl::StrCat("{{ ", call, " }}")).status(),
+              absl::UnavailableError(message));
+  }
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      TryRender("{{ keyOrDefault `unfetched` `x` | parseInt }}").status()));
+}
+
+TEST(TemplateTest, ReadsComputedNamesAndSecrets) {
+  EXPECT_EQ(
+      Rendered("{{ range services }}{{ service .Name `any` | len }}{{ end }}"),
+      "30");
+  EXPECT_EQ(Rendered("{{ (secret (print `kv/` `a`)).Data.n }}"), "12345678");
+  EXPECT_EQ(Rendered("{{ with node }}{{ .Node.Node }}{{ end }}"), "h");
+  EXPECT_EQ(Rendered("{{ len (nomadService `far`) }}{{ range service `far` }}"
+                     "{{ .Namespace }}/{{ .JobID }}{{ end }}"),
+            "0ops/j");
+  EXPECT_THAT(Rendered("{{ key (print `\xff`) }}"), HasSubstr("UTF-8"));
+}
+
+TEST(TemplateTest, AComputedKeyIsLimitedToItsFixedPrefix) {
+  Group group;
+  Template& one = *group.add_tasks()->add_templates();
+  one.set_text("{{ nomadVar (env `X`) }}{{ secret `a` }}");
+  EXPECT_FALSE(AccessOf(group).ReadsKeys());
+  one.set_text("{{ key (printf `app/%s` (env `X`)) }}");
+  EXPECT_TRUE(AccessOf(group).ReadsKeys());
+  EXPECT_TRUE(AccessOf(group).Allows({Input::KIND_KEY, "app/x"}));
+  EXPECT_FALSE(AccessOf(group).Allows({Input::KIND_KEY, "apple"}));
+  EXPECT_FALSE(AccessOf(group).Allows({Input::KIND_NODES, ""}));
+  one.set_source("local/in");
+  EXPECT_TRUE(AccessOf(group).Allows({Input::KIND_KEY, "apple"}));
+  EXPECT_FALSE(AccessOf(group).Allows({Input::KIND_PREFIX, ""}));
+}
+
+TEST(TemplateTest, HasOtherDelimitersAndStrictKeys) {
+  const auto options = Parsed<Template>(
+      "left_delimiter: '<|' right_delimiter: '|>' error_on_missing_key: true");
+  EXPECT_EQ(*TryRender("{{ a }} <|- `b` | len -|> <|1|>", options),
+            "{{ a }}11");
+  EXPECT_EQ(TryRender("<| (sprig_dict).a |>", options).status().message(),
+            "line 1: the map has no key a");
+}
+
 TEST(TemplateTest, ListsServices) {
   EXPECT_EQ(Rendered(R"({{ range $i, $s := nomadService "db" -}}
       {{ if ne $i 0 }},{{ end }}{{ $s.Address }}:{{ .Port }}
@@ -226,17 +302,15 @@ TEST(TemplateTest, HasBranchesVariablesAndComments) {
 }
 
 TEST(TemplateTest, ErrorsIncludeLineNumbers) {
-  EXPECT_EQ(ValidateTemplate("\n{{ secret `x` }}"),
-            "line 2: the function \"secret\" is not supported");
-  EXPECT_THAT(ValidateTemplate("{{ key (env `X`) }}"),
-              HasSubstr("quoted name"));
-  EXPECT_THAT(ValidateTemplate("{{ if 1 }}\n"),
+  EXPECT_EQ(ErrorIn("\n{{ plugin `x` }}"),
+            "line 2: the function \"plugin\" is not supported");
+  EXPECT_THAT(ErrorIn("{{ key `` }}"), HasSubstr("takes a name"));
+  EXPECT_THAT(ErrorIn("{{ if 1 }}\n"),
               HasSubstr("block that starts on line 1 has no end"));
-  EXPECT_THAT(ValidateTemplate("{{ end }}"), HasSubstr("has no matching"));
-  EXPECT_THAT(ValidateTemplate("{{ if 1 }}{{ $a := 1 }}{{ end }}{{ $a }}"),
+  EXPECT_THAT(ErrorIn("{{ end }}"), HasSubstr("has no matching"));
+  EXPECT_THAT(ErrorIn("{{ if 1 }}{{ $a := 1 }}{{ end }}{{ $a }}"),
               HasSubstr("$a is not"));
-  EXPECT_THAT(ValidateTemplate("{{ " + std::string(1000, '(')),
-              HasSubstr("too deep"));
+  EXPECT_THAT(ErrorIn("{{ " + std::string(1000, '(')), HasSubstr("too deep"));
   EXPECT_EQ(Rendered("{{ range service `db` }}{{ .Key }}{{ end }}"),
             "line 1: unknown field .Key");
 }
@@ -249,10 +323,8 @@ TEST(TemplateTest, AWrongValueIsAnErrorAndNoText) {
     EXPECT_THAT(Rendered(absl::StrCat("{{ ", wrong, " }}")),
                 HasSubstr("line 1: "));
   }
-  EXPECT_THAT(ValidateTemplate("{{ service `db@dc1` }}"),
-              HasSubstr("TAG.NAME"));
-  EXPECT_THAT(ValidateTemplate("{{ .NodeAddress }}"),
-              HasSubstr("unknown field"));
+  EXPECT_THAT(ErrorIn("{{ service `db@dc1` }}"), HasSubstr("TAG.NAME"));
+  EXPECT_THAT(ErrorIn("{{ .Adress }}"), HasSubstr("unknown field"));
 }
 
 TEST(TemplateTest, MeansWhatItDoesUnderNomad) {

@@ -12,17 +12,8 @@ namespace jaco::jobs::tmpl {
 namespace {
 
 constexpr Function kRendererFunctions[] = {
-    {"env", "s"},
-    {"envOrDefault", "ss"},
-    {"mustEnv", "s"},
-    {"key", "s"},
-    {"keyExists", "s"},
-    {"keyOrDefault", "sv"},
-    {"ls", "s"},
-    {"tree", "s"},
-    {"service", "s"},
-    {"nomadService", "ss*"},
-    {"executeTemplate", "sv?"},
+    {"env", "s"}, {"envOrDefault", "ss"},     {"mustEnv", "s"},
+    {"node", ""}, {"executeTemplate", "sv?"},
 };
 
 // Returns what a parameter requires, or null if `value` satisfies it.
@@ -39,6 +30,7 @@ const char* UnmetType(char parameter, const Value& value) {
 
 bool Function::Takes(size_t count) const {
   const size_t size = parameters.size();
+  if (size == 0) return count == 0;
   if (parameters.back() == '*') return count + 2 >= size;
   if (parameters.back() == '?') return count + 2 >= size && count < size;
   return count == size;
@@ -60,9 +52,9 @@ bool Function::Prepare(Heap& heap, List& args) const {
 
 const Function* FindFunction(absl::string_view name) {
   for (const absl::Span<const Function> table :
-       {absl::MakeConstSpan(kRendererFunctions), BuiltInFunctions(),
-        TextFunctions(), NumberFunctions(), ListFunctions(), MapFunctions(),
-        DataFunctions(), RegexFunctions()}) {
+       {absl::MakeConstSpan(kRendererFunctions), InputFunctions(),
+        BuiltInFunctions(), TextFunctions(), NumberFunctions(), ListFunctions(),
+        MapFunctions(), DataFunctions(), RegexFunctions()}) {
     for (const Function& function : table) {
       if (function.name == name) return &function;
     }

@@ -5,6 +5,7 @@
 #define JACO_JOBS_MODEL_TEMPLATE_FUNCTIONS_H_
 
 #include <cstddef>
+#include <optional>
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
@@ -25,14 +26,20 @@ struct Function {
   absl::string_view parameters;
   // Null if the function needs more than its arguments. See render.cc.
   Value (*call)(Heap& heap, Args args) = nullptr;
+  // The Input::Kind of the data that the function reads, if any.
+  std::optional<int> input_kind = std::nullopt;
 };
 
 // Returns the function with this name, or null if there is none.
 const Function* FindFunction(absl::string_view name);
 
+// Parses a response from Vault. Unlike in parseJSON, integers stay integers.
+Value ParseVaultJson(Heap& heap, absl::string_view text);
+
 // Each of these is defined in the functions_*.cc file for its topic.
 absl::Span<const Function> BuiltInFunctions();
 absl::Span<const Function> DataFunctions();
+absl::Span<const Function> InputFunctions();
 absl::Span<const Function> ListFunctions();
 absl::Span<const Function> MapFunctions();
 absl::Span<const Function> NumberFunctions();

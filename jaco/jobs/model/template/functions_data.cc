@@ -22,12 +22,12 @@
 namespace jaco::jobs::tmpl {
 namespace {
 
-enum class DataFormat { kJson, kYaml };
+enum class DataFormat { kJson, kVaultJson, kYaml };
 
 // As in Go, every number in JSON is a float.
 Value NumberOfTree(const std::string& text, DataFormat format) {
   const std::optional<int64_t> integer = ParseInteger(text);
-  if (format == DataFormat::kYaml && integer.has_value())
+  if (format != DataFormat::kJson && integer.has_value())
     return Value::Integer(*integer);
   return Value::Float(ParseFloat(text).value_or(0));
 }
@@ -69,7 +69,7 @@ std::optional<Value> ParseData(Heap& heap, absl::string_view text,
   constexpr size_t kCostPerByte = 32;
   if (!heap.Step(text.size() * kCostPerByte)) return std::nullopt;
   file::Source source("", text);
-  const file::Value tree = format == DataFormat::kJson
+  const file::Value tree = format != DataFormat::kYaml
                                ? file::ReadJson(source)
                                : file::ReadYamlWith(source, SetYamlKind);
   if (!source.ok()) return std::nullopt;
@@ -165,6 +165,10 @@ constexpr Function kDataFunctions[] = {
 };
 
 }  // namespace
+
+Value ParseVaultJson(Heap& heap, absl::string_view text) {
+  return ParsedData<DataFormat::kVaultJson>(heap, {Value::View(text)});
+}
 
 absl::Span<const Function> DataFunctions() { return kDataFunctions; }
 

@@ -1,7 +1,6 @@
 #include "jaco/jobs/model/template/program.h"
 
 #include <cstddef>
-#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -9,18 +8,16 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "jaco/base/unicode.h"
 #include "jaco/jobs/model/template/functions.h"
+#include "jaco/jobs/model/template/functions_input.h"
 #include "jaco/jobs/model/template/literals.h"
 
 namespace jaco::jobs::tmpl {
 namespace {
 
-constexpr size_t kInputNameBytesMax = 1024;
 constexpr size_t kVariablesMax = 1024;
 
 constexpr size_t kBasicVariablesMax = 64;
@@ -31,6 +28,18 @@ constexpr absl::string_view kBasicFunctions =
     " env key keyExists keyOrDefault ls tree service nomadService eq ne lt le "
     "gt ge not and or len index contains add parseInt join split replaceAll "
     "toLower toUpper trimSpace base64Encode base64Decode ";
+constexpr absl::string_view kMoreFields =
+    " Namespace NodeAddress NodeID Path ServiceMeta Status ";
+
+// Returns the text with which every value of `term` begins.
+std::string FixedPrefixOf(const Term& term) {
+  if (term.kind != Term::kCall || term.arguments.empty() ||
+      term.arguments[0].kind != Term::kText)
+    return "";
+  const std::string& first = term.arguments[0].text;
+  if (term.text == "printf") return first.substr(0, first.find('%'));
+  return term.text == "print" ? first : "";
+}
 
 // Walks a syntax tree to resolve its functions, collect its inputs and find its
 // first error.
@@ -101,13 +110,16 @@ class Checker {
 
   void CheckField(const std::string& name) {
     if (!field_error_.empty() || IsAmong(name, kBasicFields)) return;
+    if (full_ && IsAmong(name, kMoreFields)) return;
     field_error_ = absl::StrCat("line ", line_, ": unknown field .", name,
-                                "; the fields are", kBasicFields);
+                                "; the fields are", kBasicFields,
+                                full_ ? kMoreFields.substr(1) : "");
   }
 
   bool HasRightCount(const Term& call) const {
     const size_t count = call.arguments.size();
     if (call.text == "nomadService") return count == 1 || (full_ && count == 3);
+    if (!full_ && call.text == "service") return count == 1;
     if (!full_ && call.text == "index") return count == 2;
     return call.function->Takes(count) &&
            (full_ || count <= kBasicArgumentsMax);
@@ -121,27 +133,35 @@ class Checker {
       return Fail("the function ", Quote(call.text), " is not supported");
     if (!HasRightCount(call))
       return Fail(call.text, " has the wrong number of arguments");
-    if (const std::optional<InputName> input = InputOf(call))
-      AddInput(call, *input);
+    if (call.function->input_kind.has_value()) AddInput(call);
   }
 
-  void AddInput(const Term& call, const InputName& input) {
-    const Term& query = QueryOf(call);
-    if (query.kind != Term::kText || query.text.empty() ||
-        query.text.size() > kInputNameBytesMax || !IsUtf8(query.text)) {
-      return Fail(call.text, " takes a quoted name of 1 to ",
-                  kInputNameBytesMax, " bytes of UTF-8");
+  void AddInput(const Term& call) {
+    const Input::Kind kind = KindOf(*call.function);
+    program_.access.lists_services |= kind == Input::KIND_SERVICES;
+    program_.access.reads_nodes |= kind == Input::KIND_NODES;
+    if (IsFromVault(kind) || kind == Input::KIND_SERVICES) return;
+    List literals;
+    for (const Term& term :
+         NamingArguments(*call.function, absl::MakeConstSpan(call.arguments))) {
+      if (term.kind != Term::kText) return AddComputedInput(call, term);
+      literals.push_back(Value::View(term.text));
     }
-    program_.inputs.insert(input);
-    if (input.first != Input::KIND_SERVICE) return;
-    if (!IsServiceName(input.second)) {
-      Fail(call.text,
-           " takes NAME or TAG.NAME, optionally followed by |any to include "
-           "unhealthy instances");
-    } else if (!ServiceQuery(query.text).any) {
-      program_.health_watched.emplace(
-          absl::StripSuffix(query.text, "|passing"));
-    }
+    const std::string query =
+        full_ ? QueryOf(kind, literals) : std::string(literals[0].text);
+    const absl::StatusOr<InputName> input = InputOf(kind, query);
+    if (!input.ok()) return Fail(call.text, " ", input.status().message());
+    program_.access.names.insert(*input);
+    if (kind == Input::KIND_SERVICE && !ServiceQuery(query).any)
+      program_.health_watched.emplace(absl::StripSuffix(query, "|passing"));
+  }
+
+  void AddComputedInput(const Term& call, const Term& name) {
+    if (!full_) return Fail(call.text, " takes a quoted name");
+    const Input::Kind kind = KindOf(*call.function);
+    program_.access.any_service |= kind == Input::KIND_SERVICE;
+    if (kind == Input::KIND_KEY || kind == Input::KIND_PREFIX)
+      program_.access.key_prefixes.insert(FixedPrefixOf(name));
   }
 
   Program& program_;
@@ -158,8 +178,9 @@ class Checker {
 
 }  // namespace
 
-absl::StatusOr<Program> Compile(absl::string_view text, Dialect dialect) {
-  absl::StatusOr<SyntaxTree> tree = Parse(text, dialect);
+absl::StatusOr<Program> Compile(absl::string_view text, Dialect dialect,
+                                const Delimiters& delimiters) {
+  absl::StatusOr<SyntaxTree> tree = Parse(text, dialect, delimiters);
   if (!tree.ok()) return tree.status();
   Program program;
   program.tree = *std::move(tree);
@@ -168,31 +189,15 @@ absl::StatusOr<Program> Compile(absl::string_view text, Dialect dialect) {
   return program;
 }
 
-absl::StatusOr<Program> Compile(absl::string_view text) {
-  absl::StatusOr<Program> full = Compile(text, Dialect::kFull);
+absl::StatusOr<Program> Compile(const Template& one, absl::string_view text) {
+  Delimiters delimiters;
+  if (!one.left_delimiter().empty()) delimiters.left = one.left_delimiter();
+  if (!one.right_delimiter().empty()) delimiters.right = one.right_delimiter();
+  absl::StatusOr<Program> full = Compile(text, Dialect::kFull, delimiters);
   if (full.ok()) return full;
-  absl::StatusOr<Program> basic = Compile(text, Dialect::kBasic);
+  absl::StatusOr<Program> basic = Compile(text, Dialect::kBasic, delimiters);
   if (basic.ok()) return basic;
   return full;
-}
-
-const Term& QueryOf(const Term& call) {
-  return call.text == "nomadService" ? call.arguments.back()
-                                     : call.arguments.front();
-}
-
-std::optional<InputName> InputOf(const Term& call) {
-  if (call.function->call != nullptr) return std::nullopt;
-  std::string name = QueryOf(call).text;
-  if (absl::StartsWith(call.text, "key"))
-    return InputName(Input::KIND_KEY, name);
-  if (call.text == "ls" || call.text == "tree") {
-    if (!absl::EndsWith(name, "/")) name += '/';
-    return InputName(Input::KIND_PREFIX, name);
-  }
-  if (call.text != "service" && call.text != "nomadService")
-    return std::nullopt;
-  return InputName(Input::KIND_SERVICE, std::string(ServiceQuery(name).name));
 }
 
 }  // namespace jaco::jobs::tmpl

@@ -1,9 +1,8 @@
-// Checks a template and finds the keys and services that it reads.
+// Checks a template and finds the inputs that it reads.
 
 #ifndef JACO_JOBS_MODEL_TEMPLATE_PROGRAM_H_
 #define JACO_JOBS_MODEL_TEMPLATE_PROGRAM_H_
 
-#include <optional>
 #include <set>
 #include <string>
 
@@ -16,23 +15,20 @@ namespace jaco::jobs::tmpl {
 
 struct Program {
   SyntaxTree tree;
-  InputNames inputs;
+  InputAccess access;
   // The services whose health affects the output.
   std::set<std::string> health_watched;
 };
 
 // Returns the program, or the first error with its line number.
-absl::StatusOr<Program> Compile(absl::string_view text, Dialect dialect);
+absl::StatusOr<Program> Compile(absl::string_view text, Dialect dialect,
+                                const Delimiters& delimiters = {});
 
-// Accepts a template that is valid in either dialect, because stored jobs may
-// have mistakes that only the basic dialect tolerates. A template that is valid
-// in both has the same inputs in both.
-absl::StatusOr<Program> Compile(absl::string_view text);
-
-// Returns the argument that names the input of a call.
-const Term& QueryOf(const Term& call);
-// Returns the input that a call reads, if any.
-std::optional<InputName> InputOf(const Term& call);
+// Compiles `text` with the delimiters of `one`. Accepts a template that is
+// valid in either dialect, because stored jobs may have mistakes that only the
+// basic dialect tolerates. A template that is valid in both has the same inputs
+// in both.
+absl::StatusOr<Program> Compile(const Template& one, absl::string_view text);
 
 }  // namespace jaco::jobs::tmpl
 

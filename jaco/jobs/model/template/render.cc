@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,9 +11,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/template/format.h"
 #include "jaco/jobs/model/template/functions.h"
+#include "jaco/jobs/model/template/functions_input.h"
 #include "jaco/jobs/model/template/inputs.h"
 
 namespace jaco::jobs::tmpl {
@@ -26,14 +25,17 @@ constexpr int kRenderDepthMax = 500;
 
 class Renderer {
  public:
-  Renderer(const SyntaxTree& tree, const Inputs& inputs,
-           const Variables& variables)
-      : tree_(tree), inputs_(inputs), variables_(variables) {}
+  Renderer(const SyntaxTree& tree, bool error_on_missing_key,
+           const RenderContext& context)
+      : tree_(tree),
+        error_on_missing_key_(error_on_missing_key),
+        variables_(context.variables),
+        inputs_(heap_, context) {}
 
   absl::StatusOr<std::string> Run(const Value& dot) && {
     RunTemplate(tree_.pieces, dot);
+    if (!inputs_.status().ok()) return inputs_.status();
     if (heap_.ok()) return std::move(text_);
-    if (lacks_key_) return absl::UnavailableError(heap_.error());
     return absl::InvalidArgumentError(
         absl::StrCat("line ", line_, ": ", failed_function_, heap_.error()));
   }
@@ -173,9 +175,14 @@ class Renderer {
 
   Value FieldOf(const Value& from, const std::string& name) {
     heap_.Spend(name.size());
-    if (from.kind == Value::kMap ||
-        (from.kind == Value::kRecord && from.map->contains(name)))
-      return from.FieldOr(name, {});
+    if (from.methods != nullptr && from.methods->contains(name))
+      return from.methods->at(name);
+    if (from.map != nullptr && from.map->contains(name))
+      return from.map->at(name);
+    if (from.kind == Value::kMap) {
+      if (!error_on_missing_key_) return {};
+      return heap_.Fail(absl::StrCat("the map has no key ", name));
+    }
     return heap_.Fail(absl::StrCat("unknown field .", name));
   }
 
@@ -198,23 +205,10 @@ class Renderer {
 
   Value CallWithContext(const Term& call, Args args) {
     if (call.text == "executeTemplate") return ExecuteNamed(args);
-    const std::optional<InputName> name = InputOf(call);
-    if (!name.has_value()) return ReadVariable(call, args);
-    const Input& input = inputs_.at(*name);
-    if (input.too_large()) {
-      return heap_.Fail(absl::StrCat(name->second, " has more than ",
-                                     kEntriesMax, " keys or ", kInputBytesMax,
-                                     " bytes"));
-    }
-    if (name->first == Input::KIND_KEY) return ReadKey(call, input, args);
-    Value& items = input_lists_[&call];
-    if (items.kind == Value::kNil) {
-      items = name->first == Input::KIND_PREFIX
-                  ? EntryList(heap_, input, call.text == "tree")
-                  : InstanceList(heap_, input, ServiceQuery(args.back().text));
-    }
-    if (args.size() == 1) return items;
-    return ChooseInstances(heap_, *items.list, args[0].text, args[1].text);
+    if (call.text == "node") return OwnNode(heap_, variables_);
+    if (call.function->input_kind.has_value())
+      return inputs_.Call(*call.function, args);
+    return ReadVariable(call, args);
   }
 
   Value ExecuteNamed(Args args) {
@@ -234,34 +228,24 @@ class Renderer {
     return Value::View(text.value_or(""));
   }
 
-  Value ReadKey(const Term& call, const Input& input, Args args) {
-    if (call.text == "keyExists") return Value::Bool(input.has_value());
-    if (args.size() == 2 && input.value().empty()) return args[1];
-    if (input.has_value()) return Value::View(input.value());
-    lacks_key_ = true;
-    return heap_.Fail(absl::StrCat("key ", args[0].text));
-  }
-
   const SyntaxTree& tree_;
-  const Inputs& inputs_;
+  const bool error_on_missing_key_;
   const Variables& variables_;
   Heap heap_;
   Scope scope_;
-  // Lets a call in a loop convert its input only once. It is never iterated.
-  std::map<const Term*, Value> input_lists_;
+  InputReader inputs_;
   std::string text_;
   int line_ = 1;
   int depth_ = 0;
-  bool lacks_key_ = false;
   std::string failed_function_;  // A prefix for the error, such as "add: ".
 };
 
 }  // namespace
 
 absl::StatusOr<std::string> Execute(const Program& program, const Value& dot,
-                                    const Inputs& inputs,
-                                    const Variables& variables) {
-  return Renderer(program.tree, inputs, variables).Run(dot);
+                                    bool error_on_missing_key,
+                                    const RenderContext& context) {
+  return Renderer(program.tree, error_on_missing_key, context).Run(dot);
 }
 
 }  // namespace jaco::jobs::tmpl

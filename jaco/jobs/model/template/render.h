@@ -8,14 +8,13 @@
 #include "absl/status/statusor.h"
 #include "jaco/jobs/model/template.h"
 #include "jaco/jobs/model/template/program.h"
-#include "jaco/jobs/model/variables.h"
 
 namespace jaco::jobs::tmpl {
 
 // Returns the output or an error, as described for `Render` in template.h.
 absl::StatusOr<std::string> Execute(const Program& program, const Value& dot,
-                                    const Inputs& inputs,
-                                    const Variables& variables);
+                                    bool error_on_missing_key,
+                                    const RenderContext& context);
 
 }  // namespace jaco::jobs::tmpl
 

@@ -46,8 +46,12 @@ bool StartsAsNumber(absl::string_view word) {
 
 class Parser {
  public:
-  Parser(absl::string_view text, Dialect dialect)
-      : full_(dialect == Dialect::kFull), rest_(text), counted_(text.data()) {}
+  Parser(absl::string_view text, Dialect dialect, const Delimiters& delimiters)
+      : full_(dialect == Dialect::kFull),
+        delimiters_(delimiters),
+        trimming_close_(absl::StrCat("-", delimiters.right)),
+        rest_(text),
+        counted_(text.data()) {}
 
   absl::StatusOr<SyntaxTree> All() && {
     const absl::string_view end = Pieces(tree_.pieces, 0);
@@ -82,9 +86,15 @@ class Parser {
            c == '-' || (full_ && (c == '+' || !absl::ascii_isascii(byte)));
   }
 
-  absl::string_view NextWord() {
+  // Skips whitespace, and returns true if the right delimiter follows.
+  bool AtClose() {
     rest_ = absl::StripLeadingAsciiWhitespace(rest_);
-    if (absl::StartsWith(rest_, "-}}")) return rest_.substr(0, 0);
+    return absl::StartsWith(rest_, delimiters_.right) ||
+           absl::StartsWith(rest_, trimming_close_);
+  }
+
+  absl::string_view NextWord() {
+    if (AtClose()) return rest_.substr(0, 0);
     size_t size = 0;
     while (size < rest_.size() && IsOfWord(rest_[size])) ++size;
     return rest_.substr(0, size);
@@ -95,10 +105,10 @@ class Parser {
   }
 
   void Close() {
-    if (Take("-}}")) {
+    if (Take(trimming_close_)) {
       rest_ = absl::StripLeadingAsciiWhitespace(rest_);
-    } else if (!Take("}}")) {
-      Fail("}} is expected");
+    } else if (!Take(delimiters_.right)) {
+      Fail(delimiters_.right, " is expected");
     }
   }
 
@@ -106,9 +116,9 @@ class Parser {
   // "end", or an empty string at the end of the input.
   absl::string_view Pieces(std::vector<Piece>& pieces, int depth) {
     while (!rest_.empty()) {
-      absl::string_view text = rest_.substr(0, rest_.find("{{"));
+      absl::string_view text = rest_.substr(0, rest_.find(delimiters_.left));
       rest_.remove_prefix(text.size());
-      const bool acts = absl::ConsumePrefix(&rest_, "{{");
+      const bool acts = absl::ConsumePrefix(&rest_, delimiters_.left);
       if (acts && rest_.size() > 1 && rest_[0] == '-' &&
           absl::ascii_isspace(static_cast<unsigned char>(rest_[1]))) {
         rest_.remove_prefix(1);
@@ -236,7 +246,7 @@ class Parser {
 
   Term Pipeline(int depth) {
     Term term = Command(depth);
-    while (Take("|")) {
+    while (!AtClose() && Take("|")) {
       Term next = Command(++depth);
       if (next.kind != Term::kCall || !next.fields.empty())
         Fail("a function is expected after |");
@@ -247,6 +257,7 @@ class Parser {
   }
 
   bool HasOperand() {
+    if (AtClose()) return false;
     return !NextWord().empty() ||
            (!rest_.empty() && absl::StrContains("(\"`'", rest_[0]));
   }
@@ -351,6 +362,8 @@ class Parser {
   }
 
   const bool full_;
+  const Delimiters delimiters_;
+  const std::string trimming_close_;
   SyntaxTree tree_;
   bool in_range_ = false;
   absl::string_view rest_;
@@ -361,8 +374,9 @@ class Parser {
 
 }  // namespace
 
-absl::StatusOr<SyntaxTree> Parse(absl::string_view text, Dialect dialect) {
-  return Parser(text, dialect).All();
+absl::StatusOr<SyntaxTree> Parse(absl::string_view text, Dialect dialect,
+                                 const Delimiters& delimiters) {
+  return Parser(text, dialect, delimiters).All();
 }
 
 }  // namespace jaco::jobs::tmpl

@@ -17,6 +17,11 @@ namespace jaco::jobs::tmpl {
 // machine depends on it, so the set of its valid templates must never change.
 enum class Dialect { kBasic, kFull };
 
+struct Delimiters {
+  absl::string_view left = "{{";
+  absl::string_view right = "}}";
+};
+
 struct Function;
 
 struct Term {
@@ -65,7 +70,8 @@ struct SyntaxTree {
 
 // Parses a template. An error message begins with the line number, such as
 // "line 3: ".
-absl::StatusOr<SyntaxTree> Parse(absl::string_view text, Dialect dialect);
+absl::StatusOr<SyntaxTree> Parse(absl::string_view text, Dialect dialect,
+                                 const Delimiters& delimiters);
 
 }  // namespace jaco::jobs::tmpl
 

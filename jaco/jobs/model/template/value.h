@@ -57,6 +57,9 @@ struct Value {
   absl::string_view text = {};
   const List* list = nullptr;
   Map* map = nullptr;
+  // Fields of a value of any kind that are never printed, counted or compared.
+  // Most stand for Go methods without arguments.
+  const Map* methods = nullptr;
 };
 
 // Owns the data of one rendering, and enforces its limits. After the first
