@@ -35,6 +35,13 @@ absl::StatusOr<fsm::VariableKey> VariableCipher::NewKey() const {
   return key;
 }
 
+absl::StatusOr<IdentityKeys> VariableCipher::OpenIdentityKeys() const {
+  const auto keyring = ClusterKeyring();
+  if (!keyring.ok()) return keyring.status();
+  return IdentityKeys(keyring->Encode(),
+                      node_->state().Get<fsm::VariableState>().mark());
+}
+
 absl::StatusOr<Keyring> VariableCipher::OpenKey(
     const fsm::VariableKey& key) const {
   const auto keyring = ClusterKeyring();

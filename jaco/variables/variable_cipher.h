@@ -27,6 +27,7 @@ class VariableCipher {
                                    const Items& items) const;
   // See Variables::Open.
   absl::StatusOr<Items> Open(const fsm::Variable& variable) const;
+  absl::StatusOr<IdentityKeys> OpenIdentityKeys() const;
 
  private:
   absl::StatusOr<Keyring> ClusterKeyring() const;

@@ -88,7 +88,11 @@ absl::Status DecodeVariableRequest(absl::string_view body,
   if (!object.ok()) return object.status();
   absl::Status status;
   const NomadFields fields(*object, &status);
-  status.Update(CheckNamespace(fields.String("Namespace")));
+  const std::string name_space = fields.String("Namespace");
+  status.Update(CheckNamespace(name_space));
+  if (!name_space.empty() && name_space != "*" &&
+      request->name_space == "default")
+    request->name_space = name_space;
   if (const auto* items = fields.Object("Items"))
     status.Update(ReadItems(*items, request));
   if (const auto* lock = fields.Object("Lock")) {
@@ -107,12 +111,13 @@ absl::Status DecodeVariableRequest(absl::string_view body,
 std::string EncodeVariable(const fsm::Variable& variable,
                            const fsm::VariableLock* lock,
                            const server::Items* items) {
-  std::string text =
-      absl::StrCat(R"({"Namespace":"default","Path":")", variable.path(),
-                   R"(","CreateIndex":)", variable.create_index(),
-                   R"(,"CreateTime":)", Nanos(variable.create_unix_ms()),
-                   R"(,"ModifyIndex":)", variable.modify_index(),
-                   R"(,"ModifyTime":)", Nanos(variable.modify_unix_ms()));
+  const fsm::VariableName full_name(variable.path());
+  std::string text = absl::StrCat(
+      R"({"Namespace":")", full_name.name_space, R"(","Path":")",
+      full_name.path, R"(","CreateIndex":)", variable.create_index(),
+      R"(,"CreateTime":)", Nanos(variable.create_unix_ms()),
+      R"(,"ModifyIndex":)", variable.modify_index(), R"(,"ModifyTime":)",
+      Nanos(variable.modify_unix_ms()));
   if (lock != nullptr) {
     absl::StrAppend(&text, R"(,"Lock":{"ID":")", lock->id(), R"(","TTL":")",
                     GoDuration(absl::Nanoseconds(lock->ttl_ns())),

@@ -11,8 +11,9 @@
 
 namespace jaco::net {
 
-// Parses `body` into `request`, whose verb and path must already be set. Fails
-// with parse_failed or validation_failed.
+// Parses `body` into `request`, whose verb and path must already be set. A
+// namespace in the body replaces the default one. Fails with parse_failed or
+// validation_failed.
 absl::Status DecodeVariableRequest(absl::string_view body,
                                    server::VariableRequest* request);
 

@@ -5,12 +5,15 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "jaco/base/error.h"
 #include "jaco/net/api/nomad_calls.h"
 #include "jaco/net/api/nomad_pages.h"
+#include "jaco/server/access_settings.h"
 #include "jaco/server/permissions.h"
+#include "jaco/variables/identity_routes.h"
 #include "jaco/variables/variable_json.h"
 
 namespace jaco::net {
@@ -34,8 +37,9 @@ absl::Status Invalid(absl::string_view why) {
 }
 
 absl::Status CheckUse(const Caller& caller, server::VariableUse use,
-                      const std::string& path) {
-  if (May(caller, use, path)) return absl::OkStatus();
+                      const std::string& qualified) {
+  const fsm::VariableName name(qualified);
+  if (MayIn(caller, name.name_space, use, name.path)) return absl::OkStatus();
   return MakeError(
       ErrorCode::kPermissionDenied,
       "this token does not permit that operation on this variable");
@@ -68,15 +72,25 @@ void Read(RouteCall call, const std::string& path, bool is_prefix, Show show) {
 // ---- Reads.
 
 void List(RouteCall call) {
-  const auto page = PageOf(call);
+  auto page = PageOf(call);
   if (!page.ok()) return call.answer.Fail(page.status());
+  const std::string name_space = RequestedNamespace(call.query);
+  const bool in_all = name_space == server::kAllNamespaces;
+  const auto is_listed = [name_space, in_all, prefix = page->range.prefix](
+                             const Caller& caller, const fsm::Variable& one) {
+    const fsm::VariableName name(one.path());
+    return (in_all || name.name_space == name_space) &&
+           absl::StartsWith(name.path, prefix) &&
+           MayIn(caller, name.name_space, server::kListVariable, name.path);
+  };
+  page->range.prefix =
+      in_all ? "" : fsm::QualifiedPath(name_space, page->range.prefix);
   Read(std::move(call), page->range.prefix, /*is_prefix=*/true,
-       [page = *page](const Variables& variables,
-                      const Caller& caller) -> Shown {
+       [page = *page, is_listed](const Variables& variables,
+                                 const Caller& caller) -> Shown {
          return ListPage(variables.state().variables().rows(), page,
                          [&](const fsm::Variable& one) -> std::string {
-                           if (!May(caller, server::kListVariable, one.path()))
-                             return "";
+                           if (!is_listed(caller, one)) return "";
                            return EncodeVariable(
                                one, LockFor(caller, variables, one.path()),
                                nullptr);
@@ -85,9 +99,14 @@ void List(RouteCall call) {
 }
 
 void Get(RouteCall call) {
-  const std::string path = call.argument;
-  if (path.empty()) return call.answer.Fail(Invalid("missing variable path"));
-  const absl::Status may = CheckUse(call.caller, server::kReadVariable, path);
+  if (call.argument.empty())
+    return call.answer.Fail(Invalid("missing variable path"));
+  const std::string path =
+      fsm::QualifiedPath(SingleNamespace(call.query), call.argument);
+  if (fsm::VariableName(path).path != call.argument)
+    return call.answer.Fail(fsm::CheckVariablePath(call.argument));
+  absl::Status may = CheckUse(call.caller, server::kReadVariable, path);
+  may.Update(server::CheckReadsSecrets(call.services(), call.caller));
   if (!may.ok()) return call.answer.Fail(may);
   Read(std::move(call), path, /*is_prefix=*/false,
        [path](const Variables& variables, const Caller& caller) -> Shown {
@@ -110,8 +129,10 @@ void Get(RouteCall call) {
 absl::StatusOr<VariableRequest> MakeRequest(const RouteCall& call, Verb verb) {
   const auto cas = call.query.Number("cas");
   if (!cas.ok()) return cas.status();
-  VariableRequest request{
-      .verb = verb, .path = call.argument, .if_index = *cas};
+  VariableRequest request{.verb = verb,
+                          .path = call.argument,
+                          .if_index = *cas,
+                          .name_space = SingleNamespace(call.query)};
   const std::pair<const char*, Verb> locking[] = {
       {"lock-acquire", Verb::kAcquire},
       {"lock-renew", Verb::kRenew},
@@ -125,11 +146,12 @@ absl::StatusOr<VariableRequest> MakeRequest(const RouteCall& call, Verb verb) {
   }
   absl::Status status = request.path.empty() ? Invalid("missing variable path")
                                              : absl::OkStatus();
+  const absl::Status decoded = DecodeVariableRequest(call.body, &request);
   status.Update(CheckUse(
       call.caller,
       verb == Verb::kRemove ? server::kDestroyVariable : server::kWriteVariable,
-      request.path));
-  status.Update(DecodeVariableRequest(call.body, &request));
+      fsm::QualifiedPath(request.name_space, request.path)));
+  status.Update(decoded);
   if (!status.ok()) return status;
   return request;
 }
@@ -147,7 +169,7 @@ HttpResponse ResponseTo(const VariableRequest& request, bool may_read,
   fsm::Variable variable;
   if (outcome.verdict() != fsm::VariableOutcome::OTHER_LOCK)
     variable = outcome.variable();
-  variable.set_path(request.path);
+  variable.set_path(fsm::QualifiedPath(request.name_space, request.path));
   absl::StatusOr<server::Items> items;
   if (done && request.items) {
     items = *request.items;
@@ -169,7 +191,8 @@ void Change(RouteCall call) {
   variables->Change(
       call.caller, *request,
       [variables, request = *request,
-       may_read = May(call.caller, server::kReadVariable, request->path),
+       may_read = MayIn(call.caller, request->name_space, server::kReadVariable,
+                        request->path),
        answer = std::move(call.answer)](
           const absl::StatusOr<server::VariableChange>& change) mutable {
         if (change.ok())
@@ -255,7 +278,8 @@ constexpr Route kRoutes[] = {
 }  // namespace
 
 RouteList VariableRoutes() {
-  static const absl::Span<const Route> kAll = WithPosts({kRoutes});
+  static const absl::Span<const Route> kAll =
+      WithPosts({kRoutes, IdentityRoutes()});
   return {&kJobPaths, kAll};
 }
 

@@ -47,8 +47,10 @@ fsm::VariableWrite& WriteOf(Verb verb, fsm::VariableCommand& command) {
 
 }  // namespace
 
-VariableService::VariableService(NodeHandle* node)
+VariableService::VariableService(NodeHandle* node,
+                                 NamespaceLookup has_namespace)
     : node_(node),
+      has_namespace_(has_namespace),
       cipher_(node),
       upkeep_(node, &cipher_),
       waiters_(node, fsm::RowTraits<fsm::Variable>::kPrefix,
@@ -83,10 +85,11 @@ void VariableService::Change(const Caller& caller, VariableRequest request,
     return node_->Refuse(std::move(status), std::move(reply));
   }
   Attempt attempt{caller, std::move(request), std::move(reply)};
-  // A lagging server may not know the cluster's feature level or its current
-  // key yet.
+  // A lagging server may not know the cluster's feature level, its current
+  // key or the namespace yet.
   const bool is_ready =
       node_->state().Has(fsm::Feature::kVariables) &&
+      has_namespace_(node_->state(), attempt.request.name_space) &&
       (!attempt.request.items || state().newest_key() != nullptr);
   is_ready ? Try(std::move(attempt)) : TryAfterRead(std::move(attempt));
 }
@@ -95,6 +98,15 @@ void VariableService::TryAfterRead(Attempt attempt) {
   hold_.Read([this,
               attempt = std::move(attempt)](const absl::Status& read) mutable {
     if (!read.ok()) return attempt.reply(read);
+    // A variable that was written while its namespace was being deleted can
+    // still be removed.
+    if (attempt.request.verb != Verb::kRemove &&
+        !has_namespace_(node_->state(), attempt.request.name_space)) {
+      return attempt.reply(
+          MakeError(ErrorCode::kValidationFailed,
+                    absl::StrCat("namespace \"", attempt.request.name_space,
+                                 "\" does not exist")));
+    }
     if (++attempt.tries > kTriesMax) {
       return attempt.reply(MakeError(ErrorCode::kRateLimited,
                                      "the encryption key of variables kept "
@@ -140,7 +152,7 @@ absl::StatusOr<fsm::VariableCommand> VariableService::CommandOf(
     const VariableRequest& request) const {
   fsm::VariableCommand command;
   fsm::VariableWrite& write = WriteOf(request.verb, command);
-  write.set_path(request.path);
+  write.set_path(fsm::QualifiedPath(request.name_space, request.path));
   write.set_lock_id(request.lock_id);
   write.set_check_index(request.if_index.has_value());
   write.set_modify_index(request.if_index.value_or(0));
@@ -151,7 +163,7 @@ absl::StatusOr<fsm::VariableCommand> VariableService::CommandOf(
   }
   if (!request.items) return command;
   auto sealed =
-      cipher_.Seal(*state().newest_key(), request.path, *request.items);
+      cipher_.Seal(*state().newest_key(), write.path(), *request.items);
   if (!sealed.ok()) return sealed.status();
   write.set_key_id(state().newest_key()->id());
   write.set_sealed_items(*std::move(sealed));
@@ -193,6 +205,13 @@ void VariableService::Rotate(const Caller& caller,
             key.set_create_index(change->index);
             reply(std::move(key));
           });
+}
+
+void VariableService::SetIssuer(const Caller& caller, std::string issuer,
+                                Reply<VariableChange> reply) {
+  fsm::VariableCommand command;
+  command.set_issuer(std::move(issuer));
+  Propose(caller, command, std::move(reply));
 }
 
 void VariableService::EndWaits() {

@@ -15,7 +15,11 @@ namespace jaco::server {
 
 class VariableService final : public Variables {
  public:
-  explicit VariableService(NodeHandle* node);
+  // Returns true if the namespace exists.
+  using NamespaceLookup = bool (*)(const fsm::ClusterState& state,
+                                   absl::string_view name);
+
+  VariableService(NodeHandle* node, NamespaceLookup has_namespace);
 
   const fsm::VariableState& state() const override {
     return node_->state().Get<fsm::VariableState>();
@@ -28,6 +32,11 @@ class VariableService final : public Variables {
   void Change(const Caller& caller, VariableRequest request,
               Reply<VariableChange> reply) override;
   void Rotate(const Caller& caller, Reply<fsm::VariableKey> reply) override;
+  absl::StatusOr<IdentityKeys> OpenIdentityKeys() const override {
+    return cipher_.OpenIdentityKeys();
+  }
+  void SetIssuer(const Caller& caller, std::string issuer,
+                 Reply<VariableChange> reply) override;
   void EndWaits() override;
   void Collect(Metrics* metrics) override;
 
@@ -49,6 +58,7 @@ class VariableService final : public Variables {
                Reply<VariableChange> reply);
 
   NodeHandle* const node_;
+  const NamespaceLookup has_namespace_;
   const VariableCipher cipher_;
   VariableMaintenance upkeep_;
   RowWaiters waiters_;

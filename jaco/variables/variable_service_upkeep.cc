@@ -21,7 +21,11 @@ constexpr absl::string_view kLockRows =
 
 fsm::Command WrapVariables(const fsm::VariableCommand& command) {
   fsm::Command wrapped;
-  wrapped.set_needs_level(static_cast<uint32_t>(fsm::Feature::kVariables));
+  const bool is_new =
+      command.has_issuer() ||
+      fsm::VariableName(command.write().path()).name_space != "default";
+  wrapped.set_needs_level(static_cast<uint32_t>(
+      is_new ? fsm::Feature::kContainers : fsm::Feature::kVariables));
   return CommandWith(std::move(wrapped), fsm::VariableState::kCommand, command);
 }
 

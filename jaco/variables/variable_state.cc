@@ -10,11 +10,13 @@
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
 #include "jaco/base/time.h"
+#include "jaco/fsm/feature.h"
 
 namespace jaco::fsm {
 namespace {
 
 constexpr size_t kPathBytesMax = 128;
+constexpr absl::string_view kNamespaceEnd = "\x1f";
 constexpr int64_t kLockNsMax = Seconds(int64_t{24} * 3600).nanoseconds();
 
 absl::Status CheckLock(const VariableLock& lock) {
@@ -24,6 +26,10 @@ absl::Status CheckLock(const VariableLock& lock) {
   }
   return MakeError(ErrorCode::kValidationFailed,
                    "the TTL and the delay of a lock must be from 0 to 24h");
+}
+
+bool HasWorkloadSecrets(const CommandContext& context) {
+  return context.feature_level >= static_cast<uint32_t>(Feature::kContainers);
 }
 
 void Stamp(const CommandContext& context, Variable& variable) {
@@ -49,6 +55,19 @@ absl::Status CheckVariablePath(absl::string_view path) {
                                 " letters, digits and \"-_~/\""));
 }
 
+std::string QualifiedPath(absl::string_view name_space,
+                          absl::string_view path) {
+  if (name_space == "default") return std::string(path);
+  return absl::StrCat(name_space, kNamespaceEnd, path);
+}
+
+VariableName::VariableName(absl::string_view qualified) : path(qualified) {
+  const size_t end = qualified.find(kNamespaceEnd);
+  if (end == qualified.npos) return;
+  name_space = qualified.substr(0, end);
+  path = qualified.substr(end + 1);
+}
+
 void VariableTable::TakeFrom(AnyTable& other) {
   auto& variables = static_cast<VariableTable&>(other);
   Table::TakeFrom(other);
@@ -68,6 +87,12 @@ void VariableTable::OnRemove(const Variable& variable) {
   if (paths == by_key_.end()) return;
   paths->second.erase(variable.path());
   if (paths->second.empty()) by_key_.erase(paths);
+}
+
+bool VariableState::HasNamespace(absl::string_view name_space) const {
+  const std::string prefix = absl::StrCat(name_space, kNamespaceEnd);
+  const auto first = variables_.rows().lower_bound(prefix);
+  return first != variables_.rows().end() && first->first.starts_with(prefix);
 }
 
 void VariableState::AddCommands(Commands* commands) {
@@ -112,12 +137,17 @@ absl::StatusOr<VariableOutcome> VariableState::Run(
                        UseLock(context, command.release(), /*release=*/true));
     case VariableCommand::kRotate:
       status = AddKey(context, command.rotate());
+      if (status.ok() && HasWorkloadSecrets(context))
+        RotateSigningKey(command.rotate().id());
       break;
     case VariableCommand::kFirstKey:
       if (keys().empty()) status = AddKey(context, command.first_key());
       break;
     case VariableCommand::kUpkeep:
       KeepUp(context, command.upkeep());
+      break;
+    case VariableCommand::kIssuer:
+      SetIssuer(context, command.issuer());
       break;
     case VariableCommand::CHANGE_NOT_SET:
       return MakeError(ErrorCode::kValidationFailed, "the command is empty");
@@ -172,7 +202,9 @@ absl::Status VariableState::CheckSpace(const VariableWrite& write) const {
 
 absl::StatusOr<VariableState::Verdict> VariableState::Write(
     const CommandContext& context, const VariableWrite& write) {
-  absl::Status status = CheckVariablePath(write.path());
+  absl::Status status = CheckVariablePath(
+      HasWorkloadSecrets(context) ? VariableName(write.path()).path
+                                  : absl::string_view(write.path()));
   if (write.has_acquire()) status.Update(CheckLock(write.acquire()));
   status.Update(CheckSpace(write));
   if (!status.ok()) return status;
@@ -262,6 +294,22 @@ absl::Status VariableState::AddKey(const CommandContext& context,
   context.Audit(AUDIT_TYPE_VARIABLE_KEY_CHANGE, "key", key.id());
   keys_.Put(std::move(key));
   return absl::OkStatus();
+}
+
+void VariableState::RotateSigningKey(const std::string& salt) {
+  VariableMark row = mark();
+  row.add_signing_salts(salt);
+  if (row.signing_salts_size() > 2)
+    row.mutable_signing_salts()->DeleteSubrange(0, 1);
+  mark_.Put(std::move(row));
+}
+
+void VariableState::SetIssuer(const CommandContext& context,
+                              const std::string& issuer) {
+  VariableMark row = mark();
+  row.set_issuer(issuer);
+  context.Audit(AUDIT_TYPE_VARIABLE_KEY_CHANGE, "issuer", issuer);
+  mark_.Put(std::move(row));
 }
 
 void VariableState::KeepUp(const CommandContext& context,

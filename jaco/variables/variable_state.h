@@ -69,6 +69,19 @@ class VariableTable final : public Table<Variable> {
 // "-_~/".
 absl::Status CheckVariablePath(absl::string_view path);
 
+// Returns the path under which a variable is stored. Outside the default
+// namespace, it begins with the namespace and a character that no valid path
+// contains. Such variables require Feature::kContainers.
+std::string QualifiedPath(absl::string_view name_space, absl::string_view path);
+
+// The inverse of QualifiedPath. `qualified` must outlive the object.
+struct VariableName {
+  explicit VariableName(absl::string_view qualified);
+
+  absl::string_view name_space = "default";
+  absl::string_view path;
+};
+
 class VariableState final : public Resource {
  public:
   static constexpr absl::string_view kName = "variable";
@@ -104,6 +117,10 @@ class VariableState final : public Resource {
     return mark_.row() ? mark_.row()->restore_index() : 0;
   }
 
+  VariableMark mark() const { return mark_.row().value_or(VariableMark()); }
+  // Returns true if a namespace other than the default one has variables.
+  bool HasNamespace(absl::string_view name_space) const;
+
   void AddCommands(Commands* commands) override;
   void OnRestored(raft::LogIndex index) override;
 
@@ -123,6 +140,8 @@ class VariableState final : public Resource {
                                   const VariableWrite& write, bool release);
   void Unlock(const CommandContext& context, const std::string& path);
   absl::Status AddKey(const CommandContext& context, VariableKey key);
+  void RotateSigningKey(const std::string& salt);
+  void SetIssuer(const CommandContext& context, const std::string& issuer);
   void KeepUp(const CommandContext& context, const VariableUpkeep& upkeep);
   void ForgetUnusedKeys();
 

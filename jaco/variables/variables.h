@@ -15,6 +15,7 @@
 #include "jaco/server/api.h"
 #include "jaco/server/service.h"
 #include "jaco/server/wait.h"
+#include "jaco/variables/identity_keys.h"
 #include "jaco/variables/variable_state.h"
 
 namespace jaco::server {
@@ -36,6 +37,7 @@ struct VariableRequest {
   // margin of one eighth.
   Duration ttl = {};
   Duration delay = {};
+  std::string name_space = "default";
 };
 
 struct VariableChange {
@@ -62,17 +64,24 @@ class Variables : public Service {
   virtual absl::StatusOr<Items> Open(const fsm::Variable& variable) const = 0;
 
   // Waits for a change of the variable at `path` or, with `is_prefix`, of any
-  // variable whose path begins with it.
+  // variable whose path begins with it. See fsm::QualifiedPath.
   virtual void Await(std::string path, bool is_prefix, const Wait& wait,
                      Reply<uint64_t> reply) = 0;
 
-  // Applies `request`. variable_state.proto lists the errors.
+  // Applies `request`. variable_state.proto lists the errors. Also fails with
+  // validation_failed if the namespace does not exist.
   virtual void Change(const Caller& caller, VariableRequest request,
                       Reply<VariableChange> reply) = 0;
 
   // Generates a new encryption key. The leader then re-encrypts all variables
-  // with it.
+  // with it. Also replaces the key that signs workload identities.
   virtual void Rotate(const Caller& caller, Reply<fsm::VariableKey> reply) = 0;
+
+  // Returns the keys of workload identities, or data_loss.
+  virtual absl::StatusOr<IdentityKeys> OpenIdentityKeys() const = 0;
+  // Sets the `iss` claim of workload identities. An empty issuer omits it.
+  virtual void SetIssuer(const Caller& caller, std::string issuer,
+                         Reply<VariableChange> reply) = 0;
 };
 
 }  // namespace jaco::server

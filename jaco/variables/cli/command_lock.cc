@@ -32,9 +32,10 @@ absl::Duration Uptime() {
 class VariableHolder {
  public:
   // The arguments must outlive this object.
-  VariableHolder(CliSession* session, const std::string& path,
-                 const VariableLockOptions& options)
+  VariableHolder(CliSession* session, const std::string& name_space,
+                 const std::string& path, const VariableLockOptions& options)
       : session_(session),
+        name_space_(name_space),
         path_(path),
         options_(options),
         ttl_(absl::Seconds(options.ttl_seconds)) {}
@@ -42,14 +43,14 @@ class VariableHolder {
   int Run() {
     if (const std::optional<int> code = Acquire()) return *code;
     const int code = Hold();
-    Ask("?lock-release");
+    Ask("lock-release");
     return code;
   }
 
  private:
   CliSession::Outcome Ask(absl::string_view verb) {
     return session_->Call(
-        {"PUT", absl::StrCat(VariableTarget(path_), verb),
+        {"PUT", VariableTarget(name_space_, path_, verb),
          absl::StrCat(R"({"Lock":{"ID":")", id_, R"(","TTL":")",
                       options_.ttl_seconds, R"(s","LockDelay":")",
                       options_.delay_seconds, "s\"}}"),
@@ -60,7 +61,7 @@ class VariableHolder {
   std::optional<int> Acquire() {
     for (bool answered = false;; answered = true) {
       renewed_ = Uptime();
-      const auto outcome = Ask("?lock-acquire");
+      const auto outcome = Ask("lock-acquire");
       if (!outcome.error) {
         id_ = Json::Parse(outcome.body).value_or(Json())["Lock"]["ID"].Text();
         return std::nullopt;
@@ -81,7 +82,7 @@ class VariableHolder {
   bool Keep() {
     const absl::Duration now = Uptime();
     if (now - renewed_ < ttl_ / 5) return true;
-    const auto outcome = Ask("?lock-renew");
+    const auto outcome = Ask("lock-renew");
     if (!outcome.error) renewed_ = now;
     return (!outcome.error ||
             MayPass(StatusOf(outcome), /*has_answered=*/true)) &&
@@ -89,8 +90,9 @@ class VariableHolder {
   }
 
   int Hold() {
-    ChildProcess child(options_.command,
-                       {{"JACO_LOCK_PATH", path_}, {"JACO_LOCK_ID", id_}});
+    ChildProcess child(options_.command, {{"JACO_LOCK_PATH", path_},
+                                          {"JACO_LOCK_ID", id_},
+                                          {"NOMAD_NAMESPACE", name_space_}});
     if (!child.error().empty())
       session_->Fail(MakeError(ErrorCode::kNotFound, child.error()));
     while (!child.ExitCode().has_value()) {
@@ -116,6 +118,7 @@ class VariableHolder {
 
   const TerminationSignals signals_;
   CliSession* const session_;
+  const std::string& name_space_;
   const std::string& path_;
   const VariableLockOptions& options_;
   const absl::Duration ttl_;
@@ -125,20 +128,26 @@ class VariableHolder {
 
 }  // namespace
 
-std::string VariableTarget(const std::string& path) {
-  return "/v1/var/" +
-         absl::StrReplaceAll(net::PercentEncode(absl::StripPrefix(path, "/")),
-                             {{"%2F", "/"}});
+std::string VariableTarget(const std::string& name_space,
+                           const std::string& path, absl::string_view query) {
+  std::string target =
+      "/v1/var/" +
+      absl::StrReplaceAll(net::PercentEncode(absl::StripPrefix(path, "/")),
+                          {{"%2F", "/"}});
+  if (!query.empty()) absl::StrAppend(&target, "?", query);
+  if (name_space.empty()) return target;
+  return absl::StrCat(target, query.empty() ? "?" : "&",
+                      "namespace=", net::PercentEncode(name_space));
 }
 
-int HoldVariable(CliSession& session, const std::string& path,
-                 const VariableLockOptions& options) {
+int HoldVariable(CliSession& session, const std::string& name_space,
+                 const std::string& path, const VariableLockOptions& options) {
   if (options.command.empty()) {
     return session.Fail(
         MakeError(ErrorCode::kValidationFailed,
                   "a command is required: jaco var lock PATH -- COMMAND"));
   }
-  return VariableHolder(&session, path, options).Run();
+  return VariableHolder(&session, name_space, path, options).Run();
 }
 
 }  // namespace jaco::cmd

@@ -7,12 +7,15 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "jaco/cli/cli_session.h"
 
 namespace jaco::cmd {
 
-// Returns "/v1/var/PATH".
-std::string VariableTarget(const std::string& path);
+// Returns "/v1/var/PATH" with `query` and the namespace, unless they are empty.
+std::string VariableTarget(const std::string& name_space,
+                           const std::string& path,
+                           absl::string_view query = "");
 
 struct VariableLockOptions {
   uint64_t ttl_seconds = 15;
@@ -23,8 +26,8 @@ struct VariableLockOptions {
 // Waits for the lock and runs the command. Returns the command's exit code, or
 // 1 if the lock was lost. In that case the command is stopped before another
 // client can acquire the lock.
-int HoldVariable(CliSession& session, const std::string& path,
-                 const VariableLockOptions& options);
+int HoldVariable(CliSession& session, const std::string& name_space,
+                 const std::string& path, const VariableLockOptions& options);
 
 }  // namespace jaco::cmd
 

@@ -28,11 +28,14 @@ namespace {
 constexpr size_t kItemFileBytesMax = 256 << 10;
 
 struct VariableOptions {
+  std::string name_space;
   std::string path;
   std::vector<std::string> items;
   std::string item;
   std::optional<uint64_t> check_index;
   VariableLockOptions lock;
+  std::string issuer;
+  bool clears_issuer = false;
 };
 
 absl::Status BadItem(absl::string_view why) {
@@ -90,9 +93,10 @@ absl::StatusOr<std::string> BodyWith(const std::vector<std::string>& words,
 int Report(CliSession& session, const VariableOptions& options,
            absl::string_view method, std::string body, absl::string_view done) {
   const std::string query =
-      options.check_index ? absl::StrCat("?cas=", *options.check_index) : "";
+      options.check_index ? absl::StrCat("cas=", *options.check_index) : "";
   const auto outcome = session.CallLeader(
-      {method, VariableTarget(options.path) + query, std::move(body)});
+      {method, VariableTarget(options.name_space, options.path, query),
+       std::move(body)});
   if (outcome.http_status == 409 && outcome.error &&
       outcome.error->code.empty()) {
     const int64_t index =
@@ -145,7 +149,7 @@ int ShowAnswer(CliSession& session, const CliSession::Request& request,
 
 int GetVariable(CliSession& session, const VariableOptions& options) {
   return ShowAnswer(
-      session, {"GET", VariableTarget(options.path)},
+      session, {"GET", VariableTarget(options.name_space, options.path)},
       [&](const Json& variable) {
         if (!options.item.empty()) {
           const Json item = variable["Items"][options.item];
@@ -171,7 +175,7 @@ int GetVariable(CliSession& session, const VariableOptions& options) {
 }
 
 int UnlockVariable(CliSession& session, const VariableOptions& options) {
-  const std::string target = VariableTarget(options.path);
+  const std::string target = VariableTarget(options.name_space, options.path);
   return ShowAnswer(session, {"GET", target}, [&](const Json& variable) {
     if (variable["Lock"].IsNull()) {
       return session.Fail(
@@ -179,7 +183,8 @@ int UnlockVariable(CliSession& session, const VariableOptions& options) {
                     options.path + " has no lock that this token may release"));
     }
     const auto outcome = session.CallLeader(
-        {"PUT", target + "?lock-release",
+        {"PUT",
+         VariableTarget(options.name_space, options.path, "lock-release"),
          absl::StrCat(R"({"Lock":{"ID":)",
                       JsonString(variable["Lock"]["ID"].Text()), "}}")});
     return outcome.error ? session.Fail(*outcome.error)
@@ -188,18 +193,21 @@ int UnlockVariable(CliSession& session, const VariableOptions& options) {
 }
 
 int ListVariables(CliSession& session, const VariableOptions& options) {
-  return ShowAnswer(
-      session, {"GET", "/v1/vars?prefix=" + net::PercentEncode(options.path)},
-      [&](const Json& list) {
-        Rows rows = {{"PATH", "INDEX", "CHANGED", "LOCKED"}};
-        for (const Json& one : list.Items()) {
-          rows.push_back(
-              {one["Path"].Text(), absl::StrCat(one["ModifyIndex"].Number()),
-               Moment(one["ModifyTime"]), one["Lock"].IsNull() ? "" : "yes"});
-        }
-        return session.Say(rows.size() == 1 ? "No variables.\n"
-                                            : Columns(rows));
-      });
+  std::string target = "/v1/vars?prefix=" + net::PercentEncode(options.path);
+  if (!options.name_space.empty())
+    target += "&namespace=" + net::PercentEncode(options.name_space);
+  const bool in_all = options.name_space == "*";
+  return ShowAnswer(session, {"GET", target}, [&](const Json& list) {
+    Rows rows = {{"PATH", "INDEX", "CHANGED", "LOCKED"}};
+    if (in_all) rows[0].emplace_back("NAMESPACE");
+    for (const Json& one : list.Items()) {
+      rows.push_back(
+          {one["Path"].Text(), absl::StrCat(one["ModifyIndex"].Number()),
+           Moment(one["ModifyTime"]), one["Lock"].IsNull() ? "" : "yes"});
+      if (in_all) rows.back().push_back(one["Namespace"].Text());
+    }
+    return session.Say(rows.size() == 1 ? "No variables.\n" : Columns(rows));
+  });
 }
 
 int ListVariableKeys(CliSession& session) {
@@ -226,15 +234,42 @@ int RotateVariableKey(CliSession& session) {
       });
 }
 
+int LockVariable(CliSession& session, const VariableOptions& options) {
+  return HoldVariable(session, options.name_space, options.path, options.lock);
+}
+
+int ShowOrSetIssuer(CliSession& session, const VariableOptions& options) {
+  if (options.clears_issuer && !options.issuer.empty())
+    return session.Fail(BadItem("give either a URL or --clear"));
+  const bool sets = options.clears_issuer || !options.issuer.empty();
+  return ShowAnswer(
+      session,
+      {sets ? "PUT" : "GET", "/v1/operator/keyring/issuer",
+       sets ? absl::StrCat(R"({"Issuer":)", JsonString(options.issuer), "}")
+            : ""},
+      [&](const Json& answer) {
+        const std::string issuer = answer["Issuer"].Text();
+        return session.Say(issuer.empty() ? "No issuer is set.\n"
+                                          : Line(issuer));
+      });
+}
+
 }  // namespace
 
 void AddVariableCommands(CommandLine& line) {
   const auto options = std::make_shared<VariableOptions>();
   const auto with = [options](int (*run)(CliSession&, const VariableOptions&)) {
-    return
-        [options, run](CliSession& session) { return run(session, *options); };
+    return [options, run](CliSession& session) {
+      if (options->name_space.empty()) {
+        options->name_space =
+            session.world().environment("NOMAD_NAMESPACE").value_or("");
+      }
+      return run(session, *options);
+    };
   };
   constexpr char kPathHelp[] = "Path of the variable";
+  constexpr char kNamespaceHelp[] =
+      "Namespace of the variable (default: $NOMAD_NAMESPACE, or default)";
   constexpr char kIndexHelp[] =
       "Proceed only if the variable was last changed at this index; 0 means "
       "that it must not exist";
@@ -245,6 +280,7 @@ void AddVariableCommands(CommandLine& line) {
            "var put shop/db user=shop password=@password.txt",
            with(PutVariable))
       .Required("path", &options->path, kPathHelp)
+      .Option("--namespace", &options->name_space, kNamespaceHelp)
       .Words("items", &options->items,
              "NAME=VALUE, NAME=@FILE, or NAME=@- for standard input")
       .Option("--check-index", &options->check_index, kIndexHelp)
@@ -252,22 +288,25 @@ void AddVariableCommands(CommandLine& line) {
   line.Add("var get", "Show a variable", "var get shop/db --item password",
            with(GetVariable))
       .Required("path", &options->path, kPathHelp)
+      .Option("--namespace", &options->name_space, kNamespaceHelp)
       .Option("--item", &options->item, "Print only the value of this item")
       .Output();
   line.Add("var list", "List variables, without their items", "var list shop/",
            with(ListVariables))
       .Option("prefix", &options->path, "List only paths with this prefix")
+      .Option("--namespace", &options->name_space,
+              "Namespace to list, or * for all (default: $NOMAD_NAMESPACE, or "
+              "default)")
       .Output();
   line.Add("var purge", "Delete a variable", "var purge shop/db",
            with(PurgeVariable))
       .Required("path", &options->path, kPathHelp)
+      .Option("--namespace", &options->name_space, kNamespaceHelp)
       .Option("--check-index", &options->check_index, kIndexHelp);
   line.Add("var lock", "Run a command while holding the lock of a variable",
-           "var lock shop/migration -- ./migrate",
-           [options](CliSession& session) {
-             return HoldVariable(session, options->path, options->lock);
-           })
+           "var lock shop/migration -- ./migrate", with(LockVariable))
       .Required("path", &options->path, kPathHelp)
+      .Option("--namespace", &options->name_space, kNamespaceHelp)
       .Words("command", &options->lock.command, "Command to run, after --")
       .Number("--ttl", &options->lock.ttl_seconds, 10, 86'400,
               "Lock TTL in seconds (default: 15)")
@@ -276,13 +315,19 @@ void AddVariableCommands(CommandLine& line) {
               "acquire it (default: 15)");
   line.Add("var unlock", "Force the release of a lock whose holder is gone",
            "var unlock shop/migration", with(UnlockVariable))
-      .Required("path", &options->path, kPathHelp);
+      .Required("path", &options->path, kPathHelp)
+      .Option("--namespace", &options->name_space, kNamespaceHelp);
   line.Add("var keys", "List the encryption keys of variables", "var keys",
            ListVariableKeys)
       .Output();
   line.Add("var rotate-key",
            "Rotate the encryption key and re-encrypt all variables",
            "var rotate-key", RotateVariableKey)
+      .Output();
+  line.Add("var issuer", "Show or set the OIDC issuer of workload identities",
+           "var issuer https://jaco.example.com:7000", with(ShowOrSetIssuer))
+      .Option("url", &options->issuer, "URL at which verifiers reach the API")
+      .Flag("--clear", &options->clears_issuer, "Remove the issuer")
       .Output();
 }
 
