@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/env/draw_seed.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/service/host_work.h"
 #include "jaco/jobs/service/job_log.h"
@@ -70,6 +71,16 @@ bool WasRemoved(const fsm::ClusterState& state, const std::string& name) {
   };
   return std::none_of(state.nodes().begin(), state.nodes().end(), has_name) &&
          std::any_of(state.removed().begin(), state.removed().end(), has_name);
+}
+
+// Returns true if an allocation of the node takes over the disk of `source`.
+bool MigratesFrom(const jobs::HostIndex& host, const std::string& source) {
+  for (const auto& [serial, allocation] : host.unfinished) {
+    for (const jobs::DiskSource& one : allocation->disk_sources()) {
+      if (one.allocation_id() == source) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -148,6 +159,8 @@ void AgentEndpoint::ServeNow(jobs::LeaderCall call, ProposeDone done) {
   if (call.agent().has_result()) {
     return TakeResult(call.agent(), std::move(done));
   }
+  if (call.agent().has_disk_request())
+    return RelayDiskRequest(call.agent(), std::move(done));
   if (call.has_agent_request()) {
     return AcceptAgentRequest(std::move(*call.mutable_agent_request()),
                               std::move(done));
@@ -174,6 +187,8 @@ void AgentEndpoint::TakePoll(jobs::LeaderCall call, ProposeDone done) {
       WasRemoved(node_->state(), facts->name())) {
     jobs::WithdrawDrivers(facts);
   }
+  if (!node_->state().Has(fsm::Feature::kContainers))
+    jobs::DropLevel8Facts(facts);
   const absl::Status good =
       jobs::CheckRegister(tables, command.host_register());
   if (!good.ok()) return done(good);
@@ -274,7 +289,7 @@ void AgentEndpoint::AcceptAgentRequest(jobs::AgentRequest agent_request,
   const jobs::JobTables& tables = JobTablesOf(*node_);
   const jobs::Allocation* allocation =
       tables.FindAllocation(agent_request.allocation_id());
-  if (allocation == nullptr) {
+  if (allocation == nullptr && agent_request.host_id().empty()) {
     return done(MakeError(ErrorCode::kNotFound,
                           absl::StrCat("Unknown allocation \"",
                                        agent_request.allocation_id(), "\"")));
@@ -284,7 +299,8 @@ void AgentEndpoint::AcceptAgentRequest(jobs::AgentRequest agent_request,
         MakeError(ErrorCode::kRateLimited,
                   "too many requests are waiting for agents; try again later"));
   }
-  const std::string host_id = allocation->host_id();
+  const std::string host_id =
+      allocation == nullptr ? agent_request.host_id() : allocation->host_id();
   const jobs::Host* host = tables.FindHost(host_id);
   absl::Status silent =
       MakeError(ErrorCode::kPeerUnreachable,
@@ -305,6 +321,37 @@ void AgentEndpoint::AcceptAgentRequest(jobs::AgentRequest agent_request,
         FinishAgentRequest(id, silent);
       })};
   if (polls_.contains(host_id)) AnswerPoll(host_id);
+}
+
+void AgentEndpoint::RelayDiskRequest(const jobs::AgentCall& call,
+                                     ProposeDone done) {
+  const jobs::JobTables& tables = JobTablesOf(*node_);
+  const jobs::AgentRequest& request = call.disk_request();
+  const jobs::Host* reader = tables.FindHostBySecret(call.secret());
+  if (reader == nullptr || !request.has_disk() ||
+      !MigratesFrom(tables.IndexOfHost(reader->id()),
+                    request.allocation_id())) {
+    return done(MakeError(ErrorCode::kPermissionDenied,
+                          "no allocation of this node migrates that disk"));
+  }
+  const jobs::Allocation* source =
+      tables.FindAllocation(request.allocation_id());
+  const jobs::Host* holder =
+      source == nullptr ? nullptr : tables.FindHost(source->host_id());
+  if (holder == nullptr ||
+      (!jobs::IsReady(*holder) && !polls_.contains(holder->id()))) {
+    return done(
+        MakeError(ErrorCode::kNotFound,
+                  "the previous allocation is purged or its node is down"));
+  }
+  AcceptAgentRequest(
+      request,
+      [done = std::move(done)](const absl::StatusOr<Applied>& result) mutable {
+        if (!result.ok()) return done(result.status());
+        jobs::Work work;
+        work.mutable_result()->ParseFromString(result->result.reply);
+        done(Answer(work.SerializeAsString()));
+      });
 }
 
 void AgentEndpoint::TakeResult(const jobs::AgentCall& call, ProposeDone done) {

@@ -67,6 +67,7 @@ class AgentEndpoint {
   void AnswerPoll(const std::string& host_id);
   void TellServers(jobs::Work* work) const;
   void AcceptAgentRequest(jobs::AgentRequest agent_request, ProposeDone done);
+  void RelayDiskRequest(const jobs::AgentCall& call, ProposeDone done);
   void TakeResult(const jobs::AgentCall& call, ProposeDone done);
   void FinishAgentRequest(uint64_t id, absl::StatusOr<Applied> result);
   Duration LongestWait() const;

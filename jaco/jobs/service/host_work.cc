@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 #include "jaco/base/hash.h"
 #include "jaco/jobs/model/facts.h"
@@ -33,11 +34,16 @@ void Assign(const jobs::JobTables& tables, const jobs::Allocation& allocation,
   part.set_name(job.name());
   part.set_type(job.type());
   part.set_parent_id(job.parent_id());
+  part.set_region(job.region());
+  part.set_node_pool(job.node_pool());
   part.set_payload(job.payload());
   *part.mutable_meta() = job.meta();
   *part.add_groups() = group;
   assignment->set_slot(allocation.slot());
   *assignment->mutable_ports() = allocation.ports();
+  *assignment->mutable_volumes() = allocation.volumes();
+  *assignment->mutable_cores() = allocation.cores();
+  *assignment->mutable_disk_sources() = allocation.disk_sources();
   assignment->set_stop(allocation.stop() != jobs::STOP_REASON_NONE);
   const bool on_trial = !allocation.deployment_id().empty() &&
                         allocation.verdict() == jobs::VERDICT_NONE;
@@ -82,6 +88,9 @@ bool HasCurrentAssignments(const jobs::HostIndex& host,
 
 void FillWork(const jobs::JobTables& tables, const jobs::HostIndex& host,
               const jobs::Poll& poll, jobs::Work* work) {
+  for (const std::string& id : poll.ended()) {
+    if (tables.FindAllocation(id) == nullptr) work->add_purged(id);
+  }
   work->set_unchanged(HasCurrentAssignments(host, poll));
   if (work->unchanged()) return;
   size_t bytes = 0;

@@ -1,5 +1,6 @@
 #include "jaco/jobs/service/lookups.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <set>
@@ -10,8 +11,11 @@
 #include "jaco/base/error.h"
 #include "jaco/base/hash.h"
 #include "jaco/fsm/feature.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/service/job_log.h"
+#include "jaco/jobs/service/lookups/catalog_inputs.h"
+#include "jaco/jobs/service/lookups/task_inputs.h"
 #include "jaco/jobs/state/catalog.h"
 
 namespace jaco::server {
@@ -22,13 +26,7 @@ using jobs::Input;
 // The size at which the server stops adding inputs to one response.
 constexpr size_t kAnswerBytesMax = 1 << 20;
 constexpr size_t kGroupsRemembered = 10'000;
-
-// Returns the service's mark (fingerprint). It is never 0, because 0 means that
-// the agent does not have the input.
-uint64_t MarkOfService(const jobs::Index& index, const std::string& name) {
-  const auto service = index.services.find(name);
-  return (service == index.services.end() ? 0 : service->second.mark) | 1;
-}
+constexpr int kDnsNamesMax = 64;
 
 uint64_t MarkOfKeys(const etcdserverpb::RangeResponse& range) {
   uint64_t mark = 0;
@@ -79,7 +77,8 @@ void Fill(const etcdserverpb::RangeResponse& range, bool falls_back,
 struct Lookups::PendingLookup {
   void Add(Input input) {
     if (input.ByteSizeLong() > jobs::kInputBytesMax ||
-        input.entries_size() > jobs::kEntriesMax) {
+        (input.kind() == Input::KIND_PREFIX &&
+         input.entries_size() > jobs::kEntriesMax)) {
       input.clear_value();
       input.clear_entries();
       input.clear_instances();
@@ -87,6 +86,17 @@ struct Lookups::PendingLookup {
     }
     bytes += input.ByteSizeLong();
     *answer.add_inputs() = std::move(input);
+  }
+  void AddDnsNames(const jobs::JobTables& tables, const jobs::Lookup& lookup) {
+    const int count = std::min(lookup.dns_names_size(), kDnsNamesMax);
+    for (int i = 0; i < count && !IsFull(); ++i) {
+      Input input;
+      input.set_kind(Input::KIND_SERVICE);
+      input.set_name(lookup.dns_names(i));
+      for (jobs::Instance& one : jobs::InstancesForDns(tables, input.name()))
+        *input.add_instances() = std::move(one);
+      Add(std::move(input));
+    }
   }
   bool IsFull() const { return bytes >= kAnswerBytesMax; }
 
@@ -114,19 +124,23 @@ void Lookups::Serve(jobs::AgentCall call, Reply<jobs::Work> reply) {
   });
 }
 
-jobs::InputNames Lookups::NamesOn(const jobs::Host& host) {
+jobs::InputAccess Lookups::AccessOn(const jobs::Host& host) {
   const jobs::JobTables& tables = JobTablesOf(*node_);
-  if (names_.size() > kGroupsRemembered) names_.clear();
-  jobs::InputNames names;
+  if (access_.size() > kGroupsRemembered) access_.clear();
+  jobs::InputAccess all;
   for (const auto& [serial, allocation] :
        tables.IndexOfHost(host.id()).unfinished) {
     const jobs::JobVersion& version = tables.VersionOf(*allocation);
-    const auto [known, added] = names_.try_emplace(
+    const auto [known, added] = access_.try_emplace(
         {version.index(), version.submit_unix_ms(), allocation->group()});
-    if (added) known->second = jobs::InputsOf(tables.GroupOf(*allocation));
-    names.insert(known->second.begin(), known->second.end());
+    if (added) known->second = jobs::AccessOf(tables.GroupOf(*allocation));
+    all.Add(known->second);
+    // A job lists only the services of its own namespace.
+    if (std::exchange(all.lists_services, false))
+      all.names.emplace(Input::KIND_SERVICES,
+                        jobs::NamespaceOf(allocation->job_id()));
   }
-  return names;
+  return all;
 }
 
 void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
@@ -137,25 +151,26 @@ void Lookups::Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply) {
         MakeError(ErrorCode::kPermissionDenied,
                   "this server does not know a node with this ID and secret"));
   }
-  jobs::InputNames allowed = NamesOn(*host);
+  const jobs::InputAccess access = AccessOn(*host);
+  jobs::InputNames seen;
   auto lookup =
       std::make_unique<PendingLookup>(PendingLookup{.reply = std::move(reply)});
+  lookup->AddDnsNames(tables, call.lookup());
   for (const Input& known : call.lookup().known()) {
-    if (allowed.erase({known.kind(), known.name()}) == 0) continue;
+    const auto [name, is_new] = seen.emplace(known.kind(), known.name());
+    const bool per_task = jobs::IsPerTask(known.kind());
+    if (!is_new || !(per_task || access.Allows(*name))) continue;
     Input input;
     input.set_kind(known.kind());
     input.set_name(known.name());
-    if (known.kind() != Input::KIND_SERVICE) {
-      input.set_mark(known.mark());
+    input.set_mark(known.mark());
+    if (known.kind() == Input::KIND_KEY || known.kind() == Input::KIND_PREFIX) {
       lookup->keys.push_back(std::move(input));
-      continue;
+    } else if (!lookup->IsFull()) {
+      per_task ? UpdateTaskInput(node_, *host, input)
+               : UpdateCatalogInput(tables, input);
+      if (input.mark() != known.mark()) lookup->Add(std::move(input));
     }
-    input.set_mark(MarkOfService(tables.index(), known.name()));
-    if (input.mark() == known.mark() || lookup->IsFull()) continue;
-    for (jobs::Instance& instance : jobs::InstancesOf(tables, known.name())) {
-      *input.add_instances() = std::move(instance);
-    }
-    lookup->Add(std::move(input));
   }
   if (lookup->keys.empty()) return lookup->reply(std::move(lookup->answer));
   ReadKeys(std::move(lookup));

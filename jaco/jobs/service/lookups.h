@@ -1,4 +1,4 @@
-// Serves agents' requests for the keys and services that templates read.
+// Serves agents' requests for the data that templates and tasks read.
 
 #ifndef JACO_JOBS_SERVICE_LOOKUPS_H_
 #define JACO_JOBS_SERVICE_LOOKUPS_H_
@@ -32,7 +32,7 @@ class Lookups {
  private:
   struct PendingLookup;
 
-  jobs::InputNames NamesOn(const jobs::Host& host);
+  jobs::InputAccess AccessOn(const jobs::Host& host);
   void Answer(const jobs::AgentCall& call, Reply<jobs::Work> reply);
   void ReadKeys(std::unique_ptr<PendingLookup> lookup);
   void TakeKeys(std::unique_ptr<PendingLookup> lookup,
@@ -43,7 +43,8 @@ class Lookups {
   // Caches the inputs of recently requested groups. The key has both the
   // version's index and its submit time, because an index alone can be reused
   // after a backup is restored.
-  std::map<std::tuple<uint64_t, int64_t, std::string>, jobs::InputNames> names_;
+  std::map<std::tuple<uint64_t, int64_t, std::string>, jobs::InputAccess>
+      access_;
 };
 
 }  // namespace jaco::server

@@ -1,0 +1,75 @@
+#include "jaco/jobs/service/lookups/catalog_inputs.h"
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "jaco/base/hash.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/service/lookups/input_mark.h"
+#include "jaco/jobs/state/catalog.h"
+
+namespace jaco::server {
+namespace {
+
+void UpdateInstances(const jobs::JobTables& tables, jobs::Input& input) {
+  const auto& services = tables.index().services;
+  const auto service = services.find(input.name());
+  if (!ChangeMark(input, service == services.end() ? 0 : service->second.mark))
+    return;
+  for (jobs::Instance& instance : jobs::InstancesOf(tables, input.name()))
+    *input.add_instances() = std::move(instance);
+}
+
+void UpdateServiceList(const jobs::JobTables& tables, jobs::Input& input) {
+  uint64_t mark = 0;
+  for (const auto& [name, service] : tables.index().services)
+    mark = Murmur3(name, {service.mark, mark}).low;
+  if (!ChangeMark(input, mark)) return;
+  std::map<std::string, std::set<std::string>> tags_by_name;
+  for (const auto& [name, service] : tables.index().services) {
+    for (const jobs::Instance& one : jobs::InstancesOf(tables, name)) {
+      if (jobs::NamespaceOf(one.job_id()) != input.name()) continue;
+      tags_by_name[name].insert(one.tags().begin(), one.tags().end());
+    }
+  }
+  for (const auto& [name, tags] : tags_by_name) {
+    jobs::Instance& entry = *input.add_instances();
+    entry.set_name(name);
+    entry.mutable_tags()->Add(tags.begin(), tags.end());
+  }
+}
+
+void UpdateNodeList(const jobs::JobTables& tables, jobs::Input& input) {
+  uint64_t mark = 0;
+  for (const auto& [id, host] : tables.hosts())
+    mark = Murmur3(id, {host.modify_index(), mark}).low;
+  if (!ChangeMark(input, mark)) return;
+  std::multimap<std::string, const jobs::Host*> by_name;
+  for (const auto& [id, host] : tables.hosts()) {
+    if (jobs::IsReady(host)) by_name.emplace(host.facts().name(), &host);
+  }
+  for (const auto& [name, host] : by_name) {
+    jobs::Instance& entry = *input.add_instances();
+    entry.set_host_id(host->id());
+    entry.set_host_name(name);
+    entry.set_host_address(host->facts().address());
+    entry.set_datacenter(host->facts().datacenter());
+    *entry.mutable_meta() = host->facts().meta();
+  }
+}
+
+}  // namespace
+
+void UpdateCatalogInput(const jobs::JobTables& tables, jobs::Input& input) {
+  if (input.kind() == jobs::Input::KIND_SERVICE)
+    return UpdateInstances(tables, input);
+  if (input.kind() == jobs::Input::KIND_SERVICES)
+    return UpdateServiceList(tables, input);
+  UpdateNodeList(tables, input);
+}
+
+}  // namespace jaco::server

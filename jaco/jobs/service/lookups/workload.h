@@ -1,0 +1,43 @@
+// Defines who a task is, and which variables it may read.
+
+#ifndef JACO_JOBS_SERVICE_LOOKUPS_WORKLOAD_H_
+#define JACO_JOBS_SERVICE_LOOKUPS_WORKLOAD_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "jaco/jobs/model/job.pb.h"
+#include "jaco/jobs/model/rows.pb.h"
+
+namespace jaco::server {
+
+// One task of one allocation. A child job acts as its parent.
+struct Workload {
+  absl::string_view name_space() const;
+  absl::string_view job_id() const;
+
+  // Returns the sorted paths of the variables that the task may read.
+  std::vector<std::string> VariablePaths() const;
+
+  // Returns nullopt if the task has no identity with this name.
+  std::optional<jobs::Identity> FindIdentity(absl::string_view name) const;
+  // Returns Nomad's claims as JSON. They depend on the time only through the
+  // number of renewal periods since the allocation was created, so that all
+  // servers issue the same token.
+  std::string Claims(const jobs::Identity& identity, absl::string_view issuer,
+                     int64_t now_unix_ms) const;
+
+  const jobs::Job& job;
+  const jobs::Allocation& allocation;
+  const jobs::Task& task;
+};
+
+// Returns how often an identity is renewed, or 0 if it never expires.
+int64_t RenewalPeriodMs(const jobs::Identity& identity);
+
+}  // namespace jaco::server
+
+#endif  // JACO_JOBS_SERVICE_LOOKUPS_WORKLOAD_H_
