@@ -25,6 +25,16 @@ void InputFetcher::OnWork(Duration pause) {
   }
 }
 
+void InputFetcher::OnWanted() {
+  // The first poll starts the lookups.
+  if (pause_ == Duration()) return;
+  wants_more_ = asking_;
+  if (asking_) return;
+  env::EventLoop& loop = *context_.outside.loop;
+  loop.Cancel(timer_);
+  timer_ = loop.After(Duration(), [this] { Ask(); });
+}
+
 void InputFetcher::Ask() {
   env::EventLoop& loop = *context_.outside.loop;
   loop.Cancel(std::exchange(timer_, 0));
@@ -54,7 +64,9 @@ void InputFetcher::Ask() {
                         [this, &loop](absl::StatusOr<jobs::Work> answer) {
                           asking_ = false;
                           timer_ = loop.After(pause_, [this] { Ask(); });
-                          if (answer.ok()) Take(*answer);
+                          if (!answer.ok()) return;
+                          if (wants_more_) OnWanted();
+                          Take(*answer);
                         });
 }
 

@@ -1,4 +1,4 @@
-// Maintains the agent's copy of the keys and services that templates read.
+// Maintains the agent's copy of the inputs that templates and tasks read.
 
 #ifndef JACO_JOBS_AGENT_INPUT_FETCHER_H_
 #define JACO_JOBS_AGENT_INPUT_FETCHER_H_
@@ -29,6 +29,9 @@ class InputFetcher {
   // Starts a lookup if the allocations need new inputs. Call this after each
   // poll. `pause` is the interval between lookups.
   void OnWork(Duration pause);
+  // Like OnWork, for an allocation that has begun to need other inputs. Never
+  // calls the allocations synchronously.
+  void OnWanted();
 
  private:
   void Ask();
@@ -42,6 +45,7 @@ class InputFetcher {
   // Where the next lookup starts, if the inputs do not all fit in one.
   jobs::InputName next_;
   bool asking_ = false;
+  bool wants_more_ = false;  // True if OnWanted was called during the lookup.
   env::TimerId timer_ = 0;
 };
 

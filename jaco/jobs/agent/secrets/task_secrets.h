@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -68,7 +69,7 @@ class TaskSecrets {
   absl::StatusOr<std::string> ValueOf(const jobs::InputName& name) const;
   absl::StatusOr<std::string> VaultToken();
   absl::Status StartVault();
-  void OnVaultChanged();
+  jobs::InputNames AllInputs() const;
 
   const AgentDeps& outside_;
   const jobs::Inputs& inputs_;
@@ -77,7 +78,8 @@ class TaskSecrets {
   const std::string scope_;  // "ALLOCATION/TASK/"
   jobs::InputNames needed_;  // The inputs that are known without rendering.
   std::map<int, jobs::InputNames> read_;  // By the position of the template.
-  std::string state_key_;
+  std::set<int> rendered_;  // The templates that have been rendered once.
+  std::string plain_state_;
   std::string sealed_state_;
   std::shared_ptr<absl::AnyInvocable<void()>> changed_;
   std::unique_ptr<VaultSession> vault_;
