@@ -85,6 +85,28 @@ std::string Shortened(absl::string_view side) {
   return absl::StrCat(side.substr(0, bytes), "...");
 }
 
+template <typename Owner>
+bool OwnsPattern(const Owner& owner) {
+  for (const Constraint& one : owner.constraints()) {
+    if (one.operand() == "regexp") return true;
+  }
+  for (const Affinity& one : owner.affinities()) {
+    if (one.condition().operand() == "regexp") return true;
+  }
+  return false;
+}
+
+template <typename Owner>
+void BlankPatterns(Owner& owner) {
+  const auto blank = [](Constraint& one) {
+    if (one.operand() == "regexp") one.set_right("${}");
+  };
+  for (Constraint& one : *owner.mutable_constraints()) blank(one);
+  for (Affinity& one : *owner.mutable_affinities()) {
+    blank(*one.mutable_condition());
+  }
+}
+
 }  // namespace
 
 bool IsKnownOperand(absl::string_view operand) {
@@ -180,6 +202,26 @@ bool Holds(const Constraint& constraint, const Host& host) {
   if (operand == ">") return Order(*left, *right) > 0;
   if (operand == ">=") return Order(*left, *right) >= 0;
   return left == right;
+}
+
+bool HasPatterns(const Job& job) {
+  for (const Group& group : job.groups()) {
+    if (OwnsPattern(group) ||
+        std::any_of(group.tasks().begin(), group.tasks().end(),
+                    OwnsPattern<Task>)) {
+      return true;
+    }
+  }
+  return OwnsPattern(job);
+}
+
+Job WithoutPatterns(Job job) {
+  BlankPatterns(job);
+  for (Group& group : *job.mutable_groups()) {
+    BlankPatterns(group);
+    for (Task& task : *group.mutable_tasks()) BlankPatterns(task);
+  }
+  return job;
 }
 
 bool WantsDistinctHosts(

@@ -48,6 +48,12 @@ int LimitOf(const Constraint& constraint);
 // and kDistinctProperty holds if the node has the attribute.
 bool Holds(const Constraint& constraint, const Host& host);
 
+// Returns true if a constraint or affinity of the job has a regular expression.
+bool HasPatterns(const Job& job);
+// Returns the job with a variable in place of each regular expression, so that
+// validation does not compile them.
+Job WithoutPatterns(Job job);
+
 // Returns true if one of `constraints` requires distinct nodes.
 bool WantsDistinctHosts(
     const google::protobuf::RepeatedPtrField<Constraint>& constraints);

@@ -5,6 +5,16 @@
 namespace jaco::jobs {
 namespace {
 
+// Clears the settings that matter only to a pull, or only for display.
+void ClearPullSettings(Container& container) {
+  container.clear_force_pull();
+  container.clear_pull_timeout_ns();
+  container.clear_registry_user();
+  container.clear_registry_password();
+  container.clear_auth_soft_fail();
+  container.clear_labels();
+}
+
 // Returns the serialized settings of a group that cannot change while its tasks
 // are running.
 std::string FixedAtStart(const Job& job, const std::string& name) {
@@ -15,6 +25,8 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
   *kept.mutable_meta() = group.meta();
   *kept.mutable_ports() = group.ports();
   *kept.mutable_tasks() = group.tasks();
+  *kept.mutable_network() = group.network();
+  *kept.mutable_volumes() = group.volumes();
   kept.set_disk_mb(group.disk_mb());
   kept.set_stop_on_client_after_ns(group.stop_on_client_after_ns());
   // Changing a check replaces the allocations gradually, so that a wrong check
@@ -24,6 +36,7 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
     Service& checked = *kept.add_services();
     checked.set_task(service.task());
     checked.set_port(service.port());
+    checked.set_address_mode(service.address_mode());
     *checked.mutable_checks() = service.checks();
   }
   for (Task& task : *kept.mutable_tasks()) {
@@ -32,6 +45,9 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
     task.clear_restart();
     task.clear_shutdown_delay_ns();
     task.clear_leader();
+    task.clear_actions();
+    task.clear_renders_on_restart();
+    ClearPullSettings(*task.mutable_container());
     // With stop_on_client_after, the supervisor receives the kill settings at
     // start, because it may have to stop the task without the agent.
     if (group.stop_on_client_after_ns() > 0) continue;
@@ -45,6 +61,7 @@ std::string FixedAtStart(const Job& job, const std::string& name) {
 std::string Demands(const Job& job, const std::string& name) {
   const Group& group = *FindGroup(job, name);
   Job demands;
+  demands.set_node_pool(job.node_pool());
   *demands.mutable_datacenters() = job.datacenters();
   *demands.mutable_constraints() = job.constraints();
   demands.mutable_constraints()->MergeFrom(group.constraints());
@@ -65,6 +82,26 @@ bool MayNeedReplacing(const Job& before, const Job& after,
 bool NeedsReplacing(const Job& before, const Job& after,
                     const std::string& group) {
   return FixedAtStart(before, group) != FixedAtStart(after, group);
+}
+
+void CarryOverFinishedWork(const JobVersion& before, JobVersion& next) {
+  next.clear_unchanged_since();
+  const Job& job = next.job();
+  if (before.stop() || next.stop() || !IsBatch(job.type()) || IsParent(job)) {
+    return;
+  }
+  for (const Group& group : job.groups()) {
+    uint64_t since = next.index();
+    for (int i = 0; i < before.job().groups_size(); ++i) {
+      if (before.job().groups(i).name() != group.name() ||
+          NeedsReplacing(before.job(), job, group.name())) {
+        continue;
+      }
+      since = i < before.unchanged_since_size() ? before.unchanged_since(i)
+                                                : before.index();
+    }
+    next.add_unchanged_since(since);
+  }
 }
 
 }  // namespace jaco::jobs

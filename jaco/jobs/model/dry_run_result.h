@@ -45,6 +45,9 @@ bool NeedsReplacing(const Job& before, const Job& after,
 bool MayNeedReplacing(const Job& before, const Job& after,
                       const std::string& group);
 
+// Sets `unchanged_since` in `next`, which follows `before` and has its index.
+void CarryOverFinishedWork(const JobVersion& before, JobVersion& next);
+
 }  // namespace jaco::jobs
 
 #endif  // JACO_JOBS_MODEL_DRY_RUN_RESULT_H_

@@ -162,6 +162,11 @@ std::string NameOf(absl::string_view job, absl::string_view group,
   return absl::StrCat(JobIdOf(job), ".", group, "[", slot, "]");
 }
 
+std::string JobLabel(absl::string_view job_key) {
+  if (NamespaceOf(job_key) == kDefaultNamespace) return std::string(job_key);
+  return absl::StrCat(NamespaceOf(job_key), "/", JobIdOf(job_key));
+}
+
 bool HasControl(absl::string_view text) {
   return std::any_of(text.begin(), text.end(), [](char c) {
     return absl::ascii_iscntrl(static_cast<unsigned char>(c));

@@ -172,6 +172,10 @@ inline bool IsOpen(const Evaluation& evaluation) {
          evaluation.status() == EVALUATION_STATUS_BLOCKED;
 }
 
+inline bool HasStickyDisk(const Group& group) {
+  return group.sticky_disk() || group.migrate_disk();
+}
+
 inline bool IsReady(const Host& host) { return host.down_index() == 0; }
 // Returns true if new allocations may be placed on the node.
 inline bool IsSchedulable(const Host& host) {
@@ -185,6 +189,10 @@ std::string NameOf(absl::string_view job, absl::string_view group,
 inline std::string NameOf(const Allocation& allocation) {
   return NameOf(allocation.job_id(), allocation.group(), allocation.slot());
 }
+
+// Returns a job's key as users see it: ID, or NAMESPACE/ID outside the default
+// namespace.
+std::string JobLabel(absl::string_view job_key);
 
 // Returns true if `text` contains an ASCII control character. Names must not
 // contain any.

@@ -11,6 +11,7 @@
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/scheduler/reschedule.h"
 #include "jaco/jobs/state/rollout.h"
+#include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
 namespace {
@@ -69,6 +70,7 @@ class GroupScheduler {
       if (IsItsTurn(vacancy) && Fill(vacancy) && !vacancy.counted) ++unsteady_;
     }
     if (unsteady_ == 0 && paced_.empty() && urgent_.empty()) Rebalance();
+    if (IsOnEveryHost(type_) && rollout_.active() != nullptr) ReportTotal();
     if (unplaced_ > 0) {
       Unplaced unplaced = failed_placer_->Reasons();
       unplaced.set_count(unplaced_);
@@ -106,6 +108,19 @@ class GroupScheduler {
     return builder_.plan.more();
   }
 
+  // Tells a system job's deployment how many allocations to wait for. A group
+  // may run nowhere, but a version that runs nowhere must not succeed.
+  void ReportTotal() {
+    const bool runs = tables_.IndexOfJob(version_.job().id())
+                          .live_by_version.contains(version_.index());
+    const uint32_t total = std::max(expected_, runs ? 0U : 1U);
+    if (FindGroup(*rollout_.active(), group_.name())->desired_total() == total)
+      return;
+    DesiredTotal& entry = *builder_.plan.add_totals();
+    entry.set_group(group_.name());
+    entry.set_total(total);
+  }
+
   // ---- Deciding what each slot needs.
 
   void ReconcilePlacements() {
@@ -119,7 +134,7 @@ class GroupScheduler {
       bool done = false;
       for (; it != end && it->first.first == key; ++it) {
         newest = it->second;
-        done |= newest.allocation->succeeded() && IsCurrent(*newest.allocation);
+        done |= HasDoneWorkOf(*newest.allocation, version_);
       }
       for (; next < std::min<PlacementKey>(key, slots); ++next)
         Lacks({next, next});
@@ -171,8 +186,7 @@ class GroupScheduler {
   // Returns true if the node can take an allocation now. Used for jobs that run
   // on every node.
   bool IsOpen(const HostIndex& host) const {
-    return IsSchedulable(*host.host) &&
-           FirstUnmet(version_.job(), group_, *host.host).empty();
+    return IsSchedulable(*host.host) && placer_.Unmet(*host.host).empty();
   }
 
   const JobVersion* VersionFor(const Vacancy& vacancy) const {
@@ -207,6 +221,7 @@ class GroupScheduler {
     if (VersionFor(vacancy) == nullptr) return;
     ++(vacancy.is_canary() ? counts_.canary : counts_.place);
     urgent_.push_back(vacancy);
+    if (vacancy.cause == CAUSE_MISSING) ++expected_;
   }
 
   // Returns true if the job's allocations must leave this node now. During a
@@ -243,6 +258,7 @@ class GroupScheduler {
       if (key.host == nullptr) return Replace(key, CAUSE_MIGRATION);
       return builder_.Stop(allocation, STOP_REASON_MIGRATION);
     }
+    ++expected_;
     if (IsCurrent(allocation)) {
       ++counts_.ignore;
       if (Rebalances() && IsMisplaced(entry))
@@ -250,8 +266,9 @@ class GroupScheduler {
       if (Rebalances()) movable_.push_back(entry);
     } else if (Differs(allocation) || !placer_.MayStay(entry)) {
       ++counts_.destructive;
-      const bool stays = rollout_.is_held_back() ||
-                         (key.host != nullptr && !IsOpen(*key.host));
+      const bool closed = key.host != nullptr && !IsOpen(*key.host);
+      if (closed) --expected_;
+      const bool stays = rollout_.is_held_back() || closed;
       if (!stays) return Replace(key, CAUSE_UPDATE);
       // An allocation that a drain has replaced with the fallback version
       // counts against max_parallel until it is healthy, like any other.
@@ -291,6 +308,7 @@ class GroupScheduler {
   void ReconcileFailed(Vacancy vacancy) {
     const Allocation& failed = *vacancy.previous.allocation;
     NoteVerdict(failed);
+    ++expected_;
     const std::optional<Duration> delay =
         builder_.occasion.force_reschedule
             ? Duration()
@@ -361,12 +379,16 @@ class GroupScheduler {
       predecessors =
           tables_.AllocationsIn(previous->job_id(), group_.name(), vacancy.key);
     }
-    Placer::Hints hints{.predecessors = predecessors, .only = vacancy.host};
+    Placer::Hints hints{.predecessors = predecessors,
+                        .only = vacancy.host,
+                        .slot = vacancy.slot};
     if (vacancy.cause == CAUSE_UPDATE) hints.preferred = vacancy.previous.host;
     if (vacancy.cause == CAUSE_RESCHEDULE ||
         (previous != nullptr && previous->stop() == STOP_REASON_REBALANCED)) {
       hints.avoided = vacancy.previous.host;
     }
+    if (keeps_data_ && vacancy.cause != CAUSE_REBALANCE)
+      hints.preferred = HostOfData(vacancy);
     if (const std::optional<Placer::Choice> choice = placer->Place(hints)) {
       used_placer_ = placer;
       Add(vacancy, *choice);
@@ -374,11 +396,22 @@ class GroupScheduler {
     }
     ++unplaced_;
     failed_placer_ = placer;
+    if (vacancy.cause == CAUSE_MISSING) --expected_;
     if (vacancy.cause == CAUSE_MIGRATION &&
         IsForced(*vacancy.previous.host->host)) {
       builder_.Stop(*previous, STOP_REASON_MIGRATION);
     }
     return false;
+  }
+
+  // Returns the node on which the slot last ran, or null. A canary goes to the
+  // data of the allocation that it will replace.
+  const HostIndex* HostOfData(const Vacancy& vacancy) const {
+    if (!vacancy.is_canary()) return vacancy.previous.host;
+    const auto regular =
+        tables_.AllocationsIn(version_.job().id(), group_.name(), vacancy.slot);
+    return regular.empty() ? nullptr
+                           : &tables_.IndexOfHost(regular.back()->host_id());
   }
 
   bool Rebalances() const {
@@ -398,6 +431,8 @@ class GroupScheduler {
   void Rebalance() {
     constexpr uint32_t kMovesMax = kChangesPerCommand / 2;
     if (movable_.empty() || !builder_.HasRoom()) return;
+    // A better node is no reason to leave data behind.
+    if (HasStickyDisk(group_) || !WantedVolumes(group_, 0).empty()) return;
     const uint32_t max = group_.migrate().max_parallel();
     for (const auto& [entry, choice] : placer_.Rebalance(
              movable_, max == 0 ? kMovesMax : std::min(max, kMovesMax))) {
@@ -417,9 +452,12 @@ class GroupScheduler {
     placement.set_delay_ns(vacancy.delay.nanoseconds());
     placement.set_canary(vacancy.is_canary());
     placement.set_falls_back(VersionFor(vacancy) != &version_);
+    if (builder_.has_patterns)
+      placement.set_matched_index(choice.host->host->modify_index());
     for (const Allocation* victim : choice.victims)
       placement.add_victims(victim->id());
-    builder_.round->CountChanges(1 + 2 * placement.victims_size());
+    builder_.round->CountChanges(1 + 2 * placement.victims_size() +
+                                 std::ssize(choice.volumes));
     if (vacancy.previous.allocation == nullptr) return;
     placement.set_previous_id(vacancy.previous.allocation->id());
     builder_.round->CountChanges(1);
@@ -429,6 +467,7 @@ class GroupScheduler {
   const int position_;
   const Group& group_;
   const JobType type_;
+  const bool keeps_data_ = KeepsData(group_);
   PlanBuilder& builder_;
   const JobTables& tables_;
   const Rollout rollout_;
@@ -447,6 +486,8 @@ class GroupScheduler {
   // True if the deployment has marked an allocation unhealthy.
   bool doubted_ = false;
   uint32_t unplaced_ = 0;
+  // The number of slots that should come to run this version.
+  uint32_t expected_ = 0;
   GroupDryRunResult counts_;
 };
 

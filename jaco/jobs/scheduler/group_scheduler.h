@@ -20,7 +20,8 @@ struct PlanBuilder {
 
   Round* round = nullptr;
   ScheduleOptions occasion;
-  bool paced = true;  // True if max_parallel applies.
+  bool paced = true;          // True if max_parallel applies.
+  bool has_patterns = false;  // See Placement.matched_index.
   JobUse use = {};
   Plan plan = {};
   size_t unplaced_bytes = 0;

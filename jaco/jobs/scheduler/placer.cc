@@ -39,6 +39,7 @@ Placer::Placer(Round* round, const Job& job, const Group& group, JobUse* use)
       resources_(ResourcesOf(group)),
       packs_(round->tables().config().binpack()),
       job_is_distinct_(WantsDistinctHosts(job.constraints())),
+      volumes_depend_on_slot_(VolumesDependOnSlot(group)),
       use_(*use),
       preferences_(round->tables(), job, group, &use->values) {}
 
@@ -110,19 +111,44 @@ bool Placer::MayStay(const GroupIndex::Entry& entry) {
 }
 
 std::optional<Placer::Choice> Placer::Place(const Hints& hints) {
+  slot_ = hints.slot;
   if (hints.only != nullptr) return TryOnly(hints);
+  if (std::exchange(pinned_, false) || volumes_depend_on_slot_) RestartSearch();
   const Allocation* previous =
       hints.predecessors.empty() ? nullptr : hints.predecessors.back();
   const bool leaves =
       previous != nullptr && IsLive(*previous) && Leave(*previous);
   std::optional<Choice> choice = Search(hints);
   if (leaves && !choice.has_value()) Return(*previous);
+  if (volumes_depend_on_slot_ && !choice.has_value())
+    first_failure_ = Reasons();
   return choice;
+}
+
+void Placer::RestartSearch() {
+  walk_.reset();
+  candidates_.clear();
+  full_.clear();
+  evictions_.clear();
+  evaluated_ = 0;
+  datacenters_.clear();
+  constraints_.clear();
+  exhausted_.clear();
+}
+
+VolumeFit Placer::VolumesOn(const Host& host) const {
+  return BindVolumes(round_.tables(), job_, group_, slot_, host,
+                     round_.planned_volumes());
+}
+
+std::string Placer::Unmet(const Host& host) const {
+  std::string unmet = FirstUnmet(job_, group_, host);
+  return unmet.empty() ? VolumesOn(host).unmet : unmet;
 }
 
 std::optional<Placer::Choice> Placer::Search(const Hints& hints) {
   std::optional<Choice> choice;
-  if (hints.preferred != nullptr) {
+  if (hints.preferred != nullptr && hints.preferred->host != nullptr) {
     choice = TryNamesakesHost(*hints.preferred, hints);
   }
   if (!choice.has_value()) choice = TryBest(hints.avoided);
@@ -132,18 +158,29 @@ std::optional<Placer::Choice> Placer::Search(const Hints& hints) {
   // resources of its predecessor.
   for (const Allocation* namesake : hints.predecessors) {
     if (choice.has_value() || IsFinished(*namesake)) continue;
-    choice = TryNamesakesHost(round_.tables().IndexOfHost(namesake->host_id()),
-                              hints);
+    choice = TryMachineOf(*namesake, hints);
   }
   return choice.has_value() ? std::move(choice) : TryPreemption();
+}
+
+// The other agents of a machine can reuse the predecessor's ports too.
+std::optional<Placer::Choice> Placer::TryMachineOf(const Allocation& namesake,
+                                                   const Hints& hints) {
+  const HostIndex& host = round_.tables().IndexOfHost(namesake.host_id());
+  std::optional<Choice> choice = TryNamesakesHost(host, hints);
+  if (host.machine == nullptr) return choice;
+  for (const auto& [order, other] : *host.machine) {
+    if (!choice.has_value() && other != &host) {
+      choice = TryNamesakesHost(*other, hints);
+    }
+  }
+  return choice;
 }
 
 std::optional<Placer::Choice> Placer::TryOnly(const Hints& hints) {
   const HostIndex& host = *hints.only;
   Choice choice{.host = &host};
-  const std::string lack =
-      Fit(FreeCapacity(host, round_.ReservationOf(host), hints.predecessors),
-          &choice.ports);
+  const std::string lack = Fit(hints.predecessors, choice);
   if (lack.empty()) {
     Take(choice);
     return choice;
@@ -151,7 +188,10 @@ std::optional<Placer::Choice> Placer::TryOnly(const Hints& hints) {
   if (Preempts(round_.tables().config(), job_.type())) {
     const auto eviction =
         EvictionOn(host, job_, group_, hints.predecessors, round_);
-    if (eviction.has_value()) return Evict(host, *eviction, hints.predecessors);
+    if (eviction.has_value()) {
+      if (auto evicting = Evict(host, *eviction, hints.predecessors))
+        return evicting;
+    }
   }
   ++exhausted_[lack];
   return std::nullopt;
@@ -160,7 +200,7 @@ std::optional<Placer::Choice> Placer::TryOnly(const Hints& hints) {
 std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
                                                        const Hints& hints) {
   if (!IsSchedulable(*host.host) || !IsInDatacenters(job_, *host.host) ||
-      !FirstUnmet(job_, group_, *host.host).empty() ||
+      !Unmet(*host.host).empty() ||
       !preferences_.Forbids(preferences_.ProfileOf(*host.host)).empty()) {
     return std::nullopt;
   }
@@ -168,6 +208,7 @@ std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
     return std::nullopt;
   }
   if (Distinct() != nullptr) {
+    if (CountOn(placed_, host) > 0) return std::nullopt;
     // Check distinct_hosts against the node's allocations instead of the cached
     // counts, which MayStay has changed.
     for (const auto& [serial, other] : host.unfinished) {
@@ -181,9 +222,7 @@ std::optional<Placer::Choice> Placer::TryNamesakesHost(const HostIndex& host,
     }
   }
   Choice choice{.host = &host};
-  const FreeCapacity capacity(host, round_.ReservationOf(host),
-                              hints.predecessors);
-  if (!Fit(capacity, &choice.ports).empty()) return std::nullopt;
+  if (!Fit(hints.predecessors, choice).empty()) return std::nullopt;
   Take(choice);
   return choice;
 }
@@ -227,9 +266,7 @@ std::optional<Placer::Pick> Placer::FindBest(const HostIndex* avoided) {
       ++constraints_[std::string(kDistinctHosts)];
     } else {
       pick->choice.host = &host;
-      const std::string lack =
-          Fit(FreeCapacity(host, round_.ReservationOf(host), {}),
-              &pick->choice.ports);
+      const std::string lack = Fit({}, pick->choice);
       if (lack.empty()) return pick;
       ++exhausted_[lack];
       full_.push_back(&host);
@@ -246,7 +283,7 @@ bool Placer::Admits(const HostIndex& host) {
   if (!IsInDatacenters(job_, *host.host)) return false;
   ++evaluated_;
   ++datacenters_[host.host->facts().datacenter()];
-  const std::string unmet = FirstUnmet(job_, group_, *host.host);
+  const std::string unmet = Unmet(*host.host);
   if (!unmet.empty()) ++constraints_[unmet];
   return unmet.empty();
 }
@@ -300,8 +337,7 @@ std::optional<Placer::Choice> Placer::Evict(
   Choice choice{.host = &host, .victims = eviction.leaving};
   std::vector<const Allocation*> gone = eviction.leaving;
   gone.insert(gone.end(), predecessors.begin(), predecessors.end());
-  if (!Fit(FreeCapacity(host, round_.ReservationOf(host), gone), &choice.ports)
-           .empty()) {
+  if (!Fit(gone, choice).empty()) {
     return std::nullopt;
   }
   for (const Allocation* victim : choice.victims) round_.Dismiss(*victim);
@@ -309,22 +345,34 @@ std::optional<Placer::Choice> Placer::Evict(
   return choice;
 }
 
-std::string Placer::Fit(const FreeCapacity& capacity,
-                        std::vector<uint32_t>* ports) {
+std::string Placer::Fit(absl::Span<const Allocation* const> leaving,
+                        Choice& choice) {
+  const HostIndex& host = *choice.host;
+  const FreeCapacity capacity(host, round_.ReservationOf(host), leaving);
+  VolumeFit fit = VolumesOn(*host.host);
+  if (!fit.unmet.empty()) return fit.unmet;
+  if (const VolumeBinding* taken = capacity.Contested(fit.bindings)) {
+    return absl::StrCat("volume \"", taken->name(), "\" has a writer");
+  }
+  choice.volumes = std::move(fit.bindings);
   if (const absl::string_view lack = capacity.Lacks(resources_);
       !lack.empty()) {
     return std::string(lack);
   }
+  const auto is_free = [&](uint32_t port) {
+    return capacity.IsFree(port) &&
+           !round_.IsTakenOnMachine(host, port, leaving);
+  };
   for (const Port& port : group_.ports()) {
-    if (port.number() != 0 && !capacity.IsFree(port.number())) {
+    if (port.number() != 0 && !is_free(port.number())) {
       return absl::StrCat("network: reserved port collision ", port.label(),
                           "=", port.number());
     }
-    ports->push_back(port.number());
+    choice.ports.push_back(port.number());
   }
-  for (uint32_t& port : *ports) {
+  for (uint32_t& port : choice.ports) {
     if (port != 0) continue;
-    const std::optional<uint32_t> free = FreePort(capacity, *ports);
+    const std::optional<uint32_t> free = FreePort(is_free, choice.ports);
     if (!free.has_value()) return "network: dynamic port selection failed";
     port = *free;
   }
@@ -332,15 +380,15 @@ std::string Placer::Fit(const FreeCapacity& capacity,
 }
 
 // Returns a free dynamic port. The search starts at a random port, so that
-// agents that share a machine rarely get the same one.
-std::optional<uint32_t> Placer::FreePort(const FreeCapacity& capacity,
-                                         const std::vector<uint32_t>& taken) {
+// a port is rarely reused while clients still remember it.
+std::optional<uint32_t> Placer::FreePort(
+    absl::FunctionRef<bool(uint32_t)> is_free,
+    const std::vector<uint32_t>& taken) {
   constexpr uint32_t kPorts = kDynamicPortMax - kDynamicPortMin + 1;
   const auto start = static_cast<uint32_t>(round_.prng().Below(kPorts));
   for (uint32_t step = 0; step < kPorts; ++step) {
     const uint32_t port = kDynamicPortMin + (start + step) % kPorts;
-    if (capacity.IsFree(port) &&
-        std::count(taken.begin(), taken.end(), port) == 0) {
+    if (is_free(port) && std::count(taken.begin(), taken.end(), port) == 0) {
       return port;
     }
   }
@@ -349,6 +397,8 @@ std::optional<uint32_t> Placer::FreePort(const FreeCapacity& capacity,
 
 void Placer::Take(const Choice& choice) {
   round_.Promise(*choice.host, resources_, choice.ports);
+  pinned_ = round_.PromiseVolumes(*choice.host, job_, choice.volumes);
+  ++placed_[choice.host];
   ++OfGroup()[choice.host];
   if (Occupancy* distinct = Distinct()) ++(*distinct)[choice.host];
   if (!job_is_distinct_ && use_.hosts.has_value()) ++(*use_.hosts)[choice.host];
@@ -365,6 +415,7 @@ Placer::Choice Placer::Take(Pick pick) {
 }
 
 Unplaced Placer::Reasons() const {
+  if (first_failure_.has_value()) return *first_failure_;
   Unplaced unplaced;
   unplaced.set_group(group_.name());
   unplaced.set_hosts(

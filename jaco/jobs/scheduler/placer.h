@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
 #include "jaco/jobs/scheduler/preemption.h"
 #include "jaco/jobs/scheduler/preferences.h"
@@ -49,6 +50,7 @@ class Placer {
     std::vector<uint32_t> ports = {};
     // See `victims` in `Placement`.
     std::vector<const Allocation*> victims = {};
+    std::vector<VolumeBinding> volumes = {};
   };
   struct Hints {
     // The earlier allocations with the same name.
@@ -57,6 +59,7 @@ class Placer {
     const HostIndex* avoided = nullptr;  // Used only if no other node fits.
     // If set, the only node to try. `Admits` must have accepted it.
     const HostIndex* only = nullptr;
+    uint32_t slot = 0;
   };
 
   // All arguments must outlive the placer.
@@ -66,6 +69,9 @@ class Placer {
   // version. An allocation that exceeds a distinct_* limit is removed from the
   // counts, so that the remaining allocations can stay.
   bool MayStay(const GroupIndex::Entry& entry);
+  // Returns the constraint, feature or volume that rules out the node, or an
+  // empty string.
+  std::string Unmet(const Host& host) const;
   // Returns true if the node meets the job's datacenters and constraints. Also
   // records the result for `Reasons`.
   bool Admits(const HostIndex& host);
@@ -111,10 +117,15 @@ class Placer {
   bool Leave(const Allocation& allocation);
   void Return(const Allocation& allocation);
 
+  // Forgets the nodes seen so far, because volumes now allow other ones.
+  void RestartSearch();
+  VolumeFit VolumesOn(const Host& host) const;
   std::optional<Choice> Search(const Hints& hints);
   std::optional<Choice> TryOnly(const Hints& hints);
   std::optional<Choice> TryNamesakesHost(const HostIndex& host,
                                          const Hints& hints);
+  std::optional<Choice> TryMachineOf(const Allocation& namesake,
+                                     const Hints& hints);
   std::optional<Choice> TryBest(const HostIndex* avoided);
   std::optional<Choice> TryPreemption();
   std::optional<Choice> Evict(const HostIndex& host, const Eviction& eviction,
@@ -125,9 +136,10 @@ class Placer {
   std::optional<Pick> FindBest(const HostIndex* avoided);
   bool LookAtNextHost();
   // Returns the resource that the node lacks. If it lacks none, fills in
-  // `ports` and returns an empty string.
-  std::string Fit(const FreeCapacity& capacity, std::vector<uint32_t>* ports);
-  std::optional<uint32_t> FreePort(const FreeCapacity& capacity,
+  // the ports and volumes of `choice` and returns an empty string. What the
+  // `leaving` allocations use counts as free.
+  std::string Fit(absl::Span<const Allocation* const> leaving, Choice& choice);
+  std::optional<uint32_t> FreePort(absl::FunctionRef<bool(uint32_t)> is_free,
                                    const std::vector<uint32_t>& taken);
   void Take(const Choice& choice);
   Choice Take(Pick pick);
@@ -142,7 +154,14 @@ class Placer {
   const Resources resources_;
   const bool packs_;
   const bool job_is_distinct_;
+  const bool volumes_depend_on_slot_;
+  uint32_t slot_ = 0;  // The slot whose volumes the candidates have.
+  // True if the last placement has created a named volume.
+  bool pinned_ = false;
+  // The reasons for the first failure, if each slot has its own.
+  std::optional<Unplaced> first_failure_;
   JobUse& use_;
+  Occupancy placed_;  // The group's placements in this plan.
   Preferences preferences_;
   // The nodes to which rebalancing must not move allocations.
   std::set<std::string> shunned_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/scheduler/placer.h"
 
@@ -90,9 +91,9 @@ bool Placer::Relieves(const HostIndex& source, const HostIndex& target) const {
     if (round_.IsLeaving(*allocation)) return false;
   }
   Usage relieved = source.used;
-  relieved.Add(resources_, -1);
+  relieved.Add(ResourcesOn(source.host->facts(), resources_), -1);
   Usage burdened = target.used;
-  burdened.Add(resources_);
+  burdened.Add(ResourcesOn(target.host->facts(), resources_));
   if (const Reservation* promised = round_.ReservationOf(target))
     burdened.Add(promised->usage);
   const int64_t load = RankOf(source, source.used).load;

@@ -2,6 +2,7 @@
 
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::jobs {
 
@@ -55,9 +56,34 @@ void Round::Promise(const HostIndex& host, const Resources& resources,
   const size_t number = touched_.size();
   Reservation& promised = touched_.try_emplace(&host, Touched{.number = number})
                               .first->second.promised;
-  promised.usage.Add(resources);
+  promised.usage.Add(ResourcesOn(host.host->facts(), resources));
   promised.ports.insert(ports.begin(), ports.end());
   touched_ranks_.insert(RankOf(host));
+}
+
+bool Round::PromiseVolumes(const HostIndex& host, const Job& job,
+                           absl::Span<const VolumeBinding> volumes) {
+  const size_t before = planned_volumes_.size();
+  for (const VolumeBinding& binding : volumes) {
+    touched_.at(&host).promised.volumes.push_back(binding);
+    if (!IsNewVolume(binding)) continue;
+    planned_volumes_.try_emplace(JobKey(NamespaceOf(job.id()), binding.name()),
+                                 host.host->id());
+  }
+  return planned_volumes_.size() > before;
+}
+
+bool Round::IsTakenOnMachine(
+    const HostIndex& host, uint32_t port,
+    absl::Span<const Allocation* const> leaving) const {
+  if (host.machine == nullptr) return false;
+  for (const auto& [order, other] : *host.machine) {
+    if (other != &host &&
+        !FreeCapacity(*other, ReservationOf(*other), leaving).IsFree(port)) {
+      return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace jaco::jobs

@@ -16,6 +16,7 @@
 #include "jaco/base/prng.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/job_tables.h"
+#include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
 
@@ -51,6 +52,15 @@ class Round {
   HostRank RankOf(const HostIndex& host) const;
   void Promise(const HostIndex& host, const Resources& resources,
                absl::Span<const uint32_t> ports);
+  // Adds the volumes of a placement for `job`, after `Promise`. Returns true if
+  // one of them is new, which ties later placements to the node.
+  bool PromiseVolumes(const HostIndex& host, const Job& job,
+                      absl::Span<const VolumeBinding> volumes);
+  const PlannedVolumes& planned_volumes() const { return planned_volumes_; }
+  // Returns true if an allocation of another agent on the node's machine has
+  // the port, other than one of `leaving`.
+  bool IsTakenOnMachine(const HostIndex& host, uint32_t port,
+                        absl::Span<const Allocation* const> leaving) const;
 
   // Records that a plan in this round stops the allocation, for preemption or
   // rebalancing.
@@ -85,6 +95,7 @@ class Round {
   absl::flat_hash_set<const Allocation*> dismissed_;
   absl::flat_hash_map<const HostIndex*, Touched> touched_;
   std::set<HostRank> touched_ranks_;
+  PlannedVolumes planned_volumes_;
 };
 
 }  // namespace jaco::jobs

@@ -3,7 +3,10 @@
 #include <limits>
 #include <set>
 
+#include "jaco/fsm/feature.h"
+#include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/scheduler/data_warnings.h"
 #include "jaco/jobs/scheduler/group_scheduler.h"
 #include "jaco/jobs/scheduler/placer.h"
 
@@ -27,6 +30,7 @@ void ScheduleJob(const std::string& job_id, const JobVersion* version,
   }
   if (!wanted) return;
   const Job& job = version->job();
+  builder.has_patterns = HasPatterns(job);
   for (int i = 0; i < job.groups_size() && !builder.plan.more(); ++i) {
     const GroupDryRunResult counts = ScheduleGroup(*version, i, builder);
     if (dry_run != nullptr) dry_run->groups[job.groups(i).name()] = counts;
@@ -51,11 +55,11 @@ Plan Schedule(const std::string& job_id, const ScheduleOptions& occasion,
 
 bool HasChanges(const Plan& plan) {
   return plan.more() || !plan.stops().empty() || !plan.updates().empty() ||
-         !plan.placements().empty();
+         !plan.placements().empty() || !plan.totals().empty();
 }
 
 DryRunResult DryRun(const JobTables& tables, const Job& job,
-                    int64_t now_unix_ms) {
+                    int64_t now_unix_ms, uint32_t feature_level) {
   constexpr uint64_t kNew = std::numeric_limits<uint64_t>::max();
   const JobVersion* current = tables.FindCurrent(job.id());
   const bool unchanged =
@@ -66,6 +70,10 @@ DryRunResult DryRun(const JobTables& tables, const Job& job,
   version.set_index(unchanged ? current->index() : kNew);
   version.set_job_create_index(
       current == nullptr ? kNew : current->job_create_index());
+  if (current != nullptr &&
+      feature_level >= static_cast<uint32_t>(fsm::Feature::kContainers)) {
+    CarryOverFinishedWork(*current, version);
+  }
   Round round(tables, /*seed=*/0, std::numeric_limits<int64_t>::max());
   PlanBuilder builder{.round = &round,
                       .occasion = {.now_unix_ms = now_unix_ms},
@@ -89,6 +97,7 @@ DryRunResult DryRun(const JobTables& tables, const Job& job,
   }
   dry_run.unplaced.assign(builder.plan.unplaced().begin(),
                           builder.plan.unplaced().end());
+  dry_run.warnings = PlanWarnings(tables, job, builder.plan);
   return dry_run;
 }
 

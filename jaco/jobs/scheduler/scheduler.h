@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 
+#include "jaco/base/version.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/scheduler/round.h"
@@ -26,13 +27,14 @@ struct ScheduleOptions {
 Plan Schedule(const std::string& job_id, const ScheduleOptions& occasion,
               Round* round);
 
-// Returns true if the plan changes any allocation.
+// Returns true if the plan changes any allocation or deployment.
 bool HasChanges(const Plan& plan);
 
 // Returns what registering `job` would do. The job must have passed
 // CheckRegister.
 DryRunResult DryRun(const JobTables& tables, const Job& job,
-                    int64_t now_unix_ms);
+                    int64_t now_unix_ms,
+                    uint32_t feature_level = kFeatureLevel);
 
 }  // namespace jaco::jobs
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/env/draw_seed.h"
+#include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/service/job_log.h"
 
 namespace jaco::server {
@@ -95,6 +96,10 @@ std::optional<jobs::Command> JobLeader::NextLaunch(LeaderState& leader_state) {
   std::optional<jobs::Launch> launch =
       leader_state.launcher.Next(JobTablesOf(*node_), WallMs(*node_));
   if (!launch.has_value()) return std::nullopt;
+  if (node_->state().Has(fsm::Feature::kContainers)) {
+    SkipIfRestored(JobTablesOf(*node_), node_->state().audit(),
+                   *node_->env().clock, *launch);
+  }
   leader_state.has_launched = true;
   jobs::Command command;
   *command.mutable_launch() = *std::move(launch);
@@ -113,10 +118,12 @@ void JobLeader::Log(const jobs::Expiries& expiries) const {
   for (const jobs::Stall& stall : expiries.stalls()) {
     node_->env().logger->Write(
         LogLevel::kWarning, "jobs",
-        absl::StrCat(
-            "the deployment of ",
-            JobTablesOf(*node_).FindDeployment(stall.deployment_id())->job_id(),
-            " is failing: group ", stall.group(), " has not become healthy"));
+        absl::StrCat("the deployment of ",
+                     jobs::JobLabel(JobTablesOf(*node_)
+                                        .FindDeployment(stall.deployment_id())
+                                        ->job_id()),
+                     " is failing: group ", stall.group(),
+                     " has not become healthy"));
   }
 }
 

@@ -6,9 +6,54 @@
 #include "absl/time/time.h"
 #include "jaco/base/endian.h"
 #include "jaco/env/draw_seed.h"
+#include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/state/job_state.h"
+#include "jaco/jobs/state/machine.h"
 
 namespace jaco::server {
+namespace {
+
+// Clears the fields that servers below Feature::kContainers cannot read. Jobs
+// with such fields are refused instead.
+void DropLevel8Fields(jobs::Command& command) {
+  command.clear_powers();
+  if (command.has_job_revert()) {
+    jobs::Capabilities& powers =
+        *command.mutable_job_revert()->mutable_powers();
+    powers.clear_host_access();
+    powers.clear_raw_exec();
+    powers.clear_reads_nodes();
+  } else if (command.has_host_register()) {
+    jobs::DropLevel8Facts(command.mutable_host_register()->mutable_facts());
+  } else if (command.has_reports()) {
+    for (jobs::Report& report : *command.mutable_reports()->mutable_reports()) {
+      for (jobs::TaskState& task : *report.mutable_tasks())
+        task.clear_address();
+    }
+  } else if (command.has_plans()) {
+    for (jobs::Plan& plan : *command.mutable_plans()->mutable_plans()) {
+      for (jobs::Placement& one : *plan.mutable_placements()) {
+        one.clear_matched_index();
+      }
+    }
+  }
+}
+
+// Makes the checks that the state machine omits at the cluster's feature level.
+absl::Status CheckProposal(const NodeHandle& node,
+                           const jobs::Command& command) {
+  const bool is_mixed = !node.state().Has(fsm::Feature::kContainers);
+  const jobs::Job& job = command.job_register().job();
+  absl::Status status;
+  if (is_mixed) status = jobs::CheckOverwrite(JobTablesOf(node), command);
+  if (command.has_job_register() && (is_mixed || jobs::HasPatterns(job))) {
+    status.Update(jobs::CheckJob(job, node.state().feature_level()));
+  }
+  return status;
+}
+
+}  // namespace
 
 const jobs::JobTables& JobTablesOf(const NodeHandle& node) {
   return node.state().Get<fsm::JobState>().tables();
@@ -22,6 +67,9 @@ int64_t WallMs(const NodeHandle& node) {
 // create the job's deployment. So do the commands and options that an older
 // server does not know. All other newer state results from these commands.
 fsm::Feature FeatureOf(const jobs::Command& command) {
+  if (command.change_case() >= jobs::Command::kVolumePut) {
+    return fsm::Feature::kContainers;
+  }
   const bool is_new = command.has_job_register() ||
                       command.change_case() > jobs::Command::kGarbage ||
                       command.host_drain().ignore_system_jobs();
@@ -29,6 +77,7 @@ fsm::Feature FeatureOf(const jobs::Command& command) {
 }
 
 fsm::Command ForLog(const NodeHandle& node, jobs::Command command) {
+  if (!node.state().Has(fsm::Feature::kContainers)) DropLevel8Fields(command);
   command.clear_seed();
   AppendLittleEndian(env::DrawSeed(*node.env().entropy),
                      command.mutable_seed());
@@ -39,6 +88,13 @@ fsm::Command ForLog(const NodeHandle& node, jobs::Command command) {
 
 void ProposeJobs(NodeHandle& node, const Caller& caller, jobs::Command command,
                  Reply<jobs::Outcome> reply) {
+  if (command.has_job_register() &&
+      !node.state().Has(fsm::Feature::kContainers)) {
+    jobs::DropWhatLevel7Ignores(*command.mutable_job_register()->mutable_job());
+  }
+  if (absl::Status status = CheckProposal(node, command); !status.ok()) {
+    return node.Refuse(std::move(status), std::move(reply));
+  }
   node.Propose(
       caller, ForLog(node, std::move(command)),
       [reply = std::move(reply)](const absl::StatusOr<std::string>& result,

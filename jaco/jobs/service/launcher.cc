@@ -18,6 +18,25 @@ int64_t LaunchAfter(const jobs::Job& job, int64_t after_unix_ms,
                          });
 }
 
+void SkipIfRestored(const jobs::JobTables& tables,
+                    const std::deque<fsm::AuditEvent>& audit,
+                    const env::Clock& clock, jobs::Launch& launch) {
+  const jobs::JobRecord& record = *tables.FindJob(launch.job_id());
+  const int64_t due_ms = LaunchAfter(tables.FindCurrent(record.id())->job(),
+                                     record.launched_unix_ms(), clock);
+  for (auto event = audit.rbegin();
+       event != audit.rend() && event->index() > record.modify_index();
+       ++event) {
+    if (event->time_unix_ms() >= due_ms &&
+        (event->type() == fsm::AUDIT_TYPE_RESTORE_COMPLETED ||
+         event->type() == fsm::AUDIT_TYPE_SNAPSHOT_RESTORED)) {
+      launch.set_skip(true);
+      return launch.set_unix_ms(
+          std::min(launch.unix_ms(), event->time_unix_ms()));
+    }
+  }
+}
+
 bool Launcher::IsDue(const jobs::JobTables& tables, const std::string& id,
                      int64_t wall_ms) {
   const jobs::JobRecord* record = tables.FindJob(id);
@@ -39,7 +58,7 @@ bool Launcher::IsDue(const jobs::JobTables& tables, const std::string& id,
       logger_.Write(
           LogLevel::kError, "jobs",
           absl::StrCat(
-              id,
+              jobs::JobLabel(id),
               " cannot be launched: this server does not know the time zone ",
               zone, "; install tzdata and restart the server"));
     }

@@ -12,6 +12,7 @@
 #include "jaco/base/logger.h"
 #include "jaco/base/time.h"
 #include "jaco/env/clock.h"
+#include "jaco/fsm/command.pb.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
 
@@ -21,6 +22,12 @@ namespace jaco::server {
 // none.
 int64_t LaunchAfter(const jobs::Job& job, int64_t after_unix_ms,
                     const env::Clock& clock);
+
+// Turns `launch` into a skip if the job has been restored since that launch was
+// due. The cluster may have made the launch after the snapshot was taken.
+void SkipIfRestored(const jobs::JobTables& tables,
+                    const std::deque<fsm::AuditEvent>& audit,
+                    const env::Clock& clock, jobs::Launch& launch);
 
 // Launch times are computed from each job's last launch, which is replicated. A
 // new leader therefore never repeats a launch, and makes a single launch for

@@ -35,7 +35,8 @@ absl::StatusOr<Outcome> Apply(const fsm::CommandContext& context,
 }
 
 absl::Status Change::Run() {
-  absl::Status status = RunCommand();
+  absl::Status status = CheckOverwrite(tables_, command_);
+  if (status.ok()) status = RunCommand();
   if (status.ok()) SaveDeployments();
   return status;
 }
@@ -89,7 +90,21 @@ absl::Status Change::RunCommand() {
     case Command::kLaunch:
       Start(command_.launch());
       return absl::OkStatus();
-    default:
+    case Command::kVolumePut:
+      return PutVolume(command_.volume_put().volume());
+    case Command::kVolumeDelete:
+      return DeleteVolume(command_.volume_delete());
+    case Command::kClaimDelete:
+      return DeleteClaim(command_.claim_delete());
+    case Command::kNamespacePut:
+      return PutNamespace(command_.namespace_put());
+    case Command::kNamespaceDelete:
+      return DeleteNamespace(command_.namespace_delete());
+    case Command::kPoolPut:
+      return PutPool(command_.pool_put());
+    case Command::kPoolDelete:
+      return DeletePool(command_.pool_delete());
+    case Command::CHANGE_NOT_SET:
       break;
   }
   return MakeError(ErrorCode::kValidationFailed, "the command is empty");

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "jaco/base/error.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/fsm/resource.h"
 #include "jaco/jobs/model/command.pb.h"
 #include "jaco/jobs/state/job_tables.h"
@@ -23,6 +24,11 @@ template <typename... Words>
 absl::Status Refused(const Words&... words) {
   return MakeError(ErrorCode::kValidationFailed, absl::StrCat(words...));
 }
+
+inline constexpr auto kContainersLevel =
+    static_cast<uint32_t>(fsm::Feature::kContainers);
+
+bool IsPoolOrNamespaceName(absl::string_view name);
 
 // To change a row, modify a copy and pass it to `Save`, which sets the modify
 // index and time and stores the row. `AllocationEdit` and `Amend` avoid the
@@ -40,6 +46,9 @@ class Change {
  private:
   uint64_t index() const { return context_.index.value(); }
   int64_t now() const { return context_.time_unix_ms; }
+  bool has_containers() const {
+    return context_.feature_level >= kContainersLevel;
+  }
 
   // Defined in change.cc.
   absl::Status RunCommand();
@@ -91,6 +100,7 @@ class Change {
                          const Deployment& deployment);
   void SetHealth(Allocation& allocation, Verdict verdict);
   void JoinDeployment(Allocation& allocation, const Deployment* deployment);
+  void SetTotal(const JobVersion& version, const DesiredTotal& total);
   void FailIfStalled(const Stall& stall);
   void FailDeployment(Deployment& deployment, absl::string_view why);
   void NoteProgress(GroupDeployment& stage) const;
@@ -130,6 +140,25 @@ class Change {
   void EndDrainIfEmpty(const std::string& host_id);
   void Note(Host& host, absl::string_view subsystem,
             absl::string_view message) const;
+
+  // Defined in change_volumes.cc. `Save` returns the ID, which it generates for
+  // a new volume.
+  std::string Save(Volume volume);
+  absl::Status PutVolume(Volume volume);
+  absl::Status DeleteVolume(const VolumeDelete& request);
+  absl::Status DeleteClaim(const std::string& id);
+  // Removes the claims whose `field` has this value.
+  void RemoveClaims(const std::string& (VolumeClaim::*field)() const,
+                    const std::string& value);
+  void CreateNamedVolumes(Allocation& allocation);
+  void ClaimStickyVolumes(const Job& job, const Group& group,
+                          const Allocation& allocation);
+
+  // Defined in change_namespaces.cc.
+  absl::Status PutNamespace(const Namespace& row);
+  absl::Status DeleteNamespace(const std::string& name);
+  absl::Status PutPool(const NodePool& row);
+  absl::Status DeletePool(const std::string& name);
 
   // Defined in change_plans.cc.
   void Carry(const Plan& plan);

@@ -30,6 +30,7 @@ int64_t FenceOf(const Group& group) {
 
 bool IsWithinLimits(const TaskState& task) {
   return task.name().size() <= kNameBytesMax &&
+         task.address().size() <= kNameBytesMax &&
          TaskPhase_IsValid(task.phase()) && task.events_size() <= kEventsKept &&
          std::all_of(task.events().begin(), task.events().end(),
                      [](const TaskEvent& event) {
@@ -190,6 +191,9 @@ bool Change::IsRolling(const std::string& job_id) const {
   if (current == nullptr) return false;
   const auto& live = tables_.IndexOfJob(job_id).live_by_version;
   if (!live.empty() && live.begin()->first != current->index()) return true;
+  if (current->job().type() == JOB_TYPE_SYSTEM) {
+    return tables_.index().running.contains(current->index());
+  }
   return current->job().type() == JOB_TYPE_SERVICE &&
          (!tables_.index().draining.empty() ||
           tables_.index().rebalancing.contains(job_id));
@@ -244,7 +248,7 @@ void Change::ReleaseSuccessor(const Allocation& from) {
       tables_.AllocationsIn(from.job_id(), from.group(), PlacementKeyOf(from));
   const Allocation& newest = *predecessors.back();
   if (!newest.held()) return;
-  if (from.succeeded() && from.version_index() == newest.version_index()) {
+  if (HasDoneWorkOf(from, tables_.VersionOf(newest))) {
     JACO_RARE("jobs: a success cancels its replacement");
     return Halt(AllocationEdit(newest), STOP_REASON_NOT_NEEDED);
   }

@@ -12,6 +12,7 @@
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/change.h"
 
@@ -71,11 +72,12 @@ absl::Status CheckDispatch(const JobVersion* parent,
     return MakeError(ErrorCode::kNotFound, "parameterized job not found");
   }
   if (!parent->job().has_parameterized()) {
-    return Refused("Specified job \"", request.job_id(),
+    return Refused("Specified job \"", JobIdOf(request.job_id()),
                    "\" is not a parameterized job");
   }
   if (parent->stop())
-    return Refused("Specified job \"", request.job_id(), "\" is stopped");
+    return Refused("Specified job \"", JobIdOf(request.job_id()),
+                   "\" is stopped");
   if (std::max(request.id_prefix().size(), request.idempotency_token().size()) >
           kNameBytesMax ||
       HasControl(request.id_prefix()) ||
@@ -117,7 +119,7 @@ absl::Status Change::AddChild(Job child, const std::string& id,
   parent.set_modify_index(index());
   child.set_parent_id(parent.id());
   child.set_id(id);
-  child.set_name(id);
+  child.set_name(std::string(JobIdOf(id)));
   JobVersion version;
   *version.mutable_job() = std::move(child);
   AddVersion(std::move(version));
@@ -157,7 +159,7 @@ absl::Status Change::Dispatch(const JobDispatch& request) {
   } while (tables_.FindJob(id) != nullptr);
   absl::Status status = AddChild(std::move(child), id, "job-register");
   if (status.ok())
-    context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "dispatched", id);
+    context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "dispatched", JobLabel(id));
   return status;
 }
 
@@ -170,15 +172,17 @@ absl::Status Change::Force(const JobForce& request) {
   if (!parent->job().has_periodic())
     return Refused("can't force launch non-periodic job");
   if (parent->stop() || !IsLaunched(parent->job())) {
-    return Refused("can't force run non-tracked job \"", request.job_id(),
-                   "\" (default)");
+    return Refused("can't force run non-tracked job \"",
+                   JobIdOf(request.job_id()), "\" (",
+                   NamespaceOf(request.job_id()), ")");
   }
   std::string id;
   for (int number = 1; id.empty() || tables_.FindJob(id) != nullptr; ++number) {
     id = absl::StrCat(LaunchId(request.job_id(), now()), "-", number);
   }
   absl::Status status = AddChild(LaunchOf(parent->job()), id, "periodic-job");
-  if (status.ok()) context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "forced", id);
+  if (status.ok())
+    context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "forced", JobLabel(id));
   return status;
 }
 
@@ -200,12 +204,12 @@ void Change::Start(const Launch& launch) {
                   });
   const std::string id = LaunchId(launch.job_id(), launch.unix_ms());
   const bool launched =
-      !overlaps && tables_.FindJob(id) == nullptr &&
+      !launch.skip() && !overlaps && tables_.FindJob(id) == nullptr &&
       AddChild(LaunchOf(parent.job()), id, "periodic-job").ok();
   JobRecord job = *known;
   job.set_modify_index(index());
   job.set_launched_unix_ms(launch.unix_ms());
-  job.set_skipped_unix_ms(launched ? 0 : launch.unix_ms());
+  job.set_skipped_unix_ms(launched || launch.skip() ? 0 : launch.unix_ms());
   tables_.Put(std::move(job));
 }
 

@@ -128,7 +128,10 @@ void Change::BeginDeployment(const JobVersion& version, bool proven) {
     stage.set_name(group.name());
     *stage.mutable_update() = update;
     stage.set_desired_total(group.count());
-    SetCanariesAndFallback(tables_, version, proven, stage);
+    // A system job has neither, and its plans set the total.
+    if (!IsOnEveryHost(version.job().type())) {
+      SetCanariesAndFallback(tables_, version, proven, stage);
+    }
     NoteProgress(stage);
   }
   if (deployment.groups().empty()) return;
@@ -141,6 +144,15 @@ void Change::BeginDeployment(const JobVersion& version, bool proven) {
   deployment.set_create_index(index());
   deployment.set_create_unix_ms(now());
   Save(std::move(deployment));
+}
+
+void Change::SetTotal(const JobVersion& version, const DesiredTotal& total) {
+  const Deployment* active = Rollout(tables_, version, total.group()).active();
+  if (active == nullptr) return;
+  GroupDeployment& stage =
+      *StageOf(*MutableDeployment(active->id()), total.group());
+  if (!NeedsProgress(stage)) NoteProgress(stage);
+  stage.set_desired_total(total.total());
 }
 
 void Change::CancelDeployment(const std::string& job_id,
@@ -186,7 +198,7 @@ void Change::FailDeployment(Deployment& deployment, absl::string_view why) {
   Save(deployment);
   if (again.has_job()) {
     AddVersion(std::move(again), /*proven=*/true);
-    context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "reverted", job_id);
+    context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "reverted", JobLabel(job_id));
   }
   Wake(job_id, kWatcher);
 }
@@ -239,7 +251,7 @@ absl::Status Change::Steer(const DeploymentChange& request) {
   if (!status.ok()) return status;
   context_.Audit(fsm::AUDIT_TYPE_DEPLOYMENT_CHANGE,
                  request.has_verdicts() ? "health" : VerbOf(request),
-                 deployment->job_id());
+                 JobLabel(deployment->job_id()));
   if (request.has_fail()) {
     FailDeployment(*deployment, "Deployment marked as failed");
   }

@@ -56,6 +56,9 @@ absl::string_view RegistrationError(const HostRegister& request) {
     return "its name or datacenter is empty, or its name, datacenter, class or "
            "address is too long or contains a control character";
   }
+  if (!IsPoolOrNamespaceName(PoolOf(facts)) || PoolOf(facts) == kAllPools) {
+    return "its node pool is \"all\" or is not a valid name";
+  }
   if (!IsSorted(facts.attributes()) || !IsSorted(facts.meta())) {
     return "its attributes or meta are not sorted";
   }
@@ -116,6 +119,13 @@ absl::Status CheckRegister(const JobTables& tables,
                                 host->id(), " after this one"));
 }
 
+void DropLevel8Facts(HostFacts* facts) {
+  facts->clear_node_pool();
+  facts->clear_volumes();
+  facts->clear_networks();
+  if (facts->has_capacity()) facts->mutable_capacity()->clear_cores();
+}
+
 bool WouldChangeHost(const JobTables& tables, const HostRegister& request) {
   const Host* host = tables.FindHost(request.host_id());
   return host == nullptr || BecomesReady(*host, request) ||
@@ -142,6 +152,11 @@ void Change::Note(Host& host, absl::string_view subsystem,
 absl::Status Change::Register(const HostRegister& request) {
   if (absl::Status status = CheckRegister(tables_, request); !status.ok()) {
     return status;
+  }
+  if (!tables_.HasPool(PoolOf(request.facts()))) {
+    NodePool pool;
+    pool.set_name(request.facts().node_pool());
+    if (absl::Status status = PutPool(pool); !status.ok()) return status;
   }
   Host host;
   if (const Host* known = tables_.FindHost(request.host_id())) {

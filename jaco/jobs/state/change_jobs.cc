@@ -9,10 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/base/rare.h"
-#include "jaco/fsm/feature.h"
+#include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
-#include "jaco/jobs/model/template/program.h"
+#include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/model/validate.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/machine.h"
@@ -82,8 +84,8 @@ absl::Status NoSuchJob() {
 absl::Status NoSuchVersion(const std::string& id, uint64_t number) {
   return MakeError(
       ErrorCode::kNotFound,
-      absl::StrCat("job \"", id, "\" in namespace \"default\" at version ",
-                   number, " not found"));
+      absl::StrCat("job \"", JobIdOf(id), "\" in namespace \"", NamespaceOf(id),
+                   "\" at version ", number, " not found"));
 }
 
 std::string KindOf(const Job& job) {
@@ -130,25 +132,43 @@ void Summarize(const JobVersion& version, JobRecord& record) {
   if (job.has_periodic()) record.set_launched_unix_ms(version.submit_unix_ms());
 }
 
-// Rejects the templates that an older server of the cluster would reject.
-absl::Status CheckTemplateLevel(const Job& job, uint32_t level) {
-  constexpr auto kNeeded = static_cast<uint32_t>(fsm::Feature::kFullTemplates);
-  if (level >= kNeeded) return absl::OkStatus();
-  for (const Group& group : job.groups()) {
-    for (const Task& task : group.tasks()) {
-      for (const Template& one : task.templates()) {
-        const auto basic = tmpl::Compile(one.text(), tmpl::Dialect::kBasic);
-        if (basic.ok()) continue;
-        return MakeError(
-            ErrorCode::kConfigMismatch,
-            absl::StrCat("template ", one.destination(),
-                         " needs feature level ", kNeeded,
-                         ", the cluster is at ", level, " (",
-                         basic.status().message(), "): upgrade all servers"));
-      }
-    }
+absl::Status CheckNamespaceAndPool(const JobTables& tables, const Job& job) {
+  if (!tables.HasNamespace(NamespaceOf(job.id()))) {
+    return Refused("job \"", JobIdOf(job.id()),
+                   "\" is in nonexistent namespace \"", NamespaceOf(job.id()),
+                   "\"; create it with `jaco namespace apply`");
   }
-  return absl::OkStatus();
+  if (tables.HasPool(PoolOf(job))) return absl::OkStatus();
+  return Refused("job \"", JobIdOf(job.id()),
+                 "\" is in nonexistent node pool \"", PoolOf(job),
+                 "\"; start an agent in that pool, or create it");
+}
+
+absl::Status CheckRegistration(const JobTables& tables,
+                               const JobRegister& request,
+                               uint32_t feature_level, bool compiles_patterns) {
+  const JobVersion* current = tables.FindCurrent(request.job().id());
+  const Job wanted = WantedJob(request, current);
+  absl::Status status = compiles_patterns || !HasPatterns(wanted)
+                            ? CheckJob(wanted, feature_level)
+                            : CheckJob(WithoutPatterns(wanted), feature_level);
+  if (!status.ok()) return status;
+  if (current != nullptr) status = CheckSuccession(current->job(), wanted);
+  status.Update(CheckIndex(request, current));
+  status.Update(CheckLimits(tables, request, wanted, current));
+  status.Update(CheckNamespaceAndPool(tables, wanted));
+  return status;
+}
+
+absl::Status CheckScalingLimits(const Group& group, uint32_t count) {
+  const ScalingPolicy& policy = group.scaling();
+  if (count < policy.min()) {
+    return Refused("group count was less than scaling policy minimum: ", count,
+                   " < ", policy.min());
+  }
+  if (!group.has_scaling() || count <= policy.max()) return absl::OkStatus();
+  return Refused("group count was greater than scaling policy maximum: ", count,
+                 " > ", policy.max());
 }
 
 }  // namespace
@@ -161,6 +181,22 @@ absl::Status CheckCapabilities(const Job& job, const Capabilities& powers) {
         "a task sets a user, which requires a privileged token (`jaco token "
         "issue --allow-privileged`) or the unix socket");
   }
+  if (needed.host_access() && !powers.host_access()) {
+    return MakeError(ErrorCode::kPermissionDenied,
+                     "a task uses paths, devices or privileges of its node, "
+                     "which requires a privileged token (`jaco token issue "
+                     "--allow-privileged`) or the unix socket");
+  }
+  if (needed.raw_exec() && !powers.raw_exec()) {
+    return MakeError(ErrorCode::kPermissionDenied,
+                     "raw_exec tasks are not isolated, so they require an "
+                     "operator token or the role raw-exec");
+  }
+  if (needed.reads_nodes() && !powers.reads_nodes()) {
+    return MakeError(
+        ErrorCode::kPermissionDenied,
+        "a template lists nodes, which requires permission to read nodes");
+  }
   if (needed.reads_keys() && !powers.reads_keys()) {
     return MakeError(ErrorCode::kPermissionDenied,
                      "a template reads keys, which requires an operator's "
@@ -169,22 +205,44 @@ absl::Status CheckCapabilities(const Job& job, const Capabilities& powers) {
   return absl::OkStatus();
 }
 
+absl::Status CheckOverwrite(const JobTables& tables, const Command& command) {
+  if (!command.has_powers()) return absl::OkStatus();
+  // At most one of the three IDs is set.
+  const JobVersion* current = tables.FindCurrent(
+      absl::StrCat(command.job_register().job().id(),
+                   command.job_revert().job_id(), command.job_stop().job_id()));
+  if (current == nullptr) return absl::OkStatus();
+  const absl::Status may = CheckCapabilities(current->job(), command.powers());
+  if (may.ok()) return may;
+  return MakeError(ErrorCode::kPermissionDenied,
+                   absl::StrCat("cannot replace or stop job \"",
+                                JobIdOf(current->job().id()),
+                                "\": in its current version, ", may.message()));
+}
+
+absl::Status CheckJob(const Job& job, uint32_t feature_level) {
+  const std::vector<std::string> problems = ValidationErrorsOf(job);
+  if (!problems.empty()) return Refused(DescribeProblems(problems));
+  if (feature_level >= kContainersLevel) return absl::OkStatus();
+  const std::string why = WhyLevel8IsNeeded(job);
+  if (why.empty()) return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kConfigMismatch,
+      absl::StrCat("the job needs feature level ", kContainersLevel,
+                   ", the cluster is at ", feature_level, " (", why,
+                   "): upgrade all servers"));
+}
+
 absl::Status CheckRegister(const JobTables& tables, const JobRegister& request,
                            uint32_t feature_level) {
-  const JobVersion* current = tables.FindCurrent(request.job().id());
-  const Job wanted = WantedJob(request, current);
-  const std::vector<std::string> problems = ValidationErrorsOf(wanted);
-  if (!problems.empty()) return Refused(DescribeProblems(problems));
-  absl::Status status;
-  if (current != nullptr) status = CheckSuccession(current->job(), wanted);
-  status.Update(CheckIndex(request, current));
-  status.Update(CheckLimits(tables, request, wanted, current));
-  status.Update(CheckTemplateLevel(wanted, feature_level));
-  return status;
+  return CheckRegistration(tables, request, feature_level,
+                           /*compiles_patterns=*/true);
 }
 
 absl::Status Change::Register(const JobRegister& request) {
-  absl::Status status = CheckRegister(tables_, request, context_.feature_level);
+  absl::Status status =
+      CheckRegistration(tables_, request, context_.feature_level,
+                        /*compiles_patterns=*/!has_containers());
   if (!status.ok()) return status;
   const std::string& id = request.job().id();
   const JobVersion* current = tables_.FindCurrent(id);
@@ -195,7 +253,7 @@ absl::Status Change::Register(const JobRegister& request) {
     if (request.has_submission())
       *version.mutable_submission() = request.submission();
     AddVersion(std::move(version));
-    context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "job", id);
+    context_.Audit(fsm::AUDIT_TYPE_JOB_REGISTER, "job", JobLabel(id));
   } else {
     outcome_.set_unchanged(true);
   }
@@ -213,16 +271,17 @@ void Change::AddVersion(JobVersion version, bool proven) {
   CancelDeployment(
       version.job().id(),
       version.stop() ? kJobIsStopped : "Cancelled due to newer version of job");
+  version.set_index(index());
   JobRecord job;
   job.set_id(version.job().id());
   job.set_create_index(index());
   if (const JobVersion* before = tables_.FindCurrent(job.id())) {
     job = *tables_.FindJob(job.id());
     version.set_number(before->number() + 1);
+    if (has_containers()) CarryOverFinishedWork(*before, version);
   }
   job.set_modify_index(index());
   job.add_versions(index());
-  version.set_index(index());
   version.set_stable(false);
   version.set_submit_unix_ms(now());
   version.set_job_create_index(job.create_index());
@@ -244,8 +303,9 @@ absl::Status Change::StopJob(const JobStop& request) {
   CancelDeployment(request.job_id(), kJobIsStopped);
   AskAbout(request.job_id(), "job-deregister");
   if (request.purge()) tables_.Remove(*tables_.FindJob(request.job_id()));
+  if (request.purge()) RemoveClaims(&VolumeClaim::job_id, request.job_id());
   context_.Audit(fsm::AUDIT_TYPE_JOB_STOP, request.purge() ? "purged" : "job",
-                 request.job_id());
+                 JobLabel(request.job_id()));
   return absl::OkStatus();
 }
 
@@ -280,8 +340,9 @@ absl::Status Change::Revert(const JobRevert& request) {
         absl::StrCat("Current job has version ", current->number(),
                      "; enforcing version ", request.prior_number()));
   }
-  if (absl::Status may = CheckCapabilities(earlier->job(), request.powers());
-      !may.ok()) {
+  Capabilities powers = request.powers();
+  if (!has_containers()) powers.set_raw_exec(true);
+  if (absl::Status may = CheckCapabilities(earlier->job(), powers); !may.ok()) {
     return may;
   }
   JobRegister again;
@@ -310,8 +371,9 @@ absl::Status Change::SetStable(const JobStable& request) {
 absl::Status Change::Scale(const JobScale& request) {
   const JobVersion* current = tables_.FindCurrent(request.job_id());
   if (current == nullptr) {
-    return MakeError(ErrorCode::kNotFound,
-                     absl::StrCat("job \"", request.job_id(), "\" not found"));
+    return MakeError(
+        ErrorCode::kNotFound,
+        absl::StrCat("job \"", JobIdOf(request.job_id()), "\" not found"));
   }
   const Group* group = FindGroup(current->job(), request.group());
   if (group == nullptr) {
@@ -323,6 +385,10 @@ absl::Status Change::Scale(const JobScale& request) {
   const Deployment* deployment = tables_.FindDeployment(*current);
   if (deployment != nullptr && IsActive(*deployment)) {
     return Refused("job scaling blocked due to active deployment");
+  }
+  if (absl::Status status = CheckScalingLimits(*group, request.count());
+      !status.ok()) {
+    return status;
   }
   Scaling scaling;
   scaling.set_group(request.group());

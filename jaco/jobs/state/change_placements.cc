@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -10,9 +11,12 @@
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/state/change.h"
 #include "jaco/jobs/state/free_capacity.h"
 #include "jaco/jobs/state/rollout.h"
+#include "jaco/jobs/state/sticky_disk.h"
+#include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
 namespace {
@@ -37,8 +41,7 @@ bool NameAllows(const Placement& placement, const Predecessors& predecessors,
   if (replaces != (previous != nullptr && IsLive(*previous))) return false;
   return std::none_of(predecessors.begin(), predecessors.end(),
                       [&version](const Allocation* one) {
-                        return one->succeeded() &&
-                               one->version_index() == version.index();
+                        return HasDoneWorkOf(*one, version);
                       });
 }
 
@@ -47,14 +50,39 @@ bool HostAllows(const Placement& placement, const HostIndex& host,
                 const Group& group) {
   if (!IsSchedulable(*host.host)) return false;
   if (!IsInDatacenters(job, *host.host)) return false;
-  if (!FirstUnmet(job, group, *host.host).empty()) return false;
+  const uint64_t matched = placement.matched_index();
+  if (matched != 0 && matched != host.host->modify_index()) return false;
+  if (!FirstUnmet(job, group, *host.host, matched == 0).empty()) return false;
   const FreeCapacity capacity(host, nullptr, predecessors);
   if (!capacity.Lacks(ResourcesOf(group)).empty()) return false;
-  std::set<uint32_t> ports;
-  for (const uint32_t port : placement.ports()) {
-    if (!capacity.IsFree(port) || !ports.insert(port).second) return false;
+  if (placement.ports_size() != group.ports_size()) return false;
+  std::set<std::pair<uint32_t, std::string>> ports;
+  for (int i = 0; i < group.ports_size(); ++i) {
+    const uint32_t port = placement.ports(i);
+    if (!capacity.IsFree(port) ||
+        !ports.emplace(port, group.ports(i).host_network()).second) {
+      return false;
+    }
   }
-  return placement.ports_size() == group.ports_size();
+  return true;
+}
+
+// Sets the volumes and cores of `next`. Returns false if a volume is no longer
+// available on the node.
+bool AssignVolumesAndCores(const JobTables& tables, const HostIndex& host,
+                           const Predecessors& leaving, const Job& job,
+                           const Group& group, Allocation& next) {
+  const FreeCapacity capacity(host, nullptr, leaving);
+  const VolumeFit fit =
+      BindVolumes(tables, job, group, next.slot(), *host.host);
+  if (!fit.unmet.empty() || capacity.Contested(fit.bindings) != nullptr) {
+    return false;
+  }
+  next.mutable_volumes()->Assign(fit.bindings.begin(), fit.bindings.end());
+  for (const uint32_t core : capacity.FreeCores(next.resources().cores())) {
+    next.add_cores(core);
+  }
+  return true;
 }
 
 // Splits the reschedule history of `previous` into events of the version of
@@ -139,27 +167,22 @@ bool AddVictims(const JobTables& tables, const Placement& placement,
   return true;
 }
 
-void NameServices(const Group& group, Allocation& allocation) {
-  std::set<std::string> names;
-  for (const Service& service : group.services()) names.insert(service.name());
-  allocation.mutable_services()->Assign(names.begin(), names.end());
-}
-
 void InitAllocation(const Placement& placement, const JobVersion& version,
-                    const Group& group, Allocation& next) {
+                    const Group& group, const Host& host, Allocation& next) {
   next.set_id(placement.id());
   next.set_job_id(version.job().id());
   next.set_version_index(version.index());
   next.set_group(group.name());
-  *next.mutable_resources() = ResourcesOf(group);
+  *next.mutable_resources() = ResourcesOn(host.facts(), ResourcesOf(group));
   *next.mutable_ports() = group.ports();
   for (int i = 0; i < group.ports_size(); ++i) {
     next.mutable_ports(i)->set_number(placement.ports(i));
+    next.mutable_ports(i)->set_host_network(
+        HostNetworkOn(group.ports(i), host));
   }
   next.set_host_id(placement.host_id());
   next.set_cause(placement.cause());
   next.set_previous_id(placement.previous_id());
-  NameServices(group, next);
 }
 
 }  // namespace
@@ -184,7 +207,7 @@ bool Change::Update(const std::string& id, const JobVersion& version) {
     }
   }
   allocation.set_order_index(index());
-  NameServices(*group, allocation);
+  NameServices(tables_, version.job(), *group, allocation);
   JoinDeployment(allocation, Rollout(tables_, version, group->name()).active());
   Save(std::move(allocation));
   return true;
@@ -252,7 +275,14 @@ bool Change::Place(const Placement& placement, const Plan& plan,
     return false;
   }
 
-  InitAllocation(placement, *version, group, next);
+  InitAllocation(placement, *version, group, *host.host, next);
+  if (!AssignVolumesAndCores(tables_, host, leaving, version->job(), group,
+                             next)) {
+    return false;
+  }
+  CreateNamedVolumes(next);
+  ClaimStickyVolumes(version->job(), group, next);
+  NameServices(tables_, version->job(), group, next);
   next.set_serial(NewSerial());
   next.set_evaluation_id(plan.evaluation_id());
   next.set_create_index(index());
@@ -269,6 +299,7 @@ bool Change::Place(const Placement& placement, const Plan& plan,
 void Change::Succeed(const Allocation& previous, const Placement& placement,
                      Allocation& next) {
   InheritReschedules(tables_, previous, placement, next);
+  InheritDisk(tables_, previous, next);
   const AllocationEdit replaced(previous);
   replaced->set_next_id(next.id());
   if (replaced->stop() == STOP_REASON_NONE &&

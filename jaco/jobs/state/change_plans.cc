@@ -45,6 +45,7 @@ void Change::Carry(const Plan& plan) {
   }
   bool whole = !plan.more();
   if (version != nullptr && !version->stop()) {
+    for (const DesiredTotal& total : plan.totals()) SetTotal(*version, total);
     for (const std::string& id : plan.updates()) whole &= Update(id, *version);
     for (const std::string& id : plan.adoptions()) whole &= Adopt(id, *version);
     for (const Placement& placement : plan.placements()) {

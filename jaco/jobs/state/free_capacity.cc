@@ -2,17 +2,21 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/constraint.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
 namespace {
 
 template <typename Owner>
-const Constraint* UnmetOf(const Owner& owner, const Host& host) {
+const Constraint* UnmetOf(const Owner& owner, const Host& host, bool patterns) {
   for (const Constraint& constraint : owner.constraints()) {
+    if (!patterns && constraint.operand() == "regexp") continue;
     if (!Holds(constraint, host)) return &constraint;
   }
   return nullptr;
@@ -26,6 +30,64 @@ bool NeedsNewAgent(const Job& job, const Group& group) {
              [](const Task& task) { return !task.templates().empty(); });
 }
 
+std::string UnmetRequirement(const Job& job, const Group& group,
+                             const Host& host, bool patterns) {
+  if (PoolOf(job) != kAllPools && PoolOf(job) != PoolOf(host.facts())) {
+    return absl::StrCat("${node.pool} = ", PoolOf(job));
+  }
+  if (const Constraint* unmet = UnmetOf(job, host, patterns))
+    return Describe(*unmet);
+  if (const Constraint* unmet = UnmetOf(group, host, patterns))
+    return Describe(*unmet);
+  for (const Task& task : group.tasks()) {
+    if (const Constraint* unmet = UnmetOf(task, host, patterns))
+      return Describe(*unmet);
+  }
+  for (const Task& task : group.tasks()) {
+    const std::string* driver = FindValue(
+        host.facts().attributes(), absl::StrCat("driver.", task.driver()));
+    if (driver != nullptr && *driver == "1") continue;
+    const bool cannot_isolate =
+        task.driver() != "raw_exec" &&
+        FindValue(host.facts().attributes(), kIsolationUnavailable) != nullptr;
+    return cannot_isolate ? kIsolationMissing : kMissingDrivers;
+  }
+  const bool too_old =
+      (NeedsNewAgent(job, group) &&
+       FindValue(host.facts().attributes(), kKnowsServices) == nullptr) ||
+      (FindValue(host.facts().attributes(), kAgentLevel) == nullptr &&
+       NeedsLevel8Agent(job, group));
+  return too_old ? kAgentTooOld : "";
+}
+
+// Returns what the node lacks in order to start the task, or an empty string.
+std::string MissingSupport(const Group& group, const Task& task,
+                           const HostFacts& facts) {
+  const auto lacks = [&facts](absl::string_view attribute) {
+    const std::string* value = FindValue(facts.attributes(), attribute);
+    return value == nullptr || *value != "true";
+  };
+  const std::string& mode = task.container().network_mode();
+  const bool bridged =
+      !group.network().mode().empty() ||
+      (IsContainer(task) && (mode.empty() || mode == "bridge"));
+  if (bridged && lacks(kHasBridge)) {
+    return "missing bridge network: needs the CNI plugins and nftables";
+  }
+  if (task.has_vault() && lacks(kHasVault)) return "missing Vault address";
+  if (!task.has_container() && task.volume_mounts().empty()) return "";
+  const HostAccess access = HostAccessOf(task);
+  if (!access.paths.empty() && lacks(kAllowsHostPaths)) {
+    return absl::StrCat("task \"", task.name(),
+                        "\" needs the setting allow_host_paths");
+  }
+  if (!access.privileges.empty() && lacks(kAllowsPrivileged)) {
+    return absl::StrCat("task \"", task.name(),
+                        "\" needs the setting allow_privileged");
+  }
+  return "";
+}
+
 }  // namespace
 
 bool IsInDatacenters(const Job& job, const Host& host) {
@@ -36,30 +98,35 @@ bool IsInDatacenters(const Job& job, const Host& host) {
                      });
 }
 
-std::string FirstUnmet(const Job& job, const Group& group, const Host& host) {
-  if (const Constraint* unmet = UnmetOf(job, host)) return Describe(*unmet);
-  if (const Constraint* unmet = UnmetOf(group, host)) return Describe(*unmet);
+std::string FirstUnmet(const Job& job, const Group& group, const Host& host,
+                       bool matches_patterns) {
+  std::string unmet = UnmetRequirement(job, group, host, matches_patterns);
   for (const Task& task : group.tasks()) {
-    if (const Constraint* unmet = UnmetOf(task, host)) return Describe(*unmet);
+    if (unmet.empty()) unmet = MissingSupport(group, task, host.facts());
   }
-  for (const Task& task : group.tasks()) {
-    const std::string* driver = FindValue(
-        host.facts().attributes(), absl::StrCat("driver.", task.driver()));
-    if (driver != nullptr && *driver == "1") continue;
-    const bool cannot_isolate =
-        task.driver() == "exec" &&
-        FindValue(host.facts().attributes(), kIsolationUnavailable) != nullptr;
-    return cannot_isolate ? kIsolationMissing : kMissingDrivers;
+  if (!unmet.empty()) return unmet;
+  for (const Port& port : group.ports()) {
+    const std::string name = HostNetworkOn(port, host);
+    if (name.empty() || FindHostNetwork(host.facts(), name) != nullptr)
+      continue;
+    return absl::StrCat("missing host network \"", port.host_network(),
+                        "\" for port \"", port.label(), "\"");
   }
-  const bool too_old =
-      NeedsNewAgent(job, group) &&
-      FindValue(host.facts().attributes(), kKnowsServices) == nullptr;
-  return too_old ? kAgentTooOld : "";
+  return "";
+}
+
+std::string HostNetworkOn(const Port& port, const Host& host) {
+  const absl::string_view name =
+      SideOn(port.host_network(), host).value_or(port.host_network());
+  const bool is_own =
+      name == "default" && FindHostNetwork(host.facts(), name) == nullptr;
+  return is_own ? "" : std::string(name);
 }
 
 bool MayKeep(const Job& job, const Group& group, const Host& host) {
   if (!IsInDatacenters(job, host)) return false;
-  const std::string unmet = FirstUnmet(job, group, host);
+  const std::string unmet =
+      UnmetRequirement(job, group, host, /*patterns=*/true);
   return unmet.empty() || unmet == kMissingDrivers ||
          unmet == kIsolationMissing;
 }
@@ -100,6 +167,7 @@ FreeCapacity::FreeCapacity(const HostIndex& host, const Reservation* promised,
     if (IsFinished(*namesake)) continue;
     if (namesake->host_id() != host.host->id()) continue;
     used_.Add(namesake->resources(), -1);
+    leaving_.push_back(namesake);
     for (const Port& port : namesake->ports()) {
       inherited_ports_.push_back(port.number());
     }
@@ -109,7 +177,10 @@ FreeCapacity::FreeCapacity(const HostIndex& host, const Reservation* promised,
 absl::string_view FreeCapacity::Lacks(const Resources& wanted) const {
   const Resources& capacity = host_.host->facts().capacity();
   Usage used = used_;
-  used.Add(wanted);
+  used.Add(ResourcesOn(host_.host->facts(), wanted));
+  if (wanted.cores() > 0 && used.cores > host_.host->facts().cores()) {
+    return "cores";
+  }
   const auto exceeds = [](int64_t amount, uint64_t all) {
     return amount > static_cast<int64_t>(all);
   };
@@ -125,6 +196,42 @@ bool FreeCapacity::IsFree(uint32_t port) const {
   return holders == host_.ports.end() ||
          holders->second ==
              std::count(inherited_ports_.begin(), inherited_ports_.end(), port);
+}
+
+const VolumeBinding* FreeCapacity::Contested(
+    absl::Span<const VolumeBinding> wanted) const {
+  for (const VolumeBinding& binding : wanted) {
+    const auto conflicts = [&binding](const VolumeBinding& other) {
+      return WritersConflict(binding, other);
+    };
+    if (promised_ != nullptr && absl::c_any_of(promised_->volumes, conflicts)) {
+      return &binding;
+    }
+    for (const auto& [serial, other] : host_.unfinished) {
+      if (absl::c_any_of(other->volumes(), conflicts) &&
+          !absl::c_linear_search(leaving_, other)) {
+        return &binding;
+      }
+    }
+  }
+  return nullptr;
+}
+
+// Counts down, because the first cores usually handle the most interrupts.
+std::vector<uint32_t> FreeCapacity::FreeCores(uint32_t count) const {
+  std::vector<uint32_t> cores;
+  if (count == 0) return cores;
+  std::set<uint32_t> taken;
+  for (const auto& [serial, other] : host_.unfinished) {
+    if (absl::c_linear_search(leaving_, other)) continue;
+    taken.insert(other->cores().begin(), other->cores().end());
+  }
+  for (uint32_t end = host_.host->facts().cores();
+       end > 0 && cores.size() < count; --end) {
+    if (!taken.contains(end - 1)) cores.push_back(end - 1);
+  }
+  absl::c_reverse(cores);
+  return cores;
 }
 
 }  // namespace jaco::jobs

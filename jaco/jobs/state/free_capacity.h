@@ -24,13 +24,20 @@ inline constexpr char kIsolationMissing[] =
 inline constexpr char kAgentTooOld[] = "a newer agent: upgrade this one";
 
 // Returns the text of the first job, group or task constraint that the node
-// does not meet, or else one of the three reasons above. Returns an empty
-// string if the node qualifies.
-std::string FirstUnmet(const Job& job, const Group& group, const Host& host);
+// does not meet, one of the three reasons above, or what else the node lacks.
+// Returns an empty string if the node qualifies. Volumes are not considered,
+// and neither are regular expressions if `matches_patterns` is false.
+std::string FirstUnmet(const Job& job, const Group& group, const Host& host,
+                       bool matches_patterns = true);
+
+// Returns the name of the host network that a job's port has on the node, or an
+// empty string for the node's own address.
+std::string HostNetworkOn(const Port& port, const Host& host);
 
 // Returns true if an allocation already on the node may stay there under this
 // job. Missing drivers are ignored, because a node disables its drivers to
-// refuse new tasks while keeping its current ones.
+// refuse new tasks while keeping its current ones. So is anything else that
+// only a starting task needs.
 bool MayKeep(const Job& job, const Group& group, const Host& host);
 
 // Returns true if `job` may preempt the live allocation `victim`.
@@ -49,6 +56,7 @@ DrainRemainder RemainderOfDrain(const JobTables& tables, const HostIndex& host);
 struct Reservation {
   Usage usage;
   std::set<uint32_t> ports;
+  std::vector<VolumeBinding> volumes;
 };
 
 // The free capacity of a node for one new allocation. An allocation keeps its
@@ -62,16 +70,22 @@ class FreeCapacity {
   FreeCapacity(const HostIndex& host, const Reservation* promised,
                absl::Span<const Allocation* const> predecessors);
 
-  // Returns the first of "cpu", "memory", "disk" and "allocations" that is
-  // insufficient, or an empty string if `wanted` fits.
+  // Returns the first of "cores", "cpu", "memory", "disk" and "allocations"
+  // that is insufficient, or an empty string if `wanted` fits.
   absl::string_view Lacks(const Resources& wanted) const;
   bool IsFree(uint32_t port) const;
+  // Returns the first of `wanted` that another writer rules out, or null.
+  const VolumeBinding* Contested(absl::Span<const VolumeBinding> wanted) const;
+  // Returns `count` cores that no allocation has reserved. `Lacks` must have
+  // accepted that many.
+  std::vector<uint32_t> FreeCores(uint32_t count) const;
 
  private:
   const HostIndex& host_;
   const Reservation* const promised_;
   Usage used_;
   std::vector<uint32_t> inherited_ports_;
+  std::vector<const Allocation*> leaving_;
 };
 
 }  // namespace jaco::jobs

@@ -4,6 +4,7 @@
 #include "jaco/base/time.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/state/rollout.h"
+#include "jaco/jobs/state/sticky_disk.h"
 
 namespace jaco::jobs {
 namespace {
@@ -22,6 +23,10 @@ bool IsGarbage(const JobTables& tables, const Allocation& allocation) {
   const JobVersion* current = tables.FindCurrent(allocation.job_id());
   if (current == nullptr || HasLostItsPlacement(tables, allocation))
     return true;
+  if (HasDoneWorkOf(allocation, *current) ||
+      LeadsToData(tables, *current, allocation)) {
+    return false;
+  }
   if (current->index() != allocation.version_index()) {
     const JobVersion* fallback =
         Rollout(tables, *current, allocation.group()).fallback();
@@ -45,8 +50,9 @@ bool IsGarbage(const JobTables& tables, const JobRecord& job) {
           IsBatch(current->job().type()));
 }
 
-bool IsGarbage(const JobTables& /*tables*/, const Host& host) {
-  return !IsReady(host);
+// A node with volumes is kept, so that its agent can return with them.
+bool IsGarbage(const JobTables& tables, const Host& host) {
+  return !IsReady(host) && !tables.index().data_on_host.contains(host.id());
 }
 
 // A deployment of an older version has always finished.

@@ -25,11 +25,17 @@ absl::Status CheckRegister(const JobTables& tables, const JobRegister& request,
 absl::Status CheckRegister(const JobTables& tables,
                            const HostRegister& request);
 
+// Returns an error if the job is invalid or needs a higher feature level.
+// Proposers must call this for a job with regular expressions: from
+// Feature::kContainers on, `Apply` does not compile them, because servers may
+// differ in their RE2.
+absl::Status CheckJob(const Job& job, uint32_t feature_level);
+
 // Returns permission_denied if the job needs a capability that is not in
 // `powers`.
 absl::Status CheckCapabilities(const Job& job, const Capabilities& powers);
 
-// Returns permission_denied if the command replaces or purges a job that needs
+// Returns permission_denied if the command replaces or stops a job that needs
 // a capability that is not in `command.powers`.
 absl::Status CheckOverwrite(const JobTables& tables, const Command& command);
 

@@ -1,0 +1,171 @@
+#include "jaco/jobs/scheduler/data_warnings.h"
+
+#include <cstddef>
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/requirements.h"
+#include "jaco/jobs/state/volumes.h"
+
+namespace jaco::jobs {
+namespace {
+
+constexpr size_t kPlanWarningsMax = 64;
+
+// What takes the place of a live allocation.
+struct Successor {
+  const Group* group = nullptr;  // Null if the allocation only stops.
+  bool moves = false;
+  bool is_canary = false;
+};
+
+std::string GroupLabel(const Allocation& allocation) {
+  return absl::StrCat("Group \"", allocation.group(), "\" of job \"",
+                      JobLabel(allocation.job_id()), "\" ");
+}
+
+std::set<std::string> WrittenHostPaths(const Group& group) {
+  std::set<std::string> paths;
+  for (const Task& task : group.tasks()) {
+    for (const Mount& mount : task.container().mounts()) {
+      if (mount.kind() == Mount::KIND_BIND && !mount.read_only() &&
+          IsHostPath(mount.source())) {
+        paths.insert(mount.source());
+      }
+    }
+  }
+  return paths;
+}
+
+bool KeepsVolume(const Successor& next, const Allocation& allocation,
+                 const VolumeBinding& binding) {
+  return next.group != nullptr && !next.moves &&
+         absl::c_any_of(WantedVolumes(*next.group, allocation.slot()),
+                        [&](const VolumeBinding& wanted) {
+                          return wanted.name() == binding.name();
+                        });
+}
+
+// Returns why a sticky disk is not passed on, or null if it is.
+const char* WhyDiskIsLost(const Successor& next) {
+  if (next.group == nullptr) return "the allocation is not replaced";
+  if (!HasStickyDisk(*next.group))
+    return "the new version's disk is not sticky";
+  if (next.is_canary) return "a canary starts with an empty disk";
+  return next.moves && !next.group->migrate_disk()
+             ? "ephemeral_disk does not set migrate = true"
+             : nullptr;
+}
+
+void WarnAboutData(const JobTables& tables, const Allocation& allocation,
+                   const Successor& next, std::set<std::string>& warnings) {
+  const Group& group = tables.GroupOf(allocation);
+  const std::string& node =
+      tables.FindHost(allocation.host_id())->facts().name();
+  const auto warn = [&](const auto&... words) {
+    warnings.insert(absl::StrCat(GroupLabel(allocation), words..., "."));
+  };
+  for (const VolumeBinding& binding : allocation.volumes()) {
+    if (binding.read_only() || KeepsVolume(next, allocation, binding)) continue;
+    warn("leaves the data of volume \"", binding.name(), "\" behind on node ",
+         node);
+  }
+  const std::set<std::string> paths = WrittenHostPaths(group);
+  for (const std::string& path : paths) {
+    if (next.moves) warn("leaves the data in ", path, " behind on node ", node);
+  }
+  if (HasStickyDisk(group) && WhyDiskIsLost(next) != nullptr) {
+    warn("leaves the data of its sticky disk behind on node ", node,
+         ", where it will be discarded: ", WhyDiskIsLost(next));
+  }
+  if (!KeepsData(group) && paths.empty() &&
+      absl::c_any_of(group.tasks(),
+                     [](const Task& task) { return !task.image().empty(); })) {
+    warn(
+        "has no volume or sticky disk, so any data that its containers wrote "
+        "will be lost");
+  }
+}
+
+bool HasVolumesElsewhere(const JobTables& tables,
+                         const Allocation& allocation) {
+  const Job& job = tables.VersionOf(allocation).job();
+  const Group& group = tables.GroupOf(allocation);
+  return absl::c_any_of(tables.index().by_load, [&](const HostRank& rank) {
+    const Host& host = *rank.index->host;
+    return host.id() != allocation.host_id() &&
+           BindVolumes(tables, job, group, allocation.slot(), host)
+               .unmet.empty();
+  });
+}
+
+std::string CannotMove(const Allocation& allocation) {
+  std::string names;
+  for (const VolumeBinding& binding : allocation.volumes()) {
+    absl::StrAppend(&names, names.empty() ? "\"" : ", \"", binding.name(),
+                    "\"");
+  }
+  return absl::StrCat(
+      GroupLabel(allocation),
+      "cannot move, because its data stays on this node in volume ", names,
+      ". It stops at the drain's deadline and waits until the node is eligible "
+      "again.");
+}
+
+}  // namespace
+
+std::vector<std::string> PlanWarnings(const JobTables& tables, const Job& job,
+                                      const Plan& plan) {
+  std::set<std::string> warnings;
+  for (const Stop& stop : plan.stops()) {
+    const Allocation& stopped = *tables.FindAllocation(stop.id());
+    if (!stopped.canary()) WarnAboutData(tables, stopped, {}, warnings);
+  }
+  for (const Placement& placement : plan.placements()) {
+    const Allocation* previous = tables.FindAllocation(placement.previous_id());
+    if (previous == nullptr || previous->canary() ||
+        tables.FindHost(previous->host_id()) == nullptr ||
+        (!IsLive(*previous) && !KeepsData(tables.GroupOf(*previous)))) {
+      continue;
+    }
+    const Group& group = job.groups(static_cast<int>(placement.group()));
+    WarnAboutData(tables, *previous,
+                  {.group = &group,
+                   .moves = placement.host_id() != previous->host_id(),
+                   .is_canary = placement.cause() == CAUSE_UPDATE &&
+                                placement.slot() < group.update().canaries()},
+                  warnings);
+  }
+  std::vector<std::string> list(warnings.begin(), warnings.end());
+  if (list.size() > kPlanWarningsMax) {
+    list.resize(kPlanWarningsMax);
+    list.push_back(absl::StrCat("Further warnings about data: ",
+                                warnings.size() - kPlanWarningsMax, "."));
+  }
+  return list;
+}
+
+std::vector<DrainWarning> DrainWarnings(const JobTables& tables,
+                                        const std::string& host_id) {
+  std::vector<DrainWarning> list;
+  std::set<std::string> seen;
+  for (const auto& [serial, one] : tables.IndexOfHost(host_id).unfinished) {
+    // A job that runs on every node returns to its data.
+    if (!IsLive(*one) || one->host_seat() != 0) continue;
+    std::set<std::string> warnings;
+    if (one->volumes().empty() || HasVolumesElsewhere(tables, *one)) {
+      WarnAboutData(tables, *one,
+                    {.group = &tables.GroupOf(*one), .moves = true}, warnings);
+    } else {
+      warnings.insert(CannotMove(*one));
+    }
+    for (const std::string& text : warnings) {
+      if (seen.insert(text).second) list.push_back({one->job_id(), text});
+    }
+  }
+  return list;
+}
+
+}  // namespace jaco::jobs

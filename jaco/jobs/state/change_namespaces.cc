@@ -1,0 +1,131 @@
+// Creates and deletes namespaces and node pools.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/state/change.h"
+
+namespace jaco::jobs {
+namespace {
+
+// Stores a namespace or a node pool. `rows` is its table.
+template <typename Row>
+absl::Status PutNamedRow(absl::string_view kind, Row row,
+                         const std::map<std::string, Row>& rows, uint64_t index,
+                         JobTables& tables) {
+  constexpr size_t kRowsMax = 10'000;
+  constexpr size_t kRowBytesMax = 16 << 10;
+  if (!IsPoolOrNamespaceName(row.name())) {
+    return Refused("the name of a ", kind, " must have 1 to ", kNameBytesMax,
+                   " letters, digits and dashes");
+  }
+  const auto known = rows.find(row.name());
+  if (row.ByteSizeLong() > kRowBytesMax ||
+      (known == rows.end() && rows.size() >= kRowsMax)) {
+    return MakeError(
+        ErrorCode::kTooLarge,
+        absl::StrCat("a cluster can have ", kRowsMax, " ", kind,
+                     "s of at most ", kRowBytesMax, " bytes each"));
+  }
+  row.set_create_index(known == rows.end() ? index
+                                           : known->second.create_index());
+  row.set_modify_index(index);
+  tables.Put(std::move(row));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+bool IsPoolOrNamespaceName(absl::string_view name) {
+  return !name.empty() && name.size() <= kNameBytesMax &&
+         absl::c_all_of(name, [](char c) {
+           return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+                  c == '-' || c == '_';
+         });
+}
+
+absl::Status Change::PutNamespace(const Namespace& row) {
+  if (absl::StrContains(row.name(), '_')) {
+    return Refused("the name of a namespace cannot contain an underscore");
+  }
+  absl::Status status =
+      PutNamedRow("namespace", row, tables_.namespaces(), index(), tables_);
+  if (status.ok()) {
+    context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "namespace", row.name());
+  }
+  return status;
+}
+
+absl::Status Change::DeleteNamespace(const std::string& name) {
+  if (name == kDefaultNamespace) {
+    return Refused("can not delete default namespace");
+  }
+  const Namespace* row = tables_.FindNamespace(name);
+  if (row == nullptr) {
+    return MakeError(ErrorCode::kNotFound, "namespace not found");
+  }
+  for (const auto& [key, job] : tables_.jobs()) {
+    if (NamespaceOf(key) == name && tables_.StatusOf(key) != JobStatus::kDead) {
+      return Refused("namespace \"", name,
+                     "\" has non-terminal jobs, such as \"", JobIdOf(key),
+                     "\"; stop them first");
+    }
+  }
+  const auto volume = tables_.index().volumes.lower_bound({name, ""});
+  if (volume != tables_.index().volumes.end() && volume->first.first == name) {
+    return Refused("namespace \"", name, "\" has volumes, such as \"",
+                   volume->first.second, "\"; delete them first");
+  }
+  tables_.Remove(*row);
+  context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "namespace_deleted", name);
+  return absl::OkStatus();
+}
+
+absl::Status Change::PutPool(const NodePool& row) {
+  if (row.name() == kDefaultPool || row.name() == kAllPools) {
+    return Refused("modifying node pool \"", row.name(), "\" is not allowed");
+  }
+  absl::Status status =
+      PutNamedRow("node pool", row, tables_.pools(), index(), tables_);
+  if (status.ok()) {
+    context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "node_pool", row.name());
+  }
+  return status;
+}
+
+absl::Status Change::DeletePool(const std::string& name) {
+  const NodePool* row = tables_.FindPool(name);
+  if (row == nullptr) {
+    return tables_.HasPool(name)
+               ? Refused("deleting node pool \"", name, "\" is not allowed")
+               : MakeError(ErrorCode::kNotFound, "node pool not found");
+  }
+  for (const auto& [id, host] : tables_.hosts()) {
+    if (PoolOf(host.facts()) != name) continue;
+    return Refused("node pool \"", name, "\" has nodes, such as ",
+                   host.facts().name());
+  }
+  for (const auto& [key, job] : tables_.jobs()) {
+    if (PoolOf(tables_.FindCurrent(key)->job()) == name &&
+        tables_.StatusOf(key) != JobStatus::kDead) {
+      return Refused("node pool \"", name,
+                     "\" has non-terminal jobs; stop them first");
+    }
+  }
+  tables_.Remove(*row);
+  context_.Audit(fsm::AUDIT_TYPE_SCHEDULER_CHANGE, "node_pool_deleted", name);
+  return absl::OkStatus();
+}
+
+}  // namespace jaco::jobs
