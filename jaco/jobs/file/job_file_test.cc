@@ -109,7 +109,8 @@ TEST(JobFileTest, EqualMeaningGivesEqualBytes) {
            {InJob("constraint { distinct_hosts = false }"), InJob("")},
            {InJob("constraint { operator = \"distinct_hosts\" }"),
             InJob("constraint { distinct_hosts = true }")},
-           {InJob("region = \"global\"\nnode_pool = \"all\"\ndatacenters = []"),
+           {InJob("region = \"global\"\nnode_pool = \"default\"\ndatacenters = "
+                  "[]"),
             R"({"id": "j", "PRIORITY": 0, "Type": "", "Meta": {}})"},
        }) {
     EXPECT_EQ(Read(one), Read(other)) << one;
@@ -122,18 +123,14 @@ TEST(JobFileTest, RefusesByNameAndLine) {
             "unknown key \"cuont\" in group; did you mean \"count\"?"},
            {InJob("Status = \"x\""), "unknown key \"Status\" in job"},
            {InJob("type = \"daemon\""), "type \"daemon\" is unknown"},
-           {InJob("namespace = \"a\""), "namespace \"a\" is not supported yet"},
-           {InJob("all_at_once = true"), "all_at_once true is not supported"},
            {InJob("migrate { health_check = \"manual\" }"), "health_check \"m"},
            {InJob("migrate {}\ntype = \"batch\""), "Job type \"batch\" does"},
            {InJob("constraint { operator = \"~\" }"), "the operator \"~\" is"},
            {InJob("constraint = {set_contains = 1, value = 2}"),
             "set_contains already sets the operator and the value"},
            {InJob("group {}"), "group needs a name"},
-           {InGroup("scaling {}"), "group's \"scaling\" is not supported yet"},
-           {InGroup("network { mode = \"bridge\" }"), "network's mode \"bri"},
-           {InGroup("network { port a { to = 80 } }"), "port's \"to\" is"},
-           {InGroup("network = [{}, {}]"), "a group can have only one network"},
+           {InGroup("scaling {}"), "scaling needs max"},
+           {InGroup("network { mode = \"cni/a\" }"), "mode \"cni/a\" is not"},
            {InGroup("disconnect { replace = false }"), "disconnect's replace"},
            {InGroup("restart { mode = \"x\" }"), "mode \"x\" is unknown; it"},
            {InGroup("count = -1"), "count takes a whole number from 0 to"},
@@ -144,7 +141,7 @@ TEST(JobFileTest, RefusesByNameAndLine) {
            {InTask("leader = \"yes\""), "leader takes true or false"},
            {InTask("config { args = \"a\" }"), "args takes a list"},
            {InTask("env { A = [] }"), "env takes text, not a list"},
-           {InTask("resources { cores = 1 }"), "resources' \"cores\" is not"},
+           {InTask("resources { numa {} }"), "resources' \"numa\" is not"},
            {InTask("constraint { distinct_hosts = true }"),
             "distinct_hosts is only allowed in a job or a group"},
            {InTask("driver = \"\x1b[2J\""), "driver \"\\u001b[2J\" is not"},
@@ -173,13 +170,12 @@ TEST(JobFileTest, RefusesByNameAndLine) {
 }
 
 TEST(JobFileTest, TheDriverIsNamedBeforeItsConfig) {
-  EXPECT_EQ(
-      ErrorOf(InTask("config { image = \"a\" }\ndriver = \"docker\"")),
-      "f:3: driver \"docker\" is not supported yet; it can be: raw_exec, "
-      "exec; to run an image, use the exec driver and set image in its config");
-  EXPECT_THAT(ErrorOf(InGroup("network { port a { to = 80 } }\nservice {}\n"
-                              "task t { driver = \"docker\" }")),
-              StartsWith("f:4: driver \"docker\""));
+  EXPECT_EQ(ErrorOf(InTask("config { jar_path = \"a\" }\ndriver = \"java\"")),
+            "f:3: driver \"java\" is not supported yet; it can be: docker, "
+            "podman, exec, raw_exec");
+  EXPECT_THAT(ErrorOf(InGroup("network { cni {} }\nservice {}\n"
+                              "task t { driver = \"java\" }")),
+              StartsWith("f:4: driver \"java\""));
 }
 
 TEST(JobFileTest, AnAttributeWithoutBracesGetsAWarning) {
@@ -194,11 +190,11 @@ TEST(JobFileTest, AnAttributeWithoutBracesGetsAWarning) {
 }
 
 TEST(JobFileTest, Warnings) {
-  const auto read = ReadJobFile(
-      "f", InTask("resources { memory_max = 500 }\nkill_timeout = 30"));
+  const auto read =
+      ReadJobFile("f", InTask("resources { iops = 500 }\nkill_timeout = 30"));
   ASSERT_TRUE(read.ok());
   EXPECT_THAT(read->warnings,
-              ElementsAre("f:2: \"memory_max\" has no effect here",
+              ElementsAre("f:2: \"iops\" has no effect here",
                           StartsWith("f:3: kill_timeout is 30 nanoseconds")));
 }
 
@@ -217,11 +213,11 @@ TEST(JobFileTest, JsonMayHaveZerosDefaultsAndTheServersMembers) {
 
 TEST(JobFileTest, JsonWithoutLinesNamesThePath) {
   const auto read = JobFromJson(boost::json::parse(
-      R"({"TaskGroups": [{}, {"Tasks": [{"Artifacts": [{}]}]}]})"));
+      R"({"TaskGroups": [{}, {"Tasks": [{"Secrets": [{}]}]}]})"));
   ASSERT_FALSE(read.ok());
   EXPECT_EQ(CodeOf(read.status()), ErrorCode::kParseFailed);
   EXPECT_EQ(read.status().message(),
-            "Job.TaskGroups[1].Tasks[0].Artifacts: task's \"Artifacts\" is not "
+            "Job.TaskGroups[1].Tasks[0].Secrets: task's \"Secrets\" is not "
             "supported yet");
 }
 

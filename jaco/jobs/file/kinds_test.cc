@@ -30,6 +30,15 @@ TEST(KindsTest, DefaultsOfASystemJob) {
           "}"));
 }
 
+TEST(KindsTest, ASystemJobHasDeploymentsIfASettingNeedsThem) {
+  for (const std::string key :
+       {"auto_revert = true", "health_check = \"manual\"",
+        "healthy_deadline = \"5m\"", "progress_deadline = \"1h\""}) {
+    EXPECT_THAT(Read(OfType("system", "group g { update { " + key + " } }")),
+                HasSubstr("healthy_deadline_ns: 300000000000"));
+  }
+}
+
 TEST(KindsTest, DefaultsOfASysbatchJob) {
   EXPECT_THAT(Read(OfType("sysbatch", "group g {}")),
               EndsWith("restart { attempts: 3 interval_ns: 86400000000000 "
@@ -39,7 +48,7 @@ TEST(KindsTest, DefaultsOfASysbatchJob) {
 TEST(KindsTest, JsonOfASystemJobMayHaveNomadsDefaults) {
   EXPECT_EQ(Read(R"({"ID": "j", "Type": "system", "TaskGroups": [{"Name": "g",
     "ReschedulePolicy": {"Attempts": 0, "DelayFunction": "", "Unlimited": false},
-    "Update": {"HealthyDeadline": 300000000000, "Canary": 0}}]})"),
+    "Update": {"MinHealthyTime": 10000000000, "Canary": 0}}]})"),
             Read(OfType("system", "group g {}")));
 }
 
@@ -104,19 +113,15 @@ TEST(KindsTest, EqualMeaningGivesEqualBytes) {
 TEST(KindsTest, RefusesByNameAndLine) {
   for (const auto& [file, wanted] : Cases{
            {OfType("system", "update { canary = 1 }"),
-            "canary needs a deployment"},
-           {OfType("system", "group g { update { auto_revert = true } }"),
-            "auto_revert needs"},
-           {OfType("system", "update { health_check = \"manual\" }"),
-            "health_check \"manual\" needs"},
+            "canaries of a system job are not supported"},
            {OfType("system", "migrate {}"),
             "Job type \"system\" does not allow migrate"},
            {OfType("system", "reschedule {}"),
             "Job type \"system\" does not allow resch"},
            {OfType("system", "spread {}"),
             "Job type \"system\" does not allow spread"},
-           {OfType("sysbatch", "task t { affinity {} }"),
-            "Job type \"sysbatch\" does not allow aff"},
+           {OfType("system", "task t { affinity {} }"),
+            "Job type \"system\" does not allow aff"},
            {OfType("sysbatch", "update {}"),
             "Job type \"sysbatch\" does not allow update"},
            {"type: batch\nupdate: {canary: 1}",
@@ -139,9 +144,8 @@ TEST(KindsTest, RefusesByNameAndLine) {
 }
 
 TEST(KindsTest, KeysWithoutEffectGetAWarning) {
-  EXPECT_THAT(
-      WarningsOf(OfType("system", "update { healthy_deadline = \"1m\" }")),
-      ElementsAre("f:2: healthy_deadline has no effect in a system job"));
+  EXPECT_THAT(WarningsOf(OfType("sysbatch", "affinity {}")),
+              ElementsAre("f:2: affinity has no effect in a sysbatch job"));
   EXPECT_THAT(WarningsOf(OfType("batch", "meta { rebalance = true }")),
               ElementsAre(StartsWith("f:2: rebalance moves only")));
 }

@@ -71,6 +71,10 @@ inline std::string InGroup(absl::string_view text) {
 inline std::string InTask(absl::string_view text) {
   return absl::StrCat("job \"j\" { task \"t\" {\n", text, "\n}}\n");
 }
+inline std::string InDocker(absl::string_view text) {
+  return InTask(absl::StrCat("config { ", text,
+                             "\nimage = \"i\"\n}\ndriver = \"docker\""));
+}
 
 }  // namespace jaco::jobs
 
