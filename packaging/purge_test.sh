@@ -22,3 +22,8 @@ mkdir -p "$directory/jaco-agent/alloc"
 sh "$directory/postrm" purge
 test ! -e "$directory/jaco"
 test ! -e "$directory/jaco-agent"
+# Volumes stay.
+mkdir -p "$directory"/jaco-agent/{alloc,volumes/data}
+sh "$directory/postrm" purge
+test ! -e "$directory/jaco-agent/alloc"
+test -d "$directory/jaco-agent/volumes/data"

@@ -7,6 +7,8 @@ agent_unit="$3"
 # Tasks outlive a stop of the agent, and the agent one of the server.
 grep -qx 'KillMode=process' "$agent_unit"
 if grep -E '^(Requires|Requisite|BindsTo|PartOf)=' "$agent_unit"; then exit 1; fi
+# The next agent must see the mounts of this one, and the files in /run.
+if grep -E '^(Private|Protect|Read(Only|Write)Paths|RuntimeDirectory)' "$agent_unit"; then exit 1; fi
 # Tasks inherit the hard limit of cores.
 grep -qx 'LimitCORE=0:infinity' "$agent_unit"
 # It names sections that there are.
