@@ -81,6 +81,7 @@ LIBRARIES: list[tuple[str, list[str]]] = [
         'boost/system/*',
     ]),
     ('jaco/kv/rocksdb/**', ['rocksdb/**'] + _PROTOBUF),
+    ('jaco/variables/**', ['sodium.h'] + _PROTOBUF + _JSON),
     ('jaco/jobs/dns/**', ['arpa/*']),
     ('jaco/sim/dns/**', ['arpa/*'] + _PROTOBUF),
     ('jaco/sim/etcd_wire/**', ['nghttp2/*', 'zlib.h'] + _PROTOBUF + _JSON),

@@ -27,7 +27,8 @@ struct Server::Impl {
 
 Server::Server(ServerOptions options, env::Environment environment)
     : impl_(std::make_unique<Impl>(options, environment)) {
-  AddServerServices(&impl_->node, &impl_->keys, options.integrity, this);
+  AddServerServices(&impl_->node, &impl_->keys, options.integrity,
+                    options.access, this);
   Get<BackupService>().BootstrapFrom(options.etcd_restore);
 }
 

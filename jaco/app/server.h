@@ -16,6 +16,7 @@
 #include "jaco/ops/backup/etcd_restore_options.h"
 #include "jaco/ops/integrity/integrity_options.h"
 #include "jaco/raft/raft.h"
+#include "jaco/server/access_settings.h"
 #include "jaco/server/api.h"
 #include "jaco/server/node/founding.h"
 #include "jaco/server/options.h"
@@ -30,6 +31,7 @@ struct ServerOptions : NodeOptions {
   kv::RocksDbStoreOptions keys;  // Used if use_rocksdb is set.
   IntegrityOptions integrity;
   EtcdRestoreOptions etcd_restore;
+  AccessOptions access;
 };
 
 // The methods here manage the server as a whole. Requests go to its services,

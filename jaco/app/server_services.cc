@@ -64,19 +64,26 @@ std::optional<Caller> AgentWithSecret(const fsm::ClusterState& state,
                 .agent = Caller::Agent::kHost};
 }
 
+// See VariableService::NamespaceLookup.
+bool HasNamespace(const fsm::ClusterState& state, absl::string_view name) {
+  return state.Get<fsm::JobState>().tables().HasNamespace(name);
+}
+
 }  // namespace
 
 // The order determines the order of watchers and timers, so changing it changes
 // the simulator's traces.
 void AddServerServices(Node* node, ReplicatedKv* keys,
-                       const IntegrityOptions& integrity, Services* services) {
+                       const IntegrityOptions& integrity,
+                       const AccessOptions& access, Services* services) {
+  services->Add<AccessSettings>(access);
   services->Add<AuditService>(node);
   auto& tokens = services->Add<TokenService>(node, AgentWithSecret);
   services->Add<RoleService>(node);
   auto& alarms = services->Add<AlarmService>(node);
-  services->Add<JobService>(node, keys);
+  services->Add<JobService>(node, keys, access);
   services->Add<AclService>(node);
-  services->Add<VariableService>(node);
+  services->Add<VariableService>(node, HasNamespace);
   services->Add<EventService>(node);
 
   auto& certificates = services->Add<Certificates>(node);

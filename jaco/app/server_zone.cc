@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "jaco/base/rare.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/state/catalog.h"
 
@@ -56,7 +57,10 @@ const std::vector<net::DnsInstance>* ServerZone::Find(const std::string& name) {
   }
   known = {std::move(marks), now + kCacheTtl};
   for (const std::string* spelling : spellings) {
-    for (const jobs::Instance& one : jobs::InstancesOf(tables, *spelling)) {
+    std::vector<jobs::Instance> instances =
+        jobs::InstancesOf(tables, *spelling);
+    jobs::KeepNearestNamespace(jobs::kDefaultNamespace, instances);
+    for (const jobs::Instance& one : instances) {
       if (!one.healthy()) continue;
       known.instances.push_back({one.address(),
                                  static_cast<uint16_t>(one.port()),

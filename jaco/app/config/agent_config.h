@@ -6,7 +6,17 @@
 #include <string>
 #include <vector>
 
+#include "jaco/base/time.h"
+
 namespace jaco::cmd {
+
+struct HostVolumeConfig {
+  std::string path;
+  bool read_only = false;
+
+  friend bool operator==(const HostVolumeConfig&,
+                         const HostVolumeConfig&) = default;
+};
 
 // The settings of the agent on this host.
 struct AgentConfig {
@@ -33,6 +43,26 @@ struct AgentConfig {
   std::string token;       // A secret. Empty if not set.
   std::string token_file;  // A file that holds the token instead.
   std::string ca_file;
+
+  // settings_tasks.cc describes the remaining fields.
+  std::string node_pool = "default";
+  bool allow_host_paths = false;
+  bool allow_privileged = false;
+  bool legacy_seccomp = false;
+  bool secrets_on_disk = false;
+  std::map<std::string, HostVolumeConfig> host_volumes;
+  std::string volume_dir;
+  int64_t gc_disk_percent = 80;
+  int64_t gc_inode_percent = 70;
+  int64_t artifact_mb = 102'400;
+  Duration artifact_timeout = Seconds(1800);
+  std::map<std::string, std::string> host_networks;  // A CIDR or an interface.
+  std::string bridge_subnet;
+  std::string cni_path = "/usr/lib/cni:/opt/cni/bin:/usr/libexec/cni";
+  std::vector<std::string> dns_servers;
+  std::string vault_address;
+  std::string vault_ca_file;
+  std::string vault_auth_path = "jwt-nomad";
 
   friend bool operator==(const AgentConfig&, const AgentConfig&) = default;
 };

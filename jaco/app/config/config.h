@@ -19,6 +19,7 @@
 #include "jaco/base/time.h"
 #include "jaco/ops/integrity/integrity_options.h"
 #include "jaco/raft/raft.h"
+#include "jaco/server/access_settings.h"
 
 namespace jaco::cmd {
 
@@ -72,6 +73,7 @@ struct Config {
   Duration keys_history = Seconds(int64_t{24} * 3600);
   int64_t keys_history_revisions = 0;
   server::IntegrityOptions integrity;
+  server::AccessOptions access;
   AgentConfig agent;
   DnsConfig dns;
   // The next two are as in server::JobOptions.

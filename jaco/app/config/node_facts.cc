@@ -8,12 +8,16 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "jaco/app/config/settings_jobs.h"
+#include "jaco/app/config/subnet.h"
 #include "jaco/base/host_port.h"
 #include "jaco/base/version.h"
+#include "jaco/fsm/feature.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/net/api/host_names.h"
 #include "jaco/server/node/advertise_address.h"
@@ -47,9 +51,21 @@ std::string CpuArchitecture(const std::string& name) {
   return name == "aarch64" ? "arm64" : name;
 }
 
+// Chooses between the `previous` address and the `best` one of `present`,
+// either of which may be empty. IPv6 is often configured before IPv4, so it
+// gives way.
+std::string StableAddress(const std::string& previous, const std::string& best,
+                          const std::vector<env::HostAddress>& present) {
+  const bool remains = std::ranges::any_of(present, [&](const auto& at) {
+    return at.address == previous && (!at.ipv6 || absl::StrContains(best, ':'));
+  });
+  return remains || best.empty() ? previous : best;
+}
+
 // Returns the IP address that the node reports. Host names are not resolved,
 // because their addresses may change.
-std::string AddressOfHost(const Config& config, const Machine& machine) {
+std::string AddressOfHost(const Config& config, const Machine& machine,
+                          const std::string& previous) {
   std::string loopback;
   for (const std::string& said :
        {config.advertise, config.advertise_api, config.advertise_peers,
@@ -66,8 +82,10 @@ std::string AddressOfHost(const Config& config, const Machine& machine) {
     const std::string host = server::HostOf(address);
     if (IsAddress(host)) near.push_back(host);
   }
-  const std::string outward =
-      server::BestExternalAddress(machine.facts.addresses, /*ipv6=*/true, near);
+  const std::string outward = StableAddress(
+      IsLoopbackAddress(previous) ? "" : previous,
+      server::BestExternalAddress(machine.facts.addresses, /*ipv6=*/true, near),
+      machine.facts.addresses);
   return outward.empty() ? "127.0.0.1" : outward;
 }
 
@@ -103,6 +121,71 @@ void AddAttributes(const Machine& machine, jobs::HostFacts* facts) {
   set(jobs::kKnowsServices, "true");
 }
 
+void AddFeatures(const AgentConfig& agent, const Machine& machine,
+                 jobs::HostFacts* facts) {
+  if (agent.raw_exec) SetAttribute("driver.raw_exec", "1", facts);
+  for (const char* key : {"driver.exec", "driver.docker", "driver.podman"}) {
+    SetAttribute(key, machine.isolation.ok() ? "1" : "0", facts);
+  }
+  SetAttribute(jobs::kIsolationUnavailable, machine.isolation.message(), facts);
+  SetAttribute("unique.bridge_unavailable", machine.bridge.message(), facts);
+  SetAttribute(jobs::kAgentLevel, static_cast<int>(fsm::Feature::kContainers),
+               facts);
+  const std::pair<absl::string_view, bool> features[] = {
+      {jobs::kAllowsHostPaths, agent.allow_host_paths},
+      {jobs::kAllowsPrivileged, agent.allow_privileged},
+      {jobs::kHasBridge, machine.bridge.ok()},
+      {jobs::kHasVault, !agent.vault_address.empty()}};
+  for (const auto& [key, is_present] : features) {
+    if (is_present) SetAttribute(key, "true", facts);
+  }
+}
+
+void AddStaticVolumes(const AgentConfig& agent, jobs::HostFacts* facts) {
+  for (const auto& [name, given] : agent.host_volumes) {
+    jobs::StaticVolume& volume = *facts->add_volumes();
+    volume.set_name(name);
+    volume.set_path(given.path);
+    volume.set_read_only(given.read_only);
+  }
+}
+
+// Returns an address in a subnet or on an interface, preferably IPv4.
+std::string AddressIn(const std::string& where, const Machine& machine) {
+  const auto subnet = ParseSubnet(where);
+  const Subnet link_local = {"fe80::", 10};
+  std::string ipv6;
+  for (const env::HostAddress& at : machine.facts.addresses) {
+    if (subnet ? !subnet->Contains(at.address) : at.interface != where)
+      continue;
+    if (!at.ipv6) return at.address;
+    if (ipv6.empty() && !link_local.Contains(at.address)) ipv6 = at.address;
+  }
+  return ipv6;
+}
+
+void AddHostNetworks(const AgentConfig& agent, const Machine& machine,
+                     const jobs::HostFacts& previous, jobs::HostFacts* facts) {
+  for (const auto& [name, where] : agent.host_networks) {
+    const jobs::HostNetwork* const known =
+        jobs::FindHostNetwork(previous, name);
+    const std::string address =
+        StableAddress(known == nullptr ? "" : known->address(),
+                      AddressIn(where, machine), machine.facts.addresses);
+    if (address.empty()) continue;
+    jobs::HostNetwork& network = *facts->add_networks();
+    network.set_name(name);
+    network.set_address(address);
+  }
+}
+
+// The size of a ZFS file system or of a virtual machine's memory varies
+// slightly.
+uint64_t StableSize(uint64_t known, uint64_t measured) {
+  const uint64_t change = std::max(known, measured) - std::min(known, measured);
+  return measured == 0 || change < known / 20 ? known : measured;
+}
+
 int64_t GivenOr(int64_t given, uint64_t measured) {
   constexpr uint64_t kMeasuredMax = 1'000'000'000;
   return given != 0 ? given
@@ -125,13 +208,29 @@ int64_t CoreMhz(const Machine& machine) {
   return kMhzWhenUnknown;
 }
 
-jobs::HostFacts FactsOf(const Config& config, const Machine& machine) {
+Machine Remeasured(const Machine& known, Machine measured) {
+  env::HostFacts& facts = measured.facts;
+  facts.memory_bytes = StableSize(known.facts.memory_bytes, facts.memory_bytes);
+  facts.storage_bytes =
+      StableSize(known.facts.storage_bytes, facts.storage_bytes);
+  measured.cpu_info = known.cpu_info;
+  measured.cpu_khz_max = known.cpu_khz_max;
+  measured.isolation = known.isolation;
+  measured.bridge = known.bridge;
+  return measured;
+}
+
+jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
+                        const jobs::HostFacts& previous) {
   const AgentConfig& agent = config.agent;
   jobs::HostFacts facts;
   facts.set_name(config.node_name);
   facts.set_datacenter(agent.datacenter);
   facts.set_node_class(agent.node_class);
-  facts.set_address(AddressOfHost(config, machine));
+  if (agent.node_pool != jobs::kDefaultPool) {
+    facts.set_node_pool(agent.node_pool);
+  }
+  facts.set_address(AddressOfHost(config, machine, previous.address()));
   facts.set_cores(std::max(machine.facts.cores, 1u));
   jobs::Resources& capacity = *facts.mutable_capacity();
   capacity.set_cpu_mhz(
@@ -141,10 +240,10 @@ jobs::HostFacts FactsOf(const Config& config, const Machine& machine) {
   capacity.set_disk_mb(
       GivenOr(agent.disk_mb, machine.facts.storage_bytes >> 20));
   AddAttributes(machine, &facts);
-  if (agent.raw_exec) SetAttribute("driver.raw_exec", "1", &facts);
-  SetAttribute("driver.exec", machine.isolation.ok() ? "1" : "0", &facts);
-  SetAttribute(jobs::kIsolationUnavailable, machine.isolation.message(),
-               &facts);
+  AddFeatures(agent, machine, &facts);
+  SetAttribute("unique.storage.volume_dir", VolumeDirectoryOf(config), &facts);
+  AddStaticVolumes(agent, &facts);
+  AddHostNetworks(agent, machine, previous, &facts);
   for (const auto& [key, value] : agent.meta) {
     jobs::SetValue(key, value, facts.mutable_meta());
   }

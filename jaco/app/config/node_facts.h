@@ -24,13 +24,21 @@ struct Machine {
   std::string cpu_info;      // The first part of /proc/cpuinfo.
   // The contents of cpufreq's cpuinfo_max_freq; empty if the file is missing.
   std::string cpu_khz_max;
-  // The result of trying to isolate a task. MeasureMachine does not set it.
+  // Whether tasks can be isolated, and whether they can use a bridge network.
+  // MeasureMachine does not set these fields.
   absl::Status isolation;
+  absl::Status bridge;
 };
 
 // Returns the node attributes and capacity that the agent reports to the
-// servers.
-jobs::HostFacts FactsOf(const Config& config, const Machine& machine);
+// servers. A detected address of `previous` is kept if possible, because a new
+// address restarts tasks.
+jobs::HostFacts FactsOf(const Config& config, const Machine& machine,
+                        const jobs::HostFacts& previous = {});
+
+// Returns `measured`, with the values of `known` that only fluctuate or that
+// MeasureMachine does not set. Every change of the facts costs a log entry.
+Machine Remeasured(const Machine& known, Machine measured);
 
 // Returns the frequency of one core.
 int64_t CoreMhz(const Machine& machine);

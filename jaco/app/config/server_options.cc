@@ -103,6 +103,13 @@ void FitKeys(uintmax_t capacity, kv::RocksDbStoreOptions* keys) {
   keys->waiting_bytes_max = 3 * fitting;
 }
 
+bool HasOpenEtcdPort(const EtcdConfig& etcd) {
+  return std::ranges::any_of(etcd.listeners, [&](const net::EtcdEndpoint& at) {
+    return at.serves != net::EtcdEndpoint::Serves::kMetrics &&
+           !at.host_port.empty() && (!at.tls || !etcd.client_cert_auth);
+  });
+}
+
 }  // namespace
 
 std::vector<std::string> HostsOfCertificate(const Config& config,
@@ -149,6 +156,8 @@ absl::StatusOr<server::ServerOptions> ServerOptionsOf(const Config& config,
   options.jobs.heartbeat_ttl = config.heartbeat_ttl;
   options.jobs.heartbeat_grace = config.heartbeat_grace;
   options.integrity = config.integrity;
+  options.access = config.access;
+  options.access.etcd_port_is_open = HasOpenEtcdPort(config.etcd);
   options.etcd_membership = config.etcd.peers.membership;
   // In etcd, only an operator removes members.
   if (options.etcd_membership) {

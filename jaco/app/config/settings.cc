@@ -7,9 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "jaco/app/config/setting_values.h"
+#include "jaco/app/config/settings_access.h"
 #include "jaco/app/config/settings_etcd.h"
 #include "jaco/app/config/settings_etcd_peers.h"
 #include "jaco/app/config/settings_jobs.h"
+#include "jaco/app/config/settings_tasks.h"
 #include "jaco/base/host_port.h"
 #include "jaco/cluster/formation/bootstrap_record.h"
 #include "jaco/net/api/host_names.h"
@@ -413,6 +415,9 @@ absl::Span<const Setting> Settings() {
     all->insert(all->end(), EtcdPeerSettings().begin(),
                 EtcdPeerSettings().end());
     all->insert(all->end(), JobSettings().begin(), JobSettings().end());
+    all->insert(all->end(), TaskSettings().begin(), TaskSettings().end());
+    all->insert(all->end(), AccessSettingRows().begin(),
+                AccessSettingRows().end());
     return all;
   }();
   return *kAll;

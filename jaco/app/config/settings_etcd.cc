@@ -117,14 +117,14 @@ constexpr Setting kEtcdSettings[] = {
     {.key = "etcd_listen",
      .parse = AddEtcdListener<Serves::kAll>,
      .list = true,
-     .example = "[http://127.0.0.1:2379]",
+     .example = "[unix:///run/jaco/etcd.sock]",
      .help = "List of addresses on which to serve [etcd clients](api/etcd.md). "
              "Each is `https://HOST:PORT`, `http://HOST:PORT` on loopback, or "
              "a Unix socket: `unix:///PATH`, or `unixs:///PATH` with TLS"},
     {.key = "etcd_http_listen",
      .parse = AddEtcdListener<Serves::kHttp>,
      .list = true,
-     .example = "[http://127.0.0.1:2382]",
+     .example = "[unix:///run/jaco/etcd-http.sock]",
      .help = "List of additional addresses like those in `etcd_listen`, but "
              "without gRPC"},
     {.key = "etcd_metrics_listen",

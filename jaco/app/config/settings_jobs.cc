@@ -1,6 +1,7 @@
 #include "jaco/app/config/settings_jobs.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -10,10 +11,11 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "jaco/app/config/agent_values.h"
 #include "jaco/app/config/setting_values.h"
+#include "jaco/app/config/settings_tasks.h"
 #include "jaco/base/host_port.h"
 #include "jaco/base/log_level.h"
-#include "jaco/base/unicode.h"
 
 namespace jaco::cmd {
 namespace {
@@ -23,34 +25,8 @@ constexpr size_t kDomainBytesMax = 128;
 constexpr size_t kLabelBytesMax = 63;
 constexpr uint16_t kDnsPort = 8600;
 constexpr size_t kNodeMetaBytesMax = 8 << 10;
-constexpr int64_t kCapacityMax = 1'000'000'000;
 constexpr absl::Duration kHeartbeatTimeMin = absl::Milliseconds(100);
 constexpr absl::Duration kHeartbeatTimeMax = absl::Hours(1);
-
-template <bool AgentConfig::*kField>
-absl::Status SetAgentBool(const std::string& value, Config* config) {
-  return ParseBool(value, &(config->agent.*kField));
-}
-
-template <std::string AgentConfig::*kField>
-absl::Status SetAgentPath(const std::string& value, Config* config) {
-  return ParsePath(value, &(config->agent.*kField));
-}
-
-template <std::string AgentConfig::*kField>
-absl::Status SetAgentName(const std::string& value, Config* config) {
-  if (ParseNodeName(value, &(config->agent.*kField)).ok()) {
-    return absl::OkStatus();
-  }
-  return InvalidValue(absl::StrCat(QuotedValue(value),
-                                   " is not a name: 1 to 128 letters, digits, "
-                                   "dashes, dots and underscores"));
-}
-
-template <int64_t AgentConfig::*kField>
-absl::Status SetCapacity(const std::string& value, Config* config) {
-  return ParseNumber(value, 1, kCapacityMax, &(config->agent.*kField));
-}
 
 template <Duration Config::*kField>
 absl::Status SetHeartbeatTime(const std::string& value, Config* config) {
@@ -63,14 +39,6 @@ absl::Status SetHeartbeatTime(const std::string& value, Config* config) {
   }
   config->*kField = Nanoseconds(absl::ToInt64Nanoseconds(time));
   return absl::OkStatus();
-}
-
-bool IsPlainText(absl::string_view text) {
-  while (!text.empty()) {
-    const auto c = TakeUtf8(&text);
-    if (!c || *c < ' ' || (*c >= 0x7f && *c <= 0xa0)) return false;
-  }
-  return true;
 }
 
 absl::Status AddNodeMeta(const std::string& value, Config* config) {
@@ -182,8 +150,9 @@ constexpr Setting kJobSettings[] = {
     {.key = "agent_exec",
      .parse = SetAgentBool<&AgentConfig::exec>,
      .fallback = "`true`",
-     .help = "Whether to enable the `exec` driver, which runs tasks in a "
-             "[sandbox](isolation.md), if the host supports it"},
+     .help =
+         "Whether to enable the `exec`, `docker` and `podman` drivers, which "
+         "run tasks in a [sandbox](isolation.md), if the host supports it"},
     {.key = "agent_cpu_hard_limit",
      .parse = SetAgentBool<&AgentConfig::cpu_hard_limit>,
      .fallback = "`false`",
@@ -302,6 +271,31 @@ std::string YamlList(std::vector<std::string> items) {
   return absl::StrCat("[", absl::StrJoin(items, ", "), "]");
 }
 
+std::vector<std::string> PairItems(
+    const std::map<std::string, std::string>& pairs) {
+  std::vector<std::string> items;
+  items.reserve(pairs.size());
+  for (const auto& [key, value] : pairs) {
+    items.push_back(absl::StrCat(key, "=", value));
+  }
+  return items;
+}
+
+std::string AgentListsText(const AgentConfig& agent) {
+  const std::pair<absl::string_view, std::vector<std::string>> lists[] = {
+      {"node_meta", PairItems(agent.meta)},
+      {"agent_servers", agent.servers},
+      {"agent_insecure_registries", agent.insecure_registries},
+      {"agent_host_volumes", HostVolumeItems(agent)},
+      {"agent_host_networks", PairItems(agent.host_networks)},
+      {"agent_dns_servers", agent.dns_servers}};
+  std::string text;
+  for (const auto& [key, items] : lists) {
+    absl::StrAppend(&text, key, ": ", YamlList(items), "\n");
+  }
+  return text;
+}
+
 }  // namespace
 
 absl::Span<const Setting> JobSettings() { return kJobSettings; }
@@ -309,6 +303,11 @@ absl::Span<const Setting> JobSettings() { return kJobSettings; }
 std::string AgentDirectoryOf(const Config& config) {
   if (!config.agent.directory.empty()) return config.agent.directory;
   return absl::StrCat(config.data_dir, "/agent");
+}
+
+std::string VolumeDirectoryOf(const Config& config) {
+  if (!config.agent.volume_dir.empty()) return config.agent.volume_dir;
+  return AgentDirectoryOf(config) + "/volumes";
 }
 
 std::string AgentSettingsText(const Config& config) {
@@ -339,21 +338,30 @@ std::string AgentSettingsText(const Config& config) {
       {"agent_disk_mb", number(agent.disk_mb)},
       {"agent_token", agent.token},
       {"agent_token_file", agent.token_file},
-      {"agent_ca_file", agent.ca_file}};
+      {"agent_ca_file", agent.ca_file},
+      {"dns_domain", config.dns.domain},
+      {"node_pool", agent.node_pool},
+      {"agent_allow_host_paths", agent.allow_host_paths ? "true" : "false"},
+      {"agent_allow_privileged", agent.allow_privileged ? "true" : "false"},
+      {"agent_legacy_seccomp", agent.legacy_seccomp ? "true" : "false"},
+      {"agent_secrets_on_disk", agent.secrets_on_disk ? "true" : "false"},
+      {"agent_gc_disk_percent", number(agent.gc_disk_percent)},
+      {"agent_gc_inode_percent", number(agent.gc_inode_percent)},
+      {"agent_artifact_mb", number(agent.artifact_mb)},
+      {"agent_artifact_timeout",
+       absl::StrCat(agent.artifact_timeout.milliseconds(), "ms")},
+      {"agent_volume_dir", agent.volume_dir},
+      {"agent_bridge_subnet", agent.bridge_subnet},
+      {"agent_cni_path", agent.cni_path},
+      {"vault_address", agent.vault_address},
+      {"vault_ca_file", agent.vault_ca_file},
+      {"vault_auth_path", agent.vault_auth_path}};
   std::string text;
   for (const auto& [key, value] : values) {
     if (!value.empty())
       absl::StrAppend(&text, key, ": ", YamlText(value), "\n");
   }
-  std::vector<std::string> meta;
-  meta.reserve(agent.meta.size());
-  for (const auto& [key, value] : agent.meta) {
-    meta.push_back(absl::StrCat(key, "=", value));
-  }
-  return absl::StrCat(text, "node_meta: ", YamlList(std::move(meta)),
-                      "\nagent_servers: ", YamlList(agent.servers),
-                      "\nagent_insecure_registries: ",
-                      YamlList(agent.insecure_registries), "\n");
+  return text + AgentListsText(agent);
 }
 
 }  // namespace jaco::cmd

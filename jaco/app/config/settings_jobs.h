@@ -14,6 +14,8 @@ absl::Span<const Setting> JobSettings();
 
 // Returns the agent_dir setting, or its default.
 std::string AgentDirectoryOf(const Config& config);
+// Returns the agent_volume_dir setting, or its default.
+std::string VolumeDirectoryOf(const Config& config);
 
 // Returns a configuration file with the parts of `config` that an agent uses.
 // The text may contain the agent's token, but contains none of the server's

@@ -45,6 +45,25 @@ agent_servers: [one, [::1]:9]
 agent_token: t
 agent_token_file: /t
 agent_ca_file: /c
+dns_domain: lan
+node_pool: gpu
+agent_allow_host_paths: on
+agent_allow_privileged: on
+agent_legacy_seccomp: on
+agent_secrets_on_disk: on
+agent_host_volumes: ['data[0]=/srv/a b', certs=/etc/ssl:ro]
+agent_volume_dir: /v
+agent_gc_disk_percent: 5
+agent_gc_inode_percent: 6
+agent_artifact_mb: 7
+agent_artifact_timeout: 1.5s
+agent_host_networks: [a=eth0, b=10.0.0.0/8]
+agent_bridge_subnet: 10.9.0.0/24
+agent_cni_path: /cni
+agent_dns_servers: [10.0.0.2]
+vault_address: https://vault:8200
+vault_ca_file: /vault.crt
+vault_auth_path: jwt
 )",
                                   "f");
   ASSERT_TRUE(config.ok()) << config.status();
@@ -54,6 +73,7 @@ agent_ca_file: /c
   EXPECT_EQ(told->data_dir, config->data_dir);
   EXPECT_EQ(told->listen_addr, config->listen_addr);
   EXPECT_EQ(told->log_level, config->log_level);
+  EXPECT_EQ(told->dns.domain, "lan");
   EXPECT_EQ(told->bootstrap_key, "");
   EXPECT_TRUE(ParseConfig(AgentSettingsText({}), "told")->agent ==
               AgentConfig());
@@ -72,6 +92,11 @@ TEST(JobSettingsTest, BadValuesAreNamed) {
               HasSubstr("jaco token issue --agent"));
   EXPECT_THAT(Complaint("agent_insecure_registries: [http://a]"),
               HasSubstr("HOST[:PORT]"));
+  EXPECT_THAT(Complaint("agent_host_volumes: [/srv]"), HasSubstr("NAME=PATH"));
+  EXPECT_THAT(Complaint("agent_host_volumes: [a=/a, a=/b]"),
+              HasSubstr("repeated"));
+  EXPECT_THAT(Complaint("agent_host_networks: [a=10.0.0.1]"),
+              HasSubstr("CIDR"));
   EXPECT_THAT(Complaint("dns_domain: a..b"), HasSubstr("not a domain"));
   EXPECT_THAT(Complaint("dns_listen: 0.0.0.0:7000"), HasSubstr("are both"));
   EXPECT_EQ(ParseConfig("dns_domain: Consul.", "f")->dns.domain, "consul");

@@ -83,6 +83,7 @@ class Packer {
       Put(value.keys);
       Put(value.integrity);
       Put(value.etcd_restore);
+      Put(value.access);
     } else if constexpr (std::is_aggregate_v<T>) {
       boost::pfr::for_each_field(
           value, [this](const auto& field) { this->Put(field); });
@@ -156,6 +157,7 @@ class Unpacker {
       Get(value.keys);
       Get(value.integrity);
       Get(value.etcd_restore);
+      Get(value.access);
     } else if constexpr (std::is_aggregate_v<T>) {
       boost::pfr::for_each_field(value,
                                  [this](auto& field) { this->Get(field); });

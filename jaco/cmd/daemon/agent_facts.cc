@@ -34,17 +34,39 @@ Machine MeasureMachine(env::Host& host, const std::string& directory) {
               "/sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq")};
 }
 
+env::NetworkOptions NetworkOf(const Config& config) {
+  return {.root = AgentDirectoryOf(config),
+          .cni_path = config.agent.cni_path,
+          .subnet = config.agent.bridge_subnet,
+          .dns_domain = config.dns.domain,
+          .dns_servers = config.agent.dns_servers};
+}
+
+env::StorageOptions StorageOf(const Config& config) {
+  const AgentConfig& agent = config.agent;
+  return {
+      .root = AgentDirectoryOf(config),
+      .volume_dir = VolumeDirectoryOf(config),
+      .artifacts = {.bytes_max = static_cast<uint64_t>(agent.artifact_mb) << 20,
+                    .timeout = agent.artifact_timeout}};
+}
+
 std::vector<std::string> PrivateFilesOf(const Config& config) {
-  return {config.unix_socket,        config.seal_key_file,
-          config.bootstrap_key_file, config.etcd.key_file,
-          config.agent.token_file,   config.agent.registry_auth_file};
+  std::vector<std::string> files = {
+      config.unix_socket,        config.seal_key_file,
+      config.bootstrap_key_file, config.etcd.key_file,
+      config.agent.token_file,   config.agent.registry_auth_file};
+  for (const net::EtcdEndpoint& listener : config.etcd.listeners) {
+    files.push_back(listener.socket_path);
+  }
+  return files;
 }
 
 env::IsolationOptions IsolationOf(const Config& config,
                                   const Machine& machine) {
   const AgentConfig& agent = config.agent;
   std::vector<std::string> hidden = {"/etc/jaco", config.data_dir,
-                                     config.record_dir};
+                                     config.record_dir, agent.volume_dir};
   for (const std::string& file : PrivateFilesOf(config)) {
     const env::HiddenPaths cover = env::HiddenPathsFor(file);
     hidden.insert(hidden.end(), cover.hidden.begin(), cover.hidden.end());
@@ -58,7 +80,12 @@ env::IsolationOptions IsolationOf(const Config& config,
                        : agent.image_dir,
       .image_cache_bytes = static_cast<uint64_t>(agent.image_cache_mb) << 20,
       .insecure_registries = agent.insecure_registries,
-      .registry_auth_file = agent.registry_auth_file};
+      .registry_auth_file = agent.registry_auth_file,
+      .allow_host_paths = agent.allow_host_paths,
+      .allow_privileged = agent.allow_privileged,
+      .legacy_seccomp = agent.legacy_seccomp,
+      .requested_cap_core_mhz = static_cast<uint32_t>(CoreMhz(machine)),
+      .secrets_on_disk = agent.secrets_on_disk};
 }
 
 std::vector<std::string> TaskVariables(EnvironmentReader environment,

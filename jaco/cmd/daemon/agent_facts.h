@@ -8,12 +8,17 @@
 #include "jaco/app/config/node_facts.h"
 #include "jaco/env/host.h"
 #include "jaco/jobs/isolation/isolation_options.h"
+#include "jaco/jobs/network/network_options.h"
+#include "jaco/jobs/storage/storage_options.h"
 
 namespace jaco::cmd {
 
 // Measures this host. The disk that is measured is the one that holds
 // `directory`. This call blocks.
 Machine MeasureMachine(env::Host& host, const std::string& directory);
+
+env::NetworkOptions NetworkOf(const Config& config);
+env::StorageOptions StorageOf(const Config& config);
 
 // Returns the sandbox options for the agent's isolated tasks.
 env::IsolationOptions IsolationOf(const Config& config, const Machine& machine);

@@ -2,6 +2,8 @@
 
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -71,6 +73,56 @@ TEST(AgentFactsTest, UsesAdvertisedAddress) {
       FactsWith("listen_addr: 127.0.0.1:1\ncluster_addr: 10.1.1.1:2").address(),
       "10.1.1.1");
   EXPECT_EQ(FactsWith("", {}).address(), "127.0.0.1");
+}
+
+TEST(AgentFactsTest, OffersOnlyWhatTheSettingsAllow) {
+  const jobs::HostFacts facts = FactsWith(R"(
+node_pool: gpu
+agent_allow_host_paths: true
+agent_host_volumes: [certs=/etc/ssl:ro]
+agent_host_networks: [a=eth0, b=10.0.0.0/24, c=10.0.1.0/24, d=eth1]
+)");
+  EXPECT_EQ(facts.node_pool(), "gpu");
+  EXPECT_EQ(FactsWith("").node_pool(), "");
+  EXPECT_EQ(Attribute(facts, jobs::kAgentLevel), "8");
+  EXPECT_EQ(Attribute(facts, "driver.docker"), "1");
+  EXPECT_EQ(Attribute(facts, jobs::kAllowsHostPaths), "true");
+  EXPECT_EQ(Attribute(facts, jobs::kAllowsPrivileged), "none");
+  EXPECT_EQ(Attribute(facts, jobs::kHasVault), "none");
+  ASSERT_EQ(facts.volumes_size(), 1);
+  EXPECT_EQ(facts.volumes(0).path(), "/etc/ssl");
+  EXPECT_TRUE(facts.volumes(0).read_only());
+  ASSERT_EQ(facts.networks_size(), 2);
+  EXPECT_EQ(facts.networks(1).name(), "b");
+  EXPECT_EQ(facts.networks(1).address(), "10.0.0.5");
+}
+
+TEST(AgentFactsTest, ChangesTheAddressOnlyWhenNecessary) {
+  const env::HostAddress loopback = {"127.0.0.1", "lo", false, true};
+  const env::HostAddress bridge = {"172.26.64.1", "jaco0", false, true};
+  const env::HostAddress ipv6 = {"fd00::1", "eth0", true, true};
+  const env::HostAddress first = {"10.0.0.5", "eth0", false, true};
+  const env::HostAddress second = {"10.0.0.4", "eth0", false, true};
+  const std::pair<std::vector<env::HostAddress>, std::string> steps[] = {
+      {{loopback, bridge}, "127.0.0.1"}, {{loopback, ipv6}, "fd00::1"},
+      {{first, ipv6}, "10.0.0.5"},       {{second, first}, "10.0.0.5"},
+      {{loopback}, "10.0.0.5"},          {{second}, "10.0.0.4"}};
+  jobs::HostFacts facts;
+  for (const auto& [addresses, expected] : steps) {
+    facts = FactsOf({}, {.facts = {.addresses = addresses}}, facts);
+    EXPECT_EQ(facts.address(), expected);
+  }
+}
+
+TEST(AgentFactsTest, IgnoresFluctuations) {
+  Machine measured = Small();
+  measured.facts.storage_bytes -= 1 << 30;
+  measured.facts.memory_bytes *= 2;
+  measured.cpu_info = "cpu MHz : 800\n";
+  const jobs::HostFacts facts = FactsWith("", Remeasured(Small(), measured));
+  EXPECT_EQ(facts.capacity().disk_mb(), 50 << 10);
+  EXPECT_EQ(facts.capacity().cpu_mhz(), 9600);
+  EXPECT_EQ(facts.capacity().memory_mb(), 16 << 10);
 }
 
 TEST(AgentFactsTest, TasksGetFewVariables) {

@@ -15,8 +15,10 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/app/config/settings_jobs.h"
 #include "jaco/cmd/daemon/agent_dir.h"
+#include "jaco/cmd/daemon/agent_facts.h"
 #include "jaco/env/posix/descriptor.h"
 #include "jaco/env/posix/errno_status.h"
+#include "jaco/jobs/network/posix_task_networks.h"
 #include "jaco/jobs/runtime/posix_processes.h"
 
 namespace jaco::cmd {
@@ -73,6 +75,7 @@ AgentLauncher::~AgentLauncher() {
     waitpid(child_, nullptr, 0);
   }
   env::StopAllTasks(directory_, {.timeout = kDevStopTimeout});
+  env::RemoveTaskNetworks(NetworkOf(config_));
 }
 
 void AgentLauncher::Poll() {

@@ -23,6 +23,7 @@
 #include "jaco/cmd/daemon/agent_dir.h"
 #include "jaco/cmd/daemon/agent_facts.h"
 #include "jaco/cmd/daemon/agent_launcher.h"
+#include "jaco/cmd/daemon/facts_monitor.h"
 #include "jaco/env/posix/posix_clock.h"
 #include "jaco/env/posix/posix_disk.h"
 #include "jaco/env/posix/posix_entropy.h"
@@ -32,15 +33,18 @@
 #include "jaco/env/posix/socket_path.h"
 #include "jaco/env/posix/spdlog_logger.h"
 #include "jaco/jobs/agent/agent.h"
-#include "jaco/jobs/isolation/host_view.h"
+#include "jaco/jobs/agent/secrets/transport/http_vault.h"
+#include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/network/posix_task_networks.h"
 #include "jaco/jobs/runtime/agent_link.h"
-#include "jaco/jobs/runtime/isolation_trial.h"
 #include "jaco/jobs/runtime/posix_processes.h"
+#include "jaco/jobs/storage/posix_task_storage.h"
 #include "jaco/net/pki/openssl_handles.h"
 
 namespace jaco::cmd {
 namespace {
 
+constexpr size_t kCaFileBytesMax = 1 << 20;
 constexpr Duration kWatchdogInterval = Milliseconds(250);
 // An idle agent whose jacod has exited shuts down when no server has responded
 // for this long.
@@ -66,6 +70,25 @@ absl::StatusOr<std::string> TokenOf(const AgentConfig& agent) {
   return token;
 }
 
+absl::StatusOr<std::string> ReadCaFile(absl::string_view key,
+                                       const std::string& path) {
+  auto text = ReadInput(path, kCaFileBytesMax, nullptr);
+  const absl::Status valid =
+      text.ok() ? net::ParseCertificates(*text).status() : text.status();
+  if (!valid.ok()) return BadSetting(key, valid.message());
+  return text;
+}
+
+absl::StatusOr<net::VaultOptions> VaultOf(const AgentConfig& agent) {
+  absl::StatusOr<std::string> authorities = "";
+  if (!agent.vault_ca_file.empty()) {
+    authorities = ReadCaFile("vault_ca_file", agent.vault_ca_file);
+  }
+  if (!authorities.ok()) return authorities.status();
+  return net::VaultOptions{agent.vault_address, *authorities,
+                           agent.vault_auth_path};
+}
+
 // Sets the addresses, token and CA certificate for reaching servers on other
 // hosts.
 absl::Status ReadServers(const AgentConfig& agent,
@@ -76,10 +99,8 @@ absl::Status ReadServers(const AgentConfig& agent,
   auto token = TokenOf(agent);
   if (!token.ok()) return token.status();
   options->token = *std::move(token);
-  auto text = ReadInput(agent.ca_file, kSecretBytesMax, nullptr);
-  const absl::Status valid =
-      text.ok() ? net::ParseCertificates(*text).status() : text.status();
-  if (!valid.ok()) return BadSetting("agent_ca_file", valid.message());
+  auto text = ReadCaFile("agent_ca_file", agent.ca_file);
+  if (!text.ok()) return text.status();
   options->authorities = *std::move(text);
   return absl::OkStatus();
 }
@@ -98,6 +119,10 @@ class AgentProgram {
     }
     options_.directory = directory_ + "/state";
     options_.task_env = TaskVariables(environment, geteuid() == 0);
+    options_.gc_disk_percent =
+        static_cast<uint32_t>(config_.agent.gc_disk_percent);
+    options_.gc_inode_percent =
+        static_cast<uint32_t>(config_.agent.gc_inode_percent);
   }
 
   absl::Status Run() {
@@ -115,6 +140,7 @@ class AgentProgram {
     agent_->Start([this](const absl::Status& started) { OnStarted(started); });
     RunWatchdog();
     loop_.Run();
+    if (lock_->IsGone() || (dev_ && getppid() != parent_)) RemoveNetworks();
     return result_;
   }
 
@@ -126,41 +152,63 @@ class AgentProgram {
     auto lock = AgentLock::Take(directory_);
     if (!lock.ok()) return lock.status();
     lock_.emplace(*std::move(lock));
-    Machine machine = MeasureMachine(host_, directory_);
-    const env::PosixProcessesOptions tasks = {
-        directory_, config_.agent.task_user, IsolationOf(config_, machine)};
-    auto processes = env::OpenPosixProcesses(tasks, &loop_, &disk_, &logger_);
-    if (!processes.ok()) return processes.status();
-    processes_ = *std::move(processes);
-    machine.isolation = TryIsolation(tasks);
-    options_.facts = FactsOf(config_, machine);
+    status = OpenTaskInterfaces();
+    if (!status.ok()) return status;
+    options_.facts = monitor_->facts();
+    if (options_.facts.ByteSizeLong() > jobs::kHostFactsBytesMax) {
+      return BadSetting(
+          "node_meta, agent_host_volumes and agent_host_networks",
+          absl::StrCat("exceed ", jobs::kHostFactsBytesMax,
+                       " bytes together with the node's attributes"));
+    }
     agent_.emplace(options_, agent::AgentDeps{.clock = &clock_,
                                               .loop = &loop_,
                                               .disk = &disk_,
                                               .entropy = &entropy_,
                                               .logger = &logger_,
                                               .processes = processes_.get(),
-                                              .servers = &link_});
+                                              .servers = &link_,
+                                              .networks = networks_.get(),
+                                              .storage = storage_.get(),
+                                              .vault = vault_.get()});
     return absl::OkStatus();
   }
 
-  absl::Status TryIsolation(const env::PosixProcessesOptions& tasks) {
-    absl::Status status =
-        config_.agent.exec
-            ? env::TryIsolation(tasks, &logger_)
-            : absl::FailedPreconditionError("the setting agent_exec is false");
-    if (!status.ok()) {
-      Log(absl::StrCat("task isolation is unavailable: ", status.message()));
-      return status;
-    }
-    for (const std::string& file : PrivateFilesOf(config_)) {
-      if (env::HiddenPathsFor(file).lasts) continue;
-      logger_.Write(
-          LogLevel::kWarning, "agent",
-          absl::StrCat("isolated tasks will be able to read ", file,
-                       " if the file is replaced: move it to /etc/jaco"));
-    }
-    return status;
+  absl::Status OpenTaskInterfaces() {
+    const Machine machine = MeasureMachine(host_, directory_);
+    const env::PosixProcessesOptions tasks = {
+        directory_, config_.agent.task_user, IsolationOf(config_, machine)};
+    auto processes = env::OpenPosixProcesses(tasks, &loop_, &disk_, &logger_);
+    if (!processes.ok()) return processes.status();
+    processes_ = *std::move(processes);
+    auto storage = env::OpenPosixTaskStorage(StorageOf(config_), &loop_);
+    if (!storage.ok()) return storage.status();
+    storage_ = *std::move(storage);
+    networks_ =
+        env::OpenPosixTaskNetworks(NetworkOf(config_), &loop_, &logger_);
+    monitor_.emplace(
+        FactsMonitor::Parts{&config_, &host_, &loop_, &disk_, &logger_}, tasks,
+        machine,
+        [this](const jobs::HostFacts& facts) { agent_->SetFacts(facts); });
+    return OpenVault();
+  }
+
+  absl::Status OpenVault() {
+    if (config_.agent.vault_address.empty()) return absl::OkStatus();
+    const auto options = VaultOf(config_.agent);
+    if (!options.ok()) return options.status();
+    auto vault = net::NewHttpVault(*options, &loop_);
+    if (!vault.ok())
+      return BadSetting("vault_address", vault.status().message());
+    vault_ = *std::move(vault);
+    return absl::OkStatus();
+  }
+
+  // No later agent would find the bridge and its rules.
+  void RemoveNetworks() {
+    agent_.reset();
+    networks_.reset();
+    env::RemoveTaskNetworks(NetworkOf(config_));
   }
 
   void OnStarted(const absl::Status& status) {
@@ -222,6 +270,10 @@ class AgentProgram {
   boost::asio::signal_set signals_{loop_.io_context(), SIGINT, SIGTERM};
   env::PosixDisk disk_{&loop_, &files_};
   std::unique_ptr<env::Processes> processes_;
+  std::unique_ptr<env::TaskStorage> storage_;
+  std::unique_ptr<env::TaskNetworks> networks_;
+  std::unique_ptr<env::TaskVault> vault_;
+  std::optional<FactsMonitor> monitor_;
   net::AgentLink link_{config_.unix_socket, &env::CheckSocketPath, &loop_};
   std::optional<agent::Agent> agent_;
 };
@@ -230,7 +282,8 @@ class AgentProgram {
 
 absl::Status CheckAgentFiles(const Config& config) {
   agent::AgentOptions options;
-  return ReadServers(config.agent, &options);
+  const absl::Status status = ReadServers(config.agent, &options);
+  return status.ok() ? VaultOf(config.agent).status() : status;
 }
 
 absl::Status RunAgent(Config config, EnvironmentReader environment) {

@@ -605,6 +605,7 @@ absl::Status RunDaemon(Config config, DaemonMode mode, ReadConfig read_config) {
     if (!created.ok()) return created.status();
     temporary.emplace(*std::move(created));
     config.data_dir = absl::StrCat(temporary->path(), "/data");
+    config.access.allow_jobs_open_etcd = true;
     if (config.unix_socket == kDefaultSocket) {
       config.unix_socket = absl::StrCat(temporary->path(), "/jaco.sock");
     }

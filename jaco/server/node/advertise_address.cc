@@ -61,7 +61,8 @@ bool IsLoopbackHost(absl::string_view host) {
 bool IsExternalInterface(absl::string_view interface) {
   for (const char* inside :
        {"docker", "br-", "veth", "virbr", "lo", "cni", "podman", "lxc", "lxd",
-        "flannel", "cali", "cilium", "weave", "kube", "nerdctl", "vnet"}) {
+        "flannel", "cali", "cilium", "weave", "kube", "nerdctl", "vnet",
+        "jaco"}) {
     if (absl::StartsWith(interface, inside)) return false;
   }
   return true;

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "jaco/app/config/settings_tasks.h"
 #include "jaco/base/log_level.h"
 #include "jaco/base/time.h"
 #include "jaco/kv/etcd/etcd_endpoint.h"
@@ -211,6 +212,52 @@ struct SettingRowBuilder {
     Add("agent_ca_file", kPath, agent.ca_file);
   }
 
+  void AddTaskRows() {
+    const cmd::AgentConfig& agent = config.agent;
+    std::vector<std::string> networks;
+    networks.reserve(agent.host_networks.size());
+    for (const auto& [name, where] : agent.host_networks)
+      networks.push_back(absl::StrCat(name, "=", where));
+    Add("node_pool", "gpu|A-1_b|!all|!a.b|!", agent.node_pool, "default");
+    Add("agent_allow_host_paths", kBool, agent.allow_host_paths, "0");
+    Add("agent_allow_privileged", kBool, agent.allow_privileged, "0");
+    Add("agent_legacy_seccomp", kBool, agent.legacy_seccomp, "0");
+    Add("agent_secrets_on_disk", kBool, agent.secrets_on_disk, "0");
+    Add("agent_host_volumes", "a=/a b|b=/b:ro|!c|!d=relative|!e=/e:rx",
+        cmd::HostVolumeItems(agent));
+    Add("agent_volume_dir", kPath, agent.volume_dir);
+    Add("agent_gc_disk_percent", "#1 100", agent.gc_disk_percent, "80");
+    Add("agent_gc_inode_percent", "#1 100", agent.gc_inode_percent, "70");
+    Add("agent_artifact_mb", kCapacity, agent.artifact_mb, "102400");
+    Add("agent_artifact_timeout", "1s>1000|24h>86400000|!999ms|!25h|!5",
+        agent.artifact_timeout, "1800000");
+    Add("agent_host_networks",
+        "a=eth0|b=10.0.0.0/8|c=fd00::/64|!d|!e=10.0.0.1|!f=10.0.0.0/33",
+        networks);
+    Add("agent_bridge_subnet",
+        "10.9.0.0/16|10.9.0.8/29|!10.0.0.0/15|!10.0.0.0/30|!fd00::/20",
+        agent.bridge_subnet);
+    Add("agent_cni_path", "/a|/a:/b|!relative", agent.cni_path,
+        "/usr/lib/cni:/opt/cni/bin:/usr/libexec/cni");
+    Add("agent_dns_servers", "10.0.0.2|fd00::2|!dns|!10.0.0.2:53",
+        agent.dns_servers);
+    Add("vault_address", "https://v:8200|http://v/>http://v|!v:1|!http://v/a",
+        agent.vault_address);
+    Add("vault_ca_file", kPath, agent.vault_ca_file);
+    Add("vault_auth_path", "jwt|a/b|!a b|!", agent.vault_auth_path,
+        "jwt-nomad");
+  }
+
+  void AddAccessRows() {
+    const auto& access = server.access;
+    Add("allow_jobs_raw_exec", kBool, access.allow_jobs_raw_exec, "0");
+    Add("allow_jobs_open_etcd", kBool, access.allow_jobs_open_etcd, "0");
+    Add("allow_privileged_overwrite", kBool, access.allow_privileged_overwrite,
+        "0");
+    Add("allow_operator_join", kBool, access.allow_operator_join, "0");
+    Add("allow_read_only_secrets", kBool, access.allow_read_only_secrets, "0");
+  }
+
   const cmd::Config& config;
   const app::Settings& settings;
   const server::ServerOptions& server;
@@ -226,6 +273,8 @@ std::vector<SettingRow> SettingRows(const cmd::Config& config,
   builder.AddClusterRows();
   builder.AddEtcdRows();
   builder.AddAgentRows();
+  builder.AddTaskRows();
+  builder.AddAccessRows();
   return std::move(builder.rows);
 }
 

@@ -1,0 +1,107 @@
+#include "jaco/cmd/daemon/facts_monitor.h"
+
+#include <unistd.h>
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/cmd/daemon/agent_facts.h"
+#include "jaco/jobs/isolation/host_view.h"
+#include "jaco/jobs/network/posix_task_networks.h"
+#include "jaco/jobs/runtime/isolation_trial.h"
+
+namespace jaco::cmd {
+namespace {
+
+constexpr Duration kFactsInterval = Seconds(5);
+// Testing a feature may start processes, so it is retried only once a minute.
+constexpr uint64_t kRefreshesPerTrial = 12;
+
+absl::Status TestIsolation(const FactsMonitor::Parts& parts,
+                           const env::PosixProcessesOptions& tasks) {
+  if (parts.config->agent.exec) return env::TryIsolation(tasks, parts.logger);
+  return absl::FailedPreconditionError("the setting agent_exec is false");
+}
+
+// Keeps the first error, because a text that varies would change the facts.
+void RetryMissingFeatures(const FactsMonitor::Parts& parts,
+                          const env::PosixProcessesOptions& tasks,
+                          Machine* machine) {
+  if (!machine->isolation.ok() && TestIsolation(parts, tasks).ok()) {
+    machine->isolation = absl::OkStatus();
+  }
+  if (!machine->bridge.ok()) {
+    machine->bridge = env::CheckBridgeSupport(NetworkOf(*parts.config));
+  }
+}
+
+}  // namespace
+
+FactsMonitor::FactsMonitor(
+    const Parts& parts, env::PosixProcessesOptions tasks, Machine machine,
+    absl::AnyInvocable<void(const jobs::HostFacts&)> changed)
+    : parts_(parts),
+      tasks_(std::move(tasks)),
+      machine_(std::move(machine)),
+      changed_(std::move(changed)) {
+  machine_.isolation = TestIsolation(parts_, tasks_);
+  machine_.bridge = env::CheckBridgeSupport(NetworkOf(*parts_.config));
+  facts_ = FactsOf(*parts_.config, machine_);
+  LogLimitations();
+  parts_.loop->After(kFactsInterval, [this] { Refresh(); });
+}
+
+void FactsMonitor::LogLimitations() const {
+  const auto log = [this](LogLevel level, const auto&... pieces) {
+    parts_.logger->Write(level, "agent", absl::StrCat(pieces...));
+  };
+  for (const auto& [name, volume] : parts_.config->agent.host_volumes) {
+    if (access(volume.path.c_str(), F_OK) == 0) continue;
+    log(LogLevel::kWarning, "the path ", volume.path, " of the host volume ",
+        name, " does not exist");
+  }
+  if (!machine_.bridge.ok()) {
+    log(LogLevel::kInfo,
+        "bridge networks are unavailable: ", machine_.bridge.message());
+  }
+  if (!machine_.isolation.ok()) {
+    return log(LogLevel::kInfo,
+               "task isolation is unavailable: ", machine_.isolation.message());
+  }
+  for (const std::string& file : PrivateFilesOf(*parts_.config)) {
+    if (env::HiddenPathsFor(file).lasts) continue;
+    log(LogLevel::kWarning, "isolated tasks will be able to read ", file,
+        " if the file is replaced: move it to /etc/jaco");
+  }
+}
+
+void FactsMonitor::Refresh() {
+  const auto machine = std::make_shared<Machine>(machine_);
+  const bool retries = ++refreshes_ % kRefreshesPerTrial == 0;
+  parts_.disk->Submit(
+      env::Lane::kCompute,
+      [machine, retries, parts = parts_, tasks = tasks_](env::FileSystem&) {
+        *machine =
+            Remeasured(*machine, MeasureMachine(*parts.host, tasks.root));
+        if (retries) RetryMissingFeatures(parts, tasks, machine.get());
+        return absl::OkStatus();
+      },
+      [this, machine](const absl::Status&) { Update(std::move(*machine)); });
+}
+
+void FactsMonitor::Update(Machine machine) {
+  parts_.loop->After(kFactsInterval, [this] { Refresh(); });
+  machine_ = std::move(machine);
+  jobs::HostFacts facts = FactsOf(*parts_.config, machine_, facts_);
+  if (facts.SerializeAsString() == facts_.SerializeAsString()) return;
+  facts_ = std::move(facts);
+  parts_.logger->Write(
+      LogLevel::kInfo, "agent",
+      absl::StrCat("the node's attributes have changed; its address is ",
+                   facts_.address()));
+  changed_(facts_);
+}
+
+}  // namespace jaco::cmd
