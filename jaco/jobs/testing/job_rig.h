@@ -41,6 +41,13 @@ inline Job JobOf(const std::string& id, uint32_t count,
       group, " }"));
 }
 
+// Returns `job` with further fields, in protobuf text format, in its first
+// task.
+inline Job WithTask(Job job, const std::string& fields) {
+  job.mutable_groups(0)->mutable_tasks(0)->MergeFrom(Parsed<Task>(fields));
+  return job;
+}
+
 class JobRig {
  public:
   static std::string HostId(int number) { return UuidOf(number, number); }
@@ -67,12 +74,46 @@ class JobRig {
         "empty: true facts { name: 'h%d' datacenter: 'dc1' "
         "capacity { cpu_mhz: 1000 memory_mb: %d disk_mb: 1000 } "
         "attributes { key: 'driver.raw_exec' value: '1' } "
+        "attributes { key: 'jaco.agent_level' value: '8' } "
         "attributes { key: 'nomad.service_discovery' value: 'true' } } }",
         HostId(number), number, number, memory_mb));
   }
   void AddHosts(int count, uint64_t memory_mb = 1000) {
     for (int i = 0; i < count; ++i)
       Do(RegisterHostCommand(++hosts_, memory_mb));
+  }
+
+  // Registers a node with further facts and attributes, in protobuf text
+  // format.
+  void AddHostWith(const std::string& fields) {
+    Command command = RegisterHostCommand(++hosts_);
+    HostFacts& facts = *command.mutable_host_register()->mutable_facts();
+    auto more = Parsed<HostFacts>(fields);
+    for (const Pair& pair : more.attributes()) {
+      SetValue(pair.key(), pair.value(), facts.mutable_attributes());
+    }
+    more.clear_attributes();
+    facts.MergeFrom(more);
+    Do(command);
+  }
+
+  // Returns the command's error message, or an empty string if it succeeds.
+  std::string ErrorOf(const std::string& text) {
+    return std::string(Try(Parsed<Command>(text)).status().message());
+  }
+  // Returns the reasons in the job's blocked evaluation, separated by "; ".
+  std::string WhyBlocked(const std::string& job) const {
+    std::string text;
+    for (const auto& [key, open] : tables.IndexOfJob(job).open) {
+      for (const Unplaced& one : open->unplaced()) {
+        for (const auto* tallies : {&one.constraints(), &one.exhausted()}) {
+          for (const Tally& tally : *tallies) {
+            absl::StrAppend(&text, text.empty() ? "" : "; ", tally.name());
+          }
+        }
+      }
+    }
+    return text;
   }
 
   Outcome Register(const Job& job) {
