@@ -30,7 +30,8 @@ void DrawEtcdWorld(Prng& prng, SwarmOptions& options) {
 
 void DrawJobWorld(uint64_t seed, Prng& prng, SwarmOptions& options) {
   MakeJobs(seed, options);
-  options.job_files = !prng.Chance(1, 8);
+  options.containers = seed % kWorldKinds >= 21;
+  options.job_files = !options.containers && !prng.Chance(1, 8);
   options.http_api = options.job_files && prng.Chance(2, 5);
 }
 
@@ -42,7 +43,7 @@ void DrawLifecycle(Prng& prng, SwarmOptions& options) {
   // The reference models describe only the newest feature level.
   const bool has_model = options.key_api || options.bulk_keys > 0 ||
                          options.job_files || options.http_api;
-  if (has_model || prng.Chance(1, 4)) return;
+  if (has_model || prng.Chance(options.containers ? 3 : 1, 4)) return;
   options.upgrade_from =
       prng.Chance(1, 2) ? 7 : static_cast<int>(prng.Between(1, 6));
 }

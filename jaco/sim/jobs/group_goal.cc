@@ -9,6 +9,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/state/free_capacity.h"
+#include "jaco/sim/jobs/containers/volume_model.h"
 #include "jaco/sim/jobs/deployment_rules.h"
 #include "jaco/sim/jobs/models/job_models.h"
 #include "jaco/sim/jobs/models/node_conditions.h"
@@ -62,11 +63,15 @@ bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
                        limit.attribute.empty() ? gone : need.leaving))
       return false;
   }
-  jobs::Resources sum = jobs::ResourcesOf(group);
+  const SlotOnNode at{job, group, need.slot, host};
+  if (!OffersVolumes(tables, at)) return false;
+  jobs::Resources sum = PredictResources(group, host);
   for (const auto& [id, other] : tables.allocations()) {
     if (other.host_id() != host.id() || jobs::IsFinished(other)) continue;
     if (&other == gone) continue;
+    if (AreRivalWriters(tables, at, SlotOf(tables, other))) return false;
     if (preempts && jobs::MayPreempt(tables, job, other)) continue;
+    sum.set_cores(sum.cores() + other.resources().cores());
     sum.set_disk_mb(sum.disk_mb() + other.resources().disk_mb());
     sum.set_cpu_mhz(sum.cpu_mhz() + other.resources().cpu_mhz());
     sum.set_memory_mb(sum.memory_mb() + other.resources().memory_mb());
@@ -76,7 +81,8 @@ bool CouldTake(const jobs::JobTables& tables, const jobs::Host& host,
       }
     }
   }
-  return sum.disk_mb() <= host.facts().capacity().disk_mb() &&
+  return sum.cores() <= host.facts().cores() &&
+         sum.disk_mb() <= host.facts().capacity().disk_mb() &&
          sum.cpu_mhz() <= host.facts().capacity().cpu_mhz() &&
          sum.memory_mb() <= host.facts().capacity().memory_mb();
 }
@@ -136,7 +142,8 @@ class GroupGoal {
     if (tables_.StatusOf(version_.job().id()) == jobs::JobStatus::kDead) return;
     verdict_.may_block = true;
     for (const auto& [id, host] : tables_.hosts()) {
-      if (!jobs::IsSchedulable(host) || !Meets(version_.job(), group_, host))
+      if (!jobs::IsSchedulable(host) || !Meets(version_.job(), group_, host) ||
+          !OffersVolumes(tables_, {version_.job(), group_, 0, host}))
         continue;
       verdict_.may_block = false;
       for (uint32_t slot = 0; slot < group_.count(); ++slot) {
@@ -178,7 +185,7 @@ class GroupGoal {
     const std::vector<const Allocation*> all =
         tables_.AllocationsIn(version_.job().id(), group_.name(), placement);
     for (const Allocation* one : all) {
-      if (one->succeeded() && IsCurrent(*one)) return;
+      if (SucceededFor(*one, version_)) return;
     }
     const Allocation* newest = all.empty() ? nullptr : all.back();
     if (need.version == nullptr) need.version = VersionFor(need.slot, newest);
@@ -251,6 +258,7 @@ class GroupGoal {
     };
     for (const Allocation* one : tables_.AllocationsOf(version_.job().id())) {
       if (!jobs::IsLive(*one) || one->group() != group_.name()) continue;
+      if (group_.sticky_disk() || !one->volumes().empty()) return;
       for (const auto& [id, host] : tables_.hosts()) {
         if (count_on(id) + 2 <= count_on(one->host_id()) && !HasFailedOn(id) &&
             one->reschedules_size() < jobs::kReschedulesKept &&
@@ -282,6 +290,7 @@ class GroupGoal {
 bool Meets(const jobs::Job& job, const jobs::Group& group,
            const jobs::Host& host) {
   return MeetsConstraints(job, group, host) &&
+         SupportsGroup(job, group, host) &&
          absl::c_all_of(group.tasks(), [&host](const jobs::Task& task) {
            return jobs::FindValue(host.facts().attributes(),
                                   "driver." + task.driver()) != nullptr;

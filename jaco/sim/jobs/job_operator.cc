@@ -10,11 +10,13 @@
 #include "absl/strings/str_replace.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/kv/alarm/alarm_service.h"
 #include "jaco/kv/alarm/alarm_state.h"
 #include "jaco/kv/service/replicated_kv.h"
 #include "jaco/sim/jobs/agent/template_model.h"
+#include "jaco/sim/jobs/containers/container_jobs.h"
 #include "jaco/sim/jobs/files/draw_from.h"
 #include "jaco/sim/jobs/job_tracks.h"
 #include "jaco/sim/jobs/models/job_models.h"
@@ -138,6 +140,7 @@ void JobOperator::Do(const Operation& operation) {
   if (what == "job-app-key") return ChangeAppKey(prng);
   std::string id = DrawJobId(prng);
   if (what == "job-dispatch") id = prng.Chance(3, 4) ? "param" : "cron";
+  if (HasContainers(world_.options())) id = ContainerJobKey(id);
   if (std::optional<jobs::Command> command = CommandFor(what, id, prng)) {
     Change(*std::move(command), prng, kOperatorTries);
   }
@@ -154,10 +157,9 @@ std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
   if (current != nullptr && DrawAboutJob(what, *current, command, prng))
     return command;
   if (what == "job-run") {
-    jobs::Job& job = *command.mutable_job_register()->mutable_job();
-    const bool anew = current == nullptr || prng.Chance(1, 6);
-    job = anew ? DrawJob(id, WithKeys(), prng) : current->job();
-    if (!anew && prng.Chance(5, 6)) Vary(job, prng);
+    command = RunCommandFor(id, prng);
+  } else if (what == "job-volume") {
+    command = DrawVolumeCommand(tables_, prng);
   } else if (what == "job-stop") {
     command = StopOf(id, /*purge=*/prng.Chance(1, 2));
   } else if (what == "job-evaluate") {
@@ -188,7 +190,34 @@ std::optional<jobs::Command> JobOperator::CommandFor(const std::string& what,
   return command;
 }
 
+// Creates the job's namespace instead if that does not exist yet.
+jobs::Command JobOperator::RunCommandFor(const std::string& id, Prng& prng) {
+  jobs::Command command;
+  if (!tables_.HasNamespace(jobs::NamespaceOf(id))) {
+    command.mutable_namespace_put()->set_name(
+        std::string(jobs::NamespaceOf(id)));
+    return command;
+  }
+  const jobs::JobVersion* current = tables_.FindCurrent(id);
+  const bool containers = HasContainers(world_.options());
+  jobs::Job& job = *command.mutable_job_register()->mutable_job();
+  if (current == nullptr || prng.Chance(1, 6)) {
+    job = DrawJob(std::string(jobs::JobIdOf(id)), WithKeys(), prng);
+    if (containers) AddContainerFeatures(tables_, job, prng);
+    return command;
+  }
+  job = current->job();
+  if (prng.Chance(5, 6)) Vary(job, prng);
+  if (containers) VaryContainerFeatures(job, prng);
+  return command;
+}
+
 void JobOperator::Change(jobs::Command command, Prng prng, int tries) {
+  deletions_.insert({command.volume_delete().id(), command.claim_delete(),
+                     command.host_purge().host_id()});
+  if (command.job_stop().purge())
+    deletions_.insert(command.job_stop().job_id());
+  deletions_.erase("");
   const NodeNumber server = tries == 0 ? world_.Leader() : DrawServer(prng);
   At(server, [this, server, command = std::move(command), prng,
               tries](server::Jobs& jobs) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
@@ -68,10 +69,13 @@ class JobOperator {
   // Skips the reschedule delays of system jobs, which a job file cannot
   // shorten.
   void RescheduleSystemJobs();
+  // Returns the IDs of the rows that operators have asked to remove.
+  const std::set<std::string>& deletions() const { return deletions_; }
 
  private:
   using Call = absl::AnyInvocable<void(server::Jobs&)>;
 
+  jobs::Command RunCommandFor(const std::string& id, Prng& prng);
   void Change(jobs::Command command, Prng prng, int tries);
   void WriteConfig(NodeNumber server);
   void DisarmAlarms(NodeNumber server);
@@ -93,6 +97,7 @@ class JobOperator {
   uint64_t configs_ = 0;  // Count of values written, which makes each unique.
   std::optional<std::string> config_;
   std::map<std::string, std::string> keys_;
+  std::set<std::string> deletions_;
 };
 
 }  // namespace jaco::sim

@@ -22,6 +22,8 @@
 #include "jaco/sim/jobs/agent/agent_monitor.h"
 #include "jaco/sim/jobs/agent_host.h"
 #include "jaco/sim/jobs/agent_route.h"
+#include "jaco/sim/jobs/containers/container_jobs.h"
+#include "jaco/sim/jobs/containers/volume_rules.h"
 #include "jaco/sim/jobs/files/draw_from.h"
 #include "jaco/sim/jobs/http/file_operator.h"
 #include "jaco/sim/jobs/job_goals.h"
@@ -87,6 +89,8 @@ agent::AgentOptions DrawAgent(const World& world, uint32_t number) {
       options.facts.set_address(absl::StrCat("fd00::1:", number));
     options.facts.set_cores(number);
   }
+  if (HasContainers(world.options()))
+    AddContainerFacts(number, options.facts, prng);
   return options;
 }
 
@@ -258,6 +262,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     tracks_.OnChanges(changes);
     rules_.OnEntry(tables(), index, changes);
     rules_.CheckIndexes(index, changes);
+    if (HasContainers(world_.options()))
+      CheckVolumeRules(tables(), changes, operator_.deletions(),
+                       world_.findings());
     for (const JobRowChange& change : changes) {
       const auto* allocation = change.After<jobs::Allocation>();
       if (allocation == nullptr) continue;
@@ -345,6 +352,9 @@ class JobWorkload::Impl final : ProcessObserver, PollObserver {
     ProgramBehavior conduct = DrawProgramBehavior(spec, healed_, programs_);
     if (models_.has_value() && !healed_)
       AddRareEndings(spec, conduct, programs_);
+    // Hooks must leave time for the main tasks within a deployment's deadlines.
+    if (id.task.starts_with("hook") && conduct.exits_after.has_value())
+      conduct.exits_after = *conduct.exits_after / 8;
     // Dozens of batch allocations may be waiting for the same port or node.
     if (models_.has_value() && healed_ && conduct.exits_after.has_value())
       conduct.exits_after = *conduct.exits_after / 8;

@@ -1,8 +1,10 @@
-// Tests the leader's timers for periodic jobs when its clock is set back.
+// Tests the leader's timers for periodic jobs when its clock or its state is
+// set back.
 
 #include "jaco/jobs/service/launcher.h"
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 
 #include "gtest/gtest.h"
@@ -27,20 +29,29 @@ class LauncherTest : public ::testing::Test {
   }
 
   // Returns true if the launcher proposes a launch at the start of `hour`.
-  // Every proposed launch must create a child.
+  // Every launch that is not skipped must create a child.
   bool LaunchesAt(int64_t hour) {
     rig_.now_ms = hour * 3'600'000;
-    const std::optional<jobs::Launch> launch =
+    std::optional<jobs::Launch> launch =
         launcher_.Next(rig_.tables, rig_.now_ms);
     if (!launch.has_value()) return false;
+    server::SkipIfRestored(rig_.tables, audit_, clock_, *launch);
     jobs::Command command;
     *command.mutable_launch() = *launch;
-    EXPECT_NE(rig_.Do(command).child_id(), "");
-    return true;
+    EXPECT_EQ(rig_.Do(command).child_id().empty(), launch->skip());
+    return !launch->skip() || LaunchesAt(hour);
+  }
+
+  void RestoreAt(int64_t hour) {
+    fsm::AuditEvent& event = audit_.emplace_back();
+    event.set_type(fsm::AUDIT_TYPE_SNAPSHOT_RESTORED);
+    event.set_index(rig_.Do("garbage {}").index());
+    event.set_time_unix_ms(hour * 3'600'000);
   }
 
  private:
   jobs::testing::JobRig rig_;
+  std::deque<fsm::AuditEvent> audit_;
   EventQueue queue_;
   SimClock clock_{queue_, {}};
   NullLogger logger_;
@@ -65,6 +76,17 @@ TEST_F(LauncherTest, PausesWithinADayOfTheLastLaunch) {
     EXPECT_FALSE(LaunchesAt(hour)) << hour;
   }
   EXPECT_TRUE(LaunchesAt(101));
+}
+
+TEST_F(LauncherTest, SkipsTheTimesBeforeARestore) {
+  RestoreAt(105);
+  EXPECT_FALSE(LaunchesAt(105));
+  EXPECT_TRUE(LaunchesAt(106));
+}
+
+TEST_F(LauncherTest, MakesUpForTimesMissedAfterARestore) {
+  RestoreAt(105);
+  EXPECT_TRUE(LaunchesAt(108));
 }
 
 }  // namespace

@@ -225,6 +225,7 @@ jobs::HostFacts DrawHost(uint32_t number, Prng& prng) {
   facts.mutable_capacity()->set_disk_mb(100'000);
   jobs::SetValue("driver.raw_exec", "1", facts.mutable_attributes());
   jobs::SetValue(jobs::kKnowsServices, "true", facts.mutable_attributes());
+  jobs::SetValue(jobs::kAgentLevel, "8", facts.mutable_attributes());
   jobs::SetValue("rack", absl::StrCat(number % 2), facts.mutable_meta());
   return facts;
 }

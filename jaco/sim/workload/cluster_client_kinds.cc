@@ -55,6 +55,7 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
   watchers = {"watchers", kWatchers * with_keys, kWatch, {{"watch"}}};
   const int with_jobs = options.hosts > 0 ? 1 : 0;
   const uint64_t with_files = options.job_files ? 1 : 0;
+  const uint64_t with_volumes = options.containers ? 1 - with_files : 0;
   jobs = {"jobs",
           with_jobs,
           Milliseconds(options.job_files ? 250 : 350),
@@ -82,7 +83,8 @@ ClusterClientKinds::ClusterClientKinds(const SwarmOptions& options)
            {"job-invalid", 8 * with_files},
            {"job-calendar", 6 * with_files},
            {"job-app-key", 20 * with_files},
-           {"task-signal", 3 * with_files}}};
+           {"task-signal", 3 * with_files},
+           {"job-volume", 16 * with_volumes}}};
   mishaps = {"mishaps",
              with_jobs,
              Milliseconds(1500),

@@ -115,7 +115,7 @@ class JobDocumentBuilder {
     AddUnless(job_.datacenters_size() == 1 && job_.datacenters(0) == "*",
               ListKey("datacenters", job_.datacenters()));
     AddUnless(true, TextKey("region", "global"));
-    AddUnless(true, TextKey("node_pool", "all"));
+    AddUnless(true, TextKey("node_pool", "default"));
     AddUnless(true, BoolKey("all_at_once", false));
     AddCommon(job_);
     AddSpreads(job_);
@@ -376,7 +376,7 @@ class JobDocumentBuilder {
     Open("resources");
     Optional(NumberKey("cpu/CPU", task.cpu_mhz()), 100);
     Optional(NumberKey("memory/MemoryMB", task.memory_mb()), 300);
-    AddUnless(true, NumberKey("memory_max/MemoryMaxMB", 900));
+    Optional(NumberKey("memory_max/MemoryMaxMB", task.memory_max_mb()));
     Close();
     Open("logs/LogConfig");
     Optional(NumberKey("max_files", task.log_files()), 10);

@@ -264,6 +264,7 @@ std::string CheckDryRun(const jobs::JobTables& tables, const jobs::Job& job,
   version.set_index(unchanged ? current->index() : UINT64_MAX);
   version.set_job_create_index(
       current == nullptr ? version.index() : current->job_create_index());
+  PredictUnchangedSince(current, version);
   const auto& groups =
       PlanMember(PlanMember(response, "Annotations"), "DesiredTGUpdates");
   for (const jobs::Group& group : version.job().groups()) {
@@ -289,7 +290,7 @@ std::string CheckJobWarnings(const boost::json::value& job,
                              const boost::json::value& response) {
   const std::string source = boost::json::serialize(job);
   const std::string warnings = PlanText(PlanMember(response, "Warnings"));
-  for (const char* key : {"memory_max", "MemoryMaxMB", "mbits", "Mbits"}) {
+  for (const char* key : {"mbits", "Mbits"}) {
     const bool is_set = absl::StrContains(source, absl::StrCat(key, "\":")) &&
                         !absl::StrContains(source, absl::StrCat(key, "\":0"));
     if (is_set !=

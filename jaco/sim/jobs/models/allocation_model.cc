@@ -139,8 +139,8 @@ class AllocationPredictor {
       const bool escaped = other->status() == jobs::CLIENT_STATUS_LOST &&
                            ShouldRun(after_) &&
                            entry_.command.reports().reports_size() > 1;
-      if (other->succeeded() && other->modify_index() == entry_.index &&
-          other->version_index() == before_.version_index() && !escaped)
+      if (other->modify_index() == entry_.index &&
+          SucceededFor(*other, entry_.before.VersionOf(before_)) && !escaped)
         Stop(jobs::STOP_REASON_NOT_NEEDED);
     }
     next_.set_held(IsUnfinished(next_) && MustBeHeld(entry_.after, next_));

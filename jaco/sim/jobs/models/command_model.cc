@@ -12,6 +12,7 @@
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job.pb.h"
 #include "jaco/jobs/model/rows.pb.h"
+#include "jaco/sim/jobs/models/slot_model.h"
 
 namespace jaco::sim {
 namespace {
@@ -167,6 +168,7 @@ jobs::JobVersion RequestedVersion(const JobEntry& entry,
   version.set_number(current == nullptr ? 0 : current->number() + 1);
   version.set_job_create_index(
       current == nullptr ? entry.index : current->job_create_index());
+  PredictUnchangedSince(current, version);
   return version;
 }
 

@@ -31,6 +31,7 @@ bool SchedulerNeeds(const jobs::JobTables& tables,
       (one.host_seat() != 0 &&
        (host == nullptr || host->create_index() != one.host_seat())))
     return false;
+  if (SucceededFor(one, *current)) return true;
   const jobs::JobVersion* version = &tables.VersionOf(one);
   return (one.succeeded() || one.next_id().empty()) &&
          (version == current ||

@@ -36,6 +36,16 @@ inline bool IsLeaderCommand(const jobs::Command& command) {
          command.has_garbage() || command.has_launch();
 }
 
+// Returns the index of the oldest version whose successes count for the group.
+inline uint64_t UnchangedSince(const jobs::JobVersion& version,
+                               const std::string& group) {
+  for (int i = 0; i < version.unchanged_since_size(); ++i) {
+    if (version.job().groups(i).name() == group)
+      return version.unchanged_since(i);
+  }
+  return version.index();
+}
+
 // The models use these in place of the predicates of the code that they check.
 inline bool IsUnfinished(const jobs::Allocation& one) {
   return one.status() == jobs::CLIENT_STATUS_PENDING ||
@@ -43,6 +53,11 @@ inline bool IsUnfinished(const jobs::Allocation& one) {
 }
 inline bool ShouldRun(const jobs::Allocation& one) {
   return IsUnfinished(one) && one.stop() == jobs::STOP_REASON_NONE;
+}
+inline bool SucceededFor(const jobs::Allocation& one,
+                         const jobs::JobVersion& version) {
+  return one.succeeded() &&
+         one.version_index() >= UnchangedSince(version, one.group());
 }
 inline bool IsInProgress(const jobs::Deployment* one) {
   return one != nullptr && (one->status() == jobs::DEPLOYMENT_STATUS_RUNNING ||

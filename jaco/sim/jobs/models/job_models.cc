@@ -72,6 +72,7 @@ void JobModels::OnEntry(const raft::Entry& entry,
       ReadJobCommand(entry.data, job) &&
       job.outcome.ParseFromString(result->reply)) {
     job.command.clear_seed();
+    job.command.clear_powers();
     if (job.command.has_job_revert())
       job.command.mutable_job_revert()->clear_powers();
     commit_times_[job.index] = world_.now();

@@ -37,6 +37,8 @@ std::string WithoutInPlaceSettings(const jobs::Job& job,
     service.clear_tags();
     service.clear_canary_tags();
     service.clear_address();
+    service.clear_meta();
+    service.clear_canary_meta();
     if (service.checks().empty())
       group.mutable_services()->DeleteSubrange(i, 1);
   }
@@ -45,6 +47,7 @@ std::string WithoutInPlaceSettings(const jobs::Job& job,
     task.clear_affinities();
     task.clear_restart();
     task.clear_leader();
+    task.clear_renders_on_restart();
     task.clear_shutdown_delay_ns();
     if (group.stop_on_client_after_ns() != 0) continue;
     task.clear_kill_signal();
@@ -119,7 +122,7 @@ class SlotPredictor {
 
   void Decide(GroupSlot& slot) const {
     for (const jobs::Allocation* one : slot.history)
-      slot.done |= one->succeeded() && IsCurrent(one);
+      slot.done |= SucceededFor(*one, version_);
     const jobs::Allocation* newest = slot.newest();
     const bool falls_back =
         fallback_ != nullptr && !slot.canary && !IsCurrent(newest);
@@ -212,6 +215,21 @@ bool IsDestructiveChange(const jobs::Job& before, const jobs::Job& after,
                          const std::string& group) {
   return WithoutInPlaceSettings(before, group) !=
          WithoutInPlaceSettings(after, group);
+}
+
+void PredictUnchangedSince(const jobs::JobVersion* before,
+                           jobs::JobVersion& next) {
+  next.clear_unchanged_since();
+  if (before == nullptr || before->stop() || next.stop() ||
+      !jobs::IsBatch(next.job().type()) || jobs::IsParent(next.job()))
+    return;
+  for (const jobs::Group& group : next.job().groups()) {
+    const bool same =
+        jobs::FindGroup(before->job(), group.name()) != nullptr &&
+        !IsDestructiveChange(before->job(), next.job(), group.name());
+    next.add_unchanged_since(same ? UnchangedSince(*before, group.name())
+                                  : next.index());
+  }
 }
 
 std::optional<Duration> PredictRescheduleDelay(

@@ -56,6 +56,10 @@ std::vector<GroupSlot> PredictSlots(const jobs::JobTables& tables,
 bool IsDestructiveChange(const jobs::Job& before, const jobs::Job& after,
                          const std::string& group);
 
+// Sets which earlier successes count for `next`. `before` may be null.
+void PredictUnchangedSince(const jobs::JobVersion* before,
+                           jobs::JobVersion& next);
+
 // Returns the delay before `failed` is replaced, or nullopt if it has no
 // attempts left.
 std::optional<Duration> PredictRescheduleDelay(
