@@ -136,10 +136,8 @@ absl::Status Bridge::WriteRules(const NetworkRecords& records) const {
   for (const auto& [id, record] : records) {
     uses_loopback |= std::ranges::any_of(record.spec.ports, IsOnLoopback);
   }
-  status = SetNetworkParameter("ipv4/conf/" + name_ + "/route_localnet",
-                               uses_loopback ? "1" : "0");
-  status.Update(SetNetworkParameter("ipv4/ip_forward", "1"));
-  return status;
+  return SetNetworkParameter("ipv4/conf/" + name_ + "/route_localnet",
+                             uses_loopback ? "1" : "0");
 }
 
 bool Bridge::HasRules() const {
@@ -160,6 +158,8 @@ void Bridge::PassIptables() const {
 
 absl::StatusOr<std::string> Bridge::Connect(const std::string& namespace_path,
                                             uint32_t address) const {
+  const absl::Status forwards = SetNetworkParameter("ipv4/ip_forward", "1");
+  if (!forwards.ok()) return forwards;
   const auto result = RunNetworkTool(
       {.arguments = {"bridge"},
        .input = absl::Substitute(kCniConfiguration, name_, UplinkMtu(),
