@@ -6,7 +6,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/model/facts.h"
-#include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/state/volumes.h"
 
 namespace jaco::jobs {
@@ -24,19 +23,6 @@ struct Successor {
 std::string GroupLabel(const Allocation& allocation) {
   return absl::StrCat("Group \"", allocation.group(), "\" of job \"",
                       JobLabel(allocation.job_id()), "\" ");
-}
-
-std::set<std::string> WrittenHostPaths(const Group& group) {
-  std::set<std::string> paths;
-  for (const Task& task : group.tasks()) {
-    for (const Mount& mount : task.container().mounts()) {
-      if (mount.kind() == Mount::KIND_BIND && !mount.read_only() &&
-          IsHostPath(mount.source())) {
-        paths.insert(mount.source());
-      }
-    }
-  }
-  return paths;
 }
 
 bool KeepsVolume(const Successor& next, const Allocation& allocation,
@@ -72,17 +58,16 @@ void WarnAboutData(const JobTables& tables, const Allocation& allocation,
     warn("leaves the data of volume \"", binding.name(), "\" behind on node ",
          node);
   }
-  const std::set<std::string> paths = WrittenHostPaths(group);
-  for (const std::string& path : paths) {
+  for (const std::string& path : WrittenHostPaths(group)) {
     if (next.moves) warn("leaves the data in ", path, " behind on node ", node);
   }
   if (HasStickyDisk(group) && WhyDiskIsLost(next) != nullptr) {
     warn("leaves the data of its sticky disk behind on node ", node,
          ", where it will be discarded: ", WhyDiskIsLost(next));
   }
-  if (!KeepsData(group) && paths.empty() &&
-      absl::c_any_of(group.tasks(),
-                     [](const Task& task) { return !task.image().empty(); })) {
+  if (!KeepsData(group) && absl::c_any_of(group.tasks(), [](const Task& task) {
+        return !task.image().empty();
+      })) {
     warn(
         "has no volume or sticky disk, so any data that its containers wrote "
         "will be lost");

@@ -432,7 +432,7 @@ class GroupScheduler {
     constexpr uint32_t kMovesMax = kChangesPerCommand / 2;
     if (movable_.empty() || !builder_.HasRoom()) return;
     // A better node is no reason to leave data behind.
-    if (HasStickyDisk(group_) || !WantedVolumes(group_, 0).empty()) return;
+    if (keeps_data_ || !WantedVolumes(group_, 0).empty()) return;
     const uint32_t max = group_.migrate().max_parallel();
     for (const auto& [entry, choice] : placer_.Rebalance(
              movable_, max == 0 ? kMovesMax : std::min(max, kMovesMax))) {

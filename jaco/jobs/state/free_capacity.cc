@@ -72,18 +72,21 @@ std::string MissingSupport(const Group& group, const Task& task,
       !group.network().mode().empty() ||
       (IsContainer(task) && (mode.empty() || mode == "bridge"));
   if (bridged && lacks(kHasBridge)) {
-    return "missing bridge network: needs the CNI plugins and nftables";
+    const std::string* why =
+        FindValue(facts.attributes(), "unique.bridge_unavailable");
+    const bool has_reason = why != nullptr && why->size() <= kEventBytesMax;
+    return "missing bridge network" + (has_reason ? ": " + *why : "");
   }
   if (task.has_vault() && lacks(kHasVault)) return "missing Vault address";
   if (!task.has_container() && task.volume_mounts().empty()) return "";
   const HostAccess access = HostAccessOf(task);
   if (!access.paths.empty() && lacks(kAllowsHostPaths)) {
     return absl::StrCat("task \"", task.name(),
-                        "\" needs the setting allow_host_paths");
+                        "\" needs the setting agent_allow_host_paths");
   }
   if (!access.privileges.empty() && lacks(kAllowsPrivileged)) {
     return absl::StrCat("task \"", task.name(),
-                        "\" needs the setting allow_privileged");
+                        "\" needs the setting agent_allow_privileged");
   }
   return "";
 }

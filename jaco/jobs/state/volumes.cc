@@ -7,6 +7,7 @@
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/model/requirements.h"
 
 namespace jaco::jobs {
 namespace {
@@ -161,14 +162,24 @@ bool VolumesDependOnSlot(const Group& group) {
   });
 }
 
-bool WritesVolumes(const Group& group) {
-  return absl::c_any_of(WantedVolumes(group, 0), [](const VolumeBinding& one) {
-    return !one.read_only();
-  });
+std::set<std::string> WrittenHostPaths(const Group& group) {
+  std::set<std::string> paths;
+  for (const Task& task : group.tasks()) {
+    for (const Mount& mount : task.container().mounts()) {
+      if (mount.kind() == Mount::KIND_BIND && !mount.read_only() &&
+          IsHostPath(mount.source())) {
+        paths.insert(mount.source());
+      }
+    }
+  }
+  return paths;
 }
 
 bool KeepsData(const Group& group) {
-  return HasStickyDisk(group) || WritesVolumes(group);
+  return HasStickyDisk(group) || !WrittenHostPaths(group).empty() ||
+         absl::c_any_of(WantedVolumes(group, 0), [](const VolumeBinding& one) {
+           return !one.read_only();
+         });
 }
 
 bool WritersConflict(const VolumeBinding& a, const VolumeBinding& b) {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,9 +26,10 @@ bool IsVolumeAccessMode(absl::string_view name);
 std::vector<VolumeBinding> WantedVolumes(const Group& group, uint32_t slot);
 // Returns true if the group's volumes can allow different nodes for each slot.
 bool VolumesDependOnSlot(const Group& group);
-// Returns true if the group writes to a volume.
-bool WritesVolumes(const Group& group);
-// Returns true if the group writes to a volume or has a sticky disk.
+// Returns the paths of the node that the group mounts for writing.
+std::set<std::string> WrittenHostPaths(const Group& group);
+// Returns true if the group writes to a volume or a path of the node, or has a
+// sticky disk.
 bool KeepsData(const Group& group);
 
 // Returns true for a named volume that the placement has to create.

@@ -258,7 +258,10 @@ class GroupGoal {
     };
     for (const Allocation* one : tables_.AllocationsOf(version_.job().id())) {
       if (!jobs::IsLive(*one) || one->group() != group_.name()) continue;
-      if (group_.sticky_disk() || !one->volumes().empty()) return;
+      if (group_.sticky_disk() ||
+          !group_.tasks(0).container().mounts().empty() ||
+          !one->volumes().empty())
+        return;
       for (const auto& [id, host] : tables_.hosts()) {
         if (count_on(id) + 2 <= count_on(one->host_id()) && !HasFailedOn(id) &&
             one->reschedules_size() < jobs::kReschedulesKept &&
