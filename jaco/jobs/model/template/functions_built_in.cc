@@ -63,7 +63,7 @@ Value Length(Heap& heap, Args args) {
 Value ItemAt(Heap& heap, const Value& from, const Value& index) {
   if (from.kind == Value::kRecord)
     return ItemAt(heap, RecordAsList(heap, from), index);
-  if (from.kind == Value::kMap) return from.FieldOr(TextOf(heap, index), {});
+  if (from.kind == Value::kMap) return from.ItemOrZero(TextOf(heap, index));
   const auto position = static_cast<size_t>(index.integer);
   if (index.kind != Value::kInteger || position >= from.Size()) {
     return heap.Fail("the index is not a valid position in the list");

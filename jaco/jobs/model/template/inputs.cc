@@ -38,7 +38,8 @@ Value MetaOf(Heap& heap, const Instance& instance) {
   Map meta;
   for (const Pair& pair : instance.meta())
     meta[pair.key()] = Value::View(pair.value());
-  return heap.NewMap(std::move(meta));
+  return WithMethods(heap, heap.NewMap(std::move(meta)),
+                     {{"", Value::View("")}});
 }
 
 // Stored jobs may print or count the record's fields, so newer ones are
@@ -158,14 +159,17 @@ Value VariableItems(Heap& heap, const Input& input) {
                                       {"Parent", parent}});
   }
   const Value map = heap.NewMap(std::move(items));
-  return (*parent.map)["Items"] =
-             WithMethods(heap, map,
-                         {{"Keys", heap.NewList(std::move(keys))},
-                          {"Values", heap.NewList(std::move(values))},
-                          {"Tuples", heap.NewList(std::move(tuples))},
-                          {"ItemsMap", map},
-                          {"Metadata", metadata},
-                          {"Parent", parent}});
+  const Value empty = Value::View("");
+  return (*parent.map)["Items"] = WithMethods(
+             heap, map,
+             {{"",
+               WithMethods(heap, empty, {{"Key", empty}, {"Value", empty}})},
+              {"Keys", heap.NewList(std::move(keys))},
+              {"Values", heap.NewList(std::move(values))},
+              {"Tuples", heap.NewList(std::move(tuples))},
+              {"ItemsMap", map},
+              {"Metadata", metadata},
+              {"Parent", parent}});
 }
 
 Value VariableList(Heap& heap, const Input& input) {

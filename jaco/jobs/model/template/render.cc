@@ -180,7 +180,7 @@ class Renderer {
     if (from.map != nullptr && from.map->contains(name))
       return from.map->at(name);
     if (from.kind == Value::kMap) {
-      if (!error_on_missing_key_) return {};
+      if (!error_on_missing_key_) return from.ItemOrZero(name);
       return heap_.Fail(absl::StrCat("the map has no key ", name));
     }
     return heap_.Fail(absl::StrCat("unknown field .", name));

@@ -23,6 +23,11 @@ Value Value::FieldOr(absl::string_view name, const Value& otherwise) const {
   return found == map->end() ? otherwise : found->second;
 }
 
+Value Value::ItemOrZero(absl::string_view name) const {
+  const bool has_zero = methods != nullptr && methods->contains("");
+  return FieldOr(name, has_zero ? methods->at("") : Value());
+}
+
 Value Heap::NewText(std::string text) {
   if (!AllowsText(text.size()) || !Step(text.size())) return Value::View("");
   texts_.push_back(std::make_unique<std::string>(std::move(text)));

@@ -49,6 +49,8 @@ struct Value {
   size_t Size() const;
   // Returns a field of a map or record, or `otherwise` if there is none.
   Value FieldOr(absl::string_view name, const Value& otherwise) const;
+  // Returns an item of a map, or the zero value of its items.
+  Value ItemOrZero(absl::string_view name) const;
 
   // The members that do not belong to the kind are zero or empty.
   Kind kind = kNil;
@@ -58,7 +60,8 @@ struct Value {
   const List* list = nullptr;
   Map* map = nullptr;
   // Fields of a value of any kind that are never printed, counted or compared.
-  // Most stand for Go methods without arguments.
+  // Most stand for Go methods without arguments. The field without a name is
+  // what a map yields for a key that it lacks.
   const Map* methods = nullptr;
 };
 
