@@ -81,6 +81,13 @@ TEST_F(VariableStateTest, KeepsKeyUntilNoVariableUsesIt) {
   EXPECT_EQ(variables().keys().size(), 1);
 }
 
+TEST_F(VariableStateTest, NamespacesAndSigningKeysNeedLevel8) {
+  const std::string write = R"(write { path: 'ops\037a' })";
+  EXPECT_EQ(Do(write), "validation_failed");
+  Do("rotate { id: 'k2' }");
+  EXPECT_EQ(variables().mark().signing_salts_size(), 0);
+}
+
 TEST_F(VariableStateTest, TheLimitHoldsAfterASnapshotAndRefusalsChangeNothing) {
   const std::string large(VariableState::kBytesMax / 32, 'x');
   const auto put = [&](int number) {

@@ -1,0 +1,111 @@
+#!/usr/bin/env python3
+"""Tests variables in templates and namespaces, and workload identities.
+
+    e2e_secrets_test.py JACOD JACO [TEST...]
+"""
+
+import base64
+import json
+from typing import Any, List
+
+from e2e_cluster import main
+from e2e_host import wait
+from e2e_jobs import JobsTest, job, task
+
+
+def printing(template: str) -> str:
+  """Returns a task that prints the template's output at each start."""
+  return task('cat secrets/out; echo; exec sleep 600',
+              'template {\ndestination = "secrets/out"\nsplay = "0s"\n'
+              f'data = {json.dumps(template)}\n}}')
+
+
+def decoded(jwt: str, part: int) -> Any:
+  return json.loads(base64.urlsafe_b64decode(jwt.split('.')[part] + '=='))
+
+
+class SecretsTest(JobsTest):
+
+  def setUp(self) -> None:
+    self.begin()
+
+  def wait_for_status(self, name: str, text: str) -> None:
+    wait(text, lambda: text in self.node.jaco('job', 'status', name).stdout)
+
+  def key_ids(self) -> List[str]:
+    keys = self.node.ask(None, 'GET', '/.well-known/jwks.json').body['keys']
+    return [key['kid'] for key in keys]
+
+  def test_a_task_reads_only_its_own_variables(self) -> None:
+    reader = printing('{{ (nomadVar "nomad/jobs/db/g").pw }}')
+    for name in 'db', 'other', 'db/g':
+      self.run_job(job(name, reader), '--detach')
+    self.wait_for_status('db', 'Missing: variable nomad/jobs/db/g')
+    self.jaco('var', 'put', 'nomad/jobs/db/g', 'pw=one')
+    wait('the start', lambda: self.log_of('db') == ['one'])
+    self.jaco('var', 'put', 'nomad/jobs/db/g', 'pw=two')
+    wait('the restart', lambda: self.log_of('db') == ['one', 'two'])
+    for name in 'other', 'db/g':
+      self.wait_for_status(name, 'nomad/jobs/db/g: permission denied')
+
+  def test_a_child_reads_its_parents_variable_and_computed_keys(self) -> None:
+    self.jaco('var', 'put', 'nomad/jobs/report', 'key=a')
+    self.jaco('kv', 'put', 'app/a', 'found')
+    self.run_job(job('report', printing(
+        '{{ range nomadVarList }}{{ key (print "app/" (nomadVar .Path).key) }}'
+        '{{ end }} {{ range nodes }}{{ .Node }}{{ end }}'),
+        'type = "batch"\nparameterized {}'))
+    child = self.node.ask(self.operator, 'PUT', '/v1/job/report/dispatch',
+                          {}).body['DispatchedJobID']
+    wait('the output', lambda: self.log_of(child) == ['found node-1'])
+
+  def test_namespaces_have_separate_variables(self) -> None:
+    path, team = 'nomad/jobs/db', '--namespace=team'
+    self.assertIn('does not exist',
+                  self.node.jaco('var', 'put', team, path, 'pw=x').stderr)
+    self.jaco('namespace', 'apply', 'team')
+    self.jaco('var', 'put', team, path, 'pw=inside')
+    self.assertEqual(self.get('/v1/vars'), [])
+    self.jaco('var', 'put', path, 'pw=outside')
+    self.assertEqual(self.jaco('var', 'get', team, path, '--item=pw'), 'inside')
+    self.assertEqual(self.node.ask(self.operator, 'GET',
+                                   f'/v1/var/team%1F{path}').status, 400)
+    page, spaces = '', []
+    while page is not None:
+      answer = self.node.ask(
+          self.operator, 'GET',
+          f'/v1/vars?namespace=*&prefix=nomad&per_page=1&next_token={page}')
+      spaces += [one['Namespace'] for one in answer.body]
+      page = answer.headers['X-Nomad-NextToken']
+    self.assertEqual(spaces, ['default', 'team'])
+    self.run_job(job('db', printing(f'{{{{ (nomadVar "{path}").pw }}}}'),
+                     'namespace = "team"'), '--detach')
+    wait('the output', lambda: 'inside' in self.node.jaco(
+        'job', 'logs', team, 'db').stdout)
+
+  def test_an_identity_is_renewed_and_follows_rotations(self) -> None:
+    discovery, issuer = '/.well-known/openid-configuration', 'https://j.example'
+    self.assertEqual(self.node.ask(None, 'GET', discovery).status, 404)
+    self.jaco('var', 'issuer', issuer)
+    self.assertEqual(self.node.ask(None, 'GET', discovery).body['jwks_uri'],
+                     issuer + '/.well-known/jwks.json')
+    self.run_job(job('web', task(
+        'echo $NOMAD_TOKEN_s3 $(cat secrets/nomad_s3.jwt); exec sleep 600',
+        'identity {\nname = "s3"\naud = ["store"]\nttl = "4s"\nenv = true\n'
+        'file = true\nchange_mode = "restart"\n}')), '--detach')
+    wait('a renewal', lambda: len(set(self.log_of('web'))) > 1)
+    token, in_file = self.log_of('web')[0].split()
+    self.assertEqual(token, in_file)
+    claims = decoded(token, 1)
+    self.assertEqual(claims, claims | {
+        'aud': 'store', 'iss': issuer, 'sub': 'global:default:web:g:t:s3',
+        'nomad_job_id': 'web', 'nomad_task': 't', 'exp': claims['iat'] + 4})
+    for is_published in True, False:
+      self.jaco('var', 'rotate-key')
+      self.assertEqual(decoded(token, 0)['kid'] in self.key_ids(), is_published)
+    wait('the new key', lambda: decoded(self.log_of('web')[-1], 0)['kid'] ==
+         self.key_ids()[-1])
+
+
+if __name__ == '__main__':
+  main()
