@@ -1,5 +1,6 @@
 #include "jaco/jobs/http/allocation_json.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -111,6 +112,9 @@ json::object TaskStatesValue(const jobs::Allocation& allocation) {
                      {"StartedAt", TimeOrNull(task.start_unix_ms())},
                      {"FinishedAt", TimeOrNull(task.finish_unix_ms())},
                      {"Events", std::move(events)}};
+    if (!task.address().empty()) {
+      states[task.name()].get_object()["Address"] = task.address();
+    }
   }
   return states;
 }
@@ -161,9 +165,10 @@ std::string FollowupOf(const jobs::JobTables& tables,
 }
 
 std::string AddressOf(const jobs::JobTables& tables,
-                      const jobs::Allocation& allocation) {
+                      const jobs::Allocation& allocation,
+                      const jobs::Port& port = {}) {
   const jobs::Host* const host = tables.FindHost(allocation.host_id());
-  return host == nullptr ? "" : host->facts().address();
+  return host == nullptr ? "" : jobs::AddressOf(port, host->facts());
 }
 
 bool IsStatic(const jobs::Group& group, const std::string& label) {
@@ -176,18 +181,21 @@ bool IsStatic(const jobs::Group& group, const std::string& label) {
 json::array NetworksValue(const jobs::JobTables& tables,
                           const jobs::Allocation& allocation) {
   json::array networks;
-  if (allocation.ports().empty()) return networks;
   const jobs::Group& group = tables.GroupOf(allocation);
+  const std::string& mode = group.network().mode();
+  if (allocation.ports().empty() && mode.empty()) return networks;
   json::array reserved;
   json::array dynamic;
   for (const jobs::Port& port : allocation.ports()) {
     (IsStatic(group, port.label()) ? reserved : dynamic)
-        .push_back(json::object{{"Label", port.label()},
-                                {"Value", port.number()},
-                                {"To", 0},
-                                {"HostNetwork", "default"}});
+        .push_back(json::object{
+            {"Label", port.label()},
+            {"Value", port.number()},
+            {"To", port.to()},
+            {"HostNetwork",
+             port.host_network().empty() ? "default" : port.host_network()}});
   }
-  networks.push_back(json::object{{"Mode", "host"},
+  networks.push_back(json::object{{"Mode", mode.empty() ? "host" : mode},
                                   {"IP", AddressOf(tables, allocation)},
                                   {"MBits", 0},
                                   {"ReservedPorts", std::move(reserved)},
@@ -195,22 +203,46 @@ json::array NetworksValue(const jobs::JobTables& tables,
   return networks;
 }
 
+// The tasks with reserved cores share what the other tasks leave of the
+// allocation's CPU.
+uint64_t CpuOfTask(const jobs::Group& group, const jobs::Task& task,
+                   const jobs::Resources& sum) {
+  if (task.cores() == 0 || sum.cores() == 0) return task.cpu_mhz();
+  uint64_t reserved = sum.cpu_mhz();
+  for (const jobs::Task& other : group.tasks()) {
+    if (other.cores() == 0)
+      reserved -= std::min<uint64_t>(reserved, other.cpu_mhz());
+  }
+  return reserved * task.cores() / sum.cores();
+}
+
 json::object AllocatedValue(const jobs::JobTables& tables,
                             const jobs::Allocation& allocation) {
   json::object tasks;
-  for (const jobs::Task& task : tables.GroupOf(allocation).tasks()) {
+  const jobs::Group& group = tables.GroupOf(allocation);
+  auto core = allocation.cores().begin();
+  for (const jobs::Task& task : group.tasks()) {
     json::object& of_task = tasks[task.name()].emplace_object();
-    of_task["Cpu"].emplace_object()["CpuShares"] = task.cpu_mhz();
-    of_task["Memory"] =
-        json::object{{"MemoryMB", task.memory_mb()}, {"MemoryMaxMB", 0}};
+    json::object& cpu = of_task["Cpu"].emplace_object();
+    cpu["CpuShares"] = CpuOfTask(group, task, allocation.resources());
+    if (task.cores() > 0) {
+      json::array& cores = cpu["ReservedCores"].emplace_array();
+      for (; cores.size() < task.cores() && core != allocation.cores().end();
+           ++core) {
+        cores.emplace_back(*core);
+      }
+    }
+    of_task["Memory"] = json::object{{"MemoryMB", task.memory_mb()},
+                                     {"MemoryMaxMB", task.memory_max_mb()}};
     of_task["Networks"] = nullptr;
   }
   json::array ports;
   for (const jobs::Port& port : allocation.ports()) {
-    ports.push_back(json::object{{"Label", port.label()},
-                                 {"Value", port.number()},
-                                 {"To", 0},
-                                 {"HostIP", AddressOf(tables, allocation)}});
+    ports.push_back(
+        json::object{{"Label", port.label()},
+                     {"Value", port.number()},
+                     {"To", port.to()},
+                     {"HostIP", AddressOf(tables, allocation, port)}});
   }
   return {
       {"Tasks", std::move(tasks)},
@@ -241,10 +273,10 @@ json::object CommonValue(const jobs::JobTables& tables,
   return {{"ID", allocation.id()},
           {"EvalID", allocation.evaluation_id()},
           {"Name", jobs::NameOf(allocation)},
-          {"Namespace", "default"},
+          {"Namespace", NamespaceText(allocation.job_id())},
           {"NodeID", allocation.host_id()},
           {"NodeName", host == nullptr ? "" : host->facts().name()},
-          {"JobID", allocation.job_id()},
+          {"JobID", JobIdText(allocation.job_id())},
           {"TaskGroup", allocation.group()},
           {"DesiredStatus", DesiredStatusName(stop)},
           {"DesiredDescription", DesiredDescription(allocation)},
@@ -264,6 +296,26 @@ json::object CommonValue(const jobs::JobTables& tables,
           {"ModifyTime", UnixNanos(allocation.modify_unix_ms())}};
 }
 
+void AddNetworkStatus(const jobs::Allocation& allocation,
+                      json::object& object) {
+  for (const jobs::TaskState& task : allocation.tasks()) {
+    if (task.address().empty()) continue;
+    object["NetworkStatus"] =
+        json::object{{"InterfaceName", "eth0"}, {"Address", task.address()}};
+    return;
+  }
+}
+
+void AddVolumes(const jobs::Allocation& allocation, json::object& object) {
+  if (allocation.volumes().empty()) return;
+  json::array& volumes = object["Volumes"].emplace_array();
+  for (const jobs::VolumeBinding& volume : allocation.volumes()) {
+    volumes.push_back(json::object{{"Name", volume.name()},
+                                   {"ID", volume.id()},
+                                   {"ReadOnly", volume.read_only()}});
+  }
+}
+
 }  // namespace
 
 std::string EncodeAllocation(const jobs::JobTables& tables,
@@ -275,18 +327,26 @@ std::string EncodeAllocation(const jobs::JobTables& tables,
   const jobs::Resources& sum = allocation.resources();
   json::object resources =
       SumValue(sum.cpu_mhz(), sum.memory_mb(), sum.disk_mb());
+  resources["Cores"] = sum.cores();
   resources["Networks"] = NetworksValue(tables, allocation);
   object["Resources"] = std::move(resources);
   json::object& tasks = object["TaskResources"].emplace_object();
   for (const jobs::Task& task : tables.GroupOf(allocation).tasks()) {
-    tasks[task.name()] = SumValue(task.cpu_mhz(), task.memory_mb(), 0);
+    json::object of_task = SumValue(
+        CpuOfTask(tables.GroupOf(allocation), task, sum), task.memory_mb(), 0);
+    of_task["Cores"] = task.cores();
+    of_task["MemoryMaxMB"] = task.memory_max_mb();
+    tasks[task.name()] = std::move(of_task);
   }
+  AddNetworkStatus(allocation, object);
+  AddVolumes(allocation, object);
   // The scheduler does not record which nodes it evaluated, so report only the
   // chosen node.
   jobs::Unplaced placed;
   placed.set_hosts(1);
   placed.set_evaluated(1);
-  object["Metrics"] = MetricValue(placed);
+  object["Metrics"] =
+      MetricValue(placed, jobs::PoolOf(tables.VersionOf(allocation).job()));
   object["PreviousAllocation"] = allocation.previous_id();
   object["AllocModifyIndex"] = allocation.order_index();
   return json::serialize(object);

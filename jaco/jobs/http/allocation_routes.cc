@@ -23,8 +23,11 @@ void ListAllocations(RouteCall call) {
   absl::Status status;
   ShowRow stubs = AllocationStubs(call, &status);
   if (!status.ok()) return call.answer.Fail(status);
+  KeepRow keep =
+      RowsIn({call, server::kReadJobs}, &jobs::JobTables::FindAllocation);
   AnswerList(std::move(call), {Topic::kAllocation},
-             WholeTable(&jobs::JobTables::allocations), std::move(stubs));
+             WholeTable(&jobs::JobTables::allocations), std::move(stubs),
+             std::move(keep));
 }
 
 template <std::string (*kEncode)(const jobs::JobTables&,
@@ -95,7 +98,8 @@ void SignalTasks(RouteCall call) {
 constexpr Route kAllocationRoutes[] = {
     ReadRoute("/v1/allocations", ListAllocations),
     ReadRoute("/v1/allocation/{id}", ShowOfAllocation<EncodeAllocation>),
-    PutRoute("/v1/allocation/{id}/stop", StopAllocation, Access::kSteerTasks),
+    PutRoute("/v1/allocation/{id}/stop",
+             OfRow<Topic::kAllocation, StopAllocation>, Access::kSteerTasks),
     ReadRoute("/v1/allocation/{id}/checks", ShowOfAllocation<EncodeChecks>),
     ReadRoute("/v1/allocation/{id}/services",
               ShowOfAllocation<EncodeInstances>),
@@ -103,10 +107,10 @@ constexpr Route kAllocationRoutes[] = {
               ShowOfAllocation<EncodeChecks>),
     ReadRoute("/v1/client/allocation/{id}/stats",
               ShowOfAllocation<EncodeUsage>),
-    PutRoute("/v1/client/allocation/{id}/restart", RestartTasks,
-             Access::kSteerTasks),
-    PutRoute("/v1/client/allocation/{id}/signal", SignalTasks,
-             Access::kSteerTasks),
+    PutRoute("/v1/client/allocation/{id}/restart",
+             OfRow<Topic::kAllocation, RestartTasks>, Access::kSteerTasks),
+    PutRoute("/v1/client/allocation/{id}/signal",
+             OfRow<Topic::kAllocation, SignalTasks>, Access::kSteerTasks),
 };
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/http/members_json.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/net/api/nomad_calls.h"
 
@@ -21,7 +22,7 @@ using MaybeCommand = absl::StatusOr<jobs::Command>;
 bool NamesAnother(const Members& members, absl::string_view name,
                   const std::string& id) {
   const std::string named = members.String(name);
-  return !named.empty() && named != id;
+  return !named.empty() && named != jobs::JobIdOf(id);
 }
 
 // Decodes a job command. `read` fills in the message that `field` selects, or
@@ -154,8 +155,7 @@ absl::StatusOr<ScaleRequest> ReadScale(const std::string& id,
 }
 
 // Nomad settings that are always false in jaco.
-constexpr const char* kSwitchesOff[] = {"MemoryOversubscriptionEnabled",
-                                        "RejectJobRegistration",
+constexpr const char* kSwitchesOff[] = {"RejectJobRegistration",
                                         "PauseEvalBroker"};
 
 absl::StatusOr<jobs::SchedulerConfig> ReadConfig(const Members& members) {
@@ -245,6 +245,7 @@ std::string EncodeSchedulerConfig(const jobs::SchedulerConfig& config) {
            {"SysBatchSchedulerEnabled", config.sysbatch_preempts()},
            {"BatchSchedulerEnabled", config.batch_preempts()},
            {"ServiceSchedulerEnabled", config.service_preempts()}}},
+      {"MemoryOversubscriptionEnabled", true},
       {"CreateIndex", 0},
       {"ModifyIndex", config.modify_index()}};
   for (const char* name : kSwitchesOff) shown[name] = false;

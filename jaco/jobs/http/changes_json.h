@@ -13,7 +13,8 @@
 
 namespace jaco::net {
 
-// `id` comes from the URL path. If the body also has an ID, the two must match.
+// `id` is the job key or deployment ID from the URL. If the body also has an
+// ID, the two must match.
 using DecodeChange = absl::StatusOr<jobs::Command> (*)(const std::string& id,
                                                        absl::string_view body);
 

@@ -118,8 +118,8 @@ std::string EncodeDeployment(const jobs::JobTables& tables,
       tables.FindVersion(deployment.version_index());
   return json::serialize(json::object{
       {"ID", deployment.id()},
-      {"Namespace", "default"},
-      {"JobID", deployment.job_id()},
+      {"Namespace", NamespaceText(deployment.job_id())},
+      {"JobID", JobIdText(deployment.job_id())},
       {"JobVersion", deployment.version_number()},
       {"JobModifyIndex", deployment.version_index()},
       {"JobSpecModifyIndex", deployment.version_index()},
@@ -155,8 +155,8 @@ std::string EncodeScale(const jobs::JobTables& tables,
   for (const jobs::Group& group : current.job().groups()) {
     groups[group.name()] = ScaleValue(tables, job, group);
   }
-  return json::serialize(json::object{{"JobID", job.id()},
-                                      {"Namespace", "default"},
+  return json::serialize(json::object{{"JobID", JobIdText(job.id())},
+                                      {"Namespace", NamespaceText(job.id())},
                                       {"JobCreateIndex", job.create_index()},
                                       {"JobModifyIndex", current.index()},
                                       {"JobStopped", current.stop()},

@@ -23,8 +23,11 @@ std::optional<std::string> DeploymentRow(const jobs::JobTables& tables,
 }
 
 void ListDeployments(RouteCall call) {
+  KeepRow keep =
+      RowsIn({call, server::kReadJobs}, &jobs::JobTables::FindDeployment);
   AnswerList(std::move(call), {Topic::kDeployment},
-             WholeTable(&jobs::JobTables::deployments), DeploymentRow);
+             WholeTable(&jobs::JobTables::deployments), DeploymentRow,
+             std::move(keep));
 }
 
 void ShowDeployment(RouteCall call) {
@@ -114,15 +117,19 @@ constexpr Route kRoutes[] = {
     ReadRoute("/v1/deployments", ListDeployments),
     ReadRoute("/v1/deployment/{id}", ShowDeployment),
     ReadRoute("/v1/deployment/allocations/{id}", ListAllocationsOfDeployment),
-    ReadRoute("/v1/job/{id...}/deployment", ShowLatestOfJob),
-    ReadRoute("/v1/job/{id...}/deployments", ListDeploymentsOfJob),
-    PutRoute("/v1/deployment/fail/{id}", Change<DecodeFail>,
+    ReadRoute("/v1/job/{id...}/deployment", OfJob<ShowLatestOfJob>),
+    ReadRoute("/v1/job/{id...}/deployments", OfJob<ListDeploymentsOfJob>),
+    PutRoute("/v1/deployment/fail/{id}",
+             OfRow<Topic::kDeployment, Change<DecodeFail>>,
              Access::kFailDeployments),
-    PutRoute("/v1/deployment/pause/{id}", Change<DecodePause>,
+    PutRoute("/v1/deployment/pause/{id}",
+             OfRow<Topic::kDeployment, Change<DecodePause>>,
              Access::kPauseDeployments),
-    PutRoute("/v1/deployment/promote/{id}", Change<DecodePromote>,
+    PutRoute("/v1/deployment/promote/{id}",
+             OfRow<Topic::kDeployment, Change<DecodePromote>>,
              Access::kPromoteDeployments),
-    PutRoute("/v1/deployment/allocation-health/{id}", Change<DecodeVerdicts>,
+    PutRoute("/v1/deployment/allocation-health/{id}",
+             OfRow<Topic::kDeployment, Change<DecodeVerdicts>>,
              Access::kSetAllocationHealth),
 };
 

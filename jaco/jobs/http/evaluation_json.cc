@@ -28,11 +28,11 @@ json::value TalliesValue(const Tallies& tallies, uint64_t* sum) {
 json::object EvaluationValue(const jobs::Evaluation& evaluation) {
   json::object object{
       {"ID", evaluation.id()},
-      {"Namespace", "default"},
+      {"Namespace", NamespaceText(evaluation.job_id())},
       {"Priority", evaluation.priority()},
       {"Type", jobs::TypeName(evaluation.job_type())},
       {"TriggeredBy", evaluation.trigger()},
-      {"JobID", evaluation.job_id()},
+      {"JobID", JobIdText(evaluation.job_id())},
       {"JobModifyIndex", evaluation.version_index()},
       {"Status", Text(EvaluationStatusName(evaluation.status()))},
       {"CreateIndex", evaluation.create_index()},
@@ -69,14 +69,15 @@ json::array RelatedValue(const jobs::JobTables& tables,
 
 }  // namespace
 
-json::object MetricValue(const jobs::Unplaced& unplaced) {
+json::object MetricValue(const jobs::Unplaced& unplaced,
+                         absl::string_view pool) {
   uint64_t available = 0;
   uint64_t filtered = 0;
   uint64_t exhausted = 0;
   json::object metric{
       {"NodesEvaluated", unplaced.evaluated()},
       {"NodesInPool", unplaced.hosts()},
-      {"NodePool", "default"},
+      {"NodePool", Text(pool)},
       {"NodesAvailable", TalliesValue(unplaced.datacenters(), &available)},
       {"ConstraintFiltered", TalliesValue(unplaced.constraints(), &filtered)},
       {"DimensionExhausted", TalliesValue(unplaced.exhausted(), &exhausted)},
@@ -97,9 +98,13 @@ std::string EncodeEvaluation(const jobs::JobTables& tables,
   json::object object = EvaluationValue(evaluation);
   json::object queued;
   json::object failed;
+  const jobs::JobVersion* const current =
+      tables.FindCurrent(evaluation.job_id());
   for (const jobs::Unplaced& unplaced : evaluation.unplaced()) {
     queued[unplaced.group()] = unplaced.count();
-    failed[unplaced.group()] = MetricValue(unplaced);
+    failed[unplaced.group()] = MetricValue(
+        unplaced,
+        current == nullptr ? jobs::kDefaultPool : jobs::PoolOf(current->job()));
   }
   object["QueuedAllocations"] = std::move(queued);
   if (!failed.empty()) object["FailedTGAllocs"] = std::move(failed);

@@ -6,6 +6,7 @@
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_lists.h"
 #include "jaco/jobs/http/route_parts.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::net {
 namespace {
@@ -32,16 +33,22 @@ OpenList EvaluationsOfJob(const std::string& job_id) {
 void ListEvaluations(RouteCall call) {
   const std::string job_id = call.query.First("job").value_or("");
   const std::string status = call.query.First("status").value_or("");
-  AnswerList(std::move(call), {Topic::kEvaluation},
-             job_id.empty() ? WholeTable(&jobs::JobTables::evaluations)
-                            : EvaluationsOfJob(job_id),
-             EvaluationRow,
-             [status](const jobs::JobTables& tables, const std::string& id) {
-               if (status.empty()) return true;
-               const jobs::Evaluation* const row = tables.FindEvaluation(id);
-               return row != nullptr &&
-                      EvaluationStatusName(row->status()) == status;
-             });
+  const NamespaceFilter filter(call, server::kReadJobs);
+  const bool of_one_job =
+      !job_id.empty() && filter.requested() != server::kAllNamespaces;
+  AnswerList(
+      std::move(call), {Topic::kEvaluation},
+      of_one_job ? EvaluationsOfJob(jobs::JobKey(filter.requested(), job_id))
+                 : WholeTable(&jobs::JobTables::evaluations),
+      EvaluationRow,
+      [filter, job_id, status](const jobs::JobTables& tables,
+                               const std::string& id) {
+        const jobs::Evaluation* const row = tables.FindEvaluation(id);
+        return row != nullptr && filter.HasJob(row->job_id()) &&
+               (job_id.empty() || jobs::JobIdOf(row->job_id()) == job_id) &&
+               (status.empty() ||
+                EvaluationStatusName(row->status()) == status);
+      });
 }
 
 void ListEvaluationsOfJob(RouteCall call) {
@@ -94,7 +101,7 @@ constexpr Route kEvaluationRoutes[] = {
     ReadRoute("/v1/evaluations", ListEvaluations),
     ReadRoute("/v1/evaluation/{id}", ShowEvaluation),
     ReadRoute("/v1/evaluation/{id}/allocations", ListAllocationsOfEvaluation),
-    ReadRoute("/v1/job/{id...}/evaluations", ListEvaluationsOfJob),
+    ReadRoute("/v1/job/{id...}/evaluations", OfJob<ListEvaluationsOfJob>),
 };
 
 }  // namespace

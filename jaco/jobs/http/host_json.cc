@@ -6,6 +6,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/jobs/http/server_host.h"
 #include "jaco/jobs/http/values_json.h"
+#include "jaco/jobs/http/volume_json.h"
 #include "jaco/jobs/model/limits.h"
 
 namespace jaco::net {
@@ -101,7 +102,7 @@ json::object NodeValue(const jobs::Host& host) {
       {"ID", host.id()},
       {"Name", host.facts().name()},
       {"Datacenter", host.facts().datacenter()},
-      {"NodePool", "default"},
+      {"NodePool", Text(jobs::PoolOf(host.facts()))},
       {"NodeClass", host.facts().node_class()},
       {"Status", jobs::IsReady(host) ? "ready" : "down"},
       {"StatusDescription", ""},
@@ -125,9 +126,45 @@ json::object NodeStubValue(const jobs::Host& host, HostParts parts) {
   return stub;
 }
 
+json::object HostVolumesValue(const jobs::Host& host,
+                              const std::vector<const jobs::Volume*>& dynamic) {
+  json::object volumes;
+  for (const jobs::StaticVolume& volume : host.facts().volumes()) {
+    volumes[volume.name()] = json::object{
+        {"Path", volume.path()}, {"ReadOnly", volume.read_only()}, {"ID", ""}};
+  }
+  for (const jobs::Volume* volume : dynamic) {
+    const std::string name = volume->name_space() == jobs::kDefaultNamespace
+                                 ? volume->name()
+                                 : volume->name_space() + "/" + volume->name();
+    volumes[name] = json::object{{"Path", PathOfVolume(host, *volume)},
+                                 {"ReadOnly", false},
+                                 {"ID", volume->id()}};
+  }
+  return volumes;
+}
+
+json::object HostNetworksValue(const jobs::HostFacts& facts) {
+  json::object networks;
+  for (const jobs::HostNetwork& network : facts.networks()) {
+    const std::string& address = network.address();
+    networks[network.name()] = json::object{
+        {"Name", network.name()},
+        {"CIDR", address + (absl::StrContains(address, ':') ? "/128" : "/32")}};
+  }
+  return networks;
+}
+
 }  // namespace
 
-std::string EncodeHost(const jobs::Host& host) {
+std::string EncodeDrainPlan(const std::vector<std::string>& warnings) {
+  json::object plan;
+  plan["DataWarnings"] = TextsValue(warnings);
+  return json::serialize(plan);
+}
+
+std::string EncodeHost(const jobs::Host& host,
+                       const std::vector<const jobs::Volume*>& volumes) {
   json::object node = NodeValue(host);
   // Agents do not listen on a port. With an empty address, clients go through
   // the server.
@@ -137,7 +174,8 @@ std::string EncodeHost(const jobs::Host& host) {
   node["Meta"] = PairsValue(host.facts().meta());
   node["StatusUpdatedAt"] = host.status_unix_ms() / 1000;
   node["DrainStrategy"] = DrainValue(host);
-  node["HostVolumes"] = json::object();
+  node["HostVolumes"] = HostVolumesValue(host, volumes);
+  node["HostNetworks"] = HostNetworksValue(host.facts());
   json::array& events = node["Events"].emplace_array();
   for (const jobs::HostEvent& event : host.events()) {
     events.push_back(json::object{{"Message", event.message()},

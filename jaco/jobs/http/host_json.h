@@ -4,6 +4,7 @@
 #define JACO_JOBS_HTTP_HOST_JSON_H_
 
 #include <string>
+#include <vector>
 
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/state/job_tables.h"
@@ -11,7 +12,11 @@
 
 namespace jaco::net {
 
-std::string EncodeHost(const jobs::Host& host);
+// Lists the node's static volumes together with `volumes`.
+std::string EncodeHost(const jobs::Host& host,
+                       const std::vector<const jobs::Volume*>& volumes = {});
+
+std::string EncodeDrainPlan(const std::vector<std::string>& warnings);
 
 // Selects the optional members of an entry in the node list.
 struct HostParts {

@@ -12,6 +12,7 @@
 #include "jaco/jobs/http/route_lists.h"
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/scheduler/data_warnings.h"
 #include "jaco/server/permissions.h"
 
 namespace jaco::net {
@@ -21,23 +22,37 @@ constexpr absl::string_view kNoHost = "node not found";
 
 // ---- Reads.
 
+std::vector<const jobs::Volume*> VolumesOn(const jobs::JobTables& tables,
+                                           const std::string& host_id,
+                                           const NamespaceFilter& filter) {
+  std::vector<const jobs::Volume*> volumes;
+  for (const auto& [id, volume] : tables.volumes()) {
+    if (volume.host_id() == host_id && filter.Has(volume.name_space())) {
+      volumes.push_back(&volume);
+    }
+  }
+  return volumes;
+}
+
 void ShowHost(RouteCall call) {
+  const auto readable = NamespaceFilter::All(call, server::kReadVolumes);
   const std::string id = call.argument;
-  AnswerRead(std::move(call), {Topic::kHost, id},
-             [id](server::Jobs& jobs) -> absl::StatusOr<HttpResponse> {
-               const jobs::Host* const host = jobs.tables().FindHost(id);
-               if (host == nullptr) return NotFound(kNoHost);
-               return HttpResponse{.body = EncodeHost(*host)};
-             });
+  AnswerRead(
+      std::move(call), {Topic::kHost, id},
+      [id, readable](server::Jobs& jobs) -> absl::StatusOr<HttpResponse> {
+        const jobs::Host* const host = jobs.tables().FindHost(id);
+        if (host == nullptr) return NotFound(kNoHost);
+        return HttpResponse{
+            .body = EncodeHost(*host, VolumesOn(jobs.tables(), id, readable))};
+      });
 }
 
 void ListAllocationsOfHost(RouteCall call) {
   const std::string host_id = call.argument;
   // Allocations include their jobs, so listing them needs permission to read
   // jobs.
-  if (!May(call.caller, server::kReadJobs)) {
-    return AnswerConstant(std::move(call), {Topic::kHost, host_id}, "[]");
-  }
+  KeepRow keep = RowsIn(NamespaceFilter::All(call, server::kReadJobs),
+                        &jobs::JobTables::FindAllocation);
   AnswerList(
       std::move(call), {Topic::kHost, host_id},
       [host_id](const jobs::JobTables& tables, const ListRange& range) {
@@ -52,6 +67,32 @@ void ListAllocationsOfHost(RouteCall call) {
         const jobs::Allocation* const row = tables.FindAllocation(id);
         if (row == nullptr) return std::nullopt;
         return EncodeAllocation(tables, *row);
+      },
+      std::move(keep));
+}
+
+void PlanDrain(RouteCall call) {
+  const std::string id = call.argument;
+  const auto readable = NamespaceFilter::All(call, server::kReadJobs);
+  AnswerRead(
+      std::move(call), {Topic::kHost, id},
+      [id, readable](server::Jobs& jobs) -> Shown {
+        if (jobs.tables().FindHost(id) == nullptr) return NotFound(kNoHost);
+        std::vector<std::string> warnings;
+        bool has_hidden = false;
+        for (const jobs::DrainWarning& one :
+             jobs::DrainWarnings(jobs.tables(), id)) {
+          if (readable.HasJob(one.job_id)) {
+            warnings.push_back(one.text);
+          } else {
+            has_hidden = true;
+          }
+        }
+        if (has_hidden) {
+          warnings.emplace_back(
+              "Jobs that this token may not read have data on the node.");
+        }
+        return HttpResponse{.body = EncodeDrainPlan(warnings)};
       });
 }
 
@@ -112,8 +153,8 @@ constexpr Route kHostRoutes[] = {
     PutRoute("/v1/node/{id}/eligibility", SetEligibility, Access::kWriteHosts),
     PutRoute("/v1/node/{id}/evaluate", EvaluateHost, Access::kWriteHosts),
     PutRoute("/v1/node/{id}/purge", PurgeHost, Access::kWriteHosts),
-    ReadRoute("/v1/node/pool/default/nodes", ListHosts, Access::kReadHosts),
-    ReadRoute("/v1/node/pool/all/nodes", ListHosts, Access::kReadHosts),
+    ReadRoute("/v1/node/{id}/drain/plan", PlanDrain, Access::kReadHosts),
+    ReadRoute("/v1/node/pool/{name}/nodes", ListHosts, Access::kReadHosts),
 };
 
 }  // namespace
@@ -123,14 +164,20 @@ void ListHosts(RouteCall call) {
   const HostParts parts{.resources = FlagOf(call, "resources", &status),
                         .os = FlagOf(call, "os", &status)};
   if (!status.ok()) return call.answer.Fail(status);
-  AnswerList(std::move(call), {Topic::kHost},
-             WholeTable(&jobs::JobTables::hosts),
-             [parts](const jobs::JobTables& tables,
-                     const std::string& id) -> std::optional<std::string> {
-               const jobs::Host* const host = tables.FindHost(id);
-               if (host == nullptr) return std::nullopt;
-               return EncodeHostStub(*host, parts);
-             });
+  const std::string pool = call.argument;
+  AnswerList(
+      std::move(call), {Topic::kHost}, WholeTable(&jobs::JobTables::hosts),
+      [parts](const jobs::JobTables& tables,
+              const std::string& id) -> std::optional<std::string> {
+        const jobs::Host* const host = tables.FindHost(id);
+        if (host == nullptr) return std::nullopt;
+        return EncodeHostStub(*host, parts);
+      },
+      [pool](const jobs::JobTables& tables, const std::string& id) {
+        if (pool.empty() || pool == jobs::kAllPools) return true;
+        const jobs::Host* const host = tables.FindHost(id);
+        return host != nullptr && jobs::PoolOf(host->facts()) == pool;
+      });
 }
 
 absl::Span<const Route> RoutesOfHosts() { return kHostRoutes; }

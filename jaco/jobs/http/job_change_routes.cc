@@ -9,6 +9,7 @@
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_parts.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::net {
 namespace {
@@ -39,8 +40,8 @@ Shown LeaveCount(const jobs::JobTables& tables, const ScaleRequest& request) {
   const jobs::JobScale& scale = request.scale;
   const jobs::JobVersion* const current = tables.FindCurrent(scale.job_id());
   if (current == nullptr) {
-    return NotFound(
-        absl::StrCat("job ", QuotedForMessage(scale.job_id()), " not found"));
+    return NotFound(absl::StrCat(
+        "job ", QuotedForMessage(jobs::JobIdOf(scale.job_id())), " not found"));
   }
   if (jobs::FindGroup(current->job(), scale.group()) == nullptr) {
     return MakeError(
@@ -77,13 +78,14 @@ void Scale(RouteCall call) {
 }
 
 constexpr Route kChangeRoutes[] = {
-    PutRoute("/v1/job/{id...}/revert", ChangeOfJob<DecodeRevert>,
+    PutRoute("/v1/job/{id...}/revert", OfJob<ChangeOfJob<DecodeRevert>>,
              Access::kRevertJobs),
-    PutRoute("/v1/job/{id...}/stable", ChangeOfJob<DecodeStable>,
+    PutRoute("/v1/job/{id...}/stable", OfJob<ChangeOfJob<DecodeStable>>,
              Access::kMarkJobs),
-    PutRoute("/v1/job/{id...}/scale", Scale, Access::kScaleJobs),
-    PutRoute("/v1/job/{id...}/dispatch", Dispatch, Access::kDispatchJobs),
-    PutRoute("/v1/job/{id...}/periodic/force", ChangeOfJob<DecodeForce>,
+    PutRoute("/v1/job/{id...}/scale", OfJob<Scale>, Access::kScaleJobs),
+    PutRoute("/v1/job/{id...}/dispatch", OfJob<Dispatch>,
+             Access::kDispatchJobs),
+    PutRoute("/v1/job/{id...}/periodic/force", OfJob<ChangeOfJob<DecodeForce>>,
              Access::kLaunchJobs),
 };
 

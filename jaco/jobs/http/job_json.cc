@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/http/job_credentials.h"
 #include "jaco/jobs/http/values_json.h"
 #include "jaco/jobs/model/validate.h"
 
@@ -100,8 +101,8 @@ json::object SummaryValue(const jobs::JobTables& tables,
         {"Lost", counts[jobs::CLIENT_STATUS_LOST]},
         {"Unknown", 0}};
   }
-  return {{"JobID", job.id()},
-          {"Namespace", "default"},
+  return {{"JobID", JobIdText(job.id())},
+          {"Namespace", NamespaceText(job.id())},
           {"Summary", std::move(groups)},
           {"Children", ChildrenValue(tables, job)},
           {"CreateIndex", job.create_index()},
@@ -110,9 +111,11 @@ json::object SummaryValue(const jobs::JobTables& tables,
 
 // `before` is null for a new job.
 json::object DiffValue(const jobs::JobVersion* before, const jobs::Job& after,
-                       bool stop_after) {
-  json::object diff =
-      jobs::JobDiff(before == nullptr ? nullptr : &before->job(), &after);
+                       bool stop_after, Credentials credentials) {
+  const jobs::Job from =
+      before == nullptr ? jobs::Job() : JobToShow(before->job(), credentials);
+  const jobs::Job to = JobToShow(after, credentials);
+  json::object diff = jobs::JobDiff(before == nullptr ? nullptr : &from, &to);
   if (before == nullptr || before->stop() == stop_after) return diff;
   diff["Type"] = "Edited";
   json::value& fields = diff["Fields"];
@@ -186,13 +189,14 @@ json::value NextLaunchValue(const server::Jobs& jobs, const jobs::Job& job) {
 }  // namespace
 
 json::object JobValue(const jobs::JobTables& tables,
-                      const jobs::JobVersion& version) {
+                      const jobs::JobVersion& version,
+                      Credentials credentials) {
   const jobs::JobRecord* const record = tables.FindJob(version.job().id());
   const bool exists =
       record != nullptr && record->create_index() == version.job_create_index();
   const bool current =
       exists && tables.FindCurrent(record->id())->index() == version.index();
-  json::object job = jobs::JobToJson(version.job());
+  json::object job = jobs::JobToJson(JobToShow(version.job(), credentials));
   AddServersMembers(job);
   job["Stable"] = version.stable();
   job["Stop"] = version.stop();
@@ -212,9 +216,10 @@ std::string EncodeJob(const jobs::JobTables& tables,
 }
 
 std::string EncodeCurrentJob(const server::Jobs& jobs,
-                             const jobs::JobRecord& job) {
+                             const jobs::JobRecord& job,
+                             Credentials credentials) {
   const jobs::JobVersion& version = *jobs.tables().FindCurrent(job.id());
-  json::object object = JobValue(jobs.tables(), version);
+  json::object object = JobValue(jobs.tables(), version, credentials);
   if (version.job().has_periodic()) {
     object["NextLaunch"] =
         version.stop() ? nullptr : NextLaunchValue(jobs, version.job());
@@ -226,12 +231,12 @@ std::string EncodeCurrentJob(const server::Jobs& jobs,
 std::string EncodeJobStub(const jobs::JobTables& tables,
                           const jobs::JobRecord& job, bool with_meta) {
   const jobs::JobVersion& version = *tables.FindCurrent(job.id());
-  json::object stub{{"ID", job.id()},
-                    {"ParentID", version.job().parent_id()},
+  json::object stub{{"ID", JobIdText(job.id())},
+                    {"ParentID", JobIdText(version.job().parent_id())},
                     {"Name", version.job().name()},
-                    {"Namespace", "default"},
+                    {"Namespace", NamespaceText(job.id())},
                     {"Datacenters", TextsValue(version.job().datacenters())},
-                    {"NodePool", "default"},
+                    {"NodePool", Text(jobs::PoolOf(version.job()))},
                     {"Type", jobs::TypeName(version.job().type())},
                     {"Priority", version.job().priority()},
                     {"Periodic", version.job().has_periodic()},
@@ -254,15 +259,16 @@ std::string EncodeJobSummary(const jobs::JobTables& tables,
 }
 
 std::string EncodeJobVersions(const jobs::JobTables& tables,
-                              const jobs::JobRecord& job, bool with_diffs) {
+                              const jobs::JobRecord& job, bool with_diffs,
+                              Credentials credentials) {
   json::array versions;
   json::array diffs;
   for (int i = job.versions_size() - 1; i >= 0; --i) {
     const jobs::JobVersion& version = *tables.FindVersion(job.versions(i));
-    versions.push_back(JobValue(tables, version));
+    versions.push_back(JobValue(tables, version, credentials));
     if (!with_diffs || i == 0) continue;
     diffs.push_back(DiffValue(tables.FindVersion(job.versions(i - 1)),
-                              version.job(), version.stop()));
+                              version.job(), version.stop(), credentials));
   }
   json::object answer{{"Versions", std::move(versions)}, {"Diffs", nullptr}};
   if (!diffs.empty()) answer["Diffs"] = std::move(diffs);
@@ -276,8 +282,8 @@ std::string EncodeSubmission(const jobs::JobVersion& version) {
                    {"Format", submission.format()},
                    {"Variables", submission.variables()},
                    {"VariableFlags", PairsValue(submission.variable_flags())},
-                   {"Namespace", "default"},
-                   {"JobID", version.job().id()},
+                   {"Namespace", NamespaceText(version.job().id())},
+                   {"JobID", JobIdText(version.job().id())},
                    {"Version", version.number()},
                    {"JobModifyIndex", version.index()}});
 }
@@ -299,8 +305,11 @@ std::string EncodeValidation(const std::vector<std::string>& problems,
 
 std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
                        const jobs::DryRunResult& dry_run, bool with_diff,
-                       const std::vector<std::string>& warnings) {
+                       std::vector<std::string> warnings,
+                       Credentials credentials) {
   const jobs::JobVersion* const current = jobs.tables().FindCurrent(job.id());
+  warnings.insert(warnings.end(), dry_run.warnings.begin(),
+                  dry_run.warnings.end());
   json::object plan{
       {"Annotations", AnnotationsValue(jobs.tables(), dry_run)},
       {"FailedTGAllocs", nullptr},
@@ -309,14 +318,18 @@ std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
       {"Diff", nullptr},
       {"NextPeriodicLaunch", NextLaunchValue(jobs, job)},
       {"Warnings", WarningsText(warnings)}};
+  if (!dry_run.warnings.empty()) {
+    plan["DataWarnings"] = TextsValue(dry_run.warnings);
+  }
   if (!dry_run.unplaced.empty()) {
     json::object& failed = plan["FailedTGAllocs"].emplace_object();
     for (const jobs::Unplaced& unplaced : dry_run.unplaced) {
-      failed[unplaced.group()] = MetricValue(unplaced);
+      failed[unplaced.group()] = MetricValue(unplaced, jobs::PoolOf(job));
     }
   }
   if (with_diff) {
-    json::object diff = DiffValue(current, job, /*stop_after=*/false);
+    json::object diff =
+        DiffValue(current, job, /*stop_after=*/false, credentials);
     AddUpdates(dry_run, diff);
     plan["Diff"] = std::move(diff);
   }
@@ -336,7 +349,7 @@ std::string EncodeJobOutcome(const jobs::Outcome& outcome,
                       {"NextToken", ""},
                       {"Unchanged", outcome.unchanged()}};
   if (!outcome.child_id().empty()) {
-    answer["DispatchedJobID"] = outcome.child_id();
+    answer["DispatchedJobID"] = JobIdText(outcome.child_id());
     answer["JobCreateIndex"] = outcome.version_index();
   }
   return json::serialize(answer);

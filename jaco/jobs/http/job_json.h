@@ -6,18 +6,21 @@
 #include <string>
 #include <vector>
 
+#include "jaco/jobs/http/job_credentials.h"
 #include "jaco/jobs/model/dry_run_result.h"
 #include "jaco/jobs/service/jobs.h"
 #include "jaco/jobs/state/job_tables.h"
 
 namespace jaco::net {
 
+// Encodes a version without its credentials.
 std::string EncodeJob(const jobs::JobTables& tables,
                       const jobs::JobVersion& version);
 // Encodes the current version. For a periodic job, includes the next launch and
 // the last skipped launch.
 std::string EncodeCurrentJob(const server::Jobs& jobs,
-                             const jobs::JobRecord& job);
+                             const jobs::JobRecord& job,
+                             Credentials credentials);
 // Encodes an entry of the job list.
 std::string EncodeJobStub(const jobs::JobTables& tables,
                           const jobs::JobRecord& job, bool with_meta);
@@ -26,7 +29,8 @@ std::string EncodeJobSummary(const jobs::JobTables& tables,
 // Encodes the versions, newest first. Each diff compares a version with the
 // next older one.
 std::string EncodeJobVersions(const jobs::JobTables& tables,
-                              const jobs::JobRecord& job, bool with_diffs);
+                              const jobs::JobRecord& job, bool with_diffs,
+                              Credentials credentials);
 std::string EncodeSubmission(const jobs::JobVersion& version);
 
 // Encodes a job that is not registered.
@@ -35,7 +39,8 @@ std::string EncodeValidation(const std::vector<std::string>& problems,
                              const std::vector<std::string>& warnings);
 std::string EncodePlan(const server::Jobs& jobs, const jobs::Job& job,
                        const jobs::DryRunResult& dry_run, bool with_diff,
-                       const std::vector<std::string>& warnings);
+                       std::vector<std::string> warnings,
+                       Credentials credentials);
 
 // Encodes the response to any change of a job or an allocation.
 std::string EncodeJobOutcome(const jobs::Outcome& outcome,

@@ -7,26 +7,63 @@
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/http/deployment_json.h"
+#include "jaco/jobs/http/job_credentials.h"
 #include "jaco/jobs/http/job_json.h"
 #include "jaco/jobs/http/requests_json.h"
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_lists.h"
 #include "jaco/jobs/http/route_parts.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/validate.h"
 #include "jaco/net/api/protobuf_answer.h"
 
 namespace jaco::net {
 namespace {
 
+// Shows the credentials in a job only to callers who may submit jobs.
+class CredentialPolicy {
+ public:
+  explicit CredentialPolicy(const RouteCall& call)
+      : writable_(NamespaceFilter::All(call, server::kRegisterJobs)),
+        read_only_(call.caller.read_only) {}
+
+  Credentials For(absl::string_view job_key) const {
+    return !read_only_ && writable_.HasJob(job_key) ? Credentials::kShown
+                                                    : Credentials::kHidden;
+  }
+
+ private:
+  NamespaceFilter writable_;
+  bool read_only_;
+};
+
 // ---- Changes.
+
+// Decodes the body and checks the caller's access to the job's namespace. As in
+// Nomad, a namespace in the request overrides the job's own.
+absl::StatusOr<JobRequest> AuthorizedJobOf(const RouteCall& call) {
+  auto request = DecodeJobRequest(call.body);
+  const std::string key = request.ok() ? request->registration.job().id() : "";
+  const std::string name_space =
+      NamespaceOfRequest(call.query, call.body, jobs::NamespaceOf(key));
+  const absl::Status may =
+      CheckAccess(call.access, InNamespace(call.caller, name_space));
+  if (!may.ok()) return may;
+  if (request.ok()) {
+    request->registration.mutable_job()->set_id(
+        jobs::JobKey(name_space, jobs::JobIdOf(key)));
+  }
+  return request;
+}
 
 // Returns the request if its job is valid and matches the ID in the path.
 // Otherwise responds with an error and returns nullopt.
 std::optional<JobRequest> ValidJobOf(RouteCall& call) {
-  auto request = DecodeJobRequest(call.body);
+  auto request = AuthorizedJobOf(call);
   absl::Status status = request.ok() ? request->unreadable : request.status();
   if (status.ok() && !call.argument.empty() &&
-      call.argument != request->registration.job().id()) {
+      call.argument != jobs::JobIdOf(request->registration.job().id())) {
     status =
         MakeError(ErrorCode::kValidationFailed, "Job ID does not match name");
   }
@@ -35,7 +72,17 @@ std::optional<JobRequest> ValidJobOf(RouteCall& call) {
     return std::nullopt;
   }
   const auto problems = jobs::ValidationErrorsOf(request->registration.job());
-  if (problems.empty()) return *std::move(request);
+  if (problems.empty()) {
+    server::Jobs* const jobs = JobsOf(call);
+    if (jobs == nullptr) return std::nullopt;
+    if (jobs->DropUnsupported(*request->registration.mutable_job())) {
+      request->warnings.emplace_back(
+          "some settings, such as memory_max and the meta of services, have no "
+          "effect until all servers are upgraded and the job is submitted "
+          "again");
+    }
+    return *std::move(request);
+  }
   FailAsServer(call.answer, MakeError(ErrorCode::kValidationFailed,
                                       jobs::DescribeProblems(problems)));
   return std::nullopt;
@@ -55,7 +102,9 @@ void StopJob(RouteCall call) {
   command.mutable_job_stop()->set_job_id(call.argument);
   command.mutable_job_stop()->set_purge(FlagOf(call, "purge", &status));
   if (command.job_stop().purge()) {
-    status.Update(CheckAccess(Access::kPurgeJobs, call.caller));
+    status.Update(CheckAccess(
+        Access::kPurgeJobs,
+        InNamespace(call.caller, jobs::NamespaceOf(call.argument))));
   }
   status.Update(RefuseFlag(call, "no_shutdown_delay"));
   if (!status.ok()) return call.answer.Fail(status);
@@ -81,17 +130,27 @@ void PlanJob(RouteCall call) {
   std::optional<JobRequest> request = ValidJobOf(call);
   if (!request) return;
   jobs::Job job = request->registration.job();
+  const Credentials credentials = CredentialPolicy(call).For(job.id());
+  const auto readable = NamespaceFilter::All(call, server::kReadJobs);
   jobs->DryRun(
       std::move(job),
-      [jobs, request = *std::move(request), answer = std::move(call.answer)](
-          const absl::StatusOr<jobs::DryRunResult>& dry_run) mutable {
+      [jobs, credentials, readable, request = *std::move(request),
+       answer = std::move(call.answer)](
+          absl::StatusOr<jobs::DryRunResult> dry_run) mutable {
         if (!dry_run.ok()) return answer.Fail(dry_run.status());
         const jobs::Job& planned = request.registration.job();
+        std::erase_if(dry_run->victims, [&](const std::string& id) {
+          const jobs::Allocation* const victim =
+              jobs->tables().FindAllocation(id);
+          return victim != nullptr && !readable.HasJob(victim->job_id()) &&
+                 jobs::NamespaceOf(victim->job_id()) !=
+                     jobs::NamespaceOf(planned.id());
+        });
         const jobs::JobVersion* const current =
             jobs->tables().FindCurrent(planned.id());
         const uint64_t index = current == nullptr ? 0 : current->index();
         answer.Send({.body = EncodePlan(*jobs, planned, *dry_run, request.diff,
-                                        request.warnings),
+                                        request.warnings, credentials),
                      .headers = {{"X-Nomad-Index", absl::StrCat(index)}}});
       });
 }
@@ -103,12 +162,19 @@ void ParseJob(RouteCall call) {
 }
 
 void ValidateJob(RouteCall call) {
-  const auto request = DecodeJobRequest(call.body);
+  server::Jobs* const jobs = JobsOf(call);
+  if (jobs == nullptr) return;
+  const auto request = AuthorizedJobOf(call);
   if (!request.ok()) return call.answer.Fail(request.status());
-  const std::vector<std::string> problems =
+  std::vector<std::string> problems =
       request->unreadable.ok()
           ? jobs::ValidationErrorsOf(request->registration.job())
           : std::vector{std::string(request->unreadable.message())};
+  if (problems.empty()) {
+    const absl::Status supported =
+        jobs->CheckSupports(request->registration.job());
+    if (!supported.ok()) problems.emplace_back(supported.message());
+  }
   call.answer.Send({.body = EncodeValidation(problems, request->warnings)});
 }
 
@@ -135,21 +201,31 @@ absl::StatusOr<KeepRow> FilterOf(const RouteCall& call) {
       });
 }
 
+// The path's argument selects a node pool.
 void ListJobs(RouteCall call) {
   absl::Status status;
   const bool meta = FlagOf(call, "meta", &status);
   absl::StatusOr<KeepRow> filter = FilterOf(call);
   status.Update(filter.status());
   if (!status.ok()) return call.answer.Fail(status);
+  OpenList open = JobsIn({call, server::kListJobs});
+  KeepRow keep = [pool = call.argument, filter = *std::move(filter)](
+                     const jobs::JobTables& tables,
+                     const std::string& id) mutable {
+    const jobs::JobVersion* const current = tables.FindCurrent(id);
+    return current != nullptr &&
+           (pool.empty() || jobs::PoolOf(current->job()) == pool) &&
+           (!filter || filter(tables, id));
+  };
   AnswerList(
-      std::move(call), {Topic::kJob}, WholeTable(&jobs::JobTables::jobs),
+      std::move(call), {Topic::kJob}, std::move(open),
       [meta](const jobs::JobTables& tables,
              const std::string& id) -> std::optional<std::string> {
         const jobs::JobRecord* const job = tables.FindJob(id);
         if (job == nullptr) return std::nullopt;
         return EncodeJobStub(tables, *job, meta);
       },
-      *std::move(filter));
+      std::move(keep));
 }
 
 // `encode` builds the response body from the tables and the job named in the
@@ -169,12 +245,15 @@ void ShowOfJob(RouteCall call, absl::string_view absent, Encode encode) {
 }
 
 void ShowJob(RouteCall call) {
+  const CredentialPolicy policy(call);
+
   const std::string id = call.argument;
   AnswerRead(std::move(call), {Topic::kJob, id},
-             [id](server::Jobs& jobs) -> Shown {
+             [id, policy](server::Jobs& jobs) -> Shown {
                const jobs::JobRecord* const job = jobs.tables().FindJob(id);
                if (job == nullptr) return NotFound("job not found");
-               return HttpResponse{.body = EncodeCurrentJob(jobs, *job)};
+               return HttpResponse{
+                   .body = EncodeCurrentJob(jobs, *job, policy.For(id))};
              });
 }
 
@@ -194,9 +273,12 @@ void ShowVersions(RouteCall call) {
     if (call.query.First(name).value_or("").empty()) continue;
     return call.answer.Fail(NotSupportedYet(absl::StrCat("`", name, "`")));
   }
+  const CredentialPolicy policy(call);
   ShowOfJob(std::move(call), "job versions not found",
-            [diffs](const jobs::JobTables& tables, const jobs::JobRecord& job) {
-              return EncodeJobVersions(tables, job, diffs);
+            [diffs, policy](const jobs::JobTables& tables,
+                            const jobs::JobRecord& job) {
+              return EncodeJobVersions(tables, job, diffs,
+                                       policy.For(job.id()));
             });
 }
 
@@ -204,9 +286,10 @@ void ShowSubmission(RouteCall call) {
   static constexpr absl::string_view kAbsent = "job source not found";
   const auto number = call.query.Number("version");
   if (!number.ok()) return call.answer.Fail(number.status());
+  const CredentialPolicy policy(call);
   ShowOfJob(
       std::move(call), kAbsent,
-      [number = *number](
+      [number = *number, policy](
           const jobs::JobTables& tables,
           const jobs::JobRecord& job) -> absl::StatusOr<std::string> {
         const uint64_t wanted =
@@ -214,6 +297,12 @@ void ShowSubmission(RouteCall call) {
         const jobs::JobVersion* version = tables.FindVersion(job, wanted);
         if (version == nullptr || version->submission().source().empty()) {
           return NotFound(kAbsent);
+        }
+        if (policy.For(job.id()) == Credentials::kHidden &&
+            HasCredentials(version->job())) {
+          return NotFound(
+              "job source not found: it contains credentials, which this token "
+              "may not read");
         }
         return EncodeSubmission(*version);
       });
@@ -242,21 +331,22 @@ void ListAllocationsOfJob(RouteCall call) {
 
 constexpr Route kJobRoutes[] = {
     ReadRoute("/v1/jobs", ListJobs, Access::kListJobs),
-    ReadRoute("/v1/node/pool/default/jobs", ListJobs, Access::kListJobs),
+    ReadRoute("/v1/node/pool/{name}/jobs", ListJobs, Access::kListJobs),
     PutRoute("/v1/jobs", RegisterJob, Access::kRegisterJobs),
     ReadOnlyPutRoute("/v1/jobs/parse", ParseJob, Access::kParseJobs),
     ReadOnlyPutRoute("/v1/validate/job", ValidateJob, Access::kReadJobs),
-    ReadRoute("/v1/job/{id...}", ShowJob),
+    ReadRoute("/v1/job/{id...}", OfJob<ShowJob>),
     PutRoute("/v1/job/{id...}", RegisterJob, Access::kRegisterJobs),
     {"DELETE", "/v1/job/{id...}", Access::kStopJobs, ReadFrom::kNothing,
-     StopJob},
+     OfJob<StopJob>},
     ReadOnlyPutRoute("/v1/job/{id...}/plan", PlanJob, Access::kPlanJobs),
-    PutRoute("/v1/job/{id...}/evaluate", EvaluateJob, Access::kEvaluateJobs),
-    ReadRoute("/v1/job/{id...}/allocations", ListAllocationsOfJob),
-    ReadRoute("/v1/job/{id...}/summary", ShowSummary),
-    ReadRoute("/v1/job/{id...}/versions", ShowVersions),
-    ReadRoute("/v1/job/{id...}/submission", ShowSubmission),
-    ReadRoute("/v1/job/{id...}/scale", ShowScale, Access::kReadScaling),
+    PutRoute("/v1/job/{id...}/evaluate", OfJob<EvaluateJob>,
+             Access::kEvaluateJobs),
+    ReadRoute("/v1/job/{id...}/allocations", OfJob<ListAllocationsOfJob>),
+    ReadRoute("/v1/job/{id...}/summary", OfJob<ShowSummary>),
+    ReadRoute("/v1/job/{id...}/versions", OfJob<ShowVersions>),
+    ReadRoute("/v1/job/{id...}/submission", OfJob<ShowSubmission>),
+    ReadRoute("/v1/job/{id...}/scale", OfJob<ShowScale>, Access::kReadScaling),
 };
 
 // ---- Agents.
@@ -281,7 +371,8 @@ RouteList JobRoutes() {
   static const absl::Span<const Route> kAll =
       WithPosts({kJobRoutes, RoutesOfAllocations(), RoutesOfDeployments(),
                  RoutesOfEvaluations(), RoutesOfHosts(), RoutesOfJobChanges(),
-                 RoutesOfLogs(), RoutesOfCatalog(), RoutesOfSystem()});
+                 RoutesOfLogs(), RoutesOfCatalog(), RoutesOfSystem(),
+                 RoutesOfNamespaces(), RoutesOfVolumes()});
   return {&kJobPaths, kAll};
 }
 

@@ -221,7 +221,7 @@ void ReadTaskLog(RouteCall call) {
 
 constexpr Route kLogRoutes[] = {
     {"GET", "/v1/client/fs/logs/{id}", Access::kReadLogs, ReadFrom::kLeader,
-     ReadTaskLog},
+     OfRow<Topic::kAllocation, ReadTaskLog>},
 };
 
 }  // namespace

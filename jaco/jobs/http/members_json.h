@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
@@ -55,6 +56,17 @@ class Members {
         Of(name, boost::json::kind::object, "an object");
     return {value == nullptr ? nullptr : &value->get_object(), status_};
   }
+  std::vector<Members> Objects(absl::string_view name) const {
+    std::vector<Members> all;
+    const auto* list = Of(name, boost::json::kind::array, "a list");
+    if (list == nullptr) return all;
+    for (const boost::json::value& one : list->get_array()) {
+      if (!one.is_object()) Wrong(name, "made of objects");
+      all.emplace_back(one.if_object(), status_);
+    }
+    return all;
+  }
+
   std::string String(absl::string_view name) const {
     const boost::json::value* value =
         Of(name, boost::json::kind::string, "a string");

@@ -4,11 +4,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/file/job_file.h"
 #include "jaco/jobs/http/members_json.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/net/api/nomad_calls.h"
 
@@ -49,6 +51,10 @@ absl::StatusOr<JobRequest> ReadJobRequest(const Members& members) {
   request.unreadable = read.status();
   if (job.Find("ID") == nullptr) {
     request.unreadable = Invalid("Job ID hasn't been provided");
+  }
+  if (read.ok() &&
+      absl::StrContains(job.String("ID"), jobs::kJobKeySeparator)) {
+    request.unreadable = Invalid("a job ID cannot contain control characters");
   }
   request.diff = members.Bool("Diff");
   jobs::JobRegister& registration = request.registration;
@@ -118,6 +124,21 @@ absl::StatusOr<jobs::AgentRequest> ReadSignalRequest(const Members& members) {
 }
 
 }  // namespace
+
+std::string NamespaceOfRequest(const Query& query, absl::string_view body,
+                               absl::string_view fallback) {
+  const auto is_absent = [](const std::string& name) {
+    return name.empty() || name == "*";
+  };
+  std::string name = query.First("namespace").value_or("");
+  if (is_absent(name)) {
+    // The handler reports an invalid body.
+    name = Decode<std::string>(body, [](const Members& members) {
+             return members.String("Namespace");
+           }).value_or("");
+  }
+  return is_absent(name) ? std::string(fallback) : name;
+}
 
 absl::StatusOr<JobRequest> DecodeJobRequest(absl::string_view body) {
   return Decode<JobRequest>(body, ReadJobRequest);

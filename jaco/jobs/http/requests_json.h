@@ -12,8 +12,14 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "jaco/jobs/service/jobs.h"
+#include "jaco/net/api/query.h"
 
 namespace jaco::net {
+
+// Returns the namespace in the query, or else the one in the body, or else
+// `fallback`. "*" counts as absent. The name is not validated.
+std::string NamespaceOfRequest(const Query& query, absl::string_view body,
+                               absl::string_view fallback);
 
 // The body of a register, plan or validate request.
 struct JobRequest {

@@ -4,9 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/base/error.h"
 #include "jaco/jobs/http/job_json.h"
+#include "jaco/jobs/http/requests_json.h"
 #include "jaco/net/api/nomad_paths.h"
 
 namespace jaco::net {
@@ -26,7 +28,82 @@ void FailChange(Answer& answer, const absl::Status& status, int refusals) {
       PlainText(403, absl::StrCat(status.message(), ": Permission denied")));
 }
 
+// Returns the key of the job that the topic's row belongs to, or null.
+const std::string* JobOfTopic(const jobs::JobTables& tables,
+                              const server::JobTopic& topic) {
+  const auto job_of = [](const auto* row) {
+    return row == nullptr ? nullptr : &row->job_id();
+  };
+  switch (topic.kind) {
+    case Topic::kJob:
+      return topic.id.empty() ? nullptr : &topic.id;
+    case Topic::kAllocation:
+      return job_of(tables.FindAllocation(topic.id));
+    case Topic::kEvaluation:
+      return job_of(tables.FindEvaluation(topic.id));
+    case Topic::kDeployment:
+      return job_of(tables.FindDeployment(topic.id));
+    default:
+      return nullptr;
+  }
+}
+
+absl::Status CheckTopicAccess(const jobs::JobTables& tables,
+                              const server::JobTopic& topic, Access access,
+                              const server::Caller& caller) {
+  if (caller.rights == nullptr) return absl::OkStatus();
+  const std::string* const key = JobOfTopic(tables, topic);
+  if (key == nullptr) return absl::OkStatus();
+  return CheckAccess(access, InNamespace(caller, jobs::NamespaceOf(*key)));
+}
+
 }  // namespace
+
+absl::StatusOr<std::string> KeyOfJob(const RouteCall& call,
+                                     const std::string& id) {
+  const std::string name_space =
+      NamespaceOfRequest(call.query, call.body, jobs::kDefaultNamespace);
+  absl::Status status = CheckNamespace(name_space);
+  status.Update(CheckAccess(call.access, InNamespace(call.caller, name_space)));
+  if (!status.ok()) return status;
+  if (absl::StrContains(id, jobs::kJobKeySeparator)) {
+    return MakeError(ErrorCode::kValidationFailed,
+                     "a job ID cannot contain control characters");
+  }
+  return jobs::JobKey(name_space, id);
+}
+
+absl::Status CheckRowAccess(const RouteCall& call,
+                            const server::JobTopic& topic) {
+  const auto* const jobs = call.services().Find<server::Jobs>();
+  if (jobs == nullptr) return NoService();
+  return CheckTopicAccess(jobs->tables(), topic, call.access, call.caller);
+}
+
+NamespaceFilter::NamespaceFilter(const RouteCall& call,
+                                 server::TokenPermission right)
+    : gate_(&call.Get<server::RequestGate>()),
+      caller_(call.caller),
+      right_(right),
+      requested_(RequestedNamespace(call.query)) {}
+
+NamespaceFilter NamespaceFilter::All(const RouteCall& call,
+                                     server::TokenPermission right) {
+  NamespaceFilter filter(call, right);
+  filter.requested_ = std::string(server::kAllNamespaces);
+  return filter;
+}
+
+bool NamespaceFilter::Has(absl::string_view name_space) const {
+  if (requested_ != server::kAllNamespaces && requested_ != name_space)
+    return false;
+  const auto [known, is_new] = allowed_.try_emplace(std::string(name_space));
+  if (is_new) {
+    const auto now = gate_->Reauthenticate(caller_);
+    known->second = now.ok() && MayIn(*now, name_space, right_);
+  }
+  return known->second;
+}
 
 server::Jobs* JobsOf(RouteCall& call) {
   auto* const jobs = call.services().Find<server::Jobs>();
@@ -43,11 +120,15 @@ void AnswerRead(RouteCall call, server::JobTopic topic, Show show) {
                         ? WaitBesideFilter(call)
                         : WaitOf(call);
   if (!wait.ok()) return call.answer.Fail(wait.status());
+  auto checked = [jobs, topic, access = call.access, show = std::move(show)](
+                     const server::Caller& caller) mutable -> Shown {
+    const absl::Status may =
+        CheckTopicAccess(jobs->tables(), topic, access, caller);
+    if (!may.ok()) return may;
+    return show(*jobs);
+  };
   jobs->Await(std::move(topic), wait->after, wait->limit, wait->stale,
-              AfterWait(std::move(call), [jobs, show = std::move(show)](
-                                             const server::Caller&) mutable {
-                return show(*jobs);
-              }));
+              AfterWait(std::move(call), std::move(checked)));
 }
 
 void AnswerConstant(RouteCall call, server::JobTopic topic,
@@ -70,6 +151,12 @@ void AnswerChange(RouteCall call, jobs::Command command, EncodeOutcome encode,
           return FailChange(answer, outcome.status(), refusals);
         answer.Send(Changed(outcome->index(), encode(*outcome)));
       });
+}
+
+void AnswerPlainChange(RouteCall call, jobs::Command command) {
+  AnswerChange(
+      std::move(call), std::move(command),
+      [](const jobs::Outcome&) { return "{}"; }, /*refusals=*/0);
 }
 
 void ChangeJob(RouteCall call, jobs::Command command,

@@ -41,6 +41,17 @@ void OfJob(RouteCall call) {
   kHandler(std::move(call));
 }
 
+// Returns permission_denied unless the caller has the route's access in the
+// namespace of the row that `topic` names. A missing row is not an error.
+absl::Status CheckRowAccess(const RouteCall& call,
+                            const server::JobTopic& topic);
+// Wraps the handler of a path with the ID of an allocation or a deployment.
+template <Topic kKind, Handler kHandler>
+void OfRow(RouteCall call) {
+  const absl::Status may = CheckRowAccess(call, {kKind, call.argument});
+  may.ok() ? kHandler(std::move(call)) : call.answer.Fail(may);
+}
+
 // Selects the namespaces that a list covers.
 class NamespaceFilter {
  public:
@@ -58,6 +69,9 @@ class NamespaceFilter {
     return Has(jobs::NamespaceOf(key));
   }
 
+  // Returns a namespace or "*".
+  const std::string& requested() const { return requested_; }
+
  private:
   const server::RequestGate* gate_;
   server::Caller caller_;
@@ -70,7 +84,7 @@ class NamespaceFilter {
 using Show =
     absl::AnyInvocable<absl::StatusOr<HttpResponse>(server::Jobs& jobs)>;
 // Waits according to ?index, ?wait and ?stale, then responds with Nomad's
-// headers.
+// headers. Checks the access to the row that `topic` names.
 void AnswerRead(RouteCall call, server::JobTopic topic, Show show);
 // Like AnswerRead, for a response that is always `body`.
 void AnswerConstant(RouteCall call, server::JobTopic topic,
@@ -82,6 +96,8 @@ using EncodeOutcome = absl::AnyInvocable<std::string(const jobs::Outcome&)>;
 // pass 0 to keep the usual 400.
 void AnswerChange(RouteCall call, jobs::Command command, EncodeOutcome encode,
                   int refusals = 500);
+// Like AnswerChange, with an empty object as the response.
+void AnswerPlainChange(RouteCall call, jobs::Command command);
 // Like AnswerChange, with the response body that all job changes share.
 void ChangeJob(RouteCall call, jobs::Command command,
                std::vector<std::string> warnings = {}, int refusals = 500);

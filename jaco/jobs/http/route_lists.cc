@@ -3,12 +3,19 @@
 #include <algorithm>
 #include <memory>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "jaco/jobs/http/allocation_json.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/net/api/body_stream.h"
 
 namespace jaco::net {
 namespace {
+
+// The token of a page that begins with a job outside the default namespace is
+// NAMESPACE:ID. A colon within an ID is percent-encoded.
+constexpr absl::string_view kEncodedSeparator = "%1F";
 
 class ListStream final : public BodyStream {
  public:
@@ -80,7 +87,9 @@ HttpResponse ListResponse(server::Jobs& jobs, IdCursor ids, ShowRow show,
   if (per_page > 0) {
     if (const auto next = CutPage(jobs.tables(), per_page, keep, ids)) {
       // An ID may contain bytes that are not allowed in a header.
-      response.headers.emplace_back("X-Nomad-NextToken", PercentEncode(*next));
+      response.headers.emplace_back(
+          "X-Nomad-NextToken", absl::StrReplaceAll(PercentEncode(*next),
+                                                   {{kEncodedSeparator, ":"}}));
     }
   }
   auto stream = std::make_unique<ListStream>(&jobs, std::move(ids),
@@ -99,6 +108,12 @@ void AnswerList(RouteCall call, server::JobTopic topic, OpenList open,
                 ShowRow show, KeepRow keep) {
   auto page = PageOf(call);
   if (!page.ok()) return call.answer.Fail(page.status());
+  if (RequestedNamespace(call.query) != jobs::kDefaultNamespace) {
+    const std::string token = call.query.First("next_token").value_or("");
+    page->range.from =
+        PercentDecode(absl::StrReplaceAll(token, {{":", kEncodedSeparator}}))
+            .value_or("");
+  }
   AnswerRead(
       std::move(call), std::move(topic),
       [open = std::move(open), show = std::move(show), keep = std::move(keep),
@@ -125,6 +140,26 @@ IdCursor CursorOver(std::vector<std::string> ids, const ListRange& range) {
              const jobs::JobTables&) mutable -> std::optional<std::string> {
     if (next == ids.size()) return std::nullopt;
     return std::move(ids[next++]);
+  };
+}
+
+OpenList JobsIn(NamespaceFilter filter) {
+  return [filter = std::move(filter)](const jobs::JobTables&,
+                                      ListRange range) -> IdCursor {
+    const std::string prefix = range.prefix;
+    range.prefix = filter.requested() == server::kAllNamespaces
+                       ? ""
+                       : jobs::JobKey(filter.requested(), prefix);
+    return [filter, prefix, range = std::move(range),
+            begun = false](const jobs::JobTables& tables) mutable {
+      while (true) {
+        auto key = NextId(tables.jobs(), range, begun);
+        if (!key || (absl::StartsWith(jobs::JobIdOf(*key), prefix) &&
+                     filter.HasJob(*key))) {
+          return key;
+        }
+      }
+    };
   };
 }
 

@@ -61,6 +61,22 @@ OpenList WholeTable(
   };
 }
 
+// Keeps the rows whose job is in a namespace of `filter`. `find` is, for
+// example, &jobs::JobTables::FindAllocation.
+template <typename Row>
+KeepRow RowsIn(NamespaceFilter filter,
+               const Row* (jobs::JobTables::*find)(const std::string&) const) {
+  return [filter = std::move(filter), find](const jobs::JobTables& tables,
+                                            const std::string& id) {
+    const Row* const row = (tables.*find)(id);
+    return row != nullptr && filter.HasJob(row->job_id());
+  };
+}
+
+// Lists the keys of the jobs in the namespaces of `filter`. The prefix applies
+// to their IDs.
+OpenList JobsIn(NamespaceFilter filter);
+
 // Returns an encoder for allocation list entries that follows ?resources and
 // ?task_states. Stores the first error in `status`.
 ShowRow AllocationStubs(const RouteCall& call, absl::Status* status);

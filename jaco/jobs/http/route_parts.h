@@ -16,8 +16,10 @@ absl::Span<const Route> RoutesOfJobChanges();
 absl::Span<const Route> RoutesOfLogs();
 absl::Span<const Route> RoutesOfCatalog();
 absl::Span<const Route> RoutesOfSystem();
+absl::Span<const Route> RoutesOfNamespaces();
+absl::Span<const Route> RoutesOfVolumes();
 
-// Responds with Nomad's list of nodes.
+// Responds with Nomad's list of nodes. The path's argument selects a node pool.
 void ListHosts(RouteCall call);
 
 }  // namespace jaco::net

@@ -3,57 +3,86 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "jaco/jobs/http/changes_json.h"
 #include "jaco/jobs/http/job_json.h"
+#include "jaco/jobs/http/namespace_json.h"
 #include "jaco/jobs/http/requests_json.h"
 #include "jaco/jobs/http/route_calls.h"
 #include "jaco/jobs/http/route_parts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/server/permissions.h"
 
 namespace jaco::net {
 namespace {
-
-using Descriptions = std::map<std::string, absl::string_view>;
-Descriptions Namespaces() { return {{"default", "The namespace of all jobs"}}; }
-Descriptions Pools() {
-  return {{"all", "All nodes"}, {"default", "The pool of all nodes"}};
-}
 
 // ---- Search.
 
 // The maximum number of matches for each search context, such as "allocs".
 constexpr size_t kMatchesMax = 20;
 
-template <typename Row>
+template <typename Row, typename Keep>
 SearchMatches MatchesIn(const char* context,
                         const std::map<std::string, Row>& rows,
-                        const std::string& prefix) {
+                        const std::string& prefix, Keep keep) {
   SearchMatches matches;
   matches.context = context;
   for (auto it = rows.lower_bound(prefix);
        it != rows.end() && it->first.starts_with(prefix); ++it) {
+    if (!keep(it->second)) continue;
     matches.truncated = matches.ids.size() == kMatchesMax;
     if (matches.truncated) break;
-    matches.ids.push_back(it->first);
+    matches.ids.emplace_back(jobs::JobIdOf(it->first));
   }
   return matches;
+}
+
+// What the caller of a search may see.
+struct SearchScope {
+  server::Caller caller;
+  NamespaceFilter jobs;
+  NamespaceFilter volumes;
+};
+
+SearchMatches JobMatches(const jobs::JobTables& tables,
+                         const NamespaceFilter& filter,
+                         const std::string& prefix) {
+  const bool everywhere = filter.requested() == server::kAllNamespaces;
+  return MatchesIn("jobs", tables.jobs(),
+                   everywhere ? "" : jobs::JobKey(filter.requested(), prefix),
+                   [&](const jobs::JobRecord& job) {
+                     return absl::StartsWith(jobs::JobIdOf(job.id()), prefix) &&
+                            filter.HasJob(job.id());
+                   });
 }
 
 // Returns the matches for each requested context. An unsupported context has
 // none.
 std::vector<SearchMatches> MatchesOf(const jobs::JobTables& tables,
-                                     const SearchRequest& request) {
+                                     const SearchRequest& request,
+                                     const SearchScope& scope) {
   const std::string& prefix = request.prefix;
+  const auto any = [](const auto&) { return true; };
+  const auto of_job = [&scope](const auto& row) {
+    return scope.jobs.HasJob(row.job_id());
+  };
+  const auto volume = [&scope](const jobs::Volume& row) {
+    return scope.volumes.Has(row.name_space());
+  };
+  const auto host = [may = May(scope.caller, server::kReadHosts)](const auto&) {
+    return may;
+  };
   std::vector<SearchMatches> all = {
-      MatchesIn("allocs", tables.allocations(), prefix),
-      MatchesIn("deployment", tables.deployments(), prefix),
-      MatchesIn("evals", tables.evaluations(), prefix),
-      MatchesIn("jobs", tables.jobs(), prefix),
-      MatchesIn("namespaces", Namespaces(), prefix),
-      MatchesIn("node_pools", Pools(), prefix),
-      MatchesIn("nodes", tables.hosts(), prefix)};
+      MatchesIn("allocs", tables.allocations(), prefix, of_job),
+      MatchesIn("deployment", tables.deployments(), prefix, of_job),
+      MatchesIn("evals", tables.evaluations(), prefix, of_job),
+      MatchesIn("host_volumes", tables.volumes(), prefix, volume),
+      JobMatches(tables, scope.jobs, prefix),
+      MatchesIn("namespaces", VisibleNamespaces(tables, scope.caller), prefix,
+                any),
+      MatchesIn("node_pools", AllPools(tables), prefix, any),
+      MatchesIn("nodes", tables.hosts(), prefix, host)};
   if (request.context == "all" || request.context.empty()) return all;
   std::erase_if(all, [&request](const SearchMatches& matches) {
     return matches.context != request.context;
@@ -67,15 +96,12 @@ void Search(RouteCall call) {
   absl::Status status = request.status();
   call.stale = FlagOf(call, "stale", &status);
   if (!status.ok()) return call.answer.Fail(status);
-  const bool hides_hosts = !May(call.caller, server::kReadHosts);
+  const SearchScope scope{
+      call.caller, {call, server::kReadJobs}, {call, server::kReadVolumes}};
   AnswerRead(std::move(call), {Topic::kJob},
-             [hides_hosts, request = *std::move(request)](server::Jobs& jobs) {
-               auto all = MatchesOf(jobs.tables(), request);
-               for (SearchMatches& matches : all) {
-                 if (hides_hosts && matches.context == "nodes")
-                   matches = {"nodes", {}, false};
-               }
-               return HttpResponse{.body = EncodeSearch(all)};
+             [scope, request = *std::move(request)](server::Jobs& jobs) {
+               return HttpResponse{.body = EncodeSearch(MatchesOf(
+                                       jobs.tables(), request, scope))};
              });
 }
 
@@ -114,39 +140,6 @@ void ConfigureScheduler(RouteCall call) {
   AnswerChange(std::move(call), std::move(command), EncodeSchedulerOutcome);
 }
 
-// ---- Namespaces, node pools and other fixed lists.
-
-std::string NamedObject(absl::string_view name, absl::string_view description) {
-  return absl::StrCat(R"({"Name":")", name, R"(","Description":")", description,
-                      R"(","Meta":null,"CreateIndex":1,"ModifyIndex":1})");
-}
-
-template <Descriptions (*All)()>
-void ListNamed(RouteCall call) {
-  const std::string prefix = call.query.First("prefix").value_or("");
-  std::vector<std::string> objects;
-  for (const auto& [name, description] : All()) {
-    if (!name.starts_with(prefix)) continue;
-    objects.push_back(NamedObject(name, description));
-  }
-  AnswerConstant(std::move(call), {Topic::kJob},
-                 absl::StrCat("[", absl::StrJoin(objects, ","), "]"));
-}
-
-void ShowNamed(RouteCall call, const Descriptions& all,
-               absl::string_view absent) {
-  const auto found = all.find(call.argument);
-  if (found == all.end()) return call.answer.Fail(NotFound(absent));
-  AnswerConstant(std::move(call), {Topic::kJob},
-                 NamedObject(found->first, found->second));
-}
-void ShowNamespace(RouteCall call) {
-  ShowNamed(std::move(call), Namespaces(), "Namespace not found");
-}
-void ShowPool(RouteCall call) {
-  ShowNamed(std::move(call), Pools(), "node pool not found");
-}
-
 void ListNothing(RouteCall call) {
   AnswerConstant(std::move(call), {Topic::kJob}, "[]");
 }
@@ -164,8 +157,9 @@ constexpr char kServers[] = "changing or reading the servers of an agent";
 constexpr char kEvaluations[] = "deleting evaluations";
 constexpr char kFuzzy[] = "fuzzy search";
 constexpr char kClientGarbage[] = "collecting the garbage of one node";
-constexpr char kNamespaces[] = "changing namespaces";
-constexpr char kPools[] = "changing node pools";
+constexpr char kRegisterVolume[] =
+    "registering an existing directory as a dynamic volume";
+constexpr char kCsi[] = "CSI";
 
 template <const char* kWhat>
 constexpr Route Later(absl::string_view method, absl::string_view path) {
@@ -185,10 +179,6 @@ constexpr Route kSystemRoutes[] = {
               Access::kReadCluster),
     PutRoute("/v1/operator/scheduler/configuration", ConfigureScheduler,
              Access::kWriteCluster),
-    ReadRoute("/v1/namespaces", ListNamed<Namespaces>, Access::kAnyToken),
-    ReadRoute("/v1/namespace/{name}", ShowNamespace, Access::kAnyToken),
-    ReadRoute("/v1/node/pools", ListNamed<Pools>, Access::kAnyToken),
-    ReadRoute("/v1/node/pool/{name}", ShowPool, Access::kAnyToken),
     Later<kTag>("PUT", "/v1/job/{id...}/tag"),
     Later<kUnblock>("PUT", "/v1/deployment/unblock/{id}"),
     Later<kDeregister>("DELETE", "/v1/service/{name...}"),
@@ -208,8 +198,8 @@ constexpr Route kSystemRoutes[] = {
     Later<kFuzzy>("PUT", "/v1/search/fuzzy"),
     Later<kClientGarbage>("GET", "/v1/client/gc"),
     ReadRoute("/v1/scaling/policies", ListNothing),
-    Later<kNamespaces>("PUT", "/v1/namespace"),
-    Later<kPools>("PUT", "/v1/node/pools"),
+    Later<kRegisterVolume>("PUT", "/v1/volume/host/register"),
+    Later<kCsi>("PUT", "/v1/volume/csi/{id...}"),
 };
 
 }  // namespace

@@ -11,7 +11,9 @@
 
 #include "absl/time/time.h"
 #include "jaco/jobs/http/allocation_json.h"
+#include "jaco/jobs/http/job_credentials.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/state/job_tables.h"
 #include "jaco/net/api/json_fields.h"
 
@@ -30,6 +32,14 @@ inline int64_t UnixNanos(int64_t unix_ms) {
 inline boost::json::value TimeOrNull(int64_t unix_ms) {
   if (unix_ms == 0) return nullptr;
   return TimeText(absl::FromUnixNanos(UnixNanos(unix_ms)));
+}
+
+// These return the two parts of a job's key.
+inline boost::json::string NamespaceText(absl::string_view key) {
+  return Text(jobs::NamespaceOf(key));
+}
+inline boost::json::string JobIdText(absl::string_view key) {
+  return Text(jobs::JobIdOf(key));
 }
 
 inline boost::json::object PairsValue(const jobs::Pairs& pairs) {
@@ -62,7 +72,8 @@ inline std::optional<bool> HealthOf(const jobs::Allocation& allocation) {
 
 // Returns the object that EncodeJob serializes, for embedding in an allocation.
 boost::json::object JobValue(const jobs::JobTables& tables,
-                             const jobs::JobVersion& version);
+                             const jobs::JobVersion& version,
+                             Credentials credentials = Credentials::kHidden);
 // Returns the object that EncodeAllocationStub serializes, for embedding in a
 // plan.
 boost::json::object StubValue(const jobs::JobTables& tables,
@@ -70,7 +81,8 @@ boost::json::object StubValue(const jobs::JobTables& tables,
                               StubParts parts);
 // Returns Nomad's AllocMetric, for embedding in a plan or an allocation.
 // Defined in evaluation_json.cc.
-boost::json::object MetricValue(const jobs::Unplaced& unplaced);
+boost::json::object MetricValue(const jobs::Unplaced& unplaced,
+                                absl::string_view pool);
 
 }  // namespace jaco::net
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::server {
 namespace {
@@ -35,8 +36,8 @@ void CollectSummaries(const jobs::JobTables& tables, Metrics* metrics) {
   std::vector<Summary> summaries;
   for (const auto& [id, record] : tables.jobs()) {
     for (const jobs::Group& group : tables.FindCurrent(id)->job().groups()) {
-      summaries.push_back({{{"job", id},
-                            {"namespace", "default"},
+      summaries.push_back({{{"job", std::string(jobs::JobIdOf(id))},
+                            {"namespace", std::string(jobs::NamespaceOf(id))},
                             {"task_group", group.name()}},
                            &tables.IndexOfGroup(id, group.name()),
                            QueuedIn(tables.IndexOfJob(id), group.name())});

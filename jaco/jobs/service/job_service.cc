@@ -9,14 +9,16 @@
 #include "jaco/base/uuid.h"
 #include "jaco/jobs/model/facts.h"
 #include "jaco/jobs/model/limits.h"
+#include "jaco/jobs/model/requirements.h"
 #include "jaco/jobs/scheduler/scheduler.h"
+#include "jaco/jobs/service/job_authorizer.h"
 #include "jaco/jobs/service/job_log.h"
 #include "jaco/jobs/service/job_metrics.h"
 #include "jaco/jobs/service/launcher.h"
 #include "jaco/jobs/state/machine.h"
 #include "jaco/server/crypto/token.h"
 #include "jaco/server/leader_call.pb.h"
-#include "jaco/server/permissions.h"
+#include "jaco/variables/variable_state.h"
 
 namespace jaco::server {
 namespace {
@@ -35,25 +37,17 @@ absl::Status Stopping() {
   return MakeError(ErrorCode::kNoLeader, "this server is stopping");
 }
 
-// Returns the caller's capabilities. They are restricted because a task's user
-// may be root and a template may read any key.
-jobs::Capabilities CapabilitiesOf(const Caller& caller) {
-  jobs::Capabilities powers;
-  powers.set_names_users(caller.privileged);
-  powers.set_reads_keys(caller.rights == nullptr ||
-                        std::count(caller.rights->key_roles.begin(),
-                                   caller.rights->key_roles.end(), "root") > 0);
-  return powers;
-}
-
 bool IsForOperators(jobs::Command::ChangeCase change) {
   return (change >= jobs::Command::kJobRegister &&
           change <= jobs::Command::kHostPurge) ||
          (change >= jobs::Command::kJobRevert &&
-          change <= jobs::Command::kSchedulerChange);
+          change <= jobs::Command::kSchedulerChange) ||
+         (change >= jobs::Command::kVolumePut &&
+          change <= jobs::Command::kPoolDelete);
 }
 
-absl::Status CheckChange(const Caller& caller, const jobs::Command& command) {
+absl::Status CheckChange(const fsm::ClusterState& state,
+                         const jobs::Command& command) {
   if (!IsForOperators(command.change_case())) {
     return Invalid("operators cannot request this change");
   }
@@ -63,23 +57,13 @@ absl::Status CheckChange(const Caller& caller, const jobs::Command& command) {
                                   " bytes, and its source at most ",
                                   jobs::kSubmissionBytesMax));
   }
-  return jobs::CheckCapabilities(command.job_register().job(),
-                                 CapabilitiesOf(caller));
-}
-
-// Marking a version stable needs the same capabilities as submitting it,
-// because a failed deployment reverts to it no matter who submitted that
-// deployment.
-absl::Status CheckStable(const jobs::JobTables& tables, const Caller& caller,
-                         const jobs::JobStable& request) {
-  const jobs::JobRecord* job = tables.FindJob(request.job_id());
-  const jobs::JobVersion* version =
-      job == nullptr || !request.stable()
-          ? nullptr
-          : tables.FindVersion(*job, request.number());
-  return version == nullptr
-             ? absl::OkStatus()
-             : jobs::CheckCapabilities(version->job(), CapabilitiesOf(caller));
+  const std::string& deleted = command.namespace_delete();
+  if (!deleted.empty() &&
+      state.Get<fsm::VariableState>().HasNamespace(deleted)) {
+    return Invalid(absl::StrCat("namespace \"", deleted,
+                                "\" has variables; delete them first"));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status ValidateAgentRequest(const jobs::AgentRequest& agent_request) {
@@ -87,6 +71,7 @@ absl::Status ValidateAgentRequest(const jobs::AgentRequest& agent_request) {
       jobs::AgentRequest::AGENT_REQUEST_NOT_SET) {
     return Invalid("the request for the agent is empty");
   }
+  if (agent_request.has_disk()) return Invalid("only agents may read disks");
   if (agent_request.has_signal() && !jobs::IsSignal(agent_request.signal())) {
     return Invalid(absl::StrCat("the signal is not one of ", jobs::kSignals));
   }
@@ -106,6 +91,7 @@ absl::Status CheckCall(const jobs::AgentCall& call) {
   const auto& reports = call.reports().reports();
   const bool within_limits =
       call.poll().marks_size() <= kMarksMax &&
+      call.poll().ended_size() <= kMarksMax &&
       call.lookup().known_size() <= jobs::kLookupInputsMax &&
       reports.size() <= jobs::kChangesPerCommand / 2 &&
       std::all_of(reports.begin(), reports.end(), jobs::IsWellFormed) &&
@@ -187,23 +173,48 @@ absl::Status JobService::CheckZone(const jobs::Job& job) const {
       "package tzdata is installed before the servers start"));
 }
 
+bool JobService::DropUnsupported(jobs::Job& job) const {
+  const fsm::ClusterState& state = node_->KnownState();
+  return state.cluster().has_value() && !state.Has(fsm::Feature::kContainers) &&
+         jobs::DropWhatLevel7Ignores(job);
+}
+
+absl::Status JobService::CheckSupports(jobs::Job job) const {
+  const fsm::ClusterState& state = node_->KnownState();
+  if (!state.cluster().has_value() || state.Has(fsm::Feature::kContainers)) {
+    return absl::OkStatus();
+  }
+  jobs::DropWhatLevel7Ignores(job);
+  jobs::JobRegister request;
+  *request.mutable_job() = std::move(job);
+  const absl::Status status =
+      jobs::CheckRegister(tables(), request, state.feature_level());
+  return !status.ok() && CodeOf(status) == ErrorCode::kConfigMismatch
+             ? status
+             : absl::OkStatus();
+}
+
 int64_t JobService::NextLaunch(const jobs::Job& job) const {
   return LaunchAfter(job, WallMs(*node_), *node_->env().clock);
 }
 
 void JobService::Change(const Caller& caller, jobs::Command command,
                         Reply<jobs::Outcome> reply) {
-  if (command.has_job_revert()) {
-    *command.mutable_job_revert()->mutable_powers() = CapabilitiesOf(caller);
-  }
   hold_.Run<jobs::Outcome>(
-      [this, caller, command = std::move(command)](Reply<jobs::Outcome> done) {
-        absl::Status status = CheckKnows(FeatureOf(command));
-        status.Update(CheckChange(caller, command));
-        status.Update(CheckStable(tables(), caller, command.job_stable()));
-        status.Update(CheckZone(command.job_register().job()));
+      [this, caller, request = std::move(command)](Reply<jobs::Outcome> done) {
+        jobs::Command change = request;
+        absl::Status status =
+            CheckKnows(std::min(FeatureOf(change), fsm::Feature::kDeployments));
+        if (status.ok() && change.has_job_register()) {
+          status = CheckSupports(change.job_register().job());
+        }
+        status.Update(CheckKnows(FeatureOf(change)));
+        status.Update(CheckChange(node_->state(), change));
+        status.Update(
+            AuthorizeJobCommand(node_->state(), access_, caller, change));
+        status.Update(CheckZone(change.job_register().job()));
         if (!status.ok()) return node_->Refuse(status, std::move(done));
-        ProposeJobs(*node_, caller, command, std::move(done));
+        ProposeJobs(*node_, caller, std::move(change), std::move(done));
       },
       std::move(reply));
 }

@@ -31,6 +31,8 @@ class JobService final : public Jobs {
   void Await(JobTopic topic, uint64_t after, Duration wait, bool stale,
              Reply<uint64_t> reply) override;
   void DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) override;
+  bool DropUnsupported(jobs::Job& job) const override;
+  absl::Status CheckSupports(jobs::Job job) const override;
   int64_t NextLaunch(const jobs::Job& job) const override;
   void Send(jobs::AgentRequest agent_request,
             Reply<jobs::AgentRequestResult> reply) override;

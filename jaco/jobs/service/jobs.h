@@ -51,9 +51,8 @@ class Jobs : public Service {
   virtual const jobs::JobTables& tables() const = 0;
 
   // Fills in the seed and executes an operator command. command.proto lists the
-  // errors. Also fails with permission_denied if the job sets a user and the
-  // caller is not privileged, or if its templates read keys and the caller may
-  // not read all keys. Fails with validation_failed if this server does not
+  // errors. Also fails with the errors of AuthorizeJobCommand.
+  // Fails with validation_failed if this server does not
   // know the job's time zone.
   virtual void Change(const Caller& caller, jobs::Command command,
                       Reply<jobs::Outcome> reply) = 0;
@@ -69,6 +68,13 @@ class Jobs : public Service {
   // Inside `reply`, tables() is the state that the result is based on. The
   // errors are those of JobRegister.
   virtual void DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) = 0;
+
+  // Removes the settings that older servers ignore, if the cluster has such
+  // servers. Returns true if the job has changed.
+  virtual bool DropUnsupported(jobs::Job& job) const = 0;
+  // Returns config_mismatch if a valid job needs a higher feature level than
+  // the cluster has.
+  virtual absl::Status CheckSupports(jobs::Job job) const = 0;
 
   // Returns the next launch time of a periodic job in Unix milliseconds, or 0
   // if there is none.

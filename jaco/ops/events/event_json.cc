@@ -19,8 +19,11 @@
 #include "jaco/jobs/http/evaluation_json.h"
 #include "jaco/jobs/http/host_json.h"
 #include "jaco/jobs/http/job_json.h"
+#include "jaco/jobs/http/namespace_json.h"
 #include "jaco/jobs/http/requests_json.h"
+#include "jaco/jobs/http/volume_json.h"
 #include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/state/catalog.h"
 #include "jaco/jobs/state/job_state.h"
 #include "jaco/net/api/json_fields.h"
@@ -37,7 +40,34 @@ struct Event {
   std::function<std::string()> payload;
   // Additional keys by which a subscription can select this event.
   std::vector<std::string> other_keys = {};
+  std::string name_space = {};  // Empty for a row that belongs to none.
 };
+
+std::string PlainId(absl::string_view key) {
+  return std::string(jobs::JobIdOf(key));
+}
+
+template <typename Row>
+absl::string_view NamespaceOfRow(const Row& row) {
+  if constexpr (requires { row.job_id(); }) {
+    return jobs::NamespaceOf(row.job_id());
+  } else {
+    return "";
+  }
+}
+absl::string_view NamespaceOfRow(const jobs::JobVersion& row) {
+  return jobs::NamespaceOf(row.job().id());
+}
+absl::string_view NamespaceOfRow(const jobs::JobRecord& row) {
+  return jobs::NamespaceOf(row.id());
+}
+absl::string_view NamespaceOfRow(const jobs::Volume& row) {
+  return row.name_space();
+}
+// A variable's stored path has the form of a job's key.
+absl::string_view NamespaceOfRow(const fsm::Variable& row) {
+  return jobs::NamespaceOf(row.path());
+}
 
 // One change of a row.
 template <typename Row>
@@ -60,27 +90,28 @@ using Tables = jobs::JobTables;
 
 template <typename Row>
 std::vector<std::string> JobAndDeploymentOf(const Row& row) {
-  if (row.deployment_id().empty()) return {row.job_id()};
-  return {row.job_id(), row.deployment_id()};
+  if (row.deployment_id().empty()) return {PlainId(row.job_id())};
+  return {PlainId(row.job_id()), row.deployment_id()};
 }
 
 MaybeEvent Of(const Tables& tables, const Changed<jobs::JobVersion>& change) {
   if (!change.is_new) return std::nullopt;
   return Event{change.row.stop() ? "JobDeregistered" : "JobRegistered",
-               change.row.job().id(),
+               PlainId(change.row.job().id()),
                [&tables, row = change.row] { return EncodeJob(tables, row); }};
 }
 
 MaybeEvent Of(const Tables& /*tables*/,
               const Changed<jobs::JobRecord>& change) {
   if (!change.is_gone) return std::nullopt;
-  return Event{"JobDeregistered", change.row.id(), [id = change.row.id()] {
-                 return boost::json::serialize(
-                     boost::json::object{{"ID", id},
-                                         {"Namespace", "default"},
-                                         {"Status", "dead"},
-                                         {"Stop", true}});
-               }};
+  return Event{
+      "JobDeregistered", PlainId(change.row.id()), [id = change.row.id()] {
+        return boost::json::serialize(
+            boost::json::object{{"ID", PlainId(id)},
+                                {"Namespace", Text(jobs::NamespaceOf(id))},
+                                {"Status", "dead"},
+                                {"Stop", true}});
+      }};
 }
 
 MaybeEvent Of(const Tables& tables, const Changed<jobs::Allocation>& change) {
@@ -125,7 +156,7 @@ MaybeEvent Of(const Tables& tables, const Changed<jobs::Deployment>& change) {
       TypeOf(change),
       change.row.id(),
       [&tables, row = change.row] { return EncodeDeployment(tables, row); },
-      {change.row.job_id()}};
+      {PlainId(change.row.job_id())}};
 }
 
 // Returns the service instances of `row`. If its job version or node no longer
@@ -162,7 +193,8 @@ Events OfServices(const Tables& tables, const fsm::RowChange& bytes) {
         {type,
          one.id(),
          [&tables, row, one] { return EncodeInstance(tables, row, one); },
-         {one.job_id(), one.name()}});
+         {PlainId(row.job_id()), one.name()},
+         std::string(NamespaceOfRow(row))});
   };
   if (!change.is_gone) {
     for (const jobs::Instance& now : FormerInstancesOf(tables, change.row)) {
@@ -189,14 +221,30 @@ MaybeEvent Of(const Tables& /*tables*/, const Changed<jobs::Host>& change) {
                [row = change.row] { return EncodeHost(row); }};
 }
 
+MaybeEvent Of(const Tables& tables, const Changed<jobs::Volume>& change) {
+  return Event{change.is_gone ? "HostVolumeDeleted" : "HostVolumeRegistered",
+               change.row.id(),
+               [&tables, row = change.row] {
+                 return EncodeVolume(tables, row, /*with_allocations=*/false);
+               },
+               {change.row.name()}};
+}
+
+MaybeEvent Of(const Tables& /*tables*/, const Changed<jobs::NodePool>& change) {
+  return Event{change.is_gone ? "NodePoolDeleted" : "NodePoolUpserted",
+               change.row.name(),
+               [row = change.row] { return EncodeNamed(row); }};
+}
+
 // Re-encryption with another key is invisible to clients and produces no event.
 MaybeEvent Of(const Tables& /*tables*/, const Changed<fsm::Variable>& change) {
   if (!change.is_gone &&
       change.before.modify_index() == change.row.modify_index())
     return std::nullopt;
-  return Event{
-      change.is_gone ? "VariableDeleted" : "VariableUpdated", change.row.path(),
-      [row = change.row] { return EncodeVariable(row, nullptr, nullptr); }};
+  return Event{change.is_gone ? "VariableDeleted" : "VariableUpdated",
+               PlainId(change.row.path()), [row = change.row] {
+                 return EncodeVariable(row, nullptr, nullptr);
+               }};
 }
 
 MaybeEvent Of(const Tables& /*tables*/, const Changed<fsm::Token>& change) {
@@ -261,7 +309,9 @@ constexpr Source From(absl::string_view topic,
   return {topic, may_see, fsm::RowTraits<Row>::kPrefix,
           [](const Tables& tables, const fsm::RowChange& change) {
             Events events;
-            if (MaybeEvent event = Of(tables, Changed<Row>(change))) {
+            const Changed<Row> changed(change);
+            if (MaybeEvent event = Of(tables, changed)) {
+              event->name_space = std::string(NamespaceOfRow(changed.row));
               events.push_back(*std::move(event));
             }
             return events;
@@ -286,6 +336,8 @@ constexpr Source kSources[] = {
     From<jobs::JobVersion>("Job", Has<server::kReadJobs>),
     From<jobs::JobRecord>("Job", Has<server::kReadJobs>),
     From<jobs::Host>("Node", Has<server::kReadHosts>),
+    From<jobs::NodePool>("NodePool", IsAnybody),
+    From<jobs::Volume>("HostVolume", Has<server::kReadVolumes>),
     From<fsm::Variable>("Variable", IsAnybody),
     From<fsm::Node>("Member", IsAnybody),
     From<fsm::Token>("ACLToken", IsOperator),
@@ -294,8 +346,8 @@ constexpr Source kSources[] = {
 
 // Nomad topics that are accepted but never have events in jaco.
 constexpr absl::string_view kSilentTopics[] = {
-    "NodePool",  "ACLRole",   "ACLAuthMethod", "ACLBindingRule",
-    "CSIPlugin", "CSIVolume", "HostVolume",    "Operator"};
+    "ACLRole",   "ACLAuthMethod", "ACLBindingRule",
+    "CSIPlugin", "CSIVolume",     "Operator"};
 
 // Returns true if `wanted` matches `event`. If `event` is null, returns true if
 // any key of `topic` is wanted.
@@ -311,6 +363,19 @@ bool Wants(const Subscription& wanted, absl::string_view topic,
   });
 }
 
+// Returns true if the event is in the stream's namespace, and the caller may
+// see it there.
+bool IsVisible(const Source& source, const Event& event,
+               const server::Caller& caller, absl::string_view name_space) {
+  if (event.name_space.empty()) return true;
+  if (name_space != server::kAllNamespaces && name_space != event.name_space) {
+    return false;
+  }
+  return source.topic == "Variable"
+             ? MayIn(caller, event.name_space, server::kListVariable, event.key)
+             : source.may_see(InNamespace(caller, event.name_space));
+}
+
 std::string Quote(absl::string_view text) {
   return boost::json::serialize(Text(text));
 }
@@ -319,12 +384,14 @@ std::string Encode(absl::string_view topic, const Event& event,
                    uint64_t index) {
   return absl::StrCat(
       R"({"Topic":")", topic, R"(","Type":")", event.type, R"(","Key":)",
-      Quote(event.key), R"(,"Namespace":"default","FilterKeys":)",
+      Quote(event.key), R"(,"Namespace":)",
+      Quote(event.name_space.empty() ? "default" : event.name_space),
+      R"(,"FilterKeys":)",
       event.other_keys.empty()
           ? "null"
           : boost::json::serialize(boost::json::value_from(event.other_keys)),
-      R"(,"Index":)", index, R"(,"Payload":{")", topic, "\":", event.payload(),
-      "}}");
+      R"(,"Index":)", index, R"(,"Payload":{")",
+      topic == "HostVolume" ? "Volume" : topic, "\":", event.payload(), "}}");
 }
 
 std::string Frame(uint64_t index, absl::string_view events) {
@@ -343,7 +410,8 @@ absl::Status CheckTopic(absl::string_view topic, const server::Caller& caller) {
         absl::StrCat(
             "unknown topic ", QuotedForMessage(topic),
             "; valid topics are Job, Allocation, Evaluation, Deployment, "
-            "Service, Node, Variable, Member, ACLToken, ACLPolicy and Audit"));
+            "Service, Node, NodePool, HostVolume, Variable, Member, ACLToken, "
+            "ACLPolicy and Audit"));
   }
   if (source->may_see(caller)) return absl::OkStatus();
   return MakeError(ErrorCode::kPermissionDenied,
@@ -353,20 +421,20 @@ absl::Status CheckTopic(absl::string_view topic, const server::Caller& caller) {
 std::string EncodeEvents(const fsm::ClusterState& state,
                          const server::ChangeBatch& batch,
                          const Subscription& wanted,
-                         const server::Caller& caller) {
+                         const server::Caller& caller,
+                         absl::string_view name_space) {
+  const server::Caller reader = InNamespace(caller, name_space);
   const Tables& tables = state.Get<fsm::JobState>().tables();
   std::string events;
   for (const fsm::RowChange& change : batch.changes) {
     for (const Source& source : kSources) {
       if (!absl::StartsWith(change.key(), source.rows) ||
-          !source.may_see(caller) || !Wants(wanted, source.topic, nullptr)) {
+          !source.may_see(reader) || !Wants(wanted, source.topic, nullptr)) {
         continue;
       }
       for (const Event& event : source.events_of(tables, change)) {
         if (!Wants(wanted, source.topic, &event)) continue;
-        if (source.topic == "Variable" &&
-            !May(caller, server::kListVariable, event.key))
-          continue;
+        if (!IsVisible(source, event, reader, name_space)) continue;
         absl::StrAppend(&events, events.empty() ? "" : ",",
                         Encode(source.topic, event, batch.index));
       }

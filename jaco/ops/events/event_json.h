@@ -24,11 +24,12 @@ using Subscription = std::vector<std::pair<std::string, std::string>>;
 absl::Status CheckTopic(absl::string_view topic, const server::Caller& caller);
 
 // Each function returns one line. EncodeEvents returns an empty string if the
-// batch has no event for the caller.
+// batch has no event for the caller. `name_space` may be "*".
 std::string EncodeEvents(const fsm::ClusterState& state,
                          const server::ChangeBatch& batch,
                          const Subscription& wanted,
-                         const server::Caller& caller);
+                         const server::Caller& caller,
+                         absl::string_view name_space);
 std::string EncodeGap(uint64_t from, uint64_t until);
 
 }  // namespace jaco::net

@@ -31,12 +31,14 @@ class EventStream final : public BodyStream {
  public:
   // `services` must outlive the stream. `number` is the result of Events::Open.
   EventStream(const server::Services* services, uint64_t number,
-              server::Caller caller, Subscription wanted, uint64_t from)
+              server::Caller caller, Subscription wanted,
+              std::string name_space, uint64_t from)
       : events_(services->Get<server::Events>()),
         tokens_(services->Get<server::Tokens>()),
         number_(number),
         caller_(std::move(caller)),
         wanted_(std::move(wanted)),
+        name_space_(std::move(name_space)),
         next_(from) {}
   ~EventStream() override { events_.Close(number_); }
 
@@ -59,7 +61,8 @@ class EventStream final : public BodyStream {
       if (changes >= kPieceChanges || piece.size() >= kPieceBytes) {
         return piece.empty() ? kNothingNew : piece;
       }
-      piece += EncodeEvents(events_.state(), *batch, wanted_, *caller);
+      piece +=
+          EncodeEvents(events_.state(), *batch, wanted_, *caller, name_space_);
       changes += batch->changes.size();
       next_ = batch->index + 1;
     }
@@ -80,6 +83,7 @@ class EventStream final : public BodyStream {
   const uint64_t number_;
   const server::Caller caller_;
   const Subscription wanted_;
+  const std::string name_space_;
   uint64_t next_;
   bool begun_ = false;
 };
@@ -121,7 +125,8 @@ void Stream(RouteCall call) {
       wait->after != 0 ? wait->after : events->state().applied().value() + 1;
   call.answer.Send(
       {.stream = std::make_unique<EventStream>(
-           &call.services(), number, call.caller, *std::move(wanted), from)});
+           &call.services(), number, call.caller, *std::move(wanted),
+           RequestedNamespace(call.query), from)});
 }
 
 constexpr Route kEventRoutes[] = {{"GET", "/v1/event/stream",

@@ -91,6 +91,10 @@ class RouteJobs final : public server::Jobs {
     }
     reply(dry_run);
   }
+  bool DropUnsupported(jobs::Job& /*job*/) const override { return false; }
+  absl::Status CheckSupports(jobs::Job /*job*/) const override {
+    return failure;
+  }
   int64_t NextLaunch(const jobs::Job& /*job*/) const override {
     return next_launch_unix_ms;
   }

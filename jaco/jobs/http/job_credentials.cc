@@ -1,0 +1,70 @@
+#include "jaco/jobs/http/job_credentials.h"
+
+#include <cstddef>
+#include <string>
+
+namespace jaco::net {
+namespace {
+
+constexpr char kHiddenText[] = "(hidden)";
+
+// These return true if there was something to hide.
+
+bool HideUserInfo(std::string& url) {
+  const size_t scheme_end = url.find("://");
+  if (scheme_end == std::string::npos) return false;
+  const size_t begin = scheme_end + 3;
+  const size_t at = url.rfind('@', url.find('/', begin));
+  if (at == std::string::npos || at < begin) return false;
+  url.replace(begin, at - begin, kHiddenText);
+  return true;
+}
+
+bool HideKeyParameter(std::string& url) {
+  const size_t name = url.find("sshkey=");
+  if (name == std::string::npos) return false;
+  const size_t begin = url.find('=', name) + 1;
+  url.replace(begin, url.find('&', begin) - begin, kHiddenText);
+  return true;
+}
+
+bool HideCredentials(jobs::Artifact& artifact) {
+  bool hidden = !artifact.headers().empty();
+  for (jobs::Pair& header : *artifact.mutable_headers()) {
+    header.set_value(kHiddenText);
+  }
+  for (jobs::Pair& option : *artifact.mutable_options()) {
+    if (option.key() != "sshkey") continue;
+    option.set_value(kHiddenText);
+    hidden = true;
+  }
+  hidden |= HideUserInfo(*artifact.mutable_source());
+  hidden |= HideKeyParameter(*artifact.mutable_source());
+  return hidden;
+}
+
+bool HideCredentials(jobs::Job& job) {
+  bool hidden = false;
+  for (jobs::Group& group : *job.mutable_groups()) {
+    for (jobs::Task& task : *group.mutable_tasks()) {
+      for (jobs::Artifact& artifact : *task.mutable_artifacts()) {
+        hidden |= HideCredentials(artifact);
+      }
+      if (task.container().registry_password().empty()) continue;
+      task.mutable_container()->set_registry_password(kHiddenText);
+      hidden = true;
+    }
+  }
+  return hidden;
+}
+
+}  // namespace
+
+bool HasCredentials(jobs::Job job) { return HideCredentials(job); }
+
+jobs::Job JobToShow(jobs::Job job, Credentials credentials) {
+  if (credentials == Credentials::kHidden) HideCredentials(job);
+  return job;
+}
+
+}  // namespace jaco::net

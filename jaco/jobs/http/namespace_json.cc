@@ -1,0 +1,114 @@
+#include "jaco/jobs/http/namespace_json.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "jaco/jobs/http/members_json.h"
+#include "jaco/jobs/http/values_json.h"
+#include "jaco/net/api/nomad_calls.h"
+#include "jaco/server/permissions.h"
+
+namespace jaco::net {
+namespace {
+
+namespace json = boost::json;
+
+template <typename Row>
+void AddBuiltIn(const char* name, const char* description,
+                std::map<std::string, Row>& rows) {
+  const auto [row, is_new] = rows.try_emplace(name);
+  if (!is_new) return;
+  row->second.set_name(name);
+  row->second.set_description(description);
+  row->second.set_create_index(1);
+  row->second.set_modify_index(1);
+}
+
+template <typename Row>
+std::string EncodeNamedRow(const Row& row) {
+  json::object object{{"Name", row.name()},
+                      {"Description", row.description()},
+                      {"Meta", nullptr},
+                      {"CreateIndex", row.create_index()},
+                      {"ModifyIndex", row.modify_index()}};
+  if (!row.meta().empty()) object["Meta"] = PairsValue(row.meta());
+  return json::serialize(object);
+}
+
+// Returns true for the values with which Go clients encode an unset field.
+bool IsUnset(const json::value& value) {
+  if (const json::object* const object = value.if_object()) {
+    return std::all_of(object->begin(), object->end(), [](const auto& member) {
+      return IsUnset(member.value());
+    });
+  }
+  return value.is_null() || (value.is_string() && value.get_string().empty()) ||
+         (value.is_array() && value.get_array().empty());
+}
+
+template <typename Row>
+absl::StatusOr<jobs::Command> DecodeNamedRow(const std::string& name,
+                                             absl::string_view body,
+                                             Row* (jobs::Command::*field)()) {
+  return job_body::Decode<jobs::Command>(
+      body,
+      [&](const job_body::Members& members) -> absl::StatusOr<jobs::Command> {
+        for (const char* key :
+             {"Quota", "Capabilities", "NodePoolConfiguration",
+              "VaultConfiguration", "ConsulConfiguration",
+              "SchedulerConfiguration"}) {
+          const json::value* const value = members.Find(key);
+          if (value != nullptr && !IsUnset(*value)) return NotSupportedYet(key);
+        }
+        jobs::Command command;
+        Row& row = *(command.*field)();
+        row.set_name(members.String("Name"));
+        if (row.name().empty())
+          return job_body::Invalid("Name must be specified");
+        if (!name.empty() && name != row.name()) {
+          return job_body::Invalid("Name does not match the request's path");
+        }
+        row.set_description(members.String("Description"));
+        members.ReadPairs("Meta", row.mutable_meta());
+        return command;
+      });
+}
+
+}  // namespace
+
+std::map<std::string, jobs::Namespace> VisibleNamespaces(
+    const jobs::JobTables& tables, const server::Caller& caller) {
+  std::map<std::string, jobs::Namespace> rows;
+  for (const auto& [name, row] : tables.namespaces()) {
+    if (MaySee(caller, name)) rows.emplace(name, row);
+  }
+  AddBuiltIn("default", "The namespace of jobs that name none", rows);
+  return rows;
+}
+
+std::map<std::string, jobs::NodePool> AllPools(const jobs::JobTables& tables) {
+  std::map<std::string, jobs::NodePool> rows = tables.pools();
+  AddBuiltIn("all", "All nodes", rows);
+  AddBuiltIn("default", "The pool of nodes that name none", rows);
+  return rows;
+}
+
+std::string EncodeNamed(const jobs::Namespace& row) {
+  return EncodeNamedRow(row);
+}
+
+std::string EncodeNamed(const jobs::NodePool& row) {
+  return EncodeNamedRow(row);
+}
+
+absl::StatusOr<jobs::Command> DecodeNamespacePut(const std::string& name,
+                                                 absl::string_view body) {
+  return DecodeNamedRow(name, body, &jobs::Command::mutable_namespace_put);
+}
+
+absl::StatusOr<jobs::Command> DecodePoolPut(const std::string& name,
+                                            absl::string_view body) {
+  return DecodeNamedRow(name, body, &jobs::Command::mutable_pool_put);
+}
+
+}  // namespace jaco::net

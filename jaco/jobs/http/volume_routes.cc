@@ -1,0 +1,236 @@
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/http/route_calls.h"
+#include "jaco/jobs/http/route_lists.h"
+#include "jaco/jobs/http/route_parts.h"
+#include "jaco/jobs/http/volume_json.h"
+#include "jaco/jobs/model/facts.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/scheduler/volume_host.h"
+#include "jaco/jobs/service/volume_changes.h"
+#include "jaco/server/permissions.h"
+
+namespace jaco::net {
+namespace {
+
+constexpr absl::string_view kNoVolume = "volume not found";
+
+absl::Status CheckVolumeAccess(const server::Caller& caller,
+                               absl::string_view name_space,
+                               server::TokenPermission right) {
+  if (MayIn(caller, name_space, right)) return absl::OkStatus();
+  const char* const verb = right == server::kReadVolumes     ? "read"
+                           : right == server::kCreateVolumes ? "create"
+                                                             : "delete";
+  return MakeError(
+      ErrorCode::kPermissionDenied,
+      absl::StrCat("the token of ", caller.identity, " may not ", verb,
+                   " volumes in the namespace ", QuotedForMessage(name_space)));
+}
+
+// Checks the permission in the request's namespace before calling the handler.
+template <server::TokenPermission kRight, Handler kHandler>
+void Needing(RouteCall call) {
+  const absl::Status may =
+      CheckVolumeAccess(call.caller, RequestedNamespace(call.query), kRight);
+  may.ok() ? kHandler(std::move(call)) : call.answer.Fail(may);
+}
+
+bool IsEmptyOr(const std::string& wanted, absl::string_view value) {
+  return wanted.empty() || wanted == value;
+}
+
+// ---- Reads.
+
+void ListVolumes(RouteCall call) {
+  const auto parameter = [&call](const char* name) {
+    return call.query.First(name).value_or("");
+  };
+  if (!IsEmptyOr(parameter("type"), "host")) {
+    return AnswerConstant(std::move(call), {Topic::kJob}, "[]");
+  }
+  KeepRow keep = [filter = NamespaceFilter(call, server::kReadVolumes),
+                  prefix = parameter("prefix"), host = parameter("node_id"),
+                  pool = parameter("node_pool")](const jobs::JobTables& tables,
+                                                 const std::string& id) {
+    const jobs::Volume* const row = tables.FindVolume(id);
+    return row != nullptr && filter.Has(row->name_space()) &&
+           (id.starts_with(prefix) || row->name().starts_with(prefix)) &&
+           IsEmptyOr(host, row->host_id()) &&
+           (pool == jobs::kAllPools ||
+            IsEmptyOr(pool, PoolOfVolume(tables, *row)));
+  };
+  AnswerList(
+      std::move(call), {Topic::kJob},
+      [](const jobs::JobTables& tables, ListRange range) {
+        range.prefix.clear();  // The prefix also matches names.
+        return WholeTable(&jobs::JobTables::volumes)(tables, std::move(range));
+      },
+      [](const jobs::JobTables& tables, const std::string& id) {
+        return EncodeVolume(tables, *tables.FindVolume(id),
+                            /*with_allocations=*/false);
+      },
+      std::move(keep));
+}
+
+void ShowVolume(RouteCall call) {
+  Show show = [id = call.argument,
+               volumes = NamespaceFilter::All(call, server::kReadVolumes),
+               users = NamespaceFilter::All(call, server::kReadJobs)](
+                  server::Jobs& jobs) -> Shown {
+    const jobs::Volume* const row = jobs.tables().FindVolume(id);
+    if (row == nullptr || !volumes.Has(row->name_space())) {
+      return NotFound(kNoVolume);
+    }
+    return HttpResponse{.body = EncodeVolume(jobs.tables(), *row,
+                                             users.Has(row->name_space()))};
+  };
+  AnswerRead(std::move(call), {Topic::kJob}, std::move(show));
+}
+
+void ListClaims(RouteCall call) {
+  const auto parameter = [&call](const char* name) {
+    return call.query.First(name).value_or("");
+  };
+  KeepRow keep = [filter = NamespaceFilter(call, server::kReadVolumes),
+                  job = parameter("job_id"), group = parameter("task_group"),
+                  volume = parameter("volume_name")](
+                     const jobs::JobTables& tables, const std::string& id) {
+    const jobs::VolumeClaim* const row = tables.FindClaim(id);
+    return row != nullptr && filter.HasJob(row->job_id()) &&
+           IsEmptyOr(job, jobs::JobIdOf(row->job_id())) &&
+           IsEmptyOr(group, row->group()) &&
+           IsEmptyOr(volume, row->volume_name());
+  };
+  AnswerList(
+      std::move(call), {Topic::kJob}, WholeTable(&jobs::JobTables::claims),
+      [](const jobs::JobTables& tables, const std::string& id) {
+        return EncodeClaim(*tables.FindClaim(id));
+      },
+      std::move(keep));
+}
+
+// ---- Changes.
+
+// Calls `then` once this server's tables include every acknowledged change.
+template <typename Then>
+void WithCurrentTables(RouteCall call, Then then) {
+  server::Jobs* const jobs = JobsOf(call);
+  if (jobs == nullptr) return;
+  jobs->Await(
+      {Topic::kJob}, 0, Duration(), /*stale=*/false,
+      [jobs, caller = call.caller, answer = std::move(call.answer),
+       then = std::move(then)](const absl::StatusOr<uint64_t>& read) mutable {
+        read.ok() ? then(*jobs, caller, std::move(answer))
+                  : answer.Fail(read.status());
+      });
+}
+
+absl::StatusOr<std::string> HostForVolume(const jobs::JobTables& tables,
+                                          const VolumeSpec& spec) {
+  const jobs::Volume& volume = spec.volume;
+  if (volume.id().empty()) {
+    return jobs::ChooseVolumeHost(tables, volume, spec.pool, spec.constraints);
+  }
+  const jobs::Volume* const known = tables.FindVolume(volume.id());
+  if (known == nullptr || known->name_space() != volume.name_space()) {
+    return NotFound(kNoVolume);
+  }
+  return volume.host_id().empty() ? known->host_id() : volume.host_id();
+}
+
+void CreateVolume(RouteCall call) {
+  auto spec = DecodeVolumeSpec(call.body);
+  std::string name_space = spec.ok() ? spec->volume.name_space() : "";
+  if (IsEmptyOr(name_space, server::kAllNamespaces)) {
+    name_space = SingleNamespace(call.query);
+  }
+  absl::Status status =
+      CheckVolumeAccess(call.caller, name_space, server::kCreateVolumes);
+  status.Update(spec.status());
+  if (!status.ok()) return call.answer.Fail(status);
+  spec->volume.set_name_space(name_space);
+  WithCurrentTables(std::move(call), [spec = *std::move(spec)](
+                                         server::Jobs& jobs,
+                                         const server::Caller& caller,
+                                         Answer answer) mutable {
+    const auto host = HostForVolume(jobs.tables(), spec);
+    if (!host.ok()) return answer.Fail(host.status());
+    spec.volume.set_host_id(*host);
+    server::PutVolume(
+        jobs, caller, spec.volume,
+        std::move(answer).Then<jobs::Volume>([&jobs](const jobs::Volume& row) {
+          return Changed(row.modify_index(),
+                         absl::StrCat(R"({"Warnings":"","Volume":)",
+                                      EncodeVolume(jobs.tables(), row,
+                                                   /*with_allocations=*/false),
+                                      "}"));
+        }));
+  });
+}
+
+server::Reply<jobs::Outcome> EmptyResponse(Answer answer) {
+  return std::move(answer).Then<jobs::Outcome>(
+      [](const jobs::Outcome& outcome) {
+        return Changed(outcome.index(), "{}");
+      });
+}
+
+void DeleteVolume(RouteCall call) {
+  const auto force = call.query.Flag("force");
+  if (!force.ok()) return call.answer.Fail(force.status());
+  const std::string id = call.argument;
+  WithCurrentTables(
+      std::move(call),
+      [id, force = *force](server::Jobs& jobs, const server::Caller& caller,
+                           Answer answer) {
+        const jobs::Volume* const row = jobs.tables().FindVolume(id);
+        if (row == nullptr) return answer.Fail(NotFound(kNoVolume));
+        const absl::Status may = CheckVolumeAccess(caller, row->name_space(),
+                                                   server::kDeleteVolumes);
+        if (!may.ok()) return answer.Fail(may);
+        server::RemoveVolume(jobs, caller, *row, force,
+                             EmptyResponse(std::move(answer)));
+      });
+}
+
+void DeleteClaim(RouteCall call) {
+  const std::string id = call.argument;
+  WithCurrentTables(std::move(call), [id](server::Jobs& jobs,
+                                          const server::Caller& caller,
+                                          Answer answer) {
+    const jobs::VolumeClaim* const row = jobs.tables().FindClaim(id);
+    if (row == nullptr) return answer.Fail(NotFound("volume claim not found"));
+    const absl::Status may = CheckVolumeAccess(
+        caller, jobs::NamespaceOf(row->job_id()), server::kDeleteVolumes);
+    if (!may.ok()) return answer.Fail(may);
+    jobs::Command command;
+    command.set_claim_delete(id);
+    jobs.Change(caller, std::move(command), EmptyResponse(std::move(answer)));
+  });
+}
+
+constexpr Route kVolumeRoutes[] = {
+    ReadRoute("/v1/volumes", Needing<server::kReadVolumes, ListVolumes>,
+              Access::kByPermissions),
+    ReadRoute("/v1/volume/host/{id}", Needing<server::kReadVolumes, ShowVolume>,
+              Access::kByPermissions),
+    PutRoute("/v1/volume/host/create", CreateVolume, Access::kByPermissions),
+    {"DELETE", "/v1/volume/host/{id}", Access::kByPermissions,
+     ReadFrom::kNothing, Needing<server::kDeleteVolumes, DeleteVolume>},
+    ReadRoute("/v1/volumes/claims", Needing<server::kReadVolumes, ListClaims>,
+              Access::kByPermissions),
+    {"DELETE", "/v1/volumes/claim/{id}", Access::kByPermissions,
+     ReadFrom::kNothing, Needing<server::kDeleteVolumes, DeleteClaim>},
+};
+
+}  // namespace
+
+absl::Span<const Route> RoutesOfVolumes() { return kVolumeRoutes; }
+
+}  // namespace jaco::net

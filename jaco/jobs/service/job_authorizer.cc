@@ -1,0 +1,124 @@
+#include "jaco/jobs/service/job_authorizer.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "jaco/auth/role/role_state.h"
+#include "jaco/base/error.h"
+#include "jaco/jobs/model/job_key.h"
+#include "jaco/jobs/state/job_state.h"
+#include "jaco/jobs/state/machine.h"
+#include "jaco/server/permissions.h"
+
+namespace jaco::server {
+namespace {
+
+// A raw_exec task can read the secrets of other raw_exec tasks, which operators
+// may read anyway.
+jobs::Capabilities CapabilitiesOf(const Caller& caller,
+                                  const AccessOptions& options,
+                                  absl::string_view job_key) {
+  jobs::Capabilities powers;
+  powers.set_names_users(caller.privileged);
+  powers.set_host_access(caller.privileged);
+  powers.set_reads_keys(caller.rights == nullptr ||
+                        std::ranges::count(caller.rights->key_roles, "root") >
+                            0);
+  powers.set_reads_nodes(May(caller, kReadHosts));
+  powers.set_raw_exec(options.allow_jobs_raw_exec ||
+                      MayIn(caller, jobs::NamespaceOf(job_key), kRunRawExec));
+  return powers;
+}
+
+// Returns the job that the command would run, or null. Marking a version stable
+// counts, because a failed deployment reverts to that version.
+const jobs::Job* SubmittedJob(const jobs::JobTables& tables,
+                              const jobs::Command& command) {
+  const auto find = [&tables](const auto& request) -> const jobs::Job* {
+    const jobs::JobRecord* const job = tables.FindJob(request.job_id());
+    const jobs::JobVersion* const version =
+        job == nullptr ? nullptr : tables.FindVersion(*job, request.number());
+    return version == nullptr ? nullptr : &version->job();
+  };
+  if (command.has_job_register()) return &command.job_register().job();
+  if (command.has_job_revert()) return find(command.job_revert());
+  return command.job_stable().stable() ? find(command.job_stable()) : nullptr;
+}
+
+absl::Status CheckMount(const Caller& caller, const std::string& name,
+                        bool read_only) {
+  if (MayMount(caller, name, read_only)) return absl::OkStatus();
+  return MakeError(
+      ErrorCode::kPermissionDenied,
+      absl::StrCat("the token of ", caller.identity,
+                   " may not mount the volume \"", name,
+                   read_only ? "\"" : "\" for writing",
+                   "; a host_volume block in a policy allows that"));
+}
+
+absl::Status CheckMounts(const Caller& caller, const jobs::Group& group) {
+  absl::Status status;
+  for (const jobs::VolumeRequest& volume : group.volumes()) {
+    status.Update(CheckMount(caller, volume.source(), volume.read_only()));
+  }
+  for (const jobs::Task& task : group.tasks()) {
+    for (const jobs::Mount& mount : task.container().mounts()) {
+      if (mount.kind() != jobs::Mount::KIND_VOLUME) continue;
+      status.Update(CheckMount(caller, mount.source(), mount.read_only()));
+    }
+  }
+  return status;
+}
+
+// Returns true if a task could use an etcd port without credentials. Only the
+// advertised URLs of other servers are known.
+bool IsEtcdOpen(const fsm::ClusterState& state, const AccessOptions& options) {
+  if (state.Get<fsm::RoleState>().enabled()) return false;
+  for (const auto& [id, node] : state.nodes()) {
+    for (const std::string& url : node.client_urls()) {
+      if (url.starts_with("http://")) return true;
+    }
+  }
+  return options.etcd_port_is_open;
+}
+
+}  // namespace
+
+absl::Status AuthorizeJobCommand(const fsm::ClusterState& state,
+                                 const AccessOptions& options,
+                                 const Caller& caller, jobs::Command& command) {
+  // An operator may stop any job, as draining its nodes would.
+  const bool operator_stops = caller.rights == nullptr &&
+                              command.has_job_stop() &&
+                              !command.job_stop().purge();
+  if (!caller.privileged && !operator_stops &&
+      !options.allow_privileged_overwrite) {
+    // Only privileges protect a job from being replaced.
+    *command.mutable_powers() = CapabilitiesOf(Caller(), options, "");
+  }
+  if (command.has_job_revert()) {
+    jobs::JobRevert& revert = *command.mutable_job_revert();
+    *revert.mutable_powers() = CapabilitiesOf(caller, options, revert.job_id());
+  }
+  const jobs::Job* const job =
+      SubmittedJob(state.Get<fsm::JobState>().tables(), command);
+  if (job == nullptr) return absl::OkStatus();
+  absl::Status status =
+      jobs::CheckCapabilities(*job, CapabilitiesOf(caller, options, job->id()));
+  for (const jobs::Group& group : job->groups()) {
+    status.Update(CheckMounts(caller, group));
+  }
+  if (caller.rights != nullptr && !options.allow_jobs_open_etcd &&
+      IsEtcdOpen(state, options)) {
+    status.Update(
+        MakeError(ErrorCode::kPermissionDenied,
+                  "only operators may submit jobs while tasks can reach an "
+                  "etcd port without credentials; run `etcdctl auth enable`, "
+                  "or serve etcd clients on a unix socket"));
+  }
+  return status;
+}
+
+}  // namespace jaco::server
