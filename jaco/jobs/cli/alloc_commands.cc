@@ -24,8 +24,7 @@ struct AllocOptions {
   bool detach = false;
 };
 
-int StopAllocation(CliSession& session, const AllocOptions& options) {
-  JobClient client(&session);
+int StopAllocation(JobClient& client, const AllocOptions& options) {
   const auto one = client.FindAllocation(options.id);
   if (!one) return 1;
   const std::string job = (*one)["JobID"].Text();
@@ -44,13 +43,12 @@ int StopAllocation(CliSession& session, const AllocOptions& options) {
 
 // Sends the request without retries, because a retry could restart or signal
 // the task twice.
-int SendAgentRequest(CliSession& session, const AllocOptions& options,
+int SendAgentRequest(JobClient& client, const AllocOptions& options,
                      absl::string_view agent_request, const std::string& body,
                      absl::string_view done) {
-  JobClient client(&session);
   const auto one = client.FindAllocation(options.id);
   if (!one) return 1;
-  const auto outcome = session.CallLeader(
+  const auto outcome = client.Call(
       {"PUT", PathOf("client/allocation", (*one)["ID"].Text(), agent_request),
        body});
   if (!client.Read(outcome)) return 1;
@@ -59,18 +57,18 @@ int SendAgentRequest(CliSession& session, const AllocOptions& options,
       AllocationLabel(*one)));
 }
 
-int RestartAllocation(CliSession& session, const AllocOptions& options) {
+int RestartAllocation(JobClient& client, const AllocOptions& options) {
   return SendAgentRequest(
-      session, options, "/restart",
+      client, options, "/restart",
       absl::StrCat(R"({"TaskName":)", JsonString(options.task), "}"),
       "Restarting ");
 }
 
-int SignalAllocation(CliSession& session, const AllocOptions& options) {
+int SignalAllocation(JobClient& client, const AllocOptions& options) {
   std::string signal = absl::AsciiStrToUpper(options.signal);
   if (!absl::StartsWith(signal, "SIG")) signal.insert(0, "SIG");
   return SendAgentRequest(
-      session, options, "/signal",
+      client, options, "/signal",
       absl::StrCat(R"({"Task":)", JsonString(options.task), R"(,"Signal":)",
                    JsonString(signal), "}"),
       absl::StrCat("Sent ", signal, " to "));
@@ -80,20 +78,22 @@ int SignalAllocation(CliSession& session, const AllocOptions& options) {
 
 void AddAllocCommands(CommandLine& line) {
   const auto options = std::make_shared<AllocOptions>();
-  const auto with = [options](int (*run)(CliSession&, const AllocOptions&)) {
-    return
-        [options, run](CliSession& session) { return run(session, *options); };
+  const auto with = [options](int (*run)(JobClient&, const AllocOptions&)) {
+    return [options, run](JobClient& client) { return run(client, *options); };
   };
-  line.Add("alloc stop", "Stop an allocation so that the scheduler replaces it",
-           "alloc stop 90fc1dfe", with(StopAllocation))
+  AddNamespaced(line, "alloc stop",
+                "Stop an allocation so that the scheduler replaces it",
+                "alloc stop 90fc1dfe", with(StopAllocation))
       .Required("id", &options->id, kIdHelp)
       .Flag("--detach", &options->detach, "Do not wait for the replacement");
-  line.Add("alloc restart", "Restart the tasks of an allocation in place",
-           "alloc restart 90fc1dfe", with(RestartAllocation))
+  AddNamespaced(line, "alloc restart",
+                "Restart the tasks of an allocation in place",
+                "alloc restart 90fc1dfe", with(RestartAllocation))
       .Required("id", &options->id, kIdHelp)
       .Option("task", &options->task, kTaskHelp);
-  line.Add("alloc signal", "Send a signal to the tasks of an allocation",
-           "alloc signal 90fc1dfe --signal SIGHUP", with(SignalAllocation))
+  AddNamespaced(line, "alloc signal",
+                "Send a signal to the tasks of an allocation",
+                "alloc signal 90fc1dfe --signal SIGHUP", with(SignalAllocation))
       .Required("id", &options->id, kIdHelp)
       .Option("task", &options->task, kTaskHelp)
       .Required("-s,--signal", &options->signal,

@@ -3,12 +3,14 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "jaco/base/host_port.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_deployment.h"
+#include "jaco/jobs/cli/output/command_tables.h"
 
 namespace jaco::cmd {
 namespace {
@@ -18,17 +20,20 @@ struct ServiceOptions {
   bool passing = false;
 };
 
-int ListServices(CliSession& session) {
-  JobClient client(&session);
+int ListServices(JobClient& client) {
   const auto spaces = client.Get("/v1/services");
   if (!spaces) return 1;
-  if (!client.wants_table()) return session.PrintBody(spaces->Serialize());
+  if (!client.wants_table())
+    return client.session().PrintBody(spaces->Serialize());
   Rows rows = {{"NAME", "TAGS"}};
+  std::vector<Json> space_of_row;
   for (const Json& space : spaces->Items()) {
     for (const Json& one : space["Services"].Items()) {
       rows.push_back({one["ServiceName"].Text(), Joined(one["Tags"])});
+      space_of_row.push_back(space);
     }
   }
+  AddNamespaceColumn(space_of_row, rows);
   if (rows.size() > 1) return client.Say(Columns(rows));
   return client.Say(
       "No services. Running jobs register the services in their `service` "
@@ -70,6 +75,7 @@ int ShowService(JobClient& client, const ServiceOptions& options) {
                     ShortId(one["AllocID"]), ShortId(one["NodeID"]),
                     Joined(one["Tags"]), VerdictOf(one)});
   }
+  AddNamespaceColumn(entries->Items(), rows);
   return client.Say(Columns(rows));
 }
 
@@ -79,11 +85,12 @@ void AddCatalogCommands(CommandLine& line) {
   const auto options = std::make_shared<ServiceOptions>();
   line.Group("service",
              "Look up the services of running jobs (service discovery)");
-  line.Add("service list", "List the services and their tags", "service list",
-           ListServices)
+  AddNamespaced(line, "service list", "List the services and their tags",
+                "service list", ListServices)
       .Output();
-  line.Add("service info", "List the addresses of a service, with their health",
-           "service info web --passing", WithClient(options, ShowService))
+  AddNamespaced(line, "service info",
+                "List the addresses of a service, with their health",
+                "service info web --passing", WithOptions(options, ShowService))
       .Required("name", &options->name, "Exact service name")
       .Flag("--passing", &options->passing,
             "List only instances whose health checks pass")

@@ -139,10 +139,11 @@ Command AddChildOptions(Command command, ChildOptions* options) {
 
 void AddChildCommands(CommandLine& line) {
   const auto options = std::make_shared<ChildOptions>();
-  AddChildOptions(line.Add("job dispatch", "Run a parameterized job once",
-                           "job dispatch resize photo.json --meta width=800",
-                           WithClient(options, Dispatch)),
-                  options.get())
+  AddChildOptions(
+      AddNamespaced(line, "job dispatch", "Run a parameterized job once",
+                    "job dispatch resize photo.json --meta width=800",
+                    WithOptions(options, Dispatch)),
+      options.get())
       .Option("payload", &options->payload,
               "File with the payload, or - for standard input")
       .Each("--meta", &options->meta, "Set a meta parameter, as KEY=VALUE")
@@ -152,10 +153,11 @@ void AddChildCommands(CommandLine& line) {
               "Do not dispatch again while a child job with this token exists");
   line.Group("job periodic", "Manage periodic (cron) jobs");
   AddChildOptions(
-      line.Add("job periodic force",
-               "Launch a periodic job now, even if an earlier launch is still "
-               "running",
-               "job periodic force backup", WithClient(options, Force)),
+      AddNamespaced(
+          line, "job periodic force",
+          "Launch a periodic job now, even if an earlier launch is still "
+          "running",
+          "job periodic force backup", WithOptions(options, Force)),
       options.get());
 }
 

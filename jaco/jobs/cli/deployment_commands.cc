@@ -208,47 +208,51 @@ void AddDeploymentCommands(CommandLine& line) {
   const auto options = std::make_shared<DeploymentOptions>();
   line.Group("deployment",
              "Monitor and control rolling updates and canary deployments");
-  line.Add("deployment list", "List deployments, newest first",
-           "deployment list --job web", WithClient(options, List))
+  AddNamespaced(line, "deployment list", "List deployments, newest first",
+                "deployment list --job web", WithOptions(options, List))
       .Option("--job", &options->job, "List only the deployments of this job")
       .Output();
-  line.Add("deployment status", "Show a deployment and its allocations",
-           "deployment status 3f2a9c1e", WithClient(options, Show))
+  AddNamespaced(line, "deployment status",
+                "Show a deployment and its allocations",
+                "deployment status 3f2a9c1e", WithOptions(options, Show))
       .Required("id", &options->id, kDeploymentIdHelp)
       .Flag(
           "-f,--follow", &options->follow,
           "Follow the deployment like `jaco job run`, and exit with its result")
       .Output();
   AddPromoteOptions(
-      line.Add("deployment promote",
-               "Promote the canaries and update the remaining allocations",
-               "deployment promote 3f2a9c1e", WithClient(options, Promote))
+      AddNamespaced(line, "deployment promote",
+                    "Promote the canaries and update the remaining allocations",
+                    "deployment promote 3f2a9c1e",
+                    WithOptions(options, Promote))
           .Required("id", &options->id, kDeploymentIdHelp),
       options.get());
-  AddPromoteOptions(line.Add("job promote",
-                             "Promote the canaries of a job and update the "
-                             "remaining allocations",
-                             "job promote web", WithClient(options, PromoteJob))
-                        .Required("job", &options->id, "Exact job ID"),
-                    options.get());
-  line.Add("deployment pause",
-           "Pause a deployment so that it replaces no more allocations",
-           "deployment pause 3f2a9c1e", WithClient(options, Pause))
+  AddPromoteOptions(
+      AddNamespaced(line, "job promote",
+                    "Promote the canaries of a job and update the "
+                    "remaining allocations",
+                    "job promote web", WithOptions(options, PromoteJob))
+          .Required("job", &options->id, "Exact job ID"),
+      options.get());
+  AddNamespaced(line, "deployment pause",
+                "Pause a deployment so that it replaces no more allocations",
+                "deployment pause 3f2a9c1e", WithOptions(options, Pause))
       .Required("id", &options->id, kDeploymentIdHelp);
-  line.Add("deployment resume", "Resume a paused deployment",
-           "deployment resume 3f2a9c1e", WithClient(options, Resume))
+  AddNamespaced(line, "deployment resume", "Resume a paused deployment",
+                "deployment resume 3f2a9c1e", WithOptions(options, Resume))
       .Required("id", &options->id, kDeploymentIdHelp)
       .Flag("--detach", &options->detach, kDeploymentDetachHelp);
-  line.Add("deployment fail",
-           "Mark a deployment as failed; a job with auto_revert rolls back",
-           "deployment fail 3f2a9c1e", WithClient(options, Fail))
+  AddNamespaced(
+      line, "deployment fail",
+      "Mark a deployment as failed; a job with auto_revert rolls back",
+      "deployment fail 3f2a9c1e", WithOptions(options, Fail))
       .Required("id", &options->id, kDeploymentIdHelp)
       .Flag("--detach", &options->detach, "Do not follow the revert");
-  line.Add("deployment health",
-           "Set the health of allocations manually, for health_check = "
-           "\"manual\"",
-           "deployment health 3f2a9c1e --healthy 90fc1dfe",
-           WithClient(options, SetHealth))
+  AddNamespaced(line, "deployment health",
+                "Set the health of allocations manually, for health_check = "
+                "\"manual\"",
+                "deployment health 3f2a9c1e --healthy 90fc1dfe",
+                WithOptions(options, SetHealth))
       .Required("id", &options->id, kDeploymentIdHelp)
       .List("--healthy", &options->healthy, "Mark these allocations as healthy")
       .List("--unhealthy", &options->unhealthy,

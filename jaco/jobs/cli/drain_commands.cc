@@ -14,6 +14,7 @@
 #include "jaco/cli/command_words.h"
 #include "jaco/cli/io/time_argument.h"
 #include "jaco/jobs/cli/output/command_client.h"
+#include "jaco/jobs/cli/output/command_plan.h"
 #include "jaco/jobs/cli/output/command_problems.h"
 
 namespace jaco::cmd {
@@ -32,6 +33,7 @@ struct HostOptions {
   bool force = false;
   bool ignore_system = false;
   bool detach = false;
+  bool dry_run = false;
 };
 
 // Returns the deadline in nanoseconds. As in the API, 0 means no deadline and
@@ -107,7 +109,9 @@ class DrainReport {
       if (HasEnded(one) && !told_.contains(id)) continue;
       if (ignore_system && IsOnEveryHost(one["Job"]) && IsWanted(one)) continue;
       busy = busy || !HasEnded(one);
-      if (jobs_.size() < kDrainedJobsMax) jobs_.insert(one["JobID"].Text());
+      if (jobs_.size() < kDrainedJobsMax) {
+        jobs_.emplace(one["Namespace"].Text(), one["JobID"].Text());
+      }
       TellOnce(id, Line(AllocationLabel(one), StatusTextOf(one)));
     }
     return busy;
@@ -127,7 +131,9 @@ class DrainReport {
   // messages about replacements that could not be placed, because their jobs
   // are left short of allocations. Returns false after printing an error.
   bool TellHoldUps(bool end) {
-    for (const std::string& id : jobs_) {
+    for (const auto& [name_space, id] : jobs_) {
+      client_->UseNamespace(name_space);
+      const std::string about = absl::StrCat("job ", name_space, "/", id);
       const auto job = client_->GetIfAny(PathOf("job", id));
       if (!job) return false;
       if (job->IsNull()) continue;
@@ -136,8 +142,8 @@ class DrainReport {
       const std::string why =
           WhyUnplaced(UnplacedOf(view->evaluations), *job, view->hosts) +
           HoldUpsOf(*view, host_id_);
-      if (end) told_.erase("job " + id);
-      if (!why.empty()) TellOnce("job " + id, Line("Job \"", id, "\":") + why);
+      if (end) told_.erase(about);
+      if (!why.empty()) TellOnce(about, Line("Job \"", id, "\":") + why);
     }
     return true;
   }
@@ -159,7 +165,7 @@ class DrainReport {
   JobClient* const client_;
   const std::string host_id_;
   std::map<std::string, std::string> told_;
-  std::set<std::string> jobs_;
+  std::set<std::pair<std::string, std::string>> jobs_;  // Namespace and ID.
 };
 
 int FollowDrain(JobClient& client, const std::string& id,
@@ -189,6 +195,22 @@ int FollowDrain(JobClient& client, const std::string& id,
   }
 }
 
+int PlanDrain(JobClient& client, const std::string& id) {
+  const auto plan = client.Get(PathOf("node", id, "/drain/plan"));
+  if (!plan) return 1;
+  const std::string warnings = FormatDataWarnings(*plan);
+  return client.Say(warnings.empty() ? "A drain would leave no data behind.\n"
+                                     : warnings);
+}
+
+// Ignores errors, because older servers lack the route and the drain itself
+// reports the others.
+void WarnOfDrain(JobClient& client, const std::string& id) {
+  const auto plan = Json::Parse(
+      client.session().Call({"GET", PathOf("node", id, "/drain/plan")}).body);
+  if (plan) client.Say(FormatDataWarnings(*plan));
+}
+
 int Drain(CliSession& session, const HostOptions& options) {
   JobClient client(&session);
   const auto deadline = DeadlineOf(options);
@@ -198,6 +220,8 @@ int Drain(CliSession& session, const HostOptions& options) {
   const auto host = client.FindHost(options.node);
   if (!host) return 1;
   const std::string id = (*host)["ID"].Text(), name = (*host)["Name"].Text();
+  if (options.dry_run) return PlanDrain(client, id);
+  if (!options.disable) WarnOfDrain(client, id);
   const std::string body =
       options.disable
           ? R"({"DrainSpec":null,"MarkEligible":true})"
@@ -272,6 +296,8 @@ void AddDrainCommands(CommandLine& line) {
       .Flag("--force", &options->force, "Stop all allocations immediately")
       .Flag("--ignore-system", &options->ignore_system,
             "Leave system jobs running")
+      .Flag("--dry-run", &options->dry_run,
+            "Only show which data the drain would leave behind")
       .Flag("--detach", &options->detach,
             "Do not wait for the drain to complete");
   line.Add("node eligibility",

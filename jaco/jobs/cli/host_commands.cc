@@ -65,6 +65,7 @@ int ListHosts(JobClient& client) {
     return client.Say(
         "No node has an agent. `jaco node list` shows the servers.\n");
   }
+  client.UseNamespace("*");
   const auto all =
       client.Get("/v1/allocations?resources=true&task_states=false");
   if (!all) return 1;
@@ -90,6 +91,7 @@ std::string FormatHostHead(const Json& host, const Load& load) {
       {"ID:", host["ID"].Text()},
       {"Address:", host["Attributes"]["unique.network.ip-address"].Text()},
       {"Datacenter:", host["Datacenter"].Text()},
+      {"Node pool:", host["NodePool"].Text()},
       {"Class:", host["NodeClass"].Text()},
       {"Status:", host["Status"].Text()},
       {"Eligibility:", EligibilityOf(host)}};
@@ -122,6 +124,24 @@ std::string FormatAttributes(const Json& host) {
   return Columns(rows);
 }
 
+std::string FormatHostVolumes(const Json& host) {
+  Rows rows = {{"NAME", "ID", "ACCESS", "PATH"}};
+  for (const auto& [name, volume] : host["HostVolumes"].Members()) {
+    rows.push_back({name, ShortId(volume["ID"]),
+                    volume["ReadOnly"].IsTrue() ? "read-only" : "read-write",
+                    volume["Path"].Text()});
+  }
+  return rows.size() == 1 ? "" : Columns(rows);
+}
+
+std::string FormatHostNetworks(const Json& host) {
+  Rows rows;
+  for (const auto& [name, network] : host["HostNetworks"].Members()) {
+    rows.push_back({name, network["CIDR"].Text()});
+  }
+  return Columns(rows);
+}
+
 std::string FormatHostEvents(const Json& host) {
   Rows rows;
   for (const Json& event : host["Events"].Items()) {
@@ -145,6 +165,8 @@ int ShowHost(JobClient& client, const std::string& name) {
   return client.Say(
       absl::StrCat(FormatHostHead(*host, LoadsOf(*all)[id]),
                    Section("Allocations", FormatAllocations(*all, absl::Now())),
+                   Section("Volumes", FormatHostVolumes(*host)),
+                   Section("Host networks", FormatHostNetworks(*host)),
                    Section("Events", FormatHostEvents(*host)),
                    Section("Attributes", FormatAttributes(*host))));
 }

@@ -8,11 +8,13 @@
 #include "jaco/jobs/cli/drain_commands.h"
 #include "jaco/jobs/cli/host_commands.h"
 #include "jaco/jobs/cli/log_commands.h"
+#include "jaco/jobs/cli/namespace_commands.h"
 #include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/run_commands.h"
 #include "jaco/jobs/cli/scheduler_commands.h"
 #include "jaco/jobs/cli/status_commands.h"
 #include "jaco/jobs/cli/version_commands.h"
+#include "jaco/jobs/cli/volume_commands.h"
 
 namespace jaco::cmd {
 namespace {
@@ -44,6 +46,8 @@ void AddJobCommands(CommandLine& line) {
   AddAllocCommands(line);
   AddHostCommands(line);
   AddDrainCommands(line);
+  AddNamespaceCommands(line);
+  AddVolumeCommands(line);
   line.Add("system gc",
            "Garbage-collect finished jobs and allocations, their logs, and "
            "nodes that are down",

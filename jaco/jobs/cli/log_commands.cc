@@ -70,8 +70,7 @@ bool IsRetryable(const CliSession::Outcome& outcome) {
 
 // Reads the task's state before its log, so that the final read gets the
 // complete log.
-int PrintAllocationLog(CliSession& session, const LogOptions& options) {
-  JobClient client(&session);
+int PrintAllocationLog(JobClient& client, const LogOptions& options) {
   auto one = client.FindAllocation(options.id);
   if (!one) return 1;
   const auto tasks = TasksOf((*one)["Job"], (*one)["TaskGroup"].Text());
@@ -91,12 +90,12 @@ int PrintAllocationLog(CliSession& session, const LogOptions& options) {
     if (outcome.error && (last || !IsRetryable(outcome))) {
       return client.Fail(*outcome.error);
     }
-    if (last || !session.world().out->good()) return 0;
+    if (last || !client.world().out->good()) return 0;
     if (outcome.error && !told) {
-      session.Tell(Line(outcome.error->message, ", retrying"));
+      client.session().Tell(Line(outcome.error->message, ", retrying"));
     }
     told = outcome.error.has_value();
-    PauseBetweenReads(session.world());
+    PauseBetweenReads(client.world());
   }
   return 1;
 }
@@ -218,8 +217,7 @@ class JobLogs {
   bool told_of_limit_ = false;
 };
 
-int PrintJobLogs(CliSession& session, const LogOptions& options) {
-  JobClient client(&session);
+int PrintJobLogs(JobClient& client, const LogOptions& options) {
   auto job = client.FindJob(options.id);
   if (!job) return 1;
   if (IsParent(*job)) {
@@ -243,12 +241,13 @@ int PrintJobLogs(CliSession& session, const LogOptions& options) {
     const bool ended =
         job->IsNull() || ((*job)["Status"].Text() == "dead" &&
                           std::ranges::all_of(all->Items(), HasEnded));
-    if (!options.follow || ended || !session.world().out->good()) break;
-    PauseBetweenReads(session.world());
+    if (!options.follow || ended || !client.world().out->good()) break;
+    PauseBetweenReads(client.world());
   }
   if (job && !logs.found()) {
-    session.Tell(Line("No task of job \"", id,
-                      "\" has started; `jaco job status ", id, "` says why."));
+    client.session().Tell(Line("No task of job \"", id,
+                               "\" has started; `jaco job status ", id,
+                               "` says why."));
   }
   return !job || logs.failed() ? 1 : 0;
 }
@@ -267,21 +266,23 @@ void AddLogOptions(Command command, LogOptions* options) {
 
 void AddLogCommands(CommandLine& line) {
   const auto options = std::make_shared<LogOptions>();
-  AddLogOptions(line.Add("job logs", "Print the logs of all tasks of a job",
-                         "job logs web --follow --tail 10",
-                         [options](CliSession& session) {
-                           return PrintJobLogs(session, *options);
-                         })
-                    .Required("job", &options->id, "Job ID or ID prefix")
-                    .Option("--task", &options->task,
-                            "Print only the logs of tasks with this name"),
-                options.get());
   AddLogOptions(
-      line.Add("alloc logs", "Print the log of one task, byte for byte",
-               "alloc logs 90fc1dfe --stderr",
-               [options](CliSession& session) {
-                 return PrintAllocationLog(session, *options);
-               })
+      AddNamespaced(line, "job logs", "Print the logs of all tasks of a job",
+                    "job logs web --follow --tail 10",
+                    [options](JobClient& client) {
+                      return PrintJobLogs(client, *options);
+                    })
+          .Required("job", &options->id, "Job ID or ID prefix")
+          .Option("--task", &options->task,
+                  "Print only the logs of tasks with this name"),
+      options.get());
+  AddLogOptions(
+      AddNamespaced(line, "alloc logs",
+                    "Print the log of one task, byte for byte",
+                    "alloc logs 90fc1dfe --stderr",
+                    [options](JobClient& client) {
+                      return PrintAllocationLog(client, *options);
+                    })
           .Required("id", &options->id, "Allocation ID or ID prefix")
           .Option("task", &options->task,
                   "Task name, required if the allocation has several tasks"),

@@ -1,6 +1,7 @@
 #include "jaco/jobs/cli/run_commands.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "jaco/cli/command_text.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_client.h"
 #include "jaco/jobs/cli/output/command_file.h"
@@ -71,8 +73,7 @@ std::optional<Json> Register(JobClient& client, const LoadedJob& job,
   return client.Read(outcome);
 }
 
-int RunJob(CliSession& session, const RunOptions& options) {
-  JobClient client(&session);
+int RunJob(JobClient& client, const RunOptions& options) {
   if (options.detach && options.wait) {
     return client.Fail(ErrorCode::kValidationFailed,
                        "give either --detach or --wait");
@@ -86,8 +87,14 @@ int RunJob(CliSession& session, const RunOptions& options) {
   const Json evaluation = (*answer)["EvalID"];
   // After a retry, "Unchanged" may only mean that the first attempt succeeded.
   const bool same = (*answer)["Unchanged"].IsTrue() && !client.repeated();
-  const std::string done = absl::StrCat("Registered job \"", job->id,
-                                        same ? "\" (unchanged)" : "\"");
+  const std::string done =
+      absl::StrCat("Registered job \"", job->id, "\"",
+                   client.name_space().empty() ? "" : " in namespace ",
+                   client.name_space(), same ? " (unchanged)" : "");
+  if (const std::string warnings = (*answer)["Warnings"].Text();
+      !warnings.empty()) {
+    client.session().Tell(ShowText(warnings) + "\n");
+  }
   if (evaluation.Text().empty()) {
     client.Say(Line(done));
     const auto parent = client.Get(PathOf("job", job->id));
@@ -120,26 +127,40 @@ std::optional<std::string> DescribePlan(JobClient& client, const LoadedJob& job,
           : Line("Nothing would change."));
 }
 
-int PlanJob(CliSession& session, const JobFileOptions& options) {
-  JobClient client(&session);
+int PlanJob(JobClient& client, const JobFileOptions& options) {
   const auto job = LoadJob(client, options);
   const auto plan = job ? AskForPlan(client, *job) : std::nullopt;
   if (!plan) return kPlanFails;
   if (client.wants_table()) {
     const auto text = DescribePlan(client, *job, *plan);
     if (!text || client.Say(*text) != 0) return kPlanFails;
-  } else if (session.PrintBody(plan->Serialize()) != 0) {
+  } else if (client.session().PrintBody(plan->Serialize()) != 0) {
     return kPlanFails;
   }
   return ChangesAnything(*plan) ? kPlanChanges : 0;
 }
 
-int ValidateJob(CliSession& session, const JobFileOptions& options) {
-  JobClient client(&session);
+// Returns why the cluster would refuse the job, for example because of its
+// feature level. Returns an empty string if no server responds.
+std::string ObjectionOfCluster(JobClient& client, const LoadedJob& job) {
+  const auto outcome = client.session().Call(
+      {"PUT", "/v1/validate/job?namespace=%2A",
+       absl::StrCat(R"({"Job":)", job.job, "}"), absl::Seconds(2)});
+  return Joined(Json::Parse(outcome.body).value_or(Json())["ValidationErrors"],
+                "\n  ");
+}
+
+int ValidateJob(JobClient& client, const JobFileOptions& options) {
   const auto job = LoadJob(client, options);
   if (!job) return 1;
+  if (const std::string why = ObjectionOfCluster(client, *job); !why.empty()) {
+    return client.Fail(
+        ErrorCode::kConfigMismatch,
+        "the job is valid, but the cluster cannot run it: " + why);
+  }
   if (!client.wants_table()) {
-    return session.PrintBody(absl::StrCat(R"({"Job":)", job->job, "}"));
+    return client.session().PrintBody(
+        absl::StrCat(R"({"Job":)", job->job, "}"));
   }
   return client.Say(Line("Job \"", job->id, "\" is valid."));
 }
@@ -188,8 +209,10 @@ int StopJob(JobClient& client, const StopOptions& options) {
 
 Command AddFileCommand(CommandLine& line, const std::string& name,
                        const std::string& help, const std::string& example,
-                       JobFileOptions* options, RunCommand run) {
-  Command command = line.Add("job " + name, help, example, std::move(run));
+                       JobFileOptions* options,
+                       std::function<int(JobClient&)> run) {
+  Command command =
+      AddNamespaced(line, "job " + name, help, example, std::move(run));
   command
       .Required("file", &options->path,
                 "Job file in HCL, JSON or YAML, or - for standard input")
@@ -207,7 +230,7 @@ void AddRunCommands(CommandLine& line) {
   AddFileCommand(line, "run",
                  "Start or update a job, and follow its deployment or startup",
                  "job run web.nomad", &run->file,
-                 [run](CliSession& session) { return RunJob(session, *run); })
+                 [run](JobClient& client) { return RunJob(client, *run); })
       .Flag("--detach", &run->detach, "Return as soon as the job is registered")
       .Flag("--wait", &run->wait,
             "Wait until a batch job has finished or any other job is healthy")
@@ -217,17 +240,18 @@ void AddRunCommands(CommandLine& line) {
   AddFileCommand(
       line, "plan", "Show what running a job would change (dry run)",
       "job plan web.nomad", &run->file,
-      [run](CliSession& session) { return PlanJob(session, run->file); })
+      [run](JobClient& client) { return PlanJob(client, run->file); })
       .Output();
   AddFileCommand(
-      line, "validate", "Check a job file, without a server",
+      line, "validate", "Check a job file; a server is not required",
       "job validate web.nomad", &run->file,
-      [run](CliSession& session) { return ValidateJob(session, run->file); })
+      [run](JobClient& client) { return ValidateJob(client, run->file); })
       .Output()
       .ThisHost();
   const auto stop = std::make_shared<StopOptions>();
-  line.Add("job stop", "Stop a job and wait until its tasks have exited",
-           "job stop web", WithClient(stop, StopJob))
+  AddNamespaced(line, "job stop",
+                "Stop a job and wait until its tasks have exited",
+                "job stop web", WithOptions(stop, StopJob))
       .Required("job", &stop->job, "Exact job ID")
       .Flag("--purge", &stop->purge,
             "Also remove the job and its versions from the cluster")

@@ -49,6 +49,7 @@ std::string FormatJobs(const std::vector<Json>& jobs) {
     }
     rows.back().push_back(Ago(job["SubmitTime"], absl::Now()));
   }
+  AddNamespaceColumn(jobs, rows);
   return Columns(rows);
 }
 
@@ -73,6 +74,11 @@ int ListJobs(JobClient& client) {
                                 ". `jaco job status PARENT` lists them.")));
 }
 
+void AddUnlessDefault(const char* label, const Json& value, Rows& rows) {
+  const std::string text = value.Text();
+  if (!text.empty() && text != "default") rows.push_back({label, text});
+}
+
 std::string FormatJobHead(const Json& job, absl::Time now) {
   Rows rows = {{"ID:", job["ID"].Text()},
                {"Type:", KindOf(job)},
@@ -81,6 +87,8 @@ std::string FormatJobHead(const Json& job, absl::Time now) {
                {"Priority:", absl::StrCat(job["Priority"].Number())},
                {"Datacenters:", Joined(job["Datacenters"])},
                {"Submitted:", Moment(job["SubmitTime"])}};
+  AddUnlessDefault("Namespace:", job["Namespace"], rows);
+  AddUnlessDefault("Node pool:", job["NodePool"], rows);
   std::ranges::move(FamilyOf(job, now), std::back_inserter(rows));
   return Columns(rows);
 }
@@ -186,6 +194,8 @@ std::string FormatAllocationHead(const Json& one) {
   const auto add = [&rows](const char* name, const std::string& value) {
     if (!value.empty()) rows.push_back({name, value});
   };
+  AddUnlessDefault("Namespace:", one["Namespace"], rows);
+  add("Address:", one["NetworkStatus"]["Address"].Text());
   add("Deployment:", ShortId(one["DeploymentID"]));
   add("Judged:", HealthOf(one));
   add("Replaces:", ShortId(one["PreviousAllocation"]));
@@ -204,11 +214,39 @@ std::string FormatPorts(const Json& allocation) {
     const auto number = static_cast<uint16_t>(port["Value"].Number());
     rows.push_back(
         {port["Label"].Text(), JoinHostPort(port["HostIP"].Text(), number)});
+    if (const int64_t to = port["To"].Number(); to > 0) {
+      absl::StrAppend(&rows.back().back(), " -> ", to);
+    }
   }
   return rows.size() == 1 ? "" : Columns(rows);
 }
 
-std::string FormatTask(const std::string& name, const Json& task) {
+std::string FormatMountedVolumes(const Json& allocation) {
+  Rows rows = {{"NAME", "ID", "ACCESS"}};
+  for (const Json& volume : allocation["Volumes"].Items()) {
+    rows.push_back({volume["Name"].Text(), ShortId(volume["ID"]),
+                    volume["ReadOnly"].IsTrue() ? "read-only" : "read-write"});
+  }
+  return rows.size() == 1 ? "" : Columns(rows);
+}
+
+// Returns, for example, " (prestart sidecar)", or an empty string for a main
+// task.
+std::string LifecycleOf(const Json& allocation, const std::string& name) {
+  for (const Json& task :
+       GroupOf(allocation["Job"], allocation["TaskGroup"].Text())["Tasks"]
+           .Items()) {
+    const Json lifecycle = task["Lifecycle"];
+    if (task["Name"].Text() != name || lifecycle["Hook"].Text().empty())
+      continue;
+    return absl::StrCat(" (", lifecycle["Hook"].Text(),
+                        lifecycle["Sidecar"].IsTrue() ? " sidecar)" : ")");
+  }
+  return "";
+}
+
+std::string FormatTask(const Json& allocation, const std::string& name,
+                       const Json& task) {
   Rows rows = {{"TIME", "EVENT", "MESSAGE"}};
   bool outgrew = false;
   for (const Json& event : task["Events"].Items()) {
@@ -217,7 +255,8 @@ std::string FormatTask(const std::string& name, const Json& task) {
                     event["DisplayMessage"].Text()});
   }
   return Section(
-      absl::StrCat("Task \"", name, "\": ", task["State"].Text(),
+      absl::StrCat("Task \"", name, "\"", LifecycleOf(allocation, name), ": ",
+                   task["State"].Text(),
                    task["Failed"].IsTrue() ? ", failed, " : ", ",
                    Counted(task["Restarts"].Number(), "restart")),
       Columns(rows) + (outgrew ? Line("It was killed for using more memory "
@@ -238,9 +277,10 @@ int ShowAllocation(JobClient& client, const std::string& prefix) {
   if (!checks) return 1;
   std::string text = FormatAllocationHead(*one) +
                      Section("Ports", FormatPorts(*one)) +
+                     Section("Volumes", FormatMountedVolumes(*one)) +
                      Section("Checks", FormatChecks(*checks));
   for (const auto& [name, task] : (*one)["TaskStates"].Members()) {
-    text += FormatTask(name, task);
+    text += FormatTask(*one, name, task);
   }
   return client.Say(text);
 }
@@ -249,23 +289,21 @@ int ShowAllocation(JobClient& client, const std::string& prefix) {
 
 void AddStatusCommands(CommandLine& line) {
   const auto id = std::make_shared<std::optional<std::string>>();
-  line.Add("job status",
-           "List jobs, or show the status and problems of one job",
-           "job status web",
-           [id](CliSession& session) {
-             JobClient client(&session);
-             return *id ? ShowJob(client, **id) : ListJobs(client);
-           })
+  AddNamespaced(line, "job status",
+                "List jobs, or show the status and problems of one job",
+                "job status web",
+                [id](JobClient& client) {
+                  return *id ? ShowJob(client, **id) : ListJobs(client);
+                })
       .Option("job", id.get(), "Job ID or ID prefix")
       .Output();
-  line.Add("alloc status",
-           "List the allocations, or show the tasks, checks and events of one",
-           "alloc status 90fc1dfe",
-           [id](CliSession& session) {
-             JobClient client(&session);
-             return *id ? ShowAllocation(client, **id)
-                        : ListAllocations(client);
-           })
+  AddNamespaced(
+      line, "alloc status",
+      "List the allocations, or show the tasks, checks and events of one",
+      "alloc status 90fc1dfe",
+      [id](JobClient& client) {
+        return *id ? ShowAllocation(client, **id) : ListAllocations(client);
+      })
       .Option("id", id.get(), "Allocation ID or ID prefix")
       .Output();
 }

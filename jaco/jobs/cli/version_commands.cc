@@ -185,20 +185,22 @@ int Scale(JobClient& client, const VersionOptions& options) {
 
 void AddVersionCommands(CommandLine& line) {
   const auto options = std::make_shared<VersionOptions>();
-  line.Add("job history", "List the versions of a job, newest first",
-           "job history web --diff", WithClient(options, ShowHistory))
+  AddNamespaced(line, "job history", "List the versions of a job, newest first",
+                "job history web --diff", WithOptions(options, ShowHistory))
       .Required("job", &options->job, "Job ID or ID prefix")
       .Flag("-p,--diff", &options->diff, "Show what each version has changed")
       .Output();
-  line.Add("job revert",
-           "Revert a job to an earlier version, which creates a new version",
-           "job revert web 3", WithClient(options, Revert))
+  AddNamespaced(
+      line, "job revert",
+      "Revert a job to an earlier version, which creates a new version",
+      "job revert web 3", WithOptions(options, Revert))
       .Required("job", &options->job, kJobHelp)
       .Required("version", &options->version,
                 "Version number, as listed by `jaco job history`")
       .Flag("--detach", &options->detach, kDetachHelp);
-  line.Add("job scale", "Change the number of allocations of a group",
-           "job scale web 5", WithClient(options, Scale))
+  AddNamespaced(line, "job scale",
+                "Change the number of allocations of a group",
+                "job scale web 5", WithOptions(options, Scale))
       .Required("job", &options->job, kJobHelp)
       .Required(
           "count", &options->group_and_count,

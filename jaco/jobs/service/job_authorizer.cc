@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "jaco/auth/role/role_state.h"
 #include "jaco/base/error.h"
@@ -49,7 +50,15 @@ const jobs::Job* SubmittedJob(const jobs::JobTables& tables,
 
 absl::Status CheckMount(const Caller& caller, const std::string& name,
                         bool read_only) {
-  if (MayMount(caller, name, read_only)) return absl::OkStatus();
+  // A variable could turn the name into one that a rule excludes.
+  const bool is_uncertain =
+      absl::StrContains(name, "${") && caller.rights != nullptr &&
+      std::ranges::any_of(caller.rights->volumes, [](const VariableRule& rule) {
+        return rule.glob != "*";
+      });
+  if (!is_uncertain && MayMount(caller, name, read_only)) {
+    return absl::OkStatus();
+  }
   return MakeError(
       ErrorCode::kPermissionDenied,
       absl::StrCat("the token of ", caller.identity,

@@ -73,7 +73,7 @@ struct ClusterView {
 
   uint64_t jobs = 0;
   uint64_t hosts = 0;
-  // This list and the next two hold job IDs.
+  // This list and the next two hold job keys.
   std::vector<std::string> jobs_blocked;
   std::vector<std::string> jobs_failing;
   std::vector<std::string> jobs_not_deployed;

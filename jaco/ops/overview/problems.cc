@@ -10,7 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "jaco/cluster/cluster_api.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/ops/overview/overview.h"
 
 namespace jaco::server {
@@ -227,6 +229,25 @@ void AddStores(const ClusterView& view, Problems& problems) {
   }
 }
 
+void AddJobProblem(const std::vector<std::string>& keys, const char* code,
+                   const char* what, Problems& problems) {
+  if (keys.empty()) return;
+  std::vector<std::string> names;
+  names.reserve(keys.size());
+  for (const std::string& key : keys) {
+    names.push_back(absl::StrReplaceAll(key, {{jobs::kJobKeySeparator, "/"}}));
+  }
+  const absl::string_view name_space = jobs::NamespaceOf(keys.front());
+  problems.push_back(
+      {Severity::kWarning, code, what + Some(names),
+       absl::StrCat("`jaco job status ",
+                    Word(std::string(jobs::JobIdOf(keys.front()))),
+                    name_space == jobs::kDefaultNamespace
+                        ? ""
+                        : absl::StrCat(" --namespace ", name_space),
+                    "`")});
+}
+
 void AddNamed(const ClusterView& view, Problems& problems) {
   const auto add = [&problems](const std::vector<std::string>& names,
                                const char* code, const char* what,
@@ -236,12 +257,14 @@ void AddNamed(const ClusterView& view, Problems& problems) {
         {Severity::kWarning, code, what + Some(names),
          absl::StrCat("`jaco ", command, " ", Word(names.front()), rest, "`")});
   };
-  add(view.jobs_blocked, "job_blocked",
-      "jobs have tasks that cannot be placed on any node: ", "job status");
-  add(view.jobs_failing, "job_failing",
-      "jobs have failed tasks that are waiting to be retried: ", "job status");
-  add(view.jobs_not_deployed, "deployment_failed",
-      "jobs have a failed deployment: ", "job status");
+  AddJobProblem(
+      view.jobs_blocked, "job_blocked",
+      "jobs have tasks that cannot be placed on any node: ", problems);
+  AddJobProblem(
+      view.jobs_failing, "job_failing",
+      "jobs have failed tasks that are waiting to be retried: ", problems);
+  AddJobProblem(view.jobs_not_deployed, "deployment_failed",
+                "jobs have a failed deployment: ", problems);
   add(view.hosts_down, "host_down", "agents are down: ", "node status");
   add(view.tokens_ending, "token_ending",
       "tokens expire within a week: ", "token rotate", " --grace 24h");

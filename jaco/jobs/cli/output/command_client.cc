@@ -7,6 +7,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/net/api/query.h"
@@ -38,9 +40,13 @@ std::string Choices(const std::vector<Json>& found) {
     const std::string name =
         (own_name.IsNull() ? found[i]["JobID"] : own_name).Text();
     const std::string status = found[i]["Status"].Text();
+    const std::string name_space = found[i]["Namespace"].Text();
     absl::StrAppend(&text, "\n  ", ShowBytes(id),
                     name == id ? "" : "  " + ShowBytes(name),
-                    status.empty() ? "" : "  " + ShowBytes(status));
+                    status.empty() ? "" : "  " + ShowBytes(status),
+                    name_space.empty() || name_space == "default"
+                        ? ""
+                        : "  in namespace " + ShowBytes(name_space));
   }
   return text + (found.size() > kChoicesShown ? "\n  ..." : "");
 }
@@ -56,6 +62,49 @@ bool HasCode(const CliSession::Outcome& outcome, ErrorCode code) {
   return outcome.error && outcome.error->code == ErrorCodeName(code);
 }
 
+Command AddNamespaced(CommandLine& line, const std::string& path,
+                      const std::string& help, const std::string& example,
+                      std::function<int(JobClient&)> run) {
+  const auto name = std::make_shared<std::optional<std::string>>();
+  Command command = line.Add(
+      path, help, example, [name, run = std::move(run)](CliSession& session) {
+        JobClient client(&session);
+        client.UseNamespace(name->value_or(
+            session.world().environment("NOMAD_NAMESPACE").value_or("")));
+        return run(client);
+      });
+  command.Option("--namespace", name.get(),
+                 "Use this namespace, or * for all (or set $NOMAD_NAMESPACE)");
+  return command;
+}
+
+CliSession::Outcome JobClient::Call(CliSession::Request request) {
+  if (!name_space_.empty()) {
+    absl::StrAppend(&request.target,
+                    absl::StrContains(request.target, '?') ? "&" : "?",
+                    "namespace=", net::PercentEncode(name_space_));
+  }
+  return session_->CallLeader(request);
+}
+
+std::string JobClient::WithNamespaceOption(absl::string_view text) const {
+  if (name_space_.empty() || spans_namespaces()) return std::string(text);
+  std::vector<std::string> parts = absl::StrSplit(text, '`');
+  for (std::string& part : parts) {
+    for (const char* group :
+         {"job", "alloc", "deployment", "service", "volume"}) {
+      if (!part.starts_with(absl::StrCat("jaco ", group, " "))) continue;
+      absl::StrAppend(&part, " --namespace ", ShowBytes(name_space_));
+    }
+  }
+  return absl::StrJoin(parts, "`");
+}
+
+std::optional<Json> JobClient::Open(absl::string_view kind, const Json& entry) {
+  if (spans_namespaces()) UseNamespace(entry["Namespace"].Text());
+  return Get(PathOf(kind, entry["ID"].Text()));
+}
+
 bool JobClient::MayPass(const CliSession::Outcome& outcome) const {
   return (outcome.unreachable && reached_) ||
          HasCode(outcome, ErrorCode::kTimeout) ||
@@ -63,7 +112,7 @@ bool JobClient::MayPass(const CliSession::Outcome& outcome) const {
 }
 
 CliSession::Outcome JobClient::Repeat(const CliSession::Request& request) {
-  return RepeatCall([&] { return session_->CallLeader(request); });
+  return RepeatCall([&] { return Call(request); });
 }
 
 CliSession::Outcome JobClient::RepeatCall(
@@ -111,7 +160,13 @@ std::optional<Json> JobClient::Put(const std::string& target,
 
 std::optional<Json> JobClient::PutOnce(const std::string& target,
                                        const std::string& body) {
-  return Read(session_->CallLeader({"PUT", target, body}));
+  return Read(Call({"PUT", target, body}));
+}
+
+bool JobClient::Delete(const std::string& target) {
+  const auto outcome = Repeat({"DELETE", target});
+  return (repeated_ && HasCode(outcome, ErrorCode::kNotFound)) ||
+         Read(outcome).has_value();
 }
 
 std::optional<Json> JobClient::Hosts() {
@@ -123,13 +178,22 @@ std::optional<Json> JobClient::Hosts() {
 }
 
 std::optional<Json> JobClient::FindJob(const std::string& id, bool by_prefix) {
-  auto job = id.empty() ? Json() : GetIfAny(PathOf("job", id));
+  auto job =
+      id.empty() || spans_namespaces() ? Json() : GetIfAny(PathOf("job", id));
   if (!job || !job->IsNull()) return job;
   const auto jobs = Get("/v1/jobs?prefix=" + net::PercentEncode(id));
   if (!jobs) return std::nullopt;
   const std::vector<Json> found = WithIdPrefix(*jobs, id);
-  if (by_prefix && found.size() == 1) {
-    return Get(PathOf("job", found[0]["ID"].Text()));
+  std::vector<Json> exact = found;
+  std::erase_if(exact,
+                [&id](const Json& one) { return one["ID"].Text() != id; });
+  if (exact.size() == 1) return Open("job", exact[0]);
+  if (by_prefix && found.size() == 1) return Open("job", found[0]);
+  if (!exact.empty()) {
+    Fail(ErrorCode::kValidationFailed,
+         "several namespaces have this job; select one with --namespace:" +
+             Choices(exact));
+    return std::nullopt;
   }
   Fail(ErrorCode::kNotFound,
        absl::StrCat("there is no job \"", id, "\"; ",
@@ -150,7 +214,7 @@ std::optional<Json> JobClient::FindById(absl::string_view kind,
   const auto all = Get(absl::StrCat(list, net::PercentEncode(asked)));
   if (!all) return std::nullopt;
   const std::vector<Json> found = WithIdPrefix(*all, lower);
-  if (found.size() == 1) return Get(PathOf(kind, found[0]["ID"].Text()));
+  if (found.size() == 1) return Open(kind, found[0]);
   if (found.empty()) {
     Fail(ErrorCode::kNotFound,
          absl::StrCat("no ", kind, " has an ID that begins with \"", prefix,
@@ -206,7 +270,8 @@ std::optional<Json> JobClient::FindHost(const std::string& name,
 int JobClient::Fail(const net::ApiError& error) {
   return session_->Fail(
       {ShowBytes(error.code),
-       ShowText(absl::StripTrailingAsciiWhitespace(error.message))});
+       ShowText(WithNamespaceOption(
+           absl::StripTrailingAsciiWhitespace(error.message)))});
 }
 
 int JobClient::Fail(ErrorCode code, absl::string_view message) {
@@ -216,7 +281,8 @@ int JobClient::Fail(ErrorCode code, absl::string_view message) {
 void JobClient::FailAsOld() {
   Fail(ErrorCode::kConfigMismatch,
        absl::StrCat("the server at ", session_->client().name(),
-                    " does not support jobs; upgrade the servers (`jaco node "
+                    " does not support jobs or this command; upgrade the "
+                    "servers (`jaco node "
                     "list` shows their versions)"));
 }
 

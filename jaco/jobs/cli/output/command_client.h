@@ -3,9 +3,11 @@
 #ifndef JACO_JOBS_CLI_OUTPUT_COMMAND_CLIENT_H_
 #define JACO_JOBS_CLI_OUTPUT_COMMAND_CLIENT_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
@@ -13,6 +15,7 @@
 #include "jaco/base/error.h"
 #include "jaco/cli/cli_session.h"
 #include "jaco/cli/command_answer.h"
+#include "jaco/cli/command_line.h"
 
 namespace jaco::cmd {
 
@@ -28,6 +31,17 @@ class JobClient {
   // `session` must outlive the client.
   explicit JobClient(CliSession* session) : session_(session) {}
 
+  // Selects the namespace of later requests. Empty means the default one. With
+  // "*", lists cover all namespaces, and the Find methods switch to the
+  // namespace of what they find.
+  void UseNamespace(std::string name) {
+    name_space_ = name == "default" ? "" : std::move(name);
+  }
+  const std::string& name_space() const { return name_space_; }
+  bool spans_namespaces() const { return name_space_ == "*"; }
+
+  // Sends a request once.
+  CliSession::Outcome Call(CliSession::Request request);
   // Sends an idempotent request. Retries for a limited time if the outcome is
   // unknown, or if a server that responded earlier has become unreachable.
   CliSession::Outcome Repeat(const CliSession::Request& request);
@@ -46,6 +60,10 @@ class JobClient {
   std::optional<Json> PutOnce(const std::string& target,
                               const std::string& body);
 
+  // Deletes an object, retrying like `Repeat`. Returns false after printing an
+  // error.
+  bool Delete(const std::string& target);
+
   // Returns the list of nodes with their resources.
   std::optional<Json> Hosts();
   // Returns the job with this ID or, if `by_prefix` is true, the only job whose
@@ -63,10 +81,13 @@ class JobClient {
                                bool rather_down = false);
 
   // These print a message and return the exit code. Error messages are escaped,
-  // so they may contain user input.
+  // so they may contain user input. Commands that a message suggests get the
+  // client's --namespace.
   int Fail(const net::ApiError& error);
   int Fail(ErrorCode code, absl::string_view message);
-  int Say(absl::string_view text) { return session_->Say(text); }
+  int Say(absl::string_view text) {
+    return session_->Say(WithNamespaceOption(text));
+  }
 
   CliSession& session() { return *session_; }
   const CliWorld& world() const { return session_->world(); }
@@ -75,6 +96,9 @@ class JobClient {
  private:
   bool MayPass(const CliSession::Outcome& outcome) const;
   void FailAsOld();
+  std::string WithNamespaceOption(absl::string_view text) const;
+  // Returns the full object of a list entry.
+  std::optional<Json> Open(absl::string_view kind, const Json& entry);
   // `list` is a URL that ends with "prefix=". `command` is the CLI command that
   // lists objects of this `kind`, for use in error messages.
   std::optional<Json> FindById(absl::string_view kind, absl::string_view list,
@@ -82,6 +106,7 @@ class JobClient {
                                const std::string& prefix);
 
   CliSession* const session_;
+  std::string name_space_;
   bool reached_ = false;
   bool repeated_ = false;
 };
@@ -95,6 +120,19 @@ auto WithClient(const std::shared_ptr<Options>& options,
     JobClient client(&session);
     return run(client, *options);
   };
+}
+
+// Like CommandLine::Add, for a command that takes its namespace from
+// --namespace or $NOMAD_NAMESPACE.
+Command AddNamespaced(CommandLine& line, const std::string& path,
+                      const std::string& help, const std::string& example,
+                      std::function<int(JobClient&)> run);
+
+// Like WithClient, for AddNamespaced.
+template <typename Options>
+auto WithOptions(const std::shared_ptr<Options>& options,
+                 int (*run)(JobClient&, const Options&)) {
+  return [options, run](JobClient& client) { return run(client, *options); };
 }
 
 // Spaces out the polls of an operation in progress. The pauses start short and

@@ -15,6 +15,7 @@
 #include "jaco/cli/io/input_file.h"
 #include "jaco/jobs/cli/job_input_files.h"
 #include "jaco/jobs/file/job_file.h"
+#include "jaco/jobs/model/job_key.h"
 #include "jaco/jobs/model/limits.h"
 #include "jaco/jobs/model/validate.h"
 
@@ -83,8 +84,9 @@ std::string SubmissionOf(const std::string& bytes, const std::string& format,
   return json;
 }
 
-absl::StatusOr<LoadedJob> ReadAndCheck(CliSession& session,
+absl::StatusOr<LoadedJob> ReadAndCheck(JobClient& client,
                                        const JobFileOptions& options) {
+  CliSession& session = client.session();
   const auto bytes =
       ReadInput(options.path, kJobFileBytesMax, session.world().in);
   if (!bytes.ok()) return bytes.status();
@@ -93,11 +95,16 @@ absl::StatusOr<LoadedJob> ReadAndCheck(CliSession& session,
   const JobInputFiles files(session.world().environment("HOME").value_or(""));
   variables->local_files = &files;
   const std::string name = options.path == "-" ? "<stdin>" : options.path;
-  const auto read = jobs::ReadJobFile(name, *bytes, *variables);
+  auto read = jobs::ReadJobFile(name, *bytes, *variables);
   if (!read.ok()) return read.status();
   for (const std::string& warning : read->warnings) {
     session.Tell(Line("Warning: ", warning));
   }
+  const std::string id(jobs::JobIdOf(read->job.id()));
+  if (read->names_namespace || client.spans_namespaces()) {
+    client.UseNamespace(std::string(jobs::NamespaceOf(read->job.id())));
+  }
+  read->job.set_id(jobs::JobKey(client.name_space(), id));
   const std::vector<std::string> problems = jobs::ValidationErrorsOf(read->job);
   if (!problems.empty()) {
     const char* const gap = problems.size() == 1 ? " " : "\n  ";
@@ -105,8 +112,7 @@ absl::StatusOr<LoadedJob> ReadAndCheck(CliSession& session,
         ErrorCode::kValidationFailed,
         absl::StrCat(name, ":", gap, absl::StrJoin(problems, gap)));
   }
-  return LoadedJob{read->job.id(),
-                   boost::json::serialize(jobs::JobToJson(read->job)),
+  return LoadedJob{id, boost::json::serialize(jobs::JobToJson(read->job)),
                    SubmissionOf(*bytes, read->format, *variables)};
 }
 
@@ -114,7 +120,7 @@ absl::StatusOr<LoadedJob> ReadAndCheck(CliSession& session,
 
 std::optional<LoadedJob> LoadJob(JobClient& client,
                                  const JobFileOptions& options) {
-  auto job = ReadAndCheck(client.session(), options);
+  auto job = ReadAndCheck(client, options);
   if (job.ok()) return *std::move(job);
   client.Fail(CodeOf(job.status()), job.status().message());
   return std::nullopt;

@@ -26,7 +26,7 @@ struct LoadedJob {
 };
 
 // Reads and validates the job, and prints any warnings. Returns nullopt after
-// printing errors.
+// printing errors. A namespace in the file becomes the client's namespace.
 std::optional<LoadedJob> LoadJob(JobClient& client,
                                  const JobFileOptions& options);
 

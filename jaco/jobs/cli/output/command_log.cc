@@ -51,7 +51,7 @@ CliSession::Outcome TaskLog::Read(
     }
     return true;
   };
-  auto outcome = client.session().CallLeader(
+  auto outcome = client.Call(
       {.method = "GET",
        .target = absl::StrCat(target_, "&origin=", window ? "end" : "start",
                               "&offset=", window.value_or(offset_)),
@@ -88,7 +88,7 @@ CliSession::Outcome TaskLog::Print(JobClient& client) {
 }
 
 bool TaskLog::Write(JobClient& client, absl::string_view data) {
-  if (label_.empty()) return client.Say(data) == 0;
+  if (label_.empty()) return client.session().Say(data) == 0;
   std::string text;
   for (const char c : data) {
     if (c != '\n') line_.push_back(c);
@@ -96,7 +96,7 @@ bool TaskLog::Write(JobClient& client, absl::string_view data) {
     absl::StrAppend(&text, label_, line_, "\n");
     line_.clear();
   }
-  return client.Say(text) == 0;
+  return client.session().Say(text) == 0;
 }
 
 void TaskLog::Finish(JobClient& client) {

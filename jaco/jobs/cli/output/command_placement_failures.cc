@@ -103,6 +103,14 @@ std::string WhyExhausted(const std::string& name, const std::string& where,
 std::string ReasonsOf(const Json& metric, const Json& job, const Json& group,
                       const Json& hosts) {
   const int64_t evaluated = metric["NodesEvaluated"].Number();
+  const std::string pool = metric["NodePool"].Text();
+  const auto is_elsewhere = [&pool](const Json& host) {
+    return host["NodePool"].Text() != pool;
+  };
+  if (!pool.empty() && pool != "all" && !hosts.Items().empty() &&
+      std::ranges::all_of(hosts.Items(), is_elsewhere)) {
+    return Line("  No node is in the node pool \"", pool, "\".");
+  }
   if (evaluated == 0) {
     return metric["NodesInPool"].Number() == 0
                ? WhyNoHosts(hosts)

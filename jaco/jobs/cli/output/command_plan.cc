@@ -123,7 +123,15 @@ std::string FormatDryRunResult(const Json& plan) {
   for (const Json& one : InOrder(plan["Annotations"]["PreemptedAllocs"])) {
     victims.push_back(Line("It preempts ", AllocationLabel(one), "."));
   }
-  return text + FirstLines(victims);
+  return text + FirstLines(victims) + FormatDataWarnings(plan);
+}
+
+std::string FormatDataWarnings(const Json& plan) {
+  std::string text;
+  for (const Json& warning : plan["DataWarnings"].Items()) {
+    text += Line("Warning: ", warning.Text());
+  }
+  return text;
 }
 
 bool ChangesAnything(const Json& plan) {

@@ -21,6 +21,10 @@ std::string FormatDryRunResult(const Json& plan);
 // leave an allocation unplaced.
 bool ChangesAnything(const Json& plan);
 
+// Returns the warnings of a job's or a drain's plan about data that would be
+// lost or left behind.
+std::string FormatDataWarnings(const Json& plan);
+
 }  // namespace jaco::cmd
 
 #endif  // JACO_JOBS_CLI_OUTPUT_COMMAND_PLAN_H_

@@ -107,7 +107,7 @@ bool IsCurrent(const Json& job, const Json& allocation) {
 }
 
 bool HasDeployments(const Json& job) {
-  return job["Type"].Text() == "service" &&
+  return !IsBatch(job) &&
          std::ranges::any_of(job["TaskGroups"].Items(), [](const Json& group) {
            return group["Update"]["HealthyDeadline"].Nanoseconds() > 0;
          });
@@ -242,7 +242,11 @@ std::string WhyItIsDelayed(const Json& allocation) {
   for (const auto& [name, task] : allocation["TaskStates"].Members()) {
     const std::vector<Json> events = task["Events"].Items();
     const Json last = events.empty() ? Json() : events.back();
-    if (last["Type"].Text() != "Alloc Unhealthy") continue;
+    const std::string type = last["Type"].Text();
+    if (type != "Alloc Unhealthy" && type != "Driver" &&
+        type != "Downloading Artifacts") {
+      continue;
+    }
     return absl::StrCat("task \"", name, "\": ", last["DisplayMessage"].Text());
   }
   return "";

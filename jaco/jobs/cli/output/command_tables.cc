@@ -1,5 +1,7 @@
 #include "jaco/jobs/cli/output/command_tables.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "jaco/cli/command_words.h"
 #include "jaco/jobs/cli/output/command_problems.h"
@@ -27,7 +29,8 @@ std::string HealthOf(const Json& allocation) {
 std::string FormatAllocations(const Json& allocations, absl::Time now) {
   Rows rows = {{"ID", "NAME", "NODE", "VERSION", "DESIRED", "STATUS", "HEALTH",
                 "RESTARTS", "CREATED"}};
-  for (const Json& one : InOrder(allocations)) {
+  const std::vector<Json> sorted = InOrder(allocations);
+  for (const Json& one : sorted) {
     const Json version =
         one["JobVersion"].IsNull() ? one["Job"]["Version"] : one["JobVersion"];
     int64_t restarts = 0;
@@ -40,7 +43,19 @@ std::string FormatAllocations(const Json& allocations, absl::Time now) {
                     HealthOf(one), absl::StrCat(restarts),
                     Ago(one["CreateTime"], now)});
   }
+  AddNamespaceColumn(sorted, rows);
   return rows.size() == 1 ? "" : Columns(rows);
+}
+
+void AddNamespaceColumn(const std::vector<Json>& items, Rows& rows) {
+  const auto is_default = [](const Json& item) {
+    return item["Namespace"].IsNull() || item["Namespace"].Text() == "default";
+  };
+  if (std::ranges::all_of(items, is_default)) return;
+  rows[0].emplace_back("NAMESPACE");
+  for (size_t i = 0; i < items.size(); ++i) {
+    rows[i + 1].push_back(items[i]["Namespace"].Text());
+  }
 }
 
 std::string Section(absl::string_view title, const std::string& table) {

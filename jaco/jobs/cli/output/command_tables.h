@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "jaco/cli/command_answer.h"
+#include "jaco/cli/command_words.h"
 
 namespace jaco::cmd {
 
@@ -30,6 +31,10 @@ std::string HealthOf(const Json& allocation);
 
 // Returns a table with a header and one row per allocation.
 std::string FormatAllocations(const Json& allocations, absl::Time now);
+
+// Adds a column with the namespace of each item, unless all are in the default
+// namespace. `rows` has a header and one row for each item.
+void AddNamespaceColumn(const std::vector<Json>& items, Rows& rows);
 
 // Returns `table` under a title, or an empty string if `table` is empty.
 std::string Section(absl::string_view title, const std::string& table);

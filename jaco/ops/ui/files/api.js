@@ -27,12 +27,15 @@ class Refusal extends Error {
 
 /**
  * Sends a request. Omits `credentials`, because a 401 would otherwise open the
- * browser's login dialog.
+ * browser's login dialog. Unless `path` names a namespace, that of the current
+ * view applies.
  * @param {string} path The path relative to /v1/.
  * @param {RequestInit} more
  */
 async function send(path, more = {}) {
-  const response = await fetch(`../v1/${path}`, {
+  const scope = `${path.includes('?') ? '&' : '?'}namespace=${
+      encodeURIComponent(place().namespace)}`;
+  const response = await fetch(`../v1/${path}${scope}`, {
     credentials: 'omit',
     headers: {
       'Accept': 'application/json',
@@ -88,7 +91,7 @@ function moreRows(more) {
  * @param {(changed: boolean) => void} heard
  */
 async function followEvents(signal, heard) {
-  const response = await send('event/stream?stale', {signal});
+  const response = await send('event/stream?stale&namespace=*', {signal});
   const reader = /** @type {ReadableStream} */ (response.body).getReader();
   for (let piece = await reader.read(); !piece.done;
        piece = await reader.read()) {

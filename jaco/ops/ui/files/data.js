@@ -88,7 +88,9 @@ async function keyView(key) {
 async function variablesView(prefix) {
   const found = await askList('vars', prefix);
   const rows = found.rows.map(
-      (one) => [one.Path, one.ModifyIndex, moment(one.ModifyTime)]);
+      (one) =>
+          [qualified(one.Path, one.Namespace), one.ModifyIndex,
+           moment(one.ModifyTime)]);
   return [
     h('h1', {}, 'Variables'),
     finder('variables', prefix),

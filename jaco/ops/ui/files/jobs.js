@@ -3,6 +3,26 @@
 
 const LOG_BYTES = 16384;
 
+/**
+ * Returns `name`, followed by its namespace unless that is the default one.
+ * @param {string} name
+ * @param {string} namespace
+ */
+function qualified(name, namespace) {
+  return plain(namespace === 'default' ? name : `${name} (${namespace})`);
+}
+
+/**
+ * @param {string} id
+ * @param {string} namespace
+ */
+function jobLink(id, namespace) {
+  const rest = namespace === 'default' ? '' : `/${namespace}`;
+  return h(
+      'a', {href: `#/job/${encodeURIComponent(id)}${rest}`},
+      qualified(id, namespace));
+}
+
 /** @param {any} summary */
 function countsOf(summary) {
   const groups = Object.values(summary?.Summary ?? {});
@@ -73,7 +93,7 @@ function childrenOf({Children: {Pending, Running, Dead}}) {
 function jobTable(jobs, empty) {
   const rows = jobs.map(
       (job) =>
-          [link('job', job.ID, plain(job.ID)), statusOf(job), typeOf(job),
+          [jobLink(job.ID, job.Namespace), statusOf(job), typeOf(job),
            kindsOfParent(job).length > 0 ? childrenOf(job.JobSummary) :
                                            countsOf(job.JobSummary),
            moment(job.SubmitTime)]);
@@ -90,12 +110,12 @@ async function jobsView(prefix) {
     askList('jobs', prefix),
     askList('nodes').catch((error) => ({rows: [], more: quiet(error.message)})),
   ]);
-  const ids = new Set(jobs.rows.map(({ID}) => ID));
+  const ids = new Set(jobs.rows.map((job) => `${job.Namespace}/${job.ID}`));
   return [
     h('h1', {}, 'Jobs'),
     finder('jobs', prefix),
     jobTable(
-        jobs.rows.filter(({ParentID}) => !ids.has(ParentID)),
+        jobs.rows.filter((job) => !ids.has(`${job.Namespace}/${job.ParentID}`)),
         'There are no such jobs.'),
     jobs.more,
     h('h2', {}, 'Nodes'),
@@ -132,8 +152,7 @@ function jobFacts(job) {
     'Status': statusOf(job),
     'Type': typeOf(job),
     'Version': job.Version,
-    ...job.ParentID &&
-        {'Parent': link('job', job.ParentID, plain(job.ParentID))},
+    ...job.ParentID && {'Parent': jobLink(job.ParentID, job.Namespace)},
     ...periodic && {
       'Schedule': plain(`${periodic.Spec || periodic.Specs.join('; ')} (${
           periodic.TimeZone || 'UTC'})`),
@@ -192,8 +211,8 @@ function allocationTable(allocations) {
 /** @param {string} id */
 async function jobView(id) {
   const path = `job/${encodeURIComponent(id)}`;
-  const title = h('h1', {}, `Job ${plain(id)}`);
   const job = await ask(`${path}?stale`);
+  const title = h('h1', {}, `Job ${qualified(id, job.Namespace)}`);
   if (kindsOfParent(job).length > 0) return [title, ...await parentView(job)];
   const [summary, allocations, evaluations, deployments] = await Promise.all([
     ask(`${path}/summary?stale`),
@@ -263,7 +282,7 @@ async function allocationView(id) {
   return [
     h('h1', {}, `Allocation ${plain(one.Name)}`),
     facts({
-      'Job': link('job', one.JobID, plain(one.JobID)),
+      'Job': jobLink(one.JobID, one.Namespace),
       'Status': badge(one.ClientStatus),
       'Health': healthOf(one),
       'Desired': one.DesiredStatus,

@@ -33,12 +33,13 @@ const state = {
 };
 
 function place() {
-  const [, kind = '', name = ''] = location.hash.split('/');
+  const [, kind = '', name = '', named] = location.hash.split('/');
+  const namespace = named ?? (kind === 'job' ? 'default' : '*');
   const [view, menu] = VIEWS.get(kind) ?? [clusterView, ''];
   try {
-    return {view, menu, name: decodeURIComponent(name)};
+    return {view, menu, namespace, name: decodeURIComponent(name)};
   } catch (badEscape) {
-    return {view, menu, name};
+    return {view, menu, namespace, name};
   }
 }
 

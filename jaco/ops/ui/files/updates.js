@@ -65,22 +65,25 @@ function deploymentBoxes(job, [latest, former]) {
       (/** @type {string} */ severity, /** @type {string} */ what,
        next = '') => [problemBox({severity, what, next})];
   const groups = Object.values(latest.TaskGroups);
+  const scope =
+      job.Namespace === 'default' ? '' : ` --namespace ${job.Namespace}`;
   if (latest.Status === 'failed') {
     return box(
         'warning', latest.StatusDescription,
-        `fix the job file, or run \`jaco job revert ${job.ID} VERSION\``);
+        `fix the job file, or run \`jaco job revert ${job.ID} VERSION${
+            scope}\``);
   }
   if (latest.Status === 'paused') {
     return box(
         'note', 'the deployment is paused',
-        `\`jaco deployment resume ${latest.ID.slice(0, 8)}\``);
+        `\`jaco deployment resume ${latest.ID.slice(0, 8)}${scope}\``);
   }
   if (latest.Status === 'running' &&
       groups.every((group) => group.HealthyAllocs >= goalOf(group)) &&
       groups.some((group) => awaitsPromotion(group) && !group.AutoPromote)) {
     return box(
         'note', 'the canaries are healthy and waiting for promotion',
-        `\`jaco job promote ${job.ID}\``);
+        `\`jaco job promote ${job.ID}${scope}\``);
   }
   if (!former?.StatusDescription.includes(' - rolling back')) return [];
   return box(

@@ -1,0 +1,108 @@
+#include "jaco/jobs/cli/namespace_commands.h"
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "jaco/cli/command_words.h"
+#include "jaco/jobs/cli/output/command_client.h"
+
+namespace jaco::cmd {
+namespace {
+
+struct NamedOptions {
+  std::string kind;  // "namespace" or "node pool".
+  std::string path;  // The API's path of that kind, after /v1/.
+  std::string name = {};
+  std::optional<std::string> description = {};
+  std::vector<std::string> meta = {};
+};
+
+std::map<std::string, std::string> MetaOfNamed(const Json& named) {
+  std::map<std::string, std::string> meta;
+  for (const auto& [key, value] : named["Meta"].Members())
+    meta[key] = value.Text();
+  return meta;
+}
+
+int ListNamed(JobClient& client, const NamedOptions& options) {
+  const auto all = client.Get(absl::StrCat("/v1/", options.path, "s"));
+  if (!all) return 1;
+  if (!client.wants_table())
+    return client.session().PrintBody(all->Serialize());
+  Rows rows = {{"NAME", "DESCRIPTION", "META"}};
+  for (const Json& one : all->Items()) {
+    rows.push_back(
+        {one["Name"].Text(), one["Description"].Text(),
+         absl::StrJoin(MetaOfNamed(one), ", ", absl::PairFormatter("="))});
+  }
+  return client.Say(Columns(rows));
+}
+
+int ApplyNamed(JobClient& client, const NamedOptions& options) {
+  const std::string path = PathOf(options.path, options.name);
+  const auto before = client.GetIfAny(path);
+  if (!before) return 1;
+  std::map<std::string, std::string> meta = MetaOfNamed(*before);
+  for (const std::string& pair : options.meta) {
+    const size_t equals = pair.find('=');
+    if (equals == 0 || equals == std::string::npos) {
+      return client.Fail(
+          ErrorCode::kValidationFailed,
+          absl::StrCat("--meta \"", pair, "\" is not KEY=VALUE"));
+    }
+    meta[pair.substr(0, equals)] = pair.substr(equals + 1);
+  }
+  std::vector<std::string> members;
+  for (const auto& [key, value] : meta) {
+    if (!value.empty())
+      members.push_back(JsonString(key) + ":" + JsonString(value));
+  }
+  const std::string body = absl::StrCat(
+      R"({"Name":)", JsonString(options.name), R"(,"Description":)",
+      JsonString(options.description.value_or((*before)["Description"].Text())),
+      R"(,"Meta":{)", absl::StrJoin(members, ","), "}}");
+  if (!client.Put(path, body)) return 1;
+  return client.Say(Line(before->IsNull() ? "Created " : "Updated ",
+                         options.kind, " \"", options.name, "\""));
+}
+
+int DeleteNamed(JobClient& client, const NamedOptions& options) {
+  if (!client.Delete(PathOf(options.path, options.name))) return 1;
+  return client.Say(Line("Deleted ", options.kind, " \"", options.name, "\""));
+}
+
+void AddNamedCommands(CommandLine& line, NamedOptions names,
+                      const std::string& example) {
+  const auto options = std::make_shared<NamedOptions>(std::move(names));
+  const std::string& kind = options->kind;
+  line.Add(kind + " list", "List the " + kind + "s", kind + " list",
+           WithClient(options, ListNamed))
+      .Output();
+  line.Add(kind + " apply", "Create or update a " + kind,
+           kind + " apply " + example, WithClient(options, ApplyNamed))
+      .Required("name", &options->name, "Name of the " + kind)
+      .Option("--description", &options->description, "Set the description")
+      .Each("--meta", &options->meta,
+            "Set metadata, as KEY=VALUE; an empty value removes the key");
+  line.Add(kind + " delete", "Delete a " + kind + " that is not in use",
+           kind + " delete " + example, WithClient(options, DeleteNamed))
+      .Required("name", &options->name, "Name of the " + kind);
+}
+
+}  // namespace
+
+void AddNamespaceCommands(CommandLine& line) {
+  line.Group("namespace",
+             "Manage namespaces, which separate jobs, variables and volumes");
+  AddNamedCommands(line, {"namespace", "namespace"}, "shop");
+  line.Group("node pool", "Manage node pools, which reserve nodes for jobs");
+  AddNamedCommands(line, {"node pool", "node/pool"}, "edge");
+}
+
+}  // namespace jaco::cmd

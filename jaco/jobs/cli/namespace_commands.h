@@ -1,0 +1,15 @@
+// The commands for namespaces and node pools.
+
+#ifndef JACO_JOBS_CLI_NAMESPACE_COMMANDS_H_
+#define JACO_JOBS_CLI_NAMESPACE_COMMANDS_H_
+
+#include "jaco/cli/command_line.h"
+
+namespace jaco::cmd {
+
+// Adds `list`, `apply` and `delete` for both.
+void AddNamespaceCommands(CommandLine& line);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_JOBS_CLI_NAMESPACE_COMMANDS_H_

@@ -1,0 +1,15 @@
+// The commands for dynamic host volumes and named volumes.
+
+#ifndef JACO_JOBS_CLI_VOLUME_COMMANDS_H_
+#define JACO_JOBS_CLI_VOLUME_COMMANDS_H_
+
+#include "jaco/cli/command_line.h"
+
+namespace jaco::cmd {
+
+// Adds `volume create`, `status`, `delete` and `claim`.
+void AddVolumeCommands(CommandLine& line);
+
+}  // namespace jaco::cmd
+
+#endif  // JACO_JOBS_CLI_VOLUME_COMMANDS_H_
