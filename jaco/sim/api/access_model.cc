@@ -22,8 +22,11 @@ namespace {
 
 // Each capability or namespace policy, and the capabilities that it includes.
 constexpr std::pair<absl::string_view, absl::string_view> kImplied[] = {
-    {"write", "read submit-job read-logs alloc-lifecycle"},
-    {"read", "list-jobs parse-job read-job"},
+    {"write", "read submit-job read-logs alloc-lifecycle host-volume-create"},
+    {"read", "list-jobs parse-job read-job host-volume-read"},
+    {"host-volume-write", "host-volume-create host-volume-delete"},
+    {"host-volume-create", "host-volume-read"},
+    {"host-volume-delete", "host-volume-read"},
     {"scale", "scale-job read-job-scaling"},
     {"submit-job",
      "parse-job register-job plan-job evaluate-job purge-job revert-job "
@@ -51,18 +54,25 @@ size_t Distance(absl::string_view pattern, absl::string_view text) {
   return 2 * (text.size() - literal) + 1;
 }
 
+void GrantBlock(const PolicySpec::Namespace& block,
+                std::set<std::string>& capabilities) {
+  Grant(block.policy, capabilities);
+  for (const std::string& word : block.capabilities) Grant(word, capabilities);
+}
+
 void GrantNamespace(Principal& principal) {
   size_t closest = SIZE_MAX;
   for (const auto& [distance, block] : principal.namespaces) {
     closest = std::min(closest, distance);
   }
   if (principal.roles.contains("jobs")) Grant("write", principal.capabilities);
+  if (principal.roles.contains("raw-exec")) {
+    Grant("alloc-node-exec", principal.capabilities);
+  }
+  principal.anywhere.insert(principal.capabilities.begin(),
+                            principal.capabilities.end());
   for (const auto& [distance, block] : principal.namespaces) {
-    if (distance != closest) continue;
-    Grant(block->policy, principal.capabilities);
-    for (const std::string& word : block->capabilities) {
-      Grant(word, principal.capabilities);
-    }
+    if (distance == closest) GrantBlock(*block, principal.capabilities);
   }
   principal.namespace_denied = principal.capabilities.contains("deny");
   if (principal.namespace_denied) principal.capabilities.clear();
@@ -142,7 +152,8 @@ bool AccessModel::IsNeverPrivileged(const std::string& secret) const {
 }
 
 Principal AccessModel::Identify(const std::string& secret, const StateAt& state,
-                                int64_t unix_ms) const {
+                                int64_t unix_ms,
+                                absl::string_view name_space) const {
   Principal principal;
   principal.index = state.index();
   if (const auto login = logins_.find(secret); login != logins_.end()) {
@@ -169,11 +180,12 @@ Principal AccessModel::Identify(const std::string& secret, const StateAt& state,
   const fsm::TokenScope& scope = token->scope();
   principal.roles.insert(scope.roles().begin(), scope.roles().end());
   principal.policies.insert(scope.policies().begin(), scope.policies().end());
-  AddPermissions(state, principal);
+  AddPermissions(state, name_space, principal);
   return principal;
 }
 
 void AccessModel::AddPermissions(const StateAt& state,
+                                 absl::string_view name_space,
                                  Principal& principal) const {
   std::map<std::string, std::set<std::string>> blocks;
   if (principal.roles.contains("jobs")) blocks["node"].insert("read");
@@ -182,8 +194,17 @@ void AccessModel::AddPermissions(const StateAt& state,
     const auto policy = policies_.find(row == nullptr ? "" : row->source());
     if (policy == policies_.end()) continue;
     for (const auto& [pattern, block] : policy->second.namespaces) {
-      if (!GlobMatches(pattern, "default")) continue;
-      principal.namespaces.emplace_back(Distance(pattern, "default"), &block);
+      // A policy that was applied before all servers had namespaces covers only
+      // the default namespace.
+      if (row->namespaces().empty() &&
+          (name_space != "default" || !GlobMatches(pattern, "default"))) {
+        continue;
+      }
+      if (block.policy != "deny" && !block.capabilities.contains("deny")) {
+        GrantBlock(block, principal.anywhere);
+      }
+      if (!GlobMatches(pattern, name_space)) continue;
+      principal.namespaces.emplace_back(Distance(pattern, name_space), &block);
     }
     for (const auto& [block, word] : policy->second.blocks) {
       blocks[block].insert(word);

@@ -56,7 +56,9 @@ struct Principal {
   std::set<std::string> roles;
   std::set<std::string> policies;
   std::set<std::string> capabilities;
-  // The blocks that match the namespace "default", with their distances.
+  // The capabilities that a role or block grants in any namespace.
+  std::set<std::string> anywhere;
+  // The blocks that match the request's namespace, with their distances.
   std::vector<std::pair<size_t, const PolicySpec::Namespace*>> namespaces;
   bool namespace_denied = false;
   uint64_t index = 0;  // The index of the state that gave these permissions.
@@ -87,7 +89,8 @@ class AccessModel {
 
   // Returns who presents `secret` to a server with this state and wall clock.
   Principal Identify(const std::string& secret, const StateAt& state,
-                     int64_t unix_ms) const;
+                     int64_t unix_ms,
+                     absl::string_view name_space = "default") const;
 
  private:
   struct Owner {
@@ -96,7 +99,8 @@ class AccessModel {
     bool may_be_privileged = false;
   };
 
-  void AddPermissions(const StateAt& state, Principal& principal) const;
+  void AddPermissions(const StateAt& state, absl::string_view name_space,
+                      Principal& principal) const;
 
   std::map<std::string, PolicySpec> policies_;  // By text.
   std::map<std::string, Owner> owners_;         // By secret.

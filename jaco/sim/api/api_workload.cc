@@ -59,7 +59,7 @@ namespace {
 void AddDefaultParameters(bool blocks, Prng& prng, CallPlan& plan) {
   constexpr std::pair<absl::string_view, absl::string_view> kDefaults[] = {
       {"namespace", "default"}, {"namespace", "*"}, {"namespace", ""},
-      {"region", "global"},     {"region", ""},     {"filter", ""},
+      {"region", "any"},        {"region", ""},     {"filter", ""},
       {"prefix", ""},           {"next_token", ""}, {"per_page", "0"},
       {"index", "0"},           {"index", ""},      {"wait", "1m"}};
   while (prng.Chance(1, 3)) {
@@ -67,6 +67,7 @@ void AddDefaultParameters(bool blocks, Prng& prng, CallPlan& plan) {
     if (blocks && (name == "index" || name == "wait")) continue;
     if (!absl::StrContains(plan.request.target, absl::StrCat(name, "="))) {
       plan.AddQuery(name, value);
+      if (value == "*") plan.name_space = "*";
     }
   }
 }

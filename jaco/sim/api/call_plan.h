@@ -59,6 +59,8 @@ struct CallPlan {
   absl::string_view invariant = "api_read";
   bool stale = false;      // The response may come from the server's own state.
   bool can_block = false;  // The route takes `index`, `wait` and `stale`.
+  // The namespace in which the caller needs the route's access. May be "*".
+  std::string name_space = "default";
   // The method or the path is wrong, so no access rule applies.
   bool misses_route = false;
   // The response depends on the server's term, leader and members.

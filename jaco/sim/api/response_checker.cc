@@ -51,19 +51,39 @@ std::vector<Principal> CallersDuring(const Exchange& exchange,
   const CallPlan& plan = exchange.plan;
   if (plan.request.local) return {Principal::Local()};
   const bool local_check = plan.stale || plan.rule->Is(RouteRule::kLocalRead);
+  // All rows are in the default namespace.
+  const std::string name_space =
+      plan.name_space == "*" ? "default" : plan.name_space;
   std::vector<Principal> callers;
-  AnyState(history,
-           local_check ? exchange.before.applied : exchange.before.committed,
-           exchange.after.committed, [&](const StateAt& state) {
-             callers.push_back(access.Identify(plan.request.token, state,
-                                               exchange.after.unix_ms));
-             if (callers.back().status == Principal::Status::kExpired) {
-               callers.push_back(access.Identify(plan.request.token, state,
-                                                 exchange.before.unix_ms));
-             }
-             return false;
-           });
+  AnyState(
+      history,
+      local_check ? exchange.before.applied : exchange.before.committed,
+      exchange.after.committed, [&](const StateAt& state) {
+        callers.push_back(access.Identify(plan.request.token, state,
+                                          exchange.after.unix_ms, name_space));
+        if (callers.back().status == Principal::Status::kExpired) {
+          callers.push_back(access.Identify(
+              plan.request.token, state, exchange.before.unix_ms, name_space));
+        }
+        return false;
+      });
   return callers;
+}
+
+// A caller with access to other namespaces may ask about all of them, but must
+// get no row.
+Expected RefusalOfValid(const Exchange& exchange, const Principal& caller) {
+  const RouteRule& rule = *exchange.plan.rule;
+  if (exchange.plan.name_space != "*" ||
+      absl::StartsWith(rule.path(), "/v1/job/") ||
+      !caller.anywhere.contains(std::string(rule.access))) {
+    return Denied(rule);
+  }
+  if (rule.route == "GET /v1/catalog/services") return {200, Closed({})};
+  const bool names_row = absl::StrContains(rule.path(), "{}");
+  if (names_row && exchange.response.status == 403) return Denied(rule);
+  return rule.probe_status == 404 ? Expected{404}
+                                  : Expected{200, json::array()};
 }
 
 std::optional<Expected> RefusalOf(const Exchange& exchange,
@@ -74,7 +94,9 @@ std::optional<Expected> RefusalOf(const Exchange& exchange,
   if (rule.access == "anybody" || exchange.plan.misses_route)
     return std::nullopt;
   if (caller.valid()) {
-    return rule.Allows(caller) ? std::nullopt : std::optional(Denied(rule));
+    return rule.Allows(caller)
+               ? std::nullopt
+               : std::optional(RefusalOfValid(exchange, caller));
   }
   if (rule.Is(RouteRule::kJaco)) {
     return JacoError(401, caller.status == Status::kRevoked ? "token_revoked"
@@ -237,8 +259,7 @@ bool IsUnavailable(const ApiResponse& response) {
     case 429:
       return !mentions("FailureTolerance");
     case 500:
-      return !mentions("No path to region") && !mentions("\"ok\":") &&
-             !mentions("cannot decrypt") &&
+      return !mentions("\"ok\":") && !mentions("cannot decrypt") &&
              !mentions("Enforcing job modify index");
     default:
       return response.status > 501;

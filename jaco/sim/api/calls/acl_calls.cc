@@ -134,7 +134,7 @@ fsm::Token DrawTokenPermissions(Prng& prng) {
   if (kind < 5) return token;
   fsm::TokenScope& scope = *token.mutable_scope();
   for (const char* role :
-       {"jobs", "keys:none", "keys:root", "metrics", "variables"}) {
+       {"jobs", "keys:none", "keys:root", "metrics", "raw-exec", "variables"}) {
     if (prng.Chance(1, 4)) scope.add_roles(role);
   }
   if (scope.roles().empty() || prng.Chance(2, 3)) {

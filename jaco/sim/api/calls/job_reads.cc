@@ -51,8 +51,8 @@ uint64_t FirstIndexOfJob(const StateAt& state, const std::string& id) {
 }
 
 CallPlan ListJobs(const StateAt& now, Prng& prng) {
-  CallPlan plan(
-      OneOf(prng, {"GET /v1/jobs", "GET /v1/node/pool/default/jobs"}));
+  CallPlan plan(OneOf(prng, {"GET /v1/jobs", "GET /v1/node/pool/{}/jobs"}),
+                "default");
   const bool meta = plan.DrawFlag("meta", prng);
   const uint64_t filter = prng.Below(6);
   if (filter == 0) plan.AddQuery("filter", "Periodic is not nil");
@@ -359,8 +359,9 @@ CallPlan ReadHosts(const StateAt& now, Prng& prng) {
                                  return HostPattern(host);
                                });
   }
-  CallPlan plan(OneOf(prng, {"GET /v1/nodes", "GET /v1/node/pool/all/nodes",
-                             "GET /v1/node/pool/default/nodes"}));
+  const std::string pool = OneOf(prng, {"", "all", "default"});
+  CallPlan plan(pool.empty() ? "GET /v1/nodes" : "GET /v1/node/pool/{}/nodes",
+                pool);
   // Any of Nomad's parameters selects Nomad's list, which is linearizable.
   const bool os = prng.Chance(1, 2);
   plan.AddQuery("os", os ? "true" : "false");

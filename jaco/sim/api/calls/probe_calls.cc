@@ -34,7 +34,8 @@ constexpr BadRequest kBadRequests[] = {
     {"GET /v1/jobs", "", "per_page=-1"},
     {"GET /v1/jobs", "", "reverse=x"},
     {"GET /v1/jobs", "", "filter=x"},
-    {"GET /v1/jobs", "", "region=x", "", 500},
+    {"GET /v1/jobs", "", "namespace=x.y"},
+    {"GET /v1/job/{}", "a%1Fb", ""},
     {"GET /v1/allocations", "", "filter=x"},
     {"GET /v1/job/{}", "%zz", ""},
     {"GET /v1/job/{}/versions", "x", "diff_tag=x"},
@@ -123,7 +124,7 @@ constexpr BadRequest kBadVariables[] = {
     {"PUT /v1/var/{}", "api/x", "", R"({"Items":{"a":1}})"},
     {"PUT /v1/var/{}", "api/x.y", "", R"({"Items":{"a":"b"}})"},
     {"PUT /v1/var/{}", "nomad/x", "", R"({"Items":{"a":"b"}})"},
-    {"PUT /v1/var/{}", "api/x", "", R"({"Items":{"a":"b"},"Namespace":"x"})"},
+    {"PUT /v1/var/{}", "api/x", "", R"({"Items":{"a":"b"},"Namespace":"x.y"})"},
     {"PUT /v1/var/{}", "api/x", "lock-acquire", R"({"Lock":{"TTL":"9999ms"}})"},
     {"PUT /v1/var/{}", "api/x", "lock-acquire",
      R"({"Lock":{"LockDelay":"25h"}})"},
@@ -213,6 +214,11 @@ RouteRule DrawRouteFor(const Principal& caller, Prng& prng) {
   return named.empty() ? Pick(prng, AllRouteRules()) : Pick(prng, named);
 }
 
+// Only the capabilities of namespaces have a dash in their names.
+bool IsNamespaced(const RouteRule& rule) {
+  return absl::StrContains(rule.access, '-') && rule.probe_query.empty();
+}
+
 Expected UiFile(const View& view) {
   const Exchange& exchange = view.exchange;
   const std::string& path = exchange.plan.request.target;
@@ -248,6 +254,11 @@ CallPlan DrawProbe(const Principal& caller, bool unprivileged, bool with_sizes,
       return {ok ? 200 : 500,
               json::object{{"client", json::object{{"ok", ok}}}}};
     };
+  } else if (rule.route == "GET /v1/operator/autopilot/health") {
+    plan.model = [](const View& view) -> Expected {
+      const bool healthy = view.exchange.response.status == 200;
+      return {healthy ? 200 : 429, json::object{{"Healthy", healthy}}};
+    };
   } else if (rule.route == "PUT /v1/operator/autopilot/configuration") {
     plan.AddQuery("cas", UINT32_MAX);
     plan.request.body = R"({"LastContactThreshold":1000000000})";
@@ -261,6 +272,10 @@ CallPlan DrawProbe(const Principal& caller, bool unprivileged, bool with_sizes,
     // With GET, an edit of the web UI would change how many bytes a run sends.
     plan.request.method = "HEAD";
     plan.model = UiFile;
+  } else if (IsNamespaced(rule) && prng.Chance(1, 2)) {
+    // These namespaces do not exist, but policies name them.
+    plan.name_space = OneOf(prng, {"def", "box", "dot"});
+    plan.AddQuery("namespace", plan.name_space);
   }
   return plan;
 }
@@ -292,22 +307,26 @@ CallPlan DrawDoomedWrite(Prng& prng) {
   const std::string user = OneOf(prng, {"", "", "", "app"});
   const std::string function =
       OneOf(prng, {"key", "keyExists", "ls", "tree", "service", "env"});
-  constexpr char kTask[] =
-      R"({"Driver":"raw_exec","Config":{"command":"work"},"Name":)";
+  const std::string driver = OneOf(prng, {"exec", "exec", "raw_exec"});
+  const std::string task = absl::StrCat(
+      R"({"Driver":")", driver, R"(","Config":{"command":"work"},"Name":)");
   const std::string body = absl::StrCat(
       R"({"EnforceIndex":true,"JobModifyIndex":1,"Job":{"ID":"doomed",)",
-      R"("TaskGroups":[{"Name":"g","Tasks":[)", kTask, R"("a"},)", kTask,
+      R"("TaskGroups":[{"Name":"g","Tasks":[)", task, R"("a"},)", task,
       R"("b","User":")", user,
       R"(","Templates":[{"DestPath":"local/a","EmbeddedTmpl":)",
       R"("{{ if 1 }}{{ else }}{{ )", function, R"( `a` }}{{ end }}"}]}]}]}})");
   CallPlan plan = PlanOf({"PUT /v1/jobs", "", "", body});
   plan.invariant = "api_access";
-  plan.model = [user, reads_keys = function != "service" && function != "env"](
-                   const View& view) -> Expected {
+  plan.model = [user, driver,
+                reads_keys = function != "service" &&
+                             function != "env"](const View& view) -> Expected {
     const Principal& caller = view.caller;
-    const bool denied = (!user.empty() && !caller.privileged) ||
-                        (reads_keys && !caller.is_operator &&
-                         !caller.roles.contains("keys:root"));
+    const bool denied =
+        (!user.empty() && !caller.privileged) ||
+        (driver == "raw_exec" && !caller.Has("alloc-node-exec")) ||
+        (reads_keys && !caller.is_operator &&
+         !caller.roles.contains("keys:root"));
     return {denied ? 403 : 500};
   };
   return plan;

@@ -33,7 +33,10 @@ PolicySpec::Namespace DrawNamespace(Prng& prng) {
                      "dispatch-job",       "force-periodic-job",
                      "fail-deployment",    "pause-deployment",
                      "promote-deployment", "set-alloc-health-deployment",
-                     "read-job-scaling",   "alloc-exec"}));
+                     "read-job-scaling",   "alloc-exec",
+                     "alloc-node-exec",    "host-volume-read",
+                     "host-volume-create", "host-volume-delete",
+                     "host-volume-write"}));
   }
   for (uint64_t left = prng.Below(4); left > 0; --left) {
     std::set<std::string>& uses =

@@ -273,7 +273,9 @@ CallPlan VariableCalls::Read(const std::string& path) const {
   CallPlan plan("GET /v1/var/{}", path);
   plan.can_block = true;
   plan.model = [this, path](const View& view) -> Expected {
-    if (!view.caller.MayUse("read", path))
+    const Principal& caller = view.caller;
+    if (!caller.MayUse("read", path) ||
+        (caller.is_operator && caller.read_only && !caller.privileged))
       return Denied(*view.exchange.plan.rule);
     const auto* const variable = view.state.Find<fsm::Variable>(path);
     if (variable == nullptr) return {404, "variable not found"};
