@@ -114,6 +114,7 @@ class ExamplesTest(unittest.TestCase):
         'EVALUATION': lambda: self.first('/v1/evaluations')['ID'],
         'DEPLOYMENT': lambda: self.first('/v1/deployments')['ID'],
         'PERIODIC_JOB': lambda: self.first('/v1/jobs?prefix=report/')['ID'],
+        'VOLUME': lambda: self.first('/v1/volumes')['ID'],
         'HOST': lambda: self.first('/v1/nodes?prefix=')['ID'],
         'ALLOCATION': lambda: self.first(
             '/v1/allocations',

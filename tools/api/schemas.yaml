@@ -14,7 +14,7 @@ parameters:
   diffs: [bool, Include the differences between versions.]
   filter: [text, A filter expression. Only `Tags contains "TAG"` is supported.]
   follow: [bool, Keep streaming until the task exits.]
-  force: [bool, Remove the server even if the cluster cannot safely lose it.]
+  force: [bool, 'Remove the server even if the cluster cannot safely lose it, or the volume even if its data cannot be deleted.']
   format: [text, Set to "prometheus" for the Prometheus text format.]
   id: [text, The Raft ID of the server.]
   idempotency_token: [text, A repeated call with the same token returns the child job of the first call.]
@@ -26,8 +26,11 @@ parameters:
   lock-renew: [bool, Renew the lock.]
   log_level: [text, 'The minimum log level: debug, info, warn or error.']
   meta: [bool, Include the metadata of jobs.]
+  namespace: [text, 'The namespace, by default `default`. In a list, `*` selects all that the token may read.']
   next_token: [text, Continue from this pagination token.]
   node: [text, The name of a server.]
+  node_id: [text, Return only results on this node.]
+  node_pool: [text, Return only results in this node pool.]
   offset: [int, The offset in bytes from the origin.]
   origin: [text, 'Where the offset is counted from: start or end.']
   passing: [bool, Return only healthy instances.]
@@ -145,7 +148,14 @@ schemas:
      Address: text, Port: int, Tags: [text], Healthy: bool, Checks: [Check]}
   SchedulerConfig: {SchedulerAlgorithm: text, PreemptionConfig: {'*': bool}}
   Host: {ID: text, Name: text, Datacenter: text, Status: text, SchedulingEligibility: text, Drain: bool}
-  Named: {Name: text, Description: text}
+  Named: {Name: text, Description: text, Meta: 'Items?'}
+  NamedRequest: {Name: text, Description: 'text?', Meta: 'Items?'}
+  VolumeRequest:
+    {Name: text, ID: 'text?', Namespace: 'text?', NodeID: 'text?', NodePool: 'text?',
+     Constraints: 'any?', RequestedCapabilities: 'any?', Parameters: 'Items?'}
+  Volume:
+    {ID: text, Name: text, Namespace: text, NodeID: text, NodeName: text, HostPath: text,
+     State: text, Named: bool, Deleting: bool}
   RaftConfiguration:
     {Index: int, Servers: [{ID: text, Node: text, Address: text, Leader: bool, Voter: bool}]}
   Autopilot:
