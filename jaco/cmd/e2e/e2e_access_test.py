@@ -67,7 +67,7 @@ class AccessTest(ClusterTest):
       self.assertEqual(self.status(token, method, target, {}), 403, target)
 
   def test_the_role_jobs(self):
-    token = self.node.token('ci', '--role', 'jobs')
+    token = self.node.token('ci', '--role', 'jobs,raw-exec')
     self.assertEqual(self.status(token, 'PUT', '/v1/jobs', job('a', ':')), 200)
     self.assertEqual(self.status(token, 'POST', '/v1/token', {}), 403)
     reader = self.node.token('board', '--role', 'jobs,read-only')

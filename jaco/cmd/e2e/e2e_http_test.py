@@ -151,8 +151,7 @@ class HttpTest(unittest.TestCase):
     # X-Nomad-Token takes precedence over Authorization.
     both = {'X-Nomad-Token': self.token, 'Authorization': 'Bearer ' + '0' * 64}
     self.assertEqual(self.call('GET', '/v1/tokens', **both)[0], 200)
-    self.assertEqual(self.operator('GET', path + '?region=elsewhere'),
-                     (500, 'No path to region'))
+    self.assertEqual(self.operator('GET', path + '?region=elsewhere')[0], 200)
 
   def test_an_old_token_locks_nobody_out(self):
     statuses = set()

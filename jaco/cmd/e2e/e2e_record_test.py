@@ -58,7 +58,8 @@ class RecordTest(ClusterTest):
       watch.kill()
       node.command('var', 'put', 'a', 'b=the value')
       node.ask(self.operator, 'PUT', '/v1/jobs', job('a', 'echo a'))
-      node.ask(self.operator, 'PUT', '/v1/user/ann', {'password': 'the value'})
+      node.ask(node.token('root', '--allow-privileged'), 'PUT', '/v1/user/ann',
+               {'password': 'the value'})
       for target in ('/metrics', '/v1/cluster/overview', '/v1/agent/monitor'):
         self.assertEqual(node.ask(self.operator, 'GET', target).status, 200)
       node.command('api', 'GET', '/v1/operator/keyring/keys')
@@ -85,7 +86,7 @@ class RecordTest(ClusterTest):
       for secret in (self.operator, 'the value', 'PRIVATE KEY'):
         self.assertNotIn(secret.encode(), path.read_bytes())
     trace = replay(leader.recordings, '--trace').stdout
-    self.assertIn('PUT /v1/user/ann by bootstrap', trace)
+    self.assertIn('PUT /v1/user/ann by root', trace)
     self.assertNotIn('the value', trace)
     early = self.replayed(leader.recordings, '--until', '40')
     self.assertEqual((early['events'], early['stopped']), (40, 'as asked'))

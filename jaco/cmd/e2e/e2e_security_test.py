@@ -100,8 +100,10 @@ class SecurityTest(unittest.TestCase):
     listed = self.jaco('token', 'list', '--server', server,
                        JACO_TOKEN=self.token, JACO_CA_CERT=self.ca)
     self.assertIn('bootstrap', listed.stdout, listed.stderr)
+    root = host.command('token', 'issue', '--name', 'root',
+                        '--allow-privileged').split('): ')[1].strip()
     issued = self.jaco('node', 'issue-join-token', '--server', server,
-                       JACO_TOKEN=self.token, JACO_CA_CERT=self.ca)
+                       JACO_TOKEN=root, JACO_CA_CERT=self.ca)
     self.assertIn('jaco node join --peer=127.0.0.1:%d --token=' % self.api,
                   issued.stdout, issued.stderr)
     init = self.jaco('cluster', 'init', '--server', server,

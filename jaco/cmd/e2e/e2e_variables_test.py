@@ -86,7 +86,7 @@ class VariablesTest(ClusterTest):
     refused = self.put(other, 'l?lock-acquire', Lock=lock)
     self.assertEqual((refused.status, refused.body.get('Lock')), (409, None))
     self.assertEqual(self.put(other, 'l', Items={'a': 'c'}).status, 409)
-    reader = one.token('reader', '--read-only')
+    reader = one.token('reader', '--role', 'variables,read-only')
     with concurrent.futures.ThreadPoolExecutor() as pool:
       waiting = pool.submit(other.ask, reader, 'GET',
                             f'/v1/var/l?index={held["ModifyIndex"]}')

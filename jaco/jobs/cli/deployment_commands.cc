@@ -56,6 +56,7 @@ int List(JobClient& client, const DeploymentOptions& options) {
                     one["Status"].Text(), Ago(one["CreateTime"], absl::Now()),
                     one["StatusDescription"].Text()});
   }
+  AddNamespaceColumn(all, rows);
   return client.Say(Columns(rows));
 }
 

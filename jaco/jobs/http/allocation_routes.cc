@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -85,7 +86,23 @@ void SendAgentRequest(RouteCall call,
           }));
 }
 
+bool HasTaskThatRunsOnce(const jobs::JobTables& tables, const std::string& id) {
+  const jobs::Allocation* const row = tables.FindAllocation(id);
+  return row != nullptr &&
+         std::ranges::any_of(
+             tables.GroupOf(*row).tasks(), [](const jobs::Task& task) {
+               return task.lifecycle().hook() != jobs::Lifecycle::HOOK_NONE &&
+                      !task.lifecycle().sidecar();
+             });
+}
+
 void RestartTasks(RouteCall call) {
+  if (RestartsAllTasks(call.body) &&
+      HasTaskThatRunsOnce(call.Get<server::Jobs>().tables(), call.argument)) {
+    return call.answer.Fail(
+        NotSupportedYet("restarting finished lifecycle tasks (AllTasks)"));
+  }
+
   auto agent_request = DecodeRestartRequest(call.body);
   SendAgentRequest(std::move(call), std::move(agent_request));
 }

@@ -111,17 +111,17 @@ TEST_F(JobRoutesTest, AbsentThingsAre404) {
   EXPECT_EQ(Get("/v1/node/x").Said(), "404 node not found");
   EXPECT_EQ(Get("/v1/job/web/submission").status, 404);
   EXPECT_EQ(Get("/v1/job/x/allocations").Said(), "200 []");
-  EXPECT_EQ(Get("/v1/job/web?region=eu").Said(), "500 No path to region");
+  EXPECT_EQ(Get("/v1/job/web?region=eu").status, 200);
 }
 
 TEST_F(JobRoutesTest, NothingIsIgnoredInSilence) {
-  for (const char* target : {"/v1/jobs?filter=a", "/v1/jobs?namespace=dev",
+  for (const char* target : {"/v1/jobs?filter=a", "/v1/jobs?namespace=d.v",
                              "/v1/nodes?filter=a", "/v1/job/web/action"}) {
     const Got got = Get(target);
     EXPECT_GE(got.status, 400) << target;
     EXPECT_THAT(got.body, HasSubstr("not supported yet"));
   }
-  EXPECT_EQ(Put("/v1/jobs", Body(R"(,"Namespace":"dev")")).status, 400);
+  EXPECT_EQ(Put("/v1/jobs", Body(R"(,"Namespace":"d.v")")).status, 400);
   EXPECT_EQ(Get("/v1/jobs?namespace=*&filter=").status, 200);
 }
 

@@ -181,6 +181,13 @@ absl::StatusOr<jobs::AgentRequest> DecodeSignalRequest(absl::string_view body) {
   return Decode<jobs::AgentRequest>(body, ReadSignalRequest);
 }
 
+bool RestartsAllTasks(absl::string_view body) {
+  return Decode<bool>(
+             body,
+             [](const Members& members) { return members.Bool("AllTasks"); })
+      .value_or(false);
+}
+
 absl::StatusOr<SearchRequest> DecodeSearchRequest(absl::string_view body) {
   return Decode<SearchRequest>(body, [](const Members& members) {
     return SearchRequest{members.String("Prefix"), members.String("Context")};

@@ -43,6 +43,9 @@ absl::StatusOr<jobs::HostEligibility> DecodeEligibilityRequest(
 absl::StatusOr<jobs::AgentRequest> DecodeRestartRequest(absl::string_view body);
 absl::StatusOr<jobs::AgentRequest> DecodeSignalRequest(absl::string_view body);
 
+// Returns true if a restart request also covers the tasks that have finished.
+bool RestartsAllTasks(absl::string_view body);
+
 struct SearchRequest {
   std::string prefix;
   std::string context;

@@ -235,7 +235,8 @@ void JobService::DryRun(jobs::Job job, Reply<jobs::DryRunResult> reply) {
                                    node_->state().feature_level());
     if (status.ok()) status = CheckZone(request.job());
     if (!status.ok()) return reply(std::move(status));
-    reply(jobs::DryRun(tables(), request.job(), WallMs(*node_)));
+    reply(jobs::DryRun(tables(), request.job(), WallMs(*node_),
+                       node_->state().feature_level()));
   });
 }
 

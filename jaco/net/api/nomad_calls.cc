@@ -180,7 +180,8 @@ server::Caller CallerOfRequest(const server::Caller& caller, const Route* route,
     return InNamespace(caller, server::kAllNamespaces);
   }
   const auto query = Query::Of(target);
-  return query.ok() ? InNamespace(caller, RequestedNamespace(*query)) : caller;
+  if (!query.ok() || !CheckJobQuery(*query).ok()) return caller;
+  return InNamespace(caller, RequestedNamespace(*query));
 }
 
 absl::Status CheckNamespace(absl::string_view name) {

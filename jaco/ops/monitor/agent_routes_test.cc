@@ -147,16 +147,10 @@ TEST_F(AgentRoutesTest, TheMonitorStreams) {
             "Unknown log level: loud");
 }
 
-TEST_F(AgentRoutesTest, ARegionThatIsNotOurs) {
-  EXPECT_CALL(operators_, RemovePeer).Times(0);
-  const HttpResponse response =
-      Call("DELETE", "/v1/operator/raft/peer?id=7&region=europe");
-  EXPECT_EQ(response.status, 500);
-  EXPECT_EQ(response.body, "No path to region");
-  // Agent routes describe only this server, so the region is ignored.
+TEST_F(AgentRoutesTest, AnyRegionNameIsAccepted) {
   EXPECT_EQ(Call("GET", "/v1/regions?region=europe").status, 200);
   info_.leader_address = "b:1";
-  EXPECT_EQ(Call("GET", "/v1/status/leader?region=global").status, 200);
+  EXPECT_EQ(Call("GET", "/v1/status/leader?region=europe").status, 200);
 }
 
 // Covers errors that occur before the caller is authenticated.
