@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -85,6 +86,8 @@ std::string SeenAs(const std::string& client, const Endpoint& to,
   const Descriptor listener =
       SocketIn(server, SOCK_STREAM, bind, {"0.0.0.0", 80});
   EXPECT_EQ(listen(listener.get(), 1), 0);
+  // Closing would not free the port while another thread is starting a child.
+  const absl::Cleanup stop = [&] { shutdown(listener.get(), SHUT_RDWR); };
   if (!SocketIn(client, SOCK_STREAM, connect, to).ok()) return "unreachable";
   sockaddr_in from = {};
   socklen_t size = sizeof(from);

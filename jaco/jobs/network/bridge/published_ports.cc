@@ -1,6 +1,7 @@
 #include "jaco/jobs/network/bridge/published_ports.h"
 
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -14,6 +15,21 @@
 
 namespace jaco::env {
 namespace {
+
+constexpr int kBindAttemptsMax = 25;
+constexpr int kBindPauseMs = 10;
+
+// Retries, because a child that another thread is starting briefly has a copy
+// of the socket that last reserved the port. Sets errno on failure.
+bool BindPort(const Descriptor& holder, const sockaddr_in& place) {
+  const auto* const plain = reinterpret_cast<const sockaddr*>(&place);
+  for (int attempt = 1; bind(holder.get(), plain, sizeof(place)) != 0;
+       ++attempt) {
+    if (errno != EADDRINUSE || attempt == kBindAttemptsMax) return false;
+    poll(nullptr, 0, kBindPauseMs);
+  }
+  return true;
+}
 
 absl::Status CannotPublish(const PortMapping& port, absl::string_view reason) {
   return absl::FailedPreconditionError(
@@ -30,8 +46,7 @@ absl::StatusOr<Descriptor> ReservePort(const PortMapping& port, int type) {
   int reuse = type == SOCK_STREAM ? 1 : 0;
   setsockopt(holder.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof(reuse));
   const sockaddr_in place = {AF_INET, htons(port.port), {htonl(*address)}};
-  if (bind(holder.get(), reinterpret_cast<const sockaddr*>(&place),
-           sizeof(place)) != 0) {
+  if (!BindPort(holder, place)) {
     return CannotPublish(port, errno == EADDRINUSE
                                    ? "the port is already in use on this node"
                                    : ErrnoText(errno));
