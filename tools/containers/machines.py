@@ -8,7 +8,7 @@ import sys
 import time
 import uuid
 from pathlib import Path
-from typing import Callable, TypeVar
+from typing import Callable
 
 NETWORK = '198.51.100'
 REGISTRY = f'{NETWORK}.254:5000'
@@ -23,8 +23,6 @@ echo booted
 sleep infinity & wait
 '''
 
-T = TypeVar('T')
-
 
 class Failure(Exception):
   """A command failed, or something expected did not happen."""
@@ -38,7 +36,7 @@ def run(*command: str | Path, stdin: str = '') -> str:
   return done.stdout
 
 
-def expect(what: str, observe: Callable[[], T], wanted: T) -> None:
+def expect(what: str, observe: Callable[[], object], wanted: object) -> None:
   """Waits for up to two minutes until `observe` returns `wanted`."""
   deadline = time.monotonic() + 120
   seen: object = None
@@ -102,6 +100,7 @@ class Machine:
         'bootstrap_expect': 3,
         'bootstrap_key_file': str(work / 'key'),
         'retry_join': [f'{NETWORK}.1:7000'],
+        'agent_host_networks': ['local=127.0.0.0/8'],
         'agent_dns_servers': [f'{NETWORK}.254'],
         'agent_insecure_registries': [REGISTRY]}))
 
