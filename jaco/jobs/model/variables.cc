@@ -8,6 +8,7 @@
 #include "absl/strings/strip.h"
 #include "jaco/base/host_port.h"
 #include "jaco/jobs/model/constraint.h"
+#include "jaco/jobs/model/job_key.h"
 
 namespace jaco::jobs {
 namespace {
@@ -27,6 +28,13 @@ std::string VariableName(absl::string_view prefix, absl::string_view key) {
 
 }  // namespace
 
+uint32_t CpuLimitOf(const Task& task, const HostFacts& facts) {
+  Resources wanted;
+  wanted.set_cpu_mhz(task.cpu_mhz());
+  wanted.set_cores(task.cores());
+  return static_cast<uint32_t>(ResourcesOn(facts, wanted).cpu_mhz());
+}
+
 Variables::Variables(const Place& place, const Job& job, const Group& group,
                      const Task* task, Values given)
     : facts_(place.facts),
@@ -34,7 +42,7 @@ Variables::Variables(const Place& place, const Job& job, const Group& group,
       values_(std::move(given)),
       is_compose_(FindValue(job.meta(), kComposeMeta) != nullptr) {
   AddNames(place, job, group, task);
-  AddPorts(place);
+  AddPorts(place, group, task);
   AddMeta(job.meta());
   AddMeta(group.meta());
   if (task != nullptr) AddMeta(task->meta());
@@ -50,31 +58,65 @@ void Variables::AddNames(const Place& place, const Job& job, const Group& group,
   set("NOMAD_ALLOC_NAME", NameOf(job.id(), group.name(), place.slot));
   set("NOMAD_ALLOC_INDEX", place.slot);
   set("NOMAD_GROUP_NAME", group.name());
-  set("NOMAD_JOB_ID", job.id());
+  set("NOMAD_JOB_ID", JobIdOf(job.id()));
   set("NOMAD_JOB_NAME", job.name());
-  if (!job.parent_id().empty()) set("NOMAD_JOB_PARENT_ID", job.parent_id());
-  set("NOMAD_NAMESPACE", "default");
-  set("NOMAD_REGION", "global");
+  if (!job.parent_id().empty()) {
+    set("NOMAD_JOB_PARENT_ID", JobIdOf(job.parent_id()));
+  }
+  set("NOMAD_NAMESPACE", NamespaceOf(job.id()));
+  set("NOMAD_REGION", job.region().empty() ? "global" : job.region());
   set("NOMAD_DC", facts_.datacenter());
   if (task == nullptr) return;
   set("NOMAD_TASK_NAME", task->name());
-  set("NOMAD_CPU_LIMIT", task->cpu_mhz());
+  set("NOMAD_CPU_LIMIT", CpuLimitOf(*task, facts_));
   set("NOMAD_MEMORY_LIMIT", task->memory_mb());
+  if (task->memory_max_mb() != 0) {
+    set("NOMAD_MEMORY_MAX_LIMIT", task->memory_max_mb());
+  }
 }
 
-void Variables::AddPorts(const Place& place) {
-  const std::string& ip = facts_.address();
+void Variables::AddEndpoint(absl::string_view prefix, absl::string_view label,
+                            const std::string& ip, uint32_t port) {
+  const auto name = [&](absl::string_view part) {
+    return VariableName(absl::StrCat(prefix, part), label);
+  };
+  values_[name("PORT_")] = absl::StrCat(port);
+  values_[name("IP_")] = ip;
+  values_[name("ADDR_")] = JoinHostPort(ip, static_cast<uint16_t>(port));
+}
+
+// As in Nomad, NOMAD_ADDR has the node's port but NOMAD_PORT the mapped one.
+void Variables::AddPort(absl::string_view label, const Port& port) {
+  for (const absl::string_view prefix : {"NOMAD_", "NOMAD_HOST_"}) {
+    AddEndpoint(prefix, label, AddressOf(port, facts_), port.number());
+  }
+  for (const absl::string_view prefix : {"NOMAD_PORT_", "NOMAD_ALLOC_PORT_"}) {
+    values_[VariableName(prefix, label)] = absl::StrCat(InnerPortOf(port));
+  }
+}
+
+void Variables::AddPorts(const Place& place, const Group& group,
+                         const Task* task) {
+  std::map<absl::string_view, const Port*> by_label;
   for (const Port& port : place.ports) {
-    const auto set = [&](absl::string_view prefix, const auto& value) {
-      values_[VariableName(prefix, port.label())] = absl::StrCat(value);
-    };
-    for (const absl::string_view side : {"NOMAD_", "NOMAD_HOST_"}) {
-      set(absl::StrCat(side, "PORT_"), port.number());
-      set(absl::StrCat(side, "IP_"), ip);
-      set(absl::StrCat(side, "ADDR_"),
-          JoinHostPort(ip, static_cast<uint16_t>(port.number())));
+    by_label[port.label()] = &port;
+    AddPort(port.label(), port);
+    if (place.address.empty() || group.network().mode().empty()) continue;
+    AddEndpoint("NOMAD_ALLOC_", port.label(), std::string(place.address),
+                InnerPortOf(port));
+    values_[VariableName("NOMAD_ALLOC_INTERFACE_", port.label())] = "eth0";
+  }
+  for (const Task& owner : group.tasks()) {
+    for (const Pair& own : owner.own_ports()) {
+      const Port* port = by_label[own.value()];
+      if (port == nullptr) continue;
+      if (task != nullptr && task->name() == owner.name()) {
+        AddPort(own.key(), *port);
+      } else {
+        AddEndpoint("NOMAD_", absl::StrCat(owner.name(), "_", own.key()),
+                    AddressOf(*port, facts_), port->number());
+      }
     }
-    set("NOMAD_ALLOC_PORT_", port.number());
   }
 }
 

@@ -15,6 +15,13 @@
 
 namespace jaco::jobs {
 
+// Returns the port on which a task listens.
+inline uint32_t InnerPortOf(const Port& port) {
+  return port.to() != 0 ? port.to() : port.number();
+}
+// Returns a task's CPU share on a node in MHz, including that of its cores.
+uint32_t CpuLimitOf(const Task& task, const HostFacts& facts);
+
 class Variables {
  public:
   using Values = std::map<std::string, std::string>;
@@ -27,6 +34,7 @@ class Variables {
     absl::string_view allocation_id;
     uint32_t slot = 0;
     const google::protobuf::RepeatedPtrField<Port>& ports;
+    absl::string_view address = {};  // Of the network namespace, if any.
   };
 
   // Starts with `given`, then adds the NOMAD_* variables and those from meta.
@@ -56,7 +64,10 @@ class Variables {
  private:
   void AddNames(const Place& place, const Job& job, const Group& group,
                 const Task* task);
-  void AddPorts(const Place& place);
+  void AddPorts(const Place& place, const Group& group, const Task* task);
+  void AddPort(absl::string_view label, const Port& port);
+  void AddEndpoint(absl::string_view prefix, absl::string_view label,
+                   const std::string& ip, uint32_t port);
   void AddMeta(const Pairs& meta);
 
   const HostFacts& facts_;
